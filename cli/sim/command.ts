@@ -108,13 +108,13 @@ export function simCommand(environment: SimEnvironment = {}): Command {
   return command
     .option(
       "--fault-ms <n>",
-      "stop injecting faults after n milliseconds of simulated time (default: when the fault plan ends or after 10 gossip rounds, whichever is later)",
+      "stop injecting faults after n milliseconds of simulated time (default: when the fault plan ends or after 10 gossip rounds, whichever is later; with --system secret, flags such as --loss stay on)",
       time,
     )
     .addOption(
       new Option(
         "--no-heal",
-        "keep faults active for the whole run, with --fault-ms as its time limit; a run that does not converge is inconclusive (exit code 1)",
+        "keep faults active for the whole run, with --fault-ms as its time limit; a run that does not converge is inconclusive",
       ).conflicts("swarm"),
     )
     .option("--replay <file>", "replay a saved failure step by step")
@@ -141,7 +141,8 @@ Examples:
   hearsay sim --system ./counter.ts --swarm          custom system (docs/systems.md)
 
 The first failing run is shrunk to a minimal scenario and saved as a replay file.
-Exit codes: 0 success, 1 violation found or inconclusive, 2 usage error, 130 interrupted.`,
+Exit codes: 0 success, 1 violation found, 2 unusable arguments or input, 3 inconclusive,
+130 interrupted.`,
     )
     .action(async (flags: SimFlags) => {
       process.exitCode = await perform(command, flags, environment);
@@ -159,7 +160,13 @@ async function perform(
   if (flags.report !== undefined) {
     const line = commandLine(command, { report: undefined, trace: undefined, json: undefined });
     const run = await loadSimulator(simulator?.href);
-    await writeSimulationPage(scenarioOf(simulation.series, 0), run, flags.report, line);
+    await writeSimulationPage(
+      scenarioOf(simulation.series, 0),
+      run,
+      flags.report,
+      line,
+      simulation.series.base,
+    );
   }
   if (flags.trace === true) return traceRun(simulation, flags, simulator);
   return runSimulation(command, simulation, flags, simulator);

@@ -9,7 +9,7 @@ import {
   isDatagramRule,
 } from "../../lab/simulator/deployment/deployment_scenario.ts";
 import type { Scenario } from "../../lab/simulator/world/scenario.ts";
-import { robotsInPlan } from "../../lib/faults/plan.ts";
+import { isClockRule, isOutageRule, robotsInPlan } from "../../lib/faults/plan.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 
@@ -28,7 +28,7 @@ export function deploymentOptions(command: Command, base: Scenario): DeploymentO
     throw unsupported("--gossip-ms", system, "its nodes set their own timers");
   if (robots > NODES_MAX)
     throw unsupported(`--robots ${robots}`, system, `the limit is ${NODES_MAX}`);
-  checkNetworkRules(base);
+  checkDeployedRules(base);
   if (!isGiven("robots") && robotsInPlan(plan).length > 0)
     throw unsupported(
       "a fault plan that names robots",
@@ -38,11 +38,14 @@ export function deploymentOptions(command: Command, base: Scenario): DeploymentO
   return { ...(isGiven("robots") && { nodes: robots }), ...(isGiven("faultMs") && { faultsMs }) };
 }
 
-/** @throws UserError (exit code 2) if a fault rule cannot be applied to datagrams. */
-export function checkNetworkRules({ system, plan }: Scenario): void {
-  const rule = plan.rules.find((each) => !isDatagramRule(each));
+/** @throws UserError (exit code 2) if a fault rule applies neither to datagrams nor to hosts. */
+export function checkDeployedRules({ system, plan }: Scenario): void {
+  const rule = plan.rules.find(
+    (each) => !isDatagramRule(each) && !isOutageRule(each) && !isClockRule(each),
+  );
   if (rule === undefined) return;
-  const reason = 'only partition rules and message rules without "carrying" apply';
+  const reason =
+    'only partition, crash, pause and clock rules and message rules without "carrying" apply';
   throw unsupported(`the fault "${describeRule(rule)}"`, system, reason);
 }
 

@@ -27,17 +27,24 @@ export async function writeSimulationPage(
   run: SimulateAsync,
   path: string,
   command: string,
+  base: Scenario = scenario,
 ): Promise<void> {
   const blocks: RunBlock[] = [];
   const recording = new RunRecording(scenario, (block) => blocks.push(block));
   const outcome = await trialAsync(scenario, run, { recorder: recording.step });
   recording.end();
   const metadata = buildRunMetadata(scenario, outcome.virtualMs);
-  const page = await reportPage({ ...reportOf(scenario, outcome), command, metadata, blocks });
+  const page = await reportPage({
+    ...reportOf(base, scenario, outcome),
+    command,
+    metadata,
+    blocks,
+  });
   await writeReplay(path, page, "report");
 }
 
 function reportOf(
+  base: Scenario,
   scenario: Scenario,
   outcome: SimulationOutcome,
 ): Omit<ReportContent, "command" | "metadata" | "blocks"> {
@@ -47,7 +54,7 @@ function reportOf(
   const roundsLabel = scenario.heal === false ? "rounds" : "rounds after faults ended";
   const roundsText = rounds === undefined ? "never" : formatThousands(rounds);
   const agreed = isSecret ? "Every robot learned every word" : "All robots converged";
-  const reason = whyRunIsInconclusive(scenario, outcome);
+  const reason = whyRunIsInconclusive(base, scenario, outcome);
   const verdict =
     violations.length > 0
       ? "An invariant was violated"

@@ -16,8 +16,10 @@ import { type SimulateAsync, trialAsync } from "../../lab/simulator/experiment/t
 import type { SimulationOutcome } from "../../lab/simulator/world/outcome.ts";
 import type { Scenario } from "../../lab/simulator/world/scenario.ts";
 import type { SimulationStep } from "../../lab/simulator/world/step.ts";
+import { NO_FAULTS } from "../../lib/faults/plan.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { VERSION } from "../../lib/platform/version.ts";
+import { exitCodeOf } from "../shared/exit_code.ts";
 import { exitOnClosedPipe } from "../shared/signals.ts";
 import { readReplay } from "../shared/read_replay.ts";
 import { findExplicitOption } from "../shared/shared_options.ts";
@@ -64,7 +66,11 @@ export async function replayFailure(
   const run = await loadSimulator(simulator?.href);
   if (report !== undefined) {
     const line = `hearsay sim --replay ${shellQuote(path)}`;
-    await writeSimulationPage(replay.scenario, run, report, line);
+    // The rules of a saved failure were not requested by the user, so they need not fire.
+    await writeSimulationPage(replay.scenario, run, report, line, {
+      ...replay.scenario,
+      plan: NO_FAULTS,
+    });
   }
   const outcome = await printRun(replay.scenario, print, run);
   if (json) print.line(JSON.stringify(verdictJson(replay, outcome)));
@@ -82,7 +88,7 @@ export async function traceRun(
   const scenario = scenarioOf(series, 0);
   const outcome = await printRun(scenario, print, await loadSimulator(simulator?.href));
   const { traceHash, violations } = outcome;
-  const inconclusive = whyRunIsInconclusive(scenario, outcome);
+  const inconclusive = whyRunIsInconclusive(series.base, scenario, outcome);
   if (json) print.line(JSON.stringify({ kind: "end", traceHash, violations, inconclusive }));
   else {
     print.line(`trace ${traceHash}`);
@@ -90,7 +96,7 @@ export async function traceRun(
     for (const violation of violations) print.line(`violation: ${violationText(violation)}`);
   }
   print.flush();
-  return violations.length > 0 || inconclusive !== undefined ? 1 : 0;
+  return exitCodeOf(violations.length > 0 ? false : inconclusive === undefined || "unknown");
 }
 
 function printRun(

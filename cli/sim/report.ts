@@ -12,6 +12,8 @@ import { robotName } from "../../lib/ids.ts";
 import { scenarioOf } from "../../lab/simulator/experiment/series.ts";
 import type { SweepResult } from "../../lab/simulator/experiment/sweep.ts";
 import type { RuleCount, Tally } from "../../lab/simulator/experiment/tally.ts";
+import { PHASE_S_MAX, PHASE_S_MIN } from "../../lab/simulator/deployment/deployment_scenario.ts";
+import { PHASE_PERIODS_MAX, PHASE_PERIODS_MIN } from "../../lab/simulator/world/swarm.ts";
 import { formatSeconds } from "../../coordinator/observe/footer.ts";
 import { pluralize, formatThousands } from "../../lib/format.ts";
 import { type SavedFailure, describeSize } from "./failure.ts";
@@ -68,6 +70,7 @@ function reportJson(
     messages: tally.messages,
     generations: tally.generations,
     faultsFired: Object.fromEntries(byKind(tally).map(([kind, { fired }]) => [kind, fired])),
+    faultsEndMs: faultsEndMs(series) ?? null,
     neverFired: neverFired(planOf(series), tally),
     failures: tally.failures,
     inconclusive: whySweepIsInconclusive(base, tally),
@@ -116,7 +119,7 @@ function reportLines(
           `${pluralize(tally.done, "time")}, ${formatThousands(tally.earlyDone)} of them early (another robot was still missing a word)`,
         ])
       : []),
-    ...field("faults", faultLines(planOf(series), tally, stream)),
+    ...field("faults", [...faultLines(planOf(series), tally, stream), ...faultEndLines(series)]),
     ...field("trace", [tally.traceHash]),
     ...field("violations", violationLines(series, tally, stream)),
     ...(failure === undefined
@@ -191,6 +194,31 @@ function faultLines(
     formatThousands(fired),
   ]);
   return table(columns, rows, stream);
+}
+
+/** Returns the time at which the faults end, unless they stay on or it depends on the seed. */
+function faultsEndMs(series: Simulation["series"]): number | undefined {
+  const { base, seed, swarm, deployment } = series;
+  if (base.heal === false || base.faultsMs === 0) return undefined;
+  const isFixed =
+    deployment === undefined
+      ? (swarm?.fixed.includes("faultsMs") ?? true)
+      : "faultsMs" in deployment;
+  return isFixed || seed !== undefined ? scenarioOf(series, 0).faultsMs : undefined;
+}
+
+function faultEndLines(series: Simulation["series"]): string[] {
+  const { base, deployment } = series;
+  if (base.plan.rules.length === 0 && series.swarm === undefined) return [];
+  if (base.heal === false) return ["faults without an end time stay on for the whole run"];
+  const endMs = faultsEndMs(series);
+  if (endMs !== undefined) return [`faults end at ${formatThousands(endMs)} ms`];
+  if (deployment === undefined)
+    return [
+      `faults end after ${PHASE_PERIODS_MIN} to ${PHASE_PERIODS_MAX} rounds, depending on the seed`,
+    ];
+  const [fromS, toS] = [PHASE_S_MIN, PHASE_S_MAX].map((s) => Math.max(s, base.faultsMs / 1000));
+  return [`faults end after ${fromS} to ${toS} s, depending on the seed`];
 }
 
 function violationLines(

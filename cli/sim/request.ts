@@ -6,20 +6,30 @@
 import { availableParallelism, totalmem } from "node:os";
 import { resolve } from "node:path";
 import type { Command } from "commander";
-import { DELAY_MS_MAX, type FaultPlan, type Rule, robotsInPlan } from "../../lib/faults/plan.ts";
+import {
+  DELAY_MS_MAX,
+  type FaultPlan,
+  isProcessRule,
+  type Rule,
+  robotsInPlan,
+} from "../../lib/faults/plan.ts";
 import type { StrategyName } from "../../crdt/reconcile/strategy.ts";
 import { robotName } from "../../lib/ids.ts";
 import { bytesNeeded, endMsMax, VIRTUAL_MS_MAX } from "../../lab/simulator/experiment/limits.ts";
 import { describeSeeds, type SeedRange } from "../../lab/simulator/experiment/seeds.ts";
 import type { Series } from "../../lab/simulator/experiment/series.ts";
 import { formatThousands } from "../../lib/format.ts";
-import { DEFAULT_SCENARIO, type Scenario } from "../../lab/simulator/world/scenario.ts";
+import {
+  convergenceRounds,
+  DEFAULT_SCENARIO,
+  type Scenario,
+} from "../../lab/simulator/world/scenario.ts";
 import { type Adjustable, roundsAllowed } from "../../lab/simulator/world/swarm.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { checkOutput } from "../../coordinator/run_directory.ts";
 import { type FaultFlags, givenFlags, plannedFaults, rulesOf } from "../shared/fault_flags.ts";
 import { findExplicitOption } from "../shared/shared_options.ts";
-import { checkNetworkRules, deploymentOptions } from "./deployment_flags.ts";
+import { checkDeployedRules, deploymentOptions } from "./deployment_flags.ts";
 import { isDeployedSystem, SECRET } from "./system.ts";
 
 export interface SimFlags
@@ -86,6 +96,12 @@ const COPIES_DEFAULT = 2;
  * in about the same time.
  */
 const FAULT_PERIODS_DEFAULT = 10;
+
+/**
+ * Default time limit of a run whose faults never end, as a multiple of the rounds that a fault-free
+ * run may take. It is ample for 90% loss.
+ */
+const TIME_LIMIT_FACTOR = 50;
 
 /** Fraction of total memory that simulations may use. */
 const MEMORY_FRACTION = 0.8;
@@ -200,7 +216,7 @@ export function checkScenario(
       : "takes no deployment";
     throw usageError(`cannot use ${source}: system ${scenario.system} ${expected}`);
   }
-  if (isDeployed) checkNetworkRules(scenario);
+  if (isDeployed) checkDeployedRules(scenario);
   checkRobotNames(scenario, source);
   checkVirtualTimeLimit(scenario);
   checkMemory(scenario, memoryBytes);
@@ -212,8 +228,14 @@ function scenarioOf(flags: SimFlags, plan: FaultPlan): Scenario {
   // Client operations run only during the fault injection phase. Every system except `secret`
   // therefore needs that phase, even if no faults are configured.
   const faulty = plan.rules.length > 0 || flags.swarm === true || system !== SECRET;
+  const keepsFaults = flags.heal === false || lastsWholeRun(flags, plan);
+  const limitMs = Math.min(
+    TIME_LIMIT_FACTOR * convergenceRounds(robots) * gossipMs,
+    Math.floor(VIRTUAL_MS_MAX / 4),
+  );
+  const phaseMs = keepsFaults ? limitMs + quietMs : defaultMs;
   const faultsMs = faulty
-    ? (faultMs ?? Math.max(...plan.rules.map((rule) => ruleEndMs(rule, defaultMs)), defaultMs))
+    ? (faultMs ?? Math.max(...plan.rules.map((rule) => ruleEndMs(rule, defaultMs)), phaseMs))
     : 0;
   const scenario: Scenario = {
     ...DEFAULT_SCENARIO,
@@ -228,27 +250,44 @@ function scenarioOf(flags: SimFlags, plan: FaultPlan): Scenario {
     quietMs,
     plan,
     faultsMs,
-    ...(flags.heal === false && { heal: false }),
+    ...(keepsFaults && { heal: false }),
   };
   return { ...scenario, convergenceRoundsMax: roundsAllowed(scenario) };
 }
 
 /**
- * Returns the time at which a fault rule ends. A rule with no end time is assumed to last for
- * `defaultMs`.
+ * Returns whether the faults from flags such as `--loss` stay on, so that the rounds show their
+ * effect. They end with the other faults if the run needs a fault phase for another reason.
  */
-function ruleEndMs({ afterMs = 0, untilMs }: Rule, defaultMs: number): number {
-  return untilMs ?? afterMs + defaultMs;
+function lastsWholeRun(flags: SimFlags, { rules }: FaultPlan): boolean {
+  if (flags.system !== SECRET || flags.swarm === true || flags.faultMs !== undefined) return false;
+  const flagRuleCount = rulesOf(flags, flags.gossipMs).length;
+  return (
+    flagRuleCount > 0 && rules.slice(flagRuleCount).every(({ untilMs }) => untilMs !== undefined)
+  );
+}
+
+/**
+ * Returns the time at which a fault rule ends. A rule with no end time is assumed to last for
+ * `defaultMs`, or for one period if it acts on processes less often than that.
+ */
+function ruleEndMs(rule: Rule, defaultMs: number): number {
+  const { afterMs = 0, untilMs } = rule;
+  return untilMs ?? afterMs + Math.max(defaultMs, isProcessRule(rule) ? periodMs(rule) : 0);
+}
+
+/** Returns the time within which a process rule acts for the first time, if it is periodic. */
+function periodMs(rule: Rule): number {
+  if (rule.kind === "crash-loop") return rule.downMs;
+  return ("everyMs" in rule && rule.everyMs) || 0;
 }
 
 /** @throws UserError (exit code 2) if a rule in the plan can never take effect. */
 function checkPlanFits({ plan, robots, faultsMs }: Scenario, flags: SimFlags): void {
-  if (flags.heal === false && flags.faultMs === undefined) {
-    throw usageError("cannot use --no-heal without a time limit: add --fault-ms");
-  }
-  if (flags.faultMs !== undefined && faultsMs === 0) {
+  if ((flags.faultMs !== undefined || flags.heal === false) && faultsMs === 0) {
+    const flag = flags.faultMs === undefined ? "--no-heal" : "--fault-ms";
     throw usageError(
-      "cannot use --fault-ms without faults: add --swarm, --faults, or a fault flag such as --loss",
+      `cannot use ${flag} without faults: add --swarm, --faults, or a fault flag such as --loss`,
     );
   }
   const source = flags.faults === undefined ? "this fault plan" : `the fault plan ${flags.faults}`;

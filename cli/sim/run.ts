@@ -11,6 +11,7 @@ import { sweep, type SweepResult } from "../../lab/simulator/experiment/sweep.ts
 import { NO_OPERATIONS } from "../../lab/simulator/world/system/invariant_checkers.ts";
 import { pluralize } from "../../lib/format.ts";
 import { createProgressView, type ProgressView } from "../../ui/terminal/progress.ts";
+import { exitCodeOf } from "../shared/exit_code.ts";
 import { commandLine } from "../shared/shared_options.ts";
 import { Interruption } from "../shared/signals.ts";
 import { saveFailure, type SavedFailure } from "./failure.ts";
@@ -41,8 +42,9 @@ export async function runSimulation(
     if (interruption.exitCode !== undefined && result.next !== undefined)
       return interruption.exitCode;
     const { tally, died } = result;
-    const isInconclusive = whySweepIsInconclusive(simulation.series.base, tally) !== undefined;
-    return isInconclusive || tally.failures > 0 || died !== undefined ? 1 : 0;
+    if (tally.failures > 0 || died !== undefined) return exitCodeOf(false);
+    const isConclusive = whySweepIsInconclusive(simulation.series.base, tally) === undefined;
+    return exitCodeOf(isConclusive || "unknown");
   } finally {
     progress.close();
     interruption.dispose();

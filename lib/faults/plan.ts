@@ -90,6 +90,15 @@ export function isProcessRule(rule: Rule): rule is ProcessRule {
   return rule.kind in PROCESS_RULES;
 }
 
+/** Returns whether a rule kills or pauses processes on a schedule. */
+export function isOutageRule({ kind }: Rule): boolean {
+  return ["crash", "crash-amnesia", "crash-loop", "power-cut", "pause"].includes(kind);
+}
+
+export function isClockRule({ kind }: Rule): boolean {
+  return kind.startsWith("clock-");
+}
+
 export function isStoreRule(rule: Rule): rule is StoreRule {
   return rule.kind in STORE_RULES;
 }

@@ -42,6 +42,8 @@ export class DeployedNode<App> {
   readonly #options: DeployedNodeOptions<App>;
   #state: State<App> = { kind: "down" };
   #generation = 0;
+  /** The part of the host's clock skew that comes from the rules of a fault plan. */
+  #clockErrorMs = 0;
 
   constructor(options: DeployedNodeOptions<App>) {
     this.index = options.index;
@@ -63,6 +65,16 @@ export class DeployedNode<App> {
   /** The application and its process, while the application is open. */
   get running(): RunningNode<App> | undefined {
     return this.#state.kind === "open" ? this.#state.node : undefined;
+  }
+
+  /** Whether the node has a process, which may be paused. */
+  get hasProcess(): boolean {
+    return this.#process !== undefined;
+  }
+
+  /** Whether the node has a process that is not paused. */
+  get isRunning(): boolean {
+    return this.#process?.isRunning === true;
   }
 
   get #process(): SimulatedProcess | undefined {
@@ -128,8 +140,16 @@ export class DeployedNode<App> {
   }
 
   setClock(skewMs: number): void {
-    this.host.clockSkewMs = skewMs;
-    this.#options.emit({ kind: "clock-set", skewMs });
+    this.host.clockSkewMs = skewMs + this.#clockErrorMs;
+    this.#options.emit({ kind: "clock-set", skewMs: this.host.clockSkewMs });
+  }
+
+  /** Sets an offset that is added to the skew from {@linkcode setClock}. */
+  setClockError(errorMs: number): void {
+    if (errorMs === this.#clockErrorMs) return;
+    const skewMs = this.host.clockSkewMs - this.#clockErrorMs;
+    this.#clockErrorMs = errorMs;
+    this.setClock(skewMs);
   }
 
   async #open(node: NodeGeneration): Promise<void> {

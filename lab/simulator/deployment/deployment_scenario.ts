@@ -36,6 +36,10 @@ export const LARGE_CLUSTER_NODES = 20;
 
 const NODES_MAX = 30;
 
+/** Range of the length of the fault phase, in seconds. */
+export const PHASE_S_MIN = 10;
+export const PHASE_S_MAX = 90;
+
 /** Time scale of message delays, comparable to retransmission and probe timeouts. */
 const MESSAGE_PERIOD_MS = 300;
 
@@ -49,7 +53,8 @@ export function deploymentScenario(seed: string, options: DeploymentOptions = {}
   draws.select(0);
   const random = new SwarmRandom(draws, 0, 0, 0);
   const nodes = options.nodes ?? drawClusterSize(random);
-  const faultsMs = options.faultsMs ?? Math.max(base.faultsMs, random.integer(10, 90) * 1000);
+  const faultsMs =
+    options.faultsMs ?? Math.max(base.faultsMs, random.integer(PHASE_S_MIN, PHASE_S_MAX) * 1000);
   const deployment = drawDeployment(new SwarmRandom(draws, nodes, 0, faultsMs));
   const robots = deployment.nodes.length;
   const scenario = { ...base, seed, robots, copies: 1, faultsMs, deployment };

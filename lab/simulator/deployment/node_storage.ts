@@ -65,9 +65,18 @@ export class NodeStorage {
 
   /** Performs the documented recovery from corruption: starting over with an empty directory. */
   discard(): void {
+    this.#wipe({ kind: "disk-discarded" });
+  }
+
+  /** Loses all files, as a `crash-amnesia` rule demands. */
+  erase(): void {
+    this.#wipe({ kind: "disk-discarded", isErased: true });
+  }
+
+  #wipe(change: NodeChange): void {
     this.#disk.wipe();
     this.#mayBeCorrupt = false;
-    this.#emit({ kind: "disk-discarded" });
+    this.#emit(change);
   }
 
   /** Returns whether an injected bit flip explains `error`. */

@@ -82,6 +82,7 @@ export class RunTrace implements NetworkObserver {
 
 function stepOf(event: LifecycleEvent): UntimedStep {
   const robot = event.node;
+  if ("isErased" in event) return { kind: "noted", robot, text: "loses its directory" };
   switch (event.kind) {
     case "exited":
       if (event.cause === "closed") return { kind: "stopped", robot };

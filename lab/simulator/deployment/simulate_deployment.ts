@@ -1,5 +1,5 @@
 /**
- * Runs a workload on simulated hosts: executes the deployment's steps under network faults, heals
+ * Runs a workload on simulated hosts: executes the deployment's steps under the fault plan, heals
  * the cluster, lets the workload check the result, follows the plan's procedures and shuts down.
  *
  * @module
@@ -8,13 +8,15 @@ import { robotName } from "../../../lib/ids.ts";
 import { seededRandom } from "../../../lib/random.ts";
 import { InvalidValueError } from "../../../lib/errors.ts";
 import { parsePlan } from "../../../lib/faults/parse_plan.ts";
-import { FaultInjector } from "../../../lib/faults/fault_injector.ts";
+import type { FaultInjector } from "../../../lib/faults/fault_injector.ts";
+import { isClockRule } from "../../../lib/faults/plan.ts";
 import { SimulatedCluster } from "../cluster/simulated_cluster.ts";
 import type { Violation } from "../invariants/checker.ts";
 import {
   type Deployment,
   type DeploymentStep,
   needsEncryption,
+  nodesWithStep,
   survivorsOf,
 } from "../world/deployment.ts";
 import { describeException, NO_EXCEPTION } from "../world/exceptions.ts";
@@ -22,10 +24,12 @@ import { liftGuards, runDeterministicallyAsync } from "../world/forbid_nondeterm
 import type { SimulationOutcome } from "../world/outcome.ts";
 import type { Scenario } from "../world/scenario.ts";
 import type { SimulateOptions } from "../world/simulate.ts";
+import { WorldFaults } from "../world/world_faults.ts";
 import { DeployedNode, type NodeConfig } from "./deployed_node.ts";
 import { LARGE_CLUSTER_NODES } from "./deployment_scenario.ts";
 import { nodeConfig } from "./node_config.ts";
 import { Operator } from "./operator.ts";
+import { PlannedFaults } from "./planned_faults.ts";
 import { PROCEDURES } from "./procedures.ts";
 import { RunTrace } from "./run_trace.ts";
 import { connectSurvivors } from "./seed_graph.ts";
@@ -64,6 +68,7 @@ class DeploymentRun<App> {
   readonly #deployment: Deployment;
   readonly #cluster: SimulatedCluster;
   readonly #injector: FaultInjector;
+  readonly #planned: PlannedFaults<App>;
   readonly #trace: RunTrace;
   /** The nodes of the plan by index, followed by those that procedures have added. */
   readonly #nodes: DeployedNode<App>[] = [];
@@ -89,12 +94,16 @@ class DeploymentRun<App> {
     this.#scenario = scenario;
     this.#deployment = connectSurvivors(deployment);
     this.#cluster = new SimulatedCluster({ seed, latencyMs, latencyJitterMs, timeLimitMs });
-    this.#injector = new FaultInjector(plan, seed, ids);
+    const faults = new WorldFaults(scenario, { ids });
+    this.#injector = faults.injector;
     this.#trace = new RunTrace(this.#cluster.nowMs, recorder);
     for (const index of ids.keys())
       this.#addNode(index, nodeConfig(this.#cluster, this.#deployment, index));
+    this.#planned = new PlannedFaults(this.#cluster, faults, [...this.#nodes]);
     this.#context = {
       deployment: this.#deployment,
+      hasClockFaults:
+        plan.rules.some(isClockRule) || nodesWithStep(deployment, "set-clock").length > 0,
       cluster: this.#cluster,
       random: seededRandom(`${seed}:workload`),
       running: () => this.#running(),
@@ -168,6 +177,7 @@ class DeploymentRun<App> {
     const { network, after } = this.#cluster;
     network.observe(this.#trace);
     network.inject(this.#injector);
+    this.#planned.start();
     for (const step of this.#deployment.steps) after(step.atMs, () => this.#execute(step));
     return this.#cluster.sleep(this.#scenario.faultsMs);
   }
@@ -175,6 +185,7 @@ class DeploymentRun<App> {
   #heal(): void {
     this.#trace.add({ kind: "healed" });
     this.#cluster.network.heal();
+    this.#planned.heal();
     for (const node of this.#nodes) {
       node.storage.free();
       node.setLink(true);

@@ -63,8 +63,8 @@ export type NodeChange =
   | { readonly kind: "restored"; readonly from: number }
   /** A stored bit was flipped. The data counts as lost only once `disk-discarded` follows. */
   | { readonly kind: "bit-flipped" }
-  /** `open` reported corruption, so the node restarts with an empty directory. */
-  | { readonly kind: "disk-discarded" };
+  /** The node restarts with an empty directory, after reported corruption or `crash-amnesia`. */
+  | { readonly kind: "disk-discarded"; readonly isErased?: true };
 
 /** A {@linkcode NodeChange} and the index of its node. */
 export type LifecycleEvent = NodeChange & { readonly node: number };
@@ -72,6 +72,8 @@ export type LifecycleEvent = NodeChange & { readonly node: number };
 /** Services that the runner provides to a workload. */
 export interface WorkloadContext<App> {
   readonly deployment: Deployment;
+  /** Whether a step or a fault rule sets a wall clock. */
+  readonly hasClockFaults: boolean;
   /** Virtual time and the network. Timers set here do not belong to any process. */
   readonly cluster: SimulatedCluster;
   /** Randomness for choices that apply to the whole run. */

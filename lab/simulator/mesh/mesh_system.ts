@@ -15,7 +15,6 @@ import type {
   DeploymentWorkload,
   WorkloadContext,
 } from "../deployment/workload.ts";
-import { nodesWithStep } from "../world/deployment.ts";
 import { Administration } from "./administration.ts";
 import { removeMember } from "./api_checks.ts";
 import { MeshClient } from "./client.ts";
@@ -78,7 +77,7 @@ class MeshWorkload implements DeploymentWorkload<MeshClient> {
     this.#flushProbability = pick([0.1, 0.3, 0.8], random);
     this.#drainsBeforeClose = random() < 0.5;
     this.#countsStarts = random() < 0.4;
-    this.#areClocksCorrect = nodesWithStep(deployment, "set-clock").length === 0;
+    this.#areClocksCorrect = !context.hasClockFaults;
     this.#usesExpiry = random() < 0.5;
   }
 

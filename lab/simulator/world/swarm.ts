@@ -30,9 +30,9 @@ const RULES_MIN = 2;
 const RULES_MAX = 8;
 
 /** Minimum duration of the fault phase, in gossip periods. */
-const PHASE_PERIODS_MIN = 5;
+export const PHASE_PERIODS_MIN = 5;
 /** Maximum duration of the fault phase, in gossip periods. */
-const PHASE_PERIODS_MAX = 15;
+export const PHASE_PERIODS_MAX = 15;
 
 /** Exchange modes to pick from. Push-pull is the default, so it gets double weight. */
 const EXCHANGES: readonly Exchange[] = ["push-pull", "push-pull", "pull", "push"];

@@ -5,7 +5,7 @@
  * @module
  */
 import { describeRule } from "../../../lib/faults/describe.ts";
-import { isPartitionRule, type Rule } from "../../../lib/faults/plan.ts";
+import { isClockRule, isOutageRule, isPartitionRule, type Rule } from "../../../lib/faults/plan.ts";
 import { isAnswered } from "../clients/clients.ts";
 import type { NemesisKind } from "../plan.ts";
 import { type FaultSpan, faultSpans } from "../record/fault_spans.ts";
@@ -14,9 +14,6 @@ import type { Anomaly } from "../workload.ts";
 
 /** Anomaly name for a run that lacked its operations or faults. */
 export const UNTESTED = "untested";
-
-/** Kinds of fault plan rules that kill or pause a node. */
-const OUTAGE_RULES = ["crash", "crash-amnesia", "crash-loop", "power-cut", "pause"];
 
 type Reason = Omit<UnexercisedFault, "fault">;
 
@@ -91,11 +88,10 @@ function checkNemesis(
 }
 
 function checkRule(rule: Rule, spans: readonly FaultSpan[], record: RunRecord): Reason | undefined {
-  if (OUTAGE_RULES.includes(rule.kind)) return checkOutages(spans, record);
+  if (isOutageRule(rule)) return checkOutages(spans, record);
   if (!record.idleRules.includes(rule)) return undefined;
   if (isPartitionRule(rule)) return explainIdlePartition(spans, record);
-  if (rule.kind.startsWith("clock-"))
-    return missed("no node read its clock while the rule applied");
+  if (isClockRule(rule)) return missed("no node read its clock while the rule applied");
   return missed(record.hasPeerTraffic ? "it affected no message" : NO_PEER_TRAFFIC);
 }
 

@@ -40,7 +40,7 @@ describe("hearsay sim with one seed", () => {
       { kind: "loss", rate: 0 },
     ] as const;
     const { code, stdout, stderr } = await sim(["--faults", planFile({ rules })]);
-    expect(code).toBe(0);
+    expect(code).toBe(3);
     expect(stdout).toMatch(/faults {6}drop 50% of messages: fired \d+ times\n/);
     expect(stdout).toMatch(/drop 0% of messages: never fired\n/);
     expect(stderr).toBe("hearsay: note: this fault never fired: drop 0% of messages\n");
@@ -74,7 +74,7 @@ describe("hearsay sim --seeds", () => {
     const results = [];
     for (const jobs of ["1", "2"]) {
       const { code, stdout, stderr } = await sim([...args, "--jobs", jobs], fake);
-      expect(code).toBe(0);
+      expect(code).toBe(3);
       expect(stderr).toBe("hearsay: note: this fault never fired: truncate 10% of messages\n");
       results.push(JSON.parse(stdout) as Record<string, unknown>);
     }
@@ -194,8 +194,11 @@ describe("hearsay sim failures", () => {
 
 describe("hearsay sim settings", () => {
   test("derives the fault duration from --fault-ms, the plan or the gossip interval", async () => {
-    expect(await faultEndMs("--loss", "0.1")).toBe(1000);
-    expect(await faultEndMs("--loss", "0.1", "--gossip-ms", "50")).toBe(500);
+    const loss = planFile({ rules: [{ kind: "loss", rate: 0.1 }] });
+    expect(await faultEndMs("--faults", loss)).toBe(1000);
+    expect(await faultEndMs("--faults", loss, "--gossip-ms", "50")).toBe(500);
+    const rare = planFile({ rules: [{ kind: "crash", everyMs: 5000, downMs: 10 }] });
+    expect(await faultEndMs("--faults", rare)).toBe(5000);
     expect(await faultEndMs("--loss", "0.1", "--fault-ms", "70")).toBe(70);
     const plan = {
       rules: [

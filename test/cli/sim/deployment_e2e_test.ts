@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import type { Rule } from "../../../lib/faults/plan.ts";
 import { hearsay } from "../../support/hearsay.ts";
 import { enterTempDirectory, planFile, sim } from "./fixture.ts";
-import { IS_LONG } from "../../support/runs.ts";
+import { cases, IS_LONG } from "../../support/runs.ts";
 
 const VOLATILE_COUNTER = {
   simulator: new URL("../../lab/simulator/deployment/volatile_counter.ts", import.meta.url),
@@ -47,6 +47,47 @@ test("shrinks a failing deployment to the steps that matter and replays it", asy
   expect(replayed.stdout).toContain("trace matches the recording");
 });
 
+const HOST_RULES: Rule[] = [
+  { kind: "crash", everyMs: 1000, downMs: 100 },
+  { kind: "crash-amnesia", everyMs: 1500, downMs: 100 },
+  { kind: "crash-loop", times: 2, downMs: 50, afterMs: 1000 },
+  { kind: "power-cut", everyMs: 1500, downMs: 100 },
+  { kind: "pause", everyMs: 700, forMs: 100 },
+  { kind: "clock-skew", skewMs: 5000, robots: ["r1"] },
+  { kind: "clock-jump", everyMs: 1000, jumpMs: 70_000 },
+  { kind: "clock-drift", rate: 2, robots: ["r2"] },
+  { kind: "clock-freeze", everyMs: 1000, forMs: 500 },
+];
+
+test.each(cases(["chat"], ["mesh", "scores"]))(
+  "%s runs crash, pause and clock rules",
+  async (system) => {
+    const args = ["--system", system, "--robots", "3", "--fault-ms", "4000", "--trace"];
+    const { code, stdout } = await sim([...args, "--faults", planFile({ rules: HOST_RULES })]);
+    for (const effect of [
+      "loses its directory",
+      "power-cut",
+      " pauses",
+      "r1 has a clock skew of 5000 ms",
+    ])
+      expect(stdout).toContain(effect);
+    // Exit code 0 also means that every rule fired.
+    expect(code).toBe(0);
+  },
+);
+
+test("keeps a crash rule that causes a failure, and replays it", async () => {
+  enterTempDirectory();
+  const faults = planFile({ rules: [{ kind: "crash", everyMs: 500, downMs: 10 }] });
+  const args = ["--system", "mesh", "--robots", "1", "--fault-ms", "3000", "--faults", faults];
+  // With this seed, no step of the deployment restarts the node.
+  const found = await sim([...args, "--seed", "4", "--out", "failure.json"], VOLATILE_COUNTER);
+  expect(found.stdout).toContain("1 node, 2 steps, 1 rule: durable");
+  const replayed = await sim(["--replay", "failure.json"], VOLATILE_COUNTER);
+  expect(replayed.stdout).toContain("trace matches the recording");
+  expect(replayed.code).toBe(1);
+});
+
 test("stops at --duration and totals the counters of the finished seeds", async () => {
   enterTempDirectory();
   const args = ["--system", "mesh", "--robots", "40", "--seeds", "1..1000000000", "--jobs", "1"];
@@ -67,7 +108,7 @@ test.each<[string[], Rule[], string]>([
   [["--robots", "201"], [], "the limit is 200"],
   [["--duration", "5"], [], "cannot use --duration without --seeds"],
   [["--trace", "--no-shrink"], [], "cannot use --no-shrink with --trace"],
-  [[], [{ kind: "tick-loss", rate: 1 }], "only partition rules and message rules"],
+  [[], [{ kind: "tick-loss", rate: 1 }], "only partition, crash, pause and clock rules"],
   [[], [{ kind: "loss", rate: 1, carrying: "update" }], 'without "carrying"'],
   [[], [{ kind: "mute", robots: ["r2"] }], "set the cluster size with --robots"],
 ])("rejects the options %j with the rules %j", async (args, rules, message) => {

@@ -2,11 +2,13 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 
+import { cases } from "../../support/runs.ts";
 import { sim, writeTempFile } from "./fixture.ts";
 
 describe.each([
   ["--system scores --robots 2 --fault-ms 1", "no client operation ran"],
   ["--no-heal --loss 1 --fault-ms 500", "1 run did not converge"],
+  ["--robots 1 --loss 0.5", "a requested fault never fired: drop 50% of messages"],
 ])("%s", (flags, reason) => {
   const args = [...flags.split(" "), "--seed", "1"];
 
@@ -15,18 +17,46 @@ describe.each([
     const { code, stdout } = await sim([...args, "--report", page]);
     expect(stdout).toContain(`violations  unknown: ${reason}`);
     expect(readFileSync(page, "utf8")).toContain(`Inconclusive: ${reason}`);
-    expect(code).toBe(1);
+    expect(code).toBe(3);
   });
 
   test("gives the reason at the end of the trace", async () => {
     const { code, stdout } = await sim([...args, "--trace", "--json"]);
     expect(stdout).toContain(`"inconclusive":"${reason}`);
-    expect(code).toBe(1);
+    expect(code).toBe(3);
   });
 });
 
 test("--no-heal exits with code 0 if the run converges", async () => {
   expect(await sim(["--no-heal", "--loss", "0.1", "--fault-ms", "10000"])).toMatchObject({
     code: 0,
+  });
+});
+
+describe("flags such as --loss", () => {
+  const report = async (...flags: string[]) =>
+    JSON.parse((await sim([...flags, "--json"])).stdout) as {
+      rounds: { median: number };
+      faultsEndMs: number | null;
+    };
+
+  test.each(
+    cases(
+      [["--loss", "0.7"]],
+      [
+        ["--corrupt", "0.7"],
+        ["--saturate", "0.7"],
+        ["--delay-ms", "500"],
+      ],
+    ),
+  )("%s %s slows convergence down", async (...flags) => {
+    const [plain, faulty] = [await report(), await report(...flags)];
+    expect(faulty.rounds.median).toBeGreaterThanOrEqual(2 * plain.rounds.median);
+    expect(faulty.faultsEndMs).toBeNull();
+  });
+
+  test("end at --fault-ms, and the summary says so", async () => {
+    const { stdout } = await sim(["--loss", "0.7", "--fault-ms", "1500"]);
+    expect(stdout).toContain("faults end at 1,500 ms");
   });
 });

@@ -9,7 +9,7 @@ describe("hearsay sim usage errors", () => {
     [["--trace", "--seeds", "1..3"], /cannot use --trace with --seeds/],
     [["--report", "a.html", "--seeds", "1..3"], /cannot use --report with --seeds/],
     [["--fault-ms", "10"], /cannot use --fault-ms without faults/],
-    [["--no-heal", "--loss", "0.1"], /cannot use --no-heal without a time limit/],
+    [["--no-heal"], /cannot use --no-heal without faults/],
     [["--duplicate-count", "3"], /without --duplicate/],
     [["--gossip-ms", "60000", "--loss", "0.1"], /virtual time: the limit is 4,294 s/],
     [["--replay", "a", "--robots", "3"], /cannot use --robots with --replay/],

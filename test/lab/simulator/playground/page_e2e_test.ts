@@ -60,10 +60,10 @@ async function runInShell(command: string): Promise<SimReport> {
   const line = command.replace(/^npx hearsay/, '"$NODE" bin/hearsay.mjs');
   const env = { ...process.env, NODE: process.execPath };
   const options = { cwd: ROOT, env };
-  // A run that does not converge exits with code 1.
+  // A run that does not converge exits with code 3.
   const { stdout } = await promisify(execFile)(
     "sh",
-    ["-c", `${line} --json || [ $? = 1 ]`],
+    ["-c", `${line} --json || [ $? = 3 ]`],
     options,
   );
   return JSON.parse(stdout) as SimReport;
