@@ -7,7 +7,7 @@ import { Command, InvalidArgumentError, Option } from "commander";
 import { HISTORY_MODELS } from "../../lab/workbench/history/options.ts";
 import { type Json, parseJson } from "../../lib/json.ts";
 import { jsonOption } from "../shared/shared_options.ts";
-import { numberInRange } from "../shared/values.ts";
+import { integerInRange, numberInRange } from "../shared/values.ts";
 import type { CheckFlags } from "./run.ts";
 
 export function checkCommand(): Command {
@@ -27,6 +27,17 @@ export function checkCommand(): Command {
       "-c, --consistency-models <names>",
       "comma-separated consistency models for list-append and rw-register (default: strict-serializable)",
       appendNames,
+    )
+    .option(
+      "--total-amount <amount>",
+      "sum of all balances of a bank (default: the sum of the first read)",
+      integerInRange(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER),
+    )
+    .option("--allow-negative-balances", "allow a bank to overdraw an account")
+    .option(
+      "--group-size <keys>",
+      "number of keys that each read of long-fork must have (default: any)",
+      integerInRange(1, Number.MAX_SAFE_INTEGER),
     )
     .option("--compat", "give the original checker's verdict, which accepts some violations")
     .addOption(new Option("--strict", "the default").hideHelp())

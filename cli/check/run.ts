@@ -36,6 +36,9 @@ export interface CheckFlags {
   readonly model: string;
   readonly initialValue?: { readonly value: Json };
   readonly consistencyModels?: readonly string[];
+  readonly totalAmount?: number;
+  readonly allowNegativeBalances?: boolean;
+  readonly groupSize?: number;
   readonly compat?: boolean;
   readonly strict?: boolean;
   readonly ignoreFields?: readonly string[];

@@ -18,7 +18,7 @@ import { hasCommitOrder } from "./weak_levels.ts";
 
 /** Search steps for a group of transactions of any size. They take a few seconds. */
 const BASE_STEPS = 20_000_000;
-/** Additional search steps per transaction. Correct histories typically need fewer than 100. */
+/** Additional search steps per transaction. */
 const STEPS_PER_TRANSACTION = 2000;
 /** The cost of preparing one transaction for a check, in search steps. */
 const SETUP_STEPS = 50;
@@ -29,6 +29,7 @@ export function decideModels(
   isList: boolean,
   models: readonly ConsistencyModel[],
   findings: AnomalyFindings,
+  stepsMax: number | undefined,
 ): void {
   const isInvalid = (): boolean => findings.result().valid === false;
   if (isInvalid()) return;
@@ -36,7 +37,7 @@ export function decideModels(
   for (const model of new Set(models)) {
     if (isInvalid()) return;
     const level = LEVELS.get(model);
-    if (level !== undefined) decideModel(table, history, model, level, findings);
+    if (level !== undefined) decideModel(table, history, model, level, findings, stepsMax);
     else {
       findings.add("unsupported-model", () => ({
         sentence: `There is no complete check for ${model}. Only the anomalies that Elle forbids for it were ruled out.`,
@@ -52,11 +53,12 @@ function decideModel(
   model: ConsistencyModel,
   level: IsolationLevel,
   findings: AnomalyFindings,
+  stepsMax: number | undefined,
 ): void {
   const undecided: CommittedHistory[] = [];
   for (const members of independentGroups(history, level)) {
     const group = restrict(history, members);
-    const verdict = decide(group, level, budgetFor(group));
+    const verdict = decide(group, level, { steps: stepsMax ?? defaultSteps(group) });
     if (verdict === "unknown") undecided.push(group);
     if (verdict !== false) continue;
     const core = shrink(group, level);
@@ -72,7 +74,7 @@ function decideModel(
     findings.add("undecided", () => ({
       sentence:
         `No anomaly was found, but ${model} was not established: the search for a commit order of ${transactions.length} ` +
-        `transactions, starting with T${transactions[0]!.id}, reached its step limit. Fewer concurrent writes per key make the search easier.`,
+        `transactions, starting with T${transactions[0]!.id}, reached its step limit. hearsay check --timeout replaces that limit with a time limit.`,
       transactions: [],
     }));
   }
@@ -92,8 +94,8 @@ const VIOLATIONS: Readonly<Record<IsolationLevel["reads"], readonly [string, str
   serial: ["no-serial-order", "each one reads the latest write of every key"],
 };
 
-function budgetFor({ transactions }: CommittedHistory): Budget {
-  return { steps: BASE_STEPS + STEPS_PER_TRANSACTION * transactions.length };
+function defaultSteps({ transactions }: CommittedHistory): number {
+  return BASE_STEPS + STEPS_PER_TRANSACTION * transactions.length;
 }
 
 function decide(history: CommittedHistory, level: IsolationLevel, budget: Budget): Verdict {
@@ -130,7 +132,7 @@ function independentGroups({ transactions }: CommittedHistory, level: IsolationL
  * out, the violation needs every transaction of the result.
  */
 function shrink(history: CommittedHistory, level: IsolationLevel): CommittedHistory {
-  const budget = budgetFor(history);
+  const budget = { steps: defaultSteps(history) };
   let core = history;
   for (let size = core.transactions.length; size > 1;) {
     size = Math.ceil(Math.min(size, core.transactions.length) / 2);

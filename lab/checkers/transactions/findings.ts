@@ -22,6 +22,12 @@ export interface TransactionCheckOptions {
    * @default "compat"
    */
   readonly mode?: CheckMode;
+  /**
+   * Step limit of strict mode's search, for each group of transactions that share keys.
+   *
+   * @default 20,000,000 plus 2,000 per transaction
+   */
+  readonly stepsMax?: number | undefined;
 }
 
 export interface InvolvedTransaction {

@@ -48,7 +48,7 @@ import type { Transactions } from "./transactions.ts";
  */
 export function checkListAppend(
   history: readonly HistoryEvent[],
-  { models = ["strict-serializable"], mode = "compat" }: TransactionCheckOptions = {},
+  { models = ["strict-serializable"], mode = "compat", stepsMax }: TransactionCheckOptions = {},
 ): TransactionsResult {
   const isStrict = mode === "strict";
   if (isStrict) requireWellFormed(history, "append");
@@ -70,7 +70,7 @@ export function checkListAppend(
       find: createReasonFinder(transactions, lookup),
     }),
   );
-  if (isStrict) decideModels(transactions, true, models, findings);
+  if (isStrict) decideModels(transactions, true, models, findings, stepsMax);
   return findings.result();
 }
 

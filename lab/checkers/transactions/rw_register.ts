@@ -49,7 +49,7 @@ import type { Transactions } from "./transactions.ts";
  */
 export function checkRwRegister(
   history: readonly HistoryEvent[],
-  { models = ["strict-serializable"], mode = "compat" }: TransactionCheckOptions = {},
+  { models = ["strict-serializable"], mode = "compat", stepsMax }: TransactionCheckOptions = {},
 ): TransactionsResult {
   const isStrict = mode === "strict";
   if (isStrict) requireWellFormed(history, "w");
@@ -70,7 +70,7 @@ export function checkRwRegister(
       find: createReasonFinder(transactions, precedes),
     }),
   );
-  if (isStrict) decideModels(transactions, false, models, findings);
+  if (isStrict) decideModels(transactions, false, models, findings, stepsMax);
   const result = findings.result();
   return !isStrict && result.valid === "unknown" ? { ...result, valid: false } : result;
 }

@@ -14,7 +14,7 @@ import {
 import { isList, same } from "../json_values.ts";
 import { formatValue } from "./format.ts";
 
-type Step = readonly [f: Json, key: Json, value?: Json];
+type Step = readonly [f: Json, key: Json, value: Json];
 
 /**
  * Checks that every step is well formed, that every completion repeats the steps of its invocation,
@@ -37,8 +37,8 @@ export function requireWellFormed(
     const invoked = stepsOf(argument, writeName, false, invokedAt);
     if (type !== "ok" && (value === null || value === argument)) continue;
     const completed = stepsOf(value, writeName, type === "ok", completedAt);
-    const agrees = ([f, key, given = null]: Step, at: number): boolean => {
-      const [otherF, otherKey, result = null] = completed[at]!;
+    const agrees = ([f, key, given]: Step, at: number): boolean => {
+      const [otherF, otherKey, result] = completed[at]!;
       if (f !== otherF || !same(key, otherKey)) return false;
       if (given === null || same(given, result)) return true;
       // Only an `ok` event reports results, and an empty list may be reported as null.
@@ -51,7 +51,13 @@ export function requireWellFormed(
   }
 }
 
-function stepsOf(value: Json, writeName: string, needsResults: boolean, at: number): Step[] {
+/**
+ * Returns the steps of the transaction at event `at`. Unless `needsResults` is set, a read may omit
+ * its value.
+ *
+ * @throws InvalidHistoryError if a step is malformed.
+ */
+export function stepsOf(value: Json, writeName: string, needsResults: boolean, at: number): Step[] {
   const invalid = (problem: string, given: Json): InvalidHistoryError =>
     new InvalidHistoryError(at, `${problem}, got ${formatValue(given)}`);
   if (!isList(value)) throw invalid("a transaction must be an array of micro-operations", value);

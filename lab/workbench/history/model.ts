@@ -14,6 +14,9 @@ export interface ModelSettings {
   readonly hasTimeout: boolean;
   readonly initialValue: Json;
   readonly consistencyModels: readonly ConsistencyModel[];
+  readonly totalAmount: number | undefined;
+  readonly allowNegativeBalances: boolean;
+  readonly groupSize: number | undefined;
 }
 
 export type ModelResult = Pick<WorkloadResult, "valid" | "problems">;
@@ -22,7 +25,13 @@ export interface HistoryModel {
   /** Supported values of `f`. If omitted, any name is allowed. */
   readonly operations?: readonly string[];
   /** Options that affect this model. All others are rejected. */
-  readonly options: readonly ("initialValue" | "consistencyModels")[];
+  readonly options: readonly (
+    | "initialValue"
+    | "consistencyModels"
+    | "totalAmount"
+    | "allowNegativeBalances"
+    | "groupSize"
+  )[];
   /**
    * Whether a history may consist of independent objects. If it does, every event that `check`
    * receives has a `key` field, and `[key, value]` tuples have been taken apart.

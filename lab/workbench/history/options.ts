@@ -13,6 +13,7 @@ import {
   isCheckable,
   modelNamed,
 } from "../../checkers/transactions/models.ts";
+import { BANK } from "./bank_model.ts";
 import {
   CAS_REGISTER,
   KEY_VALUE,
@@ -22,6 +23,7 @@ import {
   REGISTER,
   userDefined,
 } from "./linearizable_models.ts";
+import { LONG_FORK } from "./long_fork_model.ts";
 import type { HistoryModel, ModelSettings } from "./model.ts";
 import {
   COUNTER,
@@ -47,6 +49,8 @@ export type ModelName =
   | "list-append"
   | "rw-register"
   | "set"
+  | "bank"
+  | "long-fork"
   | "set-full"
   | "g-set"
   | "counter"
@@ -64,6 +68,12 @@ export interface CheckOptions<State = unknown> {
   readonly initialValue?: Json;
   /** Elle's consistency models, for `list-append` and `rw-register`. @default ["strict-serializable"] */
   readonly consistencyModels?: readonly string[];
+  /** The sum of all balances of a `bank`. @default the sum of the first read */
+  readonly totalAmount?: number;
+  /** Whether a `bank` may overdraw an account. @default false */
+  readonly allowNegativeBalances?: boolean;
+  /** The number of keys that each read of `long-fork` must have. @default any number */
+  readonly groupSize?: number;
   /**
    * Whether to return the verdict of the original checker (Knossos, Elle, Jepsen or Maelstrom),
    * which accepts some violations. What strict mode finds is then only a warning.
@@ -89,6 +99,8 @@ export const HISTORY_MODELS: Readonly<Record<ModelName, HistoryModel>> = {
   "list-append": LIST_APPEND,
   "rw-register": RW_REGISTER,
   set: SET,
+  bank: BANK,
+  "long-fork": LONG_FORK,
   "set-full": SET_FULL,
   "g-set": G_SET,
   counter: COUNTER,
@@ -137,6 +149,17 @@ export function resolveOptions(
     throw new InvalidValueError(`ignoreFields must be an array, got ${quote(ignoreFields)}`);
   if (timeoutMs !== undefined && !(timeoutMs > 0 && timeoutMs <= TIMEOUT_MS_MAX))
     throw new InvalidValueError("the timeout must be positive and less than 24 days");
+  const { totalAmount, allowNegativeBalances = false, groupSize } = options;
+  if (totalAmount !== undefined && !Number.isSafeInteger(totalAmount))
+    throw new InvalidValueError(
+      `${label("totalAmount")} must be an integer, got ${quote(totalAmount)}`,
+    );
+  if (typeof allowNegativeBalances !== "boolean")
+    throw new InvalidValueError("allowNegativeBalances must be true or false");
+  if (groupSize !== undefined && !(Number.isSafeInteger(groupSize) && groupSize > 0))
+    throw new InvalidValueError(
+      `${label("groupSize")} must be a positive integer, got ${quote(groupSize)}`,
+    );
   const mode = compat === true || strict === false ? "compat" : "strict";
   return {
     model,
@@ -145,6 +168,9 @@ export function resolveOptions(
       hasTimeout: timeoutMs !== undefined,
       initialValue,
       consistencyModels: consistencyModels.map((each) => checkableModel(each, mode)),
+      totalAmount,
+      allowNegativeBalances,
+      groupSize,
     },
   };
 }

@@ -16,8 +16,9 @@ export const RW_REGISTER: HistoryModel = transactionModel(checkRwRegister);
 function transactionModel(check: typeof checkListAppend): HistoryModel {
   return {
     options: ["consistencyModels"],
-    check(history, { mode, consistencyModels: models }) {
-      const { valid, problems } = toWorkloadResult(check(history, { mode, models }));
+    check(history, { mode, consistencyModels: models, hasTimeout }) {
+      const stepsMax = hasTimeout ? Infinity : undefined;
+      const { valid, problems } = toWorkloadResult(check(history, { mode, models, stepsMax }));
       // Maelstrom turns Elle's `unknown` into a failure, although no anomaly was found.
       const isInconclusive =
         valid === false && problems.every(({ anomaly }) => INCONCLUSIVE.has(anomaly));

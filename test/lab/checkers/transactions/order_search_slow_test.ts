@@ -10,7 +10,9 @@ import { casRegister } from "../../../../lab/checkers/register_model.ts";
 import { checkRwRegister } from "../../../../lab/checkers/transactions/rw_register.ts";
 import { loadCases } from "./oracle.ts";
 import { hasSerialOrder } from "./serial_order.ts";
-import { seededRandom } from "../../../../lib/random.ts";
+import { runs } from "../../../support/runs.ts";
+import { concurrently, type Micro } from "./histories.ts";
+import { randomBelow, seededRandom } from "../../../../lib/random.ts";
 import type { Random } from "../../../../lib/random.ts";
 
 /** Generates a concurrent single-register history with occasional stale reads. */
@@ -84,4 +86,77 @@ it("strict mode agrees with a brute-force search on all recorded histories", () 
     if (valid !== hasSerialOrder(history)) wrong.push(id);
   }
   expect(wrong).toEqual([]);
+});
+
+/**
+ * Generates concurrent transactions in which each key has two writes and one read of each. A hidden
+ * serial order explains all keys but the first `conflictCount`. The history does not reveal that
+ * order, so the search has to guess and backtrack.
+ */
+function tangle(
+  random: Random,
+  count: number,
+  keyCount: number,
+  conflictCount = 0,
+): HistoryEvent[] {
+  const transactions = Array.from({ length: count }, () => ({
+    at: random(),
+    steps: [] as Micro[],
+  }));
+  for (let key = 0; key < keyCount; key++) {
+    const drawn = new Set<number>();
+    while (drawn.size < 4) drawn.add(randomBelow(random, count));
+    const [a, b, c, d] = [...drawn].toSorted((x, y) => x - y);
+    for (const [at, t] of (key < conflictCount ? [a, c, b, d] : [a, b, c, d]).entries())
+      transactions[t!]!.steps.push([at % 2 === 0 ? "w" : "r", `k${key}`, at >> 1]);
+  }
+  return concurrently(transactions.toSorted((a, b) => a.at - b.at).map(({ steps }) => steps));
+}
+
+describe("histories that require backtracking", () => {
+  const options = { mode: "strict", models: ["serializable"] } as const;
+
+  it("agrees with a search over database states", () => {
+    const random = seededRandom("small");
+    const count = runs(200, 5000);
+    let validCount = 0;
+    for (let run = 0; run < count; run++) {
+      const history = tangle(random, 10, 6, 1);
+      const expected = hasSerialOrder(history);
+      validCount += Number(expected);
+      expect(checkRwRegister(history, options).valid, `history ${run}`).toBe(expected);
+    }
+    expect(Math.min(validCount, count - validCount)).toBeGreaterThan(count / 4);
+  });
+
+  it.each(["serializable", "snapshot-isolation"] as const)("finds a hidden %s order", (level) => {
+    const random = seededRandom(level);
+    for (let run = 0; run < runs(15, 300); run++) {
+      const { valid } = checkRwRegister(tangle(random, 200, 200), { ...options, models: [level] });
+      expect(valid, `history ${run}`).toBe(true);
+    }
+  });
+
+  it("is undecided at the step limit, unless an independent group has a violation", () => {
+    const difficult = tangle(seededRandom("limit"), 200, 200);
+    const limited = { ...options, stepsMax: 100 };
+    const { valid, anomalies } = checkRwRegister(difficult, limited);
+    expect(valid).toBe("unknown");
+    expect(anomalies["undecided"]![0]!.sentence).toContain("serializable was not established");
+    const readSkew = concurrently([
+      [
+        ["w", "x", 1],
+        ["w", "y", 1],
+      ],
+      [
+        ["w", "x", 2],
+        ["w", "y", 2],
+      ],
+      [
+        ["r", "x", 1],
+        ["r", "y", 2],
+      ],
+    ]);
+    expect(checkRwRegister([...difficult, ...readSkew], limited).valid).toBe(false);
+  });
 });
