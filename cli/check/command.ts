@@ -6,6 +6,8 @@
 import { Command, InvalidArgumentError, Option } from "commander";
 import { HISTORY_MODELS } from "../../lab/workbench/history/options.ts";
 import { type Json, parseJson } from "../../lib/json.ts";
+import { ownCommand } from "../../lib/platform/own_command.ts";
+import { shellQuote } from "../../ui/terminal/printable.ts";
 import { jsonOption } from "../shared/shared_options.ts";
 import { integerInRange, numberInRange } from "../shared/values.ts";
 import type { CheckFlags } from "./run.ts";
@@ -65,9 +67,10 @@ Examples:
 Formats: EDN, JSON, JSONL, history.txt and jepsen.log, optionally with gzip.
 Exit codes: 0 all valid, 1 any invalid, 2 unusable input, 3 inconclusive.`,
     )
-    .action(async (files: string[], flags: CheckFlags) => {
+    .action(async (files: string[], flags: CheckFlags, { parent }: Command) => {
       const { checkFiles } = await import("./run.ts");
-      process.exitCode = await checkFiles(files, flags);
+      const command = [ownCommand(), ...(parent?.args ?? []).map(shellQuote)].join(" ");
+      process.exitCode = await checkFiles(files, flags, command);
     });
 }
 

@@ -55,10 +55,15 @@ interface FileSummary {
   readonly error?: string;
 }
 
-/** Checks every file, even if some are malformed, and returns the exit code. */
+/**
+ * Checks every file, even if some are malformed, and returns the exit code.
+ *
+ * @param command The command line, for the report.
+ */
 export async function checkFiles(
   files: readonly string[],
   { json = false, report, ...flags }: CheckFlags,
+  command: string,
 ): Promise<number> {
   const options = await toOptions(flags);
   if (files.indexOf("-") !== files.lastIndexOf("-"))
@@ -66,20 +71,35 @@ export async function checkFiles(
   if (report !== undefined && files.some((file) => resolve(file) === resolve(report)))
     throw new UserError(`--report would overwrite the history ${report}`, 2);
   const summaries: FileSummary[] = [];
-  const sections: Html[] = [];
+  const sections: { valid: Verdict; html: Html }[] = [];
   for (const file of files) {
     const result = await checkFile(file, options);
     if ("error" in result) process.stderr.write(`hearsay: ${printable(result.error)}\n`);
     else if (!json) process.stdout.write(formatFile(result));
     summaries.push(summarize(result));
-    if (report !== undefined) sections.push(renderFile(result));
+    if (report !== undefined)
+      sections.push({ valid: summaries.at(-1)!.valid, html: renderFile(result) });
   }
   const valid = worst(summaries.map((summary) => summary.valid));
   const totals = formatTotals(flags, summaries);
   const { model, compat = false } = flags;
   const output = { valid, ...options, model, compat, files: summaries };
   process.stdout.write(`${json ? stringifyJson(output) : totals}\n`);
-  if (report !== undefined) await writeReport(report, renderReport(totals, sections));
+  if (report !== undefined) {
+    // Failures come first, so that the page opens with them.
+    const ordered = sections.toSorted(
+      (a, b) => Number(a.valid !== false) - Number(b.valid !== false),
+    );
+    await writeReport(
+      report,
+      renderReport(
+        totals,
+        command,
+        ordered.map(({ html }) => html),
+      ),
+    );
+    if (!json) process.stdout.write(`report: ${printable(report)}\n`);
+  }
   const isUnusable = valid !== false && summaries.some(({ error }) => error !== undefined);
   return isUnusable ? 2 : exitCodeOf(valid);
 }

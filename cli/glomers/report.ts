@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { reportPath } from "../../lab/workbench/report/failure_summary.ts";
 import {
   type SeedResult,
   type ChallengeResult,
@@ -181,7 +182,7 @@ function failureLines(result: ChallengeResult, flags: SeededFlags): string[] {
   const what = problem === undefined ? "" : clip(problem.what, PROBLEM_COLUMNS);
   const lines = [`${row.id}, seed ${seed}: ${problem?.anomaly ?? "unknown"}: ${what}`];
   lines.push(`  rerun: ${rerunCommand(flags, row, seed)}`);
-  if (directory !== undefined) lines.push(`  files: ${directory}`);
+  if (directory !== undefined) lines.push(`  report: ${reportPath(directory)}`);
   return lines;
 }
 

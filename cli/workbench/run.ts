@@ -22,6 +22,8 @@ import { shrink, type ShrunkCase } from "../../lab/workbench/run/shrink_case.ts"
 import { testInVirtualTime } from "../../lab/workbench/run/run_test.ts";
 import { UNTESTED } from "../../lab/workbench/report/coverage.ts";
 import { failureReport } from "../../lab/workbench/report/failure_report.ts";
+import { reportPath } from "../../lab/workbench/report/failure_summary.ts";
+import type { SmallestCase } from "../../lab/workbench/page/sections.ts";
 import type { MessageLookup } from "../../lab/workbench/report/failure_lines.ts";
 import { Interruption } from "../shared/signals.ts";
 import { printable, shellQuote } from "../../ui/terminal/printable.ts";
@@ -84,10 +86,15 @@ class TestCommand {
 
   /** Runs one test and prints a full report. */
   async #runSingle(target: Target, plan: TestPlan): Promise<Verdict> {
+    let shrunk: ShrunkWithMessages | undefined;
+    const findSmallest = async (run: SingleRunResult): Promise<SmallestCase | undefined> => {
+      shrunk = await this.#shrink(target, run);
+      return shrunk && describeSmallest(shrunk, run.directory, false);
+    };
     const completed = await this.#runWithProgress(target, plan, (options) =>
-      this.#runAndSave(options),
+      this.#runAndSave(options, { findSmallest }),
     );
-    const shrunk = await this.#shrink(target, completed);
+    if (completed.directory === undefined) await findSmallest(completed);
     this.#print(completed, shrunk);
     return completed.tested.outcome.valid;
   }
@@ -97,7 +104,7 @@ class TestCommand {
     const { plan, script, module, trace } = replayed;
     const target = await resolveTarget({ module });
     const completed = await this.#runWithProgress(target, plan, (options) =>
-      this.#runAndSave({ ...options, script }),
+      this.#runAndSave({ ...options, script }, { command: replayCommand(file) }),
     );
     this.#progress.close();
     if (completed.tested.trace !== trace)
@@ -140,10 +147,16 @@ class TestCommand {
     return verdict;
   }
 
-  #runAndSave(options: SingleRunOptions): Promise<SingleRunResult> {
+  #runAndSave(
+    options: SingleRunOptions,
+    {
+      command = commandOf(options.plan, programFlag(this.#flags)),
+      findSmallest,
+    }: { command?: string; findSmallest?: Parameters<typeof runAndSave>[3] } = {},
+  ): Promise<SingleRunResult> {
     const { store } = this.#flags;
     if (store === false) return runWithoutSaving(options);
-    return runAndSave(options, store, commandOf(options.plan, programFlag(this.#flags)));
+    return runAndSave(options, store, command, findSmallest);
   }
 
   #runWithProgress(
@@ -205,13 +218,24 @@ class TestCommand {
     const { tested, directory } = completed;
     if (this.#flags.json === true) {
       const { outcome, trace } = tested;
-      const result = { ...(outcome.results as object), trace, directory: directory ?? null };
+      const report = directory === undefined ? null : reportPath(directory);
+      const result = {
+        ...(outcome.results as object),
+        trace,
+        directory: directory ?? null,
+        report,
+      };
       process.stdout.write(`${stringifyJson(result)}\n`);
       return;
     }
     const color = hasColor(process.stdout, process.env);
     process.stdout.write(failureReport(tested.outcome, { ...completed, color }));
-    if (shrunk !== undefined) process.stdout.write(shrunkText(shrunk, directory, color));
+    if (shrunk === undefined) return;
+    const { summary, reportText, command } = describeSmallest(shrunk, directory, color);
+    const heading = `Smallest failing test (${pluralize(shrunk.attempts, "trial")}): ${summary}`;
+    process.stdout.write(`\n${heading}\n${reportText}`);
+    if (directory !== undefined)
+      process.stdout.write(`  replay: ${command}\n  report: ${reportPath(directory)}\n`);
   }
 
   #show(progress: { done: number; total: number; noun: string; note?: string }): void {
@@ -274,19 +298,22 @@ function programFlag({ bin, module }: TestFlags): string {
   return module === undefined ? `--bin ${shellQuote(bin ?? "")}` : `--module ${shellQuote(module)}`;
 }
 
-function shrunkText(
-  { case: smallest, tested, attempts, messages }: ShrunkWithMessages,
+function describeSmallest(
+  { case: smallest, tested: { outcome }, messages }: ShrunkWithMessages,
   directory: string | undefined,
   color: boolean,
-): string {
+): SmallestCase {
   const { operations, faultEvents } = smallest.script;
   const { rules } = smallest.plan.faults;
   const faults = `${pluralize(rules.length, "fault rule")} and ${pluralize(faultEvents.length, "nemesis event")}`;
-  const parts = `${pluralize(operations.length, "operation")}, ${faults}`;
-  const head = `\nSmallest failing test (${pluralize(attempts, "trial")}): ${parts}\n`;
-  const replayHint =
-    directory === undefined
-      ? ""
-      : `  replay: ${ownCommand()} test --replay ${shellQuote(`${directory}/case.json`)}\n`;
-  return head + failureReport(tested.outcome, { messages, color }) + replayHint;
+  return {
+    outcome,
+    summary: `${pluralize(operations.length, "operation")}, ${faults}`,
+    reportText: failureReport(outcome, { messages, color }),
+    command: replayCommand(`${directory}/case.json`),
+  };
+}
+
+function replayCommand(file: string): string {
+  return `${ownCommand()} test --replay ${shellQuote(file)}`;
 }

@@ -21,6 +21,7 @@ import {
   readMessages,
 } from "../../lab/workbench/record/message_log.ts";
 import { renderPage } from "../../lab/workbench/page/page.ts";
+import type { SmallestCase } from "../../lab/workbench/page/sections.ts";
 import type { TestPlan } from "../../lab/workbench/plan.ts";
 import type { RunRecord } from "../../lab/workbench/record/record.ts";
 import type { TestResult } from "../../lab/workbench/run/run_test.ts";
@@ -88,11 +89,13 @@ export async function withProgress(
  * Runs a test and saves its artifacts in a new directory under `store`.
  *
  * @param command Command line that reproduces the run.
+ * @param findSmallest Shrinks a failure, so that the page can open with the result.
  */
 export async function runAndSave(
   options: SingleRunOptions,
   store: string,
   command: string,
+  findSmallest?: (completed: SingleRunResult) => Promise<SmallestCase | undefined>,
 ): Promise<SingleRunResult> {
   const stored = await openStore(store, options.plan, new Date());
   const logDirectory = join(stored.path, "node-logs");
@@ -127,6 +130,7 @@ export async function runAndSave(
     reportText: failureReport(outcome, { messages, directory }),
     messages: readMessages(readChunks(messagesFile)),
     command,
+    smallest: await findSmallest?.({ tested, directory }),
   });
   await stored.write("results.html", page);
   return { tested, directory, messages };

@@ -9,6 +9,7 @@ import { stringifyJson } from "../../lib/json.ts";
 import { type Verdict, worst } from "../../lab/checkers/history.ts";
 import { messagesPerOperation } from "../../lab/workbench/record/net_tally.ts";
 import type { TestOutcome } from "../../lab/workbench/record/record.ts";
+import { reportPath } from "../../lab/workbench/report/failure_summary.ts";
 import type { SingleRunResult } from "./single_run.ts";
 import { table } from "../../ui/terminal/table.ts";
 
@@ -99,7 +100,7 @@ function failures(rows: readonly SweepRow[]): string[] {
   const lines = failed
     .slice(0, LISTED_FAILURES_MAX)
     .map(({ seed, valid, anomaly = "", what = "", directory }) => {
-      const where = directory === undefined ? "" : ` (${directory})`;
+      const where = directory === undefined ? "" : ` (${reportPath(directory)})`;
       return `  seed ${seed}: ${valid === false ? "invalid" : "unknown"}, ${anomaly}: ${what}${where}`;
     });
   const more = failed.length - LISTED_FAILURES_MAX;

@@ -18,6 +18,7 @@
  * @module
  */
 export { InvalidTypeError, InvalidValueError } from "../../lib/errors.ts";
+export type { ReportedOperation, ValidPrefix } from "../checkers/linearizability/report.ts";
 export type { Model, ModelOperation } from "../checkers/linearizability/user_model.ts";
 export {
   type Anomaly,

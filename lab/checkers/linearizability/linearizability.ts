@@ -20,7 +20,7 @@ import { type Machine } from "./machine.ts";
 import { RegisterMachine, type SequentialModel } from "./model.ts";
 import { formatOperation, type Nonlinearizable, reportOperation, buildReport } from "./report.ts";
 import { ENDS_MAX, Search, type SearchLimits, type SearchResult } from "./search.ts";
-import { StateMachine, type StateModel } from "./state_machine.ts";
+import { GeneralMachine, type StateModel } from "./general_machine.ts";
 import type { TimedAction } from "./window.ts";
 
 /**
@@ -264,12 +264,12 @@ class KeyCheck {
 }
 
 function translate(all: readonly Operation[], model: SequentialModel | StateModel): Translation {
-  const machine = "transition" in model ? new RegisterMachine(model) : new StateMachine(model);
+  const machine = "transition" in model ? new RegisterMachine(model) : new GeneralMachine(model);
   const operations: Operation[] = [];
   const actions: TimedAction[] = [];
   for (const operation of all) {
     const action =
-      machine instanceof StateMachine
+      machine instanceof GeneralMachine
         ? machine.actionOf(operation)
         : registerAction(machine, operation);
     if (action === undefined) continue;

@@ -11,7 +11,7 @@
  */
 import { type CheckMode, errorNameOf, type Json, type Operation } from "../history.ts";
 import { canonical, same } from "../json_values.ts";
-import { ILLEGAL, query, type Solution, type StateModel } from "./state_machine.ts";
+import { ILLEGAL, query, type Solution, type StateModel } from "./general_machine.ts";
 
 /** A FIFO queue with `enqueue` and `dequeue`. A dequeue returns null if the queue is empty. */
 export function fifoQueue(mode: CheckMode): StateModel<readonly Json[]> {

@@ -6,7 +6,7 @@
  */
 import { stringifyJson } from "../../../lib/json.ts";
 import { errorNameOf, type Json, type Operation, type ProcessId } from "../history.ts";
-import { canonical } from "../json_values.ts";
+import { canonical, isList } from "../json_values.ts";
 import { enablingActions } from "./feasibility.ts";
 import { IMPOSSIBLE, type Machine } from "./machine.ts";
 import { ANY, RegisterMachine } from "./model.ts";
@@ -32,21 +32,18 @@ export interface PossibleState {
   readonly leftBy: ReportedOperation | null;
 }
 
-/**
- * The end of the longest valid linearization of one key. Operations are identified by the history
- * index of their invocation.
- */
+/** The end of the longest valid linearization of one key. */
 export interface ValidPrefix {
   /** The operation that cannot follow the prefix. */
-  readonly offending: number;
+  readonly offending: ReportedOperation;
   /** Number of linearized operations that precede `steps`. */
   readonly omittedCount: number;
   /** The state before the first of `steps`. */
   readonly initialState: Json;
   /** Up to 100 operations in linearization order, each with the state after it. */
-  readonly steps: readonly { readonly event: number; readonly state: Json }[];
-  /** Operations outside the prefix that were invoked before the offending one completed. */
-  readonly pending: readonly number[];
+  readonly steps: readonly (ReportedOperation & { readonly state: Json })[];
+  /** Up to 16 operations outside the prefix that are in progress when the offending one completes. */
+  readonly pending: readonly ReportedOperation[];
 }
 
 export interface Nonlinearizable {
@@ -73,14 +70,15 @@ export interface Nonlinearizable {
   readonly explanation: string;
 }
 
-/** Maximum length of each list of operations in a {@linkcode ValidPrefix}. */
-const LISTED_MAX = 100;
+/** Maximum lengths of the lists in a {@linkcode ValidPrefix}. */
+const STEPS_MAX = 100;
+const PENDING_MAX = 16;
 
 /** Maximum length of a value or state in an explanation. */
 const QUOTED_LENGTH_MAX = 80;
 
 /** Where a history stops being linearizable. Operations are identified by their index. */
-export interface Violation {
+export interface ViolationSite {
   /** The operation that cannot be linearized. */
   readonly front: number;
   /** Valid prefixes that end in different states, the longest first. */
@@ -94,7 +92,7 @@ export function buildReport(
   machine: Machine,
   operations: readonly Operation[],
   actions: readonly TimedAction[],
-  { front, orders, isExhaustive }: Violation,
+  { front, orders, isExhaustive }: ViolationSite,
 ): Nonlinearizable {
   const reportAt = (index: number) => reportOperation(operations[index]!);
   const { completedAt } = actions[front]!;
@@ -127,7 +125,7 @@ export function buildReport(
     states,
     fitsAfter: before === undefined ? null : reportAt(before),
     fitsAfterLater: after === undefined ? null : reportAt(after),
-    prefix: validPrefix(machine, actions, orders[0]!, front),
+    prefix: validPrefix(machine, operations, actions, orders[0]!, front),
   };
   if (!(machine instanceof RegisterMachine))
     return { ...details, explanation: summarize(details, isExhaustive, "after") };
@@ -141,47 +139,44 @@ export function buildReport(
 /** Replays a linearization to recover the state after each of its last operations. */
 function validPrefix(
   machine: Machine,
+  operations: readonly Operation[],
   actions: readonly TimedAction[],
   order: readonly number[],
   front: number,
 ): ValidPrefix {
   const states = machine.replay(
     order.map((index) => actions[index]!.action),
-    LISTED_MAX + 1,
+    STEPS_MAX + 1,
   );
-  const omittedCount = Math.max(0, order.length - LISTED_MAX);
+  const omittedCount = Math.max(0, order.length - STEPS_MAX);
   const linearized = new Set([...order, front]);
-  const { invokedAt: offending, completedAt: endAt } = actions[front]!;
-  const pending = actions.filter(
-    ({ action, invokedAt, completedAt }, index) =>
-      invokedAt < endAt &&
-      !linearized.has(index) &&
-      (completedAt !== Infinity || machine.effectOf(action) !== "none"),
-  );
+  const pending = operations.filter((_, index) => {
+    const { action, invokedAt, completedAt } = actions[index]!;
+    const canMatter = completedAt !== Infinity || machine.effectOf(action) !== "none";
+    return invokedAt < actions[front]!.completedAt && !linearized.has(index) && canMatter;
+  });
   return {
-    offending,
+    offending: reportOperation(operations[front]!),
     omittedCount,
     initialState: states[0]!,
     steps: order.slice(omittedCount).map((index, position) => ({
-      event: actions[index]!.invokedAt,
+      ...reportOperation(operations[index]!),
       state: states[position + 1]!,
     })),
-    pending: pending.slice(-LISTED_MAX).map(({ invokedAt }) => invokedAt),
+    pending: pending.slice(-PENDING_MAX).map(reportOperation),
   };
 }
 
 export function reportOperation(operation: Operation): ReportedOperation {
-  const { process, f, type, invokedAt } = operation;
+  const { process: client, f, type, invokedAt } = operation;
   const value = type === "ok" ? operation.value : operation.argument;
   const completedAt = type === "info" ? null : operation.completedAt;
-  return { process, f, value, text: describeOperation(operation), invokedAt, completedAt };
+  return { process: client, f, value, text: describeOperation(operation), invokedAt, completedAt };
 }
 
 /** Describes an operation as `write 1`, `read 1`, `add 1 -> 3` or `cas [1,2] -> timeout`. */
-export function describeOperation(
-  { f, type, argument, value, error }: Operation,
-  format: (value: Json) => string = formatValue,
-): string {
+function describeOperation({ f, type, argument, value, error }: Operation): string {
+  const format = f === "txn" ? formatSteps : formatValue;
   const [input, output] = [toJson(argument), toJson(value)];
   const call = input === null ? f : `${f} ${format(input)}`;
   if (type === "fail") return `${call} -> ${errorNameOf(error) ?? "failed"}`;
@@ -190,6 +185,15 @@ export function describeOperation(
   return output === null || canonical(input) === canonical(output)
     ? call
     : `${call} -> ${format(output)}`;
+}
+
+/** Formats the steps of a transaction as `read x 1, write y 2`. */
+function formatSteps(steps: Json): string {
+  if (!isList(steps) || !steps.every(isList)) return formatValue(steps);
+  const parts = steps.map((step) =>
+    step.map((part, at) => (at < 2 && typeof part === "string" ? part : formatValue(part))),
+  );
+  return parts.map((step) => step.join(" ")).join(", ");
 }
 
 /** Formats a value as JSON. A long one keeps both ends, because states often differ in their last part. */
@@ -201,7 +205,7 @@ export function formatValue(value: Json, lengthMax: number = QUOTED_LENGTH_MAX):
 }
 
 /** Formats an operation, such as `process 3's read 5 (events 40 to 42)`. */
-export function formatOperation(operation: ReportedOperation): string {
+export function formatOperation(operation: Omit<ReportedOperation, "f" | "value">): string {
   const { text, invokedAt, completedAt } = operation;
   const events =
     completedAt === null

@@ -6,7 +6,7 @@
  */
 import { type CheckMode, errorNameOf, type Json, type Operation } from "../history.ts";
 import { canonical, identityOf, isList, isRecord, same } from "../json_values.ts";
-import { ILLEGAL, query, type StateModel } from "./state_machine.ts";
+import { ILLEGAL, query, type StateModel } from "./general_machine.ts";
 
 /**
  * One key of a store of strings with `get`, `put` and `append`, as in MIT's 6.5840 labs and

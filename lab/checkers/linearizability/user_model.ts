@@ -7,7 +7,7 @@
 import { InvalidTypeError, InvalidValueError } from "../../../lib/errors.ts";
 import type { Json, Operation } from "../history.ts";
 import { copyOf, fingerprint, toJson, typeName } from "./plain_data.ts";
-import { ILLEGAL, type StateModel } from "./state_machine.ts";
+import { ILLEGAL, type StateModel } from "./general_machine.ts";
 
 /** An operation as passed to a model. */
 export interface ModelOperation<Input = Json, Output = Json> {

@@ -8,15 +8,12 @@ import {
   descriptionLines,
   diagramEntry,
   firstOfEach,
-  formatResult,
+  listOperations,
   operationsAt,
   summarizeRemaining,
 } from "../report/anomaly_text.ts";
 import { DIAGRAM_COLUMNS, drawDiagram } from "../report/failure_picture.ts";
 import type { Anomaly } from "../workload.ts";
-
-/** Maximum number of operations listed per anomaly, which is as many as the diagram draws. */
-const LISTED_MAX = 12;
 
 /**
  * Describes the first anomaly of each type, with a diagram and a list of its operations.
@@ -38,23 +35,4 @@ export function explainAnomalies(
   });
   const others = summarizeRemaining(anomalies, shown);
   return others === undefined ? text : [...text, `  also found: ${others}`];
-}
-
-/** Lists an anomaly's operations, each with the position of its invocation. */
-export function listOperations(
-  anomaly: Anomaly,
-  operations: readonly Operation[],
-  lines?: readonly number[],
-): string[] {
-  return operationsAt(anomaly, operations)
-    .slice(0, LISTED_MAX)
-    .map((operation) => {
-      const { process, f, type, value, invokedAt } = operation;
-      const line = lines === undefined ? "" : `line ${lines[invokedAt]}, `;
-      const label =
-        f === "read" && type === "ok"
-          ? `read ${formatResult(value, anomaly.value)}`
-          : diagramEntry(operation, operations).text;
-      return `${line}event ${invokedAt}, process ${process}: ${label}`;
-    });
 }

@@ -3,24 +3,16 @@
  *
  * @module
  */
-import { readFileSync } from "node:fs";
 import { pluralize } from "../../../lib/format.ts";
 import { printable } from "../../../ui/terminal/printable.ts";
 import { type Html, html } from "../../../ui/web/html.ts";
 import { renderDocument } from "../../../ui/web/page.ts";
-import { type Operation, operationsOf } from "../../checkers/history.ts";
-import {
-  descriptionLines,
-  firstOfEach,
-  formatVerdict,
-  operationsAt,
-  summarizeRemaining,
-} from "../report/anomaly_text.ts";
-import type { Anomaly } from "../workload.ts";
+import { operationsOf } from "../../checkers/history.ts";
+import { REPORT_STYLE, renderAnomalies, renderVerdict } from "../page/anomaly_list.ts";
+import { formatVerdict } from "../report/anomaly_text.ts";
 import type { HistoryVerdict } from "./check_history.ts";
-import { explainAnomalies, listOperations } from "./explanation.ts";
+import { explainAnomalies } from "./explanation.ts";
 import type { HistoryFile } from "./history_file.ts";
-import { renderTimeline } from "./timeline.ts";
 
 export interface CheckedFile extends HistoryFile {
   readonly file: string;
@@ -32,9 +24,6 @@ export interface RejectedFile {
   readonly file: string;
   readonly error: string;
 }
-
-/** Number of operations in a context timeline. More would be too wide to read. */
-const CONTEXT_OPERATIONS = 40;
 
 /** Returns a file's verdict and explanation as newline-terminated lines. */
 export function formatFile({ file, verdict, history, lines }: CheckedFile): string {
@@ -48,60 +37,35 @@ export function formatFile({ file, verdict, history, lines }: CheckedFile): stri
     .join("");
 }
 
-/** Renders the page from sections created by {@linkcode renderFile}. */
-export function renderReport(title: string, sections: readonly Html[]): string {
+/**
+ * Renders the page from sections created by {@linkcode renderFile}.
+ *
+ * @param command The command line that repeats the check.
+ */
+export function renderReport(title: string, command: string, sections: readonly Html[]): string {
   return renderDocument({
     title,
-    style: readFileSync(new URL("style.css", import.meta.url), "utf8"),
+    style: REPORT_STYLE,
     script: "",
     data: [],
     main: html`<main>
       <h1>${title}</h1>
-      <p class="hint">
-        Timelines have one row per process and scroll sideways. They show order, not duration: bars
-        overlap if the operations were concurrent. A dashed bar has an unknown outcome.
-      </p>
       ${sections}
+      <h2>Repeat this check</h2>
+      <pre tabindex="0">${command}</pre>
     </main>`,
   });
 }
 
-/** Renders a file's verdict and the first anomaly of each type. */
+/** Renders a file's verdict and its anomalies. */
 export function renderFile(result: CheckedFile | RejectedFile): Html {
   if ("error" in result)
-    return html`<h2 class="failed">ERROR ${result.file}</h2>
+    return html`${renderVerdict("error", result.file)}
       <p>${result.error}</p>`;
-  const { valid, anomalies, warnings } = result.verdict;
-  const operations = operationsOf(result.history);
-  const shown = firstOfEach(anomalies);
-  const others = summarizeRemaining(anomalies, shown);
-  return html`<h2 class="${valid === false && "failed"}">${formatVerdict(valid)} ${result.file}</h2>
-    ${warnings.map((warning) => html`<p>Warning: ${warning}</p>`)}
-    ${shown.map((anomaly) => renderAnomaly(anomaly, operations, result.lines))}
-    ${others !== undefined && html`<p>Also found: ${others}</p>`}
-    ${operations.length > 0 && renderContext(shown[0], operations)}`;
-}
-
-function renderAnomaly(
-  anomaly: Anomaly,
-  operations: readonly Operation[],
-  lines: readonly number[],
-): Html {
-  const description = descriptionLines(anomaly).map((line) => html`<p>${line}</p>`);
-  const involved = operationsAt(anomaly, operations);
-  if (involved.length === 0) return html`${description}`;
-  return html`${description} ${renderTimeline(involved, involved, operations)}
-    <ul>
-      ${listOperations(anomaly, operations, lines).map((line) => html`<li>${line}</li>`)}
-    </ul>`;
-}
-
-/** Renders the operations around an anomaly, or the start of the history if there is none. */
-function renderContext(anomaly: Anomaly | undefined, operations: readonly Operation[]): Html {
-  const involved = anomaly === undefined ? [] : operationsAt(anomaly, operations);
-  const last = operations.findLastIndex((operation) => involved.includes(operation));
-  const start = Math.max(0, last - CONTEXT_OPERATIONS / 2);
-  const shown = operations.slice(start, start + CONTEXT_OPERATIONS);
-  return html`<h3>Operations ${start + 1} to ${start + shown.length} of ${operations.length}</h3>
-    ${renderTimeline(shown, involved, operations)}`;
+  const { valid, operationCount, anomalies, warnings } = result.verdict;
+  const caveat = warnings.length > 0 ? ", but only with --compat" : "";
+  const detail = `${result.file}, ${pluralize(operationCount, "operation")}${caveat}`;
+  return html`${renderVerdict(valid, detail, warnings.length > 0)}
+  ${warnings.map((warning) => html`<p>Warning: ${warning}</p>`)}
+  ${renderAnomalies(anomalies, result)}`;
 }

@@ -8,7 +8,7 @@
  * @module
  */
 import { quote } from "../../../lib/format.ts";
-import type { Json } from "../../../lib/json.ts";
+import { type Json, parseJson, stringifyJson } from "../../../lib/json.ts";
 import { canonical, compareJson } from "../../checkers/json_values.ts";
 
 /** The text ended before the value did. */
@@ -123,7 +123,7 @@ export class ValueReader {
     if (!literal.includes("\\")) return literal.slice(1, -1);
     try {
       // EDN has the escape sequences of JSON, but also allows control characters in a string.
-      return JSON.parse(literal.replaceAll(/[^ -\uFFFF]/g, escapeControl)) as string;
+      return parseJson(literal.replaceAll(/[^ -\uFFFF]/g, escapeControl)) as string;
     } catch {
       throw new SyntaxError(`invalid escape sequence in the string ${quote(literal.slice(1, -1))}`);
     }
@@ -171,5 +171,5 @@ export class ValueReader {
 }
 
 function escapeControl(character: string): string {
-  return JSON.stringify(character).slice(1, -1);
+  return stringifyJson(character).slice(1, -1);
 }

@@ -1,51 +1,183 @@
 /**
- * Renders anomalies grouped by type. The first of each type is visible and the rest are collapsed.
- * Each anomaly links to its operations and messages, if any.
+ * Renders the verdict and the anomalies with which the reports of `hearsay test` and
+ * `hearsay check` open. The first anomaly of each type is drawn, and the rest are collapsed.
  *
  * @module
  */
+import { readFileSync } from "node:fs";
+import { formatThousands } from "../../../lib/format.ts";
 import { stringifyJson } from "../../../lib/json.ts";
-import type { RunRecord } from "../record/record.ts";
-import type { Anomaly } from "../workload.ts";
 import { type Html, html } from "../../../ui/web/html.ts";
+import {
+  type HistoryEvent,
+  type Operation,
+  operationsOf,
+  type Verdict,
+} from "../../checkers/history.ts";
+import {
+  formatValue,
+  type ReportedOperation,
+  type ValidPrefix,
+} from "../../checkers/linearizability/report.ts";
 import { formatTimestamp } from "../../clock/clock.ts";
+import {
+  descriptionLines,
+  formatVerdict,
+  listOperations,
+  operationLabel,
+  operationsAt,
+} from "../report/anomaly_text.ts";
+import type { Anomaly } from "../workload.ts";
+import { renderPrefixTimeline, renderTimeline, type TimelineBar } from "./anomaly_timeline.ts";
 
-/**
- * Limit on both the anomalies listed per type and the events listed per anomaly. results.json has
- * the full lists.
- */
+/** Styles of the workbench's pages, in addition to the shared ones. */
+export const REPORT_STYLE: string = readFileSync(new URL("style.css", import.meta.url), "utf8");
+
+/** Limit on both the anomalies listed per type and the events linked per anomaly. */
 const LISTED_MAX = 200;
 
-type Run = Pick<RunRecord, "history" | "endedNs">;
+/** Number of operations in the timeline of an anomaly that is not about linearizability. */
+const DRAWN_MAX = 12;
+
+/** Number of linearized operations that are listed without a click. */
+const STEPS_LISTED = 5;
+
+/** The history that anomalies refer to. */
+export interface AnomalySource {
+  readonly history: readonly HistoryEvent[];
+  /** The line of each event, if the history was read from a file. */
+  readonly lines?: readonly number[];
+  /** The end of the run, if the page has a message diagram that anomalies can link to. */
+  readonly endedNs?: number;
+}
+
+/**
+ * Renders a verdict as a heading.
+ *
+ * @param hasWarning Whether a valid result comes with a caveat, which `detail` must state.
+ */
+export function renderVerdict(valid: Verdict | "error", detail: string, hasWarning = false): Html {
+  const isPass = valid === true && !hasWarning;
+  const tone = isPass ? "ok" : valid === false ? "fail" : "info";
+  const word = valid === "error" ? "NOT CHECKED" : formatVerdict(valid);
+  return html`<h2 class="verdict ${tone}">${word}: ${detail}</h2>`;
+}
 
 /** Renders the anomaly list, or returns `false` if it is empty. */
-export function renderAnomalies(anomalies: readonly Anomaly[], run: Run): Html | false {
+export function renderAnomalies(
+  anomalies: readonly Anomaly[],
+  source: AnomalySource,
+): Html | false {
   if (anomalies.length === 0) return false;
+  const operations = operationsOf(source.history);
   const groups = Map.groupBy(anomalies, ({ anomaly }) => anomaly);
-  const items = [...groups].map(
-    ([anomaly, [first, ...others]]) =>
-      html`<li>
-        <strong>${anomaly}</strong> ${renderAnomaly(first!, run)}${renderCollapsed(others, run)}
-      </li> `,
-  );
-  return html`<ol class="anomalies">
+  const items = [...groups].map(([anomaly, [first, ...others]]) => {
+    const [lead = "", ...clauses] = descriptionLines(first!);
+    return html`<li>
+      <p>
+        <strong>${anomaly}</strong>${lead.trimStart().slice(anomaly.length)}
+        ${clauses.map((clause) => html`<br />${clause}`)}
+      </p>
+      ${renderEvidence(first!, operations, source)} ${renderLink(first!, source)}
+      ${renderCollapsed(others, source)}
+    </li> `;
+  });
+  return html`<ul class="anomalies">
     ${items}
-  </ol>`;
+  </ul>`;
+}
+
+function renderEvidence(
+  anomaly: Anomaly,
+  operations: readonly Operation[],
+  { lines }: AnomalySource,
+): Html | false {
+  if (anomaly.prefix !== undefined) return renderPrefix(anomaly.prefix, lines);
+  if (anomaly.quotes !== undefined)
+    return html`<pre tabindex="0">${anomaly.quotes.join("\n")}</pre>`;
+  const bars = operationsAt(anomaly, operations)
+    .slice(0, DRAWN_MAX)
+    .map((operation): TimelineBar => ({
+      ...operation,
+      role: "involved",
+      text: operationLabel(operation, anomaly, operations),
+      completedAt: operation.type === "info" ? null : operation.completedAt,
+    }));
+  if (bars.length === 0) return false;
+  return html`${bars.length > 1 && renderTimeline(bars)}
+    <ul>
+      ${listOperations(anomaly, operations, lines).map((line) => html`<li>${line}</li>`)}
+    </ul>`;
+}
+
+/** Renders the timeline of a linearizability violation, and the same facts as a table. */
+function renderPrefix(prefix: ValidPrefix, lines?: readonly number[]): Html {
+  const { steps, offending, omittedCount } = prefix;
+  const row = (
+    position: string,
+    { process, text, invokedAt }: ReportedOperation,
+    state: string,
+    kind = "",
+  ) =>
+    html`<tr class="${kind}">
+      <td>${position}</td>
+      <td>${process}</td>
+      <td>${text}</td>
+      <td>${state}</td>
+      <td>${lines?.[invokedAt] ?? invokedAt}</td>
+    </tr>`;
+  const rows = steps.map((step, at) =>
+    row(formatThousands(omittedCount + at + 1), step, formatValue(step.state, 240)),
+  );
+  const headers = [
+    "step",
+    "process",
+    "operation",
+    "state after it",
+    lines === undefined ? "event" : "line",
+  ];
+  const table = (body: readonly Html[]) =>
+    html`<table class="steps">
+      <thead>
+        <tr>
+          ${headers.map((text) => html`<th scope="col">${text}</th>`)}
+        </tr>
+      </thead>
+      <tbody>
+        ${body}
+      </tbody>
+    </table>`;
+  const earlier = rows.slice(0, -STEPS_LISTED);
+  return html`${renderPrefixTimeline(prefix)}
+    <p class="hint">
+      The dots are the longest valid order, and the last row is the state along it. The red
+      operation fits nowhere. Gray ones are still in progress, and dashed ones have an unknown
+      outcome. Bars that overlap were concurrent; their length means nothing. Scroll left for
+      earlier operations.
+    </p>
+    ${
+      earlier.length > 0 &&
+      html`<details>
+        <summary>Earlier steps</summary>
+        ${table(earlier)}
+      </details>`
+    }
+    ${table([...rows.slice(-STEPS_LISTED), row("×", offending, "illegal", "failed")])}`;
 }
 
 /** Renders additional anomalies of the same type as a collapsed list labeled "N more like this". */
-function renderCollapsed(others: readonly Anomaly[], run: Run): Html | false {
+function renderCollapsed(others: readonly Anomaly[], source: AnomalySource): Html | false {
   if (others.length === 0) return false;
   const cases = others.filter(hasLocation);
   const remarks = others.filter((each) => !hasLocation(each)).map(({ what }) => what);
   if (cases.length === 0) return html`<p>${remarks.join("; ")}</p>`;
   const omitted = cases.length - LISTED_MAX;
-  if (omitted > 0) remarks.unshift(`${omitted} in results.json`);
+  if (omitted > 0) remarks.unshift(`${omitted} in the JSON results`);
   const summary = [`${cases.length} more like this`, ...remarks].join(", and ");
   return html`<details>
     <summary>${summary}</summary>
     <ul>
-      ${cases.slice(0, LISTED_MAX).map((each) => html`<li>${renderAnomaly(each, run)}</li> `)}
+      ${cases.slice(0, LISTED_MAX).map((each) => html`<li>${each.what} ${renderLink(each, source)}</li> `)}
     </ul>
   </details>`;
 }
@@ -58,22 +190,21 @@ function hasLocation({ events, value }: Anomaly): boolean {
   return events.length > 0 || value !== undefined;
 }
 
-function renderAnomaly(anomaly: Anomaly, { history, endedNs }: Run): Html {
-  const { what, value } = anomaly;
-  if (!hasLocation(anomaly)) return html`${what}`;
+function renderLink(anomaly: Anomaly, { history, endedNs }: AnomalySource): Html | false {
+  if (endedNs === undefined || !hasLocation(anomaly)) return false;
+  const { value } = anomaly;
   const events = anomaly.events.slice(0, LISTED_MAX);
   const times = events.flatMap((at) => history[at]?.timeNs ?? []);
   const from = times.length === 0 ? 0 : Math.min(...times);
   const to = times.length === 0 ? endedNs : Math.max(...times);
-  return html`${what}
-    <button
-      type="button"
-      hidden
-      data-events="${events.join(" ")}"
-      data-from="${from / 1e9}"
-      data-to="${to / 1e9}"
-      data-find="${value === undefined ? "" : `=${stringifyJson(value)}`}"
-    >
-      Show in the diagram (${formatTimestamp(from)} to ${formatTimestamp(to)})
-    </button>`;
+  return html`<button
+    type="button"
+    hidden
+    data-events="${events.join(" ")}"
+    data-from="${from / 1e9}"
+    data-to="${to / 1e9}"
+    data-find="${value === undefined ? "" : `=${stringifyJson(value)}`}"
+  >
+    Show in the diagram (${formatTimestamp(from)} to ${formatTimestamp(to)})
+  </button>`;
 }

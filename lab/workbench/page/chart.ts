@@ -7,7 +7,7 @@
 import type { Operation } from "../../checkers/history.ts";
 import { drawFaults, faultLegend, faultLanes } from "./fault_lanes.ts";
 import type { FaultSpan } from "../record/fault_spans.ts";
-import { type Html, html, markup } from "../../../ui/web/html.ts";
+import { type Html, html } from "../../../ui/web/html.ts";
 import { niceStep } from "../../../ui/web/nice_step.ts";
 import {
   LEFT,
@@ -90,13 +90,14 @@ export function latencyChart(
   return chart({ title, unit: LATENCY_AXIS_LABEL, endS, faults, y }, marks, keys);
 }
 
-/** Plots time series as lines. */
+/** Plots time series as lines. Returns `false` if they have no points. */
 export function lineChart(
   { title, unit, endS, faults }: Omit<Frame, "y">,
   lines: readonly SeriesLine[],
   log = false,
-): Html {
+): Html | false {
   const values = lines.flatMap(({ points }) => points.map(({ y }) => y));
+  if (values.length === 0) return false;
   const y = log ? logScale(values) : linearScale(values);
   const paths = lines.map(({ name, points }, i) => {
     const path = points.map(({ atS, y: value }, at) => {
@@ -180,6 +181,3 @@ function chart(frame: Frame, marks: readonly Html[], keys: readonly Html[]): Htm
 function formatTick(value: number): string {
   return String(Number(value.toPrecision(6)));
 }
-
-/** Placeholder for runs without operations. */
-export const NO_CHART: Html = markup("<p>No operations were performed.</p>");

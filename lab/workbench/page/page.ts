@@ -4,11 +4,13 @@
  *
  * @module
  */
-import { readFileSync } from "node:fs";
+import { pluralize } from "../../../lib/format.ts";
 import { operationsOf } from "../../checkers/history.ts";
 import type { MessageEvent, TestOutcome } from "../record/record.ts";
+import { formatVerdict } from "../report/anomaly_text.ts";
+import { REPORT_STYLE } from "./anomaly_list.ts";
 import { conditionBlock, messageBlocks, operationBlocks } from "./blocks.ts";
-import { latencyChart, lineChart, LATENCY_AXIS_LABEL, NO_CHART } from "./chart.ts";
+import { latencyChart, lineChart, LATENCY_AXIS_LABEL } from "./chart.ts";
 import { type FaultSpan, faultSpans } from "../record/fault_spans.ts";
 import { html, markup, type Html } from "../../../ui/web/html.ts";
 import { dataElement, renderDocument } from "../../../ui/web/page.ts";
@@ -24,12 +26,10 @@ import {
   operationsTable,
   resultsSection,
   nodeErrorSections,
-  describeVerdict,
+  type SmallestCase,
   verdictSection,
 } from "./sections.ts";
 import { latencyQuantiles, rates, statsByOperation } from "./series.ts";
-
-const OWN_STYLE = readFileSync(new URL("style.css", import.meta.url), "utf8");
 
 /** Built-in services, which the message diagram places between the nodes and the clients. */
 const SERVICES = ["lin-kv", "seq-kv", "lww-kv", "lin-tso"];
@@ -45,6 +45,7 @@ export interface PageInput {
    * placeholder for the path of the node program.
    */
   readonly command?: string;
+  readonly smallest?: SmallestCase | undefined;
 }
 
 /**
@@ -56,7 +57,8 @@ export async function renderPage({
   outcome,
   reportText,
   messages,
-  command,
+  command = commandOf(outcome.record.plan),
+  smallest,
 }: PageInput): Promise<string> {
   const { record } = outcome;
   const { plan, history, nodeOf, faultEvents } = record;
@@ -87,25 +89,32 @@ export async function renderPage({
   }
   data.push(...runElements(conditionBlock(plan.nodes, faults)));
   for await (const block of messageBlocks(messages)) data.push(...runElements(block));
+  // The script expects its elements, so empty diagrams are hidden rather than left out.
+  const isSilent = outcome.net.all.sendCount === 0 || operations.length === 0;
   return renderDocument({
-    title: `${plan.workload}: ${describeVerdict(outcome.valid)}`,
-    style: OWN_STYLE,
+    title: `${plan.workload}: ${formatVerdict(outcome.valid)}${outcome.warning === undefined ? "" : " with a warning"}`,
+    style: REPORT_STYLE,
     script: await loadPageScript(new URL("client/main.ts", import.meta.url)),
     data,
     main: html`<main>
       <h1>
         ${plan.workload}
-        <span class="unit">${plan.nodes.length} nodes, ${plan.rate}/s, seed ${plan.seed}</span>
+        <span class="unit"
+          >${pluralize(plan.nodes.length, "node")}, ${plan.rate}/s, seed ${plan.seed}</span
+        >
       </h1>
-      ${verdictSection(outcome, reportText)} ${nodeErrorSections(outcome)}
+      ${verdictSection(outcome, reportText, command, smallest)} ${nodeErrorSections(outcome)}
       ${charts(operations, metadata.endS, faults)}
-      <h2>Replay</h2>
-      ${STATUS} ${playerElements(metadata)} ${MESSAGES} ${OPERATIONS}
+      <div ${isSilent && markup("hidden")}>
+        <h2>Replay</h2>
+        ${STATUS} ${playerElements(metadata)} ${MESSAGES}
+      </div>
+      <div ${operations.length === 0 && markup("hidden")}>${OPERATIONS}</div>
       <section aria-labelledby="numbers">
         <h2 id="numbers">Statistics</h2>
         ${operationsTable(statsByOperation(operations))}${netTable(outcome, operations)}${expectationsTable(outcome)}${faultsTable(faults)}
       </section>
-      ${resultsSection(outcome, command ?? commandOf(plan))}
+      ${resultsSection(outcome)}
     </main>`,
   });
 }
@@ -115,6 +124,7 @@ function charts(
   endS: number,
   faults: readonly FaultSpan[],
 ): Html {
+  if (operations.length === 0) return html`<p>No operations were performed.</p>`;
   const frame = { endS, faults };
   const quantiles = { ...frame, title: "Latency quantiles", unit: LATENCY_AXIS_LABEL };
   const rate = { ...frame, title: "Throughput", unit: "completions per second" };
@@ -124,15 +134,9 @@ function charts(
       Faults appear above each chart; hover over one for details. Click a chart to move the message
       diagram and the timeline to that time.
     </p>
-    ${
-      operations.length === 0
-        ? NO_CHART
-        : [
-            latencyChart(operations, endS, faults),
-            lineChart(quantiles, latencyQuantiles(operations, endS), true),
-            lineChart(rate, rates(operations, endS)),
-          ]
-    }
+    ${latencyChart(operations, endS, faults)}
+    ${lineChart(quantiles, latencyQuantiles(operations, endS), true)}
+    ${lineChart(rate, rates(operations, endS))}
   </section>`;
 }
 

@@ -4,9 +4,9 @@
  * @module
  */
 import { stringifyJson } from "../../../lib/json.ts";
-import type { Json, Operation, Verdict } from "../../checkers/history.ts";
+import type { Json, Operation } from "../../checkers/history.ts";
 import type { NetCounts, TestOutcome } from "../record/record.ts";
-import { renderAnomalies } from "./anomaly_list.ts";
+import { renderAnomalies, renderVerdict } from "./anomaly_list.ts";
 import type { FaultSpan } from "../record/fault_spans.ts";
 import { type Html, html } from "../../../ui/web/html.ts";
 import { formatTimestamp } from "../../clock/clock.ts";
@@ -16,24 +16,50 @@ import { faultLabel } from "./fault_lanes.ts";
 /** Maximum number of rows shown per list. The full lists are in results.json. */
 const ROWS_MAX = 200;
 
-export function describeVerdict(valid: Verdict): string {
-  if (valid === "unknown") return "Unknown: no violations found, but the result is inconclusive";
-  return valid ? "Valid: all checks passed" : "Invalid: at least one check failed";
+/** A failing test that has been reduced to a minimal case. */
+export interface SmallestCase {
+  readonly outcome: TestOutcome;
+  /** The size of the case, such as `2 operations, 0 fault rules and 1 nemesis event`. */
+  readonly summary: string;
+  /** The report that the terminal shows for the case. */
+  readonly reportText: string;
+  /** Command line that replays the case. */
+  readonly command: string;
 }
 
-/** Renders the verdict, the anomalies and the text report. */
-export function verdictSection({ valid, problems, record }: TestOutcome, report: string): Html {
-  const title = valid === true ? "ok" : valid === false ? "fail" : "info";
-  return html`<section aria-labelledby="verdict">
-    <h2 id="verdict" class="verdict ${title}">${describeVerdict(valid)}</h2>
+/** Renders the opening of the page: the verdict, the smallest failing case and the full run. */
+export function verdictSection(
+  { valid, problems, strictViolations, warning, record }: TestOutcome,
+  reportText: string,
+  command: string,
+  smallest: SmallestCase | undefined,
+): Html {
+  const names = [...new Set(problems.map(({ anomaly }) => anomaly))].join(", ");
+  const detail = valid === true ? (warning ?? "all checks passed") : names;
+  const anomalies = renderAnomalies([...problems, ...strictViolations], record);
+  return html`${renderVerdict(valid, detail, warning !== undefined)}
     ${record.abortReason !== undefined && html`<p>The test ended early: ${record.abortReason}</p>`}
-    ${renderAnomalies(problems, record)}
     ${
-      report !== "" &&
-      html`<h3>What happened</h3>
-        <pre>${report}</pre>`
+      smallest !== undefined &&
+      html`<h3>Smallest failing test: ${smallest.summary}</h3>
+        <pre tabindex="0">${smallest.command}</pre>
+        ${renderAnomalies(smallest.outcome.problems, { history: smallest.outcome.record.history })}
+        ${textReport(smallest)}
+        <h2>The full test</h2>`
     }
-  </section>`;
+    <pre tabindex="0">${command}</pre>
+    ${anomalies} ${textReport({ reportText })}`;
+}
+
+/** Renders the terminal's report, which also traces messages. Its diagrams must not wrap. */
+function textReport({ reportText }: { readonly reportText: string }): Html | false {
+  return (
+    reportText !== "" &&
+    html`<details>
+      <summary>Text report</summary>
+      <pre class="terminal" tabindex="0">${reportText}</pre>
+    </details>`
+  );
 }
 
 export function faultsTable(faults: readonly FaultSpan[]): Html {
@@ -103,7 +129,7 @@ export function nodeErrorSections({ record }: TestOutcome): Html[] {
   const crashed = crashes.slice(0, ROWS_MAX).map(
     ({ node, atNs, how, lastLines }) =>
       html`<h3>${node} at ${formatTimestamp(atNs)}: ${how}</h3>
-        <pre>${lastLines.join("\n") || "No output on stderr."}</pre>`,
+        <pre tabindex="0">${lastLines.join("\n") || "No output on stderr."}</pre>`,
   );
   const outputs = badOutput
     .slice(0, ROWS_MAX)
@@ -137,18 +163,17 @@ export function nodeErrorSections({ record }: TestOutcome): Html[] {
   ].filter((each) => each !== false);
 }
 
-export function resultsSection({ results, record }: TestOutcome, command: string): Html {
+export function resultsSection({ results, record }: TestOutcome): Html {
   const files = ["results.json", "history.jsonl", "messages.jsonl", "plan.json"];
-  return html`<section aria-labelledby="reproduce">
-    <h2 id="reproduce">Reproduce this test</h2>
-    <pre>${command}</pre>
+  return html`<section aria-labelledby="files">
+    <h2 id="files">Files</h2>
     <details>
       <summary>Test plan</summary>
-      <pre>${stringifyJson(record.plan, 2)}</pre>
+      <pre tabindex="0">${stringifyJson(record.plan, 2)}</pre>
     </details>
     <details>
       <summary>Results</summary>
-      <pre>${truncateJson(results, 100_000, 2)}</pre>
+      <pre tabindex="0">${truncateJson(results, 100_000, 2)}</pre>
     </details>
     <p>
       Raw data: ${files.map((name) => html`<a href="${name}">${name}</a> `)}and
@@ -169,7 +194,7 @@ function table(
         ${cells.map((cell) => html`<td>${cell}</td>`)}
       </tr> `,
   );
-  return html`<div class="wide">
+  return html`<div class="wide" tabindex="0" role="group" aria-label="${caption}">
     <table>
       <caption>
         ${caption}

@@ -3,8 +3,7 @@
  *
  * @module
  */
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
+import { REPORT_STYLE } from "./anomaly_list.ts";
 import { WORKLOADS } from "../plan.ts";
 import type { RunSummary } from "../store.ts";
 import { type Html, html, markup, styleElement } from "../../../ui/web/html.ts";
@@ -33,8 +32,7 @@ export interface Filter {
  * Style sheet for the pages that list stored runs. The server includes its hash in the Content
  * Security Policy.
  */
-export const STYLE: string =
-  SHARED_STYLE + readFileSync(join(import.meta.dirname, "style.css"), "utf8");
+export const STYLE: string = SHARED_STYLE + REPORT_STYLE;
 
 export function verdictName({ verdict, warning }: RunSummary): (typeof VERDICTS)[number] {
   if (verdict === true) return warning === undefined ? "valid" : "valid with warnings";

@@ -92,3 +92,38 @@ function valueOf({ f, argument, value, type }: Operation): string {
 function outcomeSuffix({ type }: Operation): string {
   return type === "ok" ? "" : type === "fail" ? " failed" : " ?";
 }
+
+/** Maximum number of operations listed per anomaly, which is as many as the diagram draws. */
+const LISTED_MAX = 12;
+
+/**
+ * Lists an anomaly's operations, each with the position of its invocation.
+ *
+ * @param lines The line number of each event, if the history was read from a file.
+ */
+export function listOperations(
+  anomaly: Anomaly,
+  operations: readonly Operation[],
+  lines?: readonly number[],
+): string[] {
+  return operationsAt(anomaly, operations)
+    .slice(0, LISTED_MAX)
+    .map((operation) => {
+      const { process, invokedAt } = operation;
+      const line = lines === undefined ? "" : `line ${lines[invokedAt]}, `;
+      const label = operationLabel(operation, anomaly, operations);
+      return `${line}event ${invokedAt}, process ${process}: ${label}`;
+    });
+}
+
+/** Labels one of an anomaly's operations. A read of a set only says whether it has the traced value. */
+export function operationLabel(
+  operation: Operation,
+  { value: traced }: Anomaly,
+  operations: readonly Operation[],
+): string {
+  const { f, type, value } = operation;
+  if (f === "read" && type === "ok" && traced !== undefined)
+    return `read ${formatResult(value, traced)}`;
+  return diagramEntry(operation, operations).text;
+}

@@ -60,7 +60,7 @@ export function processLabel(id: ProcessId): string {
 }
 
 /** An operation drawn as `text`, starting at column `from`. */
-export interface TextBar {
+interface TextBar {
   readonly operation: Operation;
   readonly from: number;
   readonly text: string;
@@ -76,7 +76,7 @@ function fitBars(entries: readonly DiagramEntry[], columns: number): TextBar[] {
 }
 
 /** Lays out one bar per entry, with labels of at most `textMax` characters. */
-export function barsOf(entries: readonly DiagramEntry[], textMax: number): TextBar[] {
+function barsOf(entries: readonly DiagramEntry[], textMax: number): TextBar[] {
   const texts = entries.map(({ text }) => truncate(text, textMax));
   const starts = new Map(entries.map(({ operation }, index) => [operation.invokedAt, index]));
   const ends = new Map<number, number>();

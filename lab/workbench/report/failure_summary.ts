@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { join } from "node:path";
 import { isRecord } from "../../checkers/json_values.ts";
 import { describeRule } from "../../../lib/faults/describe.ts";
 import { formatExpectation } from "../expectation.ts";
@@ -22,6 +23,7 @@ const EXPECTATIONS_SHOWN = 6;
  * @param directory Directory containing the run's files.
  */
 export function summaryLines(outcome: TestOutcome, directory?: string): string[] {
+  const isPlainPass = outcome.valid === true && outcome.warning === undefined;
   const rows: (readonly [label: string, text: string | undefined])[] = [
     ["operations", operations(outcome)],
     ["latency", latency(outcome)],
@@ -33,6 +35,7 @@ export function summaryLines(outcome: TestOutcome, directory?: string): string[]
     ["bad responses", badResponses(outcome)],
     ["late response", lateResponse(outcome)],
     ["files", directory],
+    ["report", isPlainPass || directory === undefined ? undefined : reportPath(directory)],
   ];
   return rows
     .filter(([, text]) => text !== undefined)
@@ -40,6 +43,11 @@ export function summaryLines(outcome: TestOutcome, directory?: string): string[]
 }
 
 const LABEL_COLUMNS = 14;
+
+/** Returns the path of the HTML report in a run's directory. */
+export function reportPath(directory: string): string {
+  return join(directory, "results.html");
+}
 
 function operations({ stats, availability }: TestOutcome): string {
   const { invokedCount, okFraction } = availability;

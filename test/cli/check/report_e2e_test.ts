@@ -1,30 +1,65 @@
+/** Opens the reports of `hearsay check` and `hearsay test` in Chromium. */
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { expect, it, onTestFinished } from "vitest";
+import type { Browser, Page } from "playwright-core";
+import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { openWatched, startChromium } from "../../../tools/chromium.ts";
 import { expectAccessible } from "../../support/accessibility.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
+import { hearsayInProcess } from "../in_process.ts";
 import { check, op } from "./fixture.ts";
 
-it("writes an accessible report with every file's result that fits a phone", async () => {
-  const file = join(tempDirectory(), "check.html");
-  const writes = op("write", '"<b>"').repeat(30);
-  await check(`cas-register --report ${file}`, writes + op("read", "nil", "2"), writes, "", "{");
-  const browser = await startChromium();
-  onTestFinished(() => browser.close());
+let browser: Browser;
+beforeAll(async () => {
+  browser = await startChromium();
+});
+afterAll(() => browser.close());
+
+/** Opens a report, and checks that it is accessible and shows the offending operation at both widths. */
+async function open(file: string): Promise<Page> {
   const { page, errors } = await openWatched(browser);
-  await page.goto(pathToFileURL(file).href);
-  expect(await page.textContent("h1")).toBe(
-    "cas-register: 1 invalid, 1 valid, 1 unknown, 1 not checked",
-  );
-  expect(await page.locator("svg").first().locator(".involved text").allTextContents()).toEqual([
-    "write <b>",
-    "read 2",
-  ]);
+  onTestFinished(() => expect(errors).toEqual([]));
   for (const width of [1280, 375]) {
     await page.setViewportSize({ width, height: 800 });
+    await page.goto(pathToFileURL(file).href);
     await expectAccessible(page);
     expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(width);
+    const box = (await page.locator(".offending text").first().boundingBox())!;
+    expect(box.x).toBeGreaterThan(0);
+    expect(box.x + box.width).toBeLessThan(width);
   }
-  expect(errors).toEqual([]);
+  return page;
+}
+
+it("check draws the longest valid prefix, its states and only one offending operation", async () => {
+  const file = join(tempDirectory(), "check.html");
+  const writes = op("write", '"<b>"').repeat(30) + op("write", "1");
+  const sources = [writes, writes + op("read", "nil", "2"), "", "{"];
+  const { stdout } = await check(`cas-register --report ${file}`, ...sources);
+  expect(stdout).toContain(`report: ${file}`);
+  const page = await open(file);
+  const textsOf = (selector: string) => page.locator(selector).allTextContents();
+  expect(await textsOf("h1")).toEqual([
+    "cas-register: 1 valid, 1 invalid, 1 unknown, 1 not checked",
+  ]);
+  const verdicts = (await textsOf(".verdict")).map((text) => text.split(":")[0]);
+  expect(verdicts).toEqual(["INVALID", "VALID", "UNKNOWN", "NOT CHECKED"]);
+  expect((await textsOf(".linearized text")).slice(-2)).toEqual(['write "<b>"', "write 1"]);
+  expect(await textsOf(".state text")).toEqual(['"<b>"', "1"]);
+  expect(await textsOf(".offending text")).toEqual(["× read 2"]);
+});
+
+it("a failed test names a report that opens with the shrunk case and its replay command", async () => {
+  const cwd = tempDirectory();
+  const module = join(import.meta.dirname, "../../lab/workbench/broken/lin_kv_stale_reads.ts");
+  const flags = "-w lin-kv --node-count 1 --concurrency 4 --rate 50 --time-limit 1 --seed 1".split(
+    " ",
+  );
+  const { stdout } = await hearsayInProcess(["test", "--module", module, ...flags], { cwd });
+  const page = await open(join(cwd, /report: (.*)\n$/.exec(stdout)![1]!));
+  expect(await page.textContent("h1 + .verdict")).toBe("INVALID: nonlinearizable");
+  expect(await page.textContent(".verdict + h3")).toMatch(/^Smallest failing test: \d operations/);
+  const command = (await page.textContent(".verdict + h3 + pre"))!.split(" ");
+  const replayed = await hearsayInProcess(command.slice(command.indexOf("test")), { cwd });
+  expect(replayed).toMatchObject({ code: 1, stderr: "" });
 });

@@ -123,7 +123,7 @@ describe("failure details", () => {
     expect(lines[0]!.length).toBeLessThan(230);
     expect(lines.slice(1)).toEqual([
       "  rerun: npx hearsay glomers --only 3d --seed 8 --virtual",
-      "  files: store/broadcast/x",
+      "  report: store/broadcast/x/results.html",
       "0 of 1 test passed",
       "",
     ]);

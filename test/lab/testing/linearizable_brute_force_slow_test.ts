@@ -2,7 +2,12 @@
 import { expect, test } from "vitest";
 import type { Json } from "../../../lib/json.ts";
 import { type Random, randomBelow, seededRandom } from "../../../lib/random.ts";
-import { checkHistory, type HistoryEvent, type ModelName } from "../../../lab/testing/mod.ts";
+import {
+  checkHistory,
+  type HistoryEvent,
+  type ModelName,
+  type ValidPrefix,
+} from "../../../lab/testing/mod.ts";
 import { seeds } from "../../support/runs.ts";
 
 /** The contents of all objects, by key. */
@@ -139,11 +144,11 @@ test.each<[string, ModelName, Reference]>([
 
 /** Checks that a reported prefix never puts an operation before one that had already completed. */
 function expectRealTimeOrder(
-  { steps, offending }: { steps: readonly { event: number }[]; offending: number },
+  { steps, offending }: ValidPrefix,
   history: readonly HistoryEvent[],
   seed: string,
 ): void {
-  const order = [...steps.map(({ event }) => event), offending];
+  const order = [...steps, offending].map(({ invokedAt }) => invokedAt);
   expect(new Set(order).size, `seed ${seed}`).toBe(order.length);
   for (const [position, event] of order.entries()) {
     const { process } = history[event]!;

@@ -165,12 +165,12 @@ describe("register histories", () => {
       fitsAfter: { process: 0, f: "write", value: 1, invokedAt: 0, completedAt: 1 },
       fitsAfterLater: null,
       prefix: {
-        offending: 4,
+        offending: { invokedAt: 4 },
         omittedCount: 0,
         initialState: null,
         steps: [
-          { event: 0, state: 1 },
-          { event: 2, state: 2 },
+          { invokedAt: 0, state: 1 },
+          { invokedAt: 2, state: 2 },
         ],
         pending: [],
       },

@@ -28,9 +28,12 @@ function lost(value: number): Anomaly {
 describe("renderPage", () => {
   test("shows the verdict, the anomalies and the report above the charts", async () => {
     const page = await render(outcomeOf(HISTORY), "n0 sent no messages.");
-    const positions = ["Invalid", "17 was never read", "n0 sent no messages.", "Over time"].map(
-      (text) => page.indexOf(text, page.indexOf("<main>")),
-    );
+    const positions = [
+      "INVALID: lost",
+      "17 was never read",
+      "n0 sent no messages.",
+      "Over time",
+    ].map((text) => page.indexOf(text, page.indexOf("<main>")));
     expect(positions).not.toContain(-1);
     expect(positions).toEqual(positions.toSorted((a, b) => a - b));
   });
@@ -93,6 +96,23 @@ describe("renderPage", () => {
     expect(page).toContain("No operations were performed.");
     const words = page.replaceAll(/<script\b[^>]*>[^]*?<\/script>/g, "");
     expect(words).not.toMatch(/NaN|Infinity|undefined/);
+  });
+
+  test("omits the charts that would be empty", async () => {
+    const page = await render(outcomeOf(HISTORY.slice(2)));
+    expect(page).toContain("Throughput");
+    expect(page).not.toContain("Latency quantiles");
+  });
+
+  test("qualifies a valid verdict with its warning", async () => {
+    const valid = {
+      valid: true,
+      problems: [],
+      warning: "strict mode objects",
+      strictViolations: [lost(7)],
+    };
+    const page = await render({ ...outcomeOf(HISTORY), ...valid });
+    expect(page).toMatch(/class="verdict info">VALID: strict mode objects[^]*7 is lost/);
   });
 
   test("includes the command that reproduces the test", async () => {

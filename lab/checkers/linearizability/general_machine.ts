@@ -64,7 +64,7 @@ const STATE_SIZE = 64;
 const MEMOIZED_STATES = 32;
 
 /** Interns a model's states and actions as integers. */
-export class StateMachine implements Machine {
+export class GeneralMachine implements Machine {
   readonly #model: StateModel;
   readonly #states: unknown[] = [];
   readonly #stateNumbers = new Map<unknown, number>();
