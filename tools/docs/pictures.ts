@@ -7,8 +7,8 @@
  *
  * @module
  */
-import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { execFileSync, spawnSync } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -29,6 +29,7 @@ interface Picture {
 
 const WIDTH = 1200;
 const DOCS = join(import.meta.dirname, "../../docs");
+const HEARSAY = join(import.meta.dirname, "../../bin/hearsay.mjs");
 const PLAYGROUND = pathToFileURL(join(DOCS, "playground.html")).href;
 
 const directory = mkdtempSync(join(tmpdir(), "hearsay-pictures-"));
@@ -36,8 +37,7 @@ const browser = await startChromium();
 try {
   const report = join(directory, "report.html");
   const flags = ["--words", "16", "--loss", "0.2", "--delay-ms", "10", "--seed", "4"];
-  const hearsay = join(import.meta.dirname, "../../bin/hearsay.mjs");
-  execFileSync(process.execPath, [hearsay, "sim", ...flags, "--report", report]);
+  execFileSync(process.execPath, [HEARSAY, "sim", ...flags, "--report", report]);
   const pictures: readonly Picture[] = [
     {
       file: "playground.png",
@@ -69,6 +69,7 @@ try {
     );
     await page.screenshot({ path: join(DOCS, file) });
   }
+  await captureCheck();
   await captureRun(browser, directory, join(DOCS, "watch.png"));
   await captureStatusPages(browser, DOCS);
   await captureChat(browser, join(DOCS, "chat-page.png"));
@@ -77,4 +78,15 @@ try {
 } finally {
   await browser.close();
   rmSync(directory, { recursive: true, force: true });
+}
+
+/** Runs the first example of docs/check.md and captures its report. */
+async function captureCheck(): Promise<void> {
+  const guide = readFileSync(join(DOCS, "check.md"), "utf8");
+  writeFileSync(join(directory, "history.edn"), /```clojure\n([^`]*)/.exec(guide)![1]!);
+  const args = /npx hearsay (.*)/.exec(guide)![1]!.split(" ");
+  spawnSync(process.execPath, [HEARSAY, ...args], { cwd: directory });
+  const page = await browser.newPage({ viewport: { width: 900, height: 560 } });
+  await page.goto(pathToFileURL(join(directory, "check.html")).href);
+  await page.screenshot({ path: join(DOCS, "check.png") });
 }
