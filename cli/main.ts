@@ -34,7 +34,13 @@ const COMMANDS: Readonly<Record<string, () => Promise<Command>>> = {
   clean: async () => (await import("./run/clean.ts")).cleanCommand(),
 };
 
-/** Runs a command and sets the exit code: 0 for success, 1 for failure, 2 for a usage error. */
+/** Commands whose exit code 1 means that the system under test is wrong. */
+const VERDICT_COMMANDS = ["sim", "test", "check", "glomers"];
+
+/**
+ * Runs a command and sets the exit code: 0 for success, 1 for failure, 2 for unusable arguments or
+ * input, and 3 for an inconclusive result.
+ */
 export async function main(args: string[]): Promise<void> {
   // Treat empty environment variables as unset, because Docker Compose and CI configurations cannot
   // omit a variable conditionally.
@@ -64,11 +70,11 @@ export async function main(args: string[]): Promise<void> {
   try {
     await program.parseAsync(args, { from: "user" });
   } catch (error) {
-    process.exitCode = reportError(error);
+    process.exitCode = reportError(error, commandName);
   }
 }
 
-function reportError(error: unknown): number {
+function reportError(error: unknown, commandName: string): number {
   if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : 2;
   if (error instanceof UserError) {
     process.stderr.write(`hearsay: ${printable(error.message)}\n`);
@@ -82,7 +88,7 @@ function reportError(error: unknown): number {
       : `cannot use this Redis server: ${refusal}`;
   process.stderr.write(`hearsay: ${printable(message)}\n`);
   if (process.env["HEARSAY_DEBUG"]) console.error(error);
-  return 1;
+  return VERDICT_COMMANDS.includes(commandName) ? 3 : 1;
 }
 
 /** Joins Commander's multi-line error message and hint into one line. */

@@ -186,7 +186,7 @@ export async function readRunRecord(directory: string): Promise<RecordedRun | un
 
 function notWritable(path: string, error: unknown): UserError {
   const { code, message } = error as NodeJS.ErrnoException;
-  return new UserError(`cannot write ${path}: ${REASONS[code ?? ""] ?? message}`);
+  return new UserError(`cannot write ${path}: ${REASONS[code ?? ""] ?? message}`, 2);
 }
 
 const REASONS: Record<string, string> = {

@@ -60,7 +60,7 @@ export class WordList implements Disposable {
       this.#text = text;
       return true;
     } catch (error) {
-      throw new UserError(`cannot load word list ${this.#path}: ${(error as Error).message}`);
+      throw new UserError(`cannot load word list ${this.#path}: ${(error as Error).message}`, 2);
     }
   }
 }

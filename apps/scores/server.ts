@@ -17,7 +17,7 @@ import type { MeshLogger } from "../../mesh/mod.ts";
 import { HOST_NOT_ALLOWED, HostCheck, isLoopback } from "../../lib/platform/host_check.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { followReachableHost, isWildcard } from "../../lib/platform/reachable_host.ts";
-import { UserError } from "../../lib/platform/user_error.ts";
+import { listenExitCode, UserError } from "../../lib/platform/user_error.ts";
 import { connectHostOf, urlOf } from "../../mesh/transport/http/gossip_url.ts";
 import { CONTENT_TYPE } from "../../mesh/transport/http/http_transport.ts";
 import type { Transport } from "../../lib/transport/transport.ts";
@@ -290,7 +290,7 @@ async function listen(server: Server, host: string, port: number): Promise<numbe
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     const reason = code === "EADDRINUSE" ? "address already in use" : message;
-    throw new UserError(`cannot listen on ${host}:${port}: ${reason}`);
+    throw new UserError(`cannot listen on ${host}:${port}: ${reason}`, listenExitCode(code));
   }
   return (server.address() as AddressInfo).port;
 }

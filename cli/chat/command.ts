@@ -125,5 +125,5 @@ async function sendOnce(words: readonly string[], flags: ChatFlags): Promise<voi
   await waitForPeer(node);
   const decision = await node.execute({ kind: "say", text: words.join(" ") });
   await leaveChat([node]);
-  if (decision.kind === "refused") throw new UserError(decision.reason);
+  if (decision.kind === "refused") throw new UserError(decision.reason, 2);
 }

@@ -221,7 +221,7 @@ class Prompt {
       keyFile: this.#keyFile,
     });
     unsubscribe();
-    if (result?.isError === true && !this.#isInteractive) process.exitCode = 1;
+    if (result?.isError === true && !this.#isInteractive) process.exitCode ||= 2;
     if (result !== undefined) this.#print(result.lines, result.data);
     else if (process.stdin.isTTY) this.#lines.prompt();
   }

@@ -41,8 +41,8 @@ const PROCESSES_DEFAULT = 10;
 
 const DAY_MS = 86_400_000;
 
-const EXIT_CODES = `Exit codes: 0 (the run ended or the command was stopped), 1 (failure), 2 (usage error). With --again,
-the exit code for an invalid Redis URL is 0, to avoid a restart loop.`;
+const EXIT_CODES =
+  "Exit codes: 0 (the run ended or the command was stopped), 1 (failure), 2 (unusable arguments).";
 
 interface Flags extends RunFlags {
   readonly robots?: number;
@@ -199,8 +199,7 @@ class HostSession {
         const reason = error instanceof Error ? error.message : String(error);
         throw new UserError(`${this.#role} failed in run ${this.#run}: ${reason}`);
       }
-      if (!this.#again || error.exitCode !== 2) throw error;
-      process.stderr.write(`hearsay: ${error.message}\n`);
+      throw error;
     } finally {
       await this.#standby?.close();
       removeHandlers();

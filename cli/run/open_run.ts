@@ -9,8 +9,8 @@ import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import type { FoundRedis } from "../../coordinator/redis_server/find.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { type RunDescription, RunStore } from "../../robots/redis/run_store.ts";
-import { UserError } from "../../lib/platform/user_error.ts";
-import { dirOption, redisOfRun, redisOption } from "../shared/shared_options.ts";
+import type { UserError } from "../../lib/platform/user_error.ts";
+import { dirOption, redisOfRun, redisOption, RunNotFoundError } from "../shared/shared_options.ts";
 import { runName } from "../shared/values.ts";
 
 export interface RunFlags {
@@ -71,5 +71,5 @@ export async function withRun<T>(
 }
 
 export function unknownRun(run: RunName, redis: FoundRedis): UserError {
-  return new UserError(`run ${run} not found in ${redis.source}`);
+  return new RunNotFoundError(`run ${run} not found in ${redis.source}`);
 }

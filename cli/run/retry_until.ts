@@ -4,6 +4,7 @@
  * @module
  */
 import { UserError } from "../../lib/platform/user_error.ts";
+import { RunNotFoundError } from "../shared/shared_options.ts";
 
 /**
  * Delay between attempts. It is fairly long to keep CPU usage low, since many hosts on one machine
@@ -63,7 +64,10 @@ export class RetryUntil {
       try {
         return await attempt();
       } catch (error) {
-        const isUsageError = error instanceof UserError && error.exitCode === 2;
+        const isUsageError =
+          error instanceof UserError &&
+          error.exitCode === 2 &&
+          !(error instanceof RunNotFoundError);
         if (isUsageError || this.isExpired) throw error;
         await this.pause(error instanceof Error ? error.message : String(error));
       }

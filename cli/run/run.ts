@@ -225,7 +225,7 @@ Examples:
   hearsay run --redis redis://10.0.0.5 --hosted 0    coordinate only; other machines run the robots
 
 Every option --some-name can also be set with the environment variable HEARSAY_SOME_NAME.
-Exit codes: 0 (exactly one robot won and wrote the correct secret), 1 (failure), 2 (usage error).
+Exit codes: 0 (exactly one robot won and wrote the correct secret), 1 (failure), 2 (unusable arguments or input).
 With --control, ending the run yourself is not a failure.`,
     )
     .action(perform);

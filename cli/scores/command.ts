@@ -19,7 +19,7 @@ import {
   peersOption,
 } from "../shared/mesh_flags.ts";
 import { commandLogger } from "../shared/mesh_logger.ts";
-import { readInput } from "../shared/read_input.ts";
+import { readText } from "../shared/read_input.ts";
 import { allowedHostsOption } from "../shared/serve.ts";
 import { choiceOption } from "../shared/shared_options.ts";
 import { onSignals } from "../shared/signals.ts";
@@ -171,8 +171,4 @@ function warnIfExposed({ addr: { host, port }, tokenFile, keyFile }: Flags): voi
 
 function printWarning(line: string): void {
   process.stderr.write(`hearsay: ${line}\n`);
-}
-
-function readText(path: string, description: string): string {
-  return readInput(path, description).toString("utf8");
 }

@@ -1,5 +1,5 @@
 /**
- * Exit codes of the commands that check histories.
+ * Exit codes of the commands that give a verdict.
  *
  * @module
  */

@@ -13,7 +13,7 @@ import {
 import { networkRules } from "../../lib/faults/network_rules.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { checkPlan } from "../../coordinator/nemesis/change_faults.ts";
-import { readInput } from "./read_input.ts";
+import { readText } from "./read_input.ts";
 import { rate, integerInRange } from "./values.ts";
 
 export interface FaultFlags {
@@ -115,7 +115,7 @@ export async function plannedFaults(
  */
 export async function readPlan(path: string): Promise<FaultPlan> {
   const isPlan = path.startsWith("{");
-  const text = isPlan ? path : readInput(path, "fault plan").toString("utf8");
+  const text = isPlan ? path : readText(path, "fault plan");
   let content: unknown;
   try {
     content = JSON.parse(text);

@@ -8,7 +8,7 @@ import {
   parseSecrets,
   PASSPHRASE_LENGTH_MIN,
 } from "../../mesh/transport/datagrams/cluster_secret.ts";
-import { readInput } from "./read_input.ts";
+import { readText } from "./read_input.ts";
 
 type SecretKind = "key" | "token";
 
@@ -37,7 +37,7 @@ export function readToken(path: string): string {
 }
 
 function readSecrets(path: string, kind: SecretKind): string[] {
-  const text = readInput(path, `${kind} file`).toString("utf8");
+  const text = readText(path, `${kind} file`);
   try {
     const secrets = parseSecrets(text);
     if (secrets.length > 0) return secrets;

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { UserError } from "../../lib/platform/user_error.ts";
+import { listenExitCode, UserError } from "../../lib/platform/user_error.ts";
 import { KeyRequiredError } from "../../mesh/transport/datagrams/datagram_transport.ts";
 import { withFlagNames } from "./mesh_logger.ts";
 
@@ -21,5 +21,5 @@ export function listenProblem(error: unknown, address: string): unknown {
     );
   if (error instanceof UserError || code === undefined) return error;
   const reason = code === "EADDRINUSE" ? "address already in use" : withFlagNames(message);
-  return new UserError(`cannot listen on ${address}: ${reason}`);
+  return new UserError(`cannot listen on ${address}: ${reason}`, listenExitCode(code));
 }

@@ -12,6 +12,8 @@ const REASONS: Record<string, string> = {
   ENOENT: "no such file",
   EACCES: "permission denied",
   EISDIR: "is a directory",
+  ERR_FS_FILE_TOO_LARGE: "the file is too large",
+  ERR_STRING_TOO_LONG: "the file is too large",
   ERR_ENCODING_INVALID_ENCODED_DATA: "it is not UTF-8 text",
   Z_BUF_ERROR: "the gzip data is truncated",
   Z_DATA_ERROR: "the gzip data is damaged",
@@ -26,6 +28,15 @@ const REASONS: Record<string, string> = {
 export function readInput(path: string, description: string): Buffer {
   try {
     return readFileSync(path);
+  } catch (error) {
+    throw readError(path, description, error);
+  }
+}
+
+/** Like {@linkcode readInput}, but decodes the file, which fails if it is huge. */
+export function readText(path: string, description: string): string {
+  try {
+    return readFileSync(path, "utf8");
   } catch (error) {
     throw readError(path, description, error);
   }

@@ -5,7 +5,7 @@
  */
 import { parseReplay, type ReplayFormat } from "../../lab/simulator/experiment/replay_file.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { readInput } from "./read_input.ts";
+import { readText } from "./read_input.ts";
 
 /**
  * Reads a replay file.
@@ -13,7 +13,7 @@ import { readInput } from "./read_input.ts";
  * @throws UserError (exit code 2) if it is unreadable or does not match `format`.
  */
 export function readReplay<T>(path: string, format: ReplayFormat<T>): T {
-  const parsed = parseReplay(readInput(path, "replay file").toString("utf8"), format);
+  const parsed = parseReplay(readText(path, "replay file"), format);
   if (parsed.ok) return parsed.replay;
   throw new UserError(`cannot use the replay file ${path}: ${parsed.problem}`, 2);
 }

@@ -18,6 +18,11 @@ import { UserError } from "../../lib/platform/user_error.ts";
 import { recordedRun } from "../../coordinator/run_directory.ts";
 import { hostName } from "./values.ts";
 
+/** Error for a run name that names no run. It is the only usage error that waiting can resolve. */
+export class RunNotFoundError extends UserError {
+  override readonly exitCode = 2;
+}
+
 export const redisOption = (): Option =>
   new Option(
     "--redis <url>",
@@ -98,7 +103,7 @@ export async function redisOfRun(
     return await findRedisWith(withPassword(url, password), () => {});
   } catch (error) {
     if (configuredUrl === undefined && recorded === undefined) {
-      throw new UserError(
+      throw new RunNotFoundError(
         `run ${run} not found in ${options.dir}, and the local Redis server could not be checked (${(error as Error).message}); pass --dir or --redis to look elsewhere`,
       );
     }

@@ -50,7 +50,7 @@ Send a message manually:
     hearsay node ./echo.ts
 
 stdout is reserved for messages. Console output goes to stderr.
-Exit codes: 0 (stdin closed or shutdown requested), 1 (program error), 2 (usage error).`,
+Exit codes: 0 (stdin closed or shutdown requested), 1 (program error), 2 (unusable arguments, or a module that does not load).`,
       )
       .action((program: string, args: string[]) => runNode(program, args, named))
   );
@@ -97,11 +97,10 @@ async function programOf(file: string, named: NamedPrograms): Promise<NodeProgra
   const loaded = await loadProgram(file);
   if (loaded.ok) return loaded.program;
   if (process.env["HEARSAY_DEBUG"] && loaded.cause !== undefined) console.error(loaded.cause);
-  const exitCode = loaded.cause === undefined ? 2 : 1;
   const names = PROGRAM_NAME_PATTERN.test(file)
     ? `; built-in programs are ${Object.keys(named).join(", ")}`
     : "";
-  throw new UserError(`cannot run ${file} as a node: ${loaded.problem}${names}`, exitCode);
+  throw new UserError(`cannot run ${file} as a node: ${loaded.problem}${names}`, 2);
 }
 
 /** Matches arguments that look like a program name rather than a file path. */

@@ -92,7 +92,7 @@ async function checkRobots(
   const unknown = robots.find((robot) => !known.has(robot));
   if (unknown === undefined) return robots as RobotId[];
   const names = formatList(members, NAMES_MAX) || "none";
-  throw new UserError(`${action}: run ${store.run} has no robot ${unknown} (robots: ${names})`);
+  throw new UserError(`${action}: run ${store.run} has no robot ${unknown} (robots: ${names})`, 2);
 }
 
 /** Like {@linkcode checkRobots} for a single name, which may also be that of a group. */
@@ -106,7 +106,7 @@ export async function checkRobotOrGroup(
   if (groupSize(name) > 1) {
     const groups = sortRobots(slots.filter((slot) => groupSize(slot) > 1));
     const names = formatList(groups, NAMES_MAX) || "none";
-    throw new UserError(`${action}: run ${store.run} has no group ${name} (groups: ${names})`);
+    throw new UserError(`${action}: run ${store.run} has no group ${name} (groups: ${names})`, 2);
   }
   await checkRobots(store, [name], action);
   return name as RobotId;

@@ -12,7 +12,7 @@ import { type ListenOptions, type PageServer, servePages } from "../../ui/web/ht
 export async function serveReport(directory: string, options: ListenOptions): Promise<PageServer> {
   const path = join(directory, "report.html");
   const page = await readFile(path).catch(() => {
-    throw new UserError(`cannot serve the report: ${path} not found`);
+    throw new UserError(`cannot serve the report: ${path} not found`, 2);
   });
   return servePages(async ({ url }, response) => {
     response.writeHead(url === "/" ? 200 : 404, { "Content-Type": "text/html; charset=utf-8" });

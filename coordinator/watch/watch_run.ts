@@ -62,7 +62,7 @@ export async function watchRun({
     await Promise.all([whenReady(commands), whenReady(blocking)]);
     let store = new RunStore(commands, run);
     const description = await store.describe();
-    if (description === undefined) throw new UserError(`run ${run} not found`);
+    if (description === undefined) throw new UserError(`run ${run} not found`, 2);
     const feed = new LiveFeed();
     const emptyTally = new RunTally([]);
     let follower: RunFollower | undefined;

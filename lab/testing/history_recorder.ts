@@ -5,6 +5,10 @@
  */
 import type { HistoryEvent, Json, ProcessId } from "../checkers/history.ts";
 import { fingerprint, toJson } from "../checkers/linearizability/plain_data.ts";
+import { unguarded } from "../clock/unguarded.ts";
+
+/** The real clock, which a recorder may read even inside a simulated run. */
+const nowNs = (): bigint => unguarded(process.hrtime.bigint)();
 
 /** Options of a {@linkcode HistoryRecorder}. */
 export interface HistoryRecorderOptions {
@@ -20,7 +24,7 @@ export class HistoryRecorder {
   readonly #options: HistoryRecorderOptions;
   readonly #events: HistoryEvent[] = [];
   readonly #idleProcesses: ProcessId[] = [];
-  readonly #startedNs = process.hrtime.bigint();
+  readonly #startedNs = nowNs();
   #processCount = 0;
   /** Retained because clients under faults usually ignore the errors of `record`. */
   #recordingError: Error | undefined;
@@ -79,7 +83,7 @@ export class HistoryRecorder {
   }
 
   #append(event: HistoryEvent): void {
-    this.#events.push({ ...event, timeNs: Number(process.hrtime.bigint() - this.#startedNs) });
+    this.#events.push({ ...event, timeNs: Number(nowNs() - this.#startedNs) });
     // An indeterminate operation may still be running, so its process is never reused.
     if (event.type === "ok" || event.type === "fail") this.#idleProcesses.push(event.process);
   }

@@ -71,7 +71,7 @@ export async function openStore(
   } catch (error) {
     if (error instanceof UserError) throw error;
     const reason = (error as NodeJS.ErrnoException).code ?? String(error);
-    throw new UserError(`cannot store results: ${resolve(dir)} is not writable (${reason})`);
+    throw new UserError(`cannot store results: ${resolve(dir)} is not writable (${reason})`, 2);
   }
 }
 
@@ -87,7 +87,7 @@ export function fileName(text: string): string {
  */
 export async function listRuns(dir: string): Promise<RunSummary[]> {
   const workloads = await readdir(dir, { withFileTypes: true }).catch(() => {
-    throw new UserError(`cannot list runs: ${resolve(dir)} is not a readable directory`);
+    throw new UserError(`cannot list runs: ${resolve(dir)} is not a readable directory`, 2);
   });
   const found: { workload: string; name: string }[] = [];
   for (const workload of workloads) {

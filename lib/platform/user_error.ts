@@ -4,7 +4,7 @@
  * @module
  */
 
-/** Process exit code: 1 for a failure, 2 for a usage error. */
+/** Process exit code: 1 for a failure, 2 for unusable arguments or input. */
 export type UserExitCode = 1 | 2;
 
 /**
@@ -20,4 +20,12 @@ export class UserError extends Error {
     super(message);
     this.exitCode = exitCode;
   }
+}
+
+/**
+ * Returns the exit code for a system error from listening on an address. An address that does not
+ * belong to this machine or user is an unusable argument, whereas one that is busy may work later.
+ */
+export function listenExitCode(code: string | undefined): UserExitCode {
+  return ["EADDRNOTAVAIL", "ENOTFOUND", "EAI_AGAIN", "EACCES"].includes(code ?? "") ? 2 : 1;
 }

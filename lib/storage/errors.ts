@@ -14,6 +14,8 @@ export class StorageCorruptError extends UserError {
   override readonly name = "StorageCorruptError";
   /** Stable identifier of this error. */
   readonly code = "ERR_STORAGE_CORRUPT";
+  /** The directory is unusable input. */
+  override readonly exitCode = 2;
 }
 
 /**
@@ -31,6 +33,8 @@ export class StorageUnavailableError extends UserError {
   override readonly name = "StorageUnavailableError";
   /** Stable identifier of this error. */
   readonly code = "ERR_STORAGE_UNAVAILABLE";
+  /** The directory is unusable input. */
+  override readonly exitCode = 2;
 }
 
 /** Thrown when a file has a format version that this release cannot read. It is not modified. */
@@ -38,4 +42,6 @@ export class StorageVersionError extends UserError {
   override readonly name = "StorageVersionError";
   /** Stable identifier of this error. */
   readonly code = "ERR_STORAGE_VERSION";
+  /** The directory is unusable input. */
+  override readonly exitCode = 2;
 }

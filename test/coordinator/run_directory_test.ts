@@ -28,7 +28,7 @@ async function errorMessage(act: Promise<unknown>): Promise<string> {
   );
   expect(error).toBeInstanceOf(UserError);
   const { message, exitCode } = error as UserError;
-  expect(exitCode).toBe(1);
+  expect(exitCode).toBe(message.startsWith("cannot write") ? 2 : 1);
   expect(message).not.toContain("\n");
   return message;
 }

@@ -79,7 +79,7 @@ describe.skipIf(noPseudoTerminal())("hearsay chat in pseudo-terminals", () => {
         .includes("lunch is ready"),
     );
     const invalid = await hearsay(["chat", "say", "you \u202e", "--as", "carol", ...other]);
-    expect(invalid.code).toBe(1);
+    expect(invalid.code).toBe(2);
     expect(invalid.stderr).toMatch(/^hearsay: message must .*\n$/);
     bots.process.kill("SIGINT");
     expect((await bots.finished).stdout).toMatch(/^3 bots running; .*\n\d+ messages? sent\n$/);

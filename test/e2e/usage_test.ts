@@ -101,11 +101,11 @@ describe("usage errors exit with code 2", () => {
   });
 });
 
-describe("runtime errors exit with code 1", () => {
+describe("errors found after the arguments were parsed", () => {
   test("prints 'not found' instead of a Redis error for an unknown run", async () => {
     const done = await hearsayInProcess(["status", "nowhere"], { cwd: tempDirectory() });
     expectOneLine(done, /^hearsay: run nowhere not found in\b /);
-    expect(done.code).toBe(1);
+    expect(done.code).toBe(2);
   });
 
   test("fails without creating files when Redis is unreachable", async () => {
@@ -157,7 +157,7 @@ describe("runtime errors exit with code 1", () => {
     ] as const) {
       const args = ["run", ...onSharedRedis(freshRun(), directory), "--out", out];
       const done = await hearsayInProcess(args);
-      expect(done.code).toBe(1);
+      expect(done.code).toBe(2);
       expectOneLine(done, reason);
     }
     expect(await readdir(directory)).toEqual([]);
@@ -169,7 +169,7 @@ describe("runtime errors exit with code 1", () => {
     const args = ["run", "--redis", redisUrl, "--dir", join(directory, "file/runs")];
     for (const more of [[], ["--json"], ["--kill-every-ms", "20"]]) {
       const done = await hearsayInProcess([...args, ...more]);
-      expect(done.code).toBe(1);
+      expect(done.code).toBe(2);
       expectOneLine(done, /cannot write .*a path component is not a directory/);
     }
   });
@@ -196,7 +196,7 @@ describe("runtime errors exit with code 1", () => {
 
   test("`hearsay host` fails when the run does not exist", async () => {
     const done = await hearsayInProcess(["host", freshRun(), "--redis", redisUrl]);
-    expect(done.code).toBe(1);
+    expect(done.code).toBe(2);
     expectOneLine(done, /run \S+ not found/);
   });
 });

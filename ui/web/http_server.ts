@@ -7,7 +7,7 @@
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { HOST_NOT_ALLOWED, HostCheck } from "../../lib/platform/host_check.ts";
-import { UserError } from "../../lib/platform/user_error.ts";
+import { listenExitCode, UserError } from "../../lib/platform/user_error.ts";
 
 export interface ListenOptions {
   readonly port: number;
@@ -45,7 +45,9 @@ export async function servePages(
   await new Promise<void>((resolve, reject) => {
     server.once("error", ({ code, message }: NodeJS.ErrnoException) => {
       const reason = REASONS[code ?? ""] ?? message;
-      reject(new UserError(`cannot listen on ${host} port ${port}: ${reason}`));
+      reject(
+        new UserError(`cannot listen on ${host} port ${port}: ${reason}`, listenExitCode(code)),
+      );
     });
     server.listen(port, host, resolve);
   });

@@ -82,6 +82,7 @@ export function* readRecords(directory: string): Generator<ChatRecord, void> {
     const reason = "not a chat directory";
     throw new UserError(
       `cannot read ${directory}: ${reason} (missing file ${JSON.stringify(JOURNAL_FILE)})`,
+      2,
     );
   }
   yield* decodeAll(new FileDisk(directory).records(JOURNAL_FILE));

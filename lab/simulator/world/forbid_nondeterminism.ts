@@ -21,6 +21,9 @@ const REPLACEMENTS = {
   "Date.now": "node.now()",
   "new Date": "node.now()",
   "performance.now": "node.now()",
+  "process.hrtime": "node.now()",
+  "process.uptime": "node.now()",
+  "AbortSignal.timeout": "node.after with an AbortController",
   "Math.random": "node.random()",
   "crypto.randomUUID": "node.random() or node.id with a counter",
   "crypto.getRandomValues": "node.random()",
@@ -117,6 +120,10 @@ function guardPlatform(): void {
   // Keep `date.constructor === Date` true now that `Date` is a proxy.
   Reflect.set(Date.prototype, "constructor", Date);
   guard(performance, "now", "performance.now");
+  guard(process.hrtime, "bigint", "process.hrtime");
+  guard(process, "hrtime", "process.hrtime");
+  guard(process, "uptime", "process.uptime");
+  guard(AbortSignal, "timeout", "AbortSignal.timeout");
   guard(Math, "random", "Math.random");
   guard(crypto, "getRandomValues", "crypto.getRandomValues");
   guard(crypto, "randomUUID", "crypto.randomUUID");
@@ -127,6 +134,8 @@ function guardPlatform(): void {
   // Vitest timestamps each line of console output, and drops the line if that throws.
   for (const name of ["debug", "dir", "error", "info", "log", "warn"] as const)
     exempt(console, name);
+  // These read the clock, but only print it.
+  for (const name of ["time", "timeEnd", "timeLog"] as const) exempt(console, name);
   // The graceful-fs package, which many tools load, patches `closeSync` to read the clock. Node.js
   // calls the patched function whenever it loads a module.
   exempt(fs, "closeSync");

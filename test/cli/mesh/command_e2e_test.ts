@@ -177,7 +177,7 @@ test("prints a storage error as one line", async () => {
   writeFileSync(file, "not a journal");
   const { code, stderr } = await hearsay(["mesh", "a", "0", "--dir", directory]);
   expect([code, stderr]).toEqual([
-    1,
+    2,
     `hearsay: cannot read ${file}: not a journal file; move the file aside and restart to resync from peers\n`,
   ]);
 });

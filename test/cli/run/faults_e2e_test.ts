@@ -111,7 +111,7 @@ test("fails and leaves the current plan unchanged if the new plan names an unkno
     ["set", file],
   ]) {
     expect(await command("faults", testRun.run, ...args)).toEqual({
-      code: 1,
+      code: 2,
       stdout: "",
       stderr: `hearsay: cannot use this fault plan: run ${testRun.run} has no robot r9 (robots: r1, r2, r3)\n`,
     });

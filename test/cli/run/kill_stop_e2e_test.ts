@@ -105,7 +105,7 @@ describe("kill", () => {
     const testRun = await createHostedRun();
     const { code, stderr } = await command("kill", testRun.run, robot);
     expect(stderr).toMatch(problem);
-    expect(code).toBe(1);
+    expect(code).toBe(robot === "r9" ? 2 : 1);
     expect(await testRun.store.redis.xlen(testRun.store.keys.control)).toBe(0);
   });
 

@@ -84,7 +84,7 @@ describe("usage errors exit with code 2", () => {
   });
 });
 
-describe("runtime errors exit with code 1", () => {
+describe("errors from Redis", () => {
   test.for([...COMMANDS_REQUIRING_RUN, "kill"])(
     "hearsay %s fails when the run does not exist",
     async (name) => {
@@ -92,7 +92,7 @@ describe("runtime errors exit with code 1", () => {
       const { code, stdout, stderr } = await command(name, run, ...(name === "kill" ? ["r1"] : []));
       expect(stderr).toMatch(new RegExp(`run ${run} not found in Redis [\\d.]+ at redis://`));
       expectOneLine(stderr);
-      expect({ code, stdout }).toEqual({ code: 1, stdout: "" });
+      expect({ code, stdout }).toEqual({ code: 2, stdout: "" });
     },
   );
 

@@ -91,14 +91,14 @@ describe("load errors", () => {
       2,
       /the default export must be a function that takes a node, got object$/,
     ],
-    ["null.x; export default () => {};", 1, /import failed: TypeError: .* \(node\.ts:1\)$/],
-    ["\nlet x = = 1;", 1, /import failed: SyntaxError: Expression expected \(node\.ts:2\)$/],
+    ["null.x; export default () => {};", 2, /import failed: TypeError: .* \(node\.ts:1\)$/],
+    ["\nlet x = = 1;", 2, /import failed: SyntaxError: Expression expected \(node\.ts:2\)$/],
     [
       'import "./none.ts";',
-      1,
+      2,
       /import failed: Error: Cannot find module '.*none\.ts' imported from .*$/,
     ],
-    ["throw 'a\\nb';", 1, /import failed: a$/],
+    ["throw 'a\\nb';", 2, /import failed: a$/],
   ])("prints a one-line error for: %s", async (source, code, problem) => {
     const node = startNode(source);
     expect(await node.closed).toBe(code);
