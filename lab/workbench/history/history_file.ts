@@ -39,8 +39,8 @@ const EDN_START = /^\s*([{;#]|[[(]\s*[{;#\])]|[[(]?\s*$)/;
 /** A line of history.txt: the process, the type, and then `f`, the value and an optional error. */
 const EVENT_LINE = /^\s*\S+\s+:(invoke|ok|fail|info)\b|^\s*\d+\s+:/;
 
-/** The end of the prefix with which Jepsen logs an event, on the console or in jepsen.log. */
-const LOG_PREFIX = /\bjepsen\.(?:util|print)(?: -|:)\s/;
+/** A message of the logger that Jepsen uses for events, on the console or in jepsen.log. */
+const LOGGED_TEXT = /\bjepsen\.(?:util|print)(?: -|:)\s(.*)/s;
 
 /**
  * Parses a history in any supported format and drops its nemesis events. The text is never held in
@@ -162,8 +162,8 @@ class HistoryParser {
 
   #parseLine(line: string): void {
     const isLog = this.#format === "log";
-    const prefix = isLog ? LOG_PREFIX.exec(line) : null;
-    const text = prefix === null ? line : line.slice(prefix.index + prefix[0].length);
+    // The analysis at the end of a log quotes events, but without the prefix.
+    const text = isLog ? (LOGGED_TEXT.exec(line)?.[1] ?? "") : line;
     if (!EVENT_LINE.test(text)) {
       if (isLog || this.#isInError || text.trim() === "") return;
       throw new SyntaxError(`expected a process, a type, f and a value, got ${quote(text)}`);

@@ -39,7 +39,8 @@ const KNOWN_FIELDS: ReadonlySet<string> = new Set([
 export function normalizeEvent(event: HistoryEvent): HistoryEvent {
   if (!isObject(event) || !("time" in event || "final?" in event)) return event;
   const renamed: Record<string, unknown> = {};
-  for (const [name, value] of Object.entries(event)) {
+  for (const name of Object.keys(event)) {
+    const value: unknown = event[name];
     const newName = name === "time" ? "timeNs" : name === "final?" ? "final" : name;
     if (newName !== name && newName in event) return event;
     renamed[newName] = newName === "timeNs" && typeof value === "bigint" ? Number(value) : value;

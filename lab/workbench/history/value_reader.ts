@@ -17,12 +17,16 @@ export class TruncatedValueError extends SyntaxError {}
 /** Maximum nesting of collections, which keeps recursion within the stack. */
 const DEPTH_MAX = 256;
 
-/** Character classes, indexed by ASCII code. Every other character can be part of an atom. */
+/** Character classes, indexed by UTF-16 code unit. Every other character can be part of an atom. */
 const SPACE = 1;
 const DELIMITER = 2;
-const CLASSES = new Uint8Array(128);
+const CLASSES = new Uint8Array(2 ** 16);
 for (const space of " \t\r\n,") CLASSES[space.charCodeAt(0)] = SPACE;
 for (const delimiter of '()[]{}";') CLASSES[delimiter.charCodeAt(0)] = DELIMITER;
+
+const ZERO = "0".charCodeAt(0);
+/** Every integer with this many digits is below 2^53. */
+const SAFE_DIGITS = 15;
 
 const STRING = /"[^"\\]*(?:\\[^][^"\\]*)*"/y;
 const INTEGER = /^[-+]?\d+N?$/;
@@ -34,6 +38,8 @@ export class ValueReader {
   at = 0;
   readonly #text: string;
   readonly #isJson: boolean;
+  /** The keywords so far, so that events share their strings. */
+  readonly #keywords = new Map<string, string>();
 
   constructor(text: string, syntax: "edn" | "json") {
     this.#text = text;
@@ -48,8 +54,11 @@ export class ValueReader {
     const text = this.#text;
     if (depth > DEPTH_MAX) throw new SyntaxError("values are nested too deeply");
     for (;;) {
-      while (CLASSES[text.charCodeAt(this.at)] === SPACE) this.at += 1;
-      const next = text.charAt(this.at);
+      let at = this.at;
+      while (at < text.length && CLASSES[text.charCodeAt(at)] === SPACE) at += 1;
+      this.at = at;
+      if (at >= text.length) return "";
+      const next = text[at]!;
       if (this.#isJson || (next !== ";" && next !== "#")) return next;
       if (next === ";") {
         this.at = text.indexOf("\n", this.at) + 1 || text.length;
@@ -73,7 +82,7 @@ export class ValueReader {
     if (next === "" || next === "]" || next === "}" || next === ")")
       throw this.unexpected("a value");
     if (this.#isJson) return this.#atom();
-    if (next === ":") return this.#token().slice(1);
+    if (next === ":") return this.#keyword();
     if (next === "(") return this.#items(")", depth + 1);
     if (next === "\\") return this.#character();
     if (next !== "#") return this.#atom();
@@ -95,7 +104,8 @@ export class ValueReader {
     const items: Json[] = [];
     for (this.at += 1; this.peek(depth) !== closer;) items.push(this.read(depth));
     this.at += 1;
-    return items;
+    // An array that grew by `push` reserves room for 17 items, and most have two or three.
+    return items.slice();
   }
 
   #map(depth: number): Json {
@@ -143,8 +153,28 @@ export class ValueReader {
     return this.#text.charAt(this.at - 1) + this.#token();
   }
 
+  #keyword(): string {
+    this.at += 1;
+    const name = this.#token();
+    const known = this.#keywords.get(name);
+    if (known === undefined) this.#keywords.set(name, name);
+    return known ?? name;
+  }
+
   #atom(): Json {
+    const text = this.#text;
     const start = this.at;
+    // Most atoms are short natural numbers, which need no string.
+    let [end, value] = [start, 0];
+    for (; end < text.length && end < start + SAFE_DIGITS; end++) {
+      const digit = text.charCodeAt(end) - ZERO;
+      if (digit < 0 || digit > 9) break;
+      value = 10 * value + digit;
+    }
+    if (end > start && end < text.length && CLASSES[text.charCodeAt(end)] !== 0) {
+      this.at = end;
+      return value;
+    }
     const token = this.#token();
     if (INTEGER.test(token)) {
       const digits = token.endsWith("N") ? token.slice(0, -1) : token;

@@ -31,7 +31,7 @@ const logOf = (prefix: string) => (value: number) =>
   [
     "INFO jepsen.core - Running test",
     ...textLines(value).map((line) => prefix + line),
-    "{:valid? true}",
+    "{:op\n {:type :ok, :f :read}}",
   ].join("\n");
 
 const edn = (value: number) => op("write", "2") + op("read", "nil", String(value));
