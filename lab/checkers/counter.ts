@@ -133,8 +133,12 @@ function checkEveryRead(
   const reads = operations
     .filter(({ f, type }) => f === "read" && type === "ok")
     .toSorted((a, b) => a.completedAt - b.completedAt);
-  // For each add, the latest acknowledgment among it and the adds invoked earlier.
-  const lastAcknowledgedAt: number[] = [];
+  const pending = new Set<Operation>();
+  /** The adds acknowledged so far, in that order. */
+  const acknowledged: Operation[] = [];
+  const acknowledgments = adds
+    .filter(({ type }) => type === "ok")
+    .toSorted((a, b) => b.completedAt - a.completedAt);
   let anySubset = new SubsetSums(unit);
   let acknowledgedAndAnyOthers = anySubset;
   const errors: CounterError[] = [];
@@ -142,26 +146,25 @@ function checkEveryRead(
   let invoked = 0;
   for (const read of reads) {
     for (; (adds[invoked]?.invokedAt ?? Infinity) < read.completedAt; invoked++) {
-      const { type, argument, completedAt } = adds[invoked]!;
+      const { type, argument } = adds[invoked]!;
       const delta = deltaOf(argument);
       anySubset = anySubset.plusOptional(delta);
       acknowledgedAndAnyOthers =
         type === "ok"
           ? acknowledgedAndAnyOthers.plus(delta)
           : acknowledgedAndAnyOthers.plusOptional(delta);
-      lastAcknowledgedAt.push(
-        Math.max(lastAcknowledgedAt.at(-1) ?? -1, type === "ok" ? completedAt : -1),
-      );
+      if (type === "ok") pending.add(adds[invoked]!);
     }
-    let sums = read.final ? acknowledgedAndAnyOthers : anySubset;
-    // A final read may omit the acknowledged adds that overlap it.
-    for (
-      let at = invoked - 1;
-      read.final && (lastAcknowledgedAt[at] ?? -1) > read.invokedAt;
-      at--
-    ) {
-      const { type, argument, completedAt } = adds[at]!;
-      if (type === "ok" && completedAt > read.invokedAt)
+    while ((acknowledgments.at(-1)?.completedAt ?? Infinity) < read.completedAt) {
+      pending.delete(acknowledgments.at(-1)!);
+      acknowledged.push(acknowledgments.pop()!);
+    }
+    let sums = anySubset;
+    if (read.final) {
+      // A final read may omit the acknowledged adds that overlap it.
+      const before = acknowledged.findLastIndex(({ completedAt }) => completedAt < read.invokedAt);
+      sums = acknowledgedAndAnyOthers;
+      for (const { argument } of [...acknowledged.slice(before + 1), ...pending])
         sums = sums.plusOptional(-deltaOf(argument));
     }
     exact &&= sums.exact;

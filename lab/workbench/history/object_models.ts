@@ -9,9 +9,10 @@ import { markFinalReads } from "../../checkers/final_reads.ts";
 import { InvalidHistoryError, operationsOf } from "../../checkers/history.ts";
 import type { CheckMode, HistoryEvent, Json } from "../../checkers/history.ts";
 import { isList, isRecord, same } from "../../checkers/json_values.ts";
+import { kafka } from "../../checkers/kafka/kafka.ts";
 import { checkCounter } from "../workloads/counters.ts";
 import { checkEcho } from "../workloads/echo.ts";
-import { checkLog } from "../workloads/kafka_verdict.ts";
+import { logProblems } from "../workloads/kafka_verdict.ts";
 import { checkLastRead, checkSet } from "../workloads/set_verdict.ts";
 import { checkUniqueIds } from "../workloads/unique_ids.ts";
 import { gapProblem } from "../workloads/verdicts.ts";
@@ -112,7 +113,8 @@ export const KAFKA: HistoryModel = {
         value = Object.fromEntries(value.map((key) => [key, 0]));
       history[completedAt] = { ...history[completedAt]!, value };
     }
-    return checkLog(history, mode);
+    const result = kafka(history, mode);
+    return { valid: result.valid, problems: logProblems(result, history) };
   },
 };
 

@@ -5,7 +5,7 @@
  */
 import type { HistoryEvent, Json, CheckMode } from "../../checkers/history.ts";
 import { identityOf } from "../../checkers/json_values.ts";
-import { kafka as checkKafka } from "../../checkers/kafka/kafka.ts";
+import { kafka as checkKafka, type KafkaResult } from "../../checkers/kafka/kafka.ts";
 import type { LogAnomaly, LogFinding } from "../../checkers/kafka/findings.ts";
 import { NS_PER_S } from "../../clock/clock.ts";
 import type { Anomaly, WorkloadResult } from "../workload.ts";
@@ -14,10 +14,8 @@ import { formatFinding } from "./kafka_format.ts";
 import { eventOf, limitProblems } from "./verdicts.ts";
 
 export function checkLog(history: readonly HistoryEvent[], checkMode: CheckMode): WorkloadResult {
-  const { valid, errorTypes, badErrorTypes, anomalies, remarks, gap } = checkKafka(
-    history,
-    checkMode,
-  );
+  const result = checkKafka(history, checkMode);
+  const { valid, errorTypes, badErrorTypes, anomalies, remarks } = result;
   const lag = worstLag(history);
   const entries = errorTypes.map(
     (name) => [name, anomalyToJson(name, anomalies[name]!, history)] as const,
@@ -38,18 +36,26 @@ export function checkLog(history: readonly HistoryEvent[], checkMode: CheckMode)
       ...(remarks.length > 0 ? { remarks } : {}),
       ...Object.fromEntries(entries),
     },
-    problems: [
-      ...badErrorTypes.toSorted(bySeverity).flatMap((name) => {
-        const { count, shown: cases } = anomalies[name]!;
-        return limitProblems(
-          name,
-          count,
-          cases.map((finding) => problemOf(name, finding, history)),
-        );
-      }),
-      ...(valid === "unknown" ? [{ anomaly: "never-read", what: gap!, events: [] }] : []),
-    ],
+    problems: logProblems(result, history),
   };
+}
+
+/** Describes the violations, most severe first, or the reason for an `unknown` verdict. */
+export function logProblems(
+  { valid, badErrorTypes, anomalies, gap }: KafkaResult,
+  history: readonly HistoryEvent[],
+): Anomaly[] {
+  return [
+    ...badErrorTypes.toSorted(bySeverity).flatMap((name) => {
+      const { count, shown: cases } = anomalies[name]!;
+      return limitProblems(
+        name,
+        count,
+        cases.map((finding) => problemOf(name, finding, history)),
+      );
+    }),
+    ...(valid === "unknown" ? [{ anomaly: "never-read", what: gap!, events: [] }] : []),
+  ];
 }
 
 /**
