@@ -48,13 +48,6 @@ export function withKeyFields(
 ): readonly HistoryEvent[] {
   const hasFields = history.some(({ key }) => key !== undefined);
   if (!hasFields && !(allowsTuples && hasTuples(history))) return history;
-  // Without jepsen.independent's checker, a test that generates tuples has one set of pairs.
-  const reads = history.filter(({ type, f }) => type === "ok" && f === "read");
-  const isOneSet = reads.length > 0 && reads.every(({ value }) => isList(value) && !isPair(value));
-  if (!hasFields && isOneSet)
-    return history.map((event) =>
-      event.f === "read" && event.type !== "ok" ? { ...event, value: null } : event,
-    );
   const events = [...history];
   for (const operation of operationsOf(history)) {
     const { f, type, value, invokedAt, completedAt } = operation;
