@@ -68,7 +68,7 @@ export function committedHistory(
   const { operations, outcome, start, writes, key, keys, version, versions, lists, writer } = table;
   const isCommitted = Array.from(outcome, (code) => code === OK);
   const longest = new Map<number, ListRead>();
-  const transactions = operations.map(({ process, invokedAt, completedAt }, id) => {
+  const transactions = operations.map(({ process: client, invokedAt, completedAt }, id) => {
     const reads: ExternalRead[] = [];
     const written = new Map<number, number[]>();
     for (let m = start[id]!; m < start[id + 1]!; m++) {
@@ -96,7 +96,7 @@ export function committedHistory(
       reads.push({ key: at, value, sources, endsWithOwn: own !== undefined });
     }
     const end = outcome[id] === OK ? completedAt : Infinity;
-    return { id, process, invokedAt, completedAt: end, reads, writes: written };
+    return { id, process: client, invokedAt, completedAt: end, reads, writes: written };
   });
   for (const [at, read] of longest) findMisorderedAppends(at, read, transactions, table, findings);
   const committed = transactions.map(({ id }) => id).filter((id) => isCommitted[id]);

@@ -115,8 +115,8 @@ function independentGroups({ transactions }: CommittedHistory, level: IsolationL
     return at;
   };
   const firstUser = new Map<number | string, number>();
-  for (const [t, { process, reads, writes }] of transactions.entries()) {
-    const session = level.order === "session" ? [`${typeof process} ${process}`] : [];
+  for (const [t, { process: client, reads, writes }] of transactions.entries()) {
+    const session = level.order === "session" ? [`${typeof client} ${client}`] : [];
     for (const shared of [...session, ...reads.map(({ key }) => key), ...writes.keys()]) {
       if (firstUser.has(shared)) parent[rootOf(t)] = rootOf(firstUser.get(shared)!);
       else firstUser.set(shared, t);

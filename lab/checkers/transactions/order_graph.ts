@@ -143,9 +143,9 @@ export function transactionGraph<Label = never>(
   for (let t = 0; t < startOffset; t++) graph.link(graph.addVertex(LAST), t);
   if (order === "session") {
     const previous = new Map<ProcessId, number>();
-    for (const [t, { process }] of transactions.entries()) {
-      if (previous.has(process)) graph.link(previous.get(process)!, t + startOffset);
-      previous.set(process, t);
+    for (const [t, { process: client }] of transactions.entries()) {
+      if (previous.has(client)) graph.link(previous.get(client)!, t + startOffset);
+      previous.set(client, t);
     }
   }
   if (order === "realtime") {

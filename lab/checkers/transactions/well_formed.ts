@@ -28,12 +28,14 @@ export function requireWellFormed(
   writeName: "append" | "w",
 ): void {
   const crashed = new Set<ProcessId>();
-  for (const { process, type, argument, value, invokedAt, completedAt } of operationsOf(history)) {
-    if (crashed.has(process)) {
-      const reason = `process ${process} continues after an info event, although that transaction may still be running; use a new process ID`;
+  for (const { process: client, type, argument, value, invokedAt, completedAt } of operationsOf(
+    history,
+  )) {
+    if (crashed.has(client)) {
+      const reason = `process ${client} continues after an info event, although that transaction may still be running; use a new process ID`;
       throw new InvalidHistoryError(invokedAt, reason);
     }
-    if (type === "info") crashed.add(process);
+    if (type === "info") crashed.add(client);
     const invoked = stepsOf(argument, writeName, false, invokedAt);
     if (type !== "ok" && (value === null || value === argument)) continue;
     const completed = stepsOf(value, writeName, type === "ok", completedAt);

@@ -74,15 +74,22 @@ export function formatResult(value: Json, traced?: Json): string {
  * T0, T1 and so on, by their position in `operations`.
  */
 export function diagramEntry(operation: Operation, operations: readonly Operation[]): DiagramEntry {
-  const name = operation.f === "txn" ? `T${operations.indexOf(operation)}` : operation.f;
+  const name = isTransaction(operation) ? `T${operations.indexOf(operation)}` : operation.f;
   const key = operation.key === undefined ? "" : `(${clipJson(operation.key).replaceAll('"', "")})`;
   return { operation, text: `${name}${key} ${valueOf(operation)}${outcomeSuffix(operation)}` };
 }
 
+/** Returns whether an operation is a transaction. Elle's may have any name, but fixed steps. */
+function isTransaction({ f, argument }: Operation): boolean {
+  const [step] = isList(argument) ? argument : [];
+  return f === "txn" || (isList(step) && ["r", "w", "append"].some((name) => name === step[0]));
+}
+
 /** Formats an operation's value without JSON quotes to save space. */
-function valueOf({ f, argument, value, type }: Operation): string {
+function valueOf(operation: Operation): string {
+  const { argument, value, type } = operation;
   const known = type === "ok" ? value : argument;
-  if (f !== "txn" || !isList(known)) return clipJson(known).replaceAll('"', "");
+  if (!isTransaction(operation) || !isList(known)) return clipJson(known).replaceAll('"', "");
   const parts = known.map((part) =>
     isList(part) ? part.map((each) => clipJson(each)).join(" ") : "",
   );

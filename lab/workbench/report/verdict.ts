@@ -99,7 +99,9 @@ export function checkRun(
   if (valid !== true)
     problems.splice(nodeProblemCount, 0, ...lateResponseProblems(record), ...badResponses(record));
   const isCompatPass = plan.checkMode === "compat" && isComplete && valid !== false;
-  const strictViolations = isCompatPass ? findStrictViolations(record, strictWorkload) : [];
+  const strict = isCompatPass ? strictWorkload?.check(history) : undefined;
+  const strictProblems = strict?.valid === false ? strict.problems : [];
+  const strictViolations = isCompatPass ? [...badResponses(record), ...strictProblems] : [];
   const outcome = {
     valid,
     record,
@@ -112,24 +114,23 @@ export function checkRun(
     problems,
     strictViolations,
     unexercisedFaults: unexercised,
-    warning: valid === false ? undefined : warningOf(strictViolations, unexercised),
+    warning:
+      valid === false ? undefined : warningOf(strictViolations, unexercised, strict?.problems),
   };
   return { ...outcome, results: resultsOf(outcome, version) };
-}
-
-function findStrictViolations(record: RunRecord, workload: Workload | undefined): Anomaly[] {
-  const checked = workload?.check(record.history);
-  return [...badResponses(record), ...(checked?.valid === false ? checked.problems : [])];
 }
 
 function warningOf(
   violations: readonly Anomaly[],
   unexercised: readonly UnexercisedFault[],
+  strictProblems: readonly Anomaly[] = [],
 ): string | undefined {
   const names = [...new Set(violations.map(({ anomaly }) => anomaly))];
   const faults = unexercised.map(({ fault }) => fault);
+  const isPartial = strictProblems.some(({ anomaly }) => anomaly === "unsupported-model");
   const parts = [
     ...(names.length > 0 ? [`strict mode finds violations (${formatList(names)})`] : []),
+    ...(isPartial ? ["the consistency model has no complete check"] : []),
     ...(faults.length > 0 ? [`faults not exercised (${formatList(faults)})`] : []),
   ];
   return parts.length > 0 ? parts.join("; ") : undefined;

@@ -102,6 +102,8 @@ describe("input", () => {
   it("accepts transactions with any f", async () => {
     const history = op("write", "[[:w :x 1]]") + op("read", "[[:r :x]]", "[[:r :x 1]]");
     expect((await check("rw-register", history)).code).toBe(0);
+    const { stdout } = await check("rw-register", history + op("read", "[[:r :x nil]]"));
+    expect(stdout).toContain("process 0: T2 r x null");
   });
 
   it.each(["ok", "fail", "info"])("refuses a %s event that changes the steps", async (type) => {

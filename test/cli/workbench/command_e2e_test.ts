@@ -89,7 +89,7 @@ describe("hearsay test --module", () => {
 
   it("warns about a consistency model that forbids almost nothing", async () => {
     const flags = "-w txn-list-append --time-limit 2 --consistency-models linearizable".split(" ");
-    const { code, stderr } = await runTest(
+    const { code, stdout, stderr } = await runTest(
       ...flags,
       "--seed",
       "1",
@@ -97,7 +97,11 @@ describe("hearsay test --module", () => {
       correctNode("txn_list_append"),
     );
     expect(stderr).toContain("linearizable checks almost nothing");
+    expect(stdout).toMatch(/^VALID WITH WARNINGS[^]*no complete check/);
     expect(code).toBe(0);
+    const strict = await runTest(...flags, "--strict", "--module", correctNode("txn_list_append"));
+    expect(strict.stderr).toContain("cannot check the consistency model");
+    expect(strict.code).toBe(2);
   });
 
   it("reports data loss and produces a minimal test case", async () => {

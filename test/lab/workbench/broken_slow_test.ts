@@ -280,8 +280,8 @@ const BROKEN: Readonly<Record<WorkloadName, readonly FaultyCase[]>> = {
     {
       file: "txn_rw_register_late_replica",
       plan: { nodes: nodes(2), concurrency: 4, rate: 200, maxTxnLength: 1 },
-      anomaly: "G-single-item-realtime",
-      what: /T(\d+) read key \d+ in the state after \d+, T\d+ wrote \d+ after that .*So T\1 precedes itself/,
+      anomaly: "no-serial-order",
+      what: /read \d+ from key \d+; .*completed before T\d+ was invoked. These transactions have no order/,
       compat: UNDETECTED,
     },
     { file: "txn_rw_register_lost_update", plan: CONTENDED, anomaly: "lost-update" },

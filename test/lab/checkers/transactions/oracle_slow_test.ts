@@ -57,33 +57,30 @@ describe.each(WORKLOADS)("%s", (name, check) => {
     }
   });
 
-  test.runIf(IS_LONG)(
-    "strict mode differs from compat mode only in the expected ways and is never more lenient",
-    () => {
-      const differences: Record<string, number> = {};
-      for (const { history } of cases) {
-        for (const model of ORACLE_MODELS) {
-          const compat = check(history, { models: [model] });
-          const strict = check(history, { models: [model], mode: "strict" });
-          const lost = Object.keys(compat.anomalies).filter(
-            (anomaly) => !(anomaly in strict.anomalies),
-          );
-          const gained = Object.keys(strict.anomalies).filter(
-            (anomaly) => !(anomaly in compat.anomalies),
-          );
-          const changes = [
-            ...lost.map((anomaly) => `-${anomaly}`),
-            ...gained.map((anomaly) => `+${anomaly}`),
-          ];
-          for (const change of changes) differences[change] = (differences[change] ?? 0) + 1;
-          if (compat.valid === strict.valid) continue;
-          const verdictChange = `${compat.valid} to ${strict.valid}`;
-          differences[verdictChange] = (differences[verdictChange] ?? 0) + 1;
-        }
+  test.runIf(IS_LONG)("strict mode differs from compat mode only in the expected ways", () => {
+    const differences: Record<string, number> = {};
+    for (const { history } of cases) {
+      for (const model of ORACLE_MODELS) {
+        const compat = check(history, { models: [model] });
+        const strict = check(history, { models: [model], mode: "strict" });
+        const lost = Object.keys(compat.anomalies).filter(
+          (anomaly) => !(anomaly in strict.anomalies),
+        );
+        const gained = Object.keys(strict.anomalies).filter(
+          (anomaly) => !(anomaly in compat.anomalies),
+        );
+        const changes = [
+          ...lost.map((anomaly) => `-${anomaly}`),
+          ...gained.map((anomaly) => `+${anomaly}`),
+        ];
+        for (const change of changes) differences[change] = (differences[change] ?? 0) + 1;
+        if (compat.valid === strict.valid) continue;
+        const verdictChange = `${compat.valid} to ${strict.valid}`;
+        differences[verdictChange] = (differences[verdictChange] ?? 0) + 1;
       }
-      expect(differences).toEqual(DIFFERENCES[name]);
-    },
-  );
+    }
+    expect(differences).toEqual(DIFFERENCES[name]);
+  });
 });
 
 /**
@@ -92,23 +89,23 @@ describe.each(WORKLOADS)("%s", (name, check) => {
  */
 const DIFFERENCES = {
   txn_list_append: {
-    // Strict mode treats a read of null as an empty list.
+    // Strict mode treats a read of null as an empty list, so it may also follow a read of [].
     "+internal": 4,
+    "-internal": 28,
+    "false to true": 12,
     "+lost-update": 4,
+    // Strict mode requires one order of the committed appends even under read uncommitted.
+    "+incompatible-order": 50,
+    "+misordered-appends": 1,
     "+unseen-own-write": 104,
     "+unwritten-value": 68,
-    "true to false": 33,
+    "true to false": 83,
   },
   txn_rw_register: {
-    // Strict mode treats an indeterminate write as committed if it was read, and also uses real
-    // time to order a key's values.
-    "+G-nonadjacent-item": 1,
-    "+G-nonadjacent-item-realtime": 1,
-    "+G-single-item-realtime": 48,
-    "+G2-item-realtime": 29,
-    "-G-single-item-realtime": 1,
-    // If one key has a cyclic version order, strict mode still checks the other keys.
-    "+G2-item": 2,
+    // Elle's inference misses these violations.
+    "+future-read": 14,
+    "+no-commit-order": 2,
+    "+no-serial-order": 15,
     // Strict mode rejects a transaction that reads null and then a different value from the same
     // key.
     "+internal": 20,
@@ -118,8 +115,9 @@ const DIFFERENCES = {
     // same consistency model.
     "-PL-1-cycle-exists": 8,
     "-strong-PL-1-cycle-exists": 2,
-    // In these histories, no transaction depends on another, so there is nothing to check.
-    "false to unknown": 3,
-    "true to false": 83,
+    // In this history, no transaction depends on another, so every order explains it.
+    "-empty-transaction-graph": 3,
+    "false to true": 3,
+    "true to false": 104,
   },
 };

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import type { ConsistencyModel } from "../../../../lab/checkers/transactions/models.ts";
 import { checkRwRegister } from "../../../../lab/checkers/transactions/rw_register.ts";
 import { type AnomalyCase, commonCases, testAnomalies } from "./anomaly_cases.ts";
-import { serially, concurrently } from "./histories.ts";
+import { concurrently, type Micro, serially } from "./histories.ts";
 
 const SMALLEST: readonly AnomalyCase[] = [
   ...commonCases(
@@ -99,3 +99,18 @@ describe("rw-register", () => {
     );
   });
 });
+
+test.each([0, 31, 32, 33, 68])(
+  "causal consistency rejects a stale read of write %i of 70",
+  (stale) => {
+    const writes = Array.from({ length: 70 }, (_, value): Micro[] => [["w", "x", value]]);
+    const verdictOf = (value: number) => {
+      const session = serially(...writes, [["r", "x", value]]).map((event) => ({
+        ...event,
+        process: 0,
+      }));
+      return checkRwRegister(session, { mode: "strict", models: ["causal"] }).valid;
+    };
+    expect([verdictOf(stale), verdictOf(69)]).toEqual([false, true]);
+  },
+);

@@ -1,6 +1,6 @@
 /**
  * A deliberately broken store whose read replica lags behind the primary. A key's first value
- * replicates immediately, and later values take 500 ms. Expected anomaly: `G-single-item-realtime`.
+ * replicates immediately, and later values take 500 ms. Expected anomaly: `no-serial-order`.
  *
  * @module
  */
