@@ -125,9 +125,9 @@ export interface TestOutcome {
   /** Empty if the run was aborted. */
   readonly unexercisedFaults: readonly UnexercisedFault[];
   /**
-   * One-line summary of `strictViolations` and `unexercisedFaults`, such as `strict mode finds
-   * violations (duplicated)`. Every display of the verdict must include it. It is `undefined` if
-   * there is nothing to warn about or the run is invalid.
+   * One-line summary of `strictViolations`, `unexercisedFaults` and an inconclusive strict check,
+   * such as `strict mode finds violations (duplicated)`. Every display of the verdict must include
+   * it. It is `undefined` if there is nothing to warn about or the run is invalid.
    */
   readonly warning: string | undefined;
   /** Contents of results.json. */

@@ -100,8 +100,11 @@ export function checkRun(
     problems.splice(nodeProblemCount, 0, ...lateResponseProblems(record), ...badResponses(record));
   const isCompatPass = plan.checkMode === "compat" && isComplete && valid !== false;
   const strict = isCompatPass ? strictWorkload?.check(history) : undefined;
-  const strictProblems = strict?.valid === false ? strict.problems : [];
-  const strictViolations = isCompatPass ? [...badResponses(record), ...strictProblems] : [];
+  const strictViolations = [
+    ...(isCompatPass ? badResponses(record) : []),
+    ...(strict?.valid === false ? strict.problems : []),
+  ];
+  const strictGaps = valid === true && strict?.valid === "unknown" ? strict.problems : [];
   const outcome = {
     valid,
     record,
@@ -114,25 +117,27 @@ export function checkRun(
     problems,
     strictViolations,
     unexercisedFaults: unexercised,
-    warning:
-      valid === false ? undefined : warningOf(strictViolations, unexercised, strict?.problems),
+    warning: valid === false ? undefined : warningOf(strictViolations, strictGaps, unexercised),
   };
   return { ...outcome, results: resultsOf(outcome, version) };
 }
 
+/** @param gaps The reasons why strict mode neither accepts nor rejects the history. */
 function warningOf(
   violations: readonly Anomaly[],
+  gaps: readonly Anomaly[],
   unexercised: readonly UnexercisedFault[],
-  strictProblems: readonly Anomaly[] = [],
 ): string | undefined {
-  const names = [...new Set(violations.map(({ anomaly }) => anomaly))];
-  const faults = unexercised.map(({ fault }) => fault);
-  const isPartial = strictProblems.some(({ anomaly }) => anomaly === "unsupported-model");
-  const parts = [
-    ...(names.length > 0 ? [`strict mode finds violations (${formatList(names)})`] : []),
-    ...(isPartial ? ["the consistency model has no complete check"] : []),
-    ...(faults.length > 0 ? [`faults not exercised (${formatList(faults)})`] : []),
-  ];
+  const lists = {
+    "strict mode finds violations": violations.map(({ anomaly }) => anomaly),
+    "strict mode is inconclusive": gaps.map(({ anomaly }) =>
+      anomaly === "unsupported-model" ? "the consistency model has no complete check" : anomaly,
+    ),
+    "faults not exercised": unexercised.map(({ fault }) => fault),
+  };
+  const parts = Object.entries(lists)
+    .filter(([, names]) => names.length > 0)
+    .map(([label, names]) => `${label} (${formatList([...new Set(names)])})`);
   return parts.length > 0 ? parts.join("; ") : undefined;
 }
 

@@ -9,6 +9,7 @@ import pnCounter from "../../../apps/glomers/pn_counter.ts";
 import {
   BAD_LINKS,
   KILLS_AND_PAUSES,
+  NO_MESSAGE_FAULTS,
   PARTITIONS,
   type Plan,
   trial,
@@ -43,7 +44,14 @@ const SCENARIOS: readonly (readonly [label: string, changes: Partial<Plan>])[] =
 ];
 
 const CASES = COUNTERS.flatMap(([file, workload]) =>
-  SCENARIOS.map(([label, changes]) => [file, label, { workload, ...changes }] as const),
+  SCENARIOS.map(
+    ([label, changes]) =>
+      [
+        file,
+        label,
+        { workload, ...changes, ...(file.includes("seq_kv") && NO_MESSAGE_FAULTS) },
+      ] as const,
+  ),
 );
 
 describe("counter workloads", () => {

@@ -3,8 +3,15 @@
  * deterministic.
  */
 import { describe, expect, it } from "vitest";
-import { BAD_LINKS, KILLS_AND_PAUSES, nodes, PARTITIONS, type Plan, trial } from "./parts/trial.ts";
-import { NO_FAULTS } from "../../../lib/faults/plan.ts";
+import {
+  BAD_LINKS,
+  KILLS_AND_PAUSES,
+  NO_MESSAGE_FAULTS,
+  nodes,
+  PARTITIONS,
+  type Plan,
+  trial,
+} from "./parts/trial.ts";
 import { seeds } from "../../support/runs.ts";
 
 const SEEDS = seeds(1, 20);
@@ -16,7 +23,7 @@ const MIXED_FAULTS: Partial<Plan> = {
 };
 
 /** The same without message faults, for nodes that send each other no messages. */
-const MIXED_NEMESES: Partial<Plan> = { ...MIXED_FAULTS, faults: NO_FAULTS };
+const MIXED_NEMESES: Partial<Plan> = { ...MIXED_FAULTS, ...NO_MESSAGE_FAULTS };
 
 /** The nodes in correct/, each paired with the test settings under which it must pass. */
 const CASES: readonly (readonly [file: string, what: string, plan: Plan])[] = [
@@ -92,10 +99,12 @@ describe("correct nodes", () => {
     const [first, again, other] = [
       await trial(`correct/${file}`, { ...plan, seed: "1" }),
       await trial(`correct/${file}`, { ...plan, seed: "1" }),
-      await trial(`correct/${file}`, { ...plan, seed: "2" }),
+      await trial(`correct/${file}`, { ...plan, seed: "2", checkMode: "compat" }),
     ];
     expect(again.trace).toBe(first.trace);
     expect(again.outcome.record.history).toEqual(first.outcome.record.history);
     expect(other.trace).not.toBe(first.trace);
+    // Strict mode must also accept what the clients of compat mode record.
+    expect(other.outcome.warning ?? "").not.toContain("strict");
   });
 });

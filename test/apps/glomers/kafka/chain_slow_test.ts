@@ -11,6 +11,7 @@ import type { KeyValue } from "../../../../lab/node/node.ts";
 import {
   BAD_LINKS,
   KILLS_AND_PAUSES,
+  NO_MESSAGE_FAULTS,
   nodes,
   type Plan,
   trial,
@@ -127,7 +128,13 @@ describe("Kafka on lin-kv", () => {
   it.each(SCENARIOS)("passes the kafka workload %s", async (_, plan) => {
     for (const checkMode of ["compat", "strict"] as const)
       for (const seed of ["1", "2", "3", "4"]) {
-        const given = { workload: "kafka", checkMode, seed, ...plan } as const;
+        const given = {
+          workload: "kafka",
+          checkMode,
+          seed,
+          ...plan,
+          ...NO_MESSAGE_FAULTS,
+        } as const;
         const { outcome } = await trial("../../../apps/glomers/kafka/lin_kv", given);
         expect({ seed, problems: outcome.problems }).toEqual({ seed, problems: [] });
         expect(outcome.valid).toBe(true);

@@ -31,6 +31,12 @@ export const BAD_LINKS: Partial<TestPlan> = {
 };
 
 /**
+ * Turns off the message faults of {@linkcode BAD_LINKS}. They are never exercised by nodes that use
+ * only services, which makes strict mode inconclusive.
+ */
+export const NO_MESSAGE_FAULTS: Partial<TestPlan> = { faults: badLinks(0) };
+
+/**
  * Test settings that kill and pause nodes frequently. Affected clients block for up to five
  * seconds, so these settings also add clients and extend the time limit.
  */

@@ -208,3 +208,13 @@ test("lists crashes first, then malformed responses, workload anomalies and unme
     "expectation",
   ]);
 });
+
+test("warns in compat mode if the strict check is inconclusive", () => {
+  const problems = [{ anomaly: "undecided", what: "the search reached its limit", events: [] }];
+  const record = recordOf({ history: operation(0, "broadcast", [0, 1], 1) });
+  const strict = workloadOf({ valid: "unknown", problems });
+  expect(checkRun(record, NO_TRAFFIC, workloadOf(), "0", strict)).toMatchObject({
+    valid: true,
+    warning: "strict mode is inconclusive (undecided)",
+  });
+});
