@@ -183,8 +183,10 @@ export class Clients {
       cancel();
       thread.pending = undefined;
       thread.lastTimedOutId = messageId;
-      this.#fail(thread, false, CONNECTION_RESET);
+      this.#record(thread, this.#failureType(thread, false), undefined, CONNECTION_RESET);
     }
+    // Start new operations only now, which is the order in which a replay starts them.
+    for (const { index } of waiting) this.#options.onIdle(index);
   }
 
   /** Cancels pending requests and detaches all clients from the network. */
@@ -269,17 +271,23 @@ export class Clients {
     this.#fail(thread, isDefinite(number), [errorName(number), text]);
   }
 
-  /**
-   * Records an unsuccessful operation. Its outcome is `fail` if it certainly had no effect, and
-   * `info` (unknown) otherwise.
-   */
   #fail(thread: Thread, isDefiniteFailure: boolean, error: Json): void {
-    const { f } = thread.operation!.invocation;
-    const isFailure = isDefiniteFailure || this.#options.workload.idempotent.includes(f);
-    this.#complete(thread, isFailure ? "fail" : "info", undefined, error);
+    this.#complete(thread, this.#failureType(thread, isDefiniteFailure), undefined, error);
+  }
+
+  /** Returns `fail` if an unsuccessful operation certainly had no effect, and otherwise `info`. */
+  #failureType({ operation }: Thread, isDefiniteFailure: boolean): "fail" | "info" {
+    const { idempotent } = this.#options.workload;
+    return isDefiniteFailure || idempotent.includes(operation!.invocation.f) ? "fail" : "info";
   }
 
   #complete(thread: Thread, type: Completion["type"], result?: Json, error?: Json): void {
+    this.#record(thread, type, result, error);
+    this.#options.onIdle(thread.index);
+  }
+
+  /** Records the completion of a thread's operation and frees the thread. */
+  #record(thread: Thread, type: Completion["type"], result?: Json, error?: Json): void {
     const { invocation } = thread.operation!;
     const value = result === undefined ? invocation.value : result;
     this.#write(thread, invocation, type, value, error);
@@ -288,7 +296,6 @@ export class Clients {
       const { index, name } = thread;
       this.#threads[index] = this.#open(index, thread.process + this.#options.concurrency, name);
     }
-    this.#options.onIdle(thread.index);
   }
 
   #open(index: number, id: number, previousName?: string): Thread {

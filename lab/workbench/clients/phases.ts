@@ -118,7 +118,10 @@ export class RateLimited extends BasePhase {
     this.#slot += 1;
     this.#random.select(this.#slot, 0);
     this.#dueNs += Math.round(2 * this.#meanNs * this.#random.next());
-    this.#cancelTimer = this.clock.at(this.#dueNs, () => this.#onDue());
+    // Give each overdue operation an instant of its own. A replay knows only the times, and could
+    // not reproduce the order among the messages of one instant.
+    const atNs = Math.max(this.#dueNs, this.clock.nowNs() + 1);
+    this.#cancelTimer = this.clock.at(atNs, () => this.#onDue());
   }
 
   #onDue(): void {
