@@ -70,9 +70,11 @@ function checkWord(word: string, names: readonly string[], followsBin: boolean):
     process.stderr.write(`hearsay: passing "${printable(word)}" to the nodes\n`);
     return;
   }
-  const hint =
-    flag === undefined ? "arguments for the nodes go after --" : `did you mean --${flag}?`;
-  throw new UserError(`unexpected argument "${word}": ${hint}`, 2);
+  const hint = flag === undefined ? "" : ` (did you mean --${flag}?)`;
+  throw new UserError(
+    `unexpected argument "${word}"${hint}: arguments for the nodes go after --`,
+    2,
+  );
 }
 
 /** Returns the name of a possibly mistyped flag, without its dashes and value. */

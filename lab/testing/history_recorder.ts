@@ -8,7 +8,10 @@ import { fingerprint, toJson } from "../checkers/linearizability/plain_data.ts";
 import { unguarded } from "../clock/unguarded.ts";
 
 /** The real clock, which a recorder may read even inside a simulated run. */
-const nowNs = (): bigint => unguarded(process.hrtime.bigint)();
+const nowNs = (): bigint => {
+  const [seconds, ns] = unguarded(process.hrtime)();
+  return BigInt(seconds) * 1_000_000_000n + BigInt(ns);
+};
 
 /** Options of a {@linkcode HistoryRecorder}. */
 export interface HistoryRecorderOptions {

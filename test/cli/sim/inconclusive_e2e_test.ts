@@ -33,13 +33,13 @@ test("--no-heal exits with code 0 if the run converges", async () => {
   });
 });
 
-describe("flags such as --loss", () => {
-  const report = async (...flags: string[]) =>
-    JSON.parse((await sim([...flags, "--json"])).stdout) as {
-      rounds: { median: number };
-      faultsEndMs: number | null;
-    };
+const report = async (...flags: string[]) =>
+  JSON.parse((await sim([...flags, "--json"])).stdout) as {
+    rounds: { median: number };
+    faultsEndMs: number | null;
+  };
 
+describe("flags such as --loss", () => {
   test.each(
     cases(
       [["--loss", "0.7"]],

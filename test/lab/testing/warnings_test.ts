@@ -63,14 +63,21 @@ describe("a fault that is not exercised", () => {
   });
 });
 
+const counter: NodeProgram = (node) => {
+  let next = 0;
+  node.on("generate", () => ({ type: "generate_ok", id: `${node.id}-${next++}` }));
+};
+
+const gossiping: NodeProgram = (node) => {
+  node.on("generate", () => ({ type: "generate_ok", id: node.random() }));
+  node.on("ping", () => {});
+  node.every(100, () => node.peers.forEach((peer) => node.send(peer, { type: "ping" })));
+};
+
 describe.each([2000, 10_000])("in a test of %i ms", (timeLimitMs) => {
   const options = { workload: "unique-ids", nodeCount: 3, rate: 50, timeLimitMs } as const;
 
   test("kill exposes an in-memory counter", async () => {
-    const counter: NodeProgram = (node) => {
-      let next = 0;
-      node.on("generate", () => ({ type: "generate_ok", id: `${node.id}-${next++}` }));
-    };
     for (const seed of seeds(8, 200)) {
       const { valid } = await testNode(counter, { ...options, nemesis: ["kill"], seed });
       expect({ seed, valid }).toEqual({ seed, valid: false });
@@ -78,11 +85,6 @@ describe.each([2000, 10_000])("in a test of %i ms", (timeLimitMs) => {
   });
 
   test("all nemesis faults together are exercised", async () => {
-    const gossiping: NodeProgram = (node) => {
-      node.on("generate", () => ({ type: "generate_ok", id: node.random() }));
-      node.on("ping", () => {});
-      node.every(100, () => node.peers.forEach((peer) => node.send(peer, { type: "ping" })));
-    };
     const nemesis = ["partition", "one-way", "kill", "pause"] as const;
     for (const seed of seeds(3, 100)) {
       const { valid, warning } = await testNode(gossiping, {
@@ -96,31 +98,44 @@ describe.each([2000, 10_000])("in a test of %i ms", (timeLimitMs) => {
   });
 });
 
+const twice =
+  (second: (echoed: unknown) => { type: string }): NodeProgram =>
+  (node) =>
+    node.on("echo", (request) => {
+      node.reply(request, { type: "echo_ok", echo: request.body["echo"] });
+      node.reply(request, second(request.body["echo"]));
+    });
+
+/** Answers the requests of n1 from n0, which can only guess when they are sent. */
+const guessing: NodeProgram = (node) => {
+  let client = "";
+  node.on("generate", ({ src }) => {
+    if (node.id === "n0") return { type: "generate_ok", id: node.random() };
+    if (client === "") node.send("n0", { type: "client", client: (client = src) });
+    return undefined;
+  });
+  node.on<{ client: string }>("client", ({ body }) => {
+    let id = 0;
+    node.every(500, () =>
+      node.send(body.client, { type: "generate_ok", id: node.random(), in_reply_to: ++id }),
+    );
+  });
+};
+
+const forwarding: NodeProgram = (node) => {
+  node.on("echo", (request) => node.send(node.peers[0]!, { type: "forward", request }));
+  node.on<{ request: Parameters<typeof node.reply>[0] & { body: { echo: string } } }>(
+    "forward",
+    ({ body: { request } }) =>
+      node.send(request.src, {
+        type: "echo_ok",
+        echo: request.body.echo,
+        in_reply_to: request.body.msg_id,
+      }),
+  );
+};
+
 describe("responses", () => {
-  const twice =
-    (second: (echoed: unknown) => { type: string }): NodeProgram =>
-    (node) =>
-      node.on("echo", (request) => {
-        node.reply(request, { type: "echo_ok", echo: request.body["echo"] });
-        node.reply(request, second(request.body["echo"]));
-      });
-
-  /** Answers the requests of n1 from n0, which can only guess when they are sent. */
-  const guessing: NodeProgram = (node) => {
-    let client = "";
-    node.on("generate", ({ src }) => {
-      if (node.id === "n0") return { type: "generate_ok", id: node.random() };
-      if (client === "") node.send("n0", { type: "client", client: (client = src) });
-      return undefined;
-    });
-    node.on<{ client: string }>("client", ({ body }) => {
-      let id = 0;
-      node.every(500, () =>
-        node.send(body.client, { type: "generate_ok", id: node.random(), in_reply_to: ++id }),
-      );
-    });
-  };
-
   test.each<[reason: string, NodeProgram, Options]>([
     ["duplicate response", twice((echoed) => ({ type: "echo_ok", echo: echoed })), {}],
     ["contradictory response", twice(() => ({ type: "echo_ok", echo: "other" })), {}],
@@ -137,18 +152,6 @@ describe("responses", () => {
   );
 
   test("another node may answer a forwarded request, even twice", async () => {
-    const forwarding: NodeProgram = (node) => {
-      node.on("echo", (request) => node.send(node.peers[0]!, { type: "forward", request }));
-      node.on<{ request: Parameters<typeof node.reply>[0] & { body: { echo: string } } }>(
-        "forward",
-        ({ body: { request } }) =>
-          node.send(request.src, {
-            type: "echo_ok",
-            echo: request.body.echo,
-            in_reply_to: request.body.msg_id,
-          }),
-      );
-    };
     const duplicate = rule({ kind: "duplicate", rate: 0.5, copies: 1 });
     const result = await testNode(forwarding, { ...ECHO, ...duplicate, strict: true });
     expect(result).toMatchObject({ valid: true, warning: undefined });
