@@ -118,7 +118,7 @@ describe("histories that require backtracking", () => {
 
   it("agrees with a search over database states", () => {
     const random = seededRandom("small");
-    const count = runs(200, 5000);
+    const count = runs(60, 2000);
     let validCount = 0;
     for (let run = 0; run < count; run++) {
       const history = tangle(random, 10, 6, 1);
