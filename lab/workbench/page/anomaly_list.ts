@@ -59,7 +59,7 @@ export interface AnomalySource {
 export function renderVerdict(valid: Verdict | "error", detail: string, hasWarning = false): Html {
   const isPass = valid === true && !hasWarning;
   const tone = isPass ? "ok" : valid === false ? "fail" : "info";
-  const word = valid === "error" ? "NOT CHECKED" : formatVerdict(valid);
+  const word = valid === "error" ? "NOT CHECKED" : formatVerdict(valid, hasWarning);
   return html`<h2 class="verdict ${tone}">${word}: ${detail}</h2>`;
 }
 

@@ -158,20 +158,22 @@ function chart(frame: Frame, marks: readonly Html[], keys: readonly Html[]): Htm
   });
   return html`<figure>
     <figcaption>${title} <span class="unit">(${unit})</span></figcaption>
-    <svg
-      class="chart"
-      viewBox="0 ${-faults.height} ${WIDTH} ${HEIGHT + faults.height}"
-      role="img"
-      aria-label="${title}"
-      data-end="${endS}"
-      data-left="${LEFT / WIDTH}"
-      data-right="${1 - RIGHT / WIDTH}"
-    >
-      ${drawFaults(faults, endS)}${rows}${columns}${marks}
-      <text class="tick" x="${(LEFT + WIDTH - RIGHT) / 2}" y="${HEIGHT - 4}" text-anchor="middle">
-        seconds since the start
-      </text>
-    </svg>
+    <div class="wide" tabindex="0" role="group" aria-label="${title}">
+      <svg
+        class="chart"
+        viewBox="0 ${-faults.height} ${WIDTH} ${HEIGHT + faults.height}"
+        role="img"
+        aria-label="${title}"
+        data-end="${endS}"
+        data-left="${LEFT / WIDTH}"
+        data-right="${1 - RIGHT / WIDTH}"
+      >
+        ${drawFaults(faults, endS)}${rows}${columns}${marks}
+        <text class="tick" x="${(LEFT + WIDTH - RIGHT) / 2}" y="${HEIGHT - 4}" text-anchor="middle">
+          seconds since the start
+        </text>
+      </svg>
+    </div>
     <ul class="legend">
       ${keys}${faultLegend(faults)}
     </ul>

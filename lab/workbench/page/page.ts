@@ -112,7 +112,7 @@ export async function renderPage({
       <div ${operations.length === 0 && markup("hidden")}>${OPERATIONS}</div>
       <section aria-labelledby="numbers">
         <h2 id="numbers">Statistics</h2>
-        ${operationsTable(statsByOperation(operations))}${netTable(outcome, operations)}${expectationsTable(outcome)}${faultsTable(faults)}
+        ${operations.length > 0 && operationsTable(statsByOperation(operations))}${netTable(outcome, operations)}${expectationsTable(outcome)}${faultsTable(faults)}
       </section>
       ${resultsSection(outcome)}
     </main>`,
@@ -128,14 +128,16 @@ function charts(
   const frame = { endS, faults };
   const quantiles = { ...frame, title: "Latency quantiles", unit: LATENCY_AXIS_LABEL };
   const rate = { ...frame, title: "Throughput", unit: "completions per second" };
+  // In virtual time, a node that answers without asking its peers has no latency to plot.
+  const hasLatency = operations.some(({ invokedNs, completedNs }) => completedNs > invokedNs);
   return html`<section aria-labelledby="over-time">
     <h2 id="over-time">Over time</h2>
     <p class="hint">
       Faults appear above each chart; hover over one for details. Click a chart to move the message
       diagram and the timeline to that time.
     </p>
-    ${latencyChart(operations, endS, faults)}
-    ${lineChart(quantiles, latencyQuantiles(operations, endS), true)}
+    ${hasLatency && latencyChart(operations, endS, faults)}
+    ${hasLatency && lineChart(quantiles, latencyQuantiles(operations, endS), true)}
     ${lineChart(rate, rates(operations, endS))}
   </section>`;
 }

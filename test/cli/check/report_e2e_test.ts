@@ -59,6 +59,7 @@ it("a failed test names a report that opens with the shrunk case and its replay 
   const page = await open(join(cwd, /report: (.*)\n$/.exec(stdout)![1]!));
   expect(await page.textContent("h1 + .verdict")).toBe("INVALID: nonlinearizable");
   expect(await page.textContent(".verdict + h3")).toMatch(/^Smallest failing test: \d operations/);
+  expect((await page.locator(".chart .tick").first().boundingBox())!.height).toBeGreaterThan(8);
   const command = (await page.textContent(".verdict + h3 + pre"))!.split(" ");
   const replayed = await hearsayInProcess(command.slice(command.indexOf("test")), { cwd });
   expect(replayed).toMatchObject({ code: 1, stderr: "" });

@@ -94,6 +94,7 @@ describe("renderPage", () => {
     const empty = { ...rest, problems: [], record: { ...record, faultEvents: [], endedNs: 0 } };
     const page = await renderPage({ outcome: empty, reportText: "", messages: [] });
     expect(page).toContain("No operations were performed.");
+    expect(page).not.toContain("Operations by function");
     const words = page.replaceAll(/<script\b[^>]*>[^]*?<\/script>/g, "");
     expect(words).not.toMatch(/NaN|Infinity|undefined/);
   });
@@ -104,6 +105,11 @@ describe("renderPage", () => {
     expect(page).not.toContain("Latency quantiles");
   });
 
+  test("omits the latency charts if no operation took any time", async () => {
+    const page = await render(outcomeOf(HISTORY.map((each) => ({ ...each, timeNs: SECOND }))));
+    expect(page).not.toMatch(/Operation latency|Latency quantiles/);
+  });
+
   test("qualifies a valid verdict with its warning", async () => {
     const valid = {
       valid: true,
@@ -112,7 +118,9 @@ describe("renderPage", () => {
       strictViolations: [lost(7)],
     };
     const page = await render({ ...outcomeOf(HISTORY), ...valid });
-    expect(page).toMatch(/class="verdict info">VALID: strict mode objects[^]*7 is lost/);
+    expect(page).toMatch(
+      /class="verdict info">VALID WITH WARNINGS: strict mode objects[^]*7 is lost/,
+    );
   });
 
   test("includes the command that reproduces the test", async () => {
