@@ -3,8 +3,9 @@
  *
  * @module
  */
-import { createReadStream, readFileSync } from "node:fs";
-import { addAbortSignal, pipeline } from "node:stream";
+import { constants, createReadStream, openSync, readFileSync, statSync } from "node:fs";
+import { Socket } from "node:net";
+import { addAbortSignal, pipeline, type Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
 import { UserError } from "../../lib/platform/user_error.ts";
 
@@ -55,7 +56,7 @@ export async function* streamInput(
 ): AsyncGenerator<string> {
   const decoder = new TextDecoder("utf8", { fatal: true });
   try {
-    const source = addAbortSignal(signal, path === "-" ? process.stdin : createReadStream(path));
+    const source = addAbortSignal(signal, openInput(path));
     for await (const bytes of decompress(source)) yield decoder.decode(bytes, { stream: true });
     yield decoder.decode();
   } catch (error) {
@@ -63,20 +64,35 @@ export async function* streamInput(
   }
 }
 
+function openInput(path: string): Readable {
+  if (path === "-") return process.stdin;
+  if (!statSync(path).isFIFO()) return createReadStream(path);
+  // A file stream would wait for the pipe's writer in a system call that no signal can abort.
+  const fd = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
+  return new Socket({ fd, writable: false });
+}
+
 /** The first byte of a gzip file, which is a control character and so never starts a text. */
 const GZIP_FIRST_BYTE = 0x1f;
 
 async function* decompress(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   const chunks = source[Symbol.asyncIterator]();
-  const first = await chunks.next();
+  const first: IteratorResult<Buffer> = await chunks.next();
   if (first.done === true) return;
+  let inputBytes = 0;
   async function* all(): AsyncGenerator<Buffer> {
-    yield first.value as Buffer;
-    yield* { [Symbol.asyncIterator]: () => chunks };
+    for (let next = first; next.done !== true; next = await chunks.next()) {
+      inputBytes += next.value.length;
+      yield next.value;
+    }
   }
   try {
+    const gunzip = first.value[0] === GZIP_FIRST_BYTE && createGunzip();
     // The pipeline's errors surface while its last stream is being read.
-    yield* first.value[0] === GZIP_FIRST_BYTE ? pipeline(all, createGunzip(), () => {}) : all();
+    yield* gunzip === false ? all() : pipeline(all, gunzip, () => {});
+    // Node silently drops everything after a zero byte that follows the compressed data.
+    if (gunzip !== false && gunzip.bytesWritten < inputBytes)
+      throw new Error("other data follows the gzip data");
   } finally {
     await chunks.return?.();
   }

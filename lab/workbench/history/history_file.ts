@@ -33,14 +33,17 @@ const EVENT_LENGTH_MAX = 2 ** 27;
 const DETECTION_LENGTH = 4096;
 
 /** JSON records start with a quoted key and a colon, whereas EDN records start with a keyword. */
-const JSON_START = /^[\s[]*\{\s*"[^"]*"\s*:(?![a-z])/;
+const JSON_START = /^[\s[]*\{\s*"[^"]*"\s*:((null|true|false)\s*[,}]|[^a-z])/;
 const EDN_START = /^\s*([{;#]|[[(]\s*[{;#\])]|[[(]?\s*$)/;
 
 /** A line of history.txt: the process, the type, and then `f`, the value and an optional error. */
 const EVENT_LINE = /^\s*\S+\s+:(invoke|ok|fail|info)\b|^\s*\d+\s+:/;
 
+/** Text that resembles a client's event, which must not be skipped even if it is unreadable. */
+const EVENT_LIKE = /\t:(invoke|ok|fail)\t|^\s*\d+\s+(invoke|ok|fail|info)\s/;
+
 /** A message of the logger that Jepsen uses for events, on the console or in jepsen.log. */
-const LOGGED_TEXT = /\bjepsen\.(?:util|print)(?: -|:)\s(.*)/s;
+const LOGGED_TEXT = /\bjepsen\.(?:util|print)(?: -|:)?\s(.*)/s;
 
 /**
  * Parses a history in any supported format and drops its nemesis events. The text is never held in
@@ -84,7 +87,10 @@ class HistoryParser {
   end(): HistoryFile {
     this.#parse(true);
     if (this.#format === "log" && !this.#hasEvents)
-      throw new HistorySyntaxError(1, "expected EDN, JSON, JSONL, history.txt or jepsen.log");
+      throw new HistorySyntaxError(
+        1,
+        "expected EDN, JSON, JSONL, history.txt or a jepsen.log that contains operations",
+      );
     return { history: this.#history, lines: this.#lines };
   }
 
@@ -165,7 +171,8 @@ class HistoryParser {
     // The analysis at the end of a log quotes events, but without the prefix.
     const text = isLog ? (LOGGED_TEXT.exec(line)?.[1] ?? "") : line;
     if (!EVENT_LINE.test(text)) {
-      if (isLog || this.#isInError || text.trim() === "") return;
+      const maySkip = isLog || this.#isInError || text.trim() === "";
+      if (maySkip && !EVENT_LIKE.test(text)) return;
       throw new SyntaxError(`expected a process, a type, f and a value, got ${quote(text)}`);
     }
     const reader = new ValueReader(text, "edn");
@@ -198,7 +205,8 @@ class HistoryParser {
 }
 
 /** Operations that no nemesis performs. Skipping one would hide its result from the checker. */
-const CLIENT_OPERATIONS = /^(read|write|cas|add|txn|get|put|append|enqueue|dequeue|transfer)$/;
+const CLIENT_OPERATIONS =
+  /^(read|write|cas|add|txn|get|put|append|enqueue|dequeue|transfer|acquire|release|broadcast|generate|echo|send|poll)$/;
 
 function detectFormat(text: string): "edn" | "json" | "txt" | "log" {
   const start = text.trimStart().slice(0, DETECTION_LENGTH);

@@ -130,14 +130,19 @@ function checkLinearizable(
   return { valid, problems: linearizabilityProblems(results) };
 }
 
-/** Pairs events, and replaces a status such as `"OK"` with the argument that it confirms. */
+/**
+ * Pairs events, and replaces a status such as `"OK"` with the argument that it confirms. The status
+ * of a failure, such as `:empty`, serves as its error.
+ */
 function agreeingOperations(history: readonly HistoryEvent[]): Operation[] {
   const operations = operationsOf(history);
   operations.forEach((operation, at) => {
-    const { f, argument, value } = operation;
-    if (argument === null ? QUERIES.has(f) : same(argument, value)) return;
+    const { f, type, argument, value, error } = operation;
+    const isFailure = type === "fail";
+    if (argument === null && !isFailure ? QUERIES.has(f) : same(argument, value)) return;
     requireAgreement(operation);
-    operations[at] = { ...operation, value: argument };
+    const status = isFailure && typeof value === "string" ? value : undefined;
+    operations[at] = { ...operation, value: argument, error: error ?? status };
   });
   return operations;
 }

@@ -88,7 +88,7 @@ export function validateHistory(
 
 /**
  * Rejects what Jepsen's checkers ignore although it could change the verdict: unknown fields, an
- * error on a successful operation, and indexes or times that contradict the order of the events.
+ * error without a failure, and indexes or times that contradict the order of the events.
  *
  * @param modelFields Additional fields that the model understands.
  * @throws InvalidHistoryError for the first such event.
@@ -108,8 +108,10 @@ export function requireUnambiguousEvents(
       const all = [...new Set(history.flatMap((each) => Object.keys(each).filter(isUnknown)))];
       throw fieldError(at, all.join(), `the checker does not understand the field ${quote(name)}`);
     }
-    if (type === "ok" && error !== null)
-      throw fieldError(at, "error", `the operation is ok but has the error ${clipJson(error)}`);
+    if (error !== null && (type === "ok" || type === "invoke")) {
+      const subject = type === "ok" ? "the operation is ok" : "the event is an invocation";
+      throw fieldError(at, "error", `${subject} but has the error ${clipJson(error)}`);
+    }
     if (index !== undefined) {
       if (typeof index !== "number" || !(index > lastIndex))
         throw fieldError(at, "index", `index must be an increasing number, got ${quote(index)}`);

@@ -29,7 +29,7 @@ const ZERO = "0".charCodeAt(0);
 const SAFE_DIGITS = 15;
 
 const STRING = /"[^"\\]*(?:\\[^][^"\\]*)*"/y;
-const INTEGER = /^[-+]?\d+N?$/;
+const INTEGER = /^[-+]?\d+[NM]?$/;
 const DECIMAL = /^[-+]?\d+(\.\d*)?([eE][-+]?\d+)?M?$/;
 
 /** A cursor over text. Its methods throw a `SyntaxError` if the text is malformed. */
@@ -177,7 +177,7 @@ export class ValueReader {
     }
     const token = this.#token();
     if (INTEGER.test(token)) {
-      const digits = token.endsWith("N") ? token.slice(0, -1) : token;
+      const digits = token.replace(/[NM]$/, "");
       const number = Number(digits);
       return Number.isSafeInteger(number) ? number : BigInt(digits);
     }

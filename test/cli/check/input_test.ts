@@ -44,6 +44,21 @@ describe("formats", () => {
       "a new jepsen.log",
       logOf("2024-01-01 10:00:00,000{GMT}\tINFO\t[jepsen worker 0] jepsen.util: "),
     ],
+    [
+      "Jepsen's console output",
+      logOf("INFO [2024-01-01 10:00:00,000] jepsen worker 0 - jepsen.print "),
+    ],
+    [
+      "JSON that starts with null",
+      (value) =>
+        ["invoke", "ok"]
+          .map((type) => `{"error":null,"type":"${type}","f":"write","value":2}`)
+          .join("") + `{"type":"invoke","f":"read"}{"type":"ok","f":"read","value":${value}}`,
+    ],
+    [
+      "large decimal integers",
+      (value) => op("write", "90071992547409932M") + op("read", "nil", `9007199254740993${value}M`),
+    ],
     ["gzip", (value) => gzipSync(edn(value))],
     ["a byte order mark", (value) => `\uFEFF${edn(value)}`],
     ["named processes", (value) => edn(value).replaceAll(":process 0", ':process "alice"')],
@@ -114,6 +129,11 @@ describe("input that would hide a violation", () => {
     ["cas-register", op("write", "[1 ...]"), "expected a value"],
     ["cas-register", '{"process":0,"type":"ok","type":"invoke"}', "duplicate map key"],
     ["cas-register", "0\t:invoke\t:read\tnil\nsomething else", "line 2: expected a process"],
+    ["register", ":nemesis\t:info\t:start\tnil\n0 ok read 1", "line 2: expected a process"],
+    ["register", "jepsen.util: [12] 0\t:invoke\t:read\tnil", "line 1: expected a process"],
+    ["register", "0\t:invoke\t:write\t1 2", "is an invocation but has the error 2"],
+    ["mutex", op("acquire").replaceAll("0", ":nemesis"), "the nemesis cannot perform"],
+    ["register", Buffer.concat([gzipSync(WRITE), Buffer.of(0), gzipSync(WRITE)]), "data follows"],
     ["cas-register", "a shopping list", "expected EDN, JSON"],
     ["cas-register", gzipSync(WRITE).subarray(0, -9), "the gzip data is truncated"],
     ["cas-register", Buffer.from(op("write", '"\u00FF"'), "latin1"), "not UTF-8"],
@@ -127,6 +147,14 @@ describe("input that would hide a violation", () => {
     const { code, stderr } = await check(model, source);
     expect(stderr).toContain(message);
     expect(code).toBe(2);
+  });
+
+  it.each([
+    ["queue", op("enqueue", "1"), op("dequeue", "nil", ":empty", "fail")],
+    ["cas-register", WRITE, op("cas", "[1 2]", ":precondition-failed", "fail")],
+  ])("%s verifies an error that is recorded as the value", async (model, update, failure) => {
+    expect((await check(model, failure + update)).code).toBe(0);
+    expect((await check(model, update + failure)).code).toBe(1);
   });
 
   it("ignores a field only on request, or with a warning in compat mode", async () => {

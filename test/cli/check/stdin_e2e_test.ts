@@ -1,7 +1,10 @@
-/** Tests `hearsay check -` in a real process. */
+/** Tests `hearsay check` on standard input and named pipes in a real process. */
+import { execFileSync } from "node:child_process";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { expect, it } from "vitest";
-import { startHearsay } from "../../support/hearsay.ts";
+import { startHearsay, tempDirectory } from "../../support/hearsay.ts";
 import { op } from "./fixture.ts";
 
 const ARGS = ["check", "-", "--model", "register"];
@@ -15,4 +18,14 @@ it("reads a compressed history from standard input", async () => {
 it("stops waiting for input that never ends at --timeout", async () => {
   const { finished } = startHearsay([...ARGS, "--timeout", "0.1"], { hasInput: true });
   expect(await finished).toMatchObject({ code: 3, stdout: expect.stringContaining("timeout") });
+});
+
+it("reads a named pipe, and stops waiting for its writer at --timeout", async () => {
+  const pipe = join(tempDirectory(), "pipe");
+  execFileSync("mkfifo", [pipe]);
+  const args = ARGS.with(1, pipe);
+  expect(await startHearsay([...args, "--timeout", "0.1"]).finished).toMatchObject({ code: 3 });
+  const { finished } = startHearsay(args);
+  await writeFile(pipe, op("write", "1"));
+  expect(await finished).toMatchObject({ code: 0 });
 });
