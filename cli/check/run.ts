@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { existsSync, realpathSync } from "node:fs";
 import { resolve } from "node:path";
 import { getHeapStatistics } from "node:v8";
 import { writeReplay } from "../../lab/simulator/experiment/replay_file.ts";
@@ -68,7 +69,7 @@ export async function checkFiles(
   const options = await toOptions(flags);
   if (files.indexOf("-") !== files.lastIndexOf("-"))
     throw new UserError("standard input can be read only once", 2);
-  if (report !== undefined && files.some((file) => resolve(file) === resolve(report)))
+  if (report !== undefined && files.some((file) => realPathOf(file) === realPathOf(report)))
     throw new UserError(`--report would overwrite the history ${report}`, 2);
   const summaries: FileSummary[] = [];
   const sections: { valid: Verdict; html: Html }[] = [];
@@ -102,6 +103,11 @@ export async function checkFiles(
   }
   const isUnusable = valid !== false && summaries.some(({ error }) => error !== undefined);
   return isUnusable ? 2 : exitCodeOf(valid);
+}
+
+/** Follows symbolic links, such as `store/latest`. */
+function realPathOf(path: string): string {
+  return existsSync(path) ? realpathSync(path) : resolve(path);
 }
 
 async function writeReport(path: string, page: string): Promise<void> {

@@ -1,5 +1,5 @@
 /** Tests the formats that `hearsay check` reads, and its refusal of input that it does not understand. */
-import { writeFileSync } from "node:fs";
+import { symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
@@ -167,6 +167,16 @@ describe("input that would hide a violation", () => {
 
   it("exits with 2 for an unusable file, even beside an inconclusive one", async () => {
     expect((await check("register", "", "{")).code).toBe(2);
+  });
+});
+
+it("refuses a report that would overwrite a history through a symbolic link", async () => {
+  const [file, link] = [join(tempDirectory(), "history"), join(tempDirectory(), "link")];
+  writeFileSync(file, WRITE);
+  symlinkSync(file, link);
+  expect(await check(`register --report ${file} ${link}`)).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining("would overwrite"),
   });
 });
 
