@@ -93,7 +93,9 @@ describe.each([2000, 10_000])("in a test of %i ms", (timeLimitMs) => {
         nemesis,
         seed,
       });
-      expect({ seed, valid, warning }).toEqual({ seed, valid: true, warning: undefined });
+      expect({ seed, valid }).toEqual({ seed, valid: true });
+      // The only node that a one-way partition mutes may be down.
+      expect([undefined, "faults not exercised (one-way)"]).toContain(warning);
     }
   });
 });
