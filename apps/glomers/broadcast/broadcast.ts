@@ -72,6 +72,9 @@ export default (node: Node): void => {
   node.on<{ message?: unknown }>("broadcast", ({ body: { message } }) => {
     if (message === undefined)
       throw node.error("malformed-request", 'broadcast request must have a "message" field');
+    // Clients send the topology first, so this node has restarted. Without neighbors, it would
+    // acknowledge an element that only it has.
+    if (!hasTopology) addNeighbors(node.peers);
     addElements([message]);
     return { type: "broadcast_ok" };
   });

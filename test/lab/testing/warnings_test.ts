@@ -84,7 +84,8 @@ describe.each([2000, 10_000])("in a test of %i ms", (timeLimitMs) => {
     }
   });
 
-  test("all nemesis faults together are exercised", async () => {
+  // In the shorter test, too few requests remain for each of the four faults.
+  test.runIf(timeLimitMs > 2000)("all nemesis faults together are exercised", async () => {
     const nemesis = ["partition", "one-way", "kill", "pause"] as const;
     for (const seed of seeds(3, 100)) {
       const { valid, warning } = await testNode(gossiping, {

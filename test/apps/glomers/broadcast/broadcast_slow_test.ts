@@ -85,7 +85,13 @@ describe("broadcast request handling", () => {
     const node = startInitializedNode(program);
     node.receive({ type: "broadcast", msg_id: 2, message: null });
     node.receive({ type: "read", msg_id: 3 });
-    expect(node.bodies()).toMatchObject([{ type: "broadcast_ok" }, { messages: [null] }]);
+    expect(node.bodies().slice(-2)).toMatchObject([{ type: "broadcast_ok" }, { messages: [null] }]);
+  });
+
+  it("tells all peers before it acknowledges an element after a restart", () => {
+    const node = startInitializedNode(program);
+    node.receive({ type: "broadcast", msg_id: 2, message: 7 });
+    expect(node.bodies().map(({ type }) => type)).toEqual(["tell", "tell", "broadcast_ok"]);
   });
 
   it.each(["n1", "constructor", "__proto__"])(

@@ -4,7 +4,6 @@
  */
 import { describe, expect, it } from "vitest";
 
-import type { FaultEvent } from "../../../../lab/workbench/network/fault_schedule.ts";
 import { DEFAULT_PLAN, type TestPlan } from "../../../../lab/workbench/plan.ts";
 import { testInVirtualTime } from "../../../../lab/workbench/run/run_test.ts";
 import { LaneJournal } from "../../../../apps/glomers/kafka/lane_journal.ts";
@@ -135,7 +134,9 @@ describe("kafka-lanes with --ack all", () => {
   it.each([1, 2, 3])(
     "passes the kafka workload when all %i nodes are repeatedly killed together",
     async (size) => {
-      const faultEvents = [600, 1500, 2400].flatMap((atMs) => restartAll(nodes(size), atMs));
+      const rules = [
+        { kind: "power-cut", everyMs: 900, downMs: 200, afterMs: 300, untilMs: 3000 },
+      ] as const;
       for (const seed of seeds(1, 4)) {
         const plan: TestPlan = {
           ...DEFAULT_PLAN,
@@ -146,11 +147,10 @@ describe("kafka-lanes with --ack all", () => {
           rate: 200,
           checkMode: "strict",
           args: ["--ack", "all"],
+          faults: { rules },
           seed,
         };
-        const { script } = await testInVirtualTime({ plan, program: kafkaLanes });
-        const killed = { ...script, faultEvents };
-        const { outcome } = await testInVirtualTime({ plan, program: kafkaLanes, script: killed });
+        const { outcome } = await testInVirtualTime({ plan, program: kafkaLanes });
         expect({ seed, problems: outcome.problems }).toEqual({ seed, problems: [] });
         expect(outcome.valid).toBe(true);
       }
@@ -158,16 +158,6 @@ describe("kafka-lanes with --ack all", () => {
   );
 });
 
-const MS = 1e6;
-
 function record(slot: number): unknown {
   return ["r", slot, "k", slot];
-}
-
-/** Returns fault events that kill all nodes and restart them 200 ms later. */
-function restartAll(all: readonly string[], atMs: number): FaultEvent[] {
-  return [
-    { atNs: atMs * MS, f: "kill", what: "kill all", nodes: all },
-    { atNs: (atMs + 200) * MS, f: "restart", what: "restart all", nodes: all },
-  ];
 }
