@@ -3,8 +3,10 @@
  *
  * @module
  */
-import { existsSync, realpathSync } from "node:fs";
-import { resolve } from "node:path";
+import { Console } from "node:console";
+import { createReadStream } from "node:fs";
+import { stat } from "node:fs/promises";
+import { text } from "node:stream/consumers";
 import { getHeapStatistics } from "node:v8";
 import { writeReplay } from "../../lab/simulator/experiment/replay_file.ts";
 import { printable } from "../../ui/terminal/printable.ts";
@@ -69,8 +71,8 @@ export async function checkFiles(
   const options = await toOptions(flags);
   if (files.indexOf("-") !== files.lastIndexOf("-"))
     throw new UserError("standard input can be read only once", 2);
-  if (report !== undefined && files.some((file) => realPathOf(file) === realPathOf(report)))
-    throw new UserError(`--report would overwrite the history ${report}`, 2);
+  if (report !== undefined && (await holdsOtherData(report)))
+    throw new UserError(`--report would overwrite ${report}, which is not an HTML page`, 2);
   const summaries: FileSummary[] = [];
   const sections: { valid: Verdict; html: Html }[] = [];
   for (const file of files) {
@@ -105,9 +107,12 @@ export async function checkFiles(
   return isUnusable ? 2 : exitCodeOf(valid);
 }
 
-/** Follows symbolic links, such as `store/latest`. */
-function realPathOf(path: string): string {
-  return existsSync(path) ? realpathSync(path) : resolve(path);
+/** Returns whether a file exists and is not HTML, as when `--report *.edn` lacks its argument. */
+async function holdsOtherData(path: string): Promise<boolean> {
+  const found = await stat(path).catch(() => undefined);
+  if (found === undefined || !found.isFile() || found.size === 0) return false;
+  const start = await text(createReadStream(path, { end: 0 })).catch(() => "");
+  return start !== "<";
 }
 
 async function writeReport(path: string, page: string): Promise<void> {
@@ -140,6 +145,8 @@ async function toOptions({
 }
 
 async function loadModel(path: string): Promise<Model> {
+  // What the model logs must not mix with the results on standard output.
+  globalThis.console = new Console(process.stderr);
   const imported = await importDefault(path);
   try {
     if (!imported.ok) throw new InvalidValueError(imported.problem);

@@ -136,10 +136,11 @@ class HistoryParser {
       this.#rest = text.slice(consumed);
     }
     // Only comments and whitespace remain. Drop their text, but keep the comment open.
-    const blank = /^(?:\s|;[^\n]*)*/.exec(this.#rest)![0];
+    const blank = /^(?:\s+|;[^\r\n]*)*/.exec(this.#rest)![0];
     if (blank.length < this.#rest.length) return;
     consumeTo(text.length);
-    this.#rest = blank.lastIndexOf(";") > blank.lastIndexOf("\n") ? ";" : "";
+    const lineEnd = Math.max(blank.lastIndexOf("\n"), blank.lastIndexOf("\r"));
+    this.#rest = blank.includes(";", lineEnd + 1) ? ";" : "";
   }
 
   /** Reads one record, or one bracket of the enclosing collection. */

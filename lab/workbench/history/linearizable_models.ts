@@ -101,6 +101,7 @@ export const MULTI_REGISTER: HistoryModel = {
   check(history, settings) {
     const operations = operationsOf(history);
     for (const operation of operations) requireRegisterSteps(operation);
+    requireDistinctNames(operations);
     const model = multiRegister(settings.initialValue, settings.mode);
     return checkLinearizable(operations, { model, keyOf: groupByKeys(operations) }, settings);
   },
@@ -165,6 +166,21 @@ function requireRegisterSteps(operation: Operation): void {
   if (isList(value) && value.length === argument.length && value.every(agrees)) return;
   const reason = `the transaction was invoked with ${clipJson(argument)} but completed with ${clipJson(value)}`;
   throw new InvalidHistoryError(completedAt, reason);
+}
+
+/** @throws InvalidHistoryError for keys such as 1 and "1", which a map of initial values confuses. */
+function requireDistinctNames(operations: readonly Operation[]): void {
+  const keys = new Map<string, Json>();
+  for (const { argument, invokedAt } of operations) {
+    for (const [, key] of argument as readonly RegisterStep[]) {
+      const known = keys.get(registerName(key)) ?? key;
+      if (!same(known, key)) {
+        const reason = `the keys ${clipJson(known)} and ${clipJson(key)} would name the same register`;
+        throw new InvalidHistoryError(invokedAt, reason);
+      }
+      keys.set(registerName(key), key);
+    }
+  }
 }
 
 /**

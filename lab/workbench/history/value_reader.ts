@@ -28,6 +28,7 @@ const ZERO = "0".charCodeAt(0);
 /** Every integer with this many digits is below 2^53. */
 const SAFE_DIGITS = 15;
 
+const COMMENT = /;[^\r\n]*/y;
 const STRING = /"[^"\\]*(?:\\[^][^"\\]*)*"/y;
 const INTEGER = /^[-+]?\d+[NM]?$/;
 const DECIMAL = /^[-+]?\d+(\.\d*)?([eE][-+]?\d+)?M?$/;
@@ -61,7 +62,9 @@ export class ValueReader {
       const next = text[at]!;
       if (this.#isJson || (next !== ";" && next !== "#")) return next;
       if (next === ";") {
-        this.at = text.indexOf("\n", this.at) + 1 || text.length;
+        COMMENT.lastIndex = at;
+        COMMENT.test(text);
+        this.at = COMMENT.lastIndex;
       } else if (text[this.at + 1] === "_") {
         this.at += 2;
         this.read(depth + 1);

@@ -107,7 +107,7 @@ export async function renderPage({
       ${charts(operations, metadata.endS, faults)}
       <div ${isSilent && markup("hidden")}>
         <h2>Replay</h2>
-        ${STATUS} ${playerElements(metadata)} ${MESSAGES}
+        ${STATUS} ${playerElements(metadata, "node")} ${MESSAGES}
       </div>
       <div ${operations.length === 0 && markup("hidden")}>${OPERATIONS}</div>
       <section aria-labelledby="numbers">

@@ -5,9 +5,8 @@
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { checkCommand } from "../../../cli/check/command.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
-import { type CommandResult, runInProcess } from "../in_process.ts";
+import { type CommandResult, hearsayInProcess } from "../in_process.ts";
 
 /** Writes each source to a file and checks them all. `args` starts with the model's name. */
 export function check(args: string, ...sources: (string | Buffer)[]): Promise<CommandResult> {
@@ -17,7 +16,7 @@ export function check(args: string, ...sources: (string | Buffer)[]): Promise<Co
     writeFileSync(file, source);
     return file;
   });
-  return runInProcess(checkCommand(), [...files, "--model", ...args.split(" ")]);
+  return hearsayInProcess(["check", ...files, "--model", ...args.split(" ")]);
 }
 
 /** Returns the two EDN lines of a completed operation. */

@@ -1,5 +1,5 @@
 /** Tests the formats that `hearsay check` reads, and its refusal of input that it does not understand. */
-import { symlinkSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
@@ -61,6 +61,10 @@ describe("formats", () => {
     ],
     ["gzip", (value) => gzipSync(edn(value))],
     ["a byte order mark", (value) => `\uFEFF${edn(value)}`],
+    [
+      "comments that end with a carriage return",
+      (value) => `; comment\r${edn(value).replaceAll("\n", "\r")}`,
+    ],
     ["named processes", (value) => edn(value).replaceAll(":process 0", ':process "alice"')],
     ["events without a process", (value) => edn(value).replaceAll(":process 0", "")],
     [
@@ -142,6 +146,7 @@ describe("input that would hide a violation", () => {
     ["queue", op("enqueue"), "other than null"],
     ["kv", op("append", "1"), "must be a string"],
     ["multi-register", op("txn", "[[:write :x 1]]", "[]"), "but completed with"],
+    ["multi-register", op("txn", '[[:write 1 1] [:write "1" 1]]'), "name the same register"],
     ["multi-register", op("txn", "[[:cas :x 1]]"), "must be an array of"],
   ])("%s refuses input %#", async (model, source, message) => {
     const { code, stderr } = await check(model, source);
@@ -170,11 +175,10 @@ describe("input that would hide a violation", () => {
   });
 });
 
-it("refuses a report that would overwrite a history through a symbolic link", async () => {
-  const [file, link] = [join(tempDirectory(), "history"), join(tempDirectory(), "link")];
+it("refuses a report that would overwrite a history, even one that is not being checked", async () => {
+  const file = join(tempDirectory(), "history");
   writeFileSync(file, WRITE);
-  symlinkSync(file, link);
-  expect(await check(`register --report ${file} ${link}`)).toMatchObject({
+  expect(await check(`register --report ${file}`, WRITE)).toMatchObject({
     code: 2,
     stderr: expect.stringContaining("would overwrite"),
   });
