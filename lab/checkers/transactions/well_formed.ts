@@ -19,7 +19,8 @@ type Step = readonly [f: Json, key: Json, value: Json];
 /**
  * Checks that every step is well formed, that every completion repeats the steps of its invocation,
  * and that no process continues after an indeterminate transaction. A read may already have its
- * result in the invocation, and a `fail` or `info` event may have the value null.
+ * result in the invocation, and a `fail` or `info` event may have null or a status string as its
+ * value.
  *
  * @throws InvalidHistoryError for the first transaction that breaks a rule.
  */
@@ -37,7 +38,8 @@ export function requireWellFormed(
     }
     if (type === "info") crashed.add(client);
     const invoked = stepsOf(argument, writeName, false, invokedAt);
-    if (type !== "ok" && (value === null || value === argument)) continue;
+    const isStatus = value === null || typeof value === "string";
+    if (type !== "ok" && (isStatus || value === argument)) continue;
     const completed = stepsOf(value, writeName, type === "ok", completedAt);
     const agrees = ([f, key, given]: Step, at: number): boolean => {
       const [otherF, otherKey, result] = completed[at]!;

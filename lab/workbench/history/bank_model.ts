@@ -54,14 +54,18 @@ export const BANK: HistoryModel = {
     }
     const problems = findBadReads(reads, accounts, settings);
     if (problems.length > 0 || !isStrict) return { valid: problems.length === 0, problems };
-    return checkTransfers(operations, [...accounts], settings);
+    return accounts.size === 0 ? NO_READS : checkTransfers(operations, [...accounts], settings);
   },
 };
 
 const NO_READS: ModelResult = {
   valid: "unknown",
   problems: [
-    { anomaly: "never-read", what: "no read succeeded, so no balance was checked", events: [] },
+    {
+      anomaly: "never-read",
+      what: "no read returned a balance, so nothing was checked",
+      events: [],
+    },
   ],
 };
 
@@ -91,6 +95,7 @@ function findBadReads(
   { mode, totalAmount, allowNegativeBalances }: ModelSettings,
 ): Anomaly[] {
   const expected = totalAmount ?? totalOf(reads[0]!);
+  const source = totalAmount === undefined ? "the first read's " : "";
   const problemOf = (read: Operation): readonly [anomaly: string, what: string] | undefined => {
     const balances = new Map(Object.entries(read.value ?? {}));
     for (const [account, balance] of balances) {
@@ -102,7 +107,10 @@ function findBadReads(
     if (missing !== undefined && mode === "strict")
       return ["missing-account", `balances that omit account ${missing}`];
     if (totalOf(read) !== expected)
-      return ["wrong-total", `balances that add up to ${totalOf(read)} instead of ${expected}`];
+      return [
+        "wrong-total",
+        `balances that add up to ${totalOf(read)} instead of ${source}${expected}`,
+      ];
     const negative = [...balances].find(([, balance]) => Number(balance) < 0);
     if (negative === undefined || allowNegativeBalances) return undefined;
     return ["negative-value", `the balance ${clipJson(negative[1])} for account ${negative[0]}`];
@@ -151,14 +159,26 @@ function checkTransfers(
     return old === now ? [] : [`account ${account} went from ${old} to ${now}`];
   });
   const where = `from the read at event ${before.invokedAt} to the read at event ${after.invokedAt} (${changes.join(", ") || "no balance changed"})`;
+  // These transfers are the likeliest cause, so the limit must not hide them behind old timeouts.
+  const overdue = transfers.filter(({ completedAt }) => completedAt < after.invokedAt);
+  const others = transfers.filter((transfer) => !overdue.includes(transfer));
+  const shown = [...others, ...overdue].slice(-TRANSFERS_SHOWN_MAX);
+  const events = [before, after, ...shown].map(({ invokedAt }) => invokedAt);
+  const deadlines = overdue
+    .slice(-TRANSFERS_SHOWN_MAX)
+    .map(
+      ({ invokedAt }) =>
+        `; the transfer at event ${invokedAt} completed before the second read began`,
+    );
   const finding =
     valid === false
-      ? `no order of the transfers that respects real time leads ${where}`
-      : `the search for an order of the transfers reached its step limit on the way ${where}`;
+      ? `no order of the transfers that respects real time leads ${where}${deadlines.join("")}. ` +
+        "Either a read returned a stale snapshot, or a transfer was lost, altered, repeated or applied although it failed."
+      : `the search for an order of the transfers reached its step limit on the way ${where}. ` +
+        "Use --timeout to replace that limit with a time limit.";
   const anomaly = valid === false ? "unexplained-balances" : "undecided";
-  const what = `every read has the right total, which is what --compat checks, but ${finding}`;
-  const events = [before, after, ...transfers.slice(-TRANSFERS_SHOWN_MAX)].map(
-    ({ invokedAt }) => invokedAt,
-  );
+  const what =
+    `every read has the right total, but ${finding} ` +
+    "If the database may serve stale snapshots, note that --compat checks only Jepsen's invariant, which holds here.";
   return { valid, problems: [{ anomaly, what, events }] };
 }

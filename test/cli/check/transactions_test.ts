@@ -106,6 +106,14 @@ describe("input", () => {
     expect(stdout).toContain("process 0: T2 r x null");
   });
 
+  it.each(["rw-register", "long-fork"])("%s accepts a status on fail and info", async (model) => {
+    const history = (type: string): string =>
+      op("txn", "[[:w :x 1]]", ":timed-out", type) + txn("[:r :x 1]", 1);
+    expect((await check(model, history("info"))).code).toBe(0);
+    expect((await check(model, history("fail"))).stdout).toContain("G1a: ");
+    expect((await check(model, history("ok"))).code).toBe(2);
+  });
+
   it.each(["ok", "fail", "info"])("refuses a %s event that changes the steps", async (type) => {
     const changes = [
       "[:r :y 5]",
@@ -196,5 +204,30 @@ describe("bank and long-fork", () => {
 
   it("is inconclusive if no balance was read", async () => {
     expect((await check("bank", op("transfer", TRANSFER))).code).toBe(3);
+  });
+
+  it.each(["nil", "{}"])("is inconclusive if every read returns %s", async (balances) => {
+    const history = op("read", "nil", balances) + op("transfer", TRANSFER, TRANSFER, "info");
+    expect((await check("bank", history)).code).toBe(3);
+    expect((await check("bank --compat", history)).code).toBe(0);
+    expect((await check("bank --total-amount 5", history)).code).toBe(1);
+  });
+
+  it("says that a total was taken from the first read", async () => {
+    const history = read("0 4, 1 0") + OPENING;
+    expect((await check("bank", history)).stdout).toContain("instead of the first read's 4");
+    expect((await check("bank --total-amount 5", history)).stdout).toContain("instead of 5");
+  });
+
+  it("explains a stale read and points to --compat", async () => {
+    const timeouts = Array.from({ length: 10 }, (_, at) =>
+      op("transfer", TRANSFER, TRANSFER, "info").replaceAll(":process 0", `:process ${at + 1}`),
+    );
+    const history = OPENING + op("transfer", TRANSFER) + timeouts.join("") + OPENING;
+    const text = unwrapped((await check("bank", history)).stdout);
+    expect(text).toContain("the transfer at event 2 completed before the second read began");
+    expect(text).toContain("event 2, process 0: transfer");
+    expect(text).toContain("stale snapshot");
+    expect(text).toContain("--compat checks only Jepsen's invariant");
   });
 });
