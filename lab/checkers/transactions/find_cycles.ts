@@ -9,7 +9,7 @@ import { namedCycles, orderNeeded } from "./cycles.ts";
 import type { AnomalyDraft, AnomalyFindings } from "./findings.ts";
 import { PROCESS, REALTIME } from "./graph.ts";
 import type { Edges } from "./graph.ts";
-import { addProcessOrder, addRealtimeOrder } from "./time_order.ts";
+import { addProcessOrder, addRealtimeOrder, shortenCycle } from "./time_order.ts";
 import type { Transactions } from "./transactions.ts";
 
 /**
@@ -35,6 +35,8 @@ export function findCycles(
     return;
   }
   for (const cycle of namedCycles(edges.graph(), transactions.completions, precedence)) {
-    findings.add(cycle.name, () => draft(cycle));
+    findings.add(cycle.name, () =>
+      draft(mode === "strict" ? shortenCycle(transactions, cycle, order) : cycle),
+    );
   }
 }

@@ -4,7 +4,9 @@
  * @module
  */
 import type { ProcessId } from "../history.ts";
-import { PROCESS, REALTIME } from "./graph.ts";
+import type { Cycle } from "./any_cycle.ts";
+import { cycleName } from "./cycle_kinds.ts";
+import { PROCESS, REALTIME, RW } from "./graph.ts";
 import type { Edges } from "./graph.ts";
 import { OK } from "./transactions.ts";
 import type { Transactions } from "./transactions.ts";
@@ -42,4 +44,32 @@ export function addRealtimeOrder(transactions: Transactions, edges: Edges): void
     }
     for (const before of frontier) edges.add(before, t, REALTIME);
   }
+}
+
+/**
+ * Replaces each detour in a cycle with a single edge of `order`, unless that changes the cycle's
+ * kind. The graph omits transitive edges, so a stale read would otherwise be explained by a chain
+ * of unrelated transactions.
+ */
+export function shortenCycle(
+  { outcome, operations }: Transactions,
+  cycle: Cycle,
+  order: number,
+): Cycle {
+  const { vertices, relations } = cycle;
+  if (!relations.includes(order)) return cycle;
+  const precedes = (a: number, b: number): boolean =>
+    outcome[a] === OK &&
+    operations[a]!.completedAt < operations[b]!.invokedAt &&
+    (order === REALTIME || operations[a]!.process === operations[b]!.process);
+  const short = { vertices: [] as number[], relations: [] as number[] };
+  for (let at = 0; at < vertices.length;) {
+    let next = at + 1;
+    for (let end = at; end < vertices.length && relations[end] !== RW; end++)
+      if (precedes(vertices[at]!, vertices[(end + 1) % vertices.length]!)) next = end + 1;
+    short.vertices.push(vertices[at]!);
+    short.relations.push(next > at + 1 ? order : relations[at]!);
+    at = next;
+  }
+  return cycleName(short.relations) === cycleName(relations) ? short : cycle;
 }

@@ -98,6 +98,22 @@ describe("consistency models", () => {
   );
 });
 
+describe("explanations", () => {
+  it.each([
+    ["strict-serializable", "realtime", "T0 completed (event 1) before T31 was invoked (event 62)"],
+    ["strong-session-serializable", "process", "process 0 executed T0 before T31"],
+  ])(
+    "omits the transactions between a write and a stale read under %s",
+    async (level, suffix, step) => {
+      const unrelated = Array.from({ length: 30 }, (_, key) => txn(`[:append ${key} 1]`)).join("");
+      const history = txn("[:append :x 1]") + unrelated + txn("[:r :x []]");
+      const text = unwrapped((await check(`list-append -c ${level}`, history)).stdout);
+      expect(text).toContain(`G-single-item-${suffix}: `);
+      expect(text).toContain(`${step}. So T31 precedes itself`);
+    },
+  );
+});
+
 describe("input", () => {
   it("accepts transactions with any f", async () => {
     const history = op("write", "[[:w :x 1]]") + op("read", "[[:r :x]]", "[[:r :x 1]]");
@@ -107,11 +123,11 @@ describe("input", () => {
   });
 
   it.each(["rw-register", "long-fork"])("%s accepts a status on fail and info", async (model) => {
-    const history = (type: string): string =>
-      op("txn", "[[:w :x 1]]", ":timed-out", type) + txn("[:r :x 1]", 1);
-    expect((await check(model, history("info"))).code).toBe(0);
-    expect((await check(model, history("fail"))).stdout).toContain("G1a: ");
-    expect((await check(model, history("ok"))).code).toBe(2);
+    const checkWith = (type: string) =>
+      check(model, op("txn", "[[:w :x 1]]", ":timed-out", type) + txn("[:r :x 1]", 1));
+    expect((await checkWith("info")).code).toBe(0);
+    expect((await checkWith("fail")).stdout).toContain("G1a: ");
+    expect((await checkWith("ok")).code).toBe(2);
   });
 
   it.each(["ok", "fail", "info"])("refuses a %s event that changes the steps", async (type) => {
