@@ -197,7 +197,12 @@ const BROKEN: Readonly<Record<WorkloadName, readonly FaultyCase[]>> = {
     },
   ],
   "lin-kv": [
-    { file: "lin_kv_local_copies", plan: SLOW, anomaly: "nonlinearizable", what: /key 0: .*read/ },
+    {
+      file: "lin_kv_local_copies",
+      plan: SLOW,
+      anomaly: "nonlinearizable",
+      what: /key 0: .*cannot be linearized/,
+    },
     {
       file: "lin_kv_stale_reads",
       anomaly: "nonlinearizable",
