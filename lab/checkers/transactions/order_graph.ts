@@ -128,18 +128,20 @@ export class OrderGraph<Label = never> {
 
 /**
  * Creates a graph in which vertex `t` is the commit of transaction `t`, and links the transactions
- * in session order or real-time order. The hints follow the order of completion.
+ * in session order or real-time order.
  *
  * @param startOffset Transaction `t` takes its snapshot at vertex `t + startOffset`. Either 0 or
  *   the number of transactions.
+ * @param hints The estimated time of each commit, by default the time of completion.
  */
 export function transactionGraph<Label = never>(
   transactions: readonly CommittedTransaction[],
   order: IsolationLevel["order"],
   startOffset = 0,
+  hints: readonly number[] = transactions.map(({ completedAt }) => completedAt),
 ): OrderGraph<Label> {
   const graph = new OrderGraph<Label>();
-  for (const { completedAt } of transactions) graph.addVertex(Math.min(completedAt, LAST));
+  for (const hint of hints) graph.addVertex(Math.min(hint, LAST));
   for (let t = 0; t < startOffset; t++) graph.link(graph.addVertex(LAST), t);
   if (order === "session") {
     const previous = new Map<ProcessId, number>();

@@ -11,7 +11,7 @@
  *
  * @module
  */
-import type { Verdict } from "../history.ts";
+import type { ProcessId, Verdict } from "../history.ts";
 import { addTo, type CommittedHistory, type KeyUsage, usageByKey } from "./committed.ts";
 import type { Budget } from "./cycle_search.ts";
 import type { IsolationLevel } from "./levels.ts";
@@ -27,7 +27,40 @@ export function searchCommitOrder(
   level: IsolationLevel,
   budget: Budget,
 ): Verdict {
-  return new OrderSearch(history, level, budget).run();
+  const { transactions } = history;
+  if (level.order !== "realtime") {
+    const steps = Math.min(budget.steps / 8, TRIAL_STEPS_PER_TRANSACTION * transactions.length);
+    const trial = { steps };
+    const verdict = new OrderSearch(history, level, trial, staleHints(history, level)).run();
+    budget.steps -= steps - trial.steps;
+    if (verdict !== "unknown") return verdict;
+  }
+  const completions = transactions.map(({ completedAt }) => completedAt);
+  return new OrderSearch(history, level, budget, completions).run();
+}
+
+/** Steps for the first attempt, which is either quick or the wrong approach. */
+const TRIAL_STEPS_PER_TRANSACTION = 500;
+
+/**
+ * Estimates when each transaction committed in a database that serves old snapshots. A read-only
+ * transaction directly follows the last write that it saw, however much later it completed.
+ */
+function staleHints({ transactions }: CommittedHistory, { order }: IsolationLevel): number[] {
+  const previous = new Map<ProcessId, number>();
+  return transactions.map(({ process: client, completedAt, reads, writes }) => {
+    let hint = completedAt;
+    if (writes.size === 0) {
+      hint = order === "session" ? (previous.get(client) ?? 0) : 0;
+      for (const source of reads.flatMap(({ sources }) => sources.slice(-1))) {
+        const writer = transactions[source]!;
+        const wroteAt = writer.completedAt === Infinity ? writer.invokedAt : writer.completedAt;
+        hint = Math.max(hint, wroteAt + 0.5);
+      }
+    }
+    previous.set(client, hint);
+    return hint;
+  });
 }
 
 /**
@@ -59,6 +92,8 @@ interface Choice {
 class OrderSearch {
   readonly #history: CommittedHistory;
   readonly #budget: Budget;
+  /** The estimated time of each commit, which determines the initial order. */
+  readonly #hints: readonly number[];
   readonly #graph: OrderGraph<Choice>;
   /** Distance from a commit's vertex to its snapshot's vertex. A serial transaction has only one. */
   readonly #startOffset: number;
@@ -68,11 +103,17 @@ class OrderSearch {
   readonly #unverified = new Set<WriteRun[]>();
   #choiceCount = 0;
 
-  constructor(history: CommittedHistory, { reads, order }: IsolationLevel, budget: Budget) {
+  constructor(
+    history: CommittedHistory,
+    { reads, order }: IsolationLevel,
+    budget: Budget,
+    hints: readonly number[],
+  ) {
     this.#history = history;
+    this.#hints = hints;
     this.#budget = budget;
     this.#startOffset = reads === "snapshot" ? history.transactions.length : 0;
-    this.#graph = transactionGraph(history.transactions, order, this.#startOffset);
+    this.#graph = transactionGraph(history.transactions, order, this.#startOffset, hints);
     for (const [key, usage] of usageByKey(history)) this.#addKey(key, usage);
   }
 
@@ -123,8 +164,7 @@ class OrderSearch {
 
   #addEnd(writer: number, readers: readonly number[]): number {
     if (readers.length === 0) return writer;
-    const { transactions } = this.#history;
-    const hint = readers.reduce((max, t) => Math.max(max, transactions[t]!.completedAt), 0);
+    const hint = readers.reduce((max, t) => Math.max(max, this.#hints[t]!), 0);
     const end = this.#graph.addVertex(hint);
     for (const reader of readers) this.#graph.link(reader + this.#startOffset, end);
     return end;

@@ -113,6 +113,25 @@ function tangle(
   return concurrently(transactions.toSorted((a, b) => a.at - b.at).map(({ steps }) => steps));
 }
 
+it("finds the order of a database whose read-only transactions use old snapshots", () => {
+  const random = seededRandom("stale");
+  const states: (number | null)[][] = [Array.from({ length: 10 }, () => null)];
+  const history = Array.from({ length: 1500 }, (_, t): HistoryEvent[] => {
+    const isReadOnly = random() < 0.5;
+    const state = [...states.at(-1 - (isReadOnly ? randomBelow(random, states.length) : 0))!];
+    const value = Array.from({ length: 3 }, (_step, at): Micro => {
+      const key = randomBelow(random, state.length);
+      if (isReadOnly) return ["r", `k${key}`, state[key] ?? null];
+      state[key] = 3 * t + at;
+      return ["w", `k${key}`, 3 * t + at];
+    });
+    if (!isReadOnly) states.push(state);
+    return concurrently([value]);
+  }).flat();
+  const options = { mode: "strict", models: ["serializable"], stepsMax: 100_000 } as const;
+  expect(checkRwRegister(history, options).valid).toBe(true);
+});
+
 describe("histories that require backtracking", () => {
   const options = { mode: "strict", models: ["serializable"] } as const;
 
