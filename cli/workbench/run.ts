@@ -260,13 +260,10 @@ function seedForRun(seed: string, run: number): string {
 /** Refuses models without a complete check. Compat mode only warns, because Maelstrom accepts them. */
 function requireCheckableModels({ consistencyModels, checkMode }: TestPlan): void {
   for (const model of consistencyModels) {
-    if (checkMode === "strict" && !LEVELS.has(model))
-      throw new UserError(unsupportedModelMessage(model), 2);
-    if (checkMode === "strict" || (LEVELS.has(model) && isCheckable(model))) continue;
+    if (LEVELS.has(model)) continue;
+    if (checkMode === "strict") throw new UserError(unsupportedModelMessage(model), 2);
     const extent = isCheckable(model) ? "is checked only in part" : "checks almost nothing";
-    const advice = LEVELS.has(model)
-      ? "use --strict for a complete check"
-      : "for transactions, use an isolation level such as strict-serializable";
+    const advice = "for transactions, use an isolation level such as strict-serializable";
     process.stderr.write(`hearsay: warning: --consistency-models ${model} ${extent}; ${advice}\n`);
   }
 }
