@@ -35,12 +35,19 @@ export interface EchoResult {
  * whose `type` is not `echo_ok`. An empty history is valid in compat
  * mode and `unknown` in strict mode.
  *
+ * @param isExcused Selects the completions of unsuccessful operations that are not the node's fault.
  * @throws RangeError if the history is malformed.
  */
-export function echo(history: readonly HistoryEvent[], mode: CheckMode): EchoResult {
+export function echo(
+  history: readonly HistoryEvent[],
+  mode: CheckMode,
+  isExcused: (completion: HistoryEvent) => boolean = () => false,
+): EchoResult {
   const operations = operationsOf(history).filter(({ f }) => f === "echo");
   const errors: EchoError[] = [];
-  for (const { type, argument, value, invokedAt } of operations) {
+  for (const { type, argument, value, invokedAt, completedAt } of operations) {
+    const completion = history[completedAt];
+    if (type !== "ok" && completion !== undefined && isExcused(completion)) continue;
     const echoed = isRecord(value) ? value["echo"] : undefined;
     const isOtherType =
       mode === "strict" && isRecord(value) && (value["type"] ?? "echo_ok") !== "echo_ok";

@@ -49,6 +49,7 @@ export function clipJson(value: Json, columns: number = QUOTED_MAX): string {
 /** Describes the `error` field of a history event. */
 export function formatOperationError(error: Json): string {
   if (error === "net-timeout") return "a timeout";
+  if (error === "node-down") return "a timeout while the node was down";
   if (error === "connection-reset") return "a restart of the node";
   const [name, text = null] = isList(error) ? error : [];
   if (typeof name !== "string") return `error ${clipJson(error)}`;

@@ -38,9 +38,17 @@ const TIMED_OUT = "net-timeout";
 /** The `error` of an operation that was still waiting when its node restarted. */
 const CONNECTION_RESET = "connection-reset";
 
+/** The `error` of a request that timed out after its node was killed or paused. */
+const NODE_DOWN = "node-down";
+
+/** Returns whether a kill or pause of its node kept an operation from getting a response. */
+export function isCutOff({ error }: HistoryEvent): boolean {
+  return error === CONNECTION_RESET || error === NODE_DOWN;
+}
+
 /** Returns whether an event completes an operation to which a node responded. */
-export function isAnswered({ type, error }: HistoryEvent): boolean {
-  return type !== "invoke" && error !== TIMED_OUT && error !== CONNECTION_RESET;
+export function isAnswered(event: HistoryEvent): boolean {
+  return event.type !== "invoke" && event.error !== TIMED_OUT && !isCutOff(event);
 }
 
 export interface ClientsOptions {
@@ -50,6 +58,8 @@ export interface ClientsOptions {
   readonly unmatched: UnmatchedResponses;
   readonly nodes: readonly string[];
   readonly concurrency: number;
+  /** Returns whether a node is killed or paused, or has resumed after `sinceNs`. */
+  readonly wasDown: (node: string, sinceNs: number) => boolean;
   /** Allocates a unique client name. */
   readonly clientName: () => string;
   readonly write: (event: HistoryEvent) => void;
@@ -224,6 +234,7 @@ export class Clients {
       return;
     }
     const content = next.value;
+    const sentNs = this.#options.clock.nowNs();
     this.#request(thread, content, (body, unmatched) => {
       if (unmatched !== undefined) {
         const reason = `invalid response: ${unmatched.reason}`;
@@ -235,8 +246,10 @@ export class Clients {
           unmatched.isConfirmed,
         );
       }
-      if (body === undefined) this.#fail(thread, false, TIMED_OUT);
-      else if (body.type === "error") this.#failWithError(thread, content as Json, body);
+      if (body === undefined) {
+        const wasDown = this.#options.wasDown(thread.node, sentNs);
+        this.#fail(thread, false, wasDown ? NODE_DOWN : TIMED_OUT);
+      } else if (body.type === "error") this.#failWithError(thread, content as Json, body);
       else this.#step(thread, content as Json, body);
     });
   }

@@ -65,6 +65,8 @@ export class NodeSupervisor {
   #hasStalled = false;
   /** Number of times that each node has been paused. */
   readonly #pauseCounts = new Map<string, number>();
+  /** Time at which each node last resumed from a pause. */
+  readonly #resumedNs = new Map<string, number>();
   #isStopped = false;
 
   constructor(options: NodeSupervisorOptions) {
@@ -117,6 +119,12 @@ export class NodeSupervisor {
 
   isKilled(node: string): boolean {
     return this.#killed.has(node);
+  }
+
+  /** Returns whether a node is killed or paused, or has resumed after `sinceNs`. */
+  wasDown(node: string, sinceNs: number): boolean {
+    const resumedNs = this.#resumedNs.get(node) ?? -Infinity;
+    return this.#killed.has(node) || this.#paused.has(node) || resumedNs > sinceNs;
   }
 
   /**
@@ -256,7 +264,9 @@ export class NodeSupervisor {
   }
 
   #resume(node: string): void {
-    if (this.#paused.delete(node)) this.#host.resume(node);
+    if (!this.#paused.delete(node)) return;
+    this.#resumedNs.set(node, this.#options.clock.nowNs());
+    this.#host.resume(node);
   }
 
   /** Sends `init` to a node. Resolves with an error message on failure. */

@@ -202,6 +202,7 @@ class TestRun {
       unmatched: this.#nodes.unmatched,
       nodes: plan.nodes,
       concurrency: plan.concurrency,
+      wasDown: (node, sinceNs) => this.#nodes.wasDown(node, sinceNs),
       clientName: () => this.#clientName(),
       write: (event) => {
         this.#history.push(event);

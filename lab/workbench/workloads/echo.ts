@@ -7,7 +7,7 @@ import { randomBelow } from "../../../lib/random.ts";
 import { echo as findEchoErrors, type EchoError } from "../../checkers/echo.ts";
 import type { HistoryEvent, CheckMode } from "../../checkers/history.ts";
 import type { TestPlan } from "../plan.ts";
-import { CLIENT_TIMEOUT_MS } from "../clients/clients.ts";
+import { CLIENT_TIMEOUT_MS, isCutOff } from "../clients/clients.ts";
 import { formatOperationError } from "../format.ts";
 import type { Client, Anomaly, Workload, WorkloadResult } from "../workload.ts";
 import { anything, validateResponse } from "./response_schema.ts";
@@ -41,9 +41,9 @@ const CLIENT: Client = {
   },
 };
 
-/** Checks a history of `echo` operations. */
+/** Checks a history of `echo` operations. A node that is killed or paused need not respond. */
 export function checkEcho(history: readonly HistoryEvent[], checkMode: CheckMode): WorkloadResult {
-  const { valid, errorCount, errors } = findEchoErrors(history, checkMode);
+  const { valid, errorCount, errors } = findEchoErrors(history, checkMode, isCutOff);
   const all = errors.map((error) => problemOf(history, error));
   const problems = limitProblems("wrong-echo", errorCount, all);
   if (valid === "unknown")

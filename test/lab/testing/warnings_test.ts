@@ -1,7 +1,7 @@
 /** Tests that a run is no plain pass if it hid a violation or did not exercise a fault. */
 import { describe, expect, test } from "vitest";
 import type { NodeProgram } from "../../../lab/node/node.ts";
-import { testNode, type TestNodeOptions } from "../../../lab/testing/mod.ts";
+import { checkHistory, testNode, type TestNodeOptions } from "../../../lab/testing/mod.ts";
 import type { Rule } from "../../../lib/faults/plan.ts";
 import { seeds } from "../../support/runs.ts";
 
@@ -98,6 +98,25 @@ describe.each([2000, 10_000])("in a test of %i ms", (timeLimitMs) => {
       // The only node that a one-way partition mutes may be down.
       expect([undefined, "faults not exercised (one-way)"]).toContain(warning);
     }
+  });
+});
+
+describe.each(["kill", "pause"] as const)("echo under %s", (fault) => {
+  const options = { ...ECHO, nemesis: [fault], timeLimitMs: 60_000, rate: 5, strict: true };
+
+  test("does not blame a correct node for the requests that it missed", async () => {
+    const { valid, explanation, history } = await testNode(echo, options);
+    expect(history.map(({ error }) => error)).toContain("node-down");
+    expect(valid, explanation).toBe(true);
+    expect(checkHistory(history, { model: "echo" }).valid).toBe(true);
+  });
+
+  test("still blames a running node that ignores a request", async () => {
+    const forgetful: NodeProgram = (node) =>
+      node.on("echo", ({ body }) =>
+        node.random() < 0.1 ? undefined : { type: "echo_ok", echo: body["echo"] },
+      );
+    expect((await testNode(forgetful, options)).anomalies[0]?.anomaly).toBe("wrong-echo");
   });
 });
 
