@@ -41,6 +41,9 @@ const CONNECTION_RESET = "connection-reset";
 /** The `error` of a request that timed out after its node was killed or paused. */
 const NODE_DOWN = "node-down";
 
+/** The name in the `error` of an operation whose response violated the protocol. */
+export const MALFORMED = "malformed-answer";
+
 /** Returns whether a kill or pause of its node kept an operation from getting a response. */
 export function isCutOff({ error }: HistoryEvent): boolean {
   return error === CONNECTION_RESET || error === NODE_DOWN;
@@ -226,7 +229,7 @@ export class Clients {
     } catch (error) {
       if (!(error instanceof MalformedResponseError)) throw error;
       this.#reportBadResponse(thread, request, (response ?? null) as Json, error.message);
-      this.#complete(thread, "info", undefined, ["malformed-answer", error.message]);
+      this.#complete(thread, "info", undefined, [MALFORMED, error.message]);
       return;
     }
     if (next.done === true) {

@@ -10,7 +10,12 @@ import {
   operationsOf,
   type Verdict,
 } from "../../checkers/history.ts";
+import { isList } from "../../checkers/json_values.ts";
+import { MALFORMED } from "../clients/clients.ts";
+import { formatOperationError } from "../format.ts";
 import type { Anomaly } from "../workload.ts";
+import { formatProcessAt } from "../workloads/format.ts";
+import { eventsOf, limitProblems } from "../workloads/verdicts.ts";
 import { explainAnomalies } from "./explanation.ts";
 import { withKeyFields } from "./independent_keys.ts";
 import type { HistoryModel, ModelResult, ModelSettings } from "./model.ts";
@@ -105,8 +110,25 @@ function runModel(
   if (settings.mode === "compat") return model.check(history, settings);
   requireUnambiguousEvents(history, model.fields);
   const result = model.check(history, settings);
+  const malformed = findMalformedResponses(history);
+  if (malformed.length > 0) return { valid: false, problems: [...malformed, ...result.problems] };
   if (result.valid === false || history.some(({ type }) => type === "ok")) return result;
   return inconclusive("never-ok", "the history has no successful operation");
+}
+
+/**
+ * Finds the responses that `hearsay test` rejected. It records their operations as indeterminate,
+ * which a model would accept.
+ */
+function findMalformedResponses(history: readonly HistoryEvent[]): Anomaly[] {
+  const found: Anomaly[] = [];
+  for (let at = 0; at < history.length; at++) {
+    const { error = null } = history[at]!;
+    if (!isList(error) || error[0] !== MALFORMED) continue;
+    const what = `${formatProcessAt(history, at)} got ${formatOperationError(error)}`;
+    found.push({ anomaly: MALFORMED, what, events: eventsOf(history, at) });
+  }
+  return limitProblems(MALFORMED, found.length, found);
 }
 
 /** The result of a check that ran out of time. */

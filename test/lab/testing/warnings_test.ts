@@ -173,6 +173,26 @@ describe("responses", () => {
     },
   );
 
+  test("a malformed one also fails a later check of the history", async () => {
+    const sloppy: NodeProgram = (node) =>
+      node.on("generate", () => ({
+        type: node.random() < 0.2 ? "ok" : "generate_ok",
+        id: node.random(),
+      }));
+    const { valid, history } = await testNode(sloppy, {
+      ...ECHO,
+      workload: "unique-ids",
+      strict: true,
+    });
+    expect(valid).toBe(false);
+    const strict = checkHistory(history, { model: "unique-ids" });
+    expect([strict.valid, strict.anomalies[0]?.anomaly]).toEqual([false, "malformed-answer"]);
+    expect(checkHistory(history, { model: "unique-ids", compat: true })).toMatchObject({
+      valid: true,
+      warnings: [expect.stringContaining("malformed-answer")],
+    });
+  });
+
   test("another node may answer a forwarded request, even twice", async () => {
     const duplicate = rule({ kind: "duplicate", rate: 0.5, copies: 1 });
     const result = await testNode(forwarding, { ...ECHO, ...duplicate, strict: true });

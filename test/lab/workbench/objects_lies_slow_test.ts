@@ -198,7 +198,8 @@ async function run(workload: Name, program: NodeProgram, changes: Partial<TestPl
   const { outcome } = await testInVirtualTime({ program, plan });
   const compat = plan.checkMode === "compat";
   const again = checkHistory(outcome.record.history, { model: workload, compat });
-  expect(again.valid).toBe(outcome.workload.valid);
+  const isMalformed = !compat && outcome.record.badResponses.length > 0;
+  expect(again.valid).toBe(isMalformed ? false : outcome.workload.valid);
   return { valid: outcome.valid, anomalies: outcome.problems.map(({ anomaly }) => anomaly) };
 }
 
