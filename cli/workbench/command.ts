@@ -169,9 +169,13 @@ Exit codes: 0 valid, 1 invalid, 2 unusable arguments or input, 3 inconclusive, 1
     )
     .action(async (args: string[], flags: TestFlags) => {
       if (flags.replay !== undefined) checkReplayFlags(command, args);
-      for (const line of ignoredOptionWarnings(command)) process.stderr.write(`${line}\n`);
+      const warnings = ignoredOptionWarnings(command, flags);
       const { performTest } = await import("./run.ts");
-      process.exitCode = await performTest({ ...flags, runs: flags.testCount ?? flags.runs }, args);
+      process.exitCode = await performTest(
+        { ...flags, runs: flags.testCount ?? flags.runs },
+        args,
+        warnings,
+      );
     });
   for (const [flag] of IGNORED_OPTIONS) command.addOption(new Option(flag).hideHelp());
   return command;
@@ -228,9 +232,25 @@ const IGNORED_OPTIONS: readonly (readonly [flag: string, reason: string])[] = [
   ["--logging-json", "use --json to print results as JSON"],
 ];
 
+/** The options that only some workloads use. */
+const WORKLOAD_OPTIONS: readonly (readonly [flag: string, workloads: RegExp])[] = [
+  ["--topology", /^broadcast$/],
+  ["--consistency-models", /^txn-/],
+  ["--max-txn-length", /^txn-/],
+  ["--key-count", /^txn-|^kafka$/],
+  ["--max-writes-per-key", /^txn-|^kafka$/],
+];
+
 /** Returns a warning for each ignored option on the command line. */
-function ignoredOptionWarnings(command: Command): string[] {
-  return IGNORED_OPTIONS.flatMap(([flag, reason]) => {
+function ignoredOptionWarnings(command: Command, { workload, nemesis }: TestFlags): string[] {
+  const ignored = [
+    ...IGNORED_OPTIONS,
+    ...WORKLOAD_OPTIONS.filter(([, workloads]) => !workloads.test(workload)).map(
+      ([flag]) => [flag, `the ${workload} workload does not use it`] as const,
+    ),
+  ];
+  if (nemesis === undefined) ignored.push(["--nemesis-interval", "there is no --nemesis"]);
+  return ignored.flatMap(([flag, reason]) => {
     const option = new Option(flag);
     if (command.getOptionValueSource(option.attributeName()) !== "cli") return [];
     return [`hearsay: ignoring ${option.long}: ${reason}`];

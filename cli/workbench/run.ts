@@ -42,12 +42,22 @@ import { type Target, resolveTarget } from "./target.ts";
 
 const SHRINK_TIMEOUT_MS = 20_000;
 
-/** Runs the tests and returns the exit code. */
-export async function performTest(flags: TestFlags, args: readonly string[]): Promise<number> {
+/**
+ * Runs the tests and returns the exit code.
+ *
+ * @param warnings Lines to print once the options have proved usable.
+ */
+export async function performTest(
+  flags: TestFlags,
+  args: readonly string[],
+  warnings: readonly string[],
+): Promise<number> {
   const interruption = new Interruption();
   const progress = createProgressView(process.stderr);
   try {
-    const verdict = await new TestCommand(flags, args, interruption.signal, progress).perform();
+    const verdict = await new TestCommand(flags, args, interruption.signal, progress).perform(
+      warnings,
+    );
     return interruption.exitCode ?? exitCodeOf(verdict);
   } finally {
     progress.close();
@@ -74,13 +84,14 @@ class TestCommand {
     this.#progress = progress;
   }
 
-  async perform(): Promise<Verdict> {
+  async perform(warnings: readonly string[]): Promise<Verdict> {
     const flags = this.#flags;
     if (flags.replay !== undefined) return this.#replay(flags.replay);
     const seed = flags.seed ?? String(randomSeed());
     const plan = await withFaultFile(planOf(flags, this.#args, seed), flags);
     const target = await resolveTarget(flags);
     requireCheckableModels(plan);
+    for (const line of warnings) process.stderr.write(`${line}\n`);
     return flags.runs === 1 ? this.#runSingle(target, plan) : this.#sweep(target, plan);
   }
 

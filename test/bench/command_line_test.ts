@@ -18,6 +18,7 @@ it("selects benchmarks by name, by group or with --all", () => {
     "scale",
     "checkers:register",
     "checkers:transactions",
+    "checkers:public",
   ]);
   expect(selected("--all")).toHaveLength(BENCHMARKS.length);
 });

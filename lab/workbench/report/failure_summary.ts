@@ -34,6 +34,7 @@ export function summaryLines(outcome: TestOutcome, directory?: string): string[]
     ["expected", expected(outcome)],
     ["bad responses", badResponses(outcome)],
     ["late response", lateResponse(outcome)],
+    ["not checked", unchecked(outcome)],
     ["files", directory],
     ["report", isPlainPass || directory === undefined ? undefined : reportPath(directory)],
   ];
@@ -47,6 +48,12 @@ const LABEL_COLUMNS = 14;
 /** Returns the path of the HTML report in a run's directory. */
 export function reportPath(directory: string): string {
   return join(directory, "results.html");
+}
+
+/** Maelstrom's client does not record offsets, so not even the strict check of its history sees them. */
+function unchecked({ record: { plan } }: TestOutcome): string | undefined {
+  if (plan.workload !== "kafka" || plan.checkMode === "strict") return undefined;
+  return "committed offsets, as in Maelstrom; --strict checks them";
 }
 
 function operations({ stats, availability }: TestOutcome): string {

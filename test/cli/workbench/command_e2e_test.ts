@@ -87,6 +87,17 @@ describe("hearsay test --module", () => {
     });
   });
 
+  it("names the options that it ignores and what compat mode does not check", async () => {
+    const flags = "-w kafka --node-count 1 --time-limit 2 --seed 1 --key-count 2".split(" ");
+    const unused = "--consistency-models serializable --nemesis-interval 1".split(" ");
+    const { stdout, stderr } = await runTest(...flags, ...unused, "--module", correctNode("kafka"));
+    expect(stderr.match(/(?<=ignoring )[\w-]+/g)).toEqual([
+      "--consistency-models",
+      "--nemesis-interval",
+    ]);
+    expect(stdout).toMatch(/not checked +committed offsets/);
+  });
+
   it("warns about a consistency model that forbids almost nothing", async () => {
     const flags = "-w txn-list-append --time-limit 2 --consistency-models linearizable".split(" ");
     const { code, stdout, stderr } = await runTest(
