@@ -27,8 +27,8 @@ import { interleave, ratio } from "./rounds.ts";
 
 const CLI = join(import.meta.dirname, "../bin/hearsay.mjs");
 
-/** Number of times that each process checks its files. The first time includes compiling the code. */
-const PASSES = 6;
+/** Number of times that each process checks its files. V8 is still compiling in the first half. */
+const PASSES = 12;
 
 /** Files with the verdicts that their project expects, and the arguments of `hearsay check`. */
 interface Suite {
@@ -189,10 +189,10 @@ async function timeRows(
     throw new Error(`hearsay and Porcupine disagree on ${label}`);
   return [true, false].map((isFirst) => {
     const [oursMs, theirsMs] = [ours, theirs].map((rounds) =>
-      rounds.map(({ timesMs }) => (isFirst ? timesMs[0]! : median(timesMs.slice(1)))),
+      rounds.map(({ timesMs }) => (isFirst ? timesMs[0]! : median(timesMs.slice(PASSES / 2)))),
     ) as [number[], number[]];
     return {
-      label: `CPU, ${label}, ${isFirst ? "first pass" : "later passes"}`,
+      label: `CPU, ${label}, ${isFirst ? "first pass" : "warm"}`,
       ours: `${figure(median(oursMs))} ms`,
       baseline: `${figure(median(theirsMs))} ms Porcupine`,
       ...ratio(oursMs, theirsMs),

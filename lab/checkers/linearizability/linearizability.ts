@@ -36,7 +36,7 @@ const DEFAULT_LIMITS: SearchLimits = { configurationsMax: CONFIGURATIONS_MAX, st
 
 /** Steps in the first turn of a search: a constant, plus an allowance that grows with its size. */
 const TURN_STEPS = 1000;
-const TURN_STEPS_PER_OPERATION = 32;
+const TURN_STEPS_PER_OPERATION = 64;
 
 export interface LinearizabilityOptions {
   readonly model: SequentialModel | StateModel;
