@@ -55,6 +55,9 @@ export const MUTEX: HistoryModel = {
   options: [],
   hasKeys: true,
   check(history, settings) {
+    // Knossos ignores the values, in which some tests record the holder or a fencing token.
+    if (settings.mode === "compat")
+      return checkLinearizable(operationsOf(history), { model: LOCK }, settings);
     const expected = "null (name a lock in a key field or a [key, null] tuple)";
     for (const f of ["acquire", "release"])
       requireValues(history, "invoke", f, expected, (value) => value === null);

@@ -170,6 +170,12 @@ describe("input that would hide a violation", () => {
     );
   });
 
+  it("ignores the values of a mutex only in compat mode, with a warning", async () => {
+    const source = op("acquire", "nil", "17");
+    expect((await check("mutex", source)).code).toBe(2);
+    expect((await check("mutex --compat", source)).stdout).toMatch(/^VALID \(only with --compat/);
+  });
+
   it("exits with 2 for an unusable file, even beside an inconclusive one", async () => {
     expect((await check("register", "", "{")).code).toBe(2);
   });
