@@ -21,6 +21,17 @@ const chatty: NodeProgram = async (node) => {
 
 const rule = (each: Rule): Options => ({ faults: { rules: [each] } });
 
+const forgetful: NodeProgram = (node) =>
+  node.on("echo", ({ body }) =>
+    node.random() < 0.1 ? undefined : { type: "echo_ok", echo: body["echo"] },
+  );
+
+const sloppy: NodeProgram = (node) =>
+  node.on("generate", () => ({
+    type: node.random() < 0.2 ? "ok" : "generate_ok",
+    id: node.random(),
+  }));
+
 describe("a fault that is not exercised", () => {
   test.each<[reason: string, NodeProgram, Options]>([
     ["a single node cannot be partitioned", echo, { nodeCount: 1, nemesis: ["partition"] }],
@@ -112,10 +123,6 @@ describe.each(["kill", "pause"] as const)("echo under %s", (fault) => {
   });
 
   test("still blames a running node that ignores a request", async () => {
-    const forgetful: NodeProgram = (node) =>
-      node.on("echo", ({ body }) =>
-        node.random() < 0.1 ? undefined : { type: "echo_ok", echo: body["echo"] },
-      );
     expect((await testNode(forgetful, options)).anomalies[0]?.anomaly).toBe("wrong-echo");
   });
 });
@@ -174,11 +181,6 @@ describe("responses", () => {
   );
 
   test("a malformed one also fails a later check of the history", async () => {
-    const sloppy: NodeProgram = (node) =>
-      node.on("generate", () => ({
-        type: node.random() < 0.2 ? "ok" : "generate_ok",
-        id: node.random(),
-      }));
     const { valid, history } = await testNode(sloppy, {
       ...ECHO,
       workload: "unique-ids",
