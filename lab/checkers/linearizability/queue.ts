@@ -13,13 +13,31 @@ import { type CheckMode, errorNameOf, type Json, type Operation } from "../histo
 import { canonical, same } from "../json_values.ts";
 import { ILLEGAL, query, type Solution, type StateModel } from "./general_machine.ts";
 
+/**
+ * A queue, as the range of `items` from `head` up to `tail`. Successive states share the array, so
+ * that replaying a history does not copy the backlog for every operation.
+ */
+interface QueueState {
+  readonly items: Json[];
+  readonly head: number;
+  readonly tail: number;
+}
+
+/** Number of items that a report shows at each end of a long queue. */
+const SHOWN_PER_END = 20;
+
 /** A FIFO queue with `enqueue` and `dequeue`. A dequeue returns null if the queue is empty. */
-export function fifoQueue(mode: CheckMode): StateModel<readonly Json[]> {
-  const isEmpty = query<readonly Json[]>("empty", (items) => items.length === 0);
+export function fifoQueue(mode: CheckMode): StateModel<QueueState> {
+  const isEmpty = query<QueueState>("empty", ({ head, tail }) => head === tail);
   return {
-    init: [],
-    identityOf: canonical,
-    describe: (items) => items,
+    init: { items: [], head: 0, tail: 0 },
+    identityOf: ({ items, head, tail }) => canonical(items.slice(head, tail)),
+    describe({ items, head, tail }) {
+      const [gapStart, gapEnd] = [head + SHOWN_PER_END, tail - SHOWN_PER_END];
+      if (gapEnd <= gapStart) return items.slice(head, tail);
+      const gap = `… ${gapEnd - gapStart} more …`;
+      return [...items.slice(head, gapStart), gap, ...items.slice(gapEnd, tail)];
+    },
     actionOf({ f, type, argument, value, error }) {
       if (type === "fail") {
         const claimsEmpty = mode === "strict" && f === "dequeue" && errorNameOf(error) === "empty";
@@ -28,17 +46,30 @@ export function fifoQueue(mode: CheckMode): StateModel<readonly Json[]> {
       if (f === "enqueue")
         return {
           identity: `enqueue ${canonical(argument)}`,
-          step: (items) => [...items, argument],
+          step: (queue) => withItem(queue, argument),
         };
-      if (type === "info") return { identity: "dequeue", step: (items) => items.slice(1) };
+      if (type === "info") return { identity: "dequeue", step: withoutHead };
       if (value === null) return isEmpty;
       return {
         identity: `dequeue ${canonical(value)}`,
-        step: (items) => (same(items[0] ?? null, value) ? items.slice(1) : ILLEGAL),
+        step: (queue) =>
+          queue.head < queue.tail && same(queue.items[queue.head]!, value)
+            ? withoutHead(queue)
+            : ILLEGAL,
       };
     },
     solve,
   };
+}
+
+function withItem({ items, head, tail }: QueueState, item: Json): QueueState {
+  // Appending changes no existing state. If another state has appended already, this one forks.
+  if (items.length === tail) return { items, head, tail: items.push(item) };
+  return { items: [...items.slice(head, tail), item], head: 0, tail: tail - head + 1 };
+}
+
+function withoutHead(queue: QueueState): QueueState {
+  return queue.head === queue.tail ? queue : { ...queue, head: queue.head + 1 };
 }
 
 /** A dequeue that took effect just after event `at`, and the enqueue of the item that it removed. */
