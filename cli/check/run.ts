@@ -190,7 +190,10 @@ async function checkFile(file: string, options: CheckOptions): Promise<CheckedFi
 }
 
 /** Share of the heap that a parsed history may take. Checking it needs the rest. */
-const HEAP_SHARE_MAX = 0.5;
+const HEAP_SHARE_MAX = 1 / 3;
+
+/** The most of V8's heap limit that is reserved for new objects, and so cannot hold a history. */
+const YOUNG_GENERATION_BYTES_MAX = 192 * 2 ** 20;
 
 /** Stops reading with an error before V8 would abort the process for lack of memory. */
 async function* whileMemoryLasts(
@@ -198,7 +201,8 @@ async function* whileMemoryLasts(
   chunks: AsyncIterable<string>,
 ): AsyncGenerator<string> {
   const { used_heap_size: usedBytes, heap_size_limit: limitBytes } = getHeapStatistics();
-  const usedBytesMax = usedBytes + HEAP_SHARE_MAX * (limitBytes - usedBytes);
+  const usableBytes = limitBytes - Math.min(YOUNG_GENERATION_BYTES_MAX, limitBytes / 2);
+  const usedBytesMax = usedBytes + HEAP_SHARE_MAX * (usableBytes - usedBytes);
   for await (const chunk of chunks) {
     if (getHeapStatistics().used_heap_size > usedBytesMax) {
       const option = `--max-old-space-size=${Math.ceil((4 * limitBytes) / 2 ** 20)}`;

@@ -29,3 +29,14 @@ it("reads a named pipe, and stops waiting for its writer at --timeout", async ()
   await writeFile(pipe, op("write", "1"));
   expect(await finished).toMatchObject({ code: 0 });
 });
+
+it("refuses a history that does not fit in memory instead of crashing", async () => {
+  const env = { NODE_OPTIONS: "--max-old-space-size=100" };
+  const { process: child, finished } = startHearsay(ARGS, { hasInput: true, env });
+  // The command stops reading before the input ends.
+  child.stdin!.on("error", () => {}).end(op("write", "1").repeat(500_000));
+  expect(await finished).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining("max-old-space"),
+  });
+});
