@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { HistoryRecorder } from "../../../lab/testing/mod.ts";
+import { checkHistory, HistoryRecorder } from "../../../lab/testing/mod.ts";
 
 function summarize({ history }: HistoryRecorder): string {
   return history.map(({ process, type }) => `${process} ${type}`).join(", ");
@@ -30,4 +30,17 @@ test("withholds a history with an unrecordable result, even if the client caught
   const recorder = new HistoryRecorder();
   await expect(recorder.record("read", null, () => new Date(0))).rejects.toThrow("got Date");
   expect(() => recorder.history).toThrow("got Date");
+});
+
+test.each([
+  [1, false],
+  [2, true],
+])("a recorded precondition-failed for a cas from %i is checked", async (from, valid) => {
+  const recorder = new HistoryRecorder({ isDefiniteFailure: () => true });
+  await recorder.record("write", 1, () => "OK");
+  const refusal = new Error("precondition-failed");
+  await expect(recorder.record("cas", [from, 3], () => Promise.reject(refusal))).rejects.toBe(
+    refusal,
+  );
+  expect(checkHistory(recorder.history, { model: "cas-register" }).valid).toBe(valid);
 });
