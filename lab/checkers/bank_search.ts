@@ -30,7 +30,7 @@ export interface BankTransfer extends Timed {
 export interface BankProgress {
   readonly lastRead: BankRead | undefined;
   readonly readCount: number;
-  /** The reads that may come next. The first one has the earliest completion. */
+  /** The reads that real-time order allows to be linearized next, starting with the earliest to complete. */
   readonly reads: readonly BankRead[];
   /** The transfers that may come before the next read. */
   readonly transfers: readonly BankTransfer[];

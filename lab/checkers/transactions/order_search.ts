@@ -204,7 +204,10 @@ class OrderSearch {
     return pairs.sort((a, b) => position[a[1].first]! - position[b[1].first]!);
   }
 
-  /** Orders two runs, or backtracks if neither order is possible. Returns false if that fails. */
+  /**
+   * Decides which of two runs of writes comes first. If both orders would close a cycle, it reverses
+   * an earlier guess instead. Returns false if there is no such guess, so that no commit order exists.
+   */
   #separate(pair: RunPair): boolean {
     const reversed = reverse(pair);
     const [overlap, reversedOverlap] = [this.#overlap(pair), this.#overlap(reversed)];

@@ -39,7 +39,7 @@ export class ValueReader {
   at = 0;
   readonly #text: string;
   readonly #isJson: boolean;
-  /** The keywords so far, so that events share their strings. */
+  /** Interns keywords such as `:invoke`, so that each is stored once instead of once per event. */
   readonly #keywords = new Map<string, string>();
 
   constructor(text: string, syntax: "edn" | "json") {

@@ -102,7 +102,7 @@ export class NodeProcess {
   #lineCount = 0;
   /** Time of the node's last newline, resumption or first byte after a newline. */
   #lineStartedMs = 0;
-  /** Time at which the node was paused or stopped, unless it is running. */
+  /** Time at which the node was paused or stopped, or `undefined` while it is running. */
   #stoppedMs: number | undefined;
 
   constructor(options: NodeProcessOptions) {

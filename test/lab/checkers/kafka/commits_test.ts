@@ -56,7 +56,7 @@ test("after a lower offset is committed, the listed offset may be either the lat
   expect(strictErrors(committed(5), failed, listed(3))).toEqual(["committed-backwards"]);
 });
 
-test("reports 'committed-unsent' for an offset that nobody committed", () => {
+test("reports 'committed-unsent' for an offset that was never committed", () => {
   const history = [...SENT, ...READ, ...committed(5), ...listed(9)];
   expect(kafka(history, "strict").anomalies["committed-unsent"]?.shown).toEqual([
     { key: "k", operations: [21], offsets: [9] },

@@ -137,7 +137,7 @@ function verdictOf(calls: readonly Call[]): Verdict {
   const polled = calls.flatMap(messagesOf);
   let placements: Placement[] = [new Map()];
   const seen = calls.flatMap(pollsOf).flatMap(([, pairs]) => pairs.map(([offset]) => offset));
-  // A message that nobody saw may be missing, or beyond everything that was polled.
+  // The message of an indeterminate send may be at any polled offset, after all of them, or absent.
   for (const { call, offset, message } of sends) {
     const anywhere = [...new Set(seen), 100 + message, undefined];
     const choices = { ok: [offset], fail: [undefined], info: anywhere }[call.outcome];
