@@ -8,7 +8,7 @@
 #   docker compose cp robot:/data/. results         copy the winners' files
 #   docker compose down                             stop everything; results are kept
 #
-# See docs/docker.md for settings and for adding a second machine.
+# See docs/robots/docker.md for settings and for adding a second machine.
 name: hearsay
 
 x-hearsay: &hearsay

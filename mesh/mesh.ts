@@ -255,8 +255,8 @@ export class Mesh implements AsyncDisposable {
   }
 
   /**
-   * Returns this node's metrics in the Prometheus text format (see docs/monitoring.md). The cost
-   * does not depend on the number of keys.
+   * Returns this node's metrics in the Prometheus text format (see docs/mesh/monitoring.md). The
+   * cost does not depend on the number of keys.
    *
    * Time complexity: O(m) for m members.
    */

@@ -121,9 +121,9 @@ export interface UdpOptions {
   /** Retransmission timeouts and retry limit. */
   readonly retry?: RetryOptions;
   /**
-   * Faults to inject into outgoing datagrams, for testing (see docs/faults.md). The plan may have
-   * only message and partition rules, without `carrying`, and random partitions must list their
-   * `robots`. Any other plan is rejected with `InvalidValueError`.
+   * Faults to inject into outgoing datagrams, for testing (see docs/simulator/faults.md). The plan
+   * may have only message and partition rules, without `carrying`, and random partitions must list
+   * their `robots`. Any other plan is rejected with `InvalidValueError`.
    *
    * @default none
    */

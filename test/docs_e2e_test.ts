@@ -125,7 +125,7 @@ describe("CLI documentation", () => {
 
   it("option tables list only options that exist", () => {
     const all = new Set([...flags.values()].flat());
-    const rows = ["docs/run.md", "docs/simulate.md"].flatMap(
+    const rows = ["docs/robots/run.md", "docs/simulator/simulate.md"].flatMap(
       (page) => read(page).match(/^\|.*`--[a-z].*$/gm) ?? [],
     );
     expect(rows.length).toBeGreaterThan(10);
@@ -133,9 +133,9 @@ describe("CLI documentation", () => {
     expect(named.filter((flag) => !all.has(flag))).toEqual([]);
   });
 
-  it("documents every command in the README and every 'hearsay run' option in docs/run.md", () => {
+  it("documents every command in the README and every 'hearsay run' option in docs/robots/run.md", () => {
     for (const name of flags.keys()) expect(read("README.md")).toContain(`hearsay ${name}`);
-    const named = new Set(flagsOf(read("docs/run.md").replaceAll(/[`,|]/g, " ")));
+    const named = new Set(flagsOf(read("docs/robots/run.md").replaceAll(/[`,|]/g, " ")));
     const missing = flags.get("run")!.filter((flag) => !named.has(flag));
     expect(missing.filter((flag) => flag !== "--help")).toEqual([]);
   });
@@ -204,8 +204,8 @@ describe("documentation parsers", () => {
   });
 });
 
-it("docs/faults.md shows an example of every fault kind", () => {
-  const rows = read("docs/faults.md").match(/^\| `.*$/gm);
+it("docs/simulator/faults.md shows an example of every fault kind", () => {
+  const rows = read("docs/simulator/faults.md").match(/^\| `.*$/gm);
   const examples = examplePlan().rules.map(
     (rule) => `| \`${rule.kind}\` | \`${JSON.stringify(rule)}\` | ${describeRule(rule)} |`,
   );

@@ -138,7 +138,7 @@ Examples:
   hearsay sim --replay runs/sim-7.json               replay a failure
   hearsay sim --loss 0.3 --report run.html           write an interactive report
   hearsay sim --system mesh --swarm --seeds 1..100   the mesh on simulated hosts
-  hearsay sim --system ./counter.ts --swarm          custom system (docs/systems.md)
+  hearsay sim --system ./counter.ts --swarm          custom system (docs/simulator/systems.md)
 
 The first failing run is shrunk to a minimal scenario and saved as a replay file.
 Exit codes: 0 success, 1 violation found, 2 unusable arguments or input, 3 inconclusive,

@@ -87,7 +87,10 @@ export function testCommand(): Command {
     .addOption(deliveryOption(plan.delivery))
     .option("--loss <fraction>", "fraction of node-to-node messages to drop", rate, 0)
     .option("--duplicate <fraction>", "fraction of node-to-node messages to duplicate", rate, 0)
-    .option("--faults <file>", "JSON file describing the faults to inject (see docs/faults.md)")
+    .option(
+      "--faults <file>",
+      "JSON file describing the faults to inject (see docs/simulator/faults.md)",
+    )
     .option(
       "--nemesis <faults>",
       `comma-separated list of faults to inject: ${FAULT_KINDS.join(", ")}`,

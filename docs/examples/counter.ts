@@ -1,7 +1,7 @@
 /**
- * A replicated counter for the simulator (docs/systems.md). Each node counts its own additions and
- * gossips all counts to its peers. Unless a node persists its count before replying, a crash can
- * lose additions.
+ * A replicated counter for the simulator (docs/simulator/systems.md). Each node counts its own
+ * additions and gossips all counts to its peers. Unless a node persists its count before replying,
+ * a crash can lose additions.
  *
  * @module
  */

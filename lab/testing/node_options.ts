@@ -29,7 +29,9 @@ export interface TestNodeOptions {
   readonly nemesis?: readonly NemesisKind[];
   /** Average time between nemesis events. @default 10_000 */
   readonly nemesisIntervalMs?: number;
-  /** A fault plan, such as `{ rules: [{ kind: "loss", rate: 0.1 }] }`. See docs/faults.md. */
+  /**
+   * A fault plan, such as `{ rules: [{ kind: "loss", rate: 0.1 }] }`. See docs/simulator/faults.md.
+   */
   readonly faults?: FaultPlan;
   /** Models that transactions must satisfy. @default ["strict-serializable"] */
   readonly consistencyModels?: readonly ConsistencyModel[];

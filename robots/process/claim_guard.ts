@@ -1,7 +1,8 @@
 /**
  * Protects a claim of the winner key against a Redis failover: confirms the claim with the replicas
  * and detects when the primary that decided it has been replaced. On a server without replicas, it
- * adds one INFO command next to the claim and never waits. See docs/redis.md for the guarantees.
+ * adds one INFO command next to the claim and never waits. See docs/robots/redis.md for the
+ * guarantees.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Tests the Compose recipe of docs/deployment.md on a real engine. Five replicas find each other
+# Tests the Compose recipe of docs/mesh/deployment.md on a real engine. Five replicas find each other
 # through one service name, each is replaced twice during continuous writes, and every final replica
 # must have every acknowledged score. Replicas have no disk, so scores survive only by replication.
 set -euo pipefail

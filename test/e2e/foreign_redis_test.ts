@@ -92,8 +92,8 @@ test(
   },
 );
 
-test("the ACL documented in docs/redis.md passes the requirements check", async () => {
-  const page = readFileSync(join(import.meta.dirname, "../../docs/redis.md"), "utf8");
+test("the ACL documented in docs/robots/redis.md passes the requirements check", async () => {
+  const page = readFileSync(join(import.meta.dirname, "../../docs/robots/redis.md"), "utf8");
   const [, rules = ""] = /^ACL SETUSER hearsay (.*)$/m.exec(page) ?? [];
   const server = await startRedis();
   const words = rules.replaceAll("'", "").split(" ");

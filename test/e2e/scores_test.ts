@@ -1,4 +1,4 @@
-/** Tests the commands in docs/scores.md and compatibility with the reference server. */
+/** Tests the commands in docs/mesh/scores.md and compatibility with the reference server. */
 import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -10,7 +10,7 @@ import { blocksOf } from "../support/markdown.ts";
 import { freePorts } from "../support/free_ports.ts";
 import { startScores } from "../support/scores_nodes.ts";
 
-const PAGE = readFileSync(join(import.meta.dirname, "../../docs/scores.md"), "utf8");
+const PAGE = readFileSync(join(import.meta.dirname, "../../docs/mesh/scores.md"), "utf8");
 const LINES = blocksOf(PAGE, ["sh"]).join("").replaceAll("\\\n", "").trim().split("\n");
 
 /** Returns a function that replaces ports 8081 to 8083 with `ports`. */

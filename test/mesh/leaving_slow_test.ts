@@ -9,7 +9,7 @@ import { recordEvents } from "./membership/membership_helpers.ts";
 import { DIR, durationMs, fill, isPendingAfter } from "./scenarios.ts";
 import { openCluster } from "./traffic_helpers.ts";
 
-/** Follows "Graceful shutdown" in docs/deployment.md. */
+/** Follows "Graceful shutdown" in docs/mesh/deployment.md. */
 async function shutDown(mesh: Mesh): Promise<DrainResult> {
   const result = await mesh.drain();
   await mesh.close();

@@ -1,6 +1,6 @@
 /**
- * Follows "Upgrades" in docs/deployment.md, starting from the code of real earlier commits. The
- * tests are skipped in a checkout without that history.
+ * Follows "Upgrades" in docs/mesh/deployment.md, starting from the code of real earlier commits.
+ * The tests are skipped in a checkout without that history.
  */
 import { execFileSync, spawnSync } from "node:child_process";
 import { symlinkSync } from "node:fs";

@@ -1,4 +1,6 @@
-/** Tests the Bull Board recipe of docs/run.md against a real run on a private Redis server. */
+/**
+ * Tests the Bull Board recipe of docs/robots/run.md against a real run on a private Redis server.
+ */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";

@@ -63,7 +63,7 @@ afterAll(() => {
 });
 
 /** Self-contained examples that state their expected output. */
-const programs = blocks("docs/library.md", "js").filter(
+const programs = blocks("docs/mesh/library.md", "js").filter(
   (code) => exampleFileName(code) === undefined,
 );
 
@@ -116,15 +116,17 @@ describe.each(["current", ...NODE_VERSIONS])("on Node %s", (version) => {
       ? consumer.fresh(join(runtimes.directory, `node_modules/node-${version}/bin`))
       : consumer.fresh();
 
-  it.each(programs)("docs/library.md: %s", async (code) => {
+  it.each(programs)("docs/mesh/library.md: %s", async (code) => {
     expect(await runProgram(code, fresh(), "node")).toBe(normalizeOutput(expectedOutputOf(code)));
   });
 
-  it("the examples in docs/nodes.md pass, and 'hearsay serve' lists their results", async () => {
+  it("the examples in docs/workbench/nodes.md pass, and 'hearsay serve' lists their results", async () => {
     const work = fresh();
-    for (const code of blocks("docs/nodes.md", "js", "ts"))
+    for (const code of blocks("docs/workbench/nodes.md", "js", "ts"))
       work.write(exampleFileName(code)!, code);
-    const commands = blocks("docs/nodes.md", "sh").filter((line) => line.startsWith("npx"));
+    const commands = blocks("docs/workbench/nodes.md", "sh").filter((line) =>
+      line.startsWith("npx"),
+    );
     expect(commands.length).toBeGreaterThan(1);
     for (const line of commands) {
       const [command, ...args] = line.trim().split(" ");
@@ -150,14 +152,17 @@ describe.each(["current", ...NODE_VERSIONS])("on Node %s", (version) => {
     expect(existsSync(join(dirname(written!), "report.html"))).toBe(true);
   });
 
-  it.runIf(IS_LONG)("hearsay sim finds the bug in the example from docs/systems.md", async () => {
-    const work = fresh();
-    work.write("counter.ts", readFileSync(join(ROOT, "docs/examples/counter.ts"), "utf8"));
-    const args = ["sim", "--system", "counter.ts", "--swarm", "--seeds", "1..100"];
-    const { code, stdout } = await work.run("npx", "hearsay", ...args);
-    expect(stdout).toMatch(/^smallest .* every_addition_counts /m);
-    expect(code).toBe(1);
-  });
+  it.runIf(IS_LONG)(
+    "hearsay sim finds the bug in the example from docs/simulator/systems.md",
+    async () => {
+      const work = fresh();
+      work.write("counter.ts", readFileSync(join(ROOT, "docs/examples/counter.ts"), "utf8"));
+      const args = ["sim", "--system", "counter.ts", "--swarm", "--seeds", "1..100"];
+      const { code, stdout } = await work.run("npx", "hearsay", ...args);
+      expect(stdout).toMatch(/^smallest .* every_addition_counts /m);
+      expect(code).toBe(1);
+    },
+  );
 
   it("'hearsay sim' simulates a range of seeds in worker threads", async () => {
     const args = ["sim", "--seeds", `1..${runs(10, 200)}`, "--swarm"];
@@ -167,12 +172,13 @@ describe.each(["current", ...NODE_VERSIONS])("on Node %s", (version) => {
   });
 });
 
-it.runIf(IS_LONG)("the vitest examples in docs/testing.md pass", async () => {
+it.runIf(IS_LONG)("the vitest examples in docs/workbench/testing.md pass", async () => {
   const work = consumer.fresh();
   // Link the locked vitest, because a fresh installation could resolve to different dependencies.
   work.write("node_modules/.keep", "");
   symlinkSync(join(ROOT, "node_modules/vitest"), join(work.directory, "node_modules/vitest"));
-  for (const code of blocks("docs/testing.md", "ts")) work.write(exampleFileName(code)!, code);
+  for (const code of blocks("docs/workbench/testing.md", "ts"))
+    work.write(exampleFileName(code)!, code);
   work.write("counter.ts", readFileSync(join(ROOT, "docs/examples/counter.ts"), "utf8"));
   const primary = await startRedis({ extraArgs: ["--repl-diskless-sync-delay", "0"] });
   const replica = await startRedis({ extraArgs: ["--replicaof", "127.0.0.1", `${primary.port}`] });
@@ -238,7 +244,7 @@ it("the installed command downloads Redis only with --download-redis", async () 
 });
 
 describe.each(Object.entries(RUNTIMES))("on %s", (name, args) => {
-  it.each(programs)("docs/library.md: %s", async (code) => {
+  it.each(programs)("docs/mesh/library.md: %s", async (code) => {
     const runtime = join(runtimes.directory, "node_modules/.bin", name);
     expect(await runProgram(code, consumer.fresh(), runtime, ...args)).toBe(
       normalizeOutput(expectedOutputOf(code)),
@@ -247,10 +253,10 @@ describe.each(Object.entries(RUNTIMES))("on %s", (name, args) => {
 });
 
 it.each(["votes.js", "redis_votes.js"])(
-  "%s from docs/library.md converges across two processes",
+  "%s from docs/mesh/library.md converges across two processes",
   async (name) => {
     const work = consumer.fresh();
-    const page = readFileSync(join(ROOT, "docs/library.md"), "utf8");
+    const page = readFileSync(join(ROOT, "docs/mesh/library.md"), "utf8");
     const code = blocksOf(page, ["js"]).find((each) => exampleFileName(each) === name)!;
     work.write(name, code.replaceAll("votes:inbox", `${work.directory}:inbox`));
     const lines = blocksOf(page, ["sh"]).find((each) => each.startsWith(`node ${name}`))!;

@@ -1,7 +1,7 @@
 /**
  * `npm run choices`: measures different configurations of the broadcast and replicated log
- * programs, and regenerates the tables and chart in docs/glomers.md. It runs in virtual time, so
- * the results are deterministic.
+ * programs, and regenerates the tables and chart in docs/workbench/glomers.md. It runs in virtual
+ * time, so the results are deterministic.
  *
  * @module
  */
@@ -17,7 +17,7 @@ import {
 import { pageCommand, type PageDirectory } from "./page_command.ts";
 
 const ABOUT =
-  "Compare configurations of the broadcast and replicated log programs, and update docs/glomers.md.";
+  "Compare configurations of the broadcast and replicated log programs, and update docs/workbench/glomers.md.";
 
 await pageCommand("choices", ABOUT, measure, "docs");
 
@@ -33,6 +33,6 @@ async function measure(quick: boolean, directory: PageDirectory | undefined): Pr
     process.stderr.write(`${choice.program} ${choice.args.join(" ")}, ${choice.periodMs} ms\n`);
     logs.push(await measureLog(choice));
   }
-  directory?.write("glomers.svg", choicesChart(broadcasts));
-  directory?.update("glomers.md", (page) => withChoices(page, broadcasts, logs));
+  directory?.write("images/glomers.svg", choicesChart(broadcasts));
+  directory?.update("workbench/glomers.md", (page) => withChoices(page, broadcasts, logs));
 }

@@ -1,5 +1,5 @@
 /**
- * Draws the chart in docs/glomers.md: message count versus latency for each broadcast
+ * Draws the chart in docs/workbench/glomers.md: message count versus latency for each broadcast
  * configuration.
  *
  * @module

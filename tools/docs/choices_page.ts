@@ -1,6 +1,6 @@
 /**
  * Measures different configurations of the broadcast and replicated log programs, and formats the
- * tables in docs/glomers.md.
+ * tables in docs/workbench/glomers.md.
  *
  * @module
  */

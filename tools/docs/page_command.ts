@@ -4,7 +4,7 @@
  * @module
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { parseArgs } from "node:util";
 
 const ROOT = join(import.meta.dirname, "../..");
@@ -18,11 +18,12 @@ export class PageDirectory {
   constructor(directory: string, originals: string = directory) {
     this.#originals = originals;
     this.#directory = directory;
-    mkdirSync(directory, { recursive: true });
   }
 
   write(name: string, content: string): void {
-    writeFileSync(join(this.#directory, name), content);
+    const path = join(this.#directory, name);
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, content);
   }
 
   /**

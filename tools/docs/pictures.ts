@@ -1,5 +1,5 @@
 /**
- * Regenerates the screenshots in docs/ with a headless browser.
+ * Regenerates the screenshots in docs/images/ with a headless browser.
  *
  * ```sh
  * npm run pictures
@@ -29,6 +29,7 @@ interface Picture {
 
 const WIDTH = 1200;
 const DOCS = join(import.meta.dirname, "../../docs");
+const IMAGES = join(DOCS, "images");
 const HEARSAY = join(import.meta.dirname, "../../bin/hearsay.mjs");
 const PLAYGROUND = pathToFileURL(join(DOCS, "playground.html")).href;
 
@@ -67,26 +68,26 @@ try {
     await page.evaluate(
       "new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)))",
     );
-    await page.screenshot({ path: join(DOCS, file) });
+    await page.screenshot({ path: join(IMAGES, file) });
   }
   await captureCheck();
-  await captureRun(browser, directory, join(DOCS, "watch.png"));
-  await captureStatusPages(browser, DOCS);
-  await captureChat(browser, join(DOCS, "chat-page.png"));
-  await captureMesh(browser, join(DOCS, "mesh-dashboard.png"));
+  await captureRun(browser, directory, join(IMAGES, "watch.png"));
+  await captureStatusPages(browser, IMAGES);
+  await captureChat(browser, join(IMAGES, "chat-page.png"));
+  await captureMesh(browser, join(IMAGES, "mesh-dashboard.png"));
   await captureScores(browser);
 } finally {
   await browser.close();
   rmSync(directory, { recursive: true, force: true });
 }
 
-/** Runs the first example of docs/check.md and captures its report. */
+/** Runs the first example of docs/workbench/check.md and captures its report. */
 async function captureCheck(): Promise<void> {
-  const guide = readFileSync(join(DOCS, "check.md"), "utf8");
+  const guide = readFileSync(join(DOCS, "workbench/check.md"), "utf8");
   writeFileSync(join(directory, "history.edn"), /```clojure\n([^`]*)/.exec(guide)![1]!);
   const args = /npx hearsay (.*)/.exec(guide)![1]!.split(" ");
   spawnSync(process.execPath, [HEARSAY, ...args], { cwd: directory });
   const page = await browser.newPage({ viewport: { width: 900, height: 560 } });
   await page.goto(pathToFileURL(join(directory, "check.html")).href);
-  await page.screenshot({ path: join(DOCS, "check.png") });
+  await page.screenshot({ path: join(IMAGES, "check.png") });
 }

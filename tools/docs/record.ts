@@ -1,5 +1,5 @@
 /**
- * Records a real run in a pseudoterminal and saves it as docs/live.svg, the animation in the
+ * Records a real run in a pseudoterminal and saves it as docs/images/live.svg, the animation in the
  * README. Run with `node tools/docs/record.ts`. Requires `script` from util-linux.
  *
  * @module
@@ -16,7 +16,7 @@ import { type Cell, Screen } from "../screen.ts";
 import { type TerminalFrame, terminalSvg } from "./terminal_svg.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
-const TARGET = join(import.meta.dirname, "../../docs/live.svg");
+const TARGET = join(import.meta.dirname, "../../docs/images/live.svg");
 
 const ARGUMENTS = "run --robots 10 --loss 0.3 --kill-every-ms 1000 --run demo".split(" ");
 

@@ -1,6 +1,6 @@
 /**
- * Records two chat clients during a gap, a partition and a worker crash as docs/chat.svg. Run
- * with `node tools/docs/record_chat.ts`. Requires `script` from util-linux.
+ * Records two chat clients during a gap, a partition and a worker crash as docs/images/chat.svg.
+ * Run with `node tools/docs/record_chat.ts`. Requires `script` from util-linux.
  *
  * @module
  */
@@ -13,7 +13,7 @@ import { startInTerminal, type PseudoTerminal } from "../../test/support/pseudo_
 import { type Cell, Screen } from "../screen.ts";
 import { type TerminalFrame, terminalSvg } from "./terminal_svg.ts";
 
-const TARGET = join(import.meta.dirname, "../../docs/chat.svg");
+const TARGET = join(import.meta.dirname, "../../docs/images/chat.svg");
 const HEARSAY = join(import.meta.dirname, "../../bin/hearsay.mjs");
 
 const COLUMNS = 62;

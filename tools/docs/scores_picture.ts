@@ -1,5 +1,5 @@
 /**
- * Takes the screenshot for docs/scores.md: a leaderboard replicated across three nodes.
+ * Takes the screenshot for docs/mesh/scores.md: a leaderboard replicated across three nodes.
  *
  * @module
  */
@@ -32,6 +32,6 @@ export async function captureScores(browser: Browser): Promise<void> {
   await eventually(async () => (await page.textContent("#players .me")) !== null);
   await eventually(async () => (await page.textContent("#nodes"))!.includes("ms"));
   await page.evaluate("document.activeElement.blur()");
-  await page.screenshot({ path: join(import.meta.dirname, "../../docs/scores.png") });
+  await page.screenshot({ path: join(import.meta.dirname, "../../docs/images/scores.png") });
   await Promise.all(nodes.map((node) => node.close()));
 }

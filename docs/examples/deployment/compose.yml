@@ -1,4 +1,4 @@
-# Five leaderboard replicas that find each other through their service name. See docs/deployment.md.
+# Five leaderboard replicas that find each other through their service name. See docs/mesh/deployment.md.
 name: leaderboard
 
 services:

@@ -1,4 +1,4 @@
-# Three leaderboard replicas that find each other through a headless service. See docs/deployment.md.
+# Three leaderboard replicas that find each other through a headless service. See docs/mesh/deployment.md.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,5 +1,6 @@
 /**
- * The consistency models that strict mode decides exactly. docs/check.md defines each of them.
+ * The consistency models that strict mode decides exactly. docs/workbench/check.md defines each of
+ * them.
  *
  * @module
  */

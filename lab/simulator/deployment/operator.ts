@@ -1,5 +1,5 @@
 /**
- * The actions from which the procedures of docs/deployment.md are built, and their oracle. The
+ * The actions from which the procedures of docs/mesh/deployment.md are built, and their oracle. The
  * operator works on a mesh that has converged and destroys no storage by accident, so the rule is
  * simple: every write survives, whichever nodes remain.
  *

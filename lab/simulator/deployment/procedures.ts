@@ -1,6 +1,6 @@
 /**
- * The procedures of docs/deployment.md, including the ways in which an operator gets them wrong,
- * and the conditions that the guide says a mesh tolerates.
+ * The procedures of docs/mesh/deployment.md, including the ways in which an operator gets them
+ * wrong, and the conditions that the guide says a mesh tolerates.
  *
  * @module
  */

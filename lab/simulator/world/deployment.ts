@@ -14,7 +14,7 @@ export interface NodePlan {
   readonly usesDns: boolean;
 }
 
-/** Kinds of steps that take no parameters. See docs/simulate.md for their effects. */
+/** Kinds of steps that take no parameters. See docs/simulator/simulate.md for their effects. */
 export const SIMPLE_STEP_KINDS = [
   "start",
   "stop",
@@ -33,7 +33,9 @@ export const SIMPLE_STEP_KINDS = [
   "operate",
 ] as const;
 
-/** The operating procedures that a plan can contain. See docs/simulate.md for their steps. */
+/**
+ * The operating procedures that a plan can contain. See docs/simulator/simulate.md for their steps.
+ */
 export const PROCEDURE_NAMES = [
   "replace",
   "replace-wrong-key",

@@ -1,6 +1,6 @@
 /**
- * Models of sets, counters, ID generators, echo servers and Kafka-style logs. docs/check.md states
- * the property of each.
+ * Models of sets, counters, ID generators, echo servers and Kafka-style logs.
+ * docs/workbench/check.md states the property of each.
  *
  * @module
  */

@@ -1,4 +1,6 @@
-/** Compares the set, counter, ID and echo models with their definitions in docs/check.md. */
+/**
+ * Compares the set, counter, ID and echo models with their definitions in docs/workbench/check.md.
+ */
 import { test } from "vitest";
 import type { Verdict } from "../../../lab/testing/mod.ts";
 import { type Call, type Dice, expectAgreement, type Intent } from "./small_histories.ts";

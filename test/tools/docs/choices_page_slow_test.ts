@@ -1,4 +1,4 @@
-/** Tests that the measurement tables in docs/glomers.md are up to date. */
+/** Tests that the measurement tables in docs/workbench/glomers.md are up to date. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
@@ -12,7 +12,7 @@ import {
 } from "../../../tools/docs/choices_page.ts";
 import { IS_LONG } from "../../support/runs.ts";
 
-const PAGE = readFileSync(join(import.meta.dirname, "../../../docs/glomers.md"), "utf8");
+const PAGE = readFileSync(join(import.meta.dirname, "../../../docs/workbench/glomers.md"), "utf8");
 
 /**
  * Configurations that are fast enough to measure in a test. `npm run choices` measures all of them.

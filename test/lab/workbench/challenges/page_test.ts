@@ -1,4 +1,4 @@
-/** Tests that the challenge table in docs/glomers.md matches `ROWS`. */
+/** Tests that the challenge table in docs/workbench/glomers.md matches `ROWS`. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
@@ -6,7 +6,7 @@ import { expect, it } from "vitest";
 import { ALL_FAULT_KINDS, type Challenge } from "../../../../lab/workbench/challenges/challenge.ts";
 import { ROWS } from "../../../../lab/workbench/challenges/rows.ts";
 
-const PAGE = join(import.meta.dirname, "../../../../docs/glomers.md");
+const PAGE = join(import.meta.dirname, "../../../../docs/workbench/glomers.md");
 
 function lineOf({
   id,
@@ -22,7 +22,7 @@ function lineOf({
   return `| ${id} | ${title} | \`${[program, ...args].join(" ")}\` | \`${flags}\` | ${goal} | ${all} |`;
 }
 
-it("docs/glomers.md lists exactly the defined challenges, in order", () => {
+it("docs/workbench/glomers.md lists exactly the defined challenges, in order", () => {
   const [, after = ""] = readFileSync(PAGE, "utf8").split("## The matrix");
   const [matrix = ""] = after.split("\n## ");
   const lines = matrix.split("\n").filter((line) => /^\| [\da-z]/.test(line));
