@@ -26,7 +26,7 @@ RUN node tools/bundle_pages.ts /app && rm -r tools && \
 FROM node:26.12.0-trixie-slim
 ENV NODE_ENV=production \
     LANG=C.UTF-8 \
-    HEARSAY_DIR=/data
+    HEARSAY_RUNS_DIR=/data
 WORKDIR /app
 COPY --from=build /app ./
 # Set the owner of /data before declaring the volume, so that new volumes inherit it.

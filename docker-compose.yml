@@ -29,8 +29,10 @@ x-hearsay: &hearsay
     HEARSAY_COMPOSE_PROJECT: ${COMPOSE_PROJECT_NAME}
     # Unless HEARSAY_ROBOTS is set, count the containers of the robot service.
     HEARSAY_DISCOVER: robot
+    # Any one container may host all robots.
+    HEARSAY_HOSTED: ${HEARSAY_ROBOTS:-}
     # Containers can be slow to start on a busy machine.
-    HEARSAY_TIMEOUT_MS: ${HEARSAY_TIMEOUT_MS:-300000}
+    HEARSAY_TIMEOUT: ${HEARSAY_TIMEOUT:-5m}
     HEARSAY_FAULTS: ${HEARSAY_FAULTS:+/faults}
     HEARSAY_SECRET_FILE: ${HEARSAY_SECRET_FILE:+/secret}
     # Passed through from the host environment when set.
@@ -42,16 +44,16 @@ x-hearsay: &hearsay
     HEARSAY_SHOW_SECRET:
     HEARSAY_CHUNK_BYTES:
     HEARSAY_COPIES:
-    HEARSAY_GOSSIP_MS:
+    HEARSAY_GOSSIP_INTERVAL:
     HEARSAY_FANOUT:
     HEARSAY_EXCHANGE:
-    HEARSAY_QUIET_MS:
+    HEARSAY_QUIET_PERIOD:
     HEARSAY_LOSS:
     HEARSAY_DUPLICATE:
     HEARSAY_DUPLICATE_COUNT:
-    HEARSAY_DELAY_MS:
+    HEARSAY_DELAY:
     HEARSAY_INBOX_MAX:
-    HEARSAY_KILL_EVERY_MS:
+    HEARSAY_KILL_EVERY:
     HEARSAY_SEED:
     HEARSAY_TICKS:
     HEARSAY_JSON:

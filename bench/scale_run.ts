@@ -66,7 +66,7 @@ export class ScaleRun {
     this.#options = options;
     this.#directory = directory;
     this.#store = new RunStore(connect(shards.url), RUN);
-    const args = [CLI, ...runArguments(options), "--redis", shards.url, "--dir", directory];
+    const args = [CLI, ...runArguments(options), "--redis", shards.url, "--runs-dir", directory];
     const probe = { NODE_OPTIONS: `--expose-gc --import ${HEAP_PROBE}`, HEAP_PROBE_DIR: directory };
     const output = promisify(execFile)(process.execPath, args, {
       env: { ...process.env, ...probe },
@@ -156,9 +156,14 @@ function runArguments({ robots, processes, isEndless }: RunOptions): string[] {
     seed: 1,
     robots,
     "robots-per-process": robots / processes,
-    "timeout-ms": RUN_TIMEOUT_MS,
+    timeout: `${RUN_TIMEOUT_MS}ms`,
     "log-level": "error",
   };
   const flags = Object.entries(settings).map(([name, value]) => `--${name}=${value}`);
-  return ["run", "--json", ...flags, isEndless ? `--quiet-ms=${RUN_TIMEOUT_MS}` : "--wait-for-all"];
+  return [
+    "run",
+    "--json",
+    ...flags,
+    isEndless ? `--quiet-period=${RUN_TIMEOUT_MS}ms` : "--wait-for-all",
+  ];
 }

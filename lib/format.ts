@@ -10,6 +10,10 @@ const QUOTE_CHARACTERS_MAX = 100;
 
 const NAMES_MAX = 8;
 
+const UNIT_MS = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 } as const;
+
+const DURATION = /^((?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?)(ms|s|m|h)?$/;
+
 /** Formats a number with thousands separators: `1,234,567`. */
 export function formatThousands(count: number): string {
   return count.toLocaleString("en-US");
@@ -28,6 +32,28 @@ export function times(count: number): string {
 /** Formats a fraction as a percentage: `99.95%`. */
 export function percent(fraction: number): string {
   return `${Number((100 * fraction).toPrecision(4))}%`;
+}
+
+/** Formats a duration exactly, as it is typed on the command line: `500ms`, `1.5s`, `2m`, `1h`. */
+export function durationArgument(ms: number): string {
+  if (ms === 0) return "0";
+  if (ms % UNIT_MS.h === 0) return `${ms / UNIT_MS.h}h`;
+  if (ms % UNIT_MS.m === 0) return `${ms / UNIT_MS.m}m`;
+  return ms >= UNIT_MS.s && ms % 100 === 0 ? `${ms / UNIT_MS.s}s` : `${ms}ms`;
+}
+
+/**
+ * Parses a duration such as `500ms` or `1.5s` into milliseconds. Returns `undefined` if the text is
+ * malformed, or if it is a number other than 0 and has no unit.
+ *
+ * @param defaultUnit Unit of a number that has none.
+ */
+export function parseDuration(text: string, defaultUnit?: "ms" | "s"): number | undefined {
+  const [, amount, unit = defaultUnit] = DURATION.exec(text.trim()) ?? [];
+  if (amount === undefined) return undefined;
+  if (unit === undefined) return Number(amount) === 0 ? 0 : undefined;
+  // Remove the floating-point error of products such as 1.1 * 1000.
+  return Number((Number(amount) * UNIT_MS[unit as keyof typeof UNIT_MS]).toPrecision(15));
 }
 
 /** Lists up to `max` names: `r1, r2 and 3 more`. */

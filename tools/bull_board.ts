@@ -14,14 +14,15 @@ import { ExpressAdapter } from "@bull-board/express";
 import { Queue } from "bullmq";
 import express from "express";
 import { commandOnRun, type OpenRun, type RunFlags, withRun } from "../cli/run/open_run.ts";
-import { keepServingUntilSignal, portOption } from "../cli/shared/serve.ts";
+import { keepServingUntilSignal } from "../cli/shared/serve.ts";
 import { UserError } from "../lib/platform/user_error.ts";
 import { close, connect } from "../robots/redis/connect.ts";
 import { type RunName, START_QUEUE } from "../robots/redis/keys.ts";
 import { servePages } from "../ui/web/http_server.ts";
+import { integerInRange, PORT_MAX } from "../cli/shared/values.ts";
 
 await commandOnRun("npm run bull-board --", "Serve Bull Board for the queues of a run.")
-  .addOption(portOption().default(3000))
+  .option("--port <n>", "port to listen on", integerInRange(0, PORT_MAX), 3000)
   .action((run: RunName, flags: RunFlags & { port: number }) =>
     withRun(run, flags, (open) => serveBoard(open, flags.port)),
   )

@@ -54,7 +54,7 @@ jobs:
         # The first seed grows faster with the date than any run can use seeds, so none is repeated.
         run: |
           first=$(($(date +%s) * 1000000))
-          node bin/hearsay.mjs sim --system "$SYSTEM" --swarm --seeds "$first..$((first + 999999999))" --duration 1800
+          node bin/hearsay.mjs sim --system "$SYSTEM" --swarm --seeds "$first..$((first + 999999999))" --duration 30m
       - name: Upload the replay file
         if: failure()
         uses: actions/upload-artifact@v5

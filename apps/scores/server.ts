@@ -194,7 +194,7 @@ export class ScoresServer {
     const { dir, warn } = this.#options;
     if (signal.aborted) warn?.("stopping before a peer has confirmed the latest writes");
     else if (result?.isHandedOff === false && dir === undefined)
-      warn?.("no peer took the scores, and without --dir this node keeps none");
+      warn?.("no peer took the scores, and without --data-dir this node keeps none");
     await this.#started;
     // A name conflict restarted the node while it was shutting down, so close the new mesh too.
     if (mesh !== this.mesh) return this.close();

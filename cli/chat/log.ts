@@ -37,7 +37,7 @@ export function chatLogCommand(): Command {
     )
     .argument(
       "<directory>",
-      "directory containing the chat history (the path passed to 'hearsay chat --dir')",
+      "directory containing the chat history (the path passed to 'hearsay chat --data-dir')",
     )
     .addOption(
       new Option(

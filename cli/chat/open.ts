@@ -24,6 +24,7 @@ import {
   type ClusterFlags,
   clusterOption,
   clusterOptionsOf,
+  dataDirOption,
   keyFileOption,
   peersOption,
 } from "../shared/mesh_flags.ts";
@@ -51,23 +52,23 @@ export interface TransportFlags extends ClusterFlags {
 
 export interface ChatFlags extends FaultFlags, TransportFlags {
   readonly as: string;
-  readonly words?: string;
+  readonly blocklist?: string;
   readonly dir?: string;
   readonly faults?: string;
 }
 
-export function withTransportOptions(command: Command): Command {
+/** Adds the transport's options. Only a node that others use as a seed needs a chosen address. */
+export function withTransportOptions(command: Command, { isReachable = true } = {}): Command {
+  if (isReachable) command.addOption(bindOption()).addOption(advertiseOption());
   return command
-    .addOption(bindOption())
     .addOption(peersOption("peers on this machine"))
-    .addOption(advertiseOption())
     .addOption(clusterOption())
     .addOption(keyFileOption())
     .addOption(
       new Option(
         "--redis <url>",
         "exchange messages through the Redis server at this URL instead of over UDP",
-      ).conflicts(["bind", "peers", "advertise", "cluster", "keyFile"]),
+      ).conflicts(["peers", "cluster", "keyFile", ...(isReachable ? ["bind", "advertise"] : [])]),
     );
 }
 
@@ -77,14 +78,9 @@ export function withChatOptions(command: Command, name: string): Command {
       new Option("--as <name>", "name shown to the other participants").default(name),
     ),
   )
+    .addOption(dataDirOption("directory in which to store your identity and message history"))
     .addOption(
-      new Option(
-        "--dir <directory>",
-        "directory in which to store your identity and message history",
-      ),
-    )
-    .addOption(
-      new Option("--words <file>", "file containing the word list used to moderate messages"),
+      new Option("--blocklist <file>", "file containing the word list used to moderate messages"),
     )
     .addOption(new Option("--faults <file>", "JSON file describing the faults to inject"));
   for (const option of faultOptions()) command.addOption(option);
@@ -102,7 +98,7 @@ export async function openChat(
 ): Promise<ChatNode> {
   const plan = checkChatPlan(await plannedFaults({ ...flags, gossipMs: GOSSIP_MS }));
   const words =
-    flags.words === undefined ? undefined : new WordList(flags.words, callbacks.onNotice);
+    flags.blocklist === undefined ? undefined : new WordList(flags.blocklist, callbacks.onNotice);
   const moderator = (): Pick<Moderator, "check"> => words ?? new Moderator();
   const { dir } = flags;
   const node = await openNode(flags, { ...callbacks, dir, moderator });

@@ -64,7 +64,7 @@ export const CHAT_COMMANDS: Readonly<Record<string, ShellCommand>> = {
   faults: {
     usage: "/faults loss 0.3",
     description:
-      'inject faults (loss, duplicate, delay-ms, corrupt or reorder); pass a file name to load a fault plan, or "none" to clear them',
+      'inject faults (loss, duplicate, delay, corrupt or reorder); pass a file name to load a fault plan, or "none" to clear them',
     async execute(words, shell) {
       const [first] = words;
       if (first === undefined)
@@ -232,7 +232,7 @@ function findParticipants(words: readonly string[], all: readonly Presence[]): P
   return found;
 }
 
-/** Parses arguments such as `loss 0.3 delay-ms 50` as if they were command-line flags. */
+/** Parses arguments such as `loss 0.3 delay 50ms` as if they were command-line flags. */
 function parseFaultFlags(words: readonly string[]): FaultFlags {
   const flags: Record<string, unknown> = {};
   for (let i = 0; i < words.length && words[0] !== "none"; i += 2) {

@@ -7,36 +7,45 @@ import { Command } from "commander";
 import { Moderator } from "../../apps/chat/core/moderation/moderator.ts";
 import { serveChat } from "../../apps/chat/chat_page.ts";
 import { openNode, printWarning, type TransportFlags, withTransportOptions } from "./open.ts";
-import type { ListenOptions } from "../../ui/web/http_server.ts";
+import { address } from "../shared/values.ts";
 import {
-  addressOption,
-  allowedHostsOption,
-  portOption,
+  listenOptionsOf,
+  type PageFlags,
+  withPageOptions,
   keepServingUntilSignal,
 } from "../shared/serve.ts";
+import { isIPv6 } from "node:net";
+import { isLoopback } from "../../lib/platform/host_check.ts";
 
-interface Flags extends TransportFlags, ListenOptions {}
+interface Flags extends Omit<TransportFlags, "bind" | "advertise">, PageFlags {}
 
 export function chatWatchCommand(): Command {
-  return withTransportOptions(new Command("watch"))
+  return withTransportOptions(withPageOptions(new Command("watch")), { isReachable: false })
     .description("Serve a live web page showing which participants have received each message.")
-    .addOption(portOption())
-    .addOption(addressOption())
-    .addOption(allowedHostsOption())
     .action(watch);
 }
 
 async function watch(flags: Flags): Promise<void> {
   // This node receives all events but never announces itself, so it is invisible to the
   // participants.
-  const node = await openNode(flags, {
+  const node = await openNode(transportFlagsOf(flags), {
     moderator: () => new Moderator(),
     onNotice: printWarning,
     onChange: () => {},
   });
   try {
-    await keepServingUntilSignal(await serveChat(node, flags), "live");
+    await keepServingUntilSignal(await serveChat(node, listenOptionsOf(flags)), "live");
   } finally {
     await node.close();
   }
+}
+
+/** Chooses the node's address, because `--bind` is the address of the page. */
+function transportFlagsOf({ bind: _, ...flags }: Flags): TransportFlags {
+  const hosts = flags.peers.map((peer) => address(peer).host);
+  if (hosts.length === 0) return flags;
+  const [loopback, wildcard] = hosts.some(isIPv6) ? ["::1", "::"] : ["127.0.0.1", "0.0.0.0"];
+  // An encrypted chat may have participants on other machines, even if the seeds are local.
+  const isLocal = flags.keyFile === undefined && hosts.every(isLoopback);
+  return { ...flags, bind: { host: isLocal ? loopback : wildcard, port: 0 } };
 }

@@ -9,7 +9,7 @@ import { type Json, parseJson } from "../../lib/json.ts";
 import { ownCommand } from "../../lib/platform/own_command.ts";
 import { shellQuote } from "../../ui/terminal/printable.ts";
 import { jsonOption } from "../shared/shared_options.ts";
-import { integerInRange, numberInRange } from "../shared/values.ts";
+import { DAY_MS, durationOption, integerInRange } from "../shared/values.ts";
 import type { CheckFlags } from "./run.ts";
 
 export function checkCommand(): Command {
@@ -48,10 +48,13 @@ export function checkCommand(): Command {
       "comma-separated event fields that do not affect the verdict",
       appendNames,
     )
-    .option(
-      "--timeout <seconds>",
-      "give up on a file after this time, with an unknown verdict",
-      numberInRange(0.001, 2_000_000),
+    .addOption(
+      durationOption(
+        "--timeout",
+        "timeoutMs",
+        "give up on a file after this time, with an inconclusive verdict",
+        { maxMs: 21 * DAY_MS },
+      ),
     )
     .addOption(jsonOption())
     .option("--report <file>", "write an HTML page with the explanations and timelines")
@@ -62,7 +65,7 @@ Examples:
   hearsay check history.edn --model cas-register --initial-value 0
   hearsay check *.jsonl --model list-append -c serializable --report check.html
   hearsay check store/latest/history.jsonl --model broadcast
-  cat jepsen.log | hearsay check - --model ./my_model.ts --timeout 60
+  cat jepsen.log | hearsay check - --model ./my_model.ts --timeout 1m
 
 Formats: EDN, JSON, JSONL, history.txt and jepsen.log, optionally with gzip.
 Exit codes: 0 all valid, 1 any invalid, 2 unusable input, 3 inconclusive.`,

@@ -46,7 +46,7 @@ export interface CheckFlags {
   readonly strict?: boolean;
   readonly ignoreFields?: readonly string[];
   /** Time limit per file, in seconds. */
-  readonly timeout?: number;
+  readonly timeoutMs?: number;
   readonly json?: boolean;
   readonly report?: string;
 }
@@ -127,14 +127,14 @@ async function writeReport(path: string, page: string): Promise<void> {
 async function toOptions({
   model,
   initialValue,
-  timeout,
+  timeoutMs,
   ...flags
 }: CheckFlags): Promise<CheckOptions> {
   const options = {
     ...flags,
     model: /[./\\]/.test(model) ? await loadModel(model) : model,
     ...(initialValue && { initialValue: initialValue.value }),
-    ...(timeout !== undefined && { timeoutMs: timeout * 1000 }),
+    ...(timeoutMs !== undefined && { timeoutMs }),
   } as CheckOptions;
   try {
     resolveOptions(options, (name) => `--${name.replaceAll(/[A-Z]/g, "-$&").toLowerCase()}`);

@@ -8,8 +8,14 @@ import { ROWS } from "../../lab/workbench/challenges/rows.ts";
 import { FAULT_KINDS } from "../../lab/workbench/plan.ts";
 import type { GlomersFlags } from "./report.ts";
 import { jsonOption } from "../shared/shared_options.ts";
-import { deliveryOption, parseFaultList, seconds, strictOption } from "../workbench/command.ts";
-import { rate, integerInRange } from "../shared/values.ts";
+import {
+  deliveryOption,
+  parseFaultList,
+  nemesisIntervalOption,
+  strictOption,
+} from "../workbench/command.ts";
+import { rate } from "../shared/values.ts";
+import { seedsOption } from "../shared/seed_flags.ts";
 
 /** Options that cannot be combined with `--print-maelstrom`. */
 const WORKBENCH_ONLY_OPTIONS = [
@@ -20,13 +26,11 @@ const WORKBENCH_ONLY_OPTIONS = [
   "seed",
   "delivery",
   "nemesis",
-  "nemesisInterval",
+  "nemesisIntervalMs",
   "loss",
   "duplicate",
   "json",
 ];
-
-const SEEDS_MAX = 1_000_000;
 
 export function glomersCommand(): Command {
   const faults = FAULT_KINDS.join(", ");
@@ -40,17 +44,8 @@ export function glomersCommand(): Command {
     .option("--virtual", "simulate the nodes in one process with a virtual clock (much faster)")
     .addOption(strictOption())
     .option("--compat", "apply the same checks as Maelstrom (default)")
-    .option(
-      "--seeds <n>",
-      "number of runs per challenge; every run uses a different seed",
-      integerInRange(1, SEEDS_MAX),
-      1,
-    )
-    .option(
-      "--seed <n>",
-      "random seed of the first run (default: generated automatically)",
-      integerInRange(0, 2 ** 52),
-    )
+    .addOption(seedsOption("a random seed"))
+    .option("--seed <text>", "random seed of the first run (default: generated automatically)")
     .addOption(deliveryOption("maelstrom"))
     .addOption(
       new Option(
@@ -60,11 +55,7 @@ export function glomersCommand(): Command {
         .argParser(parseFaultList)
         .default([], "none"),
     )
-    .option(
-      "--nemesis-interval <s>",
-      "average number of seconds between fault injection events (default: 10)",
-      seconds,
-    )
+    .addOption(nemesisIntervalOption())
     .option("--loss <rate>", "fraction of inter-node messages to drop", rate, 0)
     .option("--duplicate <rate>", "fraction of inter-node messages to duplicate", rate, 0)
     .option(

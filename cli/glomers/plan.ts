@@ -9,21 +9,18 @@ import type { DeliveryMode, TestPlan } from "../../lab/workbench/plan.ts";
 import { testCommand } from "../workbench/command.ts";
 import { planOf, type TestFlags } from "../workbench/request.ts";
 
-export interface RowRequest extends Omit<FaultScenario, "nemesisIntervalMs"> {
+export interface RowRequest extends FaultScenario {
   readonly strict?: boolean;
   readonly delivery: DeliveryMode;
-  /** Average time between fault injection events, in seconds. */
-  readonly nemesisInterval?: number;
 }
 
 /** Returns the test plan for a challenge and seed, including any additional faults. */
 export function planForChallenge(row: Challenge, seed: string, request: RowRequest): TestPlan {
-  const { strict = false, delivery, nemesisInterval } = request;
+  const { strict = false, delivery } = request;
   const { args: defaultArgs = [], exactArgs = defaultArgs } = row;
   const args = delivery === "exact" ? exactArgs : defaultArgs;
   const plan = planOf({ ...parseChallengeFlags(row), strict, delivery }, args, seed);
-  const nemesisIntervalMs = nemesisInterval && nemesisInterval * 1000;
-  return addFaults(plan, row, { ...request, nemesisIntervalMs });
+  return addFaults(plan, row, request);
 }
 
 function parseChallengeFlags({ flags, target }: Challenge): TestFlags {

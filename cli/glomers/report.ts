@@ -13,15 +13,14 @@ import {
   worstFigures,
 } from "../../lab/workbench/challenges/challenge_result.ts";
 import type { Challenge } from "../../lab/workbench/challenges/challenge.ts";
-import { formatList, pluralize, percent } from "../../lib/format.ts";
+import { durationArgument, formatList, pluralize, percent } from "../../lib/format.ts";
 import { clip, formatMetric, formatLatency } from "../../lab/workbench/format.ts";
 import type { RowRequest } from "./plan.ts";
 import { type Cell, type Column, styled, type TableStyle, table } from "../../ui/terminal/table.ts";
+import type { SeedFlags } from "../shared/seed_flags.ts";
 
-export interface GlomersFlags extends RowRequest {
+export interface GlomersFlags extends RowRequest, SeedFlags {
   readonly virtual?: boolean;
-  readonly seeds: number;
-  readonly seed?: number;
   readonly only?: readonly string[];
   /** Directory in which to save results, or `false` to disable saving. */
   readonly store: string | false;
@@ -29,28 +28,29 @@ export interface GlomersFlags extends RowRequest {
   readonly json?: boolean;
 }
 
-/**
- * Command-line flags with `seed` filled in. If the user did not provide a seed, a random one is
- * used.
- */
-export type SeededFlags = GlomersFlags & { readonly seed: number };
+/** Command-line flags with the first seed and the number of seeds filled in. */
+export interface SeededFlags extends Omit<GlomersFlags, keyof SeedFlags> {
+  readonly seed: number;
+  readonly seeds: number;
+}
 
 /** Maximum length of a printed failure description, in terminal columns. */
 const PROBLEM_COLUMNS = 200;
 
 /** Returns the command that reruns a challenge with the given seed. */
 export function rerunCommand(
-  flags: GlomersFlags,
+  flags: Omit<GlomersFlags, keyof SeedFlags>,
   { id }: Pick<Challenge, "id">,
   seed: string,
 ): string {
-  const { delivery, nemesis, nemesisInterval, loss, duplicate } = flags;
+  const { delivery, nemesis, nemesisIntervalMs, loss, duplicate } = flags;
   const parts = ["npx hearsay glomers --only", id, "--seed", seed];
   if (flags.virtual === true) parts.push("--virtual");
   if (flags.strict === true) parts.push("--strict");
   if (delivery === "exact") parts.push("--delivery", delivery);
   if (nemesis.length > 0) parts.push("--nemesis", nemesis.join(","));
-  if (nemesisInterval !== undefined) parts.push("--nemesis-interval", String(nemesisInterval));
+  if (nemesisIntervalMs !== undefined)
+    parts.push("--nemesis-interval", durationArgument(nemesisIntervalMs));
   if (loss > 0) parts.push("--loss", String(loss));
   if (duplicate > 0) parts.push("--duplicate", String(duplicate));
   return parts.join(" ");

@@ -15,7 +15,8 @@ import { Matrix } from "./matrix.ts";
 import { type GlomersFlags, resumeCommand, reportGlomers } from "./report.ts";
 import { Interruption } from "../shared/signals.ts";
 import { exitCodeOf } from "../shared/exit_code.ts";
-import { randomSeed } from "../workbench/run.ts";
+import { randomSeed, seedRangeOf } from "../shared/seed_flags.ts";
+import { countSeeds } from "../../lab/simulator/experiment/seeds.ts";
 
 /** Runs the selected challenges, or prints their Maelstrom commands, and returns the exit code. */
 export async function runGlomers(flags: GlomersFlags): Promise<number> {
@@ -28,8 +29,8 @@ export async function runGlomers(flags: GlomersFlags): Promise<number> {
   const progress = createProgressView(process.stderr);
   const { console: originalConsole } = globalThis;
   try {
-    const seed = flags.seed ?? randomSeed();
-    const seededFlags = { ...flags, seed };
+    const seeds = seedRangeOf({ seed: flags.seed, seeds: flags.seeds ?? 1 }, randomSeed())!;
+    const seededFlags = { ...flags, seed: seeds.first, seeds: countSeeds(seeds) };
     const matrix = new Matrix(seededFlags, PROGRAMS, interruption.signal, progress);
     const results = await matrix.run(rows);
     progress.close();
@@ -38,7 +39,7 @@ export async function runGlomers(flags: GlomersFlags): Promise<number> {
       interruption.exitCode === undefined ? undefined : resumeCommand(results, seededFlags);
     if (rest !== undefined) process.stderr.write(`hearsay: interrupted; resume with: ${rest}\n`);
     const { last } = matrix;
-    const isSingleTest = rows.length === 1 && flags.seeds === 1 && flags.json !== true;
+    const isSingleTest = rows.length === 1 && seededFlags.seeds === 1 && flags.json !== true;
     if (isSingleTest && last !== undefined && hasFindings(last.tested.outcome)) {
       const color = hasColor(process.stdout, process.env);
       process.stdout.write(`\n${failureReport(last.tested.outcome, { ...last, color })}`);

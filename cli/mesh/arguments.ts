@@ -3,16 +3,9 @@
  *
  * @module
  */
-import { isIPv6 } from "node:net";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { nodeId } from "../shared/mesh_flags.ts";
-import {
-  address,
-  type Address,
-  formatAddress,
-  integerInRange,
-  PORT_MAX,
-} from "../shared/values.ts";
+import { type Address, formatAddress, integerInRange, PORT_MAX } from "../shared/values.ts";
 
 /** A node's ID, listening address and seeds. */
 export interface NodeArguments {
@@ -22,12 +15,6 @@ export interface NodeArguments {
 }
 
 const parsePort = integerInRange(0, PORT_MAX);
-
-/** Parses `host:port`, or a host alone, which selects a free port. */
-export function bindAddress(text: string): Address {
-  const hasPort = !isIPv6(text) && /:[^\]]*$/.test(text);
-  return address(hasPort ? text : `${text}:0`);
-}
 
 /**
  * Parses `[[id] port [seed-host seed-port]]`. The ID and port override `flags`, and the seed is added

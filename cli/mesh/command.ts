@@ -16,16 +16,17 @@ import {
   type ClusterFlags,
   clusterOption,
   clusterOptionsOf,
+  dataDirOption,
   idOption,
   keyFileOption,
   peersOption,
 } from "../shared/mesh_flags.ts";
 import { commandLogger } from "../shared/mesh_logger.ts";
-import { bindAddress, type NodeArguments, nodeArgumentsOf } from "./arguments.ts";
+import { type NodeArguments, nodeArgumentsOf } from "./arguments.ts";
 import { keygenCommand } from "./keygen.ts";
 import { executeLine, completionsOf, formatKey, formatValue } from "./shell.ts";
 import { onSignals } from "../shared/signals.ts";
-import { formatAddress, rate } from "../shared/values.ts";
+import { formatAddress, LOOPBACK, rate } from "../shared/values.ts";
 
 /**
  * How long to wait for a peer when joining or leaving the cluster. A running peer responds
@@ -48,20 +49,13 @@ export function meshCommand(): Command {
     .argument("[bootstrap-host]", "host of an existing node, like --peers")
     .argument("[bootstrap-port]", "UDP port of that node")
     .addOption(idOption())
-    .addOption(
-      bindOption("--bind <host[:port]>")
-        .argParser(bindAddress)
-        .default(bindAddress("127.0.0.1"), "127.0.0.1"),
-    )
+    .addOption(bindOption().default({ host: LOOPBACK, port: 0 }, LOOPBACK))
     .addOption(peersOption())
     .addOption(advertiseOption())
     .addOption(clusterOption())
     .addOption(keyFileOption())
     .addOption(
-      new Option(
-        "--dir <directory>",
-        "directory in which to persist data (default: keep data in memory only)",
-      ),
+      dataDirOption("directory in which to persist data (default: keep data in memory only)"),
     )
     .addOption(
       new Option("--loss <rate>", "fraction of outgoing datagrams to drop").argParser(rate),

@@ -64,7 +64,7 @@ export function faultsCommand(): Command {
       `
 Examples:
   hearsay faults demo                                show the current faults
-  hearsay faults demo set --loss 0.3 --delay-ms 50   replace the current faults
+  hearsay faults demo set --loss 0.3 --delay 50ms   replace the current faults
   hearsay faults demo set plan.json                  load a fault plan from a file
   hearsay faults demo set --corrupt 0.01 --add       add a fault to the current ones
   hearsay faults demo partition r1,r2 r3,r4          isolate two groups from each other and the rest

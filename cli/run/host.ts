@@ -20,7 +20,7 @@ import { hasEnded } from "../../robots/redis/run_config.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { booleanFromEnv, hostNameOption, logLevelOption } from "../shared/shared_options.ts";
 import { onSignals } from "../shared/signals.ts";
-import { integerInRange, robotId } from "../shared/values.ts";
+import { durationOption, integerInRange, robotId } from "../shared/values.ts";
 import {
   checkGroupSize,
   checkMachine,
@@ -39,13 +39,11 @@ import {
 
 const PROCESSES_DEFAULT = 10;
 
-const DAY_MS = 86_400_000;
-
 const EXIT_CODES =
   "Exit codes: 0 (the run ended or the command was stopped), 1 (failure), 2 (unusable arguments).";
 
 interface Flags extends RunFlags {
-  readonly robots?: number;
+  readonly hosted?: number;
   readonly addRobot?: boolean;
   readonly coordinate?: boolean;
   readonly deferTo?: string;
@@ -65,11 +63,11 @@ export function hostCommand(): Command {
   )
     .addOption(
       new Option(
-        "--robots <n>",
+        "--hosted <n>",
         `maximum number of robots to run on this machine (default: enough for ${PROCESSES_DEFAULT} processes)`,
       )
         .argParser(integerInRange(1, ROBOTS_MAX))
-        .env("HEARSAY_ROBOTS"),
+        .env("HEARSAY_HOSTED"),
     )
     .option(
       "--add-robot",
@@ -102,7 +100,7 @@ export function hostCommand(): Command {
     `
 Examples:
   hearsay run --run demo --redis redis://10.0.0.5 --hosted 0
-  hearsay host demo --redis redis://10.0.0.5 --robots 5
+  hearsay host demo --redis redis://10.0.0.5 --hosted 5
   hearsay host demo --redis redis://10.0.0.5 --again    wait for each run with this name
 
 ${EXIT_CODES}`,
@@ -124,7 +122,7 @@ export function robotCommand(): Command {
 Examples:
   hearsay run --run demo --redis redis://10.0.0.5 --hosted 0
   hearsay robot demo --redis redis://10.0.0.5                  add a robot from any machine
-  hearsay robot demo --redis redis://10.0.0.5 --wait-ms 60000  wait for the run to start
+  hearsay robot demo --redis redis://10.0.0.5 --wait 1m  wait for the run to start
   hearsay robot demo --robot r3                                run as the robot named r3
   hearsay robot demo --again                                   join every run with this name
 
@@ -138,13 +136,12 @@ ${EXIT_CODES}`,
 function withSharedOptions(command: Command, role: "host" | "robot"): Command {
   return command
     .addOption(
-      new Option(
-        "--wait-ms <n>",
-        "how long to retry at startup, in milliseconds, if Redis is unreachable or the run cannot be joined yet",
-      )
-        .argParser(integerInRange(0, DAY_MS))
-        .default(0)
-        .env("HEARSAY_WAIT_MS"),
+      durationOption(
+        "--wait",
+        "waitMs",
+        "how long to retry at startup if Redis is unreachable or the run cannot be joined yet",
+        { minMs: 0, defaultMs: 0 },
+      ).env("HEARSAY_WAIT"),
     )
     .option(
       "--again",
@@ -317,7 +314,7 @@ class HostSession {
       if (robot !== undefined) await checkRobotOrGroup(store, robot, `cannot run ${robot}`);
       return { capacity: 0, pinned: { robot: robot && groupOf(config, robot) } };
     }
-    const { robots = PROCESSES_DEFAULT * robotsPerProcess, addRobot = false } = flags;
+    const { hosted: robots = PROCESSES_DEFAULT * robotsPerProcess, addRobot = false } = flags;
     checkMachine({ robots: Math.min(robots, config.robots), robotsPerProcess });
     // Other waiting hosts notice the run up to one polling interval later than this one.
     return { capacity: robots, addsRobot: addRobot, settleMs: 2 * RETRY_DELAY_MS };

@@ -10,7 +10,12 @@ import type { FoundRedis } from "../../coordinator/redis_server/find.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { type RunDescription, RunStore } from "../../robots/redis/run_store.ts";
 import type { UserError } from "../../lib/platform/user_error.ts";
-import { dirOption, redisOfRun, redisOption, RunNotFoundError } from "../shared/shared_options.ts";
+import {
+  runsDirOption,
+  redisOfRun,
+  redisOption,
+  RunNotFoundError,
+} from "../shared/shared_options.ts";
 import { runName } from "../shared/values.ts";
 
 export interface RunFlags {
@@ -30,7 +35,7 @@ export function commandOnRun(name: string, description: string): Command {
     .description(description)
     .addArgument(new Argument("<run>", "name of the run").argParser(runName))
     .addOption(redisOption())
-    .addOption(dirOption());
+    .addOption(runsDirOption());
 }
 
 /**

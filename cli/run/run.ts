@@ -7,7 +7,7 @@ import { randomBytes } from "node:crypto";
 import { resolve } from "node:path";
 import { Command, Help, Option } from "commander";
 import { RUNS_FROM_SOURCE } from "../../lib/platform/paths.ts";
-import { DELAY_MS_MAX, DUPLICATE_COPIES_MAX } from "../../lib/faults/plan.ts";
+import { DUPLICATE_COPIES_MAX } from "../../lib/faults/plan.ts";
 import { CHUNK_BYTES_MAX, SECRET_BYTES_MAX } from "../../robots/secret/split.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { checkRequirements, runRequirements } from "../../coordinator/redis_server/requirements.ts";
@@ -25,7 +25,7 @@ import { UserError } from "../../lib/platform/user_error.ts";
 import type { RunWatcher } from "../../coordinator/observe/run_view.ts";
 import { makeWatcher } from "../../coordinator/observe/watcher.ts";
 import { expandRanges } from "../../coordinator/nemesis/change_faults.ts";
-import { type FaultFlags, plannedFaults } from "../shared/fault_flags.ts";
+import { delayOption, type FaultFlags, plannedFaults } from "../shared/fault_flags.ts";
 import { defaultChunkBytes } from "../../coordinator/shares.ts";
 import { discoverHosts, discoverRobots } from "./discover.ts";
 import { readInput } from "../shared/read_input.ts";
@@ -33,7 +33,7 @@ import { allowedHostsOption } from "../shared/serve.ts";
 import {
   commandLine,
   choiceOption,
-  dirOption,
+  runsDirOption,
   exchangeOption,
   findRedisWith,
   hostNameOption,
@@ -42,12 +42,18 @@ import {
   redisOption,
   booleanFromEnv,
 } from "../shared/shared_options.ts";
-import { PORT_MAX, rate, runName, integerInRange } from "../shared/values.ts";
+import {
+  DAY_MS,
+  durationOption,
+  PORT_MAX,
+  rate,
+  runName,
+  integerInRange,
+} from "../shared/values.ts";
 import { RunSession } from "./run_session.ts";
 import { RetryUntil } from "./retry_until.ts";
 import { checkMachine, ROBOTS_MAX, robotsPerProcessOption } from "./group_options.ts";
-
-const DAY_MS = 86_400_000;
+import { durationArgument } from "../../lib/format.ts";
 
 /**
  * How long to wait for Redis to accept connections. Redis may be starting in a container at the
@@ -84,7 +90,6 @@ const COPIES_DEFAULT = 2;
 
 export function runCommand(): Command {
   const robots = integerInRange(1, ROBOTS_MAX);
-  const period = integerInRange(1, DAY_MS);
   return new RunCommand("run")
     .description(
       "Split a secret among robot processes, which gossip until one robot has reconstructed the whole secret.",
@@ -108,18 +113,27 @@ export function runCommand(): Command {
       `number of robots that initially hold each word of the secret (default: 2)`,
       robots,
     )
-    .option("--gossip-ms <n>", "milliseconds between gossip rounds", integerInRange(1, 60_000), 100)
-    .option(
-      "--quiet-ms <n>",
-      "quiet period in milliseconds; a robot that has the whole secret can win only after receiving no new words for this long",
-      integerInRange(0, DAY_MS),
-      1000,
+    .addOption(
+      durationOption("--gossip-interval", "gossipMs", "time between gossip rounds", {
+        maxMs: 60_000,
+        defaultMs: 100,
+      }),
+    )
+    .addOption(
+      durationOption(
+        "--quiet-period",
+        "quietMs",
+        "how long a robot with the whole secret must receive no new words before it can win",
+        { minMs: 0, defaultMs: 1000 },
+      ),
     )
     .option("--wait-for-all", "let a robot win only after all robots have the whole secret")
-    .option(
-      "--timeout-ms <n>",
-      "time limit for the run, in milliseconds (default: 60000, or more for a large or slow run)",
-      period,
+    .addOption(
+      durationOption(
+        "--timeout",
+        "timeoutMs",
+        "time limit of the run (default: 1m, or more for a large or slow run)",
+      ),
     )
     .option("--loss <rate>", "fraction of messages to drop", rate, 0.1)
     .option("--duplicate <rate>", "fraction of messages to duplicate", rate, 0.1)
@@ -129,12 +143,7 @@ export function runCommand(): Command {
       integerInRange(1, DUPLICATE_COPIES_MAX + 1),
       2,
     )
-    .option(
-      "--delay-ms <n>",
-      "add a random delay of n to 2n milliseconds to each message",
-      integerInRange(0, DELAY_MS_MAX),
-      5,
-    )
+    .addOption(delayOption(5))
     .option(
       "--inbox-max <n>",
       "maximum number of entries in the inbox of each robot process",
@@ -148,7 +157,13 @@ export function runCommand(): Command {
       integerInRange(1, 100),
       1,
     )
-    .option("--kill-every-ms <n>", "kill a random robot with SIGKILL every n milliseconds", period)
+    .addOption(
+      durationOption(
+        "--kill-every",
+        "killEveryMs",
+        "kill a random robot with SIGKILL at this interval",
+      ),
+    )
     .option(
       "--faults <file>",
       "JSON file describing the faults to inject; can be combined with flags such as --loss",
@@ -160,7 +175,7 @@ export function runCommand(): Command {
     .addOption(
       choiceOption(
         "--ticks <source>",
-        "scheduler that triggers gossip rounds; use 'timer' if --gossip-ms is less than 10",
+        "scheduler that triggers gossip rounds; use 'timer' if --gossip-interval is less than 10ms",
         ["bullmq", "timer"],
         "bullmq",
       ),
@@ -186,7 +201,7 @@ export function runCommand(): Command {
       "--out <file>",
       "file to write the reconstructed secret to (default: secret.txt in the run's directory)",
     )
-    .addOption(dirOption())
+    .addOption(runsDirOption())
     .addOption(jsonOption())
     .option("--no-live", "print progress as plain log lines instead of a live terminal display")
     .addOption(
@@ -206,7 +221,7 @@ export function runCommand(): Command {
     .addOption(
       new Option(
         "--control",
-        "start paused, and serve a web page on which you can inject faults and start, end and repeat the run; --quiet-ms and --timeout-ms then default to 24 hours, so no robot wins",
+        "start paused, and serve a web page on which you can inject faults and start, end and repeat the run; --quiet-period and --timeout then default to 24 hours, so no robot wins",
       ).implies({ watch: 0, quietMs: DAY_MS, timeoutMs: DAY_MS }),
     )
     .addOption(allowedHostsOption())
@@ -221,7 +236,7 @@ Examples:
   hearsay run --robots 20 --loss 0.3 --duplicate 0.2
   hearsay run --secret-file picture.png --chunk-bytes 4096 --out copy.png
   hearsay run --robots 10000 --robots-per-process 5000
-  hearsay run --kill-every-ms 200 --json
+  hearsay run --kill-every 200ms --json
   hearsay run --redis redis://10.0.0.5 --hosted 0    coordinate only; other machines run the robots
 
 Every option --some-name can also be set with the environment variable HEARSAY_SOME_NAME.
@@ -339,7 +354,7 @@ function warnOnFrequentKills({ killEveryMs, hosted, robots }: RunOptions): void 
   const minimumMs = killEveryMsMin(killed);
   if (killEveryMs === undefined || killEveryMs >= minimumMs) return;
   process.stderr.write(
-    `hearsay: warning: with --kill-every-ms ${killEveryMs}, the ${killed} robots have an average uptime of ${killEveryMs * killed} ms. Restarts are increasingly delayed when uptime is below ${HEALTHY_MS} ms, so the run may never finish. Set --kill-every-ms to at least ${minimumMs}\n`,
+    `hearsay: warning: with --kill-every ${durationArgument(killEveryMs)}, the ${killed} robots have an average uptime of ${killEveryMs * killed} ms. Restarts are increasingly delayed when uptime is below ${HEALTHY_MS} ms, so the run may never finish. Set --kill-every to at least ${durationArgument(minimumMs)}\n`,
   );
 }
 
@@ -360,12 +375,12 @@ async function resolveOptions(flags: Flags & { readonly again: boolean }): Promi
   }
   if (flags.ticks === "bullmq" && gossipMs < BULLMQ_PERIOD_MS_MIN) {
     throwUsageError(
-      `cannot schedule gossip every ${gossipMs} ms with BullMQ: set --gossip-ms to at least ${BULLMQ_PERIOD_MS_MIN} or use --ticks timer`,
+      `cannot schedule gossip every ${gossipMs} ms with BullMQ: set --gossip-interval to at least ${durationArgument(BULLMQ_PERIOD_MS_MIN)} or use --ticks timer`,
     );
   }
   if (flags.out !== undefined && hosted === 0) {
     throwUsageError(
-      "cannot use --out with --hosted 0: the winning robot would run on another host and write the secret to that host's --dir",
+      "cannot use --out with --hosted 0: the winning robot would run on another host and write the secret to that host's --runs-dir",
     );
   }
   checkMachine({ ...flags, robots: hosted });

@@ -89,7 +89,7 @@ export class RunSession {
         }
         if (options.control) {
           if (options.quietMs >= options.timeoutMs)
-            watcher.note("with --control, no robot wins unless you set --quiet-ms (try 10000)");
+            watcher.note("with --control, no robot wins unless you set --quiet-period (try 10s)");
           watcher.note("end the run on the page, or press Ctrl-C to exit");
         }
         return this.#page?.url;

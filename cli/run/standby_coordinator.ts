@@ -75,7 +75,7 @@ export class StandbyCoordinator {
   constructor({ hostName, dir, deferTo }: StandbyOptions) {
     this.#deferTo = deferTo;
     this.#holder = newHolder(hostName);
-    this.#env = { ...process.env, HEARSAY_DIR: dir, HEARSAY_HOST_NAME: this.#label };
+    this.#env = { ...process.env, HEARSAY_RUNS_DIR: dir, HEARSAY_HOST_NAME: this.#label };
   }
 
   /**

@@ -29,13 +29,13 @@ import {
 import { commandLogger, withFlagNames } from "../shared/mesh_logger.ts";
 import { type RunFlags, withRun } from "./open_run.ts";
 import {
-  addressOption,
-  allowedHostsOption,
-  portOption,
+  listenOptionsOf,
+  type PageFlags,
+  withPageOptions,
   serveUntilSignal,
   keepServingUntilSignal,
 } from "../shared/serve.ts";
-import { dirOption, redisOption } from "../shared/shared_options.ts";
+import { runsDirOption, redisOption } from "../shared/shared_options.ts";
 import { PORT_MAX } from "../shared/values.ts";
 
 interface Flags extends RunFlags, ListenOptions, ClusterFlags {
@@ -49,7 +49,7 @@ const MEMBER_ADDRESS_PATTERN = /^\[?([\w.:-]+)\]?:(\d{1,5})$/;
 const MESH_FLAG_NAMES = { peers: "the address" };
 
 export function watchCommand(): Command {
-  return new Command("watch")
+  return withPageOptions(new Command("watch"))
     .description(
       "Serve a web page that shows a run, a mesh cluster or saved test results. Press Ctrl-C to stop.",
     )
@@ -57,9 +57,6 @@ export function watchCommand(): Command {
       "[target]",
       "run name, HOST:PORT of a mesh node, or results directory (default: the most recent run)",
     )
-    .addOption(portOption())
-    .addOption(addressOption())
-    .addOption(allowedHostsOption())
     .option(
       "--control",
       "allow viewers of the web page to kill robots and change the injected faults",
@@ -67,7 +64,7 @@ export function watchCommand(): Command {
     .addOption(keyFileOption())
     .addOption(clusterOption())
     .addOption(redisOption())
-    .addOption(dirOption())
+    .addOption(runsDirOption())
     .addHelpText(
       "after",
       `
@@ -87,7 +84,12 @@ viewers need the token in the printed URL.`,
     .action(perform);
 }
 
-async function perform(target: string | undefined, flags: Flags, command: Command): Promise<void> {
+async function perform(
+  target: string | undefined,
+  given: Flags & PageFlags,
+  command: Command,
+): Promise<void> {
+  const flags = { ...given, ...listenOptionsOf(given) };
   if (target !== undefined && MEMBER_ADDRESS_PATTERN.test(target)) return showMesh(target, flags);
   if (command.getOptionValueSource("keyFile") === "cli")
     throw new UserError("cannot use --key-file: the target is not a mesh node (HOST:PORT)", 2);

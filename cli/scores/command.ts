@@ -14,6 +14,7 @@ import {
   bindOption,
   clusterOption,
   clusterOptionsOf,
+  dataDirOption,
   idOption,
   keyFileOption,
   peersOption,
@@ -23,13 +24,21 @@ import { readText } from "../shared/read_input.ts";
 import { allowedHostsOption } from "../shared/serve.ts";
 import { choiceOption } from "../shared/shared_options.ts";
 import { onSignals } from "../shared/signals.ts";
-import { address, type Address, integerInRange } from "../shared/values.ts";
+import {
+  type Address,
+  bindAddress,
+  durationOption,
+  integerInRange,
+  RenamedOption,
+} from "../shared/values.ts";
 
-/** Maximum value of `--interval-ms`. A longer interval would effectively disable anti-entropy. */
+/** Maximum value of `--gossip-interval`. A longer interval would effectively disable anti-entropy. */
 const INTERVAL_MS_MAX = 3_600_000;
 
+const PORT_DEFAULT = 8081;
+
 interface Flags extends Omit<ScoresOptions, keyof Address | "token" | "keys" | "tls"> {
-  readonly addr: Address;
+  readonly bind: Address;
   readonly tokenFile?: string;
   readonly keyFile?: string;
   readonly tlsCert?: string;
@@ -38,91 +47,104 @@ interface Flags extends Omit<ScoresOptions, keyof Address | "token" | "keys" | "
 
 export function scoresCommand(): Command {
   const count = integerInRange(1, Number.MAX_SAFE_INTEGER);
-  return new Command("scores")
-    .description("Run a leaderboard server that replicates scores by gossip and needs no database.")
-    .addOption(idOption("derived from the hostname and address"))
-    .addOption(
-      bindOption("--addr <host:port>").default(address("localhost:8081"), "localhost:8081"),
-    )
-    .addOption(peersOption())
-    .addOption(advertiseOption())
-    .addOption(clusterOption())
-    .addOption(allowedHostsOption())
-    .addOption(
-      new Option(
-        "--cors <origin>",
-        "allow pages from this origin, such as http://localhost:3000, to read and write scores (repeatable or comma-separated)",
+  return (
+    new Command("scores")
+      .description(
+        "Run a leaderboard server that replicates scores by gossip and needs no database.",
       )
-        .env("HEARSAY_CORS")
-        .argParser(addOrigins),
-    )
-    .addOption(
-      new Option("--interval-ms <ms>", "milliseconds between anti-entropy syncs with a peer")
-        .argParser(integerInRange(10, INTERVAL_MS_MAX))
-        .default(2000),
-    )
-    .addOption(
-      new Option("--fanout <n>", "number of peers to push each change to")
-        .argParser(integerInRange(1, 100))
-        .default(4),
-    )
-    .addOption(
-      choiceOption(
-        "--merge <rule>",
-        "how to combine a new score with the player's existing score",
-        SCORE_RULES,
-        "last",
-      ),
-    )
-    .addOption(
-      new Option(
-        "--dir <directory>",
-        "directory in which to persist scores (default: keep scores in memory only)",
-      ),
-    )
-    .addOption(
-      new Option(
-        "--token-file <file>",
-        "file containing the bearer token required for writes; without --key-file, nodes need the same token to join",
-      ).env("HEARSAY_TOKEN_FILE"),
-    )
-    .addOption(keyFileOption())
-    .addOption(new Option("--tls-cert <file>", "serve HTTPS with this certificate (PEM)"))
-    .addOption(new Option("--tls-key <file>", "TLS private key (PEM)"))
-    .addOption(
-      new Option(
-        "--no-get-updates",
-        "accept score updates only in POST requests, not in GET requests",
-      ),
-    )
-    .addOption(
-      new Option("--players-max <n>", "maximum number of players on the leaderboard")
-        .argParser(count)
-        .default(1_000_000),
-    )
-    .addOption(
-      new Option(
-        "--writes-per-second <n>",
-        "maximum number of writes per second from each client IP address (default: no limit)",
-      ).argParser(count),
-    )
-    .addHelpText(
-      "after",
-      `
+      .addOption(idOption("derived from the hostname and address"))
+      .addOption(
+        bindOption(PORT_DEFAULT).default(
+          { host: "localhost", port: PORT_DEFAULT },
+          `localhost:${PORT_DEFAULT}`,
+        ),
+      )
+      // Gossiper's name for --bind.
+      .addOption(
+        new RenamedOption("--addr <address>", "bind", "")
+          .argParser(bindAddress(PORT_DEFAULT))
+          .hideHelp(),
+      )
+      .addOption(peersOption())
+      .addOption(advertiseOption())
+      .addOption(clusterOption())
+      .addOption(allowedHostsOption())
+      .addOption(
+        new Option(
+          "--cors <origin>",
+          "allow pages from this origin, such as http://localhost:3000, to read and write scores (repeatable or comma-separated)",
+        )
+          .env("HEARSAY_CORS")
+          .argParser(addOrigins),
+      )
+      .addOption(
+        durationOption(
+          "--gossip-interval",
+          "intervalMs",
+          "time between anti-entropy syncs with a peer",
+          { minMs: 10, maxMs: INTERVAL_MS_MAX, defaultMs: 2000 },
+        ),
+      )
+      .addOption(
+        new Option("--fanout <n>", "number of peers to push each change to")
+          .argParser(integerInRange(1, 100))
+          .default(4),
+      )
+      .addOption(
+        choiceOption(
+          "--merge <rule>",
+          "how to combine a new score with the player's existing score",
+          SCORE_RULES,
+          "last",
+        ),
+      )
+      .addOption(
+        dataDirOption("directory in which to persist scores (default: keep scores in memory only)"),
+      )
+      .addOption(
+        new Option(
+          "--token-file <file>",
+          "file containing the bearer token required for writes; without --key-file, nodes need the same token to join",
+        ).env("HEARSAY_TOKEN_FILE"),
+      )
+      .addOption(keyFileOption())
+      .addOption(new Option("--tls-cert <file>", "serve HTTPS with this certificate (PEM)"))
+      .addOption(new Option("--tls-key <file>", "TLS private key (PEM)"))
+      .addOption(
+        new Option(
+          "--no-get-updates",
+          "accept score updates only in POST requests, not in GET requests",
+        ),
+      )
+      .addOption(
+        new Option("--players-max <n>", "maximum number of players on the leaderboard")
+          .argParser(count)
+          .default(1_000_000),
+      )
+      .addOption(
+        new Option(
+          "--writes-per-second <n>",
+          "maximum number of writes per second from each client IP address (default: no limit)",
+        ).argParser(count),
+      )
+      .addHelpText(
+        "after",
+        `
 Examples (run each server in its own terminal):
-  hearsay scores --id node1 --addr localhost:8081 --peers localhost:8082,localhost:8083
-  hearsay scores --id node2 --addr localhost:8082 --peers localhost:8081,localhost:8083
-  hearsay scores --id node3 --addr localhost:8083 --peers localhost:8081,localhost:8082
+  hearsay scores --id node1 --bind localhost:8081 --peers localhost:8082,localhost:8083
+  hearsay scores --id node2 --bind localhost:8082 --peers localhost:8081,localhost:8083
+  hearsay scores --id node3 --bind localhost:8083 --peers localhost:8081,localhost:8082
 
   curl "http://localhost:8081/update?playerId=alice&score=100"
   curl "http://localhost:8081/update" -d playerId=bob -d score=90
   curl "http://localhost:8082/state"`,
-    )
-    .action(runServer);
+      )
+      .action(runServer)
+  );
 }
 
 async function runServer(flags: Flags): Promise<void> {
-  const { addr, tokenFile, tlsCert, tlsKey, ...others } = flags;
+  const { bind, tokenFile, tlsCert, tlsKey, ...others } = flags;
   if ((tlsCert === undefined) !== (tlsKey === undefined))
     throw new UserError("cannot serve HTTPS: both --tls-cert and --tls-key are required", 2);
   const interrupted = Promise.withResolvers<void>();
@@ -130,9 +152,9 @@ async function runServer(flags: Flags): Promise<void> {
   try {
     const server = await ScoresServer.open({
       ...others,
-      ...addr,
+      ...bind,
       warn: printWarning,
-      logger: commandLogger(printWarning, { bind: "--addr" }),
+      logger: commandLogger(printWarning),
       ...(tokenFile !== undefined && { token: readToken(tokenFile) }),
       ...clusterOptionsOf(flags),
       ...(tlsCert !== undefined && {
@@ -161,7 +183,7 @@ function parseOrigin(text: string): string {
 }
 
 /** Warns if the node listens on a non-loopback address without a token. */
-function warnIfExposed({ addr: { host, port }, tokenFile, keyFile }: Flags): void {
+function warnIfExposed({ bind: { host, port }, tokenFile, keyFile }: Flags): void {
   if (isLoopback(host) || tokenFile !== undefined) return;
   const more = keyFile === undefined ? " and --key-file" : "";
   printWarning(

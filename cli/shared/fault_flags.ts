@@ -14,7 +14,7 @@ import { networkRules } from "../../lib/faults/network_rules.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { checkPlan } from "../../coordinator/nemesis/change_faults.ts";
 import { readText } from "./read_input.ts";
-import { rate, integerInRange } from "./values.ts";
+import { durationOption, rate, integerInRange } from "./values.ts";
 
 export interface FaultFlags {
   readonly loss?: number;
@@ -43,11 +43,7 @@ export function faultOptions(): Option[] {
       "number of copies to deliver when a message is duplicated, including the original (default: 2)",
       copies,
     ),
-    option(
-      "--delay-ms <n>",
-      "add a random delay of n to 2n milliseconds to each message",
-      integerInRange(0, DELAY_MS_MAX),
-    ),
+    delayOption(),
     option("--corrupt <rate>", "fraction of messages to corrupt by changing one byte"),
     option("--truncate <rate>", "fraction of messages to truncate"),
     option("--reorder <rate>", "fraction of messages to reorder"),
@@ -56,6 +52,14 @@ export function faultOptions(): Option[] {
       "fraction of messages to reject as if the receiver's inbox were full",
     ),
   ];
+}
+
+export function delayOption(defaultMs?: number): Option {
+  return durationOption("--delay", "delayMs", "delay each message by one to two times this long", {
+    minMs: 0,
+    maxMs: DELAY_MS_MAX,
+    ...(defaultMs !== undefined && { defaultMs }),
+  });
 }
 
 function option(flags: string, text: string, parse: (value: string) => number = rate): Option {

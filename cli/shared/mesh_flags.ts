@@ -6,7 +6,7 @@
 import { InvalidArgumentError, Option } from "commander";
 import { isRobotId } from "../../lib/ids.ts";
 import { readKeys } from "./key_file.ts";
-import { address } from "./values.ts";
+import { address, bindAddress, RenamedOption } from "./values.ts";
 
 /** Flags that determine which mesh a node belongs to and how its peers reach it. */
 export interface ClusterFlags {
@@ -27,8 +27,14 @@ export const idOption = (defaultDescription = "generated at each start"): Option
     .argParser(nodeId)
     .env("HEARSAY_ID");
 
-export const bindOption = (flags = "--bind <host:port>"): Option =>
-  new Option(flags, "address to listen on").argParser(address).env("HEARSAY_BIND");
+/** Defines a node's `--bind`. `defaultPort` applies if the value is only a host. */
+export const bindOption = (defaultPort = 0): Option =>
+  new Option("--bind <address>", "address to listen on: HOST:PORT, HOST or PORT")
+    .argParser(bindAddress(defaultPort))
+    .env("HEARSAY_BIND");
+
+export const dataDirOption = (description: string): Option =>
+  new RenamedOption("--data-dir <directory>", "dir", description);
 
 export const peersOption = (defaultDescription = "none"): Option =>
   new Option(

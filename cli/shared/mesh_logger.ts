@@ -13,7 +13,7 @@ const FLAG_NAMES: FlagNames = {
   advertise: "--advertise",
   bind: "--bind",
   cluster: "--cluster",
-  dir: "--dir",
+  dir: "--data-dir",
   keys: "--key-file",
   peers: "--peers",
 };

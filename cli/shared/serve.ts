@@ -6,14 +6,21 @@
 import { Command, InvalidArgumentError, Option } from "commander";
 import type { ListenOptions, PageServer } from "../../ui/web/http_server.ts";
 import { onSignals } from "./signals.ts";
-import { PORT_MAX, integerInRange } from "./values.ts";
+import { type Address, bindAddress, integerInRange, LOOPBACK, PORT_MAX } from "./values.ts";
 
-interface Flags extends ListenOptions {
+const PAGE_PORT_DEFAULT = 8080;
+
+/** The options that {@linkcode withPageOptions} adds. */
+export interface PageFlags extends Partial<ListenOptions> {
+  readonly bind: Address;
+}
+
+interface Flags extends PageFlags {
   readonly store: string;
 }
 
 export function serveCommand(): Command {
-  return new Command("serve")
+  return withPageOptions(new Command("serve"))
     .description("Serve saved test results over HTTP. Press Ctrl-C to stop.")
     .addOption(
       new Option(
@@ -21,31 +28,43 @@ export function serveCommand(): Command {
         "directory containing the results saved by 'hearsay test'",
       ).default("store"),
     )
-    .addOption(portOption())
-    .addOption(addressOption())
-    .addOption(allowedHostsOption())
     .addHelpText(
       "after",
       `
 Examples:
   hearsay serve
-  hearsay serve --store results --port 9000
-  hearsay serve --host 0.0.0.0
+  hearsay serve --store results --bind 9000
+  hearsay serve --bind 0.0.0.0
 
 The server is read-only and has no authentication.`,
     )
-    .action((flags: Flags) => serveUntilSignal(flags.store, flags));
+    .action((flags: Flags) => serveUntilSignal(flags.store, listenOptionsOf(flags)));
 }
 
-export const portOption = (): Option =>
-  new Option("-p, --port <n>", "port to listen on; 0 picks a free port")
-    .argParser(integerInRange(0, PORT_MAX))
-    .default(8080);
+/**
+ * Adds the options of a command that serves a page. They do not read `HEARSAY_BIND`, which belongs
+ * to a mesh node.
+ */
+export function withPageOptions(command: Command, defaultPort = PAGE_PORT_DEFAULT): Command {
+  const defaultText = defaultPort === 0 ? "a free port" : `${LOOPBACK}:${defaultPort}`;
+  return (
+    command
+      .addOption(
+        new Option("--bind <address>", "address of the page: HOST:PORT, HOST or PORT")
+          .argParser(bindAddress(defaultPort))
+          .default({ host: LOOPBACK, port: defaultPort }, defaultText)
+          .conflicts(["port", "host"]),
+      )
+      // Maelstrom's names for the two parts of --bind.
+      .addOption(new Option("-p, --port <n>").argParser(integerInRange(0, PORT_MAX)).hideHelp())
+      .addOption(new Option("-b, --host <hostname>").argParser(parseListenHost).hideHelp())
+      .addOption(allowedHostsOption())
+  );
+}
 
-export const addressOption = (): Option =>
-  new Option("-b, --host <name>", "address to listen on")
-    .argParser(parseListenHost)
-    .default("127.0.0.1");
+export function listenOptionsOf({ bind, port, host, allowedHosts }: PageFlags): ListenOptions {
+  return { host: host ?? (bind.host || "0.0.0.0"), port: port ?? bind.port, allowedHosts };
+}
 
 export const allowedHostsOption = (): Option =>
   new Option(

@@ -16,7 +16,8 @@ import { redactRedisUrl, withPassword } from "../../robots/redis/url.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { recordedRun } from "../../coordinator/run_directory.ts";
-import { hostName } from "./values.ts";
+import { hostName, RenamedOption } from "./values.ts";
+import { durationArgument } from "../../lib/format.ts";
 
 /** Error for a run name that names no run. It is the only usage error that waiting can resolve. */
 export class RunNotFoundError extends UserError {
@@ -29,10 +30,14 @@ export const redisOption = (): Option =>
     "Redis URL: redis://[user:password@]host[:port]; for several hosts, redis://a,b,c?cluster or redis://a,b,c?sentinel=NAME",
   ).env("HEARSAY_REDIS");
 
-export const dirOption = (): Option =>
-  new Option("--dir <directory>", "directory in which the results of runs are stored")
+export const runsDirOption = (): Option =>
+  new RenamedOption(
+    "--runs-dir <directory>",
+    "dir",
+    "directory in which the results of runs are stored",
+  )
     .default("runs")
-    .env("HEARSAY_DIR");
+    .env("HEARSAY_RUNS_DIR");
 
 export const hostNameOption = (): Option =>
   new Option(
@@ -104,7 +109,7 @@ export async function redisOfRun(
   } catch (error) {
     if (configuredUrl === undefined && recorded === undefined) {
       throw new RunNotFoundError(
-        `run ${run} not found in ${options.dir}, and the local Redis server could not be checked (${(error as Error).message}); pass --dir or --redis to look elsewhere`,
+        `run ${run} not found in ${options.dir}, and the local Redis server could not be checked (${(error as Error).message}); pass --runs-dir or --redis to look elsewhere`,
       );
     }
     if (configuredUrl !== undefined || recorded?.hasEnded !== true) throw error;
@@ -156,7 +161,8 @@ export function commandLine(
     if (!option.required && !option.optional) {
       if (value === !option.negate) words.push(option.long!);
     } else {
-      words.push(option.long!, shellQuote(String(value)));
+      const text = name.endsWith("Ms") ? durationArgument(Number(value)) : String(value);
+      words.push(option.long!, shellQuote(text));
     }
   }
   return words.join(" ");

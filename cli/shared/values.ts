@@ -4,7 +4,8 @@
  * @module
  */
 import { isIPv6 } from "node:net";
-import { InvalidArgumentError } from "commander";
+import { InvalidArgumentError, Option } from "commander";
+import { durationArgument, parseDuration } from "../../lib/format.ts";
 import { isRobotId, type RobotId } from "../../lib/ids.ts";
 import { isRunName, type RunName } from "../../robots/redis/keys.ts";
 
@@ -29,6 +30,74 @@ export function numberInRange(min: number, max: number): (text: string) => numbe
 /** Parses a fraction from 0 to 1. */
 export const rate = numberInRange(0, 1);
 
+export const DAY_MS = 86_400_000;
+
+/**
+ * Returns a parser that converts a duration such as `500ms` or `10s` to milliseconds.
+ *
+ * @param defaultUnit Unit of a number that has none. Only Maelstrom's options have one.
+ */
+export function duration(
+  minMs: number,
+  maxMs: number,
+  defaultUnit?: "ms" | "s",
+): (text: string) => number {
+  return (text) => {
+    const ms = parseDuration(text, defaultUnit);
+    if (ms === undefined) {
+      const number = text.trim();
+      throw new InvalidArgumentError(
+        parseDuration(number, "ms") === undefined
+          ? "Expected a duration such as 500ms, 10s, 2m or 1h."
+          : `A duration needs a unit, such as ${number}ms or ${number}s.`,
+      );
+    }
+    if (ms < minMs || ms > maxMs) {
+      const [min, max] = [minMs, maxMs].map(durationArgument);
+      throw new InvalidArgumentError(`Expected a duration from ${min} to ${max}.`);
+    }
+    if (defaultUnit === undefined && !Number.isInteger(ms))
+      throw new InvalidArgumentError("Expected a whole number of milliseconds.");
+    return ms;
+  };
+}
+
+/** An option whose value is stored under the name that the library uses, such as `gossipMs`. */
+export class RenamedOption extends Option {
+  readonly #attribute: string;
+
+  constructor(flags: string, attribute: string, description: string) {
+    super(flags, description);
+    this.#attribute = attribute;
+  }
+
+  override attributeName(): string {
+    return this.#attribute;
+  }
+}
+
+interface DurationLimits {
+  /** @default 1 */
+  readonly minMs?: number;
+  /** @default one day */
+  readonly maxMs?: number;
+  readonly defaultMs?: number;
+  /** Unit of a number that has none. Only Maelstrom's options have one. */
+  readonly defaultUnit?: "ms" | "s";
+}
+
+/** Defines the option `flag <duration>`, and stores its value in milliseconds as `attribute`. */
+export function durationOption(
+  flag: string,
+  attribute: `${string}Ms`,
+  description: string,
+  { minMs = 1, maxMs = DAY_MS, defaultMs, defaultUnit }: DurationLimits = {},
+): Option {
+  const option = new RenamedOption(`${flag} <duration>`, attribute, description);
+  option.argParser(duration(minMs, maxMs, defaultUnit));
+  return defaultMs === undefined ? option : option.default(defaultMs, durationArgument(defaultMs));
+}
+
 export const PORT_MAX = 65_535;
 
 export interface Address {
@@ -45,6 +114,23 @@ export function address(text: string): Address {
   const [, host = "", port = ""] = /^\[?(.*?)\]?:(\d{1,5})$/.exec(text) ?? [];
   if (port !== "" && Number(port) <= PORT_MAX) return { host, port: Number(port) };
   throw new InvalidArgumentError("Expected host:port.");
+}
+
+export const LOOPBACK = "127.0.0.1";
+
+/**
+ * Returns a parser for the value of `--bind`: `HOST:PORT`, `HOST` with the default port, or `PORT`
+ * on the loopback interface.
+ */
+export function bindAddress(defaultPort: number): (text: string) => Address {
+  return (text) => {
+    const hasPort = !isIPv6(text) && /:[^\]]*$/.test(text);
+    const withHost = /^\d+$/.test(text) ? `${LOOPBACK}:${text}` : `${text}:${defaultPort}`;
+    const [, host, port] = /^\[?([\w.:%-]*?)\]?:(\d{1,5})$/.exec(hasPort ? text : withHost) ?? [];
+    const isHost = host !== undefined && (isIPv6(host) || !/:|^-/.test(host));
+    if (text !== "" && isHost && Number(port) <= PORT_MAX) return { host, port: Number(port) };
+    throw new InvalidArgumentError(`Expected HOST:PORT, HOST or a port from 0 to ${PORT_MAX}.`);
+  };
 }
 
 /** Formats an address as `host:port`, with brackets around an IPv6 address. */

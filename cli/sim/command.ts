@@ -4,12 +4,11 @@
  *
  * @module
  */
-import { Command, InvalidArgumentError, Option } from "commander";
+import { Command, Option } from "commander";
 import { STRATEGY_NAMES } from "../../crdt/reconcile/strategy.ts";
 import { ROBOTS_MAX, VIRTUAL_MS_MAX, WORDS_MAX } from "../../lab/simulator/experiment/limits.ts";
 import { loadSimulator } from "../../lab/simulator/experiment/load_simulator.ts";
 import { scenarioOf } from "../../lab/simulator/experiment/series.ts";
-import { parseSeeds, SEED_MAX, type SeedRange } from "../../lab/simulator/experiment/seeds.ts";
 import { DEFAULT_SCENARIO } from "../../lab/simulator/world/scenario.ts";
 import { faultOptions } from "../shared/fault_flags.ts";
 import { commandLine, exchangeOption, jsonOption } from "../shared/shared_options.ts";
@@ -18,17 +17,14 @@ import { checkSimulation, type SimFlags, type SimEnvironment } from "./request.t
 import { writeSimulationPage } from "./page.ts";
 import { runSimulation } from "./run.ts";
 import { resolveSystem } from "./system.ts";
-import { integerInRange } from "../shared/values.ts";
+import { DAY_MS, durationOption, integerInRange } from "../shared/values.ts";
+import { seedsOption } from "../shared/seed_flags.ts";
 
 const JOBS_MAX = 1024;
-
-/** One week. */
-const DURATION_S_MAX = 604_800;
 
 export function simCommand(environment: SimEnvironment = {}): Command {
   const { robots, words, seed, exchange, fanout, gossipMs, quietMs } = DEFAULT_SCENARIO;
   const count = integerInRange(1, ROBOTS_MAX);
-  const time = integerInRange(1, VIRTUAL_MS_MAX);
   const command = new Command("sim")
     .description(
       "Simulate a cluster in virtual time and check for invariant violations. A failing simulation is reduced to a minimal case and saved for replay.",
@@ -51,19 +47,16 @@ export function simCommand(environment: SimEnvironment = {}): Command {
       count,
     )
     .addOption(
-      new Option("--seed <text>", "random seed; the same seed always produces the same run")
-        .default(seed)
-        .conflicts("seeds"),
+      new Option(
+        "--seed <text>",
+        "random seed; the same seed always produces the same run",
+      ).default(seed),
     )
-    .option(
-      "--seeds <range>",
-      "run one simulation for each seed in a range, such as 1..60000",
-      seedRange,
-    )
-    .option(
-      "--duration <s>",
-      "stop starting new seeds after this many seconds of real time",
-      integerInRange(1, DURATION_S_MAX),
+    .addOption(seedsOption("1"))
+    .addOption(
+      durationOption("--duration", "durationMs", "start no more seeds after this much real time", {
+        maxMs: 7 * DAY_MS,
+      }),
     )
     .option(
       "--jobs <n>",
@@ -85,17 +78,19 @@ export function simCommand(environment: SimEnvironment = {}): Command {
       integerInRange(1, 100),
       fanout,
     )
-    .option(
-      "--gossip-ms <n>",
-      "milliseconds of simulated time between gossip rounds",
-      integerInRange(1, 60_000),
-      gossipMs,
+    .addOption(
+      durationOption("--gossip-interval", "gossipMs", "virtual time between gossip rounds", {
+        maxMs: 60_000,
+        defaultMs: gossipMs,
+      }),
     )
-    .option(
-      "--quiet-ms <n>",
-      "quiet period in milliseconds; a robot that has the whole secret finishes only after receiving no new words for this long",
-      integerInRange(0, VIRTUAL_MS_MAX),
-      quietMs,
+    .addOption(
+      durationOption(
+        "--quiet-period",
+        "quietMs",
+        "how long a robot with the whole secret must receive no new words before it finishes",
+        { minMs: 0, maxMs: VIRTUAL_MS_MAX, defaultMs: quietMs },
+      ),
     )
     .addOption(
       new Option(
@@ -106,15 +101,18 @@ export function simCommand(environment: SimEnvironment = {}): Command {
     .option("--swarm", "randomize the faults and settings of each simulation, based on its seed");
   for (const option of faultOptions()) command.addOption(option);
   return command
-    .option(
-      "--fault-ms <n>",
-      "stop injecting faults after n milliseconds of simulated time (default: when the fault plan ends or after 10 gossip rounds, whichever is later; with --system secret, flags such as --loss stay on)",
-      time,
+    .addOption(
+      durationOption(
+        "--fault-duration",
+        "faultMs",
+        "virtual time after which faults end (default: when the fault plan ends or after 10 gossip rounds, whichever is later; with --system secret, flags such as --loss stay on)",
+        { maxMs: VIRTUAL_MS_MAX },
+      ),
     )
     .addOption(
       new Option(
         "--no-heal",
-        "keep faults active for the whole run, with --fault-ms as its time limit; a run that does not converge is inconclusive",
+        "keep faults active for the whole run, with --fault-duration as its time limit; a run that does not converge is inconclusive",
       ).conflicts("swarm"),
     )
     .option("--replay <file>", "replay a saved failure step by step")
@@ -170,12 +168,4 @@ async function perform(
   }
   if (flags.trace === true) return traceRun(simulation, flags, simulator);
   return runSimulation(command, simulation, flags, simulator);
-}
-
-function seedRange(text: string): SeedRange {
-  const range = parseSeeds(text);
-  if (range !== undefined) return range;
-  throw new InvalidArgumentError(
-    `Expected an integer or a range such as 1..60000. Seeds must be between 0 and ${SEED_MAX}.`,
-  );
 }

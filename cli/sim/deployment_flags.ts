@@ -25,7 +25,7 @@ export function deploymentOptions(command: Command, base: Scenario): DeploymentO
   const { system, robots, faultsMs, plan } = base;
   const isGiven = (name: string): boolean => command.getOptionValueSource(name) === "cli";
   if (isGiven("gossipMs"))
-    throw unsupported("--gossip-ms", system, "its nodes set their own timers");
+    throw unsupported("--gossip-interval", system, "its nodes set their own timers");
   if (robots > NODES_MAX)
     throw unsupported(`--robots ${robots}`, system, `the limit is ${NODES_MAX}`);
   checkDeployedRules(base);

@@ -24,10 +24,10 @@ export function whySweepIsInconclusive(
   if (failures > 0) return undefined;
   if (runs === 0) return "no seed finished";
   if (heal === false && unconverged > 0)
-    return `${pluralize(unconverged, "run")} did not converge within ${formatSeconds(faultsMs)}; increase --fault-ms`;
+    return `${pluralize(unconverged, "run")} did not converge within ${formatSeconds(faultsMs)}; increase --fault-duration`;
   // Use the total, because random faults can keep every node down in an occasional seed.
   if (new Map(counters).get(OPERATIONS_COUNTER) === 0)
-    return "no client operation ran; increase --fault-ms";
+    return "no client operation ran; increase --fault-duration";
   const idle = plan.rules.filter((_, index) => (tally.firedByIndex[index] ?? 0) === 0);
   if (idle.length > 0) return `a requested fault never fired: ${idle.map(describeRule).join("; ")}`;
   return undefined;

@@ -31,6 +31,7 @@ import { type FaultFlags, givenFlags, plannedFaults, rulesOf } from "../shared/f
 import { findExplicitOption } from "../shared/shared_options.ts";
 import { checkDeployedRules, deploymentOptions } from "./deployment_flags.ts";
 import { isDeployedSystem, SECRET } from "./system.ts";
+import { seedRangeOf } from "../shared/seed_flags.ts";
 
 export interface SimFlags
   extends
@@ -41,8 +42,8 @@ export interface SimFlags
     > {
   readonly strategy?: StrategyName;
   readonly copies?: number;
-  readonly seeds?: SeedRange;
-  readonly duration?: number;
+  readonly seeds?: number | SeedRange;
+  readonly durationMs?: number;
   readonly jobs?: number;
   readonly faults?: string;
   readonly swarm?: boolean;
@@ -131,7 +132,9 @@ export async function checkSimulation(
   flags: SimFlags,
   { memoryBytes = usableMemoryBytes() }: SimEnvironment,
 ): Promise<Simulation> {
-  const { robots, copies, seeds, seed, swarm, out, duration } = flags;
+  const { robots, copies, seed, swarm, out, durationMs } = flags;
+  const isSeedGiven = command.getOptionValueSource("seed") === "cli";
+  const seeds = seedRangeOf({ seeds: flags.seeds, ...(isSeedGiven && { seed }) }, 1);
   if (copies !== undefined && copies > robots) {
     throw usageError(
       `--copies must not exceed --robots, got ${copies} copies and ${robots} robots`,
@@ -147,8 +150,8 @@ export async function checkSimulation(
       `cannot use ${sweepOption} with --trace: a traced run uses no workers and is not saved`,
     );
   }
-  if (duration !== undefined && seeds === undefined) {
-    throw usageError("cannot use --duration without --seeds: add a range such as 1..1000000");
+  if (durationMs !== undefined && seeds === undefined) {
+    throw usageError("cannot use --duration without --seeds: add a count such as --seeds 1000000");
   }
   checkSystemFlags(command, flags);
   const base = scenarioOf(flags, await plannedFaults(flags));
@@ -171,7 +174,7 @@ export async function checkSimulation(
     seeds: seeds ?? { first: 1, last: 1 },
     seedsText: seeds === undefined ? seed : describeSeeds(seeds),
     jobs,
-    durationMs: duration === undefined ? undefined : duration * 1000,
+    durationMs,
     heapMb: Math.ceil((bytesNeeded(base) * HEAP_HEADROOM_FACTOR) / 2 ** 20),
   };
 }
@@ -285,7 +288,7 @@ function periodMs(rule: Rule): number {
 /** @throws UserError (exit code 2) if a rule in the plan can never take effect. */
 function checkPlanFits({ plan, robots, faultsMs }: Scenario, flags: SimFlags): void {
   if ((flags.faultMs !== undefined || flags.heal === false) && faultsMs === 0) {
-    const flag = flags.faultMs === undefined ? "--no-heal" : "--fault-ms";
+    const flag = flags.faultMs === undefined ? "--no-heal" : "--fault-duration";
     throw usageError(
       `cannot use ${flag} without faults: add --swarm, --faults, or a fault flag such as --loss`,
     );
@@ -296,7 +299,7 @@ function checkPlanFits({ plan, robots, faultsMs }: Scenario, flags: SimFlags): v
   for (const [index, { afterMs = 0 }] of plan.rules.entries()) {
     if (afterMs < faultsMs) continue;
     throw usageError(
-      `cannot use ${source}: rules[${index - ruleBefore}] starts at ${afterMs} ms, but fault injection ends at ${faultsMs} ms; increase --fault-ms`,
+      `cannot use ${source}: rules[${index - ruleBefore}] starts at ${afterMs} ms, but fault injection ends at ${faultsMs} ms; increase --fault-duration`,
     );
   }
 }
@@ -325,7 +328,7 @@ function checkVirtualTimeLimit(scenario: Scenario): void {
   const neededMs = endMsMax(scenario) + slack;
   if (neededMs <= VIRTUAL_MS_MAX) return;
   throw usageError(
-    `cannot simulate ${formatThousands(Math.ceil(neededMs / 1000))} s of virtual time: the limit is ${formatThousands(Math.floor(VIRTUAL_MS_MAX / 1000))} s; reduce --gossip-ms, --quiet-ms or --fault-ms`,
+    `cannot simulate ${formatThousands(Math.ceil(neededMs / 1000))} s of virtual time: the limit is ${formatThousands(Math.floor(VIRTUAL_MS_MAX / 1000))} s; reduce --gossip-interval, --quiet-period or --fault-duration`,
   );
 }
 

@@ -5,7 +5,7 @@
  * @module
  */
 import type { Command } from "commander";
-import { countSeeds, describeSeeds } from "../../lab/simulator/experiment/seeds.ts";
+import { countSeeds } from "../../lab/simulator/experiment/seeds.ts";
 import { scenarioOf } from "../../lab/simulator/experiment/series.ts";
 import { sweep, type SweepResult } from "../../lab/simulator/experiment/sweep.ts";
 import { NO_OPERATIONS } from "../../lab/simulator/world/system/invariant_checkers.ts";
@@ -96,8 +96,8 @@ function printIncomplete(
   if (died !== undefined) process.stderr.write(`hearsay: ${died}\n`);
   else if (series.seed !== undefined) process.stderr.write("hearsay: interrupted\n");
   else {
-    const rest = describeSeeds({ first: next!, last: seeds.last });
-    const line = commandLine(command, { seeds: rest });
+    const rest = `${next}..${seeds.last}`;
+    const line = commandLine(command, { seed: undefined, seeds: rest });
     process.stderr.write(`hearsay: ${reason} before seed ${next}; resume with: ${line}\n`);
   }
 }

@@ -19,10 +19,10 @@ import { UserError } from "../../lib/platform/user_error.ts";
 import { choiceOption, findExplicitOption, jsonOption } from "../shared/shared_options.ts";
 import { NodeTestCommand } from "./arguments.ts";
 import { NODES_MAX, type TestFlags } from "./request.ts";
-import { numberInRange, rate, integerInRange } from "../shared/values.ts";
+import { durationOption, numberInRange, rate, integerInRange } from "../shared/values.ts";
+import { seedsOption } from "../shared/seed_flags.ts";
+import { durationArgument } from "../../lib/format.ts";
 
-/** Parses a duration given in seconds. The maximum is one day. */
-export const seconds = numberInRange(0.001, 86_400);
 const count = integerInRange(1, 1_000_000);
 
 export function testCommand(): Command {
@@ -53,11 +53,13 @@ export function testCommand(): Command {
       (name, names) => [...(names ?? []), name],
     )
     .option("--nodes-file <file>", "file with one node name per line")
-    .option(
-      "--time-limit <s>",
-      "number of seconds for which clients send requests, not counting the final verification reads",
-      seconds,
-      plan.timeLimitMs / 1000,
+    .addOption(
+      durationOption(
+        "--time-limit",
+        "timeLimitMs",
+        "how long clients send requests; a number without a unit means seconds",
+        { defaultMs: plan.timeLimitMs, defaultUnit: "s" },
+      ),
     )
     .option(
       "--rate <n>",
@@ -70,11 +72,13 @@ export function testCommand(): Command {
       "total number of concurrent clients; append 'n' to multiply by the node count (4n means 4 clients per node)",
       "1n",
     )
-    .option(
-      "--latency <ms>",
-      "average network latency per message, in milliseconds",
-      numberInRange(0, 60_000),
-      latency.meanMs,
+    .addOption(
+      durationOption(
+        "--latency",
+        "latencyMs",
+        "average latency of a message; a number without a unit means milliseconds",
+        { minMs: 0, maxMs: 60_000, defaultMs: latency.meanMs, defaultUnit: "ms" },
+      ),
     )
     .addOption(
       choiceOption(
@@ -96,11 +100,8 @@ export function testCommand(): Command {
       `comma-separated list of faults to inject: ${FAULT_KINDS.join(", ")}`,
       parseFaultList,
     )
-    .option(
-      "--nemesis-interval <s>",
-      "average number of seconds between fault injection events",
-      seconds,
-      nemesis.intervalMs / 1000,
+    .addOption(
+      nemesisIntervalOption().default(nemesis.intervalMs, durationArgument(nemesis.intervalMs)),
     )
     .addOption(
       choiceOption(
@@ -136,8 +137,9 @@ export function testCommand(): Command {
       "--seed <text>",
       "random seed for reproducing a test (default: generated automatically)",
     )
-    .option("--runs <n>", "number of times to run the test, using consecutive seeds", count, 1)
-    .option("--test-count <n>", "alias for --runs", count)
+    .addOption(seedsOption("a random seed"))
+    // Maelstrom's name for a count of --seeds.
+    .addOption(new Option("--test-count <n>").argParser(count).conflicts("seeds").hideHelp())
     .option(
       "--expect <list>",
       'fail unless the metrics meet these thresholds, e.g. "servers.msgs-per-op<30,p50<400,max<600"',
@@ -162,7 +164,7 @@ Examples:
       --expect "servers.msgs-per-op<30,p50<400,max<600"
   hearsay test -w g-counter --module ./counter.ts --nemesis partition,kill --loss 0.1 --strict
   hearsay test -w g-set --module ./set.ts --faults plan.json     apply a fault plan
-  hearsay test -w kafka --module ./kafka.ts --runs 100        run 100 seeds
+  hearsay test -w kafka --module ./kafka.ts --seeds 100        run 100 seeds
   hearsay test -w lin-kv --module ./kv.ts --seed 42 -- --eager   pass --eager to the nodes
   hearsay test --replay store/latest/case.json                replay a saved failure
 
@@ -175,7 +177,7 @@ Exit codes: 0 valid, 1 invalid, 2 unusable arguments or input, 3 inconclusive, 1
       const warnings = ignoredOptionWarnings(command, flags);
       const { performTest } = await import("./run.ts");
       process.exitCode = await performTest(
-        { ...flags, runs: flags.testCount ?? flags.runs },
+        { ...flags, seeds: flags.testCount ?? flags.seeds },
         args,
         warnings,
       );
@@ -187,6 +189,14 @@ Exit codes: 0 valid, 1 invalid, 2 unusable arguments or input, 3 inconclusive, 1
 export const strictOption = (): Option =>
   new Option("--strict", "also detect violations that Maelstrom's checkers miss").conflicts(
     "compat",
+  );
+
+export const nemesisIntervalOption = (): Option =>
+  durationOption(
+    "--nemesis-interval",
+    "nemesisIntervalMs",
+    "average time between the nemesis's actions; a number without a unit means seconds",
+    { defaultUnit: "s" },
   );
 
 export const deliveryOption = (defaultMode: DeliveryMode): Option =>
@@ -254,7 +264,7 @@ function ignoredOptionWarnings(command: Command, { workload, nemesis }: TestFlag
   ];
   if (nemesis === undefined) ignored.push(["--nemesis-interval", "there is no --nemesis"]);
   return ignored.flatMap(([flag, reason]) => {
-    const option = new Option(flag);
+    const option = command.options.find(({ long }) => long === new Option(flag).long)!;
     if (command.getOptionValueSource(option.attributeName()) !== "cli") return [];
     return [`hearsay: ignoring ${option.long}: ${reason}`];
   });

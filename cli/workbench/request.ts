@@ -25,32 +25,40 @@ import {
 import { checkPlan } from "../../coordinator/nemesis/change_faults.ts";
 import { readPlan } from "../shared/fault_flags.ts";
 import { readReplay } from "../shared/read_replay.ts";
+import type { SeedFlags } from "../shared/seed_flags.ts";
 
-export interface TestFlags extends Pick<
-  TestPlan,
-  "workload" | "rate" | "delivery" | "topology" | "keyCount" | "maxTxnLength" | "maxWritesPerKey"
-> {
+export interface TestFlags
+  extends
+    SeedFlags,
+    Pick<
+      TestPlan,
+      | "workload"
+      | "rate"
+      | "delivery"
+      | "topology"
+      | "keyCount"
+      | "maxTxnLength"
+      | "maxWritesPerKey"
+    > {
   readonly bin?: string;
   readonly module?: string;
   readonly nodeCount?: number;
   readonly nodes?: string;
   readonly node?: readonly string[];
   readonly nodesFile?: string;
-  readonly timeLimit: number;
+  readonly timeLimitMs: number;
   readonly concurrency: string;
-  readonly latency: number;
+  readonly latencyMs: number;
   readonly latencyDist: LatencyDistribution;
   readonly loss: number;
   readonly duplicate: number;
   readonly faults?: string;
   readonly nemesis?: readonly NemesisKind[];
-  readonly nemesisInterval: number;
+  readonly nemesisIntervalMs: number;
   readonly availability?: string;
   readonly consistencyModels: string;
-  readonly seed?: string;
   readonly expect?: string;
   readonly strict?: boolean;
-  readonly runs: number;
   readonly testCount?: number;
   /** Directory in which to save results, or `false` to disable saving. */
   readonly store: string | false;
@@ -76,13 +84,13 @@ export function planOf(flags: TestFlags, args: readonly string[], seed: string):
     nodes,
     args,
     seed,
-    timeLimitMs: flags.timeLimit * 1000,
+    timeLimitMs: flags.timeLimitMs,
     rate: flags.rate,
     concurrency: parseConcurrency(flags.concurrency, nodes.length),
-    latency: { meanMs: flags.latency, distribution: flags.latencyDist },
+    latency: { meanMs: flags.latencyMs, distribution: flags.latencyDist },
     delivery: flags.delivery,
     faults: badLinks(flags.loss, flags.duplicate),
-    nemesis: { faults: flags.nemesis ?? [], intervalMs: flags.nemesisInterval * 1000 },
+    nemesis: { faults: flags.nemesis ?? [], intervalMs: flags.nemesisIntervalMs },
     topology: flags.topology,
     availability: parseAvailability(flags.availability),
     consistencyModels: parseConsistencyModels(flags.consistencyModels),

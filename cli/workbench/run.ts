@@ -39,6 +39,8 @@ import {
 import { planOf, readTestReplay, type TestFlags, withFaultFile } from "./request.ts";
 import { reportSweep, type SweepRow, sweepRow } from "./sweep.ts";
 import { type Target, resolveTarget } from "./target.ts";
+import { randomSeed, seedRangeOf } from "../shared/seed_flags.ts";
+import { countSeeds } from "../../lab/simulator/experiment/seeds.ts";
 
 const SHRINK_TIMEOUT_MS = 20_000;
 
@@ -87,12 +89,15 @@ class TestCommand {
   async perform(warnings: readonly string[]): Promise<Verdict> {
     const flags = this.#flags;
     if (flags.replay !== undefined) return this.#replay(flags.replay);
-    const seed = flags.seed ?? String(randomSeed());
+    // A count of 1 needs no numbering, so it accepts any seed.
+    const seeds = flags.seeds === 1 ? undefined : seedRangeOf(flags, randomSeed());
+    const seed = flags.seed ?? String(seeds?.first ?? randomSeed());
     const plan = await withFaultFile(planOf(flags, this.#args, seed), flags);
     const target = await resolveTarget(flags);
     requireCheckableModels(plan);
     for (const line of warnings) process.stderr.write(`${line}\n`);
-    return flags.runs === 1 ? this.#runSingle(target, plan) : this.#sweep(target, plan);
+    const runs = seeds === undefined ? 1 : countSeeds(seeds);
+    return runs === 1 ? this.#runSingle(target, plan) : this.#sweep(target, plan, runs);
   }
 
   /** Runs one test and prints a full report. */
@@ -126,11 +131,10 @@ class TestCommand {
     return completed.tested.outcome.valid;
   }
 
-  async #sweep(target: Target, first: TestPlan): Promise<Verdict> {
-    const { runs } = this.#flags;
+  async #sweep(target: Target, first: TestPlan, runs: number): Promise<Verdict> {
     const rows: SweepRow[] = [];
     for (let run = 0; run < runs && !this.#signal.aborted; run++) {
-      const plan = { ...first, seed: seedForRun(first.seed, run) };
+      const plan = { ...first, seed: String(Number(first.seed) + run) };
       // Save results only for real-time runs, because a virtual-time run can be reproduced from its
       // seed.
       const work = (options: SingleRunOptions): Promise<SingleRunResult> =>
@@ -252,20 +256,6 @@ class TestCommand {
   #show(progress: { done: number; total: number; noun: string; note?: string }): void {
     this.#progress.show({ ...progress, elapsedMs: performance.now() - this.#startedMs });
   }
-}
-
-/** Returns a random seed of at most nine digits, short enough to retype. */
-export function randomSeed(): number {
-  return Math.floor(Math.random() * 1_000_000_000);
-}
-
-/**
- * Derives the seed for a repeated run from the initial seed. A numeric seed is incremented, and any
- * other seed gets a suffix.
- */
-function seedForRun(seed: string, run: number): string {
-  if (run === 0) return seed;
-  return /^\d{1,15}$/.test(seed) ? String(Number(seed) + run) : `${seed}-${run}`;
 }
 
 /** Refuses models without a complete check. Compat mode only warns, because Maelstrom accepts them. */

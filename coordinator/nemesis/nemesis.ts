@@ -1,5 +1,5 @@
 /**
- * Injects faults from outside the robot processes: random kills (`--kill-every-ms`) and the faults
+ * Injects faults from outside the robot processes: random kills (`--kill-every`) and the faults
  * scheduled by the fault plan.
  *
  * @module

@@ -101,7 +101,7 @@ const SESSION_CONTROLS = html`<div class="row">
 
 const NO_WINNER_HINT = html`<p class="hint">
   By default, no robot wins: they gossip until you end the run. To let one win, start with
-  <code>--quiet-ms 10000</code>.
+  <code>--quiet-period 10s</code>.
 </p>`;
 
 /** Starts the server. @throws UserError if the port is unavailable. */

@@ -6,10 +6,15 @@
 import { parseArgs } from "node:util";
 import { stringifyJson } from "../../lib/json.ts";
 import { HelpRequested, OptionsError } from "./options_error.ts";
+import { durationArgument, parseDuration } from "../../lib/format.ts";
 
 /** The definition of a command-line option. */
 export interface Option<T> {
   readonly defaultValue: T;
+  /** The default value as it is typed on the command line. */
+  readonly defaultText: string;
+  /** Name of the value in help, for example `n`. */
+  readonly placeholder: string;
   /**
    * Describes the accepted values in help and error messages, for example `an integer from 0 to 9`.
    */
@@ -35,12 +40,34 @@ export function integerOption(
 ): Option<number> {
   return {
     defaultValue,
+    defaultText: String(defaultValue),
+    placeholder: "n",
     expected: `an integer from ${min} to ${max}`,
     description,
     parse: (text) => {
       const value = Number(text);
       const isValid = /^\d+$/.test(text) && value >= min && value <= max;
       return isValid ? value : undefined;
+    },
+  };
+}
+
+/** Defines an option such as `--epoch 470ms`, whose value is a whole number of milliseconds. */
+export function durationOption(
+  defaultMs: number,
+  minMs: number,
+  maxMs: number,
+  description = "",
+): Option<number> {
+  return {
+    defaultValue: defaultMs,
+    defaultText: durationArgument(defaultMs),
+    placeholder: "duration",
+    expected: `a duration from ${durationArgument(minMs)} to ${durationArgument(maxMs)}`,
+    description,
+    parse: (text) => {
+      const ms = parseDuration(text) ?? Number.NaN;
+      return Number.isInteger(ms) && ms >= minMs && ms <= maxMs ? ms : undefined;
     },
   };
 }
@@ -52,6 +79,8 @@ export function oneOf<const W extends string>(
 ): Option<W> {
   return {
     defaultValue: choices[0],
+    defaultText: choices[0],
+    placeholder: "name",
     expected: choices.join(" or "),
     description,
     parse: (text) => choices.find((choice) => choice === text),
@@ -59,15 +88,15 @@ export function oneOf<const W extends string>(
 }
 
 /**
- * Parses options that each take a value: `--epoch-ms 470` or `--epoch-ms=470`.
+ * Parses options that each take a value: `--epoch 470ms` or `--epoch=470ms`.
  *
  * @throws OptionsError if an option is unknown or invalid, or HelpRequested for `--help`.
  *
  * @example
  * ```ts
- * import { parseOptions, integerOption } from "./options.ts";
- * const options = { "epoch-ms": integerOption(470, 0, 60_000, "epoch interval") };
- * console.log(parseOptions(["--epoch-ms", "100"], options)["epoch-ms"]); // 100
+ * import { durationOption, parseOptions } from "./options.ts";
+ * const options = { epoch: durationOption(470, 0, 60_000, "epoch interval") };
+ * console.log(parseOptions(["--epoch", "100ms"], options).epoch); // 100
  * ```
  */
 export function parseOptions<O extends Options>(args: readonly string[], options: O): Values<O> {
@@ -77,6 +106,11 @@ export function parseOptions<O extends Options>(args: readonly string[], options
     if (!texts.has(name)) return [name, defaultValue] as const;
     const text = texts.get(name);
     const value = text === undefined ? undefined : valueOf(text);
+    if (
+      value === undefined &&
+      [`${text}ms`, `${text}s`].some((each) => valueOf(each) !== undefined)
+    )
+      throw new OptionsError(`--${name} needs a unit, such as ${text}ms or ${text}s`);
     if (value === undefined)
       throw new OptionsError(
         `--${name} must be ${expected}, got ${text === undefined ? "no value" : quoteIfNeeded(text)}`,
@@ -124,14 +158,14 @@ function quoteIfNeeded(text: string): string {
  */
 function formatHelp(options: Options): string {
   const rows = Object.entries(options).map(
-    ([name, { description, expected, defaultValue, parse }]) => {
+    ([name, { description, expected, defaultText, placeholder, parse }]) => {
       const details = description === "" ? expected : `${description}: ${expected}`;
       // Show the default only if it is a valid value for the option. An invalid default is a
       // placeholder, meaning that the program chooses the value itself.
-      const showsDefault = parse(String(defaultValue)) !== undefined;
+      const showsDefault = parse(defaultText) !== undefined;
       return [
-        `--${name} <value>`,
-        showsDefault ? `${details} [${String(defaultValue)}]` : details,
+        `--${name} <${placeholder}>`,
+        showsDefault ? `${details} (default: ${defaultText})` : details,
       ] as const;
     },
   );

@@ -121,7 +121,7 @@ supervision() {
 
   step "an additional container adds a robot"
   compose down
-  export HEARSAY_QUIET_MS=600000 HEARSAY_FAULTS=
+  export HEARSAY_QUIET_PERIOD=10m HEARSAY_FAULTS=
   compose up --detach --scale robot=2
   eventually has_started 2
   compose up --detach --scale robot=3 robot
@@ -148,8 +148,8 @@ host_network() {
   step "three containers with the same host name and PID take three slots"
   compose up --detach redis
   local run=(docker run --init --network host --label hearsay-check --env HEARSAY_REDIS="redis://$(compose port redis 6379)")
-  for _ in 1 2 3; do "${run[@]}" --detach hearsay:0.1.0 robot demo --wait-ms 600000; done
-  "${run[@]}" hearsay:0.1.0 run --run demo --hosted 0 --robots 3 --copies 1 --timeout-ms 300000 | tee "$log"
+  for _ in 1 2 3; do "${run[@]}" --detach hearsay:0.1.0 robot demo --wait 10m; done
+  "${run[@]}" hearsay:0.1.0 run --run demo --hosted 0 --robots 3 --copies 1 --timeout 5m | tee "$log"
   expect_winner
   expect_robots "3 configured.* 3 started.* 0 restarts"
 }

@@ -9,7 +9,7 @@ import { tempDirectory, hearsay, onSharedRedis, startHearsay } from "../support/
 import { freshRun } from "../support/redis.ts";
 import { hearsayInProcess } from "../cli/in_process.ts";
 
-const QUICK = ["--robots", "1", "--gossip-ms", "20", "--quiet-ms", "0"];
+const QUICK = ["--robots", "1", "--gossip-interval", "20ms", "--quiet-period", "0"];
 
 test("--again replaces a finished or crashed run but not an active one", async () => {
   const run = freshRun();
@@ -18,7 +18,7 @@ test("--again replaces a finished or crashed run but not an active one", async (
   const store = await openStore(run);
   const state = (): Promise<string | null> => store.redis.hget(store.keys.run, "state");
 
-  const activeRun = startHearsay(["run", ...shared, ...QUICK, "--quiet-ms", "3600000"]);
+  const activeRun = startHearsay(["run", ...shared, ...QUICK, "--quiet-period", "1h"]);
   await eventually(async () => (await state()) === "running");
   const refused = await hearsayInProcess(["run", ...shared, ...QUICK, "--again"]);
   expect(refused).toMatchObject({ code: 1 });

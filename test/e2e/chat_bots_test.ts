@@ -12,7 +12,7 @@ import { tempDirectory, hearsay, startHearsay } from "../support/hearsay.ts";
 test("each bot persists sent and received messages in its own directory", async () => {
   const [port] = await freePorts(1);
   const directory = tempDirectory();
-  const args = ["--bind", `127.0.0.1:${port}`, "--dir", directory];
+  const args = ["--bind", `127.0.0.1:${port}`, "--data-dir", directory];
   const bots = startHearsay(["chat", "bots", "2", "--rate", "50", ...args]);
   const readLog = async (name: string): Promise<string> =>
     (await hearsay(["chat", "log", join(directory, name)])).stdout;

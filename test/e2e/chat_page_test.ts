@@ -24,7 +24,7 @@ describe.skipIf(noPseudoTerminal())("hearsay chat watch", () => {
     const alice = new ChatUser("--as", "alice", "--bind", one, "--peer", two);
     const bob = new ChatUser("--as", "bob", "--bind", two, "--peer", one);
     const peers = addresses.flatMap((address) => ["--peer", address]);
-    const watcherArgs = ["--bind", "127.0.0.1:0", "--port", "0"];
+    const watcherArgs = ["--bind", "0"];
     const watching = startHearsay(["chat", "watch", ...watcherArgs, ...peers]);
     const browser = await startChromium();
     try {

@@ -57,8 +57,8 @@ function resolve(service: Service, variables: Variables): Service {
 /** Returns the environment variables that the Dockerfile sets. */
 function imageEnvironment(): Record<string, string> {
   const dockerfile = readFileSync(join(ROOT, "Dockerfile"), "utf8");
-  const [, dir] = /HEARSAY_DIR=(\S+)/.exec(dockerfile)!;
-  return { HEARSAY_DIR: dir! };
+  const [, dir] = /HEARSAY_RUNS_DIR=(\S+)/.exec(dockerfile)!;
+  return { HEARSAY_RUNS_DIR: dir! };
 }
 
 describe("docker-compose.yml", () => {
@@ -82,7 +82,7 @@ describe("docker-compose.yml", () => {
 
   it("mounts the results volume at the image's output directory", () => {
     for (const { volumes } of [services.coordinator, services.robot]) {
-      expect(volumes).toEqual([`results:${imageEnvironment()["HEARSAY_DIR"]}`]);
+      expect(volumes).toEqual([`results:${imageEnvironment()["HEARSAY_RUNS_DIR"]}`]);
     }
   });
 
@@ -156,7 +156,7 @@ async function createProject(settings: Variables) {
     const local = {
       HEARSAY_REDIS: `redis://127.0.0.1:${redis.port}`,
       HEARSAY_DISCOVER: "127.0.0.1",
-      HEARSAY_DIR: directory,
+      HEARSAY_RUNS_DIR: directory,
     };
     const args = command.map((word) => interpolate(word, variables));
     return startHearsay(args, { env: { ...Object.fromEntries(env), ...local }, cwd: directory });
@@ -220,7 +220,7 @@ test.runIf(IS_LONG)(
   "robot services stay for the run that replaces a dead coordinator's",
   async () => {
     const { start } = await createProject({ HEARSAY_ROBOTS: "1" });
-    const first = await startCoordinator(start, { HEARSAY_QUIET_MS: "3600000" });
+    const first = await startCoordinator(start, { HEARSAY_QUIET_PERIOD: "1h" });
     const robot = start("robot", { HEARSAY_LOG_LEVEL: "info" });
     await eventually(() => robot.stderr().includes("robot-joined"));
     first.process.kill("SIGKILL");

@@ -22,7 +22,7 @@ import { IS_LONG } from "../support/runs.ts";
 it("the web page can partition the network, kill and restart robots, and set the loss rate", async () => {
   const dir = tempDirectory();
   const at = onSharedRedis("control", dir);
-  const flags = "--robots 4 --loss 0 --duplicate 0 --delay-ms 0 --json --control --copies 1";
+  const flags = "--robots 4 --loss 0 --duplicate 0 --delay 0 --json --control --copies 1";
   const run = startHearsay([
     "run",
     ...at,
@@ -164,7 +164,7 @@ it.runIf(IS_LONG)(
 );
 
 it.runIf(IS_LONG)(
-  "explains a paused tick queue, and does not deny a winner with --quiet-ms",
+  "explains a paused tick queue, and does not deny a winner with --quiet-period",
   async () => {
     const at = onSharedRedis("control-ticks", tempDirectory());
     const run = startHearsay([
@@ -173,7 +173,7 @@ it.runIf(IS_LONG)(
       "--robots",
       "2",
       "--control",
-      ..."--quiet-ms 600000 --timeout-ms 900000".split(" "),
+      ..."--quiet-period 10m --timeout 15m".split(" "),
     ]);
     const browser = await startChromium();
     onTestFinished(() => browser.close());

@@ -42,22 +42,22 @@ async function sendCommand(
 }
 
 const args = (url: string, ...more: string[]): string[] => {
-  const locationArgs = ["--run", freshRun(), "--dir", tempDirectory(), "--redis", url];
+  const locationArgs = ["--run", freshRun(), "--runs-dir", tempDirectory(), "--redis", url];
   return [
     "run",
     ...locationArgs,
     "--no-live",
     "--robots",
     "3",
-    "--timeout-ms",
-    `${RUN_TIMEOUT_MS}`,
+    "--timeout",
+    `${RUN_TIMEOUT_MS}ms`,
     ...more,
   ];
 };
 
 /** Starts a run and waits until its robots have converged and are in their quiet period. */
 async function startConvergedRun(url: string): Promise<Running> {
-  const running = startHearsay(args(url, "--quiet-ms", `${RUN_TIMEOUT_MS}`));
+  const running = startHearsay(args(url, "--quiet-period", `${RUN_TIMEOUT_MS}ms`));
   await eventually(() => running.stdout().includes("3 of 3 robots know every word"));
   return running;
 }

@@ -26,7 +26,8 @@ const SECOND = robotId("r11-r20");
 /** Starts a run of two groups that cannot end until `finish` is called. */
 async function startRun(...args: string[]) {
   const [run, dir] = [freshRun(), tempDirectory()];
-  const flags = "--robots 20 --robots-per-process 10 --gossip-ms 30 --quiet-ms 0 --json".split(" ");
+  const flags =
+    "--robots 20 --robots-per-process 10 --gossip-interval 30ms --quiet-period 0 --json".split(" ");
   const running = startHearsay([
     "run",
     ...onSharedRedis(run, dir),
@@ -42,7 +43,7 @@ async function startRun(...args: string[]) {
   const events: HearsayEvent[] = [];
   return {
     store,
-    target: [run, "--redis", redisUrl, "--dir", dir],
+    target: [run, "--redis", redisUrl, "--runs-dir", dir],
     waitForEvent: async (expected: Partial<HearsayEvent>): Promise<void> => {
       const matcher = expect.objectContaining(expected);
       await eventually(async () => {
@@ -149,7 +150,7 @@ test("refuses to start more processes than fit the machine and names the option"
 test("a process reads far less than the names of all robots when it joins a large run", async () => {
   const { url } = await startRedis();
   const redis = await openRedis(url);
-  const target = ["--redis", url, "--dir", tempDirectory()];
+  const target = ["--redis", url, "--runs-dir", tempDirectory()];
   const flags = "--run big --robots 100000 --robots-per-process 1000 --hosted 0".split(" ");
   const run = startHearsay(["run", ...flags, ...target]);
   await eventually(async () => (await redis.hget("hearsay:big:run", "state")) === "running");

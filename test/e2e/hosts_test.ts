@@ -38,14 +38,23 @@ async function startRun(...more: string[]) {
   const [run, directory] = [freshRun(), tempDirectory()];
   const plan = join(directory, "plan.json");
   await writeFile(plan, JSON.stringify(BLOCK_WRITES_PLAN));
-  const args = ["--faults", plan, "--quiet-ms", "300", "--json", ...more];
+  const args = ["--faults", plan, "--quiet-period", "300ms", "--json", ...more];
   const coordinator = startHearsay(["run", ...onSharedRedis(run, directory), ...args]);
   const redis = await openRedis();
   const store = new RunStore(redis, run);
   await eventually(async () => (await store.describe())?.state === "running");
   const startHost = (name: string, robots: number, env = {}, ...flags: string[]) => {
     const dir = tempDirectory();
-    const where = ["--host-name", name, "--robots", `${robots}`, "--redis", redisUrl, "--dir", dir];
+    const where = [
+      "--host-name",
+      name,
+      "--hosted",
+      `${robots}`,
+      "--redis",
+      redisUrl,
+      "--runs-dir",
+      dir,
+    ];
     return { dir, ...startHearsay(["host", run, ...where, ...flags], { env }) };
   };
   /** Lists the robots running on a host. */
@@ -155,7 +164,7 @@ test("with --add-robot, a host that would stand by adds a robot to the run", asy
 
 test.runIf(IS_LONG)("hosts that wait for a run start with equal shares", async () => {
   const run = freshRun();
-  const location = ["--redis", redisUrl, "--dir", tempDirectory()];
+  const location = ["--redis", redisUrl, "--runs-dir", tempDirectory()];
   const hosts = [1, 2, 3].map(() => startHearsay(["host", run, "--again", ...location]));
   await eventually(() => hosts.every(({ stderr }) => stderr().includes("host-waiting")));
   const args = ["--run", run, "--hosted", "0", "--robots", "6", "--wait-for-all", "--json"];
@@ -174,7 +183,7 @@ test.runIf(IS_LONG)(
       "--again",
       "--redis",
       redisUrl,
-      "--dir",
+      "--runs-dir",
       tempDirectory(),
     ]);
     await eventually(() => host.stderr().includes("the run has ended"));
@@ -196,7 +205,7 @@ test.runIf(IS_LONG)(
       "--coordinate",
       "--redis",
       redisUrl,
-      "--dir",
+      "--runs-dir",
       tempDirectory(),
     ]);
     await eventually(
@@ -215,7 +224,7 @@ async function runOn(settings: readonly string[]) {
   const { port, redis } = await startNode("standalone", {}, settings);
   await redis.set("customer", "data");
   redis.disconnect();
-  const args = ["--redis", `redis://127.0.0.1:${port}`, "--dir", tempDirectory()];
+  const args = ["--redis", `redis://127.0.0.1:${port}`, "--runs-dir", tempDirectory()];
   const env = { HEARSAY_ROBOTS: "1" };
   const host = startHearsay(["host", freshRun(), "--stop-redis", ...args], { env });
   return { redis, ...(await host.finished) };
@@ -237,8 +246,14 @@ test.runIf(IS_LONG)("--stop-redis works after the coordinating host has died", a
   const { port, redis } = await startNode("standalone", {}, ["dbfilename hearsay-disposable.rdb"]);
   const run = freshRun();
   const { keys } = new RunStore(redis, run);
-  const args = ["--stop-redis", "--redis", `redis://127.0.0.1:${port}`, "--dir", tempDirectory()];
-  const env = { HEARSAY_ROBOTS: "3", HEARSAY_QUIET_MS: "5000" };
+  const args = [
+    "--stop-redis",
+    "--redis",
+    `redis://127.0.0.1:${port}`,
+    "--runs-dir",
+    tempDirectory(),
+  ];
+  const env = { HEARSAY_ROBOTS: "3", HEARSAY_QUIET_PERIOD: "5s" };
   const hosts = [1, 2, 3].map(() => startHearsay(["host", run, ...args], { env }));
   await eventually(() => hosts.every(({ stderr }) => stderr().includes("host-started")));
   for (const lease of ["standby-coordinator", "coordinator"]) {

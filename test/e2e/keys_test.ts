@@ -16,7 +16,17 @@ test("a run creates the documented Redis keys and sets their expiry, and `hearsa
   await redis.set("unrelated:key", "stays");
   const dir = tempDirectory();
   // Blocking claims keeps the run active while the test inspects its Redis keys.
-  const args = ["--robots", "4", "--quiet-ms", "300", "--redis", url, "--dir", dir, "--json"];
+  const args = [
+    "--robots",
+    "4",
+    "--quiet-period",
+    "300ms",
+    "--redis",
+    url,
+    "--runs-dir",
+    dir,
+    "--json",
+  ];
   const running = startHearsay(["run", "--run", run, ...args, ...BLOCK_CLAIMS]);
   const key = (name: string): string => `hearsay:${run}:${name}`;
   await eventually(async () => (await redis.xlen(key("events"))) > 30);
@@ -120,10 +130,8 @@ test.runIf(IS_LONG)(
   async () => {
     const { url, shards } = await startCluster();
     const run = freshRun();
-    const args = `run --run ${run} --robots 3 --wait-for-all --kill-every-ms 1500 --json`.split(
-      " ",
-    );
-    const env = { HEARSAY_REDIS: url, HEARSAY_DIR: tempDirectory() };
+    const args = `run --run ${run} --robots 3 --wait-for-all --kill-every 1.5s --json`.split(" ");
+    const env = { HEARSAY_REDIS: url, HEARSAY_RUNS_DIR: tempDirectory() };
     const running = startHearsay([...args, ...BLOCK_CLAIMS], { env });
     await eventually(() => running.stderr().includes("was restarted"));
     running.process.kill("SIGKILL");

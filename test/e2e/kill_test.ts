@@ -26,11 +26,11 @@ test("completes a run cleanly when robots are killed at random", async () => {
   const run = freshRun();
   const dir = tempDirectory();
   const file = join(import.meta.dirname, "../../LICENSE");
-  const args = ["--secret-file", file, "--kill-every-ms", "500", "--robots", "4", "--json"];
+  const args = ["--secret-file", file, "--kill-every", "500ms", "--robots", "4", "--json"];
   const done = await hearsay(["run", ...onSharedRedis(run, dir), ...args]);
   const result = resultOf(done);
   expect(done.code, done.stderr).toBe(0);
-  expect(done.stderr).not.toMatch(/warning: with --kill-every-ms|"level":/);
+  expect(done.stderr).not.toMatch(/warning: with --kill-every|"level":/);
   expect(result.restarts).toBeGreaterThan(0);
   expect(result.claims).toBe(1);
   expect(sha256(await readFile(result.file!))).toBe(sha256(await readFile(file)));
@@ -40,23 +40,23 @@ test("completes a run cleanly when robots are killed at random", async () => {
 });
 
 test.runIf(IS_LONG)(
-  "warns but still runs when the --kill-every-ms interval is too short",
+  "warns but still runs when the --kill-every interval is too short",
   async () => {
     const args = [
       "--robots",
       "2",
-      "--kill-every-ms",
-      "250",
-      "--quiet-ms",
-      "5000",
-      "--timeout-ms",
-      "1000",
+      "--kill-every",
+      "250ms",
+      "--quiet-period",
+      "5s",
+      "--timeout",
+      "1s",
       "--json",
     ];
     const done = await hearsay(["run", ...onSharedRedis(freshRun(), tempDirectory()), ...args]);
     expect(done.stderr.match(/warning: .*/g)).toEqual([
       expect.stringMatching(
-        /--kill-every-ms 250, the 2 robots have an average uptime of 500 ms.*at least 500$/,
+        /--kill-every 250ms, the 2 robots have an average uptime of 500 ms.*at least 500ms$/,
       ),
     ]);
     expect(resultOf(done).winner).toBeNull();
@@ -71,14 +71,14 @@ test.runIf(linux)(
     const args = [
       "--run",
       run,
-      "--dir",
+      "--runs-dir",
       dir,
       "--robots",
       "3",
-      "--quiet-ms",
-      "60000",
-      "--kill-every-ms",
-      "700",
+      "--quiet-period",
+      "1m",
+      "--kill-every",
+      "700ms",
     ];
     const running = startHearsay(["run", ...args]);
     await eventually(async () => (await robotProcessesOf(run)).length >= 2);

@@ -22,11 +22,11 @@ async function startRun(...args: string[]) {
   const run = freshRun();
   const dir = tempDirectory();
   const job = ["--robots", "2", "--hosted", "1", "--copies", "1", "--secret", "a b c d e f"];
-  const settings = [...onSharedRedis(run, dir), ...job, "--quiet-ms", "0", "--json"];
+  const settings = [...onSharedRedis(run, dir), ...job, "--quiet-period", "0", "--json"];
   const coordinator = startHearsay(["run", ...settings, ...args]);
   const printed = (text: string) => eventually(() => coordinator.stderr().includes(text));
   const startHost = () =>
-    startHearsay(["host", run, "--robots", "1", "--redis", redisUrl, "--dir", dir]);
+    startHearsay(["host", run, "--hosted", "1", "--redis", redisUrl, "--runs-dir", dir]);
   const status = async (): Promise<RunStatus> =>
     JSON.parse((await hearsayInProcess(["status", run, "--redis", redisUrl, "--json"])).stdout);
   await printed("has not started and no host has room for it; ");
@@ -52,7 +52,7 @@ test("names a dead robot that holds the only copy of some words, and waits for a
 
 test("says that a killed robot cannot restart while the supervision queue is paused", async () => {
   const run = freshRun();
-  const job = ["--robots", "1", "--quiet-ms", "600000", "--json"];
+  const job = ["--robots", "1", "--quiet-period", "10m", "--json"];
   const coordinator = startHearsay(["run", ...onSharedRedis(run, tempDirectory()), ...job]);
   await eventually(() => coordinator.stderr().includes("r1 knows every word"));
   const store = await openStore(run);
@@ -69,7 +69,7 @@ test("says that a killed robot cannot restart while the supervision queue is pau
 
 test("`status` knows the robots' progress after Redis has lost their events", async () => {
   const run = freshRun();
-  const job = ["--robots", "1", "--copies", "1", "--quiet-ms", "600000", "--json"];
+  const job = ["--robots", "1", "--copies", "1", "--quiet-period", "10m", "--json"];
   const coordinator = startHearsay(["run", ...onSharedRedis(run, tempDirectory()), ...job]);
   await eventually(() => coordinator.stderr().includes("r1 knows every word"));
   const { redis, keys } = await openStore(run);
@@ -97,19 +97,19 @@ test.runIf(IS_LONG)("counts a robot again after it and its host were frozen", as
 
 test.runIf(IS_LONG)("names a winner that vanished before it wrote the file", async () => {
   const run = freshRun();
-  const shared = ["--redis", redisUrl, "--dir", tempDirectory()];
+  const shared = ["--redis", redisUrl, "--runs-dir", tempDirectory()];
   const faults = JSON.stringify({ rules: [{ kind: "write-error", rate: 1 }] });
   const job = ["--run", run, "--robots", "2", "--hosted", "0", "--faults", faults, "--json"];
   const coordinator = startHearsay(["run", ...shared, ...job]);
   const printed = (text: string) => eventually(() => coordinator.stderr().includes(text));
   await printed("waiting for 2 of 2 robots");
-  const host = startHearsay(["host", run, "--robots", "2", ...shared]);
+  const host = startHearsay(["host", run, "--hosted", "2", ...shared]);
   await printed("is the winner");
   host.process.kill("SIGKILL");
   await printed("has won but has not written the file; waiting for ");
 
   await unblockClaims(redisUrl, run);
-  startHearsay(["host", run, "--robots", "2", ...shared]);
+  startHearsay(["host", run, "--hosted", "2", ...shared]);
   expect(resultOf(await coordinator.finished).claims).toBe(1);
 });
 

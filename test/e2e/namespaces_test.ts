@@ -59,7 +59,7 @@ describe.runIf(IS_LONG)("one host takes over from a partitioned and a killed hos
 async function startRun(robots: number, groupSize: number) {
   const [run, hub] = [freshRun(), new NetworkNamespace()];
   const store = new RunStore(await startRedisIn(hub), run);
-  const location = ["--run", run, "--redis", "redis://127.0.0.1", "--dir", tempDirectory()];
+  const location = ["--run", run, "--redis", "redis://127.0.0.1", "--runs-dir", tempDirectory()];
   const flags = `--robots ${robots} --robots-per-process ${groupSize} --hosted 0 --wait-for-all --json`;
   const coordinator = startHearsay(
     ["run", ...location, ...flags.split(" "), "--secret", SECRET, ...HOLD_GOSSIP],
@@ -69,7 +69,7 @@ async function startRun(robots: number, groupSize: number) {
   const startHost = (name: string) => {
     const [namespace, dir] = [new NetworkNamespace(), tempDirectory()];
     const url = `redis://${hub.link(namespace)}`;
-    const args = ["--host-name", name, "--robots", `${robots}`, "--redis", url, "--dir", dir];
+    const args = ["--host-name", name, "--hosted", `${robots}`, "--redis", url, "--runs-dir", dir];
     startHearsay(["host", run, ...args], { launcher: namespace.launcher });
     return { namespace, file: join(dir, run, "secret.txt") };
   };

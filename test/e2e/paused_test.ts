@@ -14,7 +14,7 @@ test.for(cases(["bullmq"] as const, ["timer"] as const))(
   "with %s ticks, robots stay paused through data loss, and then report the words they know",
   async (ticks) => {
     const { run, store } = await makeRun({ config: { startsPaused: true, ticks } });
-    const location = [run, "--dir", tempDirectory(), "--redis", redisUrl];
+    const location = [run, "--runs-dir", tempDirectory(), "--redis", redisUrl];
     const robots = [1, 2].map(() => startHearsay(["robot", ...location]));
     const reader = new EventReader((await openStore(run)).redis, store.keys);
     const events: HearsayEvent[] = [];
@@ -44,7 +44,7 @@ test.runIf(IS_LONG)(
   "the timeout of a run with --control counts from the start command",
   async () => {
     const location = onSharedRedis(freshRun(), tempDirectory());
-    const run = startHearsay(["run", ...location, "--robots=1", "--control", "--timeout-ms=500"]);
+    const run = startHearsay(["run", ...location, "--robots=1", "--control", "--timeout=500ms"]);
     await eventually(() => run.stdout().includes("paused: open"));
     await sleep(1500);
     expect(run.stdout()).not.toContain("the run failed");

@@ -25,7 +25,7 @@ const victim = robotId("r1");
 async function startRun() {
   const run = freshRun();
   const directory = tempDirectory();
-  const args = ["--robots", "3", "--quiet-ms", "300", "--json", "--log-level", "info"];
+  const args = ["--robots", "3", "--quiet-period", "300ms", "--json", "--log-level", "info"];
   args.push("--secret", DEFAULT_SECRET);
   const unblock = await blockWinnerKey(run);
   const running = startHearsay(["run", ...onSharedRedis(run, directory), ...args]);

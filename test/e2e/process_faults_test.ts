@@ -38,8 +38,8 @@ async function startRun(rules: readonly Rule[], ...more: string[]) {
   const dir = tempDirectory();
   const plan = join(dir, "plan.json");
   await writeFile(plan, JSON.stringify({ seed: "e2e", rules }));
-  const only = ["--loss", "0", "--duplicate", "0", "--delay-ms", "0", "--faults", plan];
-  const args = ["--robots", "4", "--quiet-ms", "300", ...only, "--json", ...more];
+  const only = ["--loss", "0", "--duplicate", "0", "--delay", "0", "--faults", plan];
+  const args = ["--robots", "4", "--quiet-period", "300ms", ...only, "--json", ...more];
   const running = startHearsay(["run", ...onSharedRedis(run, dir), ...args]);
   return { run, dir, running };
 }
@@ -278,9 +278,9 @@ test.runIf(IS_LONG)("a run succeeds despite a store outage and backward clock ju
   const beforeMs = Date.now();
   const run = await startRun(rules, "--hosted", "0");
   // Faults must also apply to robots on other hosts.
-  const locationArgs = ["--redis", redisUrl, "--dir", run.dir];
+  const locationArgs = ["--redis", redisUrl, "--runs-dir", run.dir];
   await openStore(run.run);
-  const host = startHearsay(["host", run.run, "--robots", "4", ...locationArgs]);
+  const host = startHearsay(["host", run.run, "--hosted", "4", ...locationArgs]);
   const hosted = await host.finished;
   expect(hosted.code, hosted.stderr).toBe(0);
   const { result, events } = await waitForSuccess(run);

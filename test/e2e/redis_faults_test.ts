@@ -20,14 +20,14 @@ async function startRun(run: RunName): Promise<{ server: PrivateServer; running:
   const args = [
     "--robots",
     "3",
-    "--quiet-ms",
-    "300",
+    "--quiet-period",
+    "300ms",
     ...BLOCK_CLAIMS,
     "--redis",
     server.url,
     "--json",
   ];
-  const running = startHearsay(["run", "--run", run, "--dir", tempDirectory(), ...args]);
+  const running = startHearsay(["run", "--run", run, "--runs-dir", tempDirectory(), ...args]);
   await waitForTick(server.url, run);
   return { server, running };
 }
@@ -96,8 +96,8 @@ test.runIf(IS_LONG)(
     const server = await startRedis();
     const redis = connect(server.url);
     await eventually(() => redis.status === "ready");
-    const args = ["--robots", "2", "--quiet-ms", "500", "--redis", server.url, "--json"];
-    const running = startHearsay(["run", "--run", run, "--dir", tempDirectory(), ...args]);
+    const args = ["--robots", "2", "--quiet-period", "500ms", "--redis", server.url, "--json"];
+    const running = startHearsay(["run", "--run", run, "--runs-dir", tempDirectory(), ...args]);
     await eventually(async () => (await redis.hget(runKeys(run).run, "state")) === "running");
     await pauseForFiveSeconds(server);
     redis.disconnect();

@@ -14,7 +14,7 @@ it("the live page and the report both show the result of a run with injected fau
   const dir = tempDirectory();
   const groups = [["r1", "r2", "r3"]];
   const plan = { rules: [{ kind: "partition", groups, afterMs: 0, untilMs: 3000 }] };
-  const flags = ["--robots", "6", "--loss", "0.2", "--kill-every-ms", "1500", "--seed", "9"];
+  const flags = ["--robots", "6", "--loss", "0.2", "--kill-every", "1.5s", "--seed", "9"];
   const secret = ["--secret", "these seven words must stay strictly private"];
   const args = ["run", ...onSharedRedis("page", dir), ...flags, ...secret, "--json", "--watch"];
   const env = { HEARSAY_COPIES: "3" };
@@ -55,14 +55,14 @@ it("the live page and the report both show the result of a run with injected fau
     expect(figures).toContain(`restarts ${result.restarts}`);
     expect(figures).toContain(`duration ${(result.elapsedMs / 1000).toFixed(2)} s`);
     const text = (await page.textContent("main"))!;
-    expect(text).toContain("--kill-every-ms 1500");
+    expect(text).toContain("--kill-every 1.5s");
     expect(text).toContain("--copies 3");
     expect(text).toContain(`--secret-file ${join(dir, "page/secret.txt")}`);
     expect(text).not.toMatch(/these seven words|redis:|--watch|--again|During the run/);
     expect(errors).toEqual([]);
 
     // Without a target, `watch` selects the newest run.
-    for (const target of [[join(dir, "page")], ["--dir", dir]]) {
+    for (const target of [[join(dir, "page")], ["--runs-dir", dir]]) {
       const watching = startHearsay(["watch", ...target, "--port", "0"]);
       const banner = /Serving the report of page at (\S+)/;
       await eventually(() => banner.test(watching.stdout()) || watching.process.exitCode !== null);

@@ -24,14 +24,14 @@ describe("hearsay run", () => {
     const dir = tempDirectory();
     const done = await hearsay([
       "run",
-      "--dir",
+      "--runs-dir",
       dir,
       "--run",
       "alone",
       "--robots",
       "3",
-      "--quiet-ms",
-      "300",
+      "--quiet-period",
+      "300ms",
     ]);
     expect(done.stderr).not.toMatch(/at .*\.ts/);
     expect(done.code, done.stderr).toBe(0);
@@ -96,10 +96,10 @@ describe("hearsay run", () => {
     const run = freshRun();
     const env = {
       HEARSAY_ROBOTS: "3",
-      HEARSAY_QUIET_MS: "100",
+      HEARSAY_QUIET_PERIOD: "100ms",
       HEARSAY_SECRET: "three words here",
       HEARSAY_TICKS: "timer",
-      HEARSAY_GOSSIP_MS: "20",
+      HEARSAY_GOSSIP_INTERVAL: "20ms",
     };
     const dir = tempDirectory();
     const faults = [
@@ -122,7 +122,7 @@ describe("hearsay run", () => {
       plan,
       JSON.stringify({ rules: [{ kind: "partition", groups: [["r1"], ["r2"]] }] }),
     );
-    const args = ["--faults", plan, "--robots", "2", "--copies", "1", "--timeout-ms", "2500"];
+    const args = ["--faults", plan, "--robots", "2", "--copies", "1", "--timeout", "2.5s"];
     const done = await hearsay(["run", ...onSharedRedis(run, dir), ...args, "--json"]);
     expect(done.code).toBe(1);
     expect(done.stderr).toMatch(/no winner within 2500 ms/);
@@ -133,7 +133,7 @@ describe("hearsay run", () => {
     const run = freshRun();
     const dir = tempDirectory();
     const out = join(dir, "copy.txt");
-    const args = ["--out", out, "--robots", "1", "--quiet-ms", "0", "--timeout-ms", "12000"];
+    const args = ["--out", out, "--robots", "1", "--quiet-period", "0", "--timeout", "12s"];
     const unblock = await blockWinnerKey(run);
     const running = startHearsay(["run", ...onSharedRedis(run, dir), ...args, "--json"]);
     const record = join(dir, run, "run.json");
@@ -154,7 +154,7 @@ describe("hearsay run", () => {
   test("reports an invalid value in the winner key", async () => {
     const run = freshRun();
     const dir = tempDirectory();
-    const args = ["--robots", "1", "--quiet-ms", "0", "--timeout-ms", "12000", "--json"];
+    const args = ["--robots", "1", "--quiet-period", "0", "--timeout", "12s", "--json"];
     const key = runKeys(run).winner;
     await blockWinnerKey(run);
     const done = await hearsay(["run", ...onSharedRedis(run, dir), ...args]);
@@ -166,7 +166,7 @@ describe("hearsay run", () => {
 
   test("reports the interruption and exits on Ctrl-C", async () => {
     const run = freshRun();
-    const args = ["--quiet-ms", "60000", "--robots", "2", "--no-live"];
+    const args = ["--quiet-period", "1m", "--robots", "2", "--no-live"];
     const running = startHearsay(["run", ...onSharedRedis(run, tempDirectory()), ...args]);
     await eventually(() => /knows every word/.test(running.stdout()));
     running.process.kill("SIGINT");

@@ -21,11 +21,11 @@ test.runIf(IS_LONG).each([
   const start = (i: number, skewMs: number): Promise<Running> => {
     const peers = ports.filter((port) => port !== ports[i]).map((port) => `127.0.0.1:${port}`);
     const args = [
-      "--addr",
+      "--bind",
       `127.0.0.1:${ports[i]}`,
       "--peers",
       peers.join(","),
-      "--dir",
+      "--data-dir",
       directories[i]!,
     ];
     return startScores(args, { env: skewMs === 0 ? {} : skewedClock(skewMs) });

@@ -17,7 +17,7 @@ const SCORES_PER_GENERATION = 1_000_000;
 
 test(`loses no acknowledged score across ${KILLS} kills`, async () => {
   const [port] = await freePorts(1);
-  const args = ["--addr", `127.0.0.1:${port}`, "--dir", tempDirectory()];
+  const args = ["--bind", `127.0.0.1:${port}`, "--data-dir", tempDirectory()];
   const url = `http://127.0.0.1:${port}`;
   const acknowledged = new Map<string, number>();
   for (let generation = 0; generation <= KILLS; generation++) {
@@ -41,7 +41,7 @@ test(`loses no acknowledged score across ${KILLS} kills`, async () => {
 });
 
 test("warns when listening on a public address without authentication", async () => {
-  const node = await startScores(["--addr", "0.0.0.0:0"]);
+  const node = await startScores(["--bind", "0.0.0.0:0"]);
   // The two pipes can be read in either order.
   await eventually(() => node.stderr().includes("\n"));
   expect(node.stderr()).toBe(

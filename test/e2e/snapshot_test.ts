@@ -18,12 +18,12 @@ const R1 = robotId("r1");
 
 /** Starts a Redis server that can be restarted from the snapshot of its latest `SAVE`. */
 async function fixture() {
-  const extraArgs = ["--dir", tempDirectory()];
+  const extraArgs = ["--runs-dir", tempDirectory()];
   const server = await startRedis({ extraArgs });
   const { url, port, pid } = server;
   const redis = await openRedis(url);
   const run = freshRun();
-  const env = { HEARSAY_REDIS: url, HEARSAY_DIR: tempDirectory() };
+  const env = { HEARSAY_REDIS: url, HEARSAY_RUNS_DIR: tempDirectory() };
   const start = (...args: string[]): Running => startHearsay(args, { env });
   return {
     url,
@@ -38,7 +38,7 @@ async function fixture() {
         "--again",
         "--secret",
         secret,
-        "--quiet-ms",
+        "--quiet-period",
         "0",
         "--json",
         ...args,
@@ -110,7 +110,7 @@ test("ignores the words, events, robots and winner of an earlier run", async () 
 test.runIf(IS_LONG)("survives a finished run's snapshot with a separate --again host", async () => {
   const { url, run, store, start, startRun, rollBack } = await fixture();
   const args = ["--robots", "2", "--hosted", "0"];
-  start("host", run, "--robots", "2", "--again");
+  start("host", run, "--hosted", "2", "--again");
   expect((await startRun(OLD_SECRET, ...args).finished).code).toBe(0);
   await store.redis.save();
   const running = startRun(SECRET, ...args, ...BLOCK_CLAIMS);
@@ -144,7 +144,7 @@ test.runIf(IS_LONG)(
 test.runIf(IS_LONG)("a waiting host does not rejoin a run that a snapshot revives", async () => {
   const { url, run, store, start, startRun, rollBack } = await fixture();
   const args = ["--robots", "2", "--hosted", "0"];
-  const host = start("host", run, "--robots", "2", "--again");
+  const host = start("host", run, "--hosted", "2", "--again");
   const earlier = startRun(OLD_SECRET, ...args, ...BLOCK_CLAIMS);
   await printed(earlier, "2 of 2 robots know every word");
   await store.redis.save();
@@ -163,8 +163,8 @@ test.runIf(IS_LONG)(
     const cluster = await startCluster();
     const run = freshRun();
     const keys = runKeys(run, { isCluster: true });
-    const env = { HEARSAY_REDIS: cluster.url, HEARSAY_DIR: tempDirectory() };
-    const args = `run --run ${run} --again --robots 2 --quiet-ms 0 --json --secret`.split(" ");
+    const env = { HEARSAY_REDIS: cluster.url, HEARSAY_RUNS_DIR: tempDirectory() };
+    const args = `run --run ${run} --again --robots 2 --quiet-period 0 --json --secret`.split(" ");
     expect((await startHearsay([...args, OLD_SECRET], { env }).finished).code).toBe(0);
     const { primary, replica } = cluster.shardOf(keys.run);
     // With a wrong user, the replica cannot reconnect, and so stays behind.

@@ -16,7 +16,7 @@ import { freshRun, redisUrl } from "../support/redis.ts";
 import { IS_LONG } from "../support/runs.ts";
 
 function startRemoteRobot(run: string, ...args: string[]): void {
-  const host = ["--host-name", "yonder", "--dir", tempDirectory()];
+  const host = ["--host-name", "yonder", "--runs-dir", tempDirectory()];
   startHearsay(["robot", run, "--again", "--redis", redisUrl, ...host, ...args]);
 }
 
@@ -25,7 +25,16 @@ test.runIf(IS_LONG)(
   async () => {
     const run = freshRun();
     // Both robots start with every word, so the first would otherwise win on its own.
-    const args = ["--robots", "2", "--hosted", "0", "--quiet-ms", "0", "--wait-for-all", "--json"];
+    const args = [
+      "--robots",
+      "2",
+      "--hosted",
+      "0",
+      "--quiet-period",
+      "0",
+      "--wait-for-all",
+      "--json",
+    ];
     const running = startHearsay(["run", ...onSharedRedis(run, tempDirectory()), ...args]);
     startRemoteRobot(run, "--robot", "r1");
     const waiting = "1 of 2 robots know every word; waiting for 1 of 2 robots to start";
@@ -42,7 +51,7 @@ test.runIf(IS_LONG)(
 
 test("the summary counts a robot that joined later and names the host that has the file", async () => {
   const run = freshRun();
-  const args = ["--robots", "1", "--hosted", "0", "--quiet-ms", "0", ...BLOCK_CLAIMS];
+  const args = ["--robots", "1", "--hosted", "0", "--quiet-period", "0", ...BLOCK_CLAIMS];
   // The robots are remote although they share the coordinator's host name.
   args.push("--host-name", "yonder");
   const running = startHearsay(["run", ...onSharedRedis(run, tempDirectory()), ...args]);
@@ -63,7 +72,7 @@ test("--discover expects one process per address", async () => {
 
 test("a secret above 64 KiB is split into chunks by default", async () => {
   const [run, dir] = [freshRun(), tempDirectory()];
-  const args = ["--robots", "1", "--quiet-ms", "0", "--secret", "a ".repeat(40_960)];
+  const args = ["--robots", "1", "--quiet-period", "0", "--secret", "a ".repeat(40_960)];
   expect(await hearsay(["run", ...onSharedRedis(run, dir), ...args])).toMatchObject({ code: 0 });
   const { config } = JSON.parse(await readFile(join(dir, run, "run.json"), "utf8"));
   expect(config).toMatchObject({ chunkBytes: 4096, secret: { wordCount: 20 } });

@@ -27,13 +27,16 @@ test.for(
   const env = {
     HEARSAY_REDIS: url.replace(/,.*\?cluster$/, ""),
     HEARSAY_REDIS_CA: tls.cert,
-    HEARSAY_DIR: tempDirectory(),
-    HEARSAY_TIMEOUT_MS: String(TIMEOUT.timeout),
+    HEARSAY_RUNS_DIR: tempDirectory(),
+    HEARSAY_TIMEOUT: `${TIMEOUT.timeout}ms`,
   };
   const start = (line: string, ...args: string[]) =>
     startHearsay([...line.split(" "), ...args], { env });
   const name = freshRun();
-  const run = start(`run --run ${name} --robots 3 --hosted 2 --quiet-ms 300`, ...BLOCK_CLAIMS);
+  const run = start(
+    `run --run ${name} --robots 3 --hosted 2 --quiet-period 300ms`,
+    ...BLOCK_CLAIMS,
+  );
   await waitForOutput(run, `run ${name}`);
   const robot = start(`robot ${name}`);
   await waitForOutput(run, "3 of 3 robots know every word");
@@ -68,7 +71,7 @@ test.for(
 // `kill` and `stop` have deadlines of a few seconds, which a loaded machine can miss.
 test.runIf(IS_LONG)("host, kill, faults and stop work on a cluster", async () => {
   const { url, shards } = await startCluster();
-  const env = { HEARSAY_REDIS: url, HEARSAY_DIR: tempDirectory() };
+  const env = { HEARSAY_REDIS: url, HEARSAY_RUNS_DIR: tempDirectory() };
   const start = (line: string, ...args: string[]) =>
     startHearsay([...line.split(" "), ...args], { env });
   const name = freshRun();

@@ -33,7 +33,7 @@ describe("usage errors exit with code 2", () => {
     ["an out-of-range port", ["watch", "localhost:99999"], /port must be from 1 to 65535/],
     [
       "watch without any runs",
-      ["watch", "--dir", "/no/such/dir"],
+      ["watch", "--runs-dir", "/no/such/dir"],
       /no runs found in \/no\/such\/dir/,
     ],
     ["zero robots", ["run", "--robots", "0"], /--robots.*integer from 1 to 100000/],
@@ -69,7 +69,16 @@ describe("usage errors exit with code 2", () => {
   test.runIf(IS_LONG)(
     "parses 1 and 0 as booleans in environment variables and rejects invalid values",
     async () => {
-      const quick = ["run", "--robots", "1", "--quiet-ms", "0", "--redis", redisUrl, "--dir"];
+      const quick = [
+        "run",
+        "--robots",
+        "1",
+        "--quiet-period",
+        "0",
+        "--redis",
+        redisUrl,
+        "--runs-dir",
+      ];
       const on = await hearsay([...quick, tempDirectory()], { env: { HEARSAY_JSON: "1" } });
       expect(JSON.parse(on.stdout)).toMatchObject({ robots: 1, claims: 1 });
       const off = await hearsay([...quick, tempDirectory()], { env: { HEARSAY_JSON: "0" } });
@@ -166,8 +175,8 @@ describe("errors found after the arguments were parsed", () => {
   test("fails when the results directory cannot be created", async () => {
     const directory = tempDirectory();
     await writeFile(join(directory, "file"), "");
-    const args = ["run", "--redis", redisUrl, "--dir", join(directory, "file/runs")];
-    for (const more of [[], ["--json"], ["--kill-every-ms", "20"]]) {
+    const args = ["run", "--redis", redisUrl, "--runs-dir", join(directory, "file/runs")];
+    for (const more of [[], ["--json"], ["--kill-every", "20ms"]]) {
       const done = await hearsayInProcess([...args, ...more]);
       expect(done.code).toBe(2);
       expectOneLine(done, /cannot write .*a path component is not a directory/);
@@ -177,7 +186,7 @@ describe("errors found after the arguments were parsed", () => {
   test("fails when the run name is in use in Redis or on disk", async () => {
     const run = freshRun();
     const directory = tempDirectory();
-    const quick = ["--robots", "1", "--quiet-ms", "0"];
+    const quick = ["--robots", "1", "--quiet-period", "0"];
     const args = ["run", ...onSharedRedis(run, directory), ...quick];
     expect((await hearsay(args)).code).toBe(0);
     const diskConflict = await hearsayInProcess(args);

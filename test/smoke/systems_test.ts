@@ -38,8 +38,8 @@ test("a mesh write reaches a second process over UDP", async () => {
 test("a score written to one server can be read from another", async () => {
   const [a, b] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`) as [string, string];
   await Promise.all([
-    startScores(["--id", "a", "--addr", a, "--peers", b]),
-    startScores(["--id", "b", "--addr", b, "--peers", a]),
+    startScores(["--id", "a", "--bind", a, "--peers", b]),
+    startScores(["--id", "b", "--bind", b, "--peers", a]),
   ]);
   expect((await fetch(`http://${a}/update?playerId=alice&score=100`)).status).toBe(200);
   const readState = async () => (await fetch(`http://${b}/state`)).text();

@@ -31,10 +31,10 @@ const SECRET = "the primary may fail,\n  but the file is the same\tbyte for byte
 const SETTINGS = [
   "--copies",
   "1",
-  "--gossip-ms",
-  "250",
-  "--quiet-ms",
-  "300",
+  "--gossip-interval",
+  "250ms",
+  "--quiet-period",
+  "300ms",
   "--json",
   "--log-level",
   "info",
@@ -51,7 +51,7 @@ export class HeldRun {
   constructor(url: string, robots = 3, faults: readonly string[] = ISOLATE_R1) {
     this.url = url;
     this.#robots = robots;
-    const location = ["--run", this.name, "--redis", url, "--dir", tempDirectory()];
+    const location = ["--run", this.name, "--redis", url, "--runs-dir", tempDirectory()];
     const job = ["--secret", SECRET, "--robots", String(robots)];
     this.running = startHearsay(["run", ...location, ...job, ...SETTINGS, ...faults]);
   }

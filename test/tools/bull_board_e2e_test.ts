@@ -20,10 +20,10 @@ interface BoardQueue {
 
 test("lists the queues and restart jobs of a run, and pauses its ticks", async () => {
   const dir = tempDirectory();
-  const flags = "--run demo --robots 2 --quiet-ms 600000".split(" ");
-  const run = startHearsay(["run", ...flags, "--dir", dir]);
+  const flags = "--run demo --robots 2 --quiet-period 10m".split(" ");
+  const run = startHearsay(["run", ...flags, "--runs-dir", dir]);
   await eventually(() => existsSync(join(dir, "demo/run.json")));
-  const board = spawn(process.execPath, [BOARD, "demo", "--dir", dir, "--port", "0"], {
+  const board = spawn(process.execPath, [BOARD, "demo", "--runs-dir", dir, "--port", "0"], {
     env: { PATH: process.env["PATH"] },
     stdio: ["ignore", "pipe", "inherit"],
   });
@@ -36,7 +36,7 @@ test("lists the queues and restart jobs of a run, and pauses its ticks", async (
   };
 
   await eventually(() => run.stdout().includes("2 of 2 robots know"));
-  await hearsayInProcess(["kill", "demo", "r1", "--dir", dir]);
+  await hearsayInProcess(["kill", "demo", "r1", "--runs-dir", dir]);
   expect((await fetch(url)).status).toBe(200);
   expect((await queues()).map(({ name }) => name)).toEqual(["supervision", "ticks-1"]);
   await eventually(async () =>

@@ -30,14 +30,14 @@ export interface BroadcastConfig {
 const flooding = (batchMs: number, topology: TopologyName): BroadcastConfig => ({
   label: `${batchMs === 0 ? "unbatched" : `batches of ${batchMs} ms`}, ${topology}`,
   program: "broadcast",
-  args: ["--batch-ms", String(batchMs)],
+  args: ["--batch-interval", `${batchMs}ms`],
   topology,
 });
 
 const hub = (epochMs: number, ...args: readonly string[]): BroadcastConfig => ({
   label: ["hub", epochMs === 0 ? "no epochs" : `${epochMs} ms`, ...args].join(", "),
   program: "broadcast-hub",
-  args: ["--epoch-ms", String(epochMs), ...args.flatMap((arg) => arg.split(" "))],
+  args: ["--epoch", `${epochMs}ms`, ...args.flatMap((arg) => arg.split(" "))],
 });
 
 export const BROADCAST_CONFIGS: readonly BroadcastConfig[] = [
@@ -49,12 +49,12 @@ export const BROADCAST_CONFIGS: readonly BroadcastConfig[] = [
   hub(0),
   hub(100),
   hub(350),
-  hub(409, "--answer-ms 10"),
-  hub(440, "--slack-ms 25"),
+  hub(409, "--answer-delay 10ms"),
+  hub(440, "--slack 25ms"),
   hub(500),
   hub(1400),
   hub(1600),
-  hub(1700, "--slack-ms 20"),
+  hub(1700, "--slack 20ms"),
   hub(1750),
 ];
 
@@ -118,7 +118,7 @@ export async function measureLog({ program, args, periodMs }: LogConfig): Promis
   const row = args.includes("all") ? "5c-all" : "5c";
   const outcomes = await runAllSeeds(program, {
     ...planOf(row, "exact"),
-    args: [...args, "--period-ms", String(periodMs)],
+    args: [...args, "--batch-interval", `${periodMs}ms`],
   });
   const messages = outcomes.map((each) => seedResult(each, undefined).figures.msgsPerOp);
   const quantile = (f: string, point: "0.5" | "0.99"): string =>

@@ -35,9 +35,11 @@ const PROBE_WAIT_MS = 5000;
  * takes a screenshot.
  */
 export async function captureRun(browser: Browser, directory: string, path: string): Promise<void> {
-  const flags = "run --run demo --seed 4 --loss 0.1 --delay-ms 40 --json --control";
+  const flags = "run --run demo --seed 4 --loss 0.1 --delay 40ms --json --control";
   const env = { ...process.env, HEARSAY_REDIS_PRIVATE: "1" };
-  const run = spawn(process.execPath, [HEARSAY, ...flags.split(" "), "--dir", directory], { env });
+  const run = spawn(process.execPath, [HEARSAY, ...flags.split(" "), "--runs-dir", directory], {
+    env,
+  });
   let stderr = "";
   run.stderr.on("data", (data: Buffer) => (stderr += data.toString()));
   try {

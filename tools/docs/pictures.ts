@@ -37,7 +37,7 @@ const directory = mkdtempSync(join(tmpdir(), "hearsay-pictures-"));
 const browser = await startChromium();
 try {
   const report = join(directory, "report.html");
-  const flags = ["--words", "16", "--loss", "0.2", "--delay-ms", "10", "--seed", "4"];
+  const flags = ["--words", "16", "--loss", "0.2", "--delay", "10ms", "--seed", "4"];
   execFileSync(process.execPath, [HEARSAY, "sim", ...flags, "--report", report]);
   const pictures: readonly Picture[] = [
     {

@@ -18,7 +18,7 @@ import { type TerminalFrame, terminalSvg } from "./terminal_svg.ts";
 const ROOT = join(import.meta.dirname, "../..");
 const TARGET = join(import.meta.dirname, "../../docs/images/live.svg");
 
-const ARGUMENTS = "run --robots 10 --loss 0.3 --kill-every-ms 1000 --run demo".split(" ");
+const ARGUMENTS = "run --robots 10 --loss 0.3 --kill-every 1s --run demo".split(" ");
 
 /** The default size of most terminals. */
 const COLUMNS = 80;

@@ -71,8 +71,8 @@ const HEADERS = {
 };
 
 const REASONS: Readonly<Record<string, string>> = {
-  EADDRINUSE: "address already in use; choose another --port",
-  EACCES: "permission denied; choose another --port",
-  EADDRNOTAVAIL: "address not available on this machine; choose another --host",
+  EADDRINUSE: "address already in use; choose another port with --bind",
+  EACCES: "permission denied; choose another port with --bind",
+  EADDRNOTAVAIL: "address not available on this machine; choose another host with --bind",
   ENOTFOUND: "host not found",
 };

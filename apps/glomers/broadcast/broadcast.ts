@@ -8,7 +8,7 @@
  *
  * **Durability.** Elements are persisted before they are sent or read. Without a persistent
  * `node.disk`, a kill loses the elements that no neighbor has received. On reliable links that
- * happens only with `--batch-ms`.
+ * happens only with `--batch-interval`.
  *
  * See hub.ts for a variant that minimizes messages.
  *
@@ -18,10 +18,10 @@ import type { Fields } from "../../../lab/node/message.ts";
 import type { Cancel, Node } from "../../../lab/node/node.ts";
 import { Elements } from "./elements.ts";
 import { Neighbor } from "./neighbor.ts";
-import { parseOptions, integerOption } from "../../../lab/node/options.ts";
+import { parseOptions, durationOption } from "../../../lab/node/options.ts";
 
 const OPTIONS = {
-  "batch-ms": integerOption(0, 0, 10_000, "batching delay; 0 sends immediately"),
+  "batch-interval": durationOption(0, 0, 10_000, "batching delay; 0 sends immediately"),
 };
 
 /** How often to check whether any elements need to be retransmitted. */
@@ -31,7 +31,7 @@ const TICK_MS = 100;
 const TOPOLOGY_TIMEOUT_MS = 1000;
 
 export default (node: Node): void => {
-  const { "batch-ms": batchMs } = parseOptions(node.args, OPTIONS);
+  const { "batch-interval": batchMs } = parseOptions(node.args, OPTIONS);
   const elements = new Elements(node.disk);
   const neighbors = new Map<string, Neighbor>();
   let timer: Cancel | undefined;

@@ -4,7 +4,7 @@
  * @module
  */
 import { SLACK_MS_DEFAULT } from "./gather_scatter_deadline.ts";
-import { parseOptions, integerOption } from "../../../lab/node/options.ts";
+import { parseOptions, durationOption } from "../../../lab/node/options.ts";
 
 /**
  * Default epoch length. Tuned for challenge 3d: delivery to all nodes within 600 ms at 100 ms per
@@ -15,13 +15,13 @@ const EPOCH_MS_DEFAULT = 400;
 const EPOCH_MS_MAX = 60_000;
 
 /**
- * Upper bound on `--slack-ms`. A node whose timers lag by more than this is too overloaded to use
+ * Upper bound on `--slack`. A node whose timers lag by more than this is too overloaded to use
  * short epochs.
  */
 const SLACK_MS_MAX = 100;
 
 /**
- * Upper bound on `--answer-ms`. It is low because delaying responses to clients merely hides
+ * Upper bound on `--answer-delay`. It is low because delaying responses to clients merely hides
  * propagation latency.
  */
 const ANSWER_MS_MAX = 10;
@@ -39,29 +39,29 @@ export interface HubOptions {
 }
 
 /**
- * Parses `--epoch-ms`, `--slack-ms` and `--answer-ms`.
+ * Parses `--epoch`, `--slack` and `--answer-delay`.
  *
  * @throws Error for an unknown option or invalid value.
  */
 export function hubOptions(args: readonly string[]): HubOptions {
   const options = parseOptions(args, {
-    "epoch-ms": integerOption(
+    epoch: durationOption(
       EPOCH_MS_DEFAULT,
       0,
       EPOCH_MS_MAX,
       "interval between the hub's broadcasts",
     ),
-    "slack-ms": integerOption(
+    slack: durationOption(
       SLACK_MS_DEFAULT,
       0,
       SLACK_MS_MAX,
       "how early to send batches, in case timers fire late",
     ),
-    "answer-ms": integerOption(0, 0, ANSWER_MS_MAX, "delay before responding to a client"),
+    "answer-delay": durationOption(0, 0, ANSWER_MS_MAX, "delay before responding to a client"),
   });
   return {
-    epochMs: options["epoch-ms"],
-    slackMs: options["slack-ms"],
-    answerMs: options["answer-ms"],
+    epochMs: options.epoch,
+    slackMs: options.slack,
+    answerMs: options["answer-delay"],
   };
 }

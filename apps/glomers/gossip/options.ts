@@ -9,7 +9,7 @@ import {
   PERIOD_MS_DEFAULT,
   PUSH_MS_DEFAULT,
 } from "../../../crdt/gossip/gossip.ts";
-import { oneOf, parseOptions, integerOption } from "../../../lab/node/options.ts";
+import { oneOf, parseOptions, durationOption, integerOption } from "../../../lab/node/options.ts";
 
 /**
  * Upper bound for intervals. A test run lasts about a minute, so longer timers would never fire.
@@ -21,7 +21,7 @@ const PEERS_MAX = 1000;
 const [AUTO, ...OTHERS] = STRATEGY_NAMES;
 
 /**
- * Parses `--period-ms`, `--push-ms`, `--fanout` and `--strategy`.
+ * Parses `--gossip-interval`, `--push-delay`, `--fanout` and `--strategy`.
  *
  * @throws OptionsError if an option is unknown or invalid.
  */
@@ -30,8 +30,13 @@ export function gossipOptions(
   defaults: Pick<GossipOptions, "pushMs"> = {},
 ): Required<Omit<GossipOptions, "isPersistent">> {
   const options = parseOptions(args, {
-    "period-ms": integerOption(PERIOD_MS_DEFAULT, 1, INTERVAL_MS_MAX, "anti-entropy interval"),
-    "push-ms": integerOption(
+    "gossip-interval": durationOption(
+      PERIOD_MS_DEFAULT,
+      1,
+      INTERVAL_MS_MAX,
+      "anti-entropy interval",
+    ),
+    "push-delay": durationOption(
       defaults.pushMs ?? PUSH_MS_DEFAULT,
       0,
       INTERVAL_MS_MAX,
@@ -41,8 +46,8 @@ export function gossipOptions(
     strategy: oneOf([AUTO!, ...OTHERS], "reconciliation strategy"),
   });
   return {
-    periodMs: options["period-ms"],
-    pushMs: options["push-ms"],
+    periodMs: options["gossip-interval"],
+    pushMs: options["push-delay"],
     fanout: options.fanout,
     strategy: options.strategy,
   };

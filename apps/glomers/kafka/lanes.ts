@@ -5,7 +5,7 @@
  * ```text
  * --ack local     acknowledge sends and commits immediately (default)
  * --ack all       acknowledge once every node has persisted them
- * --period-ms N   batching interval per peer; 0 disables it (default: 50, or 20 with --ack all)
+ * --batch-interval DURATION  batching interval per peer; 0 disables it (default: 50ms, or 20ms with --ack all)
  * --list all      list_committed_offsets queries all nodes (default with --ack local)
  * --list local    list_committed_offsets uses local state (default with --ack all)
  * ```
@@ -33,7 +33,7 @@ import { LANES, LANES_PULL, LANES_UNKNOWN_SESSION, LanePeer } from "./lane_peer.
 import type { Pull, SessionMessage } from "./lane_peer.ts";
 import type { LogService } from "./requests.ts";
 import { commitPastEndError, serveLogs } from "./requests.ts";
-import { oneOf, parseOptions, integerOption } from "../../../lab/node/options.ts";
+import { oneOf, parseOptions, durationOption } from "../../../lab/node/options.ts";
 
 /**
  * Upper bound on the batching interval. A longer interval would make replication too slow to be
@@ -42,7 +42,7 @@ import { oneOf, parseOptions, integerOption } from "../../../lab/node/options.ts
 const PERIOD_MS_MAX = 5000;
 
 /**
- * Sentinel value meaning that `--period-ms` was not given. Zero cannot be used because it is a
+ * Sentinel value meaning that `--batch-interval` was not given. Zero cannot be used because it is a
  * valid period.
  */
 const UNSET = -1;
@@ -56,11 +56,11 @@ const PERIOD_MS = { local: 50, all: 20 } as const;
 const OPTIONS = {
   ack: oneOf(["local", "all"], "nodes that must have a write before it is acknowledged"),
   list: oneOf(["auto", "all", "local"], "nodes to query for committed offsets"),
-  "period-ms": integerOption(
+  "batch-interval": durationOption(
     UNSET,
     0,
     PERIOD_MS_MAX,
-    "batching interval per peer; if unset, 50 with --ack local or 20 with --ack all",
+    "batching interval per peer; if unset, 50 with --ack local or 20ms with --ack all",
   ),
 };
 
@@ -86,7 +86,7 @@ interface Waiting {
 }
 
 export default (node: Node): void => {
-  const { ack, list, "period-ms": chosenMs } = parseOptions(node.args, OPTIONS);
+  const { ack, list, "batch-interval": chosenMs } = parseOptions(node.args, OPTIONS);
   const periodMs = chosenMs === UNSET ? PERIOD_MS[ack] : chosenMs;
   const queriesAll = list === "auto" ? ack === "local" : list === "all";
   const lanes = new LaneLog(node.ids.length, node.ids.indexOf(node.id), ack === "all");

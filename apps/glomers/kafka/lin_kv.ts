@@ -9,7 +9,7 @@
  * background.
  *
  * ```text
- * --period-ms N   batching interval (default: 10); with 0, polls also read to the end of the log
+ * --batch-interval DURATION  batching interval (default: 10ms); with 0, polls also read to the end of the log
  * ```
  *
  * @module
@@ -18,16 +18,16 @@ import type { Node } from "../../../lab/node/node.ts";
 import { ChainReplica } from "./chain_replica.ts";
 import { commitPastEndError, serveLogs } from "./requests.ts";
 import { randomGenerationName } from "../gossip/generation_name.ts";
-import { parseOptions, integerOption } from "../../../lab/node/options.ts";
+import { parseOptions, durationOption } from "../../../lab/node/options.ts";
 
 const PERIOD_MS_MAX = 5000;
 
 const OPTIONS = {
-  "period-ms": integerOption(10, 0, PERIOD_MS_MAX, "interval between writes to lin-kv"),
+  "batch-interval": durationOption(10, 0, PERIOD_MS_MAX, "interval between writes to lin-kv"),
 };
 
 export default (node: Node): void => {
-  const { "period-ms": periodMs } = parseOptions(node.args, OPTIONS);
+  const { "batch-interval": periodMs } = parseOptions(node.args, OPTIONS);
   const replica = new ChainReplica({
     store: node.kv("lin-kv"),
     periodMs,

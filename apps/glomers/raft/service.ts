@@ -3,22 +3,22 @@
  * updates to the leader and responds after applying them locally. For reads, it gets a read index
  * from the leader and waits until that index is applied.
  *
- * Requests wait while there is no leader. After `--patience-ms` they fail with
+ * Requests wait while there is no leader. After `--request-timeout` they fail with
  * temporarily-unavailable (11) if they definitely had no effect, or with timeout (0) if the outcome
  * is indeterminate.
  *
  * ```text
- * --heartbeat-ms N   heartbeat interval (default: 50)
- * --election-ms N    election timeout (default: 300)
+ * --heartbeat-interval DURATION  heartbeat interval (default: 50ms)
+ * --election-timeout DURATION  election timeout (default: 300ms)
  * --log-max N        log entries that trigger a snapshot (default: 1000)
- * --patience-ms N    request timeout
+ * --request-timeout DURATION  request timeout
  * ```
  *
  * @module
  */
 import type { Json } from "../../../lib/json.ts";
 import type { Content, Node } from "../../../lab/node/node.ts";
-import { parseOptions, integerOption } from "../../../lab/node/options.ts";
+import { parseOptions, durationOption, integerOption } from "../../../lab/node/options.ts";
 import { Raft } from "./raft.ts";
 import { RAFT_TYPES, type RaftMessage } from "./messages.ts";
 import { RaftOutbox } from "./outbox.ts";
@@ -100,19 +100,19 @@ export class RaftService {
   /** @param timeoutMs Default request timeout; should be slightly below the client timeout. */
   constructor(node: Node, machine: ServiceMachine, timeoutMs: number) {
     const options = parseOptions(node.args, {
-      "heartbeat-ms": integerOption(50, 1, WAIT_MS_MAX, "heartbeat interval"),
-      "election-ms": integerOption(300, 1, WAIT_MS_MAX, "election timeout"),
+      "heartbeat-interval": durationOption(50, 1, WAIT_MS_MAX, "heartbeat interval"),
+      "election-timeout": durationOption(300, 1, WAIT_MS_MAX, "election timeout"),
       "log-max": integerOption(
         1000,
         1,
         1_000_000,
         "number of log entries that triggers a snapshot",
       ),
-      "patience-ms": integerOption(timeoutMs, 0, WAIT_MS_MAX, "request timeout"),
+      "request-timeout": durationOption(timeoutMs, 0, WAIT_MS_MAX, "request timeout"),
     });
     this.#node = node;
     this.#machine = machine;
-    this.#timeoutMs = options["patience-ms"];
+    this.#timeoutMs = options["request-timeout"];
     const [generations = "0"] = node.disk.texts(GENERATION_FILE);
     this.#generation = Number(generations) + 1;
     node.disk.write(GENERATION_FILE, [String(this.#generation)]);
@@ -120,7 +120,10 @@ export class RaftService {
     const raftOptions = {
       id: node.id,
       ids: node.ids,
-      timing: { heartbeatMs: options["heartbeat-ms"], electionMs: options["election-ms"] },
+      timing: {
+        heartbeatMs: options["heartbeat-interval"],
+        electionMs: options["election-timeout"],
+      },
       logMax: options["log-max"],
       memory: storage.load(),
       storage,

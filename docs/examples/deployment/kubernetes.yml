@@ -38,7 +38,7 @@ spec:
       containers:
         - name: scores
           image: registry.example.com/hearsay:0.1.0
-          args: [scores, --dir, /data/scores, --token-file, /secrets/token]
+          args: [scores, --data-dir, /data/scores, --token-file, /secrets/token]
           env:
             - { name: HEARSAY_BIND, value: "0.0.0.0:8081" }
             - { name: HEARSAY_PEERS, value: "scores-peers:8081" }

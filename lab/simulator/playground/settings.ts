@@ -11,6 +11,7 @@ import type { StrategyName } from "../../../crdt/reconcile/strategy.ts";
 import { shellQuote } from "../../../ui/terminal/printable.ts";
 import { DEFAULT_SCENARIO, type Scenario } from "../world/scenario.ts";
 import { roundsAllowed } from "../world/swarm.ts";
+import { durationArgument } from "../../../lib/format.ts";
 
 const EXCHANGES: readonly Exchange[] = ["push", "pull", "push-pull"];
 
@@ -173,12 +174,12 @@ export function commandOf(settings: Settings, variant: Variant): string {
     ["copies", 1],
     finding === "known" ? ["exchange", exchange] : ["strategy", finding],
     ["fanout", fanout],
-    ["quiet-ms", quietMs],
+    ["quiet-period", durationArgument(quietMs)],
     ["loss", loss > 0 && loss / 100],
     ["duplicate", duplicate > 0 && duplicate / 100],
-    ["delay-ms", delayMs > 0 && delayMs],
+    ["delay", delayMs > 0 && durationArgument(delayMs)],
     ["faults", faults.length > 0 && JSON.stringify({ rules: faults })],
-    ["fault-ms", faultsMs > 0 && faultsMs],
+    ["fault-duration", faultsMs > 0 && durationArgument(faultsMs)],
     ["no-heal", faultsMs > 0],
   ];
   const args = flags

@@ -20,7 +20,7 @@ describe("checkArgs", () => {
 
   it("accepts valid options", async () => {
     const program = await PROGRAMS["g-counter"]!.load();
-    expect(checkArgs(program, ["--period-ms", "7"])).toEqual({ kind: "accepted" });
+    expect(checkArgs(program, ["--gossip-interval", "7ms"])).toEqual({ kind: "accepted" });
   });
 
   it("does not report a program crash as an argument error", () => {

@@ -191,7 +191,7 @@ test("the last replica without a directory warns that its scores are lost", asyn
   const node = await openScores({ warn: (line) => void lines.push(line) });
   await send(node, "POST /update?playerId=ann&score=1");
   await node.close();
-  expect(lines).toEqual(["no peer took the scores, and without --dir this node keeps none"]);
+  expect(lines).toEqual(["no peer took the scores, and without --data-dir this node keeps none"]);
 });
 
 /** Returns the response of the node in a namespace, or nothing if it is not listening yet. */
@@ -209,7 +209,7 @@ test.runIf(IS_LONG)(
     skip(missing !== undefined, missing);
     const [seed, late] = [new NetworkNamespace(), new NetworkNamespace()];
     const wait = { timeout: 60_000, interval: 500 };
-    const command = ["scores", "--addr", "0.0.0.0:8081"];
+    const command = ["scores", "--bind", "0.0.0.0:8081"];
     startHearsay(command, { launcher: seed.launcher });
     startHearsay([...command, "--peers", "10.0.0.1:8081"], { launcher: late.launcher });
     await expect.poll(() => fetchIn(seed, "/health"), wait).toContain('"status":"ok"');

@@ -42,7 +42,7 @@ test("a listed origin can write with a token, and read events and errors", async
   writeFileSync(tokenFile, TOKEN, { mode: 0o600 });
   const address = `127.0.0.1:${(await freePorts(1))[0]}`;
   const cors = ["--cors", page.url(), "--cors", "https://a.example,https://b.example"];
-  await startScores(["--addr", address, "--token-file", tokenFile, ...cors]);
+  await startScores(["--bind", address, "--token-file", tokenFile, ...cors]);
   const call = (path: string, init?: string): Promise<string> =>
     fetchIn(page, `http://${address}${path}`, init);
   await page.evaluate(`

@@ -220,7 +220,7 @@ describe("--model FILE", () => {
 
   it("gives an inconclusive verdict at --timeout", async () => {
     const file = modelFile("export default { init: () => 0, step() { for (;;); } }");
-    const { code, stdout } = await check(`${file} --timeout 0.05`, WRITE);
+    const { code, stdout } = await check(`${file} --timeout 50ms`, WRITE);
     expect(stdout).toMatch(/^UNKNOWN.*\n {2}timeout/);
     expect(code).toBe(3);
   });

@@ -16,7 +16,7 @@ it("reads a compressed history from standard input", async () => {
 });
 
 it("stops waiting for input that never ends at --timeout", async () => {
-  const { finished } = startHearsay([...ARGS, "--timeout", "0.1"], { hasInput: true });
+  const { finished } = startHearsay([...ARGS, "--timeout", "100ms"], { hasInput: true });
   expect(await finished).toMatchObject({ code: 3, stdout: expect.stringContaining("timeout") });
 });
 
@@ -24,7 +24,7 @@ it("reads a named pipe, and stops waiting for its writer at --timeout", async ()
   const pipe = join(tempDirectory(), "pipe");
   execFileSync("mkfifo", [pipe]);
   const args = ARGS.with(1, pipe);
-  expect(await startHearsay([...args, "--timeout", "0.1"]).finished).toMatchObject({ code: 3 });
+  expect(await startHearsay([...args, "--timeout", "100ms"]).finished).toMatchObject({ code: 3 });
   const { finished } = startHearsay(args);
   await writeFile(pipe, op("write", "1"));
   expect(await finished).toMatchObject({ code: 0 });

@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 
-import type { GlomersFlags, SeededFlags } from "../../../cli/glomers/report.ts";
+import type { SeededFlags } from "../../../cli/glomers/report.ts";
 import { Matrix, type Programs } from "../../../cli/glomers/matrix.ts";
 import type { Challenge } from "../../../lab/workbench/challenges/challenge.ts";
 import type { ChallengeResult } from "../../../lab/workbench/challenges/challenge_result.ts";
@@ -52,7 +52,7 @@ interface MatrixRun {
 /** Runs the given challenges, by default in virtual time and without storing results. */
 async function runChallenges(
   rows: readonly Challenge[],
-  flags: Partial<GlomersFlags> = {},
+  flags: Partial<SeededFlags> = {},
   signal = new AbortController().signal,
 ): Promise<MatrixRun> {
   const updates: RobotProgress[] = [];
@@ -254,7 +254,7 @@ describe("hearsay glomers", () => {
       /Expected a comma-separated list of faults\. Valid faults are: partition, one-way, kill, pause/,
     ],
     [["--strict", "--compat"], /cannot be used with/],
-    [["--seeds", "0"], /integer from 1/],
+    [["--seeds", "0"], /Expected a count/],
     [["--loss", "2"], /from 0 to 1/],
   ])("rejects %j with a one-line error", async (args, message) => {
     const { code, stdout, stderr } = await hearsayInProcess(["glomers", ...args]);

@@ -142,7 +142,7 @@ describe("failure details", () => {
       virtual: true,
       strict: true,
       nemesis: ["kill", "pause"] as const,
-      nemesisInterval: 2,
+      nemesisIntervalMs: 2000,
       loss: 0.1,
       duplicate: 0.2,
     };

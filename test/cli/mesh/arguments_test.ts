@@ -1,9 +1,10 @@
 /** Tests how `hearsay mesh` combines positional arguments and flags. */
 import { expect, it } from "vitest";
 
-import { bindAddress, nodeArgumentsOf } from "../../../cli/mesh/arguments.ts";
+import { nodeArgumentsOf } from "../../../cli/mesh/arguments.ts";
+import { bindAddress } from "../../../cli/shared/values.ts";
 
-const FLAGS = { id: "flag", bind: bindAddress("0.0.0.0"), peers: ["seed:1"] };
+const FLAGS = { id: "flag", bind: bindAddress(0)("0.0.0.0"), peers: ["seed:1"] };
 
 it.each([
   [[], FLAGS],
@@ -26,9 +27,11 @@ it.each([
 
 it.each([
   ["localhost:1", "localhost", 1],
+  ["5001", "127.0.0.1", 5001],
+  [":5001", "", 5001],
   ["::1", "::1", 0],
   ["[::1]", "::1", 0],
   ["[::]:1", "::", 1],
 ])("parses --bind %s", (text, host, port) => {
-  expect(bindAddress(text)).toEqual({ host, port });
+  expect(bindAddress(0)(text)).toEqual({ host, port });
 });

@@ -175,7 +175,7 @@ test("prints a storage error as one line", async () => {
   const directory = tempDirectory();
   const file = join(directory, "journal");
   writeFileSync(file, "not a journal");
-  const { code, stderr } = await hearsay(["mesh", "a", "0", "--dir", directory]);
+  const { code, stderr } = await hearsay(["mesh", "a", "0", "--data-dir", directory]);
   expect([code, stderr]).toEqual([
     2,
     `hearsay: cannot read ${file}: not a journal file; move the file aside and restart to resync from peers\n`,

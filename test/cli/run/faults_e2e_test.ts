@@ -22,7 +22,7 @@ test("'set' replaces the fault plan with rules built from its flags", async () =
   await testRun.store.setFaults({ rules: [{ kind: "truncate", rate: 1 }] });
   const { version } = await testRun.store.faults();
   const flags =
-    "--loss 0.1 --duplicate 0.2 --duplicate-count 3 --delay-ms 5 --reorder 0.3 --corrupt 0.4 --truncate 0.5 --saturate 0.6";
+    "--loss 0.1 --duplicate 0.2 --duplicate-count 3 --delay 5ms --reorder 0.3 --corrupt 0.4 --truncate 0.5 --saturate 0.6";
   const stdout = await output("faults", testRun.run, "set", ...flags.split(" "));
   expect(await planOf(testRun)).toEqual({
     rules: [

@@ -32,7 +32,7 @@ const CAN_UNSHARE = spawnSync("unshare", [...UNSHARE, "true"]).status === 0;
 
 function startRobot(run: string, ...more: string[]): Running {
   const url = more.includes("--redis") ? [] : ["--redis", redisUrl];
-  return startHearsay(["robot", run, "--dir", tempDirectory(), ...url, ...more]);
+  return startHearsay(["robot", run, "--runs-dir", tempDirectory(), ...url, ...more]);
 }
 
 async function rosterOf(store: RunStore, robot: RobotId): Promise<RosterEntry | undefined> {
@@ -71,7 +71,9 @@ async function killHard({ process: child }: Running): Promise<void> {
 test("single robots reconstruct the secret and exit when the run ends", async () => {
   const { run, store } = await makeRun({ robots: 2 });
   const dir = tempDirectory();
-  const robots = [1, 2].map(() => startHearsay(["robot", run, "--dir", dir, "--redis", redisUrl]));
+  const robots = [1, 2].map(() =>
+    startHearsay(["robot", run, "--runs-dir", dir, "--redis", redisUrl]),
+  );
   const ends = await Promise.all(robots.map(({ finished }) => finished));
   expect(ends.map(({ code }) => code)).toEqual([0, 0]);
   expect((await store.describe())?.state).toBe("won");
@@ -192,7 +194,7 @@ test.runIf(CAN_UNSHARE)("robots with the same host name and PID take different s
     run,
     "--host-name",
     "clone",
-    "--dir",
+    "--runs-dir",
     tempDirectory(),
     "--redis",
     redisUrl,
@@ -215,21 +217,21 @@ test("quarantines the message and restarts the robot when a message violates an 
   expect(evidence.stdout).toMatch(/a word must never change/);
 });
 
-test("--wait-ms waits for the run to be created", async () => {
+test("--wait waits for the run to be created", async () => {
   const run = freshRun();
-  const robot = startRobot(run, "--wait-ms", "60000");
+  const robot = startRobot(run, "--wait", "1m");
   await eventually(() => robot.stderr().includes(`run ${run} not found`));
   const { store } = await makeRun({ run, robots: 1 });
   expect((await robot.finished).code).toBe(0);
   expect((await store.describe())?.state).toBe("won");
 });
 
-test.runIf(IS_LONG)("--wait-ms waits for Redis to start", async () => {
+test.runIf(IS_LONG)("--wait waits for Redis to start", async () => {
   const run = freshRun();
   const { port, stop } = await startRedis();
   await stop();
   const url = `redis://127.0.0.1:${port}`;
-  const robot = startRobot(run, "--wait-ms", "60000", "--redis", url);
+  const robot = startRobot(run, "--wait", "1m", "--redis", url);
   await eventually(() => robot.stderr().includes("cannot reach Redis"));
   await startRedis({ port });
   await makeRun({ run, robots: 1, url });
@@ -237,7 +239,7 @@ test.runIf(IS_LONG)("--wait-ms waits for Redis to start", async () => {
 });
 
 test("exits cleanly on SIGTERM while waiting for a run", async () => {
-  const robot = startRobot(freshRun(), "--wait-ms", "3600000");
+  const robot = startRobot(freshRun(), "--wait", "1h");
   await eventually(() => robot.stderr().includes("robot-waiting"));
   robot.process.kill("SIGTERM");
   expect((await robot.finished).code).toBe(0);

@@ -87,7 +87,7 @@ test("prints the results directory when a finished run's Redis server is unreach
   // Nothing listens on port 1.
   const record = { run: "gone", redis: "redis://127.0.0.1:1", result: {} };
   await writeFile(join(dir, "gone/run.json"), JSON.stringify(record));
-  const { code, stderr } = await hearsay(["status", "gone", "--dir", dir]);
+  const { code, stderr } = await hearsay(["status", "gone", "--runs-dir", dir]);
   expect(stderr).toBe(
     `hearsay: run gone has ended and its Redis server is no longer reachable; the results are in ${dir}/gone\n`,
   );

@@ -38,7 +38,7 @@ describe("usage errors exit with code 2", () => {
     [["robot", "demo", "--robot", "a b"], /A robot name must be/],
     [["robot", "demo", "--host-name", "a/b"], /--host-name.*'a\/b'.*A host name must be/],
     [["host", "demo", "--host-name", ""], /A host name must be/],
-    [["robot", "demo", "--wait-ms", "soon"], /Expected an integer/],
+    [["robot", "demo", "--wait", "soon"], /Expected a duration/],
     [["robot", "demo", "--log-level", "loud"], /Allowed choices are/],
     [["inspect", "demo", "--stream", "shares"], /Allowed choices are/],
     [["inspect", "demo", "--count", "-1"], /Expected an integer from 0/],

@@ -7,7 +7,7 @@ import { expect, test } from "vitest";
 import { eventually } from "../../support/eventually.ts";
 import { startHearsay, tempDirectory } from "../../support/hearsay.ts";
 
-test.each(["serve --port 0 --store DIR", "watch --port 0 DIR", "scores --addr 127.0.0.1:0"])(
+test.each(["serve --port 0 --store DIR", "watch --port 0 DIR", "scores --bind 127.0.0.1:0"])(
   "hearsay %s accepts only the names in HEARSAY_ALLOWED_HOSTS",
   async (line) => {
     const args = line.split(" ").map((word) => (word === "DIR" ? tempDirectory() : word));

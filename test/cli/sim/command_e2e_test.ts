@@ -193,13 +193,13 @@ describe("hearsay sim failures", () => {
 });
 
 describe("hearsay sim settings", () => {
-  test("derives the fault duration from --fault-ms, the plan or the gossip interval", async () => {
+  test("derives the fault duration from --fault-duration, the plan or the gossip interval", async () => {
     const loss = planFile({ rules: [{ kind: "loss", rate: 0.1 }] });
     expect(await faultEndMs("--faults", loss)).toBe(1000);
-    expect(await faultEndMs("--faults", loss, "--gossip-ms", "50")).toBe(500);
+    expect(await faultEndMs("--faults", loss, "--gossip-interval", "50ms")).toBe(500);
     const rare = planFile({ rules: [{ kind: "crash", everyMs: 5000, downMs: 10 }] });
     expect(await faultEndMs("--faults", rare)).toBe(5000);
-    expect(await faultEndMs("--loss", "0.1", "--fault-ms", "70")).toBe(70);
+    expect(await faultEndMs("--loss", "0.1", "--fault-duration", "70ms")).toBe(70);
     const plan = {
       rules: [
         { kind: "loss", rate: 1, untilMs: 2500 },

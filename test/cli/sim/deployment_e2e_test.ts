@@ -18,19 +18,28 @@ test.runIf(IS_LONG).each(["mesh", "scores", "chat"])(
   "%s has the same trace across processes, worker counts and recording",
   async (system) => {
     const out = `${enterTempDirectory()}/failure.json`;
-    const args = ["--system", system, "--swarm", "--robots", "3", "--fault-ms", "8000", "--json"];
+    const args = [
+      "--system",
+      system,
+      "--swarm",
+      "--robots",
+      "3",
+      "--fault-duration",
+      "8s",
+      "--json",
+    ];
     const sweep = [...args, "--no-shrink", "--out", out, "--seeds"];
     const all = traceHashOf(await sim([...sweep, "1..3", "--jobs", "1"]));
     expect(traceHashOf(await hearsay(["sim", ...sweep, "1..3", "--jobs", "2"]))).toBe(all);
-    const second = traceHashOf(await sim([...sweep, "2"]));
+    const second = traceHashOf(await sim([...sweep, "2..2"]));
     expect(traceHashOf(await sim([...args, "--seed", "2", "--trace"]))).toBe(second);
-    expect(traceHashOf(await sim([...sweep, "3"]))).not.toBe(second);
+    expect(traceHashOf(await sim([...sweep, "3..3"]))).not.toBe(second);
   },
 );
 
 test("the mesh has the same trace in a sweep of another process and in a recording", async () => {
-  const args = ["--system", "mesh", "--swarm", "--robots", "2", "--fault-ms", "2000", "--json"];
-  const swept = await hearsay(["sim", ...args, "--seeds", "2"], { cwd: enterTempDirectory() });
+  const args = ["--system", "mesh", "--swarm", "--robots", "2", "--fault-duration", "2s", "--json"];
+  const swept = await hearsay(["sim", ...args, "--seeds", "2..2"], { cwd: enterTempDirectory() });
   expect(traceHashOf(await sim([...args, "--seed", "2", "--trace"]))).toBe(traceHashOf(swept));
 });
 
@@ -62,7 +71,7 @@ const HOST_RULES: Rule[] = [
 test.each(cases(["chat"], ["mesh", "scores"]))(
   "%s runs crash, pause and clock rules",
   async (system) => {
-    const args = ["--system", system, "--robots", "3", "--fault-ms", "4000", "--trace"];
+    const args = ["--system", system, "--robots", "3", "--fault-duration", "4s", "--trace"];
     const { code, stdout } = await sim([...args, "--faults", planFile({ rules: HOST_RULES })]);
     for (const effect of [
       "loses its directory",
@@ -79,7 +88,7 @@ test.each(cases(["chat"], ["mesh", "scores"]))(
 test("keeps a crash rule that causes a failure, and replays it", async () => {
   enterTempDirectory();
   const faults = planFile({ rules: [{ kind: "crash", everyMs: 500, downMs: 10 }] });
-  const args = ["--system", "mesh", "--robots", "1", "--fault-ms", "3000", "--faults", faults];
+  const args = ["--system", "mesh", "--robots", "1", "--fault-duration", "3s", "--faults", faults];
   // With this seed, no step of the deployment restarts the node.
   const found = await sim([...args, "--seed", "4", "--out", "failure.json"], VOLATILE_COUNTER);
   expect(found.stdout).toContain("1 node, 2 steps, 1 rule: durable");
@@ -92,7 +101,7 @@ test("stops at --duration and totals the counters of the finished seeds", async 
   enterTempDirectory();
   const args = ["--system", "mesh", "--robots", "40", "--seeds", "1..1000000000", "--jobs", "1"];
   const { stdout, stderr } = await sim(
-    [...args, "--duration", "1", "--no-shrink", "--json"],
+    [...args, "--duration", "1s", "--no-shrink", "--json"],
     VOLATILE_COUNTER,
   );
   const report = JSON.parse(stdout) as { readonly seedsDone: number };
@@ -104,9 +113,9 @@ test("stops at --duration and totals the counters of the finished seeds", async 
 });
 
 test.each<[string[], Rule[], string]>([
-  [["--gossip-ms", "50"], [], "cannot use --gossip-ms with --system mesh"],
+  [["--gossip-interval", "50ms"], [], "cannot use --gossip-interval with --system mesh"],
   [["--robots", "201"], [], "the limit is 200"],
-  [["--duration", "5"], [], "cannot use --duration without --seeds"],
+  [["--duration", "5s"], [], "cannot use --duration without --seeds"],
   [["--trace", "--no-shrink"], [], "cannot use --no-shrink with --trace"],
   [[], [{ kind: "tick-loss", rate: 1 }], "only partition, crash, pause and clock rules"],
   [[], [{ kind: "loss", rate: 1, carrying: "update" }], 'without "carrying"'],

@@ -6,8 +6,8 @@ import { cases } from "../../support/runs.ts";
 import { sim, writeTempFile } from "./fixture.ts";
 
 describe.each([
-  ["--system scores --robots 2 --fault-ms 1", "no client operation ran"],
-  ["--no-heal --loss 1 --fault-ms 500", "1 run did not converge"],
+  ["--system scores --robots 2 --fault-duration 1ms", "no client operation ran"],
+  ["--no-heal --loss 1 --fault-duration 500ms", "1 run did not converge"],
   ["--robots 1 --loss 0.5", "a requested fault never fired: drop 50% of messages"],
 ])("%s", (flags, reason) => {
   const args = [...flags.split(" "), "--seed", "1"];
@@ -28,7 +28,7 @@ describe.each([
 });
 
 test("--no-heal exits with code 0 if the run converges", async () => {
-  expect(await sim(["--no-heal", "--loss", "0.1", "--fault-ms", "10000"])).toMatchObject({
+  expect(await sim(["--no-heal", "--loss", "0.1", "--fault-duration", "10s"])).toMatchObject({
     code: 0,
   });
 });
@@ -46,7 +46,7 @@ describe("flags such as --loss", () => {
       [
         ["--corrupt", "0.7"],
         ["--saturate", "0.7"],
-        ["--delay-ms", "500"],
+        ["--delay", "500ms"],
       ],
     ),
   )("%s %s slows convergence down", async (...flags) => {
@@ -55,8 +55,8 @@ describe("flags such as --loss", () => {
     expect(faulty.faultsEndMs).toBeNull();
   });
 
-  test("end at --fault-ms, and the summary says so", async () => {
-    const { stdout } = await sim(["--loss", "0.7", "--fault-ms", "1500"]);
+  test("end at --fault-duration, and the summary says so", async () => {
+    const { stdout } = await sim(["--loss", "0.7", "--fault-duration", "1.5s"]);
     expect(stdout).toContain("faults end at 1,500 ms");
   });
 });

@@ -73,7 +73,14 @@ test("rejects an invariant with a misspelled hook", async () => {
 });
 
 test("fails a run that is too short for an operation", async () => {
-  const result = await sim(["--system", writeSystem(""), "--robots", "2", "--fault-ms", "1"]);
+  const result = await sim([
+    "--system",
+    writeSystem(""),
+    "--robots",
+    "2",
+    "--fault-duration",
+    "1ms",
+  ]);
   expect(result).toMatchObject({ code: 1, stdout: expect.stringContaining("no_operations") });
 });
 

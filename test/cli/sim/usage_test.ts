@@ -8,10 +8,10 @@ describe("hearsay sim usage errors", () => {
     [["--copies", "11"], /--copies must not exceed --robots, got 11 copies and 10 robots$/],
     [["--trace", "--seeds", "1..3"], /cannot use --trace with --seeds/],
     [["--report", "a.html", "--seeds", "1..3"], /cannot use --report with --seeds/],
-    [["--fault-ms", "10"], /cannot use --fault-ms without faults/],
+    [["--fault-duration", "10ms"], /cannot use --fault-duration without faults/],
     [["--no-heal"], /cannot use --no-heal without faults/],
     [["--duplicate-count", "3"], /without --duplicate/],
-    [["--gossip-ms", "60000", "--loss", "0.1"], /virtual time: the limit is 4,294 s/],
+    [["--gossip-interval", "1m", "--loss", "0.1"], /virtual time: the limit is 4,294 s/],
     [["--replay", "a", "--robots", "3"], /cannot use --robots with --replay/],
     [["--replay", "a", "--no-shrink"], /cannot use --no-shrink with --replay/],
     [["--replay", "/nowhere"], /cannot read the replay file \/nowhere: no such file$/],
@@ -41,10 +41,10 @@ describe("hearsay sim usage errors", () => {
     [{ rules: [{ kind: "deaf", robots: ["x"] }] }, /unknown robot x, /],
     [
       { rules: [{ kind: "loss", rate: 1, afterMs: 300 }] },
-      /rules\[0\] starts at 300 ms, but fault injection ends at 300 ms; increase --fault-ms$/,
+      /rules\[0\] starts at 300 ms, but fault injection ends at 300 ms; increase --fault-duration$/,
     ],
   ] as const)("rejects the fault plan %j", async ([plan, problem]) => {
-    const { code, stderr } = await sim(["--faults", planFile(plan), "--fault-ms", "300"]);
+    const { code, stderr } = await sim(["--faults", planFile(plan), "--fault-duration", "300ms"]);
     expect(code).toBe(2);
     expect(stderr.trimEnd()).toMatch(problem);
   });

@@ -53,9 +53,9 @@ describe("a violation that only strict mode rejects", () => {
   });
 
   it("appears in the first line and the JSON of a sweep", async () => {
-    const text = await runTest(...args, "--runs", "2");
+    const text = await runTest(...args, "--seeds", "2");
     expect(text.stdout).toMatch(/^2 of 2 seeds passed, 2 of them with warnings: strict mode finds/);
-    const json = await runTest(...args, "--runs", "2", "--json");
+    const json = await runTest(...args, "--seeds", "2", "--json");
     expect(JSON.parse(json.stdout).warnings).toHaveLength(2);
   });
 });
@@ -154,10 +154,10 @@ describe("hearsay test --module", () => {
     }
   });
 
-  it("--runs repeats the test with different seeds", async () => {
+  it("--seeds repeats the test with different seeds", async () => {
     const { code, stdout, cwd } = await runTest(
       ...LOSSY_BROADCAST,
-      ..."--loss 0.01 --seed 1 --runs 8 --json --no-store".split(" "),
+      ..."--loss 0.01 --seed 1 --seeds 8 --json --no-store".split(" "),
     );
     const result = JSON.parse(stdout) as { done: number; passed: number; failed: unknown[] };
     expect(result.done).toBe(8);

@@ -179,13 +179,19 @@ describe("built-in programs", () => {
     const node = startNodeFile("g-counter", "--help");
     expect(await node.closed).toBe(0);
     expect(node.stdout()).toMatch(/^Usage: hearsay node g-counter \[options\]\n\nchallenge 4: /);
-    expect(node.stdout()).toMatch(/^ {2}--push-ms .*: an integer from 0 to 60000 \[20\]$/m);
+    expect(node.stdout()).toMatch(
+      /^ {2}--push-delay .*: a duration from 0 to 1m \(default: 20ms\)$/m,
+    );
     expect(node.stderr()).toBe("");
   });
 
   it.each([
     ["echo", ["--foo"], "unknown argument --foo: the program has no options"],
-    ["g-counter", ["--period-ms", "-1"], "--period-ms must be .* from 1 to 60000, got -1"],
+    [
+      "g-counter",
+      ["--gossip-interval", "-1"],
+      "--gossip-interval must be .* from 1ms to 1m, got -1",
+    ],
   ])("rejects invalid options for %s without waiting for stdin", async (name, args, reason) => {
     const node = startNodeFile(name, ...args);
     expect(await node.closed).toBe(2);

@@ -1,5 +1,5 @@
 /**
- * Tests the seeded random kills of `--kill-every-ms`.
+ * Tests the seeded random kills of `--kill-every`.
  *
  * @module
  */

@@ -58,7 +58,16 @@ describe.skipIf(noPseudoTerminal())("hearsay run on a terminal", () => {
   test("redraws cleanly, logs to a file and prints the result last", async () => {
     const run = freshRun();
     const dir = tempDirectory();
-    const args = ["--robots", "5", "--quiet-ms", "500", "--kill-every-ms", "1500", "--seed", "s"];
+    const args = [
+      "--robots",
+      "5",
+      "--quiet-period",
+      "500ms",
+      "--kill-every",
+      "1.5s",
+      "--seed",
+      "s",
+    ];
     const terminal = start([...onSharedRedis(run, dir), ...args, "--log-level", "debug"]);
     expect(await terminal.ended, printed(terminal).slice(-1000)).toBe(0);
     const { frames, screen } = replay(terminal);
@@ -93,7 +102,7 @@ describe.skipIf(noPseudoTerminal())("hearsay run on a terminal", () => {
   test("restores the cursor on Ctrl-C", async () => {
     const dir = tempDirectory();
     const run = freshRun();
-    const terminal = start([...onSharedRedis(run, dir), "--robots", "2", "--quiet-ms", "60000"]);
+    const terminal = start([...onSharedRedis(run, dir), "--robots", "2", "--quiet-period", "1m"]);
     await eventually(() => printed(terminal).includes("2 of 2 robots know every word"));
     expect(replay(terminal).screen.cursorVisible).toBe(false);
     terminal.type("\u0003");
@@ -108,7 +117,7 @@ describe.skipIf(noPseudoTerminal())("hearsay run on a terminal", () => {
   test("--no-live disables the live view, and --log-level then logs to stderr", async () => {
     const run = freshRun();
     const dir = tempDirectory();
-    const args = ["--robots", "2", "--quiet-ms", "100", "--no-live", "--log-level", "info"];
+    const args = ["--robots", "2", "--quiet-period", "100ms", "--no-live", "--log-level", "info"];
     const terminal = start([...onSharedRedis(run, dir), ...args]);
     expect(await terminal.ended).toBe(0);
     expect(printed(terminal)).not.toContain("\u001b[?25l");

@@ -1,31 +1,31 @@
 /** Tests option parsing, error messages and help for node programs. */
 import { describe, expect, it } from "vitest";
-import { oneOf, parseOptions, integerOption } from "../../../lab/node/options.ts";
+import { durationOption, oneOf, parseOptions, integerOption } from "../../../lab/node/options.ts";
 import { HelpRequested, OptionsError } from "../../../lab/node/options_error.ts";
 
-const OPTIONS = { "epoch-ms": integerOption(400, 0, 1000), ack: oneOf(["local", "all"]) };
+const OPTIONS = { epoch: durationOption(400, 0, 1000), ack: oneOf(["local", "all"]) };
 
 describe("parseOptions", () => {
   it("returns defaults when no arguments are given", () => {
-    expect(parseOptions([], OPTIONS)).toEqual({ "epoch-ms": 400, ack: "local" });
+    expect(parseOptions([], OPTIONS)).toEqual({ epoch: 400, ack: "local" });
   });
 
   it("accepts both '--name value' and '--name=value'", () => {
-    const read = parseOptions(["--epoch-ms", "0", "--ack=all"], OPTIONS);
-    expect(read).toEqual({ "epoch-ms": 0, ack: "all" });
+    const read = parseOptions(["--epoch", "0", "--ack=all"], OPTIONS);
+    expect(read).toEqual({ epoch: 0, ack: "all" });
   });
 
   it("ignores a leading -- separator", () => {
-    expect(parseOptions(["--", "--epoch-ms=7"], OPTIONS)["epoch-ms"]).toBe(7);
+    expect(parseOptions(["--", "--epoch=7ms"], OPTIONS).epoch).toBe(7);
   });
 
   it.each([
-    ["--epoch-ms=1001", "--epoch-ms must be an integer from 0 to 1000, got 1001"],
-    ["--epoch-ms=1.5", "an integer"],
-    ["--epoch-ms=", "an integer"],
-    ["--epoch-ms=1e2", "an integer"],
+    ["--epoch=1001ms", "--epoch must be a duration from 0 to 1s, got 1001ms"],
+    ["--epoch=1.5ms", "a duration"],
+    ["--epoch=", "a duration"],
+    ["--epoch=100", "--epoch needs a unit, such as 100ms or 100s"],
     ["--ack=later", "local or all, got later"],
-    ["--epoch", "unknown argument --epoch: expected --epoch-ms or --ack"],
+    ["--epoch", "unknown argument --epoch: expected --epoch or --ack"],
     ["--toString", "--toString"],
     ["-x", "unknown argument -x"],
     ["--ack", "local or all, got no value"],
@@ -39,7 +39,7 @@ describe("parseOptions", () => {
   });
 
   it("rejects a negative number", () => {
-    expect(() => parseOptions(["--epoch-ms", "-1"], OPTIONS)).toThrow("from 0 to 1000, got -1");
+    expect(() => parseOptions(["--epoch", "-1"], OPTIONS)).toThrow("from 0 to 1s, got -1");
   });
 
   it("rejects any argument when no options are defined", () => {
@@ -51,14 +51,14 @@ describe("parseOptions", () => {
     "throws HelpRequested with the help text for %s %s %s",
     (...args) => {
       const table = {
-        "epoch-ms": integerOption(400, 0, 1000, "epoch interval"),
+        epoch: durationOption(400, 0, 1000, "epoch interval"),
         ack: oneOf(["local", "all"]),
-        "own-ms": integerOption(-1, 0, 9),
+        own: integerOption(-1, 0, 9),
       };
       const text = `
-  --epoch-ms <value>  epoch interval: an integer from 0 to 1000 [400]
-  --ack <value>       local or all [local]
-  --own-ms <value>    an integer from 0 to 9
+  --epoch <duration>  epoch interval: a duration from 0 to 1s (default: 400ms)
+  --ack <name>        local or all (default: local)
+  --own <n>           an integer from 0 to 9
   -h, --help          show this help`;
       expect(() => parseOptions(args, table)).toThrow(new HelpRequested(text.slice(1)));
     },

@@ -17,7 +17,7 @@ const PAGE = readFileSync(join(import.meta.dirname, "../../../docs/workbench/glo
 /**
  * Configurations that are fast enough to measure in a test. `npm run choices` measures all of them.
  */
-const FAST_CONFIGS = ["hub, 440 ms, --slack-ms 25", "hub, 1700 ms, --slack-ms 20"];
+const FAST_CONFIGS = ["hub, 440 ms, --slack 25ms", "hub, 1700 ms, --slack 20ms"];
 
 it.runIf(IS_LONG).each(FAST_CONFIGS)(
   "the documented results for %s match a new measurement",

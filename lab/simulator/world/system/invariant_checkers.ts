@@ -51,7 +51,11 @@ export class InvariantCheckers<Operation, Node> implements LifecycleListener<Ope
       Object.assign(activity, {
         ended: (_nodes: readonly number[], atMs: number): void => {
           if (this.#hasOperated) return;
-          activity.report(atMs, -1, "no client operation ran; increase --fault-ms (faultsMs)");
+          activity.report(
+            atMs,
+            -1,
+            "no client operation ran; increase --fault-duration (faultsMs)",
+          );
         },
       }),
     ];

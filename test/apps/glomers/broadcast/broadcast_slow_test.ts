@@ -34,7 +34,7 @@ const SCENARIOS: readonly (readonly [label: string, plan: Plan])[] = [
       ...BAD_LINKS,
       ...withFaults("partition", "one-way", "pause", "kill"),
       topology: "line",
-      args: ["--batch-ms=100"],
+      args: ["--batch-interval=100ms"],
     },
   ],
 ];

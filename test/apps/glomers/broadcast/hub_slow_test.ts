@@ -18,7 +18,7 @@ import { withoutDisk } from "../disks.ts";
 import { IS_LONG, runs } from "../../../support/runs.ts";
 
 /** The cluster is small so that many seeds can be run and faults often hit the hub. */
-const SMALL: Plan = { nodes: names(9), rate: 40, timeLimitMs: 5000, args: ["--epoch-ms=200"] };
+const SMALL: Plan = { nodes: names(9), rate: 40, timeLimitMs: 5000, args: ["--epoch=200ms"] };
 
 const SCENARIOS: readonly (readonly [label: string, plan: Plan])[] = [
   ["partitions", withFaults("partition")],
@@ -34,7 +34,7 @@ const SCENARIOS: readonly (readonly [label: string, plan: Plan])[] = [
       ...BAD_LINKS,
       ...withFaults("partition", "one-way", "pause", "kill"),
       latency: { meanMs: 50, distribution: "exponential" },
-      args: ["--epoch-ms=0"],
+      args: ["--epoch=0"],
     },
   ],
 ];
@@ -116,13 +116,9 @@ describe("hub broadcast", () => {
   });
 
   it.each([
-    ["3d", ["--epoch-ms=409", "--answer-ms=10"], "servers.msgs-per-op<=0.95,p50<400,max<600"],
-    [
-      "3d without a response delay",
-      ["--epoch-ms=399"],
-      "servers.msgs-per-op<=0.98,p50<400,max<600",
-    ],
-    ["3e", ["--epoch-ms=1600"], "servers.msgs-per-op<=0.32,p50<1000,max<2000"],
+    ["3d", ["--epoch=409ms", "--answer-delay=10ms"], "servers.msgs-per-op<=0.95,p50<400,max<600"],
+    ["3d without a response delay", ["--epoch=399ms"], "servers.msgs-per-op<=0.98,p50<400,max<600"],
+    ["3e", ["--epoch=1.6s"], "servers.msgs-per-op<=0.32,p50<1000,max<2000"],
   ])(
     "meets the performance targets of challenge %s and then stops sending",
     async (_, args, expected) => {
@@ -138,14 +134,14 @@ describe("hub broadcast", () => {
 
   it("meets the challenge 3e targets despite late batches during warm-up", async () => {
     const expectations = parseExpectations("servers.msgs-per-op<=0.32,p50<1000,max<2000");
-    const args = ["--epoch-ms=1700", "--slack-ms=20"];
+    const args = ["--epoch=1.7s", "--slack=20ms"];
     const plan = { args, expectations, delivery: "maelstrom" as const };
     const { outcome } = await runTrial(simulateSlowStart, plan);
     expect(outcome.problems).toEqual([]);
   });
 
   it("relays the first two late batches promptly but holds the third until the next epoch", async () => {
-    const node = startInitializedNode(program, { args: ["--epoch-ms=2000"] });
+    const node = startInitializedNode(program, { args: ["--epoch=2s"] });
     const waits: number[] = [];
     for (let epoch = 1; epoch <= 3; epoch++) {
       await node.advance(2000 * epoch + 10 - node.nowMs);
@@ -158,9 +154,9 @@ describe("hub broadcast", () => {
   });
 
   it.each([0, 40])(
-    "with --slack-ms=%i, sends a batch that many milliseconds before the deadline",
+    "with --slack=%i, sends a batch that many milliseconds before the deadline",
     async (slackMs) => {
-      const args = [`--slack-ms=${slackMs}`, "--epoch-ms=400"];
+      const args = [`--slack=${slackMs}ms`, "--epoch=400ms"];
       const node = createNonHubNode(args);
       node.receive({ type: "broadcast", msg_id: 1, message: 1 });
       await node.advance(0);
@@ -179,8 +175,8 @@ describe("hub broadcast", () => {
   );
 
   it.runIf(IS_LONG).each([
-    ["3d", ["--epoch-ms=409", "--answer-ms=10"], 6],
-    ["3e", ["--epoch-ms=1600"], 3],
+    ["3d", ["--epoch=409ms", "--answer-delay=10ms"], 6],
+    ["3e", ["--epoch=1.6s"], 3],
   ])("converges within ten seconds under heavy message loss: %s", async (_, args, messagesMax) => {
     const expectations = parseExpectations(`servers.msgs-per-op<=${messagesMax}`);
     for (let seed = 7000; seed < 7006; seed++) {
@@ -221,9 +217,9 @@ describe("hub broadcast", () => {
     expect(node.errors).toEqual([]);
   });
 
-  it.each(["--slack-ms=101", "--slack-ms=-1", "--slack-ms=0.5"])("rejects %s", (option) => {
+  it.each(["--slack=101ms", "--slack=-1ms", "--slack=0.5ms"])("rejects %s", (option) => {
     const node = startInitializedNode(program, { args: [option] });
-    expect(String(node.errors)).toMatch("--slack-ms must be an integer from 0 to 100");
+    expect(String(node.errors)).toMatch("--slack must be a duration from 0 to 100ms");
   });
 
   it("handles a high request rate in one-node and two-node clusters", async () => {

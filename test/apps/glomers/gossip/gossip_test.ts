@@ -257,7 +257,7 @@ describe("gossip traffic", () => {
         nodes: nodes(count),
         rate: 0,
         timeLimitMs: 10_000,
-        args: ["--period-ms", "500"],
+        args: ["--gossip-interval", "500ms"],
       });
       const seconds = outcome.record.endedNs / 1e9;
       const expected = 2 * count * seconds + count;
@@ -274,7 +274,7 @@ describe("gossip traffic", () => {
         rate: 20,
         seed,
         faults: badLinks(0.1),
-        args: ["--fanout", "3", "--push-ms", "20"],
+        args: ["--fanout", "3", "--push-delay", "20ms"],
       });
       expect(outcome.problems).toEqual([]);
     }
@@ -285,12 +285,20 @@ describe("gossip options", () => {
   it("applies defaults and parses command-line flags", () => {
     expect(gossipOptions([])).toMatchObject({ periodMs: 500, pushMs: 20, strategy: "auto" });
     expect(gossipOptions([], { pushMs: 50 }).pushMs).toBe(50);
-    const args = ["--period-ms", "9", "--push-ms=0", "--fanout", "2", "--strategy", "riblt"];
+    const args = [
+      "--gossip-interval",
+      "9ms",
+      "--push-delay=0",
+      "--fanout",
+      "2",
+      "--strategy",
+      "riblt",
+    ];
     const read = { periodMs: 9, pushMs: 0, fanout: 2, strategy: "riblt" };
     expect(gossipOptions(args, { pushMs: 50 })).toEqual(read);
   });
 
-  it.each([["--strategy", "best"], ["--fanout", "0"], ["--push-ms", "-1"], ["--loud"]])(
+  it.each([["--strategy", "best"], ["--fanout", "0"], ["--push-delay", "-1"], ["--loud"]])(
     "rejects the invalid arguments %s %s",
     (...args) => {
       expect(() => gossipOptions(args)).toThrow(Error);

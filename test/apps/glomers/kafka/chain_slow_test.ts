@@ -153,7 +153,7 @@ async function messagesPerOperation(periodMs: string): Promise<number> {
     nodes: nodes(2),
     rate: 1000,
     concurrency: 4,
-    args: ["--period-ms", periodMs],
+    args: ["--batch-interval", `${periodMs}ms`],
   });
   expect(outcome.valid).toBe(true);
   return outcome.net.servers.msgCount / outcome.stats.count;

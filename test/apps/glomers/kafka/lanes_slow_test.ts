@@ -90,7 +90,7 @@ describe("kafka-lanes workload", () => {
               rate: 300,
               timeLimitMs: 5000,
               latency: { meanMs: 10, distribution: "constant" },
-              args: ["--ack", ack, "--period-ms", "0"],
+              args: ["--ack", ack, "--batch-interval", "0"],
               faults: badLinks(loss),
               seed,
             });
@@ -281,7 +281,7 @@ describe("kafka-lanes node", () => {
     expect(driven.bodies()).toMatchObject([{ type: "error", code: 22 }]);
     for (const args of [
       ["--ack", "some"],
-      ["--period-ms", "-1"],
+      ["--batch-interval", "-1"],
       ["--list", "0"],
       ["--x", "1"],
     ])

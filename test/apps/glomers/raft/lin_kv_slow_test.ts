@@ -171,7 +171,7 @@ describe("lin-kv on Raft", () => {
   });
 
   it("completes operations without waiting for a heartbeat", async () => {
-    const args = ["--heartbeat-ms", "1000", "--election-ms", "2000"];
+    const args = ["--heartbeat-interval", "1s", "--election-timeout", "2s"];
     const tested = await runTrial(linKvRaft, { args, timeLimitMs: 10_000 });
     const startedNs = new Map<ProcessId, number>();
     const latenciesMs: number[] = [];
