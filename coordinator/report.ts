@@ -63,6 +63,7 @@ export class RunReport {
     const { messageCount, isGrouped } = recording;
     const samplingNote = `The diagrams omit some of the ${pluralize(messages.sent, "message")} because busy robots report only a sample.`;
     return reportPage({
+      kind: "runReport",
       title: `${result.run}: ${pluralize(config.robots, "robot")}, seed ${result.seed}`,
       isGood: problems.length === 0,
       verdict: winner === null ? "No winner" : `${winner} won`,

@@ -90,11 +90,12 @@ function snapshotOf(node: ChatNode): ChatSnapshot {
 
 async function page(): Promise<string> {
   return renderDocument({
-    title: "hearsay: chat",
+    kind: "chat",
+    title: "Chat",
     style: readFileSync(new URL("page.css", import.meta.url), "utf8"),
     script: await loadPageScript(new URL("client.ts", import.meta.url)),
     main: html`<main>
-      <h1 id="title">hearsay chat</h1>
+      <h1 id="title">Chat</h1>
       <p class="hint">
         <span id="status" role="status">Connecting…</span>
         <span id="summary" role="status"></span>
@@ -108,7 +109,6 @@ async function page(): Promise<string> {
       </div>
       <button id="latest" type="button" hidden>Paused: jump to latest</button>
     </main>`,
-    data: [],
-    allowed: "connect-src 'self'",
+    allowed: { "connect-src": "'self'" },
   });
 }

@@ -11,7 +11,8 @@ import { MESSAGES, playerElements } from "../../ui/web/player_markup.ts";
 
 export async function meshPage(title: string): Promise<string> {
   return renderDocument({
-    title: `hearsay: ${title}`,
+    kind: "mesh",
+    title,
     style: readFileSync(new URL("mesh_page.css", import.meta.url), "utf8"),
     script: await loadPageScript(new URL("../../ui/web/client/mesh.ts", import.meta.url)),
     main: html`<main>
@@ -33,7 +34,6 @@ export async function meshPage(title: string): Promise<string> {
         ${playerElements({}, "node")} ${MESSAGES}
       </div>
     </main>`,
-    data: [],
-    allowed: "connect-src 'self'",
+    allowed: { "connect-src": "'self'" },
   });
 }

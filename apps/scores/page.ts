@@ -20,11 +20,11 @@ const FORMS: Readonly<Record<ScoreRule, { readonly title: string; readonly score
 export async function scoresPage(id: string, rule: ScoreRule): Promise<string> {
   const form = FORMS[rule];
   return renderDocument({
+    kind: "scores",
     title: `Scores on ${id}`,
     style: readFileSync(new URL("page.css", import.meta.url), "utf8"),
     script: await loadPageScript(new URL("client/main.ts", import.meta.url)),
-    allowed: "connect-src 'self'",
-    data: [],
+    allowed: { "connect-src": "'self'" },
     main: html`<main>
       <section aria-labelledby="title">
         <header>

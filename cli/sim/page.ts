@@ -62,6 +62,7 @@ function reportOf(
         ? `${agreed}, with no invariant violations`
         : `Inconclusive: ${reason}`;
   return {
+    kind: "simulationReport",
     title: `seed ${scenario.seed}, ${describeSize(scenario)}`,
     isGood: violations.length === 0 && reason === undefined,
     verdict,

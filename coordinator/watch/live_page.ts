@@ -23,7 +23,7 @@ export interface LivePageOptions extends Omit<LiveServerOptions, "page" | "metri
 }
 
 const STYLE = `
-header { grid-column: 1 / -1; }
+main > header { grid-column: 1 / -1; }
 #title { font-size: 1rem; }
 #status { overflow-wrap: anywhere; }
 aside code { white-space: nowrap; }
@@ -125,19 +125,19 @@ async function livePage({
     ${hasSessionControls && !canWin && NO_WINNER_HINT} ${STATUS}
   </aside>`;
   return renderDocument({
-    title: "hearsay: live",
+    kind: "run",
+    title: "Live run",
     style: STYLE,
     script: await loadPageScript(new URL("../../ui/web/client/live.ts", import.meta.url)),
     main: html`<main class="${hasControls ? "beside" : ""}">
       <header>
-        <h1 id="title">hearsay</h1>
+        <h1 id="title">Live run</h1>
         ${!hasControls && STATUS}
         <div id="pause" hidden>${hasControls ? START : PAUSED}</div>
         ${SECRET}
       </header>
       ${playerElements(shows)} ${hasControls && controls} ${REDIS} ${MESSAGES}
     </main>`,
-    data: [],
-    allowed: "connect-src 'self'",
+    allowed: { "connect-src": "'self'" },
   });
 }

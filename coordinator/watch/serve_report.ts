@@ -7,6 +7,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { type ListenOptions, type PageServer, servePages } from "../../ui/web/http_server.ts";
+import { NOT_FOUND_PAGE } from "../../ui/web/page.ts";
 
 /** Starts the server. @throws UserError if the report is missing or the port is unavailable. */
 export async function serveReport(directory: string, options: ListenOptions): Promise<PageServer> {
@@ -16,6 +17,6 @@ export async function serveReport(directory: string, options: ListenOptions): Pr
   });
   return servePages(async ({ url }, response) => {
     response.writeHead(url === "/" ? 200 : 404, { "Content-Type": "text/html; charset=utf-8" });
-    response.end(url === "/" ? page : "");
+    response.end(url === "/" ? page : NOT_FOUND_PAGE);
   }, options);
 }

@@ -40,11 +40,6 @@ export function markup(text: string): Html {
   return new Html(text);
 }
 
-/** Wraps CSS in a `<style>` element verbatim, so that its Content Security Policy hash matches. */
-export function styleElement(style: string): Html {
-  return markup(`<style>${style}</style>`);
-}
-
 /** Control characters (except newline and tab) and bidirectional formatting characters. */
 const HIDDEN = /(?![\n\t])[\p{Cc}\u200e\u200f\u202a-\u202e\u2066-\u2069]/gu;
 

@@ -14,6 +14,8 @@ import { isLoopback } from "../../lib/platform/host_check.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { sha256 } from "../../lib/storage/write_atomically.ts";
 import { type ListenOptions, type PageServer, servePages } from "./http_server.ts";
+import { html } from "./html.ts";
+import { NOT_FOUND_PAGE, renderErrorPage } from "./page.ts";
 import type { LiveFeed } from "./live_feed.ts";
 import { METRICS_CONTENT_TYPE } from "../../lib/platform/prometheus.ts";
 
@@ -36,6 +38,8 @@ export interface LiveServerOptions extends ListenOptions {
 
 const COMMAND_BYTES_MAX = 10_000;
 
+const INVALID_TOKEN = "Missing or invalid access token";
+
 /** Starts the live server. @throws UserError if the address cannot be bound. */
 export async function serveLive(options: LiveServerOptions): Promise<PageServer> {
   const { port, host } = options;
@@ -54,8 +58,11 @@ function createApp(
   const app = new Hono<{ Bindings: HttpBindings }>();
   app.use(async (c, next) => {
     if (token === undefined || constantTimeEqual(c.req.query("token") ?? "", token)) return next();
-    return c.text("Missing or invalid access token.\n", 403);
+    return c.req.path === "/"
+      ? c.html(renderErrorPage(INVALID_TOKEN, html`Open the URL that hearsay printed.`), 403)
+      : c.text(`${INVALID_TOKEN}.\n`, 403);
   });
+  app.notFound((c) => c.html(NOT_FOUND_PAGE, 404));
   app.use(methodNotAllowed({ app }));
   app.get("/", (c) => c.html(page));
   app.get("/events", (c) => {

@@ -8,10 +8,11 @@ import { stringifyJson } from "../../lib/json.ts";
 import type { RunBlock, RunMetadata } from "./client/run.ts";
 import { html, type Html } from "./html.ts";
 import { loadPageScript } from "./page_script.ts";
-import { dataElement, renderDocument } from "./page.ts";
+import { dataElement, type PageKind, renderDocument } from "./page.ts";
 import { MESSAGES, playerElements, STATUS } from "./player_markup.ts";
 
 export interface ReportContent {
+  readonly kind: PageKind;
   readonly title: string;
   readonly isGood: boolean;
   /** One-sentence summary of the result. */
@@ -26,19 +27,19 @@ export interface ReportContent {
 }
 
 export async function reportPage(report: ReportContent): Promise<string> {
-  const { title, isGood, verdict, remarks, figures, command, metadata, blocks } = report;
+  const { kind, title, isGood, verdict, remarks, figures, command, metadata, blocks } = report;
   const data = [dataElement('id="metadata"', pack(metadata))];
   for (const block of blocks) data.push(...runElements(block));
   return renderDocument({
+    kind,
     title: `${title}: ${verdict}`,
-    style: "",
     script: await loadPageScript(new URL("client/report.ts", import.meta.url)),
     data,
     main: html`<main>
       <p class="hint">${title}</p>
       <h1 class="${isGood ? "" : "failed"}">${verdict}</h1>
       ${remarks.map((remark) => html`<p>${remark}</p>`)} ${figuresList(figures)}
-      <pre>${command}</pre>
+      <pre tabindex="0">${command}</pre>
       ${STATUS} ${playerElements(metadata)} ${MESSAGES}
     </main>`,
   });

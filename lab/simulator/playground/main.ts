@@ -49,10 +49,15 @@ class Playground {
     this.#on("step-skip", () => this.#goTo(0));
     this.#on("step-reset", () => this.#goTo(this.#settings.lesson));
     const open = (): void => {
-      if (location.hash === "") return this.#goTo(1);
+      if (location.hash === "" || location.hash === "#docs") return this.#goTo(1);
       this.#open(parseFragment(location.hash.slice(1)));
     };
     window.addEventListener("hashchange", open);
+    // The fragment holds the settings, so following the link to the footer would discard them.
+    document.querySelector('a[href="#docs"]')?.addEventListener("click", (event) => {
+      event.preventDefault();
+      find("#docs").focus();
+    });
     open();
   }
 

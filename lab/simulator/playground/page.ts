@@ -17,7 +17,8 @@ import { STRATEGY_LABELS, LIMITS } from "./settings.ts";
  */
 export function playgroundPage(script: string, simulator: string): string {
   return renderDocument({
-    title: "hearsay: how gossip spreads",
+    kind: "playground",
+    title: "How gossip spreads",
     style: readFileSync(new URL("page.css", import.meta.url), "utf8"),
     script,
     main: html`<main class="beside">
@@ -29,7 +30,7 @@ export function playgroundPage(script: string, simulator: string): string {
       <div class="advanced">${MESSAGES}</div>
     </main>`,
     data: [dataElement('id="simulator"', simulator)],
-    allowed: "worker-src blob:",
+    allowed: { "worker-src": "blob:" },
   });
 }
 

@@ -44,10 +44,9 @@ export function formatFile({ file, verdict, history, lines }: CheckedFile): stri
  */
 export function renderReport(title: string, command: string, sections: readonly Html[]): string {
   return renderDocument({
+    kind: "checkReport",
     title,
     style: REPORT_STYLE,
-    script: "",
-    data: [],
     main: html`<main>
       <h1>${title}</h1>
       ${sections}

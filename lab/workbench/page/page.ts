@@ -92,7 +92,8 @@ export async function renderPage({
   // The script expects its elements, so empty diagrams are hidden rather than left out.
   const isSilent = outcome.net.all.sendCount === 0 || operations.length === 0;
   return renderDocument({
-    title: `${plan.workload}: ${formatVerdict(outcome.valid)}${outcome.warning === undefined ? "" : " with a warning"}`,
+    kind: "testReport",
+    title: `${plan.workload}: ${formatVerdict(outcome.valid, outcome.warning !== undefined)}`,
     style: REPORT_STYLE,
     script: await loadPageScript(new URL("client/main.ts", import.meta.url)),
     data,

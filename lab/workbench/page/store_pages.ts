@@ -3,11 +3,12 @@
  *
  * @module
  */
+import { formatThousands, pluralize } from "../../../lib/format.ts";
 import { REPORT_STYLE } from "./anomaly_list.ts";
 import { WORKLOADS } from "../plan.ts";
 import type { RunSummary } from "../store.ts";
-import { type Html, html, markup, styleElement } from "../../../ui/web/html.ts";
-import { STYLE as SHARED_STYLE } from "../../../ui/web/page.ts";
+import { type Html, html, markup } from "../../../ui/web/html.ts";
+import { renderDocument, STYLE as SHARED_STYLE } from "../../../ui/web/page.ts";
 
 /**
  * Maximum number of runs to list, so that the page renders quickly. Other runs can be found with
@@ -46,20 +47,25 @@ export function runsPage(runs: readonly RunSummary[], { workload, verdict }: Fil
       (workload === undefined || run.workload === workload) &&
       (verdict === undefined || verdictName(run) === verdict),
   );
-  const headers = ["verdict", "workload", "started", "seed", "nodes", "rate", "duration"];
+  if (runs.length === 0)
+    return page("Runs", html`<p>No runs yet. <code>hearsay test</code> adds one.</p>`);
+  const headers = ["verdict", "workload", "started (UTC)", "seed", "nodes", "rate", "duration"];
   const rows = matching.slice(0, ROWS_MAX).map(rowOf);
   const omitted = matching.length - rows.length;
   return page(
     "Runs",
-    html`<form class="filters" method="get" action="/">
+    html`<ul class="totals">
+        ${totalsOf(runs, workload)}
+      </ul>
+      <form class="filters" method="get" action="/">
         ${select("workload", WORKLOADS, workload)}${select("verdict", VERDICTS, verdict)}<button>
           Filter
         </button>
       </form>
-      <div class="wide">
-        <table>
+      <div class="wide" tabindex="0" role="group" aria-label="Runs">
+        <table id="runs">
           <caption>
-            ${matching.length} of ${runs.length} runs, newest first
+            ${formatThousands(matching.length)} of ${pluralize(runs.length, "run")}, newest first
           </caption>
           <thead>
             <tr>
@@ -71,7 +77,7 @@ export function runsPage(runs: readonly RunSummary[], { workload, verdict }: Fil
           </tbody>
         </table>
       </div>
-      ${omitted > 0 && html`<p>${omitted} more not shown. Use the filters to narrow the list.</p>`}`,
+      ${omitted > 0 && html`<p>${formatThousands(omitted)} more not shown. Use the filters to narrow the list.</p>`}`,
   );
 }
 
@@ -91,22 +97,36 @@ export function errorPage(message: string): string {
   return page(message, html`<p><a href="/">All runs</a></p>`);
 }
 
+/** The class of each verdict's badge, which gives it both a color and a symbol. */
 const CLASSES = {
   valid: "pass",
-  "valid with warnings": "open",
-  invalid: "failed",
-  unknown: "open",
-  unfinished: "open",
+  "valid with warnings": "caveat",
+  invalid: "violation",
+  unknown: "undecided",
+  unfinished: "pending",
 } as const;
+
+/** Renders the number of runs with each verdict, as links that filter the list. */
+function totalsOf(runs: readonly RunSummary[], workload: string | undefined): Html[] {
+  const counted = runs.filter((run) => workload === undefined || run.workload === workload);
+  const groups = Map.groupBy(counted, verdictName);
+  return VERDICTS.filter((verdict) => groups.has(verdict)).map((verdict) => {
+    const query = new URLSearchParams({ workload: workload ?? "", verdict }).toString();
+    const text = `${formatThousands(groups.get(verdict)!.length)} ${verdict}`;
+    return html`<li><a class="badge ${CLASSES[verdict]}" href="/?${query}">${text}</a></li>`;
+  });
+}
 
 function rowOf(run: RunSummary): Html {
   const { name, workload, plan, msgsPerOp } = run;
   const verdict = verdictName(run);
+  // An unfinished run has no report yet, and may lack any of the other files.
+  const isFinished = verdict !== "unfinished";
   const link = (file: string, text: string): Html =>
     html`<a href="${hrefOf([workload, name, file])}">${text}</a> `;
   const cells = [
     workload,
-    name.slice(0, name.indexOf("-")),
+    name.replace(/^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d).*/s, "$1-$2-$3 $4:$5:$6"),
     plan.seed,
     Array.isArray(plan.nodes) ? plan.nodes.length : "",
     plan.rate,
@@ -114,10 +134,17 @@ function rowOf(run: RunSummary): Html {
     msgsPerOp?.toFixed(2),
   ].map((cell) => html`<td>${cell}</td>`);
   return html`<tr>
-    <td class="${CLASSES[verdict]}">${link("results.html", verdict)}${run.warning}</td>
+    <td>
+      <a
+        class="badge ${CLASSES[verdict]}"
+        href="${hrefOf([workload, name, isFinished ? "results.html" : ""])}"
+        >${verdict}</a
+      >
+      ${run.warning !== undefined && html`<small>${run.warning}</small>`}
+    </td>
     ${cells}
     <td>
-      ${link("results.json", "results")}${link("history.jsonl", "history")}${link("messages.jsonl", "messages")}${link("plan.json", "plan")}${link("node-logs/", "logs")}${link("", "all")}
+      ${isFinished && [link("results.json", "results"), link("history.jsonl", "history"), link("messages.jsonl", "messages"), link("plan.json", "plan"), link("node-logs/", "logs")]}${link("", "all")}
     </td>
   </tr> `;
 }
@@ -142,20 +169,14 @@ function hrefOf(path: readonly string[]): string {
 }
 
 function page(title: string, body: Html): string {
-  return html`<!doctype html>
-    <html lang="en">
-      <head>
-        <meta charset="utf-8" />
-        <meta name="viewport" content="width=device-width, initial-scale=1" />
-        <meta name="color-scheme" content="light dark" />
-        <title>${title}: hearsay</title>
-        ${styleElement(STYLE)}
-      </head>
-      <body>
-        <main>
-          <h1>${title}</h1>
-          ${body}
-        </main>
-      </body>
-    </html> `.text;
+  return renderDocument({
+    kind: "results",
+    title,
+    style: REPORT_STYLE,
+    allowed: { "form-action": "'self'" },
+    main: html`<main class="store">
+      <h1>${title}</h1>
+      ${body}
+    </main>`,
+  });
 }

@@ -27,7 +27,7 @@ const CONTENT_TYPES: Readonly<Record<string, string>> = {
 const TEXT = "text/plain; charset=utf-8";
 const HTML = "text/html; charset=utf-8";
 
-const BASE_POLICY = "default-src 'none'; base-uri 'none'; frame-ancestors 'none'";
+const BASE_POLICY = "default-src 'none'; img-src data:; base-uri 'none'; frame-ancestors 'none'";
 /**
  * Content Security Policy for index pages. It allows their style sheet and filter form, but no
  * scripts.

@@ -64,7 +64,7 @@ describe("run index", () => {
     const { url } = await serveFixture();
     const { text } = await rawRequest(url, "/");
     const row = /<tbody>([^]*)<\/tbody>/.exec(text)![1]!.replaceAll(/<[^>]*>|\s+/g, " ");
-    expect(row).toMatch(/valid +echo +19700101T000000\.000Z +7 +2 +5 .*1\.25/);
+    expect(row).toMatch(/valid +echo +1970-01-01 00:00:00 +7 +2 +5 .*1\.25/);
     const links = [...text.matchAll(/href="([^"]+)"/g)].map(([, href]) => href!);
     expect(links).toContain(`${RUN}/results.html`);
     expect((await rawRequest(url, `${RUN}/results.html`)).text).toBe("<!doctype html><p>page");
@@ -75,7 +75,7 @@ describe("run index", () => {
   test("filters runs by workload and verdict", async () => {
     const { url } = await serveFixture();
     const count = async (query: string): Promise<string> =>
-      /(\d+ of \d+) runs/.exec((await rawRequest(url, `/?${query}`)).text)![1]!;
+      /(\d+ of \d+) run/.exec((await rawRequest(url, `/?${query}`)).text)![1]!;
     expect(await count("workload=echo&verdict=valid")).toBe("1 of 1");
     expect(await count("workload=kafka")).toBe("0 of 1");
     expect(await count("verdict=invalid")).toBe("0 of 1");
