@@ -147,7 +147,7 @@ describe("failure details", () => {
       duplicate: 0.2,
     };
     expect(rerunCommand(flags, { id: "4" }, "9")).toBe(
-      "npx hearsay glomers --only 4 --seed 9 --virtual --strict --nemesis kill,pause --nemesis-interval 2 --loss 0.1 --duplicate 0.2",
+      "npx hearsay glomers --only 4 --seed 9 --virtual --strict --nemesis kill,pause --nemesis-interval 2s --loss 0.1 --duplicate 0.2",
     );
     expect(rerunCommand({ ...FLAGS, delivery: "exact" }, { id: "3d" }, "9")).toBe(
       "npx hearsay glomers --only 3d --seed 9 --delivery exact",

@@ -25,7 +25,7 @@ describe("parseOptions", () => {
     ["--epoch=", "a duration"],
     ["--epoch=100", "--epoch needs a unit, such as 100ms or 100s"],
     ["--ack=later", "local or all, got later"],
-    ["--epoch", "unknown argument --epoch: expected --epoch or --ack"],
+    ["--epoc", "unknown argument --epoc: expected --epoch or --ack"],
     ["--toString", "--toString"],
     ["-x", "unknown argument -x"],
     ["--ack", "local or all, got no value"],
