@@ -8,31 +8,106 @@ import { rejectionReason } from "../robots/redis/errors.ts";
 import { UserError } from "../lib/platform/user_error.ts";
 import { VERSION } from "../lib/platform/version.ts";
 import { printable } from "../ui/terminal/printable.ts";
+import { printNotice } from "../ui/terminal/wrap.ts";
+import { helpCommand, helpLayout } from "./help.ts";
 
-/**
- * Lazy command loaders. Normally only the invoked command is loaded, but `--help` loads them all.
- */
-const COMMANDS: Readonly<Record<string, () => Promise<Command>>> = {
-  run: async () => (await import("./run/run.ts")).runCommand(),
-  sim: async () => (await import("./sim/command.ts")).simCommand(),
-  test: async () => (await import("./workbench/command.ts")).testCommand(),
-  check: async () => (await import("./check/command.ts")).checkCommand(),
-  mesh: async () => (await import("./mesh/command.ts")).meshCommand(),
-  scores: async () => (await import("./scores/command.ts")).scoresCommand(),
-  chat: async () => (await import("./chat/command.ts")).chatCommand(),
-  watch: async () => (await import("./run/watch.ts")).watchCommand(),
-  serve: async () => (await import("./shared/serve.ts")).serveCommand(),
-  glomers: async () => (await import("./glomers/command.ts")).glomersCommand(),
-  node: async () => (await import("./workbench/node.ts")).nodeCommand(),
-  host: async () => (await import("./run/host.ts")).hostCommand(),
-  robot: async () => (await import("./run/host.ts")).robotCommand(),
-  status: async () => (await import("./run/status.ts")).statusCommand(),
-  inspect: async () => (await import("./run/inspect.ts")).inspectCommand(),
-  faults: async () => (await import("./run/faults.ts")).faultsCommand(),
-  kill: async () => (await import("./run/kill.ts")).killCommand(),
-  stop: async () => (await import("./run/stop.ts")).stopCommand(),
-  clean: async () => (await import("./run/clean.ts")).cleanCommand(),
+const COMMON_GROUP = "For all of these:";
+
+/** A command's line in `hearsay --help`, and a function that loads its module. */
+type CommandEntry = readonly [summary: string, load: () => Promise<Command>];
+
+/** The commands, grouped by product. Only the invoked command is loaded, except for help. */
+const PRODUCTS: Readonly<Record<string, Readonly<Record<string, CommandEntry>>>> = {
+  "Run the robots:": {
+    run: [
+      "Split a secret among robots that gossip over Redis",
+      async () => (await import("./run/run.ts")).runCommand(),
+    ],
+    status: [
+      "Show the state, robots and faults of a run",
+      async () => (await import("./run/status.ts")).statusCommand(),
+    ],
+    faults: [
+      "Show or change the faults of a run",
+      async () => (await import("./run/faults.ts")).faultsCommand(),
+    ],
+    kill: [
+      "Kill a robot, which its host then restarts",
+      async () => (await import("./run/kill.ts")).killCommand(),
+    ],
+    inspect: [
+      "Print the Redis streams of a run",
+      async () => (await import("./run/inspect.ts")).inspectCommand(),
+    ],
+    host: [
+      "Run some of a run's robots on this machine",
+      async () => (await import("./run/host.ts")).hostCommand(),
+    ],
+    robot: ["Add one robot to a run", async () => (await import("./run/host.ts")).robotCommand()],
+    stop: ["Stop a run on all machines", async () => (await import("./run/stop.ts")).stopCommand()],
+    clean: [
+      "Delete the keys of a run from Redis",
+      async () => (await import("./run/clean.ts")).cleanCommand(),
+    ],
+  },
+  "Learn gossip:": {
+    sim: [
+      "Simulate a cluster in virtual time, with faults",
+      async () => (await import("./sim/command.ts")).simCommand(),
+    ],
+  },
+  "Test a distributed system:": {
+    test: [
+      "Test nodes that speak the Maelstrom protocol",
+      async () => (await import("./workbench/command.ts")).testCommand(),
+    ],
+    check: [
+      "Check recorded histories for consistency errors",
+      async () => (await import("./check/command.ts")).checkCommand(),
+    ],
+    glomers: [
+      "Run the Gossip Glomers challenges",
+      async () => (await import("./glomers/command.ts")).glomersCommand(),
+    ],
+    node: [
+      "Run a node program on stdin and stdout",
+      async () => (await import("./workbench/node.ts")).nodeCommand(),
+    ],
+    serve: [
+      "Maelstrom's name for 'hearsay watch store'",
+      async () => (await import("./run/watch.ts")).serveCommand(),
+    ],
+  },
+  "Share state:": {
+    mesh: [
+      "Run or query a node of a replicated key-value store",
+      async () => (await import("./mesh/command.ts")).meshCommand(),
+    ],
+    scores: [
+      "Run a node of a replicated leaderboard",
+      async () => (await import("./scores/command.ts")).scoresCommand(),
+    ],
+    chat: [
+      "Join a peer-to-peer chat",
+      async () => (await import("./chat/command.ts")).chatCommand(),
+    ],
+  },
+  [COMMON_GROUP]: {
+    watch: [
+      "Show a run, a mesh or test results in the browser",
+      async () => (await import("./run/watch.ts")).watchCommand(),
+    ],
+  },
 };
+
+const GETTING_STARTED = `
+Start here:
+  hearsay run               # watch ten robots reconstruct a secret
+  hearsay run --control     # inject the faults yourself, in the browser
+  hearsay glomers --only 1  # test a node, as Maelstrom would
+  hearsay help COMMAND      # see a command's options and examples
+
+To learn how gossip spreads, open the playground, docs/playground.html.`;
 
 /** Commands whose exit code 1 means that the system under test is wrong. */
 const VERDICT_COMMANDS = ["sim", "test", "check", "glomers"];
@@ -47,26 +122,8 @@ export async function main(args: string[]): Promise<void> {
   for (const [name, value] of Object.entries(process.env)) {
     if (name.startsWith("HEARSAY_") && value === "") delete process.env[name];
   }
-  const program = new Command("hearsay")
-    .description("Run, simulate and test gossip and anti-entropy protocols.")
-    .version(VERSION)
-    .enablePositionalOptions()
-    .helpCommand(false);
   const [commandName = ""] = args;
-  const loaders = Object.hasOwn(COMMANDS, commandName)
-    ? [COMMANDS[commandName]!]
-    : Object.values(COMMANDS);
-  for (const load of loaders) program.addCommand(await load());
-  const commands = [
-    program,
-    ...program.commands,
-    ...program.commands.flatMap((each) => each.commands),
-  ];
-  for (const command of commands) {
-    command
-      .exitOverride()
-      .configureOutput({ outputError: (text, write) => write(joinErrorLines(text)) });
-  }
+  const program = await createProgram(commandName);
   try {
     await program.parseAsync(args, { from: "user" });
   } catch (error) {
@@ -74,10 +131,48 @@ export async function main(args: string[]): Promise<void> {
   }
 }
 
+/**
+ * Builds the `hearsay` program.
+ *
+ * @param only The command to load. If there is no such command, all of them are loaded.
+ */
+export async function createProgram(only = ""): Promise<Command> {
+  const program = new Command("hearsay")
+    .description("Run, simulate and test gossip and anti-entropy protocols.")
+    .usage("<command> [options]")
+    .version(VERSION, "-V, --version", "show the version")
+    .enablePositionalOptions()
+    .addHelpText("after", GETTING_STARTED);
+  const isKnown = Object.values(PRODUCTS).some((commands) => Object.hasOwn(commands, only));
+  for (const [heading, commands] of Object.entries(PRODUCTS)) {
+    for (const [name, [summary, load]] of Object.entries(commands)) {
+      if (!isKnown || name === only)
+        program.addCommand((await load()).summary(summary).helpGroup(heading));
+    }
+  }
+  program.addCommand(
+    helpCommand(program)
+      .summary("Show the options and examples of a command")
+      .helpGroup(COMMON_GROUP),
+  );
+  configure(program);
+  return program;
+}
+
+function configure(command: Command): void {
+  command
+    .helpCommand(false)
+    .helpOption("-h, --help", "show this help")
+    .configureHelp(helpLayout(command))
+    .configureOutput({ outputError: (text) => printNotice(printable(joinErrorLines(text))) })
+    .exitOverride();
+  for (const subcommand of command.commands) configure(subcommand);
+}
+
 function reportError(error: unknown, commandName: string): number {
   if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : 2;
   if (error instanceof UserError) {
-    process.stderr.write(`hearsay: ${printable(error.message)}\n`);
+    printNotice(printable(error.message));
     return error.exitCode;
   }
   const text = error instanceof Error ? error.message : String(error);
@@ -86,15 +181,15 @@ function reportError(error: unknown, commandName: string): number {
     refusal === undefined
       ? `unexpected error: ${text}`
       : `cannot use this Redis server: ${refusal}`;
-  process.stderr.write(`hearsay: ${printable(message)}\n`);
+  printNotice(printable(message));
   if (process.env["HEARSAY_DEBUG"]) console.error(error);
   return VERDICT_COMMANDS.includes(commandName) ? 3 : 1;
 }
 
 /** Joins Commander's multi-line error message and hint into one line. */
 function joinErrorLines(text: string): string {
-  return `${text
-    .replace(/^error: /, "hearsay: ")
+  return text
+    .replace(/^error: /, "")
     .trim()
-    .replaceAll(/\s*\n+\s*/g, " ")}\n`;
+    .replaceAll(/\s*\n+\s*/g, " ");
 }

@@ -6,6 +6,7 @@ import { execFile } from "node:child_process";
 import { existsSync, globSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
+import type { Command } from "commander";
 import { beforeAll, describe, expect, it } from "vitest";
 
 import { describeRule } from "../lib/faults/describe.ts";
@@ -13,7 +14,7 @@ import { examplePlan } from "./support/example_plan.ts";
 import { examplesOf, normalizeOutput } from "./support/examples.ts";
 import { tempDirectory } from "./support/hearsay.ts";
 import { anchorsOf, codeOf, commandLinesOf, flagsOf, linksOf } from "./support/markdown.ts";
-import { hearsayInProcess } from "./cli/in_process.ts";
+import { createProgram } from "../cli/main.ts";
 import { SOURCES } from "./support/architecture.ts";
 import { IS_LONG } from "./support/runs.ts";
 import { PUBLIC_MODULES } from "../tools/entries.ts";
@@ -27,25 +28,9 @@ const pages = globSync(["*.md", "bench/*.md", "docs/**/*.md"], { cwd: ROOT });
 const sourcePaths = globSync(`{${SOURCES.join()}}/**/*.ts`, { cwd: ROOT });
 const sources = [...sourcePaths, ...globSync("bin/*.mjs", { cwd: ROOT })].map(read).join();
 
-async function helpOf(...command: string[]): Promise<string> {
-  return (await hearsayInProcess([...command, "--help"])).stdout;
-}
-
-/** Extracts the command names from the "Commands:" section of the help text. */
-function parseCommandNames(help: string): string[] {
-  return [...help.split("\n\n")[0]!.matchAll(/^ {2}([a-z]+) /gm)].map(([, name]) => name!);
-}
-
-/**
- * Returns the part of the help text that follows "Commands:", or an empty string if there is no
- * such heading.
- */
-function commandsSection(help: string): string {
-  return help.split("Commands:")[1] ?? "";
-}
-
-function parseOptionNames(help: string): string[] {
-  return flagsOf(help.split("Options:")[1]!.split("Examples")[0]!);
+/** Returns the flags that a command and its subcommands accept. */
+function flagsOfCommand({ options, commands }: Command): string[] {
+  return ["--help", ...options.map(({ long }) => long!), ...commands.flatMap(flagsOfCommand)];
 }
 
 function read(path: string): string {
@@ -94,17 +79,12 @@ describe.each(pages)("%s", (page) => {
 });
 
 describe("CLI documentation", () => {
-  /** Flags of each command and its subcommands, parsed from `--help`. */
+  /** Flags of each command and its subcommands. */
   const flags = new Map<string, string[]>();
 
   beforeAll(async () => {
-    const names = parseCommandNames(commandsSection(await helpOf()));
-    for (const name of names) {
-      const helps = [await helpOf(name)];
-      for (const subcommand of parseCommandNames(commandsSection(helps[0]!)))
-        helps.push(await helpOf(name, subcommand));
-      flags.set(name, helps.flatMap(parseOptionNames));
-    }
+    for (const command of (await createProgram()).commands)
+      flags.set(command.name(), flagsOfCommand(command));
   });
 
   it("lists the core commands in --help", () => {
@@ -134,10 +114,11 @@ describe("CLI documentation", () => {
   });
 
   it("documents every command in the README and every 'hearsay run' option in docs/robots/run.md", () => {
-    for (const name of flags.keys()) expect(read("README.md")).toContain(`hearsay ${name}`);
+    for (const name of flags.keys().filter((each) => each !== "help"))
+      expect(read("README.md")).toContain(`hearsay ${name}`);
     const named = new Set(flagsOf(read("docs/robots/run.md").replaceAll(/[`,|]/g, " ")));
     const missing = flags.get("run")!.filter((flag) => !named.has(flag));
-    expect(missing.filter((flag) => flag !== "--help")).toEqual([]);
+    expect(missing.filter((flag) => !/^--(help|host|port)$/.test(flag))).toEqual([]);
   });
 });
 

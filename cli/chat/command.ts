@@ -35,14 +35,15 @@ export function chatCommand(): Command {
     .addHelpText(
       "after",
       `
-Examples (run each in its own terminal):
-  hearsay chat --as alice
-  hearsay chat --as bob
+Examples:
+  hearsay chat --as alice  # in one terminal
+  hearsay chat --as bob    # in another
   hearsay chat bots 20 --rate 5
   hearsay chat watch
 
-Peers on one machine discover each other. Across machines, pass a bind address and a seed peer:
-  hearsay chat --as carol --bind 10.0.0.3:7400 --peer 10.0.0.2:7400 --key-file key
+Peers on one machine discover each other. Across machines, pass addresses:
+  hearsay chat --as carol --bind 10.0.0.3:7400 --peers 10.0.0.2:7400 \\
+    --key-file cluster.key
 
 Type /help in the chat to list commands. Page Up and Page Down scroll.`,
     )
@@ -51,15 +52,20 @@ Type /help in the chat to list commands. Page Up and Page Down scroll.`,
     .addCommand(
       withChatOptions(new Command("say"), "guest")
         .description("Send one message and exit once a peer acknowledges it.")
-        .argument("<text...>")
+        .summary("Send one message and exit")
+        .argument("<text...>", "the message")
+        .addHelpText("after", "\nExamples:\n  hearsay chat say --as ci the build passed")
         .action(sendOnce),
     )
     .addCommand(
       withChatOptions(new Command("bots"), "bot")
         .description("Run bots that generate chat traffic.")
+        .summary("Run bots that generate traffic")
+        .addHelpText("after", "\nExamples:\n  hearsay chat bots 20 --rate 5")
         .argument("<count>", "number of bots to run", integerInRange(1, BOTS_MAX))
         .addOption(
           new Option("--rate <n>", "total number of messages that the bots send per second")
+            .helpGroup("Common options:")
             .argParser(numberInRange(0.01, 1000))
             .default(1),
         )

@@ -46,6 +46,11 @@ export function chatLogCommand(): Command {
       ),
     )
     .addOption(new Option("--json", "print one JSON object per line"))
+    .summary("Print the saved messages")
+    .addHelpText(
+      "after",
+      "\nExamples:\n  hearsay chat log alice-data\n  hearsay chat log alice-data --search lunch --json",
+    )
     .action(printLog);
 }
 

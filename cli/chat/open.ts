@@ -16,7 +16,12 @@ import { ChatNode, type ChatNodeOptions } from "../../apps/chat/chat_node.ts";
 import { overRedis } from "../../apps/chat/redis_transport.ts";
 import { type OpenTransport, overUdp } from "../../apps/chat/transports.ts";
 import { WordList } from "../../apps/chat/word_list.ts";
-import { type FaultFlags, faultOptions, plannedFaults } from "../shared/fault_flags.ts";
+import {
+  type FaultFlags,
+  faultOptions,
+  faultPlanOption,
+  plannedFaults,
+} from "../shared/fault_flags.ts";
 import { listenProblem } from "../shared/listen_problem.ts";
 import {
   advertiseOption,
@@ -59,6 +64,7 @@ export interface ChatFlags extends FaultFlags, TransportFlags {
 
 /** Adds the transport's options. Only a node that others use as a seed needs a chosen address. */
 export function withTransportOptions(command: Command, { isReachable = true } = {}): Command {
+  command.optionsGroup("Network:");
   if (isReachable) command.addOption(bindOption()).addOption(advertiseOption());
   return command
     .addOption(peersOption("peers on this machine"))
@@ -73,16 +79,12 @@ export function withTransportOptions(command: Command, { isReachable = true } = 
 }
 
 export function withChatOptions(command: Command, name: string): Command {
-  withTransportOptions(
-    command.addOption(
-      new Option("--as <name>", "name shown to the other participants").default(name),
-    ),
-  )
-    .addOption(dataDirOption("directory in which to store your identity and message history"))
-    .addOption(
-      new Option("--blocklist <file>", "file containing the word list used to moderate messages"),
-    )
-    .addOption(new Option("--faults <file>", "JSON file describing the faults to inject"));
+  command
+    .optionsGroup("Common options:")
+    .option("--as <name>", "name shown to the other participants", name)
+    .addOption(dataDirOption("directory in which to persist your identity and the messages"))
+    .option("--blocklist <file>", "words and phrases to block, instead of the built-in list");
+  withTransportOptions(command).optionsGroup("Faults:").addOption(faultPlanOption());
   for (const option of faultOptions()) command.addOption(option);
   return command;
 }

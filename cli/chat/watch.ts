@@ -22,6 +22,11 @@ interface Flags extends Omit<TransportFlags, "bind" | "advertise">, PageFlags {}
 export function chatWatchCommand(): Command {
   return withTransportOptions(withPageOptions(new Command("watch")), { isReachable: false })
     .description("Serve a live web page showing which participants have received each message.")
+    .summary("Show in the browser who has received each message")
+    .addHelpText(
+      "after",
+      "\nExamples:\n  hearsay chat watch\n  hearsay chat watch --peers 10.0.0.2:7400 --key-file cluster.key",
+    )
     .action(watch);
 }
 

@@ -20,27 +20,6 @@ export function checkCommand(): Command {
       "-m, --model <name>",
       `data type that the clients operated on: ${Object.keys(HISTORY_MODELS).join(", ")}, a workload of hearsay test, or a file that exports your own model`,
     )
-    .option(
-      "--initial-value <json>",
-      "value of a register before the first write (default: null)",
-      parseInitialValue,
-    )
-    .option(
-      "-c, --consistency-models <names>",
-      "comma-separated consistency models for list-append and rw-register (default: strict-serializable)",
-      appendNames,
-    )
-    .option(
-      "--total-amount <amount>",
-      "sum of all balances of a bank (default: the sum of the first read)",
-      integerInRange(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER),
-    )
-    .option("--allow-negative-balances", "allow a bank to overdraw an account")
-    .option(
-      "--group-size <keys>",
-      "number of keys that each read of long-fork must have (default: any)",
-      integerInRange(1, Number.MAX_SAFE_INTEGER),
-    )
     .option("--compat", "give the original checker's verdict, which accepts some violations")
     .addOption(new Option("--strict", "the default").hideHelp())
     .option(
@@ -58,6 +37,28 @@ export function checkCommand(): Command {
     )
     .addOption(jsonOption())
     .option("--report <file>", "write an HTML page with the explanations and timelines")
+    .optionsGroup("Options of particular models:")
+    .option(
+      "--initial-value <json>",
+      "value of a register before the first write (default: null)",
+      parseInitialValue,
+    )
+    .option(
+      "-c, --consistency-models <names>",
+      "comma-separated consistency models for list-append and rw-register (default: strict-serializable)",
+      appendNames,
+    )
+    .option(
+      "--total-amount <n>",
+      "sum of all balances of a bank (default: the sum of the first read)",
+      integerInRange(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER),
+    )
+    .option("--allow-negative-balances", "allow a bank to overdraw an account")
+    .option(
+      "--group-size <n>",
+      "number of keys that each read of long-fork must have (default: any)",
+      integerInRange(1, Number.MAX_SAFE_INTEGER),
+    )
     .addHelpText(
       "after",
       `
@@ -68,7 +69,7 @@ Examples:
   cat jepsen.log | hearsay check - --model ./my_model.ts --timeout 1m
 
 Formats: EDN, JSON, JSONL, history.txt and jepsen.log, optionally with gzip.
-Exit codes: 0 all valid, 1 any invalid, 2 unusable input, 3 inconclusive.`,
+Exit codes: 0 all valid; 1 any invalid; 2 unusable input; 3 inconclusive.`,
     )
     .action(async (files: string[], flags: CheckFlags, { parent }: Command) => {
       const { checkFiles } = await import("./run.ts");

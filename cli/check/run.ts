@@ -45,7 +45,7 @@ export interface CheckFlags {
   readonly compat?: boolean;
   readonly strict?: boolean;
   readonly ignoreFields?: readonly string[];
-  /** Time limit per file, in seconds. */
+  /** Time limit per file. */
   readonly timeoutMs?: number;
   readonly json?: boolean;
   readonly report?: string;

@@ -38,11 +38,7 @@ type FaultPlanUpdater = Parameters<typeof changeFaults>[1];
 
 export function faultsCommand(): Command {
   const command = commandOnRun("faults", "Show or change the faults that are injected into a run.")
-    .addArgument(
-      new Argument("[action]", "operation to perform on the run's faults")
-        .choices([...ACTIONS])
-        .default("show"),
-    )
+    .addArgument(new Argument("[action]", "operation").choices([...ACTIONS]).default("show"))
     .addArgument(
       new Argument(
         "[args...]",
@@ -63,19 +59,20 @@ export function faultsCommand(): Command {
       "after",
       `
 Examples:
-  hearsay faults demo                                show the current faults
-  hearsay faults demo set --loss 0.3 --delay 50ms   replace the current faults
-  hearsay faults demo set plan.json                  load a fault plan from a file
-  hearsay faults demo set --corrupt 0.01 --add       add a fault to the current ones
-  hearsay faults demo partition r1,r2 r3,r4          isolate two groups from each other and the rest
-  hearsay faults demo partition r1 r2,r3 --one-way   block messages from r1 to r2 and r3
-  hearsay faults demo partition r1-r500              isolate a range of robots
-  hearsay faults demo heal                           remove partitions, keep other faults
-  hearsay faults demo clear                          remove all faults
+  hearsay faults demo                               # show the current faults
+  hearsay faults demo set --loss 0.3 --delay 50ms   # replace them
+  hearsay faults demo set --corrupt 0.01 --add      # add to them
+  hearsay faults demo set plan.json                 # load a fault plan
+  hearsay faults demo partition r1,r2 r3,r4         # isolate two groups
+  hearsay faults demo partition r1 r2,r3 --one-way  # block r1 to r2 and r3
+  hearsay faults demo partition r1-r500             # isolate a range of robots
+  hearsay faults demo heal                          # remove only the partitions
+  hearsay faults demo clear                         # remove all faults
 
 Changes reach every robot within a second.`,
     )
     .action(perform);
+  command.optionsGroup("Faults for 'set':");
   for (const option of faultOptions()) command.addOption(option);
   return command;
 }

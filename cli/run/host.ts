@@ -21,12 +21,7 @@ import { RunStore } from "../../robots/redis/run_store.ts";
 import { booleanFromEnv, hostNameOption, logLevelOption } from "../shared/shared_options.ts";
 import { onSignals } from "../shared/signals.ts";
 import { durationOption, integerInRange, robotId } from "../shared/values.ts";
-import {
-  checkGroupSize,
-  checkMachine,
-  ROBOTS_MAX,
-  robotsPerProcessOption,
-} from "./group_options.ts";
+import { checkMachine, ROBOTS_MAX } from "./group_options.ts";
 import { COORDINATOR } from "./name_lease.ts";
 import { commandOnRun, type OpenRun, type RunFlags, unknownRun, withStore } from "./open_run.ts";
 import { RETRY_DELAY_MS, RetryUntil } from "./retry_until.ts";
@@ -39,8 +34,8 @@ import {
 
 const PROCESSES_DEFAULT = 10;
 
-const EXIT_CODES =
-  "Exit codes: 0 (the run ended or the command was stopped), 1 (failure), 2 (unusable arguments).";
+const EXIT_CODES = `Exit codes: 0 the run ended or the command was stopped; 1 failure; 2 unusable
+arguments.`;
 
 interface Flags extends RunFlags {
   readonly hosted?: number;
@@ -49,7 +44,6 @@ interface Flags extends RunFlags {
   readonly deferTo?: string;
   readonly stopRedis?: boolean;
   readonly robot?: RobotId;
-  readonly robotsPerProcess?: number;
   readonly hostName: string;
   readonly waitMs: number;
   readonly again?: boolean;
@@ -60,15 +54,16 @@ export function hostCommand(): Command {
   const command = commandOnRun(
     "host",
     "Add this machine to a run as a host for robots. If another host fails, this machine can take over that host's robots.",
-  )
-    .addOption(
-      new Option(
-        "--hosted <n>",
-        `maximum number of robots to run on this machine (default: enough for ${PROCESSES_DEFAULT} processes)`,
-      )
-        .argParser(integerInRange(1, ROBOTS_MAX))
-        .env("HEARSAY_HOSTED"),
+  ).addOption(
+    new Option(
+      "--hosted <n>",
+      `maximum number of robots on this machine (default: enough for ${PROCESSES_DEFAULT} processes)`,
     )
+      .argParser(integerInRange(1, ROBOTS_MAX))
+      .env("HEARSAY_HOSTED"),
+  );
+  return withSharedOptions(command, "host")
+    .optionsGroup("For containers, as in docker-compose.yml:")
     .option(
       "--add-robot",
       "if the run has more hosts than robot processes, add a robot instead of standing by",
@@ -94,17 +89,17 @@ export function hostCommand(): Command {
       )
         .implies({ coordinate: true })
         .conflicts(["again", "waitMs"]),
-    );
-  return withSharedOptions(command, "host").addHelpText(
-    "after",
-    `
+    )
+    .addHelpText(
+      "after",
+      `
 Examples:
   hearsay run --run demo --redis redis://10.0.0.5 --hosted 0
   hearsay host demo --redis redis://10.0.0.5 --hosted 5
-  hearsay host demo --redis redis://10.0.0.5 --again    wait for each run with this name
+  hearsay host demo --redis redis://10.0.0.5 --again  # join every run "demo"
 
 ${EXIT_CODES}`,
-  );
+    );
 }
 
 export function robotCommand(): Command {
@@ -121,14 +116,13 @@ export function robotCommand(): Command {
     `
 Examples:
   hearsay run --run demo --redis redis://10.0.0.5 --hosted 0
-  hearsay robot demo --redis redis://10.0.0.5                  add a robot from any machine
-  hearsay robot demo --redis redis://10.0.0.5 --wait 1m  wait for the run to start
-  hearsay robot demo --robot r3                                run as the robot named r3
-  hearsay robot demo --again                                   join every run with this name
+  hearsay robot demo --redis redis://10.0.0.5  # add a robot from any machine
+  hearsay robot demo --wait 1m                 # wait for the run to start
+  hearsay robot demo --robot r3                # run as the robot named r3
 
-The command takes over a robot that is not running, along with its part of the secret. If all robots
-are running, it joins as a new robot that starts with no words. If the run was started with
---robots-per-process, it runs a whole group of robots.
+The command takes over a robot that is not running, along with its part of the
+secret. If all robots are running, it joins as a new robot without words. If the
+run has --robots-per-process, the command runs a whole group of robots.
 ${EXIT_CODES}`,
   );
 }
@@ -143,11 +137,7 @@ function withSharedOptions(command: Command, role: "host" | "robot"): Command {
         { minMs: 0, defaultMs: 0 },
       ).env("HEARSAY_WAIT"),
     )
-    .option(
-      "--again",
-      "wait until the run is active, and rejoin whenever a new run starts under the same name",
-    )
-    .addOption(robotsPerProcessOption())
+    .option("--again", "reuse the name: wait for each run that has it, and join it")
     .addOption(hostNameOption())
     .addOption(logLevelOption())
     .action((run: RunName, flags: Flags) => new HostSession(role, run, flags).perform());
@@ -308,7 +298,7 @@ class HostSession {
     description: { config },
   }: OpenRun): Promise<Pick<HostOptions, "capacity" | "pinned" | "addsRobot" | "settleMs">> {
     const flags = this.#flags;
-    const robotsPerProcess = checkGroupSize(config, flags.robotsPerProcess);
+    const { robotsPerProcess = 1 } = config;
     if (this.#role === "robot") {
       const { robot } = flags;
       if (robot !== undefined) await checkRobotOrGroup(store, robot, `cannot run ${robot}`);

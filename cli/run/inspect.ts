@@ -51,9 +51,7 @@ export function inspectCommand(): Command {
     "Print the contents of a run's Redis streams: events, quarantined messages and robot inboxes.",
   )
     .addOption(
-      new Option("--stream <name>", "which of the run's Redis streams to print")
-        .choices([...STREAMS])
-        .default("all"),
+      new Option("--stream <name>", "stream to print").choices([...STREAMS]).default("all"),
     )
     .addOption(
       new Option("--robot <name>", "only print entries for this robot or group").argParser(robotId),
@@ -72,9 +70,11 @@ Examples:
   hearsay inspect demo
   hearsay inspect demo --stream inbox --robot r3 --follow
   hearsay inspect demo --stream quarantine
-  hearsay inspect demo --stream events --count 100000 --json | jq -c 'select(.event.kind == "lost")'
+  hearsay inspect demo --stream events --count 100000 --json |
+    jq -c 'select(.event.kind == "lost")'
 
-Robots trim their inboxes as they read, so inboxes are usually empty. --follow captures most messages.`,
+Robots trim their inboxes as they read, so inboxes are usually empty. --follow
+captures most messages.`,
     )
     .action(perform);
 }

@@ -53,9 +53,10 @@ export function killCommand(): Command {
 Examples:
   hearsay kill demo r3
   hearsay kill demo r3 --redis redis://10.0.0.5
-  hearsay kill demo r1-r500    kill the process that runs this group
+  hearsay kill demo r1-r500  # kill the process that runs this group
 
-A robot that shares its process (--robots-per-process) restarts alone, inside that process.`,
+A robot that shares its process (--robots-per-process) restarts alone, inside
+that process.`,
     )
     .action(perform);
 }

@@ -5,9 +5,8 @@
  */
 import { randomBytes } from "node:crypto";
 import { resolve } from "node:path";
-import { Command, Help, Option } from "commander";
+import { Command, Option } from "commander";
 import { RUNS_FROM_SOURCE } from "../../lib/platform/paths.ts";
-import { DUPLICATE_COPIES_MAX } from "../../lib/faults/plan.ts";
 import { CHUNK_BYTES_MAX, SECRET_BYTES_MAX } from "../../robots/secret/split.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { checkRequirements, runRequirements } from "../../coordinator/redis_server/requirements.ts";
@@ -25,16 +24,22 @@ import { UserError } from "../../lib/platform/user_error.ts";
 import type { RunWatcher } from "../../coordinator/observe/run_view.ts";
 import { makeWatcher } from "../../coordinator/observe/watcher.ts";
 import { expandRanges } from "../../coordinator/nemesis/change_faults.ts";
-import { delayOption, type FaultFlags, plannedFaults } from "../shared/fault_flags.ts";
+import {
+  type FaultFlags,
+  faultOption,
+  faultPlanOption,
+  plannedFaults,
+} from "../shared/fault_flags.ts";
 import { defaultChunkBytes } from "../../coordinator/shares.ts";
 import { discoverHosts, discoverRobots } from "./discover.ts";
 import { readInput } from "../shared/read_input.ts";
-import { allowedHostsOption } from "../shared/serve.ts";
+import { listenOptionsOf, type PageFlags, withPageOptions } from "../shared/serve.ts";
 import {
   commandLine,
   choiceOption,
   runsDirOption,
   exchangeOption,
+  findExplicitOption,
   findRedisWith,
   hostNameOption,
   jsonOption,
@@ -42,18 +47,13 @@ import {
   redisOption,
   booleanFromEnv,
 } from "../shared/shared_options.ts";
-import {
-  DAY_MS,
-  durationOption,
-  PORT_MAX,
-  rate,
-  runName,
-  integerInRange,
-} from "../shared/values.ts";
+import { DAY_MS, durationOption, runName, integerInRange } from "../shared/values.ts";
 import { RunSession } from "./run_session.ts";
 import { RetryUntil } from "./retry_until.ts";
-import { checkMachine, ROBOTS_MAX, robotsPerProcessOption } from "./group_options.ts";
+import { checkMachine, ROBOTS_MAX } from "./group_options.ts";
 import { durationArgument } from "../../lib/format.ts";
+import { ROBOTS_PER_PROCESS_MAX } from "../../robots/redis/robot_groups.ts";
+import type { ListenOptions } from "../../ui/web/http_server.ts";
 
 /**
  * How long to wait for Redis to accept connections. Redis may be starting in a container at the
@@ -64,6 +64,7 @@ const REDIS_STARTUP_TIMEOUT_MS = 30_000;
 interface Flags
   extends
     FaultFlags,
+    PageFlags,
     Omit<
       RunOptions,
       "run" | "seed" | "copies" | "secret" | "faults" | "hosted" | "redisUrl" | "timeoutMs"
@@ -80,83 +81,25 @@ interface Flags
   readonly redis?: string;
   readonly downloadRedis?: boolean;
   readonly again?: boolean;
-  readonly watch?: number;
-  readonly allowedHosts?: readonly string[];
+  readonly watch?: boolean;
   readonly json?: boolean;
   readonly live: boolean;
 }
+
+/** The options for the address of the page. They have no variables: `HEARSAY_BIND` is a node's. */
+const PAGE_ADDRESS = new Set(["bind", "port", "host"]);
 
 const COPIES_DEFAULT = 2;
 
 export function runCommand(): Command {
   const robots = integerInRange(1, ROBOTS_MAX);
-  return new RunCommand("run")
+  const command = new RunCommand("run")
     .description(
       "Split a secret among robot processes, which gossip until one robot has reconstructed the whole secret.",
     )
-    .option("--robots <n>", "number of robots that take part in the run", robots, 10)
-    .addOption(robotsPerProcessOption("number of robots that each process runs (default: 1)"))
-    .addOption(
-      new Option("--secret <text>", "secret text to split among the robots").conflicts(
-        "secretFile",
-      ),
-    )
-    .option("--secret-file <file>", "read the secret from a text or binary file")
-    .option("--show-secret", "display your own secret in the terminal and on the web page")
-    .option(
-      "--chunk-bytes <n>",
-      "split the secret into n-byte chunks instead of words (default: 4096 if the secret exceeds 64 KiB)",
-      integerInRange(1, CHUNK_BYTES_MAX),
-    )
-    .option(
-      "--copies <n>",
-      `number of robots that initially hold each word of the secret (default: 2)`,
-      robots,
-    )
-    .addOption(
-      durationOption("--gossip-interval", "gossipMs", "time between gossip rounds", {
-        maxMs: 60_000,
-        defaultMs: 100,
-      }),
-    )
-    .addOption(
-      durationOption(
-        "--quiet-period",
-        "quietMs",
-        "how long a robot with the whole secret must receive no new words before it can win",
-        { minMs: 0, defaultMs: 1000 },
-      ),
-    )
-    .option("--wait-for-all", "let a robot win only after all robots have the whole secret")
-    .addOption(
-      durationOption(
-        "--timeout",
-        "timeoutMs",
-        "time limit of the run (default: 1m, or more for a large or slow run)",
-      ),
-    )
-    .option("--loss <rate>", "fraction of messages to drop", rate, 0.1)
-    .option("--duplicate <rate>", "fraction of messages to duplicate", rate, 0.1)
-    .option(
-      "--duplicate-count <n>",
-      "number of copies to deliver when a message is duplicated, including the original",
-      integerInRange(1, DUPLICATE_COPIES_MAX + 1),
-      2,
-    )
-    .addOption(delayOption(5))
-    .option(
-      "--inbox-max <n>",
-      "maximum number of entries in the inbox of each robot process",
-      integerInRange(1, 1_000_000),
-      1024,
-    )
-    .addOption(exchangeOption("push-pull"))
-    .option(
-      "--fanout <n>",
-      "number of peers that each robot contacts per gossip round",
-      integerInRange(1, 100),
-      1,
-    )
+    .optionsGroup("Common options:")
+    .option("--robots <n>", "number of robots", robots, 10)
+    .addOption(faultOption("--loss").default(0.1))
     .addOption(
       durationOption(
         "--kill-every",
@@ -164,84 +107,112 @@ export function runCommand(): Command {
         "kill a random robot with SIGKILL at this interval",
       ),
     )
+    .option("--watch", "also show the run on a live web page")
+    .addOption(
+      new Option(
+        "--control",
+        "start paused, and control the run and its faults from a web page; no robot wins unless you set --quiet-period",
+      ).implies({ watch: true, quietMs: DAY_MS, timeoutMs: DAY_MS }),
+    )
+    .option("--run <name>", "name of the run (default: from the current time)", runName)
+    .option("--again", "reuse the name: replace a finished run that has it")
+    .option("--seed <text>", "random seed for the shares, peers and faults (default: random)")
+    .optionsGroup("Secret:")
+    .addOption(
+      new Option("--secret <text>", "text to split among the robots").conflicts("secretFile"),
+    )
+    .option("--secret-file <file>", "read the secret from a text or binary file")
+    .option("--show-secret", "show your own secret in the terminal and on the page")
     .option(
-      "--faults <file>",
-      "JSON file describing the faults to inject; can be combined with flags such as --loss",
+      "--chunk-bytes <n>",
+      "split into chunks of n bytes instead of words (default: 4096 if the secret exceeds 64 KiB)",
+      integerInRange(1, CHUNK_BYTES_MAX),
+    )
+    .option("--copies <n>", "number of robots that start with each word (default: 2)", robots)
+    .optionsGroup("Gossip:")
+    .addOption(
+      durationOption("--gossip-interval", "gossipMs", "time between gossip rounds", {
+        maxMs: 60_000,
+        defaultMs: 100,
+      }),
+    )
+    .option("--fanout <n>", "number of peers contacted per round", integerInRange(1, 100), 1)
+    .addOption(exchangeOption("push-pull"))
+    .addOption(
+      durationOption(
+        "--quiet-period",
+        "quietMs",
+        "how long a robot with the whole secret must learn nothing new before it can win",
+        { minMs: 0, defaultMs: 1000 },
+      ),
+    )
+    .option("--wait-for-all", "let a robot win only once all have the secret")
+    .addOption(
+      durationOption(
+        "--timeout",
+        "timeoutMs",
+        "time limit of the run (default: 1m, more for a large or slow run, 24h with --control)",
+      ),
     )
     .option(
-      "--seed <text>",
-      "random seed that controls how the secret is distributed, how peers are chosen and when faults occur (default: generated automatically)",
+      "--inbox-max <n>",
+      "maximum number of entries in the inbox of each robot process",
+      integerInRange(1, 1_000_000),
+      1024,
     )
     .addOption(
       choiceOption(
-        "--ticks <source>",
-        "scheduler that triggers gossip rounds; use 'timer' if --gossip-interval is less than 10ms",
+        "--ticks <name>",
+        "scheduler of gossip rounds; only a timer can go below 10ms",
         ["bullmq", "timer"],
         "bullmq",
       ),
     )
-    .option("--run <name>", "name of the run (default: generated from the current time)", runName)
-    .option("--again", "replace any finished run that has the same name")
+    .optionsGroup("More faults:")
+    .addOption(faultOption("--duplicate").default(0.1))
+    .addOption(faultOption("--duplicate-count"))
+    .addOption(faultOption("--delay").default(5, "5ms"))
+    .addOption(faultPlanOption())
+    .optionsGroup("Processes and machines:")
+    .option(
+      "--robots-per-process <n>",
+      "number of robots in each process (default: 1)",
+      integerInRange(1, ROBOTS_PER_PROCESS_MAX),
+    )
     .option(
       "--hosted <n>",
-      "number of robots to host on this machine (default: all)",
+      "maximum number of robots on this machine (default: all)",
       integerInRange(0, ROBOTS_MAX),
     )
     .option(
       "--discover <hostname>",
-      "expect a host at each IPv4 address of this DNS name and, unless --robots is set, one robot process for each",
+      "expect a host at each IPv4 address of this DNS name and, without --robots, one robot process for each",
     )
     .addOption(hostNameOption())
     .addOption(redisOption())
-    .option(
-      "--download-redis",
-      "download Redis if no server is found (always enabled when hearsay runs from a source checkout)",
-    )
-    .option(
-      "--out <file>",
-      "file to write the reconstructed secret to (default: secret.txt in the run's directory)",
-    )
+    .option("--download-redis", "download Redis if no server is found (always on in a clone)")
+    .optionsGroup("Output:")
+    .option("--out <file>", "also write the reconstructed secret to this file")
     .addOption(runsDirOption())
     .addOption(jsonOption())
-    .option("--no-live", "print progress as plain log lines instead of a live terminal display")
-    .addOption(
-      new Option(
-        "--watch [port]",
-        "serve a live web view of the run on this port (default: any free port)",
-      )
-        .argParser(integerInRange(0, PORT_MAX))
-        .preset("0"),
-    )
-    .configureHelp({
-      // Remove the automatic "(preset: ...)" suffix, because the help text of --watch already
-      // explains the default.
-      optionDescription: (option) =>
-        new Help().optionDescription(option).replace(' (preset: "0")', ""),
-    })
-    .addOption(
-      new Option(
-        "--control",
-        "start paused, and serve a web page on which you can inject faults and start, end and repeat the run; --quiet-period and --timeout then default to 24 hours, so no robot wins",
-      ).implies({ watch: 0, quietMs: DAY_MS, timeoutMs: DAY_MS }),
-    )
-    .addOption(allowedHostsOption())
-    .addOption(
-      logLevelOption("write JSON logs of this severity and above to stderr instead of log.jsonl"),
-    )
+    .option("--no-live", "print plain log lines instead of a live display")
+    .addOption(logLevelOption("write logs to stderr instead of log.jsonl, from this level"));
+  return withPageOptions(command, 0)
     .addHelpText(
       "after",
       `
 Examples:
   hearsay run
-  hearsay run --robots 20 --loss 0.3 --duplicate 0.2
+  hearsay run --control
+  hearsay run --robots 20 --loss 0.3 --kill-every 200ms
   hearsay run --secret-file picture.png --chunk-bytes 4096 --out copy.png
   hearsay run --robots 10000 --robots-per-process 5000
-  hearsay run --kill-every 200ms --json
-  hearsay run --redis redis://10.0.0.5 --hosted 0    coordinate only; other machines run the robots
+  hearsay run --redis redis://10.0.0.5 --hosted 0  # other machines host robots
 
-Every option --some-name can also be set with the environment variable HEARSAY_SOME_NAME.
-Exit codes: 0 (exactly one robot won and wrote the correct secret), 1 (failure), 2 (unusable arguments or input).
-With --control, ending the run yourself is not a failure.`,
+The variable HEARSAY_SOME_NAME sets --some-name, except for --watch, --control
+and --bind.
+Exit codes: 0 one robot wrote the correct secret, or you ended a run with
+--control; 1 failure; 2 unusable arguments or input; 130 interrupted.`,
     )
     .action(perform);
 }
@@ -252,13 +223,14 @@ class RunCommand extends Command {
     const variable = `HEARSAY_${option.name().replaceAll("-", "_").toUpperCase()}`;
     // Bind the environment variable before adding the option, because Commander ignores bindings
     // made later.
-    if (option.required) option.env(variable);
+    if (option.required && !PAGE_ADDRESS.has(option.name())) option.env(variable);
     return super.addOption(option);
   }
 }
 
 async function perform(flags: Flags, command: Command): Promise<void> {
   const started = performance.now();
+  const listen = pageAddress(flags, command);
   const again = flags.again === true || booleanFromEnv("HEARSAY_AGAIN");
   const robots = await countRobots(flags, command);
   const checked = await resolveOptions({ ...flags, robots, again });
@@ -288,13 +260,12 @@ async function perform(flags: Flags, command: Command): Promise<void> {
   if (redis === undefined) return;
   try {
     await checkRequirements(redis.url, runRequirements(options));
-    const { watch: port, allowedHosts } = flags;
     const session = new RunSession({
       options: { ...options, redisDirectory: redis.access?.directory },
       redisUrl: redis.url,
       again,
       json,
-      listen: port === undefined ? undefined : { port, host: "127.0.0.1", allowedHosts },
+      listen,
       createWatcher,
       announce: (watcher) => {
         watcher.note(`run ${options.run}, seed ${options.seed}, ${redis.source}`);
@@ -303,10 +274,19 @@ async function perform(flags: Flags, command: Command): Promise<void> {
         warnOnFrequentKills(options);
       },
     });
-    process.exitCode = (await session.perform(started)) ? 0 : 1;
+    process.exitCode = await session.perform(started);
   } finally {
     await redis.stop();
   }
+}
+
+/** Returns the address of the page, if there is one. Choosing an address implies `--watch`. */
+function pageAddress(flags: Flags, command: Command): ListenOptions | undefined {
+  if (flags.watch || findExplicitOption(command, (name) => PAGE_ADDRESS.has(name)))
+    return listenOptionsOf(flags);
+  if (command.getOptionValueSource("allowedHosts") === "cli")
+    throwUsageError("cannot use --allowed-hosts without a page: add --watch or --control");
+  return undefined;
 }
 
 /** Returns the number of robots. An explicit `--robots` takes precedence over `--discover`. */
@@ -335,6 +315,9 @@ function reproductionOptions(
       : { discover: undefined, robots: String(robots) };
   const display = {
     watch: undefined,
+    bind: undefined,
+    port: undefined,
+    host: undefined,
     control: undefined,
     allowedHosts: undefined,
     live: undefined,

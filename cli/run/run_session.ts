@@ -14,7 +14,7 @@ import type { SessionCommand, WatchedRun } from "../../coordinator/watch/watch_r
 import type { ListenOptions } from "../../ui/web/http_server.ts";
 import { pollUntil } from "../../lib/platform/deadline.ts";
 import { makeLogger } from "../../lib/platform/logger.ts";
-import { onSignals } from "../shared/signals.ts";
+import { onSignals, signalExitCode } from "../shared/signals.ts";
 import { NameLease } from "./name_lease.ts";
 
 /** How long `--watch` delays the run to give the user time to open the page. */
@@ -37,7 +37,9 @@ export class RunSession {
   readonly #inputs: RunSessionInputs;
   #run: Run | undefined;
   #page: WatchedRun | undefined;
-  #isInterrupted = false;
+  #signal: NodeJS.Signals | undefined;
+  /** Exit code of a run that a signal cut short. */
+  #abortCode: number | undefined;
   /** The page's latest command for the current run. */
   #command: SessionCommand | undefined;
   /** Resolves on a signal or a request to run again. */
@@ -47,12 +49,16 @@ export class RunSession {
     this.#inputs = inputs;
   }
 
+  get #isInterrupted(): boolean {
+    return this.#signal !== undefined;
+  }
+
   /**
-   * Performs the run and its repeats, and returns whether all of them were free of problems.
+   * Performs the run and its repeats, and returns the exit code.
    *
    * @param startedAtMs Start of the command, on the `performance.now()` clock.
    */
-  async perform(startedAtMs: number): Promise<boolean> {
+  async perform(startedAtMs: number): Promise<number> {
     const { options, again } = this.#inputs;
     const removeHandlers = onSignals((signal) => this.#onSignal(signal));
     try {
@@ -64,7 +70,7 @@ export class RunSession {
         const repeat = { ...options, faults, hasKeptFaults, directory };
         if (!(await this.#performRun(repeat, true, performance.now()))) isSuccess = false;
       }
-      return isSuccess;
+      return this.#abortCode ?? (isSuccess ? 0 : 1);
     } finally {
       await this.#page?.close();
       removeHandlers();
@@ -98,6 +104,9 @@ export class RunSession {
       printOutcome(outcome, { json, wallMs: performance.now() - startedAtMs });
       // The page must read the last events before a new run can replace them.
       await this.#page?.unfollow();
+      // With --control, Ctrl-C is an orderly stop. So it is once the run has succeeded.
+      if (this.#signal !== undefined && !options.control && outcome.problems.length > 0)
+        this.#abortCode = signalExitCode(this.#signal);
       return outcome.problems.length === 0;
     } finally {
       await name.release();
@@ -144,8 +153,8 @@ export class RunSession {
     if (command === "again") this.#wakeup.resolve();
   }
 
-  #onSignal(signal: string): void {
-    this.#isInterrupted = true;
+  #onSignal(signal: NodeJS.Signals): void {
+    this.#signal = signal;
     this.#run?.interrupt(this.#inputs.options.control ? STOP_REASON : `interrupted by ${signal}`);
     this.#wakeup.resolve();
   }

@@ -42,7 +42,7 @@ Examples:
   hearsay stop demo
   hearsay stop demo --redis redis://10.0.0.5
 
-The run's keys expire after 24 hours. Use hearsay clean demo to delete them sooner.`,
+The run's keys expire after 24 hours. 'hearsay clean' deletes them sooner.`,
     )
     .action(perform);
 }

@@ -1,8 +1,10 @@
 /**
- * `hearsay watch`: shows a run, a mesh or stored test results in the browser.
+ * `hearsay watch`: shows a run, a mesh or stored test results in the browser. `hearsay serve` is
+ * Maelstrom's name for the last of these.
  *
  * @module
  */
+import { statSync } from "node:fs";
 import { isIPv6 } from "node:net";
 import { dirname } from "node:path";
 import { Command } from "commander";
@@ -32,10 +34,9 @@ import {
   listenOptionsOf,
   type PageFlags,
   withPageOptions,
-  serveUntilSignal,
   keepServingUntilSignal,
 } from "../shared/serve.ts";
-import { runsDirOption, redisOption } from "../shared/shared_options.ts";
+import { findExplicitOption, runsDirOption, redisOption } from "../shared/shared_options.ts";
 import { PORT_MAX } from "../shared/values.ts";
 
 interface Flags extends RunFlags, ListenOptions, ClusterFlags {
@@ -48,6 +49,12 @@ const MEMBER_ADDRESS_PATTERN = /^\[?([\w.:-]+)\]?:(\d{1,5})$/;
 /** This command takes its seed as an argument instead of --peers. */
 const MESH_FLAG_NAMES = { peers: "the address" };
 
+/** The options that apply to only some kinds of target. */
+const TARGET_OPTIONS = ["control", "redis", "dir", "keyFile", "cluster"];
+
+/** The directory in which `hearsay test` saves its results by default. */
+const STORE = "store";
+
 export function watchCommand(): Command {
   return withPageOptions(new Command("watch"))
     .description(
@@ -57,31 +64,46 @@ export function watchCommand(): Command {
       "[target]",
       "run name, HOST:PORT of a mesh node, or results directory (default: the most recent run)",
     )
-    .option(
-      "--control",
-      "allow viewers of the web page to kill robots and change the injected faults",
-    )
-    .addOption(keyFileOption())
-    .addOption(clusterOption())
+    .optionsGroup("For a run:")
+    .option("--control", "let any viewer kill robots and change the faults")
     .addOption(redisOption())
     .addOption(runsDirOption())
+    .optionsGroup("For a mesh:")
+    .addOption(keyFileOption())
+    .addOption(clusterOption())
     .addHelpText(
       "after",
       `
 Examples:
-  hearsay watch
-  hearsay watch demo
-  hearsay watch demo --control
-  hearsay watch runs/demo
-  hearsay watch localhost:5001
+  hearsay watch                 # the most recent run
+  hearsay watch demo --control  # a run, with buttons that inject faults
+  hearsay watch runs/demo       # the report of a finished run
+  hearsay watch store           # the results of hearsay test
+  hearsay watch localhost:5001  # the mesh that this node belongs to
   hearsay watch 10.0.0.5:5001 --key-file mesh.key --cluster production
-  hearsay watch store/
 
-The page is read-only by default. With --control, any viewer can kill and partition robots, as with
-hearsay kill and hearsay faults. Prometheus metrics are served at /metrics. On a non-loopback address,
-viewers need the token in the printed URL.`,
+Prometheus metrics are at /metrics. On a non-loopback address, viewers of a run
+or a mesh need the token in the printed URL. Test results need no token.`,
     )
     .action(perform);
+}
+
+export function serveCommand(): Command {
+  return withPageOptions(new Command("serve"))
+    .description("Serve saved test results, like 'hearsay watch store'. Press Ctrl-C to stop.")
+    .option("--store <directory>", "directory of the test results", STORE)
+    .addHelpText(
+      "after",
+      `
+Examples:
+  hearsay serve
+  hearsay serve --store results --bind 9000
+
+The server is read-only and has no authentication.`,
+    )
+    .action((flags: PageFlags & { readonly store: string }) =>
+      showStore(flags.store, listenOptionsOf(flags)),
+    );
 }
 
 async function perform(
@@ -90,13 +112,45 @@ async function perform(
   command: Command,
 ): Promise<void> {
   const flags = { ...given, ...listenOptionsOf(given) };
-  if (target !== undefined && MEMBER_ADDRESS_PATTERN.test(target)) return showMesh(target, flags);
-  if (command.getOptionValueSource("keyFile") === "cli")
-    throw new UserError("cannot use --key-file: the target is not a mesh node (HOST:PORT)", 2);
-  if (target === undefined) return showRecorded(await newestIn(flags.dir), flags);
-  if (isRunName(target)) return showRun(target, flags);
-  const recorded = await readRunRecord(target);
-  return recorded === undefined ? serveUntilSignal(target, flags) : showRecorded(recorded, flags);
+  /** Rejects the options that only other kinds of target use. */
+  const accept = (what: string, ...used: readonly string[]): void => {
+    const unused = TARGET_OPTIONS.filter((name) => !used.includes(name));
+    const flag = findExplicitOption(command, (name) => unused.includes(name));
+    if (flag !== undefined) throw new UserError(`cannot use ${flag}: the target is ${what}`, 2);
+  };
+  if (target !== undefined && MEMBER_ADDRESS_PATTERN.test(target)) {
+    accept("a mesh", "keyFile", "cluster");
+    return showMesh(target, flags);
+  }
+  if (target !== undefined && isRunName(target) && (await namesRun(target, flags, command))) {
+    accept("a run", "control", "redis", "dir");
+    return showRun(target, flags);
+  }
+  const recorded = target === undefined ? await newestIn(flags.dir) : await readRunRecord(target);
+  if (recorded === undefined) {
+    accept("a directory of test results");
+    return showStore(target!, flags);
+  }
+  const { run, directory, hasEnded } = recorded;
+  const located = target === undefined ? ["dir"] : [];
+  if (!hasEnded) {
+    accept(`the run in ${directory}`, "control", "redis", ...located);
+    return showRun(run, { ...flags, dir: dirname(directory) });
+  }
+  accept(`the report of the finished run ${run}`, ...located);
+  await keepServingUntilSignal(await serveReport(directory, flags), `Serving the report of ${run}`);
+}
+
+/** Returns whether a bare name means a run. Otherwise, it is a directory such as `store`. */
+async function namesRun(name: RunName, { dir }: Flags, command: Command): Promise<boolean> {
+  if (command.getOptionValueSource("redis") === "cli") return true;
+  if ((await recordedRun(dir, name)) !== undefined) return true;
+  return name !== STORE && statSync(name, { throwIfNoEntry: false })?.isDirectory() !== true;
+}
+
+async function showStore(directory: string, options: ListenOptions): Promise<void> {
+  const { serveStore } = await import("../../lab/workbench/page/store_server.ts");
+  await keepServingUntilSignal(await serveStore(directory, options), `Serving ${directory}`);
 }
 
 async function newestIn(dir: string): Promise<RecordedRun> {
@@ -119,20 +173,12 @@ async function showRun(run: RunName, flags: Flags): Promise<void> {
   );
 }
 
-/** Serves the run's report if the run has finished, or a live view if it is still active. */
-async function showRecorded(recorded: RecordedRun, flags: Flags): Promise<void> {
-  const { run, directory, hasEnded } = recorded;
-  if (!hasEnded) return showRun(run, { ...flags, dir: dirname(directory) });
-  await keepServingUntilSignal(await serveReport(directory, flags), `Serving the report of ${run}`);
-}
-
 async function showMesh(member: string, flags: Flags): Promise<void> {
-  const { port, host, allowedHosts, control, keyFile } = flags;
+  const { port, host, allowedHosts, keyFile } = flags;
   const [, memberHost = "", memberPort] = MEMBER_ADDRESS_PATTERN.exec(member)!;
   if (Number(memberPort) < 1 || Number(memberPort) > PORT_MAX) {
     throw new UserError(`cannot watch ${member}: its port must be from 1 to ${PORT_MAX}`, 2);
   }
-  if (control) throw new UserError("cannot control a mesh: --control only applies to runs", 2);
   if (keyFile === undefined && !isLoopback(memberHost))
     throw new UserError(`cannot watch ${member}: a non-loopback address requires --key-file`, 2);
   const [loopback, wildcard] = isIPv6(memberHost) ? ["::1", "::"] : ["127.0.0.1", "0.0.0.0"];

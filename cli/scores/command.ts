@@ -52,6 +52,7 @@ export function scoresCommand(): Command {
       .description(
         "Run a leaderboard server that replicates scores by gossip and needs no database.",
       )
+      .optionsGroup("Common options:")
       .addOption(idOption("derived from the hostname and address"))
       .addOption(
         bindOption(PORT_DEFAULT).default(
@@ -66,17 +67,20 @@ export function scoresCommand(): Command {
           .hideHelp(),
       )
       .addOption(peersOption())
+      .addOption(
+        choiceOption(
+          "--merge <rule>",
+          "how to combine a new score with the player's existing score",
+          SCORE_RULES,
+          "last",
+        ),
+      )
+      .addOption(
+        dataDirOption("directory in which to persist scores (default: keep scores in memory only)"),
+      )
+      .optionsGroup("Cluster:")
       .addOption(advertiseOption())
       .addOption(clusterOption())
-      .addOption(allowedHostsOption())
-      .addOption(
-        new Option(
-          "--cors <origin>",
-          "allow pages from this origin, such as http://localhost:3000, to read and write scores (repeatable or comma-separated)",
-        )
-          .env("HEARSAY_CORS")
-          .argParser(addOrigins),
-      )
       .addOption(
         durationOption(
           "--gossip-interval",
@@ -90,17 +94,7 @@ export function scoresCommand(): Command {
           .argParser(integerInRange(1, 100))
           .default(4),
       )
-      .addOption(
-        choiceOption(
-          "--merge <rule>",
-          "how to combine a new score with the player's existing score",
-          SCORE_RULES,
-          "last",
-        ),
-      )
-      .addOption(
-        dataDirOption("directory in which to persist scores (default: keep scores in memory only)"),
-      )
+      .optionsGroup("Security and limits:")
       .addOption(
         new Option(
           "--token-file <file>",
@@ -110,6 +104,15 @@ export function scoresCommand(): Command {
       .addOption(keyFileOption())
       .addOption(new Option("--tls-cert <file>", "serve HTTPS with this certificate (PEM)"))
       .addOption(new Option("--tls-key <file>", "TLS private key (PEM)"))
+      .addOption(allowedHostsOption())
+      .addOption(
+        new Option(
+          "--cors <origin>",
+          "allow pages from this origin, such as http://localhost:3000, to read and write scores; comma-separated or repeated",
+        )
+          .env("HEARSAY_CORS")
+          .argParser(addOrigins),
+      )
       .addOption(
         new Option(
           "--no-get-updates",
@@ -130,10 +133,9 @@ export function scoresCommand(): Command {
       .addHelpText(
         "after",
         `
-Examples (run each server in its own terminal):
-  hearsay scores --id node1 --bind localhost:8081 --peers localhost:8082,localhost:8083
-  hearsay scores --id node2 --bind localhost:8082 --peers localhost:8081,localhost:8083
-  hearsay scores --id node3 --bind localhost:8083 --peers localhost:8081,localhost:8082
+Examples:
+  hearsay scores --bind 8081                         # in one terminal
+  hearsay scores --bind 8082 --peers localhost:8081  # in another
 
   curl "http://localhost:8081/update?playerId=alice&score=100"
   curl "http://localhost:8081/update" -d playerId=bob -d score=90

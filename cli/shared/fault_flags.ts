@@ -36,30 +36,33 @@ const REORDER_DELAY_INTERVALS = 2;
 export function faultOptions(): Option[] {
   const copies = integerInRange(2, DUPLICATE_COPIES_MAX + 1);
   return [
-    option("--loss <rate>", "fraction of messages to drop"),
-    option("--duplicate <rate>", "fraction of messages to duplicate"),
+    option("--loss <fraction>", "fraction of messages to drop"),
+    option("--duplicate <fraction>", "fraction of messages to duplicate"),
     option(
       "--duplicate-count <n>",
-      "number of copies to deliver when a message is duplicated, including the original (default: 2)",
+      "copies of a duplicated message, including the original (default: 2)",
       copies,
     ),
-    delayOption(),
-    option("--corrupt <rate>", "fraction of messages to corrupt by changing one byte"),
-    option("--truncate <rate>", "fraction of messages to truncate"),
-    option("--reorder <rate>", "fraction of messages to reorder"),
+    durationOption("--delay", "delayMs", "delay each message by one to two times this long", {
+      minMs: 0,
+      maxMs: DELAY_MS_MAX,
+    }),
+    option("--corrupt <fraction>", "fraction of messages to corrupt by changing one byte"),
+    option("--truncate <fraction>", "fraction of messages to truncate"),
+    option("--reorder <fraction>", "fraction of messages to reorder"),
     option(
-      "--saturate <rate>",
+      "--saturate <fraction>",
       "fraction of messages to reject as if the receiver's inbox were full",
     ),
   ];
 }
 
-export function delayOption(defaultMs?: number): Option {
-  return durationOption("--delay", "delayMs", "delay each message by one to two times this long", {
-    minMs: 0,
-    maxMs: DELAY_MS_MAX,
-    ...(defaultMs !== undefined && { defaultMs }),
-  });
+export const faultPlanOption = (): Option =>
+  new Option("--faults <file>", "fault plan in JSON; flags such as --loss add to it");
+
+/** Returns one of the {@linkcode faultOptions}, for a command that does not take them all. */
+export function faultOption(flag: string): Option {
+  return faultOptions().find(({ long }) => long === flag)!;
 }
 
 function option(flags: string, text: string, parse: (value: string) => number = rate): Option {
@@ -81,7 +84,7 @@ export function givenFlags(flags: FaultFlags): string[] {
 export function rulesOf(flags: FaultFlags, gossipMs: number): Rule[] {
   const { loss = 0, duplicate = 0, duplicateCount = 2, delayMs = 0 } = flags;
   if (flags.duplicateCount !== undefined && flags.duplicate === undefined) {
-    throw new UserError("cannot use --duplicate-count without --duplicate <rate>", 2);
+    throw new UserError("cannot use --duplicate-count without --duplicate <fraction>", 2);
   }
   // `--duplicate-count` includes the original message, so subtract one to get the number of extra
   // copies.

@@ -38,8 +38,8 @@ export const dataDirOption = (description: string): Option =>
 
 export const peersOption = (defaultDescription = "none"): Option =>
   new Option(
-    "--peer, --peers <host:port,...>",
-    "seed addresses (repeatable); every DNS record of a name is used",
+    "--peers <addresses>",
+    "HOST:PORT of the nodes to join, comma-separated or repeated; every DNS record of a name is used",
   )
     .argParser(collectAddresses)
     .default([], defaultDescription)
@@ -47,8 +47,8 @@ export const peersOption = (defaultDescription = "none"): Option =>
 
 export const advertiseOption = (): Option =>
   new Option(
-    "--advertise <host:port>",
-    "address at which peers reach this node, such as a published port",
+    "--advertise <address>",
+    "HOST:PORT at which peers reach this node, such as a published port",
   )
     .argParser(checkAddress)
     .env("HEARSAY_ADVERTISE");
@@ -56,7 +56,7 @@ export const advertiseOption = (): Option =>
 export const clusterOption = (): Option =>
   new Option(
     "--cluster <name>",
-    'cluster name, which must be the same on every node (default: "hearsay")',
+    "cluster name, which must be the same on every node (default: hearsay)",
   ).env("HEARSAY_CLUSTER");
 
 export const keyFileOption = (): Option =>

@@ -41,7 +41,7 @@ export function seedRangeOf(
   if (/^(0|[1-9]\d*)$/.test(seed ?? "0") && first <= maxFirst)
     return { first, last: first + (seeds - 1) };
   throw new UserError(
-    `with --seeds ${seeds}, --seed must be an integer from 0 to ${maxFirst}, got ${seed ?? first}`,
+    `--seed must be an integer from 0 to ${maxFirst} to number the runs, got ${seed ?? first}`,
     2,
   );
 }

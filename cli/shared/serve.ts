@@ -1,9 +1,9 @@
 /**
- * `hearsay serve`: serves stored test results over HTTP.
+ * Options and lifetime of the commands that serve a web page.
  *
  * @module
  */
-import { Command, InvalidArgumentError, Option } from "commander";
+import { type Command, InvalidArgumentError, Option } from "commander";
 import type { ListenOptions, PageServer } from "../../ui/web/http_server.ts";
 import { onSignals } from "./signals.ts";
 import { type Address, bindAddress, integerInRange, LOOPBACK, PORT_MAX } from "./values.ts";
@@ -13,32 +13,6 @@ const PAGE_PORT_DEFAULT = 8080;
 /** The options that {@linkcode withPageOptions} adds. */
 export interface PageFlags extends Partial<ListenOptions> {
   readonly bind: Address;
-}
-
-interface Flags extends PageFlags {
-  readonly store: string;
-}
-
-export function serveCommand(): Command {
-  return withPageOptions(new Command("serve"))
-    .description("Serve saved test results over HTTP. Press Ctrl-C to stop.")
-    .addOption(
-      new Option(
-        "--store <directory>",
-        "directory containing the results saved by 'hearsay test'",
-      ).default("store"),
-    )
-    .addHelpText(
-      "after",
-      `
-Examples:
-  hearsay serve
-  hearsay serve --store results --bind 9000
-  hearsay serve --bind 0.0.0.0
-
-The server is read-only and has no authentication.`,
-    )
-    .action((flags: Flags) => serveUntilSignal(flags.store, listenOptionsOf(flags)));
 }
 
 /**
@@ -69,17 +43,10 @@ export function listenOptionsOf({ bind, port, host, allowedHosts }: PageFlags): 
 export const allowedHostsOption = (): Option =>
   new Option(
     "--allowed-hosts <names>",
-    "comma-separated extra names to accept in the Host header, such as a proxy's; .example.com includes subdomains",
+    "more names to accept in the Host header, such as a proxy's, comma-separated; .example.com includes subdomains",
   )
     .env("HEARSAY_ALLOWED_HOSTS")
     .argParser(parseAllowedHosts);
-
-/** Serves the test results in the `store` directory until the user presses Ctrl-C. */
-export async function serveUntilSignal(store: string, options: ListenOptions): Promise<void> {
-  // Import the server lazily, so that commands that use only the options above start faster.
-  const { serveStore } = await import("../../lab/workbench/page/store_server.ts");
-  await keepServingUntilSignal(await serveStore(store, options), `Serving ${store}`);
-}
 
 /** Prints `label` and the server's URL, waits for Ctrl-C, and then closes the server. */
 export async function keepServingUntilSignal(server: PageServer, label: string): Promise<void> {

@@ -27,15 +27,11 @@ export class RunNotFoundError extends UserError {
 export const redisOption = (): Option =>
   new Option(
     "--redis <url>",
-    "Redis URL: redis://[user:password@]host[:port]; for several hosts, redis://a,b,c?cluster or redis://a,b,c?sentinel=NAME",
+    "Redis server: redis://[user:password@]host[:port], redis://a,b,c?cluster or redis://a,b,c?sentinel=NAME",
   ).env("HEARSAY_REDIS");
 
 export const runsDirOption = (): Option =>
-  new RenamedOption(
-    "--runs-dir <directory>",
-    "dir",
-    "directory in which the results of runs are stored",
-  )
+  new RenamedOption("--runs-dir <directory>", "dir", "directory for the results of runs")
     .default("runs")
     .env("HEARSAY_RUNS_DIR");
 
@@ -45,12 +41,10 @@ export const hostNameOption = (): Option =>
     "label for this machine in status, logs and errors; it need not be unique",
   )
     .argParser(hostName)
-    .default(hostname())
+    .default(hostname(), "its host name")
     .env("HEARSAY_HOST_NAME");
 
-export const logLevelOption = (
-  description = "minimum severity of the log messages written to stderr",
-): Option =>
+export const logLevelOption = (description = "minimum level of the logs on stderr"): Option =>
   new Option("--log-level <level>", description)
     .choices([...LOG_LEVELS])
     .default("info")
@@ -66,15 +60,9 @@ export function choiceOption(
 }
 
 export const exchangeOption = (defaultValue: Exchange): Option =>
-  choiceOption(
-    "--exchange <mode>",
-    "whether robots push updates to peers, pull updates from peers, or both",
-    EXCHANGES,
-    defaultValue,
-  );
+  choiceOption("--exchange <mode>", "direction in which updates travel", EXCHANGES, defaultValue);
 
-export const jsonOption = (): Option =>
-  new Option("--json", "print the result to stdout as a single JSON object");
+export const jsonOption = (): Option => new Option("--json", "print the result as one JSON object");
 
 /**
  * Reads a boolean environment variable. Returns true for `1` or `true`. Returns false for `0` or

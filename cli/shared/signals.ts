@@ -24,7 +24,7 @@ const exit = process.exit.bind(process);
  * SIGHUP interrupts but does not count toward the immediate exit. Closing a terminal can send it
  * several times, along with a SIGTERM from the launcher when the parent process exits.
  */
-export function onSignals(interrupt: (signal: string) => void): () => void {
+export function onSignals(interrupt: (signal: NodeJS.Signals) => void): () => void {
   const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
   let isInterrupted = false;
   let firstMs: number | undefined;
@@ -33,7 +33,7 @@ export function onSignals(interrupt: (signal: string) => void): () => void {
     const nowMs = process.uptime() * 1000;
     if (signal !== "SIGHUP") {
       firstMs ??= nowMs;
-      if (nowMs - firstMs > DEBOUNCE_MS) exit(1);
+      if (nowMs - firstMs > DEBOUNCE_MS) exit(signalExitCode(signal));
     }
     if (isInterrupted) return;
     isInterrupted = true;
@@ -43,6 +43,11 @@ export function onSignals(interrupt: (signal: string) => void): () => void {
   return () => {
     for (const signal of signals) process.off(signal, listener);
   };
+}
+
+/** Returns the exit code of a command that a signal ended: 128 plus its number, as in shells. */
+export function signalExitCode(signal: NodeJS.Signals): number {
+  return 128 + constants.signals[signal];
 }
 
 /**
@@ -56,7 +61,7 @@ export class Interruption {
 
   constructor() {
     this.#removeHandlers = onSignals((signal) => {
-      this.#received = signal as NodeJS.Signals;
+      this.#received = signal;
       this.#abort.abort();
     });
   }
@@ -65,12 +70,9 @@ export class Interruption {
     return this.#abort.signal;
   }
 
-  /**
-   * Exit code for the received signal (128 plus the signal number, as in shells), or `undefined` if
-   * no signal was received.
-   */
+  /** Exit code for the received signal, or `undefined` if no signal was received. */
   get exitCode(): number | undefined {
-    return this.#received === undefined ? undefined : 128 + constants.signals[this.#received];
+    return this.#received === undefined ? undefined : signalExitCode(this.#received);
   }
 
   dispose(): void {

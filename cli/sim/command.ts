@@ -10,7 +10,7 @@ import { ROBOTS_MAX, VIRTUAL_MS_MAX, WORDS_MAX } from "../../lab/simulator/exper
 import { loadSimulator } from "../../lab/simulator/experiment/load_simulator.ts";
 import { scenarioOf } from "../../lab/simulator/experiment/series.ts";
 import { DEFAULT_SCENARIO } from "../../lab/simulator/world/scenario.ts";
-import { faultOptions } from "../shared/fault_flags.ts";
+import { faultOption, faultOptions, faultPlanOption } from "../shared/fault_flags.ts";
 import { commandLine, exchangeOption, jsonOption } from "../shared/shared_options.ts";
 import { replayFailure, traceRun } from "./replay.ts";
 import { checkSimulation, type SimFlags, type SimEnvironment } from "./request.ts";
@@ -29,30 +29,68 @@ export function simCommand(environment: SimEnvironment = {}): Command {
     .description(
       "Simulate a cluster in virtual time and check for invariant violations. A failing simulation is reduced to a minimal case and saved for replay.",
     )
+    .optionsGroup("Common options:")
     .option(
       "--system <name>",
-      "system to simulate: 'secret', 'mesh', 'scores', 'chat' or the path to your own module",
+      "system to simulate: secret, mesh, scores, chat or the path of your own module",
       "secret",
     )
     .option(
       "--robots <n>",
-      "number of robots to simulate; if omitted, mesh, scores and chat use 1 to 30, depending on the seed",
+      "number of robots or nodes; mesh, scores and chat otherwise draw 1 to 30 from the seed",
       count,
       robots,
     )
+    .addOption(faultOption("--loss"))
+    .option("--swarm", "draw random faults and settings from each seed")
+    .option("--seed <text>", "random seed; the same seed gives the same run", seed)
+    .addOption(seedsOption("1"))
+    .option("--trace", "print every step of a single run")
+    .option("--report <file>", "write an HTML report of a single run")
+    .option("--replay <file>", "replay a saved failure step by step")
+    .optionsGroup("Secret and gossip:")
     .option("--words <n>", "number of words in the secret", integerInRange(1, WORDS_MAX), words)
-    .option(
-      "--copies <n>",
-      "number of robots that initially hold each word of the secret (default: 2)",
-      count,
+    .option("--copies <n>", "number of robots that start with each word (default: 2)", count)
+    .addOption(
+      durationOption("--gossip-interval", "gossipMs", "time between gossip rounds", {
+        maxMs: 60_000,
+        defaultMs: gossipMs,
+      }),
+    )
+    .option("--fanout <n>", "number of peers contacted per round", integerInRange(1, 100), fanout)
+    .addOption(exchangeOption(exchange))
+    .addOption(
+      new Option("--strategy <name>", "how robots find missing words, instead of comparing bitsets")
+        .choices(STRATEGY_NAMES)
+        .conflicts("exchange"),
+    )
+    .addOption(
+      durationOption(
+        "--quiet-period",
+        "quietMs",
+        "how long a robot with the whole secret must learn nothing new before it finishes",
+        { minMs: 0, maxMs: VIRTUAL_MS_MAX, defaultMs: quietMs },
+      ),
+    )
+    .optionsGroup("More faults:");
+  for (const option of faultOptions()) if (option.long !== "--loss") command.addOption(option);
+  return command
+    .addOption(faultPlanOption().conflicts("swarm"))
+    .addOption(
+      durationOption(
+        "--fault-duration",
+        "faultMs",
+        "time at which faults end (default: with the fault plan, but after at least 10 rounds; with --system secret, flags such as --loss stay on)",
+        { maxMs: VIRTUAL_MS_MAX },
+      ),
     )
     .addOption(
       new Option(
-        "--seed <text>",
-        "random seed; the same seed always produces the same run",
-      ).default(seed),
+        "--no-heal",
+        "never end the faults, and use --fault-duration as a time limit; a run that does not converge is inconclusive",
+      ).conflicts("swarm"),
     )
-    .addOption(seedsOption("1"))
+    .optionsGroup("Many seeds and output:")
     .addOption(
       durationOption("--duration", "durationMs", "start no more seeds after this much real time", {
         maxMs: 7 * DAY_MS,
@@ -60,87 +98,30 @@ export function simCommand(environment: SimEnvironment = {}): Command {
     )
     .option(
       "--jobs <n>",
-      "number of worker threads (default: number of CPU cores)",
+      "number of worker threads (default: one per core)",
       integerInRange(1, JOBS_MAX),
     )
-    .addOption(exchangeOption(exchange))
-    .addOption(
-      new Option(
-        "--strategy <name>",
-        "algorithm that robots use to reconcile their sets of words (default: bitset comparison)",
-      )
-        .choices(STRATEGY_NAMES)
-        .conflicts("exchange"),
-    )
-    .option(
-      "--fanout <n>",
-      "number of peers that each robot contacts per gossip round",
-      integerInRange(1, 100),
-      fanout,
-    )
-    .addOption(
-      durationOption("--gossip-interval", "gossipMs", "virtual time between gossip rounds", {
-        maxMs: 60_000,
-        defaultMs: gossipMs,
-      }),
-    )
-    .addOption(
-      durationOption(
-        "--quiet-period",
-        "quietMs",
-        "how long a robot with the whole secret must receive no new words before it finishes",
-        { minMs: 0, maxMs: VIRTUAL_MS_MAX, defaultMs: quietMs },
-      ),
-    )
-    .addOption(
-      new Option(
-        "--faults <file>",
-        "JSON file describing the faults to inject; can be combined with flags such as --loss",
-      ).conflicts("swarm"),
-    )
-    .option("--swarm", "randomize the faults and settings of each simulation, based on its seed");
-  for (const option of faultOptions()) command.addOption(option);
-  return command
-    .addOption(
-      durationOption(
-        "--fault-duration",
-        "faultMs",
-        "virtual time after which faults end (default: when the fault plan ends or after 10 gossip rounds, whichever is later; with --system secret, flags such as --loss stay on)",
-        { maxMs: VIRTUAL_MS_MAX },
-      ),
-    )
-    .addOption(
-      new Option(
-        "--no-heal",
-        "keep faults active for the whole run, with --fault-duration as its time limit; a run that does not converge is inconclusive",
-      ).conflicts("swarm"),
-    )
-    .option("--replay <file>", "replay a saved failure step by step")
-    .option("--no-shrink", "save the first failing scenario without reducing it to a minimal case")
+    .option("--no-shrink", "do not reduce a failure to a minimal case")
     .option(
       "--out <file>",
-      "file in which to save a failing scenario for replay (default: runs/sim-<seed>.json)",
+      "file in which to save a failure for --replay (default: runs/sim-SEED.json)",
     )
-    .option("--trace", "print every step of a single run")
-    .option("--report <file>", "write an HTML report of a single run")
     .addOption(jsonOption())
     .addHelpText(
       "after",
       `
 Examples:
-  hearsay sim                                        one run without faults
-  hearsay sim --robots 100 --loss 0.3 --seed 7       reproducible run with 30% loss
-  hearsay sim --seeds 1..60000 --swarm               random faults for each seed
-  hearsay sim --faults plan.json --seeds 1..1000     run a fault plan with 1,000 seeds
-  hearsay sim --robots 5 --words 8 --trace           print every step
-  hearsay sim --replay runs/sim-7.json               replay a failure
-  hearsay sim --loss 0.3 --report run.html           write an interactive report
-  hearsay sim --system mesh --swarm --seeds 1..100   the mesh on simulated hosts
-  hearsay sim --system ./counter.ts --swarm          custom system (docs/simulator/systems.md)
+  hearsay sim                                    # one run without faults
+  hearsay sim --robots 5 --words 8 --trace       # print every step
+  hearsay sim --loss 0.3 --report run.html       # write an interactive report
+  hearsay sim --seeds 1000 --swarm               # random faults for each seed
+  hearsay sim --seeds 1000 --faults plan.json    # the same faults for each seed
+  hearsay sim --replay runs/sim-7.json           # replay a failure
+  hearsay sim --system mesh --swarm --seeds 100  # the mesh on simulated hosts
+  hearsay sim --system ./counter.ts --swarm      # your own system
 
-The first failing run is shrunk to a minimal scenario and saved as a replay file.
-Exit codes: 0 success, 1 violation found, 2 unusable arguments or input, 3 inconclusive,
-130 interrupted.`,
+Exit codes: 0 no violation; 1 violation; 2 unusable arguments or input;
+3 inconclusive; 130 interrupted.`,
     )
     .action(async (flags: SimFlags) => {
       process.exitCode = await perform(command, flags, environment);

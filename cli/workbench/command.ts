@@ -22,6 +22,7 @@ import { NODES_MAX, type TestFlags } from "./request.ts";
 import { durationOption, numberInRange, rate, integerInRange } from "../shared/values.ts";
 import { seedsOption } from "../shared/seed_flags.ts";
 import { durationArgument } from "../../lib/format.ts";
+import { faultPlanOption } from "../shared/fault_flags.ts";
 
 const count = integerInRange(1, 1_000_000);
 
@@ -30,147 +31,124 @@ export function testCommand(): Command {
   const command = new NodeTestCommand("test")
     .description("Test nodes that implement the Maelstrom protocol.")
     .argument("[args...]", "arguments to pass to each node; put them after '--'")
-    .addOption(choiceOption("-w, --workload <name>", "workload to run", WORKLOADS, plan.workload))
+    .optionsGroup("Common options:")
+    .addOption(choiceOption("-w, --workload <name>", "workload", WORKLOADS, plan.workload))
     .addOption(
-      new Option(
-        "--bin <file>",
-        "executable to test; it must exchange Maelstrom messages over stdin and stdout",
-      ).conflicts("module"),
+      new Option("--bin <file>", "executable to test, as processes in real time").conflicts(
+        "module",
+      ),
     )
-    .option(
-      "--module <file>",
-      "TypeScript module that implements the node to test; the cluster is simulated in virtual time",
-    )
+    .option("--module <file>", "TypeScript or JavaScript module to test, in virtual time")
     .option(
       "--node-count <n>",
-      "number of nodes, named n0, n1, ... (overrides --node, --nodes and --nodes-file)",
+      "number of nodes, named n0, n1, ... (default: five, named n1 to n5)",
       integerInRange(1, NODES_MAX),
     )
-    .option("--nodes <names>", "comma-separated node names (default: n1,n2,n3,n4,n5)")
-    .option<string[] | undefined>(
-      "-n, --node <name>",
-      "name of a node to start (repeatable)",
-      (name, names) => [...(names ?? []), name],
-    )
-    .option("--nodes-file <file>", "file with one node name per line")
     .addOption(
       durationOption(
         "--time-limit",
         "timeLimitMs",
-        "how long clients send requests; a number without a unit means seconds",
+        "how long clients send requests; a bare number is in seconds",
         { defaultMs: plan.timeLimitMs, defaultUnit: "s" },
       ),
     )
-    .option(
-      "--rate <n>",
-      "number of operations per second across all clients",
-      numberInRange(0, 1_000_000),
-      plan.rate,
-    )
-    .option(
-      "--concurrency <n>",
-      "total number of concurrent clients; append 'n' to multiply by the node count (4n means 4 clients per node)",
-      "1n",
-    )
+    .option("--rate <n>", "operations per second, in total", numberInRange(0, 1_000_000), plan.rate)
+    .addOption(nemesisOption())
+    .option("--seed <text>", "random seed that reproduces a test (default: random)")
+    .addOption(seedsOption("a random seed"))
+    .optionsGroup("Network and faults:")
     .addOption(
       durationOption(
         "--latency",
         "latencyMs",
-        "average latency of a message; a number without a unit means milliseconds",
+        "average latency of a message; a bare number is in milliseconds",
         { minMs: 0, maxMs: 60_000, defaultMs: latency.meanMs, defaultUnit: "ms" },
       ),
     )
     .addOption(
       choiceOption(
-        "--latency-dist <shape>",
-        "probability distribution of message latency",
+        "--latency-dist <name>",
+        "distribution of the latency",
         LATENCY_DISTRIBUTIONS,
         latency.distribution,
       ),
     )
     .addOption(deliveryOption(plan.delivery))
-    .option("--loss <fraction>", "fraction of node-to-node messages to drop", rate, 0)
-    .option("--duplicate <fraction>", "fraction of node-to-node messages to duplicate", rate, 0)
-    .option(
-      "--faults <file>",
-      "JSON file describing the faults to inject (see docs/simulator/faults.md)",
-    )
-    .option(
-      "--nemesis <faults>",
-      `comma-separated list of faults to inject: ${FAULT_KINDS.join(", ")}`,
-      parseFaultList,
-    )
+    .option("--loss <fraction>", "fraction of messages between nodes to drop", rate, 0)
+    .option("--duplicate <fraction>", "fraction of messages between nodes to duplicate", rate, 0)
+    .addOption(faultPlanOption())
     .addOption(
       nemesisIntervalOption().default(nemesis.intervalMs, durationArgument(nemesis.intervalMs)),
     )
+    .optionsGroup("Workload:")
+    .option("--concurrency <n>", "number of clients; 4n means four per node", "1n")
+    .option("--nodes <names>", "comma-separated node names, unless --node-count is set")
     .addOption(
       choiceOption(
-        "--topology <shape>",
-        "network topology for the broadcast workload",
+        "--topology <name>",
+        "neighbors in the broadcast workload",
         TOPOLOGIES,
         plan.topology,
       ),
     )
+    .option("--key-count <n>", "number of keys in use at any one time", count)
+    .option("--max-txn-length <n>", "maximum operations per transaction", count, plan.maxTxnLength)
     .option(
-      "--availability <fraction>",
-      "fraction of operations that must succeed, from 0 to 1 ('total' is the same as 1)",
+      "--max-writes-per-key <n>",
+      "number of writes after which a key is replaced",
+      count,
+      plan.maxWritesPerKey,
     )
+    .optionsGroup("Checks:")
+    .addOption(strictOption())
+    .addOption(compatOption())
     .option(
       "--consistency-models <names>",
       "comma-separated consistency models that the history must satisfy",
       "strict-serializable",
     )
-    .option("--key-count <n>", "number of keys that the workload uses at any one time", count)
     .option(
-      "--max-txn-length <n>",
-      "maximum number of operations per transaction",
-      count,
-      plan.maxTxnLength,
+      "--availability <fraction>",
+      "fraction of operations that must succeed; 'total' is the same as 1",
     )
-    .option(
-      "--max-writes-per-key <n>",
-      "number of writes to a key before the workload switches to a new key",
-      count,
-      plan.maxWritesPerKey,
-    )
-    .option(
-      "--seed <text>",
-      "random seed for reproducing a test (default: generated automatically)",
-    )
-    .addOption(seedsOption("a random seed"))
-    // Maelstrom's name for a count of --seeds.
-    .addOption(new Option("--test-count <n>").argParser(count).conflicts("seeds").hideHelp())
     .option(
       "--expect <list>",
-      'fail unless the metrics meet these thresholds, e.g. "servers.msgs-per-op<30,p50<400,max<600"',
+      'thresholds that the metrics must meet, such as "servers.msgs-per-op<30,p50<400ms"',
     )
-    .addOption(strictOption())
-    .option("--compat", "apply the same checks as Maelstrom (default)")
-    .option("--store <dir>", "directory in which to save test results", "store")
+    .optionsGroup("Results:")
+    .option("--store <directory>", "directory of the test results", "store")
     .option("--no-store", "do not save results")
-    .option("--no-shrink", "with --module, do not reduce a failing test to a minimal case")
-    .option("--replay <file>", "replay a failing test from its saved case.json file")
+    .option("--no-shrink", "do not reduce a failure to a minimal case")
+    .option("--replay <file>", "replay a failure from its saved case.json")
     .option("--log-stderr", "print the nodes' stderr")
     .option("--log-net-send", "log every sent message")
     .option("--log-net-recv", "log every received message")
     .addOption(jsonOption())
+    // Maelstrom's other spellings of --seeds and --nodes.
+    .addOption(new Option("--test-count <n>").argParser(count).conflicts("seeds").hideHelp())
+    .addOption(
+      new Option("-n, --node <name>")
+        .argParser((name, names: readonly string[] = []) => [...names, name])
+        .hideHelp(),
+    )
+    .addOption(new Option("--nodes-file <file>").hideHelp())
     .addHelpText(
       "after",
       `
 Examples:
-  hearsay test -w echo --bin ./echo.py --node-count 1 --time-limit 10
-  hearsay test -w echo --module ./echo.ts --node-count 1      run in virtual time
-  hearsay test -w broadcast --bin ./node --node-count 25 --rate 100 --latency 100 \\
-      --expect "servers.msgs-per-op<30,p50<400,max<600"
-  hearsay test -w g-counter --module ./counter.ts --nemesis partition,kill --loss 0.1 --strict
-  hearsay test -w g-set --module ./set.ts --faults plan.json     apply a fault plan
-  hearsay test -w kafka --module ./kafka.ts --seeds 100        run 100 seeds
-  hearsay test -w lin-kv --module ./kv.ts --seed 42 -- --eager   pass --eager to the nodes
-  hearsay test --replay store/latest/case.json                replay a saved failure
+  hearsay test -w echo --bin ./echo.py --node-count 1 --time-limit 10s
+  hearsay test -w echo --module ./echo.ts --node-count 1
+  hearsay test -w broadcast --bin ./node --node-count 25 --latency 100ms \\
+    --rate 100 --expect "servers.msgs-per-op<30,p50<400ms,max<600ms"
+  hearsay test -w g-set --module ./set.ts --nemesis partition,kill --strict
+  hearsay test -w kafka --module ./kafka.ts --seeds 100
+  hearsay test -w lin-kv --module ./kv.ts -- --eager  # pass --eager to nodes
+  hearsay test --replay store/latest/case.json
 
---bin runs the nodes as processes in real time: a seed gives the same operations and faults, but not
-the same timing. --module runs a TypeScript module in virtual time: a seed gives the same run.
-Exit codes: 0 valid, 1 invalid, 2 unusable arguments or input, 3 inconclusive, 130 interrupted.`,
+With --module, a seed gives the same run. With --bin, it gives the same
+operations and faults, but not the same timing.
+Exit codes: 0 valid; 1 invalid; 2 unusable arguments or input; 3 inconclusive;
+130 interrupted.`,
     )
     .action(async (args: string[], flags: TestFlags) => {
       if (flags.replay !== undefined) checkReplayFlags(command, args);
@@ -191,24 +169,33 @@ export const strictOption = (): Option =>
     "compat",
   );
 
+/** Names the default mode, so that a script can pass either mode to `test`, `glomers` and `check`. */
+export const compatOption = (): Option => new Option("--compat").hideHelp();
+
+export const nemesisOption = (): Option =>
+  new Option(
+    "--nemesis <faults>",
+    `comma-separated faults to inject: ${FAULT_KINDS.join(", ")}`,
+  ).argParser(parseFaultList);
+
 export const nemesisIntervalOption = (): Option =>
   durationOption(
     "--nemesis-interval",
     "nemesisIntervalMs",
-    "average time between the nemesis's actions; a number without a unit means seconds",
+    "average time between the nemesis's actions; a bare number is in seconds",
     { defaultUnit: "s" },
   );
 
 export const deliveryOption = (defaultMode: DeliveryMode): Option =>
   choiceOption(
     "--delivery <mode>",
-    "message delivery mode: 'exact' delivers each message at its scheduled time; 'maelstrom' lets a slow message delay later ones, as Maelstrom does",
+    "whether messages arrive exactly on time, or a slow one delays later ones, as in Maelstrom",
     DELIVERIES,
     defaultMode,
   );
 
 /** Parses `--nemesis`. If the flag is repeated, the faults add up. */
-export function parseFaultList(text: string, earlier: readonly NemesisKind[] = []): NemesisKind[] {
+function parseFaultList(text: string, earlier: readonly NemesisKind[] = []): NemesisKind[] {
   const faults = text.split(",").map((each) => {
     const fault = FAULT_KINDS.find((kind) => kind === each.trim());
     if (fault !== undefined) return fault;

@@ -9,6 +9,7 @@ import { Command } from "commander";
 import { type NamedProgram, PROGRAMS } from "../../apps/glomers/programs.ts";
 import type { NodeProgram } from "../../lab/node/node.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
+import { definitionLines } from "../../ui/terminal/wrap.ts";
 
 /** Built-in programs, keyed by name. Each is loaded on demand. */
 export type NamedPrograms = Readonly<Record<string, NamedProgram>>;
@@ -36,8 +37,8 @@ ${formatProgramList(named)}
 Examples:
   hearsay node echo
   hearsay node ./echo.ts
-  hearsay node broadcast --help          show the program's options
-  hearsay node ./gossip.ts --fast 7      set node.args to ["--fast", "7"]
+  hearsay node broadcast --help      # show the program's options
+  hearsay node ./gossip.ts --fast 7  # set node.args to ["--fast", "7"]
 
 A complete node (echo.ts):
   /** @type {import("hearsay/node").NodeProgram} */
@@ -45,12 +46,9 @@ A complete node (echo.ts):
     node.on("echo", ({ body }) => ({ type: "echo_ok", echo: body.echo }));
   };
 
-Send a message manually:
-  echo '{"src":"c1","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}}' |
-    hearsay node ./echo.ts
-
 stdout is reserved for messages. Console output goes to stderr.
-Exit codes: 0 (stdin closed or shutdown requested), 1 (program error), 2 (unusable arguments, or a module that does not load).`,
+Exit codes: 0 stdin closed or shutdown requested; 1 program error; 2 unusable
+arguments, or a module that does not load.`,
       )
       .action((program: string, args: string[]) => runNode(program, args, named))
   );
@@ -59,7 +57,7 @@ Exit codes: 0 (stdin closed or shutdown requested), 1 (program error), 2 (unusab
 function formatProgramList(named: NamedPrograms): string {
   const width = Math.max(...Object.keys(named).map((name) => name.length));
   return Object.entries(named)
-    .map(([name, { description }]) => `  ${name.padEnd(width)}  ${description}`)
+    .flatMap(([name, { description }]) => definitionLines(name, description, width))
     .join("\n");
 }
 

@@ -7,6 +7,7 @@ import { parseArgs } from "node:util";
 import { stringifyJson } from "../../lib/json.ts";
 import { HelpRequested, OptionsError } from "./options_error.ts";
 import { durationArgument, parseDuration } from "../../lib/format.ts";
+import { definitionLines } from "../../ui/terminal/wrap.ts";
 
 /** The definition of a command-line option. */
 export interface Option<T> {
@@ -171,5 +172,5 @@ function formatHelp(options: Options): string {
   );
   const all = [...rows, ["-h, --help", "show this help"] as const];
   const width = Math.max(...all.map(([left]) => left.length));
-  return all.map(([left, right]) => `  ${left.padEnd(width)}  ${right}`).join("\n");
+  return all.flatMap(([left, right]) => definitionLines(left, right, width)).join("\n");
 }

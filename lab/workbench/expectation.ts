@@ -1,11 +1,12 @@
 /**
- * Thresholds on run metrics, such as `servers.msgs-per-op<30,p50<400`. An unmet threshold makes the
+ * Thresholds on run metrics, such as `servers.msgs-per-op<30,p50<400ms`. An unmet threshold makes the
  * run invalid.
  *
  * @module
  */
 import { stringifyJson } from "../../lib/json.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
+import { parseDuration } from "../../lib/format.ts";
 
 export type Comparison = "<" | "<=" | ">" | ">=" | "=";
 
@@ -65,7 +66,8 @@ export const METRICS: readonly string[] = [
 export const WORKLOAD_PREFIX = "workload.";
 
 /**
- * Parses a comma-separated list of expectations.
+ * Parses a comma-separated list of expectations. The bound of a latency is a duration, or a number
+ * of milliseconds as in results.json.
  *
  * @throws UserError if an entry is malformed or names an unknown metric.
  *
@@ -101,7 +103,7 @@ export function formatExpectation({ metric, comparison, bound }: Expectation): s
 }
 
 /** Two-character operators come first because `<` is a prefix of `<=`. */
-const EXPECTATION_PATTERN = /^([\w.-]+?)\s*(<=|>=|<|>|=)\s*(-?\d+(?:\.\d+)?)$/;
+const EXPECTATION_PATTERN = /^([\w.-]+?)\s*(<=|>=|<|>|=)\s*(-?\d+(?:\.\d+)?)(ms|s|m|h)?$/;
 
 const WORKLOAD_METRIC = /^workload\.[\w-]+$/;
 
@@ -109,7 +111,7 @@ const WORKLOAD_METRIC = /^workload\.[\w-]+$/;
 const QUOTED_MAX = 60;
 
 function parseOne(part: string): Expectation {
-  const [, metric, comparison, bound] = EXPECTATION_PATTERN.exec(part) ?? [];
+  const [, metric, comparison, bound, unit] = EXPECTATION_PATTERN.exec(part) ?? [];
   if (metric === undefined || !isComparison(comparison))
     throw parseError(
       "each entry must be a metric followed by an operator (<, <=, >, >= or =) and a number",
@@ -117,7 +119,11 @@ function parseOne(part: string): Expectation {
     );
   if (!METRICS.includes(metric) && !WORKLOAD_METRIC.test(metric))
     throw parseError(`metric must be one of ${METRICS.join(", ")} or workload.FIELD`, metric);
-  return { metric, comparison, bound: Number(bound) };
+  if (unit === undefined) return { metric, comparison, bound: Number(bound) };
+  const boundMs = parseDuration(`${bound}${unit}`);
+  if (boundMs === undefined || !Object.hasOwn(QUANTILE_KEYS, metric.replace(/^latency\./, "")))
+    throw parseError("only a latency, such as p50 or latency.max, can be a duration", part);
+  return { metric, comparison, bound: boundMs };
 }
 
 function parseError(rule: string, given: string): UserError {

@@ -6,6 +6,7 @@ import { expect, test } from "vitest";
 import { tempDirectory } from "../support/hearsay.ts";
 import { cases } from "../support/runs.ts";
 import { hearsayInProcess } from "./in_process.ts";
+import { createProgram } from "../../cli/main.ts";
 
 const COMMANDS =
   "run sim test check mesh scores chat watch serve glomers node host robot status inspect faults kill stop clean";
@@ -104,7 +105,6 @@ test.each(cases(ROWS, HUGE_ROWS))("exit code %i: hearsay %s", async (expected, l
 });
 
 test("the table covers every command", async () => {
-  const { stdout } = await hearsayInProcess(["--help"]);
-  const listed = stdout.split("Commands:")[1]!.match(/^ {2}[a-z]+/gm)!;
-  expect(listed.map((name) => name.trim()).join(" ")).toBe(COMMANDS);
+  const names = (await createProgram()).commands.map((command) => command.name());
+  expect(names.toSorted()).toEqual([...COMMANDS.split(" "), "help"].toSorted());
 });

@@ -21,9 +21,9 @@ describe.skipIf(noPseudoTerminal())("hearsay chat watch", () => {
   test("the page shows the same conversation as the terminal clients after network faults", async () => {
     const addresses = (await freePorts(2)).map((port) => `127.0.0.1:${port}`) as [string, string];
     const [one, two] = addresses;
-    const alice = new ChatUser("--as", "alice", "--bind", one, "--peer", two);
-    const bob = new ChatUser("--as", "bob", "--bind", two, "--peer", one);
-    const peers = addresses.flatMap((address) => ["--peer", address]);
+    const alice = new ChatUser("--as", "alice", "--bind", one, "--peers", two);
+    const bob = new ChatUser("--as", "bob", "--bind", two, "--peers", one);
+    const peers = addresses.flatMap((address) => ["--peers", address]);
     const watcherArgs = ["--bind", "0"];
     const watching = startHearsay(["chat", "watch", ...watcherArgs, ...peers]);
     const browser = await startChromium();

@@ -62,8 +62,8 @@ describe.skipIf(noPseudoTerminal())("ChatTerminal", () => {
   test("leaves the chat when the terminal is closed", async () => {
     const [one, two] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`) as [string, string];
     // The delay keeps alice running until the launcher notices that its parent process has exited.
-    const alice = new ChatUser("--as", "alice", "--bind", one, "--peer", two, "--delay", "400ms");
-    const bob = new ChatUser("--as", "bob", "--bind", two, "--peer", one);
+    const alice = new ChatUser("--as", "alice", "--bind", one, "--peers", two, "--delay", "400ms");
+    const bob = new ChatUser("--as", "bob", "--bind", two, "--peers", one);
     await Promise.all([
       alice.waitFor("bob          has joined"),
       bob.waitFor("alice        has joined"),

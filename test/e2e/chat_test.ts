@@ -14,8 +14,8 @@ import { IS_LONG } from "../support/runs.ts";
 describe.skipIf(noPseudoTerminal())("hearsay chat in pseudo-terminals", () => {
   test("the conversation converges despite message loss, duplication and a partition", async () => {
     const [one, two] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`) as [string, string];
-    const alice = new ChatUser("--as", "alice", "--bind", one, "--peer", two);
-    const bob = new ChatUser("--as", "bob", "--bind", two, "--peer", one);
+    const alice = new ChatUser("--as", "alice", "--bind", one, "--peers", two);
+    const bob = new ChatUser("--as", "bob", "--bind", two, "--peers", one);
     await Promise.all([
       alice.waitFor("bob          has joined"),
       bob.waitFor("alice        has joined"),
@@ -66,7 +66,7 @@ describe.skipIf(noPseudoTerminal())("hearsay chat in pseudo-terminals", () => {
     const address = `127.0.0.1:${port}`;
     const alice = new ChatUser("--as", "alice", "--bind", address);
     await alice.waitFor("alice        has joined");
-    const other = ["--peer", address, "--bind", "127.0.0.1:0"];
+    const other = ["--peers", address, "--bind", "127.0.0.1:0"];
     const bots = startHearsay(["chat", "bots", "3", "--rate", "10", ...other]);
     await alice.waitFor("bot3");
     const carol = await hearsay(["chat", "say", "lunch is ready", "--as", "carol", ...other]);

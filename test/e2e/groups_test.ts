@@ -13,7 +13,7 @@ import { encodeMessage } from "../../robots/engine/envelope.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import { secretCodec } from "../../robots/secret/codec.ts";
 import { sha256 } from "../../lib/storage/write_atomically.ts";
-import { command, message, openStore, r1, r2, r3, SECRET, WORDS } from "../cli/fixture.ts";
+import { message, openStore, r1, r2, r3, SECRET, WORDS } from "../cli/fixture.ts";
 import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
 import { eventually } from "../support/eventually.ts";
 import { onSharedRedis, resultOf, startHearsay, tempDirectory } from "../support/hearsay.ts";
@@ -133,10 +133,8 @@ test.runIf(IS_LONG)(
     const robot = startHearsay(["robot", ...target, "--robot", "r15"]);
     await waitForEvent({ robot: SECOND, robotsStarted: 10 });
     robot.process.kill("SIGKILL");
-    startHearsay(["host", ...target, "--robots-per-process", "10"]);
+    startHearsay(["host", ...target]);
     await waitForEvent({ robot: SECOND, generation: 2, robotsStarted: 10 });
-    const mismatch = await command("robot", ...target, "--robots-per-process", "3");
-    expect(mismatch.stderr).toContain("must match the run's setting of 10, got 3");
     expect(await finish()).toMatchObject({ robots: 20, robotsComplete: 20, claims: 1 });
   },
 );

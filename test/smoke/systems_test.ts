@@ -51,7 +51,7 @@ test.skipIf(noPseudoTerminal())("a chat message reaches a second participant", a
   const address = `127.0.0.1:${(await freePorts(1))[0]}`;
   const alice = new ChatUser("--as", "alice", "--bind", address);
   await alice.waitFor("has joined");
-  const options = ["--as", "bob", "--peer", address, "--bind", "127.0.0.1:0"];
+  const options = ["--as", "bob", "--peers", address, "--bind", "127.0.0.1:0"];
   expect(await hearsay(["chat", "say", "lunch is ready", ...options])).toMatchObject({ code: 0 });
   await alice.waitFor("lunch is ready");
 });

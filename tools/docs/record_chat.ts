@@ -62,8 +62,8 @@ class ChatClient {
 }
 
 const [one, two] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`) as [string, string];
-const alice = new ChatClient("--as", "alice", "--bind", one, "--peer", two);
-const bob = new ChatClient("--as", "bob", "--bind", two, "--peer", one);
+const alice = new ChatClient("--as", "alice", "--bind", one, "--peers", two);
+const bob = new ChatClient("--as", "bob", "--bind", two, "--peers", one);
 await Promise.all([
   alice.waitForText("bob          has joined"),
   bob.waitForText("alice        has joined"),

@@ -11,7 +11,7 @@ describe("checkArgs", () => {
     const help = checkArgs(program, ["--help"]);
     expect(help).toEqual({
       kind: "help",
-      text: expect.stringMatching(/^( {2}-.*\n)* {2}-h, --help +show this help$/),
+      text: expect.stringMatching(/^( {2}.*\n)* {2}-h, --help +show this help$/),
     });
     const problem = expect.stringMatching(/^unknown argument --no-such: .+$/);
     expect(checkArgs(program, ["--no-such"])).toEqual({ kind: "refused", problem });

@@ -5,7 +5,7 @@ import { request } from "node:http";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 
-import { serveCommand } from "../../../cli/shared/serve.ts";
+import { serveCommand } from "../../../cli/run/watch.ts";
 import { openStore, type StoredRun } from "../../../lab/workbench/store.ts";
 import { serveStore } from "../../../lab/workbench/page/store_server.ts";
 import { eventually } from "../../support/eventually.ts";
@@ -170,7 +170,7 @@ describe("hearsay serve", () => {
 
   test("exits on Ctrl-C while a client is connected", async () => {
     const { dir } = await serveFixture();
-    const file = join(import.meta.dirname, "../../../cli/shared/serve.ts");
+    const file = join(import.meta.dirname, "../../../cli/run/watch.ts");
     const program = `import { serveCommand } from ${JSON.stringify(file)}; await serveCommand().parseAsync(["--store", ${JSON.stringify(dir)}, "--port", "0"], { from: "user" });`;
     const child = spawn(process.execPath, ["--input-type=module", "-e", program]);
     onTestFinished(() => void child.kill("SIGKILL"));

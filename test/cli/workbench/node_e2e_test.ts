@@ -155,7 +155,7 @@ describe("built-in programs", () => {
     const { stdout } = await hearsayInProcess(["node", "--help"]);
     for (const [name, { description }] of Object.entries(PROGRAMS)) {
       expect(stdout).toMatch(new RegExp(`^ {2}${name} +\\S`, "m"));
-      expect(stdout).toContain(description);
+      expect(stdout.replaceAll(/\s+/g, " ")).toContain(description);
     }
   });
 
@@ -179,8 +179,8 @@ describe("built-in programs", () => {
     const node = startNodeFile("g-counter", "--help");
     expect(await node.closed).toBe(0);
     expect(node.stdout()).toMatch(/^Usage: hearsay node g-counter \[options\]\n\nchallenge 4: /);
-    expect(node.stdout()).toMatch(
-      /^ {2}--push-delay .*: a duration from 0 to 1m \(default: 20ms\)$/m,
+    expect(node.stdout().replaceAll(/\s+/g, " ")).toContain(
+      "from 0 to 1m (default: 20ms) --fanout",
     );
     expect(node.stderr()).toBe("");
   });

@@ -1,0 +1,65 @@
+/**
+ * The layout of `--help`, and the `hearsay help` command.
+ *
+ * @module
+ */
+import { type Argument, Command, type HelpConfiguration, type Option } from "commander";
+import { UserError } from "../lib/platform/user_error.ts";
+import { COLUMNS_DEFAULT, definitionLines, wrapText } from "../ui/terminal/wrap.ts";
+
+/** A longer option gets its own line, so that it does not narrow every description. */
+const TERM_COLUMNS_MAX = 28;
+
+/** Returns the layout of a command's help, which has the same width on a terminal and in a pipe. */
+export function helpLayout(command: Command): HelpConfiguration {
+  // Every option of `run` has a variable, which its help says once.
+  const showsVariables = command.name() !== "run";
+  return {
+    helpWidth: COLUMNS_DEFAULT,
+    boxWrap: (text, columns) => wrapText(text, columns).join("\n"),
+    formatItem: (term, termColumns, text) =>
+      definitionLines(term, text, Math.min(termColumns, TERM_COLUMNS_MAX)).join("\n"),
+    subcommandTerm: (subcommand) => subcommand.name(),
+    argumentDescription: (argument) => describe(argument),
+    optionDescription: (option) => describe(option, showsVariables ? option.envVar : undefined),
+  };
+}
+
+export function helpCommand(program: Command): Command {
+  return new Command("help")
+    .description("Show the options and examples of a command.")
+    .argument("[command...]", "a command, optionally followed by its subcommand")
+    .addHelpText("after", "\nExamples:\n  hearsay help run\n  hearsay help chat bots")
+    .action((names: string[]) => showHelp(program, names));
+}
+
+async function showHelp(command: Command, [name, ...rest]: readonly string[]): Promise<void> {
+  if (name === undefined) return command.outputHelp();
+  const subcommand = command.commands.find((each) => each.name() === name);
+  if (subcommand !== undefined) return showHelp(subcommand, rest);
+  const { PROGRAMS } = await import("../apps/glomers/programs.ts");
+  if (command.name() === "node" && Object.hasOwn(PROGRAMS, name) && rest.length === 0) {
+    await command.parseAsync([name, "--help"], { from: "user" });
+    return;
+  }
+  const names = command.commands.map((each) => each.name());
+  const expected = names.length === 0 ? "" : `; expected one of ${names.join(", ")}`;
+  const kind = command.parent === null ? "command" : `${command.name()} subcommand`;
+  throw new UserError(`unknown ${kind} "${name}"${expected}`, 2);
+}
+
+function describe(item: Argument | Option, variable?: string): string {
+  const { description, argChoices, defaultValue, defaultValueDescription } = item;
+  const notes = [
+    ...(defaultValue === undefined
+      ? []
+      : [`default: ${defaultValueDescription ?? String(defaultValue)}`]),
+    ...(variable === undefined ? [] : [`env: ${variable}`]),
+  ];
+  const text = argChoices === undefined ? description : `${description}: ${argChoices.join(", ")}`;
+  if (notes.length === 0) return text;
+  // Join a default that the description states in words.
+  return /\(default: [^()]*\)$/.test(text)
+    ? `${text.slice(0, -1)}; ${notes.join("; ")})`
+    : `${text} (${notes.join("; ")})`;
+}

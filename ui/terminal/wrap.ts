@@ -1,0 +1,97 @@
+/**
+ * Wraps prose at spaces, and prints it to fit a terminal. Commands and paths stay in one piece, so
+ * that they can be copied.
+ *
+ * @module
+ */
+import { stripEscapes, textWidth } from "./text.ts";
+
+/** Width of help and tables, and the least width at which other output wraps. */
+export const COLUMNS_DEFAULT = 80;
+
+/** A line whose last column starts further right is a row of a table, which must not wrap. */
+const INDENT_COLUMNS_MAX = 32;
+
+const COMMAND = String.raw`(?:npx |npm run )?(?:hearsay|docker|redis-cli) `;
+
+/** Matches the pieces of text that must not be split, each with the spaces that follow it. */
+const PIECE = new RegExp(
+  `(?:${[
+    // A command that ends the line, as in "rerun: hearsay test ...".
+    String.raw`(?<=: |^)${COMMAND}.*`,
+    String.raw`\(?\x60[^\x60]*\x60\S*`,
+    String.raw`\(?'${COMMAND}[^']*'\S*`,
+    // A path that contains spaces.
+    String.raw`\S*[\w.]/\S*[^\s,;:](?: \S*\w/\S+)+`,
+    // A label and its value.
+    String.raw`\(?(?:default|env): \S+`,
+    // A number and its unit.
+    String.raw`\S*\d (?:ms|s|min|h)\b\S*`,
+    String.raw`\S+`,
+  ].join("|")}) *`,
+  "g",
+);
+
+/** The part of `process.stdout` and `process.stderr` that printing needs. */
+interface TextOutput {
+  readonly isTTY?: boolean;
+  readonly columns?: number;
+  write(text: string): unknown;
+}
+
+/**
+ * Wraps one paragraph, which may contain color codes. A piece that is too wide gets its own line.
+ *
+ * @param firstColumns Width of the first line.
+ */
+export function wrapText(text: string, columns: number, firstColumns = columns): string[] {
+  const lines = [""];
+  for (const piece of text.match(PIECE) ?? []) {
+    const line = lines.at(-1)!;
+    const available = lines.length === 1 ? firstColumns : columns;
+    if (line === "" || widthOf((line + piece).trimEnd()) <= available)
+      lines[lines.length - 1] = line + piece;
+    else lines.push(piece);
+  }
+  return lines.map((line) => line.trimEnd());
+}
+
+/** Formats an entry of a two-column list, such as an option and its description. */
+export function definitionLines(term: string, text: string, termColumns: number): string[] {
+  const indent = " ".repeat(termColumns + 4);
+  const lines = wrapText(text, COLUMNS_DEFAULT - indent.length).map((line) => indent + line);
+  const head = `  ${term}`;
+  if (term.length > termColumns) return [head, ...lines];
+  return lines.with(0, (head + lines[0]!.slice(head.length)).trimEnd());
+}
+
+/**
+ * Writes newline-terminated text. On a terminal, long lines wrap with a hanging indent. In a pipe
+ * they stay whole, so that tools such as grep see each message on one line.
+ */
+export function printText(text: string, output: TextOutput = process.stdout): void {
+  if (output.isTTY !== true) return void output.write(text);
+  const columns = Math.max(output.columns ?? 0, COLUMNS_DEFAULT);
+  output.write(text.replaceAll(/.+/g, (line) => wrapLine(line, columns)));
+}
+
+/** Writes an error, a warning or a note to stderr. */
+export function printNotice(message: string): void {
+  printText(`hearsay: ${message}\n`, process.stderr);
+}
+
+function wrapLine(line: string, columns: number): string {
+  if (widthOf(line) <= columns) return line;
+  // Keep the indentation or the label, such as "  faults    ", and align the rest after it.
+  const label = /^.*\S {2,}/.exec(line)?.[0];
+  const head = label ?? /^ */.exec(line)![0];
+  const headColumns = widthOf(head);
+  if (headColumns > INDENT_COLUMNS_MAX) return line;
+  const indent = label === undefined ? headColumns + 2 : headColumns;
+  const lines = wrapText(line.slice(head.length), columns - indent, columns - headColumns);
+  return head + lines.join(`\n${" ".repeat(indent)}`);
+}
+
+function widthOf(text: string): number {
+  return textWidth(stripEscapes(text));
+}
