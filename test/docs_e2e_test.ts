@@ -24,6 +24,9 @@ const ROOT = join(import.meta.dirname, "..");
 /** Timeout for running one example. */
 const EXAMPLE_TIMEOUT_MS = 120_000;
 
+/** Flags in the guides that belong to other programs, or are placeholders. */
+const OTHER_FLAGS = ["--build", "--scale", "--some-name"];
+
 const pages = globSync(["*.md", "bench/*.md", "docs/**/*.md"], { cwd: ROOT });
 const sourcePaths = globSync(`{${SOURCES.join()}}/**/*.ts`, { cwd: ROOT });
 const sources = [...sourcePaths, ...globSync("bin/*.mjs", { cwd: ROOT })].map(read).join();
@@ -103,23 +106,25 @@ describe("CLI documentation", () => {
     expect(wrong).toEqual([]);
   });
 
-  it("option tables list only options that exist", () => {
-    const all = new Set([...flags.values()].flat());
-    const rows = ["docs/robots/run.md", "docs/simulator/simulate.md"].flatMap(
-      (page) => read(page).match(/^\|.*`--[a-z].*$/gm) ?? [],
-    );
-    expect(rows.length).toBeGreaterThan(10);
-    const named = rows.flatMap((row) => flagsOf(row.replaceAll("`", " ")));
-    expect(named.filter((flag) => !all.has(flag))).toEqual([]);
-  });
+  it.each(pages.filter((page) => /^docs\/(robots|simulator|mesh)\//.test(page)))(
+    "every option that the text of %s names exists",
+    (page) => {
+      const all = new Set([...flags.values()].flat());
+      const named = flagsOf((read(page).match(/(?<=`)--[a-z][^`\n]*/g) ?? []).join(" "));
+      expect(named.filter((flag) => !all.has(flag) && !OTHER_FLAGS.includes(flag))).toEqual([]);
+    },
+  );
 
-  it("documents every command in the README and every 'hearsay run' option in docs/robots/run.md", () => {
+  it("documents every command in the README", () => {
     for (const name of flags.keys().filter((each) => each !== "help"))
       expect(read("README.md")).toContain(`hearsay ${name}`);
-    const named = new Set(flagsOf(read("docs/robots/run.md").replaceAll(/[`,|]/g, " ")));
-    const missing = flags.get("run")!.filter((flag) => !named.has(flag));
-    expect(missing.filter((flag) => !/^--(help|host|port)$/.test(flag))).toEqual([]);
   });
+});
+
+it("docs/README.md lists every page", () => {
+  const listed = linksOf(read("docs/README.md")).map((link) => join("docs", link));
+  const unlisted = pages.filter((page) => page.startsWith("docs/") && !listed.includes(page));
+  expect(unlisted).toEqual(["docs/README.md"]);
 });
 
 describe("examples in doc comments", () => {

@@ -1,4 +1,4 @@
-/** Tests the example programs in docs/mesh/guide.md and docs/mesh/deployment.md. */
+/** Tests the example programs in docs/mesh/examples.md and docs/mesh/deployment.md. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -12,7 +12,7 @@ import { waitFor } from "../support/mesh_command.ts";
 import { blocksOf } from "../support/markdown.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
-const PAGES = ["docs/mesh/guide.md", "docs/mesh/deployment.md"];
+const PAGES = ["docs/mesh/examples.md", "docs/mesh/deployment.md"];
 
 /** An example program extracted into a temporary directory. */
 class ExampleProgram {

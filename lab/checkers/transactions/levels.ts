@@ -1,5 +1,5 @@
 /**
- * The consistency models that strict mode decides exactly. docs/workbench/check.md defines each of
+ * The consistency models that strict mode decides exactly. docs/workbench/models.md defines each of
  * them.
  *
  * @module

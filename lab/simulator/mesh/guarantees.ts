@@ -5,8 +5,8 @@
  */
 
 /**
- * A row of the Guarantees table in docs/mesh/guide.md. The deployment runner adds `no_leak`: no
- * timer or socket remains after `close()`.
+ * A row of the Guarantees table in docs/mesh/guarantees.md. The deployment runner adds `no_leak`:
+ * no timer or socket remains after `close()`.
  */
 export type Guarantee =
   /** Flushed writes and deletes survive unless a copy that `flush()` relied on was destroyed. */

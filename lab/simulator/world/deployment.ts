@@ -14,7 +14,12 @@ export interface NodePlan {
   readonly usesDns: boolean;
 }
 
-/** Kinds of steps that take no parameters. See docs/simulator/simulate.md for their effects. */
+/**
+ * Kinds of steps that take no parameters. `stop` closes the application in an orderly way, `kill`
+ * ends it at once, and `power-cut` also loses or tears its unsynced writes. `retire` removes the
+ * node permanently. `pause` is SIGSTOP, whereas `suspend` also stops the machine's monotonic clock
+ * and loses its datagrams; `resume` ends either. `operate` performs a client operation.
+ */
 export const SIMPLE_STEP_KINDS = [
   "start",
   "stop",
@@ -33,9 +38,7 @@ export const SIMPLE_STEP_KINDS = [
   "operate",
 ] as const;
 
-/**
- * The operating procedures that a plan can contain. See docs/simulator/simulate.md for their steps.
- */
+/** The operating procedures that a plan can contain. See lab/simulator/deployment/procedures.ts. */
 export const PROCEDURE_NAMES = [
   "replace",
   "replace-wrong-key",

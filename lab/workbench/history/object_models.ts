@@ -1,6 +1,6 @@
 /**
  * Models of sets, counters, ID generators, echo servers and Kafka-style logs.
- * docs/workbench/check.md states the property of each.
+ * docs/workbench/models.md states the property of each.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * Compares the set, counter, ID and echo models with their definitions in docs/workbench/check.md.
+ * Compares the set, counter, ID and echo models with their definitions in docs/workbench/models.md.
  */
 import { test } from "vitest";
 import type { Verdict } from "../../../lab/testing/mod.ts";

@@ -118,7 +118,7 @@ const REGRESSIONS: readonly Mutant[] = [
   },
 ];
 
-/** One bug for each major guarantee in docs/mesh/guide.md. */
+/** One bug for each major guarantee in docs/mesh/guarantees.md. */
 const BROKEN_GUARANTEES: readonly Mutant[] = [
   {
     name: "no-fsync",

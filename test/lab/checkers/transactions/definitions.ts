@@ -1,6 +1,6 @@
 /**
  * Decides the consistency models by trying every order of a few transactions. It follows the
- * definitions in docs/workbench/check.md and shares no code with the checkers.
+ * definitions in docs/workbench/models.md and shares no code with the checkers.
  *
  * @module
  */

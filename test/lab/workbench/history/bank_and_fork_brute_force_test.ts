@@ -1,6 +1,6 @@
 /**
  * Compares the `bank` and `long-fork` models with searches that try every order of the operations.
- * The searches follow docs/workbench/check.md and share no code with the models.
+ * The searches follow docs/workbench/models.md and share no code with the models.
  */
 import { expect, test } from "vitest";
 import type { HistoryEvent, Verdict } from "../../../../lab/checkers/history.ts";

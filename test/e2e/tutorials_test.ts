@@ -1,0 +1,174 @@
+/** Follows the four tutorials in docs/, and compares the output with what they show. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+
+import { openWatched, startChromium } from "../../tools/chromium.ts";
+import { hearsayInProcess } from "../cli/in_process.ts";
+import { freePorts } from "../support/free_ports.ts";
+import { hearsay, type Running, startHearsay } from "../support/hearsay.ts";
+import { blocksOf } from "../support/markdown.ts";
+import { waitFor } from "../support/mesh_command.ts";
+import { IS_LONG } from "../support/runs.ts";
+
+const ROOT = join(import.meta.dirname, "../..");
+
+/** The code blocks of a tutorial, which a test consumes in order, and a directory to work in. */
+class Tutorial {
+  readonly cwd: string;
+  readonly #blocks: string[];
+
+  /** @param ports Maps the port numbers in the tutorial to the ones used by the test. */
+  constructor(product: string, ports: Readonly<Record<string, number>> = {}) {
+    const page = readFileSync(join(ROOT, "docs", product, "tutorial.md"), "utf8");
+    const withPorts = page.replaceAll(/\b\d{4}\b/g, (port) => String(ports[port] ?? port));
+    this.#blocks = blocksOf(withPorts, ["sh", "text", "js", "py"]);
+    // Work inside this package, so that importing "hearsay" resolves.
+    mkdirSync(join(ROOT, ".cache"), { recursive: true });
+    this.cwd = mkdtempSync(join(ROOT, ".cache/tutorial-"));
+    symlinkSync(join(ROOT, "docs"), join(this.cwd, "docs"));
+    onTestFinished(() => rmSync(this.cwd, { recursive: true, force: true, maxRetries: 5 }));
+  }
+
+  get isFinished(): boolean {
+    return this.#blocks.length === 0;
+  }
+
+  next(): string {
+    return this.#blocks.shift()!.trimEnd();
+  }
+
+  /** Saves the next block under the name in its first comment. */
+  saveFile(): void {
+    const code = this.next();
+    writeFileSync(join(this.cwd, /^(?:\/\/|#) (\S+)$/m.exec(code)![1]!), code, { mode: 0o755 });
+  }
+
+  /** Returns the arguments of the hearsay command in the next block. */
+  nextArgs(): string[] {
+    const code = this.next().replace(/^npm start( --)?/, "npx hearsay run");
+    return /^npx hearsay (.*)/m.exec(code)![1]!.split(" ");
+  }
+
+  start(): Running {
+    return startHearsay(this.nextArgs(), { cwd: this.cwd, hasInput: true });
+  }
+
+  /** Runs the next command to its end, and compares its output with the block after it. */
+  async run(exitCode = 0, runner: typeof hearsayInProcess | typeof hearsay = hearsay) {
+    const { code, stdout, stderr } = await runner(this.nextArgs(), { cwd: this.cwd });
+    expect(stdout + stderr).toMatch(patternOf(this.next()));
+    expect(code).toBe(exitCode);
+  }
+
+  /** Waits until `output` returns the text in the next block. */
+  async waitForOutput(output: () => string): Promise<void> {
+    const pattern = patternOf(this.next());
+    await waitFor(async () => expect(output()).toMatch(pattern));
+  }
+}
+
+/** Matches output that has the lines of `shown` in order, with any text in place of each "…". */
+function patternOf(shown: string): RegExp {
+  const lines = shown.split("\n").map((line) =>
+    line
+      .trim()
+      .replaceAll(/[$()*+.?[\\\]^{|}]/g, "\\$&")
+      // The real output may be aligned differently, or wrapped.
+      .replaceAll(/ +/g, "\\s+")
+      .replaceAll("…", "[^]*?"),
+  );
+  return new RegExp(lines.join("[^]*?"));
+}
+
+// The gate runs these commands in the smoke test and in control_test.ts, with fewer robots.
+test.runIf(IS_LONG)("the robots survive the tutorial's partition and crash", async () => {
+  const tutorial = new Tutorial("robots");
+  await tutorial.run();
+
+  const run = tutorial.start();
+  const output = (): string => run.stdout() + run.stderr();
+  await tutorial.waitForOutput(output);
+  expect((await tutorial.start().finished).code).toBe(0);
+  const browser = await startChromium();
+  onTestFinished(() => browser.close());
+  const { page } = await openWatched(browser);
+  await page.goto(/live at (\S+)/.exec(output())![1]!);
+  await page.getByRole("button", { name: "Start", exact: true }).click();
+  await waitFor(async () => expect(output()).toContain("no progress:"));
+  await tutorial.run();
+
+  const redisCli = /inspect Redis with: (.*)/.exec(output())![1]!;
+  const read = spawn("sh", ["-c", tutorial.next().replace("redis-cli", redisCli)]);
+  expect((await read.stdout.toArray()).join("")).toMatch(/has \d+ of 79 words/);
+
+  expect((await tutorial.start().finished).code).toBe(0);
+  // Without a terminal, the command exits by itself once a robot has won.
+  expect((await run.finished).code).toBe(0);
+  expect(output()).toMatch(/reconstructed the secret[^]*report\.html/);
+  expect(tutorial.isFinished).toBe(true);
+});
+
+test("the simulator prints what its tutorial shows", async () => {
+  const tutorial = new Tutorial("simulator");
+  const onOneThread: typeof hearsayInProcess = (args, options) =>
+    hearsayInProcess(args, { ...options, env: { HEARSAY_JOBS: "1" } });
+  for (const exitCode of [0, 0, 0, 0, 1, 1]) await tutorial.run(exitCode, onOneThread);
+  expect(tutorial.isFinished).toBe(true);
+});
+
+test("the workbench finds the tutorial's bug and accepts the fix", async () => {
+  const tutorial = new Tutorial("workbench");
+  tutorial.saveFile();
+  await tutorial.run();
+  await tutorial.run(1);
+  tutorial.saveFile();
+  await tutorial.run();
+  await tutorial.run();
+  // The last step needs Python and runs in real time.
+  if (!IS_LONG) return;
+  tutorial.saveFile();
+  await tutorial.run();
+  expect(tutorial.isFinished).toBe(true);
+});
+
+test("the mesh tutorial's value survives a restart of each process", async () => {
+  const [first, second] = await freePorts(2);
+  const tutorial = new Tutorial("mesh", { 5001: first!, 5002: second! });
+  /** Types the next block into the shell. A `set` is read back, to know that it has been applied. */
+  const type = async (shell: Running): Promise<void> => {
+    const [line, shown] = tutorial.next().replace("a> ", "").split("\n");
+    const [, key, value = shown] = line!.split(" ");
+    shell.process.stdin!.write(`${line}\nget ${key}\n`);
+    await waitFor(async () => expect(shell.stdout()).toContain(value));
+  };
+  const startProgram = () => {
+    const file = tutorial.next().replace("npx node ", "");
+    const child = spawn(process.execPath, [file], { cwd: tutorial.cwd });
+    onTestFinished(() => void child.kill("SIGKILL"));
+    let output = "";
+    for (const stream of [child.stdout, child.stderr])
+      stream.on("data", (data: Buffer) => (output += data.toString()));
+    return { child, output: () => output };
+  };
+
+  const shell = tutorial.start();
+  await type(shell);
+  tutorial.saveFile();
+  const program = startProgram();
+  await tutorial.waitForOutput(program.output);
+  await type(shell);
+  await tutorial.waitForOutput(program.output);
+
+  program.child.kill("SIGINT");
+  await once(program.child, "close");
+  await type(shell);
+  await tutorial.waitForOutput(startProgram().output);
+
+  shell.process.kill("SIGINT");
+  await shell.finished;
+  await type(tutorial.start());
+  expect(tutorial.isFinished).toBe(true);
+});
