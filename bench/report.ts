@@ -6,7 +6,7 @@
 import { table } from "../ui/terminal/table.ts";
 import { meetsTarget, type Row } from "./benchmark.ts";
 
-export const COLUMNS = ["ours", "baseline", "value", "target", ""];
+export const COLUMNS = ["ours", "baseline", "value", "target", "status"];
 
 export function report(name: string, rows: readonly Row[]): string {
   const columns = [name, ...COLUMNS].map((title) => ({ title }));

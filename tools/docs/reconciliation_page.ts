@@ -59,36 +59,26 @@ export function withReconciliationTables(page: string, results: readonly Strateg
   return replaceGeneratedSection(page, "npm run reconciliation", reconciliationTables(results));
 }
 
-/** Returns two Markdown tables for each replica size: overhead and round trips. */
+/** Returns a Markdown table of overhead and round trips for each replica size. */
 export function reconciliationTables(results: readonly StrategyCost[]): string {
   return sizesOf(results)
     .flatMap((entries) => [
       `### ${entries.toLocaleString("en")} entries`,
-      tableOf(results, entries, "bytes of overhead", (result) =>
-        result.overheadBytes.toLocaleString("en"),
-      ),
-      tableOf(results, entries, "round trips", ({ trips }) => String(trips)),
+      tableOf(results, entries),
     ])
     .join("\n\n");
 }
 
-function tableOf(
-  results: readonly StrategyCost[],
-  entries: number,
-  metric: string,
-  formatCell: (result: StrategyCost) => string,
-): string {
+function tableOf(results: readonly StrategyCost[], entries: number): string {
   const rows = differencesOf(results, entries).map((differences) => [
     differences.toLocaleString("en"),
-    ...(metric.startsWith("bytes")
-      ? [(differences * LOWER_BOUND_BYTES_PER_DIFFERENCE).toLocaleString("en")]
-      : []),
-    ...STRATEGY_NAMES.map((strategy) =>
-      formatCell(findResult(results, entries, differences, strategy)),
-    ),
+    (differences * LOWER_BOUND_BYTES_PER_DIFFERENCE).toLocaleString("en"),
+    ...STRATEGY_NAMES.map((strategy) => {
+      const { overheadBytes, trips } = findResult(results, entries, differences, strategy);
+      return `${overheadBytes.toLocaleString("en")} (${trips})`;
+    }),
   ]);
-  const lowerBound = metric.startsWith("bytes") ? ["lower bound"] : [];
-  return markdownTable([`d: ${metric}`, ...lowerBound, ...STRATEGY_NAMES.map(strategyLabel)], rows);
+  return markdownTable(["d", "lower bound", ...STRATEGY_NAMES.map(strategyLabel)], rows);
 }
 
 function strategySeries(

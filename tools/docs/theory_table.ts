@@ -5,7 +5,6 @@
  */
 import {
   classicProbabilities,
-  classicPayloads,
   type SpreadPrediction,
   leadingRounds,
   spread,
@@ -50,7 +49,7 @@ export interface Comparison {
   readonly loss: Loss;
   readonly leading: number;
   readonly expected: SpreadPrediction;
-  readonly classicPayloads: number;
+
   readonly synchronous: TrialResult;
   readonly asynchronous: TrialResult;
 }
@@ -67,7 +66,7 @@ export function comparisons(plan: Plan, results: TrialResults): Comparison[] {
           loss,
           leading: leadingRounds(robots, probabilities(exchange, loss.loss)),
           expected: predictSpread(robots, exchange, loss),
-          classicPayloads: classicPayloads(robots, exchange, loss.loss),
+
           synchronous: results.get(
             trialKey(singleRumorTrial("synchronous", robots, exchange, loss)),
           )!,
@@ -93,47 +92,36 @@ export function withTables(page: string, plan: Plan, results: TrialResults): str
 export function tablesOf(plan: Plan, results: TrialResults): string {
   const rows = comparisons(plan, results);
   return [
-    roundsTable(rows),
+    comparisonTable(rows),
     `Largest ratio of measured to predicted rounds: ${maxRatio(rows, "synchronous")} synchronous, ${maxRatio(rows, "asynchronous")} asynchronous. The target is at most ${RATIO_MAX}.`,
-    payloadTable(rows),
+
     wordsTable(plan, results),
   ].join("\n\n");
 }
 
-function roundsTable(rows: readonly Comparison[]): string {
+function comparisonTable(rows: readonly Comparison[]): string {
   return markdownTable(
     [
       "robots",
       "loss",
       "exchange",
-      "leading terms",
+      "rounds: leading terms",
       "predicted",
       "synchronous",
-      "ratio",
       "asynchronous",
-      "ratio",
+      "payloads: predicted",
+      "synchronous",
+      "asynchronous",
     ],
     rows.map((row) => [
       ...labelCells(row),
       row.leading.toFixed(1),
       row.expected.rounds.toFixed(1),
       String(row.synchronous.rounds),
-      ratioOf(row, "synchronous").toFixed(2),
       row.asynchronous.rounds.toFixed(1),
-      ratioOf(row, "asynchronous").toFixed(2),
-    ]),
-  );
-}
-
-function payloadTable(rows: readonly Comparison[]): string {
-  return markdownTable(
-    ["robots", "loss", "exchange", "classic", "predicted", "synchronous", "asynchronous"],
-    rows.map((row) => [
-      ...labelCells(row),
-      row.classicPayloads.toFixed(1),
-      row.expected.payloads.toFixed(2),
-      row.synchronous.payloads.toFixed(2),
-      row.asynchronous.payloads.toFixed(2),
+      ...[row.expected, row.synchronous, row.asynchronous].map(({ payloads }) =>
+        payloads.toFixed(2),
+      ),
     ]),
   );
 }
