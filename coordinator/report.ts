@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { pluralize, formatThousands } from "../lib/format.ts";
+import { pluralize, formatThousands, formatDuration } from "../lib/format.ts";
 import { familyOf, type FaultPlan } from "../lib/faults/plan.ts";
 import type { HearsayEvent } from "../lib/events.ts";
 import { buildRealRunMetadata } from "../ui/recording/run_metadata.ts";
@@ -75,8 +75,8 @@ export class RunReport {
       figures: [
         ["robots started", formatThousands(result.robotsStarted)],
         ["complete", formatThousands(result.robotsComplete)],
-        ["time to converge", convergedMs === null ? "never" : seconds(convergedMs)],
-        ["duration", seconds(elapsedMs)],
+        ["time to converge", convergedMs === null ? "never" : formatDuration(convergedMs)],
+        ["duration", formatDuration(elapsedMs)],
         ["messages sent", formatThousands(messages.sent)],
         ["lost", formatThousands(messages.lost)],
         ["restarts", formatThousands(restarts)],
@@ -117,8 +117,4 @@ export class RunReport {
         : []),
     ];
   }
-}
-
-function seconds(timeMs: number): string {
-  return `${(timeMs / 1000).toFixed(2)} s`;
 }

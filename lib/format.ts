@@ -15,8 +15,34 @@ const UNIT_MS = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 } as const;
 const DURATION = /^((?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?)(ms|s|m|h)?$/;
 
 /** Formats a number with thousands separators: `1,234,567`. */
-export function formatThousands(count: number): string {
-  return count.toLocaleString("en-US");
+export function formatThousands(count: number, decimalsMax?: number): string {
+  return decimalsMax === undefined
+    ? count.toLocaleString("en-US")
+    : Number(count.toFixed(decimalsMax)).toLocaleString("en-US", {
+        maximumFractionDigits: decimalsMax,
+      });
+}
+
+/** Formats a duration for reading: `250 ms`, `1.25 s`, `3 min 5 s`, `2 h 10 min`. */
+export function formatDuration(ms: number): string {
+  const rounded = Math.max(0, Math.round(ms));
+  if (rounded < UNIT_MS.s) return `${rounded} ms`;
+  const seconds = Number((rounded / UNIT_MS.s).toPrecision(3));
+  if (seconds < 60) return `${seconds} s`;
+  const total = Math.round(rounded / UNIT_MS.s);
+  const parts = [
+    [Math.floor(total / 3600), "h"],
+    [Math.floor(total / 60) % 60, "min"],
+    [total < 3600 ? total % 60 : 0, "s"],
+  ] as const;
+  return parts
+    .flatMap(([count, unit]) => (count > 0 ? [`${formatThousands(count)} ${unit}`] : []))
+    .join(" ");
+}
+
+/** Formats an amount of memory: `1.5 GB`. */
+export function formatGigabytes(bytes: number): string {
+  return `${(bytes / 1e9).toFixed(1)} GB`;
 }
 
 /** Formats a count with its noun: `1 robot`, `2,000 robots`. */
@@ -26,7 +52,7 @@ export function pluralize(count: number, noun: string): string {
 
 /** Formats a repetition count: `once`, `twice`, `3 times`. */
 export function times(count: number): string {
-  return count === 1 ? "once" : count === 2 ? "twice" : `${count} times`;
+  return count === 1 ? "once" : count === 2 ? "twice" : `${formatThousands(count)} times`;
 }
 
 /** Formats a fraction as a percentage: `99.95%`. */
@@ -59,7 +85,7 @@ export function parseDuration(text: string, defaultUnit?: "ms" | "s"): number | 
 /** Lists up to `max` names: `r1, r2 and 3 more`. */
 export function formatList(names: readonly (string | number)[], max: number = NAMES_MAX): string {
   const head = names.slice(0, max).join(", ");
-  return names.length > max ? `${head} and ${names.length - max} more` : head;
+  return names.length > max ? `${head} and ${formatThousands(names.length - max)} more` : head;
 }
 
 /** Formats a value as JSON and truncates it to the given length. */

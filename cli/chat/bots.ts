@@ -7,8 +7,9 @@ import { join } from "node:path";
 import { pluralize } from "../../lib/format.ts";
 import { randomBelow } from "../../lib/random.ts";
 import type { ChatNode } from "../../apps/chat/chat_node.ts";
-import { type ChatFlags, printWarning, leaveChat, openChat } from "./open.ts";
+import { type ChatFlags, leaveChat, openChat } from "./open.ts";
 import { onSignals } from "../shared/signals.ts";
+import { printNotice } from "../../ui/terminal/wrap.ts";
 
 export interface BotFlags extends ChatFlags {
   /** Total number of messages that the bots send per second. */
@@ -23,7 +24,7 @@ export async function runBots(count: number, flags: BotFlags): Promise<void> {
   for (let i = 1; i <= count; i++)
     bots.push(
       await openChat(flagsForBot(i, flags, bots[0]), {
-        onNotice: printWarning,
+        onNotice: printNotice,
         onChange: () => {},
       }),
     );
@@ -64,7 +65,7 @@ function flagsForBot(number: number, flags: BotFlags, first: ChatNode | undefine
 
 async function sendMessage(bot: ChatNode, number: number): Promise<void> {
   const decision = await bot.execute({ kind: "say", text: generateMessageText(bot, number) });
-  if (decision.kind === "refused") printWarning(decision.reason);
+  if (decision.kind === "refused") printNotice(decision.reason);
 }
 
 /**

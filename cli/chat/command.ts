@@ -15,16 +15,10 @@ import { type BotFlags, runBots } from "./bots.ts";
 import { chatLogCommand } from "./log.ts";
 import { ChatShell } from "./shell.ts";
 import { chatWatchCommand } from "./watch.ts";
-import {
-  type ChatFlags,
-  printWarning,
-  leaveChat,
-  openChat,
-  waitForPeer,
-  withChatOptions,
-} from "./open.ts";
+import { type ChatFlags, leaveChat, openChat, waitForPeer, withChatOptions } from "./open.ts";
 import { onSignals } from "../shared/signals.ts";
 import { numberInRange, integerInRange } from "../shared/values.ts";
+import { printNotice } from "../../ui/terminal/wrap.ts";
 
 /** Maximum number of bots. A single machine cannot reasonably run more. */
 const BOTS_MAX = 200;
@@ -127,7 +121,7 @@ async function runInteractive(flags: ChatFlags): Promise<void> {
 }
 
 async function sendOnce(words: readonly string[], flags: ChatFlags): Promise<void> {
-  const node = await openChat(flags, { onNotice: printWarning, onChange: () => {} });
+  const node = await openChat(flags, { onNotice: printNotice, onChange: () => {} });
   await waitForPeer(node);
   const decision = await node.execute({ kind: "say", text: words.join(" ") });
   await leaveChat([node]);

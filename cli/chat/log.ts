@@ -14,7 +14,7 @@ import { completenessText } from "../../apps/chat/screen.ts";
 import { nodeOf } from "../../lib/generation_name.ts";
 import { printable } from "../../ui/terminal/printable.ts";
 import { exitOnClosedPipe } from "../shared/signals.ts";
-import { printWarning } from "./open.ts";
+import { printNotice } from "../../ui/terminal/wrap.ts";
 
 /** Formatter for local timestamps, such as `2026-03-01 17:05:09`. */
 const TIME_FORMAT = new Intl.DateTimeFormat("sv", { dateStyle: "short", timeStyle: "medium" });
@@ -79,7 +79,7 @@ function printLog(directory: string, { search = "", json = false }: Flags): void
   }
   const missing = countMissing(findGaps(authors));
   const uncertainty = "saved history is not compared with peers";
-  printWarning(completenessText({ missing, uncertainty, isStable: false }));
+  printNotice(completenessText({ missing, uncertainty, isStable: false }));
 }
 
 /**

@@ -36,6 +36,7 @@ import {
 import { commandLogger } from "../shared/mesh_logger.ts";
 import { findRedisWith } from "../shared/shared_options.ts";
 import { type Address, formatAddress, runName } from "../shared/values.ts";
+import { printNotice } from "../../ui/terminal/wrap.ts";
 
 /** Ports used to discover local peers when no address is given. */
 const DISCOVERY_PORTS = Array.from({ length: 8 }, (_, i) => 7400 + i);
@@ -141,18 +142,13 @@ export function checkChatPlan(plan: FaultPlan): FaultPlan {
   }
 }
 
-/** Prints a warning to stderr. Used by the non-interactive commands. */
-export function printWarning(line: string): void {
-  process.stderr.write(`hearsay: ${line}\n`);
-}
-
 /** Leaves the chat, waits for a peer to acknowledge the pending events, and closes the nodes. */
 export async function leaveChat(nodes: readonly ChatNode[]): Promise<void> {
   await Promise.all(nodes.map((node) => node.execute({ kind: "leave" })));
   const signal = AbortSignal.timeout(RESPONSE_TIMEOUT_MS);
   const delivered = await Promise.all(nodes.map((node) => deliverMessages(node, signal)));
   if (delivered.includes(false)) {
-    printWarning("no peer acknowledged the last message");
+    printNotice("no peer acknowledged the last message");
     process.exitCode = 1;
   }
   await Promise.all(nodes.map((node) => node.close()));

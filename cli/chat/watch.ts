@@ -6,7 +6,7 @@
 import { Command } from "commander";
 import { Moderator } from "../../apps/chat/core/moderation/moderator.ts";
 import { serveChat } from "../../apps/chat/chat_page.ts";
-import { openNode, printWarning, type TransportFlags, withTransportOptions } from "./open.ts";
+import { openNode, type TransportFlags, withTransportOptions } from "./open.ts";
 import { address } from "../shared/values.ts";
 import {
   listenOptionsOf,
@@ -16,6 +16,7 @@ import {
 } from "../shared/serve.ts";
 import { isIPv6 } from "node:net";
 import { isLoopback } from "../../lib/platform/host_check.ts";
+import { printNotice } from "../../ui/terminal/wrap.ts";
 
 interface Flags extends Omit<TransportFlags, "bind" | "advertise">, PageFlags {}
 
@@ -35,7 +36,7 @@ async function watch(flags: Flags): Promise<void> {
   // participants.
   const node = await openNode(transportFlagsOf(flags), {
     moderator: () => new Moderator(),
-    onNotice: printWarning,
+    onNotice: printNotice,
     onChange: () => {},
   });
   try {

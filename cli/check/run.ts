@@ -32,8 +32,11 @@ import { type Json, stringifyJson } from "../../lib/json.ts";
 import { InvalidTypeError, InvalidValueError } from "../../lib/errors.ts";
 import { importDefault } from "../../lib/platform/import_default.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { exitCodeOf } from "../shared/exit_code.ts";
+import { exitCodeOf, colorOf } from "../shared/exit_code.ts";
 import { streamInput } from "../shared/read_input.ts";
+import { printNotice, printText } from "../../ui/terminal/wrap.ts";
+import { styled } from "../../ui/terminal/table.ts";
+import { formatThousands } from "../../lib/format.ts";
 
 export interface CheckFlags {
   readonly model: string;
@@ -77,8 +80,8 @@ export async function checkFiles(
   const sections: { valid: Verdict; html: Html }[] = [];
   for (const file of files) {
     const result = await checkFile(file, options);
-    if ("error" in result) process.stderr.write(`hearsay: ${printable(result.error)}\n`);
-    else if (!json) process.stdout.write(formatFile(result));
+    if ("error" in result) printNotice(printable(result.error));
+    else if (!json) printFile(result);
     summaries.push(summarize(result));
     if (report !== undefined)
       sections.push({ valid: summaries.at(-1)!.valid, html: renderFile(result) });
@@ -87,7 +90,8 @@ export async function checkFiles(
   const totals = formatTotals(flags, summaries);
   const { model, compat = false } = flags;
   const output = { valid, ...options, model, compat, files: summaries };
-  process.stdout.write(`${json ? stringifyJson(output) : totals}\n`);
+  if (json) process.stdout.write(`${stringifyJson(output)}\n`);
+  else printText(`${totals}\n`);
   if (report !== undefined) {
     // Failures come first, so that the page opens with them.
     const ordered = sections.toSorted(
@@ -105,6 +109,14 @@ export async function checkFiles(
   }
   const isUnusable = valid !== false && summaries.some(({ error }) => error !== undefined);
   return isUnusable ? 2 : exitCodeOf(valid);
+}
+
+function printFile(result: CheckedFile): void {
+  const { valid, warnings } = result.verdict;
+  const color = colorOf(valid, warnings.length > 0);
+  printText(
+    formatFile(result).replace(/.+/, (headline) => styled(color, headline, process.stdout)),
+  );
 }
 
 /** Returns whether a file exists and is not HTML, as when `--report *.edn` lacks its argument. */
@@ -231,7 +243,7 @@ function formatTotals(
   const groups = Map.groupBy(summaries, ({ valid, error }) =>
     error === undefined ? formatVerdict(valid).toLowerCase() : "not checked",
   );
-  const counts = [...groups].map(([status, { length }]) => `${length} ${status}`);
+  const counts = [...groups].map(([status, { length }]) => `${formatThousands(length)} ${status}`);
   const checked = [model, ...(consistencyModels ?? []), ...(compat === true ? ["compat"] : [])];
   return `${checked.join(", ")}: ${counts.join(", ")}`;
 }

@@ -16,8 +16,12 @@ import type { Challenge } from "../../lab/workbench/challenges/challenge.ts";
 import { durationArgument, formatList, pluralize, percent } from "../../lib/format.ts";
 import { clip, formatMetric, formatLatency } from "../../lab/workbench/format.ts";
 import type { RowRequest } from "./plan.ts";
-import { type Cell, type Column, styled, type TableStyle, table } from "../../ui/terminal/table.ts";
+import { type Cell, type Column, styled, table } from "../../ui/terminal/table.ts";
 import type { SeedFlags } from "../shared/seed_flags.ts";
+import type { TextStyle } from "../../ui/terminal/line.ts";
+import type { Output, Terminal } from "../../ui/terminal/terminal.ts";
+import { printText } from "../../ui/terminal/wrap.ts";
+import { colorOf } from "../shared/exit_code.ts";
 
 export interface GlomersFlags extends RowRequest, SeedFlags {
   readonly virtual?: boolean;
@@ -73,7 +77,7 @@ export function resumeCommand(
 export function reportGlomers(
   results: readonly ChallengeResult[],
   flags: SeededFlags,
-  stream: NodeJS.WritableStream = process.stdout,
+  stream: Output & Terminal = process.stdout,
 ): void {
   if (flags.json === true) {
     stream.write(`${JSON.stringify(asJson(results, flags))}\n`);
@@ -89,7 +93,7 @@ export function reportGlomers(
     ),
     summaryOf(results, stream),
   ];
-  stream.write(`${lines.join("\n")}\n`);
+  printText(`${lines.join("\n")}\n`, stream);
 }
 
 function formatHeading(
@@ -108,19 +112,19 @@ function formatHeading(
 function tableOf(
   results: readonly ChallengeResult[],
   flags: SeededFlags,
-  stream: NodeJS.WritableStream,
+  stream: Output & Terminal,
 ): string[] {
   const isSweep = flags.seeds > 1;
   const columns: Column[] = [
     { title: "challenge" },
-    { title: "" },
+    { title: "", isOptional: true },
     { title: "verdict" },
     ...(isSweep ? [{ title: "passed", right: true }] : []),
     { title: "msgs/op", right: true },
     { title: "median ms", right: true },
     { title: "max ms", right: true },
     { title: "available", right: true },
-    { title: "faults" },
+    ...(results.some(({ faults }) => faults !== "") ? [{ title: "faults", isOptional: true }] : []),
   ];
   const rows = results.map((result): Cell[] => {
     const { row, faults, done } = result;
@@ -145,7 +149,7 @@ function formatOptional(value: number | undefined, format: (value: number) => st
   return value === undefined ? "-" : format(value);
 }
 
-const VERDICT_STYLES: readonly (readonly [what: string, style: TableStyle])[] = [
+const VERDICT_STYLES: readonly (readonly [what: string, style: TextStyle])[] = [
   ["valid", "green"],
   ["warning", "yellow"],
   ["invalid", "red"],
@@ -194,13 +198,12 @@ function firstFailure(done: readonly SeedResult[]): SeedResult | undefined {
   return done.find(({ valid }) => valid === false) ?? done.find(({ valid }) => valid !== true);
 }
 
-function summaryOf(results: readonly ChallengeResult[], stream: NodeJS.WritableStream): string {
+function summaryOf(results: readonly ChallengeResult[], stream: Output & Terminal): string {
   const passed = results.filter((result) => verdictOf(result) === true).length;
   const warned = results.filter((result) => challengeWarnings(result).length > 0).length;
   const text = `${passed} of ${pluralize(results.length, "test")} passed`;
-  if (warned === 0) return styled(passed === results.length ? "green" : "red", text, stream);
-  const style = passed === results.length ? "yellow" : "red";
-  return styled(style, `${text}, ${warned} of them with warnings`, stream);
+  const note = warned === 0 ? "" : `, ${warned} of them with warnings`;
+  return styled(colorOf(verdictOfAll(results), warned > 0), text + note, stream);
 }
 
 function countPassed(done: readonly SeedResult[]): number {

@@ -17,6 +17,7 @@ import { Interruption } from "../shared/signals.ts";
 import { exitCodeOf } from "../shared/exit_code.ts";
 import { randomSeed, seedRangeOf } from "../shared/seed_flags.ts";
 import { countSeeds } from "../../lab/simulator/experiment/seeds.ts";
+import { printText, printNotice } from "../../ui/terminal/wrap.ts";
 
 /** Runs the selected challenges, or prints their Maelstrom commands, and returns the exit code. */
 export async function runGlomers(flags: GlomersFlags): Promise<number> {
@@ -37,12 +38,12 @@ export async function runGlomers(flags: GlomersFlags): Promise<number> {
     reportGlomers(results, seededFlags);
     const rest =
       interruption.exitCode === undefined ? undefined : resumeCommand(results, seededFlags);
-    if (rest !== undefined) process.stderr.write(`hearsay: interrupted; resume with: ${rest}\n`);
+    if (rest !== undefined) printNotice(`interrupted; resume with: ${rest}`);
     const { last } = matrix;
     const isSingleTest = rows.length === 1 && seededFlags.seeds === 1 && flags.json !== true;
     if (isSingleTest && last !== undefined && hasFindings(last.tested.outcome)) {
       const color = hasColor(process.stdout, process.env);
-      process.stdout.write(`\n${failureReport(last.tested.outcome, { ...last, color })}`);
+      printText(`\n${failureReport(last.tested.outcome, { ...last, color })}`);
     }
     return interruption.exitCode ?? exitCodeOf(verdictOfAll(results));
   } finally {

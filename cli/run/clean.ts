@@ -16,6 +16,7 @@ import { commandOnRun, type RunFlags, unknownRun, withStore } from "./open_run.t
 import { jsonOption } from "../shared/shared_options.ts";
 import { endRun } from "./stop.ts";
 import { describeHolders, heldRobots, waitForLeases } from "./wait_for_leases.ts";
+import { formatThousands } from "../../lib/format.ts";
 
 interface Flags extends RunFlags {
   readonly force?: boolean;
@@ -44,7 +45,7 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
     return removed;
   });
   if (flags.json) process.stdout.write(`${JSON.stringify({ run, keys })}\n`);
-  else process.stdout.write(`removed ${keys} keys of ${run}\n`);
+  else process.stdout.write(`removed ${formatThousands(keys)} keys of ${run}\n`);
 }
 
 /**

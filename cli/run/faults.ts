@@ -22,6 +22,7 @@ import {
 } from "../shared/fault_flags.ts";
 import { commandOnRun, type RunFlags, withRun } from "./open_run.ts";
 import { jsonOption } from "../shared/shared_options.ts";
+import { printText } from "../../ui/terminal/wrap.ts";
 
 const ACTIONS = ["show", "set", "clear", "partition", "heal"] as const;
 
@@ -160,5 +161,5 @@ function printFaultPlan(run: RunName, plan: FaultPlan, { json }: Flags): void {
     return;
   }
   const lines = inWords.length > 0 ? inWords : ["no faults"];
-  process.stdout.write(`${lines.join("\n")}\n`);
+  printText(`${lines.join("\n")}\n`);
 }

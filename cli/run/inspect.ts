@@ -23,6 +23,7 @@ import { exitOnClosedPipe } from "../shared/signals.ts";
 import { compareIds, newestEntries, newestId } from "../../robots/redis/scan_stream.ts";
 import type { StreamEntry } from "../../robots/transport/stream_entry.ts";
 import { robotId, integerInRange } from "../shared/values.ts";
+import { printNotice } from "../../ui/terminal/wrap.ts";
 
 const STREAMS = ["events", "quarantine", "inbox", "all"] as const;
 
@@ -98,9 +99,7 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
 function noteGroupEvents({ description }: OpenRun, robot: RobotId, { stream }: Flags): void {
   const group = groupOf(description.config, robot);
   if (group === robot || (stream !== "all" && stream !== "events")) return;
-  process.stderr.write(
-    `hearsay: including the events of group ${group}, which reports for ${robot}\n`,
-  );
+  printNotice(`including the events of group ${group}, which reports for ${robot}`);
 }
 
 async function sourcesOf({ store, description }: OpenRun, flags: Flags): Promise<Source[]> {

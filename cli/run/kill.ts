@@ -17,6 +17,8 @@ import { commandOnRun, type OpenRun, type RunFlags, withRun } from "./open_run.t
 import { jsonOption } from "../shared/shared_options.ts";
 import { robotId } from "../shared/values.ts";
 import { groupOf } from "../../robots/redis/robot_groups.ts";
+import { formatDuration } from "../../lib/format.ts";
+import { printText } from "../../ui/terminal/wrap.ts";
 
 /**
  * How long to wait for the robot to exit. This must exceed the lease duration. If a remote robot
@@ -67,7 +69,7 @@ async function perform(run: RunName, robot: RobotId, flags: Flags): Promise<void
     const result = { run, robot, before: before.entry ?? null, after: after.entry ?? null };
     process.stdout.write(`${JSON.stringify({ ...result, holder: after.holder ?? null })}\n`);
   } else {
-    process.stdout.write(`${describe(robot, before, after)}\n`);
+    printText(`${describe(robot, before, after)}\n`);
   }
 }
 
@@ -93,7 +95,7 @@ async function kill(
   const after = await pollUntil(timeoutMs, poll, (snapshot) => hasExited(before, snapshot));
   if (!hasExited(before, after)) {
     throw new UserError(
-      `${robot} did not exit within ${timeoutMs} ms of the kill command; process ${before.holder} may be hung`,
+      `${robot} did not exit within ${formatDuration(timeoutMs)} of the kill command; process ${before.holder} may be hung`,
     );
   }
   const hasRestarted = (snapshot: RobotSnapshot): boolean =>

@@ -51,9 +51,10 @@ import { DAY_MS, durationOption, runName, integerInRange } from "../shared/value
 import { RunSession } from "./run_session.ts";
 import { RetryUntil } from "./retry_until.ts";
 import { checkMachine, ROBOTS_MAX } from "./group_options.ts";
-import { durationArgument } from "../../lib/format.ts";
+import { durationArgument, formatDuration } from "../../lib/format.ts";
 import { ROBOTS_PER_PROCESS_MAX } from "../../robots/redis/robot_groups.ts";
 import type { ListenOptions } from "../../ui/web/http_server.ts";
+import { printNotice } from "../../ui/terminal/wrap.ts";
 
 /**
  * How long to wait for Redis to accept connections. Redis may be starting in a container at the
@@ -336,8 +337,8 @@ function warnOnFrequentKills({ killEveryMs, hosted, robots }: RunOptions): void 
   const killed = hosted || robots;
   const minimumMs = killEveryMsMin(killed);
   if (killEveryMs === undefined || killEveryMs >= minimumMs) return;
-  process.stderr.write(
-    `hearsay: warning: with --kill-every ${durationArgument(killEveryMs)}, the ${killed} robots have an average uptime of ${killEveryMs * killed} ms. Restarts are increasingly delayed when uptime is below ${HEALTHY_MS} ms, so the run may never finish. Set --kill-every to at least ${durationArgument(minimumMs)}\n`,
+  printNotice(
+    `warning: with --kill-every ${durationArgument(killEveryMs)}, the ${killed} robots have an average uptime of ${formatDuration(killEveryMs * killed)}. Restarts are increasingly delayed when uptime is below ${formatDuration(HEALTHY_MS)}, so the run may never finish. Set --kill-every to at least ${durationArgument(minimumMs)}`,
   );
 }
 
@@ -358,7 +359,7 @@ async function resolveOptions(flags: Flags & { readonly again: boolean }): Promi
   }
   if (flags.ticks === "bullmq" && gossipMs < BULLMQ_PERIOD_MS_MIN) {
     throwUsageError(
-      `cannot schedule gossip every ${gossipMs} ms with BullMQ: set --gossip-interval to at least ${durationArgument(BULLMQ_PERIOD_MS_MIN)} or use --ticks timer`,
+      `cannot schedule gossip every ${formatDuration(gossipMs)} with BullMQ: set --gossip-interval to at least ${durationArgument(BULLMQ_PERIOD_MS_MIN)} or use --ticks timer`,
     );
   }
   if (flags.out !== undefined && hosted === 0) {

@@ -16,6 +16,7 @@ import type { RunStore } from "../../robots/redis/run_store.ts";
 import { readWinner } from "../../robots/redis/winner_key.ts";
 import { discoverHosts } from "./discover.ts";
 import { COORDINATOR } from "./name_lease.ts";
+import { printNotice } from "../../ui/terminal/wrap.ts";
 
 /**
  * How long a coordinator has to appear after the last host did. Compose starts it right after the
@@ -171,8 +172,8 @@ export class StandbyCoordinator {
     // Managed servers refuse CONFIG.
     const setting = await redis.config("GET", "dbfilename").catch(() => []);
     if (!Object.values(setting as object).includes(DISPOSABLE_DBFILENAME)) {
-      process.stderr.write(
-        `hearsay: warning: Redis stays up, because --stop-redis only stops a server that was started with --dbfilename ${DISPOSABLE_DBFILENAME}\n`,
+      printNotice(
+        `warning: Redis stays up, because --stop-redis only stops a server that was started with --dbfilename ${DISPOSABLE_DBFILENAME}`,
       );
       return false;
     }
@@ -232,7 +233,5 @@ async function reportLostCoordinator({ redis, keys, run }: RunStore): Promise<vo
   const outcome = winner
     ? `${winner.claimant} won; its file is in the results directory of its host`
     : "no robot won";
-  process.stderr.write(
-    `hearsay: the coordinator of run ${run} died, so there is no summary or report; ${outcome}\n`,
-  );
+  printNotice(`the coordinator of run ${run} died, so there is no summary or report; ${outcome}`);
 }

@@ -5,17 +5,19 @@
  */
 import { ownCommand } from "../../lib/platform/own_command.ts";
 import type { Command } from "commander";
-import { formatList, formatThousands, pluralize } from "../../lib/format.ts";
+import { formatList, formatThousands, pluralize, formatDuration } from "../../lib/format.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { hasEnded } from "../../robots/redis/run_config.ts";
-import { formatSeconds } from "../../coordinator/observe/footer.ts";
 import { describeObstacle } from "../../coordinator/observe/progress_text.ts";
 import { printable } from "../../ui/terminal/printable.ts";
 import { type RobotStatus, type RunStatus, takeSnapshot } from "./status_snapshot.ts";
-import { type Cell, type Column, type TableStyle, styled, table } from "../../ui/terminal/table.ts";
+import { type Cell, type Column, styled, table } from "../../ui/terminal/table.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { commandOnRun, type RunFlags, withRun } from "./open_run.ts";
 import { jsonOption } from "../shared/shared_options.ts";
+import type { TextStyle } from "../../ui/terminal/line.ts";
+import type { Output } from "../../ui/terminal/terminal.ts";
+import { printText, printNotice } from "../../ui/terminal/wrap.ts";
 
 interface Flags extends RunFlags {
   readonly json?: boolean;
@@ -41,8 +43,8 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
     process.stdout.write(`${JSON.stringify(status)}\n`);
     return;
   }
-  process.stdout.write(`${describeStatus(status, process.stdout).join("\n")}\n`);
-  for (const warning of warningsOf(status)) process.stderr.write(`hearsay: warning: ${warning}\n`);
+  printText(`${describeStatus(status, process.stdout).join("\n")}\n`);
+  for (const warning of warningsOf(status)) printNotice(`warning: ${warning}`);
 }
 
 /**
@@ -57,13 +59,13 @@ const COLUMNS: readonly Column[] = [
   { title: "pid", right: true },
   { title: "generation", right: true },
   { title: "state" },
-  { title: "lease holder" },
-  { title: "backlog", right: true },
-  { title: "words known", right: true },
+  { title: "lease holder", isOptional: true },
+  { title: "backlog", right: true, isOptional: true },
+  { title: "words", right: true },
   { title: "last tick", right: true },
 ];
 
-const STATE_STYLES: Readonly<Record<RobotStatus["state"], TableStyle>> = {
+const STATE_STYLES: Readonly<Record<RobotStatus["state"], TextStyle>> = {
   running: "green",
   restarting: "yellow",
   waiting: "yellow",
@@ -73,7 +75,7 @@ const STATE_STYLES: Readonly<Record<RobotStatus["state"], TableStyle>> = {
 };
 
 /** Formats a run's status as lines of text. Uses color if `stream` is a terminal. */
-function describeStatus(status: RunStatus, stream: NodeJS.WritableStream): string[] {
+function describeStatus(status: RunStatus, stream: Output): string[] {
   const ended = hasEnded(status.state);
   const rows = status.robots.map((robot) => row(robot, ended));
   return [
@@ -98,7 +100,7 @@ function warningsOf({ run, unattended, obstacle }: RunStatus): string[] {
 
 function row(robot: RobotStatus, ended: boolean): Cell[] {
   const { known, total, tickAgeMs, backlog, holder } = robot;
-  const progress = known === null ? "-" : `${known} of ${total}`;
+  const progress = known === null ? "-" : `${formatThousands(known)} of ${formatThousands(total!)}`;
   return [
     robot.dealt ? robot.robot : `${robot.robot} (joined)`,
     printable(robot.host ?? "-"),
@@ -106,7 +108,7 @@ function row(robot: RobotStatus, ended: boolean): Cell[] {
     String(robot.generation),
     { text: robot.state, style: STATE_STYLES[robot.state] },
     holder === null && !ended ? { text: "none", style: "red" } : printable(holder ?? "-"),
-    String(backlog),
+    formatThousands(backlog),
     known !== null && known === total ? { text: progress, style: "green" } : progress,
     tickAge(tickAgeMs, ended),
   ];
@@ -114,14 +116,14 @@ function row(robot: RobotStatus, ended: boolean): Cell[] {
 
 function tickAge(ageMs: number | null, ended: boolean): Cell {
   if (ageMs === null) return "-";
-  const text = `${formatSeconds(ageMs)} ago`;
+  const text = `${formatDuration(ageMs)} ago`;
   return ageMs > LATE_THRESHOLD_MS && !ended ? { text, style: "red" } : text;
 }
 
 function stateText({ state, isPaused, startedAtMs, reason }: RunStatus): string {
   if (state === "dealing") return "distributing shares";
   if (isPaused) return "paused until you press Start on its page";
-  const since = `started ${formatSeconds(monotonicNowMs() - startedAtMs)} ago`;
+  const since = `started ${formatDuration(monotonicNowMs() - startedAtMs)} ago`;
   return `${state}${reason === null ? "" : ` (${printable(reason)})`}, ${since}`;
 }
 
@@ -130,10 +132,10 @@ function configText({ config, robotsStarted, robotsComplete }: RunStatus): strin
   return [
     `${pluralize(config.robots, "robot")} (${formatThousands(robotsStarted)} started, ${formatThousands(robotsComplete)} complete)`,
     `${pluralize(secret.wordCount, "word")} (${pluralize(secret.bytes, "byte")}), each given to ${pluralize(config.copies, "robot")}`,
-    `${config.exchange} with fanout ${config.fanout} every ${config.gossipMs} ms (${config.ticks})`,
-    `quiet ${config.quietMs} ms`,
-    `timeout ${config.timeoutMs} ms`,
-    `inbox ${config.inboxMax}`,
+    `${config.exchange} with fanout ${config.fanout} every ${formatDuration(config.gossipMs)} (${config.ticks})`,
+    `quiet ${formatDuration(config.quietMs)}`,
+    `timeout ${formatDuration(config.timeoutMs)}`,
+    `inbox ${formatThousands(config.inboxMax)}`,
     `seed ${printable(config.seed)}`,
   ].join(", ");
 }

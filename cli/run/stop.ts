@@ -19,6 +19,7 @@ import {
   LEASE_RELEASE_TIMEOUT_MS,
   waitForLeases,
 } from "./wait_for_leases.ts";
+import { formatDuration, formatThousands } from "../../lib/format.ts";
 
 interface Flags extends RunFlags {
   readonly json?: boolean;
@@ -58,11 +59,13 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
     process.stdout.write(`run ${run} has already ended: ${before}\n`);
   } else {
     const ended = robots - countRobots(left);
-    process.stdout.write(`stopped ${run}: ${ended} of ${robots} robots exited in ${tookMs} ms\n`);
+    process.stdout.write(
+      `stopped ${run}: ${formatThousands(ended)} of ${formatThousands(robots)} robots exited in ${formatDuration(tookMs)}\n`,
+    );
   }
   if (left.size > 0) {
     throw new UserError(
-      `some robots in run ${run} are still running after ${LEASE_RELEASE_TIMEOUT_MS} ms: ${describeHolders(left)}`,
+      `some robots in run ${run} are still running after ${formatDuration(LEASE_RELEASE_TIMEOUT_MS)}: ${describeHolders(left)}`,
     );
   }
 }

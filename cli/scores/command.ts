@@ -31,6 +31,7 @@ import {
   integerInRange,
   RenamedOption,
 } from "../shared/values.ts";
+import { printNotice } from "../../ui/terminal/wrap.ts";
 
 /** Maximum value of `--gossip-interval`. A longer interval would effectively disable anti-entropy. */
 const INTERVAL_MS_MAX = 3_600_000;
@@ -155,8 +156,8 @@ async function runServer(flags: Flags): Promise<void> {
     const server = await ScoresServer.open({
       ...others,
       ...bind,
-      warn: printWarning,
-      logger: commandLogger(printWarning),
+      warn: printNotice,
+      logger: commandLogger(printNotice),
       ...(tokenFile !== undefined && { token: readToken(tokenFile) }),
       ...clusterOptionsOf(flags),
       ...(tlsCert !== undefined && {
@@ -188,11 +189,7 @@ function parseOrigin(text: string): string {
 function warnIfExposed({ bind: { host, port }, tokenFile, keyFile }: Flags): void {
   if (isLoopback(host) || tokenFile !== undefined) return;
   const more = keyFile === undefined ? " and --key-file" : "";
-  printWarning(
+  printNotice(
     `any client that can reach ${host}:${port} can change scores: set --token-file${more}`,
   );
-}
-
-function printWarning(line: string): void {
-  process.stderr.write(`hearsay: ${line}\n`);
 }

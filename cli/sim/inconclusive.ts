@@ -7,9 +7,8 @@ import { OPERATIONS_COUNTER } from "../../lab/simulator/deployment/workload.ts";
 import { Tally } from "../../lab/simulator/experiment/tally.ts";
 import type { SimulationOutcome } from "../../lab/simulator/world/outcome.ts";
 import type { Scenario } from "../../lab/simulator/world/scenario.ts";
-import { formatSeconds } from "../../coordinator/observe/footer.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
-import { pluralize } from "../../lib/format.ts";
+import { pluralize, formatDuration } from "../../lib/format.ts";
 
 /**
  * Returns why a sweep is inconclusive, or `undefined` if it passed or found a violation.
@@ -24,7 +23,7 @@ export function whySweepIsInconclusive(
   if (failures > 0) return undefined;
   if (runs === 0) return "no seed finished";
   if (heal === false && unconverged > 0)
-    return `${pluralize(unconverged, "run")} did not converge within ${formatSeconds(faultsMs)}; increase --fault-duration`;
+    return `${pluralize(unconverged, "run")} did not converge within ${formatDuration(faultsMs)}; increase --fault-duration`;
   // Use the total, because random faults can keep every node down in an occasional seed.
   if (new Map(counters).get(OPERATIONS_COUNTER) === 0)
     return "no client operation ran; increase --fault-duration";

@@ -30,6 +30,8 @@ import { shellQuote } from "../../ui/terminal/printable.ts";
 import { writeSimulationPage } from "./page.ts";
 import { violationText } from "./report.ts";
 import { checkScenario, type SimFlags, type SimEnvironment, type Simulation } from "./request.ts";
+import { printText } from "../../ui/terminal/wrap.ts";
+import { styled } from "../../ui/terminal/table.ts";
 
 /** Options that can be combined with `--replay`. All other settings come from the replay file. */
 const OPTIONS_ALLOWED_WITH_REPLAY = new Set(["replay", "json", "report"]);
@@ -92,8 +94,10 @@ export async function traceRun(
   if (json) print.line(JSON.stringify({ kind: "end", traceHash, violations, inconclusive }));
   else {
     print.line(`trace ${traceHash}`);
-    if (inconclusive !== undefined) print.line(`inconclusive: ${inconclusive}`);
-    for (const violation of violations) print.line(`violation: ${violationText(violation)}`);
+    if (inconclusive !== undefined)
+      print.line(styled("yellow", `inconclusive: ${inconclusive}`, process.stdout));
+    for (const violation of violations)
+      print.line(styled("red", `violation: ${violationText(violation)}`, process.stdout));
   }
   print.flush();
   return exitCodeOf(violations.length > 0 ? false : inconclusive === undefined || "unknown");
@@ -130,7 +134,8 @@ class BufferedPrinter {
   }
 
   flush(): void {
-    process.stdout.write(this.#text);
+    if (this.#json) process.stdout.write(this.#text);
+    else printText(this.#text);
     this.#text = "";
   }
 }
@@ -147,11 +152,11 @@ function verdict(replay: ScenarioReplay, outcome: SimulationOutcome): string[] {
       ? `trace matches the recording: ${trace}`
       : `trace differs from the recording: ${outcome.traceHash} instead of ${trace} (${cause})`,
     found
-      ? `violation reproduced: ${violationText(replay.violation)}`
+      ? styled("red", `violation reproduced: ${violationText(replay.violation)}`, process.stdout)
       : `violation not reproduced: ${violationText(replay.violation)}`,
     ...outcome.violations
       .filter((each) => !found || each.checker !== replay.violation.checker)
-      .map((each) => `other violation: ${violationText(each)}`),
+      .map((each) => styled("red", `other violation: ${violationText(each)}`, process.stdout)),
   ];
 }
 

@@ -14,13 +14,14 @@ import type { SweepResult } from "../../lab/simulator/experiment/sweep.ts";
 import type { RuleCount, Tally } from "../../lab/simulator/experiment/tally.ts";
 import { PHASE_S_MAX, PHASE_S_MIN } from "../../lab/simulator/deployment/deployment_scenario.ts";
 import { PHASE_PERIODS_MAX, PHASE_PERIODS_MIN } from "../../lab/simulator/world/swarm.ts";
-import { formatSeconds } from "../../coordinator/observe/footer.ts";
-import { pluralize, formatThousands } from "../../lib/format.ts";
+import { pluralize, formatThousands, formatDuration } from "../../lib/format.ts";
 import { type SavedFailure, describeSize } from "./failure.ts";
 import { whySweepIsInconclusive } from "./inconclusive.ts";
 import type { Simulation } from "./request.ts";
 import { SECRET } from "./system.ts";
 import { styled, table } from "../../ui/terminal/table.ts";
+import type { Output } from "../../ui/terminal/terminal.ts";
+import { printText, printNotice } from "../../ui/terminal/wrap.ts";
 
 const LABEL_COLUMNS = 12;
 
@@ -33,15 +34,13 @@ export function printReport(
   const { stdout, stderr } = process;
   if (json) {
     stdout.write(`${JSON.stringify(reportJson(simulation, result, failure))}\n`);
-    for (const line of unusedFaultWarnings(simulation, result.tally))
-      stderr.write(`hearsay: ${line}\n`);
+    for (const line of unusedFaultWarnings(simulation, result.tally)) printNotice(line);
     if (failure !== undefined) stderr.write(`${replayLine(failure)}\n`);
     return;
   }
   const lines = reportLines(simulation, result, failure, stdout);
-  stdout.write(lines.map((line) => `${line}\n`).join(""));
-  for (const line of unusedFaultWarnings(simulation, result.tally))
-    stderr.write(`hearsay: ${line}\n`);
+  printText(lines.map((line) => `${line}\n`).join(""));
+  for (const line of unusedFaultWarnings(simulation, result.tally)) printNotice(line);
 }
 
 function reportJson(
@@ -90,7 +89,7 @@ function reportLines(
   simulation: Simulation,
   { tally, elapsedMs }: SweepResult,
   failure: SavedFailure | undefined,
-  stream: NodeJS.WritableStream,
+  stream: Output,
 ): string[] {
   const { series } = simulation;
   const isSecret = series.base.system === SECRET;
@@ -104,7 +103,7 @@ function reportLines(
   ];
   return [
     ...field("simulated", [
-      `${describeRuns(simulation, tally)} in ${formatSeconds(elapsedMs)}: ${speed.join(", ")}`,
+      `${describeRuns(simulation, tally)} in ${formatDuration(elapsedMs)}: ${speed.join(", ")}`,
     ]),
     ...(series.deployment === undefined
       ? field("rounds", [roundsText(tally, `from ${origin} until ${goal}`)])
@@ -157,7 +156,7 @@ function describeNodes({ base, deployment }: Simulation["series"]): string {
     : pluralize(deployment.nodes, "node");
 }
 
-function counterLines({ counters }: Tally, stream: NodeJS.WritableStream): string[] {
+function counterLines({ counters }: Tally, stream: Output): string[] {
   const rows = counters.map(([name, total]) => [name, formatThousands(total)]);
   return table([{ title: "name" }, { title: "total", right: true }], rows, stream);
 }
@@ -171,11 +170,7 @@ function roundsText({ rounds, unconverged, runs }: Tally, interval: string): str
   return `${text} ${interval}${missing}`;
 }
 
-function faultLines(
-  plan: FaultPlan | undefined,
-  tally: Tally,
-  stream: NodeJS.WritableStream,
-): string[] {
+function faultLines(plan: FaultPlan | undefined, tally: Tally, stream: Output): string[] {
   if (plan !== undefined) {
     if (plan.rules.length === 0) return ["none"];
     return plan.rules.map((rule, index) => {
@@ -212,7 +207,7 @@ function faultEndLines(series: Simulation["series"]): string[] {
   if (base.plan.rules.length === 0 && series.swarm === undefined) return [];
   if (base.heal === false) return ["faults without an end time stay on for the whole run"];
   const endMs = faultsEndMs(series);
-  if (endMs !== undefined) return [`faults end at ${formatThousands(endMs)} ms`];
+  if (endMs !== undefined) return [`faults end at ${formatDuration(endMs)}`];
   if (deployment === undefined)
     return [
       `faults end after ${PHASE_PERIODS_MIN} to ${PHASE_PERIODS_MAX} rounds, depending on the seed`,
@@ -221,11 +216,7 @@ function faultEndLines(series: Simulation["series"]): string[] {
   return [`faults end after ${fromS} to ${toS} s, depending on the seed`];
 }
 
-function violationLines(
-  { base }: Simulation["series"],
-  tally: Tally,
-  stream: NodeJS.WritableStream,
-): string[] {
+function violationLines({ base }: Simulation["series"], tally: Tally, stream: Output): string[] {
   const { failures, found } = tally;
   const reason = whySweepIsInconclusive(base, tally);
   if (reason !== undefined) return [styled("yellow", `unknown: ${reason}`, stream)];

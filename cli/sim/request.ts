@@ -18,7 +18,7 @@ import { robotName } from "../../lib/ids.ts";
 import { bytesNeeded, endMsMax, VIRTUAL_MS_MAX } from "../../lab/simulator/experiment/limits.ts";
 import { describeSeeds, type SeedRange } from "../../lab/simulator/experiment/seeds.ts";
 import type { Series } from "../../lab/simulator/experiment/series.ts";
-import { formatThousands } from "../../lib/format.ts";
+import { formatThousands, formatGigabytes } from "../../lib/format.ts";
 import {
   convergenceRounds,
   DEFAULT_SCENARIO,
@@ -348,17 +348,13 @@ function checkMemory(scenario: Scenario, memoryBytes: number): void {
   const needed = bytesNeeded(scenario);
   if (needed <= memoryBytes) return;
   throw usageError(
-    `cannot simulate ${formatThousands(scenario.robots)} robots with ${formatThousands(scenario.words)} words: about ${gigabytes(needed)} of memory is needed, but only ${gigabytes(memoryBytes)} is available; reduce --robots or --words`,
+    `cannot simulate ${formatThousands(scenario.robots)} robots with ${formatThousands(scenario.words)} words: about ${formatGigabytes(needed)} of memory is needed, but only ${formatGigabytes(memoryBytes)} is available; reduce --robots or --words`,
   );
 }
 
 /** Returns the amount of memory, in bytes, that simulations can use without causing swapping. */
 function usableMemoryBytes(): number {
   return Math.min(totalmem() * MEMORY_FRACTION, process.availableMemory());
-}
-
-function gigabytes(bytes: number): string {
-  return `${(bytes / 1e9).toFixed(1)} GB`;
 }
 
 function usageError(message: string): UserError {

@@ -18,6 +18,7 @@ import { saveFailure, type SavedFailure } from "./failure.ts";
 import { whySweepIsInconclusive } from "./inconclusive.ts";
 import { printReport } from "./report.ts";
 import type { SimFlags, Simulation } from "./request.ts";
+import { printNotice } from "../../ui/terminal/wrap.ts";
 
 export async function runSimulation(
   command: Command,
@@ -93,11 +94,11 @@ function printIncomplete(
   { died, next }: SweepResult,
   reason: string,
 ): void {
-  if (died !== undefined) process.stderr.write(`hearsay: ${died}\n`);
-  else if (series.seed !== undefined) process.stderr.write("hearsay: interrupted\n");
+  if (died !== undefined) printNotice(died);
+  else if (series.seed !== undefined) printNotice("interrupted");
   else {
     const rest = `${next}..${seeds.last}`;
     const line = commandLine(command, { seed: undefined, seeds: rest });
-    process.stderr.write(`hearsay: ${reason} before seed ${next}; resume with: ${line}\n`);
+    printNotice(`${reason} before seed ${next}; resume with: ${line}`);
   }
 }

@@ -9,6 +9,7 @@ import { FAULT_KINDS } from "../../lab/workbench/plan.ts";
 import { nearest } from "../../lib/faults/nearest.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { printable } from "../../ui/terminal/printable.ts";
+import { printNotice } from "../../ui/terminal/wrap.ts";
 
 /** Matches leading hyphens and the dashes and minus signs that word processors put in their place. */
 const DASHES = /^[\p{Pd}\u2212\u00ad]+/u;
@@ -67,7 +68,7 @@ function checkWord(word: string, names: readonly string[], followsBin: boolean):
       : names.find((each) => each === name);
   const isFault = word.split(",").some((part) => FAULT_KINDS.some((kind) => kind === part));
   if (followsBin && flag === undefined && !isFault && !DASHES.test(word)) {
-    process.stderr.write(`hearsay: passing "${printable(word)}" to the nodes\n`);
+    printNotice(`passing "${printable(word)}" to the nodes`);
     return;
   }
   const hint = flag === undefined ? "" : ` (did you mean --${flag}?)`;

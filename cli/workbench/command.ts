@@ -253,6 +253,6 @@ function ignoredOptionWarnings(command: Command, { workload, nemesis }: TestFlag
   return ignored.flatMap(([flag, reason]) => {
     const option = command.options.find(({ long }) => long === new Option(flag).long)!;
     if (command.getOptionValueSource(option.attributeName()) !== "cli") return [];
-    return [`hearsay: ignoring ${option.long}: ${reason}`];
+    return [`ignoring ${option.long}: ${reason}`];
   });
 }

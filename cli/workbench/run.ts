@@ -41,6 +41,7 @@ import { reportSweep, type SweepRow, sweepRow } from "./sweep.ts";
 import { type Target, resolveTarget } from "./target.ts";
 import { randomSeed, seedRangeOf } from "../shared/seed_flags.ts";
 import { countSeeds } from "../../lab/simulator/experiment/seeds.ts";
+import { printText, printNotice } from "../../ui/terminal/wrap.ts";
 
 const SHRINK_TIMEOUT_MS = 20_000;
 
@@ -95,7 +96,7 @@ class TestCommand {
     const plan = await withFaultFile(planOf(flags, this.#args, seed), flags);
     const target = await resolveTarget(flags);
     requireCheckableModels(plan);
-    for (const line of warnings) process.stderr.write(`${line}\n`);
+    for (const warning of warnings) printNotice(warning);
     const runs = seeds === undefined ? 1 : countSeeds(seeds);
     return runs === 1 ? this.#runSingle(target, plan) : this.#sweep(target, plan, runs);
   }
@@ -124,9 +125,7 @@ class TestCommand {
     );
     this.#progress.close();
     if (completed.tested.trace !== trace)
-      process.stderr.write(
-        "hearsay: the replay diverged from the recording: the module or hearsay has changed\n",
-      );
+      printNotice("the replay diverged from the recording: the module or hearsay has changed");
     this.#print(completed, undefined);
     return completed.tested.outcome.valid;
   }
@@ -244,11 +243,11 @@ class TestCommand {
       return;
     }
     const color = hasColor(process.stdout, process.env);
-    process.stdout.write(failureReport(tested.outcome, { ...completed, color }));
+    printText(failureReport(tested.outcome, { ...completed, color }));
     if (shrunk === undefined) return;
     const { summary, reportText, command } = describeSmallest(shrunk, directory, color);
     const heading = `Smallest failing test (${pluralize(shrunk.attempts, "trial")}): ${summary}`;
-    process.stdout.write(`\n${heading}\n${reportText}`);
+    printText(`\n${heading}\n${reportText}`);
     if (directory !== undefined)
       process.stdout.write(`  replay: ${command}\n  report: ${reportPath(directory)}\n`);
   }
@@ -265,7 +264,7 @@ function requireCheckableModels({ consistencyModels, checkMode }: TestPlan): voi
     if (checkMode === "strict") throw new UserError(unsupportedModelMessage(model), 2);
     const extent = isCheckable(model) ? "is checked only in part" : "checks almost nothing";
     const advice = "for transactions, use an isolation level such as strict-serializable";
-    process.stderr.write(`hearsay: warning: --consistency-models ${model} ${extent}; ${advice}\n`);
+    printNotice(`warning: --consistency-models ${model} ${extent}; ${advice}`);
   }
 }
 

@@ -30,6 +30,7 @@ import { openStore } from "../../lab/workbench/store.ts";
 import { failureReport } from "../../lab/workbench/report/failure_report.ts";
 import type { MessageLookup } from "../../lab/workbench/report/failure_lines.ts";
 import type { Target } from "./target.ts";
+import { printNotice } from "../../ui/terminal/wrap.ts";
 
 /**
  * Size limit of messages.jsonl, enough for a few million messages. Without it, a node that floods
@@ -116,7 +117,7 @@ export async function runAndSave(
     sink.close();
   }
   if (written > MESSAGES_CHARACTERS_MAX)
-    process.stderr.write("hearsay: messages.jsonl was truncated at its size limit\n");
+    printNotice("messages.jsonl was truncated at its size limit");
   const messages = createMessageLookup(() => readChunks(messagesFile));
   const relativePath = relative(process.cwd(), stored.path);
   const directory = relativePath.startsWith("..") ? stored.path : relativePath;

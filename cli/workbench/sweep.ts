@@ -4,14 +4,17 @@
  *
  * @module
  */
-import { formatList } from "../../lib/format.ts";
+import { formatList, formatThousands } from "../../lib/format.ts";
 import { stringifyJson } from "../../lib/json.ts";
 import { type Verdict, worst } from "../../lab/checkers/history.ts";
 import { messagesPerOperation } from "../../lab/workbench/record/net_tally.ts";
 import type { TestOutcome } from "../../lab/workbench/record/record.ts";
 import { reportPath } from "../../lab/workbench/report/failure_summary.ts";
 import type { SingleRunResult } from "./single_run.ts";
-import { table } from "../../ui/terminal/table.ts";
+import { table, styled } from "../../ui/terminal/table.ts";
+import { printText } from "../../ui/terminal/wrap.ts";
+import { colorOf } from "../shared/exit_code.ts";
+import { formatMetric } from "../../lab/workbench/format.ts";
 
 const LISTED_FAILURES_MAX = 10;
 
@@ -85,13 +88,14 @@ export function reportSweep(
     process.stdout.write(`${stringifyJson(result)}\n`);
     return verdict;
   }
-  const lines = [`${passed} of ${rows.length} seeds passed`];
-  if (warned.length > 0) lines[0] += `, ${warned.length} of them with warnings`;
-  if (rows.length < runs) lines[0] += `, ${runs - rows.length} were not run`;
+  const lines = [`${formatThousands(passed)} of ${formatThousands(rows.length)} seeds passed`];
+  if (warned.length > 0) lines[0] += `, ${formatThousands(warned.length)} of them with warnings`;
+  if (rows.length < runs) lines[0] += `, ${formatThousands(runs - rows.length)} were not run`;
   const worstWarning = (warned.find(({ hasViolations }) => hasViolations) ?? warned[0])?.warning;
   if (worstWarning !== undefined) lines[0] += `: ${worstWarning}`;
+  lines[0] = styled(colorOf(verdict, warned.length > 0), lines[0]!, process.stdout);
   lines.push(...failures(rows), ...warningLines(warned), ...metricLines(spreads));
-  process.stdout.write(`${lines.join("\n")}\n`);
+  printText(`${lines.join("\n")}\n`);
   return verdict;
 }
 
@@ -104,7 +108,7 @@ function failures(rows: readonly SweepRow[]): string[] {
       return `  seed ${seed}: ${valid === false ? "invalid" : "unknown"}, ${anomaly}: ${what}${where}`;
     });
   const more = failed.length - LISTED_FAILURES_MAX;
-  return more > 0 ? [...lines, `  and ${more} more`] : lines;
+  return more > 0 ? [...lines, `  and ${formatThousands(more)} more`] : lines;
 }
 
 /** Returns one line for each distinct warning, with the seeds that have it. */
@@ -145,7 +149,7 @@ const COLUMNS = [
 function metricLines(spreads: Readonly<Record<string, Spread>>): string[] {
   const body = Object.entries(spreads).map(([name, { min, median, max }]) => [
     name,
-    ...[min, median, max].map((value) => String(Number(value.toFixed(3)))),
+    ...[min, median, max].map(formatMetric),
   ]);
   return body.length === 0 ? [] : table(COLUMNS, body, process.stdout);
 }

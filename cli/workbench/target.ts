@@ -21,6 +21,7 @@ import { fileName } from "../../lab/workbench/store.ts";
 import type { NodeProgram } from "../../lab/node/node.ts";
 import { watchForHangs } from "./hang_watch.ts";
 import { printable } from "../../ui/terminal/printable.ts";
+import { printNotice } from "../../ui/terminal/wrap.ts";
 
 export interface TargetRunOptions extends TestOptions {
   /** Called with each line that a node writes to stderr. */
@@ -93,8 +94,8 @@ async function warnOfSharedState(file: string): Promise<void> {
   const [, variable, collection] = MODULE_STATE_PATTERN.exec(await readFile(file, "utf8")) ?? [];
   const name = variable ?? collection;
   if (name === undefined) return;
-  process.stderr.write(
-    `hearsay: ${printable(file)} declares "${name}" at module level; in a simulation, this variable is shared by all nodes and is not reset when a node is killed\n`,
+  printNotice(
+    `${printable(file)} declares "${name}" at module level; in a simulation, this variable is shared by all nodes and is not reset when a node is killed`,
   );
 }
 

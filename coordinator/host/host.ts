@@ -37,6 +37,7 @@ import {
 import { TickRelay } from "./tick_relay.ts";
 import { Ticks } from "../bullmq/ticks.ts";
 import { groupCount, groupOf, membersOf } from "../../robots/redis/robot_groups.ts";
+import { formatDuration } from "../../lib/format.ts";
 
 /** How long to keep retrying each startup step while Redis is unavailable. */
 const STARTUP_TIMEOUT_MS = 15_000;
@@ -307,7 +308,7 @@ export class Host {
   async #endOverdueRun(): Promise<void> {
     this.#keeper?.close();
     this.#options.logger.warn({ event: "run-overdue" });
-    const reason = `the coordinator did not end the run within ${this.#run.config.timeoutMs} ms`;
+    const reason = `the coordinator did not end the run within ${formatDuration(this.#run.config.timeoutMs)}`;
     await this.#store.end("failed", { reason }).catch(() => {});
     this.#ended.resolve(undefined);
   }

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { pluralize, formatThousands } from "../../lib/format.ts";
+import { pluralize, formatThousands, formatDuration } from "../../lib/format.ts";
 import type { RunView } from "./run_view.ts";
 import { type Glyphs, sparkline } from "../../ui/terminal/glyphs.ts";
 import { type TerminalLine, type TextSpan, span, wrapItems } from "../../ui/terminal/line.ts";
@@ -17,11 +17,6 @@ const SPARKLINE_COLUMNS_MIN = 4;
 const SPARKLINE_COLUMNS_MAX = 40;
 
 const FAULT_LINES_MAX = 4;
-
-/** Formats milliseconds as seconds with one decimal. */
-export function formatSeconds(timeMs: number): string {
-  return `${(Math.max(0, timeMs) / 1000).toFixed(1)} s`;
-}
 
 /** Returns the average fraction of the secret known per robot, from 0 to 1. */
 export function knownFraction({ tally, config }: RunView): number {
@@ -52,7 +47,7 @@ export function convergenceLine(
   const since =
     convergedAtMs === undefined || !all
       ? ""
-      : `, all after ${formatSeconds(convergedAtMs - startedAtMs)}`;
+      : `, all after ${formatDuration(convergedAtMs - startedAtMs)}`;
   const text = `  ${formatRobotCount(tally.complete, tally)} know every word${since}`;
   const available = Math.max(SPARKLINE_COLUMNS_MIN, columns - LABEL_COLUMNS - text.length);
   return [

@@ -12,10 +12,9 @@ import {
   faultLines,
   healthLines,
   messageLines,
-  formatSeconds,
   type SpreadOptions,
 } from "./footer.ts";
-import { pluralize, formatThousands } from "../../lib/format.ts";
+import { pluralize, formatDuration } from "../../lib/format.ts";
 import type { Glyphs } from "../../ui/terminal/glyphs.ts";
 import {
   clipLine,
@@ -127,7 +126,7 @@ function titleLine(
     return justify(left, [span("paused ", "yellow")], options.columns);
   const stateText = state ?? "Redis unavailable";
   const style = state === undefined ? "red" : STATE_STYLES[state];
-  const right = [span(stateText, style), span(`  ${formatSeconds(options.nowMs - startedAtMs)} `)];
+  const right = [span(stateText, style), span(`  ${clockText(options.nowMs - startedAtMs)} `)];
   return justify(left, right, options.columns);
 }
 
@@ -135,9 +134,9 @@ function settingsLine({ config }: RunView, { separator }: Glyphs): TerminalLine 
   const { robots, exchange, gossipMs, fanout, copies, quietMs, secret } = config;
   const parts = [
     pluralize(robots, "robot"),
-    `${exchange} with ${pluralize(fanout, "peer")} every ${formatThousands(gossipMs)} ms`,
+    `${exchange} with ${pluralize(fanout, "peer")} every ${formatDuration(gossipMs)}`,
     `${pluralize(secret.wordCount, "word")} assigned ${copies === 1 ? "once" : `${copies} times`}`,
-    `quiet ${formatThousands(quietMs)} ms`,
+    `quiet ${formatDuration(quietMs)}`,
   ];
   return [span(` ${parts.join(separator)}`, "dim")];
 }
@@ -149,7 +148,7 @@ function noticeLines(view: RunView, columns: number): TerminalLine[] {
   const notices = [
     describePause(view),
     describeMissing(tally),
-    warning && `warning at ${formatSeconds(atMs - startedAtMs)}: ${warning}`,
+    warning && `warning at ${formatDuration(atMs - startedAtMs)}: ${warning}`,
   ].filter((notice) => notice !== undefined);
   return notices.flatMap((notice) => {
     const words = plainText(notice)
@@ -158,4 +157,9 @@ function noticeLines(view: RunView, columns: number): TerminalLine[] {
     const lines = wrapItems(words, columns - 1, " ").slice(0, NOTICE_LINES_MAX);
     return lines.map((line) => [span(" "), ...line]);
   });
+}
+
+/** Formats the running clock with a fixed precision, so that its digits stay in place. */
+function clockText(timeMs: number): string {
+  return `${(Math.max(0, timeMs) / 1000).toFixed(1)} s`;
 }

@@ -6,7 +6,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import type { RunOutcome } from "./run_view.ts";
-import { pluralize, formatList, formatThousands } from "../../lib/format.ts";
+import { pluralize, formatList, formatThousands, formatDuration } from "../../lib/format.ts";
 import type { Glyphs } from "../../ui/terminal/glyphs.ts";
 import {
   type TerminalLine,
@@ -17,6 +17,7 @@ import {
 } from "../../ui/terminal/line.ts";
 import { glyphsOf, hasColor } from "../../ui/terminal/terminal.ts";
 import { plainText } from "../../ui/terminal/text.ts";
+import { printText, printNotice } from "../../ui/terminal/wrap.ts";
 
 export interface OutcomeOptions {
   readonly json: boolean;
@@ -38,7 +39,7 @@ const LOG_TAIL_BYTES = 1024 * 1024;
 const NEVER_CONVERGED = "never (at least one robot was always missing words)";
 
 export function printOutcome(outcome: RunOutcome, { json, wallMs }: OutcomeOptions): void {
-  const { env, stdout, stderr } = process;
+  const { env, stdout } = process;
   if (json) {
     stdout.write(`${JSON.stringify(outcome.result)}\n`);
   } else {
@@ -47,9 +48,9 @@ export function printOutcome(outcome: RunOutcome, { json, wallMs }: OutcomeOptio
       ...outcomeLines(outcome, wallMs, glyphsOf(env)),
       ...copyLines(outcome, env["HEARSAY_COMPOSE_PROJECT"]),
     ];
-    stdout.write(lines.map((line) => `${renderLine(line, color)}\n`).join(""));
+    printText(lines.map((line) => `${renderLine(line, color)}\n`).join(""));
   }
-  for (const line of diagnostics(outcome)) stderr.write(`hearsay: ${plainText(line)}\n`);
+  for (const line of diagnostics(outcome)) printNotice(plainText(line));
 }
 
 export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs): TerminalLine[] {
@@ -82,13 +83,10 @@ export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs
     field("winner", result.winner ?? "none"),
     field("file", describeFile(outcome)),
     field("sha256", result.sha256 ?? "none"),
-    field(
-      "time",
-      `${formatThousands(result.elapsedMs)} ms (${formatThousands(Math.round(wallMs))} ms total)`,
-    ),
+    field("time", `${formatDuration(result.elapsedMs)} (${formatDuration(wallMs)} total)`),
     field(
       "converged",
-      convergedMs === null ? NEVER_CONVERGED : `after ${formatThousands(convergedMs)} ms`,
+      convergedMs === null ? NEVER_CONVERGED : `after ${formatDuration(convergedMs)}`,
     ),
     ...list("messages", [
       `${formatThousands(sent)} sent`,

@@ -19,6 +19,7 @@ import { renderLine } from "../../ui/terminal/line.ts";
 import { warningOf } from "./run_tally.ts";
 import { secretLines, WordRevealer } from "./secret_lines.ts";
 import { plainText } from "../../ui/terminal/text.ts";
+import { printText } from "../../ui/terminal/wrap.ts";
 
 const PROGRESS_MS = 1000;
 
@@ -91,6 +92,6 @@ export class PlainView implements RunWatcher {
 
   #line({ startedAtMs, isPaused }: RunView, text: string): void {
     const seconds = (isPaused ? 0 : (monotonicNowMs() - startedAtMs) / 1000).toFixed(1);
-    this.#out.write(`${seconds.padStart(6)} s  ${plainText(text)}\n`);
+    printText(`${seconds.padStart(6)} s  ${plainText(text)}\n`, this.#out);
   }
 }

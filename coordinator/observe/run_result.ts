@@ -6,6 +6,7 @@
 import { describeDown, formatRobotCount } from "./progress_text.ts";
 import type { MessageCounts, RunTally } from "./run_tally.ts";
 import type { SecretManifest } from "../../robots/redis/run_config.ts";
+import { formatDuration } from "../../lib/format.ts";
 
 /** The interruption that is recorded when the user stops a run. */
 export const STOP_REASON = "stopped before any robot won";
@@ -93,7 +94,7 @@ export function resultOf(ending: RunEnding): RunResult {
  * reason that the robot reported.
  */
 export function explainTimeout(tally: RunTally, timeoutMs: number): string {
-  const prefix = `timed out after ${timeoutMs} ms`;
+  const prefix = `timed out after ${formatDuration(timeoutMs)}`;
   if (tally.winner !== undefined) {
     const reason = tally.processOf(tally.winner)?.blockedReason || "did not finish";
     return `${prefix}: ${tally.winner} won but ${reason}`;
@@ -101,7 +102,7 @@ export function explainTimeout(tally: RunTally, timeoutMs: number): string {
   for (const [name, { blockedReason }] of tally.robots) {
     if (blockedReason) return `${prefix}: ${name} ${blockedReason}`;
   }
-  const knew = `no winner within ${timeoutMs} ms: ${formatRobotCount(tally.complete, tally)} knew every word`;
+  const knew = `no winner within ${formatDuration(timeoutMs)}: ${formatRobotCount(tally.complete, tally)} knew every word`;
   // The run has ended, so it is no longer waiting for anything.
   const cause = tally.obstacle?.replace(/; waiting for .*/, "") ?? describeDown(tally);
   const progress = cause === undefined ? knew : `${knew}; ${cause}`;

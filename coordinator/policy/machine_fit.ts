@@ -9,6 +9,7 @@ import {
   ROBOTS_PER_PROCESS_MAX,
 } from "../../robots/redis/robot_groups.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
+import { formatGigabytes, formatThousands } from "../../lib/format.ts";
 
 /** Measured private memory of a process with one robot and a small secret. */
 const PROCESS_BYTES = 35e6;
@@ -34,11 +35,11 @@ export function machineFit(
   const size = Math.min(Math.ceil(hosted.robots / cores), ROBOTS_PER_PROCESS_MAX);
   const advice = `start the run with --robots-per-process ${size}`;
   if (processes * PROCESS_BYTES > memoryBytes) {
-    const problem = `${processes} robot processes need about ${gigabytes(processes * PROCESS_BYTES)} of memory, but this machine has ${gigabytes(memoryBytes)}; ${advice}`;
+    const problem = `${formatThousands(processes)} robot processes need about ${formatGigabytes(processes * PROCESS_BYTES)} of memory, but this machine has ${formatGigabytes(memoryBytes)}; ${advice}`;
     return { kind: "out-of-memory", problem };
   }
   if (processes > cores * PROCESSES_PER_CORE) {
-    const problem = `${processes} robot processes will overload this machine, whose CPU can run about ${cores * PROCESSES_PER_CORE}; ${advice}`;
+    const problem = `${formatThousands(processes)} robot processes will overload this machine, whose CPU can run about ${cores * PROCESSES_PER_CORE}; ${advice}`;
     return { kind: "slow", problem };
   }
   return { kind: "fits" };
@@ -59,8 +60,4 @@ export function defaultTimeoutMs(
 ): number {
   const workMs = run.robots * TIMEOUT_MS_PER_ROBOT + groupCount(run) * TIMEOUT_MS_PER_PROCESS;
   return Math.max(TIMEOUT_MS_MIN, workMs + TIMEOUT_ROUNDS * run.gossipMs + run.quietMs);
-}
-
-function gigabytes(bytes: number): string {
-  return `${(bytes / 1e9).toFixed(1)} GB`;
 }

@@ -17,6 +17,7 @@ import { cliOf, type RedisBinary } from "./binary.ts";
 import { spawnGuarded, type GuardedProcess } from "./guard.ts";
 import { probe } from "./probe.ts";
 import type { RedisInfo } from "./server_info.ts";
+import { formatDuration } from "../../lib/format.ts";
 
 export interface PrivateServerOptions {
   /** Port to listen on. @default an ephemeral port */
@@ -207,7 +208,7 @@ async function waitUntilReady(
     await sleep(START_POLL_MS);
   }
   throw new UserError(
-    `cannot start a private Redis server within ${START_TIMEOUT_MS} ms (last error: ${last})`,
+    `cannot start a private Redis server within ${formatDuration(START_TIMEOUT_MS)} (last error: ${last})`,
   );
 }
 

@@ -18,6 +18,7 @@ import {
 } from "../../robots/redis/url.ts";
 import { clusterNodes, clusterPrimaries, requireMode, sentinelPrimary } from "./discovery.ts";
 import { fetchInfo, type RedisInfo } from "./server_info.ts";
+import { formatDuration } from "../../lib/format.ts";
 
 /** How long a probed server may take to close its side of the connection. */
 const DISCONNECT_TIMEOUT_MS = 200;
@@ -106,7 +107,7 @@ export class Prober {
     redis.on("error", (error: Error) => void (cause ??= error));
     const { promise: timeout, reject } = Promise.withResolvers<never>();
     const timer = setTimeout(
-      () => reject(new Error(`no response within ${this.#timeoutMs} ms`)),
+      () => reject(new Error(`no response within ${formatDuration(this.#timeoutMs)}`)),
       this.#timeoutMs,
     );
     try {

@@ -5,7 +5,6 @@
  * @module
  */
 import { isDeepStrictEqual } from "node:util";
-import { formatSeconds } from "../observe/footer.ts";
 import { networkOf, type NetworkFaults } from "../../lib/faults/network_rules.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
@@ -16,6 +15,7 @@ import { RunTally, warningOf } from "../observe/run_tally.ts";
 import type { RunMetadata } from "../../ui/web/client/run.ts";
 import type { KnownWordsRecord, PageSecret } from "../../ui/web/client/panel_data.ts";
 import type { LiveFeed } from "../../ui/web/live_feed.ts";
+import { formatDuration } from "../../lib/format.ts";
 
 /**
  * How long events are buffered so that late arrivals can be put in order. Robots report five times
@@ -141,7 +141,7 @@ export class LiveRun {
   #publishWarnings(): void {
     const { feed, startedAtMs } = this.#options;
     const warnings = [...this.tally.warnings].map(
-      ([warning, atMs]) => `Warning at ${formatSeconds(atMs - startedAtMs)}: ${warning}`,
+      ([warning, atMs]) => `Warning at ${formatDuration(atMs - startedAtMs)}: ${warning}`,
     );
     const { obstacle } = this.tally;
     if (obstacle !== undefined) warnings.push(describeObstacle(obstacle, "The run "));

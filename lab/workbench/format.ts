@@ -10,6 +10,7 @@ import { isList } from "../checkers/json_values.ts";
 import { clipText, plainText } from "../../ui/terminal/text.ts";
 import { formatTimestamp } from "../clock/clock.ts";
 import type { LateResponse } from "./record/record.ts";
+import { formatThousands } from "../../lib/format.ts";
 
 /** Default maximum width of a quoted value or output line. */
 const QUOTED_MAX = 80;
@@ -19,12 +20,12 @@ const QUOTED_MAX = 80;
  * get none (`181`).
  */
 export function formatLatency(ms: number): string {
-  return ms < 10 ? String(Number(ms.toFixed(2))) : ms.toFixed(0);
+  return formatThousands(ms, ms < 10 ? 2 : 0);
 }
 
 /** Formats a number with at most four decimals. */
 export function formatMetric(value: number): string {
-  return String(Number(value.toFixed(4)));
+  return formatThousands(value, 4);
 }
 
 /** Removes terminal control sequences and truncates the string. */

@@ -3,9 +3,13 @@
  *
  * @module
  */
-import { stat } from "node:fs/promises";
-import { basename, resolve } from "node:path";
+import { spawnSync } from "node:child_process";
+import { realpath, stat } from "node:fs/promises";
+import { dirname, relative, resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
+
+/** Time limit for locating a syntax error. The process normally ends within 100 ms. */
+const LOCATE_TIMEOUT_MS = 10_000;
 
 export type ImportedDefault =
   /** `value` is `undefined` if the module has no default export. */
@@ -23,22 +27,45 @@ export async function importDefault(path: string): Promise<ImportedDefault> {
     const { default: value } = (await import(pathToFileURL(file).href)) as { default?: unknown };
     return { ok: true, value };
   } catch (error) {
-    return { ok: false, problem: `import failed: ${summarizeError(error)}`, cause: error };
+    return {
+      ok: false,
+      problem: `import failed: ${summarizeError(error, await realpath(file))}`,
+      cause: error,
+    };
   }
 }
 
-function summarizeError(error: unknown): string {
+function summarizeError(error: unknown, file: string): string {
   if (!(error instanceof Error)) return String(error).split("\n", 1)[0]!;
   const [first = ""] = error.message.split("\n", 1);
-  const location = findLocation(error.stack ?? "");
+  const location =
+    findLocation(error.stack ?? "", file) ??
+    (error instanceof SyntaxError ? findLocation(uncaughtErrorOf(file), file) : undefined);
   return `${error.name}: ${first}${location === undefined ? "" : ` (${location})`}`;
 }
 
-/** Returns the first `file:line` in a stack trace. Syntax errors have it on the first line. */
-function findLocation(stack: string): string | undefined {
-  for (const [, file = "", line] of stack.matchAll(/(?:^|[( ])(file:\/\/\S+?|\/\S+?):(\d+)/gm)) {
-    const path = file.startsWith("file:") ? fileURLToPath(file) : file;
-    return path === import.meta.filename ? undefined : `${basename(path)}:${line}`;
-  }
-  return undefined;
+/**
+ * Returns the first `file:line` in a stack trace, relative to the directory of `module`. Syntax
+ * errors have it on a line of its own.
+ */
+function findLocation(stack: string, module: string): string | undefined {
+  const pattern =
+    /(?:^|^ +at (?:async )?(?:[^(\n]* \()?)((?:file:\/\/|\/|[A-Z]:\\).+?):(\d+)(?::\d+\)?)?$/m;
+  const [, file, line] = pattern.exec(stack) ?? [];
+  const path = file?.startsWith("file:") ? fileURLToPath(file) : file;
+  if (path === undefined || path === import.meta.filename) return undefined;
+  return `${relative(dirname(module), path)}:${line}`;
+}
+
+/**
+ * Runs a module in another process and returns its error output. Node.js reveals the
+ * position of a syntax error in a JavaScript module only when the error is uncaught.
+ */
+function uncaughtErrorOf(file: string): string {
+  const { stderr } = spawnSync(process.execPath, ["--no-warnings", file], {
+    encoding: "utf8",
+    stdio: ["ignore", "ignore", "pipe"],
+    timeout: LOCATE_TIMEOUT_MS,
+  });
+  return stderr ?? "";
 }

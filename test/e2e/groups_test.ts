@@ -142,7 +142,7 @@ test.runIf(IS_LONG)(
 test("refuses to start more processes than fit the machine and names the option", async () => {
   const { code, stderr } = await startHearsay(["run", "--robots", "100000"]).finished;
   expect(code).toBe(2);
-  expect(stderr).toMatch(/100000 robot processes need .* --robots-per-process \d+/);
+  expect(stderr).toMatch(/100,000 robot processes need .* --robots-per-process \d+/);
 });
 
 test("a process reads far less than the names of all robots when it joins a large run", async () => {

@@ -125,7 +125,7 @@ describe("hearsay run", () => {
     const args = ["--faults", plan, "--robots", "2", "--copies", "1", "--timeout", "2.5s"];
     const done = await hearsay(["run", ...onSharedRedis(run, dir), ...args, "--json"]);
     expect(done.code).toBe(1);
-    expect(done.stderr).toMatch(/no winner within 2500 ms/);
+    expect(done.stderr).toMatch(/no winner within 2\.5 s/);
     expect(resultOf(done)).toMatchObject({ winner: null, file: null, convergedMs: null });
   });
 
@@ -171,7 +171,7 @@ describe("hearsay run", () => {
     await eventually(() => /knows every word/.test(running.stdout()));
     running.process.kill("SIGINT");
     const done = await running.finished;
-    expect(done.code).not.toBe(0);
+    expect(done.code).toBe(130);
     expect(done.stderr).toMatch(/interrupted by SIGINT/);
   });
 });

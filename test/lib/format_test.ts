@@ -1,6 +1,14 @@
 /** Tests human-readable formatting of numbers, lists and values. */
 import { expect, test } from "vitest";
-import { pluralize, formatThousands, formatList, percent, quote, times } from "../../lib/format.ts";
+import {
+  formatDuration,
+  pluralize,
+  formatThousands,
+  formatList,
+  percent,
+  quote,
+  times,
+} from "../../lib/format.ts";
 
 test("formats large numbers, plurals, repeat counts and percentages", () => {
   expect([0, 999, 1234567].map(formatThousands)).toEqual(["0", "999", "1,234,567"]);
@@ -29,4 +37,16 @@ test("quotes values as JSON and truncates long output", () => {
     "function",
   ]);
   expect(quote("abcdef", 4)).toBe('"abc…');
+});
+
+test.each([
+  [-5, "0 ms"],
+  [250.4, "250 ms"],
+  [999.6, "1 s"],
+  [1250, "1.25 s"],
+  [59_990, "1 min"],
+  [185_000, "3 min 5 s"],
+  [7_805_000, "2 h 10 min"],
+])("formatDuration(%d) returns %s", (ms, text) => {
+  expect(formatDuration(ms)).toBe(text);
 });

@@ -4,7 +4,7 @@
  * @module
  */
 import { Cursor, type Signals } from "./cursor.ts";
-import { pluralize, formatThousands } from "../../lib/format.ts";
+import { pluralize, formatThousands, formatDuration } from "../../lib/format.ts";
 import { bar, type Glyphs } from "./glyphs.ts";
 import { clipLine, type TerminalLine, renderLine, span } from "./line.ts";
 import { Painter } from "./painter.ts";
@@ -84,7 +84,8 @@ export function progressLine(progress: RobotProgress, glyphs: Glyphs): TerminalL
   if (elapsedMs >= RATE_MS_MIN && done > 0) {
     const perSecond = (done * 1000) / elapsedMs;
     parts.push(`${rateText(perSecond)} ${noun}s/s`);
-    if (done < total) parts.push(`${durationText((total - done) / perSecond)} left`);
+    if (done < total)
+      parts.push(`${formatDuration(1000 * Math.ceil((total - done) / perSecond))} left`);
   }
   if (note !== undefined) parts.push(note);
   return [
@@ -97,13 +98,4 @@ export function progressLine(progress: RobotProgress, glyphs: Glyphs): TerminalL
 
 function rateText(perSecond: number): string {
   return perSecond >= 10 ? formatThousands(Math.round(perSecond)) : perSecond.toFixed(1);
-}
-
-/** Formats a duration, such as `47 s`, `3 min 5 s` or `2 h 10 min`. */
-export function durationText(seconds: number): string {
-  const rounded = Math.ceil(seconds);
-  if (rounded < 60) return `${rounded} s`;
-  const minutes = Math.floor(rounded / 60);
-  if (minutes < 60) return `${minutes} min ${rounded % 60} s`;
-  return `${Math.floor(minutes / 60)} h ${minutes % 60} min`;
 }

@@ -15,6 +15,7 @@ export interface Terminal {
 
 export interface Output {
   readonly isTTY?: boolean;
+  readonly columns?: number;
   hasColors?(env: NodeJS.ProcessEnv): boolean;
 }
 
@@ -27,10 +28,12 @@ export function canRedraw(output: Output, env: Environment): boolean {
   return ci === "" || ci === "0" || ci === "false";
 }
 
-/** Returns whether `output` is a color terminal and NO_COLOR is not set. */
+/** Returns whether to use color. NO_COLOR takes precedence over FORCE_COLOR, and that over `output`. */
 export function hasColor(output: Output, env: Environment): boolean {
-  if (output.isTTY !== true || (env["NO_COLOR"] ?? "") !== "") return false;
-  return output.hasColors?.(env) === true;
+  if ((env["NO_COLOR"] ?? "") !== "") return false;
+  const forced = env["FORCE_COLOR"] ?? "";
+  if (forced !== "") return forced !== "0" && forced !== "false";
+  return output.isTTY === true && output.hasColors?.(env) === true;
 }
 
 /**

@@ -5,12 +5,16 @@
  * @module
  */
 import { stripEscapes, textWidth } from "./text.ts";
+import type { Output, Terminal } from "./terminal.ts";
 
 /** Width of help and tables, and the least width at which other output wraps. */
 export const COLUMNS_DEFAULT = 80;
 
 /** A line whose last column starts further right is a row of a table, which must not wrap. */
 const INDENT_COLUMNS_MAX = 32;
+
+/** Matches a row of a diagram of operations, such as `p1  |--read 2--|`. */
+const TIMELINE_ROW = / \|\S.*[|…]$/;
 
 const COMMAND = String.raw`(?:npx |npm run )?(?:hearsay|docker|redis-cli) `;
 
@@ -32,11 +36,9 @@ const PIECE = new RegExp(
   "g",
 );
 
-/** The part of `process.stdout` and `process.stderr` that printing needs. */
-interface TextOutput {
-  readonly isTTY?: boolean;
-  readonly columns?: number;
-  write(text: string): unknown;
+/** Returns the width that the lines of `output` should fit in. */
+export function columnsOf(output: Output): number {
+  return Math.max(output.columns ?? 0, COLUMNS_DEFAULT);
 }
 
 /**
@@ -69,10 +71,9 @@ export function definitionLines(term: string, text: string, termColumns: number)
  * Writes newline-terminated text. On a terminal, long lines wrap with a hanging indent. In a pipe
  * they stay whole, so that tools such as grep see each message on one line.
  */
-export function printText(text: string, output: TextOutput = process.stdout): void {
+export function printText(text: string, output: Output & Terminal = process.stdout): void {
   if (output.isTTY !== true) return void output.write(text);
-  const columns = Math.max(output.columns ?? 0, COLUMNS_DEFAULT);
-  output.write(text.replaceAll(/.+/g, (line) => wrapLine(line, columns)));
+  output.write(text.replaceAll(/.+/g, (line) => wrapLine(line, columnsOf(output))));
 }
 
 /** Writes an error, a warning or a note to stderr. */
@@ -81,9 +82,9 @@ export function printNotice(message: string): void {
 }
 
 function wrapLine(line: string, columns: number): string {
-  if (widthOf(line) <= columns) return line;
+  if (widthOf(line) <= columns || TIMELINE_ROW.test(line)) return line;
   // Keep the indentation or the label, such as "  faults    ", and align the rest after it.
-  const label = /^.*\S {2,}/.exec(line)?.[0];
+  const label = /^[^']*\S {2,}/.exec(line)?.[0];
   const head = label ?? /^ */.exec(line)![0];
   const headColumns = widthOf(head);
   if (headColumns > INDENT_COLUMNS_MAX) return line;

@@ -13,8 +13,8 @@
 import type { Operation, ProcessId } from "../../checkers/history.ts";
 import { compareJson } from "../../checkers/json_values.ts";
 
-/** Default width, which fits most terminals. */
-export const DIAGRAM_COLUMNS = 100;
+/** Default width, which fits a standard terminal. */
+export const DIAGRAM_COLUMNS = 80;
 /** Maximum number of operations drawn, to keep the diagram readable. */
 const OPERATIONS_MAX = 12;
 /** Minimum label length after truncation. */

@@ -28,7 +28,9 @@ test("deletes thousands of keys and prints the count", async () => {
   const run = freshRun();
   const store = await openStore(run);
   const names = await createSampleKeys(store, run, 5000);
-  expect(await output("clean", run)).toBe(`removed ${names.length} keys of ${run}\n`);
+  expect(await output("clean", run)).toBe(
+    `removed ${names.length.toLocaleString("en-US")} keys of ${run}\n`,
+  );
   expect(await store.redis.exists(...names)).toBe(0);
 });
 

@@ -93,7 +93,7 @@ describe("kill", () => {
     const testRun = await createHostedRun();
     const { code, stdout, stderr } = await command("kill", testRun.run, "r1");
     expect(stderr).toBe(
-      "hearsay: r1 did not exit within 4000 ms of the kill command; process box/1 may be hung\n",
+      "hearsay: r1 did not exit within 4 s of the kill command; process box/1 may be hung\n",
     );
     expect({ code, stdout }).toEqual({ code: 1, stdout: "" });
   });
@@ -131,7 +131,7 @@ describe("stop", () => {
     await testRun.leases.release(r2, "box/1");
     const { code, stdout, stderr } = await result;
     expect(stdout).toMatch(
-      new RegExp(`^stopped ${testRun.run}: 2 of 2 robots exited in \\d+ ms\n$`),
+      new RegExp(`^stopped ${testRun.run}: 2 of 2 robots exited in [\\d.]+ m?s\n$`),
     );
     expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
     expect((await testRun.store.runFields())["reason"]).toBe("stopped by hearsay stop");
@@ -160,7 +160,7 @@ describe("stop", () => {
       left: { r1: "box/1" },
     });
     expect(stderr).toMatch(
-      /some robots in run \S+ are still running after \d+ ms: r1 \(box\/1\)\n$/,
+      /some robots in run \S+ are still running after 6\.5 s: r1 \(box\/1\)\n$/,
     );
     expect(code).toBe(1);
   });

@@ -55,7 +55,7 @@ test("prints the run's configuration and faults, then a status row for each robo
   const { stdout, code } = await command("status", run);
   expect(code).toBe(0);
   const [head, config, winner, faults, quarantined, , ...table] = stdout.trimEnd().split("\n");
-  expect(head).toMatch(new RegExp(`^run +${run}, running, started \\d+\\.\\d s ago$`));
+  expect(head).toMatch(new RegExp(`^run +${run}, running, started [\\d. mins]+ ago$`));
   expect(config).toMatch(
     /3 robots \(1 started, 0 complete\), 8 words \(39 bytes\), each given to 1 robot, push-pull with fanout 1 every 50 ms/,
   );
@@ -63,14 +63,14 @@ test("prints the run's configuration and faults, then a status row for each robo
   expect(faults).toBe("faults      drop 25% of messages");
   expect(quarantined).toBe("quarantine  1 message");
   const rows = table.map((line) => line.trim().split(/ {2,}/));
-  expect(rows.map((row) => row.slice(0, 8))).toEqual([
-    ["robot", "host", "pid", "generation", "state", "lease holder", "backlog", "words known"],
-    ["r1", "box-a", "11", "3", "running", "box-a/10", "0", "5 of 8"],
-    ["r2", "box-b", "12", "1", "gone", "none", "2", "-"],
-    ["r3", "-", "-", "0", "waiting", "none", "0", "-"],
-    ["r4 (joined)", "box-a", "14", "1", "restarting", "none", "0", "-"],
+  expect(rows.map((row) => row.slice(0, 7))).toEqual([
+    ["robot", "host", "pid", "generation", "state", "backlog", "words"],
+    ["r1", "box-a", "11", "3", "running", "0", "5 of 8"],
+    ["r2", "box-b", "12", "1", "gone", "2", "-"],
+    ["r3", "-", "-", "0", "waiting", "0", "-"],
+    ["r4 (joined)", "box-a", "14", "1", "restarting", "0", "-"],
   ]);
-  expect(rows[1]![8]).toMatch(/^\d+\.\d s ago$/);
+  expect(rows[1]![7]).toMatch(/^[\d.]+ m?s ago$/);
 });
 
 test("warns about robots that are not running, unless they are being restarted", async () => {

@@ -25,7 +25,7 @@ describe("hearsay sim with one seed", () => {
       convergenceRoundsMax: 100,
     });
     expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
-    expect(stdout).toMatch(/^simulated {3}seed 7, 5 robots, 8 words in \d+\.\d s: /);
+    expect(stdout).toMatch(/^simulated {3}seed 7, 5 robots, 8 words in .+?: /);
     expect(stdout).toContain(`trace       ${outcome.traceHash}\n`);
     expect(stdout).toContain(
       `messages    ${outcome.messages}, ${outcome.payloads} of which carried words\n`,

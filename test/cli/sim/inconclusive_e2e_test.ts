@@ -57,6 +57,6 @@ describe("flags such as --loss", () => {
 
   test("end at --fault-duration, and the summary says so", async () => {
     const { stdout } = await sim(["--loss", "0.7", "--fault-duration", "1.5s"]);
-    expect(stdout).toContain("faults end at 1,500 ms");
+    expect(stdout).toContain("faults end at 1.5 s");
   });
 });

@@ -31,7 +31,7 @@ describe.skipIf(noPseudoTerminal() !== undefined)("hearsay sim on a terminal", (
     const [, done] = /simulated +([\d,]+) of 8,999,996 seeds \(5\.\.9000000\)/.exec(text())!;
     const next = Number(done!.replaceAll(",", "")) + 5;
     expect(text()).toContain(
-      `hearsay: interrupted before seed ${next}; resume with: hearsay sim --words 8 --seeds ${next}..9000000 --swarm`,
+      `hearsay: interrupted before seed ${next}; resume with: hearsay sim --swarm --seeds ${next}..9000000 --words 8`,
     );
     // The cursor must be visible again.
     expect(text().lastIndexOf("\u001b[?25h")).toBeGreaterThan(text().lastIndexOf("\u001b[?25l"));

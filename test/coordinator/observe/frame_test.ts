@@ -93,7 +93,7 @@ describe("frame", () => {
   test("still shows the convergence time while Redis is unavailable", () => {
     const lines = draw(viewOf({ known: [20, 20], state: undefined }));
     expect(lines[0]).toMatch(/Redis unavailable {2}2\.3 s$/);
-    expect(lines.join("\n")).toContain("2 of 2 robots know every word, all after 0.0 s");
+    expect(lines.join("\n")).toContain("2 of 2 robots know every word, all after 0 ms");
   });
 
   test("wraps the latest warning and tells the user how to start a paused run", () => {

@@ -46,7 +46,7 @@ const LINES = [
   /^ waiting for \d+ of \d+ robots to start$/,
   /^ robot knows +words +inbox +restarts$/,
   /^ r\d+ +[▏▎▍▌▋▊▉█]*░* +\d+% +\d+\/\d+ +\d* +\d+( {2}(✓|♛ winner|✗ down|starting))?$/,
-  /^ knowledge {2}[▁▂▃▄▅▆▇█]+ {2}\d+ of \d+ robots know every word(, all after \d+\.\d s)?$/,
+  /^ knowledge {2}[▁▂▃▄▅▆▇█]+ {2}\d+ of \d+ robots know every word(, all after [\d.]+ m?s)?$/,
   /^ messages {3}\d/,
   /^ (faults {4}| {10}) ×[\d,]+ +\S/,
   /^ secret {5}(no robot is running|r\d knows \d+ of 79 words)$/,
@@ -106,7 +106,7 @@ describe.skipIf(noPseudoTerminal())("hearsay run on a terminal", () => {
     await eventually(() => printed(terminal).includes("2 of 2 robots know every word"));
     expect(replay(terminal).screen.cursorVisible).toBe(false);
     terminal.type("\u0003");
-    expect(await terminal.ended).toBe(1);
+    expect(await terminal.ended).toBe(130);
     const { screen } = replay(terminal);
     expect(screen.cursorVisible).toBe(true);
     const seen = [...screen.scrolledOff, ...screen.lines].join("\n");

@@ -133,7 +133,7 @@ test.each<[string, readonly HearsayEvent[], RegExp]>([
   [
     "no robot started",
     [],
-    /^no winner within 4000 ms: 0 of 2 robots knew every word; 2 of 2 robots never started/,
+    /^no winner within 4 s: 0 of 2 robots knew every word; 2 of 2 robots never started/,
   ],
   ["the winner could not write", [claim, unwritable], /: r2 won but cannot write \/x: ENOENT$/],
   [
@@ -151,7 +151,7 @@ test.each<[string, readonly HearsayEvent[], RegExp]>([
   const { tally } = ending(events);
   const late = explainTimeout(tally, 4000);
   expect(late).toMatch(reason);
-  expect(late).toContain("4000 ms");
+  expect(late).toContain("4 s");
 });
 
 test("an interrupted run lists the interruption first and does not report the missing output file", () => {

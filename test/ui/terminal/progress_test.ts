@@ -2,7 +2,7 @@ import { EventEmitter } from "node:events";
 import { describe, expect, test } from "vitest";
 
 import { ASCII, UNICODE } from "../../../ui/terminal/glyphs.ts";
-import { durationText, progressLine, createProgressView } from "../../../ui/terminal/progress.ts";
+import { progressLine, createProgressView } from "../../../ui/terminal/progress.ts";
 import { Screen } from "../../../tools/screen.ts";
 
 const PROGRESS = { done: 1500, total: 60_000, elapsedMs: 1000, noun: "seed" };
@@ -50,16 +50,6 @@ describe("progressLine", () => {
     expect(textOf({ ...PROGRESS, done: 0 })).toMatch(/ 0 of 60,000 seeds$/);
     expect(textOf({ ...PROGRESS, done: 3, total: 3 })).toMatch(/█ 3 of 3 seeds · 3.0 seeds\/s$/);
   });
-});
-
-test.for([
-  [0.2, "1 s"],
-  [59, "59 s"],
-  [60, "1 min 0 s"],
-  [3599, "59 min 59 s"],
-  [7800, "2 h 10 min"],
-] as const)("durationText() formats %d seconds as %s", ([seconds, text]) => {
-  expect(durationText(seconds)).toBe(text);
 });
 
 describe("createProgressView", () => {

@@ -1,8 +1,8 @@
-import { PassThrough } from "node:stream";
 import { WriteStream } from "node:tty";
 import { beforeEach, expect, test, vi } from "vitest";
 
 import { styled, table } from "../../../ui/terminal/table.ts";
+import type { Output } from "../../../ui/terminal/terminal.ts";
 
 const COLUMNS = [{ title: "robot" }, { title: "backlog", right: true }, { title: "host" }];
 const ROWS = [
@@ -11,9 +11,9 @@ const ROWS = [
 ];
 
 /** Fake color terminal. */
-const terminal = Object.assign(new PassThrough(), {
+const terminal = (): Output => ({
   isTTY: true,
-  getColorDepth: () => WriteStream.prototype.getColorDepth.call(process.stdout),
+  hasColors: (env) => WriteStream.prototype.hasColors(16, env),
 });
 
 beforeEach(() => {
@@ -23,7 +23,7 @@ beforeEach(() => {
 });
 
 test("table() pads columns and right-aligns numbers", () => {
-  expect(table(COLUMNS, ROWS, new PassThrough())).toEqual([
+  expect(table(COLUMNS, ROWS, {})).toEqual([
     "robot  backlog  host",
     "r1           7  a",
     "r10       1024  b",
@@ -31,14 +31,14 @@ test("table() pads columns and right-aligns numbers", () => {
 });
 
 test("table() ignores color codes when computing widths", () => {
-  const lines = table(COLUMNS, ROWS, terminal);
+  const lines = table(COLUMNS, ROWS, terminal());
   expect(lines[1]).toBe("\u001b[31mr1\u001b[39m           7  a");
   expect(lines[2]).toBe("r10       1024  b");
 });
 
 test("styled() applies color only if the stream is a terminal and NO_COLOR is unset", () => {
-  expect(styled("red", "x", terminal)).toBe("\u001b[31mx\u001b[39m");
-  expect(styled("red", "x", new PassThrough())).toBe("x");
+  expect(styled("red", "x", terminal())).toBe("\u001b[31mx\u001b[39m");
+  expect(styled("red", "x", {})).toBe("x");
   vi.stubEnv("NO_COLOR", "1");
-  expect(styled("red", "x", terminal)).toBe("x");
+  expect(styled("red", "x", terminal())).toBe("x");
 });

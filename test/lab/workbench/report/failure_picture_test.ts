@@ -56,7 +56,7 @@ test("truncates labels to fit and draws at most 12 operations", () => {
   const lines = drawDiagram(long, new Map());
   expect(lines).toHaveLength(12);
   expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(105);
-  expect(drawDiagram(long.slice(0, 2), new Map())[0]).toContain("x".repeat(40));
+  expect(drawDiagram(long.slice(0, 2), new Map())[0]).toContain("x".repeat(30));
 });
 
 test("two bars overlap if and only if their operations were concurrent", () => {

@@ -1,0 +1,86 @@
+/** Tests the errors and colors that several commands have in common. */
+import { mkdirSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { expect, test } from "vitest";
+
+import { eventually } from "../support/eventually.ts";
+import { hearsay, startHearsay, tempDirectory } from "../support/hearsay.ts";
+import { IS_LONG } from "../support/runs.ts";
+import { hearsayInProcess } from "./in_process.ts";
+
+const BROKEN = "export default () => {\n  // The next line is wrong.\n  let x = = 1;\n};\n";
+
+const TEST = "test -w echo --no-store --module";
+
+function directoryWith(files: Readonly<Record<string, string>>): string {
+  const directory = join(tempDirectory(), "with space");
+  for (const [name, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(directory, name)), { recursive: true });
+    writeFileSync(join(directory, name), text);
+  }
+  return directory;
+}
+
+const SYNTAX_ERRORS = [TEST, "node", "sim --system", "check - --model"].flatMap((command) =>
+  ["mjs", "js", "ts"].flatMap((type) => [
+    [command, `./lib/broken.${type}`, `broken.${type}:3`],
+    [command, `./imports_${type}.mjs`, `lib/broken.${type}:3`],
+  ]),
+);
+
+test.each(SYNTAX_ERRORS.slice(0, IS_LONG ? undefined : 2))(
+  "hearsay %s %s locates the syntax error at %s",
+  async (command, file, location) => {
+    const files = ["mjs", "js", "ts"].flatMap((type) => [
+      [`lib/broken.${type}`, BROKEN],
+      [`imports_${type}.mjs`, `export { default } from "./lib/broken.${type}";`],
+    ]);
+    const cwd = directoryWith(Object.fromEntries(files) as Record<string, string>);
+    const { code, stderr } = await hearsay([...command.split(" "), file], { cwd });
+    expect(code).toBe(2);
+    expect(stderr).toMatch(/^hearsay: .*SyntaxError.*\n$/);
+    expect(stderr).toContain(`(${location})`);
+  },
+);
+
+test.each([
+  "check history.jsonl --model register",
+  `${TEST} ${join(import.meta.dirname, "../../apps/glomers/echo.ts")} --time-limit 2s`,
+  `${TEST} ${join(import.meta.dirname, "../../apps/glomers/echo.ts")} --time-limit 2s --seeds 2`,
+  "glomers --only 1 --virtual --no-store",
+  "sim --jobs 1 --robots 2",
+])("hearsay %s shows a pass in green only with FORCE_COLOR", async (line) => {
+  const events = ["invoke", "ok"].map((type) => ({ process: 0, type, f: "write", value: 1 }));
+  const cwd = directoryWith({
+    "history.jsonl": events.map((each) => JSON.stringify(each)).join("\n"),
+  });
+  const seed = line.startsWith("check") ? [] : ["--seed", "1"];
+  const run = async (NO_COLOR: string, FORCE_COLOR: string): Promise<string> =>
+    (await hearsayInProcess([...line.split(" "), ...seed], { cwd, env: { NO_COLOR, FORCE_COLOR } }))
+      .stdout;
+  expect(await run("", "1")).toContain("\u001b[32m");
+  expect(await run("1", "1")).not.toContain("\u001b");
+});
+
+test("hearsay watch store serves the test results", async () => {
+  const cwd = directoryWith({ "store/.keep": "" });
+  const watching = startHearsay(["watch", "store", "--bind", "0"], { cwd });
+  await eventually(() => watching.stdout().includes("Serving store at "));
+  expect((await fetch(/http:\S+/.exec(watching.stdout())![0])).status).toBe(200);
+});
+
+test.each([
+  ["watch store --control", "cannot use --control: the target is a directory of test results"],
+  ["watch results --runs-dir x", "cannot use --runs-dir: the target is a directory"],
+  ["watch store/ --redis redis://a", "cannot use --redis"],
+  ["watch demo --cluster x", "cannot use --cluster: the target is a run"],
+  ["watch localhost:1 --redis redis://a", "cannot use --redis: the target is a mesh"],
+  ["watch store", "directory not found: store"],
+  ["serve --bind 0 --port 0", "cannot be used with"],
+  ["run --allowed-hosts a", "cannot use --allowed-hosts without a page"],
+  ["test --expect ok-count>1s", "only a latency"],
+])("hearsay %s is a usage error", async (line, problem) => {
+  const cwd = directoryWith({ "results/.keep": "" });
+  const { code, stderr } = await hearsayInProcess(line.split(" "), { cwd });
+  expect({ code, stderr }).toEqual({ code: 2, stderr: expect.stringContaining(problem) });
+});
