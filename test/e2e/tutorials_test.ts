@@ -6,7 +6,6 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 
 import { openWatched, startChromium } from "../../tools/chromium.ts";
-import { hearsayInProcess } from "../cli/in_process.ts";
 import { freePorts } from "../support/free_ports.ts";
 import { hearsay, type Running, startHearsay } from "../support/hearsay.ts";
 import { blocksOf } from "../support/markdown.ts";
@@ -57,8 +56,8 @@ class Tutorial {
   }
 
   /** Runs the next command to its end, and compares its output with the block after it. */
-  async run(exitCode = 0, runner: typeof hearsayInProcess | typeof hearsay = hearsay) {
-    const { code, stdout, stderr } = await runner(this.nextArgs(), { cwd: this.cwd });
+  async run(exitCode = 0): Promise<void> {
+    const { code, stdout, stderr } = await hearsay(this.nextArgs(), { cwd: this.cwd });
     expect(stdout + stderr).toMatch(patternOf(this.next()));
     expect(code).toBe(exitCode);
   }
@@ -113,9 +112,10 @@ test.runIf(IS_LONG)("the robots survive the tutorial's partition and crash", asy
 
 test("the simulator prints what its tutorial shows", async () => {
   const tutorial = new Tutorial("simulator");
-  const onOneThread: typeof hearsayInProcess = (args, options) =>
-    hearsayInProcess(args, { ...options, env: { HEARSAY_JOBS: "1" } });
-  for (const exitCode of [0, 0, 0, 0, 1, 1]) await tutorial.run(exitCode, onOneThread);
+  await tutorial.run();
+  // The remaining steps simulate hundreds of seeds.
+  if (!IS_LONG) return;
+  for (const exitCode of [0, 0, 0, 1, 1]) await tutorial.run(exitCode);
   expect(tutorial.isFinished).toBe(true);
 });
 
@@ -126,9 +126,9 @@ test("the workbench finds the tutorial's bug and accepts the fix", async () => {
   await tutorial.run(1);
   tutorial.saveFile();
   await tutorial.run();
-  await tutorial.run();
-  // The last step needs Python and runs in real time.
+  // The remaining steps run ten seeds, and Python in real time.
   if (!IS_LONG) return;
+  await tutorial.run();
   tutorial.saveFile();
   await tutorial.run();
   expect(tutorial.isFinished).toBe(true);
