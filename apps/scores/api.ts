@@ -14,7 +14,7 @@ import type { Json } from "../../mesh/values.ts";
 import { METRICS_CONTENT_TYPE } from "../../lib/platform/prometheus.ts";
 import type { Conflicts } from "./core/conflicts.ts";
 import { playerText, parseState, SLICE_LENGTH, stateOf, stateChunks } from "./core/json_state.ts";
-import type { Player } from "./core/player.ts";
+import { displayNameOf, type Player } from "./core/player.ts";
 import type { Scoreboard } from "./core/scoreboard.ts";
 import { ADDRESS_HEADER } from "../../mesh/transport/http/body.ts";
 import type { ChangeFeed } from "./change_feed.ts";
@@ -193,11 +193,12 @@ function addPlayerRoutes(app: Hono, api: Api): void {
 
 /** Adds `/leaderboard`, which lists and searches players by rank. */
 function addLeaderboardRoute(app: Hono, api: Api): void {
-  const { board } = api;
+  const { board, metadata } = api;
   app.get("/leaderboard", async (c) => {
     const limit = parseCount(parameter(c, "limit"), "limit", DEFAULT_PAGE_SIZE, PAGE_SIZE_MAX);
     const around = parameter(c, "around");
     const search = parameter(c, "search")?.toLowerCase() ?? "";
+    const matches = (text = ""): boolean => text.toLowerCase().includes(search);
     // Center the page on the player. If the player is near the top or bottom of the ranking, shift
     // the page so that it is still full.
     const middle =
@@ -209,7 +210,8 @@ function addLeaderboardRoute(app: Hono, api: Api): void {
     for (let scanned = 1; found.size < limit; scanned++) {
       const player = players.next().value as Player | undefined;
       if (player === undefined) break;
-      if (player.id.toLowerCase().includes(search)) found.add(player.id);
+      if (matches(player.id) || matches(displayNameOf(metadata.get(player.id))))
+        found.add(player.id);
       if (search === "" || scanned % PLAYERS_PER_YIELD > 0) continue;
       await setImmediate();
       // Resume from the player's current rank, which may have changed.

@@ -5,12 +5,14 @@
  * @module
  */
 import { element, find } from "../../../ui/web/client/dom.ts";
+import { displayNameOf } from "../core/player.ts";
 import { request } from "./request.ts";
 
 interface Player {
   readonly rank: number;
   readonly id: string;
   readonly score: number;
+  readonly metadata?: unknown;
 }
 
 const ROWS_MAX = 100;
@@ -85,17 +87,19 @@ export class Leaders {
     return "No scores yet. Save the first one.";
   }
 
-  #rowOf({ rank, id, score }: Player): HTMLElement {
+  #rowOf({ rank, id, score, metadata }: Player): HTMLElement {
     const row = element("tr", "", id === this.#me.value ? "me" : "");
     const name = element("td");
-    const choose = element("button", id);
+    const displayName = displayNameOf(metadata) ?? id;
+    const choose = element("button", displayName);
     choose.setAttribute("type", "button");
-    choose.setAttribute("title", id);
     choose.addEventListener("click", () => {
       this.#me.value = id;
       this.#setView(true);
     });
     name.append(choose);
+    // Names need not be unique, and the form takes the id.
+    if (displayName !== id) name.append(element("small", id));
     row.append(
       element("td", rank.toLocaleString("en-US"), "number"),
       name,

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { formatList, pluralize } from "../../../lib/format.ts";
 import { element, find } from "../../../ui/web/client/dom.ts";
 import { request } from "./request.ts";
 
@@ -25,12 +26,16 @@ const STATUS: Readonly<Record<string, string>> = {
   dead: "down",
 };
 
+/** More names of unreachable nodes than this would not fit in the status line. */
+const NAMES_MAX = 3;
+
 export class Nodes {
   #id = "the node";
 
   /** Marks the page as disconnected and its data as stale. */
   showDisconnected(): void {
     this.#setStatus(`Disconnected from ${this.#id}: scores may be stale. Retrying…`, false);
+    find("#nodes-title").textContent = "Nodes, as last reported";
     this.#fade("old");
   }
 
@@ -43,12 +48,21 @@ export class Nodes {
   #render({ id, status: localStatus, players, peers: all, seeds }: Health): void {
     this.#id = id;
     // Omit peers that left gracefully.
-    const peers = all.filter((peer) => peer.status in STATUS);
-    const isIsolated = peers.length > 0 && peers.every(({ status }) => status !== "alive");
-    const count = `${players.toLocaleString("en-US")} player${players === 1 ? "" : "s"}`;
-    if (localStatus !== "ok") this.#setStatus(`${id} is ${localStatus}: try another node`, false);
-    else if (isIsolated) this.#setStatus(`${id} cannot reach any peer: scores may be stale`, false);
-    else this.#setStatus(`${count}, live from ${id}`, true);
+    const peers = all
+      .filter((peer) => peer.status in STATUS)
+      .sort((a, b) => a.id.localeCompare(b.id, "en", { numeric: true }));
+    const unreachable = peers.filter(({ status }) => status !== "alive").map((peer) => peer.id);
+    // Seed errors explain an empty peer list. Otherwise they would repeat the rows of failed peers.
+    const problems = (peers.length === 0 ? seeds : []).flatMap(({ address, lastError }) =>
+      lastError === null ? [] : [this.#row(address, lastError, false)],
+    );
+    const isOk = localStatus === "ok";
+    if (!isOk) this.#setStatus(`${id} is ${localStatus}: try another node`, false);
+    else if (unreachable.length + problems.length > 0) {
+      const whom =
+        unreachable.length === peers.length ? "any peer" : formatList(unreachable, NAMES_MAX);
+      this.#setStatus(`${id} cannot reach ${whom}: scores may be stale`, false);
+    } else this.#setStatus(`${pluralize(players, "player")}, live from ${id}`, true);
     const others = peers.map(({ id: peer, status, lagMs }) => {
       const isAlive = status === "alive";
       return this.#row(
@@ -57,11 +71,9 @@ export class Nodes {
         isAlive,
       );
     });
-    // Seed errors explain an empty peer list. Otherwise they would repeat the rows of failed peers.
-    const problems = (peers.length === 0 ? seeds : []).flatMap(({ address, lastError }) =>
-      lastError === null ? [] : [this.#row(address, lastError, false)],
-    );
-    find("#nodes").replaceChildren(this.#row(id, "this node", true), ...others, ...problems);
+    const self = this.#row(id, isOk ? "this node" : `this node, ${localStatus}`, isOk);
+    find("#nodes").replaceChildren(self, ...others, ...problems);
+    find("#nodes-title").textContent = "Nodes";
     this.#fade("");
   }
 

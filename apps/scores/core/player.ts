@@ -94,3 +94,12 @@ export function isPlayerId(id: string): boolean {
   const isPrintable = VISIBLE.test(id) && !UNSAFE.test(id) && !HIDDEN.test(id);
   return isPrintable && id === id.trim();
 }
+
+/**
+ * Returns the `name` in a player's metadata, if it is safe to display by the rules for ids.
+ * Metadata is arbitrary JSON.
+ */
+export function displayNameOf(metadata: unknown): string | undefined {
+  const name = (metadata as { readonly name?: unknown } | null | undefined)?.name;
+  return typeof name === "string" && isPlayerId(name.trim()) ? name.trim() : undefined;
+}

@@ -176,14 +176,47 @@ test.each([
   },
 );
 
-test("the widest score fits in a 320-pixel viewport", async () => {
+test("shows and finds the name in a player's metadata, unless it is unsafe to display", async () => {
+  const node = await openScores();
+  const names = ["<i>Alice</i>", "\u202eboB", 7];
+  for (const [i, name] of names.entries()) {
+    const body = JSON.stringify({ score: 9 - i, metadata: { name } });
+    await send(node, `PUT /players/u${i}`, { body });
+  }
+  const { page } = await openWatched(browser);
+  await page.goto(node.url);
+  await waitForText(page, "#players", "u2");
+  const buttons = page.locator("#players button");
+  expect(await buttons.allTextContents()).toEqual(["<i>Alice</i>", "u1", "u2"]);
+  await page.fill("#search", "alice");
+  await eventually(async () => (await buttons.count()) === 1);
+  await buttons.click();
+  expect(await page.inputValue("#player")).toBe("u0");
+});
+
+test("does not claim to be live while one of its peers is unreachable", async () => {
+  const [a, , c] = await openCluster(3);
+  const { page } = await openWatched(browser);
+  await page.goto(a!.url);
+  await waitForText(page, "#nodes", "node3");
+  c!.mesh.partition("all");
+  await eventually(async () =>
+    /^node1 cannot reach node3/.test((await page.textContent("#state"))!),
+  );
+});
+
+test("the widest score and a whole long name fit in a 320-pixel viewport", async () => {
   const node = await openScores();
   await send(node, "POST /update?playerId=Eve&score=-9007199254740991");
+  await send(node, "POST /update?playerId=550e8400-e29b-41d4-a716-446655440000&score=1");
   const { page } = await openWatched(browser, { viewport: { width: 320, height: 640 } });
   await page.goto(node.url);
   await page.fill("#player", "Eve");
   await waitForText(page, "#players .me", "Eve");
   expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(320);
+  const clipped = `[...document.querySelectorAll("#players button")].filter((name) => name.scrollWidth > name.clientWidth).length`;
+  expect(await page.evaluate(clipped)).toBe(0);
+  await expectAccessible(page);
 });
 
 test.runIf(IS_LONG)(
