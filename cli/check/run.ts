@@ -58,6 +58,7 @@ export interface CheckFlags {
 interface FileSummary {
   readonly file: string;
   readonly valid: Verdict;
+  readonly warnings?: readonly string[];
   readonly error?: string;
 }
 
@@ -240,8 +241,8 @@ function formatTotals(
   { model, consistencyModels, compat }: CheckFlags,
   summaries: readonly FileSummary[],
 ): string {
-  const groups = Map.groupBy(summaries, ({ valid, error }) =>
-    error === undefined ? formatVerdict(valid).toLowerCase() : "not checked",
+  const groups = Map.groupBy(summaries, ({ valid, warnings = [], error }) =>
+    error === undefined ? formatVerdict(valid, warnings.length > 0).toLowerCase() : "not checked",
   );
   const counts = [...groups].map(([status, { length }]) => `${formatThousands(length)} ${status}`);
   const checked = [model, ...(consistencyModels ?? []), ...(compat === true ? ["compat"] : [])];

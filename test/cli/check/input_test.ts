@@ -173,7 +173,9 @@ describe("input that would hide a violation", () => {
   it("ignores the values of a mutex only in compat mode, with a warning", async () => {
     const source = op("acquire", "nil", "17");
     expect((await check("mutex", source)).code).toBe(2);
-    expect((await check("mutex --compat", source)).stdout).toMatch(/^VALID \(only with --compat/);
+    expect((await check("mutex --compat", source)).stdout).toMatch(
+      /^VALID \(only with --compat[^]*: 1 valid with warnings/,
+    );
   });
 
   it("exits with 2 for an unusable file, even beside an inconclusive one", async () => {
