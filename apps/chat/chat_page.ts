@@ -5,6 +5,8 @@
  */
 import { readFileSync } from "node:fs";
 import { type ChatEvent, displayTimeMs } from "./core/event.ts";
+import type { ChatView } from "./core/view.ts";
+import { formatList, pluralize } from "../../lib/format.ts";
 import { LiveFeed } from "../../ui/web/live_feed.ts";
 import { serveLive } from "../../ui/web/live_server.ts";
 import type { ChatSnapshot, ChatRow, DeliveryStatus } from "./page_data.ts";
@@ -21,21 +23,27 @@ import { completenessText, contentOf, gapText, stateText } from "./screen.ts";
  */
 const ROWS_MAX = 200;
 
-/** How often the page is updated. */
-const REFRESH_MS = 200;
+/** How often the page is updated. Each update makes the browser lay out the table again. */
+const REFRESH_MS = 400;
 
 const TIME_CHARACTERS = 8;
+
+/** More names than this would not fit in the summary. */
+const NAMES_MAX = 2;
 
 /**
  * Serves the page for `node` until the returned server is closed.
  *
  * @throws UserError if the port is unavailable.
  */
-export async function serveChat(node: ChatNode, options: ListenOptions): Promise<PageServer> {
+export async function serveChat(
+  node: Pick<ChatNode, "view">,
+  options: ListenOptions,
+): Promise<PageServer> {
   const feed = new LiveFeed();
   let last = "";
   const publish = (): void => {
-    const snapshot = snapshotOf(node);
+    const snapshot = snapshotOf(node.view());
     const text = JSON.stringify(snapshot);
     if (text === last) return;
     last = text;
@@ -55,10 +63,11 @@ export async function serveChat(node: ChatNode, options: ListenOptions): Promise
   };
 }
 
-function snapshotOf(node: ChatNode): ChatSnapshot {
-  const view = node.view();
+function snapshotOf(view: ChatView): ChatSnapshot {
   const { rows, participants } = view;
-  const all = [...participants].sort((a, b) => a.label.localeCompare(b.label, "en"));
+  const all = [...participants].sort((a, b) =>
+    a.label.localeCompare(b.label, "en", { numeric: true }),
+  );
   const deliveriesOf = ({ author, seq }: ChatEvent): DeliveryStatus[] =>
     all.map(({ missing: gaps }) => {
       if (gaps === undefined) return "unknown";
@@ -68,11 +77,14 @@ function snapshotOf(node: ChatNode): ChatSnapshot {
       return isMissing ? "missing" : "received";
     });
   const chatRows = rows.slice(-ROWS_MAX).map((row): ChatRow => {
-    if (row.kind === "gap")
-      return { time: "", author: "", text: gapText(row), isStable: false, deliveries: [] };
+    if (row.kind === "gap") {
+      const key = `gap ${row.gap.author} ${row.gap.from}`;
+      return { key, time: "", author: "", text: gapText(row), isStable: false, deliveries: [] };
+    }
     const { event, label: author, isStable: isRowStable } = row;
     const time = new Date(displayTimeMs(event)).toTimeString().slice(0, TIME_CHARACTERS);
     return {
+      key: `${event.author} ${event.seq}`,
       time,
       author,
       text: contentOf(event),
@@ -84,8 +96,23 @@ function snapshotOf(node: ChatNode): ChatSnapshot {
     participants: all.map((each) => ({ label: each.label, state: stateText(each) })),
     rows: chatRows,
     omittedCount: rows.length - chatRows.length,
-    summary: completenessText(view),
+    summary: summaryOf(view),
   };
+}
+
+/** Describes the observer's own copy of the chat, and who is known to lack a part of it. */
+function summaryOf(view: ChatView): string {
+  if (view.participants.length === 0)
+    return view.uncertainty === undefined ? "no participants yet" : completenessText(view);
+  const behind = view.participants
+    .filter(({ status, missing = [] }) => status === "online" && missing.length > 0)
+    .map(({ label }) => label);
+  if (behind.length === 0) return completenessText(view);
+  const names =
+    behind.length > NAMES_MAX ? pluralize(behind.length, "participant") : formatList(behind);
+  const lag = `${names} ${behind.length === 1 ? "is" : "are"} missing messages`;
+  // The observer's own copy may be stable, but the table shows everybody's.
+  return view.isStable ? `incomplete: ${lag}` : `${completenessText(view)}; ${lag}`;
 }
 
 async function page(): Promise<string> {
@@ -100,6 +127,10 @@ async function page(): Promise<string> {
         <span id="status" role="status">Connecting…</span>
         <span id="summary" role="status"></span>
       </p>
+      <details id="roster" hidden>
+        <summary></summary>
+        <ul tabindex="0"></ul>
+      </details>
       <div id="transcript" role="region" aria-label="Messages" tabindex="0">
         <p id="omitted" class="hint"></p>
         <table id="timelines">
@@ -107,6 +138,11 @@ async function page(): Promise<string> {
           <tbody></tbody>
         </table>
       </div>
+      <ul class="legend">
+        <li class="received">received</li>
+        <li class="missing">missing</li>
+        <li class="unknown">not reported yet</li>
+      </ul>
       <button id="latest" type="button" hidden>Paused: jump to latest</button>
     </main>`,
     allowed: { "connect-src": "'self'" },

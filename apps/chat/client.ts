@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { formatThousands, pluralize } from "../../lib/format.ts";
 import { element, find } from "../../ui/web/client/dom.ts";
 import { subscribeToEvents } from "../../ui/web/client/server_events.ts";
 import type { ChatSnapshot, ChatRow } from "./page_data.ts";
@@ -10,49 +11,107 @@ import type { ChatSnapshot, ChatRow } from "./page_data.ts";
 /** Distance from the end that still counts as the end, because scroll offsets are fractional. */
 const END_TOLERANCE_PX = 4;
 
-function renderRow({ time, author, text, isStable, deliveries }: ChatRow): HTMLElement {
-  const row = element("tr", "", time === "" ? "lost" : isStable ? "" : "fresh");
-  const cells = deliveries.map((status) => {
-    const cell = element("td", "", `delivery ${status}`);
-    cell.setAttribute("aria-label", status);
-    return cell;
-  });
-  row.append(
-    element("td", time, "time"),
-    element("td", author, "who"),
-    element("td", text),
-    ...cells,
-  );
-  return row;
+/** Width that the time, the author and the text of a message need in order to be readable. */
+const MESSAGE_WIDTH_MIN_PX = 480;
+
+/** Width of a participant's column with a horizontal and a vertical heading, as in page.css. */
+const COLUMN_WIDTH_PX = { wide: 112, narrow: 24 };
+
+/**
+ * How the table shows who has a message: in one column per participant or, if those do not fit, as
+ * a count.
+ */
+type Layout = "wide" | "narrow" | "count";
+
+/** The message table. It changes only the cells that differ, because it may have thousands. */
+class Timelines {
+  readonly #table = find("#timelines", HTMLTableElement);
+  #rows = new Map<string, HTMLTableRowElement>();
+
+  show({ participants, rows, omittedCount }: ChatSnapshot, widthPx: number): void {
+    const columnPx = (widthPx - MESSAGE_WIDTH_MIN_PX) / participants.length;
+    const layout =
+      (["wide", "narrow"] as const).find((each) => columnPx >= COLUMN_WIDTH_PX[each]) ?? "count";
+    this.#table.dataset["layout"] = layout;
+    this.#table.hidden = rows.length === 0;
+    this.#showParticipants(participants, layout);
+    const previous = this.#rows;
+    this.#rows = new Map(rows.map(({ key }) => [key, previous.get(key) ?? element("tr")]));
+    for (const [key, row] of previous) if (!this.#rows.has(key)) row.remove();
+    const body = this.#table.tBodies[0]!;
+    let next = body.firstElementChild;
+    for (const row of rows) {
+      const target = this.#rows.get(row.key)!;
+      updateRow(target, row, layout);
+      if (target === next) next = target.nextElementSibling;
+      else body.insertBefore(target, next);
+    }
+    find("#omitted").textContent =
+      omittedCount > 0
+        ? `Showing the latest ${rows.length} of ${formatThousands(rows.length + omittedCount)} rows. The terminal chat has the full history.`
+        : "";
+  }
+
+  #showParticipants(participants: ChatSnapshot["participants"], layout: Layout): void {
+    const describe = (tag: "th" | "li", className: string): HTMLElement[] =>
+      participants.map(({ label, state }) => {
+        const isTroubled = state !== "online" && state !== "away";
+        const content = element("span", label, isTroubled ? "failed" : "");
+        content.append(element("small", state));
+        const item = element(tag, "", className);
+        item.append(content);
+        return item;
+      });
+    const isCount = layout === "count";
+    const top = element("tr");
+    top.append(
+      element("th", "Time", "time"),
+      element("th", "From", "who"),
+      element("th", "Message"),
+      ...(isCount ? [element("th", "Has it", "count")] : describe("th", "delivery")),
+    );
+    this.#table.tHead!.replaceChildren(top);
+    find("main").classList.toggle("counted", isCount);
+    find("#roster").hidden = !isCount || participants.length === 0;
+    find("#roster summary").textContent = pluralize(participants.length, "participant");
+    find("#roster ul").replaceChildren(...(isCount ? describe("li", "") : []));
+  }
 }
 
-function renderTable({ participants, rows, omittedCount }: ChatSnapshot): void {
-  const headers = participants.map(({ label, state }) => {
-    const header = element("th", label, "delivery");
-    header.append(element("small", state));
-    return header;
-  });
-  const messagesHeader = element("th", "Messages");
-  messagesHeader.setAttribute("colspan", "3");
-  const top = element("tr");
-  top.append(messagesHeader, ...headers);
-  find("#timelines thead").replaceChildren(top);
-  find("#timelines tbody").replaceChildren(...rows.map(renderRow));
-  find("#omitted").textContent =
-    omittedCount > 0
-      ? `Showing the latest ${rows.length} of ${rows.length + omittedCount} rows. The terminal chat has the full history.`
-      : "";
+function updateRow(target: HTMLTableRowElement, row: ChatRow, layout: Layout): void {
+  const { time, author, text, isStable, deliveries } = row;
+  const received = deliveries.filter((status) => status === "received").length;
+  const count = deliveries.length === 0 ? "" : `${received}/${deliveries.length}`;
+  const cells: (readonly [text: string, className: string, label?: string])[] = [
+    [time, "time"],
+    [author, "who"],
+    [text, ""],
+    ...(layout === "count"
+      ? [[count, deliveries.includes("missing") ? "count failed" : "count"] as const]
+      : deliveries.map((status) => ["", `delivery ${status}`, status] as const)),
+  ];
+  const rowClass = time === "" ? "lost" : isStable ? "" : "fresh";
+  if (target.className !== rowClass) target.className = rowClass;
+  while (target.cells.length > cells.length) target.deleteCell(-1);
+  for (const [i, [content, className, label = null]] of cells.entries()) {
+    const cell = target.cells[i] ?? target.insertCell();
+    if (cell.textContent !== content) cell.textContent = content;
+    if (cell.className === className) continue;
+    cell.className = className;
+    cell.ariaLabel = label;
+  }
 }
 
 /** Follows the latest message, and pauses the table while the reader has scrolled up. */
 function followChat(): void {
   const [transcript, latest, summary] = [find("#transcript"), find("#latest"), find("#summary")];
+  const timelines = new Timelines();
   let snapshot: ChatSnapshot | undefined;
   let isFollowing = true;
   const follow = (): void => {
     latest.hidden = isFollowing;
     if (!isFollowing || snapshot === undefined) return;
-    renderTable(snapshot);
+    timelines.show(snapshot, transcript.clientWidth);
     transcript.scrollTop = transcript.scrollHeight;
   };
   transcript.addEventListener("scroll", () => {
@@ -78,7 +137,8 @@ function followChat(): void {
       summary.textContent = snapshot?.summary ?? "";
     },
     error() {
-      summary.textContent = "completeness unknown: the server is unreachable";
+      summary.textContent =
+        "completeness unknown: the server is unreachable, so the table is out of date";
     },
   });
 }

@@ -15,6 +15,8 @@ export interface ChatSnapshot {
 }
 
 export interface ChatRow {
+  /** Identifies the row across snapshots. */
+  readonly key: string;
   /** Time the message was sent. Empty if the row is a placeholder for missing messages. */
   readonly time: string;
   readonly author: string;

@@ -1,0 +1,110 @@
+/** Tests in a browser that pages stay readable and that their headlines match their details. */
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import type { Browser, Page } from "playwright-core";
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from "vitest";
+
+import { serveChat } from "../../../apps/chat/chat_page.ts";
+import type { ChatView, Presence, Row } from "../../../apps/chat/core/view.ts";
+import { serveStore } from "../../../lab/workbench/page/store_server.ts";
+import { openStore } from "../../../lab/workbench/store.ts";
+import { openWatched, startChromium } from "../../../tools/chromium.ts";
+import { sim } from "../../cli/sim/fixture.ts";
+import { expectAccessible } from "../../support/accessibility.ts";
+import { eventually } from "../../support/eventually.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
+import { IS_LONG } from "../../support/runs.ts";
+
+const LISTEN = { port: 0, host: "127.0.0.1" };
+const PHONE = { width: 375, height: 812 };
+
+let browser: Browser;
+beforeAll(async () => void (browser = await startChromium()));
+afterEach(() => Promise.all(browser.contexts().map((context) => context.close())));
+afterAll(() => browser.close());
+
+async function waitForText(page: Page, selector: string, text: string): Promise<void> {
+  await eventually(async () => (await page.textContent(selector))!.includes(text));
+}
+
+test("the results index gives each verdict its own color and symbol, and has no dead link", async () => {
+  const dir = tempDirectory();
+  const results = [{ "valid?": true }, { "valid?": true, warning: "why" }, { "valid?": false }];
+  for (const [i, result] of [...results, { "valid?": "unknown" }, undefined].entries()) {
+    const run = await openStore(dir, { workload: "echo", seed: `${i}` }, new Date(i));
+    if (result === undefined) continue;
+    await run.write("results.json", JSON.stringify(result));
+    await run.write("results.html", "");
+  }
+  const server = await serveStore(dir, LISTEN);
+  onTestFinished(() => server.close());
+  const { page, errors } = await openWatched(browser, { viewport: PHONE });
+  await page.goto(server.url);
+  const badges = await page.evaluate<[color: string, symbol: string, href: string][]>(
+    `[...document.querySelectorAll("tbody .badge")].map((badge) =>
+      [getComputedStyle(badge).color, getComputedStyle(badge, "::before").content, badge.href])`,
+  );
+  expect(new Set(badges.map(([color]) => color)).size).toBe(5);
+  expect(new Set(badges.map(([, symbol]) => symbol)).size).toBe(5);
+  for (const [, , href] of badges) expect((await fetch(href)).status).toBe(200);
+  await expectAccessible(page);
+  await page.selectOption("[name=verdict]", "invalid");
+  await page.click("form button");
+  await page.getByText("1 of 5 runs").waitFor();
+  expect(errors).toEqual([]);
+});
+
+/** Returns a settled chat of 20 participants, one of whom lacks the first message. */
+function crowdedChat(messageCount: number): ChatView {
+  const participants = Array.from({ length: 20 }, (_, i): Presence => {
+    const missing = i === 6 ? [{ author: "a", from: 1, to: 1 }] : [];
+    return { id: `${i}`, label: `user${i + 1}`, status: "online", missing };
+  });
+  const rows = Array.from({ length: messageCount }, (_, i): Row => {
+    const header = { author: "a", seq: i + 1, seen: {}, orderMs: i, wallMs: i, signature: "" };
+    const event = { kind: "message", ...header, text: `message ${i + 1}` } as const;
+    return { kind: "event", label: "user1", event, isStable: true };
+  });
+  return { participants, rows, missing: 0, uncertainty: undefined, isStable: true };
+}
+
+test("the chat observer fits 20 participants, keeps unchanged rows and names who is behind", async () => {
+  let view = crowdedChat(5);
+  const server = await serveChat({ view: () => view }, LISTEN);
+  onTestFinished(() => server.close());
+  const { page, errors } = await openWatched(browser);
+  await page.goto(server.url);
+  await waitForText(page, "#timelines", "message 5");
+  expect(await page.textContent("#summary")).toBe("incomplete: user7 is missing messages");
+  expect(await page.locator("th.delivery").count()).toBe(20);
+  await page.evaluate(`void (window.cells = [...document.querySelectorAll("td")])`);
+  view = crowdedChat(6);
+  await waitForText(page, "#timelines", "message 6");
+  expect(await page.evaluate("cells.every((cell) => cell.isConnected)")).toBe(true);
+  const expectReadable = async (): Promise<void> => {
+    expect(await page.evaluate("transcript.scrollWidth <= transcript.clientWidth")).toBe(true);
+    const box = await page.getByText("message 6").boundingBox();
+    expect(box!.width).toBeGreaterThan(160);
+    await expectAccessible(page);
+  };
+  await expectReadable();
+  await page.setViewportSize(PHONE);
+  await waitForText(page, "#timelines", "message 119/20");
+  await expectReadable();
+  view = { ...view, participants: [], rows: [] };
+  await waitForText(page, "#summary", "no participants yet");
+  expect(errors).toEqual([]);
+});
+
+test.runIf(IS_LONG)("the report of a simulated mesh has a working replay", async () => {
+  const file = join(tempDirectory(), "report.html");
+  await sim([..."--system mesh --robots 2 --fault-duration 3s --seed 1 --report".split(" "), file]);
+  const { page, errors } = await openWatched(browser);
+  await page.goto(pathToFileURL(file).href);
+  await eventually(async () => !(await page.textContent("#status"))!.includes("JavaScript"));
+  expect(await page.textContent("#status")).toBe("");
+  expect(await page.innerText("main")).toContain("The nodes converged");
+  await page.click("#docs-link");
+  expect(await page.isVisible("#docs")).toBe(true);
+  expect(errors).toEqual([]);
+});
