@@ -66,7 +66,10 @@ export class RunReport {
       kind: "runReport",
       title: `${result.run}: ${pluralize(config.robots, "robot")}, seed ${result.seed}`,
       isGood: problems.length === 0,
-      verdict: winner === null ? "No winner" : `${winner} won`,
+      verdict:
+        winner === null
+          ? "No winner"
+          : `${winner} won${problems.length > 0 ? ", but the run failed" : ""}`,
       remarks: [
         ...problems,
         ...(!isGrouped && messageCount < messages.sent ? [samplingNote] : []),

@@ -1,12 +1,13 @@
 /**
- * Renders the parts of the mesh dashboard that change: the verdict, the charts and the node table.
+ * Renders the parts of the mesh dashboard that change: the verdict, the sides of a partition, the
+ * charts and the node table.
  *
  * @module
  */
 import { formatList, formatThousands, pluralize } from "../../lib/format.ts";
 import { type Html, html, type HtmlPart } from "../../ui/web/html.ts";
 import { TrendChart } from "../../ui/web/trend_chart.ts";
-import { BEHIND_AFTER_MS, type MeshView, type NodeView } from "./mesh_monitor.ts";
+import { BEHIND_AFTER_MS, compareIds, type MeshView, type NodeView } from "./mesh_monitor.ts";
 import type { NodeReading } from "./node_monitor.ts";
 
 const COLUMNS: readonly (readonly [heading: string, cell: (reading: NodeReading) => HtmlPart])[] = [
@@ -50,13 +51,14 @@ export class MeshDashboard {
     this.#traffic.add(nowMs, largest("sentBytesPerS", 1000));
     return {
       agreement: renderAgreement(view, problem).text,
+      sides: renderSides(view).text,
       trends: html`${[this.#lag, this.#behind, this.#traffic].map((chart) => chart.render())}`.text,
       nodes: renderTable(view.nodes).text,
     };
   }
 }
 
-function renderAgreement({ agreement, nodes }: MeshView, problem: string | undefined): Html {
+function renderAgreement({ agreement, nodes, sides }: MeshView, problem: string | undefined): Html {
   if (problem !== undefined && !nodes.some(({ reading }) => reading))
     return verdict(alertIf(true, "Cannot connect"), problem);
   if (nodes.length === 0) return verdict("Waiting for a node…", "");
@@ -69,24 +71,54 @@ function renderAgreement({ agreement, nodes }: MeshView, problem: string | undef
     );
   const limit = `more than ${BEHIND_AFTER_MS / 1000} s`;
   const reporting = `${nodes.filter(({ reading }) => reading).length} of ${pluralize(nodes.length, "node")} reporting.`;
-  switch (agreement) {
-    case "identical":
-      return verdict("Replicas agree", `${reporting} All have the same data.`);
-    case "replicating":
-      return verdict("Changes are replicating", `${reporting} None has been behind for ${limit}.`);
-    case "diverged":
-      return verdict(
-        alertIf(true, "Replicas disagree"),
-        `${reporting} Missing changes for ${limit}: ${idsOf("behind")}.`,
-      );
-    case "unknown":
-      return verdict(
-        "Agreement unknown",
-        `${reporting} No recent report from ${idsOf("unknown")}.`,
-      );
-    default:
-      return agreement satisfies never;
-  }
+  const unknown = idsOf("unknown");
+  const detail = [
+    reporting,
+    sides.length > 1 && `They form ${sides.length} groups that cannot reach each other.`,
+    unknown !== "" && `No recent report from ${unknown}.`,
+    agreement === "identical" && "All have the same data.",
+    agreement === "replicating" && `Their data differs, but none has been behind for ${limit}.`,
+    agreement === "diverged" && `Missing changes for ${limit}: ${idsOf("behind")}.`,
+  ]
+    .filter(Boolean)
+    .join(" ");
+  const alarm = (headline: string): Html => verdict(alertIf(true, headline), detail);
+  if (agreement === "diverged")
+    return alarm(`Replicas disagree${sides.length > 1 ? ": the mesh is partitioned" : ""}`);
+  if (sides.length > 1) return alarm("The mesh is partitioned");
+  if (agreement === "unknown") return alarm("Agreement unknown");
+  if (nodes.some(({ reading }) => reading && hasUnreachablePeers(reading)))
+    return alarm("Some nodes cannot reach each other");
+  return verdict(agreement === "identical" ? "Replicas agree" : "Changes are replicating", detail);
+}
+
+function hasUnreachablePeers({ metrics: { members } }: NodeReading): boolean {
+  return members.suspect + members.dead > 0;
+}
+
+/**
+ * Draws the sides of a partition. A dashboard that is itself on one side cannot tell the other side
+ * from nodes that are down, so it draws the silent nodes as one more group.
+ */
+function renderSides({ nodes, sides }: MeshView): Html {
+  const silent = nodes.flatMap(({ member, reading }) => (reading ? [] : member.id));
+  if (sides.length + Math.sign(silent.length) < 2) return html``;
+  const box = (ids: readonly string[], caption: string, className: string): Html =>
+    html`<figure class="${className}">
+      <figcaption>${pluralize(ids.length, "node")}${caption}</figcaption>
+      <ul>
+        ${ids.map((id) => html`<li>${id}</li>`)}
+      </ul>
+    </figure>`;
+  const boxes = [
+    ...sides.map((ids) => box(ids, ids.length > 1 ? ", connected" : ", isolated", "side")),
+    ...(silent.length > 0
+      ? [box(silent.sort(compareIds), ", down or out of reach", "side silent")]
+      : []),
+  ];
+  const barrier = (i: number): Html =>
+    html`<p class="barrier"><span>${i < sides.length ? "partition" : "no contact"}</span></p>`;
+  return html`${boxes.map((each, i) => [i > 0 && barrier(i), each])}`;
 }
 
 function verdict(headline: HtmlPart, detail: string): Html {
@@ -120,19 +152,16 @@ function renderRow({ member, replica, reading }: NodeView): Html {
   </tr>`;
 }
 
-function renderMembers({ metrics: { members } }: NodeReading): HtmlPart {
-  const counts = Object.entries(members).filter(([, count]) => count > 0);
+function renderMembers(reading: NodeReading): HtmlPart {
+  const counts = Object.entries(reading.metrics.members).filter(([, count]) => count > 0);
   return alertIf(
-    members.suspect + members.dead > 0,
+    hasUnreachablePeers(reading),
     counts.map(([state, count]) => `${count} ${state}`).join(", "),
   );
 }
 
 function compareRows(a: NodeView, b: NodeView): number {
-  return (
-    ROW_ORDER[a.replica] - ROW_ORDER[b.replica] ||
-    a.member.id.localeCompare(b.member.id, "en", { numeric: true })
-  );
+  return ROW_ORDER[a.replica] - ROW_ORDER[b.replica] || compareIds(a.member.id, b.member.id);
 }
 
 function formatCell(value: number | undefined): string {

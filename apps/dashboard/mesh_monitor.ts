@@ -4,7 +4,7 @@
  * @module
  */
 import { mergeVersions } from "../../lib/version_vector.ts";
-import type { Member } from "../../mesh/membership/member.ts";
+import { isLive, type Member } from "../../mesh/membership/member.ts";
 import { formatMeshMetrics } from "../../mesh/monitoring/metrics.ts";
 import type { NodeSample } from "../../mesh/monitoring/node_sample.ts";
 import { formatMetric, samplesBy } from "../../lib/platform/prometheus.ts";
@@ -25,10 +25,21 @@ export interface MeshView {
   readonly agreement: "identical" | "replicating" | "diverged" | "unknown";
   /** All members that have not left. */
   readonly nodes: readonly NodeView[];
+  /**
+   * The IDs of the reporting nodes, grouped by whether they can reach each other, directly or
+   * through others. More than one group means a partition. The largest group comes first.
+   */
+  readonly sides: readonly (readonly string[])[];
 }
 
 export class MeshMonitor {
   readonly #monitors = new Map<string, NodeMonitor>();
+  /** For each node, the members that it last listed as live. */
+  readonly #livePeers = new Map<string, ReadonlySet<string>>();
+
+  setMemberList(id: string, members: readonly Member[]): void {
+    this.#livePeers.set(id, new Set(members.filter(isLive).map((member) => member.id)));
+  }
 
   add(sample: NodeSample, nowMs: number): void {
     if (!this.#monitors.has(sample.id)) this.#monitors.set(sample.id, new NodeMonitor());
@@ -39,7 +50,8 @@ export class MeshMonitor {
   update(members: readonly Member[], nowMs: number): MeshView {
     const expected = members.filter(({ status }) => status !== "left");
     const ids = new Set(expected.map(({ id }) => id));
-    for (const id of this.#monitors.keys()) if (!ids.has(id)) this.#monitors.delete(id);
+    for (const byId of [this.#monitors, this.#livePeers])
+      for (const id of byId.keys()) if (!ids.has(id)) byId.delete(id);
     const frontier = [...this.#monitors.values()]
       .flatMap((monitor) => monitor.current(nowMs)?.versions ?? [])
       .reduce(mergeVersions, new Map());
@@ -47,9 +59,35 @@ export class MeshMonitor {
       const reading = this.#monitors.get(member.id)?.update(frontier, nowMs);
       return { member, reading, replica: replicaStateOf(reading) };
     });
-    return { nodes, agreement: agreementOf(nodes) };
+    const sides = this.#sidesOf(nodes.flatMap(({ reading }) => reading?.id ?? []));
+    return { nodes, sides, agreement: agreementOf(nodes) };
+  }
+
+  /** Finds the connected components. Two nodes are connected if either lists the other as live. */
+  #sidesOf(ids: readonly string[]): string[][] {
+    const lists = (a: string, b: string): boolean => this.#livePeers.get(a)?.has(b) ?? true;
+    const unassigned = new Set(ids.toSorted(compareIds));
+    const sides: string[][] = [];
+    for (const first of unassigned) {
+      const side = [first];
+      unassigned.delete(first);
+      // The loop also visits the nodes that it appends.
+      for (const id of side)
+        for (const other of unassigned) {
+          if (!lists(id, other) && !lists(other, id)) continue;
+          unassigned.delete(other);
+          side.push(other);
+        }
+      sides.push(side.sort(compareIds));
+    }
+    return sides.sort((a, b) => b.length - a.length);
   }
 }
+
+/** Orders node IDs for display, with `node2` before `node10`. */
+export const compareIds: (a: string, b: string) => number = new Intl.Collator("en", {
+  numeric: true,
+}).compare;
 
 /** Formats a view as Prometheus metrics. A node that does not report has only `mesh_up`. */
 export function formatViewMetrics({ nodes }: MeshView): string {

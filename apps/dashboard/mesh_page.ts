@@ -17,8 +17,9 @@ export async function meshPage(title: string): Promise<string> {
     script: await loadPageScript(new URL("../../ui/web/client/mesh.ts", import.meta.url)),
     main: html`<main>
       <h1 id="title">${title}</h1>
-      <p class="hint"><span id="status" role="status">Connecting…</span></p>
-      <p id="agreement" role="status"></p>
+      <p id="agreement" role="status"><strong>Connecting…</strong></p>
+      <p id="status" role="status"></p>
+      <div id="sides"></div>
       <div id="details">
         <div id="trends"></div>
         <h2 id="nodes-heading">Nodes</h2>

@@ -3,25 +3,35 @@
  *
  * @module
  */
+import { isDeepStrictEqual } from "node:util";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import type { LiveFeed } from "../../ui/web/live_feed.ts";
+import type { FaultMetadata } from "../../ui/web/client/run.ts";
 import { LiveRun } from "../../coordinator/watch/live_run.ts";
 import type { MeshView } from "./mesh_monitor.ts";
+
+/** Number of past partitions that the replay keeps, which bounds the size of its metadata. */
+const PARTITIONS_MAX = 100;
+
+/** The end of a partition that has not healed. JSON cannot represent infinity. */
+const ONGOING_S = Number.MAX_SAFE_INTEGER;
 
 export class MeshReplay {
   readonly #live: LiveRun;
   /** Local time minus mesh time, estimated from the event that arrived with the least delay. */
   #offsetMs = Infinity;
   #reportingIds: ReadonlySet<string> = new Set();
+  #partitions: readonly FaultMetadata[] = [];
+  readonly #startedAtMs = monotonicNowMs();
 
   constructor(feed: LiveFeed, title: string) {
     this.#live = new LiveRun({
       feed,
       title,
       names: [],
-      startedAtMs: monotonicNowMs(),
-      metadata: () => ({ endS: 0, services: [], faults: [] }),
+      startedAtMs: this.#startedAtMs,
+      metadata: () => ({ endS: 0, services: [], faults: this.#partitions }),
     });
   }
 
@@ -34,12 +44,13 @@ export class MeshReplay {
     this.#live.onEvent({ ...event, atMs: atMs + this.#offsetMs });
   }
 
-  /** Shows a node as down when it stops reporting, and as up when it resumes. */
-  onView({ nodes }: MeshView): void {
+  /** Shows a node as down when it stops reporting, and as up when it resumes. Records partitions. */
+  onView({ nodes, sides }: MeshView): void {
+    this.#recordSides(sides);
     const reportingIds = new Set(
       nodes.flatMap(({ member, reading }) => (reading ? member.id : [])),
     );
-    for (const { id } of nodes.map(({ member }) => member)) {
+    for (const id of new Set([...reportingIds, ...this.#reportingIds])) {
       if (reportingIds.has(id) === this.#reportingIds.has(id)) continue;
       const kind = reportingIds.has(id) ? "returned" : "failed";
       this.#live.onEvent({ kind, robot: id, atMs: monotonicNowMs() });
@@ -49,5 +60,26 @@ export class MeshReplay {
 
   close(): void {
     this.#live.end("Stopped");
+  }
+
+  #recordSides(sides: MeshView["sides"]): void {
+    const groups = sides.length > 1 ? sides : undefined;
+    const ongoing = this.#partitions.find(({ toS }) => toS === ONGOING_S);
+    if (isDeepStrictEqual(groups, ongoing?.groups)) return;
+    const nowS = (monotonicNowMs() - this.#startedAtMs) / 1000;
+    const partitions = this.#partitions.map((each) =>
+      each === ongoing ? { ...each, toS: nowS } : each,
+    );
+    if (groups !== undefined)
+      partitions.push({
+        kind: "cut",
+        fromS: nowS,
+        toS: ONGOING_S,
+        what: "partition",
+        nodes: [],
+        groups,
+      });
+    this.#partitions = partitions.slice(-PARTITIONS_MAX);
+    this.#live.onMetadataChange();
   }
 }

@@ -17,7 +17,7 @@ import { MeshReplay } from "./mesh_replay.ts";
 const REFRESH_MS = 1000;
 
 export interface WatchMeshOptions extends ListenOptions {
-  readonly connection: Omit<MeshObserverOptions, "event" | "sample">;
+  readonly connection: Omit<MeshObserverOptions, "event" | "sample" | "memberList">;
   /** Rewrites a connection error for the page, for example to name flags instead of options. */
   readonly formatError?: (message: string) => string;
 }
@@ -58,6 +58,7 @@ export async function watchMesh({
     observer = await MeshObserver.open({
       ...connection,
       event: (event) => replay.onEvent(event),
+      memberList: (id, members) => monitor.setMemberList(id, members),
       sample: (sample) => monitor.add(sample, monotonicNowMs()),
     });
     const server = await serveLive({

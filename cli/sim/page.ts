@@ -51,9 +51,12 @@ function reportOf(
   const { rounds, messages, payloads, generations, traceHash, violations } = outcome;
   const isSecret = scenario.system === SECRET;
   const hasRounds = scenario.deployment === undefined;
-  const roundsLabel = scenario.heal === false ? "rounds" : "rounds after faults ended";
+  const hasHealed = scenario.heal !== false && scenario.plan.rules.length > 0;
+  const roundsLabel = hasHealed ? "rounds after faults ended" : "rounds to converge";
   const roundsText = rounds === undefined ? "never" : formatThousands(rounds);
-  const agreed = isSecret ? "Every robot learned every word" : "All robots converged";
+  const agreed = isSecret
+    ? "Every robot learned every word"
+    : `The ${hasRounds ? "robots" : "nodes"} converged`;
   const reason = whyRunIsInconclusive(base, scenario, outcome);
   const verdict =
     violations.length > 0
@@ -66,6 +69,7 @@ function reportOf(
     title: `seed ${scenario.seed}, ${describeSize(scenario)}`,
     isGood: violations.length === 0 && reason === undefined,
     verdict,
+    noun: hasRounds ? "robot" : "node",
     remarks: violations.map(violationText),
     figures: [
       ...(hasRounds ? [[roundsLabel, roundsText] as const] : []),

@@ -7,7 +7,7 @@ import { html } from "../../ui/web/html.ts";
 import type { PageServer } from "../../ui/web/http_server.ts";
 import { loadPageScript } from "../../ui/web/page_script.ts";
 import { renderDocument } from "../../ui/web/page.ts";
-import { controlElements, MESSAGES, playerElements } from "../../ui/web/player_markup.ts";
+import { controlElements, MESSAGES, playerElements, SECRET } from "../../ui/web/player_markup.ts";
 import type { LiveRun } from "./live_run.ts";
 import { type LiveServerOptions, serveLive } from "../../ui/web/live_server.ts";
 import { metricsText } from "./metrics.ts";
@@ -32,15 +32,7 @@ aside #figures { display: block; }
 main:has(#pause:not([hidden])) :is(.transport, #axis, .legend, #redis + section) { display: none; }
 #start { padding: 0 1.5rem; background: var(--know); border-color: var(--know); color: var(--on-know); font-weight: 600; }
 #warnings p { margin: 0.25rem 0; overflow-wrap: anywhere; }
-#secret h2 { margin: 0.5rem 0 0.25rem; color: var(--soft); font-size: 0.875rem; font-weight: 400; }
-#secret-words { max-height: 18rem; margin: 0; overflow-y: auto; overflow-wrap: anywhere; }
-@media (min-width: 56rem) { #secret-words { max-height: 7.5rem; } }
-#secret-words.masked { line-height: 1.25; }
-#secret-words span { border-radius: 3px; background: var(--empty); color: transparent; user-select: none; unicode-bidi: isolate; }
-#secret-words .known { background: none; color: inherit; user-select: auto; transition: all 0.2s; }
-#secret-words.masked span { display: inline-block; width: 0.75em; height: 0.75em; }
-#secret-words.masked .known { background: var(--know); }
-@media (prefers-reduced-motion) { #secret-words .known { transition: none; transition-delay: 0s !important; } }
+main { --secret-height: 130; }
 .beside > #redis, .beside > #redis + section { grid-column: 1 / -1; }
 .beside > aside { grid-row: auto; }
 #redis h2 { margin-top: 1.5rem; }
@@ -52,12 +44,6 @@ main:has(#pause:not([hidden])) :is(.transport, #axis, .legend, #redis + section)
 #inboxes { display: flex; flex-wrap: wrap; gap: 0.25rem 0.5rem; margin: 0.5rem 0; padding: 0; list-style: none; font-size: 0.875rem; font-variant-numeric: tabular-nums; }
 #inboxes li { min-width: 3.25rem; padding: 0.125rem 0.5rem; background: var(--panel); border-radius: 6px; }
 #winner-key { margin: 0.5rem 0; }`;
-
-const SECRET = html`<div id="warnings" class="failed" role="status"></div>
-  <section id="secret" aria-labelledby="secret-title" hidden>
-    <h2 id="secret-title">Secret</h2>
-    <p id="secret-words" tabindex="0" dir="auto"></p>
-  </section>`;
 
 const REDIS = html`<section id="redis" aria-labelledby="redis-title" hidden>
   <h2 id="redis-title">In Redis now</h2>
@@ -134,6 +120,7 @@ async function livePage({
         <h1 id="title">Live run</h1>
         ${!hasControls && STATUS}
         <div id="pause" hidden>${hasControls ? START : PAUSED}</div>
+        <div id="warnings" class="failed" role="status"></div>
         ${SECRET}
       </header>
       ${playerElements(shows)} ${hasControls && controls} ${REDIS} ${MESSAGES}

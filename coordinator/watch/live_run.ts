@@ -103,6 +103,11 @@ export class LiveRun {
     this.#ticksPausedAtMs = monotonicNowMs();
   }
 
+  /** Sends the metadata again with the next block, after a change that no event announces. */
+  onMetadataChange(): void {
+    this.#sentInputs = [];
+  }
+
   /** Flushes the remaining events and sends the outcome to browsers. */
   end(outcome: string): void {
     if (this.#ending !== undefined) return;

@@ -16,6 +16,7 @@ import { buildRealRunMetadata } from "../../ui/recording/run_metadata.ts";
 import type { LiveFeed } from "../../ui/web/live_feed.ts";
 import type { PageSecret } from "../../ui/web/client/panel_data.ts";
 import { Liveness } from "../observe/liveness.ts";
+import type { RunTally } from "../observe/run_tally.ts";
 import { LiveRun } from "./live_run.ts";
 import { RedisProbe } from "./redis_probe.ts";
 
@@ -87,8 +88,7 @@ export class RunFollower {
     await probe.close();
     const live = this.#live!;
     if (!hasRunEnded) return live.close();
-    const { winner } = live.tally;
-    const end = winner === undefined ? "The run ended without a winner" : `${winner} won`;
+    const end = describeEnd(live.tally);
     live.end(
       directory === undefined
         ? end
@@ -149,6 +149,12 @@ export class RunFollower {
     this.#pausedEvents?.push(...events);
     return events.length;
   }
+}
+
+function describeEnd({ winner, written, violations }: RunTally): string {
+  const win = written === undefined ? `${winner} won but did not write the file` : `${winner} won`;
+  const end = winner === undefined ? "The run ended without a winner" : win;
+  return violations === 0 ? end : `${end}, with ${pluralize(violations, "invariant violation")}`;
 }
 
 /**

@@ -41,6 +41,11 @@ export interface MeshObserverOptions extends Omit<UdpOptions, "id"> {
   readonly event?: (event: HearsayEvent) => void;
   /** Called once per second for each reachable member, with its metrics. */
   readonly sample?: (sample: NodeSample) => void;
+  /**
+   * Called with the member list of the member `id`, every five seconds and whenever that member
+   * sees another one join, leave, fail or return. The lists differ during a partition.
+   */
+  readonly memberList?: (id: string, members: readonly Member[]) => void;
 }
 
 /**
@@ -66,7 +71,7 @@ export class MeshObserver implements AsyncDisposable {
   /** This observer's ID. */
   readonly id: string;
   readonly #transport: MeshTransport;
-  readonly #listeners: Pick<MeshObserverOptions, "event" | "sample">;
+  readonly #listeners: Pick<MeshObserverOptions, "event" | "sample" | "memberList">;
   readonly #nowMs: () => number;
   readonly #timers: TimerGroup;
   readonly #diagnostics: Diagnostics;
@@ -109,7 +114,7 @@ export class MeshObserver implements AsyncDisposable {
     const { platform = NODE_PLATFORM } = options;
     const generation = Buffer.from(platform.randomBytes(4)).toString("hex");
     const { id = options.transport?.self ?? `observer-${generation}` } = options;
-    checkOptions({ ...options, id }, [...CONNECTION_OPTIONS, "event", "sample"]);
+    checkOptions({ ...options, id }, [...CONNECTION_OPTIONS, "event", "sample", "memberList"]);
     const transport = options.transport ?? (await openUdp({ ...options, id }, generation));
     const observer = new MeshObserver(transport, options);
     try {
@@ -169,7 +174,12 @@ export class MeshObserver implements AsyncDisposable {
     const report = bytes[0] === REPORT ? decodeReport(bytes.subarray(1)) : undefined;
     if (report === undefined) return;
     for (const member of report.members) this.#updateMember(member);
-    if (report.members.length > 0) this.#forgetReapedMembers();
+    // A member lists itself first.
+    const [reporter] = report.members;
+    if (reporter !== undefined) {
+      this.#forgetReapedMembers();
+      this.#listeners.memberList?.(reporter.id, report.members);
+    }
     for (const event of report.events) this.#listeners.event?.(event);
     if (report.sample !== undefined) this.#listeners.sample?.(report.sample);
   }

@@ -149,6 +149,8 @@ describe("hearsay run", () => {
     expect(JSON.parse(await readFile(record, "utf8")).problems).toEqual([
       expect.stringContaining(cause),
     ]);
+    const report = await readFile(join(dir, run, "report.html"), "utf8");
+    expect(report).toContain(`${winner} won, but the run failed</h1>`);
   });
 
   test("reports an invalid value in the winner key", async () => {

@@ -90,6 +90,11 @@ export function slider(
   return `<label class="slider" for="${id}">${label}<output id="${id}-shown"></output><input type="range" id="${id}" min="${min}" max="${max}" step="${step}"></label>`;
 }
 
+/** Markup for the words of the secret. */
+export const SECRET: Html = markup(`<section id="secret" aria-labelledby="secret-title" hidden>
+<h2 id="secret-title">Secret</h2><p id="secret-words" tabindex="0" dir="auto"></p>
+</section>`);
+
 /** Status line of a report page. The script replaces its text after loading. */
 export const STATUS: Html = markup(
   '<p id="status" class="hint" role="status">The interactive views require JavaScript.</p>',

@@ -90,6 +90,8 @@ export class RunRecording {
   }
 
   #change(atUs: number, robot: number, condition: Condition, known = this.#known[robot]!): void {
+    // The final checks of a deployment may start a node of their own, which is not on the ring.
+    if (robot >= this.#scenario.robots) return;
     this.#conditions[robot] = condition;
     this.#known[robot] = known;
     this.#writer.robot(atUs, robot, condition, known);

@@ -10,7 +10,12 @@ export type ControlId = Exclude<keyof Settings, "lesson" | "faults"> | ManualFau
 
 export interface LessonStep {
   readonly title: string;
+  /** The setup and a question. It must not reveal what happens. */
   readonly text: string;
+  /** The answer, which appears once playback has shown it. */
+  readonly conclusion: string;
+  /** Whether the conclusion waits for the end of the run, rather than for convergence. */
+  readonly needsWinner?: true;
   readonly settings: Partial<Settings>;
   /** Controls that first appear in this step. */
   readonly introduces: readonly ControlId[];
@@ -26,25 +31,32 @@ export const FREE_PLAY: Pick<LessonStep, "title" | "text"> = {
 export const LESSON: readonly LessonStep[] = [
   {
     title: "Gossip spreads a secret",
-    text: "Each circle is a robot. The blue one knows a secret: for now, a single word. The robots gossip: every round (0.1 s), each contacts a random peer and they share what they know. They converge when all know the secret. Press Play.",
+    text: "In hearsay, robots gossip. The blue one knows a secret, for now a single word. Every round (0.1 s), each robot contacts a random peer and they share what they know. How many rounds until all know it? Press Play.",
+    conclusion: "When all know the secret, the robots have converged.",
     settings: { robots: 10, quietMs: 600, seed: "1" },
     introduces: ["robots"],
   },
   {
     title: "Push versus pull",
-    text: "With push, a robot offers the word to its peer. With pull, it asks the peer for it. Push is slow to find the last few robots and needs 13 rounds here. Pull needs 10, and both together need 7.",
+    text: "With push, a robot offers the word to its peer. With pull, it asks the peer for it. With push-pull, it does both. Which is fastest? Press Play.",
+    conclusion:
+      "Push is slow to find the last few robots, whereas with pull they ask for the word themselves.",
     settings: { robots: 40, exchange: "all", seed: "2" },
     introduces: ["exchange"],
   },
   {
     title: "Message loss",
-    text: "The network now drops 30% of messages (red crosses). Nothing is retransmitted, but later rounds fill the gaps. The robots still converge, in about twice the time. Raise Loss to 90% to see them run out of time.",
+    text: "The network now drops 30% of messages (red crosses), and nothing is retransmitted. Can the word still reach every robot? Press Play.",
+    conclusion:
+      "Later rounds fill the gaps, so it takes about twice as long as without loss. Now try 90%.",
     settings: { robots: 20, loss: 30, seed: "3" },
     introduces: ["loss"],
   },
   {
     title: "Partition and recovery",
-    text: "The secret now has 20 words, one per robot. A partition drops every message between the two halves, so the chart stalls at 50%, below the dotted prediction for an intact network. After ten rounds the partition heals, and gossip fills in the rest.",
+    text: "The secret now has 20 words, one per robot. For the first ten rounds, a partition drops every message between the two halves. How much can a robot learn? Press Play.",
+    conclusion:
+      "The chart stalls at 50%, below the dotted prediction for an intact network. Once the partition heals, gossip fills in the rest.",
     settings: {
       robots: 20,
       words: 20,
@@ -54,8 +66,10 @@ export const LESSON: readonly LessonStep[] = [
     introduces: ["words", "cut"],
   },
   {
-    title: "Quiet does not mean converged",
-    text: "A robot that has the whole secret and learns nothing for three rounds is quiescent, and gets an outline. That says nothing about its peers: the right half becomes quiescent while the left half still lacks the word.",
+    title: "Does quiet mean converged?",
+    text: "A robot that has the whole secret and learns nothing for three rounds is quiescent, and gets an outline. Can it tell that the others are done too? Press Play.",
+    conclusion:
+      "It cannot: the right half became quiescent while the left half still lacked the word.",
     settings: {
       robots: 20,
       quietMs: 300,
@@ -66,11 +80,24 @@ export const LESSON: readonly LessonStep[] = [
   },
   {
     title: "Choosing a winner",
-    text: "Quiescent robots race to claim a key in a shared store. Only one wins, here r6 (thick outline), and writes the secret to a file. Try killing r1 before you press Play: without its words, no robot can finish until you revive it.",
+    text: "Quiescent robots race to claim a key in a shared store. A robot that gets it writes the secret to a file. How many will? Press Play.",
+    conclusion:
+      "Only one wins, here r6 (thick outline). Now rewind and kill r1: without its words, no robot can finish until you revive it.",
+    needsWinner: true,
     settings: { robots: 10, words: 20, quietMs: 300, seed: "6" },
     introduces: ["kill"],
   },
 ];
+
+/** The secret of a run is the first words of this text, repeated if necessary. */
+const SECRET_TEXT =
+  "Psst! Robots pass on whatever they hear, one small piece at a time, until a rumor is known to all.";
+
+/** Returns the words of a secret, each followed by a space. */
+export function secretWords(count: number): string[] {
+  const words = SECRET_TEXT.split(" ");
+  return Array.from({ length: count }, (_, i) => `${words[i % words.length]} `);
+}
 
 /** Returns the preset settings of a step, counted from 1, or the defaults for step 0. */
 export function presetOf(lesson: number): Settings {

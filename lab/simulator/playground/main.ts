@@ -3,17 +3,17 @@
  *
  * @module
  */
-import { formatThousands, pluralize } from "../../../lib/format.ts";
+import { formatThousands } from "../../../lib/format.ts";
 import { robotName } from "../../../lib/ids.ts";
-import { element, find } from "../../../ui/web/client/dom.ts";
+import { find } from "../../../ui/web/client/dom.ts";
 import { labelButtons } from "../../../ui/web/client/fault_controls.ts";
 import { type MessageView, showMessages } from "../../../ui/web/client/message_view.ts";
-import { type Panel, RunPlayer } from "../../../ui/web/client/player.ts";
+import { RunPlayer } from "../../../ui/web/client/player.ts";
 import { RunData } from "../../../ui/web/client/run.ts";
-import type { SimulationOutcome } from "../world/outcome.ts";
+import { SecretPanel } from "../../../ui/web/client/run_panels.ts";
 import { listenToControls, showControls } from "./controls.ts";
-import { LESSON, presetOf } from "./lesson.ts";
-import { showLesson } from "./lesson_view.ts";
+import { LESSON, presetOf, secretWords } from "./lesson.ts";
+import { type PlayedRun, showLesson, showResults } from "./lesson_view.ts";
 import {
   toFragment,
   commandOf,
@@ -33,13 +33,22 @@ import type { SimulatedRun } from "./simulator.ts";
 class Playground {
   readonly #player: RunPlayer;
   readonly #simulations: Simulations;
+  readonly #secret = new SecretPanel();
+  /** The runs on display. Empty while a step of the lesson is being simulated. */
+  #runs: readonly PlayedRun[] = [];
+  /** The run whose records the secret panel holds. */
+  #secretRun: PlayedRun | undefined;
   #messages: MessageView | undefined;
   #settings = DEFAULT_SETTINGS;
 
   constructor() {
     this.#player = new RunPlayer();
     this.#simulations = new Simulations((runs) => this.#show(runs));
-    this.#player.playhead.onChange(() => this.#updateFaultButtons());
+    this.#player.playhead.onChange(() => {
+      this.#updateFaultButtons();
+      this.#updateSecret();
+      showResults(this.#settings, this.#runs, this.#player.playhead.atS);
+    });
     listenToControls((changed) => this.#restart(changed));
     this.#on("cut", () => this.#toggleFault("cut"));
     this.#on("kill", () => this.#toggleFault("kill"));
@@ -93,27 +102,30 @@ class Playground {
     this.#settings = parseFragment(toFragment({ ...this.#settings, ...changed }));
     const settings = this.#settings;
     const variants = variantsOf(settings);
+    // The previous step's results must not appear under a new step while it is being simulated.
+    if (settings.lesson > 0) this.#runs = [];
+    this.#player.hidesFuture = settings.lesson > 0;
     this.#simulations.request(variants.map((variant) => scenarioOf(settings, variant)));
     history.replaceState(null, "", `#${toFragment(settings)}`);
     this.#write("command", variants.map((each) => commandOf(settings, each)).join("\n\n"));
     showControls(settings);
     showLesson(settings);
+    showResults(settings, this.#runs, 0);
   }
 
   #show(runs: readonly SimulatedRun[]): void {
     const variants = variantsOf(this.#settings);
-    const panels = runs.map(({ metadata, blocks, outcome }, i) => {
+    const panels = runs.map(({ metadata, blocks, outcome, knownWords }, i): PlayedRun => {
       const run = new RunData(metadata);
       for (const block of blocks) run.add(block);
       run.messages.end(metadata.endS);
-      if (runs.length === 1) return { name: "", run };
+      if (runs.length === 1) return { name: "", run, outcome, knownWords };
       const remark = `${formatThousands(Math.ceil(outcome.bytes! / 1000))} kB in total`;
-      return { name: variants[i]!.name, remark, run };
+      return { name: variants[i]!.name, remark, run, outcome, knownWords };
     });
+    this.#runs = panels;
     this.#player.show(panels);
-    const results = runs.map(({ outcome }, i) => resultElement(panels[i]!.name, outcome));
-    find("#result").replaceChildren(...results);
-    const [{ name, run }] = panels as [Panel];
+    const [{ name, run }] = panels as [PlayedRun];
     this.#write("messages", name === "" ? "Messages" : `Messages: ${name}`);
     if (this.#messages !== undefined) this.#messages.show(run);
     else this.#messages = showMessages(this.#player.playhead, run);
@@ -146,6 +158,22 @@ class Playground {
     this.#player.playhead.seek((nowMs + (kind === "kill" ? CRASH_WINDOW_MS : 0)) / 1000);
   }
 
+  /** Shows the secret as the selected robot knows it, or else one that starts without all of it. */
+  #updateSecret(): void {
+    const { activePanel, selected, playhead } = this.#player;
+    const played = this.#runs[activePanel];
+    if (played === undefined) return;
+    const { name, run, knownWords } = played;
+    const { total, count } = run.robots;
+    if (played !== this.#secretRun) {
+      this.#secretRun = played;
+      this.#secret.reset({ wordCount: total, shownCount: total, words: secretWords(total) });
+      for (const record of knownWords) this.#secret.add(record);
+    }
+    const learner = run.robots.at(count - 1, 0).known < total ? count - 1 : 0;
+    this.#secret.show(run, playhead.atS, selected ?? learner, name);
+  }
+
   #updateFaultButtons(): void {
     labelButtons({
       isPartitioned: this.#activeFault("cut") !== undefined,
@@ -153,16 +181,6 @@ class Playground {
       robot: robotName(this.#robot),
     });
   }
-}
-
-/** Describes how a run ends. `name` is empty unless several runs are compared. */
-function resultElement(name: string, { rounds, virtualMs }: SimulationOutcome): HTMLElement {
-  const subject = name === "" ? "This run" : `${name}:`;
-  if (rounds !== undefined) {
-    return element("span", `${subject} converges in ${pluralize(rounds, "round")}.`);
-  }
-  const limit = `${Math.floor(virtualMs / 1000)} s`;
-  return element("span", `${subject} does not converge within ${limit}.`, "failed");
 }
 
 void new Playground();

@@ -4,6 +4,9 @@
  *
  * @module
  */
+import { robotName } from "../../../lib/ids.ts";
+import type { KnownWordsRecord } from "../../../ui/web/client/panel_data.ts";
+import type { Recorder } from "../world/step.ts";
 import { buildRunMetadata } from "../../../ui/recording/run_metadata.ts";
 import { RunRecording } from "../experiment/run_recording.ts";
 import type { SimulationOutcome } from "../world/outcome.ts";
@@ -15,6 +18,8 @@ export interface SimulatedRun {
   readonly metadata: RunMetadata;
   readonly blocks: readonly RunBlock[];
   readonly outcome: SimulationOutcome;
+  /** Every change in the words that a robot knows. */
+  readonly knownWords: readonly KnownWordsRecord[];
 }
 
 /** Simulates the scenarios sent by the page and posts the recordings back. */
@@ -33,7 +38,19 @@ self.addEventListener("message", ({ data: scenarios }: MessageEvent<readonly Sce
 function recordRun(scenario: Scenario, wire: boolean): SimulatedRun {
   const blocks: RunBlock[] = [];
   const recording = new RunRecording(scenario, (block) => blocks.push(block));
-  const outcome = simulate(scenario, { recorder: recording.step, checked: false, wire });
+  const knownWords: KnownWordsRecord[] = [];
+  const recorder: Recorder = (step) => {
+    recording.step(step);
+    if (step.kind !== "generation-started" && step.kind !== "learned") return;
+    const { atMs, knows = [] } = step;
+    const robot = robotName(step.robot);
+    const bitset = Array.from({ length: Math.ceil(scenario.words / 8) }, () => 0);
+    for (const word of knows) bitset[word >> 3]! |= 1 << (word & 7);
+    // Round the time as the recording does, so that the words and the ring change together.
+    const atS = Math.round(atMs * 1000) / 1e6;
+    knownWords.push({ atS, node: robot, robot, isWinner: false, count: knows.length, bitset });
+  };
+  const outcome = simulate(scenario, { recorder, checked: false, wire });
   recording.end();
-  return { metadata: buildRunMetadata(scenario, outcome.virtualMs), blocks, outcome };
+  return { metadata: buildRunMetadata(scenario, outcome.virtualMs), blocks, outcome, knownWords };
 }

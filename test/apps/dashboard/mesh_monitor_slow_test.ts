@@ -21,6 +21,7 @@ async function observe(sim: MeshSimulation): Promise<Watch> {
     peers: [sim.address("a")],
     insecure: true,
     platform: sim.host("observer").spawn().platform,
+    memberList: (id, members) => monitor.setMemberList(id, members),
     sample: (sample) => monitor.add(sample, sim.nowMs()),
   });
   await sim.sleep(3000);
@@ -42,6 +43,42 @@ function verdicts(views: readonly MeshView[]): string[] {
 function finalStates(views: readonly MeshView[]): Record<string, string> {
   return Object.fromEntries(views.at(-1)!.nodes.map(({ member, replica }) => [member.id, replica]));
 }
+
+/** Returns the text of a part of the dashboard. */
+function textOf(part: "agreement" | "sides", view: MeshView): string {
+  const markup = new MeshDashboard().update(view, 0, undefined)[part]!;
+  return markup.replaceAll(/(<[^>]*>|\s)+/g, " ").trim();
+}
+
+test("draws the sides of a partition and never calls it agreement, even without writes", () =>
+  simulateMesh(async (sim) => {
+    const [, b, , d] = await sim.openAll(["a", "b", "c", "d", "e"]);
+    for (const mesh of [b, d]) mesh.partition(["a", "c", "e"]);
+    // The dashboard starts during the partition, so it has seen no member fail.
+    await sim.sleep(30_000);
+    const watch = await observe(sim);
+    const view = (await watch(3)).at(-1)!;
+    expect(textOf("agreement", view)).toMatch(/^The mesh is partitioned 5 of 5 .* the same data/);
+    expect(textOf("sides", view)).toBe("3 nodes, connected a c e partition 2 nodes, connected b d");
+    for (const mesh of [b, d]) mesh.partition([]);
+    const healed = (await watch(60)).at(-1)!;
+    expect(textOf("agreement", healed)).toMatch(/^Replicas agree/);
+    expect(textOf("sides", healed)).toBe("");
+  }));
+
+test("does not report agreement while the table lists a suspected or dead member", () =>
+  simulateMesh(async (sim) => {
+    const [, , c] = await sim.openAll(["a", "b", "c"]);
+    const watch = await observe(sim);
+    c.partition(["a", "b"]);
+    const headlines = (await watch(30))
+      .filter(({ nodes }) => nodes.some(({ reading }) => reading!.metrics.members.alive < 3))
+      .map((view) => textOf("agreement", view).replace(/ 3 of 3.*/, ""));
+    expect([...new Set(headlines)]).toEqual([
+      "Some nodes cannot reach each other",
+      "The mesh is partitioned",
+    ]);
+  }));
 
 test("raises no alarm during continuous writes on a slow network", () =>
   simulateMesh(
@@ -90,6 +127,7 @@ test("reports unknown for an unreachable node and exports none of its old values
     sim.drop(({ from, to }) => from === "b" && to === "observer");
     const views = await watch(7);
     expect(verdicts(views)).toEqual(["identical", "unknown"]);
+    expect(textOf("sides", views.at(-1)!)).toMatch(/ a no contact 1 node, down or out of reach b$/);
     const samples = Object.entries(parseMeshMetrics(formatViewMetrics(views.at(-1)!)));
     expect(samples.filter(([name]) => name.includes('"b"'))).toEqual([['up{node="b"}', 0]]);
     sim.partition(["observer"]);

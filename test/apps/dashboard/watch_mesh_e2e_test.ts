@@ -5,6 +5,7 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { watchMesh } from "../../../apps/dashboard/watch_mesh.ts";
 import { Mesh } from "../../../mesh/mod.ts";
 import { openWatched, startChromium } from "../../../tools/chromium.ts";
+import { expectAccessible } from "../../support/accessibility.ts";
 import { eventually } from "../../support/eventually.ts";
 
 const LISTEN = { port: 0, host: "127.0.0.1" };
@@ -17,7 +18,7 @@ async function waitForText(page: Page, selector: string, pattern: RegExp): Promi
   await eventually(async () => pattern.test((await page.textContent(selector))!));
 }
 
-it("shows every node on a phone, exports its metrics, and withdraws the verdict when disconnected", async () => {
+it("shows every node on a phone, exports its metrics, draws a partition, and withdraws the verdict when disconnected", async () => {
   const a = await Mesh.open({ id: "a" });
   onTestFinished(() => a.close());
   const peers = [a.status().address];
@@ -36,11 +37,16 @@ it("shows every node on a phone, exports its metrics, and withdraws the verdict 
     const scrape = async (): Promise<string> => (await fetch(`${server.url}metrics`)).text();
     await eventually(async () => (await scrape()).includes('\nhearsay_mesh_keys{node="b"} 1\n'));
     expect(await scrape()).not.toMatch(/^hearsay_(?!mesh_)/m);
+    b.partition(["a"]);
+    await waitForText(page, "#sides", /a\s*partition[^]*b/);
+    expect(await page.textContent("#agreement")).toContain("partitioned");
+    await expectAccessible(page);
     expect(errors).toEqual([]);
   } finally {
     await server.close();
   }
   await waitForText(page, "#agreement", /^Agreement unknown/);
+  await waitForText(page, "#rings", /as last reported/);
 });
 
 it("shows why it cannot connect to a mesh with another cluster name", async () => {

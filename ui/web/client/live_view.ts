@@ -129,6 +129,15 @@ export function startLiveView(
     else if (silence === "ticks-paused") showStatus("The tick queues are paused", false);
     else if (run?.robots.upAt(run.endS) === 0) showStatus("Waiting for the first robot…", false);
     else showStatus("No recent reports. This view may be stale.", true);
+    updateStaleness();
+  };
+  /** Keeps the headings from presenting old data as current. */
+  const updateStaleness = (): void => {
+    player.isStale = find("#status").classList.contains("failed");
+    player.refresh();
+    const isCurrent = !player.isStale && outcome === undefined;
+    const title = document.querySelector("#redis-title");
+    if (title !== null) title.textContent = isCurrent ? "In Redis now" : "In Redis when last read";
   };
   let isFollowing = true;
   /** Whether to jump to the live position once the buffer is filled. */
@@ -178,6 +187,10 @@ export function startLiveView(
       find("#figures").append(" (hearsay has exited)");
     },
     ...handlers,
+    error: (data) => {
+      updateStaleness();
+      handlers["error"]?.(data);
+    },
   });
   return { player, currentRun: () => run };
 }

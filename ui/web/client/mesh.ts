@@ -17,7 +17,10 @@ function show(markupById: Readonly<Record<string, string>>): void {
 startLiveView({
   dashboard: (data) => show(JSON.parse(data) as Record<string, string>),
   error: () =>
-    show({ agreement: "<strong>Agreement unknown</strong> The values below are out of date." }),
+    show({
+      agreement: "<strong>Agreement unknown</strong> The values below are out of date.",
+      sides: "",
+    }),
   // An idle mesh has no events. The dashboard reports stale nodes individually.
   silence: () => {},
 });

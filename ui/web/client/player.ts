@@ -17,10 +17,8 @@ import { REAL_TIME, SPEEDS } from "./speeds.ts";
 /** Fade-out duration for delivered and dropped messages, in wall-clock seconds. */
 const FADE_S = 0.6;
 const RING_SIZE_MAX = 640;
-/** Vertical space reserved for the controls below the ring of robots, in pixels. */
-const CONTROLS_HEIGHT = 390;
-/** Further space for the secret, which the live page shows above the ring. */
-const SECRET_HEIGHT = 150;
+/** Vertical space reserved for the page's header and the controls below the ring, in pixels. */
+const CONTROLS_HEIGHT = 410;
 const RING_SIZE_MIN = 300;
 /** Canvas height when there are no robots. */
 const EMPTY_HEIGHT = 60;
@@ -57,9 +55,12 @@ export class RunPlayer {
   readonly playhead: Playhead;
   /** Index of the selected robot, shared by all panels. */
   selected: number | undefined;
+  /** Whether the reports of a live run have stopped arriving. */
+  isStale = false;
+  /** Whether to hide the part of the chart that has not been played, instead of dimming it. */
+  hidesFuture = false;
   /** Index of the selected delivery in the active panel. */
   #delivery: number | undefined;
-  /** Index of the panel in which the user last selected a robot or message. */
   #activePanel = 0;
   /** The page's term for a participant. */
   readonly #noun = find("#rings").dataset["noun"];
@@ -99,6 +100,11 @@ export class RunPlayer {
     this.refresh();
   }
 
+  /** Index of the panel in which the user last selected a robot or message. */
+  get activePanel(): number {
+    return this.#activePanel;
+  }
+
   play(): void {
     this.#setSpeed();
     this.playhead.play();
@@ -136,7 +142,8 @@ export class RunPlayer {
 
   get #axisMoment(): AxisMoment {
     const { atS, endS } = this.playhead;
-    return { atS, endS, startS: this.#panels[0]?.run.metadata.firstMessageS ?? 0 };
+    const startS = this.#panels[0]?.run.metadata.firstMessageS ?? 0;
+    return { atS, endS, startS, hidesFuture: this.hidesFuture };
   }
 
   /** Gossip interval, in seconds. */
@@ -162,7 +169,8 @@ export class RunPlayer {
     this.#redrawRings = figures.map(({ canvas, caption, i }) => {
       const height = (): number => {
         if (this.#panels[i]?.run.robots.count === 0) return EMPTY_HEIGHT;
-        const aboveHeight = document.querySelector("#secret") === null ? 0 : SECRET_HEIGHT;
+        // A page that shows the secret states in its style sheet how much space that takes.
+        const aboveHeight = Number(getComputedStyle(canvas).getPropertyValue("--secret-height"));
         const available = Math.max(RING_SIZE_MIN, innerHeight - CONTROLS_HEIGHT - aboveHeight);
         return Math.min(canvas.clientWidth, available, RING_SIZE_MAX);
       };
@@ -213,7 +221,11 @@ export class RunPlayer {
       "strong",
       `${formatThousands(counted)} of ${formatThousands(population)}`,
     );
-    const remarks = [remark, every > 1 && `1 in ${every} messages drawn`].filter(Boolean);
+    const remarks = [
+      !(this.hidesFuture && atS < convergedAtS(run)) && remark,
+      every > 1 && `1 in ${every} messages drawn`,
+      this.isStale && "as last reported; the current state is unknown",
+    ].filter(Boolean);
     const small = remarks.map((text) => element("small", String(text)));
     const label = element("span", name, "name");
     label.style.color = `var(--${curveColor(panel, this.#panels.length)})`;
@@ -314,6 +326,11 @@ export class RunPlayer {
     if (times.length === 0) return atS + direction * this.#roundS;
     return times.reduce((a, b) => (Math.abs(b - atS) < Math.abs(a - atS) ? b : a));
   }
+}
+
+/** Returns the time from which all robots know every word, or else the end of the run. */
+export function convergedAtS({ robots: { shares, sharesAtS }, endS }: RunData): number {
+  return Math.min(endS, sharesAtS[shares.findLastIndex((share) => share < 1) + 1] ?? endS);
 }
 
 /**

@@ -6,7 +6,7 @@
 import { isUp, type Knowledge } from "./robots.ts";
 import { drawTraffic, type Moment, trafficAt, deliveryNear } from "./ring_messages.ts";
 import { separateGroups, type RingLayout, layOutRing } from "./ring_layout.ts";
-import { boundaryAngles, drawPartition, groupsOf } from "./ring_partition.ts";
+import { boundaryAngles, drawPartition, gatherGroups, groupsOf } from "./ring_partition.ts";
 import type { RunData } from "./run.ts";
 import type { Surface } from "./surface.ts";
 
@@ -79,9 +79,13 @@ function layoutAt(
     1,
   );
   const groupOf = groupsOf(partition, nodes);
+  const { positionOf, groupAt } = gatherGroups(groupOf);
+  const move = (values: Float64Array): Float64Array =>
+    values.map((value, node) => value + separation * (values[positionOf[node]!]! - value));
+  const gathered = { ...layout, x: move(layout.x), y: move(layout.y) };
   return {
-    ...separateGroups(layout, groupOf, separation * PARTITION_GAP * size * 0.75),
-    barriers: boundaryAngles(groupOf),
+    ...separateGroups(gathered, groupOf, separation * PARTITION_GAP * size * 0.75),
+    barriers: boundaryAngles(groupAt),
   };
 }
 

@@ -17,7 +17,7 @@ export function drawPartition({ metadata, endS }: RunData, atS: number, sheet: S
     ({ kind, fromS, toS }) => kind === "cut" && fromS <= atS && (atS < toS || toS >= endS),
   );
   if (partition?.groups === undefined) return;
-  drawBarrier(boundaryAngles(groupsOf(partition, metadata.nodes)), sheet);
+  drawBarrier(boundaryAngles(gatherGroups(groupsOf(partition, metadata.nodes)).groupAt), sheet);
   drawLabel(sheet);
 }
 
@@ -28,12 +28,26 @@ export function groupsOf({ groups = [] }: FaultMetadata, nodes: readonly string[
 }
 
 /**
- * Returns the angles at which the ring passes from one group to the next. Returns none if groups
- * are interleaved, because a barrier would then also separate nodes that are connected.
+ * Assigns positions on the ring so that each group is contiguous. Nodes move only if the groups are
+ * interleaved, because a barrier would then also separate nodes that are connected.
+ *
+ * @returns The position of each node, and the group at each position.
  */
+export function gatherGroups(groupOf: readonly number[]): {
+  positionOf: number[];
+  groupAt: number[];
+} {
+  const nodes = [...groupOf.keys()];
+  const isInterleaved = boundaryAngles(groupOf).length > new Set(groupOf).size;
+  const order = isInterleaved ? nodes.toSorted((a, b) => groupOf[a]! - groupOf[b]!) : nodes;
+  const positionOf = [...nodes];
+  for (const [position, node] of order.entries()) positionOf[node] = position;
+  return { positionOf, groupAt: order.map((node) => groupOf[node]!) };
+}
+
+/** Returns the angles at which the ring passes from one group to the next. */
 export function boundaryAngles(groupOf: readonly number[]): number[] {
   const starts = [...groupOf.keys()].filter((node) => groupOf[node] !== groupOf.at(node - 1));
-  if (starts.length > new Set(groupOf).size) return [];
   return starts.map((node) => (node / groupOf.length) * 2 * Math.PI - Math.PI / 2);
 }
 

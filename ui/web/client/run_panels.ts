@@ -1,6 +1,6 @@
 /**
- * The parts of a run's live page that show the secret, the warnings and the data in Redis. All text
- * is inserted as text, never as markup.
+ * The parts of a run's live page that show the secret, the warnings and the data in Redis. The
+ * playground shows the secret too. All text is inserted as text, never as markup.
  *
  * @module
  */
@@ -30,11 +30,12 @@ export class SecretPanel {
     this.#records.clear();
     this.#winner = undefined;
     this.#shown = null;
-    if (this.#secret !== undefined) return;
+    if (this.#secret?.wordCount === secret.wordCount) return;
     this.#secret = secret;
     const words = secret.words ?? Array.from({ length: secret.shownCount }, () => " ");
     this.#spans = words.map((word) => element("span", word.trimEnd()));
     const paragraph = find("#secret-words");
+    paragraph.replaceChildren();
     paragraph.classList.toggle("masked", secret.words === null);
     for (const [i, span] of this.#spans.entries())
       paragraph.append(span, words[i]!.endsWith(" ") ? " " : "");
@@ -48,8 +49,11 @@ export class SecretPanel {
     if (record.isWinner) this.#winner = record;
   }
 
-  /** @param selected Index of the node that the user selected, if any. */
-  show(run: RunData | undefined, atS: number, selected: number | undefined): void {
+  /**
+   * @param selected Index of the node that the user selected, if any.
+   * @param runName The name of the run, if several are compared.
+   */
+  show(run: RunData | undefined, atS: number, selected: number | undefined, runName = ""): void {
     if (run === undefined || this.#secret === undefined) return;
     const record = this.#recordAt(run, atS, selected);
     const { wordCount, shownCount, words } = this.#secret;
@@ -58,6 +62,7 @@ export class SecretPanel {
       record === undefined
         ? `The secret: ${name} running`
         : `The secret, as ${record.isWinner ? "the winner " : ""}${record.robot} knows it: ${formatThousands(record.count)} of ${pluralize(wordCount, "word")}`,
+      ...(runName === "" ? [] : [runName]),
       ...(shownCount < wordCount ? [`first ${formatThousands(shownCount)} shown`] : []),
       ...(words === null ? ["hidden without --show-secret"] : []),
     ];

@@ -30,6 +30,8 @@ export interface AxisMoment {
   readonly atS: number;
   readonly startS: number;
   readonly endS: number;
+  /** Whether to draw the progress curves only up to `atS`. @default false */
+  readonly hidesFuture?: boolean;
 }
 
 /** A run and its label in comparison views. */
@@ -189,9 +191,10 @@ function drawProgressCurve(
   context.beginPath();
   let before = heightOf(0, plot);
   let lastX = -Infinity;
+  const untilS = moment.hidesFuture ? moment.atS : moment.endS;
   for (const [i, atS] of robots.sharesAtS.entries()) {
-    // Ignore events reported after the run ended.
-    if (atS > moment.endS) break;
+    // This also ignores events that were reported after the run ended.
+    if (atS > untilS) break;
     const x = axisX(atS, moment, width);
     const y = heightOf(robots.shares[i]!, plot);
     // Skip points less than half a pixel apart.
@@ -205,7 +208,7 @@ function drawProgressCurve(
     }
     before = y;
   }
-  context.lineTo(axisX(moment.endS, moment, width), before);
+  context.lineTo(axisX(untilS, moment, width), before);
   context.stroke();
 }
 
@@ -257,6 +260,7 @@ function labelCurve(
   const x = positions[index]!;
   const left = x - name.length * LETTER_WIDTH;
   if (name === "" || x === Infinity || left < LEFT_MARGIN) return;
+  if (moment.hidesFuture && x > axisX(moment.atS, moment, width)) return;
   if (positions.some((each) => each < x && each > left)) return;
   context.fillStyle = color("paper");
   context.fillRect(left, heightOf(share, plot) - 8, x - left, 16);

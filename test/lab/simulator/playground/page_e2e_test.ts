@@ -18,7 +18,7 @@ const ROOT = join(import.meta.dirname, "../../../..");
 const PAGE = pathToFileURL(join(ROOT, "docs/playground.html")).href;
 
 /** Page script that lists the essential elements that are off screen or covered. */
-const FIND_OBSCURED = `[...document.querySelectorAll("#step-title, #step-next, #play, #result, #rings canvas, .faults button:not([hidden])")]
+const FIND_OBSCURED = `[...document.querySelectorAll("#step-title, #step-next, #play, #secret-words, #rings canvas, .faults button:not([hidden])")]
   .filter((each) => {
     const { top, bottom, left, right } = each.getBoundingClientRect();
     const front = document.elementFromPoint((left + right) / 2, (top + bottom) / 2);
@@ -108,6 +108,35 @@ describe("playground", () => {
     expect(errors).toEqual([]);
   });
 
+  it("fills in the secret during the lesson, and draws the chart only as far as it has played", async () => {
+    const { page, errors } = await open("lesson=4&robots=20&words=20&seed=4&cut=0-1000");
+    const known = page.locator("#secret-words .known");
+    // Counts the strongly blue pixels in the right half of the chart. Smoothed text has a few.
+    const curvePixels = `new Promise(requestAnimationFrame).then(() => axis.getContext("2d")
+      .getImageData(axis.width / 2, 0, axis.width / 2, axis.height).data
+      .filter((blue, i, all) => i % 4 === 2 && blue - all[i - 2] > 40).length)`;
+    expect(await page.textContent("#step-number")).toContain("hearsay");
+    expect(await known.count()).toBe(1);
+    expect(await page.evaluate(curvePixels)).toBeLessThan(100);
+    for (let round = 0; round < 9; round++) await page.keyboard.press("PageDown");
+    expect(await known.count()).toBe(10);
+    await page.keyboard.press("End");
+    expect(await known.count()).toBe(20);
+    await eventually(async () => (await page.evaluate<number>(curvePixels)) > 100);
+    const settings = page.url();
+    await page.click("#docs-link");
+    expect([page.url(), await page.evaluate("document.activeElement.id")]).toEqual([
+      settings,
+      "docs",
+    ]);
+    expect(errors).toEqual([]);
+  });
+
+  it("does not deny that a run converged before a fault that never ends", async () => {
+    const { page } = await open("robots=5&kill=r2:5000-");
+    expect(await page.textContent("#result")).toMatch(/converges at .* s, but a later fault/);
+  });
+
   it("clicking a message shows its content", async () => {
     // Robots are drawn in a circle, so with two robots every message passes through the center.
     const { page, errors } = await open("robots=2&delayMs=100");
@@ -157,7 +186,7 @@ describe("playground", () => {
     { width: 375, height: 812 },
     { width: 1200, height: 850 },
   ])(
-    "each lesson step waits, adds controls and fits a screen $width pixels wide",
+    "each lesson step waits, withholds its result, adds controls and fits a screen $width pixels wide",
     async (viewport) => {
       const { page, errors } = await openWatched(browser, { viewport });
       await page.goto(PAGE);
@@ -173,6 +202,10 @@ describe("playground", () => {
           controls,
         );
         expect(await page.evaluate(FIND_OBSCURED)).toEqual([]);
+        expect(await page.textContent("#result")).toBe("");
+        expect(await page.textContent("#rings")).not.toContain("kB");
+        await page.keyboard.press("End");
+        await page.locator("#result .conclusion").waitFor();
         await page.click("#play");
         await page.click("#step-next");
       }
