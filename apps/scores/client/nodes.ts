@@ -52,8 +52,8 @@ export class Nodes {
       .filter((peer) => peer.status in STATUS)
       .sort((a, b) => a.id.localeCompare(b.id, "en", { numeric: true }));
     const unreachable = peers.filter(({ status }) => status !== "alive").map((peer) => peer.id);
-    // Seed errors explain an empty peer list. Otherwise they would repeat the rows of failed peers.
-    const problems = (peers.length === 0 ? seeds : []).flatMap(({ address, lastError }) =>
+    // Seed errors explain an empty peer list. Otherwise they are about peers that failed or left.
+    const problems = (all.length === 0 ? seeds : []).flatMap(({ address, lastError }) =>
       lastError === null ? [] : [this.#row(address, lastError, false)],
     );
     const isOk = localStatus === "ok";
