@@ -54,19 +54,19 @@ class Tutorial {
   start(): Running {
     return startHearsay(this.nextArgs(), { cwd: this.cwd, hasInput: true });
   }
+}
 
-  /** Runs the next command to its end, and compares its output with the block after it. */
-  async run(exitCode = 0): Promise<void> {
-    const { code, stdout, stderr } = await hearsay(this.nextArgs(), { cwd: this.cwd });
-    expect(stdout + stderr).toMatch(patternOf(this.next()));
-    expect(code).toBe(exitCode);
-  }
+/** Runs the next command to its end, and compares its output with the block after it. */
+async function expectRun(tutorial: Tutorial, exitCode = 0): Promise<void> {
+  const { code, stdout, stderr } = await hearsay(tutorial.nextArgs(), { cwd: tutorial.cwd });
+  expect(stdout + stderr).toMatch(patternOf(tutorial.next()));
+  expect(code).toBe(exitCode);
+}
 
-  /** Waits until `output` returns the text in the next block. */
-  async waitForOutput(output: () => string): Promise<void> {
-    const pattern = patternOf(this.next());
-    await waitFor(async () => expect(output()).toMatch(pattern));
-  }
+/** Waits until `output` returns the text in the next block. */
+async function waitForOutput(tutorial: Tutorial, output: () => string): Promise<void> {
+  const pattern = patternOf(tutorial.next());
+  await waitFor(async () => expect(output()).toMatch(pattern));
 }
 
 /** Matches output that has the lines of `shown` in order, with any text in place of each "…". */
@@ -85,11 +85,11 @@ function patternOf(shown: string): RegExp {
 // The gate runs these commands in the smoke test and in control_test.ts, with fewer robots.
 test.runIf(IS_LONG)("the robots survive the tutorial's partition and crash", async () => {
   const tutorial = new Tutorial("robots");
-  await tutorial.run();
+  await expectRun(tutorial);
 
   const run = tutorial.start();
   const output = (): string => run.stdout() + run.stderr();
-  await tutorial.waitForOutput(output);
+  await waitForOutput(tutorial, output);
   expect((await tutorial.start().finished).code).toBe(0);
   const browser = await startChromium();
   onTestFinished(() => browser.close());
@@ -97,7 +97,7 @@ test.runIf(IS_LONG)("the robots survive the tutorial's partition and crash", asy
   await page.goto(/live at (\S+)/.exec(output())![1]!);
   await page.getByRole("button", { name: "Start", exact: true }).click();
   await waitFor(async () => expect(output()).toContain("no progress:"));
-  await tutorial.run();
+  await expectRun(tutorial);
 
   const redisCli = /inspect Redis with: (.*)/.exec(output())![1]!;
   const read = spawn("sh", ["-c", tutorial.next().replace("redis-cli", redisCli)]);
@@ -112,25 +112,25 @@ test.runIf(IS_LONG)("the robots survive the tutorial's partition and crash", asy
 
 test("the simulator prints what its tutorial shows", async () => {
   const tutorial = new Tutorial("simulator");
-  await tutorial.run();
+  await expectRun(tutorial);
   // The remaining steps simulate hundreds of seeds.
   if (!IS_LONG) return;
-  for (const exitCode of [0, 0, 0, 1, 1]) await tutorial.run(exitCode);
+  for (const exitCode of [0, 0, 0, 1, 1]) await expectRun(tutorial, exitCode);
   expect(tutorial.isFinished).toBe(true);
 });
 
 test("the workbench finds the tutorial's bug and accepts the fix", async () => {
   const tutorial = new Tutorial("workbench");
   tutorial.saveFile();
-  await tutorial.run();
-  await tutorial.run(1);
+  await expectRun(tutorial);
+  await expectRun(tutorial, 1);
   tutorial.saveFile();
-  await tutorial.run();
+  await expectRun(tutorial);
   // The remaining steps run ten seeds, and Python in real time.
   if (!IS_LONG) return;
-  await tutorial.run();
+  await expectRun(tutorial);
   tutorial.saveFile();
-  await tutorial.run();
+  await expectRun(tutorial);
   expect(tutorial.isFinished).toBe(true);
 });
 
@@ -141,8 +141,11 @@ test("the mesh tutorial's value survives a restart of each process", async () =>
   const type = async (shell: Running): Promise<void> => {
     const [line, shown] = tutorial.next().replace("a> ", "").split("\n");
     const [, key, value = shown] = line!.split(" ");
-    shell.process.stdin!.write(`${line}\nget ${key}\n`);
-    await waitFor(async () => expect(shell.stdout()).toContain(value));
+    shell.process.stdin!.write(`${line}\n`);
+    await waitFor(async () => {
+      shell.process.stdin!.write(`get ${key}\n`);
+      expect(shell.stdout()).toContain(value);
+    });
   };
   const startProgram = () => {
     const file = tutorial.next().replace("npx node ", "");
@@ -158,14 +161,14 @@ test("the mesh tutorial's value survives a restart of each process", async () =>
   await type(shell);
   tutorial.saveFile();
   const program = startProgram();
-  await tutorial.waitForOutput(program.output);
+  await waitForOutput(tutorial, program.output);
   await type(shell);
-  await tutorial.waitForOutput(program.output);
+  await waitForOutput(tutorial, program.output);
 
   program.child.kill("SIGINT");
   await once(program.child, "close");
   await type(shell);
-  await tutorial.waitForOutput(startProgram().output);
+  await waitForOutput(tutorial, startProgram().output);
 
   shell.process.kill("SIGINT");
   await shell.finished;
