@@ -16,6 +16,7 @@ import { chatLogCommand } from "./log.ts";
 import { ChatShell } from "./shell.ts";
 import { chatWatchCommand } from "./watch.ts";
 import { type ChatFlags, leaveChat, openChat, waitForPeer, withChatOptions } from "./open.ts";
+import { rejectLeadingOptions } from "../shared/shared_options.ts";
 import { onSignals } from "../shared/signals.ts";
 import { numberInRange, integerInRange } from "../shared/values.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
@@ -67,15 +68,6 @@ Type /help in the chat to list commands. Page Up and Page Down scroll.`,
     )
     .addCommand(chatWatchCommand())
     .addCommand(chatLogCommand());
-}
-
-/** Rejects options such as `--key-file` before a subcommand, which would silently ignore them. */
-function rejectLeadingOptions(chat: Command, subcommand: Command): void {
-  const option = chat.options.find(
-    (each) => chat.getOptionValueSource(each.attributeName()) === "cli",
-  );
-  if (option !== undefined)
-    throw new UserError(`${option.long} must come after "${subcommand.name()}"`, 2);
 }
 
 async function runInteractive(flags: ChatFlags): Promise<void> {

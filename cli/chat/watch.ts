@@ -4,18 +4,16 @@
  * @module
  */
 import { Command } from "commander";
+import { guestHost } from "../shared/mesh_flags.ts";
 import { Moderator } from "../../apps/chat/core/moderation/moderator.ts";
 import { serveChat } from "../../apps/chat/chat_page.ts";
 import { openNode, type TransportFlags, withTransportOptions } from "./open.ts";
-import { address } from "../shared/values.ts";
 import {
   listenOptionsOf,
   type PageFlags,
   withPageOptions,
   keepServingUntilSignal,
 } from "../shared/serve.ts";
-import { isIPv6 } from "node:net";
-import { isLoopback } from "../../lib/platform/host_check.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 
 interface Flags extends Omit<TransportFlags, "bind" | "advertise">, PageFlags {}
@@ -48,10 +46,6 @@ async function watch(flags: Flags): Promise<void> {
 
 /** Chooses the node's address, because `--bind` is the address of the page. */
 function transportFlagsOf({ bind: _, ...flags }: Flags): TransportFlags {
-  const hosts = flags.peers.map((peer) => address(peer).host);
-  if (hosts.length === 0) return flags;
-  const [loopback, wildcard] = hosts.some(isIPv6) ? ["::1", "::"] : ["127.0.0.1", "0.0.0.0"];
-  // An encrypted chat may have participants on other machines, even if the seeds are local.
-  const isLocal = flags.keyFile === undefined && hosts.every(isLoopback);
-  return { ...flags, bind: { host: isLocal ? loopback : wildcard, port: 0 } };
+  if (flags.peers.length === 0) return flags;
+  return { ...flags, bind: { host: guestHost(flags), port: 0 } };
 }

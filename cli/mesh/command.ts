@@ -5,10 +5,11 @@
  */
 import { createInterface, type Interface } from "node:readline";
 import { Command, Option } from "commander";
-import { stringifyJson } from "../../lib/json.ts";
 import { Mesh } from "../../mesh/mesh.ts";
 import type { MeshOptions } from "../../mesh/mesh_options.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
+import { printable, printableJson } from "../../ui/terminal/printable.ts";
+import { printNotice } from "../../ui/terminal/wrap.ts";
 import { listenProblem } from "../shared/listen_problem.ts";
 import {
   advertiseOption,
@@ -23,8 +24,17 @@ import {
 } from "../shared/mesh_flags.ts";
 import { commandLogger } from "../shared/mesh_logger.ts";
 import { type NodeArguments, nodeArgumentsOf } from "./arguments.ts";
+import { clientCommands } from "./client.ts";
 import { keygenCommand } from "./keygen.ts";
-import { executeLine, completionsOf, formatKey, formatValue } from "./shell.ts";
+import {
+  executeLine,
+  completionsOf,
+  formatKey,
+  formatValue,
+  isTemporaryNode,
+  jsonOf,
+} from "./shell.ts";
+import { rejectLeadingOptions } from "../shared/shared_options.ts";
 import { onSignals } from "../shared/signals.ts";
 import { formatAddress, LOOPBACK, rate } from "../shared/values.ts";
 
@@ -41,7 +51,8 @@ interface Flags extends ClusterFlags, NodeArguments {
 }
 
 export function meshCommand(): Command {
-  return new Command("mesh")
+  const command = new Command("mesh")
+    .enablePositionalOptions()
     .description("Start one node of a replicated key-value store and open an interactive shell.")
     .usage("[options] [[id] port [bootstrap-host bootstrap-port]]")
     .argument("[id]", "unique node ID, like --id")
@@ -64,19 +75,21 @@ export function meshCommand(): Command {
     .addHelpText(
       "after",
       `
-Examples (run each in its own terminal):
-  hearsay mesh a 5001                          > set message hello
-  hearsay mesh b 5002 localhost 5001           > get message
-  echo "set x 1" | hearsay mesh c 5003 localhost 5001 --json
-  hearsay mesh --bind 0.0.0.0:5001 --peers mesh.internal:5001 --key-file cluster.key
+Examples:
+  hearsay mesh a 5001                 # then type: set message hello
+  hearsay mesh b 5002 localhost 5001  # in a second terminal: get message
+  hearsay mesh get message --peers localhost:5001
+  hearsay mesh --bind 0.0.0.0:5001 --peers db1:5001 --key-file cluster.key
 
-Non-loopback addresses require --key-file, with the same key on every node. To rotate the key, append the new key
-to the file, move it to the first line, then remove the old key. Run "keys" on every node after each step.`,
+A non-loopback address requires --key-file, with the same key on every node.
+In the shell, type "help" for its commands.`,
     )
-    .addCommand(keygenCommand())
+    .hook("preSubcommand", rejectLeadingOptions)
     .action(function () {
       return runNode(this.args, this.opts<Flags>());
     });
+  for (const subcommand of [...clientCommands(), keygenCommand()]) command.addCommand(subcommand);
+  return command;
 }
 
 async function runNode(words: readonly string[], flags: Flags): Promise<void> {
@@ -85,9 +98,7 @@ async function runNode(words: readonly string[], flags: Flags): Promise<void> {
   const options: MeshOptions = {
     ...node,
     ...clusterOptionsOf(flags),
-    logger: commandLogger((line) =>
-      prompt === undefined ? printWarning(line) : prompt.warn(line),
-    ),
+    logger: commandLogger((line) => (prompt === undefined ? printNotice(line) : prompt.warn(line))),
     ...(flags.dir !== undefined && { dir: flags.dir }),
     ...(flags.loss !== undefined && { faults: { rules: [{ kind: "loss", rate: flags.loss }] } }),
   };
@@ -145,12 +156,8 @@ async function join(mesh: Mesh): Promise<void> {
     reportError("cannot sync: no seed is connected; continuing with local data");
 }
 
-function printWarning(line: string): void {
-  process.stderr.write(`hearsay: ${line}\n`);
-}
-
 function reportError(problem: string): void {
-  printWarning(problem);
+  printNotice(printable(problem));
   process.exitCode = 1;
 }
 
@@ -166,6 +173,7 @@ class Prompt {
   readonly #isInteractive: boolean;
   readonly #lines: Interface;
   #unwatch: (() => void) | undefined;
+  #isClosed = false;
 
   constructor(mesh: Mesh, flags: Flags) {
     this.#mesh = mesh;
@@ -179,11 +187,16 @@ class Prompt {
       completer: (line: string) => [completionsOf(line), line],
     });
     this.ended = new Promise((resolve) => this.#lines.on("close", resolve));
+    this.#lines.on("close", () => this.#onClose());
     this.#lines.on("line", (line) => this.#execute(line));
     // Terminal I/O fails once the window is closed. That must not prevent the final flush.
     if (this.#isInteractive)
       for (const stream of [this.#lines, process.stderr]) stream.on("error", () => {});
-    mesh.on("peer", ({ kind, id }) => this.#print([`${id} has ${kind}`], { peer: id, kind }));
+    mesh.on("peer", ({ kind, id }) => {
+      if (!this.#isClosed && !isTemporaryNode(id))
+        this.#print([`${id} has ${kind}`], { peer: id, kind });
+    });
+    mesh.map("").onSiblingsChange((key) => this.#reportLostWrite(key));
     if (this.#isInteractive)
       this.#print(
         [`${mesh.id} listening on ${mesh.status().address}; type "help" for commands`],
@@ -198,10 +211,36 @@ class Prompt {
   /** Prints a warning without disturbing the line being edited. */
   warn(line: string): void {
     if (this.#isInteractive) this.#print([line], null);
-    else printWarning(line);
+    else printNotice(line);
+  }
+
+  #onClose(): void {
+    this.#isClosed = true;
+    this.#watch(false);
+    // Erase the prompt, so that the user's own shell starts on an empty line.
+    if (this.#isInteractive) this.#print([], null);
+  }
+
+  /** Tells the user if a concurrent write to `key` has replaced one that this node made. */
+  #reportLostWrite(key: string): void {
+    const [winner, ...others] = this.#mesh.map("").siblings(key);
+    const lost = others.find(({ origin }) => origin === this.#mesh.id);
+    if (winner === undefined || lost === undefined) return;
+    const [value, lostValue] = [formatValue(winner.value), formatValue(lost.value)];
+    if (value === lostValue) return;
+    const { origin } = winner;
+    this.#print([`conflict: ${formatKey(key)} = ${value} (${origin}) replaced your ${lostValue}`], {
+      kind: "conflict",
+      key,
+      value: jsonOf(winner.value),
+      origin,
+      lost: jsonOf(lost.value),
+    });
   }
 
   #execute(line: string): void {
+    // Readline still delivers the lines that it had read ahead of "quit".
+    if (this.#isClosed) return;
     if (line.trim() === "quit" || line.trim() === "exit") {
       this.close();
       return;
@@ -227,7 +266,7 @@ class Prompt {
           const description = value === undefined ? "deleted" : `= ${formatValue(value)}`;
           this.#print([`${formatKey(key)} ${description} (${origin})`], {
             key,
-            value: value ?? null,
+            value: value === undefined ? null : jsonOf(value),
             origin,
           });
         })
@@ -236,10 +275,10 @@ class Prompt {
 
   #print(lines: readonly string[], data: unknown): void {
     const text = this.#json
-      ? `${stringifyJson(data)}\n`
-      : lines.map((line) => `${line}\n`).join("");
+      ? `${printableJson(data)}\n`
+      : lines.map((line) => `${printable(line)}\n`).join("");
     // Overwrite the prompt and any partial input; both are redrawn below the output.
     process.stdout.write(this.#isInteractive ? `\r\u001b[K${text}` : text);
-    if (this.#isInteractive) this.#lines.prompt(true);
+    if (this.#isInteractive && !this.#isClosed) this.#lines.prompt(true);
   }
 }

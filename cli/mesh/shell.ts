@@ -5,9 +5,10 @@
  */
 import type { Mesh, MeshPeer, SeedStatus } from "../../mesh/mod.ts";
 import type { Json, Value } from "../../mesh/values.ts";
-import { parseJson, stringifyJson } from "../../lib/json.ts";
+import { parseJson } from "../../lib/json.ts";
 import { pluralize, formatList, quote } from "../../lib/format.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
+import { printable, printableJson } from "../../ui/terminal/printable.ts";
 import { readKeys } from "../shared/key_file.ts";
 import { withFlagNames } from "../shared/mesh_logger.ts";
 
@@ -43,15 +44,17 @@ interface ShellCommand {
   readonly description: string;
   /** Minimum number of arguments. */
   readonly argsMin: number;
+  /** Maximum number of arguments. Two stands for the whole remainder of the line. */
+  readonly argsMax: number;
   readonly execute: CommandHandler;
 }
 
 const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
   set: {
     usage: "set KEY VALUE",
-    description:
-      "set a key to a JSON value or a plain string; keys that contain spaces must be quoted",
+    description: "set a key to a JSON value, or else to a string",
     argsMin: 2,
+    argsMax: 2,
     execute(key, value, { mesh }) {
       mesh.set(key, parseValue(value));
       return success();
@@ -61,24 +64,28 @@ const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
     usage: "get KEY",
     description: "print the value of a key",
     argsMin: 1,
+    argsMax: 1,
     execute(key, _, { mesh }) {
       const value = mesh.get(key);
-      if (value === undefined) return { lines: [`key not found: ${key}`], data: null };
+      if (value === undefined) return { lines: [`key not found: ${formatKey(key)}`], data: null };
       return { lines: [formatValue(value)], data: jsonOf(value) };
     },
   },
-  del: {
-    usage: "del KEY",
+  delete: {
+    usage: "delete KEY",
     description: "delete a key",
     argsMin: 1,
+    argsMax: 1,
     execute(key, _, { mesh }) {
-      return mesh.delete(key) ? success() : { lines: [`key not found: ${key}`], data: false };
+      if (mesh.delete(key)) return success();
+      return { lines: [`key not found: ${formatKey(key)}`], data: false };
     },
   },
   list: {
     usage: "list [PREFIX]",
     description: "list all keys, or those that start with PREFIX",
     argsMin: 0,
+    argsMax: 1,
     execute(prefix, _, { mesh }) {
       const entries = [...mesh.entries({ prefix })];
       const none = `no keys${prefix === "" ? " yet" : ` with prefix ${prefix}`}`;
@@ -93,8 +100,9 @@ const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
     usage: "peers",
     description: "list the other members of the cluster",
     argsMin: 0,
+    argsMax: 0,
     execute(_first, _rest, { mesh }) {
-      const { peers } = mesh;
+      const peers = mesh.peers.filter(({ id }) => !isTemporaryNode(id));
       if (peers.length === 0) return { lines: ["no peers yet"], data: [] };
       return { lines: peers.map(formatPeer), data: peers };
     },
@@ -103,9 +111,11 @@ const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
     usage: "status",
     description: "show the status of this node and its seeds",
     argsMin: 0,
+    argsMax: 0,
     execute(_first, _rest, { mesh }) {
       const status = mesh.status();
-      const { observers, skewedNodes, partitionedFrom, sendErrors } = status;
+      const { skewedNodes, partitionedFrom, sendErrors } = status;
+      const observers = status.observers.filter((id) => !isTemporaryNode(id));
       return {
         lines: [
           `${status.id}${status.address === "" ? "" : ` at ${status.address}`}: ${pluralize(status.keyCount, "key")}, ${pluralize(status.alive, "other member")} alive`,
@@ -132,7 +142,9 @@ const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
     usage: "watch [off]",
     description: "print updates and deletions as they happen",
     argsMin: 0,
+    argsMax: 1,
     execute(off, _, { watch }) {
+      if (off !== "" && off !== "off") return failure("usage: watch [off]");
       watch(off !== "off");
       return success();
     },
@@ -141,6 +153,7 @@ const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
     usage: "partition ID...",
     description: "drop all traffic to and from the given members",
     argsMin: 1,
+    argsMax: 2,
     execute(first, rest, { mesh, partition }) {
       const ids = [first, ...rest.split(/\s+/)].filter((id) => id !== "");
       const unknownId = ids.find((id) => !mesh.peers.some((peer) => peer.id === id));
@@ -154,6 +167,7 @@ const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
     usage: "heal",
     description: "remove the partition and reconnect to all members",
     argsMin: 0,
+    argsMax: 0,
     execute(_first, _rest, { partition }) {
       partition([]);
       return success();
@@ -161,9 +175,9 @@ const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
   },
   keys: {
     usage: "keys",
-    description:
-      "reload the encryption keys from the key file; the first key encrypts outgoing messages",
+    description: "reload the encryption keys from the key file",
     argsMin: 0,
+    argsMax: 0,
     execute(_first, _rest, { mesh, keyFile }) {
       if (keyFile === undefined)
         return failure("cannot reload keys: the node was started without --key-file");
@@ -176,28 +190,36 @@ const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
     usage: "help",
     description: "show this help",
     argsMin: 0,
+    argsMax: 0,
     execute: () => ({ lines: helpLines(), data: helpLines() }),
   },
 };
+
+/** Other names that users try: Redis' `del`, and that of `hearsay mesh members`. */
+const ALIASES = new Map([
+  ["del", "delete"],
+  ["members", "peers"],
+]);
 
 /**
  * Splits an input line into the command name, the first argument (which may be quoted) and the
  * remainder.
  */
-const COMMAND_LINE_PATTERN = /^(\S*)\s*("(?:[^"\\]|\\.)*"(?!\S)|\S*)\s*(.*)$/;
+const COMMAND_LINE_PATTERN = /^(\S*)\s*("(?:[^"\\]|\\.)*"(?!\S)|\S*)\s*(.*)$/s;
 
 /** Executes a command line. Returns `undefined` if the line is blank. */
 export function executeLine(
   line: string,
   environment: ShellEnvironment,
 ): CommandResult | undefined {
-  const [, name = "", first = "", rest = ""] = COMMAND_LINE_PATTERN.exec(line.trim())!;
-  if (name === "") return undefined;
+  const [, word = "", first = "", rest = ""] = COMMAND_LINE_PATTERN.exec(line.trim())!;
+  if (word === "") return undefined;
+  const name = ALIASES.get(word) ?? word;
   const command = Object.hasOwn(SHELL_COMMANDS, name) ? SHELL_COMMANDS[name] : undefined;
   if (command === undefined)
     return failure(`unknown command ${quote(name)}; type "help" to list commands`);
-  if ([first, rest].filter((part) => part !== "").length < command.argsMin)
-    return failure(`usage: ${command.usage}`);
+  const count = [first, rest].filter((part) => part !== "").length;
+  if (count < command.argsMin || count > command.argsMax) return failure(`usage: ${command.usage}`);
   try {
     return command.execute(unquote(first), rest, environment);
   } catch (error) {
@@ -217,7 +239,10 @@ function helpLines(): string[] {
     ...Object.values(SHELL_COMMANDS),
     { usage: "quit", description: "leave the cluster and exit" },
   ];
-  return commands.map(({ usage, description }) => `${usage.padEnd(18)} ${description}`);
+  return [
+    ...commands.map(({ usage, description }) => `${usage.padEnd(16)} ${description}`),
+    'Quote a key that contains spaces: set "my key" 1',
+  ];
 }
 
 function success(): CommandResult {
@@ -226,6 +251,11 @@ function success(): CommandResult {
 
 function failure(problem: string): CommandResult {
   return { lines: [problem], data: { error: problem }, isError: true };
+}
+
+/** Returns whether `id` belongs to the temporary node of `hearsay mesh members`, `get` or `set`. */
+export function isTemporaryNode(id: string): boolean {
+  return /^cli-[\da-f]{12}$/.test(id);
 }
 
 function formatPeer({ id, address, status, clockSkewMs }: MeshPeer): string {
@@ -239,23 +269,34 @@ function formatSeed({ address, state, resolved, lastError }: SeedStatus): string
   return `seed ${address}${records} ${state}${problem}`;
 }
 
-function parseValue(text: string): Value {
+/**
+ * Parses JSON, and treats any other text as a string. A number that would not print as it was typed,
+ * such as the version `1.10` or a 20-digit ID, is a string too.
+ */
+export function parseValue(text: string): Value {
   try {
-    return parseJson(text) as Json;
+    const value = parseJson(text) as Json;
+    const isNumeric = typeof value === "number" || typeof value === "bigint";
+    const isExact = typeof value === "number" && String(value) === text;
+    return isNumeric && !isExact ? text : value;
   } catch {
     return text;
   }
 }
 
-/** Formats a value for display. Strings are quoted only if they would otherwise be ambiguous. */
+/** Formats a value in shell syntax. A string is quoted only if it could not be typed without. */
 export function formatValue(value: Value): string {
-  const isPlain = typeof value === "string" && value !== "" && parseValue(value) === value;
-  return isPlain ? value : (stringifyJson(jsonOf(value)) ?? "");
+  const isPlain =
+    typeof value === "string" &&
+    value !== "" &&
+    printable(value.trim()) === value &&
+    parseValue(value) === value;
+  return isPlain ? value : printableJson(jsonOf(value));
 }
 
 /** Formats a key in shell syntax, quoting it if necessary. */
 export function formatKey(key: string): string {
-  return /^[^\s"]+$/.test(key) ? key : JSON.stringify(key);
+  return /^[^\s"]+$/.test(key) && printable(key) === key ? key : printableJson(key);
 }
 
 function unquote(word: string): string {
@@ -263,6 +304,7 @@ function unquote(word: string): string {
   return typeof text === "string" ? text : word;
 }
 
-function jsonOf(value: Value): Json {
+/** Returns a value as JSON can hold it, which for bytes is a base64 string. */
+export function jsonOf(value: Value): Json {
   return value instanceof Uint8Array ? Buffer.from(value).toString("base64") : value;
 }

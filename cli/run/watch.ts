@@ -5,7 +5,6 @@
  * @module
  */
 import { statSync } from "node:fs";
-import { isIPv6 } from "node:net";
 import { dirname } from "node:path";
 import { Command } from "commander";
 import { isRunName, type RunName } from "../../robots/redis/keys.ts";
@@ -20,12 +19,12 @@ import { serveReport } from "../../coordinator/watch/serve_report.ts";
 import { watchMesh } from "../../apps/dashboard/watch_mesh.ts";
 import { watchRun } from "../../coordinator/watch/watch_run.ts";
 import { InvalidValueError } from "../../lib/errors.ts";
-import { isLoopback } from "../../lib/platform/host_check.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import {
   type ClusterFlags,
   clusterOption,
   clusterOptionsOf,
+  guestHost,
   keyFileOption,
 } from "../shared/mesh_flags.ts";
 import { commandLogger, withFlagNames } from "../shared/mesh_logger.ts";
@@ -175,18 +174,14 @@ async function showRun(run: RunName, flags: Flags): Promise<void> {
 
 async function showMesh(member: string, flags: Flags): Promise<void> {
   const { port, host, allowedHosts, keyFile } = flags;
-  const [, memberHost = "", memberPort] = MEMBER_ADDRESS_PATTERN.exec(member)!;
+  const [, , memberPort] = MEMBER_ADDRESS_PATTERN.exec(member)!;
   if (Number(memberPort) < 1 || Number(memberPort) > PORT_MAX) {
     throw new UserError(`cannot watch ${member}: its port must be from 1 to ${PORT_MAX}`, 2);
   }
-  if (keyFile === undefined && !isLoopback(memberHost))
-    throw new UserError(`cannot watch ${member}: a non-loopback address requires --key-file`, 2);
-  const [loopback, wildcard] = isIPv6(memberHost) ? ["::1", "::"] : ["127.0.0.1", "0.0.0.0"];
   const connection = {
     ...clusterOptionsOf(flags),
     peers: [member],
-    // An encrypted mesh may have members on other machines, even if this member is local.
-    bind: { host: keyFile === undefined ? loopback : wildcard },
+    bind: { host: guestHost({ keyFile, peers: [member] }) },
     logger: commandLogger((line) => process.stderr.write(`${line}\n`), MESH_FLAG_NAMES),
   };
   const options = { connection, port, host, allowedHosts, formatError };

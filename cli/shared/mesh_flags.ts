@@ -3,8 +3,11 @@
  *
  * @module
  */
+import { isIPv6 } from "node:net";
 import { InvalidArgumentError, Option } from "commander";
 import { isRobotId } from "../../lib/ids.ts";
+import { isLoopback } from "../../lib/platform/host_check.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 import { readKeys } from "./key_file.ts";
 import { address, bindAddress, RenamedOption } from "./values.ts";
 
@@ -76,6 +79,21 @@ export function clusterOptionsOf({ advertise, cluster, keyFile }: ClusterFlags):
     ...(cluster !== undefined && { cluster }),
     ...(keyFile !== undefined && { keys: readKeys(keyFile) }),
   };
+}
+
+/**
+ * Returns the address on which a node listens if it only visits a mesh, as an observer or a one-shot
+ * command does. With a key, the mesh may have members on other machines even if the seeds are local.
+ *
+ * @throws UserError (exit code 2) if a seed is on another machine and there is no key file.
+ */
+export function guestHost(flags: ClusterFlags & { readonly peers: readonly string[] }): string {
+  const hosts = flags.peers.map((peer) => address(peer).host);
+  const [loopback, wildcard] = hosts.some(isIPv6) ? ["::1", "::"] : ["127.0.0.1", "0.0.0.0"];
+  if (flags.keyFile !== undefined) return wildcard;
+  const remote = hosts.find((host) => !isLoopback(host));
+  if (remote === undefined) return loopback;
+  throw new UserError(`cannot connect to ${remote}: a non-loopback address requires --key-file`, 2);
 }
 
 /** Validates a node ID. */

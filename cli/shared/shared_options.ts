@@ -168,3 +168,12 @@ export function findExplicitOption(
     return matches(name) && command.getOptionValueSource(name) === "cli";
   })?.long;
 }
+
+/** Rejects options such as `--key-file` before a subcommand, which would silently ignore them. */
+export function rejectLeadingOptions(parent: Command, subcommand: Command): void {
+  const option = parent.options.find(
+    (each) => parent.getOptionValueSource(each.attributeName()) === "cli",
+  );
+  if (option !== undefined)
+    throw new UserError(`${option.long} must come after "${subcommand.name()}"`, 2);
+}

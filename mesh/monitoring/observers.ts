@@ -80,9 +80,10 @@ export class Observers {
     if (!reader.end || !isRobotId(id)) return;
     onSubscribe(id);
     const isNew = !this.ids.includes(id);
+    // Respond even if no subscription is free, because `hearsay mesh members` needs only this list.
+    send(id, encodeReport({ nowMs: nowMs(), members: members(), events: [] }));
     if (isNew && this.#expiresAtMs.size >= OBSERVERS_MAX) return;
     this.#expiresAtMs.set(id, nowMs() + OBSERVER_LEASE_MS);
-    send(id, encodeReport({ nowMs: nowMs(), members: members(), events: [] }));
     if (isNew) this.#add("started", { alone: true, fields: this.#state() }, this.#startedAtMs);
     if (!this.#isSampling) this.#sampleWhileObserved();
   }

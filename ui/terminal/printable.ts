@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { stringifyJson } from "../../lib/json.ts";
 
 const DUMP_LINE_BYTES = 16;
 
@@ -23,6 +24,13 @@ export function printable(text: string): string {
 /** Quotes `text` as in JSON and escapes unprintable characters. */
 export function quotePrintable(text: string): string {
   return JSON.stringify(text).replaceAll(UNPRINTABLE, escapeCharacter);
+}
+
+/** Serializes `value` as JSON that is safe to print. Unlike {@linkcode quotePrintable}, it parses. */
+export function printableJson(value: unknown): string {
+  return stringifyJson(value).replaceAll(UNPRINTABLE, (character) =>
+    character.replaceAll(/./gs, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`),
+  );
 }
 
 /** Quotes a shell argument if necessary. */

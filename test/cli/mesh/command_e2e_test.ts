@@ -58,6 +58,70 @@ test("uses the same quoting rules for input and output", async () => {
   ]);
 });
 
+async function runScript(lines: readonly string[], ...flags: string[]) {
+  const { process, finished } = startHearsay(["mesh", ...flags], { hasInput: true });
+  process.stdin!.end(`${lines.join("\n")}\n`);
+  const { code, stdout } = await finished;
+  return { code, lines: stdout.trimEnd().split("\n") };
+}
+
+test("keeps a number as typed, and accepts both names of 'delete'", async () => {
+  const texts = ["1.10", "1e3", "-0", "007", "12345678901234567890", "1.5", "-7"];
+  const sets = texts.map((text, i) => `set ${i} ${text}`);
+  const deletes = ["set a 1", "set b 1", "delete a", "del b"];
+  const { lines } = await runScript([...sets, ...deletes, "list"], "--json");
+  expect(Object.values(JSON.parse(lines.at(-1)!) as object)).toEqual([
+    ...texts.slice(0, 5),
+    1.5,
+    -7,
+  ]);
+});
+
+test("rejects surplus arguments, and runs nothing after 'quit'", async () => {
+  expect(await runScript(["delete a b", "watch of", "heal a", "quit", "set a 1"])).toEqual({
+    code: 2,
+    lines: ["usage: delete KEY", "usage: watch [off]", "usage: heal"],
+  });
+});
+
+test("escapes control characters in a form that can be typed again", async () => {
+  await using app = await Mesh.open();
+  const value = "\u001b]52;c;aGVsbG8K\u0007\r\u009b\u202e\u{e0001}";
+  const quoted = String.raw`"\u001b]52;c;aGVsbG8K\u0007\r\u009b\u202e\udb40\udc01"`;
+  app.set(value, value);
+  const script = ["list", `get ${quoted}`, "watch", `set copy ${quoted}`, "get \u001b"];
+  const { lines } = await runScript(script, "--peers", app.status().address, "--id", "a");
+  expect(lines).toEqual([
+    `${quoted} = ${quoted}`,
+    quoted,
+    "ok",
+    `copy = ${quoted} (a)`,
+    "ok",
+    String.raw`key not found: "\u001b"`,
+  ]);
+  expect(app.get("copy")).toBe(value);
+});
+
+test("reports a write that has lost a conflict, but not one that was overwritten", async () => {
+  await using peer = await Mesh.open({ id: "b", logger: SILENT });
+  const flags = ["--id", "a", "--peers", peer.status().address];
+  const { process, stdout } = startHearsay(["mesh", ...flags], { hasInput: true });
+  process.stdin!.write("watch\nset size 1\n");
+  await waitFor(async () => expect(peer.get("size")).toBe(1));
+  peer.set("size", 2);
+  await waitFor(async () => expect(stdout()).toContain("size = 2 (b)"));
+  peer.partition("all");
+  process.stdin!.write("set color blue\n");
+  await waitFor(async () => expect(stdout()).toContain("color = blue (a)"));
+  peer.set("color", "green");
+  peer.partition([]);
+  await waitFor(async () =>
+    expect(stdout().match(/^conflict.*/gm)).toEqual([
+      "conflict: color = green (b) replaced your blue",
+    ]),
+  );
+});
+
 test("syncs with the cluster before and after running piped commands", async () => {
   const first = new MeshCommand("a", "0");
   await first.request("set message hello");
@@ -95,7 +159,7 @@ test("exits with code 1 when a command is invalid or the seed peer does not resp
   const { process, finished } = startHearsay(["mesh", "b", "0", "127.0.0.1", "9"], {
     hasInput: true,
   });
-  process.stdin!.end("foo\nset x 1e999\n");
+  process.stdin!.end("foo\nset x [1e999]\n");
   const { code, stdout, stderr } = await finished;
   expect(code).toBe(1);
   expect(stdout).toMatch(/^unknown command "foo".*\nvalue must be JSON .* got Infinity\n$/);

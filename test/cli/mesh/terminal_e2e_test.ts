@@ -22,3 +22,20 @@ test.skipIf(noPseudoTerminal())("leaves the mesh when the terminal is closed", a
   await eventually(() => peer.status().alive === 0);
   expect(events.at(-1)).toBe("left");
 });
+
+test.skipIf(noPseudoTerminal())("exits cleanly if a peer leaves after Ctrl-C", async () => {
+  await using peer = await Mesh.open({ id: "peer" });
+  const command = [process.execPath, SHIM, "mesh", "a", "0", "--peers", peer.status().address];
+  const terminal = startInTerminal(command, { columns: 80, rows: 24 });
+  onTestFinished(() => terminal.kill());
+  const screen = (): string => terminal.chunks.map(({ text }) => text).join("");
+  await eventually(() => screen().includes("peer has joined"));
+  // The partition keeps the shell waiting for its peer to confirm the write.
+  peer.partition("all");
+  terminal.type("set x 1\r\u0003");
+  await eventually(() => /ok\r.*a> .*\r\S*\[K$/s.test(screen()) || screen().includes("hearsay:"));
+  peer.partition([]);
+  await peer.close();
+  await terminal.ended;
+  expect(screen()).not.toMatch(/Error|\n\s+at /);
+});
