@@ -8,7 +8,7 @@
  *
  * @module
  */
-import { spawn } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import module from "node:module";
 import { join } from "node:path";
@@ -34,13 +34,23 @@ const PARENT_POLL_MS = 250;
  */
 const SIGNAL_TIMEOUT_MS = 500;
 
-if (HAS_SOURCE && !existsSync(join(ROOT, "node_modules"))) fail(NOT_INSTALLED);
+if (HAS_SOURCE && !isSetUp() && !setUp()) process.exitCode = 1;
 else if (isSupported(process.version)) await run();
 else {
   const node = cachedNode();
-  const advice = HAS_SOURCE ? "run `node bin/setup.mjs` to download one" : "upgrade Node";
-  if (node === undefined) fail(`hearsay: ${NODE_REQUIRED}; ${advice}`);
+  if (node === undefined) fail(`hearsay: ${NODE_REQUIRED}; upgrade Node`);
   else runAsShim(node);
+}
+
+function isSetUp() {
+  const hasNode = isSupported(process.version) || cachedNode() !== undefined;
+  return hasNode && existsSync(join(ROOT, "node_modules"));
+}
+
+/** Prepares a fresh clone, as `npm start` does. The script reports its own progress and errors. */
+function setUp() {
+  const script = join(ROOT, "bin/setup.mjs");
+  return spawnSync(process.execPath, [script], { stdio: ["ignore", 2, 2] }).status === 0;
 }
 
 async function run() {

@@ -36,6 +36,17 @@ export async function main(args: string[]): Promise<void> {
 }
 `;
 
+/** A fake setup script, which provides the current Node.js binary instead of downloading one. */
+const SETUP = `
+import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { NODE_CACHE, NODE_POINTER, ROOT } from "./runtime.mjs";
+mkdirSync(ROOT + "/node_modules", { recursive: true });
+mkdirSync(NODE_CACHE, { recursive: true });
+symlinkSync(${JSON.stringify(process.execPath)}, NODE_CACHE + "/node");
+writeFileSync(NODE_POINTER, "node");
+console.log("set up");
+`;
+
 /** Path of a Node.js binary that is too old to run TypeScript, if one is installed. */
 const oldNode = (process.env["PATH"] ?? "")
   .split(delimiter)
@@ -52,13 +63,14 @@ const NODES = [
 ] as const;
 
 /**
- * Creates a temporary project with the real bin/ directory and a fake CLI. If `bare` is true, the
+ * Creates a temporary project with the real launcher, a fake CLI and a fake setup script. If `bare` is true, the
  * project has no dependencies and no downloaded Node.js binary.
  */
-function sandbox({ bare = false, main = MAIN } = {}): string {
+function sandbox({ bare = false, main = MAIN, setup = SETUP } = {}): string {
   const root = mkdtempSync(join(tmpdir(), "hearsay-test-"));
   onTestFinished(() => rmSync(root, { recursive: true, force: true }));
   cpSync(join(ROOT, "bin"), join(root, "bin"), { recursive: true });
+  writeFileSync(join(root, "bin/setup.mjs"), setup);
   mkdirSync(join(root, "cli"), { recursive: true });
   writeFileSync(join(root, "cli/main.ts"), main);
   writeFileSync(join(root, "package.json"), `{ "type": "module" }`);
@@ -147,13 +159,12 @@ describe.each(NODES)("hearsay on %s", (_name, node) => {
     expect(isAlive(pid)).toBe(false);
   });
 
-  it("prints a one-line error if dependencies are not installed", () => {
-    const { status, stdout, stderr } = spawnSync(node, [sandbox({ bare: true })], {
-      encoding: "utf8",
-    });
-    expect(status).toBe(1);
-    expect(stdout).toBe("");
-    expect(stderr).toBe("hearsay: dependencies are not installed; run npm ci or npm start\n");
+  it("runs the command in a fresh clone once the setup script has succeeded", () => {
+    const [works, fails] = [SETUP, "process.exitCode = 1"].map((setup) =>
+      spawnSync(node, [sandbox({ bare: true, setup }), "args"], { encoding: "utf8" }),
+    );
+    expect(works).toMatchObject({ status: 0, stdout: '["args"]\n', stderr: "set up\n" });
+    expect(fails).toMatchObject({ status: 1, stdout: "", stderr: "" });
   });
 
   it("prints a one-line error if an imported package is not installed", () => {
@@ -210,13 +221,11 @@ describe.skipIf(oldNode === undefined)("hearsay on an unsupported Node.js versio
     expect(await end(child)).toBe(7);
   });
 
-  it("suggests the setup script if no supported Node.js is available", () => {
+  it("runs the setup script if only a supported Node.js is missing", () => {
     const shim = sandbox({ bare: true });
     mkdirSync(join(shim, "../../node_modules"));
-    const { status, stdout, stderr } = spawnSync(oldNode!, [shim], { encoding: "utf8" });
-    expect(status).toBe(1);
-    expect(stdout).toBe("");
-    expect(stderr).toMatch(/^hearsay: Node 22.18 or newer is required, .*bin\/setup.mjs.*\n$/);
+    const result = spawnSync(oldNode!, [shim, "args"], { encoding: "utf8" });
+    expect(result).toMatchObject({ status: 0, stdout: '["args"]\n', stderr: "set up\n" });
   });
 });
 
@@ -234,8 +243,7 @@ describe("shell launcher", () => {
   it("uses the Node.js binary on PATH if the setup script has not run yet", () => {
     const launcher = join(sandbox({ bare: true }), "../hearsay");
     const { status, stderr } = spawnSync(launcher, { encoding: "utf8" });
-    expect(stderr).toMatch(/^hearsay: dependencies are not installed/);
-    expect(status).toBe(1);
+    expect([status, stderr]).toEqual([0, "set up\n"]);
   });
 });
 
