@@ -4,7 +4,7 @@
  * @module
  */
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
@@ -22,6 +22,8 @@ function generate(directory: string): void {
   run("pbjs", [...flags, ...omitted.map((part) => `--no-${part}`), "-o", code, ...sources]);
   const runtime = "\\$protobuf=protobufjs/minimal.js";
   run("pbts", ["--no-comments", "--import", runtime, "-o", types, code]);
+  // pbts always imports Long, which is not one of this package's dependencies.
+  writeFileSync(types, readFileSync(types, "utf8").replace(/^import Long .*\n/m, ""));
 }
 
 function run(tool: string, args: readonly string[]): void {

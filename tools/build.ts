@@ -1,6 +1,6 @@
 /**
- * Compiles the sources into dist/, with type declarations, source maps and page bundles. Only the
- * installed package uses the result; see entries/README.md.
+ * Compiles the sources into dist/, with type declarations and page bundles. Only an installed
+ * package uses the result; see entries/README.md.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { bundleMesh } from "./bundle_mesh.ts";
 import { ROOT, withPublicImports } from "./entries.ts";
 
-const DIST = join(ROOT, "dist");
+export const DIST: string = join(ROOT, "dist");
 
 /** Runtime assets that the compiler does not copy to dist/. */
 const ASSETS = ["{apps,lab,ui}/**/*.css", "proto/gen/*"];
@@ -21,17 +21,35 @@ const ASSETS = ["{apps,lab,ui}/**/*.css", "proto/gen/*"];
  */
 const TS_EXTENSIONS = /(?<=new URL\(\s*"[^"]+|(?:from |import\()"\.[^"]+)\.ts(?=")/g;
 
-rmSync(DIST, { recursive: true, force: true });
-runScript("node_modules/typescript/bin/tsc", "--project", "tsconfig.package.json");
-for (const path of globSync("**/*.{js,d.ts}", { cwd: DIST })) {
-  const file = join(DIST, path);
-  const source = path.replace(/\.(js|d\.ts)$/, ".ts");
-  const text = withPublicImports(source, readFileSync(file, "utf8"));
-  writeFileSync(file, text.replaceAll(TS_EXTENSIONS, ".js"));
+/** Replaces the contents of dist/. */
+export async function build(): Promise<void> {
+  rmSync(DIST, { recursive: true, force: true });
+  // The compiler runs twice, because only the declarations keep their comments.
+  compile(DIST, "js", "--removeComments");
+  writeDeclarations(DIST);
+  for (const path of globSync(ASSETS, { cwd: ROOT })) cpSync(join(ROOT, path), join(DIST, path));
+  await bundleMesh(DIST);
+  runScript("tools/bundle_pages.ts", DIST);
 }
-for (const path of globSync(ASSETS, { cwd: ROOT })) cpSync(join(ROOT, path), join(DIST, path));
-await bundleMesh(DIST);
-runScript("tools/bundle_pages.ts", DIST);
+
+if (import.meta.main) await build();
+
+/** Writes the declaration files to `directory`, in the layout of the source tree. */
+export function writeDeclarations(directory: string): void {
+  compile(directory, "d.ts", "--declaration", "--emitDeclarationOnly");
+}
+
+/** Emits one kind of file. Checking the types is left to `npm run types`. */
+function compile(directory: string, extension: "js" | "d.ts", ...flags: string[]): void {
+  const project = ["--project", "tsconfig.package.json", "--noCheck", "--outDir", directory];
+  runScript("node_modules/typescript/bin/tsc", ...project, ...flags);
+  for (const path of globSync(`**/*.${extension}`, { cwd: directory })) {
+    const file = join(directory, path);
+    const source = `${path.slice(0, -extension.length)}ts`;
+    const text = withPublicImports(source, readFileSync(file, "utf8"));
+    writeFileSync(file, text.replaceAll(TS_EXTENSIONS, ".js"));
+  }
+}
 
 function runScript(...args: string[]): void {
   execFileSync(process.execPath, args, { cwd: ROOT, stdio: "inherit" });

@@ -10,6 +10,7 @@
 import { copyFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { build, type InputOptions } from "rolldown";
+import { dts } from "rolldown-plugin-dts";
 import { ENTRY_SOURCES, ROOT } from "./entries.ts";
 
 /** Dependencies that are included in the chunks, with their licenses. */
@@ -26,10 +27,10 @@ const INPUT_OPTIONS: InputOptions = {
 };
 
 /**
- * Writes the bundle under `outRoot`, in the layout of the source tree, and returns the path of its
- * entry point. The code is not minified and has source maps.
+ * Writes the bundle under `outRoot`, in the layout of the source tree. The code is not minified,
+ * so that stack traces are readable.
  */
-export async function bundleMesh(outRoot: string): Promise<string> {
+export async function bundleMesh(outRoot: string): Promise<void> {
   const [mesh, main, node] = await Promise.all([
     modulesOf("./mesh"),
     modulesOf("."),
@@ -55,15 +56,31 @@ export async function bundleMesh(outRoot: string): Promise<string> {
       codeSplitting: { groups },
       minifyInternalExports: false,
       comments: false,
-      sourcemap: true,
     },
   });
+  copyLicenses(join(outRoot, "chunks"));
+}
+
+/**
+ * Writes the same code as mod.js, and its types as mod.d.ts, for the `hearsay-mesh` package.
+ *
+ * @param compiledRoot The directory that contains the compiler's declaration files.
+ */
+export async function bundleMeshAlone(compiledRoot: string, dir: string): Promise<void> {
+  const input = sourceOf("./mesh");
+  await build({ ...INPUT_OPTIONS, input, output: { dir, comments: false } });
+  await build({
+    input: join(compiledRoot, outputName(input).replace(/js$/, "d.ts")),
+    platform: "node",
+    plugins: dts({ dtsOnly: true, generator: "oxc" }),
+    output: { dir },
+  });
+  copyLicenses(dir);
+}
+
+function copyLicenses(directory: string): void {
   for (const name of INLINED_PACKAGES)
-    copyFileSync(
-      join(ROOT, "node_modules", name, "LICENSE"),
-      join(outRoot, `chunks/${name}.LICENSE`),
-    );
-  return join(outRoot, outputName(sourceOf("./mesh")));
+    copyFileSync(join(ROOT, "node_modules", name, "LICENSE"), join(directory, `${name}.LICENSE`));
 }
 
 /** Returns the paths of the modules that an entry point loads. */

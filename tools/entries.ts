@@ -11,6 +11,11 @@ export const ROOT: string = join(import.meta.dirname, "..");
 /** The fields of package.json that the tools read. */
 interface Manifest {
   readonly name: string;
+  readonly description: string;
+  readonly keywords: readonly string[];
+  readonly repository?: { readonly url: string };
+  readonly bin: Readonly<Record<string, string>>;
+  readonly dependencies: Readonly<Record<string, string>>;
   readonly version: string;
   readonly exports: Readonly<Record<string, { readonly "hearsay-source": string }>>;
 }

@@ -1,5 +1,6 @@
 /**
- * Builds the package and writes its tarball. Other files in the directory are left untouched.
+ * Builds the tarballs of the two npm packages, `hearsay` and `hearsay-mesh`. Their manifests are
+ * derived from the project's package.json, which is private because it describes a clone.
  *
  * ```sh
  * npm run package [-- DIR]      # default: the project root
@@ -7,24 +8,127 @@
  *
  * @module
  */
-import { spawnSync } from "node:child_process";
-import { mkdirSync } from "node:fs";
-import { resolve } from "node:path";
+import { execFileSync } from "node:child_process";
+import {
+  cpSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join, relative, resolve } from "node:path";
 import { Command } from "commander";
-import { ROOT } from "./entries.ts";
+import { build, DIST } from "./build.ts";
+import { bundleMeshAlone } from "./bundle_mesh.ts";
+import { ENTRY_SOURCES, MANIFEST, ROOT } from "./entries.ts";
+import { REPOSITORY_URL, withoutDeadLinks } from "./links.ts";
+
+/** The fields that both packages copy from package.json. The owner supplies the last four. */
+const SHARED_FIELDS = ["version", "license", "type", "author", "repository", "homepage", "bugs"];
+
+/** The versions that `isSupported` in bin/runtime.mjs accepts. Only a clone can download another. */
+const ENGINES = { node: "^22.18.0 || >=23.6.0" };
+
+/** The files of `hearsay` outside dist/. The guides are included because `--help` refers to them. */
+const FILES = [
+  "{README,ALGORITHM,ARCHITECTURE,CHANGELOG,SECURITY}.md",
+  "bin/{hearsay,runtime}.mjs",
+  "docker-compose.yml",
+  "docs/**/*.{md,html}",
+  "docs/examples/**/*.*",
+];
 
 const program = new Command("npm run package --")
-  .description("Build the package and write its tarball.")
+  .description("Build the hearsay and hearsay-mesh packages and write their tarballs.")
   .argument("[dir]", "output directory (default: the project root)")
   .parse();
-const directory = resolve(program.args[0] ?? ROOT);
+const output = resolve(program.args[0] ?? ROOT);
 try {
-  mkdirSync(directory, { recursive: true });
+  mkdirSync(output, { recursive: true });
 } catch (error) {
   program.error(`cannot create the output directory: ${(error as Error).message}`, { exitCode: 2 });
 }
-// `npm pack` runs the build through the `prepare` script.
-const args = ["pack", "--pack-destination", directory, "--ignore-scripts=false", "--loglevel=warn"];
-const { error, status } = spawnSync("npm", args, { cwd: ROOT, stdio: "inherit" });
-if (error !== undefined) program.error(`cannot run npm: ${error.message}`);
-process.exitCode = status ?? 1;
+await build();
+await pack(stageHearsay);
+await pack(stageMesh);
+
+/** Lets `stage` fill a directory and return its manifest's own fields, and packs the result. */
+async function pack(stage: (directory: string) => object | Promise<object>): Promise<void> {
+  const directory = mkdtempSync(join(tmpdir(), "hearsay-package-"));
+  try {
+    const shared = Object.entries(MANIFEST).filter(([field]) => SHARED_FIELDS.includes(field));
+    const own = await stage(directory);
+    const manifest = { ...own, ...Object.fromEntries(shared), engines: ENGINES };
+    write(join(directory, "package.json"), `${JSON.stringify(manifest, null, 2)}\n`);
+    cpSync(join(ROOT, "LICENSE"), join(directory, "LICENSE"));
+    const args = ["pack", "--pack-destination", output, "--loglevel=warn"];
+    execFileSync("npm", args, { cwd: directory, stdio: "inherit" });
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+  }
+}
+
+function stageHearsay(directory: string): object {
+  const files = globSync(FILES, { cwd: ROOT });
+  const published = new Set([...files, "LICENSE"]);
+  for (const path of files) {
+    if (path.endsWith(".md")) write(join(directory, path), readPage(path, published));
+    else cpSync(join(ROOT, path), join(directory, path));
+  }
+  const declarations = declarationsOf(Object.values(ENTRY_SOURCES));
+  cpSync(DIST, join(directory, "dist"), {
+    recursive: true,
+    filter: (path) => !path.endsWith(".d.ts") || declarations.includes(relative(DIST, path)),
+  });
+  const { name, description, keywords, bin, dependencies } = MANIFEST;
+  return { name, description, keywords, bin, exports: exportsOf(ENTRY_SOURCES), dependencies };
+}
+
+async function stageMesh(directory: string): Promise<object> {
+  const name = `${MANIFEST.name}-mesh`;
+  write(join(directory, "README.md"), readPage("mesh/README.md", new Set()));
+  await bundleMeshAlone(DIST, join(directory, "dist"));
+  const types = join(directory, "dist/mod.d.ts");
+  write(types, readFileSync(types, "utf8").replaceAll(`"${MANIFEST.name}/mesh"`, `"${name}"`));
+  return {
+    name,
+    description:
+      "Replicated maps, sets, counters and logs for Node.js processes, over UDP and without a server.",
+    keywords: ["crdt", "gossip", "membership", "peer-to-peer", "replication", "swim"],
+    exports: exportsOf({ ".": "./mod.ts" }),
+  };
+}
+
+/** Returns an `exports` field, given the source module of each entry point. */
+function exportsOf(sources: Readonly<Record<string, string>>): object {
+  const entries = Object.entries(sources).map(([entry, source]) => {
+    const stem = source.replace(/^\.\/(.*)\.ts$/, "./dist/$1");
+    return [entry, { types: `${stem}.d.ts`, default: `${stem}.js` }] as const;
+  });
+  return { ...Object.fromEntries(entries), "./package.json": "./package.json" };
+}
+
+/** Returns the declaration files that the given modules import, as paths from dist/. */
+function declarationsOf(sources: readonly string[]): string[] {
+  const paths = new Set(sources.map((source) => join(source.replace(/ts$/, "d.ts"))));
+  // Iteration also visits the paths that are added to the set on the way.
+  for (const path of paths) {
+    const code = readFileSync(join(DIST, path), "utf8").replaceAll(/\/\*\*[^]*?\*\//g, "");
+    for (const [, stem] of code.matchAll(/(?:from |import[ (])"(\.[^"]+)\.js"/g))
+      paths.add(join(dirname(path), `${stem}.d.ts`));
+  }
+  return [...paths];
+}
+
+function readPage(page: string, published: ReadonlySet<string>): string {
+  const markdown = readFileSync(join(ROOT, page), "utf8");
+  return withoutDeadLinks(markdown, page, (path) => published.has(path), REPOSITORY_URL);
+}
+
+function write(path: string, text: string): void {
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(path, text);
+}

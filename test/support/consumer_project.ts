@@ -19,7 +19,7 @@ import { delimiter, dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { onTestFinished } from "vitest";
 
-const ROOT = join(import.meta.dirname, "../..");
+import { MANIFEST, ROOT } from "../../tools/entries.ts";
 
 const INHERITED_VARIABLES =
   /^(npm_(?!config_registry)|HEARSAY_|REDIS_URL$|VITEST|NODE_OPTIONS$|FORCE_COLOR$)/;
@@ -33,11 +33,12 @@ export interface CommandResult {
   readonly stderr: string;
 }
 
-/** Builds the npm package in `directory` and returns the path of the tarball. */
-export async function pack(directory: string): Promise<string> {
+/** Builds both npm packages in `directory` and returns the paths of the tarballs. */
+export async function pack(directory: string): Promise<[hearsay: string, mesh: string]> {
   const args = [join(ROOT, "tools/package.ts"), directory];
   await promisify(execFile)(process.execPath, args, { env: cleanEnv() });
-  return join(directory, globSync("*.tgz", { cwd: directory })[0]!);
+  const tarballOf = (name: string): string => join(directory, `${name}-${MANIFEST.version}.tgz`);
+  return [tarballOf("hearsay"), tarballOf("hearsay-mesh")];
 }
 
 /**

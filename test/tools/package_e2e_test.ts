@@ -1,10 +1,11 @@
 /**
- * Installs the package in an empty project and tests its library, types, CLI and documented
+ * Installs each package in an empty project and tests its library, types, CLI and documented
  * examples. The long test suite repeats these tests on every supported runtime.
  */
 import { execFileSync } from "node:child_process";
 import {
   existsSync,
+  globSync,
   mkdtempSync,
   readFileSync,
   rmSync,
@@ -12,6 +13,7 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
+import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -21,7 +23,7 @@ import type { RunResult } from "../../coordinator/observe/run_result.ts";
 import { eventually } from "../support/eventually.ts";
 import { freePorts } from "../support/free_ports.ts";
 import { examplesOf, normalizeOutput, expectedOutputOf } from "../support/examples.ts";
-import { blocksOf } from "../support/markdown.ts";
+import { blocksOf, linksOf } from "../support/markdown.ts";
 import { redisUrl, startRedis } from "../support/redis.ts";
 import { copyProject, pack, ConsumerProject } from "../support/consumer_project.ts";
 import { IS_LONG, runs } from "../support/runs.ts";
@@ -40,15 +42,18 @@ const RUNTIMES = IS_LONG ? { deno: ["run", "--allow-all"], bun: [] } : {};
 const HEAVY_DEPENDENCIES = /node_modules\/(ioredis|bullmq|zod|commander|pino|hono|@hono)\//;
 
 let file: string;
+let meshFile: string;
 let consumer: ConsumerProject;
+let meshConsumer: ConsumerProject;
 let runtimes: ConsumerProject;
 
 beforeAll(async () => {
   const output = mkdtempSync(join(tmpdir(), "hearsay-package-"));
   writeFileSync(join(output, "notes.txt"), "unrelated");
-  file = await pack(output);
+  [file, meshFile] = await pack(output);
 
   consumer = await ConsumerProject.install(file);
+  meshConsumer = await ConsumerProject.install(meshFile);
 
   const nodes = NODE_VERSIONS.map(
     (version) => `node-${version}@npm:node-linux-${process.arch}@${version}`,
@@ -58,6 +63,7 @@ beforeAll(async () => {
 
 afterAll(() => {
   consumer.remove();
+  meshConsumer.remove();
   runtimes.remove();
   rmSync(dirname(file), { recursive: true });
 });
@@ -66,6 +72,9 @@ afterAll(() => {
 const programs = blocks("docs/mesh/library.md", "js").filter(
   (code) => exampleFileName(code) === undefined,
 );
+
+const meshExample = blocks("mesh/README.md", "js")[0]!;
+const MESH_OUTPUT = normalizeOutput("blue\ncolor green b");
 
 function blocks(page: string, ...languages: string[]): string[] {
   return blocksOf(readFileSync(join(ROOT, page), "utf8"), languages);
@@ -102,6 +111,12 @@ async function modulesLoadedBy(entry: string): Promise<string[]> {
   return stdout.trim().split("\n");
 }
 
+function linkNodeTypes(work: ConsumerProject): void {
+  work.write("node_modules/.keep", "");
+  for (const name of ["@types", "undici-types"])
+    symlinkSync(join(ROOT, "node_modules", name), join(work.directory, "node_modules", name));
+}
+
 /** Type-checks a program and returns the compiler's diagnostics. */
 async function typeCheck(work: ConsumerProject, code: string, ...flags: string[]): Promise<string> {
   work.write("program.ts", code);
@@ -111,10 +126,25 @@ async function typeCheck(work: ConsumerProject, code: string, ...flags: string[]
 }
 
 describe.each(["current", ...NODE_VERSIONS])("on Node %s", (version) => {
-  const fresh = (): ConsumerProject =>
+  const fresh = (project = consumer): ConsumerProject =>
     NODE_VERSIONS.includes(version)
-      ? consumer.fresh(join(runtimes.directory, `node_modules/node-${version}/bin`))
-      : consumer.fresh();
+      ? project.fresh(join(runtimes.directory, `node_modules/node-${version}/bin`))
+      : project.fresh();
+
+  it("the example in the README of hearsay-mesh runs", async () => {
+    expect(await runProgram(meshExample, fresh(meshConsumer), "node")).toBe(MESH_OUTPUT);
+  });
+
+  it("the mesh example in the README runs", async () => {
+    const code = blocks("README.md", "js").find((each) => each.includes("hearsay/mesh"))!;
+    expect(await runProgram(code, fresh(), "node")).toBe("blue");
+  });
+
+  it("'hearsay mesh get' reports a mesh that does not respond", async () => {
+    const args = ["mesh", "get", "a", "--peers", "127.0.0.1:9", "--timeout", "10ms"];
+    const { stderr } = await fresh().run("npx", "hearsay", ...args);
+    expect(stderr).toContain("hearsay: cannot get a: no response from 127.0.0.1:9\n");
+  });
 
   it.each(programs)("docs/mesh/library.md: %s", async (code) => {
     expect(await runProgram(code, fresh(), "node")).toBe(normalizeOutput(expectedOutputOf(code)));
@@ -189,6 +219,67 @@ it.runIf(IS_LONG)("the vitest examples in docs/workbench/testing.md pass", async
   expect(code).toBe(0);
 });
 
+describe.each([
+  { name: "hearsay", bytesMax: 6e6 },
+  { name: "hearsay-mesh", bytesMax: 1e6 },
+])("the $name package", ({ name, bytesMax }) => {
+  const project = (): ConsumerProject => (name === "hearsay" ? consumer : meshConsumer);
+  const pathOf = (path: string): string => join(project().directory, "node_modules", name, path);
+  const files = (pattern: string): string[] => globSync(pattern, { cwd: pathOf("") });
+
+  it(`unpacks to less than ${bytesMax} bytes, without source maps`, () => {
+    const sizes = files("**/*.*").map((path) => statSync(pathOf(path)).size);
+    expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(bytesMax);
+    const mapped = files("**/*.{js,map}").filter(
+      (path) =>
+        path.endsWith(".map") ||
+        /^\/\/# sourceMappingURL/m.test(readFileSync(pathOf(path), "utf8")),
+    );
+    expect(mapped).toEqual([]);
+  });
+
+  it("exports a manifest that can be published and runs no script", () => {
+    const manifest: unknown = createRequire(`${project().directory}/`)(`${name}/package.json`);
+    expect(manifest).toMatchObject({
+      name,
+      engines: { node: expect.stringMatching(/^\^22\.18\./) },
+    });
+    for (const field of ["private", "scripts"]) expect(manifest).not.toHaveProperty(field);
+  });
+
+  it("has no link to a file that it lacks", () => {
+    const dead = files("**/*.md").flatMap((page) =>
+      linksOf(readFileSync(pathOf(page), "utf8")).filter(
+        (link) =>
+          !/^([a-z]+:|#)/.test(link) &&
+          !existsSync(pathOf(join(dirname(page), link.split("#")[0]!))),
+      ),
+    );
+    expect(dead).toEqual([]);
+  });
+
+  it.runIf(IS_LONG).each([
+    "npx --yes publint@0.3.25 --strict",
+    "npx --yes @arethetypeswrong/cli@0.18.5 --profile esm-only",
+    // With --force, npm does not look up whether this version has been published.
+    "npm publish --dry-run --force",
+  ])("passes %s", async (line) => {
+    const [command, ...args] = line.split(" ");
+    const tarball = name === "hearsay" ? file : meshFile;
+    expect(await project().run(command!, ...args, tarball)).toMatchObject({ code: 0 });
+  });
+});
+
+it("hearsay-mesh installs as one package, whose types need only @types/node", async () => {
+  expect(globSync("node_modules/*", { cwd: meshConsumer.directory })).toHaveLength(1);
+  const work = meshConsumer.fresh();
+  linkNodeTypes(work);
+  const code = `${meshExample}
+    // @ts-expect-error: a key is a string.
+    a.get(1);`;
+  expect(await typeCheck(work, code, "--types", "node")).toBe("");
+});
+
 it("creating the tarball does not delete unrelated files in the output directory", () => {
   expect(readFileSync(join(dirname(file), "notes.txt"), "utf8")).toBe("unrelated");
 });
@@ -244,6 +335,11 @@ it("the installed command downloads Redis only with --download-redis", async () 
 });
 
 describe.each(Object.entries(RUNTIMES))("on %s", (name, args) => {
+  it("the example in the README of hearsay-mesh runs", async () => {
+    const runtime = join(runtimes.directory, "node_modules/.bin", name);
+    expect(await runProgram(meshExample, meshConsumer.fresh(), runtime, ...args)).toBe(MESH_OUTPUT);
+  });
+
   it.each(programs)("docs/mesh/library.md: %s", async (code) => {
     const runtime = join(runtimes.directory, "node_modules/.bin", name);
     expect(await runProgram(code, consumer.fresh(), runtime, ...args)).toBe(
@@ -283,9 +379,7 @@ describe("type declarations under strict compiler settings", () => {
 
   it("the type declarations of every entry point compile when @types/node is installed", async () => {
     const work = consumer.fresh();
-    work.write("node_modules/.keep", "");
-    for (const name of ["@types", "undici-types"])
-      symlinkSync(join(ROOT, "node_modules", name), join(work.directory, "node_modules", name));
+    linkNodeTypes(work);
     const code = `import type { NodeProgram } from "hearsay/node";
       import { DEFAULT_SCENARIO, simulateSystem } from "hearsay/simulation";
       export { RedisStreamsTransport } from "hearsay/redis";
@@ -310,7 +404,8 @@ it("runs the examples in the published type declarations", async () => {
   const installed = join(consumer.directory, "node_modules/hearsay/dist");
   const examples = PUBLIC_MODULES.flatMap((module) => {
     const path = join(installed, module.replace(/ts$/, "d.ts"));
-    return examplesOf(path, readFileSync(path, "utf8"));
+    // The package omits the declarations that no entry point imports.
+    return existsSync(path) ? examplesOf(path, readFileSync(path, "utf8")) : [];
   });
   expect(examples.length).toBeGreaterThan(20);
   const outputs = examples.map(({ code }) => runProgram(code, consumer.fresh(), "node"));
@@ -338,13 +433,11 @@ it("importing hearsay/mesh loads at most 8 files and 550 kB", async () => {
   expect(files.reduce((sum, url) => sum + statSync(new URL(url)).size, 0)).toBeLessThan(550_000);
 });
 
-it("bundled classes are shared by entry points and require(), and have source maps", async () => {
+it("bundled classes are shared by entry points and require(), and keep their names", async () => {
   const code = `import { createRequire } from "node:module";
     import { InvalidValueError } from "hearsay";
     const { Mesh } = createRequire(import.meta.url)("hearsay/mesh");
     const error = await Mesh.open({ unknown: true }).catch((error) => error);
     console.log(error instanceof InvalidValueError, error.stack);`;
-  expect(await runProgram(code, consumer.fresh(), "node", "--enable-source-maps")).toMatch(
-    /^true .*Mesh\.open \(\S+mesh\/mesh\.ts:/s,
-  );
+  expect(await runProgram(code, consumer.fresh(), "node")).toMatch(/^true .*at Mesh\.open /s);
 });

@@ -1,0 +1,68 @@
+# Publishes both packages when a tag such as v0.1.0 is pushed. See "Releasing" in CONTRIBUTING.md.
+name: release
+
+on:
+  push:
+    tags: ["v*"]
+
+permissions:
+  contents: read
+
+jobs:
+  build:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: "24"
+          package-manager-cache: false
+      - name: Compare package.json with the tag and the repository
+        run: |
+          expect() {
+            actual=$(jq -r "$1" package.json)
+            if [ "$actual" != "$2" ]; then
+              echo "::error file=package.json::$1 must be $2, got $actual"
+              exit 1
+            fi
+          }
+          expect .version "${GITHUB_REF_NAME#v}"
+          expect .repository.url "git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
+      - run: .ci/run
+      - run: npm run test:long -- test/tools/package_e2e_test.ts
+      - run: npm run package -- "$RUNNER_TEMP/packages"
+      - uses: actions/upload-artifact@v5
+        with:
+          name: packages
+          path: ${{ runner.temp }}/packages
+
+  # A separate job, so that no dependency runs with the permission to publish.
+  publish:
+    needs: build
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    environment: npm
+    permissions:
+      id-token: write
+    steps:
+      - uses: actions/setup-node@v6
+        with:
+          node-version: "24"
+          registry-url: https://registry.npmjs.org
+      - uses: actions/download-artifact@v6
+        with:
+          name: packages
+      - name: Publish
+        env:
+          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
+        run: |
+          version=${GITHUB_REF_NAME#v}
+          case $version in *-*) tag=next ;; *) tag=latest ;; esac
+          for name in hearsay-mesh hearsay; do
+            # Skip a package that an earlier attempt has published, so that the job can be rerun.
+            if [ -n "$(npm view "$name@$version" version 2>/dev/null)" ]; then continue; fi
+            npm publish "./$name-$version.tgz" --provenance --access public --tag "$tag"
+          done
