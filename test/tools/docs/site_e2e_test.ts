@@ -1,0 +1,153 @@
+/**
+ * Builds the documentation site and uses it in Chromium. This installs the site generator, so it is
+ * not part of the gate; the workflow that deploys the site runs it.
+ */
+import { execFile, spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, globSync, readFileSync } from "node:fs";
+import type { AddressInfo } from "node:net";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { serve } from "@hono/node-server";
+import { serveStatic } from "@hono/node-server/serve-static";
+import { Hono } from "hono";
+import { parseHTML } from "linkedom";
+import type { Browser } from "playwright-core";
+import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
+
+import { openWatched, startChromium } from "../../../tools/chromium.ts";
+import { ROOT } from "../../../tools/entries.ts";
+import { expectAccessible } from "../../support/accessibility.ts";
+import { eventually } from "../../support/eventually.ts";
+import { freePorts } from "../../support/free_ports.ts";
+import { IS_LONG } from "../../support/runs.ts";
+
+const SCRIPT = join(ROOT, "tools/docs/site.ts");
+const OUTPUT = join(ROOT, "site/.vitepress/dist");
+/** GitHub Pages hosts a repository's site under its name. */
+const BASE = "/project/";
+const PAGES = [
+  "",
+  "docs/",
+  "docs/mesh/tutorial.html",
+  "docs/mesh/guarantees.html",
+  "commands.html",
+  "api/hearsay/mesh.html",
+];
+
+describe.runIf(IS_LONG)("the documentation site", () => {
+  let browser: Browser;
+  let home: string;
+
+  beforeAll(async () => {
+    await promisify(execFile)(process.execPath, [SCRIPT, "--build", "--base", BASE]);
+    const files = serveStatic({
+      root: OUTPUT,
+      rewriteRequestPath: (path) => path.replace(BASE, "/"),
+    });
+    const { fetch } = new Hono().use(`${BASE}*`, files);
+    const server = serve({ fetch, hostname: "127.0.0.1", port: 0 });
+    await once(server, "listening");
+    home = `http://127.0.0.1:${(server.address() as AddressInfo).port}${BASE}`;
+    browser = await startChromium();
+    return async () => {
+      await browser.close();
+      server.close();
+    };
+  });
+
+  it("has no link to a missing page, picture or heading", () => {
+    const documents = new Map(
+      globSync("**/*.html", { cwd: OUTPUT }).map((path) => [
+        path,
+        parseHTML(readFileSync(join(OUTPUT, path), "utf8")).document,
+      ]),
+    );
+    const dead = [...documents].flatMap(([page, document]) =>
+      [...document.querySelectorAll("[href], [src]")].flatMap((element) => {
+        const url = new URL(
+          element.getAttribute("href") ?? element.getAttribute("src")!,
+          home + page,
+        );
+        if (url.origin !== new URL(home).origin) return [];
+        const path = url.pathname.replace(/\/$/, "/index.html").slice(BASE.length);
+        const anchor = decodeURIComponent(url.hash.slice(1));
+        const isFound =
+          url.pathname.startsWith(BASE) &&
+          existsSync(join(OUTPUT, path)) &&
+          (anchor === "" || documents.get(path)!.getElementById(anchor) !== null);
+        return isFound ? [] : [`${page}: ${url.pathname}${url.hash}`];
+      }),
+    );
+    expect(documents.size).toBeGreaterThan(40);
+    expect(dead).toEqual([]);
+  });
+
+  it.each([
+    ["drain", "docs/mesh/"],
+    ["linearizability", "docs/workbench/"],
+  ])("finds %s in a guide", async (term, section) => {
+    const { page, errors } = await openWatched(browser);
+    await page.goto(home, { waitUntil: "networkidle" });
+    await page.getByRole("button", { name: "Search" }).click();
+    await page.getByRole("searchbox").fill(term);
+    await page.locator(`.VPLocalSearchBox a[href*="${section}"]`).first().click();
+    await page.waitForURL(`${home}${section}**`);
+    await page.locator("main").getByText(term).first().waitFor();
+    expect(errors).toEqual([]);
+  });
+
+  it("opens the playground, which runs and links back", async () => {
+    const { page, errors } = await openWatched(browser);
+    await page.goto(home, { waitUntil: "networkidle" });
+    await page
+      .locator("main")
+      .getByRole("link", { name: "playground", exact: true })
+      .first()
+      .click();
+    await page.waitForURL(`${home}docs/playground.html*`);
+    await page.getByRole("button", { name: "Play", exact: true }).first().click();
+    await page.getByRole("button", { name: "Pause" }).first().waitFor();
+    await page.locator("#docs-link").click();
+    await page.waitForURL(`${home}docs/`);
+    expect(errors).toEqual([]);
+  });
+
+  it.each(PAGES)("/%s is accessible at two widths, light and dark", async (path) => {
+    for (const [width, colorScheme] of [1280, 375].flatMap(
+      (each) =>
+        [
+          [each, "light"],
+          [each, "dark"],
+        ] as const,
+    )) {
+      const { page, errors } = await openWatched(browser, {
+        viewport: { width, height: 800 },
+        colorScheme,
+      });
+      await page.goto(home + path, { waitUntil: "networkidle" });
+      await expectAccessible(page);
+      expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(
+        width,
+      );
+      expect(errors).toEqual([]);
+      await page.close();
+    }
+  });
+
+  it("is served by 'npm run docs' until Ctrl-C", async () => {
+    const [port] = await freePorts(1);
+    const server = spawn(process.execPath, [SCRIPT, "--port", String(port)]);
+    onTestFinished(() => void server.kill());
+    await new Promise<void>((resolve, reject) => {
+      server.stdout.on("data", (text: Buffer) => text.includes("http://") && resolve());
+      server.on("exit", () => reject(new Error("the server has exited")));
+    });
+    const page = await browser.newPage();
+    await page.goto(`http://localhost:${port}/docs/mesh/tutorial.html`);
+    await page.locator("main h1").waitFor();
+    server.kill("SIGINT");
+    await eventually(() => server.exitCode !== null);
+    expect(server.exitCode).toBe(0);
+  });
+});

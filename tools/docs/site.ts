@@ -1,0 +1,166 @@
+/**
+ * Serves or builds the documentation site. VitePress reads site/content/, which this script fills
+ * with the project's Markdown, the playground, and references generated from `--help` and the
+ * docstrings.
+ *
+ * @module
+ */
+import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import {
+  cpSync,
+  globSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  watchFile,
+  writeFileSync,
+} from "node:fs";
+import { dirname, join, posix } from "node:path";
+import { Command } from "commander";
+import { writeDeclarations } from "../build.ts";
+import { ENTRY_SOURCES, MANIFEST, ROOT, withPublicImports } from "../entries.ts";
+import { REPOSITORY_URL, withoutDeadLinks } from "../links.ts";
+
+/** An entry of VitePress' sidebar. */
+interface SidebarItem {
+  readonly text: string;
+  readonly link?: string;
+  readonly items?: SidebarItem[];
+}
+
+const SITE = join(ROOT, "site");
+const CONTENT = join(SITE, "content");
+const INDEX = "docs/README.md";
+const PLAYGROUND = "docs/playground.html";
+const PAGES = globSync(["*.md", "bench/README.md", "docs/**/*.md"], { cwd: ROOT });
+const PICTURES = globSync("docs/**/*.{svg,png,jpg}", { cwd: ROOT });
+const PUBLISHED = new Set([...PAGES, ...PICTURES, PLAYGROUND]);
+
+const flags = new Command("npm run docs --")
+  .description("Serve the documentation site on this machine.")
+  .option("--build", "write the site to site/.vitepress/dist instead")
+  .option("--base <path>", "path under which the site is hosted", "/")
+  .option("--port <n>", "port to serve on", "5173")
+  .parse()
+  .opts<{ build?: true; base: string; port: string }>();
+
+installGenerator();
+console.error("Generating the API and command references…");
+rmSync(CONTENT, { recursive: true, force: true });
+for (const page of PAGES) copyPage(page);
+for (const picture of PICTURES) cpSync(join(ROOT, picture), join(CONTENT, picture));
+// VitePress copies public/ as it is. The playground's header links back to the site.
+write(`public/${PLAYGROUND}`, read(PLAYGROUND).replace(/(id="docs-link"\s+href=")[^"]*/, "$1./"));
+cpSync(join(ROOT, "docs/images/favicon.svg"), join(CONTENT, "public/favicon.svg"));
+write("commands.md", commandReference());
+const reference = [{ text: "Commands", link: "/commands.md" }, ...writeApiReference()];
+const sections = [...sectionsOf(read(INDEX)), { text: "Commands and API", items: reference }];
+write("site.json", JSON.stringify({ sections, repositoryUrl: REPOSITORY_URL }));
+
+if (!flags.build) for (const page of PAGES) watchFile(join(ROOT, page), () => copyPage(page));
+const base = posix.join("/", flags.base, "/");
+const mode = flags.build ? ["build"] : ["dev", "--port", flags.port];
+const vitepress = spawn(
+  process.execPath,
+  ["node_modules/vitepress/bin/vitepress.js", ...mode, "--base", base],
+  { cwd: SITE, stdio: "inherit" },
+);
+for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, () => vitepress.kill());
+const [code] = (await once(vitepress, "exit")) as [number | null];
+process.exit(code ?? (flags.build ? 1 : 0));
+
+/** Installs the site's dependencies, unless that was done since the lockfile last changed. */
+function installGenerator(): void {
+  const [locked = 0, installed = 0] = ["package-lock.json", "node_modules/.package-lock.json"].map(
+    (path) => statSync(join(SITE, path), { throwIfNoEntry: false })?.mtimeMs,
+  );
+  if (installed >= locked) return;
+  console.error("Installing the site generator…");
+  const args = "ci --include=dev --ignore-scripts --no-audit --no-fund --loglevel=error";
+  execFileSync("npm", args.split(" "), { cwd: SITE, stdio: ["ignore", "ignore", "inherit"] });
+}
+
+function copyPage(page: string): void {
+  const markdown = withoutDeadLinks(
+    read(page),
+    page,
+    (path) => PUBLISHED.has(path),
+    REPOSITORY_URL,
+  );
+  write(withIndexPages(page), withIndexPages(markdown));
+}
+
+/** Renames README.md, which GitHub shows for a directory, in a path or in a page's links. */
+function withIndexPages(text: string): string {
+  return text.replaceAll(/README\.md(?=$|\)|#)/g, "index.md");
+}
+
+/** Reads the headings of the index, and the first link of each item below them. */
+function sectionsOf(index: string): SidebarItem[] {
+  const result: SidebarItem[] = [];
+  let items: SidebarItem[] = [];
+  for (const line of index.split("\n")) {
+    const [, level, heading] = /^(###?) (.*)/.exec(line) ?? [];
+    const [, text, link] = /^[-|] \[([^\]]+)\]\(([^)]+)\)/.exec(line) ?? [];
+    if (heading !== undefined) {
+      items = [];
+      if (level === "##") result.push({ text: heading, items });
+      else result.at(-1)!.items!.push({ text: heading, items });
+    } else if (text !== undefined) {
+      const path = posix.join("/docs", withIndexPages(link!));
+      // A target makes the browser load a file that is not one of VitePress' pages.
+      items.push({ text, link: path, ...(path.endsWith(".html") && { target: "_self" }) });
+    }
+  }
+  return result;
+}
+
+function commandReference(): string {
+  const intro = "This page has the output of `hearsay help COMMAND` for every command.";
+  return [`# Commands\n\n${intro}`, ...helpSections([])].join("\n\n");
+}
+
+/** Returns a section with the help of a command, followed by those of its subcommands. */
+function helpSections(words: readonly string[]): string[] {
+  const args = [join(ROOT, "bin/hearsay.mjs"), ...words, "--help"];
+  const env = { PATH: process.env["PATH"], NO_COLOR: "1" };
+  const help = execFileSync(process.execPath, args, { encoding: "utf8", env });
+  const list = words.length === 0 ? help : (/^Commands:\n(.+\n)+/m.exec(help)?.[0] ?? "");
+  const names = list.match(/(?<=^ {2})(?!hearsay |help |np[mx] )[a-z]+(?= )/gm) ?? [];
+  return [
+    `## ${["hearsay", ...words].join(" ")}\n\n\`\`\`text\n${help}\`\`\``,
+    ...names.flatMap((name) => helpSections([...words, name])),
+  ];
+}
+
+/** Writes one page per entry point from the declarations that the package ships. */
+function writeApiReference(): SidebarItem[] {
+  const types = join(SITE, ".cache/types");
+  writeDeclarations(types);
+  const entries = Object.entries(ENTRY_SOURCES).map(([entry, source]) => {
+    const name = posix.join(MANIFEST.name, entry);
+    // TypeDoc names a module after its file, unless the module's comment gives a name.
+    const comment = withPublicImports(source, read(source)).split("@module")[0]!;
+    const file = join(types, `${posix.basename(name)}.d.ts`);
+    const target = source.replace(/ts$/, "js");
+    writeFileSync(file, `${comment}@module ${name}\n */\nexport * from "${target}";\n`);
+    return { name, file };
+  });
+  const files = entries.map(({ file }) => file);
+  execFileSync(process.execPath, ["node_modules/typedoc/bin/typedoc", ...files], {
+    cwd: SITE,
+    stdio: "inherit",
+  });
+  return entries.map(({ name }) => ({ text: name, link: `/api/${name}.md` }));
+}
+
+function read(path: string): string {
+  return readFileSync(join(ROOT, path), "utf8");
+}
+
+function write(path: string, text: string): void {
+  mkdirSync(dirname(join(CONTENT, path)), { recursive: true });
+  writeFileSync(join(CONTENT, path), text);
+}
