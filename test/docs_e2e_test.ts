@@ -27,7 +27,7 @@ const EXAMPLE_TIMEOUT_MS = 120_000;
 /** Flags in the guides that belong to other programs, or are placeholders. */
 const OTHER_FLAGS = ["--build", "--scale", "--some-name"];
 
-const pages = globSync(["*.md", "bench/*.md", "docs/**/*.md"], { cwd: ROOT });
+const pages = globSync(["*.md", "{bench,mesh}/*.md", "docs/**/*.md"], { cwd: ROOT });
 const sourcePaths = globSync(`{${SOURCES.join()}}/**/*.ts`, { cwd: ROOT });
 const sources = [...sourcePaths, ...globSync("bin/*.mjs", { cwd: ROOT })].map(read).join();
 
@@ -115,9 +115,10 @@ describe("CLI documentation", () => {
     },
   );
 
-  it("documents every command in the README", () => {
+  it("documents every command", () => {
+    const text = pages.map(read).join();
     for (const name of flags.keys().filter((each) => each !== "help"))
-      expect(read("README.md")).toContain(`hearsay ${name}`);
+      expect(text.includes(`hearsay ${name}`), name).toBe(true);
   });
 });
 
