@@ -39,7 +39,7 @@ export class PlainView implements RunWatcher {
   }
 
   note(line: string): void {
-    this.#out.write(`${plainText(line)}\n`);
+    printText(`${plainText(line)}\n`, this.#out);
   }
 
   update(view: RunView, events: readonly HearsayEvent[]): void {

@@ -16,12 +16,12 @@ import type { Terminal } from "../../ui/terminal/terminal.ts";
 import { plainText } from "../../ui/terminal/text.ts";
 import { WordRevealer } from "./secret_lines.ts";
 import { Trail } from "./trail.ts";
+import { COLUMNS_DEFAULT, columnsOf, wrapLine } from "../../ui/terminal/wrap.ts";
 
 /** Interval between frames. Ten frames per second is smooth enough and cheap to render. */
 const FRAME_MS = 100;
 
 /** Width to assume if the terminal does not report its size. */
-const COLUMNS_DEFAULT = 80;
 /** Height to assume if the terminal does not report its size. */
 const ROWS_DEFAULT = 24;
 
@@ -63,7 +63,8 @@ export class TerminalView implements RunWatcher {
 
   note(line: string): void {
     this.#lastNote = plainText(line);
-    this.#painter.printAbove(this.#lastNote);
+    for (const part of wrapLine(this.#lastNote, columnsOf(this.#terminal)).split("\n"))
+      this.#painter.printAbove(part);
   }
 
   /**

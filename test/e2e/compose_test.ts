@@ -97,14 +97,16 @@ describe("docker-compose.yml", () => {
     // Exclude options that users cannot change under Compose or that do not apply in a container.
     const others = [
       "run",
-      "hosted",
       "host-name",
       "out",
-      "dir",
+      "runs-dir",
       "again",
       "no-live",
       "watch",
       "control",
+      "bind",
+      "port",
+      "host",
       "allowed-hosts",
       "download-redis",
     ];

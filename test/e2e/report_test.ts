@@ -9,6 +9,7 @@ import type { RunName } from "../../robots/redis/keys.ts";
 import { blockWinnerKey } from "../support/blocked_run.ts";
 import { eventually } from "../support/eventually.ts";
 import { tempDirectory, onSharedRedis, resultOf, startHearsay } from "../support/hearsay.ts";
+import { formatDuration } from "../../lib/format.ts";
 
 it("the live page and the report both show the result of a run with injected faults", async () => {
   const dir = tempDirectory();
@@ -53,7 +54,7 @@ it("the live page and the report both show the result of a run with injected fau
     expect(figures).toContain(`messages sent ${result.messages.sent.toLocaleString("en-US")} `);
     expect(figures).toContain(`lost ${result.messages.lost.toLocaleString("en-US")} `);
     expect(figures).toContain(`restarts ${result.restarts}`);
-    expect(figures).toContain(`duration ${(result.elapsedMs / 1000).toFixed(2)} s`);
+    expect(figures).toContain(`duration ${formatDuration(result.elapsedMs)}`);
     const text = (await page.textContent("main"))!;
     expect(text).toContain("--kill-every 1.5s");
     expect(text).toContain("--copies 3");

@@ -81,7 +81,8 @@ export function printNotice(message: string): void {
   printText(`hearsay: ${message}\n`, process.stderr);
 }
 
-function wrapLine(line: string, columns: number): string {
+/** Wraps one line of output with a hanging indent. Rows of tables and diagrams stay whole. */
+export function wrapLine(line: string, columns: number): string {
   if (widthOf(line) <= columns || TIMELINE_ROW.test(line)) return line;
   // Keep the indentation or the label, such as "  faults    ", and align the rest after it.
   const label = /^[^']*\S {2,}/.exec(line)?.[0];
