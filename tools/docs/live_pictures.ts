@@ -44,7 +44,7 @@ export async function captureRun(browser: Browser, directory: string, path: stri
   run.stderr.on("data", (data: Buffer) => (stderr += data.toString()));
   try {
     await eventually(() => stderr.includes("live at "));
-    const page = await browser.newPage({ viewport: { width: 1200, height: 940 } });
+    const page = await browser.newPage({ viewport: { width: 1200, height: 960 } });
     await page.goto(/live at (\S+)/.exec(stderr)![1]!);
     await waitForText(page, "#secret-title", "The secret, as r1");
     await page.click("#cut");
@@ -85,8 +85,7 @@ export async function captureStatusPages(browser: Browser, directory: string): P
   });
   const server = await serveRun({ live, feed, shows: {}, port: 0, host: "127.0.0.1" });
   const page = await browser.newPage({
-    viewport: { width: 390, height: 448 },
-    deviceScaleFactor: 2,
+    viewport: { width: 390, height: 520 },
   });
   const capture = async (name: string, status: string): Promise<void> => {
     await waitForText(page, "#status", status);
@@ -127,7 +126,7 @@ export async function captureChat(browser: Browser, path: string): Promise<void>
   }
   const [alice, bob, carol, observer] = nodes as [ChatNode, ChatNode, ChatNode, ChatNode];
   const server = await serveChat(observer, { port: 0, host: "127.0.0.1" });
-  const page = await browser.newPage({ viewport: { width: 900, height: 490 } });
+  const page = await browser.newPage({ viewport: { width: 960, height: 560 } });
   const send = async (node: ChatNode, text: string): Promise<void> => {
     await node.execute({ kind: "say", text });
     await eventually(async () => (await page.textContent("#timelines"))!.includes(text));

@@ -27,7 +27,7 @@ export async function captureMesh(browser: Browser, path: string): Promise<void>
     await sleep(HEALTHY_MS);
     readers.at(-1)!.partition(["a", "b", "c", "d"]);
     await sleep(PARTITION_MS);
-    const page = await browser.newPage({ viewport: { width: 1200, height: 710 } });
+    const page = await browser.newPage({ viewport: { width: 1200, height: 810 } });
     await page.goto(server.url);
     await page.waitForSelector("#nodes td");
     await page.screenshot({ path });

@@ -53,7 +53,7 @@ try {
       height: 1080,
       isDark: true,
     },
-    { file: "report.png", url: pathToFileURL(report).href, round: 3, height: 1678 },
+    { file: "report.png", url: pathToFileURL(report).href, round: 3, height: 1200 },
   ];
   for (const { file, url, round, height, isDark } of pictures) {
     const colorScheme = isDark === undefined ? "light" : "dark";
@@ -87,7 +87,7 @@ async function captureCheck(): Promise<void> {
   writeFileSync(join(directory, "history.edn"), /```clojure\n([^`]*)/.exec(guide)![1]!);
   const args = /npx hearsay (.*)/.exec(guide)![1]!.split(" ");
   spawnSync(process.execPath, [HEARSAY, ...args], { cwd: directory });
-  const page = await browser.newPage({ viewport: { width: 900, height: 560 } });
+  const page = await browser.newPage({ viewport: { width: 900, height: 600 } });
   await page.goto(pathToFileURL(join(directory, "check.html")).href);
   await page.screenshot({ path: join(IMAGES, "check.png") });
 }

@@ -26,7 +26,7 @@ export async function captureScores(browser: Browser): Promise<void> {
     const update = `${nodes[i % 3]!.url}update?playerId=${encodeURIComponent(name)}&score=${score}`;
     await fetch(update, { method: "POST" });
   }
-  const page = await browser.newPage({ viewport: { width: 1200, height: 695 } });
+  const page = await browser.newPage({ viewport: { width: 1200, height: 735 } });
   await page.goto(nodes[0]!.url);
   await page.fill("#player", "Lena");
   await eventually(async () => (await page.textContent("#players .me")) !== null);
