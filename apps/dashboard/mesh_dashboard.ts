@@ -103,22 +103,24 @@ function hasUnreachablePeers({ metrics: { members } }: NodeReading): boolean {
 function renderSides({ nodes, sides }: MeshView): Html {
   const silent = nodes.flatMap(({ member, reading }) => (reading ? [] : member.id));
   if (sides.length + Math.sign(silent.length) < 2) return html``;
-  const box = (ids: readonly string[], caption: string, className: string): Html =>
-    html`<figure class="${className}">
-      <figcaption>${pluralize(ids.length, "node")}${caption}</figcaption>
-      <ul>
-        ${ids.map((id) => html`<li>${id}</li>`)}
-      </ul>
-    </figure>`;
   const boxes = [
-    ...sides.map((ids) => box(ids, ids.length > 1 ? ", connected" : ", isolated", "side")),
+    ...sides.map((ids) => renderSide(ids, ids.length > 1 ? ", connected" : ", isolated", "side")),
     ...(silent.length > 0
-      ? [box(silent.sort(compareIds), ", down or out of reach", "side silent")]
+      ? [renderSide(silent.sort(compareIds), ", down or out of reach", "side silent")]
       : []),
   ];
   const barrier = (i: number): Html =>
     html`<p class="barrier"><span>${i < sides.length ? "partition" : "no contact"}</span></p>`;
   return html`${boxes.map((each, i) => [i > 0 && barrier(i), each])}`;
+}
+
+function renderSide(ids: readonly string[], caption: string, className: string): Html {
+  return html`<figure class="${className}">
+    <figcaption>${pluralize(ids.length, "node")}${caption}</figcaption>
+    <ul>
+      ${ids.map((id) => html`<li>${id}</li>`)}
+    </ul>
+  </figure>`;
 }
 
 function verdict(headline: HtmlPart, detail: string): Html {

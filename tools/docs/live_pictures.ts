@@ -85,7 +85,7 @@ export async function captureStatusPages(browser: Browser, directory: string): P
   });
   const server = await serveRun({ live, feed, shows: {}, port: 0, host: "127.0.0.1" });
   const page = await browser.newPage({
-    viewport: { width: 390, height: 520 },
+    viewport: { width: 390, height: 510 },
   });
   const capture = async (name: string, status: string): Promise<void> => {
     await waitForText(page, "#status", status);

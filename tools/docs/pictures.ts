@@ -53,11 +53,15 @@ try {
       height: 1080,
       isDark: true,
     },
-    { file: "report.png", url: pathToFileURL(report).href, round: 3, height: 1200 },
+    { file: "report.png", url: pathToFileURL(report).href, round: 3, height: 1240 },
   ];
   for (const { file, url, round, height, isDark } of pictures) {
     const colorScheme = isDark === undefined ? "light" : "dark";
-    const page = await browser.newPage({ viewport: { width: WIDTH, height }, colorScheme });
+    const page = await browser.newPage({
+      viewport: { width: WIDTH, height },
+      colorScheme,
+      reducedMotion: "reduce",
+    });
     await page.goto(url);
     await eventually(async () => (await page.textContent("#rings")) !== "");
     // Stepping pauses playback, whether or not the page started it.

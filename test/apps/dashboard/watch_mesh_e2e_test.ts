@@ -46,7 +46,7 @@ it("shows every node on a phone, exports its metrics, draws a partition, and wit
     await server.close();
   }
   await waitForText(page, "#agreement", /^Agreement unknown/);
-  await waitForText(page, "#rings", /as last reported/);
+  await waitForText(page, "#rings", /were up/);
 });
 
 it("shows why it cannot connect to a mesh with another cluster name", async () => {

@@ -200,9 +200,8 @@ test("does not claim to be live while one of its peers is unreachable", async ()
   await page.goto(a!.url);
   await waitForText(page, "#nodes", "node3");
   c!.mesh.partition("all");
-  await eventually(async () =>
-    /^node1 cannot reach node3/.test((await page.textContent("#state"))!),
-  );
+  await waitForText(page, "#state", "node1 cannot reach node3: scores may be stale");
+  expect(await page.textContent("#nodes .failed")).toMatch(/^node3/);
 });
 
 test("the widest score and a whole long name fit in a 320-pixel viewport", async () => {

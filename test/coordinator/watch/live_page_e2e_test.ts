@@ -40,9 +40,9 @@ it("shows the waiting, live, stale and disconnected states", async () => {
       live.onEvent({ kind: "ticked", robot: "a", atMs: monotonicNowMs() });
       return (await page.textContent("#status")) === "Live";
     });
-    await eventually(async () => (await page.textContent("#rings"))!.startsWith("1 of 1 are up"));
+    await eventually(async () => (await page.textContent("#rings"))!.startsWith("1 of 1 "));
     await waitForText("#status", "No recent reports. This view may be stale.");
-    await waitForText("#rings", "1 of 1 are upas last reported; the current state is unknown");
+    await waitForText("#rings", "1 of 1 were upwhen last reported");
     expect(await page.textContent("#redis-title")).toBe("In Redis when last read");
     expect(errors).toEqual([]);
     await server.close();

@@ -57,6 +57,8 @@ export class RunPlayer {
   selected: number | undefined;
   /** Whether the reports of a live run have stopped arriving. */
   isStale = false;
+  /** Whether the page states how the run ended. An earlier state must then be labeled with its time. */
+  isBelowVerdict = false;
   /** Whether to hide the part of the chart that has not been played, instead of dimming it. */
   hidesFuture = false;
   /** Index of the selected delivery in the active panel. */
@@ -224,12 +226,14 @@ export class RunPlayer {
     const remarks = [
       !(this.hidesFuture && atS < convergedAtS(run)) && remark,
       every > 1 && `1 in ${every} messages drawn`,
-      this.isStale && "as last reported; the current state is unknown",
+      this.isStale && "when last reported",
     ].filter(Boolean);
     const small = remarks.map((text) => element("small", String(text)));
     const label = element("span", name, "name");
     label.style.color = `var(--${curveColor(panel, this.#panels.length)})`;
-    return [...(name === "" ? [] : [label]), figure, ` ${headlineSuffix(name, run)}`, ...small];
+    const time = this.isBelowVerdict && atS < run.endS ? ` at ${atS.toFixed(2)} s` : "";
+    const suffix = ` ${headlineSuffix(name, run, this.isStale)}${time}`;
+    return [...(name === "" ? [] : [label]), figure, suffix, ...small];
   }
 
   #render(): void {
@@ -337,9 +341,10 @@ export function convergedAtS({ robots: { shares, sharesAtS }, endS }: RunData): 
  * Returns the part of the headline that follows the robot count, such as "are up". Side-by-side
  * panels use a shorter form.
  */
-function headlineSuffix(name: string, { metadata }: RunData): string {
+function headlineSuffix(name: string, { metadata }: RunData, isPast: boolean): string {
   const { words } = metadata.gossip ?? {};
-  if (words === undefined) return "are up";
-  if (name !== "") return words === 1 ? "know it" : "know all";
-  return words === 1 ? "know the word" : `know all ${words} words`;
+  if (words === undefined) return isPast ? "were up" : "are up";
+  const know = isPast ? "knew" : "know";
+  if (name !== "") return words === 1 ? `${know} it` : `${know} all`;
+  return words === 1 ? `${know} the word` : `${know} all ${words} words`;
 }

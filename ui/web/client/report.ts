@@ -16,6 +16,7 @@ async function start(): Promise<void> {
   try {
     const run = await loadRun();
     const player = new RunPlayer();
+    player.isBelowVerdict = true;
     player.show([{ name: "", run }]);
     player.playhead.seek(openingTimeS(run));
     await new Promise<void>((resolve) => {
