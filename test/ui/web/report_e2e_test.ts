@@ -27,7 +27,7 @@ async function open(file: string): Promise<WatchedPage> {
 describe("hearsay sim --report", () => {
   it("writes a page whose statistics match the JSON output", async () => {
     const file = join(tempDirectory(), "run.html");
-    const args = ["sim", "--robots", "7", "--seed", "5", "--loss", "0.3", "--duplicate", "0.2"];
+    const args = ["sim", "--robots", "7", "--loss", "0.3", "--seed", "5", "--duplicate", "0.2"];
     const { stdout } = await hearsay([...args, "--json", "--report", file]);
     const { traceHash, messages } = JSON.parse(stdout) as { traceHash: string; messages: number };
     const { page, errors } = await open(file);
@@ -46,6 +46,9 @@ describe("hearsay sim --report", () => {
       page.evaluate(`document.querySelector("#diagram").dispatchEvent(
         new WheelEvent("wheel", { deltaY: -100, ctrlKey: ${ctrlKey}, cancelable: true }))`);
     expect(await scrollWheel(false)).toBe(true);
+    // A rewound replay gives its time, so that it does not seem to contradict the verdict.
+    await page.keyboard.press("Home");
+    await eventually(async () => (await page.textContent("#rings"))!.endsWith(" at 0.00 s"));
     expect(await page.textContent("#window")).toBe(inView);
     expect(await scrollWheel(true)).toBe(false);
     await eventually(async () => (await page.textContent("#window")) !== inView);

@@ -72,7 +72,7 @@ export class SecretPanel {
     for (const [i, span] of this.#spans.entries()) {
       const bit = ((record?.bitset[i >> 3] ?? 0) >> (i & 7)) & 1;
       const isKnown = bit === 1 || record?.count === wordCount;
-      span.style.transitionDelay = isKnown ? `${(i / shownCount) * REVEAL_MS}ms` : "";
+      span.style.setProperty("--reveal-delay", `${(i / shownCount) * REVEAL_MS}ms`);
       span.classList.toggle("known", isKnown);
       span.ariaHidden = String(!isKnown);
     }
