@@ -44,7 +44,8 @@ else {
 
 function isSetUp() {
   const hasNode = isSupported(process.version) || cachedNode() !== undefined;
-  return hasNode && existsSync(join(ROOT, "node_modules"));
+  // The directory alone proves nothing: npx runs the prepare script, which links Node.js into it.
+  return hasNode && existsSync(join(ROOT, "node_modules/commander"));
 }
 
 /** Prepares a fresh clone, as `npm start` does. The script reports its own progress and errors. */

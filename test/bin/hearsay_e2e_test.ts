@@ -40,7 +40,7 @@ export async function main(args: string[]): Promise<void> {
 const SETUP = `
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { NODE_CACHE, NODE_POINTER, ROOT } from "./runtime.mjs";
-mkdirSync(ROOT + "/node_modules", { recursive: true });
+mkdirSync(ROOT + "/node_modules/commander", { recursive: true });
 mkdirSync(NODE_CACHE, { recursive: true });
 symlinkSync(${JSON.stringify(process.execPath)}, NODE_CACHE + "/node");
 writeFileSync(NODE_POINTER, "node");
@@ -167,6 +167,13 @@ describe.each(NODES)("hearsay on %s", (_name, node) => {
     expect(fails).toMatchObject({ status: 1, stdout: "", stderr: "" });
   });
 
+  it("runs the setup script if npx has created node_modules without the dependencies", () => {
+    const shim = sandbox({ bare: true });
+    mkdirSync(join(shim, "../../node_modules/.bin"), { recursive: true });
+    const result = spawnSync(node, [shim, "args"], { encoding: "utf8" });
+    expect(result).toMatchObject({ status: 0, stdout: '["args"]\n', stderr: "set up\n" });
+  });
+
   it("prints a one-line error if an imported package is not installed", () => {
     const main = `import "no-such-package"; export async function main() {}`;
     const { status, stderr } = spawnSync(node, [sandbox({ main })], { encoding: "utf8" });
@@ -223,7 +230,7 @@ describe.skipIf(oldNode === undefined)("hearsay on an unsupported Node.js versio
 
   it("runs the setup script if only a supported Node.js is missing", () => {
     const shim = sandbox({ bare: true });
-    mkdirSync(join(shim, "../../node_modules"));
+    mkdirSync(join(shim, "../../node_modules/commander"), { recursive: true });
     const result = spawnSync(oldNode!, [shim, "args"], { encoding: "utf8" });
     expect(result).toMatchObject({ status: 0, stdout: '["args"]\n', stderr: "set up\n" });
   });
