@@ -30,16 +30,16 @@ export const NODE_CACHE = join(ROOT, ".cache/node");
 export const NODE_POINTER = join(NODE_CACHE, "current");
 
 /** Error message shown when the Node.js version is too old. */
-export const NODE_REQUIRED = `Node 22.18 or newer is required, found ${process.version}`;
+export const NODE_REQUIRED = `Node ${/^v2[34]/.test(process.version) ? "24.2" : "22.18"} or newer is required, found ${process.version}`;
 
 /**
- * Returns whether a Node version runs TypeScript without a flag.
+ * Returns whether a Node version runs TypeScript without a flag and has zstd and `import.meta.main`.
  *
  * @param {string} version For example `v22.18.0`.
  */
 export function isSupported(version) {
   const [major = 0, minor = 0] = version.replace(/^v/, "").split(".").map(Number);
-  return major > 23 || (major === 23 && minor >= 6) || (major === 22 && minor >= 18);
+  return major > 24 || (major === 24 && minor >= 2) || (major === 22 && minor >= 18);
 }
 
 /**

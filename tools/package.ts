@@ -30,7 +30,7 @@ import { REPOSITORY_URL, withoutDeadLinks } from "./links.ts";
 const SHARED_FIELDS = ["version", "license", "type", "author", "repository", "homepage", "bugs"];
 
 /** The versions that `isSupported` in bin/runtime.mjs accepts. Only a clone can download another. */
-const ENGINES = { node: "^22.18.0 || >=23.6.0" };
+const ENGINES = { node: "^22.18.0 || >=24.2.0" };
 
 /** The files of `hearsay` outside dist/. The guides are included because `--help` refers to them. */
 const FILES = [

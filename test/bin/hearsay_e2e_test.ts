@@ -260,7 +260,8 @@ describe("isSupported", () => {
     ["v22.17.9", false],
     ["v22.18.0", true],
     ["v23.5.0", false],
-    ["v23.6.0", true],
+    ["v24.1.0", false],
+    ["v24.2.0", true],
     ["v26.10.0", true],
   ])("for Node.js %s, isSupported() returns %s", async (version, modern) => {
     const url = join(ROOT, "bin/runtime.mjs");

@@ -120,7 +120,7 @@ it("relinks the cached Node.js binary after node_modules is deleted", () => {
 
 it("stops using the downloaded binary once the system's Node.js has been upgraded", () => {
   expect(prepare().status).toBe(0);
-  writeScript("path/node", 'echo v24.0.0; echo "$0"');
+  writeScript("path/node", 'echo v24.2.0; echo "$0"');
   prepare();
   expect(linkTarget()).toBe(join(root, "path/node"));
 });

@@ -31,7 +31,7 @@ import { IS_LONG, runs } from "../support/runs.ts";
 const ROOT = join(import.meta.dirname, "../..");
 
 /** Additional Node.js versions for long test runs. The first is the oldest supported version. */
-const NODE_VERSIONS = IS_LONG ? ["22.18.0", "24", "26"] : [];
+const NODE_VERSIONS = IS_LONG ? ["22.18.0", "24.2.0", "26"] : [];
 
 /** JavaScript runtimes other than Node.js, each with the arguments needed to run a script. */
 const RUNTIMES = IS_LONG ? { deno: ["run", "--allow-all"], bun: [] } : {};
