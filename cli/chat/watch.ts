@@ -45,7 +45,8 @@ async function watch(flags: Flags): Promise<void> {
 }
 
 /** Chooses the node's address, because `--bind` is the address of the page. */
-function transportFlagsOf({ bind: _, ...flags }: Flags): TransportFlags {
+function transportFlagsOf({ peers, cluster, keyFile, redis }: Flags): TransportFlags {
+  const flags = { peers, cluster, keyFile, ...(redis !== undefined && { redis }) };
   if (flags.peers.length === 0) return flags;
   return { ...flags, bind: { host: guestHost(flags), port: 0 } };
 }

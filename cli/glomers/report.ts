@@ -116,7 +116,7 @@ function tableOf(
 ): string[] {
   const isSweep = flags.seeds > 1;
   const columns: Column[] = [
-    { title: "challenge" },
+    { title: "test" },
     { title: "", isOptional: true },
     { title: "verdict" },
     ...(isSweep ? [{ title: "passed", right: true }] : []),

@@ -135,7 +135,9 @@ function withSharedOptions(command: Command, role: "host" | "robot"): Command {
         "waitMs",
         "how long to retry at startup if Redis is unreachable or the run cannot be joined yet",
         { minMs: 0, defaultMs: 0 },
-      ).env("HEARSAY_WAIT"),
+      )
+        .conflicts("again")
+        .env("HEARSAY_WAIT"),
     )
     .option("--again", "reuse the name: wait for each run that has it, and join it")
     .addOption(hostNameOption())

@@ -37,7 +37,7 @@ export const DAY_MS = 86_400_000;
  *
  * @param defaultUnit Unit of a number that has none. Only Maelstrom's options have one.
  */
-export function duration(
+function duration(
   minMs: number,
   maxMs: number,
   defaultUnit?: "ms" | "s",

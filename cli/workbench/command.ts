@@ -128,7 +128,7 @@ export function testCommand(): Command {
     .addOption(new Option("--test-count <n>").argParser(count).conflicts("seeds").hideHelp())
     .addOption(
       new Option("-n, --node <name>")
-        .argParser((name, names: readonly string[] = []) => [...names, name])
+        .argParser<string[] | undefined>((name, names) => [...(names ?? []), name])
         .hideHelp(),
     )
     .addOption(new Option("--nodes-file <file>").hideHelp())
@@ -242,7 +242,7 @@ const WORKLOAD_OPTIONS: readonly (readonly [flag: string, workloads: RegExp])[] 
 ];
 
 /** Returns a warning for each ignored option on the command line. */
-function ignoredOptionWarnings(command: Command, { workload, nemesis }: TestFlags): string[] {
+function ignoredOptionWarnings(command: Command, { workload, nemesis, bin }: TestFlags): string[] {
   const ignored = [
     ...IGNORED_OPTIONS,
     ...WORKLOAD_OPTIONS.filter(([, workloads]) => !workloads.test(workload)).map(
@@ -250,6 +250,7 @@ function ignoredOptionWarnings(command: Command, { workload, nemesis }: TestFlag
     ),
   ];
   if (nemesis === undefined) ignored.push(["--nemesis-interval", "there is no --nemesis"]);
+  if (bin !== undefined) ignored.push(["--no-shrink", "only a --module test is shrunk"]);
   return ignored.flatMap(([flag, reason]) => {
     const option = command.options.find(({ long }) => long === new Option(flag).long)!;
     if (command.getOptionValueSource(option.attributeName()) !== "cli") return [];

@@ -109,7 +109,7 @@ test("a name has the same placeholder and accepts the same values in every comma
   for (const [flag, uses] of Map.groupBy(options, (use) => use.flag)) {
     const kinds = uses.map(({ option }) => {
       const accepted = SAMPLES.filter(
-        (text) => !/^rejected/.test(`${parse(option, text) as string}`),
+        (text) => !JSON.stringify(parse(option, text)).startsWith('"rejected'),
       );
       return `${placeholderOf(option)} ${accepted.join(" ")}`;
     });

@@ -75,9 +75,9 @@ describe("results table", () => {
     expect(text).toBe(
       [
         "2 tests in real time, seed 7, compat checks",
-        "challenge  verdict  msgs/op  median ms  max ms  available  faults",
-        "1          valid          0       0.12       2     99.95%",
-        "3d         valid     0.8904        321     582       100%  partition, 10% loss",
+        "test  verdict  msgs/op  median ms  max ms  available  faults",
+        "1     valid          0       0.12       2     99.95%",
+        "3d    valid     0.8904        321     582       100%  partition, 10% loss",
         "",
         "2 of 2 tests passed",
         "",
