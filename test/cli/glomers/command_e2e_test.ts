@@ -191,7 +191,7 @@ describe("hearsay glomers", () => {
     const args = "glomers --only 1 --virtual --strict --seeds 3 --seed 1".split(" ");
     const { code, stdout, stderr } = await hearsay(args, { cwd });
     expect(stderr).toBe("");
-    expect(stdout).toMatch(/^1 test in virtual time, seeds 1 to 3, strict checks\nchallenge/);
+    expect(stdout).toMatch(/^1 test in virtual time, seeds 1 to 3, strict checks\ntest/);
     expect(stdout).toMatch(/^1 +echo +valid +3\/3 +0 /m);
     expect(stdout).toMatch(/\n1 of 1 test passed\n$/);
     expect(code).toBe(0);
