@@ -69,7 +69,7 @@ export function meshCommand(): Command {
       dataDirOption("directory in which to persist data (default: keep data in memory only)"),
     )
     .addOption(
-      new Option("--loss <rate>", "fraction of outgoing datagrams to drop").argParser(rate),
+      new Option("--loss <fraction>", "fraction of outgoing datagrams to drop").argParser(rate),
     )
     .option("--json", "print command results and events as JSON, one per line")
     .addHelpText(
