@@ -32,7 +32,7 @@ export function chatWatchCommand(): Command {
 async function watch(flags: Flags): Promise<void> {
   // This node receives all events but never announces itself, so it is invisible to the
   // participants.
-  const node = await openNode(transportFlagsOf(flags), {
+  const node = await openNode(await transportFlagsOf(flags), {
     moderator: () => new Moderator(),
     onNotice: printNotice,
     onChange: () => {},
@@ -45,8 +45,13 @@ async function watch(flags: Flags): Promise<void> {
 }
 
 /** Chooses the node's address, because `--bind` is the address of the page. */
-function transportFlagsOf({ peers, cluster, keyFile, redis }: Flags): TransportFlags {
+async function transportFlagsOf({
+  peers,
+  cluster,
+  keyFile,
+  redis,
+}: Flags): Promise<TransportFlags> {
   const flags = { peers, cluster, keyFile, ...(redis !== undefined && { redis }) };
   if (flags.peers.length === 0) return flags;
-  return { ...flags, bind: { host: guestHost(flags), port: 0 } };
+  return { ...flags, bind: { host: await guestHost(flags), port: 0 } };
 }

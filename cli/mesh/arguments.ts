@@ -26,8 +26,12 @@ export function nodeArgumentsOf(words: readonly string[], flags: NodeArguments):
   const hasId = !isInteger(words[0]) || isInteger(words[1]);
   const [id, port, seedHost, seedPort, extra] = hasId ? words : [undefined, ...words];
   if (extra !== undefined) throw new UserError(`unexpected argument "${extra}"`, 2);
-  if (id !== undefined && port === undefined && flags.bind.port === 0)
-    throw new UserError(`cannot start node ${id}: missing port`, 2);
+  if (id !== undefined && (port === undefined ? flags.bind.port === 0 : !isInteger(port))) {
+    // A word without a port is as likely to be a mistaken subcommand, such as `delete KEY`.
+    const problem = port === undefined ? "missing port" : `invalid port "${port}"`;
+    const hint = "the subcommands are members, get, set and keygen";
+    throw new UserError(`cannot start node ${id}: ${problem}; ${hint}`, 2);
+  }
   return {
     ...(flags.id !== undefined && { id: flags.id }),
     ...(id !== undefined && { id: parseArgument("ID", id, nodeId) }),

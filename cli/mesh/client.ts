@@ -165,16 +165,16 @@ async function visit(
   const { peers, timeoutMs } = flags;
   if (peers.length === 0)
     throw new UserError(`cannot ${operation}: pass --peers with the address of a running node`, 2);
+  const timeout = AbortSignal.timeout(timeoutMs);
   const options = {
     ...clusterOptionsOf(flags),
     id: `cli-${randomBytes(6).toString("hex")}`,
     peers,
-    bind: { host: guestHost(flags) },
+    bind: { host: await guestHost(flags) },
     // A failure is reported once, as the command's error.
     logger: { info() {}, warn() {}, error() {} },
   };
   const interruption = new Interruption();
-  const timeout = AbortSignal.timeout(timeoutMs);
   try {
     await action(options, AbortSignal.any([interruption.signal, timeout]));
   } catch (error) {

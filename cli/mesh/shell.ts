@@ -215,6 +215,8 @@ export function executeLine(
   const [, word = "", first = "", rest = ""] = COMMAND_LINE_PATTERN.exec(line.trim())!;
   if (word === "") return undefined;
   const name = ALIASES.get(word) ?? word;
+  // The caller handles these when they have no arguments.
+  if (name === "quit" || name === "exit") return failure(`usage: ${name}`);
   const command = Object.hasOwn(SHELL_COMMANDS, name) ? SHELL_COMMANDS[name] : undefined;
   if (command === undefined)
     return failure(`unknown command ${quote(name)}; type "help" to list commands`);
@@ -300,8 +302,10 @@ export function formatKey(key: string): string {
 }
 
 function unquote(word: string): string {
-  const text = word.startsWith('"') ? parseValue(word) : word;
-  return typeof text === "string" ? text : word;
+  if (!word.startsWith('"')) return word;
+  const text = parseValue(word);
+  if (typeof text === "string" && text !== word) return text;
+  throw new UserError(`invalid quoted argument ${word}: expected a JSON string, such as "my key"`);
 }
 
 /** Returns a value as JSON can hold it, which for bytes is a base64 string. */

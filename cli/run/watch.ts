@@ -181,7 +181,7 @@ async function showMesh(member: string, flags: Flags): Promise<void> {
   const connection = {
     ...clusterOptionsOf(flags),
     peers: [member],
-    bind: { host: guestHost({ keyFile, peers: [member] }) },
+    bind: { host: await guestHost({ keyFile, peers: [member] }) },
     logger: commandLogger((line) => process.stderr.write(`${line}\n`), MESH_FLAG_NAMES),
   };
   const options = { connection, port, host, allowedHosts, formatError };

@@ -3,10 +3,11 @@
  *
  * @module
  */
-import { isIPv6 } from "node:net";
+import { isIP, isIPv4, isIPv6 } from "node:net";
 import { InvalidArgumentError, Option } from "commander";
 import { isRobotId } from "../../lib/ids.ts";
 import { isLoopback } from "../../lib/platform/host_check.ts";
+import { NODE_PLATFORM } from "../../lib/platform/platform.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { readKeys } from "./key_file.ts";
 import { address, bindAddress, RenamedOption } from "./values.ts";
@@ -85,15 +86,30 @@ export function clusterOptionsOf({ advertise, cluster, keyFile }: ClusterFlags):
  * Returns the address on which a node listens if it only visits a mesh, as an observer or a one-shot
  * command does. With a key, the mesh may have members on other machines even if the seeds are local.
  *
- * @throws UserError (exit code 2) if a seed is on another machine and there is no key file.
+ * @throws UserError (exit code 2) if there is no key file and one loopback address cannot reach all
+ * of the seeds.
  */
-export function guestHost(flags: ClusterFlags & { readonly peers: readonly string[] }): string {
+export async function guestHost(
+  flags: ClusterFlags & { readonly peers: readonly string[] },
+): Promise<string> {
   const hosts = flags.peers.map((peer) => address(peer).host);
-  const [loopback, wildcard] = hosts.some(isIPv6) ? ["::1", "::"] : ["127.0.0.1", "0.0.0.0"];
-  if (flags.keyFile !== undefined) return wildcard;
+  if (flags.keyFile !== undefined)
+    return (await Promise.all(hosts.map(needsIPv6))).includes(true) ? "::" : "0.0.0.0";
   const remote = hosts.find((host) => !isLoopback(host));
-  if (remote === undefined) return loopback;
-  throw new UserError(`cannot connect to ${remote}: a non-loopback address requires --key-file`, 2);
+  if (remote !== undefined)
+    throw new UserError(
+      `cannot connect to ${remote}: a non-loopback address requires --key-file`,
+      2,
+    );
+  if (!hosts.some(isIPv6)) return "127.0.0.1";
+  if (!hosts.some(isIPv4)) return "::1";
+  throw new UserError("cannot connect to both IPv4 and IPv6 addresses without --key-file", 2);
+}
+
+/** Returns whether a host has only IPv6 addresses. The node reports a failed lookup later. */
+async function needsIPv6(host: string): Promise<boolean> {
+  const ips = isIP(host) ? [host] : await NODE_PLATFORM.lookup(host).catch(() => []);
+  return ips.length > 0 && ips.every(isIPv6);
 }
 
 /** Validates a node ID. */

@@ -17,7 +17,8 @@ it.each([
 });
 
 it.each([
-  [["keygne"], "missing port"],
+  [["keygne"], "missing port; the subcommands are"],
+  [["delete", "color"], 'invalid port "color"; the subcommands are'],
   [["a/b", "1"], 'invalid ID "a/b"'],
   [["a", "65536"], 'invalid port "65536"'],
   [["1", "localhost", "2", "3"], 'unexpected argument "3"'],

@@ -1,13 +1,19 @@
 /** Tests `hearsay mesh members`, `get` and `set` against library nodes. */
 import { writeFileSync } from "node:fs";
+import { networkInterfaces } from "node:os";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 
+import { NODE_PLATFORM } from "../../../lib/platform/platform.ts";
 import { Mesh } from "../../../mesh/mod.ts";
 import { eventually } from "../../support/eventually.ts";
 import { hearsay, tempDirectory } from "../../support/hearsay.ts";
 import { runs } from "../../support/runs.ts";
 import { hearsayInProcess } from "../in_process.ts";
+
+const HAS_IPV6 = Object.values(networkInterfaces())
+  .flat()
+  .some((each) => each?.address === "::1");
 
 const logger = { info() {}, warn() {}, error() {} };
 
@@ -67,6 +73,18 @@ test("'members' lists every member, but not the nodes of earlier commands", asyn
     expect(JSON.parse((await ask(seed, "members", "--json")).stdout)).toEqual(expected);
 });
 
+test.runIf(HAS_IPV6)("connects through a name that has only an IPv6 address", async () => {
+  const file = join(tempDirectory(), "key");
+  writeFileSync(file, "a key that is long enough\n");
+  await using node = await Mesh.open({ keys: ["a key that is long enough"], bind: "[::1]:0" });
+  node.set("color", "blue");
+  const lookup = vi.spyOn(NODE_PLATFORM, "lookup").mockResolvedValue(["::1"]);
+  onTestFinished(() => lookup.mockRestore());
+  const seed = node.status().address.replace("[::1]", "app.internal");
+  const args = ["mesh", "get", "color", "--peers", seed, "--key-file", file];
+  expect(await hearsayInProcess(args)).toMatchObject({ code: 0, stdout: "blue\n" });
+});
+
 test("'set' fails if the only member is leaving, because the write would be lost", async () => {
   await using node = await Mesh.open({ logger });
   await node.drain();
@@ -89,6 +107,7 @@ test("names the cause if a member refuses the command or the value", async () =>
 test.each([
   [2, "pass --peers", ["get", "a"]],
   [2, "requires --key-file", ["get", "a", "--peers", "192.0.2.1:5001"]],
+  [2, "both IPv4 and IPv6", ["get", "a", "--peers", "127.0.0.1:9,[::1]:9"]],
   [2, '--peers must come after "get"', ["--peers", "localhost:9", "get", "a"]],
   [
     1,

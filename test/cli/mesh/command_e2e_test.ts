@@ -78,9 +78,18 @@ test("keeps a number as typed, and accepts both names of 'delete'", async () => 
 });
 
 test("rejects surplus arguments, and runs nothing after 'quit'", async () => {
-  expect(await runScript(["delete a b", "watch of", "heal a", "quit", "set a 1"])).toEqual({
+  expect(
+    await runScript(["delete a b", "watch of", "heal a", "quit now", "quit", "set a 1"]),
+  ).toEqual({
     code: 2,
-    lines: ["usage: delete KEY", "usage: watch [off]", "usage: heal"],
+    lines: ["usage: delete KEY", "usage: watch [off]", "usage: heal", "usage: quit"],
+  });
+});
+
+test("rejects a key with an unclosed quote", async () => {
+  expect(await runScript(['set "my key 1', "list"])).toEqual({
+    code: 2,
+    lines: [expect.stringContaining('invalid quoted argument "my'), "no keys yet"],
   });
 });
 
