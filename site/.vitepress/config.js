@@ -12,10 +12,11 @@ const overview = sections.map((section) => ({ ...pagesOf(section)[0], text: sect
 
 /** Maps a page to the sidebar of its section. The home page and the index list all sections. */
 const sidebar = Object.fromEntries([
-  ["/", [{ text: "Documentation", link: "/docs/", items: overview }]],
   ...sections.flatMap((section) =>
     pagesOf(section).map(({ link }) => [link, [section, { text: "All pages", link: "/docs/" }]]),
   ),
+  // Among paths of equal depth, VitePress takes the first that matches, so this must come last.
+  ["/", [{ text: "Documentation", link: "/docs/", items: overview }]],
 ]);
 
 export default {
@@ -39,15 +40,6 @@ export default {
           .replaceAll(/[^\p{L}\p{N}\s_-]/gu, "")
           .replaceAll(/\s/g, "-"),
     },
-    config(markdown) {
-      // A target makes the browser load the playground, which is not one of VitePress' pages.
-      const renderLink = markdown.renderer.rules.link_open;
-      markdown.renderer.rules.link_open = (tokens, index, ...rest) => {
-        if (/^[^:]*\.html$/.test(tokens[index].attrGet("href")))
-          tokens[index].attrSet("target", "_self");
-        return renderLink(tokens, index, ...rest);
-      };
-    },
   },
   themeConfig: {
     logo: { src: "/favicon.svg", alt: "" },
@@ -58,9 +50,9 @@ export default {
         .filter(({ link }) => link.endsWith("/tutorial.md"))
         .map((item) => ({ ...item, activeMatch: item.link.replace("tutorial.md", "") })),
       { text: "Reference", link: "/commands", activeMatch: "^/(commands|api)" },
-      { text: "Playground", link: "/docs/playground.html", target: "_self" },
+      { text: "Playground", link: "/docs/playground.html" },
     ],
-    socialLinks: repositoryUrl === undefined ? [] : [{ icon: "github", link: repositoryUrl }],
+    socialLinks: repositoryUrl && [{ icon: "github", link: repositoryUrl }],
     sidebar,
   },
 };

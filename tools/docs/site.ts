@@ -109,9 +109,7 @@ function sectionsOf(index: string): SidebarItem[] {
       if (level === "##") result.push({ text: heading, items });
       else result.at(-1)!.items!.push({ text: heading, items });
     } else if (text !== undefined) {
-      const path = posix.join("/docs", withIndexPages(link!));
-      // A target makes the browser load a file that is not one of VitePress' pages.
-      items.push({ text, link: path, ...(path.endsWith(".html") && { target: "_self" }) });
+      items.push({ text, link: posix.join("/docs", withIndexPages(link!)) });
     }
   }
   return result;

@@ -33,6 +33,7 @@ const PAGES = [
   "docs/mesh/guarantees.html",
   "commands.html",
   "api/hearsay/mesh.html",
+  "404.html",
 ];
 
 describe.runIf(IS_LONG)("the documentation site", () => {
@@ -111,6 +112,31 @@ describe.runIf(IS_LONG)("the documentation site", () => {
     await page.locator("#docs-link").click();
     await page.waitForURL(`${home}docs/`);
     expect(errors).toEqual([]);
+  });
+
+  it("opens the playground as the next page of a tutorial", async () => {
+    const { page } = await openWatched(browser);
+    await page.goto(`${home}docs/simulator/tutorial.html`, { waitUntil: "networkidle" });
+    await page.getByRole("link", { name: "Next page" }).click();
+    await page.locator("#masthead").waitFor();
+    await page.goBack();
+    expect(await page.textContent(".VPDoc h1")).toContain("Tutorial");
+  });
+
+  it("leads from the navigation bar to the API reference", async () => {
+    const { page } = await openWatched(browser);
+    await page.goto(home, { waitUntil: "networkidle" });
+    await page.getByRole("link", { name: "Reference", exact: true }).first().click();
+    await page.locator(".VPSidebar").getByRole("link", { name: "hearsay/mesh" }).click();
+    await page.locator("h1", { hasText: "hearsay/mesh" }).waitFor();
+    expect(page.url()).toBe(`${home}api/hearsay/mesh.html`);
+  });
+
+  it.each([768, 960])("fits the navigation bar into %i pixels", async (width) => {
+    const { page } = await openWatched(browser, { viewport: { width, height: 800 } });
+    await page.goto(home, { waitUntil: "networkidle" });
+    const box = (await page.locator(".VPNavBarExtra").boundingBox())!;
+    expect(box.x + box.width).toBeLessThanOrEqual(width);
   });
 
   it.each(PAGES)("/%s is accessible at two widths, light and dark", async (path) => {
