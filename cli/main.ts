@@ -3,8 +3,10 @@
  *
  * @module
  */
+import { join } from "node:path";
 import { Command, CommanderError } from "commander";
 import { rejectionReason } from "../robots/redis/errors.ts";
+import { PACKAGE_ROOT, RUNS_FROM_SOURCE } from "../lib/platform/paths.ts";
 import { UserError } from "../lib/platform/user_error.ts";
 import { VERSION } from "../lib/platform/version.ts";
 import { printable } from "../ui/terminal/printable.ts";
@@ -107,7 +109,8 @@ Start here:
   hearsay glomers --only 1  # test a node, as Maelstrom would
   hearsay help COMMAND      # see a command's options and examples
 
-To learn how gossip spreads, open the playground, docs/playground.html.`;
+To learn how gossip spreads, open the playground in a browser:
+  ${join(RUNS_FROM_SOURCE ? "." : PACKAGE_ROOT, "docs/playground.html")}`;
 
 /** Commands whose exit code 1 means that the system under test is wrong. */
 const VERDICT_COMMANDS = ["sim", "test", "check", "glomers"];

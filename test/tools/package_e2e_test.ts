@@ -15,10 +15,10 @@ import {
 } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
-import { PUBLIC_MODULES } from "../../tools/entries.ts";
+import { MANIFEST, PUBLIC_MODULES } from "../../tools/entries.ts";
 import type { RunResult } from "../../coordinator/observe/run_result.ts";
 import { eventually } from "../support/eventually.ts";
 import { freePorts } from "../support/free_ports.ts";
@@ -278,6 +278,13 @@ it("hearsay-mesh installs as one package, whose types need only @types/node", as
     // @ts-expect-error: a key is a string.
     a.get(1);`;
   expect(await typeCheck(work, code, "--types", "node")).toBe("");
+});
+
+it("the installed command prints the package's version and its playground's path", async () => {
+  const work = consumer.fresh();
+  expect((await work.run("npx", "hearsay", "--version")).stdout).toBe(`${MANIFEST.version}\n`);
+  const { stdout } = await work.run("npx", "hearsay", "--help");
+  expect(existsSync(resolve(work.directory, /\S+playground\.html/.exec(stdout)![0]))).toBe(true);
 });
 
 it("creating the tarball does not delete unrelated files in the output directory", () => {
