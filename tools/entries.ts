@@ -13,6 +13,7 @@ interface Manifest {
   readonly name: string;
   readonly description: string;
   readonly keywords: readonly string[];
+  readonly homepage?: string;
   readonly repository?: { readonly url: string };
   readonly bin: Readonly<Record<string, string>>;
   readonly dependencies: Readonly<Record<string, string>>;

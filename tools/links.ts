@@ -12,10 +12,20 @@ const CODE_OR_LINK =
   /^```[^]*?^```|`[^`\n]+`|(!?)\[((?:!\[[^\]]*\]\([^)]*\)|`[^`]*`|[^[\]])*)\]\(([^)\s]+)\)/gm;
 
 /** The repository's web address, or `undefined` until package.json has a `repository`. */
-export const REPOSITORY_URL: string | undefined = MANIFEST.repository?.url.replaceAll(
-  /^git\+|\.git$/g,
-  "",
-);
+export const REPOSITORY_URL: string | undefined = repositoryUrlOf(MANIFEST.repository);
+
+/**
+ * Converts the `repository` of package.json to a web address.
+ *
+ * @throws Error if it does not have the form that the release workflow requires.
+ */
+export function repositoryUrlOf(repository: typeof MANIFEST.repository): string | undefined {
+  if (repository === undefined) return undefined;
+  const [, url] = /^git\+(https:\/\/.+)\.git$/.exec(repository.url) ?? [];
+  if (url !== undefined) return url;
+  const expected = '{ "type": "git", "url": "git+https://HOST/OWNER/NAME.git" }';
+  throw new Error(`repository in package.json must have the form ${expected}`);
+}
 
 /**
  * Rewrites the links to files that are not published with a page. They point to the repository if

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 
-import { withoutDeadLinks } from "../../tools/links.ts";
+import { repositoryUrlOf, withoutDeadLinks } from "../../tools/links.ts";
 
 const PAGE = [
   "[kept](b.md#x) [top](#top) [web](https://example.com/a) [`a[0]`](../lib/a.ts)",
@@ -22,4 +22,10 @@ it("removes links to unpublished files if the repository's address is unknown", 
   expect(withoutDeadLinks(PAGE, "docs/a.md", isPublished, undefined)).toBe(
     "[kept](b.md#x) [top](#top) [web](https://example.com/a) `a[0]`\n `[code](c.md)`",
   );
+});
+
+it("rejects a repository that would yield dead links", () => {
+  expect(repositoryUrlOf({ url: "git+https://example.com/r.git" })).toBe("https://example.com/r");
+  for (const repository of ["owner/name", { url: "git+ssh://git@example.com/r.git" }])
+    expect(() => repositoryUrlOf(repository as never)).toThrow("must have the form");
 });

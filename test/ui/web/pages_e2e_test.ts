@@ -106,7 +106,5 @@ test.runIf(IS_LONG)("the report of a simulated mesh has a working replay", async
   expect(await page.innerText("main")).toContain("The nodes converged");
   await waitForText(page, "#rings", "are up");
   expect(await page.textContent("#rings")).not.toMatch(/^0 of/);
-  await page.click("#docs-link");
-  expect(await page.isVisible("#docs")).toBe(true);
   expect(errors).toEqual([]);
 });

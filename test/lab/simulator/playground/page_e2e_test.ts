@@ -10,6 +10,7 @@ import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 
 import { openWatched, startChromium, type WatchedPage } from "../../../../tools/chromium.ts";
+import { MANIFEST } from "../../../../tools/entries.ts";
 import { expectAccessible } from "../../../support/accessibility.ts";
 import { eventually } from "../../../support/eventually.ts";
 import { cases, IS_LONG } from "../../../support/runs.ts";
@@ -123,14 +124,23 @@ describe("playground", () => {
     await page.keyboard.press("End");
     expect(await known.count()).toBe(20);
     await eventually(async () => (await page.evaluate<number>(curvePixels)) > 100);
-    const settings = page.url();
-    await page.click("#docs-link");
-    expect([page.url(), await page.evaluate("document.activeElement.id")]).toEqual([
-      settings,
-      "docs",
-    ]);
     expect(errors).toEqual([]);
   });
+
+  // With a homepage, the link leads to the site instead.
+  it.runIf(MANIFEST.homepage === undefined)(
+    "the documentation link keeps the settings",
+    async () => {
+      const { page, errors } = await open("robots=5&seed=4");
+      const settings = page.url();
+      await page.click("#docs-link");
+      expect([page.url(), await page.evaluate("document.activeElement.id")]).toEqual([
+        settings,
+        "docs",
+      ]);
+      expect(errors).toEqual([]);
+    },
+  );
 
   it("does not deny that a run converged before a fault that never ends", async () => {
     const { page } = await open("robots=5&kill=r2:5000-");

@@ -49,7 +49,8 @@ describe("renderPage", () => {
 
   test("loads no external resources and allows only its own script and style", async () => {
     const page = await render(outcomeOf(HISTORY));
-    expect(page).not.toMatch(/\s(?:src|srcset)=|@import|url\(|https?:/);
+    const withoutDocsLink = page.replace(/<a id="docs-link"[^>]*>/, "");
+    expect(withoutDocsLink).not.toMatch(/\s(?:src|srcset)=|@import|url\(|https?:/);
     const script = /<script>([^]*?)<\/script>/.exec(page)![1]!;
     const style = /<style>([^]*?)<\/style>/.exec(page)![1]!;
     expect(page).toContain(`script-src '${hash(script)}'; style-src '${hash(style)}'`);
