@@ -44,7 +44,7 @@ else {
 
 function isSetUp() {
   const hasNode = isSupported(process.version) || cachedNode() !== undefined;
-  // The directory alone proves nothing: npx runs the prepare script, which links Node.js into it.
+  // The directory alone proves nothing, because selecting a Node.js version creates it too.
   return hasNode && existsSync(join(ROOT, "node_modules/commander"));
 }
 

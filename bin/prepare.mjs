@@ -16,10 +16,11 @@ import { ROOT } from "./runtime.mjs";
 import { selectNode } from "./select_node.mjs";
 
 try {
-  const node = selectNode();
-  // Skip the build for `npm ci` and `npx hearsay`, because a git checkout runs from source.
-  // Installing from a git URL still triggers a build, since npm always uses `npm install` for that.
-  if (!["ci", "exec"].includes(process.env.npm_command)) build(node);
+  // `npx hearsay` hides this script's output, so the launcher does the setup and reports progress.
+  const node = process.env.npm_command === "exec" ? undefined : selectNode();
+  // Skip the build for `npm ci`, because a git checkout runs from source. Installing from a git URL
+  // still triggers a build, since npm always uses `npm install` for that.
+  if (node !== undefined && process.env.npm_command !== "ci") build(node);
 } catch (error) {
   console.error(`hearsay: ${error.message}`);
   process.exitCode = 1;

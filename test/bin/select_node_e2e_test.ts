@@ -70,6 +70,12 @@ function linkTarget(): string {
   return realpathSync(join(root, "node_modules/.bin/node"));
 }
 
+it("leaves the download to the launcher under npx, which would hide its progress", () => {
+  writeScript("path/micromamba", CONDA);
+  expect(prepare({ npm_command: "exec" })).toMatchObject({ status: 0, stderr: "" });
+  expect(existsSync(join(root, ".cache"))).toBe(false);
+});
+
 it("downloads nothing if the installed Node.js version is supported", () => {
   writeScript("path/node", 'echo v22.18.0; echo "$0"');
   expect(prepare()).toMatchObject({
