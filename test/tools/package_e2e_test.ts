@@ -16,7 +16,7 @@ import {
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 
 import { MANIFEST, PUBLIC_MODULES } from "../../tools/entries.ts";
 import type { RunResult } from "../../coordinator/observe/run_result.ts";
@@ -270,6 +270,22 @@ describe.each([
   });
 });
 
+it.runIf(IS_LONG)(
+  "both packages name the required version if they are imported on Node 20",
+  async () => {
+    const old = await ConsumerProject.install(`node-linux-${process.arch}@20`);
+    onTestFinished(() => old.remove());
+    const bin = join(old.directory, `node_modules/node-linux-${process.arch}/bin`);
+    for (const [project, entry] of [
+      [consumer, "hearsay/mesh"],
+      [meshConsumer, "hearsay-mesh"],
+    ] as const) {
+      const { stderr } = await project.fresh(bin).run("node", "--eval", `import("${entry}")`);
+      expect(stderr).toContain("Error: cannot load the mesh: Node 22.18 or newer is required");
+    }
+  },
+);
+
 it("hearsay-mesh installs as one package, whose types need only @types/node", async () => {
   expect(globSync("node_modules/*", { cwd: meshConsumer.directory })).toHaveLength(1);
   const work = meshConsumer.fresh();
@@ -300,25 +316,20 @@ it("in a git checkout, package imports resolve to the sources even if dist/ exis
   );
 });
 
-it.runIf(IS_LONG)(
-  "installs the CLI and library from a git URL without dev tools",
-  async ({ onTestFinished }) => {
-    const cwd = copyProject();
-    const config = [
-      "user.name=test",
-      "user.email=test@example.com",
-      "commit.gpgsign=false",
-    ].flatMap((setting) => ["-c", setting]);
-    for (const command of ["init -q", "add .", "commit -qm test"])
-      execFileSync("git", [...config, ...command.split(" ")], { cwd });
-    const project = await ConsumerProject.install(`git+file://${cwd}`);
-    onTestFinished(() => project.remove());
-    expect(await project.run("npx", "hearsay", "--version")).toMatchObject({ code: 0 });
-    const code = `import { Mesh } from "hearsay/mesh"; console.log(typeof Mesh.open);`;
-    expect(await runProgram(code, project, "node")).toBe("function");
-    expect(project.installedBytes).toBeLessThan(60e6);
-  },
-);
+it.runIf(IS_LONG)("installs the CLI and library from a git URL without dev tools", async () => {
+  const cwd = copyProject();
+  const config = ["user.name=test", "user.email=test@example.com", "commit.gpgsign=false"].flatMap(
+    (setting) => ["-c", setting],
+  );
+  for (const command of ["init -q", "add .", "commit -qm test"])
+    execFileSync("git", [...config, ...command.split(" ")], { cwd });
+  const project = await ConsumerProject.install(`git+file://${cwd}`);
+  onTestFinished(() => project.remove());
+  expect(await project.run("npx", "hearsay", "--version")).toMatchObject({ code: 0 });
+  const code = `import { Mesh } from "hearsay/mesh"; console.log(typeof Mesh.open);`;
+  expect(await runProgram(code, project, "node")).toBe("function");
+  expect(project.installedBytes).toBeLessThan(60e6);
+});
 
 it("the installed command downloads Redis only with --download-redis", async () => {
   const work = consumer.fresh();

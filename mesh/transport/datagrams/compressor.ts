@@ -3,10 +3,15 @@
  *
  * @module
  */
-import { constants, zstdCompressSync } from "node:zlib";
+import * as zlib from "node:zlib";
+
+// npm only warns about an unsupported Node.js version. A named import would fail there with a
+// SyntaxError that does not mention the version.
+if (!("zstdCompressSync" in (zlib as object)))
+  throw new Error("cannot load the mesh: Node 22.18 or newer is required; upgrade Node");
 
 /** zstd level 1 is about ten times faster than deflate and produces smaller output. */
-const ZSTD_OPTIONS = { params: { [constants.ZSTD_c_compressionLevel]: 1 } };
+const ZSTD_OPTIONS = { params: { [zlib.constants.ZSTD_c_compressionLevel]: 1 } };
 
 export class Compressor {
   #last: { readonly message: Buffer; readonly compressed: Uint8Array } | undefined;
@@ -17,7 +22,7 @@ export class Compressor {
     if (!this.#last?.message.equals(message))
       this.#last = {
         message: Buffer.from(message),
-        compressed: zstdCompressSync(message, ZSTD_OPTIONS),
+        compressed: zlib.zstdCompressSync(message, ZSTD_OPTIONS),
       };
     return this.#last.compressed;
   }

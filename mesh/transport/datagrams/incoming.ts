@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { zstdDecompressSync } from "node:zlib";
+import * as zlib from "node:zlib";
 import { ByteReader, type ByteWriter } from "../../../lib/bytes.ts";
 import { MESSAGE_BYTES_MAX } from "../../../lib/transport/transport.ts";
 import { ReplayWindow } from "./replay_window.ts";
@@ -84,7 +84,7 @@ export class Incoming {
 
 function decompress(bytes: Uint8Array): Uint8Array | undefined {
   try {
-    return zstdDecompressSync(bytes, { maxOutputLength: MESSAGE_BYTES_MAX });
+    return zlib.zstdDecompressSync(bytes, { maxOutputLength: MESSAGE_BYTES_MAX });
   } catch {
     return undefined;
   }
