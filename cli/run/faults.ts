@@ -78,13 +78,19 @@ Changes reach every robot within a second.`,
   return command;
 }
 
+/** Says what an action did, because the list of faults that follows includes earlier ones. */
+const HEADINGS: Partial<Record<Action, string>> = {
+  partition: "The network is partitioned. Active faults:",
+  heal: "No partition is left. Active faults:",
+};
+
 async function perform(run: RunName, action: Action, args: string[], flags: Flags): Promise<void> {
   checkUsage(action, args, flags);
   const change = await changeOf(action, args, flags);
   await withRun(run, flags, async ({ store }) => {
     const plan =
       change === undefined ? (await store.faults()).plan : await changeFaults(store, change);
-    printFaultPlan(run, plan ?? NO_FAULTS, flags);
+    printFaultPlan(run, plan ?? NO_FAULTS, HEADINGS[action], flags);
   });
 }
 
@@ -154,12 +160,18 @@ function partitionRule(args: readonly string[], oneWay: boolean): Rule {
   return rule;
 }
 
-function printFaultPlan(run: RunName, plan: FaultPlan, { json }: Flags): void {
+function printFaultPlan(
+  run: RunName,
+  plan: FaultPlan,
+  heading: string | undefined,
+  { json }: Flags,
+): void {
   const inWords = plan.rules.map(describeRule);
   if (json) {
     process.stdout.write(`${JSON.stringify({ run, ...plan, inWords })}\n`);
     return;
   }
   const lines = inWords.length > 0 ? inWords : ["no faults"];
-  printText(`${lines.join("\n")}\n`);
+  if (heading === undefined) printText(`${lines.join("\n")}\n`);
+  else printText(`${[heading, ...lines].join("\n  ")}\n`);
 }

@@ -38,12 +38,16 @@ Examples:
 }
 
 async function perform(run: RunName, flags: Flags): Promise<void> {
-  const status = await withRun(run, flags, takeSnapshot);
+  const { status, access } = await withRun(run, flags, async (open) => ({
+    status: await takeSnapshot(open),
+    access: open.redis.access,
+  }));
   if (flags.json) {
     process.stdout.write(`${JSON.stringify(status)}\n`);
     return;
   }
   printText(`${describeStatus(status, process.stdout).join("\n")}\n`);
+  if (access !== undefined) printText(`\ninspect Redis with: ${access.cliCommand}\n`);
   for (const warning of warningsOf(status)) printNotice(`warning: ${warning}`);
 }
 

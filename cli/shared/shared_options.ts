@@ -11,7 +11,10 @@ import { cacheDirectory } from "../../lib/platform/paths.ts";
 import { LOG_LEVELS } from "../../lib/platform/logger.ts";
 import { shellQuote } from "../../ui/terminal/printable.ts";
 import { type FoundRedis, findRedis, LOCAL_URL } from "../../coordinator/redis_server/find.ts";
-import { readPrivatePassword } from "../../coordinator/redis_server/private_server.ts";
+import {
+  cliCommandIn,
+  readPrivatePassword,
+} from "../../coordinator/redis_server/private_server.ts";
 import { redactRedisUrl, withPassword } from "../../robots/redis/url.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
@@ -93,7 +96,9 @@ export async function redisOfRun(
   const directory = redactRedisUrl(url) === recorded?.redis ? recorded.redisDirectory : undefined;
   const password = directory === undefined ? undefined : await readPrivatePassword(directory);
   try {
-    return await findRedisWith(withPassword(url, password), () => {});
+    const found = await findRedisWith(withPassword(url, password), () => {});
+    if (directory === undefined) return found;
+    return { ...found, access: { directory, cliCommand: cliCommandIn(directory) } };
   } catch (error) {
     if (configuredUrl === undefined && recorded === undefined) {
       throw new RunNotFoundError(

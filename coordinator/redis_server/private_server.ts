@@ -67,6 +67,7 @@ const PROBE_TIMEOUT_MS = 500;
  */
 const PORT_ATTEMPTS_MAX = 5;
 const DIRECTORY_PREFIX = "hearsay-redis-";
+const CLI_FILE = "redis-cli";
 const PASSWORD_FILE = "password";
 
 /**
@@ -146,7 +147,7 @@ async function writeCliScript(
   binary: RedisBinary,
   port: number,
 ): Promise<string> {
-  const path = join(directory, "redis-cli");
+  const path = join(directory, CLI_FILE);
   const { libraryPath } = binary;
   const lines = [
     "#!/bin/sh",
@@ -155,6 +156,12 @@ async function writeCliScript(
     `exec ${shellQuote(cliOf(binary))} -p ${port} "$@"`,
   ];
   await writeFile(path, `${lines.join("\n")}\n`, { mode: 0o700 });
+  return cliCommandIn(directory);
+}
+
+/** Returns the command that starts redis-cli for the private server that owns `directory`. */
+export function cliCommandIn(directory: string): string {
+  const path = join(directory, CLI_FILE);
   // The temporary directory may be mounted with `noexec`.
   return `${isExecutable(path) ? "" : "sh "}${shellQuote(path)}`;
 }

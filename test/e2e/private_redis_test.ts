@@ -31,6 +31,7 @@ test("the private Redis requires a password that only the owner's commands have"
   expect(password).toMatch(/^[0-9a-f]{48}$/);
   expect(String(execFileSync("ps", ["-eww", "-o", "args"]))).not.toContain(password);
 
+  expect((await hearsay(["status", "demo"], options)).stdout).toContain(`with: ${command}\n`);
   const cleared = await hearsay(["faults", "demo", "clear"], options);
   expect(cleared.code, cleared.stderr).toBe(0);
   const { code, stdout, stderr } = await run.finished;

@@ -99,7 +99,8 @@ test.runIf(IS_LONG)("the robots survive the tutorial's partition and crash", asy
   await waitFor(async () => expect(output()).toContain("no progress:"));
   await expectRun(tutorial);
 
-  const redisCli = /inspect Redis with: (.*)/.exec(output())![1]!;
+  const status = await tutorial.start().finished;
+  const redisCli = /inspect Redis with: (.*)/.exec(status.stdout)![1]!;
   const read = spawn("sh", ["-c", tutorial.next().replace("redis-cli", redisCli)]);
   expect((await read.stdout.toArray()).join("")).toMatch(/has \d+ of 79 words/);
 

@@ -72,7 +72,7 @@ test("'partition' adds rules, 'heal' removes only those rules, and 'clear' remov
   await output("faults", testRun.run, "partition", "r1,r2", "r3,r4");
   const stdout = await output("faults", testRun.run, "partition", "r1", "r2,r3", "--one-way");
   expect(stdout).toBe(
-    "drop 50% of messages\ndrop messages between {r1, r2}, {r3, r4} and all others\ndrop all messages from r1 to r2, r3\n",
+    "The network is partitioned. Active faults:\n  drop 50% of messages\n  drop messages between {r1, r2}, {r3, r4} and all others\n  drop all messages from r1 to r2, r3\n",
   );
   expect((await planOf(testRun)).rules).toEqual([
     loss,
@@ -85,7 +85,9 @@ test("'partition' adds rules, 'heal' removes only those rules, and 'clear' remov
     },
     { kind: "cut", from: ["r1"], to: ["r2", "r3"] },
   ]);
-  expect(await output("faults", testRun.run, "heal")).toBe("drop 50% of messages\n");
+  expect(await output("faults", testRun.run, "heal")).toBe(
+    "No partition is left. Active faults:\n  drop 50% of messages\n",
+  );
   expect(await planOf(testRun)).toEqual({ rules: [loss] });
   expect(await output("faults", testRun.run, "clear")).toBe("no faults\n");
   expect(await planOf(testRun)).toEqual({ rules: [] });
