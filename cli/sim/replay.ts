@@ -12,7 +12,7 @@ import {
 } from "../../lab/simulator/experiment/scenario_replay.ts";
 import { loadSimulator } from "../../lab/simulator/experiment/load_simulator.ts";
 import { scenarioOf } from "../../lab/simulator/experiment/series.ts";
-import { type SimulateAsync, trialAsync } from "../../lab/simulator/experiment/trial.ts";
+import { trialAsync } from "../../lab/simulator/experiment/trial.ts";
 import type { SimulationOutcome } from "../../lab/simulator/world/outcome.ts";
 import type { Scenario } from "../../lab/simulator/world/scenario.ts";
 import type { SimulationStep } from "../../lab/simulator/world/step.ts";
@@ -41,6 +41,9 @@ const OPTIONS_ALLOWED_WITH_REPLAY = new Set(["replay", "json", "report"]);
  * thousands of lines.
  */
 const OUTPUT_BUFFER_CHARS = 1 << 16;
+
+/** Maximum number of steps repeated after a replay. With the verdict, they fit a 24-row terminal. */
+const RECAP_STEPS_MAX = 8;
 
 /**
  * Replays a saved failure. Returns exit code 1 if the run still fails.
@@ -74,9 +77,18 @@ export async function replayFailure(
       plan: NO_FAULTS,
     });
   }
-  const outcome = await printRun(replay.scenario, print, run);
+  const recap: SimulationStep[] = [];
+  const recorder = (step: SimulationStep): void => {
+    print.step(step, replay.scenario);
+    if (isRecapped(step) && recap.push(step) > RECAP_STEPS_MAX) recap.shift();
+  };
+  const outcome = await trialAsync(replay.scenario, run, { recorder });
   if (json) print.line(JSON.stringify(verdictJson(replay, outcome)));
-  else for (const line of verdict(replay, outcome)) print.line(line);
+  else {
+    if (recap.length > 0) print.line("\nthe last operations, crashes and restarts above:");
+    for (const step of recap) print.step(step, replay.scenario);
+    for (const line of verdict(replay, outcome)) print.line(line);
+  }
   print.flush();
   return outcome.violations.length > 0 ? 1 : 0;
 }
@@ -88,7 +100,8 @@ export async function traceRun(
 ): Promise<number> {
   const print = new BufferedPrinter(json);
   const scenario = scenarioOf(series, 0);
-  const outcome = await printRun(scenario, print, await loadSimulator(simulator?.href));
+  const recorder = (step: SimulationStep): void => print.step(step, scenario);
+  const outcome = await trialAsync(scenario, await loadSimulator(simulator?.href), { recorder });
   const { traceHash, violations } = outcome;
   const inconclusive = whyRunIsInconclusive(series.base, scenario, outcome);
   if (json) print.line(JSON.stringify({ kind: "end", traceHash, violations, inconclusive }));
@@ -103,13 +116,10 @@ export async function traceRun(
   return exitCodeOf(violations.length > 0 ? false : inconclusive === undefined || "unknown");
 }
 
-function printRun(
-  scenario: Scenario,
-  print: BufferedPrinter,
-  run: SimulateAsync,
-): Promise<SimulationOutcome> {
-  const recorder = (step: SimulationStep): void => print.step(step, scenario);
-  return trialAsync(scenario, run, { recorder });
+/** Returns whether to repeat a step next to the verdict, where messages cannot bury it. */
+function isRecapped(step: SimulationStep): boolean {
+  if (step.kind === "generation-started") return step.generation > 1;
+  return step.kind === "operated" || step.kind === "generation-ended";
 }
 
 /** Buffered line writer for stdout. */

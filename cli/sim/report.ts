@@ -93,7 +93,8 @@ function reportLines(
 ): string[] {
   const { series } = simulation;
   const isSecret = series.base.system === SECRET;
-  const origin = series.base.heal === false ? "the start" : "the end of faults";
+  const plan = planOf(series);
+  const faults = field("faults", [...faultLines(plan, tally, stream), ...faultEndLines(series)]);
   const goal = isSecret ? "every robot knew every word" : "all robots converged";
   const perSecond = (count: number, noun: string): string =>
     `${formatThousands(Math.round((count * 1000) / Math.max(1, elapsedMs)))} ${noun}s/s`;
@@ -102,11 +103,13 @@ function reportLines(
     perSecond(tally.events, "event"),
   ];
   return [
+    // The table of fault kinds is taller than a screen, and would push the summary out of view.
+    ...(plan === undefined ? faults : []),
     ...field("simulated", [
       `${describeRuns(simulation, tally)} in ${formatDuration(elapsedMs)}: ${speed.join(", ")}`,
     ]),
     ...(series.deployment === undefined
-      ? field("rounds", [roundsText(tally, `from ${origin} until ${goal}`)])
+      ? field("rounds", [roundsText(tally, `${roundsOrigin(series)}until ${goal}`)])
       : field("counters", counterLines(tally, stream))),
     ...field("messages", [
       formatThousands(tally.messages) +
@@ -115,10 +118,10 @@ function reportLines(
     ...field("starts", [formatThousands(tally.generations)]),
     ...(isSecret
       ? field("done", [
-          `${pluralize(tally.done, "time")}, ${formatThousands(tally.earlyDone)} of them early (another robot was still missing a word)`,
+          `${pluralize(tally.done, "time")}, ${formatThousands(tally.earlyDone)} while others were still learning (not an error)`,
         ])
       : []),
-    ...field("faults", [...faultLines(planOf(series), tally, stream), ...faultEndLines(series)]),
+    ...(plan === undefined ? [] : faults),
     ...field("trace", [tally.traceHash]),
     ...field("violations", violationLines(series, tally, stream)),
     ...(failure === undefined
@@ -159,6 +162,13 @@ function describeNodes({ base, deployment }: Simulation["series"]): string {
 function counterLines({ counters }: Tally, stream: Output): string[] {
   const rows = counters.map(([name, total]) => [name, formatThousands(total)]);
   return table([{ title: "name" }, { title: "total", right: true }], rows, stream);
+}
+
+/** Describes the time from which rounds are counted, unless it is the start of the run. */
+function roundsOrigin({ base, swarm }: Simulation["series"]): string {
+  if (base.heal === false || (swarm === undefined && base.faultsMs === 0)) return "";
+  const hasFaults = swarm !== undefined || base.plan.rules.length > 0;
+  return `from ${hasFaults ? "the end of faults" : formatDuration(base.faultsMs)} `;
 }
 
 function roundsText({ rounds, unconverged, runs }: Tally, interval: string): string {

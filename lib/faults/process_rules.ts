@@ -52,7 +52,7 @@ export const PROCESS_RULES = {
   "crash-loop": define({
     fields: { ...victims, times, downMs },
     describe: (rule) =>
-      `kill ${describeTarget(rule)} for ${duration(rule.downMs)} and again after each of ${pluralize(rule.times, "start")}`,
+      `kill ${describeTarget(rule)} for ${duration(rule.downMs)} up to ${pluralize(rule.times + 1, "time")} in a row`,
     example: { times: 3, downMs: 50, afterMs: 500 },
   }),
 

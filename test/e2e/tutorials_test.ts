@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 
 import { openWatched, startChromium } from "../../tools/chromium.ts";
+import { wrapLine } from "../../ui/terminal/wrap.ts";
 import { freePorts } from "../support/free_ports.ts";
 import { hearsay, type Running, startHearsay } from "../support/hearsay.ts";
 import { blocksOf } from "../support/markdown.ts";
@@ -63,6 +64,15 @@ async function expectRun(tutorial: Tutorial, exitCode = 0): Promise<void> {
   expect(code).toBe(exitCode);
 }
 
+/** Like `expectRun`, but the text must still be visible in a terminal of 80 columns and 24 rows. */
+async function expectOnScreen(tutorial: Tutorial, exitCode: number): Promise<void> {
+  const options = { cwd: tutorial.cwd, env: { npm_lifecycle_event: "npx" } };
+  const { code, stdout, stderr } = await hearsay(tutorial.nextArgs(), options);
+  const rows = (stdout + stderr).split("\n").flatMap((line) => wrapLine(line, 80).split("\n"));
+  expect(rows.slice(-24).join("\n")).toMatch(patternOf(tutorial.next()));
+  expect(code).toBe(exitCode);
+}
+
 /** Waits until `output` returns the text in the next block. */
 async function waitForOutput(tutorial: Tutorial, output: () => string): Promise<void> {
   const pattern = patternOf(tutorial.next());
@@ -113,11 +123,20 @@ test.runIf(IS_LONG)("the robots survive the tutorial's partition and crash", asy
 
 test("the simulator prints what its tutorial shows", async () => {
   const tutorial = new Tutorial("simulator");
-  await expectRun(tutorial);
-  // The remaining steps simulate hundreds of seeds.
+  await expectOnScreen(tutorial, 0);
+  // Each of the remaining steps takes seconds.
   if (!IS_LONG) return;
-  for (const exitCode of [0, 0, 0, 1, 1]) await expectRun(tutorial, exitCode);
+  for (const exitCode of [0, 1, 1]) await expectOnScreen(tutorial, exitCode);
   expect(tutorial.isFinished).toBe(true);
+});
+
+test("the simulator's guide shows the end of the README's trace, which fits the screen", async () => {
+  const guide = readFileSync(join(ROOT, "docs/simulator/simulate.md"), "utf8");
+  const [command, args, count] = /npx hearsay (.*) \| head -(\d+)/.exec(guide)!;
+  expect(readFileSync(join(ROOT, "README.md"), "utf8")).toContain(command);
+  const lines = (await hearsay(args!.split(" "))).stdout.split("\n").slice(0, Number(count));
+  expect(lines.filter((line) => line.length > 80)).toEqual([]);
+  expect(lines.join("\n")).toMatch(patternOf(blocksOf(guide, ["text"])[0]!.trimEnd()));
 });
 
 test("the workbench finds the tutorial's bug and accepts the fix", async () => {

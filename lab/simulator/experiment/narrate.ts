@@ -81,22 +81,28 @@ function describeStep(step: SimulationStep, plan: FaultPlan): string {
 /** Formats the content of a message. */
 function formatMessage(step: MessageStep): string {
   if ("content" in step) return `${quote(step.content, VALUE_CHARS_MAX)} (${step.messageId})`;
-  const { messageId, summary, update, wantsUpdate, offersUpdate, lamport } = step;
+  const { messageId, summary, update, wantsUpdate, offersUpdate } = step;
   const parts: string[] = [];
   if (summary !== undefined) parts.push(`summary ${formatIndexes(summary)}`);
-  if (wantsUpdate) parts.push("update request");
-  if (offersUpdate) parts.push("update offer");
+  if (wantsUpdate) parts.push("request");
+  if (offersUpdate) parts.push("offer");
   if (update !== undefined) parts.push(`words ${formatIndexes(update)}`);
-  return `${parts.join(", ") || "nothing"} (${messageId}, Lamport time ${lamport})`;
+  return `${parts.join(", ") || "nothing"} (${messageId})`;
 }
 
 function formatRoute({ messageId, robot, peer }: MessageStep): string {
   return `${messageId} from ${robotName(robot)} to ${robotName(peer)}`;
 }
 
+/**
+ * Describes the rule that caused a step. The rule's time window is omitted, because the step has its
+ * own time and the faults may end before the window does.
+ */
 function formatRule(index: number, { rules }: FaultPlan): string {
   const found = rules[index];
-  return found === undefined ? `rule ${index + 1}` : `rule ${index + 1}, ${describeRule(found)}`;
+  if (found === undefined) return `rule ${index + 1}`;
+  const { afterMs: _afterMs, untilMs: _untilMs, ...untimed } = found;
+  return `rule ${index + 1}, ${describeRule(untimed)}`;
 }
 
 function formatIndexes(words: readonly number[]): string {

@@ -30,6 +30,8 @@ describe("hearsay sim with one seed", () => {
     expect(stdout).toContain(
       `messages    ${outcome.messages}, ${outcome.payloads} of which carried words\n`,
     );
+    expect(stdout).toContain(`rounds      ${outcome.rounds} until every robot knew every word\n`);
+    expect(stdout).toMatch(/^done .* while others were still learning \(not an error\)$/m);
     expect(stdout).toContain("faults      none\n");
     expect(stdout).toContain("violations  none\n");
   });
@@ -102,11 +104,11 @@ describe("hearsay sim --seeds", () => {
     expect(withoutTimes(results[1]!)).toEqual(withoutTimes(results[0]!));
   });
 
-  test("--swarm prints a table of fault kinds", async () => {
+  test("--swarm prints a table of fault kinds above the summary", async () => {
     const { stdout, stderr, code } = await sim(["--seeds", "1..100", "--swarm"], fake);
     expect(code).toBe(0);
-    expect(stdout).toMatch(/^simulated {3}100 of 100 seeds \(1\.\.100\), 10 robots, 64 words in /);
-    expect(stdout).toMatch(/^faults {6}kind +seeds +fired\n/m);
+    expect(stdout).toMatch(/^simulated {3}100 of 100 seeds \(1\.\.100\), 10 robots, 64 words in /m);
+    expect(stdout).toMatch(/^faults {6}kind +seeds +fired\n/);
     expect(stdout).toMatch(/^ {12}loss +\d+ +\d+\n/m);
     expect(stderr).toMatch(/^hearsay: note: these faults never fired: [a-z, -]+\n$/);
   });

@@ -93,7 +93,7 @@ test.each<[Rule, string]>([
   ],
   [
     { kind: "crash-loop", times: 3, downMs: 50, robots: ["r1"] },
-    "kill r1 for 50 ms and again after each of 3 starts",
+    "kill r1 for 50 ms up to 4 times in a row",
   ],
   [
     { kind: "power-cut", everyMs: 1000, downMs: 300 },

@@ -4,7 +4,8 @@ import { narrate } from "../../../../lab/simulator/experiment/narrate.ts";
 import type { SimulationStep } from "../../../../lab/simulator/world/step.ts";
 import type { FaultPlan } from "../../../../lib/faults/plan.ts";
 
-const PLAN: FaultPlan = { rules: [{ kind: "loss", rate: 0.1 }] };
+// The trace omits the time window of the rule.
+const PLAN: FaultPlan = { rules: [{ kind: "loss", rate: 0.1, afterMs: 5, untilMs: 500 }] };
 
 const MESSAGE = {
   robot: 0,
@@ -35,15 +36,9 @@ const CASES: readonly (readonly [object, string])[] = [
   ],
   [{ kind: "ticked", robot: 9 }, "r10 ticks"],
   [{ kind: "tick-lost", robot: 0 }, "r1 misses a tick"],
-  [
-    { kind: "sent", ...MESSAGE },
-    "r1 sends r3 summary 0-2,5, update request, update offer (r1-1-7, Lamport time 9)",
-  ],
-  [
-    { kind: "sent", ...EMPTY_MESSAGE, update: [1, 2] },
-    "r1 sends r3 words 1-2 (r1-1-7, Lamport time 9)",
-  ],
-  [{ kind: "sent", ...EMPTY_MESSAGE }, "r1 sends r3 nothing (r1-1-7, Lamport time 9)"],
+  [{ kind: "sent", ...MESSAGE }, "r1 sends r3 summary 0-2,5, request, offer (r1-1-7)"],
+  [{ kind: "sent", ...EMPTY_MESSAGE, update: [1, 2] }, "r1 sends r3 words 1-2 (r1-1-7)"],
+  [{ kind: "sent", ...EMPTY_MESSAGE }, "r1 sends r3 nothing (r1-1-7)"],
   [
     { kind: "lost", rule: 0, ...MESSAGE },
     "r1-1-7 from r1 to r3 is dropped: rule 1, drop 10% of messages",
