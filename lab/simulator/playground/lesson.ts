@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { SimulationStep } from "../world/step.ts";
 import { DEFAULT_SETTINGS, type ManualFault, type Settings } from "./settings.ts";
 
 /** The ID of a form control. */
@@ -14,11 +15,15 @@ export interface LessonStep {
   readonly text: string;
   /** The answer, which appears once playback has shown it. */
   readonly conclusion: string;
-  /** Whether the conclusion waits for the end of the run, rather than for convergence. */
+  /** Text shown while a robot is down that the user killed at the start of the run. */
+  readonly afterKill?: string;
+  /** Whether playback continues to the end of the run, rather than stopping at convergence. */
   readonly needsWinner?: true;
   readonly settings: Partial<Settings>;
   /** Controls that first appear in this step. */
   readonly introduces: readonly ControlId[];
+  /** Labels of the legend entries that first appear in this step. */
+  readonly legend?: readonly string[];
 }
 
 /** Text shown after the tutorial ends, or when the user opens a shared link to a run. */
@@ -31,10 +36,11 @@ export const FREE_PLAY: Pick<LessonStep, "title" | "text"> = {
 export const LESSON: readonly LessonStep[] = [
   {
     title: "Gossip spreads a secret",
-    text: "In hearsay, robots gossip. The blue one knows a secret, for now a single word. Every round (0.1 s), each robot contacts a random peer and they share what they know. How many rounds until all know it? Press Play.",
+    text: "In hearsay, robots gossip. The blue one knows a secret, for now a single word. Every round, each robot contacts a random peer and they share what they know. How many rounds until all know it? Press Play.",
     conclusion: "When all know the secret, the robots have converged.",
     settings: { robots: 10, quietMs: 600, seed: "1" },
     introduces: ["robots"],
+    legend: ["words known", "predicted"],
   },
   {
     title: "Push versus pull",
@@ -46,11 +52,12 @@ export const LESSON: readonly LessonStep[] = [
   },
   {
     title: "Message loss",
-    text: "The network now drops 30% of messages (red crosses), and nothing is retransmitted. Can the word still reach every robot? Press Play.",
+    text: "The network now drops messages at random (red crosses), and nothing is retransmitted. Can the word still reach every robot? Press Play.",
     conclusion:
-      "Later rounds fill the gaps, so it takes about twice as long as without loss. Now try 90%.",
+      "Later rounds fill the gaps. With 30% loss, that takes about twice as long as without. Now set Loss to 50%.",
     settings: { robots: 20, loss: 30, seed: "3" },
     introduces: ["loss"],
+    legend: ["lost"],
   },
   {
     title: "Partition and recovery",
@@ -67,9 +74,9 @@ export const LESSON: readonly LessonStep[] = [
   },
   {
     title: "Does quiet mean converged?",
-    text: "A robot that has the whole secret and learns nothing for three rounds is quiescent, and gets an outline. Can it tell that the others are done too? Press Play.",
+    text: "A robot that has the secret and learns nothing for three rounds is quiescent, and gets an outline. This time, the partition lasts 15 rounds. Does an outline mean that all robots are done? Press Play.",
     conclusion:
-      "It cannot: the right half became quiescent while the left half still lacked the word.",
+      "Quiet does not mean converged: during the partition, the right half became quiescent while the left half lacked the word.",
     settings: {
       robots: 20,
       quietMs: 300,
@@ -77,15 +84,18 @@ export const LESSON: readonly LessonStep[] = [
       faults: [{ kind: "cut", fromMs: 0, toMs: 1500 }],
     },
     introduces: ["quietMs"],
+    legend: ["quiescent"],
   },
   {
     title: "Choosing a winner",
     text: "Quiescent robots race to claim a key in a shared store. A robot that gets it writes the secret to a file. How many will? Press Play.",
     conclusion:
-      "Only one wins, here r6 (thick outline). Now rewind and kill r1: without its words, no robot can finish until you revive it.",
+      "Only one wins, here r6 (thick outline). Now press Kill to repeat the run with one robot down.",
+    afterKill: "Without that robot's words, no robot can finish. Press Revive to bring it back.",
     needsWinner: true,
     settings: { robots: 10, words: 20, quietMs: 300, seed: "6" },
     introduces: ["kill"],
+    legend: ["down", "winner"],
   },
 ];
 
@@ -102,6 +112,18 @@ export function secretWords(count: number): string[] {
 /** Returns the preset settings of a step, counted from 1, or the defaults for step 0. */
 export function presetOf(lesson: number): Settings {
   return { ...DEFAULT_SETTINGS, ...LESSON[lesson - 1]?.settings, lesson };
+}
+
+/** Returns the labels of the legend entries that a step shows, or `undefined` to show all. */
+export function legendOf(lesson: number): string[] | undefined {
+  return lesson === 0 ? undefined : LESSON.slice(0, lesson).flatMap(({ legend = [] }) => legend);
+}
+
+/** Returns the kinds of simulation steps not to draw, because the lesson explains them later. */
+export function hiddenKindsOf(lesson: number): SimulationStep["kind"][] {
+  const legend = legendOf(lesson);
+  if (legend === undefined || legend.includes("winner")) return [];
+  return legend.includes("quiescent") ? ["wrote"] : ["done", "wrote"];
 }
 
 /**

@@ -8,7 +8,7 @@ import { element, find } from "../../../ui/web/client/dom.ts";
 import { convergedAtS, type Panel } from "../../../ui/web/client/player.ts";
 import type { SimulatedRun } from "./simulator.ts";
 import { FREE_PLAY, LESSON, presetOf } from "./lesson.ts";
-import { type Settings, toFragment } from "./settings.ts";
+import { ROUND_S, type Settings, toFragment } from "./settings.ts";
 
 export type PlayedRun = Panel & Pick<SimulatedRun, "outcome" | "knownWords">;
 
@@ -24,6 +24,7 @@ export function showLesson(settings: Settings): void {
   find("#step-text").textContent = text;
   find("#step-next").textContent = isInLesson ? "Next" : "Start the lesson";
   find("#step-back").hidden = lesson <= 1;
+  find("#step-play").hidden = !isInLesson;
   find("#step-skip").hidden = lesson !== 1;
   find("#step-changed").hidden = !isInLesson || isPreset(settings);
 }
@@ -45,10 +46,24 @@ export function showResults(settings: Settings, results: readonly PlayedRun[], a
     spans.length > 0
   )
     spans.push(element("span", step.conclusion, "conclusion"));
+  if (step?.afterKill !== undefined && hasOnlyKilledAtStart(settings))
+    spans.push(element("span", step.afterKill, "conclusion"));
   const target = find("#result");
   // This runs on every frame, and screen readers announce each replacement.
   if (target.textContent !== spans.map((span) => span.textContent).join(""))
     target.replaceChildren(...spans);
+}
+
+/** Returns the time at which a step has its result: the end of the round in which all runs converge. */
+export function resultAtS({ lesson }: Settings, results: readonly PlayedRun[]): number {
+  if (lesson === 0 || LESSON[lesson - 1]?.needsWinner) return Infinity;
+  return Math.ceil(Math.max(...results.map(({ run }) => convergedAtS(run))) / ROUND_S) * ROUND_S;
+}
+
+function hasOnlyKilledAtStart(settings: Settings): boolean {
+  const [fault, ...others] = settings.faults;
+  const isDown = fault?.kind === "kill" && fault.fromMs === 0 && fault.toMs === undefined;
+  return isDown && isPreset({ ...settings, faults: others });
 }
 
 function isPreset(settings: Settings): boolean {
@@ -63,10 +78,10 @@ function resultElement({ name, run, outcome: { rounds, virtualMs } }: PlayedRun)
   // A run with a fault that never ends may have converged before the fault began.
   const { robots } = run;
   const firstS = robots.sharesAtS[robots.shares.indexOf(1)];
-  const limit = `${Math.floor(virtualMs / 1000)} s`;
+  const limit = pluralize(Math.round(virtualMs / 1000 / ROUND_S), "round");
   const text =
     firstS === undefined
       ? `does not converge within ${limit}.`
-      : `converges at ${firstS.toFixed(2)} s, but a later fault undoes that.`;
+      : `converges in ${pluralize(Math.ceil(firstS / ROUND_S), "round")}, but a later fault undoes that.`;
   return element("span", `${subject} ${text}`, "failed");
 }

@@ -12,8 +12,8 @@ import { RunPlayer } from "../../../ui/web/client/player.ts";
 import { RunData } from "../../../ui/web/client/run.ts";
 import { SecretPanel } from "../../../ui/web/client/run_panels.ts";
 import { listenToControls, showControls } from "./controls.ts";
-import { LESSON, presetOf, secretWords } from "./lesson.ts";
-import { type PlayedRun, showLesson, showResults } from "./lesson_view.ts";
+import { hiddenKindsOf, legendOf, LESSON, presetOf, secretWords } from "./lesson.ts";
+import { type PlayedRun, resultAtS, showLesson, showResults } from "./lesson_view.ts";
 import {
   toFragment,
   commandOf,
@@ -30,6 +30,9 @@ import {
 import { Simulations } from "./simulations.ts";
 import type { SimulatedRun } from "./simulator.ts";
 
+/** Longest playback of a lesson step, in seconds. A longer run plays at a higher speed. */
+const STEP_DURATION_S_MAX = 10;
+
 class Playground {
   readonly #player: RunPlayer;
   readonly #simulations: Simulations;
@@ -40,19 +43,26 @@ class Playground {
   #secretRun: PlayedRun | undefined;
   #messages: MessageView | undefined;
   #settings = DEFAULT_SETTINGS;
+  /** Whether the next run starts over, as opposed to continuing with a changed fault. */
+  #isRestarting = false;
 
   constructor() {
     this.#player = new RunPlayer();
+    this.#player.countsRounds = true;
     this.#simulations = new Simulations((runs) => this.#show(runs));
     this.#player.playhead.onChange(() => {
       this.#updateFaultButtons();
       this.#updateSecret();
+      const label = this.#player.playhead.isPlaying ? "Pause" : "Play";
+      // Replacing the text on every frame could swallow a click.
+      if (find("#step-play").textContent !== label) this.#write("step-play", label);
       showResults(this.#settings, this.#runs, this.#player.playhead.atS);
     });
     listenToControls((changed) => this.#restart(changed));
     this.#on("cut", () => this.#toggleFault("cut"));
     this.#on("kill", () => this.#toggleFault("kill"));
     this.#on("undo", () => this.#change({ faults: [] }));
+    this.#on("step-play", () => this.#player.toggle());
     this.#on("step-back", () => this.#goTo(this.#settings.lesson - 1));
     this.#on("step-next", () => this.#goTo((this.#settings.lesson + 1) % (LESSON.length + 1)));
     this.#on("step-skip", () => this.#goTo(0));
@@ -92,6 +102,7 @@ class Playground {
 
   /** Applies new settings and rewinds playback to the start. */
   #restart(changed: Partial<Settings>): void {
+    this.#isRestarting = true;
     this.#player.playhead.seek(0);
     this.#change(changed);
   }
@@ -105,7 +116,11 @@ class Playground {
     // The previous step's results must not appear under a new step while it is being simulated.
     if (settings.lesson > 0) this.#runs = [];
     this.#player.hidesFuture = settings.lesson > 0;
-    this.#simulations.request(variants.map((variant) => scenarioOf(settings, variant)));
+    this.#player.legendLabels = legendOf(settings.lesson);
+    this.#simulations.request({
+      scenarios: variants.map((variant) => scenarioOf(settings, variant)),
+      hiddenKinds: hiddenKindsOf(settings.lesson),
+    });
     history.replaceState(null, "", `#${toFragment(settings)}`);
     this.#write("command", variants.map((each) => commandOf(settings, each)).join("\n\n"));
     showControls(settings);
@@ -124,7 +139,10 @@ class Playground {
       return { name: variants[i]!.name, remark, run, outcome, knownWords };
     });
     this.#runs = panels;
+    this.#player.endSMax = resultAtS(this.#settings, panels);
     this.#player.show(panels);
+    if (this.#isRestarting && this.#settings.lesson > 0) this.#player.fitSpeed(STEP_DURATION_S_MAX);
+    this.#isRestarting = false;
     const [{ name, run }] = panels as [PlayedRun];
     this.#write("messages", name === "" ? "Messages" : `Messages: ${name}`);
     if (this.#messages !== undefined) this.#messages.show(run);
@@ -151,11 +169,18 @@ class Playground {
   }
 
   #toggleFault(kind: ManualFault["kind"]): void {
+    const { playhead } = this.#player;
+    const isInLesson = this.#settings.lesson > 0;
+    // A fault that starts after the result would teach nothing, so the run starts over with it.
+    if (isInLesson && playhead.atS >= playhead.endS && this.#activeFault(kind) === undefined)
+      playhead.seek(0);
+    // The lesson plays the changed run as soon as it has been simulated.
+    if (isInLesson) playhead.isPaused = false;
     const nowMs = this.#nowMs;
     if (kind === "kill") this.#player.selected = this.#robot;
     this.#change({ faults: toggleFault(this.#settings, kind, this.#robot, nowMs) });
     // Move to the time at which the change takes effect, so that it is visible while paused.
-    this.#player.playhead.seek((nowMs + (kind === "kill" ? CRASH_WINDOW_MS : 0)) / 1000);
+    playhead.seek((nowMs + (kind === "kill" ? CRASH_WINDOW_MS : 0)) / 1000);
   }
 
   /** Shows the secret as the selected robot knows it, or else one that starts without all of it. */

@@ -7,7 +7,7 @@ import { readFileSync } from "node:fs";
 import { html, markup } from "../../../ui/web/html.ts";
 import { dataElement, renderDocument } from "../../../ui/web/page.ts";
 import { MESSAGES, playerElements, SECRET, slider, STATUS } from "../../../ui/web/player_markup.ts";
-import { STRATEGY_LABELS, LIMITS } from "./settings.ts";
+import { STRATEGY_LABELS, LIMITS, ROUND_S } from "./settings.ts";
 
 /**
  * Returns the playground's HTML.
@@ -23,7 +23,7 @@ export function playgroundPage(script: string, simulator: string): string {
     script,
     main: html`<main class="beside">
       ${STATUS} ${PANEL}
-      <div class="run">${SECRET} ${playerElements({ roundS: 0.1, gossip: true })}</div>
+      <div class="run">${SECRET} ${playerElements({ roundS: ROUND_S, gossip: true })}</div>
       <div class="advanced">${MESSAGES}</div>
     </main>`,
     data: [dataElement('id="simulator"', simulator)],
@@ -45,7 +45,7 @@ const PANEL = markup(`<div class="panel">
 <section class="lesson" aria-labelledby="step-title">
 <p id="step-number"></p><h1 id="step-title"></h1><p id="step-text" aria-live="polite"></p>
 <p id="result" role="status"></p>
-<div class="row"><button type="button" id="step-skip">Skip lesson</button><button type="button" id="step-back">Back</button><button type="button" id="step-next">Next</button></div>
+<div class="row"><button type="button" id="step-skip">Skip lesson</button><button type="button" id="step-back">Back</button><button type="button" id="step-play">Play</button><button type="button" id="step-next">Next</button></div>
 </section>
 <div class="row faults"><button type="button" id="cut">Partition</button><button type="button" id="kill">Kill a robot</button></div>
 <section class="settings" aria-label="Settings">

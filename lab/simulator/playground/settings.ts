@@ -120,6 +120,9 @@ const CONVERGENCE_MS_MAX = 10_000;
  */
 export const CRASH_WINDOW_MS = 1;
 
+/** Duration of a gossip round, in seconds. */
+export const ROUND_S: number = DEFAULT_SCENARIO.gossipMs / 1000;
+
 const FAULTS_MAX = 50;
 const TIME_MS_MAX = 60_000;
 const SEED_CHARS_MAX = 40;

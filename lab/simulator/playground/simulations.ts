@@ -5,8 +5,7 @@
  * @module
  */
 import { find } from "../../../ui/web/client/dom.ts";
-import type { Scenario } from "../world/scenario.ts";
-import type { SimulatedRun } from "./simulator.ts";
+import type { PlaygroundRequest, SimulatedRun } from "./simulator.ts";
 
 /**
  * How long to wait for a result before showing the busy indicator. If the worker is still
@@ -19,9 +18,9 @@ export class Simulations {
   readonly #done: (runs: readonly SimulatedRun[]) => void;
   #worker: Worker;
   /** The request that the worker is processing. */
-  #sent: readonly Scenario[] | undefined;
+  #sent: PlaygroundRequest | undefined;
   /** The most recent request, or `undefined` once it has completed. */
-  #latest: readonly Scenario[] | undefined;
+  #latest: PlaygroundRequest | undefined;
 
   /** @param done Receives the results of the latest request. */
   constructor(done: (runs: readonly SimulatedRun[]) => void) {
@@ -31,22 +30,22 @@ export class Simulations {
     this.#worker = this.#newWorker();
   }
 
-  request(scenarios: readonly Scenario[]): void {
-    this.#latest = scenarios;
-    if (this.#sent === undefined) this.#send(scenarios);
+  request(request: PlaygroundRequest): void {
+    this.#latest = request;
+    if (this.#sent === undefined) this.#send(request);
     setTimeout(() => {
-      if (this.#latest !== scenarios) return;
+      if (this.#latest !== request) return;
       this.#setStatus("Simulating…", true);
-      if (this.#sent === scenarios) return;
+      if (this.#sent === request) return;
       this.#worker.terminate();
       this.#worker = this.#newWorker();
-      this.#send(scenarios);
+      this.#send(request);
     }, BUSY_DELAY_MS);
   }
 
-  #send(scenarios: readonly Scenario[]): void {
-    this.#sent = scenarios;
-    this.#worker.postMessage(scenarios, []);
+  #send(request: PlaygroundRequest): void {
+    this.#sent = request;
+    this.#worker.postMessage(request, []);
   }
 
   #newWorker(): Worker {

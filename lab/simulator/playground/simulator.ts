@@ -6,13 +6,19 @@
  */
 import { robotName } from "../../../lib/ids.ts";
 import type { KnownWordsRecord } from "../../../ui/web/client/panel_data.ts";
-import type { Recorder } from "../world/step.ts";
+import type { Recorder, SimulationStep } from "../world/step.ts";
 import { buildRunMetadata } from "../../../ui/recording/run_metadata.ts";
 import { RunRecording } from "../experiment/run_recording.ts";
 import type { SimulationOutcome } from "../world/outcome.ts";
 import type { Scenario } from "../world/scenario.ts";
 import { simulate } from "../world/simulate.ts";
 import type { RunBlock, RunMetadata } from "../../../ui/web/client/run.ts";
+
+export interface PlaygroundRequest {
+  readonly scenarios: readonly Scenario[];
+  /** Kinds of steps to leave out of the recordings. */
+  readonly hiddenKinds: readonly SimulationStep["kind"][];
+}
 
 export interface SimulatedRun {
   readonly metadata: RunMetadata;
@@ -23,9 +29,10 @@ export interface SimulatedRun {
 }
 
 /** Simulates the scenarios sent by the page and posts the recordings back. */
-self.addEventListener("message", ({ data: scenarios }: MessageEvent<readonly Scenario[]>) => {
+self.addEventListener("message", ({ data }: MessageEvent<PlaygroundRequest>) => {
+  const { scenarios, hiddenKinds } = data;
   self.postMessage(
-    scenarios.map((scenario) => recordRun(scenario, scenarios.length > 1)),
+    scenarios.map((scenario) => recordRun(scenario, hiddenKinds, scenarios.length > 1)),
     { transfer: [] },
   );
 });
@@ -35,12 +42,16 @@ self.addEventListener("message", ({ data: scenarios }: MessageEvent<readonly Sce
  *
  * @param wire Whether to encode messages to count their bytes, which is slower.
  */
-function recordRun(scenario: Scenario, wire: boolean): SimulatedRun {
+function recordRun(
+  scenario: Scenario,
+  hiddenKinds: PlaygroundRequest["hiddenKinds"],
+  wire: boolean,
+): SimulatedRun {
   const blocks: RunBlock[] = [];
   const recording = new RunRecording(scenario, (block) => blocks.push(block));
   const knownWords: KnownWordsRecord[] = [];
   const recorder: Recorder = (step) => {
-    recording.step(step);
+    if (!hiddenKinds.includes(step.kind)) recording.step(step);
     if (step.kind !== "generation-started" && step.kind !== "learned") return;
     const { atMs, knows = [] } = step;
     const robot = robotName(step.robot);

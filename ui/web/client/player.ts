@@ -61,6 +61,12 @@ export class RunPlayer {
   isBelowVerdict = false;
   /** Whether to hide the part of the chart that has not been played, instead of dimming it. */
   hidesFuture = false;
+  /** Whether to label the time axis in rounds instead of seconds. */
+  countsRounds = false;
+  /** Time at which playback ends. The axis still spans the whole run, so that it does not reveal this. */
+  endSMax = Infinity;
+  /** Labels of the legend entries to show, or `undefined` for all. */
+  legendLabels: readonly string[] | undefined;
   /** Index of the selected delivery in the active panel. */
   #delivery: number | undefined;
   #activePanel = 0;
@@ -70,6 +76,7 @@ export class RunPlayer {
   readonly #redrawAxis: () => void;
   #panels: readonly Panel[] = [];
   #hasSpeed = false;
+  #hasUserChosenSpeed = false;
   #redrawRings: readonly (() => void)[] = [];
 
   constructor() {
@@ -97,7 +104,8 @@ export class RunPlayer {
     if (hasLayoutChanged) this.#makeRings();
     if (hasLayoutChanged) this.#activePanel = 0;
     this.#updateLegend();
-    if (!this.#hasSpeed) this.#chooseSpeed();
+    this.#updateEnd();
+    if (!this.#hasSpeed) this.fitSpeed(PLAYBACK_DURATION_S_MAX);
     this.#setSpeed();
     this.refresh();
   }
@@ -112,23 +120,33 @@ export class RunPlayer {
     this.playhead.play();
   }
 
-  /** Hides the legend entries of curves that the chart does not draw. */
+  toggle(): void {
+    if (this.playhead.isPlaying) this.playhead.pause();
+    else this.play();
+  }
+
+  /** Hides the legend entries that the page omits, and those of curves that are not drawn. */
   #updateLegend(): void {
     const isComparison = this.#panels.length > 1;
     const hasPrediction = this.#panels[0]?.run.metadata.gossip?.expected !== undefined;
-    const hidden = { know: isComparison, expected: isComparison || !hasPrediction };
-    for (const [curve, isHidden] of Object.entries(hidden)) {
-      document.querySelector(`.player li:has(.${curve})`)?.toggleAttribute("hidden", isHidden);
+    for (const entry of document.querySelectorAll(".player .legend li")) {
+      const isHidden =
+        this.legendLabels?.includes(entry.textContent ?? "") === false ||
+        (entry.querySelector(".know") !== null && isComparison) ||
+        (entry.querySelector(".expected") !== null && (isComparison || !hasPrediction));
+      entry.toggleAttribute("hidden", isHidden);
     }
   }
 
-  /** Picks an initial playback speed so that long runs play back quickly. */
-  #chooseSpeed(): void {
-    const rounds = Math.max(...this.#panels.map(({ run }) => run.endS)) / this.#roundS;
-    const speed = SPEEDS.find((each) => each >= 1 && rounds / each <= PLAYBACK_DURATION_S_MAX);
+  /** Picks a speed at which playback takes at most `durationSMax`, unless the user has chosen one. */
+  fitSpeed(durationSMax: number): void {
+    if (this.#hasUserChosenSpeed) return;
+    const rounds = this.playhead.endS / this.#roundS;
+    const speed = SPEEDS.find((each) => each >= 1 && rounds / each <= durationSMax);
     const chosen = this.playhead.isLive ? REAL_TIME : String(speed ?? SPEEDS.at(-1));
     find("#speed", HTMLSelectElement).value = chosen;
     this.#hasSpeed = true;
+    this.#setSpeed();
   }
 
   #setSpeed(): void {
@@ -138,14 +156,24 @@ export class RunPlayer {
 
   /** Updates the player after events were appended to its runs. */
   refresh(): void {
-    this.playhead.endS = Math.max(...this.#panels.map(({ run }) => run.endS), 0);
+    this.#updateEnd();
     this.playhead.seek(this.playhead.atS);
   }
 
+  #updateEnd(): void {
+    this.playhead.endS = Math.min(this.#runsEndS, this.endSMax);
+  }
+
+  get #runsEndS(): number {
+    return Math.max(...this.#panels.map(({ run }) => run.endS), 0);
+  }
+
   get #axisMoment(): AxisMoment {
-    const { atS, endS } = this.playhead;
+    const { atS } = this.playhead;
+    const endS = this.#runsEndS;
     const startS = this.#panels[0]?.run.metadata.firstMessageS ?? 0;
-    return { atS, endS, startS, hidesFuture: this.hidesFuture };
+    const unit = this.countsRounds && { roundS: this.#roundS };
+    return { atS, endS, startS, hidesFuture: this.hidesFuture, ...unit };
   }
 
   /** Gossip interval, in seconds. */
@@ -285,11 +313,11 @@ export class RunPlayer {
     axis.addEventListener("pointermove", ({ offsetX, buttons }) => {
       if (buttons !== 0) seekTo(offsetX);
     });
-    find("#speed", HTMLSelectElement).addEventListener("change", () => this.#setSpeed());
-    const toggle = (): void => {
-      if (playhead.isPlaying) playhead.pause();
-      else this.play();
-    };
+    find("#speed", HTMLSelectElement).addEventListener("change", () => {
+      this.#hasUserChosenSpeed = true;
+      this.#setSpeed();
+    });
+    const toggle = (): void => this.toggle();
     const step = (direction: 1 | -1): void => {
       playhead.pause();
       playhead.seek(this.#nextEventS(direction));

@@ -32,6 +32,8 @@ export interface AxisMoment {
   readonly endS: number;
   /** Whether to draw the progress curves only up to `atS`. @default false */
   readonly hidesFuture?: boolean;
+  /** Duration of a round. If present, the axis is labeled in rounds instead of seconds. */
+  readonly roundS?: number;
 }
 
 /** A run and its label in comparison views. */
@@ -142,10 +144,16 @@ function drawTicks(moment: AxisMoment, { top, bottom }: Plot, sheet: Surface): v
   }
   context.stroke();
   context.fillStyle = color("soft");
-  for (const atS of ticks(moment.startS, moment.endS, width / 110)) {
-    const x = axisX(atS, moment, width);
-    context.textAlign = x > width - TIME_WIDTH ? "right" : "start";
-    context.fillText(`${Number(atS.toPrecision(6))} s`, x, bottom + BOTTOM_MARGIN / 2 + 2);
+  const { startS, endS, roundS } = moment;
+  const unitS = roundS ?? 1;
+  for (const tick of ticks(startS / unitS, endS / unitS, width / 110)) {
+    const value = Number(tick.toPrecision(6));
+    if (roundS !== undefined && !Number.isInteger(value)) continue;
+    const x = axisX(tick * unitS, moment, width);
+    const align = roundS === undefined ? "start" : "center";
+    context.textAlign = x > width - TIME_WIDTH ? "right" : align;
+    const label = roundS === undefined ? `${value} s` : `round ${value}`;
+    context.fillText(label, x, bottom + BOTTOM_MARGIN / 2 + 2);
   }
   context.textAlign = "start";
 }

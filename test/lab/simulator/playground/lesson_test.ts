@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 
 import { RunRecording } from "../../../../lab/simulator/experiment/run_recording.ts";
-import { presetOf } from "../../../../lab/simulator/playground/lesson.ts";
+import { LESSON, presetOf } from "../../../../lab/simulator/playground/lesson.ts";
 import {
   parseFragment,
   scenarioOf,
@@ -79,6 +79,11 @@ describe("lesson", () => {
     expect(play(presetOf(3)).rounds! / lossless.rounds!).toBeCloseTo(2, 0);
   });
 
+  it("step 3 suggests a loss rate that converges, in 23 rounds", () => {
+    const loss = Number(/set Loss to (\d+)%/.exec(LESSON[2]!.conclusion)![1]);
+    expect(play({ ...presetOf(3), loss }).rounds).toBe(23);
+  });
+
   it("step 4 starts with one word per robot and stalls at half until the partition heals", () => {
     const { statesAt } = play(presetOf(4));
     const counts = [0, 1, 2].map((atS) => [...new Set(statesAt(atS).map(({ known }) => known))]);
@@ -91,10 +96,12 @@ describe("lesson", () => {
     expect(states.slice(10).filter(({ known }) => known > 0)).toEqual([]);
   });
 
-  it("step 6 is won by r6, and cannot finish while r1 is down", () => {
+  it("step 6 is won by r6, and cannot finish until a killed robot is revived", () => {
     expect(play(presetOf(6)).statesAt(10)[5]!.condition).toBe("winner");
-    const kill = { kind: "kill", robot: 0, fromMs: 0 } as const;
-    expect(play({ ...presetOf(6), faults: [kill] }).done).toBe(0);
-    expect(play({ ...presetOf(6), faults: [{ ...kill, toMs: 900 }] }).done).toBe(10);
+    for (let robot = 0; robot < 10; robot++) {
+      const kill = { kind: "kill", robot, fromMs: 0 } as const;
+      expect(play({ ...presetOf(6), faults: [kill] }).done).toBe(0);
+      expect(play({ ...presetOf(6), faults: [{ ...kill, toMs: 900 }] }).done).toBe(10);
+    }
   });
 });

@@ -144,7 +144,7 @@ describe("playground", () => {
 
   it("does not deny that a run converged before a fault that never ends", async () => {
     const { page } = await open("robots=5&kill=r2:5000-");
-    expect(await page.textContent("#result")).toMatch(/converges at .* s, but a later fault/);
+    expect(await page.textContent("#result")).toMatch(/converges in \d+ rounds, but a later fault/);
   });
 
   it("clicking a message shows its content", async () => {
@@ -224,6 +224,46 @@ describe("playground", () => {
       expect(errors).toEqual([]);
     },
   );
+
+  it("each lesson step ends with its result within ten seconds, and shows only what it has explained", async () => {
+    const { page, errors } = await openWatched(browser, { viewport: { width: 1366, height: 768 } });
+    await page.goto(PAGE);
+    const steps = [
+      { rounds: 4, keys: 2, r1: "is up" },
+      { rounds: 13, keys: 0, r1: "is up" },
+      { rounds: 9, keys: 3, r1: "is up" },
+      { rounds: 13, keys: 3, r1: "is up" },
+      { rounds: 18, keys: 4, r1: "is quiescent" },
+      { rounds: 7, keys: 6, r1: "is quiescent" },
+    ];
+    let trace: string | null = "";
+    for (const { rounds, keys, r1 } of steps) {
+      const previous = trace;
+      await eventually(async () => (await page.textContent("#trace")) !== previous);
+      trace = await page.textContent("#trace");
+      await page.locator("#rings canvas").first().press("ArrowDown");
+      await page.keyboard.press("End");
+      expect(await page.textContent("#round")).toBe(`round ${rounds}`);
+      expect(rounds / Number(await page.inputValue("#speed"))).toBeLessThanOrEqual(10);
+      expect(await page.locator(".legend li:visible").count()).toBe(keys);
+      expect(await page.textContent("#about")).toContain(`r1 ${r1}`);
+      await page.click("#step-next");
+    }
+    expect(errors).toEqual([]);
+  });
+
+  it("Kill repeats the last lesson step with a robot down, until Revive lets it finish", async () => {
+    const { page, errors } = await open("lesson=6&words=20&quietMs=300&seed=6");
+    await page.selectOption("#speed", "50");
+    await page.click("#step-play");
+    await page.locator("#result", { hasText: "Now press Kill" }).waitFor();
+    await page.click("#kill");
+    await page.locator("#result", { hasText: /within 100 rounds.*Press Revive/ }).waitFor();
+    expect(await page.textContent("#rings")).toMatch(/^0 of 10 know all 20 words/);
+    await page.getByRole("button", { name: "Revive r1" }).click();
+    await page.locator("#result", { hasText: "This run converges" }).waitFor();
+    expect(errors).toEqual([]);
+  });
 
   it.runIf(IS_LONG)("gives each compared run its own color and command", async () => {
     const { page } = await open("exchange=all&loss=20&lesson=2");
