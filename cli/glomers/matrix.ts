@@ -117,7 +117,7 @@ export class Matrix {
       const options: SingleRunOptions = { target, plan: { ...plan, args }, signal, progress };
       if (store === false) return runWithoutSaving(options);
       const runWithStore = (): Promise<SingleRunResult> =>
-        runAndSave(options, store, rerunCommand(this.#flags, row, plan.seed));
+        runAndSave(options, store, { command: () => rerunCommand(this.#flags, row, plan.seed) });
       if (isReal) return runWithStore();
       // Save results only if the test fails. Virtual-time tests are deterministic, so a failed test
       // can simply be rerun with saving enabled.

@@ -41,6 +41,12 @@ export interface SeededFlags extends Omit<GlomersFlags, keyof SeedFlags> {
 /** Maximum length of a printed failure description, in terminal columns. */
 const PROBLEM_COLUMNS = 200;
 
+/** Explains the columns whose meaning depends on the workload. */
+const LATENCY_NOTE = [
+  "Median and max are the time to answer a request; for broadcast (3a to 3e) and",
+  "g-set, the time until a value is visible on every node.",
+];
+
 /** Returns the command that reruns a challenge with the given seed. */
 export function rerunCommand(
   flags: Omit<GlomersFlags, keyof SeedFlags>,
@@ -102,11 +108,11 @@ function formatHeading(
 ): string {
   const time = virtual === true ? "virtual" : "real";
   const seedText = seeds === 1 ? `seed ${seed}` : `seeds ${seed} to ${seed + seeds - 1}`;
-  const mode = strict === true ? "strict" : "compat";
+  const mode = strict === true ? ", strict mode" : "";
   const warned = results.filter((result) => challengeWarnings(result).length > 0);
   const note =
     warned.length === 0 ? "" : `; warnings for ${formatList(warned.map(({ row }) => row.id))}`;
-  return `${pluralize(results.length, "test")} in ${time} time, ${seedText}, ${mode} checks${note}`;
+  return `${pluralize(results.length, "test")} in ${time} time, ${seedText}${mode}${note}`;
 }
 
 function tableOf(
@@ -142,7 +148,7 @@ function tableOf(
     ];
   });
   const note = isSweep ? ["Each metric is the worst value across the test's seeds."] : [];
-  return [...table(columns, rows, stream), ...note];
+  return [...table(columns, rows, stream), ...LATENCY_NOTE, ...note];
 }
 
 function formatOptional(value: number | undefined, format: (value: number) => string): string {

@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { realpath } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import {
   type ConsistencyModel,
   MODELS,
@@ -202,6 +202,14 @@ export async function readTestReplay(
   file: string,
   module: string | undefined,
 ): Promise<TestReplay> {
+  if (basename(file) === "case.json" && !existsSync(file)) {
+    const run = dirname(file);
+    if (existsSync(join(run, "results.json")))
+      throw new UserError(
+        `cannot replay ${file}: the run in ${run} saved no failure; use the path that the failed test printed`,
+        2,
+      );
+  }
   const replay = readReplay(file, TEST_REPLAY);
   // Resolve the `latest` symlink first, since the module path is relative to the real directory.
   return { ...replay, module: module ?? join(dirname(await realpath(file)), replay.module) };

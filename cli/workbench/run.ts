@@ -11,25 +11,27 @@ import { pluralize } from "../../lib/format.ts";
 import { createProgressView, type ProgressView } from "../../ui/terminal/progress.ts";
 import { hasColor } from "../../ui/terminal/terminal.ts";
 import { exitCodeOf } from "../shared/exit_code.ts";
-import type { Verdict } from "../../lab/checkers/history.ts";
+import { operationsOf, type Verdict } from "../../lab/checkers/history.ts";
 import { LEVELS, unsupportedModelMessage } from "../../lab/checkers/transactions/levels.ts";
 import { isCheckable } from "../../lab/checkers/transactions/models.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { createMessageLookup, MessageLog } from "../../lab/workbench/record/message_log.ts";
+import { MessageLog, readMessages } from "../../lab/workbench/record/message_log.ts";
 import { commandOf } from "../../lab/workbench/page/plan_flags.ts";
 import type { TestPlan } from "../../lab/workbench/plan.ts";
-import { shrink, type ShrunkCase } from "../../lab/workbench/run/shrink_case.ts";
+import { anomalyOf, shrink, type ShrunkCase } from "../../lab/workbench/run/shrink_case.ts";
 import { testInVirtualTime } from "../../lab/workbench/run/run_test.ts";
 import { UNTESTED } from "../../lab/workbench/report/coverage.ts";
 import { failureReport } from "../../lab/workbench/report/failure_report.ts";
 import { reportPath } from "../../lab/workbench/report/failure_summary.ts";
 import type { SmallestCase } from "../../lab/workbench/page/sections.ts";
-import type { MessageLookup } from "../../lab/workbench/report/failure_lines.ts";
+import type { SmallestFailure } from "../../lab/workbench/report/failure_lines.ts";
+import { clip } from "../../lab/workbench/format.ts";
 import { Interruption } from "../shared/signals.ts";
 import { printable, shellQuote } from "../../ui/terminal/printable.ts";
 import { netLogs } from "./net_log.ts";
 import {
   saveCase,
+  type SaveOptions,
   runWithoutSaving,
   runAndSave,
   type SingleRunResult,
@@ -41,7 +43,7 @@ import { reportSweep, type SweepRow, sweepRow } from "./sweep.ts";
 import { type Target, resolveTarget } from "./target.ts";
 import { randomSeed, seedRangeOf } from "../shared/seed_flags.ts";
 import { countSeeds } from "../../lab/simulator/experiment/seeds.ts";
-import { printText, printNotice } from "../../ui/terminal/wrap.ts";
+import { columnsOf, printText, printNotice } from "../../ui/terminal/wrap.ts";
 
 const SHRINK_TIMEOUT_MS = 20_000;
 
@@ -103,31 +105,33 @@ class TestCommand {
 
   /** Runs one test and prints a full report. */
   async #runSingle(target: Target, plan: TestPlan): Promise<Verdict> {
-    let shrunk: ShrunkWithMessages | undefined;
+    let smallest: SmallestFailure | undefined;
     const findSmallest = async (run: SingleRunResult): Promise<SmallestCase | undefined> => {
-      shrunk = await this.#shrink(target, run);
-      return shrunk && describeSmallest(shrunk, run.directory, false);
+      smallest = await this.#shrink(target, run);
+      return smallest && { ...smallest, command: replayCommand(run.directory ?? ".") };
     };
     const completed = await this.#runWithProgress(target, plan, (options) =>
       this.#runAndSave(options, { findSmallest }),
     );
     if (completed.directory === undefined) await findSmallest(completed);
-    this.#print(completed, shrunk);
+    this.#print(completed, smallest);
     return completed.tested.outcome.valid;
   }
 
   async #replay(file: string): Promise<Verdict> {
     const replayed = await readTestReplay(file, this.#flags.module);
-    const { plan, script, module, trace } = replayed;
+    const { plan, script, module, trace, anomaly } = replayed;
     const target = await resolveTarget({ module });
     const completed = await this.#runWithProgress(target, plan, (options) =>
-      this.#runAndSave({ ...options, script }, { command: replayCommand(file) }),
+      this.#runAndSave({ ...options, script }, { command: replayCommand, replayed }),
     );
-    this.#progress.close();
-    if (completed.tested.trace !== trace)
-      printNotice("the replay diverged from the recording: the module or hearsay has changed");
     this.#print(completed, undefined);
-    return completed.tested.outcome.valid;
+    const { valid } = completed.tested.outcome;
+    if (valid === true && this.#flags.json !== true)
+      printText(`The saved failure (${clip(anomaly)}) no longer occurs.\n`);
+    if (valid !== true && completed.tested.trace !== trace && !this.#signal.aborted)
+      printNotice("this run differs from the saved one, because the module or hearsay has changed");
+    return valid;
   }
 
   async #sweep(target: Target, first: TestPlan, runs: number): Promise<Verdict> {
@@ -163,14 +167,12 @@ class TestCommand {
 
   #runAndSave(
     options: SingleRunOptions,
-    {
-      command = commandOf(options.plan, programFlag(this.#flags)),
-      findSmallest,
-    }: { command?: string; findSmallest?: Parameters<typeof runAndSave>[3] } = {},
+    saving: Partial<SaveOptions> = {},
   ): Promise<SingleRunResult> {
     const { store } = this.#flags;
     if (store === false) return runWithoutSaving(options);
-    return runAndSave(options, store, command, findSmallest);
+    const command = (): string => commandOf(options.plan, programFlag(this.#flags));
+    return runAndSave(options, store, { command, ...saving });
   }
 
   #runWithProgress(
@@ -202,7 +204,7 @@ class TestCommand {
   async #shrink(
     target: Target,
     { tested, directory }: SingleRunResult,
-  ): Promise<ShrunkWithMessages | undefined> {
+  ): Promise<SmallestFailure | undefined> {
     const { program } = target;
     const { valid, problems } = tested.outcome;
     // Skip shrinking if the test only missed an `--expect` threshold, because a smaller test would
@@ -220,14 +222,20 @@ class TestCommand {
           done: attempts,
           total: attempts,
           noun: "trial",
-          note: `shrinking: ${script.operations.length} operations left`,
+          note: `shrinking: ${pluralize(script.operations.length, "operation")} left`,
         }),
     });
-    if (directory !== undefined) await saveCase(directory, target.name, shrunk);
-    return captureMessages(shrunk, program);
+    if (directory !== undefined) {
+      const failure = {
+        anomaly: anomalyOf(shrunk.tested) ?? "unknown",
+        trace: shrunk.tested.trace,
+      };
+      await saveCase(directory, target.name, { ...shrunk.case, ...failure });
+    }
+    return describeSmallest(shrunk, program);
   }
 
-  #print(completed: SingleRunResult, shrunk: ShrunkWithMessages | undefined): void {
+  #print(completed: SingleRunResult, smallest: SmallestFailure | undefined): void {
     this.#progress.close();
     const { tested, directory } = completed;
     if (this.#flags.json === true) {
@@ -243,13 +251,15 @@ class TestCommand {
       return;
     }
     const color = hasColor(process.stdout, process.env);
-    printText(failureReport(tested.outcome, { ...completed, color }));
-    if (shrunk === undefined) return;
-    const { summary, reportText, command } = describeSmallest(shrunk, directory, color);
-    const heading = `Smallest failing test (${pluralize(shrunk.attempts, "trial")}): ${summary}`;
-    printText(`\n${heading}\n${reportText}`);
-    if (directory !== undefined)
-      process.stdout.write(`  replay: ${command}\n  report: ${reportPath(directory)}\n`);
+    printText(failureReport(tested.outcome, { ...completed, smallest, color }));
+    if (smallest === undefined || directory === undefined) return;
+    const command = replayCommand(directory);
+    const isTooWide = process.stdout.isTTY && command.length + 2 > columnsOf(process.stdout);
+    // Continue the line as a shell does, so that the terminal does not split the path.
+    const shown = isTooWide ? command.replace(" --replay ", " --replay \\\n    ") : command;
+    process.stdout.write(
+      `Replay the smallest test:\n  ${shown}\nReport: ${reportPath(directory)}\n`,
+    );
   }
 
   #show(progress: { done: number; total: number; noun: string; note?: string }): void {
@@ -272,45 +282,41 @@ function logLine(node: string, line: string): void {
   process.stderr.write(`${node}: ${printable(line)}\n`);
 }
 
-interface ShrunkWithMessages extends ShrunkCase {
-  readonly messages: MessageLookup;
-}
-
 /**
  * Reruns the minimal failing test and records its messages. The test is small, so they fit in
  * memory.
  */
-async function captureMessages(
+async function describeSmallest(
   shrunk: ShrunkCase,
   program: NodeProgram,
-): Promise<ShrunkWithMessages> {
+): Promise<SmallestFailure> {
   const chunks: string[] = [];
   const log = new MessageLog((lines) => void chunks.push(lines));
   await testInVirtualTime({ ...shrunk.case, program, journals: [log] });
   log.flush();
-  return { ...shrunk, messages: createMessageLookup(() => chunks) };
+  const { outcome } = shrunk.tested;
+  return { outcome, summary: formatSize(shrunk), messages: () => readMessages(chunks) };
+}
+
+/** Describes the size of a case, such as `1 operation, 3 final reads, 1 nemesis event`. */
+function formatSize({ case: { plan, script }, tested }: ShrunkCase): string {
+  const operations = operationsOf(tested.outcome.record.history);
+  const finalCount = operations.filter(({ final }) => final).length;
+  const optional = [
+    [finalCount, "final read"],
+    [plan.faults.rules.length, "fault rule"],
+    [script.faultEvents.length, "nemesis event"],
+  ] as const;
+  return [
+    pluralize(operations.length - finalCount, "operation"),
+    ...optional.filter(([count]) => count > 0).map(([count, noun]) => pluralize(count, noun)),
+  ].join(", ");
 }
 
 function programFlag({ bin, module }: TestFlags): string {
   return module === undefined ? `--bin ${shellQuote(bin ?? "")}` : `--module ${shellQuote(module)}`;
 }
 
-function describeSmallest(
-  { case: smallest, tested: { outcome }, messages }: ShrunkWithMessages,
-  directory: string | undefined,
-  color: boolean,
-): SmallestCase {
-  const { operations, faultEvents } = smallest.script;
-  const { rules } = smallest.plan.faults;
-  const faults = `${pluralize(rules.length, "fault rule")} and ${pluralize(faultEvents.length, "nemesis event")}`;
-  return {
-    outcome,
-    summary: `${pluralize(operations.length, "operation")}, ${faults}`,
-    reportText: failureReport(outcome, { messages, color }),
-    command: replayCommand(`${directory}/case.json`),
-  };
-}
-
-function replayCommand(file: string): string {
-  return `${ownCommand()} test --replay ${shellQuote(file)}`;
+function replayCommand(directory: string): string {
+  return `${ownCommand()} test --replay ${shellQuote(`${directory}/case.json`)}`;
 }

@@ -1,16 +1,16 @@
 /**
  * Runs a single test and saves its artifacts: results.json, history.jsonl, messages.jsonl,
- * plan.json, results.html and the node logs. If a failure is reduced to a minimal case, that case
- * is saved as case.json.
+ * plan.json, results.html and the node logs. If a failure is reduced to a minimal case, or such a
+ * case is replayed, it is saved as case.json.
  *
  * @module
  */
 import { join, relative } from "node:path";
-import { mkdir } from "node:fs/promises";
+import { mkdir, realpath } from "node:fs/promises";
 import { stringifyJson } from "../../lib/json.ts";
 import { NS_PER_S } from "../../lab/clock/clock.ts";
 import { replayText, writeReplay } from "../../lab/simulator/experiment/replay_file.ts";
-import { TEST_REPLAY } from "../../lab/workbench/run/case_file.ts";
+import { TEST_REPLAY, type TestReplay } from "../../lab/workbench/run/case_file.ts";
 import type { Script, ProgressListener } from "../../lab/workbench/run/execute.ts";
 import type { NetworkJournal } from "../../lab/workbench/network/envelope.ts";
 import {
@@ -25,7 +25,6 @@ import type { SmallestCase } from "../../lab/workbench/page/sections.ts";
 import type { TestPlan } from "../../lab/workbench/plan.ts";
 import type { RunRecord } from "../../lab/workbench/record/record.ts";
 import type { TestResult } from "../../lab/workbench/run/run_test.ts";
-import { anomalyOf, type ShrunkCase } from "../../lab/workbench/run/shrink_case.ts";
 import { openStore } from "../../lab/workbench/store.ts";
 import { failureReport } from "../../lab/workbench/report/failure_report.ts";
 import type { MessageLookup } from "../../lab/workbench/report/failure_lines.ts";
@@ -86,19 +85,30 @@ export async function withProgress(
   }
 }
 
-/**
- * Runs a test and saves its artifacts in a new directory under `store`.
- *
- * @param command Command line that reproduces the run.
- * @param findSmallest Shrinks a failure, so that the page can open with the result.
- */
+export interface SaveOptions {
+  /** Returns the command line that reproduces the run, given the run's directory. */
+  readonly command: (directory: string) => string;
+  /** Shrinks a failure, so that the page can open with the result. */
+  readonly findSmallest?: (completed: SingleRunResult) => Promise<SmallestCase | undefined>;
+  /** The case that the run replays. */
+  readonly replayed?: SavedCase;
+}
+
+/** The contents of case.json, except for its header and the path of the module. */
+type SavedCase = Pick<TestReplay, "plan" | "script" | "anomaly" | "trace">;
+
+/** Runs a test and saves its artifacts in a new directory under `store`. */
 export async function runAndSave(
   options: SingleRunOptions,
   store: string,
-  command: string,
-  findSmallest?: (completed: SingleRunResult) => Promise<SmallestCase | undefined>,
+  { command, findSmallest, replayed }: SaveOptions,
 ): Promise<SingleRunResult> {
   const stored = await openStore(store, options.plan, new Date());
+  const relativePath = relative(process.cwd(), stored.path);
+  const directory = relativePath.startsWith("..") ? stored.path : relativePath;
+  // `latest` now points here. Copy the case first, so that `--replay store/latest/case.json` can be
+  // repeated however this run ends.
+  if (replayed !== undefined) await saveCase(directory, options.target.name, replayed);
   const logDirectory = join(stored.path, "node-logs");
   await mkdir(logDirectory);
   const messagesFile = join(stored.path, "messages.jsonl");
@@ -119,8 +129,6 @@ export async function runAndSave(
   if (written > MESSAGES_CHARACTERS_MAX)
     printNotice("messages.jsonl was truncated at its size limit");
   const messages = createMessageLookup(() => readChunks(messagesFile));
-  const relativePath = relative(process.cwd(), stored.path);
-  const directory = relativePath.startsWith("..") ? stored.path : relativePath;
   const { outcome, trace } = tested;
   const results = { ...(outcome.results as object), trace };
   await stored.write("plan.json", `${stringifyJson(outcome.record.plan, 2)}\n`);
@@ -130,7 +138,8 @@ export async function runAndSave(
     outcome,
     reportText: failureReport(outcome, { messages, directory }),
     messages: readMessages(readChunks(messagesFile)),
-    command,
+    lookup: messages,
+    command: command(directory),
     smallest: await findSmallest?.({ tested, directory }),
   });
   await stored.write("results.html", page);
@@ -141,10 +150,11 @@ export async function runAndSave(
 export async function saveCase(
   directory: string,
   module: string,
-  { case: smallest, tested }: ShrunkCase,
+  { plan, script, anomaly, trace }: SavedCase,
 ): Promise<void> {
-  const anomaly = anomalyOf(tested) ?? "unknown";
-  const replay = { ...smallest, module: relative(directory, module), anomaly, trace: tested.trace };
+  // The path is resolved from the real directory, which differs if the store is a symbolic link.
+  const path = relative(await realpath(directory), await realpath(module));
+  const replay = { plan, script, module: path, anomaly, trace };
   await writeReplay(join(directory, "case.json"), replayText(TEST_REPLAY, replay));
 }
 

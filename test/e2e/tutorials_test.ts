@@ -154,6 +154,20 @@ test("the workbench finds the tutorial's bug and accepts the fix", async () => {
   expect(tutorial.isFinished).toBe(true);
 });
 
+test("the README's examples of faults and of a history work without other files", async () => {
+  const lines = readFileSync(join(ROOT, "README.md"), "utf8").split("\n");
+  const argsOf = (pattern: RegExp): string[] =>
+    lines
+      .find((line) => pattern.test(line))!
+      .replace(/ +#.*/, "")
+      .split(" ")
+      .slice(2);
+  const faults = [...argsOf(/^npx hearsay test .*--nemesis/), "--seed", "1", "--no-store"];
+  expect((await hearsay(faults, { cwd: ROOT })).stdout).toMatch(/^VALID {2}broadcast/);
+  const checked = await hearsay(argsOf(/^npx hearsay check /), { cwd: ROOT });
+  expect(checked.stdout).toContain("nonlinearizable");
+});
+
 test("the mesh tutorial's value survives a restart of each process", async () => {
   const [first, second] = await freePorts(2);
   const tutorial = new Tutorial("mesh", { 5001: first!, 5002: second! });

@@ -38,7 +38,7 @@ const ACTIVITY_LEGEND = legendEntry(
 
 const COMMON_LEGEND = [
   legendEntry(10, '<circle class="hollow" cx="5" cy="5" r="3.5"/>', "duplicated"),
-  legendEntry(10, '<path class="vanished" d="M1 1l8 8M1 9l8-8"/>', "lost"),
+  legendEntry(10, '<path class="vanished" d="M1 1l8 8M1 9l8-8"/>', "dropped"),
   legendEntry(10, '<path class="refused" d="M1 1h8v8H1z"/>', "rejected"),
   legendEntry(14, '<circle class="vanished" cx="7" cy="7" r="6" stroke-dasharray="3 2"/>', "down"),
 ].join("");
@@ -106,7 +106,7 @@ export const MESSAGES: Html =
 <div class="controls">
 <input id="query" type="search" aria-label="Search" placeholder="Search: node, type, body text, =value" aria-describedby="window">
 <button type="button" id="previous">Previous</button><button type="button" id="next">Next</button>
-<select id="show" aria-label="Message filter"><option value="all">all messages</option><option value="lost">lost messages</option></select>
+<select id="show" aria-label="Message filter"><option value="all">all messages</option><option value="lost">dropped messages</option></select>
 <select id="clients" aria-label="Clients"><option value="shared">clients in one lane</option><option value="separate">one lane per client</option><option value="hidden">hide clients</option></select>
 <button type="button" id="zoom-in">Zoom in</button><button type="button" id="zoom-out">Zoom out</button><button type="button" id="zoom-reset">Reset zoom</button>
 </div>

@@ -54,10 +54,18 @@ export function seedResult(outcome: TestOutcome, directory: string | undefined):
     seed: outcome.record.plan.seed,
     valid: outcome.valid,
     problem: first === undefined ? undefined : { anomaly: first.anomaly, what: first.what },
-    warning: outcome.warning,
+    warning: explainWarning(outcome),
     figures: figuresOf(outcome),
     directory,
   };
+}
+
+/** Adds why faults were not exercised. They come last in a warning, which only names them. */
+function explainWarning({ warning, unexercisedFaults }: TestOutcome): string | undefined {
+  const reasons = [...new Set(unexercisedFaults.map(({ reason }) => reason))];
+  return warning === undefined || reasons.length === 0
+    ? warning
+    : `${warning}: ${reasons.join("; ")}`;
 }
 
 function figuresOf({ record, net, stats, availability, workload }: TestOutcome): Figures {

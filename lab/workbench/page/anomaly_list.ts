@@ -19,7 +19,7 @@ import {
   type ReportedOperation,
   type ValidPrefix,
 } from "../../checkers/linearizability/report.ts";
-import { formatTimestamp } from "../../clock/clock.ts";
+import { formatTimestamp, NS_PER_S } from "../../clock/clock.ts";
 import {
   descriptionLines,
   formatVerdict,
@@ -42,6 +42,9 @@ const DRAWN_MAX = 12;
 /** Number of linearized operations that are listed without a click. */
 const STEPS_LISTED = 5;
 
+/** Longest period that a link shows of a traced value, starting when a client submitted it. */
+const TRACED_NS_MAX = NS_PER_S;
+
 /** The history that anomalies refer to. */
 export interface AnomalySource {
   readonly history: readonly HistoryEvent[];
@@ -49,6 +52,8 @@ export interface AnomalySource {
   readonly lines?: readonly number[];
   /** The end of the run, if the page has a message diagram that anomalies can link to. */
   readonly endedNs?: number;
+  /** Renders the messages that explain an anomaly. */
+  readonly renderMessages?: (anomaly: Anomaly) => Html | false;
 }
 
 /**
@@ -72,19 +77,26 @@ export function renderAnomalies(
   const operations = operationsOf(source.history);
   const groups = Map.groupBy(anomalies, ({ anomaly }) => anomaly);
   const items = [...groups].map(([anomaly, [first, ...others]]) => {
-    const [lead = "", ...clauses] = descriptionLines(first!);
+    const [lead = "", ...clauses] = descriptionLines(first!).map(attachUnits);
+    const evidence = [renderEvidence(first!, operations, source), source.renderMessages?.(first!)];
+    // What happened to a missing value says more than the operations that noticed its absence.
+    if (first!.value !== undefined) evidence.reverse();
     return html`<li>
       <p>
         <strong>${anomaly}</strong>${lead.trimStart().slice(anomaly.length)}
         ${clauses.map((clause) => html`<br />${clause}`)}
       </p>
-      ${renderEvidence(first!, operations, source)} ${renderLink(first!, source)}
-      ${renderCollapsed(others, source)}
+      ${evidence} ${renderLink(first!, source)} ${renderCollapsed(others, source)}
     </li> `;
   });
   return html`<ul class="anomalies">
     ${items}
   </ul>`;
+}
+
+/** Keeps each time on one line with its unit. */
+export function attachUnits(text: string): string {
+  return text.replaceAll(/(?<=\d) (?=m?s\b)/g, "\u00a0");
 }
 
 function renderEvidence(
@@ -177,7 +189,7 @@ function renderCollapsed(others: readonly Anomaly[], source: AnomalySource): Htm
   return html`<details>
     <summary>${summary}</summary>
     <ul>
-      ${cases.slice(0, LISTED_MAX).map((each) => html`<li>${each.what} ${renderLink(each, source)}</li> `)}
+      ${cases.slice(0, LISTED_MAX).map((each) => html`<li>${attachUnits(each.what)} ${renderLink(each, source)}</li> `)}
     </ul>
   </details>`;
 }
@@ -196,7 +208,9 @@ function renderLink(anomaly: Anomaly, { history, endedNs }: AnomalySource): Html
   const events = anomaly.events.slice(0, LISTED_MAX);
   const times = events.flatMap((at) => history[at]?.timeNs ?? []);
   const from = times.length === 0 ? 0 : Math.min(...times);
-  const to = times.length === 0 ? endedNs : Math.max(...times);
+  const last = times.length === 0 ? endedNs : Math.max(...times);
+  const isTraced = value !== undefined && times.length > 0;
+  const to = isTraced ? Math.min(last, from + TRACED_NS_MAX) : last;
   return html`<button
     type="button"
     hidden
@@ -205,6 +219,6 @@ function renderLink(anomaly: Anomaly, { history, endedNs }: AnomalySource): Html
     data-to="${to / 1e9}"
     data-find="${value === undefined ? "" : `=${stringifyJson(value)}`}"
   >
-    Show in the diagram (${formatTimestamp(from)} to ${formatTimestamp(to)})
+    Show all messages from ${formatTimestamp(from)} to ${formatTimestamp(to)}
   </button>`;
 }

@@ -8,6 +8,7 @@ import { pluralize } from "../../../lib/format.ts";
 import { operationsOf } from "../../checkers/history.ts";
 import type { MessageEvent, TestOutcome } from "../record/record.ts";
 import { formatVerdict } from "../report/anomaly_text.ts";
+import type { MessageLookup } from "../report/failure_lines.ts";
 import { REPORT_STYLE } from "./anomaly_list.ts";
 import { conditionBlock, messageBlocks, operationBlocks } from "./blocks.ts";
 import { latencyChart, lineChart, LATENCY_AXIS_LABEL } from "./chart.ts";
@@ -45,6 +46,8 @@ export interface PageInput {
    * placeholder for the path of the node program.
    */
   readonly command?: string;
+  /** Finds the messages that contain a value. If omitted, values are not traced. */
+  readonly lookup?: MessageLookup;
   readonly smallest?: SmallestCase | undefined;
 }
 
@@ -58,6 +61,7 @@ export async function renderPage({
   reportText,
   messages,
   command = commandOf(outcome.record.plan),
+  lookup,
   smallest,
 }: PageInput): Promise<string> {
   const { record } = outcome;
@@ -104,11 +108,13 @@ export async function renderPage({
           >${pluralize(plan.nodes.length, "node")}, ${plan.rate}/s, seed ${plan.seed}</span
         >
       </h1>
-      ${verdictSection(outcome, reportText, command, smallest)} ${nodeErrorSections(outcome)}
+      ${verdictSection(outcome, reportText, command, smallest, lookup)}
+      ${nodeErrorSections(outcome)}
+      <div ${isSilent && markup("hidden")}>${MESSAGES} ${STATUS}</div>
       ${charts(operations, metadata.endS, faults)}
       <div ${isSilent && markup("hidden")}>
         <h2>Replay</h2>
-        ${STATUS} ${playerElements(metadata, "node")} ${MESSAGES}
+        ${playerElements(metadata, "node")}
       </div>
       <div ${operations.length === 0 && markup("hidden")}>${OPERATIONS}</div>
       <section aria-labelledby="numbers">

@@ -4,6 +4,7 @@
  * @module
  */
 import { stringifyJson } from "../../../lib/json.ts";
+import { ownCommand } from "../../../lib/platform/own_command.ts";
 import { shellQuote } from "../../../ui/terminal/printable.ts";
 import { DEFAULT_PLAN, type TestPlan } from "../plan.ts";
 
@@ -48,7 +49,7 @@ export function commandOf(plan: TestPlan, program = "--bin PROGRAM"): string {
     .map(([flag, value]) => `${flag} ${shellQuote(String(value))}`);
   const strict = plan.checkMode === "strict" ? ["--strict"] : [];
   const args = plan.args.length === 0 ? [] : ["--", ...plan.args.map(shellQuote)];
-  const head = `hearsay test -w ${plan.workload} ${program} ${nodesOf(plan)}`;
+  const head = `${ownCommand()} test -w ${plan.workload} ${program} ${nodesOf(plan)}`;
   return [head, ...flags, ...strict, ...args].join(" ");
 }
 

@@ -4,9 +4,17 @@
  * @module
  */
 import { stringifyJson } from "../../../lib/json.ts";
-import type { Json, Operation } from "../../checkers/history.ts";
+import { type Json, type Operation, operationsOf } from "../../checkers/history.ts";
 import type { NetCounts, TestOutcome } from "../record/record.ts";
-import { renderAnomalies, renderVerdict } from "./anomaly_list.ts";
+import { clipJson } from "../format.ts";
+import { isClient } from "../record/net_tally.ts";
+import { operationsAt } from "../report/anomaly_text.ts";
+import type { MessageLookup, SmallestFailure } from "../report/failure_lines.ts";
+import { containsValue, pathOf } from "../report/failure_path.ts";
+import { pathLines } from "../report/failure_path_lines.ts";
+import type { Anomaly } from "../workload.ts";
+import { attachUnits, renderAnomalies, renderVerdict } from "./anomaly_list.ts";
+import { renderSequenceDiagram } from "./sequence_diagram.ts";
 import type { FaultSpan } from "../record/fault_spans.ts";
 import { type Html, html } from "../../../ui/web/html.ts";
 import { formatTimestamp } from "../../clock/clock.ts";
@@ -16,43 +24,77 @@ import { faultLabel } from "./fault_lanes.ts";
 /** Maximum number of rows shown per list. The full lists are in results.json. */
 const ROWS_MAX = 200;
 
-/** A failing test that has been reduced to a minimal case. */
-export interface SmallestCase {
-  readonly outcome: TestOutcome;
-  /** The size of the case, such as `2 operations, 0 fault rules and 1 nemesis event`. */
-  readonly summary: string;
-  /** The report that the terminal shows for the case. */
-  readonly reportText: string;
+/** A minimal failing test that has been saved. */
+export interface SmallestCase extends SmallestFailure {
   /** Command line that replays the case. */
   readonly command: string;
 }
 
 /** Renders the opening of the page: the verdict, the smallest failing case and the full run. */
 export function verdictSection(
-  { valid, problems, strictViolations, warning, record }: TestOutcome,
+  outcome: TestOutcome,
   reportText: string,
   command: string,
   smallest: SmallestCase | undefined,
+  lookup: MessageLookup | undefined,
 ): Html {
+  const { valid, problems, strictViolations, warning, record } = outcome;
   const names = [...new Set(problems.map(({ anomaly }) => anomaly))].join(", ");
   const detail = valid === true ? (warning ?? "all checks passed") : names;
-  const anomalies = renderAnomalies([...problems, ...strictViolations], record);
+  const anomalies = renderAnomalies([...problems, ...strictViolations], {
+    ...record,
+    renderMessages: (anomaly) =>
+      smallest === undefined && lookup !== undefined && renderTrace(anomaly, outcome, lookup),
+  });
   return html`${renderVerdict(valid, detail, warning !== undefined)}
     ${record.abortReason !== undefined && html`<p>The test ended early: ${record.abortReason}</p>`}
     ${
       smallest !== undefined &&
       html`<h3>Smallest failing test: ${smallest.summary}</h3>
         <pre tabindex="0">${smallest.command}</pre>
-        ${renderAnomalies(smallest.outcome.problems, { history: smallest.outcome.record.history })}
-        ${textReport(smallest)}
+        ${renderSmallestAnomalies(smallest)}
         <h2>The full test</h2>`
     }
     <pre tabindex="0">${command}</pre>
-    ${anomalies} ${textReport({ reportText })}`;
+    ${anomalies} ${textReport(reportText)}`;
 }
 
-/** Renders the terminal's report, which also traces messages. Its diagrams must not wrap. */
-function textReport({ reportText }: { readonly reportText: string }): Html | false {
+function renderSmallestAnomalies({ outcome, messages }: SmallestCase): Html | false {
+  const { history } = outcome.record;
+  const renderMessages = (anomaly: Anomaly): Html | false => {
+    const trace = renderTrace(anomaly, outcome, messages);
+    const involved = operationsAt(anomaly, operationsOf(history));
+    if (trace !== false || involved.length === 0) return trace;
+    const fromNs = Math.min(...involved.map(({ invokedNs }) => invokedNs));
+    const subject = `from ${formatTimestamp(fromNs)} on`;
+    return renderSequenceDiagram(messages(), ({ atNs }) => atNs >= fromNs, subject);
+  };
+  return renderAnomalies(outcome.problems, { history, renderMessages });
+}
+
+/** Describes and draws how an anomaly's value traveled, if it has one that a client submitted. */
+function renderTrace(
+  { value }: Anomaly,
+  { record }: TestOutcome,
+  lookup: MessageLookup,
+): Html | false {
+  if (value === undefined) return false;
+  const operations = operationsOf(record.history);
+  const lines = pathLines({ value, path: pathOf(value, lookup(value)), record, operations });
+  if (lines.length === 0) return false;
+  const diagram = renderSequenceDiagram(
+    lookup(value),
+    (sent) => !isClient(sent.dest) && containsValue(value, sent),
+    `that contain ${clipJson(value)}`,
+  );
+  return html`<ul>
+      ${lines.map((line) => html`<li>${attachUnits(line)}</li>`)}
+    </ul>
+    ${diagram}`;
+}
+
+/** Renders the terminal's report. Its diagrams must not wrap. */
+function textReport(reportText: string): Html | false {
   return (
     reportText !== "" &&
     html`<details>

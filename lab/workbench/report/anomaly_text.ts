@@ -61,12 +61,12 @@ export function operationsAt({ events }: Anomaly, operations: readonly Operation
   return [...new Set(found)].filter((operation) => operation !== undefined);
 }
 
-/** Formats a result. If `traced` is given, states only whether an array contains that value. */
+/** Formats a result. If `traced` is given, says only whether a longer array contains that value. */
 export function formatResult(value: Json, traced?: Json): string {
-  if (traced === undefined || !isList(value)) return clipJson(value);
+  if (traced === undefined || !isList(value) || value.length <= 1) return clipJson(value);
   const identity = identityOf(traced);
   const isPresent = value.some((each) => identityOf(each) === identity);
-  return `${value.length} ${value.length === 1 ? "value" : "values"} ${isPresent ? "with" : "without"} ${clipJson(traced)}`;
+  return `${value.length} values, ${isPresent ? "including" : "but not"} ${clipJson(traced)}`;
 }
 
 /**

@@ -23,7 +23,7 @@ import { pathOf } from "./failure_path.ts";
 import { pathLines } from "./failure_path_lines.ts";
 import { drawDiagram, DIAGRAM_COLUMNS } from "./failure_picture.ts";
 import { concurrentFaultLines } from "./failure_faults.ts";
-import { summaryLines } from "./failure_summary.ts";
+import { briefSummaryLines, summaryLines } from "./failure_summary.ts";
 import { clip, formatOperationError, formatLatency, clipJson } from "../format.ts";
 import type { Anomaly } from "../workload.ts";
 import { NS_PER_MS, formatTimestamp } from "../../clock/clock.ts";
@@ -48,6 +48,17 @@ export interface ReportOptions {
   readonly messages?: MessageLookup;
   /** Directory containing the run's files. */
   readonly directory?: string;
+  /** The same failure in a minimal test, whose evidence is shown instead of the full test's. */
+  readonly smallest?: SmallestFailure | undefined;
+}
+
+/** A failing test that has been reduced to a minimal case. */
+export interface SmallestFailure {
+  readonly outcome: TestOutcome;
+  /** The size of the case, such as `2 operations and 1 nemesis event`. */
+  readonly summary: string;
+  /** Returns all of the case's network events. */
+  readonly messages: () => Iterable<MessageEvent>;
 }
 
 /** Maximum number of problems shown in detail. At most one is shown for each anomaly type. */
@@ -59,24 +70,60 @@ const LAST_LINES_SHOWN = 12;
 
 /** Builds the report lines for a test outcome. */
 export function reportLines(outcome: TestOutcome, options: ReportOptions = {}): ReportLine[] {
-  const { record } = outcome;
+  const { messages, directory, smallest } = options;
   const problems = [...outcome.problems, ...warningsOf(outcome)];
-  const lines = [verdictLine(outcome)];
+  const shown = selectProblems(problems, outcome.record);
   const tone = toneOf(outcome);
-  const operations = operationsOf(record.history);
-  const shown = firstOfEach(omitSecondaryProblems(problems, record)).slice(0, PROBLEMS_SHOWN);
+  if (smallest === undefined) {
+    const others = summarizeRemaining(problems, shown);
+    return [
+      verdictLine(outcome),
+      ...problemLines(shown, outcome, messages),
+      ...(others === undefined ? [] : [{ text: `  also in results.json: ${others}`, tone }]),
+      ...summaryLines(outcome, directory).map(asDetail),
+    ];
+  }
+  const explained = selectProblems(smallest.outcome.problems, smallest.outcome.record);
+  // Shrinking preserves only the first anomaly, so the full test may have others to explain.
+  const unexplained = shown.filter(
+    ({ anomaly }) => !explained.some((each) => each.anomaly === anomaly),
+  );
+  return [
+    verdictLine(outcome),
+    { text: `Smallest failing test: ${smallest.summary}`, tone: "plain" },
+    ...problemLines(explained, smallest.outcome, smallest.messages),
+    {
+      text: `Anomalies in the full test: ${summarizeRemaining(problems, []) ?? "none"}`,
+      tone: "plain",
+    },
+    ...problemLines(unexplained, outcome, messages),
+    ...briefSummaryLines(outcome).map(asDetail),
+  ];
+}
+
+/** Selects the problems to show in detail. Each thing that a run did not test has its own reason. */
+function selectProblems(problems: readonly Anomaly[], record: RunRecord): Anomaly[] {
+  const first = firstOfEach(omitSecondaryProblems(problems, record)).slice(0, PROBLEMS_SHOWN);
+  return [...new Set([...first, ...problems.filter(({ anomaly }) => anomaly === UNTESTED)])];
+}
+
+function problemLines(
+  shown: readonly Anomaly[],
+  outcome: TestOutcome,
+  messages: MessageLookup | undefined,
+): ReportLine[] {
+  const lines: ReportLine[] = [];
+  const tone = toneOf(outcome);
+  const operations = operationsOf(outcome.record.history);
   for (const problem of shown) {
     lines.push(...descriptionLines(problem).map((text) => ({ text, tone })));
-    const details = detailsOf(problem, { ...outcome, operations }, options.messages);
+    const details = detailsOf(problem, { ...outcome, operations }, messages);
     const detailLines = details.map((text): ReportLine => ({ text: `    ${text}`, tone: "plain" }));
     // Several problems may refer to the same operation. Show that operation only once.
     const isKnown =
       detailLines.length === 1 && lines.some(({ text }) => text === detailLines[0]!.text);
     if (!isKnown) lines.push(...detailLines);
   }
-  const others = summarizeRemaining(problems, shown);
-  if (others !== undefined) lines.push({ text: `  also in results.json: ${others}`, tone });
-  lines.push(...summaryLines(outcome, options.directory).map(asDetail));
   return lines;
 }
 
@@ -114,7 +161,8 @@ function verdictLine(outcome: TestOutcome): ReportLine {
   const { valid, warning, record } = outcome;
   const { plan, abortReason } = record;
   const nodes = plan.nodes.length === 1 ? "1 node" : `${plan.nodes.length} nodes`;
-  const what = `${plan.workload} on ${nodes}, seed ${clip(plan.seed)}, ${plan.checkMode} mode`;
+  const mode = plan.checkMode === "strict" ? ", strict mode" : "";
+  const what = `${plan.workload} on ${nodes}, seed ${clip(plan.seed)}${mode}`;
   const verdict = formatVerdict(valid, warning !== undefined);
   const isUndecided = valid === "unknown" && abortReason === undefined;
   const reason =

@@ -38,10 +38,7 @@ export function pathLines(context: PathContext): string[] {
   const missing = record.plan.nodes.filter((node) => !learned.some((each) => each.node === node));
   const lines = origins
     .slice(0, NODES_MAX)
-    .map(
-      ({ node, from, atNs }) =>
-        `${node} received it from client ${from} at ${formatTimestamp(atNs)}`,
-    );
+    .map(({ node, atNs }) => `${node} received it from a client at ${formatTimestamp(atNs)}`);
   if (legs.length === 0 && missing.length > 0) {
     const all = record.plan.nodes.length === 1 ? "" : `: ${formatList(missing)} never received it`;
     lines.push(`no later message contains it as a JSON value${all}`);

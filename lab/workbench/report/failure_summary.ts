@@ -17,6 +17,9 @@ const LATENCIES_SHOWN = 5;
 /** Maximum number of satisfied `--expect` thresholds to show. */
 const EXPECTATIONS_SHOWN = 6;
 
+/** A row without text is omitted. */
+type SummaryRow = readonly [label: string, text: string | undefined];
+
 /**
  * Builds one summary line per metric group.
  *
@@ -24,7 +27,7 @@ const EXPECTATIONS_SHOWN = 6;
  */
 export function summaryLines(outcome: TestOutcome, directory?: string): string[] {
   const isPlainPass = outcome.valid === true && outcome.warning === undefined;
-  const rows: (readonly [label: string, text: string | undefined])[] = [
+  const rows: SummaryRow[] = [
     ["operations", operations(outcome)],
     ["latency", latency(outcome)],
     ["elements", elements(outcome)],
@@ -35,9 +38,24 @@ export function summaryLines(outcome: TestOutcome, directory?: string): string[]
     ["bad responses", badResponses(outcome)],
     ["late response", lateResponse(outcome)],
     ["not checked", unchecked(outcome)],
-    ["files", directory],
+    ["files", isPlainPass ? directory : undefined],
     ["report", isPlainPass || directory === undefined ? undefined : reportPath(directory)],
   ];
+  return formatRows(rows);
+}
+
+/** Builds the lines that say what a run tested, without its performance. */
+export function briefSummaryLines(outcome: TestOutcome): string[] {
+  return formatRows([
+    ["operations", operations(outcome)],
+    ["faults", faults(outcome)],
+    ["bad responses", badResponses(outcome)],
+    ["late response", lateResponse(outcome)],
+    ["not checked", unchecked(outcome)],
+  ]);
+}
+
+function formatRows(rows: readonly SummaryRow[]): string[] {
   return rows
     .filter(([, text]) => text !== undefined)
     .map(([label, text]) => `  ${label.padEnd(LABEL_COLUMNS)}${text}`);

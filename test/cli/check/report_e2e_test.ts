@@ -56,11 +56,36 @@ it("a failed test names a report that opens with the shrunk case and its replay 
     " ",
   );
   const { stdout } = await hearsayInProcess(["test", "--module", module, ...flags], { cwd });
-  const page = await open(join(cwd, /report: (.*)\n$/.exec(stdout)![1]!));
+  const page = await open(join(cwd, /Report: (.*)\n$/.exec(stdout)![1]!));
   expect(await page.textContent("h1 + .verdict")).toBe("INVALID: nonlinearizable");
   expect(await page.textContent(".verdict + h3")).toMatch(/^Smallest failing test: \d operations/);
   expect((await page.locator(".chart .tick").first().boundingBox())!.height).toBeGreaterThan(8);
+  expect(await page.locator(".sequence .delivered").count()).toBeGreaterThan(1);
   const command = (await page.textContent(".verdict + h3 + pre"))!.split(" ");
   const replayed = await hearsayInProcess(command.slice(command.indexOf("test")), { cwd });
   expect(replayed).toMatchObject({ code: 1, stderr: "" });
+});
+
+it("the report of a lost value shows the dropped messages on its first screen", async () => {
+  const cwd = tempDirectory();
+  const module = join(import.meta.dirname, "../../lab/workbench/broken/broadcast_no_retry.ts");
+  const flags = "-w broadcast --node-count 3 --time-limit 5 --nemesis partition --seed 1".split(
+    " ",
+  );
+  await hearsayInProcess(["test", "--module", module, ...flags], { cwd });
+  const { page, errors } = await openWatched(browser);
+  await page.setViewportSize({ width: 1366, height: 650 });
+  await page.goto(pathToFileURL(join(cwd, "store/latest/results.html")).href);
+  const sentence = page.locator("li li", { hasText: "sent it once, dropped by a partition" });
+  const arrow = page.locator(".sequence .dropped", { hasText: "dropped by a partition" });
+  for (const locator of [sentence, arrow]) {
+    const { y, height } = (await locator.first().boundingBox())!;
+    expect(y + height).toBeLessThan(650);
+  }
+  expect(await page.locator(".anomalies p").first().textContent()).not.toMatch(/\d s\b/);
+  const link = page.locator("button[data-events]").first();
+  const [from, to] = [await link.getAttribute("data-from"), await link.getAttribute("data-to")];
+  expect(Number(to) - Number(from)).toBeCloseTo(1);
+  await expectAccessible(page);
+  expect(errors).toEqual([]);
 });

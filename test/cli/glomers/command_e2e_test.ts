@@ -95,6 +95,14 @@ describe("Matrix in virtual time", () => {
     expect(done).toEqual(expect.arrayContaining([0, 2, 4, 6, 18, 30]));
   });
 
+  it("says why a fault was not exercised", async () => {
+    const flags = "-w echo --node-count 3 --time-limit 2 --nemesis partition";
+    const { results } = await runChallenges([{ ...ECHO, flags }]);
+    expect(results[0]!.done[0]!.warning).toBe(
+      "faults not exercised (partition): the nodes sent each other no messages",
+    );
+  });
+
   it("produces the same results for the same seed", async () => {
     const flags = { seeds: 2, loss: 0.1 };
     const [first, second] = [
@@ -191,7 +199,7 @@ describe("hearsay glomers", () => {
     const args = "glomers --only 1 --virtual --strict --seeds 3 --seed 1".split(" ");
     const { code, stdout, stderr } = await hearsay(args, { cwd });
     expect(stderr).toBe("");
-    expect(stdout).toMatch(/^1 test in virtual time, seeds 1 to 3, strict checks\ntest/);
+    expect(stdout).toMatch(/^1 test in virtual time, seeds 1 to 3, strict mode\ntest/);
     expect(stdout).toMatch(/^1 +echo +valid +3\/3 +0 /m);
     expect(stdout).toMatch(/\n1 of 1 test passed\n$/);
     expect(code).toBe(0);

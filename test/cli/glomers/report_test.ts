@@ -74,10 +74,12 @@ describe("results table", () => {
     ]);
     expect(text).toBe(
       [
-        "2 tests in real time, seed 7, compat checks",
+        "2 tests in real time, seed 7",
         "test  verdict  msgs/op  median ms  max ms  available  faults",
         "1     valid          0       0.12       2     99.95%",
         "3d    valid     0.8904        321     582       100%  partition, 10% loss",
+        "Median and max are the time to answer a request; for broadcast (3a to 3e) and",
+        "g-set, the time until a value is visible on every node.",
         "",
         "2 of 2 tests passed",
         "",
@@ -97,7 +99,7 @@ describe("results table", () => {
   it("shows how many seeds passed when a challenge is run with several seeds", () => {
     const flags = { ...FLAGS, seeds: 2, virtual: true, strict: true };
     const text = report([result("1", 2, good("7"), bad("8"))], flags);
-    expect(text).toMatch(/^1 test in virtual time, seeds 7 to 8, strict checks\n/);
+    expect(text).toMatch(/^1 test in virtual time, seeds 7 to 8, strict mode\n/);
     expect(text).toMatch(/^1 +echo +invalid +1\/2 /m);
     expect(text).toContain("Each metric is the worst value across the test's seeds.");
   });

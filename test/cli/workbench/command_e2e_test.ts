@@ -5,6 +5,7 @@ import { describe, expect, it } from "vitest";
 
 import { runsPage } from "../../../lab/workbench/page/store_pages.ts";
 import { listRuns } from "../../../lab/workbench/store.ts";
+import { wrapLine } from "../../../ui/terminal/wrap.ts";
 import { eventually } from "../../support/eventually.ts";
 import { type Finished, tempDirectory, hearsay, startHearsay } from "../../support/hearsay.ts";
 import { hearsayInProcess } from "../in_process.ts";
@@ -121,10 +122,43 @@ describe("hearsay test --module", () => {
     expect(stdout).toMatch(/^INVALID {2}broadcast on 5 nodes, seed 1/);
     expect(stdout).toMatch(/never received it|it was never sent to/);
     expect(stdout).toContain("Smallest failing test");
+    expect(stdout.match(/INVALID|lost:/g)).toEqual(["INVALID", "lost:"]);
+    expect(stdout).toMatch(/^ {2}[\w -]*hearsay[ -]* test --replay \S+case\.json$/m);
+    const rows = stdout.split("\n").flatMap((line) => wrapLine(line, 80).split("\n"));
+    expect(rows.length).toBeLessThan(24);
     const again = await hearsay(["test", "--replay", "store/latest/case.json"], { cwd });
     expect(again.code).toBe(1);
     expect(again.stderr).toBe("");
     expect(again.stdout).toMatch(/^INVALID {2}broadcast/);
+  });
+
+  it("replays store/latest/case.json again after a replay that fails or passes", async () => {
+    const cwd = tempDirectory();
+    const save = (echo: string): void =>
+      writeFileSync(
+        join(cwd, "node.ts"),
+        `export default (node) => node.on("echo", ({ body }) => ({ type: "echo_ok", echo: ${echo} }));`,
+      );
+    const replay = () => hearsay(["test", "--replay", "store/latest/case.json"], { cwd });
+    save("0");
+    await hearsay(["test", ...ECHO, "--module", "node.ts"], { cwd });
+    save("body.echo");
+    const fixed = await replay();
+    expect(fixed).toMatchObject({ code: 0, stderr: "" });
+    expect(fixed.stdout).toMatch(/^VALID [^]*\nThe saved failure \(.+\) no longer occurs\.\n$/);
+    save("1");
+    const changed = await replay();
+    expect(changed.code).toBe(1);
+    expect(changed.stderr).toContain("differs from the saved one");
+    save("0");
+    expect(await replay()).toMatchObject({ code: 1, stderr: "" });
+  });
+
+  it("explains that a run without a failure has nothing to replay", async () => {
+    const { cwd } = await runTest(...ECHO, "--module", correctNode("echo"));
+    const { code, stderr } = await hearsay(["test", "--replay", "store/latest/case.json"], { cwd });
+    expect(code).toBe(2);
+    expect(stderr).toContain("the run in store/latest saved no failure");
   });
 
   it("shrinks a failing fault plan to the rules that cause the failure", async () => {

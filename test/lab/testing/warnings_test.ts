@@ -68,6 +68,13 @@ describe("a fault that is not exercised", () => {
     expect(strict).toMatchObject({ valid: "unknown", anomalies: [{ anomaly: "untested" }] });
   });
 
+  test("gives the reason for each fault", async () => {
+    const options = { ...ECHO, nodeCount: 1, nemesis: ["partition", "one-way"] } as const;
+    const { explanation } = await testNode(echo, options);
+    expect(explanation.match(/untested: the fault/g)).toHaveLength(2);
+    expect(explanation).not.toContain("more untested");
+  });
+
   test("stays a warning in strict mode if partitioned nodes exchange no messages", async () => {
     const result = await testNode(echo, { ...ECHO, nemesis: ["partition"], strict: true });
     expect(result).toMatchObject({ valid: true, warning: "faults not exercised (partition)" });

@@ -39,7 +39,7 @@ describe("hearsay sim --report", () => {
     // Messages are loaded after the ring is first drawn.
     await eventually(async () => (await page.textContent("#window")) !== "");
     const inView = await page.textContent("#window");
-    expect(inView).toMatch(/, [1-9]\d* lost$/);
+    expect(inView).toMatch(/, [1-9]\d* dropped$/);
     expect(inView).toContain(`; ${pluralize(messages, "message")}, `);
     // Without Ctrl, the wheel scrolls the page instead of zooming.
     const scrollWheel = (ctrlKey: boolean): Promise<unknown> =>

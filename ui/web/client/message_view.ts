@@ -90,7 +90,7 @@ export function showMessages(
     const found = diagram.found?.reduce((sum, each) => sum + each, 0);
     find("#window").textContent = [
       `${formatSeconds(view.fromS, view.widthS)} s to ${formatSeconds(view.toS, view.widthS)} s of ${run.endS.toFixed(3)} s`,
-      `${pluralize(count, "message")}, ${formatThousands(lost)} lost`,
+      `${pluralize(count, "message")}, ${formatThousands(lost)} dropped`,
       ...(found === undefined ? [] : [`${found} matching in the entire run`]),
     ].join("; ");
     listDeliveries(messages, applyFilters(inView), select);

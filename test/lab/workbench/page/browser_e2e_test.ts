@@ -74,7 +74,7 @@ test("highlights the only dropped message in a log of 15,000 messages", async ()
   );
   const page = await open([...sent, ...arrived]);
   expect((await inspectDiagram(page)).dropColumns).toBe(1);
-  expect(await page.textContent("#window")).toContain("15,000 messages, 1 lost");
+  expect(await page.textContent("#window")).toContain("15,000 messages, 1 dropped");
 });
 
 test("navigates from an anomaly to its operations and messages", async () => {

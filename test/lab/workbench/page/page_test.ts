@@ -83,7 +83,7 @@ describe("renderPage", () => {
     expect(page).toContain("<summary>1 more like this, and 5 more: 7 in all</summary>");
     const queries = [...page.matchAll(/data-find="([^"]*)"/g)].map(([, text]) => text);
     expect(queries).toEqual(["=0", "=1"]);
-    expect(page).toContain("Show in the diagram (1.000 s to 1.500 s)");
+    expect(page).toContain("Show all messages from 1.000 s to 1.500 s");
   });
 
   test("renders identical HTML for the same input", async () => {

@@ -1,6 +1,6 @@
 /** Tests that the reproduction command can be pasted into a shell. */
 import { execFileSync } from "node:child_process";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 
 import { commandOf } from "../../../../lab/workbench/page/plan_flags.ts";
 import { shellQuote } from "../../../../ui/terminal/printable.ts";
@@ -18,6 +18,12 @@ test("quoted arguments round-trip through a shell", () => {
 test("quotes a path that contains a space", () => {
   const command = commandOf(DEFAULT_PLAN, `--module ${shellQuote("/a b/node.ts")}`);
   expect(command).toContain("--module '/a b/node.ts' ");
+});
+
+test("starts the command as the user started hearsay", () => {
+  vi.stubEnv("npm_lifecycle_event", "npx");
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect(commandOf(DEFAULT_PLAN)).toMatch(/^npx hearsay test /);
 });
 
 test("includes --delivery only when it differs from the default", () => {

@@ -44,7 +44,7 @@ const path = (
   ...events: ReturnType<typeof messageEvents>[]
 ) => {
   const lines = report(recordOf({ history, faultEvents }), lost, { messages: () => events.flat() });
-  const from = lines.findIndex((line) => line.includes("received it from client"));
+  const from = lines.findIndex((line) => line.includes("received it from a client"));
   return lines
     .slice(
       from,
@@ -71,7 +71,7 @@ describe("report for a passing run", () => {
   const lines = report(recordOf({ history, plan }), workloadOf(), { directory: "store/7" });
 
   test("starts with the verdict and has fewer than 15 lines", () => {
-    expect(lines[0]).toBe("VALID  broadcast on 3 nodes, seed 7, compat mode");
+    expect(lines[0]).toBe("VALID  broadcast on 3 nodes, seed 7");
     expect(lines.length).toBeLessThan(15);
   });
 
@@ -95,17 +95,17 @@ describe("failure report for a lost broadcast value", () => {
 
   test("lists the relevant operations with their process, node and time", () => {
     expect(report(recordOf({ history }), lost).slice(0, 5)).toEqual([
-      "INVALID  broadcast on 3 nodes, seed 7, compat mode",
+      "INVALID  broadcast on 3 nodes, seed 7",
       "  lost: 7 is gone",
       "    0.010 s  process 0 at n0: broadcast 7 -> ok after 2 ms",
-      "    9.002 s  process 2 at n2: read -> ok after 1 ms: 1 value without 7",
+      "    9.002 s  process 2 at n2: read -> ok after 1 ms: [5]",
       "  operations    3 ok, 0 failed, 0 indeterminate; 100% available",
     ]);
   });
 
   test("for a lost element, lists the nodes it was never sent to", () => {
     expect(path(partition, origin, toOne)).toEqual([
-      "n0 received it from client c1 at 0.011 s",
+      "n0 received it from a client at 0.011 s",
       "n0 forwarded it to n1 (0.012 s)",
       "it was never sent to n2",
       "7 is missing from the last read at n2 (9.002 s)",
@@ -227,11 +227,11 @@ test("shows one problem each for the first three anomaly types and counts the re
 
 test("explains why the verdict is unknown", () => {
   expect(report(recordOf({ history, abortReason: INTERRUPTED }), lost).slice(0, 2)).toEqual([
-    "UNKNOWN  broadcast on 3 nodes, seed 7, compat mode",
+    "UNKNOWN  broadcast on 3 nodes, seed 7",
     "  interrupted: the test was interrupted",
   ]);
   expect(report(recordOf({ history }), workloadOf({ valid: "unknown", problems: [] }))[0]).toBe(
-    "UNKNOWN  broadcast on 3 nodes, seed 7, compat mode: " +
+    "UNKNOWN  broadcast on 3 nodes, seed 7: " +
       "no violations found, but too little evidence to confirm correctness",
   );
 });
