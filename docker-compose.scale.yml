@@ -21,7 +21,7 @@ services:
 
   # With HEARSAY_REDIS, as on a second machine, the containers wait in the background for every run.
   remote-robots: &remote-robots
-    command: ["host", "demo", "--add-robot", "--again"]
+    command: ["host", "demo", "--add-robot", "--repeat"]
     attach: false
     scale: ${HEARSAY_ROBOTS:-10}
 

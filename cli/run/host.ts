@@ -46,7 +46,7 @@ interface Flags extends RunFlags {
   readonly robot?: RobotId;
   readonly hostName: string;
   readonly waitMs: number;
-  readonly again?: boolean;
+  readonly repeat?: boolean;
   readonly logLevel: LogLevel;
 }
 
@@ -72,7 +72,7 @@ export function hostCommand(): Command {
       new Option(
         "--coordinate",
         `wait for the run; if no coordinator appears within ${STANDBY_DELAY_MS / 1000} s of the last host, one of the hosts starts it, with the settings in its HEARSAY_* variables`,
-      ).conflicts(["again", "waitMs"]),
+      ).conflicts(["repeat", "waitMs"]),
     )
     .addOption(
       new Option(
@@ -80,7 +80,7 @@ export function hostCommand(): Command {
         "like --coordinate, but if this DNS name resolves, wait for the coordinator there, and exit if the name disappears",
       )
         .implies({ coordinate: true })
-        .conflicts(["again", "waitMs"]),
+        .conflicts(["repeat", "waitMs"]),
     )
     .addOption(
       new Option(
@@ -88,7 +88,7 @@ export function hostCommand(): Command {
         `like --coordinate, but if a host started the coordinator, one host finally shuts Redis down, after ${REDIS_IDLE_MS / 1000} s without a client, if it was started with --dbfilename ${DISPOSABLE_DBFILENAME}`,
       )
         .implies({ coordinate: true })
-        .conflicts(["again", "waitMs"]),
+        .conflicts(["repeat", "waitMs"]),
     )
     .addHelpText(
       "after",
@@ -96,7 +96,7 @@ export function hostCommand(): Command {
 Examples:
   hearsay run --run demo --redis redis://10.0.0.5 --hosted 0
   hearsay host demo --redis redis://10.0.0.5 --hosted 5
-  hearsay host demo --redis redis://10.0.0.5 --again  # join every run "demo"
+  hearsay host demo --redis redis://10.0.0.5 --repeat  # join every run "demo"
 
 ${EXIT_CODES}`,
     );
@@ -136,21 +136,21 @@ function withSharedOptions(command: Command, role: "host" | "robot"): Command {
         "how long to retry at startup if Redis is unreachable or the run cannot be joined yet",
         { minMs: 0, defaultMs: 0 },
       )
-        .conflicts("again")
+        .conflicts("repeat")
         .env("HEARSAY_WAIT"),
     )
-    .option("--again", "reuse the name: wait for each run that has it, and join it")
+    .option("--repeat", "when the run ends, wait for the next one with this name, and join it")
     .addOption(hostNameOption())
     .addOption(logLevelOption())
     .action((run: RunName, flags: Flags) => new HostSession(role, run, flags).perform());
 }
 
-/** The lifetime of either command: it waits for a run, hosts robots and, with `--again`, repeats. */
+/** The lifetime of either command: it waits for a run, hosts robots and, with `--repeat`, starts over. */
 class HostSession {
   readonly #role: "host" | "robot";
   readonly #run: RunName;
   readonly #flags: Flags;
-  readonly #again: boolean;
+  readonly #repeats: boolean;
   readonly #logger: Logger;
   #standby: StandbyCoordinator | undefined;
   #retry!: RetryUntil;
@@ -164,9 +164,9 @@ class HostSession {
     this.#role = role;
     this.#run = run;
     this.#flags = flags;
-    this.#again = flags.again === true || booleanFromEnv("HEARSAY_AGAIN");
-    if (this.#again && flags.coordinate) {
-      throw new UserError("cannot use --coordinate with HEARSAY_AGAIN", 2);
+    this.#repeats = flags.repeat === true || booleanFromEnv("HEARSAY_REPEAT");
+    if (this.#repeats && flags.coordinate) {
+      throw new UserError("cannot use --coordinate with HEARSAY_REPEAT", 2);
     }
     this.#logger = makeLogger(flags.logLevel, { run, host: flags.hostName });
     if (flags.coordinate) this.#standby = new StandbyCoordinator(flags);
@@ -198,8 +198,9 @@ class HostSession {
   /** Waits for a run and hosts robots until it ends. Returns whether to wait for another run. */
   async #hostOneRun(): Promise<boolean> {
     const [run, flags, logger] = [this.#run, this.#flags, this.#logger];
-    this.#retry = new RetryUntil(this.#again || this.#standby ? Infinity : flags.waitMs, (reason) =>
-      logger.info({ event: `${this.#role}-waiting`, reason }),
+    this.#retry = new RetryUntil(
+      this.#repeats || this.#standby ? Infinity : flags.waitMs,
+      (reason) => logger.info({ event: `${this.#role}-waiting`, reason }),
     );
     const joined = await this.#retry.untilDone(() =>
       withStore(run, flags, async (store, redis) => {
@@ -216,7 +217,7 @@ class HostSession {
     const failure = await joined.host.ended;
     await joined.host.close();
     if (failure !== undefined) throw new UserError(failure);
-    if (this.#standby === undefined || this.#retry.isStopped) return this.#again;
+    if (this.#standby === undefined || this.#retry.isStopped) return this.#repeats;
     // A new coordinator ends the run of a dead one, and then needs these hosts for its own run.
     const coordinator = await withStore(run, flags, coordinatorOf).catch(() => undefined);
     return coordinator !== undefined && coordinator !== joined.coordinator;
@@ -255,7 +256,7 @@ class HostSession {
         return { store, description, redis };
       } else {
         this.#endedRuns.add(store.id);
-        const wasMissed = !this.#again && description.startedAtMs > this.#waitingSinceMs;
+        const wasMissed = !this.#repeats && description.startedAtMs > this.#waitingSinceMs;
         if (wasMissed || this.#retry.isExpired) return undefined;
       }
       if ((await this.#standby?.poll(store, redis.url)) === false) return undefined;

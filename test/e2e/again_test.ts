@@ -40,8 +40,8 @@ test("--again replaces a finished or crashed run but not an active one", async (
   expect(names).toEqual([run, stamped, stamped]);
 }, 180_000);
 
-test("`hearsay robot --again` reports an invalid Redis URL and exits with code 2", async () => {
-  const robot = await hearsay(["robot", "x", "--again", "--redis", "http://127.0.0.1"]);
+test("`hearsay robot --repeat` reports an invalid Redis URL and exits with code 2", async () => {
+  const robot = await hearsay(["robot", "x", "--repeat", "--redis", "http://127.0.0.1"]);
   expect(robot).toMatchObject({ code: 2 });
   expect(robot.stderr).toMatch(/^hearsay: invalid Redis URL.*\n$/);
 });

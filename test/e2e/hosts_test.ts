@@ -165,7 +165,7 @@ test("with --add-robot, a host that would stand by adds a robot to the run", asy
 test.runIf(IS_LONG)("hosts that wait for a run start with equal shares", async () => {
   const run = freshRun();
   const location = ["--redis", redisUrl, "--runs-dir", tempDirectory()];
-  const hosts = [1, 2, 3].map(() => startHearsay(["host", run, "--again", ...location]));
+  const hosts = [1, 2, 3].map(() => startHearsay(["host", run, "--repeat", ...location]));
   await eventually(() => hosts.every(({ stderr }) => stderr().includes("host-waiting")));
   const args = ["--run", run, "--hosted", "0", "--robots", "6", "--wait-for-all", "--json"];
   const done = await startHearsay(["run", ...args, ...location]).finished;
@@ -180,7 +180,7 @@ test.runIf(IS_LONG)(
     const host = startHearsay([
       "host",
       run,
-      "--again",
+      "--repeat",
       "--redis",
       redisUrl,
       "--runs-dir",

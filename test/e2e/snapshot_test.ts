@@ -107,19 +107,22 @@ test("ignores the words, events, robots and winner of an earlier run", async () 
   await expectCleanWin(running);
 });
 
-test.runIf(IS_LONG)("survives a finished run's snapshot with a separate --again host", async () => {
-  const { url, run, store, start, startRun, rollBack } = await fixture();
-  const args = ["--robots", "2", "--hosted", "0"];
-  start("host", run, "--hosted", "2", "--again");
-  expect((await startRun(OLD_SECRET, ...args).finished).code).toBe(0);
-  await store.redis.save();
-  const running = startRun(SECRET, ...args, ...BLOCK_CLAIMS);
-  await printed(running, "2 of 2 robots know every word");
-  await rollBack();
-  await eventually(async () => (await store.redis.hget(store.keys.run, "state")) === "running");
-  await unblockClaims(url, run);
-  await expectCleanWin(running);
-});
+test.runIf(IS_LONG)(
+  "survives a finished run's snapshot with a separate --repeat host",
+  async () => {
+    const { url, run, store, start, startRun, rollBack } = await fixture();
+    const args = ["--robots", "2", "--hosted", "0"];
+    start("host", run, "--hosted", "2", "--repeat");
+    expect((await startRun(OLD_SECRET, ...args).finished).code).toBe(0);
+    await store.redis.save();
+    const running = startRun(SECRET, ...args, ...BLOCK_CLAIMS);
+    await printed(running, "2 of 2 robots know every word");
+    await rollBack();
+    await eventually(async () => (await store.redis.hget(store.keys.run, "state")) === "running");
+    await unblockClaims(url, run);
+    await expectCleanWin(running);
+  },
+);
 
 test.runIf(IS_LONG)(
   "keeps the fault plan and generations that are newer than the snapshot",
@@ -144,7 +147,7 @@ test.runIf(IS_LONG)(
 test.runIf(IS_LONG)("a waiting host does not rejoin a run that a snapshot revives", async () => {
   const { url, run, store, start, startRun, rollBack } = await fixture();
   const args = ["--robots", "2", "--hosted", "0"];
-  const host = start("host", run, "--hosted", "2", "--again");
+  const host = start("host", run, "--hosted", "2", "--repeat");
   const earlier = startRun(OLD_SECRET, ...args, ...BLOCK_CLAIMS);
   await printed(earlier, "2 of 2 robots know every word");
   await store.redis.save();

@@ -17,7 +17,7 @@ import { IS_LONG } from "../support/runs.ts";
 
 function startRemoteRobot(run: string, ...args: string[]): void {
   const host = ["--host-name", "yonder", "--runs-dir", tempDirectory()];
-  startHearsay(["robot", run, "--again", "--redis", redisUrl, ...host, ...args]);
+  startHearsay(["robot", run, "--repeat", "--redis", redisUrl, ...host, ...args]);
 }
 
 test.runIf(IS_LONG)(
