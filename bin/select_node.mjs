@@ -113,10 +113,13 @@ function download() {
 }
 
 function downloadTimeoutMs() {
-  const value = process.env.HEARSAY_DOWNLOAD_TIMEOUT_MS;
-  if (value === undefined) return DOWNLOAD_TIMEOUT_MS;
-  if (/^[1-9]\d*$/.test(value)) return Number(value);
-  throw new Error(`HEARSAY_DOWNLOAD_TIMEOUT_MS must be a positive integer, got "${value}"`);
+  const value = process.env.HEARSAY_DOWNLOAD_TIMEOUT;
+  if (!value) return DOWNLOAD_TIMEOUT_MS;
+  // This Node.js cannot import the parser in lib/format.ts.
+  const [, amount, unit] = /^([\d.]+)(ms|s|m|h)$/.exec(value) ?? [];
+  const ms = Math.round(Number(amount) * { ms: 1, s: 1000, m: 60_000, h: 3_600_000 }[unit]);
+  if (ms > 0) return ms;
+  throw new Error(`HEARSAY_DOWNLOAD_TIMEOUT must be a duration such as 90s or 10m, got "${value}"`);
 }
 
 function installFromConda(client, directory, timeoutMs) {

@@ -15,17 +15,30 @@ import { Queue } from "bullmq";
 import express from "express";
 import { commandOnRun, type OpenRun, type RunFlags, withRun } from "../cli/run/open_run.ts";
 import { keepServingUntilSignal } from "../cli/shared/serve.ts";
+import { isLoopback } from "../lib/platform/host_check.ts";
 import { UserError } from "../lib/platform/user_error.ts";
 import { close, connect } from "../robots/redis/connect.ts";
 import { type RunName, START_QUEUE } from "../robots/redis/keys.ts";
 import { servePages } from "../ui/web/http_server.ts";
-import { integerInRange, PORT_MAX } from "../cli/shared/values.ts";
+import { type Address, bindAddress, LOOPBACK } from "../cli/shared/values.ts";
+
+const PORT_DEFAULT = 3000;
 
 await commandOnRun("npm run bull-board --", "Serve Bull Board for the queues of a run.")
-  .option("--port <n>", "port to listen on", integerInRange(0, PORT_MAX), 3000)
-  .action((run: RunName, flags: RunFlags & { port: number }) =>
-    withRun(run, flags, (open) => serveBoard(open, flags.port)),
+  .option(
+    "--bind <address>",
+    `loopback address of the page: HOST:PORT, HOST or PORT (default: ${PORT_DEFAULT})`,
+    bindAddress(PORT_DEFAULT),
   )
+  .action((run: RunName, flags: RunFlags & { bind?: Address }) => {
+    const { bind = { host: LOOPBACK, port: PORT_DEFAULT } } = flags;
+    if (!isLoopback(bind.host))
+      throw new UserError(
+        "--bind must be on loopback, because Bull Board has no authentication",
+        2,
+      );
+    return withRun(run, flags, (open) => serveBoard(open, bind));
+  })
   .parseAsync()
   .catch((error: unknown) => {
     if (!(error instanceof UserError)) throw error;
@@ -33,7 +46,7 @@ await commandOnRun("npm run bull-board --", "Serve Bull Board for the queues of 
     process.exitCode = error.exitCode;
   });
 
-async function serveBoard({ store, description, redis }: OpenRun, port: number): Promise<void> {
+async function serveBoard({ store, description, redis }: OpenRun, bind: Address): Promise<void> {
   const connection = connect(redis.url, { role: "bullmq", name: "hearsay-bull-board" });
   const serverAdapter = new ExpressAdapter();
   const board = createBullBoard({ queues: [], serverAdapter });
@@ -49,18 +62,14 @@ async function serveBoard({ store, description, redis }: OpenRun, port: number):
   add({ prefix: store.keys.bull, name: START_QUEUE });
   const app = express().use(serverAdapter.getRouter());
   try {
-    const server = await servePages(
-      async (request, response) => {
-        // Hosts can join at any time, and each has its own tick queue.
-        for (const json of await store.redis.hvals(store.keys.hosts).catch(() => [])) {
-          const { number } = JSON.parse(json) as { number: number };
-          add(store.keys.tickQueue(number, description.config));
-        }
-        app(request, response);
-      },
-      // Bull Board has no authentication, and it can change the queues.
-      { port, host: "127.0.0.1" },
-    );
+    const server = await servePages(async (request, response) => {
+      // Hosts can join at any time, and each has its own tick queue.
+      for (const json of await store.redis.hvals(store.keys.hosts).catch(() => [])) {
+        const { number } = JSON.parse(json) as { number: number };
+        add(store.keys.tickQueue(number, description.config));
+      }
+      app(request, response);
+    }, bind);
     await keepServingUntilSignal(server, `Bull Board for run ${store.run}`);
   } finally {
     await close(connection);

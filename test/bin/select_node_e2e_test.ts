@@ -102,9 +102,16 @@ it.each([
   ["installs nothing", "exit 0", "the downloaded executable does not run"],
 ])("falls back to npm if conda %s", (_, script, cause) => {
   writeScript("path/conda", script);
-  const { stderr } = prepare({ HEARSAY_DOWNLOAD_TIMEOUT_MS: "4000" });
+  const { stderr } = prepare({ HEARSAY_DOWNLOAD_TIMEOUT: "4s" });
   expect(stderr).toContain(`conda failed: ${cause}`);
   expect(stderr).toContain("Using Node v26.0.0 (npm)");
+});
+
+it.each(["4000", "0s"])("rejects a download timeout of %s", (value) => {
+  expect(prepare({ HEARSAY_DOWNLOAD_TIMEOUT: value })).toMatchObject({
+    status: 1,
+    stderr: expect.stringContaining("must be a duration such as 90s"),
+  });
 });
 
 it("rejects and deletes a tarball that does not match the pinned hash", () => {

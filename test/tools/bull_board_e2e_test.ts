@@ -23,7 +23,7 @@ test("lists the queues and restart jobs of a run, and pauses its ticks", async (
   const flags = "--run demo --robots 2 --quiet-period 10m".split(" ");
   const run = startHearsay(["run", ...flags, "--runs-dir", dir]);
   await eventually(() => existsSync(join(dir, "demo/run.json")));
-  const board = spawn(process.execPath, [BOARD, "demo", "--runs-dir", dir, "--port", "0"], {
+  const board = spawn(process.execPath, [BOARD, "demo", "--runs-dir", dir, "--bind", "0"], {
     env: { PATH: process.env["PATH"] },
     stdio: ["ignore", "pipe", "inherit"],
   });

@@ -19,6 +19,7 @@ import {
 } from "node:fs";
 import { dirname, join, posix } from "node:path";
 import { Command } from "commander";
+import { type Address, bindAddress, LOOPBACK } from "../../cli/shared/values.ts";
 import { writeDeclarations } from "../build.ts";
 import { ENTRY_SOURCES, MANIFEST, ROOT, withPublicImports } from "../entries.ts";
 import { REPOSITORY_URL, withoutDeadLinks } from "../links.ts";
@@ -30,6 +31,7 @@ interface SidebarItem {
   readonly items?: SidebarItem[];
 }
 
+const PORT_DEFAULT = 5173;
 const SITE = join(ROOT, "site");
 const CONTENT = join(SITE, "content");
 const INDEX = "docs/README.md";
@@ -42,9 +44,13 @@ const flags = new Command("npm run docs --")
   .description("Serve the documentation site on this machine.")
   .option("--build", "write the site to site/.vitepress/dist instead")
   .option("--base <path>", "path under which the site is hosted", "/")
-  .option("--port <n>", "port to serve on", "5173")
+  .option(
+    "--bind <address>",
+    `address of the site: HOST:PORT, HOST or PORT (default: ${PORT_DEFAULT})`,
+    bindAddress(PORT_DEFAULT),
+  )
   .parse()
-  .opts<{ build?: true; base: string; port: string }>();
+  .opts<{ build?: true; base: string; bind?: Address }>();
 
 installGenerator();
 console.error("Generating the API and command references…");
@@ -61,7 +67,8 @@ write("site.json", JSON.stringify({ sections, repositoryUrl: REPOSITORY_URL }));
 
 if (!flags.build) for (const page of PAGES) watchFile(join(ROOT, page), () => copyPage(page));
 const base = posix.join("/", flags.base, "/");
-const mode = flags.build ? ["build"] : ["dev", "--port", flags.port];
+const { host, port } = flags.bind ?? { host: LOOPBACK, port: PORT_DEFAULT };
+const mode = flags.build ? ["build"] : ["dev", "--host", host || "0.0.0.0", "--port", `${port}`];
 const vitepress = spawn(
   process.execPath,
   ["node_modules/vitepress/bin/vitepress.js", ...mode, "--base", base],

@@ -163,7 +163,7 @@ describe.runIf(IS_LONG)("the documentation site", () => {
 
   it("is served by 'npm run docs' until Ctrl-C", async () => {
     const [port] = await freePorts(1);
-    const server = spawn(process.execPath, [SCRIPT, "--port", String(port)]);
+    const server = spawn(process.execPath, [SCRIPT, "--bind", String(port)]);
     onTestFinished(() => void server.kill());
     await new Promise<void>((resolve, reject) => {
       server.stdout.on("data", (text: Buffer) => text.includes("http://") && resolve());
