@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { statSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { dirname } from "node:path";
 import { Command } from "commander";
 import { isRunName, type RunName } from "../../robots/redis/keys.ts";
@@ -121,6 +121,10 @@ async function perform(
     accept("a mesh", "keyFile", "cluster");
     return showMesh(target, flags);
   }
+  if (target !== undefined && !isRunName(target) && !isDirectory(target)) {
+    const expected = "a run name, an existing directory, or HOST:PORT of a mesh node";
+    throw new UserError(`cannot watch ${target}: expected ${expected}`, 2);
+  }
   if (target !== undefined && isRunName(target) && (await namesRun(target, flags, command))) {
     accept("a run", "control", "redis", "dir");
     return showRun(target, flags);
@@ -144,7 +148,11 @@ async function perform(
 async function namesRun(name: RunName, { dir }: Flags, command: Command): Promise<boolean> {
   if (command.getOptionValueSource("redis") === "cli") return true;
   if ((await recordedRun(dir, name)) !== undefined) return true;
-  return name !== STORE && statSync(name, { throwIfNoEntry: false })?.isDirectory() !== true;
+  return name !== STORE && !isDirectory(name);
+}
+
+function isDirectory(path: string): boolean {
+  return existsSync(path) && statSync(path).isDirectory();
 }
 
 async function showStore(directory: string, options: ListenOptions): Promise<void> {

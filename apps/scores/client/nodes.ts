@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { formatList, pluralize } from "../../../lib/format.ts";
+import { formatDuration, formatList, pluralize } from "../../../lib/format.ts";
 import { element, find } from "../../../ui/web/client/dom.ts";
 import { request } from "./request.ts";
 
@@ -67,7 +67,7 @@ export class Nodes {
       const isAlive = status === "alive";
       return this.#row(
         peer,
-        isAlive && lagMs !== null ? `${lagMs} ms delay` : STATUS[status]!,
+        isAlive && lagMs !== null ? `${formatDuration(lagMs)} delay` : STATUS[status]!,
         isAlive,
       );
     });

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { formatThousands, pluralize } from "../../../lib/format.ts";
+import { formatDuration, formatThousands, pluralize } from "../../../lib/format.ts";
 import { REPORT_STYLE } from "./anomaly_list.ts";
 import { WORKLOADS } from "../plan.ts";
 import type { RunSummary } from "../store.ts";
@@ -130,7 +130,7 @@ function rowOf(run: RunSummary): Html {
     plan.seed,
     Array.isArray(plan.nodes) ? plan.nodes.length : "",
     plan.rate,
-    plan.timeLimitMs === undefined ? "" : `${plan.timeLimitMs / 1000} s`,
+    plan.timeLimitMs === undefined ? "" : formatDuration(plan.timeLimitMs),
     msgsPerOp?.toFixed(2),
   ].map((cell) => html`<td>${cell}</td>`);
   return html`<tr>

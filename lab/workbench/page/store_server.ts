@@ -47,7 +47,10 @@ const FILE_POLICY = `${BASE_POLICY}; form-action 'none'; sandbox`;
  */
 export async function serveStore(dir: string, options: ListenOptions): Promise<PageServer> {
   const root = await realpath(dir).catch(() => {
-    throw new UserError(`cannot serve the store: directory not found: ${dir}`, 2);
+    throw new UserError(
+      `cannot serve the store: directory not found: ${dir}; 'hearsay test' creates it`,
+      2,
+    );
   });
   return servePages((request, response) => handleRequest(root, request, response), options);
 }
