@@ -18,7 +18,7 @@ const R1 = robotId("r1");
 
 /** Starts a Redis server that can be restarted from the snapshot of its latest `SAVE`. */
 async function fixture() {
-  const extraArgs = ["--runs-dir", tempDirectory()];
+  const extraArgs = ["--dir", tempDirectory()];
   const server = await startRedis({ extraArgs });
   const { url, port, pid } = server;
   const redis = await openRedis(url);

@@ -6,7 +6,7 @@ import { hearsayInProcess } from "../in_process.ts";
 it("rejects --bind combined with --redis", async () => {
   const args = ["--redis", "redis://127.0.0.1:1", "--bind", "127.0.0.1:0"];
   const { code, stderr } = await hearsayInProcess(["chat", "say", "hello", ...args]);
-  expect(stderr).toContain("'--redis <url>' cannot be used with option '--bind <host:port>'");
+  expect(stderr).toContain("'--redis <url>' cannot be used with option '--bind <address>'");
   expect(code).toBe(2);
 });
 
