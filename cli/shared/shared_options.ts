@@ -7,6 +7,7 @@ import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
 import { type Command, Option } from "commander";
 import { type Exchange, EXCHANGES } from "../../robots/engine/robot.ts";
+import { ownCommand } from "../../lib/platform/own_command.ts";
 import { cacheDirectory } from "../../lib/platform/paths.ts";
 import { LOG_LEVELS } from "../../lib/platform/logger.ts";
 import { shellQuote } from "../../ui/terminal/printable.ts";
@@ -142,7 +143,7 @@ export function commandLine(
   command: Command,
   overrides: Readonly<Record<string, string | undefined>>,
 ): string {
-  const words = ["hearsay", command.name()];
+  const words = [ownCommand(), command.name()];
   for (const option of command.options) {
     const name = option.attributeName();
     const given = ["cli", "env"].includes(command.getOptionValueSource(name) ?? "");

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, globSync, readFileSync } from "node:fs";
 import { realpath } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import {
@@ -202,13 +202,18 @@ export async function readTestReplay(
   file: string,
   module: string | undefined,
 ): Promise<TestReplay> {
-  if (basename(file) === "case.json" && !existsSync(file)) {
-    const run = dirname(file);
-    if (existsSync(join(run, "results.json")))
-      throw new UserError(
-        `cannot replay ${file}: the run in ${run} saved no failure; use the path that the failed test printed`,
-        2,
-      );
+  const run = dirname(file);
+  if (
+    basename(file) === "case.json" &&
+    !existsSync(file) &&
+    existsSync(join(run, "results.json"))
+  ) {
+    // Runs are stored as WORKLOAD/TIMESTAMP, next to the `latest` link.
+    const [newest] = globSync(join(dirname(run), "*/[0-9]*/case.json")).sort((a, b) =>
+      basename(dirname(b)).localeCompare(basename(dirname(a))),
+    );
+    const hint = newest === undefined ? "" : `; the most recent one is ${newest}`;
+    throw new UserError(`cannot replay ${file}: the run in ${run} saved no failure${hint}`, 2);
   }
   const replay = readReplay(file, TEST_REPLAY);
   // Resolve the `latest` symlink first, since the module path is relative to the real directory.

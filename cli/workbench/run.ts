@@ -127,10 +127,10 @@ class TestCommand {
     );
     this.#print(completed, undefined);
     const { valid } = completed.tested.outcome;
-    if (valid === true && this.#flags.json !== true)
-      printText(`The saved failure (${clip(anomaly)}) no longer occurs.\n`);
-    if (valid !== true && completed.tested.trace !== trace && !this.#signal.aborted)
-      printNotice("this run differs from the saved one, because the module or hearsay has changed");
+    if (this.#flags.json === true || this.#signal.aborted) return valid;
+    if (valid === true) printText(`The saved failure (${clip(anomaly)}) no longer occurs.\n`);
+    else if (completed.tested.trace !== trace)
+      printText("The changed code does not pass the saved test either.\n");
     return valid;
   }
 

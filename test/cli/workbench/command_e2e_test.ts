@@ -1,6 +1,6 @@
 /** Tests the output, saved results, replay and exit codes of `hearsay test`. */
-import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, readdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
+import { join, relative } from "node:path";
 import { describe, expect, it } from "vitest";
 
 import { runsPage } from "../../../lab/workbench/page/store_pages.ts";
@@ -149,9 +149,12 @@ describe("hearsay test --module", () => {
     save("1");
     const changed = await replay();
     expect(changed.code).toBe(1);
-    expect(changed.stderr).toContain("differs from the saved one");
+    expect(changed.stdout).toMatch(/\nThe changed code does not pass the saved test either\.\n$/);
     save("0");
     expect(await replay()).toMatchObject({ code: 1, stderr: "" });
+    const newest = relative(realpathSync(cwd), realpathSync(join(cwd, "store/latest/case.json")));
+    await hearsay(["test", ...ECHO, "--module", correctNode("echo")], { cwd });
+    expect((await replay()).stderr).toContain(`the most recent one is ${newest}\n`);
   });
 
   it("explains that a run without a failure has nothing to replay", async () => {
