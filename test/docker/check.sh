@@ -81,7 +81,7 @@ basics() {
   copy_results
   step "an invalid setting"
   HEARSAY_LOSS=2 compose up 2>&1 | tee "$log"
-  grep -q "'--loss <rate>' value '2' .* Expected a number from 0 to 1" "$log" || fail "no validation error"
+  grep -q "'--loss <fraction>' value '2' .* Expected a number from 0 to 1" "$log" || fail "no validation error"
   [ "$(grep -c "is invalid" "$log")" = 1 ] || fail "the error was repeated"
   [ "$(redis ping)" = PONG ] || fail "Redis was stopped"
   step "a secret file that the containers cannot read"

@@ -110,6 +110,7 @@ test.runIf(IS_LONG)("the robots survive the tutorial's partition and crash", asy
   await expectRun(tutorial);
 
   const status = await tutorial.start().finished;
+  await waitForOutput(tutorial, () => status.stdout);
   const redisCli = /inspect Redis with: (.*)/.exec(status.stdout)![1]!;
   const read = spawn("sh", ["-c", tutorial.next().replace("redis-cli", redisCli)]);
   expect((await read.stdout.toArray()).join("")).toMatch(/has \d+ of 79 words/);
