@@ -130,7 +130,7 @@ export class RunSession {
     }
     const { url, viewers } = this.#page;
     if (control || !process.stdout.isTTY) return watcher.note(`live at ${url}`);
-    watcher.note(`live at ${url}: waiting briefly for you to open the page`);
+    watcher.note(`live at ${url} (waiting briefly for you to open it)`);
     await pollUntil(VIEWER_TIMEOUT_MS, async () => this.#isInterrupted || viewers() > 0, Boolean);
   }
 

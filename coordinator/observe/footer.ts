@@ -26,7 +26,8 @@ export function knownFraction({ tally, config }: RunView): number {
 /** Tells the user how to start a paused run, or returns `undefined` if it is not paused. */
 export function describePause({ isPaused, state, pageUrl }: RunView): string | undefined {
   if (!isPaused || state !== "running") return undefined;
-  return `paused: open ${pageUrl ?? "the page"}, set faults if you like, and press Start`;
+  // The URL comes last, so that no punctuation is copied with it.
+  return `paused: set faults if you like, and press Start at ${pageUrl ?? "the page"}`;
 }
 
 export interface SpreadOptions {

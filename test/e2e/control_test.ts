@@ -43,7 +43,7 @@ it("the web page can partition the network, kill and restart robots, and set the
       eventually(async () => (await page.textContent(selector))!.startsWith(text));
     await waitForText("#status", "Paused");
     await waitForText("#secret-title", "The secret, as r1 knows it: 1 of 4 words · hidden");
-    expect(run.stderr()).toMatch(/paused: open http\S+, set faults if you like, and press Start/);
+    expect(run.stderr()).toMatch(/paused: set faults if you like, and press Start at http/);
     const status = await hearsayInProcess(["status", "control", ...at.slice(2)]);
     expect(status.stdout).toContain("paused until you press Start");
 

@@ -45,7 +45,7 @@ test.runIf(IS_LONG)(
   async () => {
     const location = onSharedRedis(freshRun(), tempDirectory());
     const run = startHearsay(["run", ...location, "--robots=1", "--control", "--timeout=500ms"]);
-    await eventually(() => run.stdout().includes("paused: open"));
+    await eventually(() => run.stdout().includes("press Start at"));
     await sleep(1500);
     expect(run.stdout()).not.toContain("the run failed");
     await fetch(`${/live at (\S+)/.exec(run.stdout())![1]}commands`, {

@@ -22,7 +22,7 @@ describe.skipIf(noPseudoTerminal())("hearsay run --watch", () => {
     const terminal = startInTerminal(command, { columns: 200, rows: 20 });
     onTestFinished(() => terminal.kill());
     const printed = (): string => terminal.chunks.map(({ text }) => text).join("");
-    const address = /live at (http:\S+\/): waiting briefly for you to open the page/;
+    const address = /live at (http:\S+\/) \(waiting briefly for you to open it\)/;
     await eventually(() => address.test(printed()));
     const client = await openRedis();
     expect((await new RunStore(client, run).describe())?.state).toBe("dealing");

@@ -102,7 +102,7 @@ describe("frame", () => {
     const events = [{ kind: "hindered", robot: "", host: "vm", reason, atMs }] as const;
     const lines = draw({ ...viewOf({ known: [1], events }), isPaused: true, pageUrl: "http://a/" });
     expect(lines[0]).toMatch(/ paused$/);
-    expect(lines[2]).toBe(" paused: open http://a/, set faults if you like, and press Start");
+    expect(lines[2]).toBe(" paused: set faults if you like, and press Start at http://a/");
     expect(lines[3]).toMatch(/^ warning at 1\.5 s: host vm: the tick queue is/);
     expect(lines[4]).toMatch(/today$/);
   });
