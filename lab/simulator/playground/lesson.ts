@@ -57,7 +57,7 @@ export const LESSON: readonly LessonStep[] = [
       "Later rounds fill the gaps. With 30% loss, that takes about twice as long as without. Now set Loss to 50%.",
     settings: { robots: 20, loss: 30, seed: "3" },
     introduces: ["loss"],
-    legend: ["lost"],
+    legend: ["dropped"],
   },
   {
     title: "Partition and recovery",
