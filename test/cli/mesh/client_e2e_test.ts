@@ -58,7 +58,9 @@ test("'members' lists every member, but not the nodes of earlier commands", asyn
     Array.from({ length: runs(3, 40) }, (_, i) => Mesh.open({ id: `n${i + 1}`, peers, logger })),
   );
   onTestFinished(async () => void (await Promise.all(others.map((node) => node.close()))));
-  await eventually(() => seed.status().alive === others.length);
+  // A node that closes before it has heard from anyone cannot announce that it is leaving.
+  await Promise.all(others.map((node) => node.joined()));
+  await eventually(() => [seed, ...others].every((node) => node.status().alive === others.length));
   const expected = [seed, ...others].map((node) => ({
     id: node.id,
     address: node.status().address,
