@@ -90,7 +90,8 @@ async function runProgram(code: string, work: ConsumerProject, ...runtime: [stri
   work.write("program.ts", code);
   const [command, ...args] = runtime;
   const { stdout, stderr } = await work.run(command, ...args, "program.ts");
-  return normalizeOutput(stdout + stderr);
+  // Node 24.2 warns about every TypeScript program, whatever it imports.
+  return normalizeOutput(stdout + stderr.replace(/.*Warning: Type Stripping .*\n.*\n/, ""));
 }
 
 /** Returns the URLs of the modules that importing an entry point loads. */
