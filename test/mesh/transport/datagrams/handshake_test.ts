@@ -71,7 +71,7 @@ describe("refused handshakes", () => {
       });
       a.transport.reconnect("b", sim.address("b"));
       await sim.sleep(100);
-      const detail = "peer uses protocol version 9, this node uses version 3";
+      const detail = "peer uses protocol version 9, this node uses version 4";
       for (const { rejections } of [a, b])
         expect(rejections).toMatchObject([{ reason: "version", detail }]);
     }));
