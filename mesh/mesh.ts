@@ -26,6 +26,7 @@ import { joinOutcome } from "./discovery/seed.ts";
 import { MeshClosedError, NameConflictError } from "./errors.ts";
 import type { DrainResult } from "./handoff.ts";
 import { Emitter, Listeners } from "./listeners.ts";
+import { isLive } from "./membership/member.ts";
 import { MeshCore, type MeshResources } from "./mesh_core.ts";
 import {
   checkOptions,
@@ -37,6 +38,7 @@ import {
 import type { MeshEvents, MeshPeer, MeshStatus } from "./mesh_status.ts";
 import type { StoredChange } from "./mesh_store.ts";
 import { type Keyring, openUdp } from "./mesh_transport.ts";
+import type { MeshMessage, SendResult } from "./messenger.ts";
 import { formatMeshMetrics } from "./monitoring/metrics.ts";
 import { PendingOperations, type WaitOptions } from "./pending_operations.ts";
 import { isEphemeral } from "./replication/mesh_replica.ts";
@@ -210,6 +212,7 @@ export class Mesh implements AsyncDisposable {
         status,
         isLeaving,
         clockSkewMs: this.#core.clock.skewMsOf(id) ?? 0,
+        messageBacklogBytes: this.#core.messenger.backlogBytes(id),
       }));
   }
 
@@ -493,6 +496,69 @@ export class Mesh implements AsyncDisposable {
       this.#checkOpen("write");
       return this.#core.replicator.whenWritable(resolve);
     });
+  }
+
+  /**
+   * Sends a message to the subscribers of `topic` on every live member. Those on this node receive
+   * it at once. Delivery is at most once and in order per sender, and the message is not stored.
+   *
+   * Time complexity: O(m) for m members.
+   *
+   * @param topic A name of 1 to 1,024 characters.
+   * @param value JSON or bytes, at most 4 MiB. It is copied.
+   * @throws InvalidTypeError if the topic is not a string, or the value is neither JSON nor a
+   *   Uint8Array.
+   * @throws InvalidValueError if the value is too large, or the topic is empty, too long or not valid
+   *   Unicode.
+   * @throws MeshClosedError if the mesh is closed.
+   *
+   * @example
+   * ```ts
+   * import { Mesh } from "./mesh.ts";
+   * const mesh = await Mesh.open({ id: "a" });
+   * mesh.subscribe("news", ({ from, value }) => console.log(from, value));
+   * mesh.publish("news", "hello"); // a hello
+   * await mesh.close();
+   * ```
+   */
+  publish(topic: string, value: MeshInput): SendResult {
+    rejectOptions("publish()", arguments[2]);
+    this.#checkOpen("publish");
+    const ids = this.#core.membership.members.filter(isLive).map(({ id }) => id);
+    return this.#core.messenger.send(ids, topic, value);
+  }
+
+  /**
+   * Sends a message to the subscribers of `topic` on one member, which may be this node. The
+   * guarantees, limits and errors are those of {@linkcode Mesh.publish}. If the member is not live,
+   * the result lists it as dropped.
+   *
+   * Time complexity: O(1).
+   */
+  send(memberId: string, topic: string, value: MeshInput): SendResult {
+    rejectOptions("send()", arguments[3]);
+    this.#checkOpen("send");
+    return this.#core.messenger.send([checkString("memberId", memberId)], topic, value);
+  }
+
+  /**
+   * Adds a listener for the messages that reach this node on `topic` from now on, and returns an
+   * unsubscribe function.
+   *
+   * Time complexity: O(1) per message.
+   *
+   * @typeParam V The expected type of the values. It is not checked.
+   * @throws InvalidTypeError if the topic is not a string or the listener is not a function.
+   * @throws InvalidValueError if the topic is empty, too long or not valid Unicode.
+   * @throws MeshClosedError if the mesh is closed.
+   */
+  subscribe<V extends MeshInput = Value>(
+    topic: string,
+    listener: (message: MeshMessage<V>) => void,
+  ): () => void {
+    rejectOptions("subscribe()", arguments[2]);
+    this.#checkOpen("subscribe");
+    return this.#core.messenger.subscribe(topic, listener as (message: MeshMessage) => void);
   }
 
   /**

@@ -1,7 +1,7 @@
 /**
  * Connects the protocols of a mesh node to each other and to the transport: membership, the shared
- * clock, replication and observers. All I/O goes through the injected platform and transport, so
- * the simulator runs this code unchanged.
+ * clock, replication, messages and observers. All I/O goes through the injected platform and
+ * transport, so the simulator runs this code unchanged.
  *
  * @module
  */
@@ -22,6 +22,7 @@ import type { ResolvedMeshOptions } from "./mesh_options.ts";
 import { MeshStore } from "./mesh_store.ts";
 import { type MeshPeerInfo, type MeshTransport, tryAdvertisedAddress } from "./mesh_transport.ts";
 import {
+  APPLICATION,
   decodeOtherVersion,
   MEMBERSHIP,
   OBSERVE,
@@ -30,6 +31,7 @@ import {
   senderOf,
   withType,
 } from "./message.ts";
+import { Messenger } from "./messenger.ts";
 import { countByStatus, type MeshMetrics } from "./monitoring/metrics.ts";
 import { losesNameConflict, NameConflictDetector } from "./membership/name_conflicts.ts";
 import { Observers } from "./monitoring/observers.ts";
@@ -91,6 +93,7 @@ export class MeshCore {
   readonly seeds: Seeds;
   readonly diagnostics: Diagnostics;
   readonly store: MeshStore;
+  readonly messenger: Messenger;
   /** Members whose messages are dropped, to simulate a partition. */
   blocked: ReadonlySet<string> | "all" = new Set();
   /** Returns the application data to attach to pings and acks. */
@@ -173,6 +176,14 @@ export class MeshCore {
       onWrite: () => this.replicator.commitSoon(),
       onChange: (keys, origin) => this.observers.changed(keys, origin),
     });
+    this.messenger = new Messenger({
+      environment: platform,
+      membership: this.membership,
+      events: this.store.events,
+      isReliable: transport.isReliable ?? false,
+      isBlocked: (peer) => this.#isBlocked(peer),
+      send: (to, frame) => this.#transmit(to, withType(APPLICATION, frame), false),
+    });
   }
 
   get isClosed(): boolean {
@@ -189,6 +200,7 @@ export class MeshCore {
       sendErrors: this.diagnostics.sendErrors.count,
       ignoredMembers: this.diagnostics.ignoredMemberCount,
       ...this.#lag.totals,
+      ...this.messenger.totals,
       ...this.#transport.stats?.(),
       ...(journal && { diskErrors: journal.errorCount, diskBacklogBytes: backlog.diskBytes }),
     };
@@ -208,14 +220,17 @@ export class MeshCore {
     this.seeds.start();
   }
 
-  /** Pushes pending writes, leaves the mesh, and closes the transport and the journal. */
+  /** Sends pending writes and messages, leaves the mesh, and closes the transport and the journal. */
   async close(): Promise<void> {
     this.store.close();
     this.replicator.stop();
+    this.messenger.flush();
     this.membership.leave();
     this.#timers.cancelAll();
     this.#isClosed = true;
     try {
+      const sending = this.messenger.close();
+      if (sending !== undefined) await sending;
       await this.#transport.close();
     } finally {
       await this.replicator.journal?.close();
@@ -305,19 +320,27 @@ export class MeshCore {
   #send(recipients: readonly string[], type: number, body: Uint8Array, unreliable: boolean): void {
     if (this.#isClosed || this.blocked === "all") return;
     const message = withType(type, body);
-    for (const to of recipients) {
-      if (this.blocked.has(to) || this.#backlog.isCongested(to)) continue;
-      // Treat a send error as packet loss, which every protocol tolerates.
-      try {
-        const sent = this.#transport.send(to as RobotId, message, { unreliable });
-        this.#backlog.track(to, message.length, sent, this.diagnostics.onSendError);
-      } catch (error) {
-        this.diagnostics.onSendError(error);
-      }
+    for (const to of recipients) this.#transmit(to, message, unreliable);
+  }
+
+  #transmit(to: string, message: Uint8Array, unreliable: boolean): void {
+    if (this.#isBlocked(to) || this.#backlog.isCongested(to)) return;
+    // Treat a send error as packet loss, which every protocol tolerates.
+    try {
+      const sent = this.#transport.send(to as RobotId, message, { unreliable });
+      this.#backlog.track(to, message.length, sent, this.diagnostics.onSendError);
+    } catch (error) {
+      this.diagnostics.onSendError(error);
     }
   }
 
+  #isBlocked(id: string): boolean {
+    return this.blocked === "all" || this.blocked.has(id);
+  }
+
   #receive(message: Uint8Array): void {
+    // The messenger also needs the frames that are blocked, or that arrive while the mesh closes.
+    if (message[0] === APPLICATION) return this.messenger.receive(message.subarray(1));
     if (this.#isClosed || this.blocked === "all") return;
     if (this.blocked.size > 0 && this.blocked.has(senderOf(message) ?? "")) return;
     const [type, body] = [message[0], message.subarray(1)];
@@ -354,6 +377,7 @@ export class MeshCore {
     this.diagnostics.onMemberChange(kind, member);
     this.replicator.onMemberChange(id, kind === "joined");
     this.handoff.update();
+    this.messenger.onMemberChange(kind, member);
     this.observers.memberChanged(kind, member);
     this.store.publish(id);
     this.#effects.onMemberChange(kind, id);

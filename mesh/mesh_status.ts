@@ -27,6 +27,11 @@ export interface MeshPeer {
    * clock.
    */
   readonly clockSkewMs: number;
+  /**
+   * Size of the application messages that are waiting for the peer, including 256 bytes of overhead
+   * each. A sender can pause while it is high, because further messages are dropped at 32 MiB.
+   */
+  readonly messageBacklogBytes: number;
 }
 
 /** The result of `Mesh.status()`. */

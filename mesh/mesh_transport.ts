@@ -43,6 +43,13 @@ export interface MeshTransport extends Transport {
   readonly generation?: string;
   /** Address advertised to peers. The mesh reads it once per probe interval and announces changes. */
   readonly address?: string;
+  /**
+   * Whether the transport retransmits what the network loses. An application message then waits up
+   * to 5 seconds for an earlier one, instead of 1 second.
+   *
+   * @default false
+   */
+  readonly isReliable?: boolean;
   /** Encryption keys, if the transport supports encryption. */
   readonly keyring?: Keyring;
   /** Throws if a seed address is malformed or can never be reached. Must not use the network. */

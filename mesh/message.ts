@@ -22,6 +22,8 @@ export const OBSERVE: number = FIRST_TYPE + 3;
 export const REPORT: number = FIRST_TYPE + 4;
 /** Frame of the replication protocol. */
 export const REPLICATION: number = FIRST_TYPE + 5;
+/** Frame of application messages. */
+export const APPLICATION: number = FIRST_TYPE + 6;
 
 /** The start of a membership message, which every protocol version must encode in the same way. */
 export interface OtherVersionMessage {

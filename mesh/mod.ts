@@ -39,6 +39,7 @@ export type {
   MergeRule,
   MeshCounter,
 } from "./collections/merged_map.ts";
+export type { DroppedRecipient, MeshMessage, SendResult } from "./messenger.ts";
 export type { MeshOptions } from "./mesh_options.ts";
 export type { MeshMetrics } from "./monitoring/metrics.ts";
 export type { NodeSample } from "./monitoring/node_sample.ts";

@@ -41,17 +41,17 @@ const KEY_LENGTH_MAX = 8000;
 const DEPTH_MAX = 256;
 
 /**
- * Encodes a value for storage.
+ * Encodes a value for storage or for a message.
  *
  * @throws InvalidTypeError if it is neither JSON nor bytes.
  * @throws InvalidValueError if it is too large.
  */
-export function encodeValue(value: MeshInput): EntryValue {
+export function encodeValue(value: MeshInput, bytesMax: number = VALUE_BYTES_MAX): EntryValue {
   const encoded =
     value instanceof Uint8Array ? new Uint8Array(value) : encodeJson(value, "JSON or a Uint8Array");
   const length = typeof encoded === "string" ? lengthOf(encoded) : encoded.length;
-  if (length <= VALUE_BYTES_MAX) return encoded;
-  throw new InvalidValueError(`value must be at most ${VALUE_BYTES_MAX} bytes, got ${length}`);
+  if (length <= bytesMax) return encoded;
+  throw new InvalidValueError(`value must be at most ${bytesMax} bytes, got ${length}`);
 }
 
 /**

@@ -150,6 +150,11 @@ export class Membership {
     return this.#table.self;
   }
 
+  /** The local node's record as it is sent to peers. */
+  get sender(): Member {
+    return { ...this.self, dataTag: this.#effects.dataTag() };
+  }
+
   /** All known members, including the local node. */
   get members(): readonly Member[] {
     return [this.self, ...this.#table.peers];
@@ -239,7 +244,7 @@ export class Membership {
   startLeaving(): void {
     if (this.self.isLeaving) return;
     this.#table.self = { ...this.self, incarnation: this.#nextIncarnation, isLeaving: true };
-    this.#disseminator.broadcast(this.#sender);
+    this.#disseminator.broadcast(this.sender);
     for (const { id } of this.sample(LEAVING_FANOUT, isStaying)) this.announceTo(id);
   }
 
@@ -271,6 +276,11 @@ export class Membership {
     this.#suspicions.stop();
   }
 
+  /** Merges the record that a peer has sent about itself outside a membership message. */
+  learn(sender: Member): void {
+    this.#mergeReport(sender, sender.id);
+  }
+
   /** Handles a membership message. Returns false if it is invalid and was ignored. */
   receive(bytes: Uint8Array): boolean {
     const message = decodeMembership(bytes);
@@ -288,7 +298,7 @@ export class Membership {
 
   #announce(self: Member): void {
     this.#table.self = self;
-    this.#disseminator.broadcast(this.#sender);
+    this.#disseminator.broadcast(this.sender);
     for (const { id } of this.sample(ANNOUNCE_FANOUT)) this.syncWith(id);
   }
 
@@ -423,7 +433,7 @@ export class Membership {
       }
       this.#table.self = { ...this.self, incarnation: update.incarnation + 1 };
       this.#probes.health.worsen();
-      this.#disseminator.broadcast(this.#sender);
+      this.#disseminator.broadcast(this.sender);
     }
   }
 
@@ -454,11 +464,6 @@ export class Membership {
       if (isAsked || this.#budget.take()) this.#sendRecord(sender.id, known);
       return;
     }
-  }
-
-  /** The local node's record as it is sent to peers. */
-  get #sender(): Member {
-    return { ...this.self, dataTag: this.#effects.dataTag() };
   }
 
   get #slowdown(): number {
@@ -513,7 +518,7 @@ export class Membership {
   #sendRecord(to: string, member: Member, unreliable = true): void {
     const head = {
       kind: RUMORS,
-      sender: this.#sender,
+      sender: this.sender,
       seq: 0,
       target: "",
       payload: new Uint8Array(),
@@ -574,7 +579,7 @@ export class Membership {
       ? this.#table.peers.map(encodeMember)
       : this.#disseminator.take(kind === RUMORS ? "gossip" : "probe");
     if (first !== undefined) updates.unshift(encodeMember(first));
-    const head = { kind, sender: this.#sender, seq, target, payload };
+    const head = { kind, sender: this.sender, seq, target, payload };
     this.#effects.send(to, encodeMembership(head, updates), !isSync);
   }
 

@@ -34,6 +34,10 @@ export interface MeshMetrics {
   readonly sendErrors?: number;
   /** Number of times that a new member was ignored because the member list was full. */
   readonly ignoredMembers?: number;
+  /** Number of application messages that this node did not send, counted once per recipient. */
+  readonly droppedMessages?: number;
+  /** Number of application messages that this node skipped because they did not arrive in time. */
+  readonly lostMessages?: number;
   /** Bytes sent. Absent, like the next three counters, if the transport has no `stats()`. */
   readonly sentBytes?: number;
   /** Bytes received. */
@@ -84,6 +88,18 @@ const DEFINITIONS: readonly Definition[] = [
     "counter",
     "Member records ignored because the member list was full.",
     scalar("ignoredMembers"),
+  ],
+  [
+    "dropped_messages_total",
+    "counter",
+    "Application messages not sent, per recipient.",
+    scalar("droppedMessages"),
+  ],
+  [
+    "lost_messages_total",
+    "counter",
+    "Application messages that did not arrive in time.",
+    scalar("lostMessages"),
   ],
   ["disk_errors_total", "counter", "Failed attempts to write the journal.", scalar("diskErrors")],
 ];

@@ -43,6 +43,8 @@ const OPTIONAL_COUNTERS = [
   "diskBacklogBytes",
   "sendErrors",
   "ignoredMembers",
+  "droppedMessages",
+  "lostMessages",
 ] as const;
 
 /**

@@ -18,6 +18,7 @@ import { MemberTable } from "../../mesh/membership/member_table.ts";
 import * as membership from "../../mesh/membership/membership_message.ts";
 import { encodeProbePayload } from "../../mesh/membership/probe_payload.ts";
 import * as messages from "../../mesh/message.ts";
+import { encodeMessage, encodeMessageFrame } from "../../mesh/messenger.ts";
 import { Mesh, type MeshTransport } from "../../mesh/mod.ts";
 import { MeshObserver } from "../../mesh/monitoring/mesh_observer.ts";
 import { encodeReport } from "../../mesh/monitoring/report.ts";
@@ -93,6 +94,7 @@ export async function encodeSamples(): Promise<Samples> {
     ...Object.fromEntries(Object.entries(CODES).filter(([, value]) => typeof value === "number")),
     ...replicationSamples(),
     ...membershipSamples(),
+    ...applicationSamples(),
     ...transportSamples(),
     ...linkSamples(),
     ...hashSamples(),
@@ -143,6 +145,8 @@ function membershipSamples(): Samples {
     diskBacklogBytes: 15,
     sendErrors: 16,
     ignoredMembers: 17,
+    droppedMessages: 18,
+    lostMessages: 19,
   };
   const event = { kind: "merged" as const, robot: "a", atMs: 900, count: 2, keys: ["key"] };
   const sample = { id: "a", digest: 313, versions: new Map([["w", 314]]), metrics };
@@ -158,6 +162,15 @@ function membershipSamples(): Samples {
     ),
     "probe payload": hex(encodeProbePayload({ time, digest: 315, roster: 316, attachment: BODY })),
     report: hex(encodeReport({ nowMs: 1000, members: [MEMBER], events: [event], sample })),
+  };
+}
+
+function applicationSamples(): Samples {
+  const head = { flags: 7, sender: MEMBER, toGeneration: 319, start: 320, offset: 321, index: 322 };
+  return {
+    "application frame": hex(encodeMessageFrame({ ...head, content: BODY })),
+    "application JSON": hex(encodeMessage("topic", '"é"')),
+    "application bytes": hex(encodeMessage("topic", BODY)),
   };
 }
 

@@ -106,6 +106,8 @@ export class DatagramTransport implements Transport {
   readonly generation: string;
   /** Encryption keys, which can be rotated at any time. */
   readonly keyring: Keyring;
+  /** Always true, because lost datagrams are retransmitted. */
+  readonly isReliable: boolean = true;
   readonly #platform: Platform;
   readonly #carrier: DatagramMedium;
   readonly #medium: Transport;
