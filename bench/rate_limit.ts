@@ -1,5 +1,5 @@
 /**
- * Measures how many requests the example rate limiter admits beyond its limit.
+ * Measures how many requests the mesh's rate limiter admits beyond its limit.
  *
  * @module
  */
@@ -20,7 +20,7 @@ const SCENARIOS = [
 
 export const rateLimit: Benchmark = {
   name: "mesh:rate-limit",
-  description: "overshoot of the example rate limiter",
+  description: "overshoot of the express-rate-limit store",
   async run({ quick, progress }) {
     const cluster = new RateLimitCluster();
     const rows: Row[] = [];

@@ -1,5 +1,5 @@
 /**
- * An Express server that limits requests with the store in docs/examples/rate_limit_store.ts.
+ * An Express server that limits requests with `MeshRateLimitStore`.
  *
  * @module
  */
@@ -7,7 +7,7 @@ import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import express from "express";
 import { rateLimit } from "express-rate-limit";
-import { meshRateLimitStore } from "../docs/examples/rate_limit_store.ts";
+import { MeshRateLimitStore } from "../mesh/adapters/express_rate_limit.ts";
 import { Mesh } from "../mesh/mod.ts";
 import { peerSettings, serve } from "./peer.ts";
 
@@ -31,7 +31,7 @@ export interface LimiterStatus {
 
 const { limit, windowMs, peers } = peerSettings() as LimiterSettings;
 const mesh = await Mesh.open({ peers });
-const store = meshRateLimitStore(mesh);
+const store = new MeshRateLimitStore(mesh);
 const limiter = rateLimit({
   limit,
   windowMs,
@@ -51,11 +51,11 @@ const server = express()
 server.keepAliveTimeout = 0;
 await once(server, "listening");
 
-serve(async (command: LimiterCommand): Promise<LimiterStatus> => {
+serve((command: LimiterCommand): LimiterStatus => {
   if (command.kind === "partition") mesh.partition("all");
   else if (command.kind === "heal") mesh.partition([]);
-  else if (command.kind === "resetKey") await store.resetKey(command.client);
-  else if (command.kind === "resetAll") await store.resetAll!();
+  else if (command.kind === "resetKey") store.resetKey(command.client);
+  else if (command.kind === "resetAll") store.resetAll();
   const { address, storage } = mesh.status();
   return {
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,

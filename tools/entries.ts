@@ -17,6 +17,8 @@ interface Manifest {
   readonly repository?: { readonly url: string };
   readonly bin: Readonly<Record<string, string>>;
   readonly dependencies: Readonly<Record<string, string>>;
+  readonly peerDependencies: Readonly<Record<string, string>>;
+  readonly peerDependenciesMeta: Readonly<Record<string, { readonly optional: true }>>;
   readonly version: string;
   readonly exports: Readonly<Record<string, { readonly "hearsay-source": string }>>;
 }
@@ -28,6 +30,11 @@ export const MANIFEST: Manifest = JSON.parse(read("package.json")) as Manifest;
  */
 export const ENTRY_SOURCES: Readonly<Record<string, string>> = Object.fromEntries(
   Object.entries(MANIFEST.exports).map(([entry, targets]) => [entry, targets["hearsay-source"]]),
+);
+
+/** The entry points that connect the mesh to another library. Both packages export them. */
+export const ADAPTER_SOURCES: Readonly<Record<string, string>> = Object.fromEntries(
+  Object.entries(ENTRY_SOURCES).filter(([, source]) => source.startsWith("./mesh/adapters/")),
 );
 
 /** Matches relative module paths in re-exports and in the imports of doc examples. */
@@ -42,7 +49,9 @@ for (const [entry, path] of Object.entries(ENTRY_SOURCES)) {
   const exported = [...read(module).matchAll(RELATIVE_SPECIFIER_PATTERN)].map(([, from]) =>
     targetOf(module, from!),
   );
-  for (const each of [module, ...exported])
+  // An entry point keeps its own name even if another one imports it in an example.
+  PUBLIC_IMPORT_NAMES.set(module, name);
+  for (const each of exported)
     if (!PUBLIC_IMPORT_NAMES.has(each)) PUBLIC_IMPORT_NAMES.set(each, name);
 }
 

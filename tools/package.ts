@@ -23,11 +23,21 @@ import { dirname, join, relative, resolve } from "node:path";
 import { Command } from "commander";
 import { build, DIST } from "./build.ts";
 import { bundleMeshAlone } from "./bundle_mesh.ts";
-import { ENTRY_SOURCES, MANIFEST, ROOT } from "./entries.ts";
+import { ADAPTER_SOURCES, ENTRY_SOURCES, MANIFEST, ROOT } from "./entries.ts";
 import { REPOSITORY_URL, withoutDeadLinks } from "./links.ts";
 
 /** The fields that both packages copy from package.json. The owner supplies the last four. */
-const SHARED_FIELDS = ["version", "license", "type", "author", "repository", "homepage", "bugs"];
+const SHARED_FIELDS = [
+  "version",
+  "license",
+  "type",
+  "peerDependencies",
+  "peerDependenciesMeta",
+  "author",
+  "repository",
+  "homepage",
+  "bugs",
+];
 
 /** The versions that `isSupported` in bin/runtime.mjs accepts. Only a clone can download another. */
 const ENGINES = { node: "^22.18.0 || >=24.2.0" };
@@ -91,14 +101,21 @@ async function stageMesh(directory: string): Promise<object> {
   const name = `${MANIFEST.name}-mesh`;
   write(join(directory, "README.md"), readPage("mesh/README.md", new Set()));
   await bundleMeshAlone(DIST, join(directory, "dist"));
-  const types = join(directory, "dist/mod.d.ts");
-  write(types, readFileSync(types, "utf8").replaceAll(`"${MANIFEST.name}/mesh"`, `"${name}"`));
+  // Adapters import only ../mod.js, so the compiler's output works next to the bundle.
+  cpSync(join(DIST, "mesh/adapters"), join(directory, "dist/adapters"), { recursive: true });
+  for (const path of globSync("dist/**/*.d.ts", { cwd: directory })) {
+    const types = readFileSync(join(directory, path), "utf8");
+    write(join(directory, path), types.replaceAll(/"hearsay(\/mesh|(?=\/))/g, `"${name}`));
+  }
+  const adapters = Object.entries(ADAPTER_SOURCES).map(
+    ([entry, source]) => [entry, source.replace("./mesh/", "./")] as const,
+  );
   return {
     name,
     description:
       "Replicated maps, sets, counters and logs for Node.js processes, over UDP and without a server.",
     keywords: ["crdt", "gossip", "membership", "peer-to-peer", "replication", "swim"],
-    exports: exportsOf({ ".": "./mod.ts" }),
+    exports: exportsOf({ ".": "./mod.ts", ...Object.fromEntries(adapters) }),
   };
 }
 

@@ -18,7 +18,7 @@ import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 
-import { MANIFEST, PUBLIC_MODULES } from "../../tools/entries.ts";
+import { ADAPTER_SOURCES, MANIFEST, PUBLIC_MODULES } from "../../tools/entries.ts";
 import type { RunResult } from "../../coordinator/observe/run_result.ts";
 import { eventually } from "../support/eventually.ts";
 import { freePorts } from "../support/free_ports.ts";
@@ -37,14 +37,18 @@ const NODE_VERSIONS = IS_LONG ? ["22.18.0", "24.2.0", "26"] : [];
 const RUNTIMES = IS_LONG ? { deno: ["run", "--allow-all"], bun: [] } : {};
 
 /**
- * Matches the CLI, server and Redis dependencies. Importing the library must not load any of them.
+ * Matches the CLI, server and Redis dependencies, the adapters and their libraries. Importing the
+ * library must not load any of them.
  */
-const HEAVY_DEPENDENCIES = /node_modules\/(ioredis|bullmq|zod|commander|pino|hono|@hono)\//;
+const HEAVY_DEPENDENCIES =
+  /node_modules\/(ioredis|bullmq|zod|commander|pino|hono|@hono|keyv|express.*|socket\.io.*)\/|\/dist\/.*adapters\//;
 
 let file: string;
 let meshFile: string;
 let consumer: ConsumerProject;
 let meshConsumer: ConsumerProject;
+/** Like `meshConsumer`, but with the libraries that the adapters connect to. */
+let adapterConsumer: ConsumerProject;
 let runtimes: ConsumerProject;
 
 beforeAll(async () => {
@@ -54,6 +58,9 @@ beforeAll(async () => {
 
   consumer = await ConsumerProject.install(file);
   meshConsumer = await ConsumerProject.install(meshFile);
+  adapterConsumer = await ConsumerProject.install(meshFile);
+  for (const project of [consumer, adapterConsumer])
+    linkPackages(project, "express", ...Object.keys(MANIFEST.peerDependencies));
 
   const nodes = NODE_VERSIONS.map(
     (version) => `node-${version}@npm:node-linux-${process.arch}@${version}`,
@@ -64,6 +71,7 @@ beforeAll(async () => {
 afterAll(() => {
   consumer.remove();
   meshConsumer.remove();
+  adapterConsumer.remove();
   runtimes.remove();
   rmSync(dirname(file), { recursive: true });
 });
@@ -95,8 +103,8 @@ async function runProgram(code: string, work: ConsumerProject, ...runtime: [stri
 }
 
 /** Returns the URLs of the modules that importing an entry point loads. */
-async function modulesLoadedBy(entry: string): Promise<string[]> {
-  const work = consumer.fresh();
+async function modulesLoadedBy(entry: string, project = consumer): Promise<string[]> {
+  const work = project.fresh();
   work.write(
     "program.js",
     `import { registerHooks } from "node:module";
@@ -113,8 +121,13 @@ async function modulesLoadedBy(entry: string): Promise<string[]> {
 }
 
 function linkNodeTypes(work: ConsumerProject): void {
+  linkPackages(work, "@types", "undici-types");
+}
+
+/** Links locked packages, because a fresh installation could resolve to different versions. */
+function linkPackages(work: ConsumerProject, ...names: string[]): void {
   work.write("node_modules/.keep", "");
-  for (const name of ["@types", "undici-types"])
+  for (const name of names)
     symlinkSync(join(ROOT, "node_modules", name), join(work.directory, "node_modules", name));
 }
 
@@ -205,9 +218,7 @@ describe.each(["current", ...NODE_VERSIONS])("on Node %s", (version) => {
 
 it.runIf(IS_LONG)("the vitest examples in docs/workbench/testing.md pass", async () => {
   const work = consumer.fresh();
-  // Link the locked vitest, because a fresh installation could resolve to different dependencies.
-  work.write("node_modules/.keep", "");
-  symlinkSync(join(ROOT, "node_modules/vitest"), join(work.directory, "node_modules/vitest"));
+  linkPackages(work, "vitest");
   for (const code of blocks("docs/workbench/testing.md", "ts"))
     work.write(exampleFileName(code)!, code);
   work.write("counter.ts", readFileSync(join(ROOT, "docs/examples/counter.ts"), "utf8"));
@@ -295,6 +306,107 @@ it("hearsay-mesh installs as one package, whose types need only @types/node", as
     // @ts-expect-error: a key is a string.
     a.get(1);`;
   expect(await typeCheck(work, code, "--types", "node")).toBe("");
+});
+
+describe.each([
+  { name: "hearsay", meshEntry: "hearsay/mesh" },
+  { name: "hearsay-mesh", meshEntry: "hearsay-mesh" },
+])("the adapters of $name", ({ name, meshEntry }) => {
+  const project = (): ConsumerProject => (name === "hearsay" ? consumer : adapterConsumer);
+  const libraries = Object.keys(ADAPTER_SOURCES).map((entry) => entry.slice("./".length));
+
+  it("run and type-check as shown in docs/mesh/adapters.md", async () => {
+    const work = project().fresh();
+    linkNodeTypes(work);
+    const code = adapterProgram().replaceAll('"hearsay-mesh"', `"${meshEntry}"`);
+    const program = code.replaceAll('"hearsay-mesh/', `"${name}/`);
+    for (const library of libraries) expect(program).toContain(`"${name}/${library}"`);
+    expect(await runProgram(program, work, "node")).toBe(normalizeOutput(expectedOutputOf(code)));
+    expect(await typeCheck(work, program, "--types", "node")).toBe("");
+  });
+
+  it("can be required, and throw the mesh's own error classes", async () => {
+    const work = project().fresh();
+    work.write(
+      "program.cjs",
+      `${libraries.map((library) => `require("${name}/${library}");`).join("")}
+      try {
+        require("${name}/keyv").createKeyv(undefined, { ttl: NaN });
+      } catch (error) {
+        console.log(error instanceof require("${meshEntry}").InvalidValueError);
+      }`,
+    );
+    expect(await work.run("node", "program.cjs")).toMatchObject({ code: 0, stdout: "true\n" });
+  });
+
+  it("declare their libraries as optional peer dependencies", () => {
+    const manifest = createRequire(`${project().directory}/`)(
+      `${name}/package.json`,
+    ) as typeof MANIFEST;
+    const peers = Object.keys(manifest.peerDependencies);
+    expect(peers).toEqual(expect.arrayContaining(libraries));
+    for (const peer of peers)
+      expect(manifest.peerDependenciesMeta[peer]).toEqual({ optional: true });
+  });
+});
+
+/** Returns a program that runs every snippet of docs/mesh/adapters.md and then serves a request. */
+function adapterProgram(): string {
+  const snippets = blocks("docs/mesh/adapters.md", "js");
+  const IMPORTS = /^import .*\n/gm;
+  return `import { once } from "node:events";
+    import express from "express";
+    import { Mesh } from "hearsay-mesh";
+    ${[...new Set(snippets.join("").match(IMPORTS))].join("")}
+    const mesh = await Mesh.open();
+    const app = express();
+    const server = app.listen(0, "127.0.0.1");
+    await once(server, "listening");
+    ${snippets.map((snippet) => `{\n${snippet.replaceAll(IMPORTS, "")}}`).join("\n")}
+    app.get("/", (_request, response) => response.end());
+    const { port } = server.address() as { port: number };
+    console.log((await fetch(\`http://127.0.0.1:\${port}\`)).status); // 200
+    server.close();
+    await mesh.close();`;
+}
+
+it("hearsay-mesh loads no adapter, and an adapter names its missing library", async () => {
+  const loaded = await modulesLoadedBy("hearsay-mesh", adapterConsumer);
+  expect(loaded.filter((url) => url.startsWith("file:"))).toEqual([
+    expect.stringMatching(/hearsay-mesh\/dist\/mod\.js$/),
+  ]);
+  const { stderr } = await meshConsumer.run("node", "--eval", 'import("hearsay-mesh/keyv")');
+  expect(stderr).toContain("Cannot find package 'keyv'");
+});
+
+it.runIf(IS_LONG)("the adapters work with the oldest libraries in their peer ranges", async () => {
+  const oldest = Object.entries(MANIFEST.peerDependencies).map(
+    ([library, range]) => `${library}@${/[\d.]+/.exec(range)![0]}`,
+  );
+  const project = await ConsumerProject.install(meshFile, "express@4", ...oldest);
+  onTestFinished(() => project.remove());
+  const code = adapterProgram();
+  expect(await runProgram(code, project, "node")).toBe(normalizeOutput(expectedOutputOf(code)));
+});
+
+// The suite is not a dev dependency, because it needs Keyv 5, a second vitest and a native sqlite3.
+it.runIf(IS_LONG)("MeshKeyvStore passes Keyv's conformance suite", async () => {
+  const packages = [meshFile, "keyv@5.6.0", "@keyv/test-suite@2.1.2"];
+  const project = await ConsumerProject.install("--ignore-scripts", ...packages);
+  onTestFinished(() => project.remove());
+  const suite = readFileSync(join(ROOT, "test/mesh/adapters/keyv_suite.mjs"), "utf8");
+  project.write("keyv.test.js", suite);
+  const { code, stdout, stderr } = await project.run("env", "NO_COLOR=1", "npx", "vitest", "run");
+  expect(stdout + stderr).toContain("45 passed (45)");
+  expect(code).toBe(0);
+  const work = project.fresh();
+  linkNodeTypes(work);
+  const program = `import { Mesh } from "hearsay-mesh";
+    import { createKeyv, MeshKeyvStore } from "hearsay-mesh/keyv";
+    import { Keyv } from "keyv";
+    const mesh = await Mesh.open();
+    export const caches: Keyv[] = [createKeyv(mesh), new Keyv(new MeshKeyvStore(mesh))];`;
+  expect(await typeCheck(work, program, "--types", "node")).toBe("");
 });
 
 it("the installed command prints the package's version and its playground's path", async () => {
@@ -440,7 +552,7 @@ it.each([
   "hearsay/simulation",
   "hearsay/testing",
   "hearsay/udp",
-])("importing %s loads no CLI, server or Redis dependency", async (entry) => {
+])("importing %s loads no adapter and no CLI, server or Redis dependency", async (entry) => {
   const loaded = await modulesLoadedBy(entry);
   expect(loaded.some((url) => url.includes("node_modules/hearsay/"))).toBe(true);
   expect(loaded.filter((url) => HEAVY_DEPENDENCIES.test(url))).toEqual([]);

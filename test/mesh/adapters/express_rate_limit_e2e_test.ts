@@ -1,4 +1,4 @@
-/** Tests docs/examples/rate_limit_store.ts with express-rate-limit in three processes. */
+/** Tests `MeshRateLimitStore` with express-rate-limit in three processes. */
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 
 import { ENDLESS_WINDOW_MS, RateLimitCluster, SERVERS } from "../../../bench/rate_limit_cluster.ts";

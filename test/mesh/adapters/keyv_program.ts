@@ -1,11 +1,11 @@
 /**
- * A process that calls Keyv on behalf of its parent, with the store in docs/examples/keyv_store.ts.
+ * A process that calls Keyv on behalf of its parent, with `MeshKeyvStore`.
  *
  * @module
  */
 import { Keyv } from "keyv";
 import { peerSettings, serve } from "../../../bench/peer.ts";
-import { MeshKeyvStore } from "../../../docs/examples/keyv_store.ts";
+import { MeshKeyvStore } from "../../../mesh/adapters/keyv.ts";
 import { Mesh, type MeshOptions } from "../../../mesh/mod.ts";
 
 export interface KeyvCall {
@@ -16,7 +16,7 @@ export interface KeyvCall {
 }
 
 const mesh = await Mesh.open(peerSettings() as MeshOptions);
-serve(async (call: KeyvCall) => ({ result: await execute(call) }));
+serve(async (call: KeyvCall) => ({ result: await execute(call).catch(String) }));
 
 async function execute({ namespace, method, args }: KeyvCall): Promise<unknown> {
   if (method === "status") return mesh.status();

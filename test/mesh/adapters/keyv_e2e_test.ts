@@ -1,4 +1,4 @@
-/** Tests docs/examples/keyv_store.ts with Keyv in three processes. */
+/** Tests `MeshKeyvStore` with Keyv in three processes. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 
 import { Peer } from "../../../bench/peer.ts";
@@ -14,7 +14,7 @@ const processes: Peer[] = [];
 beforeAll(async () => {
   const peers: string[] = [];
   for (const node of NODES) {
-    processes.push(new Peer("../test/e2e/examples/keyv_program.ts", { peers }));
+    processes.push(new Peer("../test/mesh/adapters/keyv_program.ts", { peers }));
     peers.push((await statusOf(node)).address);
   }
 });
@@ -68,4 +68,17 @@ test("expires a key everywhere and frees it without reviving its old value", asy
   await expectEverywhere("sessions", {});
   for (const node of NODES)
     await waitFor(async () => expect((await statusOf(node)).storage.entries).toBe(entries));
+});
+
+test("a failed write reports its error and removes the old value everywhere", async () => {
+  const large = "x".repeat(200_000);
+  for (const key of ["a", "b", "c", "d"]) await call(0, "pages", "set", key, 1);
+  await expectEverywhere("pages", { a: 1, b: 1, c: 1, d: 1 });
+  expect(await call(1, "pages", "set", "a", large)).toMatch(/^InvalidValueError/);
+  const batch = [
+    { key: "b", value: large },
+    { key: "c", value: 2 },
+  ];
+  expect(await call(2, "pages", "setMany", batch)).toMatch(/^InvalidValueError/);
+  await expectEverywhere("pages", { d: 1 });
 });

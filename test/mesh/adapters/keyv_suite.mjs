@@ -1,0 +1,35 @@
+/**
+ * Runs Keyv's conformance suite, and the failure cases that differ in Keyv 5. The package test copies
+ * this file into a project that has installed both.
+ */
+import suite, { keyvIteratorTests } from "@keyv/test-suite";
+import { Mesh } from "hearsay-mesh";
+import { createKeyv, MeshKeyvStore } from "hearsay-mesh/keyv";
+import { Keyv } from "keyv";
+import * as test from "vitest";
+
+const { afterAll, expect, it } = test;
+const mesh = await Mesh.open();
+afterAll(() => mesh.close());
+
+for (const tests of [suite, keyvIteratorTests]) tests(test, Keyv, () => new MeshKeyvStore(mesh));
+
+it("reads the third argument of set() as a TTL", async () => {
+  const keyv = new Keyv(new MeshKeyvStore(mesh));
+  await keyv.set("day", 1, 86_400_000);
+  await keyv.set("brief", 1, 1);
+  await expect.poll(() => keyv.has("brief"), { timeout: 60_000 }).toBe(false);
+  expect(await keyv.has("day")).toBe(true);
+});
+
+it.each([NaN, Infinity, -1, "60"])("rejects the TTL %o and removes the old value", async (ttl) => {
+  const plain = new Keyv(new MeshKeyvStore(mesh), { throwOnErrors: true });
+  for (const keyv of [plain, createKeyv(mesh)]) {
+    const entries = [{ key: "a", value: "new", ttl }];
+    for (const write of [() => keyv.set("a", "new", ttl), () => keyv.setMany(entries)]) {
+      await keyv.set("a", "old");
+      await expect(write()).rejects.toThrow("ttl must be a non-negative number");
+      expect(await keyv.get("a")).toBeUndefined();
+    }
+  }
+});
