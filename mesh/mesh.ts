@@ -18,6 +18,7 @@ import {
   type EntriesOptions,
   type MeshMap,
   type SetOptions,
+  type TouchOptions,
   visibleChange,
 } from "./collections/mesh_map.ts";
 import type { MeshSet } from "./collections/mesh_set.ts";
@@ -317,6 +318,31 @@ export class Mesh implements AsyncDisposable {
    */
   set(key: string, value: MeshInput, options?: SetOptions): void {
     this.#map.set(key, value, options);
+  }
+
+  /**
+   * Makes `key` live for at least `ttlMs` from now, and returns whether it exists. It never undoes a
+   * concurrent delete or update; see {@linkcode MeshMap.touch}.
+   *
+   * Time complexity: O(log n) for n keys with a TTL.
+   *
+   * @throws InvalidTypeError if the key is not a string, or `ttlMs` is missing or not a number.
+   * @throws InvalidValueError if `ttlMs` is out of range or an option is unknown.
+   * @throws MeshClosedError if the key exists and the mesh is closed.
+   */
+  touch(key: string, options: TouchOptions): boolean {
+    return this.#map.touch(key, options);
+  }
+
+  /**
+   * Returns the milliseconds until `key` expires, `Infinity` if it does not, or `undefined` if it is
+   * absent.
+   *
+   * Time complexity: O(1).
+   */
+  ttlMs(key: string): number | undefined {
+    rejectOptions("ttlMs()", arguments[1]);
+    return this.#map.ttlMs(key);
   }
 
   /**

@@ -14,6 +14,7 @@ import type { Journal } from "../lib/storage/journal_contract.ts";
 import { AddressVerifier } from "./discovery/address_verifier.ts";
 import { Diagnostics } from "./discovery/diagnostics.ts";
 import { SEED_TIMEOUT_MS_DEFAULT, Seeds } from "./discovery/seeds.ts";
+import { IsolationDetector } from "./expiry/isolation_detector.ts";
 import { Handoff } from "./handoff.ts";
 import { isLive, type Member } from "./membership/member.ts";
 import { type MemberEventKind, Membership } from "./membership/membership.ts";
@@ -104,6 +105,7 @@ export class MeshCore {
   readonly #effects: MeshCoreEffects;
   readonly #timers: TimerGroup;
   readonly #addressVerifier: AddressVerifier;
+  readonly #isolation: IsolationDetector;
   readonly #lag = new LagMeter(() => this.clock.nowMs());
   readonly #backlog = new SendBacklog(SEND_BACKLOG_BYTES_MAX);
   readonly #nameConflicts = new NameConflictDetector();
@@ -168,9 +170,11 @@ export class MeshCore {
       this.#timers.cancelAll();
       throw error;
     }
+    this.#isolation = this.#createIsolationDetector();
     this.store = new MeshStore(id, this.replica, environment, {
       nowMs: () => this.clock.nowMs(),
       ttlStartMs: () => this.clock.ttlStartMs(),
+      mayMissRenewals: () => this.#isolation.mayMissRenewals(),
       onEvict: (removals) => this.replicator.journal?.appendEviction(removals),
       checkpoint: () => this.replicator.journal?.appendCheckpoint(),
       onWrite: () => this.replicator.commitSoon(),
@@ -194,7 +198,7 @@ export class MeshCore {
     const { journal, backlog } = this.replicator;
     return {
       members: countByStatus(this.membership.members),
-      keys: this.replica.index.size,
+      keys: this.store.keyCount,
       tombstones: this.replica.status.tombstones,
       peerBacklogBytes: backlog.peerBytes,
       sendErrors: this.diagnostics.sendErrors.count,
@@ -304,6 +308,19 @@ export class MeshCore {
     });
   }
 
+  #createIsolationDetector(): IsolationDetector {
+    // A node without seeds relies on its peers to contact it. Their writes show that it had any.
+    const [foreignKey] = this.replica.index.keysWhere(({ node }) => node !== this.#options.id);
+    return new IsolationDetector({
+      probeIntervalMs: this.membership.probeIntervalMs,
+      nowMs: this.#platform.nowMs,
+      members: () => this.membership.members,
+      isSyncing: () => this.replicator.isSyncing,
+      expectsPeers: () =>
+        foreignKey !== undefined || this.seeds.statuses.some(({ state }) => state !== "self"),
+    });
+  }
+
   #createObservers(generation: number): Observers {
     return new Observers({
       self: { id: robotId(this.#options.id), generation: wireGenerationOf(generation) },
@@ -311,6 +328,7 @@ export class MeshCore {
       after: this.#timers.after,
       members: () => this.membership.members,
       state: () => this.replica,
+      entryCount: () => this.store.entryCount,
       metrics: () => this.metrics,
       onSubscribe: (observer) => this.membership.removeSeed(observer),
       send: (to, report, unreliable = false) => this.#send([to], REPORT, report, unreliable),
@@ -344,6 +362,7 @@ export class MeshCore {
     if (this.#isClosed || this.blocked === "all") return;
     if (this.blocked.size > 0 && this.blocked.has(senderOf(message) ?? "")) return;
     const [type, body] = [message[0], message.subarray(1)];
+    if (type === MEMBERSHIP) this.#isolation.onHeard();
     // Delay events until the whole message has been handled, so that listeners never see a partly
     // updated member list.
     if (type === MEMBERSHIP) this.store.events.hold(() => this.membership.receive(body));

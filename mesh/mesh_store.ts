@@ -11,6 +11,7 @@ import type { Environment } from "../lib/environment.ts";
 import { MeshClosedError } from "./errors.ts";
 import { ExpiryIndex, hasExpiry, withoutHidden } from "./expiry/expiry_index.ts";
 import { ExpirySweeper } from "./expiry/expiry_sweeper.ts";
+import { isRenewable, isRenewalKey, Renewals } from "./expiry/renewals.ts";
 import { expiryAfter } from "./expiry/ttl.ts";
 import { EventQueue } from "./listeners.ts";
 import type { MeshReplica, ReplicaWriteOptions } from "./replication/mesh_replica.ts";
@@ -26,6 +27,12 @@ import {
 } from "./values.ts";
 
 /**
+ * Average interval between cleanups of renewals whose value is gone. The interval varies, so that
+ * usually only one node writes the cleanup.
+ */
+const RENEWAL_CLEANUP_MS = 500;
+
+/**
  * A change to the siblings of a stored key. Siblings are the concurrent writes to the key that no
  * later write has replaced, ordered newest first.
  */
@@ -36,6 +43,8 @@ export interface StoredChange {
   readonly after: readonly Entry[];
   /** ID of the node that wrote the new sibling, or that the removal came from. */
   readonly origin: string;
+  /** Whether siblings have only disappeared, and the cause was a TTL instead of a delete. */
+  readonly isExpiry: boolean;
 }
 
 /**
@@ -49,6 +58,8 @@ export interface MeshStoreEffects {
   nowMs(): number;
   /** Returns the time from which the TTL of a new write counts. */
   ttlStartMs(): number;
+  /** Returns whether this node may be missing renewals, and so should postpone evictions. */
+  mayMissRenewals(): boolean;
   /** Called with the removals of expired entries, which must be persisted but not replicated. */
   onEvict(removals: Delta): void;
   /** Persists the time that has passed, so that a restart does not begin the countdowns again. */
@@ -66,13 +77,16 @@ export class MeshStore {
   readonly #id: string;
   readonly #replica: MeshReplica;
   readonly #effects: MeshStoreEffects;
+  readonly #environment: Environment;
   readonly #expiries: ExpiryIndex;
+  readonly #renewals: Renewals;
   readonly #sweeper: ExpirySweeper;
   /** Sorted keys of each collection that has any, by collection prefix. */
   readonly #keys = new ChurnMap<string, SortedKeys>();
   /** The previous siblings of each key that has changed since the last `publish`. */
   #unpublished = new Map<string, readonly Entry[]>();
   #lastSerial = 0;
+  #isCleanupScheduled = false;
   #isClosed = false;
 
   /** @param id ID of this node. */
@@ -85,20 +99,40 @@ export class MeshStore {
     this.#id = id;
     this.#replica = replica;
     this.#effects = effects;
-    for (const [prefix, keys] of Map.groupBy(replica.index.keys(), collectionOf))
-      this.#keys.set(prefix, new SortedKeys(keys));
+    this.#environment = environment;
+    this.#renewals = new Renewals(replica.durable, {
+      write: (key, value, expiry) => replica.set(key, value, { expiry }),
+      extend: (target, expiry) => this.#extend(target, expiry),
+    });
+    for (const [prefix, keys] of Map.groupBy(replica.index.keys(), collectionOf)) {
+      if (!isRenewalKey(prefix)) this.#keys.set(prefix, new SortedKeys(keys));
+      else for (const key of keys) this.#renewals.onChange(key, []);
+    }
     this.#expiries = new ExpiryIndex(() => effects.nowMs(), environment.nowMs);
     this.#sweeper = new ExpirySweeper(this.#expiries, environment, {
-      expire: (keys, evictable) => this.#expire(keys, evictable),
+      isHolding: () => effects.mayMissRenewals(),
+      expire: (keys, evictable, isHolding) => this.#expire(keys, evictable, isHolding),
       checkpoint: () => effects.checkpoint(),
     });
     for (const key of replica.index.keysWhere(hasExpiry))
-      this.#expiries.update(collectionOf(key), [], replica.index.get(key));
+      if (!isRenewalKey(key)) this.#expiries.update(collectionOf(key), [], replica.index.get(key));
     if (this.#expiries.size > 0) effects.checkpoint();
-    this.#sweeper.schedule();
     replica.index.onChange = (key, siblings) => {
-      if (!this.#unpublished.has(key)) this.#unpublished.set(key, siblings);
+      if (isRenewalKey(key)) this.#renewals.onChange(key, siblings);
+      else if (!this.#unpublished.has(key)) this.#unpublished.set(key, siblings);
     };
+    this.#notifyWatchers(id);
+    this.#sweeper.schedule();
+  }
+
+  /** Number of stored keys in all collections. */
+  get keyCount(): number {
+    return this.#replica.index.size - this.#renewals.keyCount;
+  }
+
+  /** Number of stored values in all collections. */
+  get entryCount(): number {
+    return this.#replica.size - this.#renewals.entryCount;
   }
 
   /** A name that is unique to this node and changes on every restart. */
@@ -147,6 +181,29 @@ export class MeshStore {
     checkKey(key);
     this.#replica.set(key, encodeValue(value), options);
     this.#afterWrite();
+  }
+
+  /**
+   * Extends the lifetime of the unexpired siblings of `key`, and returns whether there are any.
+   *
+   * @throws InvalidValueError if `ttlMs` is out of range.
+   * @throws MeshClosedError if the key exists and the mesh is closed.
+   */
+  touch(key: string, ttlMs: number): boolean {
+    const expiry = expiryAfter(ttlMs, this.#effects.ttlStartMs());
+    const siblings = this.siblings(key);
+    if (siblings.length === 0) return false;
+    this.#checkOpen();
+    if (siblings.filter((entry) => this.#renewals.renew(entry, expiry)).length > 0)
+      this.#afterWrite();
+    return true;
+  }
+
+  /** Returns the time until the last sibling of `key` expires, or `undefined` if all have. */
+  ttlMs(key: string): number | undefined {
+    const siblings = this.#replica.index.get(key);
+    const ttlMs = Math.max(...siblings.map((entry) => this.#expiries.remainingMs(entry)));
+    return ttlMs > 0 ? Math.ceil(ttlMs) : undefined;
   }
 
   /** Overwrites several existing keys, keeping their deadlines, and publishes them as one batch. */
@@ -218,9 +275,7 @@ export class MeshStore {
    * @param source ID of the node that the changes came from.
    */
   publish(source: string): void {
-    if (this.#unpublished.size === 0) return;
-    this.#effects.onChange(this.#unpublished.keys(), source);
-    this.#notifyWatchers(source);
+    this.#publish(source, false);
   }
 
   /** Rejects all further writes. Call it before closing the journal. */
@@ -229,7 +284,14 @@ export class MeshStore {
     if (this.#expiries.size > 0) this.#effects.checkpoint();
   }
 
-  #notifyWatchers(source: string): void {
+  #publish(source: string, isLocalWrite: boolean): void {
+    if (this.#unpublished.size > 0) this.#effects.onChange(this.#unpublished.keys(), source);
+    this.#notifyWatchers(source, isLocalWrite);
+  }
+
+  #notifyWatchers(source: string, isLocalWrite = false): void {
+    const revoked = this.#applyRenewals(isLocalWrite);
+    if (this.#unpublished.size === 0) return;
     const unpublished = this.#unpublished;
     this.#unpublished = new Map();
     const byCollection = new Map<
@@ -246,7 +308,8 @@ export class MeshStore {
       let after = current;
       if (before.length === 0 && after.length > 0) this.#keysOf(prefix).add(key);
       if (before.length > 0 && after.length === 0) this.#deleteKey(prefix, key);
-      if (previous.some(hasExpiry) || current.some(hasExpiry)) {
+      const isExpiring = previous.some(hasExpiry) || current.some(hasExpiry);
+      if (isExpiring) {
         hasExpiringKeys = true;
         before = withoutHidden(previous);
         this.#expiries.update(prefix, previous, current);
@@ -258,8 +321,19 @@ export class MeshStore {
       }
       const changes = byCollection.get(prefix)?.changes;
       if (changes === undefined || (before !== previous && areSameEntries(before, after))) continue;
-      const origin = after.find((entry) => !before.includes(entry))?.node ?? source;
-      changes.push({ key: key.slice(prefix.length), before, after, origin });
+      const added = after.find((entry) => !before.includes(entry));
+      const hasExpired = (entry: Entry): boolean =>
+        isLocalWrite
+          ? this.#expiries.remainingMs(entry) <= 0
+          : this.#expiries.isOverdue(entry) || revoked?.has(entry) === true;
+      // If a new write is not visible, it has expired on its way to this node.
+      const isExpiry =
+        isExpiring &&
+        added === undefined &&
+        (current.some((entry) => !previous.includes(entry)) ||
+          before.every((entry) => after.includes(entry) || hasExpired(entry)));
+      const origin = added?.node ?? (isExpiry ? this.#id : source);
+      changes.push({ key: key.slice(prefix.length), before, after, origin, isExpiry });
     }
     if (hasExpiringKeys) this.#sweeper.schedule();
     this.events.hold(() => {
@@ -267,22 +341,74 @@ export class MeshStore {
     });
   }
 
-  #expire(outdatedKeys: readonly string[], evictable: readonly Entry[]): void {
+  /** Applies the unpublished changes to renewals. Returns the values that a peer has revoked, if any. */
+  #applyRenewals(isLocalWrite: boolean): ReadonlySet<Entry> | undefined {
+    const renewals = this.#renewals;
+    if (renewals.keyCount > 0)
+      for (const [key, before] of this.#unpublished)
+        renewals.onTargetsChange(before, this.#replica.index.get(key), isLocalWrite);
+    renewals.apply();
+    if (renewals.hasOrphans) this.#scheduleCleanup();
+    const revoked = this.#replica.isMerging || isLocalWrite ? [] : renewals.takeRevoked();
+    if (revoked.length === 0) return undefined;
+    // Keep the revocations, so that they reach the peers that pull from this node.
+    this.#evict(revoked);
+    for (const entry of revoked) renewals.onTargetsChange([entry], [], false);
+    renewals.apply();
+    if (renewals.hasOrphans) this.#scheduleCleanup();
+    return new Set(revoked);
+  }
+
+  #scheduleCleanup(): void {
+    if (this.#isCleanupScheduled) return;
+    this.#isCleanupScheduled = true;
+    const { after, random } = this.#environment;
+    after(RENEWAL_CLEANUP_MS * (0.5 + random()), () => {
+      this.#isCleanupScheduled = false;
+      if (!this.#replica.isMerging) this.#evict(this.#renewals.cleanUp());
+      this.#effects.onWrite();
+      this.#notifyWatchers(this.#id);
+    });
+  }
+
+  #extend(entry: Entry, expiry: Expiry): void {
+    const { key } = entry;
+    const siblings = this.#unpublished.get(key) ?? this.#replica.index.get(key);
+    if (this.#expiries.extend(collectionOf(key), siblings, entry, expiry))
+      this.#unpublished.set(key, siblings);
+  }
+
+  #expire(outdatedKeys: readonly string[], due: readonly Entry[], isHolding: boolean): void {
     const { index } = this.#replica;
     for (const key of outdatedKeys) index.onChange(key, index.get(key));
-    if (evictable.length > 0) {
-      // In a `sum` map, the siblings of a stored key are versions of one contribution, and one of
-      // them may record a delete. Evict them together, because evicting only that version would
-      // bring the deleted amount back.
-      const removals = removalOf(
-        evictable.flatMap((entry) =>
-          entry.key.startsWith(KIND.sum) ? index.get(entry.key) : entry,
-        ),
-      );
-      this.#replica.evict(removals);
-      this.#effects.onEvict(removals);
-    }
+    const evictable = due.filter((entry) => !(isHolding && this.#hold(entry)));
+    // In a `sum` map, the siblings of a stored key are versions of one contribution, and one of
+    // them may record a delete. Evict them together, because evicting only that version would
+    // bring the deleted amount back.
+    this.#evict(
+      evictable.flatMap((entry) =>
+        entry.key.startsWith(KIND.sum)
+          ? index.get(entry.key)
+          : [entry, ...this.#renewals.of(entry)],
+      ),
+    );
     this.#notifyWatchers(this.#id);
+  }
+
+  /** Keeps an expired entry for a renewal that may still arrive. Returns false if it cannot. */
+  #hold(entry: Entry): boolean {
+    const { key } = entry;
+    const siblings = this.#replica.index.get(key);
+    const isHeld = isRenewable(entry) && this.#expiries.hold(collectionOf(key), siblings, entry);
+    if (isHeld) this.#unpublished.set(key, siblings);
+    return isHeld;
+  }
+
+  #evict(entries: readonly Entry[]): void {
+    if (entries.length === 0) return;
+    const removals = removalOf(entries);
+    this.#replica.evict(removals);
+    this.#effects.onEvict(removals);
   }
 
   #checkOpen(): void {
@@ -291,7 +417,7 @@ export class MeshStore {
 
   #afterWrite(): void {
     this.#effects.onWrite();
-    this.publish(this.#id);
+    this.#publish(this.#id, true);
   }
 
   #keysOf(prefix: string): SortedKeys {

@@ -23,6 +23,7 @@ export type {
   EntriesOptions,
   MeshMap,
   SetOptions,
+  TouchOptions,
   Sibling,
 } from "./collections/mesh_map.ts";
 export type { MeshSet } from "./collections/mesh_set.ts";

@@ -262,8 +262,9 @@ class Prompt {
   #watch(isOn: boolean): void {
     this.#unwatch?.();
     this.#unwatch = isOn
-      ? this.#mesh.on("change", ({ key, value, origin }) => {
-          const description = value === undefined ? "deleted" : `= ${formatValue(value)}`;
+      ? this.#mesh.on("change", ({ kind, key, value, origin }) => {
+          const removal = kind === "expire" ? "expired" : "deleted";
+          const description = value === undefined ? removal : `= ${formatValue(value)}`;
           this.#print([`${formatKey(key)} ${description} (${origin})`], {
             key,
             value: value === undefined ? null : jsonOf(value),

@@ -11,7 +11,7 @@ import type { Emitter } from "../listeners.ts";
 import type { MeshStore, StoredChange } from "../mesh_store.ts";
 import { canonicalJson, decodeValue, type JsonInput } from "../values.ts";
 import type { Merge, MergedValues } from "./merged_map.ts";
-import type { Change } from "./mesh_map.ts";
+import { type Change, kindOf } from "./mesh_map.ts";
 import type { OpenCollection } from "./open_collection.ts";
 
 export interface Lattice<V extends JsonInput> {
@@ -72,11 +72,11 @@ export class LatticeValues<V extends JsonInput> implements MergedValues<V> {
     return this.#store.keys(this.#prefix, prefix);
   }
 
-  #onChange({ key, before, after, origin }: StoredChange): void {
+  #onChange({ key, before, after, origin, isExpiry }: StoredChange): void {
     try {
       const value = this.#mergeSiblings(after);
       if (serialize(value) !== serialize(this.#mergeSiblings(before)))
-        this.changes.emit({ key, value, origin });
+        this.changes.emit({ kind: kindOf(value, isExpiry), key, value, origin });
     } catch (cause) {
       this.#lattice.onMergeError(cause);
     }

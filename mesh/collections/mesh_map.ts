@@ -8,6 +8,7 @@ import { InvalidValueError } from "../../lib/errors.ts";
 import type { Emitter } from "../listeners.ts";
 import type { MeshStore, StoredChange } from "../mesh_store.ts";
 import {
+  checkFinite,
   checkOptionTypes,
   checkString,
   decodeValue,
@@ -20,6 +21,12 @@ import type { OpenCollection } from "./open_collection.ts";
 
 /** A local or remote change to a key. */
 export interface Change<V extends MeshInput = Value> {
+  /**
+   * `set` if the key has a value now, even if that is a concurrent write that a delete or expiry has
+   * revealed. Otherwise `expire` if its TTL has ended, and `delete` if it was deleted or was
+   * ephemeral and has lost its owner.
+   */
+  readonly kind: "set" | "delete" | "expire";
   /** The key that changed. */
   readonly key: string;
   /** The new value, or `undefined` if the key was deleted or has expired. */
@@ -58,6 +65,12 @@ export interface SetOptions {
   readonly ttlMs?: number | undefined;
 }
 
+/** Options for `touch()`. */
+export interface TouchOptions {
+  /** Minimum time to live from now, in milliseconds, greater than 0 and at most 2^47. */
+  readonly ttlMs: number;
+}
+
 /** Options for a map's `entries()`. */
 export interface EntriesOptions {
   /** Includes only the keys that start with this string. @default "" */
@@ -65,10 +78,18 @@ export interface EntriesOptions {
 }
 
 /** Returns the event for a stored change, or `undefined` if the newest write is still the same. */
-export function visibleChange({ key, before, after, origin }: StoredChange): Change | undefined {
+export function visibleChange(stored: StoredChange): Change | undefined {
+  const { key, before, after, origin, isExpiry } = stored;
   const [newest] = after;
   if (newest === before[0]) return undefined;
-  return { key, value: newest && decodeValue(newest.value), origin: newest?.node ?? origin };
+  const value = newest && decodeValue(newest.value);
+  return { kind: kindOf(value, isExpiry), key, value, origin: newest?.node ?? origin };
+}
+
+/** Returns the kind of a change that leaves a key with `value`. */
+export function kindOf(value: unknown, isExpiry: boolean): Change["kind"] {
+  if (value !== undefined) return "set";
+  return isExpiry ? "expire" : "delete";
 }
 
 /**
@@ -170,6 +191,34 @@ export class MeshMap<V extends MeshInput = Value> {
       );
     const expiry = this.#store.expiryAfter(options?.ttlMs);
     this.#store.set(this.#storedKey(key), value, { ephemeral, expiry });
+  }
+
+  /**
+   * Makes `key` live for at least `ttlMs` from now, like Redis' `PEXPIRE` with `GT`, and returns
+   * whether it exists. Unlike {@linkcode set}, it renews only the values that this node has seen, so
+   * it never undoes a concurrent delete or update. It does not shorten a deadline, give one to a
+   * value that has none, or emit a change.
+   *
+   * Time complexity: O(log n) for n keys with a TTL.
+   *
+   * @throws InvalidTypeError if the key is not a string, or `ttlMs` is missing or not a number.
+   * @throws InvalidValueError if `ttlMs` is out of range or an option is unknown.
+   * @throws MeshClosedError if the key exists and the mesh is closed.
+   */
+  touch(key: string, options: TouchOptions): boolean {
+    checkOptionTypes(options, { ttlMs: "number" });
+    return this.#store.touch(this.#storedKey(key), checkFinite("ttlMs", options?.ttlMs));
+  }
+
+  /**
+   * Returns the milliseconds until `key` expires, `Infinity` if it does not, or `undefined` if it is
+   * absent. A key with several {@linkcode siblings} expires with the last of them.
+   *
+   * Time complexity: O(1).
+   */
+  ttlMs(key: string): number | undefined {
+    rejectOptions("a map's ttlMs()", arguments[1]);
+    return this.#store.ttlMs(this.#storedKey(key));
   }
 
   /**

@@ -23,7 +23,7 @@ import type { MeshStore, StoredChange } from "../mesh_store.ts";
 import { SortedKeys } from "../../lib/sorted_keys.ts";
 import { checkFinite, decodeValue, SEPARATOR } from "../values.ts";
 import type { MergedValues } from "./merged_map.ts";
-import type { Change } from "./mesh_map.ts";
+import { type Change, kindOf } from "./mesh_map.ts";
 import type { OpenCollection } from "./open_collection.ts";
 
 /** Separates a writer's name from the serial number of its expiring contribution. */
@@ -118,18 +118,21 @@ export class Sums implements MergedValues<number> {
   }
 
   #onChanges(changes: readonly StoredChange[]): void {
-    const before = new Map<string, Change<number>>();
+    const before = new Map<string, Omit<Change<number>, "kind">>();
+    const written = new Set<string>();
     for (const change of changes) {
       const [key, writer] = splitKey(change.key);
       if (this.changes.hasListeners && !before.has(key))
         before.set(key, { key, value: this.#lastReported(key), origin: change.origin });
+      if (before.has(key) && !change.isExpiry) written.add(key);
       this.#reportedEarly.delete(key);
       this.#refresh(key, writer);
     }
     for (const [key, previous] of before) {
       const value = this.get(key);
       if (value !== this.#sum(key)) this.#reportedEarly.set(key, value);
-      if (value !== previous.value) this.changes.emit({ ...previous, value });
+      if (value !== previous.value)
+        this.changes.emit({ kind: kindOf(value, !written.has(key)), ...previous, value });
     }
   }
 

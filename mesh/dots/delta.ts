@@ -24,7 +24,7 @@ export type EntryValue = string | Uint8Array;
 
 /** The end of an entry's lifetime. */
 export interface Expiry {
-  /** Time from which reads omit the entry, as an integer. It is the same on every replica. */
+  /** Time from which reads omit the entry, as an integer. Only a renewal can move it. */
   readonly deadlineMs: number;
   /** Remaining time for which a replica must store the entry, whatever its wall clock shows. */
   readonly retentionMs: number;

@@ -80,6 +80,11 @@ export class DotStore {
     return this.#heads;
   }
 
+  /** Returns the entry with the given dot, unless it has been removed or was never seen. */
+  entryAt(writer: string, seq: number): Entry | undefined {
+    return this.#entriesIn(writer, [seq, seq])[0];
+  }
+
   /** Writes a value that replaces this store's entries for `key`. */
   set(
     key: string,

@@ -17,16 +17,30 @@ export class Countdown implements Expiry {
   readonly deadlineMs: number;
   /** Monotonic time at which the retention ends. */
   readonly evictAtMs: number;
+  /** Mesh time since which the entry is kept beyond its retention time, if it is. */
+  readonly heldSinceMs: number | undefined;
   /** Whether the store's watchers have been told that the entry has expired. */
   isHidden = false;
   readonly #monotonicMs: () => number;
 
-  constructor(entry: Entry, expiry: Expiry, id: number, monotonicMs: () => number) {
+  constructor(
+    entry: Entry,
+    expiry: Expiry,
+    id: number,
+    monotonicMs: () => number,
+    heldSinceMs?: number,
+  ) {
     this.entry = entry;
     this.id = id;
     this.deadlineMs = expiry.deadlineMs;
     this.evictAtMs = monotonicMs() + expiry.retentionMs;
+    this.heldSinceMs = heldSinceMs;
     this.#monotonicMs = monotonicMs;
+  }
+
+  /** Mesh time from which reads omit the entry. A held entry has expired whatever the clock shows. */
+  get hideAtMs(): number {
+    return this.heldSinceMs === undefined ? this.deadlineMs : Number.MIN_SAFE_INTEGER;
   }
 
   get retentionMs(): number {

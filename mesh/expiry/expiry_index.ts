@@ -4,15 +4,23 @@
  * 1. It is *hidden* while mesh time is past its deadline. This affects only local reads and events,
  *    and is undone if the clock is set back.
  * 2. It is *evicted* when its retention time has run out on monotonic clocks. Peers take an evicted
- *    entry for a deleted one, so no wall clock may influence this step.
+ *    entry for a deleted one, so no wall clock may bring this step forward.
+ *
+ * Between the two steps, a node that may be missing renewals *holds* the entry: it stays hidden and
+ * stored until the node has caught up.
  *
  * @module
  */
-import type { Entry } from "../dots/delta.ts";
+import type { Entry, Expiry } from "../dots/delta.ts";
 import { Countdown, CountdownQueue } from "./countdown.ts";
+import { HOLD_MS_MAX } from "./isolation_detector.ts";
+import { GRACE_MS } from "./ttl.ts";
 
 /** Evictions happen at multiples of this interval, because each batch costs a disk write. */
 const EVICTION_INTERVAL_MS = 100;
+
+/** Interval at which the sweeper finds out whether held entries can be evicted. */
+const HOLD_POLL_MS = 1000;
 
 /** Returns whether an entry was written with a TTL. */
 export function hasExpiry({ expiry }: Entry): boolean {
@@ -30,9 +38,10 @@ export function withoutHidden(siblings: readonly Entry[]): readonly Entry[] {
 export class ExpiryIndex {
   readonly #meshMs: () => number;
   readonly #monotonicMs: () => number;
-  readonly #visible = new CountdownQueue(deadlineOf);
-  readonly #hidden = new CountdownQueue(deadlineOf);
+  readonly #visible = new CountdownQueue(hideTimeOf);
+  readonly #hidden = new CountdownQueue(hideTimeOf);
   readonly #retained = new CountdownQueue(({ evictAtMs }) => evictAtMs);
+  readonly #held = new CountdownQueue(({ heldSinceMs }) => heldSinceMs!);
   /**
    * For each collection prefix, a queue with one countdown per key that will expire. A key can have
    * several concurrent writes (siblings) and exists until all of them have expired, so the queue
@@ -41,6 +50,11 @@ export class ExpiryIndex {
    */
   readonly #lastSiblings = new Map<string, CountdownQueue>();
   #addedCount = 0;
+  /**
+   * Only entries that were indexed before the first held one can be held too. A node that stays cut
+   * off therefore holds no more than it stored at that time.
+   */
+  #holdableCount = 0;
 
   constructor(meshMs: () => number, monotonicMs: () => number) {
     this.#meshMs = meshMs;
@@ -54,21 +68,34 @@ export class ExpiryIndex {
 
   /** Number of entries that have not been evicted yet. */
   get size(): number {
-    return this.#retained.size;
+    return this.#retained.size + this.#held.size;
   }
 
   /** Time until the next deadline or eviction, or infinity if the index is empty. */
   get nextDelayMs(): number {
     const intervals = Math.ceil(this.#retained.nextMs / EVICTION_INTERVAL_MS);
     const evictionDelayMs = intervals * EVICTION_INTERVAL_MS - this.#monotonicMs();
-    return Math.min(this.#visible.nextMs - this.#meshMs(), evictionDelayMs);
+    const holdDelayMs = this.#held.size > 0 ? HOLD_POLL_MS : Infinity;
+    return Math.min(this.#visible.nextMs - this.#meshMs(), evictionDelayMs, holdDelayMs);
   }
 
   /** Omits the siblings that are past their deadline now, whether or not they are hidden yet. */
   unexpired(siblings: readonly Entry[]): readonly Entry[] {
-    if (this.#retained.size === 0 || !siblings.some(hasExpiry)) return siblings;
+    if (this.size === 0 || !siblings.some(hasExpiry)) return siblings;
     const nowMs = this.#meshMs();
-    return siblings.filter(({ expiry }) => expiry === undefined || expiry.deadlineMs > nowMs);
+    return siblings.filter((entry) => hideTimeOfEntry(entry) > nowMs);
+  }
+
+  /** Returns the time until an entry expires. It is not positive if the entry has expired. */
+  remainingMs(entry: Entry): number {
+    // If a wrong clock has set the deadline, the retention time ends first.
+    const retentionMs = Math.max(1, Math.ceil(entry.expiry?.retentionMs ?? Infinity));
+    return Math.min(hideTimeOfEntry(entry) - this.#meshMs(), retentionMs);
+  }
+
+  /** Returns whether an entry has expired here, or has outlived its TTL so that a peer may evict it. */
+  isOverdue(entry: Entry): boolean {
+    return this.remainingMs(entry) <= 0 || (entry.expiry?.retentionMs ?? Infinity) <= GRACE_MS;
   }
 
   /** Returns the number of a collection's keys that have no {@linkcode unexpired} sibling. */
@@ -83,10 +110,37 @@ export class ExpiryIndex {
     return entries.map(({ key }) => key);
   }
 
-  /** Returns entries whose retention time has run out. */
-  evictable(limit: number): Entry[] {
+  /** Returns entries whose retention time has run out, except those that are still to be held. */
+  evictable(limit: number, isHolding: boolean): Entry[] {
+    if (this.#held.size === 0) this.#holdableCount = this.#addedCount;
+    const released = this.#held.due(isHolding ? this.#meshMs() - HOLD_MS_MAX : Infinity, limit);
     const intervals = Math.floor(this.#monotonicMs() / EVICTION_INTERVAL_MS);
-    return this.#retained.due(intervals * EVICTION_INTERVAL_MS, limit);
+    return released.concat(this.#retained.due(intervals * EVICTION_INTERVAL_MS, limit));
+  }
+
+  /**
+   * Holds an {@linkcode evictable} entry if possible, and returns whether it did.
+   *
+   * @param siblings The siblings of the entry's key in the last call to {@linkcode update}.
+   */
+  hold(prefix: string, siblings: readonly Entry[], entry: Entry): boolean {
+    const countdown = countdownOf(entry)!;
+    if (countdown.heldSinceMs !== undefined || countdown.id >= this.#holdableCount) return false;
+    const heldSinceMs = Math.min(countdown.deadlineMs, this.#meshMs());
+    this.#replace(prefix, siblings, countdown, countdown, heldSinceMs);
+    return true;
+  }
+
+  /**
+   * Gives an entry a later expiry, and returns whether it is hidden and so needs an update.
+   *
+   * @param siblings The siblings of the entry's key in the last call to {@linkcode update}.
+   */
+  extend(prefix: string, siblings: readonly Entry[], entry: Entry, expiry: Expiry): boolean {
+    const countdown = siblings.includes(entry) ? countdownOf(entry) : undefined;
+    if (countdown === undefined) entry.expiry = expiry;
+    else this.#replace(prefix, siblings, countdown, expiry);
+    return countdown?.isHidden ?? false;
   }
 
   /** Records the stored siblings of one key, and hides exactly those that are past their deadline. */
@@ -95,7 +149,7 @@ export class ExpiryIndex {
     for (const entry of before) {
       const countdown = countdownOf(entry);
       if (countdown === undefined) continue;
-      if (after.includes(entry)) this.#setHidden(countdown, countdown.deadlineMs <= nowMs);
+      if (after.includes(entry)) this.#setHidden(countdown, countdown.hideAtMs <= nowMs);
       else this.#remove(countdown);
     }
     for (const entry of after) if (!before.includes(entry)) this.#add(entry, nowMs);
@@ -107,13 +161,34 @@ export class ExpiryIndex {
     const countdown = new Countdown(entry, entry.expiry, this.#addedCount++, this.#monotonicMs);
     countdown.isHidden = countdown.deadlineMs <= nowMs;
     entry.expiry = countdown;
+    this.#insert(countdown);
+  }
+
+  /** Replaces a countdown, because the times by which the queues are ordered must not change. */
+  #replace(
+    prefix: string,
+    siblings: readonly Entry[],
+    old: Countdown,
+    expiry: Expiry,
+    heldSinceMs?: number,
+  ): void {
+    const last = lastToExpire(siblings);
+    const countdown = new Countdown(old.entry, expiry, old.id, this.#monotonicMs, heldSinceMs);
+    countdown.isHidden = old.isHidden;
+    old.entry.expiry = countdown;
+    this.#remove(old);
+    this.#insert(countdown);
+    this.#replaceLastSibling(prefix, last, lastToExpire(siblings));
+  }
+
+  #insert(countdown: Countdown): void {
     this.#queueOf(countdown).add(countdown);
-    this.#retained.add(countdown);
+    this.#evictionQueueOf(countdown).add(countdown);
   }
 
   #remove(countdown: Countdown): void {
     this.#queueOf(countdown).delete(countdown);
-    this.#retained.delete(countdown);
+    this.#evictionQueueOf(countdown).delete(countdown);
   }
 
   #setHidden(countdown: Countdown, isHidden: boolean): void {
@@ -127,9 +202,13 @@ export class ExpiryIndex {
     return isHidden ? this.#hidden : this.#visible;
   }
 
+  #evictionQueueOf({ heldSinceMs }: Countdown): CountdownQueue {
+    return heldSinceMs === undefined ? this.#retained : this.#held;
+  }
+
   #replaceLastSibling(prefix: string, before?: Countdown, after?: Countdown): void {
     if (before === after) return;
-    const queue = this.#lastSiblings.get(prefix) ?? new CountdownQueue(deadlineOf);
+    const queue = this.#lastSiblings.get(prefix) ?? new CountdownQueue(hideTimeOf);
     if (before !== undefined) queue.delete(before);
     if (after !== undefined) queue.add(after);
     if (queue.size > 0) this.#lastSiblings.set(prefix, queue);
@@ -141,8 +220,12 @@ function countdownOf({ expiry }: Entry): Countdown | undefined {
   return expiry instanceof Countdown ? expiry : undefined;
 }
 
-function deadlineOf({ deadlineMs }: Countdown): number {
-  return deadlineMs;
+function hideTimeOf({ hideAtMs }: Countdown): number {
+  return hideAtMs;
+}
+
+function hideTimeOfEntry(entry: Entry): number {
+  return countdownOf(entry)?.hideAtMs ?? entry.expiry?.deadlineMs ?? Infinity;
 }
 
 /** Returns the countdown with the latest deadline, or `undefined` if a sibling never expires. */
@@ -151,7 +234,7 @@ function lastToExpire(siblings: readonly Entry[]): Countdown | undefined {
   for (const entry of siblings) {
     const countdown = countdownOf(entry);
     if (countdown === undefined) return undefined;
-    if (last === undefined || countdown.deadlineMs > last.deadlineMs) last = countdown;
+    if (last === undefined || countdown.hideAtMs > last.hideAtMs) last = countdown;
   }
   return last;
 }

@@ -27,8 +27,10 @@ const FIRST_CHECKPOINT_MS = 100;
 const CHECKPOINT_GROWTH = 1.25;
 
 export interface ExpirySweeperEffects {
-  /** Evicts entries, and updates the index for them and for `outdatedKeys`. */
-  expire(outdatedKeys: readonly string[], evictable: readonly Entry[]): void;
+  /** Returns whether entries that may have been renewed elsewhere are held instead of evicted. */
+  isHolding(): boolean;
+  /** Evicts or holds entries, and updates the index for them and for `outdatedKeys`. */
+  expire(outdatedKeys: readonly string[], evictable: readonly Entry[], isHolding: boolean): void;
   /** Called at growing intervals to persist the elapsed time. */
   checkpoint(): void;
 }
@@ -78,10 +80,12 @@ export class ExpirySweeper {
     // size, sweeps would never catch up with a caller that writes more than one batch per turn of
     // the event loop.
     const limit = BATCH_SIZE + addedCount - (this.#addedCountAtBacklog ?? addedCount);
-    const [keys, evictable] = [this.#index.outdatedKeys(limit), this.#index.evictable(limit)];
+    const isHolding = this.#effects.isHolding();
+    const keys = this.#index.outdatedKeys(limit);
+    const evictable = this.#index.evictable(limit, isHolding);
     const hasBacklog = Math.max(keys.length, evictable.length) >= limit;
     this.#checkpointIfDue();
-    this.#effects.expire(keys, evictable);
+    this.#effects.expire(keys, evictable, isHolding);
     this.#addedCountAtBacklog = hasBacklog ? this.#index.addedCount : undefined;
     if (hasBacklog) this.#sweepWithin(0);
     else this.schedule();

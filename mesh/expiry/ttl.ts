@@ -14,7 +14,7 @@ const TTL_MS_MAX = 2 ** 47;
  * still show an entry that has expired on this node. A new write can replace the peer's copy only
  * while this node still stores the entry.
  */
-const GRACE_MS = 1000;
+export const GRACE_MS = 1000;
 
 /**
  * Returns the expiry of a write that is made at mesh time `nowMs`.

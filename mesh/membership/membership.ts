@@ -77,7 +77,7 @@ const EXCHANGE_COST = 3;
 export class Membership {
   readonly #environment: Environment;
   readonly #effects: MembershipEffects;
-  readonly #probeIntervalMs: number;
+  readonly probeIntervalMs: number;
   readonly #table: MemberTable;
   readonly #reaper: Reaper;
   readonly #reconnector: Reconnector;
@@ -104,7 +104,7 @@ export class Membership {
     this.#startedAtMs = environment.nowMs();
     const { probeIntervalMs = 1000, rumorIntervalMs = 200, reapTimeoutMs = 600_000 } = options;
     const { probeTimeoutMs = probeIntervalMs / 2, peerTimeoutMs = 4 * probeIntervalMs } = options;
-    this.#probeIntervalMs = probeIntervalMs;
+    this.probeIntervalMs = probeIntervalMs;
     this.#table = new MemberTable({ ...self, incarnation: 0, status: "alive" }, environment.nowMs);
     this.#budget = new TokenBucket(
       BUDGET_BURST_MAX,
@@ -203,7 +203,7 @@ export class Membership {
    */
   onRosterMismatch(id: string): void {
     const elapsedMs = this.#environment.nowMs() - this.#syncedAtMs;
-    const isDue = elapsedMs >= BUSY_SYNC_INTERVALS * this.#probeIntervalMs * this.#slowdown;
+    const isDue = elapsedMs >= BUSY_SYNC_INTERVALS * this.probeIntervalMs * this.#slowdown;
     if (this.#disseminator.isIdle || isDue) this.#trySync(id);
   }
 
@@ -410,7 +410,7 @@ export class Membership {
    * later ones, and gossip carries only a few dozen records per message.
    */
   #repeatFirstSync(id: string): void {
-    this.#schedule(this.#probeIntervalMs, () => {
+    this.#schedule(this.probeIntervalMs, () => {
       if (this.size > SYNC_SCALING_THRESHOLD && this.#table.isLive(id)) this.syncWith(id);
     });
   }
@@ -475,8 +475,8 @@ export class Membership {
    * not measured during an outage and must not delay reconnecting afterward.
    */
   #tick(): void {
-    const dueAtMs = this.#environment.nowMs() + this.#probeIntervalMs;
-    this.#schedule(this.#probeIntervalMs, () => {
+    const dueAtMs = this.#environment.nowMs() + this.probeIntervalMs;
+    this.#schedule(this.probeIntervalMs, () => {
       this.#suspicions.onDelay(this.#environment.nowMs() - dueAtMs);
       this.#tick();
     });
@@ -534,7 +534,7 @@ export class Membership {
     const ids = [this.self, ...this.#table.livePeers].map(({ id }) => id).sort();
     if (ids.length === 1) return undefined;
     // Count in stretched intervals. Skipping turns could pick the same few members every time.
-    const intervalMs = this.#probeIntervalMs * this.#slowdown;
+    const intervalMs = this.probeIntervalMs * this.#slowdown;
     const turn = Math.floor(this.#effects.nowMs() / intervalMs) % (ids.length - 1);
     return ids[(ids.indexOf(this.self.id) + 1 + turn) % ids.length];
   }

@@ -38,7 +38,8 @@ export interface ObservedMember {
   readonly nowMs: () => number;
   readonly after: (delayMs: number, action: () => void) => void;
   readonly members: () => readonly Member[];
-  readonly state: () => Pick<MeshReplica, "size" | "digest" | "context">;
+  readonly state: () => Pick<MeshReplica, "digest" | "context">;
+  readonly entryCount: () => number;
   readonly metrics: () => MeshMetrics;
   /**
    * Called when an observer subscribes or renews its subscription. Observers are never members,
@@ -152,7 +153,7 @@ export class Observers {
   }
 
   #state(): { readonly known: number; readonly state: string } {
-    const { size, digest } = this.#observed.state();
-    return { known: size, state: digest.toString(36) };
+    const { entryCount, state } = this.#observed;
+    return { known: entryCount(), state: state().digest.toString(36) };
   }
 }

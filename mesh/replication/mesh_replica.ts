@@ -18,8 +18,8 @@ const EPHEMERAL_PREFIX = "~";
 /** The size of a node's replica. */
 export interface StorageStatus {
   /**
-   * Number of values in all collections, including concurrent writes, counter contributions and
-   * expired values that have not been evicted yet.
+   * Number of values in all collections, including concurrent writes, counter contributions,
+   * renewals and expired values that have not been evicted yet.
    */
   readonly entries: number;
   /** Number of records of recent removals. They are dropped after a minute without changes. */
@@ -66,11 +66,17 @@ export class MeshReplica {
   /** Ephemeral entries of other members, keyed by writer. */
   readonly #remoteEphemeral = new Map<string, DotStore>();
   #localEphemeral: DotStore;
+  #isMerging = false;
 
   constructor(options: MeshReplicaOptions) {
     this.#options = options;
     this.durable = new DotStore(options.writer, this.index);
     this.#localEphemeral = new DotStore(EPHEMERAL_PREFIX + options.owner, this.index);
+  }
+
+  /** Whether only a part of the durable entries of a delta has been applied. */
+  get isMerging(): boolean {
+    return this.#isMerging;
   }
 
   /** A copy of the combined contexts of all stores. */
@@ -147,7 +153,9 @@ export class MeshReplica {
 
   /** See {@linkcode DotStore.mergeInSteps}. Skips ephemeral sections that cannot be merged. */
   *mergeInSteps(delta: Delta): Generator<void, void> {
+    this.#isMerging = true;
     yield* this.durable.mergeInSteps(durablePart(delta));
+    this.#isMerging = false;
     for (const section of delta.filter(isEphemeral)) {
       const store = this.#storeFor(section);
       if (!store?.canMerge([section])) continue;

@@ -139,6 +139,11 @@ export class Replicator {
     return { peerBytes: this.#broadcaster.backlogBytes, diskBytes: this.#diskBytes };
   }
 
+  /** Whether this node is joining, or is downloading or merging a large delta. */
+  get isSyncing(): boolean {
+    return this.initialSync.awaitsMesh || this.#channel.isDownloading || this.#replica.isMerging;
+  }
+
   /** Whether this node has committed and received no changes. */
   get isEmpty(): boolean {
     return this.#replica.heads.size === 0;

@@ -105,7 +105,7 @@ describe("a map", () => {
       );
       b.set("x", 3);
       await b.flush();
-      expect(conflicts).toEqual([{ key: "x", value: 2, origin: "b" }]);
+      expect(conflicts).toEqual([{ kind: "set", key: "x", value: 2, origin: "b" }]);
     }));
 });
 

@@ -34,6 +34,7 @@ test("replicates a write and emits change and peer events", async () => {
   const changes = b!.changes();
   a!.set("message", { hello: "world" });
   expect((await changes.next()).value).toEqual({
+    kind: "set",
     key: "message",
     value: { hello: "world" },
     origin: "a",

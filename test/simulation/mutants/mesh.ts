@@ -295,8 +295,8 @@ const EXPIRY_BUGS: readonly Mutant[] = [
   {
     name: "evicts-by-mesh-time",
     file: "mesh/expiry/expiry_index.ts",
-    find: "evictable(limit: number): Entry[] {",
-    replace: `evictable(limit: number): Entry[] {
+    find: "evictable(limit: number, isHolding: boolean): Entry[] {",
+    replace: `evictable(limit: number, isHolding: boolean): Entry[] {
       if (this.#hidden.countDue(this.#meshMs() - 5000) > 0) return this.#hidden.due(Infinity, limit);`,
     description: "a node with a fast clock evicts entries, which its peers take for deletes",
   },
