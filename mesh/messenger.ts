@@ -29,7 +29,7 @@ import {
   writeMember,
 } from "./membership/member.ts";
 import type { Membership } from "./membership/membership.ts";
-import { TimerGroup } from "./timer_group.ts";
+import { TimerGroup } from "../lib/timer_group.ts";
 import { checkString, decodeValue, encodeValue, type MeshInput, type Value } from "./values.ts";
 
 /** Maximum size of a message's value. Socket.IO's packets have up to 1 MB by default. */
@@ -487,7 +487,9 @@ export class Messenger {
       (this.#membership.memberOf(sender.id)?.generation ?? 0) > sender.generation;
     const isOutdated = hasRestarted || sender.incarnation < inbox.incarnationMin;
     if (isOutdated || batch.length > BATCH_BYTES_MAX || this.#options.isBlocked(sender.id)) return;
-    this.totals.lostMessages += Math.max(0, index - (start === inbox.start ? inbox.count : 0));
+    const lostCount = Math.max(0, index - (start === inbox.start ? inbox.count : 0));
+    // The index comes from a peer, and the total must remain encodable for observers.
+    this.totals.lostMessages = Math.min(this.totals.lostMessages + lostCount, 2 ** 52);
     [inbox.start, inbox.count] = [start, index];
     for (const reader = new ByteReader(batch); reader.remaining > 0; inbox.count++) {
       const [topic, isBytes] = [reader.text(), reader.number()];
