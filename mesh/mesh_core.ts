@@ -41,7 +41,7 @@ import { LagMeter } from "./replication/lag_meter.ts";
 import { MeshReplica } from "./replication/mesh_replica.ts";
 import { Replicator } from "./replication/replicator.ts";
 import { SendBacklog } from "./send_backlog.ts";
-import { TimerGroup } from "./timer_group.ts";
+import { TimerGroup } from "../lib/timer_group.ts";
 import { describeVersions } from "./transport/datagrams/control.ts";
 
 /**

@@ -42,10 +42,12 @@ export type {
 } from "./collections/merged_map.ts";
 export type { DroppedRecipient, MeshMessage, SendResult } from "./messenger.ts";
 export type { MeshOptions } from "./mesh_options.ts";
-export type { MeshMetrics } from "./monitoring/metrics.ts";
+export { formatMeshMetrics, type MeshMetrics } from "./monitoring/metrics.ts";
 export type { NodeSample } from "./monitoring/node_sample.ts";
-export type { MemberStatus } from "./membership/member.ts";
+export type { Member, MemberStatus } from "./membership/member.ts";
 export type { InputOf, Json, JsonInput, Value, MeshInput } from "./values.ts";
+export { valueSizeBytes } from "./values.ts";
+export { DEFAULT_CLUSTER } from "./transport/datagrams/handshake_options.ts";
 export type { Platform } from "../lib/platform/platform.ts";
 export type { MeshLogger, SendErrors } from "./discovery/diagnostics.ts";
 export type { SeedError, SeedStatus } from "./discovery/seed_status.ts";

@@ -5,14 +5,12 @@
  * @module
  */
 
-const BYTES_MAX_DEFAULT = 64 * 1024;
-
 export class SendBacklog {
   readonly #bytesByPeer = new Map<string, number>();
   readonly #bytesMax: number;
 
   /** @param bytesMax A peer with a larger backlog is congested. */
-  constructor(bytesMax: number = BYTES_MAX_DEFAULT) {
+  constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
   }
 
@@ -25,13 +23,13 @@ export class SendBacklog {
     peer: string,
     sizeBytes: number,
     sent: Promise<void>,
-    onError?: (error: unknown) => void,
+    onError: (error: unknown) => void,
   ): void {
     const release = (): void => this.#add(peer, -sizeBytes);
     this.#add(peer, sizeBytes);
     sent.then(release, (error: unknown) => {
       release();
-      onError?.(error);
+      onError(error);
     });
   }
 

@@ -55,6 +55,17 @@ export function encodeValue(value: MeshInput, bytesMax: number = VALUE_BYTES_MAX
 }
 
 /**
+ * Returns the size that counts toward the limit of 100 KiB per value. Use it to validate input
+ * before writing anything, or to apply a lower limit.
+ *
+ * @throws InvalidTypeError if the value is neither JSON nor a Uint8Array.
+ * @throws InvalidValueError if the value is too large or nested too deeply to be stored.
+ */
+export function valueSizeBytes(value: MeshInput): number {
+  return Buffer.byteLength(encodeValue(value));
+}
+
+/**
  * Returns a deep copy of a value, as a peer would receive it.
  *
  * @throws InvalidTypeError if it is not JSON.

@@ -113,6 +113,19 @@ describe("import rules", () => {
     expect(allowsImport(from, to)).toBe(false);
   });
 
+  it.each([
+    `import type { X } from "../../mesh/mesh.ts";`,
+    `export * from "../../mesh/mesh.ts";`,
+    `type X = import("../../mesh/mesh.ts").X;`,
+    `await import("../../mesh/mesh.ts");`,
+  ])("lets an app import the mesh only through a public entry point: %s", (source) => {
+    const mesh = { "mesh/mesh.ts": "", "mesh/mod.ts": "" };
+    expect(check({ ...mesh, "apps/chat/a.ts": source })).toEqual([
+      "apps/chat/a.ts: must import the mesh through a public entry point, not mesh/mesh.ts",
+    ]);
+    expect(check({ ...mesh, "apps/chat/a.ts": source.replace("mesh.ts", "mod.ts") })).toEqual([]);
+  });
+
   it("rejects protobuf imports in pure modules", () => {
     const gen = { "proto/gen/hearsay.js": "" };
     const source = `import { hearsay } from "../../proto/gen/hearsay.js";`;

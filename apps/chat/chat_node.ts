@@ -19,8 +19,7 @@ import { generationName } from "../../lib/generation_name.ts";
 import type { FaultPlan } from "../../lib/faults/plan.ts";
 import { pluralize } from "../../lib/format.ts";
 import { newGeneration } from "../../lib/generation.ts";
-import type { Mesh, MeshLogger } from "../../mesh/mod.ts";
-import type { WaitOptions } from "../../mesh/pending_operations.ts";
+import { Mesh, type MeshLogger, type WaitOptions } from "../../mesh/mod.ts";
 import { NODE_PLATFORM, type Platform } from "../../lib/platform/platform.ts";
 import { Archive } from "./archive.ts";
 import { Persistence } from "./persistence.ts";
@@ -190,7 +189,7 @@ export class ChatNode implements AsyncDisposable {
     const { id } = identity;
     const author = generationName({ id, generation: newGeneration(wallMs(), random) });
     const transport = await options.open(id, author);
-    const channel = await ChatChannel.open({
+    const mesh = await Mesh.open({
       id,
       platform,
       transport: transport.transport,
@@ -198,8 +197,9 @@ export class ChatNode implements AsyncDisposable {
       seedTimeoutMs: SEED_TIMEOUT_MS,
       ...(options.logger !== undefined && { logger: options.logger }),
     });
+    const channel = new ChatChannel(mesh);
     const node = new ChatNode({ identity, author, transport, channel, archive, stored }, options);
-    const { mesh, chat } = node;
+    const { chat } = node;
     mesh.setProbePayload(() => chat.probePayload);
     mesh.on("probePayload", ({ id: from, bytes }) => {
       chat.receiveProbePayload(from, bytes);

@@ -21,7 +21,6 @@ import type {
 import { nodeOf } from "../../lib/generation_name.ts";
 import { robotName } from "../../lib/ids.ts";
 import { type Random, randomBelow } from "../../lib/random.ts";
-import { KEY_BYTES } from "../../mesh/transport/datagrams/seal.ts";
 import {
   checkCausalOrder,
   checkGaps,
@@ -48,7 +47,7 @@ const MODERATOR = new Moderator(readWords("reject forbidden"));
 const INVALID_TEXTS = ["reversed \u202e text", "F0RB1DDEN"];
 
 /** The chat requires a key on any address other than loopback. */
-const CLUSTER_KEY = new Uint8Array(KEY_BYTES).fill(1);
+const CLUSTER_KEY = new Uint8Array(32).fill(1);
 
 /** Time allowed for convergence. It includes rediscovering peers after a long partition. */
 const CONVERGENCE_TIMEOUT_MS = 600_000;

@@ -6,6 +6,7 @@
  */
 import { generationName } from "../../lib/generation_name.ts";
 import type { Platform } from "../../lib/platform/platform.ts";
+import { Mesh } from "../../mesh/mod.ts";
 import { type ChatEvent, eventKey, type Joined } from "./core/event.ts";
 import { encodeEntry, HASH_BYTES } from "./core/event_set.ts";
 import { Identity } from "./core/identity.ts";
@@ -43,10 +44,8 @@ export class MaliciousMember {
     const identity = Identity.create(platform.randomBytes);
     const { id } = identity;
     const { transport, peers } = await open(id, generationName({ id, generation: 0 }));
-    return new MaliciousMember(
-      await ChatChannel.open({ id, platform, transport, peers }),
-      identity,
-    );
+    const mesh = await Mesh.open({ id, platform, transport, peers });
+    return new MaliciousMember(new ChatChannel(mesh), identity);
   }
 
   get id(): string {

@@ -4,9 +4,8 @@
  * @module
  */
 import { FaultyTransport } from "../../lib/faults/faulty_transport.ts";
-import type { MeshTransport } from "../../mesh/mesh_transport.ts";
+import type { ClusterSecret, MeshTransport } from "../../mesh/mod.ts";
 import { NODE_PLATFORM } from "../../lib/platform/platform.ts";
-import type { ClusterSecret } from "../../mesh/transport/datagrams/keyring.ts";
 import type { Transport } from "../../lib/transport/transport.ts";
 import { openUdpTransport } from "../../mesh/transport/udp/udp_transport.ts";
 

@@ -4,9 +4,7 @@
  * @module
  */
 import { mergeVersions } from "../../lib/version_vector.ts";
-import { isLive, type Member } from "../../mesh/membership/member.ts";
-import { formatMeshMetrics } from "../../mesh/monitoring/metrics.ts";
-import type { NodeSample } from "../../mesh/monitoring/node_sample.ts";
+import { formatMeshMetrics, type Member, type NodeSample } from "../../mesh/mod.ts";
 import { formatMetric, samplesBy } from "../../lib/platform/prometheus.ts";
 import { NodeMonitor, type NodeReading } from "./node_monitor.ts";
 
@@ -38,7 +36,8 @@ export class MeshMonitor {
   readonly #livePeers = new Map<string, ReadonlySet<string>>();
 
   setMemberList(id: string, members: readonly Member[]): void {
-    this.#livePeers.set(id, new Set(members.filter(isLive).map((member) => member.id)));
+    const live = members.filter(({ status }) => status === "alive" || status === "suspect");
+    this.#livePeers.set(id, new Set(live.map((member) => member.id)));
   }
 
   add(sample: NodeSample, nowMs: number): void {

@@ -7,8 +7,7 @@
  * @module
  */
 import { type VersionVector, versionOf } from "../../lib/version_vector.ts";
-import type { ScalarMetric } from "../../mesh/monitoring/metrics.ts";
-import type { NodeSample } from "../../mesh/monitoring/node_sample.ts";
+import type { MeshMetrics, NodeSample } from "../../mesh/mod.ts";
 
 /** Nodes send a sample every second, so this tolerates a few lost ones. */
 const STALE_AFTER_MS = 5000;
@@ -70,7 +69,7 @@ export class NodeMonitor {
   }
 
   /** Returns a counter's increase within the window, unless it is absent or a restart reset it. */
-  #increase(counter: ScalarMetric): number | undefined {
+  #increase(counter: Exclude<keyof MeshMetrics, "members">): number | undefined {
     const [first, last] = [0, -1].map((at) => this.#window.at(at)!.sample.metrics[counter]);
     return first === undefined || last === undefined || last < first ? undefined : last - first;
   }

@@ -9,14 +9,13 @@ import type { HttpBindings } from "@hono/node-server";
 import { RESPONSE_ALREADY_SENT } from "@hono/node-server/utils/response";
 import { type Context, Hono } from "hono";
 import { formatThousands } from "../../lib/format.ts";
-import type { MeshMap } from "../../mesh/collections/mesh_map.ts";
-import type { Json } from "../../mesh/values.ts";
+import type { Json, MeshMap } from "../../mesh/mod.ts";
 import { METRICS_CONTENT_TYPE } from "../../lib/platform/prometheus.ts";
 import type { Conflicts } from "./core/conflicts.ts";
 import { playerText, parseState, SLICE_LENGTH, stateOf, stateChunks } from "./core/json_state.ts";
 import { displayNameOf, type Player } from "./core/player.ts";
 import type { Scoreboard } from "./core/scoreboard.ts";
-import { ADDRESS_HEADER } from "../../mesh/transport/http/body.ts";
+import { MEMBER_HEADER } from "./json_peer.ts";
 import type { ChangeFeed } from "./change_feed.ts";
 import type { NodeState } from "./node_state.ts";
 import {
@@ -142,7 +141,7 @@ function addGossipRoutes(app: Hono, api: Api): void {
   app.post("/gossip", async (c) => {
     // This header tells the sender that this node is a mesh member. The sender then stops pushing
     // JSON to it and relies on mesh replication.
-    c.header(ADDRESS_HEADER, api.address());
+    c.header(MEMBER_HEADER, api.address());
     if (gossipDisabledReason !== undefined) throw new HttpError(403, gossipDisabledReason);
     guard.check(c);
     const state = await runInSteps(parseState(await readText(c, STATE_BYTES_MAX)));

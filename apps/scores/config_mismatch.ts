@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Mesh } from "../../mesh/mesh.ts";
+import type { Mesh } from "../../mesh/mod.ts";
 import type { ScoreRule } from "./core/shared_scores.ts";
 
 /** Calls `warn` if a peer or the stored data uses a different merge rule than this node. */

@@ -7,7 +7,9 @@
 import { after } from "../../lib/platform/clock.ts";
 import { stateChunks } from "./core/json_state.ts";
 import type { Scoreboard } from "./core/scoreboard.ts";
-import { ADDRESS_HEADER } from "../../mesh/transport/http/body.ts";
+
+/** Response header with which a node says that it is a mesh member and needs no JSON. */
+export const MEMBER_HEADER = "hearsay-address";
 
 /** Delay before the first push, which gives mesh members time to discover each other. */
 const INITIAL_DELAY_MS = 2000;
@@ -109,7 +111,7 @@ export class JsonPeer {
       });
       // The peer is not authenticated, and its body could be endless.
       await response.body?.cancel();
-      return response.headers.has(ADDRESS_HEADER) ? "member" : response.ok;
+      return response.headers.has(MEMBER_HEADER) ? "member" : response.ok;
     } catch {
       return false;
     }

@@ -3,9 +3,7 @@
  *
  * @module
  */
-import { MergeRuleConflictError } from "../../mesh/errors.ts";
-import type { Mesh } from "../../mesh/mesh.ts";
-import type { Json } from "../../mesh/values.ts";
+import { type Json, MergeRuleConflictError, type Mesh } from "../../mesh/mod.ts";
 import type { Scoreboard } from "./core/scoreboard.ts";
 import { HttpError } from "./requests.ts";
 import { formatMetric, samplesBy } from "../../lib/platform/prometheus.ts";

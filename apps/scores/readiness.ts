@@ -7,11 +7,10 @@
 import { once } from "node:events";
 import { connect, isIP } from "node:net";
 import { setImmediate, setTimeout as sleep } from "node:timers/promises";
-import type { Mesh } from "../../mesh/mesh.ts";
+import type { Mesh } from "../../mesh/mod.ts";
 import { NODE_PLATFORM } from "../../lib/platform/platform.ts";
 import { isLoopbackIp, isOwnIp } from "../../lib/platform/reachable_host.ts";
-import { HttpTransport } from "../../mesh/transport/http/http_transport.ts";
-import { connectHostOf, urlOf } from "../../mesh/transport/http/gossip_url.ts";
+import { connectHostOf, HttpTransport, urlOf } from "../../mesh/transport/http/http_transport.ts";
 
 /**
  * TCP connect timeout. It can be short because the kernel accepts connections even when the peer is

@@ -7,7 +7,7 @@ import type { Context } from "hono";
 import { ByteWriter } from "../../lib/bytes.ts";
 import { formatThousands, quote } from "../../lib/format.ts";
 import { isObject, parseJson } from "../../lib/json.ts";
-import { encodeValue, type Json } from "../../mesh/values.ts";
+import { type Json, valueSizeBytes } from "../../mesh/mod.ts";
 import { isPlayerId } from "./core/player.ts";
 
 export type HttpErrorStatus = 400 | 401 | 403 | 404 | 405 | 409 | 413 | 415 | 429 | 503 | 507;
@@ -135,7 +135,7 @@ export async function readText(c: Context, maxSize: number): Promise<string> {
 
 function bytesOf(metadata: Json): number {
   try {
-    return Buffer.byteLength(encodeValue(metadata));
+    return valueSizeBytes(metadata);
   } catch (error) {
     // Encoding fails for non-finite numbers such as 1e999.
     throw new HttpError(400, (error as Error).message);

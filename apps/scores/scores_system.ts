@@ -23,8 +23,7 @@ import type {
 import { stringifyJson } from "../../lib/json.ts";
 import { type Random, randomBelow } from "../../lib/random.ts";
 import type { VersionVector } from "../../lib/version_vector.ts";
-import type { MeshSet } from "../../mesh/collections/mesh_set.ts";
-import { Mesh } from "../../mesh/mesh.ts";
+import { Mesh, type MeshSet } from "../../mesh/mod.ts";
 import { SCORE_RULES, type ScoreRule } from "./core/shared_scores.ts";
 import { ScoresService } from "./service.ts";
 import { checkRanking, type ScoreOperation, ScoreModel } from "./simulation/score_model.ts";

@@ -3,14 +3,12 @@
  *
  * @module
  */
-import type { Mesh } from "../../mesh/mesh.ts";
-import type { Json } from "../../mesh/values.ts";
+import { DEFAULT_CLUSTER, type Json, type Mesh } from "../../mesh/mod.ts";
 import { Conflicts } from "./core/conflicts.ts";
 import { playerText } from "./core/json_state.ts";
 import { Scoreboard } from "./core/scoreboard.ts";
 import { type ScoreRule, sharedScores } from "./core/shared_scores.ts";
-import { DEFAULT_CLUSTER } from "../../mesh/transport/datagrams/handshake_options.ts";
-import { urlOf } from "../../mesh/transport/http/gossip_url.ts";
+import { urlOf } from "../../mesh/transport/http/http_transport.ts";
 import { type ApiOptions, scoresApi } from "./api.ts";
 import { ChangeFeed } from "./change_feed.ts";
 import { waitUntilReady } from "./readiness.ts";

@@ -21,7 +21,7 @@ import {
 } from "../mesh_transport.ts";
 import type { NodeSample } from "./node_sample.ts";
 import { OBSERVER_LEASE_MS } from "./observers.ts";
-import { TimerGroup } from "../timer_group.ts";
+import { TimerGroup } from "../../lib/timer_group.ts";
 import { decodeReport } from "./report.ts";
 
 export type { HearsayEvent } from "../../lib/events.ts";

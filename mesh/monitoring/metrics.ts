@@ -104,7 +104,10 @@ const DEFINITIONS: readonly Definition[] = [
   ["disk_errors_total", "counter", "Failed attempts to write the journal.", scalar("diskErrors")],
 ];
 
-/** Formats the metrics of one or more nodes, which must have distinct labels. */
+/**
+ * Formats the metrics of one or more nodes in the Prometheus text format, for example the samples
+ * that a `MeshObserver` receives. The nodes must have distinct labels, such as `{ node: id }`.
+ */
 export function formatMeshMetrics(
   nodes: readonly { readonly metrics: MeshMetrics; readonly labels?: Labels }[],
 ): string {

@@ -6,21 +6,26 @@
 import { expect } from "vitest";
 import { ChatNode } from "../../apps/chat/chat_node.ts";
 import type { ChatEvent } from "../../apps/chat/core/event.ts";
-import { encodeEntry } from "../../apps/chat/core/event_set.ts";
+import { encodeEntry, EventSet } from "../../apps/chat/core/event_set.ts";
 import { Identity } from "../../apps/chat/core/identity.ts";
 import { Moderator } from "../../apps/chat/core/moderation/moderator.ts";
 import { readWords } from "../../apps/chat/core/moderation/words.ts";
-import { encodeFrame } from "../../apps/chat/replication/frame.ts";
+import { ChatChannel } from "../../apps/chat/replication/channel.ts";
+import { Sha256RangeSession } from "../../apps/chat/replication/sha256_range_session.ts";
 import { screenOf } from "../../apps/chat/screen.ts";
 import { overUdp } from "../../apps/chat/transports.ts";
 import { warnOnConfigMismatch } from "../../apps/scores/config_mismatch.ts";
 import { SCORE_RULES } from "../../apps/scores/core/shared_scores.ts";
 import { ScoresService } from "../../apps/scores/service.ts";
+import { readEntries } from "../../crdt/reconcile/entry_transfer.ts";
+import { Reconcilable } from "../../crdt/reconcile/reconcilable.ts";
+import { ByteReader } from "../../lib/bytes.ts";
 import { ASCII } from "../../ui/terminal/glyphs.ts";
 import { generationName } from "../../lib/generation_name.ts";
 import type { Mesh } from "../../mesh/mod.ts";
 import type { MeshSimulation } from "../support/simulated_mesh.ts";
 import type { Target } from "./episode.ts";
+import { type Sample, traceFields } from "./fields.ts";
 import { mutateEntry, openVictim } from "./mesh_targets.ts";
 import { Wiretap } from "./wiretap.ts";
 
@@ -57,19 +62,22 @@ export const scoresRequests: Target = async (sim, mutator) => {
 };
 
 export const chatFrames: Target = async (sim, mutator) => {
-  const { tap, use } = await startChat(sim);
+  const { tap, use, peer, victim, frames } = await startChat(sim);
   return {
     use,
-    attack: () =>
-      tap.inject(
-        mutator.message(tap.sample(mutator, mutator.chance(0.9) ? /application/ : /probe/)),
-      ),
+    attack() {
+      if (mutator.chance(0.1)) return tap.inject(mutator.message(tap.sample(mutator, /probe/)));
+      const { topic, sample } = mutator.pick(frames);
+      const value = mutator.chance(0.02) ? "not bytes" : mutator.message(sample);
+      peer.mesh.send(victim.mesh.id, topic, value);
+    },
   };
 };
 
 /** Sends correctly signed events with extreme fields. */
 export const chatEvents: Target = async (sim, mutator) => {
-  const { tap, use, peer } = await startChat(sim);
+  const { use, peer, victim } = await startChat(sim);
+  const channel = new ChatChannel(peer.mesh);
   const identity = Identity.create(sim.host("attacker").spawn().platform.randomBytes);
   const events = [...peer.chat.conversation.events];
   const attack = (): void => {
@@ -88,7 +96,7 @@ export const chatEvents: Target = async (sim, mutator) => {
       { ["text" in event ? "text" : "name"]: mutator.text("peer") },
     ]);
     const parts = [encodeEntry(identity.sign(Object.assign(event, changes)))];
-    tap.inject(encodeFrame({ kind: "push", from: peer.mesh.id, parts }));
+    channel.send(victim.mesh.id, "push", parts);
   };
   return { use, attack };
 };
@@ -121,6 +129,7 @@ async function request(
 async function startChat(sim: MeshSimulation) {
   const tap = new Wiretap();
   const peer = await joinChat(sim, "peer");
+  const frames = captureFrames(peer.mesh);
   const victim = await joinChat(sim, "victim", tap);
   const use = async (): Promise<void> => {
     screenOf(victim.view({ last: 24 }), {
@@ -138,7 +147,27 @@ async function startChat(sim: MeshSimulation) {
   };
   await use();
   await sim.sleep(6000);
-  return { tap, use, peer };
+  return { tap, use, peer, victim, frames };
+}
+
+/** Records the chat frames that a node receives, with the fields of their events and ranges. */
+function captureFrames(mesh: Mesh): { topic: string; sample: Sample }[] {
+  const frames: { topic: string; sample: Sample }[] = [];
+  const events = new EventSet(() => {});
+  const limits = { messageBytesMax: 32 * 1024, burstMessagesMax: 1 };
+  const session = new Sha256RangeSession(new Reconcilable(events), limits);
+  for (const topic of ["push", "ack", "open", "equal", "sync"]) {
+    const unsubscribe = mesh.subscribe<Uint8Array>(topic, ({ value }) => {
+      const sample = traceFields(value, (bytes) => {
+        for (const part of readEntries(new ByteReader(bytes)))
+          if (topic === "push") events.join(part);
+          else session.receive(part, 0);
+      });
+      frames.push({ topic, sample });
+      unsubscribe();
+    });
+  }
+  return frames;
 }
 
 async function joinChat(sim: MeshSimulation, name: string, tap?: Wiretap): Promise<ChatNode> {

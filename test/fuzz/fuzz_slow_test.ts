@@ -8,7 +8,7 @@ import { runs } from "../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
 import { chatEvents, chatFrames, scoresEntries, scoresRequests } from "./app_targets.ts";
 import type { Episode, Target } from "./episode.ts";
-import { collections, messages, reports } from "./mesh_targets.ts";
+import { applicationMessages, collections, messages, reports } from "./mesh_targets.ts";
 import { Mutator } from "./mutator.ts";
 import { reconciliation } from "./reconciliation_target.ts";
 import { datagrams, handshakePayloads, httpRequests, segments } from "./transport_targets.ts";
@@ -18,13 +18,14 @@ const TARGETS: readonly (readonly [name: string, inputs: number, target: Target]
   ["datagrams, encrypted", 125_000, datagrams(true)],
   ["datagrams, unencrypted", 125_000, datagrams(false)],
   ["handshake payloads", 1000, handshakePayloads],
-  ["segments", 400_000, segments],
+  ["segments", 380_000, segments],
   ["HTTP requests", 4000, httpRequests],
   ["membership", 30_000, messages(/membership/)],
   ["probes and clock", 30_000, messages(/probe/)],
   ["replication", 70_000, messages(/push|confirm|checkpoint/)],
   ["anti-entropy", 50_000, messages(/pull|digest|heads|barrier/)],
   ["values and collections", 20_000, collections],
+  ["application messages", 20_000, applicationMessages],
   ["observer subscriptions", 20_000, messages(/subscription/)],
   ["observer reports", 30_000, reports],
   ["reconciliation strategies", 60_000, reconciliation],

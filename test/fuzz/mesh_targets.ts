@@ -6,12 +6,15 @@
 import { expect } from "vitest";
 import type { Entry } from "../../mesh/dots/delta.ts";
 import { stringifyJson } from "../../lib/json.ts";
+import { APPLICATION, withType } from "../../mesh/message.ts";
+import { decodeMessageFrame, encodeMessage, encodeMessageFrame } from "../../mesh/messenger.ts";
 import { MeshObserver } from "../../mesh/monitoring/mesh_observer.ts";
 import { Mesh } from "../../mesh/mod.ts";
 import { collectionOf } from "../../mesh/values.ts";
 import { openUdpTransport } from "../../mesh/transport/udp/udp_transport.ts";
 import type { MeshSimulation } from "../support/simulated_mesh.ts";
 import type { Episode, Target } from "./episode.ts";
+import { traceFields } from "./fields.ts";
 import type { Mutator } from "./mutator.ts";
 import { Wiretap } from "./wiretap.ts";
 
@@ -29,6 +32,25 @@ export function messages(kinds: RegExp): Target {
 export const collections: Target = async (sim, mutator) => {
   const { tap, ...episode } = await startMesh(sim);
   return { ...episode, attack: () => tap.write(mutateEntry(mutator.pick(tap.entries), mutator)) };
+};
+
+/** Mutates frames of application messages. Each comes from a new stream, so it is no duplicate. */
+export const applicationMessages: Target = async (sim, mutator) => {
+  const { tap, ...episode } = await startMesh(sim);
+  const valid = decodeMessageFrame(tap.sample(mutator, /application/).bytes.subarray(1))!;
+  let count = 0;
+  const attack = (): void => {
+    const sender = { ...valid.sender, id: `forger${count++ >> 5}` };
+    const start = count * 1000;
+    const content = encodeMessage(
+      "topic",
+      mutator.chance(0.8) ? mutator.json("[1]") : valid.content,
+    );
+    const frame = encodeMessageFrame({ ...valid, sender, start, offset: start, content });
+    const sample = traceFields(frame, decodeMessageFrame);
+    tap.inject(withType(APPLICATION, mutator.chance(0.2) ? frame : mutator.message(sample)));
+  };
+  return { ...episode, attack };
 };
 
 export const reports: Target = async (sim, mutator) => {
@@ -134,6 +156,7 @@ function useCollections(mesh: Mesh): () => void {
   ];
   for (const each of [...merged, map, counter, set]) each.onChange(print);
   log.onAppend(({ value }) => print(value));
+  mesh.subscribe("topic", ({ value }) => print(value));
   mesh.on("error", () => {});
   return () => {
     print([
@@ -152,6 +175,7 @@ function useCollections(mesh: Mesh): () => void {
     counter.add();
     set.add({ id: 1 });
     log.append(["event", 1]);
+    mesh.publish("topic", 1);
   };
 }
 

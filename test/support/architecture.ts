@@ -25,6 +25,17 @@ export const SOURCES: readonly string[] = [
   ...new Set(RULES.map(({ directory }) => directory.split("/")[0]!)),
 ];
 
+const MANIFEST = JSON.parse(
+  readFileSync(new URL("../../package.json", import.meta.url), "utf8"),
+) as {
+  readonly exports: Record<string, { readonly "hearsay-source": string }>;
+};
+
+/** The source files of the package's entry points. Apps may import nothing else from the mesh. */
+const ENTRY_POINTS: readonly string[] = Object.values(MANIFEST.exports).map((entry) =>
+  posix.normalize(entry["hearsay-source"]),
+);
+
 /** Generated wire format code. */
 const WIRE = "proto/gen";
 
@@ -184,6 +195,8 @@ function checkImport(path: string, specifier: string, files: Files): string[] {
     return [`${path}: import must include the source file extension: ${specifier}`];
   }
   if (!files.has(target)) return [`${path}: cannot resolve ${target}`];
+  if (isIn(path, ["apps"]) && isIn(target, ["mesh"]) && !ENTRY_POINTS.includes(target))
+    return [`${path}: must import the mesh through a public entry point, not ${target}`];
   return mayImport(path, target) ? [] : [`${path}: must not import ${target}`];
 }
 

@@ -7,10 +7,9 @@
 import { utf8 } from "../../../lib/bytes.ts";
 import type { Environment } from "../../../lib/environment.ts";
 import type { EventSet } from "../core/event_set.ts";
-import type { ChatChannel } from "./channel.ts";
-import type { ChatFrame } from "./frame.ts";
+import type { ChatChannel, ChatFrame } from "./channel.ts";
 
-/** Events per frame. This many of the largest events fit in one transport message. */
+/** Events per frame. This many of the largest events fit within the limit on a frame. */
 const BATCH_EVENTS_MAX = 8;
 
 /** Events per retransmission, which bounds the traffic to a peer that never acknowledges. */

@@ -1,35 +1,48 @@
 /**
- * Exchanges chat frames with the members of a mesh over the mesh's own transport.
+ * Exchanges chat frames as application messages of the mesh. The topic is the kind of frame, and the
+ * value is a list of length-prefixed parts.
+ *
+ * ```text
+ * push    new entries             ack     the keys of the pushed entries that were stored
+ * open    token, opening message  equal   the token, if the recipient has the same events
+ * sync    any later reconciliation message
+ * ```
  *
  * @module
  */
-import type { RobotId } from "../../../lib/ids.ts";
-import { Mesh } from "../../../mesh/mesh.ts";
-import type { MeshOptions } from "../../../mesh/mesh_options.ts";
-import type { MeshTransport } from "../../../mesh/mesh_transport.ts";
-import { SendBacklog } from "../../../mesh/send_backlog.ts";
-import { decodeFrame, encodeFrame, type ChatFrame } from "./frame.ts";
+import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
+import { readEntries, writeEntries } from "../../../crdt/reconcile/entry_transfer.ts";
+import { type Mesh, MeshClosedError } from "../../../mesh/mod.ts";
+
+const KINDS = ["push", "ack", "open", "equal", "sync"] as const;
+
+/** A peer with a larger backlog gets no optional frames, since anti-entropy makes up for them. */
+const BACKLOG_BYTES_MAX = 64 * 1024;
+
+/** The mesh allows much larger messages, but no honest frame needs them. */
+const FRAME_BYTES_MAX = 128 * 1024;
+
+export interface ChatFrame {
+  readonly kind: (typeof KINDS)[number];
+  /** The sender's ID. It is not authenticated. */
+  readonly from: string;
+  readonly parts: readonly Uint8Array[];
+}
 
 export class ChatChannel {
   readonly mesh: Mesh;
-  /** Receives the frames of known members, unless `mesh.partition()` blocks them. */
+  /** Receives the well-formed frames. */
   onFrame: ((frame: ChatFrame) => void) | undefined;
-  readonly #transport: MeshTransport;
-  readonly #backlog = new SendBacklog();
 
-  private constructor(mesh: Mesh, transport: MeshTransport) {
+  constructor(mesh: Mesh) {
     this.mesh = mesh;
-    this.#transport = transport;
-  }
-
-  /** Opens a mesh and its channel. Closing the mesh closes both. */
-  static async open(options: MeshOptions & { transport: MeshTransport }): Promise<ChatChannel> {
-    let channel: ChatChannel | undefined;
-    const transport = divertFrames(options.transport, (frame) => {
-      if (channel !== undefined) channel.#receive(frame);
-    });
-    channel = new ChatChannel(await Mesh.open({ ...options, transport }), options.transport);
-    return channel;
+    for (const kind of KINDS)
+      mesh.subscribe(kind, ({ from, value }) => {
+        if (!(value instanceof Uint8Array) || value.length > FRAME_BYTES_MAX) return;
+        const reader = new ByteReader(value);
+        const parts = readEntries(reader);
+        if (reader.end) this.onFrame?.({ kind, from, parts });
+      });
   }
 
   /** IDs of the live members that `mesh.partition()` does not block. */
@@ -42,40 +55,20 @@ export class ChatChannel {
   }
 
   isCongested(peer: string): boolean {
-    return this.#backlog.isCongested(peer);
+    return this.mesh.peers.some(
+      ({ id, messageBacklogBytes }) => id === peer && messageBacklogBytes > BACKLOG_BYTES_MAX,
+    );
   }
 
-  /** Sends a frame. A send error is treated as packet loss. */
+  /** Sends a frame. Replication tolerates its loss. */
   send(to: string, kind: ChatFrame["kind"], parts: ChatFrame["parts"]): void {
-    const bytes = encodeFrame({ kind, from: this.mesh.id, parts });
-    this.#backlog.track(to, bytes.length, this.#transport.send(to as RobotId, bytes));
+    const writer = new ByteWriter();
+    writeEntries(writer, parts);
+    try {
+      this.mesh.send(to, kind, writer.view(0));
+    } catch (error) {
+      // A name conflict closes the mesh before the chat hears of it.
+      if (!(error instanceof MeshClosedError)) throw error;
+    }
   }
-
-  #receive(frame: ChatFrame): void {
-    const isMember = this.mesh.peers.some(({ id }) => id === frame.from);
-    if (isMember && !this.mesh.status().partitionedFrom.includes(frame.from)) this.onFrame?.(frame);
-  }
-}
-
-/** Returns a view of `transport` that delivers chat frames to `onFrame` instead of its owner. */
-function divertFrames(
-  transport: MeshTransport,
-  onFrame: (frame: ChatFrame) => void,
-): MeshTransport {
-  const start: MeshTransport["start"] = (handlers) =>
-    transport.start({
-      ...handlers,
-      message(bytes, ...origin) {
-        const frame = decodeFrame(bytes);
-        if (frame === undefined) handlers.message(bytes, ...origin);
-        else onFrame(frame);
-      },
-    });
-  // A proxy preserves which of the optional methods the transport has.
-  return new Proxy(transport, {
-    get(target, property): unknown {
-      const value: unknown = property === "start" ? start : Reflect.get(target, property);
-      return typeof value === "function" ? value.bind(target) : value;
-    },
-  });
 }

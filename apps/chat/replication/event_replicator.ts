@@ -8,9 +8,8 @@
 import { equalBytes } from "../../../lib/bytes.ts";
 import type { Cancel } from "../../../lib/environment.ts";
 import { samplePeers } from "../../../lib/peer_sampling.ts";
-import { MeshClosedError } from "../../../mesh/errors.ts";
-import { PendingOperations, type WaitOptions } from "../../../mesh/pending_operations.ts";
-import { TimerGroup } from "../../../mesh/timer_group.ts";
+import { MeshClosedError, type WaitOptions } from "../../../mesh/mod.ts";
+import { TimerGroup } from "../../../lib/timer_group.ts";
 import type { Platform } from "../../../lib/platform/platform.ts";
 import { Reconcilable } from "../../../crdt/reconcile/reconcilable.ts";
 import { BURST_MESSAGES_MAX } from "../../../crdt/reconcile/strategy.ts";
@@ -18,8 +17,7 @@ import type { ChatEvent } from "../core/event.ts";
 import type { EventSet } from "../core/event_set.ts";
 import { Broadcast } from "./broadcast.ts";
 import { CatchUp } from "./catch_up.ts";
-import type { ChatChannel } from "./channel.ts";
-import type { ChatFrame } from "./frame.ts";
+import type { ChatChannel, ChatFrame } from "./channel.ts";
 import { Sha256RangeSession } from "./sha256_range_session.ts";
 
 /** Anti-entropy interval, the same as the mesh's default. */
@@ -48,8 +46,7 @@ export class EventReplicator {
   readonly #session: Sha256RangeSession;
   readonly #broadcast: Broadcast;
   readonly #catchUp: CatchUp;
-  readonly #pending = new PendingOperations();
-  /** Each function resolves a pending operation if its condition holds. */
+  /** Each function settles a pending operation if it has ended. */
   readonly #waiters = new Set<() => void>();
   /** Peers that have reported which events they have since they last became reachable. */
   #reported = new Set<string>();
@@ -106,7 +103,7 @@ export class EventReplicator {
     this.#isClosed = true;
     this.#channel.onFrame = undefined;
     this.#timers.cancelAll();
-    this.#pending.rejectAll();
+    for (const check of this.#waiters) check();
   }
 
   #onJoined(): void {
@@ -181,15 +178,19 @@ export class EventReplicator {
     for (const check of this.#waiters) check();
   }
 
-  #wait(operation: string, options: WaitOptions, isDone: () => boolean): Promise<void> {
-    return this.#pending.run(operation, options, (resolve) => {
-      if (this.#isClosed) throw new MeshClosedError(operation);
+  #wait(operation: string, { signal }: WaitOptions, isDone: () => boolean): Promise<void> {
+    return new Promise((resolve, reject) => {
       const check = (): void => {
-        if (isDone()) resolve();
+        if (signal?.aborted) reject(signal.reason);
+        else if (this.#isClosed) reject(new MeshClosedError(operation));
+        else if (isDone()) resolve();
+        else return;
+        this.#waiters.delete(check);
+        signal?.removeEventListener("abort", check);
       };
-      check();
+      signal?.addEventListener("abort", check);
       this.#waiters.add(check);
-      return () => void this.#waiters.delete(check);
+      check();
     });
   }
 

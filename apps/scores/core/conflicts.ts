@@ -5,8 +5,7 @@
  * @module
  */
 import { isObject } from "../../../lib/json.ts";
-import type { MeshMap } from "../../../mesh/collections/mesh_map.ts";
-import type { Mesh } from "../../../mesh/mesh.ts";
+import type { Mesh, MeshMap } from "../../../mesh/mod.ts";
 import { isPlayerId } from "./player.ts";
 import { concurrentScores, lastScoresMap } from "./shared_scores.ts";
 

@@ -6,7 +6,7 @@
  * @module
  */
 import { isObject, isInteger, parseJson, stringifyJson } from "../../../lib/json.ts";
-import type { Json } from "../../../mesh/values.ts";
+import type { Json } from "../../../mesh/mod.ts";
 import { digitsOf, isPlayerId, type Player, type TimedScore, timeOf } from "./player.ts";
 
 /**

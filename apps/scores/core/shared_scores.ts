@@ -3,9 +3,7 @@
  *
  * @module
  */
-import type { MeshMap } from "../../../mesh/collections/mesh_map.ts";
-import type { Mesh } from "../../../mesh/mesh.ts";
-import type { Json, Value } from "../../../mesh/values.ts";
+import type { Json, Mesh, MeshMap, Value } from "../../../mesh/mod.ts";
 import { compareTimes, type Player, type TimedScore, type Time } from "./player.ts";
 
 /** Merge rule: `last` is last-writer-wins, `max` keeps the highest score, and `sum` adds scores. */

@@ -9,6 +9,7 @@ import type { RetryOptions } from "./round_trip.ts";
 import type { Keyring } from "./keyring.ts";
 import type { Rejection } from "./rejection.ts";
 
+/** The cluster name of a node whose `cluster` option is not set. */
 export const DEFAULT_CLUSTER = "hearsay";
 
 export interface HandshakeOptions {

@@ -10,7 +10,8 @@ import { InvalidValueError } from "../../../lib/errors.ts";
 const ADDRESS_LENGTH_MAX = 256;
 
 /**
- * Normalizes `host:port` or an HTTP(S) URL to a canonical URL.
+ * Normalizes a peer's address, which is `host:port` or an HTTP(S) URL, to the URL that the transport
+ * posts to. Use it to compare addresses.
  *
  * @param base Supplies the scheme and path if the address omits them.
  * @throws InvalidValueError if the address is malformed or too long.
@@ -44,7 +45,10 @@ export function withIp(url: string, ip: string): string {
   return result.href;
 }
 
-/** Returns the name or IP address to connect to, without brackets. */
+/**
+ * Returns the name or IP address at which the transport connects to a peer's URL, without brackets.
+ * A seed that resolves to several addresses has the chosen one in the URL's fragment.
+ */
 export function connectHostOf(url: string): string {
   const { hash, hostname } = new URL(url);
   return hash.slice(1) || hostname.replace(/^\[|\]$/g, "");

@@ -25,6 +25,7 @@ import { PostMedium } from "./post_medium.ts";
 import { coversBody, gossipHeaders, SIGNATURE_HEADER } from "./signature.ts";
 
 export { CONTENT_TYPE } from "./body.ts";
+export { connectHostOf, urlOf } from "./gossip_url.ts";
 export type { PeerInfo } from "../datagrams/endpoint.ts";
 export { KeyRequiredError } from "../datagrams/datagram_transport.ts";
 export { InvalidValueError } from "../../../lib/errors.ts";

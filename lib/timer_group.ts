@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Cancel, Environment } from "../lib/environment.ts";
+import type { Cancel, Environment } from "./environment.ts";
 
 export class TimerGroup {
   readonly #running = new Set<Cancel>();
