@@ -42,6 +42,7 @@ import { type Keyring, openUdp } from "./mesh_transport.ts";
 import type { MeshMessage, SendResult } from "./messenger.ts";
 import { formatMeshMetrics } from "./monitoring/metrics.ts";
 import { PendingOperations, type WaitOptions } from "./pending_operations.ts";
+import type { ReplicatedResult } from "./replication/confirmations.ts";
 import { isEphemeral } from "./replication/mesh_replica.ts";
 import {
   checkArray,
@@ -295,6 +296,15 @@ export class Mesh implements AsyncDisposable {
   }
 
   /**
+   * Number of keys in the default map. Named collections have their own `size`.
+   *
+   * Time complexity: O(1), or O(log n) if n keys have a TTL.
+   */
+  get size(): number {
+    return this.#map.size;
+  }
+
+  /**
    * Returns the value of `key` in the local replica, or `undefined` if it is absent.
    *
    * Time complexity: O(1).
@@ -356,6 +366,19 @@ export class Mesh implements AsyncDisposable {
   delete(key: string): boolean {
     rejectOptions("delete()", arguments[1]);
     return this.#map.delete(key);
+  }
+
+  /**
+   * Deletes every key of the default map, as {@linkcode Mesh.delete} would. Named collections are
+   * not affected.
+   *
+   * Time complexity: O(n log n) for n keys.
+   *
+   * @throws MeshClosedError if there is a key and the mesh is closed.
+   */
+  clear(): void {
+    rejectOptions("clear()", arguments[0]);
+    this.#map.clear();
   }
 
   /**
@@ -454,7 +477,7 @@ export class Mesh implements AsyncDisposable {
   }
 
   /**
-   * Returns the append-only log called `name`.
+   * Returns the log called `name`.
    *
    * Time complexity: O(log n) for n entries.
    *
@@ -484,6 +507,37 @@ export class Mesh implements AsyncDisposable {
       if (replicator.journal === undefined) return this.#core.handoff.flush(resolve, reject);
       replicator.commit();
       return void replicator.journal.flush().then(resolve, reject);
+    });
+  }
+
+  /**
+   * Resolves once every peer that is live now has applied everything that this node has written or
+   * received so far, like `WAIT` in Redis. A read on any of those peers then sees the writes. Later
+   * writes do not delay the call, and a peer that fails or leaves ends the wait for that peer.
+   * Applied does not mean persisted; for that, see {@linkcode Mesh.flush}.
+   *
+   * Time complexity: O(mg) for m members and g generations that have written, plus the wait.
+   *
+   * @param options If `signal` aborts, the promise resolves with the peers that have confirmed so
+   *   far, instead of rejecting.
+   * @throws MeshClosedError if the mesh is closed first.
+   *
+   * @example
+   * ```ts
+   * import { Mesh } from "./mesh.ts";
+   * const a = await Mesh.open({ id: "a" });
+   * const b = await Mesh.open({ id: "b", peers: [a.status().address] });
+   * await b.joined();
+   * b.set("user", "ann");
+   * const { confirmed } = await b.replicated({ signal: AbortSignal.timeout(5000) });
+   * console.log(confirmed.join(), a.get("user")); // a ann
+   * await Promise.all([a.close(), b.close()]);
+   * ```
+   */
+  replicated(options: WaitOptions = {}): Promise<ReplicatedResult> {
+    return this.#pending.runUntilAborted("wait for peers", options, (resolve) => {
+      this.#checkOpen("wait for peers");
+      return this.#core.replicator.whenApplied(resolve);
     });
   }
 

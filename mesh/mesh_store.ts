@@ -232,6 +232,13 @@ export class MeshStore {
     return false;
   }
 
+  /** Deletes all keys of a collection. Listeners run only afterward. */
+  clear(prefix: string): void {
+    this.events.hold(() => {
+      for (const key of this.keys(prefix)) this.deleteIfPresent(prefix + key);
+    });
+  }
+
   /**
    * Yields the sorted keys of a collection that begin with `start`, without the collection's
    * `prefix`. Reading k keys takes O(log n + k) time. The keys are those that existed when the
@@ -261,6 +268,19 @@ export class MeshStore {
   /** Returns the number of unexpired keys in a collection. */
   count(prefix: string): number {
     return (this.#keys.get(prefix)?.size ?? 0) - this.#expiries.countExpiredKeys(prefix);
+  }
+
+  /** See {@linkcode ExpiryIndex.hasExpiringKeys}. */
+  hasExpiringKeys(prefix: string): boolean {
+    return this.#expiries.hasExpiringKeys(prefix);
+  }
+
+  /** Returns the keys of a collection whose expiry has not been reported to watchers yet. */
+  overdueKeys(prefix: string): string[] {
+    return this.#expiries
+      .outdatedKeys(Infinity)
+      .filter((key) => key.startsWith(prefix))
+      .map((key) => key.slice(prefix.length));
   }
 
   /** Returns whether a collection has any stored key, even an expired one. */

@@ -17,7 +17,13 @@ export {
   MeshObserver,
   type MeshObserverOptions,
 } from "./monitoring/mesh_observer.ts";
-export type { LogEntriesOptions, LogEntry, MeshLog } from "./collections/mesh_log.ts";
+export type {
+  AppendOptions,
+  LogEntriesOptions,
+  LogEntry,
+  MeshLog,
+  TrimOptions,
+} from "./collections/mesh_log.ts";
 export type {
   Change,
   EntriesOptions,
@@ -30,6 +36,7 @@ export type { MeshSet } from "./collections/mesh_set.ts";
 export type { Backlog } from "./replication/backpressure.ts";
 export type { StorageStatus } from "./replication/mesh_replica.ts";
 export type { DrainResult } from "./handoff.ts";
+export type { ReplicatedResult } from "./replication/confirmations.ts";
 export type { WaitOptions } from "./pending_operations.ts";
 export type { ClusterSecret, Keyring, MeshTransport, RetryOptions } from "./mesh_transport.ts";
 export type { MemberEventKind } from "./membership/membership.ts";

@@ -1,5 +1,5 @@
 /**
- * Tracks the promises returned by `joined()`, `flush()`, `drain()` and `writable()`, so that they
+ * Tracks the promises returned by waiting methods such as `joined()` and `flush()`, so that they
  * can be aborted and are rejected when the mesh closes.
  *
  * @module
@@ -9,11 +9,12 @@ import { InvalidTypeError } from "../lib/errors.ts";
 import { MeshClosedError } from "./errors.ts";
 import { checkOptionTypes, describeType } from "./values.ts";
 
-/** Options for `Mesh.joined()`, `Mesh.flush()`, `Mesh.drain()` and `Mesh.writable()`. */
+/** Options for the waiting methods of `Mesh`, such as `joined()` and `flush()`. */
 export interface WaitOptions {
   /**
-   * Stops waiting and rejects with the signal's reason. Replication continues, and writes are not
-   * undone. Use `AbortSignal.timeout(ms)` for a timeout.
+   * Stops waiting and rejects with the signal's reason. Only `replicated()` resolves instead, with a
+   * partial result. Replication continues, and writes are not undone. Use `AbortSignal.timeout(ms)`
+   * for a timeout.
    *
    * @default none (wait indefinitely)
    */
@@ -28,10 +29,7 @@ export class PendingOperations {
 
   /** Runs an operation. `name` appears in the error if the mesh closes first. */
   async run<T = void>(name: string, options: WaitOptions, start: Start<T>): Promise<T> {
-    checkOptionTypes(options, { signal: "any" });
-    const { signal } = options;
-    if (signal !== undefined && !(signal instanceof AbortSignal))
-      throw new InvalidTypeError(`signal must be an AbortSignal, got ${describeType(signal)}`);
+    const signal = signalOf(options);
     signal?.throwIfAborted();
     const { promise, resolve, reject } = Promise.withResolvers<T>();
     const onAbort = (): void => reject(signal!.reason);
@@ -48,8 +46,36 @@ export class PendingOperations {
     }
   }
 
+  /**
+   * Runs an operation that has a result even if it is aborted. `start` returns a function that ends
+   * the operation early and resolves it.
+   */
+  async runUntilAborted<T>(
+    name: string,
+    options: WaitOptions,
+    start: (resolve: (result: T) => void) => Cancel,
+  ): Promise<T> {
+    const signal = signalOf(options);
+    return this.run<T>(name, {}, (resolve) => {
+      const end = start(resolve);
+      if (signal?.aborted) end();
+      signal?.addEventListener("abort", end);
+      return () => {
+        signal?.removeEventListener("abort", end);
+        end();
+      };
+    });
+  }
+
   /** Rejects all pending operations with a {@linkcode MeshClosedError}. */
   rejectAll(): void {
     for (const onClose of this.#onClose) onClose();
   }
+}
+
+function signalOf(options: WaitOptions): AbortSignal | undefined {
+  checkOptionTypes(options, { signal: "any" });
+  const { signal } = options;
+  if (signal === undefined || signal instanceof AbortSignal) return signal;
+  throw new InvalidTypeError(`signal must be an AbortSignal, got ${describeType(signal)}`);
 }

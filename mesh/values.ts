@@ -162,7 +162,8 @@ export function rejectOptions(method: string, options: unknown): void {
       ? "signal"
       : Object.keys(options).find((each) => options[each] !== undefined);
   if (name === undefined) return;
-  const reason = name === "ttlMs" ? "only durable map entries expire" : "it has no options";
+  const reason =
+    name === "ttlMs" ? "only durable map entries and log entries expire" : "it has no options";
   throw new InvalidValueError(`cannot use ${name} with ${method}: ${reason}`);
 }
 

@@ -40,6 +40,10 @@ export class LatticeValues<V extends JsonInput> implements MergedValues<V> {
     });
   }
 
+  get size(): number {
+    return this.#store.count(this.#prefix);
+  }
+
   get(key: string): V | undefined {
     return this.#mergeSiblings(this.#store.siblings(this.#prefix + key));
   }
@@ -66,6 +70,10 @@ export class LatticeValues<V extends JsonInput> implements MergedValues<V> {
 
   delete(key: string): void {
     this.#store.deleteIfPresent(this.#prefix + key);
+  }
+
+  clear(): void {
+    this.#store.clear(this.#prefix);
   }
 
   keys(prefix: string): Iterable<string> {

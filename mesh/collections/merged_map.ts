@@ -32,9 +32,11 @@ export interface AddOptions {
 /** The storage behind a {@linkcode MergedMap}, which depends on the merge rule. */
 export interface MergedValues<V extends JsonInput> {
   readonly changes: Emitter<[Change<V>]>;
+  readonly size: number;
   get(key: string): V | undefined;
   add(key: string, value: V, ttlMs?: number): void;
   delete(key: string): void;
+  clear(): void;
   /** Iterates over the sorted keys that start with `prefix`. */
   keys(prefix: string): Iterable<string>;
 }
@@ -46,6 +48,15 @@ export class MergedMap<V extends JsonInput> {
   /** For internal use only. Applications create collections by calling the methods of `Mesh`. */
   constructor(values: MergedValues<V>) {
     this.#values = values;
+  }
+
+  /**
+   * Number of keys in the map.
+   *
+   * Time complexity: O(1), or O(log n) if n keys have a TTL.
+   */
+  get size(): number {
+    return this.#values.size;
   }
 
   /**
@@ -98,6 +109,18 @@ export class MergedMap<V extends JsonInput> {
     const exists = this.has(key);
     this.#values.delete(key);
     return exists;
+  }
+
+  /**
+   * Deletes every key, as {@linkcode delete} would. Concurrent additions survive.
+   *
+   * Time complexity: O(nw log n) for n keys with w contributions each.
+   *
+   * @throws MeshClosedError if the map has a key and the mesh is closed.
+   */
+  clear(): void {
+    rejectOptions("a map's clear()", arguments[0]);
+    this.#values.clear();
   }
 
   /**

@@ -1,9 +1,9 @@
 /**
- * The replicated append-only log.
+ * The replicated log.
  *
  * ```text
  * entry ID   ["z", era (6 digits)], mesh time (11 base-36 digits), counter (5 digits), ".", writer name
- * cursor     local writer name, hash of the log name, ":", position in the arrival order
+ * cursor     local writer name, "-", serial number of the open log, ":", position in the arrival order
  * ```
  *
  * An ID is a hybrid logical time (see `lib/hybrid_logical_clock.ts`). An append that follows an entry
@@ -12,12 +12,12 @@
  * @module
  */
 import { quote } from "../../lib/format.ts";
-import { hash32 } from "../../lib/random.ts";
 import { InvalidValueError } from "../../lib/errors.ts";
 import { FUTURE_MS_MAX } from "../../lib/hybrid_logical_clock.ts";
 import type { Emitter } from "../listeners.ts";
 import type { MeshStore } from "../mesh_store.ts";
 import {
+  checkFinite,
   checkOptionTypes,
   decodeValue,
   type InputOf,
@@ -60,7 +60,27 @@ export interface LogEntriesOptions {
   readonly after?: string | undefined;
 }
 
-/** A replicated append-only log. Create one with `Mesh.log()`. */
+/** Options for {@linkcode MeshLog.append}. */
+export interface AppendOptions {
+  /**
+   * Time to live in milliseconds, greater than 0 and at most 2^47. The entry expires on every node
+   * when `Mesh.nowMs()` has advanced by this much.
+   *
+   * @default no expiry
+   */
+  readonly ttlMs?: number | undefined;
+}
+
+/** Options for {@linkcode MeshLog.trim}. */
+export interface TrimOptions {
+  /** Number of entries to keep, a non-negative integer. */
+  readonly maxLength: number;
+}
+
+/**
+ * A replicated log. Entries cannot be changed, but they can be trimmed or expire. Create one with
+ * `Mesh.log()`.
+ */
 export class MeshLog<V extends MeshInput = Value> {
   readonly #store: MeshStore;
   readonly #prefix: string;
@@ -72,19 +92,33 @@ export class MeshLog<V extends MeshInput = Value> {
   #highestId: string;
 
   /** For internal use only. Applications create collections by calling the methods of `Mesh`. */
-  constructor(collection: OpenCollection, name: string, nowMs: () => number) {
+  constructor(collection: OpenCollection, nowMs: () => number) {
     const { store, prefix } = collection;
     this.#store = store;
     this.#prefix = prefix;
     this.#nowMs = nowMs;
-    this.#cursorScope = store.writer + hash32(name).toString(RADIX);
+    // An empty log can be freed and opened again, and its positions then start over.
+    this.#cursorScope = `${store.writer}-${store.nextSerial()}`;
     this.#appends = collection.createEmitter();
-    this.#arrivals = new ArrivalOrder(store.keys(this.#prefix), store.count(this.#prefix));
+    this.#arrivals = initialArrivals(store, prefix);
     this.#highestId = store.lastKey(this.#prefix) ?? "";
     collection.watchers.push((changes) => {
-      const added = changes.filter(({ before }) => before.length === 0).map(({ key }) => key);
+      for (const { key, before, after } of changes)
+        if (before.length > 0 && after.length === 0) this.#arrivals.remove(key);
+      const added = changes
+        .filter(({ before, after }) => before.length === 0 && after.length > 0)
+        .map(({ key }) => key);
       for (const id of added.sort()) this.#onArrival(id);
     });
+  }
+
+  /**
+   * Number of entries in the log.
+   *
+   * Time complexity: O(1), or O(log n) if n entries have a TTL.
+   */
+  get size(): number {
+    return this.#store.count(this.#prefix);
   }
 
   /**
@@ -93,14 +127,41 @@ export class MeshLog<V extends MeshInput = Value> {
    * Time complexity: O(log n) for n entries.
    *
    * @throws InvalidTypeError if the value is neither JSON nor a Uint8Array.
-   * @throws InvalidValueError if the value exceeds 100 KiB.
+   * @throws InvalidValueError if the value exceeds 100 KiB, or an option is unknown or invalid.
    * @throws MeshClosedError if the mesh is closed.
    */
-  append(value: InputOf<V>): string {
-    rejectOptions("a log's append()", arguments[1]);
-    const cursor = this.#cursorAt(this.#arrivals.length + 1);
-    this.#store.set(this.#prefix + this.#nextId(), value);
+  append(value: InputOf<V>, options?: AppendOptions): string {
+    checkOptionTypes(options, { ttlMs: "number" });
+    const expiry = this.#store.expiryAfter(options?.ttlMs);
+    const cursor = this.#cursorAt(this.#arrivals.lastPosition + 1);
+    this.#store.set(this.#prefix + this.#nextId(), value, { expiry });
     return cursor;
+  }
+
+  /**
+   * Deletes the oldest entries until at most `maxLength` remain, like `XTRIM MAXLEN` in Redis, and
+   * returns how many were deleted. Entries that this node has not received yet are not affected.
+   * Cursors stay valid.
+   *
+   * Time complexity: O(k log n) to delete k of n entries.
+   *
+   * @throws InvalidTypeError if `maxLength` is not a number.
+   * @throws InvalidValueError if `maxLength` is negative or fractional, or an option is unknown.
+   * @throws MeshClosedError if there is an entry to delete and the mesh is closed.
+   */
+  trim(options: TrimOptions): number {
+    checkOptionTypes(options, { maxLength: "number" });
+    const maxLength = checkFinite("maxLength", (options as TrimOptions | undefined)?.maxLength);
+    if (!Number.isInteger(maxLength) || maxLength < 0)
+      throw new InvalidValueError(`maxLength must be a non-negative integer, got ${maxLength}`);
+    let count = 0;
+    this.#store.events.hold(() => {
+      for (const id of this.#store.keys(this.#prefix)) {
+        if (this.size <= maxLength) return;
+        if (this.#store.deleteIfPresent(this.#prefix + id)) count += 1;
+      }
+    });
+    return count;
   }
 
   /**
@@ -108,7 +169,7 @@ export class MeshLog<V extends MeshInput = Value> {
    * node. With `after`, they are in local arrival order, so an entry that arrives late is not
    * skipped.
    *
-   * Time complexity: O(log n + k) to read k of n entries.
+   * Time complexity: O(k log n) to read k of n entries, plus recently removed ones.
    *
    * @throws InvalidValueError if `after` is not a cursor or an option is unknown.
    */
@@ -136,19 +197,25 @@ export class MeshLog<V extends MeshInput = Value> {
   }
 
   *#inArrivalOrder(start: number): Generator<LogEntry<V>> {
-    for (let index = start, end = this.#arrivals.length; index < end; index++) {
-      const entry = this.#read(this.#arrivals.at(index), index + 1);
+    const end = this.#arrivals.lastPosition;
+    let next = this.#arrivals.after(start);
+    for (; next !== undefined && next.position <= end; next = this.#arrivals.after(next.position)) {
+      const entry = this.#read(next.id, next.position);
       if (entry !== undefined) yield entry;
     }
   }
 
   *#inLogOrder(): Generator<LogEntry<V>> {
-    const end = this.#arrivals.length;
+    const end = this.#arrivals.lastPosition;
     let position = 0;
+    let next = this.#arrivals.after(0);
     for (const id of this.#store.keys(this.#prefix)) {
       // A cursor is a position in arrival order, which can differ from log order. Advance it only
       // past entries that have been yielded, so that resuming from it never skips an entry.
-      while (position < end && this.#arrivals.at(position) <= id) position += 1;
+      while (next !== undefined && next.position <= end && next.id <= id) {
+        position = next.position;
+        next = this.#arrivals.after(position);
+      }
       const entry = this.#read(id, position);
       if (entry !== undefined) yield entry;
     }
@@ -193,6 +260,15 @@ export class MeshLog<V extends MeshInput = Value> {
       throw new InvalidValueError(`after must be the cursor of a log entry, got ${quote(cursor)}`);
     return scope === this.#cursorScope ? Number(position) : 0;
   }
+}
+
+/** Returns the arrival order of the entries that exist when a log is opened. */
+function initialArrivals(store: MeshStore, prefix: string): ArrivalOrder {
+  if (!store.hasExpiringKeys(prefix))
+    return new ArrivalOrder(store.keys(prefix), store.count(prefix));
+  // Leave out the entries that have already expired, because no change will report their removal.
+  const ids = [...store.keys(prefix)].filter((id) => store.publishedSiblings(prefix + id).length);
+  return new ArrivalOrder(ids.values(), ids.length);
 }
 
 function toDigits(value: number, width: number): string {

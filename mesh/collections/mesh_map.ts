@@ -187,7 +187,7 @@ export class MeshMap<V extends MeshInput = Value> {
     const ephemeral = options?.ephemeral;
     if (ephemeral && options?.ttlMs !== undefined)
       throw new InvalidValueError(
-        "cannot use ttlMs with an ephemeral key: only durable map entries expire",
+        "cannot use ttlMs with an ephemeral key: only durable map entries and log entries expire",
       );
     const expiry = this.#store.expiryAfter(options?.ttlMs);
     this.#store.set(this.#storedKey(key), value, { ephemeral, expiry });
@@ -232,6 +232,18 @@ export class MeshMap<V extends MeshInput = Value> {
   delete(key: string): boolean {
     rejectOptions("a map's delete()", arguments[1]);
     return this.#store.deleteIfPresent(this.#storedKey(key));
+  }
+
+  /**
+   * Deletes every key, as {@linkcode delete} would. Concurrent writes on other nodes survive.
+   *
+   * Time complexity: O(n log n) for n keys.
+   *
+   * @throws MeshClosedError if the map has a key and the mesh is closed.
+   */
+  clear(): void {
+    rejectOptions("a map's clear()", arguments[0]);
+    this.#store.clear(this.#prefix);
   }
 
   /**

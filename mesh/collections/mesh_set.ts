@@ -39,6 +39,15 @@ export class MeshSet<V extends JsonInput = Json> {
   }
 
   /**
+   * Number of values in the set.
+   *
+   * Time complexity: O(1).
+   */
+  get size(): number {
+    return this.#store.count(this.#prefix);
+  }
+
+  /**
    * Adds `value`. Adding it again emits no event, but protects it from concurrent deletes.
    *
    * Time complexity: O(log n) for n values.
@@ -63,6 +72,18 @@ export class MeshSet<V extends JsonInput = Json> {
   delete(value: InputOf<V>): boolean {
     rejectOptions("a set's delete()", arguments[1]);
     return this.#store.delete(this.#prefix + canonicalJson(value));
+  }
+
+  /**
+   * Deletes every value. Concurrent adds on other nodes survive.
+   *
+   * Time complexity: O(n log n) for n values.
+   *
+   * @throws MeshClosedError if the set has a value and the mesh is closed.
+   */
+  clear(): void {
+    rejectOptions("a set's clear()", arguments[0]);
+    this.#store.clear(this.#prefix);
   }
 
   /**

@@ -97,8 +97,7 @@ export class CollectionRegistry {
   }
 
   log<V extends MeshInput>(name: string): MeshLog<V> {
-    const create = (collection: OpenCollection): MeshLog<V> =>
-      new MeshLog(collection, name, this.#nowMs);
+    const create = (collection: OpenCollection): MeshLog<V> => new MeshLog(collection, this.#nowMs);
     return this.#getOrCreate(prefixOf(KIND.log, name), create).handle as MeshLog<V>;
   }
 

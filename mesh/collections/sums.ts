@@ -57,6 +57,14 @@ export class Sums implements MergedValues<number> {
     collection.watchers.push((changes) => this.#onChanges(changes));
   }
 
+  get size(): number {
+    const overdue = new Set(this.#store.overdueKeys(this.#prefix).map((key) => splitKey(key)[0]));
+    const expired = [...overdue].filter(
+      (key) => this.#amounts.has(key) && this.get(key) === undefined,
+    );
+    return this.#keys.size - expired.length;
+  }
+
   get(key: string): number | undefined {
     return this.#sum(key, (writer) => !this.#hasExpired(key, writer));
   }
@@ -77,6 +85,12 @@ export class Sums implements MergedValues<number> {
       this.#storedKey(key, writer),
     );
     this.#store.replaceAll(storedKeys.map((each) => [each, reset(this.#read(each))]));
+  }
+
+  clear(): void {
+    this.#store.events.hold(() => {
+      for (const key of this.keys("")) this.delete(key);
+    });
   }
 
   *keys(prefix: string): Iterable<string> {

@@ -103,6 +103,11 @@ export class ExpiryIndex {
     return this.#lastSiblings.get(prefix)?.countDue(this.#meshMs()) ?? 0;
   }
 
+  /** Returns whether a collection has a stored key that will expire or has expired. */
+  hasExpiringKeys(prefix: string): boolean {
+    return this.#lastSiblings.has(prefix);
+  }
+
   /** Returns keys that need an update because mesh time has crossed a deadline in either direction. */
   outdatedKeys(limit: number): string[] {
     const nowMs = this.#meshMs();

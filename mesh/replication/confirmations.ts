@@ -1,7 +1,7 @@
 /**
- * Waits for a peer to confirm that it has stored this node's state. Each request has a target,
- * which identifies the changes that this node had seen when the request was made. Later writes are
- * not part of the target, so they do not delay the confirmation.
+ * Waits for one peer, or for each of several peers, to confirm that it has this node's state. Each
+ * request has a target, which identifies the changes that this node had seen when the request was
+ * made. Later writes are not part of the target, so they do not delay the confirmation.
  *
  * @module
  */
@@ -9,14 +9,26 @@ import type { VersionVector } from "../../lib/version_vector.ts";
 import type { Cancel, Environment } from "../../lib/environment.ts";
 import { RequestIds } from "./request_ids.ts";
 
-/** Interval at which an unanswered request is sent to other peers. */
+/** Interval at which an unanswered request is sent again. */
 const RETRY_MS = 250;
 
-/** Sends a request. A retry should go to different peers, since the first ones may have failed. */
+/** Sends a request. If any peer may reply, a retry should go to different ones. */
 export type SendRequest = (requestId: number, target: VersionVector, isRetry: boolean) => void;
 
 type Request = readonly [requestId: number, target: VersionVector];
 
+/** The result of `Mesh.replicated()`. It lists each peer that was live when the call was made. */
+export interface ReplicatedResult {
+  /** IDs of the peers that have applied the writes, in ascending order. */
+  readonly confirmed: string[];
+  /**
+   * IDs of the peers that failed or left first, or had not replied when the signal aborted. They
+   * may have the writes anyway, and otherwise receive them once they are reachable.
+   */
+  readonly unconfirmed: string[];
+}
+
+/** Waits for the first reply to each request. */
 export class Confirmations {
   readonly #environment: Environment;
   readonly #send: SendRequest;
@@ -37,7 +49,7 @@ export class Confirmations {
     this.#requestIds = new RequestIds(environment.random);
   }
 
-  /** Calls `onConfirmed` once a peer has stored everything up to `target`. */
+  /** Calls `onConfirmed` once a peer has confirmed everything up to `target`. */
   request(target: VersionVector, onConfirmed: () => void): Cancel {
     const requestId = this.#requestIds.next();
     this.#waiting.set(requestId, onConfirmed);
@@ -67,5 +79,73 @@ export class Confirmations {
       this.#send(...this.#retried, true);
       this.#scheduleRetry();
     });
+  }
+}
+
+/** Waits for a reply from each of several peers. */
+export class PeerConfirmations {
+  readonly #environment: Environment;
+  readonly #send: (peer: string, requestId: number, target: VersionVector) => void;
+  readonly #byPeer = new Map<string, Confirmations>();
+  /** For each wait in progress, a function that makes it stop waiting for one peer. */
+  readonly #waits = new Set<(peer: string) => void>();
+
+  constructor(
+    environment: Environment,
+    send: (peer: string, requestId: number, target: VersionVector) => void,
+  ) {
+    this.#environment = environment;
+    this.#send = send;
+  }
+
+  /**
+   * Calls `onEnd` once each of `peers` has confirmed `target` or has been removed. The returned
+   * function ends the wait early, which also calls `onEnd`.
+   */
+  request(
+    peers: readonly string[],
+    target: VersionVector,
+    onEnd: (result: ReplicatedResult) => void,
+  ): Cancel {
+    const pending = new Map<string, Cancel>();
+    const unconfirmed = new Set(peers);
+    const end = (): void => {
+      if (!this.#waits.delete(stopWaitingFor)) return;
+      for (const cancel of pending.values()) cancel();
+      const confirmed = peers.filter((peer) => !unconfirmed.has(peer));
+      onEnd({ confirmed, unconfirmed: [...unconfirmed] });
+    };
+    const stopWaitingFor = (peer: string): void => {
+      pending.get(peer)?.();
+      if (pending.delete(peer) && pending.size === 0) end();
+    };
+    this.#waits.add(stopWaitingFor);
+    for (const peer of peers) {
+      const onConfirmed = (): void => {
+        unconfirmed.delete(peer);
+        stopWaitingFor(peer);
+      };
+      pending.set(peer, this.#confirmationsOf(peer).request(target, onConfirmed));
+    }
+    if (peers.length === 0) end();
+    return end;
+  }
+
+  onReply(peer: string, requestId: number): void {
+    this.#byPeer.get(peer)?.onReply(requestId);
+  }
+
+  /** Stops waiting for a peer that has failed or left. */
+  remove(peer: string): void {
+    this.#byPeer.delete(peer);
+    for (const stopWaitingFor of this.#waits) stopWaitingFor(peer);
+  }
+
+  #confirmationsOf(peer: string): Confirmations {
+    const confirmations =
+      this.#byPeer.get(peer) ??
+      new Confirmations(this.#environment, (id, target) => this.#send(peer, id, target));
+    this.#byPeer.set(peer, confirmations);
+    return confirmations;
   }
 }

@@ -37,6 +37,8 @@ export type Header =
   /** Requests a reply once the recipient has stored the changes that the delta depends on. */
   | { readonly kind: "confirm"; readonly requestId: number }
   | { readonly kind: "confirmReply"; readonly requestId: number }
+  /** Like `confirm`, but the changes need only be readable, and a leaving recipient replies too. */
+  | { readonly kind: "wait" | "waitReply"; readonly requestId: number }
   /**
    * Requests a reply once the recipient has merged the changes that the delta depends on. It is
    * used for flow control; see `SendWindow`.
@@ -66,6 +68,8 @@ const HEADER_KINDS = [
   "barrierReply",
   "heads",
   "headsReply",
+  "wait",
+  "waitReply",
 ] as const;
 
 /** An `offer` announces a large message. The recipient requests each page with a `fetch`. */

@@ -146,6 +146,11 @@ export class MeshReplica {
     return delta.every((section) => this.#storeFor(section)?.canMerge([section]) ?? true);
   }
 
+  /** Like {@linkcode canMerge}, but false for the ephemeral entries of a member that is not live. */
+  hasApplied(delta: Delta): boolean {
+    return delta.every((section) => this.#storeFor(section)?.canMerge([section]) ?? false);
+  }
+
   /** Returns whether `delta` claims that this node made writes that it never committed. */
   isForged(delta: Delta): boolean {
     return this.durable.isNew(delta.filter(({ writer }) => writer === this.durable.writer));

@@ -54,6 +54,11 @@ export class Partners {
     return order.slice(first, first + this.#fanout);
   }
 
+  isLive(peer: string): boolean {
+    const member = this.#membership.memberOf(peer);
+    return member !== undefined && isLive(member);
+  }
+
   isSuspect(peer: string): boolean {
     return this.#membership.memberOf(peer)?.status === "suspect";
   }

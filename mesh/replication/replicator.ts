@@ -23,7 +23,7 @@ import { Broadcaster } from "./broadcaster.ts";
 import { CausalQueue, type Task } from "./causal_queue.ts";
 import { Channel, type ReplicationMessage, sizeOf } from "./channel.ts";
 import { CommitTimer } from "./commit_timer.ts";
-import { Confirmations } from "./confirmations.ts";
+import { Confirmations, PeerConfirmations, type ReplicatedResult } from "./confirmations.ts";
 import type { Header, JoinStatus } from "./frame.ts";
 import { GapRepair } from "./gap_repair.ts";
 import { InitialSync } from "./initial_sync.ts";
@@ -85,6 +85,7 @@ export class Replicator {
   readonly #queue: CausalQueue;
   readonly #scheduler: SyncScheduler;
   readonly #confirmations: Confirmations;
+  readonly #peerConfirmations: PeerConfirmations;
   readonly #broadcaster: Broadcaster;
   readonly #backpressure: Backpressure;
   readonly #barrier: Barrier;
@@ -126,6 +127,9 @@ export class Replicator {
       requestHeads: (peer) => channel.send([peer], { kind: "heads" }),
     });
     this.#confirmations = this.#createConfirmations();
+    this.#peerConfirmations = new PeerConfirmations(environment, (peer, requestId, target) =>
+      this.#sendContext([peer], { kind: "wait", requestId }, target),
+    );
     this.#broadcaster = this.#createBroadcaster();
     this.#backpressure = new Backpressure(environment);
     this.#commitTimer = new CommitTimer(environment, () =>
@@ -177,6 +181,12 @@ export class Replicator {
     return this.#confirmations.request(this.#replica.heads, onConfirmed);
   }
 
+  /** Waits until every live peer has applied all that this node has seen; see `Mesh.replicated()`. */
+  whenApplied(onEnd: (result: ReplicatedResult) => void): Cancel {
+    this.commit();
+    return this.#peerConfirmations.request(this.#partners.livePeers, this.#replica.heads, onEnd);
+  }
+
   /**
    * Commits the local changes, and calls `onWritable` once the current backlog has fallen to the
    * high-water mark. The call always happens in a later turn of the event loop.
@@ -204,6 +214,7 @@ export class Replicator {
   onMemberChange(id: string, hasJustJoined: boolean): void {
     this.#partners.invalidate();
     if (!hasJustJoined) {
+      if (!this.#partners.isLive(id)) this.#peerConfirmations.remove(id);
       this.#channel.suspect(id);
       this.#broadcaster.remove(id);
       this.#gapRepair.forget(id);
@@ -297,6 +308,10 @@ export class Replicator {
         return this.#enqueue(message, delta, () => this.#onConfirm(from, header.requestId));
       case "confirmReply":
         return this.#confirmations.onReply(header.requestId);
+      case "wait":
+        return this.#enqueue(message, delta, () => this.#onWait(message, header.requestId));
+      case "waitReply":
+        return this.#peerConfirmations.onReply(from, header.requestId);
       case "barrier":
         return this.#channel.send([from], { ...header, kind: "barrierReply" });
       case "barrierReply":
@@ -411,6 +426,13 @@ export class Replicator {
       .flush()
       .then(reply, () => {})
       .finally(() => (this.#confirmingCount -= 1));
+  }
+
+  #onWait({ from, delta }: ReplicationMessage, requestId: number): void {
+    // This node ignores the requester's ephemeral entries until it lists the requester as alive.
+    // The requester retries, so it is enough not to reply.
+    if (this.#replica.hasApplied(delta))
+      this.#channel.send([from], { kind: "waitReply", requestId });
   }
 
   *#merge(origin: string, delta: Delta, pages?: readonly Page[]): Generator<void, void> {

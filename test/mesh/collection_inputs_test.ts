@@ -20,7 +20,7 @@ type Call = readonly [args: readonly unknown[], ...supported: string[]];
 
 const KEY: Call = [["k"]];
 const LISTENER: Call = [[() => {}]];
-const MAP = { get: KEY, delete: KEY, entries: [[], "prefix"] } as const;
+const MAP = { get: KEY, delete: KEY, clear: [[]], entries: [[], "prefix"] } as const;
 const SET: Call = [["k", 1], "ephemeral", "ttlMs"];
 const MERGED_MAP = { ...MAP, has: KEY, add: [["k", 1], "ttlMs"], onChange: LISTENER } as const;
 
@@ -61,9 +61,12 @@ const TARGETS: Record<string, readonly [(mesh: Mesh) => object, Record<string, C
   counter: [(mesh) => mesh.counter("c"), { add: [[1]], onChange: LISTENER }],
   set: [
     (mesh) => mesh.valueSet("s"),
-    { add: KEY, delete: KEY, has: KEY, values: [[]], onChange: LISTENER },
+    { add: KEY, delete: KEY, clear: [[]], has: KEY, values: [[]], onChange: LISTENER },
   ],
-  log: [(mesh) => mesh.log("l"), { append: KEY, entries: [[], "after"], onAppend: LISTENER }],
+  log: [
+    (mesh) => mesh.log("l"),
+    { append: [["k"], "ttlMs"], trim: [[]], entries: [[], "after"], onAppend: LISTENER },
+  ],
 };
 
 function methodsOf(target: object): string[] {

@@ -57,3 +57,30 @@ test("a collection that has listeners, entries or a reference survives garbage c
   expect(() => a.map("written")).toThrow(MergeRuleConflictError);
   expect([...a.log("written").entries({ after: cursor })]).toEqual([]);
 });
+
+test("a log that is trimmed after every append does not grow", async () => {
+  await using mesh = await Mesh.open();
+  const log = mesh.log("events");
+  const append = async (count: number): Promise<void> => {
+    for (let value = 0; value < count; value++) {
+      log.append(value);
+      log.trim({ maxLength: 100 });
+      if (value % 1000 === 0) await setImmediate();
+    }
+  };
+  await append(5000);
+  const beforeBytes = heapBytes();
+  await append(50_000);
+  expect(heapBytes() - beforeBytes).toBeLessThan(20 * 50_000);
+});
+
+test("a cursor skips nothing after its log was emptied and freed", async () => {
+  await using mesh = await Mesh.open();
+  const after = mesh.log("events").append("old");
+  mesh.log("events").trim({ maxLength: 0 });
+  for (let i = 0; i < 1000; i++) mesh.map(`unused/${i}`);
+  await setImmediate();
+  heapBytes();
+  mesh.log("events").append("new");
+  expect(Array.from(mesh.log("events").entries({ after }), ({ value }) => value)).toEqual(["new"]);
+});

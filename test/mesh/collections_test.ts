@@ -1,7 +1,7 @@
 /** Tests the semantics of maps, sets and counters, especially under concurrent writes. */
 import { describe, expect, expectTypeOf, test } from "vitest";
 
-import { MergeRuleConflictError, type Mesh } from "../../mesh/mod.ts";
+import { MergeRuleConflictError, Mesh } from "../../mesh/mod.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
 
 const MERGED_MAPS = {
@@ -303,3 +303,47 @@ test("every collection accepts an interface as its value type", () =>
     expectTypeOf(read).toEqualTypeOf<User[]>();
     expect([mesh.get("ann"), ...read]).toEqual([ann, ann, ann, ann, ann]);
   }));
+
+function openClearable(mesh: Mesh) {
+  const merged = [mesh.map("sum", { merge: "sum" }), mesh.map("max", { merge: "max" })];
+  return [mesh, mesh.map("last"), ...merged, mesh.valueSet("set")];
+}
+
+test("clear() empties one collection on every node, and a concurrent write survives", () =>
+  simulateMesh(async (sim) => {
+    const [a, b] = await sim.openAll(["a", "b"]);
+    const write = (mesh: Mesh, key: string): void => {
+      for (const each of openClearable(mesh))
+        if ("set" in each) each.set(key, 1);
+        else if ("values" in each) each.add(key);
+        else each.add(key, 1);
+    };
+    const sizes = (mesh: Mesh): number[] => openClearable(mesh).map(({ size }) => size);
+    for (const key of ["x", "y", "z"]) write(a, key);
+    await a.replicated();
+    b.clear();
+    expect(sizes(b)).toEqual([0, 3, 3, 3, 3]);
+    for (const each of openClearable(b)) each.clear();
+    write(a, "concurrent");
+    await Promise.all([a.replicated(), b.replicated()]);
+    for (const mesh of [a, b]) expect(sizes(mesh)).toEqual([1, 1, 1, 1, 1]);
+  }));
+
+test("listeners run after clear() has deleted every key, so their writes remain", () =>
+  simulateMesh(async (sim) => {
+    const map = (await sim.open("a")).map("m");
+    for (const key of ["x", "y"]) map.set(key, 1);
+    map.onChange(({ key }) => key === "x" && map.set("y", 2));
+    map.clear();
+    expect([...map.entries()]).toEqual([["y", 2]]);
+  }));
+
+test("the size of a sum map omits a key as soon as its last contribution expires", async () => {
+  await using mesh = await Mesh.open();
+  const sums = mesh.map("m", { merge: "sum" });
+  sums.add("permanent", 1);
+  for (const key of ["permanent", "expiring"]) sums.add(key, 1, { ttlMs: 1 });
+  // Block the event loop, so that no timer can report the expiry.
+  while (sums.has("expiring"));
+  expect(sums.size).toBe(1);
+});

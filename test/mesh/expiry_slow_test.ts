@@ -361,6 +361,7 @@ test("an invalid or unsupported ttlMs is rejected without writing", () =>
       (ttlMs: number) => mesh.set("k", 1, { ttlMs }),
       (ttlMs: number) => mesh.map("sum", { merge: "sum" }).add("k", 1, { ttlMs }),
       (ttlMs: number) => mesh.map("max", { merge: "max" }).add("k", 1, { ttlMs }),
+      (ttlMs: number) => mesh.log("l").append(1, { ttlMs }),
     ]) {
       for (const ttlMs of [0, -1, NaN, Infinity, 2 ** 48])
         expect(() => write(ttlMs)).toThrow(InvalidValueError);
@@ -371,8 +372,9 @@ test("an invalid or unsupported ttlMs is rejected without writing", () =>
       () => mesh.set("k", 1, { ttlMs: 1, ephemeral: true }),
       () => mesh.counter("c").add(...args),
       () => mesh.valueSet("s").add(...args),
-      () => mesh.log("l").append(...args),
     ])
-      expect(write).toThrow(/^cannot use ttlMs with .*: only durable map entries expire$/);
+      expect(write).toThrow(
+        /^cannot use ttlMs with .*: only durable map entries and log entries expire$/,
+      );
     expect(storedCount(mesh)).toBe(0);
   }));

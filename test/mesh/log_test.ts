@@ -1,7 +1,7 @@
-/** Tests the order of log entries, and that cursors never skip one. */
+/** Tests the order of log entries, their removal, and that cursors never skip one. */
 import { expect, test } from "vitest";
 
-import { InvalidValueError, type Mesh, type Value } from "../../mesh/mod.ts";
+import { InvalidTypeError, InvalidValueError, type Mesh, type Value } from "../../mesh/mod.ts";
 import { simulateMesh } from "../support/simulated_mesh.ts";
 import { DIR, repeat } from "./scenarios.ts";
 
@@ -69,4 +69,71 @@ test("an entry is appended last even if the clock was set back", () =>
     const after = await sim.open("a", { dir: DIR });
     after.log("jobs").append(2);
     expect(read(after)).toEqual([1, 2]);
+  }));
+
+test("trim() keeps the newest entries on every node, and spares those it has not seen", () =>
+  simulateMesh(async (sim) => {
+    const [a, b] = await sim.openAll(["a", "b"]);
+    sim.partition(["a"]);
+    b.log("jobs").append("unseen");
+    await sim.sleep(10);
+    for (let value = 0; value < 5; value++) a.log("jobs").append(value);
+    expect(a.log("jobs").trim({ maxLength: 2 })).toBe(3);
+    expect(a.log("jobs").trim({ maxLength: 2 })).toBe(0);
+    sim.heal();
+    await Promise.all([a.replicated(), b.replicated()]);
+    for (const mesh of [a, b]) expect(read(mesh)).toEqual(["unseen", 3, 4]);
+    expect([b.log("jobs").size, b.log("jobs").trim({ maxLength: 0 })]).toEqual([3, 3]);
+    await b.replicated();
+    expect(a.status().storage.entries).toBe(0);
+  }));
+
+test("trim() rejects a missing or malformed length and deletes nothing", () =>
+  simulateMesh(async (sim) => {
+    const log = (await sim.open("a")).log("jobs");
+    log.append(1);
+    for (const maxLength of [-1, 0.5, NaN, Infinity])
+      expect(() => log.trim({ maxLength })).toThrow(InvalidValueError);
+    for (const options of [undefined, 0, {}, { maxLength: "0" }])
+      expect(() => log.trim(options as never)).toThrow(InvalidTypeError);
+    expect(log.size).toBe(1);
+  }));
+
+test("every cursor resumes at the same entry after trimming and expiry", () =>
+  simulateMesh(async (sim) => {
+    const a = await sim.open("a");
+    const log = a.log("jobs");
+    const cursors = Array.from({ length: 40 }, (_, value) =>
+      log.append(value, { ttlMs: value % 2 === 0 ? 1000 : undefined }),
+    );
+    const check = (): void => {
+      const all = read(a) as number[];
+      expect(log.size).toBe(all.length);
+      for (const [index, after] of cursors.entries())
+        expect(read(a, after)).toEqual(all.filter((value) => value > index));
+      for (const { value, cursor } of log.entries())
+        expect(read(a, cursor)).toEqual(all.filter((each) => each > (value as number)));
+    };
+    log.trim({ maxLength: 35 });
+    check();
+    await sim.sleep(1010);
+    check();
+    expect([log.size, log.trim({ maxLength: 3 })]).toEqual([18, 15]);
+    check();
+    await sim.sleep(2000);
+    expect([read(a), a.status().storage.entries]).toEqual([[35, 37, 39], 3]);
+  }));
+
+test("entries that a fast clock hid at a restart are read once when the clock is corrected", () =>
+  simulateMesh(async (sim) => {
+    const first = await sim.open("a", { dir: DIR });
+    first.log("jobs").append("expiring", { ttlMs: 600_000 });
+    first.log("jobs").append("permanent");
+    await first.close();
+    sim.host("a").clockSkewMs = 3_600_000;
+    const a = await sim.open("a", { dir: DIR });
+    expect(read(a, "")).toEqual(["permanent"]);
+    sim.host("a").clockSkewMs = 0;
+    await sim.until(() => read(a, "").length > 1);
+    expect(read(a, "")).toEqual(["permanent", "expiring"]);
   }));

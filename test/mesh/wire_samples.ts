@@ -57,6 +57,8 @@ const HEADERS: { readonly [K in Header["kind"]]: Header & { readonly kind: K } }
   confirmReply: { kind: "confirmReply", requestId: 303 },
   checkpoint: { kind: "checkpoint", offset: 304 },
   checkpointReply: { kind: "checkpointReply", offset: 304 },
+  wait: { kind: "wait", requestId: 303 },
+  waitReply: { kind: "waitReply", requestId: 303 },
   barrier: { kind: "barrier", requestId: 303 },
   barrierReply: { kind: "barrierReply", requestId: 303 },
   heads: { kind: "heads" },

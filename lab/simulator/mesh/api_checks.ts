@@ -31,6 +31,7 @@ export async function checkInvalidCalls({ mesh, fail }: MeshClient): Promise<voi
     joined: () => mesh.joined(options),
     flush: () => mesh.flush(options),
     writable: () => mesh.writable(options),
+    replicated: () => mesh.replicated(options),
     drain: () => mesh.drain(options),
   };
   for (const [name, call] of Object.entries(calls))

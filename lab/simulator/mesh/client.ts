@@ -8,7 +8,7 @@ import type { VersionVector } from "../../../lib/version_vector.ts";
 import type { Cancel } from "../../../lib/environment.ts";
 import type { Mesh } from "../../../mesh/mod.ts";
 import type { NodeGeneration } from "../deployment/workload.ts";
-import { type Collection, openCollections } from "./collections.ts";
+import { type Collection, ONLY_KEY, openCollections } from "./collections.ts";
 import type { Fail } from "./guarantees.ts";
 import {
   COLLECTION_NAMES,
@@ -77,7 +77,11 @@ export class MeshClient implements Owner {
     this.logReader = new LogReader(mesh.log<number>("log"), cursor);
     this.collections.hot.watch(onHotChange);
     this.#mirrors = new Map(
-      COLLECTION_NAMES.map((name) => [name, new Mirror(name, this.collections[name])]),
+      // No event reports the removal of a log entry, so `logReader` follows the log instead.
+      COLLECTION_NAMES.filter((name) => name !== "log").map((name) => [
+        name,
+        new Mirror(name, this.collections[name]),
+      ]),
     );
     this.#bulkSize = mesh.map("bulk").size;
     mesh.map("bulk").onChange(() => this.#detectLargeMerge());
@@ -140,6 +144,28 @@ export class MeshClient implements Owner {
     });
   }
 
+  clear(name: CollectionName): void {
+    const model = this.#history.model(name);
+    const seen = this.observe();
+    if (model.keys.every((key) => model.read(seen, key).length === 0)) return;
+    this.transact("delete", (transaction) => {
+      this.note(`clears ${name}`);
+      for (const key of model.keys) model.delete(transaction, key);
+      this.collections[name].clear!();
+    });
+  }
+
+  trimLog(maxLength: number): void {
+    const values = this.collections.log.read(ONLY_KEY);
+    if (values.length <= maxLength) return;
+    this.transact("delete", (transaction) => {
+      this.note(`trims the log to ${maxLength} entries`);
+      const kept = values.slice(values.length - maxLength);
+      this.#history.model("log").delete(transaction, ONLY_KEY, kept);
+      this.mesh.log("log").trim({ maxLength });
+    });
+  }
+
   setEphemeral(key: string, value: string): void {
     this.ephemeral.set(key, value);
     this.#removeDurable("hot", key, () => {
@@ -156,7 +182,8 @@ export class MeshClient implements Owner {
       const model = this.#history.model(name);
       for (const key of model.keys)
         model.checkRead(seen, key, this.collections[name].read(key), this.fail);
-      this.#mirrors.get(name)!.check(this.fail);
+      this.#mirrors.get(name)?.check(this.fail);
+      this.#checkSize(name);
     }
     if (names.includes("log")) this.logReader.check(this.fail);
     if (names.includes("hot")) this.checkEphemeral([this], this.fail);
@@ -177,6 +204,13 @@ export class MeshClient implements Owner {
   close(): Promise<void> {
     this.#isClosing = true;
     return this.mesh.close().finally(() => this.#cancelMergeTimer?.());
+  }
+
+  #checkSize(name: CollectionName): void {
+    const size = this.collections[name].size?.();
+    const { length } = [...this.collections[name].entries()];
+    if (size !== undefined && size !== length)
+      this.fail("collection_size", `the size of ${name} is ${size}, but it has ${length} entries`);
   }
 
   /** Runs `remove`, in a transaction only if the key has durable values. */

@@ -12,6 +12,8 @@ export interface Collection {
   /** @param paddingBytes Extra size of the stored value. Only plain maps use it. */
   write(key: string, value: number, paddingBytes: number): void;
   delete?(key: string): void;
+  clear?(): void;
+  size?(): number;
   /** Returns the visible value of each key. */
   entries(): Iterable<readonly [key: string, value: unknown]>;
   /** Subscribes to changes of {@linkcode entries}. A removed key has the value `undefined`. */
@@ -60,6 +62,8 @@ function adaptMap(map: MeshMap<Stored>): Collection {
     write: (key, value, paddingBytes) =>
       withEncoded(value, paddingBytes, (stored) => map.set(key, stored)),
     delete: (key) => map.delete(key),
+    clear: () => map.clear(),
+    size: () => map.size,
     entries: () => Array.from(map.entries(), ([key, value]) => [key, decode(value)]),
     watch: (listener) => map.onChange(({ key, value }) => listener(key, decode(value))),
   };
@@ -72,6 +76,8 @@ function adaptDefaultMap(mesh: Mesh): Collection {
     write: (key, value, paddingBytes) =>
       withEncoded(value, paddingBytes, (stored) => mesh.set(key, stored)),
     delete: (key) => mesh.delete(key),
+    clear: () => mesh.clear(),
+    size: () => mesh.size,
     entries: () => Array.from(mesh.entries(), ([key, value]) => [key, decode(value)]),
     watch: (listener) => mesh.on("change", ({ key, value }) => listener(key, decode(value))),
   };
@@ -82,6 +88,8 @@ function adaptMergedMap(map: MergedMap<number>): Collection {
     read: (key) => [map.get(key)].filter(isNumber),
     write: (key, value) => map.add(key, value),
     delete: (key) => map.delete(key),
+    clear: () => map.clear(),
+    size: () => map.size,
     entries: () => map.entries(),
     watch: (listener) => map.onChange(({ key, value }) => listener(key, value)),
   };
@@ -103,6 +111,8 @@ function adaptSet(set: MeshSet<SetElement>): Collection {
     read: (key) => (set.has({ key, nested: { x: 1, y: 2 } }) ? [1] : []),
     write: (key) => set.add({ nested: { x: 1, y: 2 }, key }),
     delete: (key) => set.delete({ key, nested: { y: 2, x: 1 } }),
+    clear: () => set.clear(),
+    size: () => set.size,
     entries: () => set.values().map(({ key }) => [key, 1]),
     watch: (listener) =>
       set.onChange(({ key }, isPresent) => listener(key, isPresent ? 1 : undefined)),
@@ -113,6 +123,7 @@ function adaptLog(log: MeshLog<number>): Collection {
   return {
     read: () => Array.from(log.entries(), ({ value }) => value),
     write: (_key, value) => log.append(value),
+    size: () => log.size,
     entries: () => log.entries().map(({ id, value }) => [id, value]),
     watch: (listener) => log.onAppend(({ id, value }) => listener(id, value)),
   };

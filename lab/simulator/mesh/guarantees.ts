@@ -13,6 +13,8 @@ export type Guarantee =
   | "flush_durability"
   /** `drain()` reports a handoff to a staying peer, and gives up only if no such peer is live. */
   | "drain_handoff"
+  /** `replicated()` confirms only peers that have the writes, and gives up only on failed ones. */
+  | "read_your_writes"
   /** A value stays intact until a write or delete that has observed it removes it. */
   | "no_lost_write"
   /** A deleted or overwritten value never reappears on a node that has seen its removal. */
@@ -37,12 +39,14 @@ export type Guarantee =
   | "joined_has_data"
   /** Every waiting method completes despite continuous writes or departed writers. */
   | "prompt_completion"
-  /** An aborted wait rejects immediately with the signal's reason. */
+  /** An aborted wait ends at once. All but `replicated()` reject with the signal's reason. */
   | "abort_signal"
   /** A log is ordered by entry ID, and an append goes after all entries that its node has seen. */
   | "log_order"
   /** A cursor follows arrival order and never skips. One from another generation replays the log. */
   | "log_cursor"
+  /** `size` is the number of entries that a collection lists. */
+  | "collection_size"
   /** Listeners receive every change in order, even if a listener writes. */
   | "listener_order"
   /** An ephemeral value is visible exactly while its owner is alive and has not removed it. */

@@ -133,8 +133,10 @@ class CollectionModel {
     this.#writes.set(key, writes);
   }
 
-  delete(transaction: Transaction, key: string): void {
-    for (const write of this.#live(transaction.seen, key)) write.removedBy.push(transaction);
+  /** Removes the values of `key` that the transaction has seen, except those in `kept`. */
+  delete(transaction: Transaction, key: string, kept: readonly number[] = []): void {
+    for (const write of this.#live(transaction.seen, key))
+      if (!kept.includes(write.value)) write.removedBy.push(transaction);
   }
 
   /** Returns the values that a node must read after seeing exactly the given transactions. */

@@ -1,6 +1,6 @@
 /**
  * Checks the promises that involve several nodes: those of `joined()`, `flush()`, `drain()`,
- * `writable()` and `close()`. It sees only the public API and the fault plan.
+ * `replicated()`, `writable()` and `close()`. It sees only the public API and the fault plan.
  *
  * @module
  */
@@ -10,6 +10,7 @@ import {
   MergeRuleConflictError,
   MeshClosedError,
   NoPeerError,
+  type ReplicatedResult,
 } from "../../../mesh/mod.ts";
 import type { LifecycleEvent, WorkloadContext } from "../deployment/workload.ts";
 import type { MeshClient } from "./client.ts";
@@ -20,7 +21,7 @@ import { findMissing, History } from "./history.ts";
 import { checkJoin } from "./join_rule.ts";
 
 /** The waiting methods that a node may call at any time. After `drain()`, it has to close. */
-export const WAIT_METHODS = ["flush", "joined", "writable"] as const;
+export const WAIT_METHODS = ["flush", "joined", "writable", "replicated"] as const;
 
 type WaitMethod = (typeof WAIT_METHODS)[number] | "drain";
 
@@ -105,6 +106,7 @@ export class MeshOracle {
 
   /** Calls a waiting method and checks its outcome. Returns whether the call resolved. */
   async wait(client: MeshClient, method: WaitMethod, abortAfterMs?: number): Promise<boolean> {
+    if (method === "replicated") return this.#waitForPeers(client, abortAfterMs);
     const [target, peers] = [client.observe(), this.#trackPeers(client)];
     // A peer that begins to leave later may have replied before it did.
     const leaving = new Set(peers().filter(({ mesh }) => mesh.status().isLeaving));
@@ -116,7 +118,7 @@ export class MeshOracle {
       ? [client]
       : peers().filter((peer) => !leaving.has(peer) && !findMissing(peer.markers.read(), target));
     if (method === "flush") this.#onFlushed(client, target, holders);
-    else this.#onDrained(client, outcome.result!, target, holders);
+    else this.#onDrained(client, outcome.result as DrainResult, target, holders);
     return true;
   }
 
@@ -131,10 +133,35 @@ export class MeshOracle {
     }
   }
 
+  async #waitForPeers(client: MeshClient, abortAfterMs: number | undefined): Promise<boolean> {
+    const [target, peers] = [client.observe(), this.#trackPeers(client)];
+    const { livePeers } = client;
+    const departed = new Set<string>();
+    const stop = client.mesh.on("peer", ({ kind, id }) => {
+      if (kind === "failed" || kind === "left") departed.add(id);
+    });
+    const outcome = await this.#call({ client, method: "replicated" }, abortAfterMs);
+    stop();
+    if (outcome === undefined) return false;
+    const { confirmed, unconfirmed } = outcome.result as ReplicatedResult;
+    const fail = (message: string): void =>
+      client.fail("read_your_writes", `replicated() ${message}`);
+    const listed = [...confirmed, ...unconfirmed].sort().join();
+    if (listed !== livePeers.sort().join())
+      fail(`lists [${listed}], but the live peers were [${livePeers.join()}]`);
+    for (const id of confirmed)
+      if (!peers().some((peer) => peer.id === id && !findMissing(peer.markers.read(), target)))
+        fail(`confirmed ${id}, which lacks the node's state`);
+    for (const id of unconfirmed)
+      if (!outcome.isAborted && !departed.has(id)) fail(`gave up on ${id}, which is live`);
+    this.#context.count(unconfirmed.length > 0 ? "replicated in part" : "replicated to all");
+    return true;
+  }
+
   async #call(
     wait: Wait,
     abortAfterMs: number | undefined,
-  ): Promise<{ result: DrainResult | undefined } | undefined> {
+  ): Promise<{ result: unknown; isAborted: boolean } | undefined> {
     const { client, method } = wait;
     const controller = new AbortController();
     const { signal } = controller;
@@ -153,10 +180,11 @@ export class MeshOracle {
     try {
       const result = await client.mesh[method](cancel && { signal });
       client.note(`completes ${method}()`);
-      if (signal.aborted) client.fail("abort_signal", `${method}() resolved after it was aborted`);
-      return { result: result ?? undefined };
+      if (signal.aborted && method !== "replicated")
+        client.fail("abort_signal", `${method}() resolved after it was aborted`);
+      return { result, isAborted: signal.aborted };
     } catch (error) {
-      if (!signal.aborted) this.#checkRejection(wait, error);
+      if (!signal.aborted || method === "replicated") this.#checkRejection(wait, error);
       else if (error !== signal.reason)
         client.fail("abort_signal", `the aborted ${method}() rejected with ${String(error)}`);
       return undefined;

@@ -65,6 +65,8 @@ export class LogReader {
   /** Reads the new entries and checks the order of the log. Must not be called from a listener. */
   check(fail: Fail): void {
     const entries = [...this.#log.entries({ after: this.#cursor })];
+    const present = new Set(idsOf(this.#log.entries()));
+    this.#unread = this.#unread.filter((id) => present.has(id));
     if (!isDeepStrictEqual(idsOf(entries), this.#unread))
       fail(
         "log_cursor",

@@ -92,6 +92,7 @@ export class UpdateGenerator {
       addOrDelete("set", () => 1),
       (client) => this.#append(client),
       (client, random) => this.#updateInBulk(client, random),
+      shrink,
     ];
   }
 
@@ -138,6 +139,12 @@ function addOrDelete(name: CollectionName, drawValue: (random: Random) => number
     if (random() < 0.3) client.delete(name, key);
     else client.write(name, key, drawValue(random));
   };
+}
+
+/** Trims the log or clears a collection, rarely enough that the collections still grow. */
+function shrink(client: MeshClient, random: Random): void {
+  if (random() < 0.4) client.trimLog(randomBelow(random, 4));
+  else if (random() < 0.3) client.clear(pick(["unique", "sum", "max", "flags", "set"], random));
 }
 
 function deleteUniqueKey(client: MeshClient, random: Random): void {

@@ -302,10 +302,43 @@ const EXPIRY_BUGS: readonly Mutant[] = [
   },
 ];
 
+/** Bugs in `replicated()`, `trim()`, `clear()` and `size`. */
+const WAIT_AND_SIZE_BUGS: readonly Mutant[] = [
+  {
+    name: "wait-confirmed-on-receipt",
+    file: "mesh/replication/replicator.ts",
+    find: "return this.#enqueue(message, delta, () => this.#onWait(message, header.requestId));",
+    replace: 'return this.#channel.send([from], { ...header, kind: "waitReply" });',
+    description: "a peer confirms a wait without having the writes",
+  },
+  {
+    name: "wait-outlasts-failed-peer",
+    file: "mesh/replication/replicator.ts",
+    find: "this.#peerConfirmations.remove(id);",
+    replace: ";",
+    description: "replicated() keeps waiting for a peer that has failed",
+  },
+  {
+    name: "trim-removes-one-too-many",
+    file: "mesh/collections/mesh_log.ts",
+    find: "this.size <= maxLength",
+    replace: "this.size < maxLength",
+    description: "trim() keeps fewer entries than requested",
+  },
+  {
+    name: "size-counts-contributions",
+    file: "mesh/collections/sums.ts",
+    find: "this.#keys.size - expired.length",
+    replace: "this.#store.count(this.#prefix)",
+    description: "the size of a sum map counts a key once per writer",
+  },
+];
+
 export const MESH_MUTANTS = [
   ...REPLICATION_BUGS,
   ...REGRESSIONS,
   ...BROKEN_GUARANTEES,
   ...OPERATION_BUGS,
+  ...WAIT_AND_SIZE_BUGS,
   ...EXPIRY_BUGS,
 ];
