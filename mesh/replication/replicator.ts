@@ -94,6 +94,8 @@ export class Replicator {
   readonly #partial = new PartialDelta();
   #keptAtMs = -Infinity;
   #confirmingCount = 0;
+  /** The replica's digest at the latest cleanup, and the time at which a cleanup first saw it. */
+  #unchanged = { digest: 0, sinceMs: -Infinity };
 
   constructor(options: ReplicatorOptions) {
     const { environment, replica, journal, membership } = options;
@@ -468,10 +470,16 @@ export class Replicator {
       this.#channel.expire();
       // The download may hold the dependencies of the waiting messages.
       if (!this.#channel.isDownloading) this.#queue.expire();
-      if (this.antiEntropy.idleMs > TOMBSTONE_IDLE_MS) this.#replica.dropTombstones();
+      this.#dropTombstonesIfIdle();
       this.#trimPartial();
       this.#cleanUpPeriodically();
     });
+  }
+
+  #dropTombstonesIfIdle(): void {
+    const [{ digest }, nowMs] = [this.#replica, this.#options.environment.nowMs()];
+    if (digest !== this.#unchanged.digest) this.#unchanged = { digest, sinceMs: nowMs };
+    else if (nowMs - this.#unchanged.sinceMs > TOMBSTONE_IDLE_MS) this.#replica.dropTombstones();
   }
 
   #trimPartial(): void {

@@ -171,3 +171,18 @@ test.each([runs(10_000, 60_000)])(
       { latencyMs: 10 },
     ),
 );
+
+test("members that come and go without writing do not keep tombstones alive", () =>
+  simulateMesh(async (sim) => {
+    const a = await sim.open("a");
+    a.set("k", 1);
+    await sim.sleep(10);
+    a.delete("k");
+    for (let visit = 0; visit < 4; visit++) {
+      const visitor = await sim.open("visitor", { seeds: ["a"] });
+      await visitor.joined();
+      await visitor.close();
+      await sim.sleep(20_000);
+    }
+    expect(a.status().storage.tombstones).toBe(0);
+  }));
