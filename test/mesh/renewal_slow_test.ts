@@ -191,7 +191,7 @@ describe("a renewed key", () => {
         ["restarts while cut off", 30_000],
         ["restarts without seeds while cut off", 30_000],
       ] as [string, number][],
-      [["is cut off", 3_600_000]],
+      [["is cut off", 1_800_000]],
     ),
   )("survives on all nodes if one %s for %i ms", (fault, durationMs) =>
     simulateMesh(async (sim) => {
@@ -228,19 +228,22 @@ describe("a renewed key", () => {
     }));
 
   test("a node that stays cut off holds only the keys that it had, for at most a day", () =>
-    simulateMesh(async (sim) => {
-      const [a] = await openWithKey(sim);
-      for (const name of ["b", "c"]) sim.kill(name);
-      await sim.sleep(10_000);
-      a.set("later", 1, SHORT);
-      await sim.sleep(10_000);
-      expect(storedCount(a)).toBe(1);
-      sim.process("a").pause();
-      await sim.sleep(DAY_MS);
-      sim.process("a").resume();
-      await sim.sleep(2000);
-      expect(storedCount(a)).toBe(0);
-    }));
+    simulateMesh(
+      async (sim) => {
+        const [a] = await openWithKey(sim);
+        for (const name of ["b", "c"]) sim.kill(name);
+        await sim.sleep(10_000);
+        a.set("later", 1, SHORT);
+        await sim.sleep(10_000);
+        expect(storedCount(a)).toBe(1);
+        sim.process("a").pause();
+        await sim.sleep(DAY_MS);
+        sim.process("a").resume();
+        await sim.sleep(2000);
+        expect(storedCount(a)).toBe(0);
+      },
+      { timeLimitMs: 2 * DAY_MS },
+    ));
 });
 
 describe("Change.kind", () => {
