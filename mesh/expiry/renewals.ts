@@ -157,9 +157,9 @@ export class Renewals {
     const evictable: Entry[] = [];
     for (const [key, rounds] of this.#orphans) {
       const entries = this.#store.index.get(key);
-      const { writer, seq } = dotOf(key);
-      // Only a faulty peer renews a dot that it has not seen.
-      const isForged = !(seq <= this.#store.context.get(writer));
+      const dot = dotOf(key);
+      // Only a faulty peer writes a malformed key, or renews a dot that it has not seen.
+      const isForged = dot === undefined || dot.seq > this.#store.context.get(dot.writer);
       if (isForged || rounds >= REVOCATION_ROUNDS) evictable.push(...entries);
       else if (!isRevoked(entries)) this.#effects.write(key, REVOCATION, EXPIRED);
       this.#orphans.set(key, rounds + 1);
@@ -180,9 +180,9 @@ export class Renewals {
   }
 
   #targetOf(key: string): Entry | undefined {
-    const { writer, seq } = dotOf(key);
-    const entry = this.#store.entryAt(writer, seq);
-    return entry && isRenewable(entry) && keyOf(entry) === key ? entry : undefined;
+    const dot = dotOf(key);
+    const entry = dot && this.#store.entryAt(dot.writer, dot.seq);
+    return entry && isRenewable(entry) ? entry : undefined;
   }
 }
 
@@ -208,11 +208,12 @@ function isRevoked(entries: readonly Entry[]): boolean {
   return entries.length === 0 || entries.some(({ value }) => value === REVOCATION);
 }
 
-function keyOf({ writer, seq }: Entry): string {
+function keyOf({ writer, seq }: Pick<Entry, "writer" | "seq">): string {
   return `${PREFIX}${seq}${SEPARATOR}${writer}`;
 }
 
-function dotOf(key: string): Pick<Entry, "writer" | "seq"> {
+function dotOf(key: string): Pick<Entry, "writer" | "seq"> | undefined {
   const end = key.indexOf(SEPARATOR, PREFIX.length);
-  return { seq: Number(key.slice(PREFIX.length, end)), writer: key.slice(end + 1) };
+  const dot = { seq: Number(key.slice(PREFIX.length, end)), writer: key.slice(end + 1) };
+  return dot.seq >= 1 && keyOf(dot) === key ? dot : undefined;
 }

@@ -164,3 +164,16 @@ test("set() rejects a value that readers would skip as nested too deeply", () =>
     expect(() => mesh.set("k", JSON.parse(nested(257)) as object)).toThrow(InvalidValueError);
     expect(JSON.stringify(mesh.get("k"))).toBe(nested(256));
   }));
+
+test("malformed renewals change no value, cause no write and are evicted", () =>
+  simulateMesh(async (sim) => {
+    const { mesh, push } = await openVictim(sim);
+    await push("m\0k", "1", "w", { deadlineMs: 2 ** 50, retentionMs: 60_000 });
+    const dots = ["", "\0", "x\0w", "0\0nobody", "2\0w", `${"0".repeat(9000)}1\0w`];
+    for (const dot of dots)
+      await push(`r\0${dot}`, "", undefined, { deadlineMs: 0, retentionMs: 0 });
+    const { generations } = mesh.status().storage;
+    await sim.sleep(5000);
+    expect(mesh.get("k")).toBe(1);
+    expect(mesh.status().storage).toMatchObject({ entries: 1, generations });
+  }));

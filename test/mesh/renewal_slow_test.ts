@@ -118,7 +118,7 @@ describe("touch", () => {
     }),
   );
 
-  test("stores at most one renewal per node, and a delete frees them at once", () =>
+  test("stores at most one renewal per node, and clear() frees them at once", () =>
     simulateMesh(async (sim) => {
       const meshes = await openWithKey(sim);
       for (let round = 0; round < runs(300, 30_000); round++) {
@@ -127,7 +127,7 @@ describe("touch", () => {
         expect(Math.max(...meshes.map(storedCount))).toBeLessThanOrEqual(4);
       }
       await sim.sleep(100);
-      meshes[2].delete("k");
+      meshes[2].map("").clear();
       await sim.sleep(100);
       expect(meshes.map(storedCount)).toEqual([0, 0, 0]);
     }));
@@ -213,6 +213,22 @@ describe("a renewed key", () => {
       expect(meshes.map(storedCount)).toEqual([0, 0, 0]);
     }),
   );
+
+  test("survives a peer that is restored from a backup made just before the deadline", () =>
+    simulateMesh(async (sim) => {
+      const [a, b, c] = await openWithKey(sim);
+      await sim.sleep(4700);
+      await c.close();
+      const backup = sim.host("c").disk.copy();
+      await keepAlive(sim, a, 10_000);
+      for (let restore = 0; restore < 2; restore++) {
+        sim.host("c").disk.restore(backup);
+        const restored = await sim.open("c", DURABLE);
+        await keepAlive(sim, b, 5000);
+        expect([a, b, restored].map((mesh) => mesh.get("k"))).toEqual([1, 1, 1]);
+        await restored.close();
+      }
+    }));
 
   test("expires on all nodes if only a node that was cut off has renewed it", () =>
     simulateMesh(async (sim) => {
