@@ -12,11 +12,13 @@ import assert from "node:assert/strict";
 import { parseArgs } from "node:util";
 
 import { MutantLoader } from "../../../simulation/mutant_loader.ts";
-import { MUTANTS } from "./mutants.ts";
+import { MUTANTS, RENEWAL_MUTANTS } from "./mutants.ts";
+import { searchRenewals } from "./renewal_search.ts";
 import { Replica } from "./replica.ts";
 import { search, type SearchResult } from "./search.ts";
 
 const REPLICA_MODULE = "test/mesh/dots/model/replica.ts";
+const RENEWAL_MODULE = "test/mesh/dots/model/renewal_search.ts";
 const IMMEDIATE = { keys: ["x"], defersCommits: false };
 const DEFERRED = { keys: ["x"], defersCommits: true };
 
@@ -33,12 +35,14 @@ else checkRealCode();
 
 function checkRealCode(): void {
   // Deferred commits use up steps, so that search goes one step further.
-  for (const [scope, steps] of [
-    [IMMEDIATE, depth],
-    [DEFERRED, depth + 1],
+  // The search of renewals starts with a replicated value, which would take three steps.
+  for (const [name, steps, run] of [
+    ["immediate commits", depth, search.bind(null, Replica, IMMEDIATE)],
+    ["deferred commits", depth + 1, search.bind(null, Replica, DEFERRED)],
+    ["renewals", depth - 2, searchRenewals],
   ] as const) {
-    const result = search(Replica, scope, steps);
-    report(`${scope.defersCommits ? "deferred" : "immediate"} commits, depth ${steps}`, result);
+    const result = run(steps);
+    report(`${name}, depth ${steps}`, result);
     if (result.violation === undefined) continue;
     console.log(result.violation.message);
     process.exitCode = 1;
@@ -54,6 +58,16 @@ async function checkMutants(): Promise<void> {
     // Start with the smaller search.
     let result = search(mutated.Replica, DEFERRED, depth - 2);
     if (result.violation === undefined) result = search(mutated.Replica, IMMEDIATE, depth);
+    report(mutant.name, result);
+    if (result.violation === undefined) process.exitCode = 1;
+  }
+  for (const mutant of RENEWAL_MUTANTS) {
+    const mutated = await loader.import<{ searchRenewals: typeof searchRenewals }>(
+      RENEWAL_MODULE,
+      mutant.name,
+      [mutant],
+    );
+    const result = mutated.searchRenewals(depth - 2);
     report(mutant.name, result);
     if (result.violation === undefined) process.exitCode = 1;
   }

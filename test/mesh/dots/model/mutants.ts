@@ -99,3 +99,24 @@ export const MUTANTS: readonly Mutant[] = [
     },
   ]),
 ];
+
+export const RENEWAL_MUTANTS: readonly Mutant[] = inFile("mesh/expiry/renewals.ts", [
+  {
+    name: "revival-touch-rewrites",
+    description: "A touch writes the value again, and so undoes a concurrent delete or update.",
+    find: "this.#effects.write(keyOf(target), RENEWAL, new TargetExpiry(target));",
+    replace: "this.#effects.write(target.key, String(target.value), expiry);",
+  },
+  {
+    name: "loss-renewal-ignored",
+    description: "A peer's renewal does not extend the value.",
+    find: "if (entry.expiry !== undefined) this.#extend(target, entry.expiry);",
+    replace: "",
+  },
+  {
+    name: "divergence-eviction-not-revoked",
+    description: "A value that one replica has evicted stays on the replica that renewed it.",
+    find: "if (isRevoked(entries)) this.#revoked.add(key);",
+    replace: "",
+  },
+]);
