@@ -9,7 +9,7 @@ import { hasErrorCode } from "../../../lib/platform/file_system.ts";
 import type { NodeOptions, WorkloadContext } from "../deployment/workload.ts";
 import { errorOf } from "./api_checks.ts";
 import type { MeshClient } from "./client.ts";
-import { checkFastClock } from "./fast_clock.ts";
+import { checkFastClock, checkReturningNode } from "./expiry_scenarios.ts";
 import { pick } from "./updates.ts";
 
 /** Time allowed for each expected effect. */
@@ -50,6 +50,8 @@ export class Administration {
     if (isChosen()) await this.#cutPowerAfterFlush();
     if (isChosen())
       await checkFastClock([this.#newHost(), this.#newHost(), this.#newHost()], this.#context);
+    if (isChosen())
+      await checkReturningNode([this.#newHost(), this.#newHost(), this.#newHost()], this.#context);
   }
 
   get #others(): readonly Mesh[] {

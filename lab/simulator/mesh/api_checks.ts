@@ -23,6 +23,7 @@ export async function checkInvalidCalls({ mesh, fail }: MeshClient): Promise<voi
   const options: object = { unknown: true };
   const calls: Record<string, () => unknown> = {
     set: () => mesh.set("key", 1, options),
+    touch: () => mesh.touch("key", { ttlMs: 1, ...options }),
     entries: () => mesh.entries(options),
     map: () => mesh.map("hot", options),
     "MergedMap.add": () => mesh.map("max", { merge: "max" }).add("key", 1, options),

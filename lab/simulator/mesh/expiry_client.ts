@@ -5,7 +5,7 @@
  * @module
  */
 import { type Random, randomBelow } from "../../../lib/random.ts";
-import type { MergedMap, MeshMap } from "../../../mesh/mod.ts";
+import type { Change, MergedMap, MeshMap } from "../../../mesh/mod.ts";
 import type { WorkloadContext } from "../deployment/workload.ts";
 import type { MeshClient } from "./client.ts";
 import {
@@ -20,6 +20,8 @@ import { pick } from "./updates.ts";
 
 /** From shorter than a network delay to longer than most outages. `undefined` never expires. */
 const TTLS_MS = [undefined, 5, 500, 3000, 3000, 15_000, 40_000];
+
+const TOUCH_TTLS_MS = [500, 3000, 15_000, 40_000];
 
 /** Large enough that values rarely repeat. */
 const VALUE_MAX = 1_000_000;
@@ -48,6 +50,9 @@ export class ExpiryClient {
   readonly #mirrors: readonly Mirror[];
   /** The writes that each counter includes, so that polling does not inflate it. */
   readonly #counted = new Map<string, Set<Write>>();
+  /** The changes since the last poll, and the view at that poll. */
+  readonly #changes: { readonly rule: ExpiryRule; readonly change: Change<number> }[] = [];
+  #polledView: ExpiryView;
   /** Offset of mesh time from true time. */
   #offsetMs: number;
   /** True time by which the node must have caught up with its last clock step or pause. */
@@ -70,16 +75,21 @@ export class ExpiryClient {
     };
     this.#mirrors = EXPIRY_RULES.map((rule) => mirrorOf(`expiring ${rule}`, this.#maps[rule]));
     this.#offsetMs = mesh.nowMs() - context.cluster.nowMs();
-    this.#checkReads(this.#view(), "expiry after a restart");
+    for (const rule of EXPIRY_RULES)
+      this.#maps[rule].onChange((change) => this.#changes.push({ rule, change }));
+    this.#polledView = this.#view();
+    this.#checkReads(this.#polledView, "expiry after a restart");
     this.#poll();
   }
 
-  /** Writes or deletes a random key, unless the model could not predict the effect. */
+  /** Writes or deletes a random key and may renew another, unless the model could not predict the effect. */
   update(random: Random): void {
     const client = this.#client;
     // Until a majority decides, a node whose wall clock is ahead counts a TTL from that clock.
     const { clockSkewMs, skewedNodes } = client.mesh.status();
     if (client.isMerging() || (clockSkewMs >= SKEW_MS_MIN && skewedNodes.length === 0)) return;
+    const renewable = this.#keys.filter(({ rule }) => rule === "last");
+    if (random() < 0.5) this.#touch(pick(renewable, random), pick(TOUCH_TTLS_MS, random));
     const view = this.#view();
     const model = pick(this.#predictableKeys(view), random);
     if (random() < 0.15) this.#delete(model, view);
@@ -107,6 +117,20 @@ export class ExpiryClient {
     });
   }
 
+  #touch(model: ExpiringKey, ttlMs: number): void {
+    const [{ key }, map, view] = [model, this.#client.mesh.map("expiring last"), this.#view()];
+    this.#client.transact("write", (transaction) => {
+      this.#client.note(`touches expiring last/${key} with ttlMs ${ttlMs}`);
+      model.touch(transaction, view, ttlMs);
+      const [existed, oldMs] = [map.has(key), map.ttlMs(key) ?? 0];
+      const [result, newMs] = [map.touch(key, { ttlMs }), map.ttlMs(key)];
+      if (result === existed && (existed ? newMs! >= Math.max(oldMs, ttlMs) : newMs === undefined))
+        return;
+      const outcome = `returned ${result} and changed the TTL from ${oldMs} to ${newMs} ms`;
+      this.#client.fail("renewal", `touching expiring last/${key} for ${ttlMs} ms ${outcome}`);
+    });
+  }
+
   #delete(model: ExpiringKey, view: ExpiryView): void {
     this.#client.transact("delete", (transaction) => {
       this.#client.note(`deletes expiring ${model.rule}/${model.key}`);
@@ -116,13 +140,17 @@ export class ExpiryClient {
   }
 
   #poll(): void {
-    const { isClosing, node } = this.#client;
-    if (isClosing || node.process.hasExited) return;
+    const { isClosing, node, writer } = this.#client;
+    if (isClosing || node.process.hasExited) {
+      for (const model of this.#keys) model.forget(writer, this.#context.cluster.nowMs());
+      return;
+    }
     this.#context.cluster.after(POLL_INTERVAL_MS, () => this.#poll());
     if (!node.process.isRunning || this.#client.isMerging()) return;
     const view = this.#view();
     this.#checkReads(view, "expiry");
     this.#checkEvents(view);
+    this.#checkKinds(view);
   }
 
   #checkReads(view: ExpiryView, counterPrefix: string): void {
@@ -143,12 +171,31 @@ export class ExpiryClient {
       this.#context.count("expiry: events checked after a deadline");
   }
 
+  #checkKinds(view: ExpiryView): void {
+    const before = this.#polledView;
+    // The event for a deadline just before this poll may follow it.
+    this.#polledView = { ...view, meshMs: view.meshMs - EVENT_LAG_MS };
+    for (const { rule, change } of this.#changes.splice(0)) {
+      const { kind, key, value } = change;
+      const model = this.#keys.find((each) => each.rule === rule && each.key === key)!;
+      const isRight =
+        kind === "set"
+          ? value !== undefined
+          : value === undefined &&
+            (before.trueMs < this.#steadyFromMs || model.explains(kind, before, view));
+      if (isRight) this.#context.count(`expiry: ${kind} event`);
+      else this.#client.fail("change_kind", `reports "${kind}" for expiring ${rule}/${key}`);
+    }
+  }
+
   /** Returns the node's current view, and records whether its mesh time has stepped. */
   #view(): ExpiryView {
     const [meshMs, trueMs] = [this.#client.mesh.nowMs(), this.#context.cluster.nowMs()];
     if (Math.abs(meshMs - trueMs - this.#offsetMs) > EPSILON_MS) this.allowCatchUp();
     this.#offsetMs = meshMs - trueMs;
-    return { seen: this.#client.observe(), meshMs, trueMs };
+    const view = { seen: this.#client.observe(), meshMs, trueMs };
+    for (const model of this.#keys) model.observe(this.#client.writer, view);
+    return view;
   }
 
   #predictableKeys({ trueMs }: ExpiryView): ExpiringKey[] {

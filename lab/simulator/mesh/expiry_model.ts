@@ -3,6 +3,9 @@
  * a write must be absent once the reader's mesh time reaches its deadline, and present before that
  * unless its TTL has really elapsed. No other node's clock appears in this rule.
  *
+ * A renewal moves both times for the nodes that have seen it. If any node reaches the end of the TTL
+ * before the renewal, the write has *lapsed* and may disappear everywhere.
+ *
  * @module
  */
 import type { VersionVector } from "../../../lib/version_vector.ts";
@@ -33,8 +36,19 @@ interface Lifetime {
   readonly reclaimAtMs: number;
 }
 
+interface Renewal extends Lifetime {
+  readonly transaction: Transaction;
+}
+
 interface TimedWrite extends Write {
   readonly lifetime: Lifetime;
+  /** The renewals that are known to have extended the write. */
+  readonly renewals: Renewal[];
+  /** The latest deadline that any node may use. A value can carry it ahead of the renewal. */
+  deadlineMsMax: number;
+  hasLapsed: boolean;
+  /** Whether a node has tried to delete or overwrite the write. */
+  isTargeted: boolean;
   /** The deadline that the write would have had on its own. */
   readonly requestedDeadlineMs: number;
   readonly hasReplacedPermanent: boolean;
@@ -47,6 +61,11 @@ export class ExpiringKey {
   readonly rule: ExpiryRule;
   readonly key: string;
   readonly #writes: TimedWrite[] = [];
+  readonly #deadlinesMs: number[] = [];
+  /** The transactions that each running generation had seen at its last observation. */
+  readonly #seenBy = new Map<string, VersionVector>();
+  /** The generations that have run since the first touch. Each may write to clean up a renewal. */
+  readonly witnesses = new Set<string>();
 
   constructor(rule: ExpiryRule, key: string) {
     this.rule = rule;
@@ -56,6 +75,38 @@ export class ExpiringKey {
   /** Number of writes that had a TTL. */
   get expiringWrites(): number {
     return this.#writes.filter((write) => !isPermanent(write)).length;
+  }
+
+  /** Records a node's view, and finds the writes that any node may have evicted by now. */
+  observe(writer: string, { seen, trueMs }: ExpiryView): void {
+    if (this.rule !== "last") return;
+    if (this.witnesses.size > 0) this.witnesses.add(writer);
+    const views = [...this.#seenBy.values(), seen];
+    for (const write of this.#writes) {
+      if (write.hasLapsed || trueMs < write.lifetime.reclaimAtMs) continue;
+      write.hasLapsed =
+        write.renewals.length === 0 ||
+        views.some((each) => isLive(write, each) && trueMs >= renewed(write, each).reclaimAtMs);
+    }
+    this.#seenBy.set(writer, seen);
+  }
+
+  /** Records that a generation has ended, and so evicts nothing after `trueMs`. */
+  forget(writer: string, trueMs: number): void {
+    this.observe(writer, { seen: new Map(), meshMs: 0, trueMs });
+    this.#seenBy.delete(writer);
+  }
+
+  touch(transaction: Transaction, view: ExpiryView, ttlMs: number): void {
+    const lifetime = lifetimeOf(view, ttlMs);
+    this.#deadlinesMs.push(lifetime.deadlineMs);
+    for (const writer of this.#seenBy.keys()) this.witnesses.add(writer);
+    for (const write of this.#live(view.seen)) {
+      if (view.meshMs >= write.deadlineMsMax || lifetime.deadlineMs <= write.deadlineMsMax)
+        continue;
+      write.deadlineMsMax = lifetime.deadlineMs;
+      if (!isExpired(write, view)) write.renewals.push({ ...lifetime, transaction });
+    }
   }
 
   /** Returns false if a clock step has made it ambiguous which contribution an addition joins. */
@@ -78,11 +129,17 @@ export class ExpiringKey {
     if (this.rule === "max" && value <= this.#merge(contribution)) return;
     const replaced = { last: this.#live(view.seen), max: contribution, sum: [] }[this.rule];
     remove(replaced, transaction, view);
+    const lifetime = contribution[0]?.lifetime ?? requested;
+    this.#deadlinesMs.push(lifetime.deadlineMs);
     this.#writes.push({
       transaction,
       value,
       removedBy: [],
-      lifetime: contribution[0]?.lifetime ?? requested,
+      lifetime,
+      renewals: [],
+      deadlineMsMax: lifetime.deadlineMs,
+      hasLapsed: false,
+      isTargeted: false,
       requestedDeadlineMs: requested.deadlineMs,
       hasReplacedPermanent: replaced.some(isPermanent),
     });
@@ -94,8 +151,8 @@ export class ExpiringKey {
 
   /** Checks the siblings of a plain key, or the single value of a merged one. */
   checkRead(view: ExpiryView, actual: readonly number[], fail: Fail): void {
-    const allowed = [...new Set([...this.#unexpired(view), ...this.#overdueAdditions(view)])];
-    const required = allowed.filter((write) => isRetained(write, view));
+    const allowed = this.#possible(view);
+    const required = this.#unexpired(view).filter((write) => isRetained(write, view));
     const read = `reads [${actual.join(", ")}] at expiring ${this.rule}/${this.key}`;
     if (!this.#covers(actual, this.#read(required)))
       fail("no_early_expiry", `${read}, expected at least [${this.#read(required).join(", ")}]`);
@@ -108,12 +165,29 @@ export class ExpiringKey {
       );
   }
 
+  /** Returns whether the key can have disappeared for the given reason between two views. */
+  explains(kind: "delete" | "expire", before: ExpiryView, after: ExpiryView): boolean {
+    const arrived = this.#writes.filter(
+      ({ transaction }) => includes(after.seen, transaction) && !includes(before.seen, transaction),
+    );
+    return [...this.#possible(before), ...arrived].some((write) => {
+      // A node cannot always tell a peer's eviction from a delete.
+      if (!isRetained(write, after)) return true;
+      if (kind === "delete") return write.isTargeted;
+      const { deadlineMs, reclaimAtMs } = renewed(write, before.seen);
+      return after.meshMs >= deadlineMs || after.trueMs >= reclaimAtMs - SKEW_BOUND_MS;
+    });
+  }
+
   /** Yields each expiring write that a read tests, with a description of the case. */
   *casesOf(view: ExpiryView): Generator<[write: Write, description: string]> {
     for (const write of this.#live(view.seen)) {
       if (isPermanent(write)) continue;
       if (!isExpired(write, view)) {
-        yield [write, isRetained(write, view) ? "present" : "undecidable"];
+        const isPresent = isRetained(write, view);
+        yield [write, isPresent ? "present" : "undecidable"];
+        if (isPresent && view.trueMs >= write.lifetime.reclaimAtMs)
+          yield [write, "present because of a renewal"];
         continue;
       }
       yield [write, "absent"];
@@ -124,23 +198,30 @@ export class ExpiringKey {
 
   /** Returns whether any write has a deadline in the given range of mesh time. */
   hasDeadlineBetween(startMs: number, endMs: number): boolean {
-    return this.#writes.some(
-      ({ lifetime: { deadlineMs } }) => startMs <= deadlineMs && deadlineMs <= endMs,
-    );
+    return this.#deadlinesMs.some((deadlineMs) => startMs <= deadlineMs && deadlineMs <= endMs);
   }
 
-  /** Returns the number of entries that a node may store once every TTL has elapsed. */
-  entriesMax(seen: VersionVector): number {
+  /**
+   * Returns the number of entries that a node may store once every TTL has elapsed.
+   *
+   * @param mayBeCutOff Whether the node may still be waiting for renewals from members that are gone.
+   */
+  entriesMax(seen: VersionVector, mayBeCutOff = false): number {
+    if (mayBeCutOff && this.rule === "last")
+      return this.#live(seen).reduce((sum, { renewals }) => sum + 1 + renewals.length, 0);
     return this.rule === "sum"
       ? countContributions(this.#writes.filter(isPermanent))
       : this.#live(seen).filter(isPermanent).length;
   }
 
   #live(seen: VersionVector): TimedWrite[] {
-    return this.#writes.filter(
-      ({ transaction, removedBy }) =>
-        includes(seen, transaction) && !removedBy.some((removal) => includes(seen, removal)),
-    );
+    return this.#writes.filter((write) => isLive(write, seen));
+  }
+
+  /** Returns the writes that a read may include. */
+  #possible(view: ExpiryView): TimedWrite[] {
+    const unexpired = this.#live(view.seen).filter((write) => view.meshMs < write.deadlineMsMax);
+    return [...new Set([...unexpired, ...this.#overdueAdditions(view)])];
   }
 
   #unexpired(view: ExpiryView): TimedWrite[] {
@@ -194,17 +275,35 @@ function lifetimeOf({ meshMs, trueMs }: ExpiryView, ttlMs: number | undefined): 
 
 /** Records a removal, except of writes that the removing node may have discarded already. */
 function remove(writes: readonly TimedWrite[], transaction: Transaction, view: ExpiryView): void {
-  for (const write of writes) if (isRetained(write, view)) write.removedBy.push(transaction);
+  for (const write of writes) {
+    write.isTargeted = true;
+    if (isRetained(write, view)) write.removedBy.push(transaction);
+  }
+}
+
+function isLive({ transaction, removedBy }: TimedWrite, seen: VersionVector): boolean {
+  return includes(seen, transaction) && !removedBy.some((removal) => includes(seen, removal));
+}
+
+/** Returns the lifetime of a write on a node that has seen the given transactions. */
+function renewed({ lifetime, renewals }: TimedWrite, seen: VersionVector): Lifetime {
+  return renewals.reduce(
+    (latest: Lifetime, { transaction, deadlineMs, reclaimAtMs }) =>
+      includes(seen, transaction)
+        ? { deadlineMs, reclaimAtMs: Math.max(reclaimAtMs, latest.reclaimAtMs) }
+        : latest,
+    lifetime,
+  );
 }
 
 function isPermanent({ lifetime }: TimedWrite): boolean {
   return lifetime === FOREVER;
 }
 
-function isExpired({ lifetime }: TimedWrite, { meshMs }: ExpiryView): boolean {
-  return meshMs >= lifetime.deadlineMs;
+function isExpired(write: TimedWrite, { seen, meshMs }: ExpiryView): boolean {
+  return meshMs >= renewed(write, seen).deadlineMs;
 }
 
-function isRetained({ lifetime }: TimedWrite, { trueMs }: ExpiryView): boolean {
-  return trueMs < lifetime.reclaimAtMs;
+function isRetained(write: TimedWrite, { seen, trueMs }: ExpiryView): boolean {
+  return !write.hasLapsed && trueMs < renewed(write, seen).reclaimAtMs;
 }

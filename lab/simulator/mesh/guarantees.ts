@@ -57,6 +57,10 @@ export type Guarantee =
   | "no_late_expiry"
   /** Listeners receive a change when a write expires. */
   | "expiry_event"
+  /** `touch()` extends a TTL and never shortens one. A node that returns does not end the key. */
+  | "renewal"
+  /** A change says whether a key was set, was deleted or has expired. */
+  | "change_kind"
   /** One fast clock does not move expiry on the other nodes by more than the skew bound. */
   | "expiry_clock_skew"
   /** Nodes report clock offsets. A correct majority sets the mesh time and names skewed nodes. */

@@ -58,6 +58,12 @@ export class MeshOracle {
     );
   }
 
+  /** Number of node IDs that were configured or have run. */
+  get nodeCount(): number {
+    const ids = new Set(this.#clients.map(({ id }) => id));
+    return Math.max(ids.size, this.#context.deployment.nodes.length);
+  }
+
   hasJoined(client: MeshClient): boolean {
     return this.#joined.has(client);
   }

@@ -95,17 +95,18 @@ export function checkClocks(client: MeshClient, all: readonly MeshClient[], fail
 export function checkStorage(
   client: MeshClient,
   all: readonly MeshClient[],
-  { history, expiringKeys }: MeshOracle,
+  { history, expiringKeys, nodeCount }: MeshOracle,
   fail: Fail,
 ): void {
   const { entries, tombstones, generations } = client.mesh.status().storage;
   if (tombstones > 0) return fail("bounded_storage", `still stores ${tombstones} tombstones`);
   const seen = client.observe();
-  if (generations > seen.size)
-    fail("bounded_storage", `stores ${generations} generations, but only ${seen.size} wrote`);
+  const writers = new Set([...seen.keys(), ...expiringKeys.flatMap((key) => [...key.witnesses])]);
+  if (generations > writers.size)
+    fail("bounded_storage", `stores ${generations} generations, but only ${writers.size} wrote`);
   const entriesMax = [
     ...COLLECTION_NAMES.map((name) => history.model(name).entriesMax(seen)),
-    ...expiringKeys.map((key) => key.entriesMax(seen)),
+    ...expiringKeys.map((key) => key.entriesMax(seen, 2 * all.length <= nodeCount)),
     ...all.map(({ ephemeral }) => ephemeral.size),
   ].reduce((a, b) => a + b, client.markers.size);
   if (entries > entriesMax)

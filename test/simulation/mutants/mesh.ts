@@ -334,6 +334,45 @@ const WAIT_AND_SIZE_BUGS: readonly Mutant[] = [
   },
 ];
 
+/** One bug for each promise of `touch()` and `Change.kind`. */
+const RENEWAL_BUGS: readonly Mutant[] = [
+  {
+    name: "touch-rewrites",
+    file: "mesh/expiry/renewals.ts",
+    find: "this.#effects.write(keyOf(target), RENEWAL, new TargetExpiry(target));",
+    replace: "this.#effects.write(target.key, String(target.value), target.expiry!);",
+    description: "renews a value by writing it again, which undoes a concurrent delete",
+  },
+  {
+    name: "renewal-stays-local",
+    file: "mesh/expiry/renewals.ts",
+    find: "if (entry.expiry !== undefined) this.#extend(target, entry.expiry);",
+    replace: "",
+    description: "ignores the renewals of peers",
+  },
+  {
+    name: "touch-shortens",
+    file: "mesh/expiry/renewals.ts",
+    find: "if (deadlineMs <= oldDeadlineMs && retentionMs < oldRetentionMs + 1) return false;",
+    replace: "return this.#effects.extend(target, { deadlineMs, retentionMs }), true;",
+    description: "lets the last renewal set the deadline, even to an earlier one",
+  },
+  {
+    name: "cut-off-node-evicts",
+    file: "mesh/expiry/isolation_detector.ts",
+    find: "mayMissRenewals(): boolean {",
+    replace: "mayMissRenewals(): boolean { return false;",
+    description: "a node that returns from a partition ends the keys that its peers have renewed",
+  },
+  {
+    name: "expiry-reported-as-delete",
+    file: "mesh/collections/mesh_map.ts",
+    find: 'isExpiry ? "expire" : "delete"',
+    replace: '"delete"',
+    description: "reports every removal as a delete",
+  },
+];
+
 export const MESH_MUTANTS = [
   ...REPLICATION_BUGS,
   ...REGRESSIONS,
@@ -341,4 +380,5 @@ export const MESH_MUTANTS = [
   ...OPERATION_BUGS,
   ...WAIT_AND_SIZE_BUGS,
   ...EXPIRY_BUGS,
+  ...RENEWAL_BUGS,
 ];
