@@ -81,7 +81,7 @@ export class MeshRateLimitStore implements Store {
   }
 
   resetAll(): void {
-    for (const [key] of this.#hits.entries()) this.#hits.delete(key);
+    this.#hits.clear();
   }
 
   /** Each window length has its own map, or two limiters would mix whenever their windows align. */

@@ -119,7 +119,7 @@ export class MeshKeyvStore extends EventEmitter {
   }
 
   async clear(): Promise<void> {
-    for (const [key] of this.#map.entries()) this.#map.delete(key);
+    this.#map.clear();
   }
 
   async *iterator(): AsyncGenerator<[string, string], void> {

@@ -397,7 +397,7 @@ it.runIf(IS_LONG)("MeshKeyvStore passes Keyv's conformance suite", async () => {
   const suite = readFileSync(join(ROOT, "test/mesh/adapters/keyv_suite.mjs"), "utf8");
   project.write("keyv.test.js", suite);
   const { code, stdout, stderr } = await project.run("env", "NO_COLOR=1", "npx", "vitest", "run");
-  expect(stdout + stderr).toContain("45 passed (45)");
+  expect(stdout + stderr).toContain("47 passed (47)");
   expect(code).toBe(0);
   const work = project.fresh();
   linkNodeTypes(work);

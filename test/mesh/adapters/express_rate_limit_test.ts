@@ -27,7 +27,7 @@ test.each([NaN, Infinity, 0, -1, 0.5, "60000"] as number[])(
   (windowMs) =>
     simulateMesh(async (sim) => {
       const store = new MeshRateLimitStore(await sim.open("a"));
-      const error = vi.fn();
+      const error = vi.fn<() => void>();
       rateLimit({ windowMs, store, logger: { error, warn: error } });
       expect(error).toHaveBeenCalledWith(expect.any(InvalidValueError), expect.any(String));
       expect(() => store.increment("ann")).toThrow(/^windowMs must be a positive integer, got /);

@@ -1,0 +1,1 @@
+export * from "../mesh/adapters/socket_io.ts";

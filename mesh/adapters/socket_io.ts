@@ -1,0 +1,441 @@
+/**
+ * A Socket.IO adapter that connects servers through the mesh's messages.
+ *
+ * Socket.IO's cluster adapter executes the operations that arrive. This module carries them and
+ * collects the replies. Each server announces itself with an ephemeral key instead of a heartbeat, so
+ * a request stops waiting for a server as soon as the mesh finds that it has failed.
+ *
+ * @module
+ */
+import { randomUUID } from "node:crypto";
+import { inspect, types } from "node:util";
+import type { Namespace, Server } from "socket.io";
+import {
+  Adapter,
+  type BroadcastOptions,
+  ClusterAdapter,
+  type ClusterMessage,
+  type ClusterResponse,
+  MessageType,
+} from "socket.io-adapter";
+import {
+  InvalidValueError,
+  type Mesh,
+  MeshClosedError,
+  type MeshMap,
+  type SendResult,
+} from "../mod.ts";
+
+/** Default request timeout. It is well above the 5 to 9 seconds in which the mesh detects a crash. */
+const REQUEST_TIMEOUT_MS = 15_000;
+
+/** How long a new server keeps clients waiting for a peer that does not confirm its key. */
+const ANNOUNCE_TIMEOUT_MS = 5000;
+
+/** The longest delay that `setTimeout` supports. */
+const TIMEOUT_MS_MAX = 2 ** 31 - 1;
+
+/** Sockets per reply to `fetchSockets()`. A message of 4 MiB leaves 40 KiB for each. */
+const SOCKETS_PER_REPLY = 100;
+
+/** Options for {@linkcode createAdapter}. */
+export interface MeshSocketIoOptions {
+  /** Servers with different names do not see each other, even on one mesh. @default "socket.io" */
+  readonly name?: string | undefined;
+  /**
+   * How long `fetchSockets()` and `serverSideEmit()` wait for the other servers, in milliseconds.
+   * `io.timeout()` takes precedence.
+   *
+   * @default 15000
+   */
+  readonly requestTimeoutMs?: number | undefined;
+  /**
+   * Called when a message cannot be sent to another server, for example because it exceeds 4 MiB or
+   * the mesh is closed. Local clients still receive it.
+   *
+   * @default a process warning
+   */
+  readonly onError?: ((error: Error) => void) | undefined;
+}
+
+/**
+ * Creates the adapter for a Socket.IO server. Call it after `mesh.joined()`. `io.close()` releases the
+ * adapter but does not close the mesh.
+ *
+ * @example
+ * ```ts
+ * import { createServer } from "node:http";
+ * import { Server } from "socket.io";
+ * import { Mesh } from "../mod.ts";
+ * import { createAdapter } from "./socket_io.ts";
+ * const mesh = await Mesh.open();
+ * const io = new Server(createServer(), { adapter: createAdapter(mesh) });
+ * console.log(await io.in("lobby").fetchSockets()); // []
+ * await io.close();
+ * await mesh.close();
+ * ```
+ *
+ * @throws InvalidValueError if an option is unknown or invalid. Socket.IO throws it too if the server
+ *   has `connectionStateRecovery`, which needs stored messages.
+ */
+export function createAdapter(
+  mesh: Mesh,
+  options: MeshSocketIoOptions = {},
+): (namespace: Namespace) => Namespace["adapter"] {
+  const settings = settingsOf(options);
+  const links = new WeakMap<Server, ServerLink>();
+  // Socket.IO calls this with `new`, so it cannot be an arrow function.
+  return function (namespace) {
+    const { server } = namespace;
+    if (server._opts.connectionStateRecovery)
+      throw new InvalidValueError(
+        "cannot use connectionStateRecovery: the mesh does not store messages",
+      );
+    if (!links.get(server)?.isOpen) links.set(server, new ServerLink(mesh, settings));
+    return new MeshAdapter(namespace, links.get(server)!);
+  };
+}
+
+type Settings = ReturnType<typeof settingsOf>;
+
+/** Part or all of one server's answer to a request. */
+interface Reply {
+  readonly items?: readonly unknown[];
+  /** Number of items in the whole answer. */
+  readonly total?: number;
+  /** Why the answer could not be sent. */
+  readonly error?: string;
+}
+
+interface RequestHandlers {
+  readonly onItem: (item: unknown) => void;
+  /** Called once for each server that has answered in full or is gone. */
+  readonly onServerDone?: (itemCount: number) => void;
+  readonly onEnd?: (error: Error | null) => void;
+}
+
+interface PendingRequest extends RequestHandlers {
+  /** The servers that have yet to answer in full. */
+  readonly waiting: Map<string, { received: number; total?: number }>;
+  readonly timer: NodeJS.Timeout;
+}
+
+/**
+ * The adapter of one namespace. Unlike its base class, it applies each operation to local clients at
+ * once, so that they see operations in the same order as without an adapter.
+ */
+class MeshAdapter extends ClusterAdapter {
+  readonly #link: ServerLink;
+
+  constructor(namespace: Namespace, link: ServerLink) {
+    super(namespace);
+    this.#link = link;
+    link.receivers.set(namespace.name, (message) => this.onMessage(message));
+    // A client would miss the broadcasts and requests of servers that do not know this one yet.
+    namespace.use((_socket, next) => void link.announced.then(() => next()));
+  }
+
+  override close(): void {
+    this.#link.receivers.delete(this.nsp.name);
+    // Only io.close() closes the main namespace.
+    if (this.nsp.name === "/") this.#link.close();
+  }
+
+  override async serverCount(): Promise<number> {
+    return 1 + this.#link.otherServers().length;
+  }
+
+  override broadcast(packet: unknown, opts: BroadcastOptions): Promise<void> {
+    // The base class would turn a packet that cannot be encoded into an unhandled rejection.
+    Adapter.prototype.broadcast.call(this, packet, opts);
+    this.#forward(MessageType.BROADCAST, { packet }, opts);
+    return Promise.resolve();
+  }
+
+  override addSockets(opts: BroadcastOptions, rooms: string[]): Promise<void> {
+    this.#forward(MessageType.SOCKETS_JOIN, { rooms }, opts);
+    return super.addSockets(localOnly(opts), rooms);
+  }
+
+  override delSockets(opts: BroadcastOptions, rooms: string[]): Promise<void> {
+    this.#forward(MessageType.SOCKETS_LEAVE, { rooms }, opts);
+    return super.delSockets(localOnly(opts), rooms);
+  }
+
+  override disconnectSockets(opts: BroadcastOptions, close: boolean): Promise<void> {
+    this.#forward(MessageType.DISCONNECT_SOCKETS, { close }, opts);
+    return super.disconnectSockets(localOnly(opts), close);
+  }
+
+  override broadcastWithAck(
+    packet: unknown,
+    opts: BroadcastOptions,
+    onServerDone: (clientCount: number) => void,
+    onItem: (ack: unknown) => void,
+  ): void {
+    super.broadcastWithAck(packet, localOnly(opts), onServerDone, onItem);
+    // Socket.IO waits for a client count from every server, even if the broadcast is local.
+    if (opts.flags?.local) return this.#link.otherServers().forEach(() => onServerDone(0));
+    const message = this.#message(MessageType.BROADCAST, { packet }, opts);
+    this.#link.request(message, { onItem, onServerDone }, opts.flags?.timeout);
+  }
+
+  override async fetchSockets(opts: BroadcastOptions): Promise<unknown[]> {
+    const local = Adapter.prototype.fetchSockets.call(this, opts);
+    if (opts.flags?.local) return local;
+    const remote: unknown[] = [];
+    await new Promise<void>((resolve, reject) => {
+      const handlers: RequestHandlers = {
+        onItem: (socket) => remote.push(socket),
+        onEnd: (error) => (error ? reject(error) : resolve()),
+      };
+      const message = this.#message(MessageType.FETCH_SOCKETS, {}, opts);
+      this.#link.request(message, handlers, opts.flags?.timeout);
+    });
+    return [...(await local), ...remote];
+  }
+
+  override async serverSideEmit(packet: unknown[]): Promise<void> {
+    const ack = packet.at(-1);
+    if (typeof ack !== "function") return super.serverSideEmit(packet);
+    const answers: unknown[] = [];
+    const message = this.#message(MessageType.SERVER_SIDE_EMIT, { packet: packet.slice(0, -1) });
+    this.#link.request(message, {
+      onItem: (answer) => answers.push(answer),
+      onEnd: (error) => queueMicrotask(() => ack(error, answers)),
+    });
+  }
+
+  protected async doPublish(message: ClusterMessage): Promise<string> {
+    this.#link.publish(message);
+    // The offset is used only for connection state recovery.
+    return "";
+  }
+
+  protected async doPublishResponse(to: string, { type, data }: ClusterResponse): Promise<void> {
+    const reply = (part: Reply): void => this.#link.reply(to, data.requestId, part);
+    if (type === MessageType.BROADCAST_CLIENT_COUNT) return reply({ total: data.clientCount });
+    if (type === MessageType.BROADCAST_ACK) return reply({ items: [data.packet] });
+    const items = type === MessageType.FETCH_SOCKETS_RESPONSE ? data.sockets : [data.packet];
+    for (let i = 0; i === 0 || i < items.length; i += SOCKETS_PER_REPLY)
+      reply({ items: items.slice(i, i + SOCKETS_PER_REPLY), total: items.length });
+  }
+
+  #forward(type: MessageType, data: object, opts: BroadcastOptions): void {
+    if (!opts.flags?.local) this.#link.publish(this.#message(type, data, opts));
+  }
+
+  #message(type: MessageType, data: object, opts?: BroadcastOptions): Message {
+    const encoded = opts && { ...opts, rooms: [...opts.rooms], except: [...(opts.except ?? [])] };
+    return { type, nsp: this.nsp.name, data: { ...data, opts: encoded } };
+  }
+}
+
+/** A message of the cluster adapter, without its sender. */
+interface Message {
+  readonly type: MessageType;
+  readonly nsp: string;
+  readonly data?: object;
+}
+
+/** One server's connection to the others, which all its namespaces share. */
+class ServerLink {
+  /** Receives the messages of each open namespace. */
+  readonly receivers = new Map<string, (message: ClusterMessage) => void>();
+  /** Resolves once the other members know this server. */
+  readonly announced: Promise<unknown>;
+  isOpen = true;
+  readonly #mesh: Mesh;
+  readonly #settings: Settings;
+  readonly #topic: string;
+  /** This server's ID: a random part, a colon and the mesh member's ID. */
+  readonly #id: string;
+  /** Has an ephemeral key for each server's ID. */
+  readonly #servers: MeshMap<true>;
+  readonly #requests = new Map<string, PendingRequest>();
+  readonly #cancels: (() => void)[];
+
+  constructor(mesh: Mesh, settings: Settings) {
+    this.#mesh = mesh;
+    this.#settings = settings;
+    this.#topic = `socket.io:${settings.name}`;
+    this.#id = `${randomUUID()}:${mesh.id}`;
+    this.#servers = mesh.map(this.#topic);
+    this.#cancels = [
+      this.#subscribe(this.#topic, (uid, body: ClusterMessage) =>
+        this.#onMessage({ ...body, uid }),
+      ),
+      this.#subscribe(this.#id, (from, body) => this.#onReply(from, body)),
+      this.#servers.onChange(({ key, value }) => {
+        if (value === undefined) for (const id of this.#requests.keys()) this.#stopWaiting(id, key);
+      }),
+    ];
+    // A message introduces this member at once to the peers that gossip has not reached.
+    this.publish({ type: MessageType.INITIAL_HEARTBEAT, nsp: "/" });
+    this.#servers.set(this.#id, true, { ephemeral: true });
+    const signal = AbortSignal.timeout(ANNOUNCE_TIMEOUT_MS);
+    this.announced = Promise.allSettled([mesh.replicated({ signal })]);
+  }
+
+  otherServers(): string[] {
+    return [...this.#servers.entries()].map(([id]) => id).filter((id) => id !== this.#id);
+  }
+
+  /** Sends a message to all servers. If that fails, reports the error and returns it. */
+  publish(message: Message): Error | undefined {
+    return this.#send(message, (bytes) => this.#mesh.publish(this.#topic, bytes));
+  }
+
+  reply(to: string, requestId: string, reply: Reply): void {
+    const send = (bytes: Uint8Array): SendResult => this.#mesh.send(memberOf(to), to, bytes);
+    const error = this.#send({ requestId, ...reply }, send);
+    // The requester need not wait for an answer that is too large or cannot be encoded.
+    if (error?.cause && !(error.cause instanceof MeshClosedError))
+      this.#send({ requestId, error: error.message }, send);
+  }
+
+  request(
+    message: Message,
+    handlers: RequestHandlers,
+    timeoutMs = this.#settings.requestTimeoutMs,
+  ): void {
+    if (!this.isOpen) return handlers.onEnd?.(new Error("the Socket.IO server is closed"));
+    const requestId = randomUUID();
+    const waiting = new Map(this.otherServers().map((id) => [id, { received: 0 }]));
+    const timer = setTimeout(() => {
+      const members = [...waiting.keys()].map(memberOf).join(", ");
+      this.#end(requestId, new Error(`timeout reached: no complete response from ${members}`));
+    }, timeoutMs);
+    this.#requests.set(requestId, { ...handlers, waiting, timer });
+    const error = this.publish({ ...message, data: { ...message.data, requestId } });
+    if (error || waiting.size === 0) this.#end(requestId, error ?? null);
+  }
+
+  close(): void {
+    this.isOpen = false;
+    for (const cancel of this.#cancels) cancel();
+    for (const id of this.#requests.keys())
+      this.#end(id, new Error("the Socket.IO server is closed"));
+    try {
+      this.#servers.delete(this.#id);
+    } catch (error) {
+      // The peers of a closed mesh have dropped its ephemeral keys.
+      if (!(error instanceof MeshClosedError)) throw error;
+    }
+  }
+
+  #onMessage(message: ClusterMessage & { data?: { requestId?: string } }): void {
+    const receive = this.receivers.get(message.nsp);
+    const requestId = message.data?.requestId;
+    if (receive) receive(message);
+    else if (requestId) this.reply(message.uid, requestId, { total: 0 });
+  }
+
+  #onReply(from: string, { requestId, items = [], total, error }: Reply & { requestId: string }) {
+    const request = this.#requests.get(requestId);
+    const progress = request?.waiting.get(from);
+    if (!request || !progress) return;
+    if (error) return this.#end(requestId, new Error(`${memberOf(from)} failed: ${error}`));
+    progress.received += items.length;
+    if (total !== undefined) progress.total = total;
+    for (const item of items) request.onItem(item);
+    if (progress.received === progress.total) this.#stopWaiting(requestId, from);
+  }
+
+  #stopWaiting(requestId: string, server: string): void {
+    const request = this.#requests.get(requestId);
+    const progress = request?.waiting.get(server);
+    if (!request || !progress) return;
+    request.waiting.delete(server);
+    if (request.waiting.size === 0) this.#end(requestId, null);
+    request.onServerDone?.(progress.received);
+  }
+
+  #end(requestId: string, error: Error | null): void {
+    const request = this.#requests.get(requestId);
+    this.#requests.delete(requestId);
+    clearTimeout(request?.timer);
+    request?.onEnd?.(error);
+  }
+
+  #send(body: object, send: (bytes: Uint8Array) => SendResult): Error | undefined {
+    let error: Error;
+    try {
+      const { dropped } = send(Buffer.from(`${this.#id}\0${JSON.stringify(body, replace)}`));
+      // Members that run no server do not miss the message.
+      const missed = dropped.filter(({ id }) => this.otherServers().map(memberOf).includes(id));
+      if (missed.length === 0) return undefined;
+      const recipients = missed.map(({ id, reason }) => `${id} (${reason})`).join(", ");
+      error = new Error(`cannot send a Socket.IO message to ${recipients}`);
+    } catch (cause) {
+      error = new Error(`cannot send a Socket.IO message: ${(cause as Error).message}`, { cause });
+    }
+    this.#settings.onError(error);
+    return error;
+  }
+
+  #subscribe(topic: string, listener: (from: string, body: never) => void): () => void {
+    return this.#mesh.subscribe<Uint8Array>(topic, ({ value }) => {
+      const bytes = Buffer.from(value.buffer, value.byteOffset, value.length);
+      const end = bytes.lastIndexOf(0);
+      const from = bytes.toString("utf8", 0, end);
+      if (from === this.#id) return;
+      let body: unknown;
+      try {
+        body = JSON.parse(bytes.toString("utf8", end + 1), revive);
+      } catch (cause) {
+        const reason = `cannot read a Socket.IO message: ${(cause as Error).message}`;
+        return this.#settings.onError(new Error(reason, { cause }));
+      }
+      listener(from, body as never);
+    });
+  }
+}
+
+function settingsOf(options: MeshSocketIoOptions) {
+  const {
+    name = "socket.io",
+    requestTimeoutMs = REQUEST_TIMEOUT_MS,
+    onError = (error: Error) => process.emitWarning(error),
+    ...unknown
+  } = options;
+  const isValid =
+    typeof name === "string" &&
+    Number.isFinite(requestTimeoutMs) &&
+    requestTimeoutMs > 0 &&
+    requestTimeoutMs <= TIMEOUT_MS_MAX &&
+    typeof onError === "function";
+  if (isValid && Object.keys(unknown).length === 0) return { name, requestTimeoutMs, onError };
+  throw new InvalidValueError(
+    `options may have a string name, a positive requestTimeoutMs and a function onError, got ${inspect(options)}`,
+  );
+}
+
+function localOnly(opts: BroadcastOptions): BroadcastOptions {
+  return { ...opts, flags: { ...opts.flags, local: true } };
+}
+
+function memberOf(serverId: string): string {
+  return serverId.slice(serverId.indexOf(":") + 1);
+}
+
+/** Encodes the values that JSON would lose as strings: a NUL character, a tag and the content. */
+function replace(this: Record<string, unknown>, key: string, value: unknown): unknown {
+  // `value` is the result of toJSON(), which both Date and Buffer have.
+  const original = this[key];
+  if (original instanceof Date) return `\0d${original.getTime()}`;
+  const binary = ArrayBuffer.isView(original) ? original : value;
+  if (ArrayBuffer.isView(binary))
+    return `\0b${Buffer.from(binary.buffer, binary.byteOffset, binary.byteLength).toString("base64")}`;
+  if (types.isArrayBuffer(value)) return `\0b${Buffer.from(value).toString("base64")}`;
+  if (value === undefined && Array.isArray(this)) return "\0u";
+  return typeof value === "string" && value.startsWith("\0") ? `\0s${value}` : value;
+}
+
+function revive(_key: string, value: unknown): unknown {
+  if (typeof value !== "string" || !value.startsWith("\0")) return value;
+  const [tag, content] = [value[1], value.slice(2)];
+  if (tag === "d") return new Date(Number(content));
+  if (tag === "b") return Buffer.from(content, "base64");
+  return tag === "s" ? content : undefined;
+}
