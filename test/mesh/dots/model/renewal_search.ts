@@ -304,7 +304,6 @@ class Node {
       this.#timers.add(timer);
       return () => void this.#timers.delete(timer);
     };
-    const ignore = (): void => {};
     return new MeshStore(
       "n",
       this.replica,
@@ -321,3 +320,5 @@ class Node {
     );
   }
 }
+
+function ignore(): void {}
