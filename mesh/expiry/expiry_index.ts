@@ -13,11 +13,13 @@
  */
 import type { Entry, Expiry } from "../dots/delta.ts";
 import { Countdown, CountdownQueue } from "./countdown.ts";
-import { HOLD_MS_MAX } from "./isolation_detector.ts";
 import { GRACE_MS } from "./ttl.ts";
 
 /** Evictions happen at multiples of this interval, because each batch costs a disk write. */
 const EVICTION_INTERVAL_MS = 100;
+
+/** Longest time for which an expired value is kept for a renewal that may still arrive. */
+export const HOLD_MS_MAX = 86_400_000;
 
 /** Interval at which the sweeper finds out whether held entries can be evicted. */
 const HOLD_POLL_MS = 1000;

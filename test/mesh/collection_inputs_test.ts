@@ -32,6 +32,8 @@ const TARGETS: Record<string, readonly [(mesh: Mesh) => object, Record<string, C
     {
       ...MAP,
       set: SET,
+      touch: [["k"], "ttlMs"],
+      ttlMs: KEY,
       changes: [[]],
       on: [["change", () => {}]],
       map: [["name"], "merge"],
@@ -48,6 +50,8 @@ const TARGETS: Record<string, readonly [(mesh: Mesh) => object, Record<string, C
     {
       ...MAP,
       set: SET,
+      touch: [["k"], "ttlMs"],
+      ttlMs: KEY,
       has: KEY,
       writerOf: KEY,
       siblings: KEY,

@@ -359,7 +359,7 @@ const RENEWAL_BUGS: readonly Mutant[] = [
   },
   {
     name: "cut-off-node-evicts",
-    file: "mesh/expiry/isolation_detector.ts",
+    file: "mesh/isolation_detector.ts",
     find: "mayMissRenewals(): boolean {",
     replace: "mayMissRenewals(): boolean { return false;",
     description: "a node that returns from a partition ends the keys that its peers have renewed",

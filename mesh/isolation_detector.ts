@@ -7,10 +7,8 @@
  *
  * @module
  */
-import { isLive, type Member } from "../membership/member.ts";
-
-/** Longest time for which an expired value is kept for a renewal that may still arrive. */
-export const HOLD_MS_MAX = 86_400_000;
+import { HOLD_MS_MAX } from "./expiry/expiry_index.ts";
+import { isLive, type Member } from "./membership/member.ts";
 
 /** Time that a node gets to notice and pull the changes that it has missed. */
 const CATCH_UP_MS = 10_000;
