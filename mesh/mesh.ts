@@ -596,8 +596,10 @@ export class Mesh implements AsyncDisposable {
    * ```ts
    * import { Mesh } from "./mesh.ts";
    * const mesh = await Mesh.open({ id: "a" });
-   * mesh.subscribe("news", ({ from, value }) => console.log(from, value));
-   * mesh.publish("news", "hello"); // a hello
+   * mesh.subscribe("news", ({ from, value }) => {
+   *   console.log(from, value); // a hello
+   * });
+   * mesh.publish("news", "hello");
    * await mesh.close();
    * ```
    */

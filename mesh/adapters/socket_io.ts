@@ -132,7 +132,7 @@ class MeshAdapter extends ClusterAdapter {
     this.#link = link;
     link.receivers.set(namespace.name, (message) => this.onMessage(message));
     // A client would miss the broadcasts and requests of servers that do not know this one yet.
-    namespace.use((_socket, next) => void link.announced.then(() => next()));
+    namespace.use((_socket, admit) => void link.announced.then(() => admit()));
   }
 
   override close(): void {

@@ -153,7 +153,9 @@ function testOperations(ids: readonly string[]): void {
   });
 }
 
-describe("as soon as three servers have started", () => testOperations(["a", "b", "c"]));
+describe("as soon as three servers have started", () => {
+  testOperations(["a", "b", "c"]);
+});
 
 test("requests in flight when a server is killed return the survivors' answers", async () => {
   const killed = new Promise((resolve) =>
@@ -174,4 +176,6 @@ test("requests in flight when a server is killed return the survivors' answers",
   ]);
 });
 
-describe("after one server was killed", () => testOperations(["a", "b"]));
+describe("after one server was killed", () => {
+  testOperations(["a", "b"]);
+});

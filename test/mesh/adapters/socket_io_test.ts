@@ -21,7 +21,11 @@ async function serverOn(mesh: Mesh, options?: MeshSocketIoOptions) {
   io.on("name", (ack: (id: string) => void) => ack(mesh.id));
   const { _fns } = io.sockets as unknown as { _fns: ((_: null, next: () => void) => void)[] };
   for (const middleware of _fns) await new Promise<void>((next) => middleware(null, next));
-  return { io, errors, names: async () => (await io.serverSideEmitWithAck("name")).sort() };
+  return {
+    io,
+    errors,
+    names: async () => ((await io.serverSideEmitWithAck("name")) as string[]).sort(),
+  };
 }
 
 test.each(seeds(3, 100))("all servers know a new one before it admits clients (seed %i)", (seed) =>
