@@ -21,6 +21,7 @@ import { rateLimit } from "./rate_limit.ts";
 import { reconcile } from "./reconcile.ts";
 import { scale } from "./scale.ts";
 import { scores } from "./scores.ts";
+import { sessions } from "./sessions.ts";
 import { simulator } from "./simulator.ts";
 import { start } from "./start.ts";
 import { transport } from "./transport.ts";
@@ -40,6 +41,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   importTime,
   membership,
   failureDetection,
+  sessions,
   rateLimit,
   scores,
   reconcile,

@@ -19,10 +19,16 @@ export async function sendRequests(
   url: string,
   count: number,
   pathOf: (i: number) => string,
+  cookieOf?: (i: number) => string,
 ): Promise<void> {
+  const { host } = new URL(url);
+  const requestOf = (i: number): string => {
+    const cookie = cookieOf === undefined ? "" : `cookie: ${cookieOf(i)}\r\n`;
+    return `GET ${pathOf(i)} HTTP/1.1\r\nhost: ${host}\r\n${cookie}\r\n`;
+  };
   const perConnection = Math.ceil(count / CONNECTIONS);
   const all = Array.from({ length: CONNECTIONS }, (_, i) =>
-    runConnection(url, perConnection, (j) => pathOf(i * perConnection + j)),
+    runConnection(url, perConnection, (j) => requestOf(i * perConnection + j)),
   );
   await Promise.all(all);
 }
@@ -30,15 +36,14 @@ export async function sendRequests(
 async function runConnection(
   url: string,
   count: number,
-  pathOf: (i: number) => string,
+  requestOf: (i: number) => string,
 ): Promise<void> {
-  const { hostname, port, host } = new URL(url);
+  const { hostname, port } = new URL(url);
   const socket = connect(Number(port), hostname);
   let [sent, answered] = [0, 0];
   const send = (): void => {
     let text = "";
-    for (; sent < count && sent < answered + PIPELINE_DEPTH; sent++)
-      text += `GET ${pathOf(sent)} HTTP/1.1\r\nhost: ${host}\r\n\r\n`;
+    for (; sent < count && sent < answered + PIPELINE_DEPTH; sent++) text += requestOf(sent);
     if (text !== "") socket.write(text);
   };
   await once(socket, "connect");

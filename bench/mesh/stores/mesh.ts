@@ -66,7 +66,7 @@ async function forceCompaction(mesh: Mesh, dir: string): Promise<void> {
 }
 
 /** Wraps real sockets. Faults apply on receipt, so dropped datagrams still count as traffic. */
-function faultyPlatform(
+export function faultyPlatform(
   { loss, delayMs }: LinkFaults,
   isBlocked: (source: string) => boolean,
 ): Platform {

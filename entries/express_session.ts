@@ -1,0 +1,1 @@
+export * from "../mesh/adapters/express_session.ts";
