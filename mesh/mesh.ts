@@ -672,7 +672,8 @@ export class Mesh implements AsyncDisposable {
   }
 
   /**
-   * Leaves the mesh and closes the transport and journal. Safe to call more than once.
+   * Leaves the mesh and closes the transport and journal. Safe to call more than once. Queued messages
+   * are still sent, for up to 10 seconds, or 2 seconds to a peer that does not respond.
    *
    * Time complexity: O(m) for m members, plus the wait for pending writes and any journal
    * compaction.

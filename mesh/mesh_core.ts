@@ -415,6 +415,8 @@ export class MeshCore {
     if (this.#nameConflicts.onSuperseded(nowMs()) === "leave")
       return this.#effects.onNameConflict();
     this.membership.restart(newGeneration(wallMs(), random, generation));
+    // Peers take the new generation for a new sender, and would wait for the start of its streams.
+    this.messenger.reset();
     this.replica.changeOwner(generationName(this.membership.self));
     this.replicator.commitSoon();
     this.store.publish(this.#options.id);

@@ -8,7 +8,8 @@
  * filling the queues that membership and replication also use.
  *
  * ```text
- * frame     flags, sender's member record, recipient's generation, start, offset, index, content
+ * frame     flags, sender's member record, recipient's generation and incarnation, start, offset,
+ *           index, length-prefixed content, CRC-32 (4)
  * batch     messages
  * message   topic, 0 and JSON text, or topic, 1 and bytes
  * ```
@@ -16,6 +17,7 @@
  * @module
  */
 import { ByteReader, ByteWriter } from "../lib/bytes.ts";
+import { checksumOf } from "../lib/checksum.ts";
 import type { Cancel, Environment } from "../lib/environment.ts";
 import { InvalidValueError } from "../lib/errors.ts";
 import { generationName } from "../lib/generation_name.ts";
@@ -52,8 +54,14 @@ const QUEUE_BYTES_MAX = 32 * 1024 * 1024;
 /** Limit on the early frames and incomplete batches of all senders together. */
 const BUFFERED_BYTES_MAX = 128 * 1024 * 1024;
 
-/** Estimated memory use of a message or frame besides its content. It counts toward all limits. */
-const OVERHEAD_BYTES = 256;
+/** Estimated memory use of a queued message besides its content. */
+const MESSAGE_OVERHEAD_BYTES = 256;
+
+/**
+ * Size that each frame adds to its content. At most 256 frames then fit in a window, which leaves
+ * room in a transport that limits their number, as an inbox in Redis does.
+ */
+const FRAME_OVERHEAD_BYTES = 1024;
 
 /**
  * Number of senders whose position is remembered. It is far above the limit on members, so that a
@@ -80,6 +88,11 @@ const FIRST = 1;
 const LAST = 2;
 const ACK_REQUEST = 4;
 const ACK = 8;
+
+/** Replaces the flags of a frame that `partition()` blocked. It is never sent. */
+const BLOCKED = 16;
+
+const CHECKSUM_BYTES = 4;
 
 const NO_CONTENT = new Uint8Array();
 
@@ -118,6 +131,8 @@ export interface MessageFrame {
   readonly sender: Member;
   /** The recipient's generation. After a restart, it ignores what a transport has kept for it. */
   readonly toGeneration: number;
+  /** The recipient's incarnation when the stream began. */
+  readonly toIncarnation: number;
   /** Offset of the stream's first frame. The recipient does not wait for anything before it. */
   readonly start: number;
   /** Position of the frame in bytes, including overhead. In an `ACK`, the next expected position. */
@@ -161,8 +176,12 @@ interface Inbox {
   start: number;
   /** Number of messages in the stream that have been delivered or counted as lost. */
   count: number;
-  /** Frames with a lower incarnation were sent before this node declared their sender dead. */
-  incarnationMin: number;
+  /**
+   * The incarnations of the sender and of this node when it declared the sender dead. At least one
+   * rises before the two are connected again, which tells new frames from those that the transport
+   * has held back during a partition.
+   */
+  failedAt: { readonly sender: number; readonly self: number } | undefined;
   /** Frames that have overtaken others, by offset and in order of arrival. */
   readonly early: Map<number, { readonly frame: MessageFrame; readonly dueAtMs: number }>;
   earlyBytes: number;
@@ -186,6 +205,7 @@ export class Messenger {
   #bufferedBytes = 0;
   #isFlushScheduled = false;
   #closed: PromiseWithResolvers<void> | undefined;
+  #isStopped = false;
 
   constructor(options: MessengerOptions) {
     this.#options = options;
@@ -238,6 +258,7 @@ export class Messenger {
   }
 
   receive(bytes: Uint8Array): void {
+    if (this.#isStopped) return;
     const frame = decodeMessageFrame(bytes);
     const { self } = this.#membership;
     if (frame?.toGeneration !== self.generation || frame.sender.id === self.id) return;
@@ -254,10 +275,16 @@ export class Messenger {
   onMemberChange(kind: MemberEventKind, member: Member): void {
     const outbox = this.#outboxes.get(member.id);
     if (outbox !== undefined) this.#discard(outbox);
-    if (kind === "failed") this.#inboxOf(member).incarnationMin = member.incarnation + 1;
+    const failedAt = { sender: member.incarnation, self: this.#membership.self.incarnation };
+    if (kind === "failed") this.#inboxOf(member).failedAt = failedAt;
     // A member that was reaped may never have heard that it was declared dead.
     const inbox = this.#inboxes.get(generationName(member));
-    if (kind === "joined" && inbox !== undefined) inbox.incarnationMin = 0;
+    if (kind === "joined" && inbox !== undefined) inbox.failedAt = undefined;
+  }
+
+  /** Ends all streams and drops their queued messages. */
+  reset(): void {
+    for (const outbox of this.#outboxes.values()) this.#discard(outbox);
   }
 
   /**
@@ -267,18 +294,17 @@ export class Messenger {
   close(): Promise<void> | undefined {
     this.#closed = Promise.withResolvers();
     this.#topics.clear();
-    this.#timers.after(CLOSE_MS_MAX, () => {
-      for (const outbox of this.#outboxes.values()) this.#discard(outbox);
-    });
-    return this.#finishClosing() ? undefined : this.#closed.promise;
+    this.#timers.after(CLOSE_MS_MAX, () => this.reset());
+    this.#finishClosing();
+    return this.#isStopped ? undefined : this.#closed.promise;
   }
 
-  #finishClosing(): boolean {
-    if (this.#closed === undefined) return false;
-    for (const id of this.#outboxes.keys()) if (this.backlogBytes(id) > 0) return false;
+  #finishClosing(): void {
+    if (this.#closed === undefined) return;
+    for (const id of this.#outboxes.keys()) if (this.backlogBytes(id) > 0) return;
+    this.#isStopped = true;
     this.#timers.cancelAll();
     this.#closed.resolve();
-    return true;
   }
 
   #enqueue(id: string, message: Uint8Array): DroppedRecipient["reason"] | undefined {
@@ -286,9 +312,9 @@ export class Messenger {
     if (member === undefined || !isLive(member) || this.#options.isBlocked(id))
       return "unreachable";
     const outbox = this.#outboxOf(member);
-    if (outbox.queuedBytes + sizeOf(message) > QUEUE_BYTES_MAX) return "queue-full";
+    if (outbox.queuedBytes + messageSizeOf(message) > QUEUE_BYTES_MAX) return "queue-full";
     outbox.queue.push(message);
-    outbox.queuedBytes += sizeOf(message);
+    outbox.queuedBytes += messageSizeOf(message);
     if (this.#isFlushScheduled) return undefined;
     this.#isFlushScheduled = true;
     this.#timers.after(0, () => {
@@ -330,26 +356,24 @@ export class Messenger {
     while (outbox.queue.length > 0 && outbox.offset - outbox.ackedOffset < WINDOW_BYTES) {
       const index = outbox.sentCount;
       const { flags, content } = takeContent(outbox);
-      const isAckDue = outbox.offset + sizeOf(content) - outbox.dueOffset >= FRAME_BYTES_MAX;
+      const isAckDue = outbox.offset + frameSizeOf(content) - outbox.dueOffset >= FRAME_BYTES_MAX;
       this.#sendData(outbox, isAckDue ? flags | ACK_REQUEST : flags, index, content);
     }
   }
 
   #sendData(outbox: Outbox, flags: number, index: number, content: Uint8Array): void {
     const { to, start, offset } = outbox;
-    outbox.offset += sizeOf(content);
+    outbox.offset += frameSizeOf(content);
     this.#offsetMax = Math.max(this.#offsetMax, outbox.offset);
     if (flags & ACK_REQUEST) outbox.dueOffset = outbox.offset;
     this.#awaitAck(outbox);
     this.#sendFrame(to, { flags, start, offset, index, content });
   }
 
-  #sendFrame(to: Member, frame: Omit<MessageFrame, "sender" | "toGeneration">): void {
+  #sendFrame(to: Member, frame: Omit<MessageFrame, "sender" | `to${string}`>): void {
     const { sender } = this.#membership;
-    this.#options.send(
-      to.id,
-      encodeMessageFrame({ ...frame, sender, toGeneration: to.generation }),
-    );
+    const recipient = { toGeneration: to.generation, toIncarnation: to.incarnation };
+    this.#options.send(to.id, encodeMessageFrame({ ...frame, ...recipient, sender }));
   }
 
   /** Repeats the request for an acknowledgment, which also reveals the loss of the last frames. */
@@ -382,7 +406,7 @@ export class Messenger {
       offset: 0,
       start: 0,
       count: 0,
-      incarnationMin: 0,
+      failedAt: undefined,
       early: new Map(),
       earlyBytes: 0,
       parts: [],
@@ -407,12 +431,12 @@ export class Messenger {
     const dueAtMs =
       environment.nowMs() + (isReliable ? RETRANSMISSION_TIMEOUT_MS : REORDER_TIMEOUT_MS);
     // A blocked frame still takes its place, so that nothing waits for it after the partition heals.
-    const flags = isBlocked ? 0 : received.flags;
+    const flags = isBlocked ? BLOCKED : received.flags;
     // The content is copied, because the transport may reuse its buffer.
     const frame = { ...received, flags, content: new Uint8Array(received.content) };
     inbox.early.set(offset, { frame, dueAtMs });
-    inbox.earlyBytes += sizeOf(frame.content);
-    this.#bufferedBytes += sizeOf(frame.content);
+    inbox.earlyBytes += frameSizeOf(frame.content);
+    this.#bufferedBytes += frameSizeOf(frame.content);
     if (start > inbox.offset) this.#skipTo(inbox, start);
     else this.#advance(inbox);
     // A sender that respects the window never reaches the first limit.
@@ -455,12 +479,12 @@ export class Messenger {
     const { frame } = inbox.early.get(offset)!;
     const { flags, sender, content } = frame;
     inbox.early.delete(offset);
-    inbox.earlyBytes -= sizeOf(content);
-    this.#bufferedBytes -= sizeOf(content);
+    inbox.earlyBytes -= frameSizeOf(content);
+    this.#bufferedBytes -= frameSizeOf(content);
     // Only a misbehaving peer sends frames that overlap.
     if (offset < inbox.offset) return;
-    if (offset > inbox.offset || flags & FIRST) this.#takeParts(inbox);
-    inbox.offset = offset + sizeOf(content);
+    if (offset > inbox.offset || flags & (FIRST | BLOCKED)) this.#takeParts(inbox);
+    inbox.offset = offset + frameSizeOf(content);
     if (flags & FIRST || inbox.parts.length > 0) this.#addPart(inbox, frame);
     if ((flags & ACK_REQUEST) === 0) return;
     const ack = { flags: ACK, start: 0, offset: inbox.offset, index: 0, content: NO_CONTENT };
@@ -470,8 +494,8 @@ export class Messenger {
   #addPart(inbox: Inbox, frame: MessageFrame): void {
     const { flags, content } = frame;
     inbox.parts.push(content);
-    inbox.partsBytes += sizeOf(content);
-    this.#bufferedBytes += sizeOf(content);
+    inbox.partsBytes += frameSizeOf(content);
+    this.#bufferedBytes += frameSizeOf(content);
     if (flags & LAST) this.#deliver(inbox, frame, Buffer.concat(this.#takeParts(inbox)));
     else if (inbox.partsBytes > 2 * BATCH_BYTES_MAX) this.#takeParts(inbox);
   }
@@ -482,44 +506,56 @@ export class Messenger {
     return inbox.parts.splice(0);
   }
 
-  #deliver(inbox: Inbox, { sender, start, index }: MessageFrame, batch: Uint8Array): void {
-    const hasRestarted =
-      (this.#membership.memberOf(sender.id)?.generation ?? 0) > sender.generation;
-    const isOutdated = hasRestarted || sender.incarnation < inbox.incarnationMin;
-    if (isOutdated || batch.length > BATCH_BYTES_MAX || this.#options.isBlocked(sender.id)) return;
+  #deliver(inbox: Inbox, frame: MessageFrame, batch: Uint8Array): void {
+    const { flags, sender, start, index } = frame;
+    if (batch.length > BATCH_BYTES_MAX || !this.#isCurrent(inbox, frame)) return;
     const lostCount = Math.max(0, index - (start === inbox.start ? inbox.count : 0));
     // The index comes from a peer, and the total must remain encodable for observers.
     this.totals.lostMessages = Math.min(this.totals.lostMessages + lostCount, 2 ** 52);
     [inbox.start, inbox.count] = [start, index];
-    for (const reader = new ByteReader(batch); reader.remaining > 0; inbox.count++) {
+    const reader = new ByteReader(batch);
+    // A batch that spans several frames holds one message, which bounds the work per frame.
+    do {
       const [topic, isBytes] = [reader.text(), reader.number()];
       const value = isBytes ? reader.bytes() : reader.text();
       if (reader.ok) this.#topics.get(topic)?.emit(sender.id, value);
-    }
+      inbox.count += 1;
+    } while (flags & FIRST && reader.remaining > 0);
+  }
+
+  /** Returns false if the sender has restarted or been cut off since it sent the frame. */
+  #isCurrent({ failedAt }: Inbox, { sender, toIncarnation }: MessageFrame): boolean {
+    if (this.#membership.memberOf(sender.id)?.generation !== sender.generation) return false;
+    if (this.#options.isBlocked(sender.id)) return false;
+    return !failedAt || sender.incarnation > failedAt.sender || toIncarnation > failedAt.self;
   }
 }
 
 export function encodeMessageFrame(frame: MessageFrame): Uint8Array {
-  const { flags, sender, toGeneration, start, offset, index, content } = frame;
-  const writer = new ByteWriter(OVERHEAD_BYTES + content.length).number(flags);
+  const { flags, sender, toGeneration, toIncarnation, start, offset, index, content } = frame;
+  const writer = new ByteWriter(content.length + 128).number(flags);
   writeMember(writer, sender);
-  writer.number(toGeneration).number(start).number(offset).number(index);
-  return writer.raw(content).view(0);
+  writer.number(toGeneration).number(toIncarnation).number(start).number(offset).number(index);
+  writer.bytes(content);
+  return writer.fixed(checksumOf(writer.view(0), writer.length)).view(0);
 }
 
-/** Decodes a frame, or returns `undefined` if it is malformed. */
+/** Decodes a frame, or returns `undefined` if it is malformed or corrupted. */
 export function decodeMessageFrame(bytes: Uint8Array): MessageFrame | undefined {
   const reader = new ByteReader(bytes);
-  const [flags, sender, toGeneration] = [reader.number(), readMember(reader), reader.number()];
+  const [flags, sender] = [reader.number(), readMember(reader)];
+  const [toGeneration, toIncarnation] = [reader.number(), reader.number()];
   const [start, offset, index] = [reader.number(), reader.number(), reader.number()];
-  const content = reader.raw(reader.remaining);
+  const [content, checksum] = [reader.bytes(), reader.fixed()];
   const isValid =
+    reader.end &&
     flags <= ACK &&
     start <= offset &&
     content.length <= FRAME_BYTES_MAX &&
-    Number.isSafeInteger(offset + sizeOf(content));
-  if (!reader.ok || !isValid) return undefined;
-  return { flags, sender, toGeneration, start, offset, index, content };
+    Number.isSafeInteger(offset + frameSizeOf(content)) &&
+    checksum === checksumOf(bytes, bytes.length - CHECKSUM_BYTES);
+  if (!isValid) return undefined;
+  return { flags, sender, toGeneration, toIncarnation, start, offset, index, content };
 }
 
 export function encodeMessage(topic: string, value: EntryValue): Uint8Array {
@@ -541,14 +577,18 @@ function takeContent(outbox: Outbox): { flags: number; content: Uint8Array } {
   let count = 1;
   while (flags === FIRST && writer.length + (queue[count]?.length ?? Infinity) <= FRAME_BYTES_MAX)
     writer.raw(queue[count++]!);
-  for (const message of queue.splice(0, count)) outbox.queuedBytes -= sizeOf(message);
+  for (const message of queue.splice(0, count)) outbox.queuedBytes -= messageSizeOf(message);
   outbox.sentBytes = 0;
   outbox.sentCount += count;
   return { flags: flags | LAST, content: writer.view(0) };
 }
 
-function sizeOf(bytes: Uint8Array): number {
-  return bytes.length + OVERHEAD_BYTES;
+function messageSizeOf(message: Uint8Array): number {
+  return message.length + MESSAGE_OVERHEAD_BYTES;
+}
+
+function frameSizeOf(content: Uint8Array): number {
+  return content.length + FRAME_OVERHEAD_BYTES;
 }
 
 function checkTopic(topic: string): void {

@@ -5,6 +5,7 @@
  */
 import { expect } from "vitest";
 import type { Entry } from "../../mesh/dots/delta.ts";
+import { ByteReader } from "../../lib/bytes.ts";
 import { stringifyJson } from "../../lib/json.ts";
 import { APPLICATION, withType } from "../../mesh/message.ts";
 import { decodeMessageFrame, encodeMessage, encodeMessageFrame } from "../../mesh/messenger.ts";
@@ -41,13 +42,16 @@ export const applicationMessages: Target = async (sim, mutator) => {
   let count = 0;
   const attack = (): void => {
     const sender = { ...valid.sender, id: `forger${count++ >> 5}` };
-    const start = count * 1000;
+    const start = count * 100_000;
     const content = encodeMessage(
       "topic",
       mutator.chance(0.8) ? mutator.json("[1]") : valid.content,
     );
     const frame = encodeMessageFrame({ ...valid, sender, start, offset: start, content });
-    const sample = traceFields(frame, decodeMessageFrame);
+    const sample = traceFields(frame, (bytes) => {
+      const reader = new ByteReader(decodeMessageFrame(bytes)?.content ?? bytes);
+      return [reader.text(), reader.number(), reader.bytes()];
+    });
     tap.inject(withType(APPLICATION, mutator.chance(0.2) ? frame : mutator.message(sample)));
   };
   return { ...episode, attack };

@@ -8,7 +8,14 @@ import { DeltaDecoder, encodeDelta, type Entry } from "../../mesh/dots/delta.ts"
 import { robotId } from "../../lib/ids.ts";
 import { checksumOf } from "../../lib/checksum.ts";
 import { ACK, PING } from "../../mesh/membership/membership_message.ts";
-import { MEMBERSHIP, OBSERVE, REPLICATION, REPORT, withType } from "../../mesh/message.ts";
+import {
+  APPLICATION,
+  MEMBERSHIP,
+  OBSERVE,
+  REPLICATION,
+  REPORT,
+  withType,
+} from "../../mesh/message.ts";
 import { decodeFrame, encodeFrame } from "../../mesh/replication/frame.ts";
 import { decodeReport } from "../../mesh/monitoring/report.ts";
 import { MESSAGE_BYTES_MAX, type Transport } from "../../lib/transport/transport.ts";
@@ -50,7 +57,7 @@ export class Wiretap {
   inject(bytes: Uint8Array): void {
     const message = bytes.subarray(0, MESSAGE_BYTES_MAX);
     const end = message.length - 4;
-    if (message[0] === REPLICATION && end > 0)
+    if ((message[0] === REPLICATION || message[0] === APPLICATION) && end > 0)
       message.set(new ByteWriter().fixed(checksumOf(message.subarray(1), end - 1)).finish(), end);
     this.#injectedCount += 1;
     this.#deliver(message);

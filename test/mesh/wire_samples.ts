@@ -168,7 +168,15 @@ function membershipSamples(): Samples {
 }
 
 function applicationSamples(): Samples {
-  const head = { flags: 7, sender: MEMBER, toGeneration: 319, start: 320, offset: 321, index: 322 };
+  const head = {
+    flags: 7,
+    sender: MEMBER,
+    toGeneration: 319,
+    toIncarnation: 323,
+    start: 320,
+    offset: 321,
+    index: 322,
+  };
   return {
     "application frame": hex(encodeMessageFrame({ ...head, content: BODY })),
     "application JSON": hex(encodeMessage("topic", '"é"')),
