@@ -29,6 +29,7 @@ export async function checkInvalidCalls({ mesh, fail }: MeshClient): Promise<voi
     "MergedMap.add": () => mesh.map("max", { merge: "max" }).add("key", 1, options),
     "MergedMap.entries": () => mesh.map("max", { merge: "max" }).entries(options),
     "MeshLog.entries": () => mesh.log("log").entries(options),
+    publish: () => Reflect.apply(mesh.publish.bind(mesh), undefined, ["topic", 1, options]),
     joined: () => mesh.joined(options),
     flush: () => mesh.flush(options),
     writable: () => mesh.writable(options),

@@ -49,6 +49,14 @@ export type Guarantee =
   | "collection_size"
   /** Listeners receive every change in order, even if a listener writes. */
   | "listener_order"
+  /** A node receives a message at most once, and none that was sent before its process started. */
+  | "message_at_most_once"
+  /** The messages of one sender arrive in order, across topics and restarts. */
+  | "message_order"
+  /** A message arrives unchanged, and only at its addressee. */
+  | "message_integrity"
+  /** Connected nodes receive every message, and a sender learns that a member is unreachable. */
+  | "message_delivery"
   /** An ephemeral value is visible exactly while its owner is alive and has not removed it. */
   | "ephemeral_keys"
   /** A write is visible until its deadline, also after a restart. */

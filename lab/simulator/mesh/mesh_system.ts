@@ -22,6 +22,7 @@ import { ONLY_KEY } from "./collections.ts";
 import { ExpiryClient } from "./expiry_client.ts";
 import { FinalPhase } from "./final_phase.ts";
 import { COLLECTION_NAMES } from "./history.ts";
+import { MessageOracle } from "./messages.ts";
 import { MeshOracle, WAIT_METHODS } from "./oracle.ts";
 import { checkNewestWins } from "./steady_state.ts";
 import { raceDatagrams, receiveStrayDatagram } from "./stray_datagrams.ts";
@@ -53,6 +54,7 @@ class MeshWorkload implements DeploymentWorkload<MeshClient> {
   };
   readonly #context: WorkloadContext<MeshClient>;
   readonly #oracle: MeshOracle;
+  readonly #messages: MessageOracle;
   readonly #updates: UpdateGenerator;
   readonly #tuning: { readonly reapTimeoutMs: number; readonly fanout: number };
   readonly #flushProbability: number;
@@ -69,6 +71,7 @@ class MeshWorkload implements DeploymentWorkload<MeshClient> {
     const { random, deployment } = context;
     this.#context = context;
     this.#oracle = new MeshOracle(context);
+    this.#messages = new MessageOracle(context);
     this.#updates = new UpdateGenerator(random, deployment.nodes.length);
     this.#tuning = {
       reapTimeoutMs: pick([2000, 15_000, 600_000], random),
@@ -97,6 +100,7 @@ class MeshWorkload implements DeploymentWorkload<MeshClient> {
     });
     this.#latest.set(index, client);
     this.#oracle.onOpen(client, seeds);
+    this.#messages.subscribe(client);
     if (this.#usesExpiry)
       this.#expiryClients.set(
         index,
@@ -115,6 +119,7 @@ class MeshWorkload implements DeploymentWorkload<MeshClient> {
   async operate({ app, index }: RunningNode<MeshClient>, random: Random): Promise<void> {
     for (let count = randomBelow(random, 4); count > 0; count--) this.#updates.apply(app, random);
     this.#expiryClients.get(index)?.update(random);
+    this.#messages.operate(app, random);
     const { peers } = app.mesh;
     if (random() < 0.1 && peers.length > 0) removeMember(app, pick(peers, random));
     if (random() < 0.05) receiveStrayDatagram(app, random);
@@ -142,6 +147,7 @@ class MeshWorkload implements DeploymentWorkload<MeshClient> {
       reapTimeoutMs: this.#tuning.reapTimeoutMs,
       open: (node, seeds) => this.open(node, seeds),
     }).run();
+    await this.#messages.checkDelivery(survivors);
     await new Administration(survivors, this.#context).run();
   }
 

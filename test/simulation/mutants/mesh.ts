@@ -373,6 +373,42 @@ const RENEWAL_BUGS: readonly Mutant[] = [
   },
 ];
 
+/** Bugs in application messages. */
+const MESSAGE_BUGS: readonly Mutant[] = [
+  {
+    name: "message-for-earlier-generation",
+    file: "mesh/messenger.ts",
+    find: "frame?.toGeneration !== self.generation ||",
+    replace: "frame === undefined ||",
+    description: "a restarted node accepts the messages that were sent to its previous process",
+  },
+  {
+    name: "message-overtakes",
+    file: "mesh/messenger.ts",
+    find: "    inbox.early.set(offset, { frame, dueAtMs });",
+    replace: `    if (flags === (FIRST | LAST) && offset > inbox.offset) {
+      this.#deliver(inbox, frame, frame.content);
+      frame.flags = 0;
+    }
+    inbox.early.set(offset, { frame, dueAtMs });`,
+    description: "delivers a small message at once, even if an earlier one is still missing",
+  },
+  {
+    name: "message-gap-not-awaited",
+    file: "mesh/messenger.ts",
+    find: "const RETRANSMISSION_TIMEOUT_MS = 5000;",
+    replace: "const RETRANSMISSION_TIMEOUT_MS = 0;",
+    description: "drops a message because a later one has overtaken it",
+  },
+  {
+    name: "message-outbox-shared",
+    file: "mesh/messenger.ts",
+    find: "this.#outboxes.get(to.id) ?? {",
+    replace: "this.#outboxes.values().next().value ?? {",
+    description: "queues a message for another member than its addressee",
+  },
+];
+
 export const MESH_MUTANTS = [
   ...REPLICATION_BUGS,
   ...REGRESSIONS,
@@ -381,4 +417,5 @@ export const MESH_MUTANTS = [
   ...WAIT_AND_SIZE_BUGS,
   ...EXPIRY_BUGS,
   ...RENEWAL_BUGS,
+  ...MESSAGE_BUGS,
 ];
