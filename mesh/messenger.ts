@@ -514,13 +514,14 @@ export class Messenger {
     this.totals.lostMessages = Math.min(this.totals.lostMessages + lostCount, 2 ** 52);
     [inbox.start, inbox.count] = [start, index];
     const reader = new ByteReader(batch);
-    // A batch that spans several frames holds one message, which bounds the work per frame.
-    do {
+    while (reader.remaining > 0) {
       const [topic, isBytes] = [reader.text(), reader.number()];
       const value = isBytes ? reader.bytes() : reader.text();
       if (reader.ok) this.#topics.get(topic)?.emit(sender.id, value);
       inbox.count += 1;
-    } while (flags & FIRST && reader.remaining > 0);
+      // A batch that spans several frames holds one message, which bounds the work per frame.
+      if ((flags & FIRST) === 0) return;
+    }
   }
 
   /** Returns false if the sender has restarted or been cut off since it sent the frame. */
@@ -574,8 +575,9 @@ function takeContent(outbox: Outbox): { flags: number; content: Uint8Array } {
     return { flags, content: rest.subarray(0, FRAME_BYTES_MAX) };
   }
   const writer = new ByteWriter(rest.length).raw(rest);
+  const bytesMax = flags === FIRST ? FRAME_BYTES_MAX : 0;
   let count = 1;
-  while (flags === FIRST && writer.length + (queue[count]?.length ?? Infinity) <= FRAME_BYTES_MAX)
+  while (writer.length + (queue[count]?.length ?? Infinity) <= bytesMax)
     writer.raw(queue[count++]!);
   for (const message of queue.splice(0, count)) outbox.queuedBytes -= messageSizeOf(message);
   outbox.sentBytes = 0;

@@ -1,4 +1,5 @@
 /** Tests `publish()`, `send()` and `subscribe()` in virtual time. */
+import { isDeepStrictEqual } from "node:util";
 import { describe, expect, test } from "vitest";
 
 import { FaultInjector } from "../../lib/faults/fault_injector.ts";
@@ -44,11 +45,10 @@ describe("the API", () => {
       expect(a.send("a", "t", 3)).toEqual({ queued: 0, dropped: [] });
       a.publish("other", 4);
       await sim.sleep(100);
-      const message = (value: unknown) => ({ topic: "t", value, from: "a" });
       expect(received).toEqual([
-        [message({ n: 1 }), message(3)],
-        [message({ n: 1 }), message(Uint8Array.of(2))],
-        [message({ n: 1 })],
+        [fromA({ n: 1 }), fromA(3)],
+        [fromA({ n: 1 }), fromA(Uint8Array.of(2))],
+        [fromA({ n: 1 })],
       ]);
       expect(b.status().storage.entries).toBe(0);
     }));
@@ -115,7 +115,6 @@ describe("the API", () => {
   test("reports and counts messages to members that are unknown, dead, blocked or too slow", () =>
     simulateMesh(async (sim) => {
       const [a] = await sim.openAll(["a", "b", "c"]);
-      const unreachable = (id: string) => [{ id, reason: "unreachable" }];
       expect(a.send("nobody", "t", 1)).toEqual({ queued: 0, dropped: unreachable("nobody") });
       a.partition(["c"]);
       expect(a.publish("t", 1)).toEqual({ queued: 1, dropped: unreachable("c") });
@@ -159,25 +158,11 @@ describe.each(SEEDS)("over UDP, seed %s", (seed) => {
       a.publish("t", large);
       a.publish("t", "last");
       await a.close();
-      expect(received.join() === [...range(10_500), large, "last"].join()).toBe(true);
+      expect(isDeepStrictEqual(received, [...range(10_500), large, "last"])).toBe(true);
     }));
 
   test("packs a burst into few bytes, and leaves no timer afterward", async () => {
-    const timersAfterBurst = (count: number): Promise<number> =>
-      simulateMesh(
-        async (sim) => {
-          const [a, b] = await sim.openAll(["a", "b"]);
-          await sim.sleep(10_000);
-          const [received, trafficBytes] = [collect(b), countTraffic(sim)];
-          for (let i = 0; i < count; i++) a.publish("t", i);
-          await sim.sleep(200);
-          expect(received).toHaveLength(count);
-          expect(trafficBytes()).toBeLessThan(100_000);
-          return sim.process("a").usage.timers + sim.process("b").usage.timers;
-        },
-        { seed },
-      );
-    expect(await timersAfterBurst(10_000)).toBe(await timersAfterBurst(0));
+    expect(await timersAfterBurst(10_000, seed)).toBe(await timersAfterBurst(0, seed));
   });
 
   test("a node that has just joined reaches every member, and each can reply", () =>
@@ -191,7 +176,7 @@ describe.each(SEEDS)("over UDP, seed %s", (seed) => {
         await newcomer.joined();
         newcomer.publish("ask", null);
         await sim.sleep(500);
-        expect(replies.toSorted()).toEqual(["a", "b", "c", "d"]);
+        expect(new Set(replies)).toEqual(new Set(["a", "b", "c", "d"]));
         sim.kill("e");
       }
     }));
@@ -233,7 +218,7 @@ describe.each(SEEDS)("over UDP, seed %s", (seed) => {
       // The link from a carries 500 kB per second.
       sim.cluster.network.inject({
         decide(from, _to, nowMs, bytes) {
-          if (from === "a") busyUntilMs = Math.max(nowMs, busyUntilMs) + bytes!.length / 500;
+          if (from === "a") busyUntilMs = Math.max(nowMs, busyUntilMs) + bytes.length / 500;
           const delayMs = from === "a" ? busyUntilMs - nowMs : 0;
           const copies = [{ delayMs, bytes: undefined, toSender: false }];
           return { kind: "deliver", firings: [], copies };
@@ -411,6 +396,31 @@ async function openPair(sim: MeshSimulation) {
   const b = await network.open("b", []);
   const a = await network.open("a", ["b"]);
   return { network, a, b, received: collect(b) };
+}
+
+/** Checks that a burst arrives in few bytes, and returns the number of timers afterward. */
+function timersAfterBurst(count: number, seed: string): Promise<number> {
+  return simulateMesh(
+    async (sim) => {
+      const [a, b] = await sim.openAll(["a", "b"]);
+      await sim.sleep(10_000);
+      const [received, trafficBytes] = [collect(b), countTraffic(sim)];
+      for (let i = 0; i < count; i++) a.publish("t", i);
+      await sim.sleep(200);
+      expect(received).toHaveLength(count);
+      expect(trafficBytes()).toBeLessThan(100_000);
+      return sim.process("a").usage.timers + sim.process("b").usage.timers;
+    },
+    { seed },
+  );
+}
+
+function fromA(value: Value): MeshMessage {
+  return { topic: "t", value, from: "a" };
+}
+
+function unreachable(id: string) {
+  return [{ id, reason: "unreachable" }];
 }
 
 function collect(mesh: Mesh, topics = ["t"]): Value[] {

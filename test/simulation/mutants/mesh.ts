@@ -401,11 +401,13 @@ const MESSAGE_BUGS: readonly Mutant[] = [
     description: "drops a message because a later one has overtaken it",
   },
   {
-    name: "message-outbox-shared",
+    name: "message-value-shared",
     file: "mesh/messenger.ts",
-    find: "this.#outboxes.get(to.id) ?? {",
-    replace: "this.#outboxes.values().next().value ?? {",
-    description: "queues a message for another member than its addressee",
+    find: "const value = decodeValue(encoded);",
+    replace: `if (emitter.last?.[0] !== encoded) emitter.last = [encoded, decodeValue(encoded)];
+      const value = emitter.last[1];`,
+    description:
+      "passes the same object to all listeners, so that one can modify it for the others",
   },
 ];
 
