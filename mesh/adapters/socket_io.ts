@@ -270,8 +270,6 @@ class ServerLink {
         if (value === undefined) for (const id of this.#requests.keys()) this.#stopWaiting(id, key);
       }),
     ];
-    // A message introduces this member at once to the peers that gossip has not reached.
-    this.publish({ type: MessageType.INITIAL_HEARTBEAT, nsp: "/" });
     this.#servers.set(this.#id, true, { ephemeral: true });
     const signal = AbortSignal.timeout(ANNOUNCE_TIMEOUT_MS);
     this.announced = Promise.allSettled([mesh.replicated({ signal })]);
