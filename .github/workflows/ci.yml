@@ -65,3 +65,5 @@ jobs:
         run: test/docker/check.sh
       - name: Replace scores replicas during writes
         run: test/docker/scores_replacement.sh
+      - name: Follow the three-server tutorial
+        run: test/docker/three_servers.sh

@@ -100,7 +100,7 @@ function snapshotOf(view: ChatView): ChatSnapshot {
   };
 }
 
-/** Describes the observer's own copy of the chat, and who is known to lack a part of it. */
+/** Describes whether the observer has the whole chat, and names participants who lack messages. */
 function summaryOf(view: ChatView): string {
   if (view.participants.length === 0)
     return view.uncertainty === undefined ? "no participants yet" : completenessText(view);
@@ -111,7 +111,7 @@ function summaryOf(view: ChatView): string {
   const names =
     behind.length > NAMES_MAX ? pluralize(behind.length, "participant") : formatList(behind);
   const lag = `${names} ${behind.length === 1 ? "is" : "are"} missing messages`;
-  // The observer's own copy may be stable, but the table shows everybody's.
+  // Do not call the chat stable while the table below shows a participant who lacks messages.
   return view.isStable ? `incomplete: ${lag}` : `${completenessText(view)}; ${lag}`;
 }
 

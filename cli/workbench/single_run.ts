@@ -88,7 +88,7 @@ export async function withProgress(
 export interface SaveOptions {
   /** Returns the command line that reproduces the run, given the run's directory. */
   readonly command: (directory: string) => string;
-  /** Shrinks a failure, so that the page can open with the result. */
+  /** Shrinks a failed run, so that its results page can show the smallest failing case first. */
   readonly findSmallest?: (completed: SingleRunResult) => Promise<SmallestCase | undefined>;
   /** The case that the run replays. */
   readonly replayed?: SavedCase;

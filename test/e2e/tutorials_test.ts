@@ -1,4 +1,4 @@
-/** Follows the four tutorials in docs/, and compares the output with what they show. */
+/** Follows the tutorials in docs/, and compares the output with what they show. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
@@ -209,4 +209,35 @@ test("the mesh tutorial's value survives a restart of each process", async () =>
   await shell.finished;
   await type(tutorial.start());
   expect(tutorial.isFinished).toBe(true);
+});
+
+// test/docker/three_servers.sh runs the tutorial's commands, which need a Docker engine.
+test("the three-server tutorial's program shares a session and shuts down cleanly", async () => {
+  const page = readFileSync(join(ROOT, "docs/mesh/three_servers.md"), "utf8");
+  const code = blocksOf(page, ["js"])[0]!
+    .replace('"hearsay-mesh"', '"hearsay/mesh"')
+    .replaceAll('"hearsay-mesh/', '"hearsay/')
+    .replace("listen(PORT)", 'listen(PORT, "127.0.0.1")');
+  const ports = await freePorts(2);
+  const MESH_PEERS = ports.map((port) => `127.0.0.1:${port}`).join();
+  const exits = ports.map((port) => {
+    const secrets = { MESH_KEY: "a key for the tutorial's servers", SESSION_SECRET: "secret" };
+    const settings = { PORT: String(port), MESH_BIND: `127.0.0.1:${port}`, MESH_PEERS };
+    const child = spawn(process.execPath, ["--input-type=module", "--eval", code], {
+      cwd: ROOT,
+      env: { ...process.env, ...secrets, ...settings },
+      stdio: "inherit",
+    });
+    onTestFinished(() => void child.kill("SIGKILL"));
+    const exited = once(child, "exit");
+    return () => (child.kill("SIGTERM"), exited);
+  });
+  const [first, second] = ports.map((port) => `http://127.0.0.1:${port}`);
+  for (const url of [first, second]) await waitFor(async () => void (await fetch(`${url}/health`)));
+  const login = await fetch(`${first}/login/ann`, { method: "POST" });
+  const headers = { cookie: login.headers.getSetCookie()[0]!.split(";")[0]! };
+  await waitFor(async () =>
+    expect(await (await fetch(second!, { headers })).text()).toBe("ann is logged in\n"),
+  );
+  for (const exit of exits) expect(await exit()).toEqual([0, null]);
 });

@@ -151,8 +151,8 @@ const BROKEN_GUARANTEES: readonly Mutant[] = [
   {
     name: "cursor-skips-late-entries",
     file: "mesh/collections/mesh_log.ts",
-    find: "this.#read(this.#arrivals.at(index),",
-    replace: "this.#read([...this.#store.keys(this.#prefix)][index]!,",
+    find: "this.#read(next.id,",
+    replace: "this.#read([...this.#store.keys(this.#prefix)][next.position - 1]!,",
     description: "applies a cursor to the log order instead of the arrival order",
   },
   {

@@ -57,7 +57,10 @@ export class RunPlayer {
   selected: number | undefined;
   /** Whether the reports of a live run have stopped arriving. */
   isStale = false;
-  /** Whether the page states how the run ended. An earlier state must then be labeled with its time. */
+  /**
+   * Whether the page shows the run's final result above the player. If it does, the player labels an
+   * earlier state with its time, so that the two do not seem to contradict each other.
+   */
   isBelowVerdict = false;
   /** Whether to hide the part of the chart that has not been played, instead of dimming it. */
   hidesFuture = false;
