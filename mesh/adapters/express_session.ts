@@ -203,14 +203,19 @@ export class MeshSessionStore extends Store {
   }
 
   /** Runs an operation once the mesh has joined. Before that, users would seem to be logged out. */
-  #run<T>(callback: Callback<T> | undefined, operation: () => T | Promise<T>): Promise<T | void> {
-    const run = async (): Promise<T> => {
+  async #run<T>(
+    callback: Callback<T> | undefined,
+    operation: () => T | Promise<T>,
+  ): Promise<T | void> {
+    let result: T;
+    try {
       if (!this.#hasJoined) await this.#join();
-      return operation();
-    };
-    return callback === undefined
-      ? run()
-      : run().then((result) => callback(null, result), callback);
+      result = await operation();
+    } catch (error) {
+      if (callback === undefined) throw error;
+      return callback(error);
+    }
+    return callback === undefined ? result : callback(null, result);
   }
 
   async #join(): Promise<void> {

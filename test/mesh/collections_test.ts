@@ -309,24 +309,28 @@ function openClearable(mesh: Mesh) {
   return [mesh, mesh.map("last"), ...merged, mesh.valueSet("set")];
 }
 
+function writeToEach(mesh: Mesh, key: string): void {
+  for (const each of openClearable(mesh))
+    if ("set" in each) each.set(key, 1);
+    else if ("values" in each) each.add(key);
+    else each.add(key, 1);
+}
+
+function sizesOf(mesh: Mesh): number[] {
+  return openClearable(mesh).map(({ size }) => size);
+}
+
 test("clear() empties one collection on every node, and a concurrent write survives", () =>
   simulateMesh(async (sim) => {
     const [a, b] = await sim.openAll(["a", "b"]);
-    const write = (mesh: Mesh, key: string): void => {
-      for (const each of openClearable(mesh))
-        if ("set" in each) each.set(key, 1);
-        else if ("values" in each) each.add(key);
-        else each.add(key, 1);
-    };
-    const sizes = (mesh: Mesh): number[] => openClearable(mesh).map(({ size }) => size);
-    for (const key of ["x", "y", "z"]) write(a, key);
+    for (const key of ["x", "y", "z"]) writeToEach(a, key);
     await a.replicated();
     b.clear();
-    expect(sizes(b)).toEqual([0, 3, 3, 3, 3]);
+    expect(sizesOf(b)).toEqual([0, 3, 3, 3, 3]);
     for (const each of openClearable(b)) each.clear();
-    write(a, "concurrent");
+    writeToEach(a, "concurrent");
     await Promise.all([a.replicated(), b.replicated()]);
-    for (const mesh of [a, b]) expect(sizes(mesh)).toEqual([1, 1, 1, 1, 1]);
+    for (const mesh of [a, b]) expect(sizesOf(mesh)).toEqual([1, 1, 1, 1, 1]);
   }));
 
 test("listeners run after clear() has deleted every key, so their writes remain", () =>
