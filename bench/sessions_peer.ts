@@ -46,9 +46,8 @@ const server = express()
     request.session.role = request.params.role;
     response.send("ok");
   })
-  .get("/logout", async (request, response) => {
-    await promisify(request.session.destroy.bind(request.session))();
-    response.send("ok");
+  .get("/logout", (request, response) => {
+    request.session.destroy((error) => response.sendStatus(error ? 500 : 200));
   })
   .listen(0, "127.0.0.1");
 // Closing an idle connection could race with a slow client's next request.
