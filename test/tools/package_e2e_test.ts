@@ -6,6 +6,7 @@ import { execFileSync } from "node:child_process";
 import {
   existsSync,
   globSync,
+  mkdirSync,
   mkdtempSync,
   readFileSync,
   rmSync,
@@ -60,7 +61,12 @@ beforeAll(async () => {
   meshConsumer = await ConsumerProject.install(meshFile);
   adapterConsumer = await ConsumerProject.install(meshFile);
   for (const project of [consumer, adapterConsumer])
-    linkPackages(project, "express", ...Object.keys(MANIFEST.peerDependencies));
+    linkPackages(
+      project,
+      "express",
+      "@types/express-session",
+      ...Object.keys(MANIFEST.peerDependencies),
+    );
 
   const nodes = NODE_VERSIONS.map(
     (version) => `node-${version}@npm:node-linux-${process.arch}@${version}`,
@@ -126,9 +132,11 @@ function linkNodeTypes(work: ConsumerProject): void {
 
 /** Links locked packages, because a fresh installation could resolve to different versions. */
 function linkPackages(work: ConsumerProject, ...names: string[]): void {
-  work.write("node_modules/.keep", "");
-  for (const name of names)
-    symlinkSync(join(ROOT, "node_modules", name), join(work.directory, "node_modules", name));
+  for (const name of names) {
+    const link = join(work.directory, "node_modules", name);
+    mkdirSync(dirname(link), { recursive: true });
+    symlinkSync(join(ROOT, "node_modules", name), link);
+  }
 }
 
 /** Type-checks a program and returns the compiler's diagnostics. */
