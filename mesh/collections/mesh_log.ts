@@ -133,9 +133,11 @@ export class MeshLog<V extends MeshInput = Value> {
   append(value: InputOf<V>, options?: AppendOptions): string {
     checkOptionTypes(options, { ttlMs: "number" });
     const expiry = this.#store.expiryAfter(options?.ttlMs);
-    const cursor = this.#cursorAt(this.#arrivals.lastPosition + 1);
+    // Listeners may append further entries before `set` returns.
+    const position = this.#arrivals.lastPosition + 1;
     this.#store.set(this.#prefix + this.#nextId(), value, { expiry });
-    return cursor;
+    // An entry that has already expired gets no position, so the next entry will take this one.
+    return this.#cursorAt(Math.min(position, this.#arrivals.lastPosition));
   }
 
   /**

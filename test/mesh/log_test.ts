@@ -124,6 +124,14 @@ test("every cursor resumes at the same entry after trimming and expiry", () =>
     expect([read(a), a.status().storage.entries]).toEqual([[35, 37, 39], 3]);
   }));
 
+test("the cursor of an entry that expires during append() does not skip the next entry", () =>
+  simulateMesh(async (sim) => {
+    const a = await sim.open("a");
+    const cursor = a.log("jobs").append("expired", { ttlMs: Number.MIN_VALUE });
+    a.log("jobs").append("next");
+    expect(read(a, cursor)).toEqual(["next"]);
+  }));
+
 test("entries that a fast clock hid at a restart are read once when the clock is corrected", () =>
   simulateMesh(async (sim) => {
     const first = await sim.open("a", { dir: DIR });
