@@ -9,8 +9,9 @@
  * A renewal whose target is gone is an *orphan*. Either the target was deleted concurrently, or this
  * replica evicted it before the renewal arrived. An eviction cannot be undone, so the replicas that
  * still have the target must drop it too. The orphan is therefore replaced by a *revocation*, which
- * tells them so. A revocation is evicted within seconds. A replica that misses it still finds that
- * the target has lost its renewals, or causes another one with its next renewal.
+ * tells them so. A revocation is evicted within seconds. A replica that misses it drops the target
+ * once a sync has removed all of the target's renewals. If it has renewed the target in the
+ * meantime, that renewal becomes an orphan on its peers, and they write a new revocation.
  *
  * @module
  */
@@ -24,7 +25,7 @@ const PREFIX = `r${SEPARATOR}`;
 const RENEWAL = "";
 const REVOCATION = "revoked";
 
-/** The expiry of a revocation. It matters only to releases that do not know renewals. */
+/** The expiry of a revocation. This code ignores it, but it makes an older release evict the entry. */
 const EXPIRED: Expiry = { deadlineMs: 0, retentionMs: 0 };
 
 /** Number of calls to {@linkcode Renewals.cleanUp} for which a revocation stays available to peers. */
