@@ -2,8 +2,8 @@
  * Estimates whether this node may be missing renewals that the rest of the mesh has. If it evicted
  * the renewed values, they would expire on every node once it is back, so it keeps them for now.
  *
- * A wrong estimate never changes a read. It only frees memory later, or lets a value expire whose
- * renewal has not arrived.
+ * A wrong estimate never makes an expired value readable. It only frees memory later, or lets a
+ * value expire whose renewal has not arrived.
  *
  * @module
  */
@@ -38,6 +38,14 @@ export class IsolationDetector {
    * members are reaped after minutes, but a partition can last much longer.
    */
   readonly #unreachableAtMs = new Map<string, number>();
+  /**
+   * The members that had already failed when another one joined, while this node had a majority.
+   * They no longer count against it. Otherwise, a few crashed nodes that were replaced under new IDs
+   * would look like the other side of a partition.
+   */
+  #replacedIds = new Set<string>();
+  /** Number of live members at the previous scan. */
+  #liveCount = 0;
   #heardAtMs: number | undefined;
   #checkedAtMs = -Infinity;
   #cutOffAtMs = -Infinity;
@@ -71,13 +79,21 @@ export class IsolationDetector {
   #lacksMajority(nowMs: number): boolean {
     const unreachable = this.#unreachableAtMs;
     for (const [id, atMs] of unreachable) if (nowMs > atMs + HOLD_MS_MAX) unreachable.delete(id);
+    const members = this.#options.members();
     let aliveCount = 0;
-    for (const { id, status } of this.#options.members()) {
+    for (const { id, status } of members) {
+      if (status !== "dead") this.#replacedIds.delete(id);
       if (status === "alive") aliveCount += 1;
       if (status === "alive" || status === "left") unreachable.delete(id);
-      else if (!unreachable.has(id)) unreachable.set(id, nowMs);
+      else if (!unreachable.has(id) && !this.#replacedIds.has(id)) unreachable.set(id, nowMs);
     }
-    if (aliveCount > unreachable.size) unreachable.clear();
+    const liveCount = members.filter(isLive).length;
+    if (aliveCount > unreachable.size) {
+      unreachable.clear();
+      if (liveCount > this.#liveCount)
+        this.#replacedIds = new Set(members.filter((each) => !isLive(each)).map(({ id }) => id));
+    }
+    this.#liveCount = liveCount;
     return unreachable.size > 0;
   }
 

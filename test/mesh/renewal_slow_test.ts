@@ -214,6 +214,28 @@ describe("a renewed key", () => {
     }),
   );
 
+  test("survives a partition of a node whose peers have crashed and been replaced", () =>
+    simulateMesh(async (sim) => {
+      const [a, b] = await sim.openAll(NAMES);
+      a.set("session", 1, LONG);
+      let newest = b;
+      for (const [crashed, replacement] of Object.entries({ b: "d", c: "e", d: "f" })) {
+        sim.kill(crashed);
+        newest = await sim.open(replacement, { seeds: ["a"] });
+        await sim.sleep(15_000);
+      }
+      a.set("expired", 1, SHORT);
+      await sim.sleep(15_000);
+      expect.soft(storedCount(a)).toBe(1);
+      newest.set("k", 1, SHORT);
+      await sim.sleep(100);
+      sim.partition(["a"]);
+      await keepAlive(sim, newest, 15_000);
+      sim.heal();
+      await keepAlive(sim, newest, 20_000);
+      expect(a.get("k")).toBe(1);
+    }));
+
   test("survives a peer that is restored from a backup made just before the deadline", () =>
     simulateMesh(async (sim) => {
       const [a, b, c] = await openWithKey(sim);
