@@ -26,8 +26,11 @@ import {
   type SendResult,
 } from "../mod.ts";
 
-/** Default request timeout. It is well above the 5 to 9 seconds in which the mesh detects a crash. */
-const REQUEST_TIMEOUT_MS = 15_000;
+/**
+ * Default request timeout. A request must outlast the detection of a crash. That usually takes 5 to 9
+ * seconds, but after packet loss or overload the mesh gives a suspected member up to 24 seconds.
+ */
+const REQUEST_TIMEOUT_MS = 40_000;
 
 /** How long a new server keeps clients waiting for a peer that does not confirm its key. */
 const ANNOUNCE_TIMEOUT_MS = 5000;
@@ -46,7 +49,7 @@ export interface MeshSocketIoOptions {
    * How long `fetchSockets()` and `serverSideEmit()` wait for the other servers, in milliseconds.
    * `io.timeout()` takes precedence.
    *
-   * @default 15000
+   * @default 40000
    */
   readonly requestTimeoutMs?: number | undefined;
   /**

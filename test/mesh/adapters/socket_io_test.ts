@@ -3,6 +3,7 @@ import { createServer } from "node:http";
 import { Server, type Socket } from "socket.io";
 import { expect, test } from "vitest";
 
+import { seededRandom } from "../../../lib/random.ts";
 import { createAdapter, type MeshSocketIoOptions } from "../../../mesh/adapters/socket_io.ts";
 import { InvalidValueError, type Mesh } from "../../../mesh/mod.ts";
 import { BOUNDED_MS } from "../../support/eventually.ts";
@@ -105,3 +106,22 @@ test("refuses connection state recovery and invalid options", () =>
     for (const invalid of ["name", { key: "a" }, { name: 1 }, { requestTimeoutMs: NaN }])
       expect(() => createAdapter(mesh, invalid as object)).toThrow(InvalidValueError);
   }));
+
+test.each(seeds(2, 40))(
+  "at 10%% loss, a crash is detected within the default request timeout (seed %i)",
+  (seed) =>
+    simulateMesh(
+      async (sim) => {
+        const meshes = await sim.openAll(["a", "b", "c"]);
+        const [a, b] = await Promise.all(meshes.map((mesh) => serverOn(mesh)));
+        const random = seededRandom(seed);
+        sim.drop(() => random() < 0.1);
+        await sim.sleep(60_000);
+        sim.kill("c");
+        const startMs = sim.nowMs();
+        expect(await Promise.all([a!.names(), b!.names()])).toEqual([["b"], ["a"]]);
+        expect(sim.nowMs() - startMs).toBeLessThan(40_000);
+      },
+      { seed },
+    ),
+);
