@@ -4,7 +4,7 @@
  * @module
  */
 import { median, quantile } from "../tools/statistics.ts";
-import { atLeast, atMost, type Benchmark, type Row } from "./benchmark.ts";
+import { atLeast, atMost, type Benchmark, type Row, type Target } from "./benchmark.ts";
 import { sendRequests } from "./http_load.ts";
 import { absolute, compare } from "./mesh/rows.ts";
 import { interleave } from "./rounds.ts";
@@ -16,7 +16,7 @@ import {
   SessionCluster,
 } from "./sessions_cluster.ts";
 
-const FULL_PLAN = { races: 100, logins: 2000, requests: 4800, rounds: 5 };
+const FULL_PLAN = { races: 100, logins: 2000, requests: 4800, rounds: 11 };
 const QUICK_PLAN = { races: 10, logins: 50, requests: 160, rounds: 1 };
 
 const BASELINE = "connect-redis";
@@ -41,18 +41,21 @@ export const sessions: Benchmark = {
       await lossy.stop();
       const [ours, theirs] = [await logIn(mesh, logins), await logIn(redis, logins)];
       progress("reads");
-      const rates = await interleave(rounds, {
-        mesh: () => measureReadRate(mesh, ours.cookies, requests),
-        redis: () => measureReadRate(redis, theirs.cookies, requests),
-      });
+      const readRow = async (label: string, path: string, target?: Target): Promise<Row> => {
+        const rates = await interleave(rounds, {
+          mesh: () => measureReadRate(mesh, path, ours.cookies, requests),
+          redis: () => measureReadRate(redis, path, theirs.cookies, requests),
+        });
+        return compare(label, "requests/s", rates.mesh, [BASELINE, rates.redis], target);
+      };
       const loginRow = (name: string, fraction: number): Row =>
         compare(`login latency, ${name}`, "ms", quantile(ours.latenciesMs, fraction), [
           BASELINE,
           quantile(theirs.latenciesMs, fraction),
         ]);
-      const readLabel = `authenticated reads, ${logins} sessions`;
       const rows = [
-        compare(readLabel, "requests/s", rates.mesh, [BASELINE, rates.redis], atLeast(1)),
+        await readRow(`authenticated reads, ${logins} sessions`, "/role", atLeast(1)),
+        await readRow("authenticated reads, each with a renewal", "/renew"),
         loginRow("p50", 0.5),
         loginRow("p99", 0.99),
         absolute("login latency at 10% loss, p50", "ms", median(lossyMs)),
@@ -104,6 +107,7 @@ async function logIn(
 /** Sends `count` reads to each server at once, and returns the total requests per second. */
 async function measureReadRate(
   { urls }: SessionCluster,
+  path: string,
   cookies: readonly string[],
   count: number,
 ): Promise<number> {
@@ -113,7 +117,7 @@ async function measureReadRate(
       sendRequests(
         url,
         count,
-        () => "/role",
+        () => path,
         (i) => cookies[(i * SERVERS + server) % cookies.length]!,
       ),
     ),

@@ -42,6 +42,11 @@ const server = express()
   .get("/role", (request, response) =>
     response.status(request.session.role ? 200 : 401).send(request.session.role ?? "logged out"),
   )
+  .get("/renew", ({ session: { cookie: current, role } }, response) => {
+    // A lifetime that grows by seconds per millisecond makes every request extend its session.
+    current.maxAge = cookie.maxAge + 10_000 * (Date.now() % 1e9);
+    response.status(role ? 200 : 401).send(role);
+  })
   .get("/set-role/:role", (request, response) => {
     request.session.role = request.params.role;
     response.send("ok");

@@ -41,6 +41,10 @@ type SavedSession = SessionData & {
   };
 };
 
+/** A renewed session outlives its cookie by at most this share of its lifetime, and by a minute. */
+const RENEWAL_MARGIN = 0.01;
+const RENEWAL_MARGIN_MS_MAX = 60_000;
+
 /** The longest delay that a timer supports. */
 const TIMEOUT_MS_MAX = 2 ** 31 - 1;
 
@@ -123,13 +127,16 @@ export class MeshSessionStore extends Store {
     });
   }
 
-  /** Extends a session until its cookie expires. It never shortens or recreates a session. */
+  /**
+   * Extends a session until its cookie expires, or up to 1% and at most a minute longer. It never
+   * shortens or recreates a session.
+   */
   override touch(id: string, session: SavedSession, callback?: Callback<void>): Promise<void> {
     return this.#run(callback, () => {
       const ttlMs = this.#ttlMsOf(session);
       // A cookie that has been set to expire now ends its session.
       if (ttlMs <= 0) return this.destroy(id);
-      return void this.#sessions.touch(id, { ttlMs });
+      return this.#renew(id, ttlMs);
     });
   }
 
@@ -168,9 +175,18 @@ export class MeshSessionStore extends Store {
     const stored = this.#sessions.get(id);
     // With `resave`, a request that only reads a session saves it too. Writing the same data again
     // would undo a concurrent logout.
-    if (stored !== undefined && contentsOf(stored) === contentsOf(json))
-      this.#sessions.touch(id, { ttlMs });
+    if (stored !== undefined && contentsOf(stored) === contentsOf(json)) this.#renew(id, ttlMs);
     else this.#sessions.set(id, json, { ttlMs });
+  }
+
+  /**
+   * Keeps a session for at least `ttlMs`. Every renewal is sent to all servers, so it adds a margin
+   * that lets the requests that follow shortly afterward skip theirs.
+   */
+  #renew(id: string, ttlMs: number): void {
+    if ((this.#sessions.ttlMs(id) ?? Infinity) >= ttlMs) return;
+    const marginMs = Math.min(ttlMs * RENEWAL_MARGIN, RENEWAL_MARGIN_MS_MAX);
+    this.#sessions.touch(id, { ttlMs: ttlMs + marginMs });
   }
 
   #ttlMsOf({ cookie, req }: SavedSession): number {

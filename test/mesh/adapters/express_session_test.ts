@@ -60,6 +60,17 @@ test("a session lives as long as its cookie, or for ttlMs if the cookie has no e
   expect(b.map("sessions").size).toBe(0);
 });
 
+test("reads shortly after a renewal send none, and never leave less than the lifetime", async () => {
+  const [a] = await openPair();
+  const store = new MeshSessionStore(a);
+  await store.set("id", sessionOf(inHours(1)));
+  const touch = vi.spyOn(a.map("sessions"), "touch");
+  for (let read = 0; read < 10; read++) await store.touch("id", sessionOf(inHours(2)));
+  expect(touch).toHaveBeenCalledOnce();
+  expect(a.map("sessions").ttlMs("id")).toBeGreaterThan(2 * HOUR_MS);
+  expect(a.map("sessions").ttlMs("id")).toBeLessThan(2 * HOUR_MS + 61_000);
+});
+
 test("saving during a request keeps a session that has been renewed past its stored date", async () => {
   const store = new MeshSessionStore((await openPair())[0]);
   const saved = sessionOf({ ...inHours(-1), originalMaxAge: HOUR_MS });
