@@ -23,6 +23,12 @@ const SETTLE_MS = 120_000;
 /** Time allowed for a wait on a healthy network. A join may first have to time out on a seed. */
 const PROMPT_MS = SEED_TIMEOUT_MS + 5000;
 
+/**
+ * Time allowed for `replicated()`. Unlike the other waits, it needs a connection to every peer, and a
+ * handshake that began during the faults spreads its attempts over about 30 seconds.
+ */
+const ALL_PEERS_MS = 30_000;
+
 /** Interval of continuous writes. It is short enough that a commit is always in flight. */
 const WRITE_INTERVAL_MS = 4;
 
@@ -120,15 +126,17 @@ export class FinalPhase {
     updates.insert(writer);
     for (const client of clients)
       for (const method of WAIT_METHODS) void oracle.wait(client, method);
-    const deadlineMs = cluster.nowMs() + PROMPT_MS;
-    while (oracle.pendingWaits.length > 0 && cluster.nowMs() < deadlineMs) {
+    const startMs = cluster.nowMs();
+    const isOverdue = ({ method }: { method: string }): boolean =>
+      cluster.nowMs() >= startMs + limitMsOf(method);
+    while (oracle.pendingWaits.length > 0 && !oracle.pendingWaits.some(isOverdue)) {
       writer.write("counter", ONLY_KEY, 1);
       await cluster.sleep(WRITE_INTERVAL_MS);
     }
-    for (const { client, method } of oracle.pendingWaits)
+    for (const { client, method } of oracle.pendingWaits.filter(isOverdue))
       client.fail(
         "prompt_completion",
-        `${method}() is still pending after ${PROMPT_MS} ms without faults`,
+        `${method}() is still pending after ${limitMsOf(method)} ms without faults`,
       );
   }
 
@@ -179,4 +187,8 @@ export class FinalPhase {
       return;
     for (const client of clients) check(client, client.fail);
   }
+}
+
+function limitMsOf(method: string): number {
+  return method === "replicated" ? ALL_PEERS_MS : PROMPT_MS;
 }
