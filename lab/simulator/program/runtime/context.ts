@@ -1,0 +1,245 @@
+/**
+ * Tracks which simulated process the running code belongs to, and routes built-in functions to it.
+ *
+ * @module
+ */
+import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
+import type { Cancel } from "../../../../lib/environment.ts";
+import { type Random, seededRandom } from "../../../../lib/random.ts";
+import type { SimulatedCluster } from "../../cluster/simulated_cluster.ts";
+import type { SimulatedHost } from "../../cluster/simulated_host.ts";
+import type { SimulatedProcess } from "../../cluster/simulated_process.ts";
+
+/** The state that all processes of one run share. */
+export interface RunContext {
+  readonly cluster: SimulatedCluster;
+  /** The process whose callback, or the microtasks after it, the event loop is running. */
+  active: NodeProcess | undefined;
+  isOver: boolean;
+  /** Adds a line to the trace. The text is hashed, so it must not contain real paths or times. */
+  note(host: string, text: string): void;
+  /** Ends the run with a failure that the simulated code cannot catch. */
+  fail(checker: string, error: unknown, host: string): void;
+}
+
+export interface NodeProcessOptions {
+  /** Whether the process runs a function of the test, which may share the test's variables. */
+  readonly isTestCode: boolean;
+  readonly argv: readonly string[];
+  readonly env: Readonly<Record<string, string>>;
+  /** Absolute path of the directory that is on the simulated disk. It is the working directory. */
+  readonly dataDirectory: string;
+  /** Absolute paths of the real files and directories that the process may read. */
+  readonly readOnly: readonly string[];
+  /** Receives each line of stdout and stderr. */
+  readonly onOutput: (line: string) => void;
+  /** Called once, after the process has ended. */
+  readonly onExit: (cause: ExitCause) => void;
+}
+
+/** An exit code, the signal that ended the process, or the loss of the whole machine. */
+export type ExitCause = number | NodeJS.Signals | "power-cut";
+
+/** A timer, socket or other handle that a process owns. */
+export interface ProcessResource {
+  /** Returns whether the resource keeps the process alive, like `hasRef` of a libuv handle. */
+  hasRef(): boolean;
+  /** Frees the resource after its process has ended. It must not call into the process. */
+  release(cause: ExitCause): void;
+}
+
+/** Checker name of failures in which the program used something that is not simulated. */
+export const NO_ESCAPE = "no_escape";
+
+const PROCESSES = new AsyncLocalStorage<NodeProcess | undefined>();
+
+/** A Node.js process on a simulated host. */
+export class NodeProcess {
+  readonly run: RunContext;
+  readonly host: SimulatedHost;
+  readonly options: NodeProcessOptions;
+  /** The event loop, clocks and `Math.random` stream of the process. */
+  readonly system: SimulatedProcess;
+  /** Source for `node:crypto`. It is separate, so that refilling a pool shifts no other draws. */
+  readonly entropy: Random;
+  /** The process exits once no operation is pending and none of these has a reference. */
+  readonly resources = new Set<ProcessResource>();
+  exitCode = 0;
+  readonly #locals = new Map<unknown, unknown>();
+  #pendingCount = 0;
+
+  constructor(run: RunContext, host: SimulatedHost, options: NodeProcessOptions) {
+    this.run = run;
+    this.host = host;
+    this.options = options;
+    this.system = host.spawn();
+    this.entropy = seededRandom(String(this.system.platform.random()));
+  }
+
+  get hasExited(): boolean {
+    return this.system.hasExited;
+  }
+
+  /** Returns this process's instance of some state, which `create` builds on first use. */
+  local<T>(create: (process: NodeProcess) => T): T {
+    if (!this.#locals.has(create)) this.#locals.set(create, create(this));
+    return this.#locals.get(create) as T;
+  }
+
+  /**
+   * Runs `action` as a turn of this process's event loop: later if the process is paused, and never
+   * if it has ended. The process stays alive until then. To keep the program's own
+   * `AsyncLocalStorage` values, pass a function that is bound with `AsyncResource.bind`.
+   */
+  after(delayMs: number, action: () => void): void {
+    this.#pendingCount += 1;
+    this.afterUnref(delayMs, () => {
+      this.#pendingCount -= 1;
+      action();
+    });
+  }
+
+  /** Like {@linkcode after}, but it can be canceled and does not keep the process alive. */
+  afterUnref(delayMs: number, action: () => void): Cancel {
+    return this.system.afterIo(delayMs, () => this.#turn(action));
+  }
+
+  /** Completes an operation of the thread pool after up to 1 ms, in the caller's async context. */
+  complete(action: () => void): void {
+    this.after(this.entropy(), AsyncResource.bind(action));
+  }
+
+  /** Adds a line to the trace; see {@linkcode RunContext.note}. */
+  note(text: string): void {
+    if (!this.hasExited) this.run.note(this.host.name, text);
+  }
+
+  /**
+   * Fails the run because the program left the simulation, and returns an error to throw.
+   *
+   * @param message Names the call, and says what to do instead if there is a way.
+   */
+  escape(message: string): Error {
+    const error = new Error(message);
+    this.run.fail(NO_ESCAPE, error, this.host.name);
+    return error;
+  }
+
+  /** Ends the process at once. Its pending callbacks never run. */
+  end(cause: ExitCause): void {
+    if (this.hasExited) return;
+    this.system.kill();
+    outside(() => {
+      for (const resource of this.resources) resource.release(cause);
+      this.resources.clear();
+      this.options.onExit(cause);
+    });
+  }
+
+  #turn(action: () => void): void {
+    const { run } = this;
+    run.active = this;
+    // The microtasks of this turn run before the next timer of the cluster.
+    run.cluster.after(0, () => this.#endTurn());
+    try {
+      PROCESSES.run(this, action);
+    } catch (error) {
+      this.onUncaught(error);
+    }
+  }
+
+  #endTurn(): void {
+    this.run.active = undefined;
+    if (this.#pendingCount > 0 || this.options.isTestCode || !this.system.isRunning) return;
+    for (const resource of this.resources) if (resource.hasRef()) return;
+    this.end(this.exitCode);
+  }
+
+  /** Fails the run, unless the process has ended: `process.exit` stops its caller by throwing. */
+  onUncaught(error: unknown): void {
+    if (!this.hasExited) this.run.fail("no_exception", error, this.host.name);
+  }
+}
+
+/** Returns the process that the running code belongs to, or `undefined` outside a simulation. */
+export function currentProcess(): NodeProcess | undefined {
+  return PROCESSES.getStore();
+}
+
+/** Runs `action` with the real built-ins. */
+export function outside<T>(action: () => T): T {
+  return PROCESSES.run(undefined, action);
+}
+
+/** A replacement for a built-in function. `real` is bound to `self`. */
+export type SimulatedCall<Self, Args> = (
+  process: NodeProcess,
+  args: Args,
+  real: (...args: unknown[]) => unknown,
+  self: Self,
+) => unknown;
+
+/** Changes built-ins for as long as simulations run. Outside a process, they behave as before. */
+export class Patches {
+  readonly #undo: (() => void)[] = [];
+
+  /** Sends the calls of `owner[name]` that simulated processes make to `simulated`. */
+  // oxlint-disable-next-line typescript/no-unnecessary-type-parameters
+  route<Self extends object, Args extends unknown[] = unknown[]>(
+    owner: Self,
+    name: PropertyKey,
+    simulated: SimulatedCall<Self, Args>,
+  ): void {
+    const original = Reflect.get(owner, name) as (...args: unknown[]) => unknown;
+    const value = new Proxy(original, {
+      apply(target, self: Self, args: Args) {
+        const process = currentProcess();
+        if (process === undefined) return Reflect.apply(target, self, args);
+        return simulated(process, args, (...given) => Reflect.apply(target, self, given), self);
+      },
+    });
+    this.define(owner, name, { value, writable: true });
+  }
+
+  /** Like {@linkcode route}, for `new owner[name]()`. */
+  routeNew(owner: object, name: PropertyKey, simulated: SimulatedCall<undefined, unknown[]>): void {
+    const value = new Proxy(Reflect.get(owner, name) as new (...args: unknown[]) => object, {
+      construct(target, args, newTarget) {
+        const real = (...given: unknown[]): object => Reflect.construct(target, given, newTarget);
+        const process = currentProcess();
+        return process ? (simulated(process, args, real, undefined) as object) : real(...args);
+      },
+    });
+    this.define(owner, name, { value, writable: true });
+  }
+
+  /** Makes every call of the listed functions fail the run. `label` is the name of `owner`. */
+  refuse(owner: object, label: string, names: readonly string[], advice = ""): void {
+    for (const name of names.filter((each) => each in owner)) {
+      const fail = (process: NodeProcess): never => {
+        throw process.escape(`${label}.${name} is not simulated${advice && `; ${advice}`}`);
+      };
+      this.route(owner, name, fail);
+      if (/^[A-Z]/.test(name)) this.routeNew(owner, name, fail);
+    }
+  }
+
+  /** Defines a property until {@linkcode restore} is called. */
+  define(owner: object, name: PropertyKey, descriptor: PropertyDescriptor): void {
+    const before = Object.getOwnPropertyDescriptor(owner, name);
+    const enumerable = before?.enumerable ?? false;
+    Object.defineProperty(owner, name, { configurable: true, enumerable, ...descriptor });
+    this.onRestore(() => {
+      if (before === undefined) Reflect.deleteProperty(owner, name);
+      else Object.defineProperty(owner, name, before);
+    });
+  }
+
+  onRestore(undo: () => void): void {
+    this.#undo.push(undo);
+  }
+
+  restore(): void {
+    for (const undo of this.#undo.splice(0).reverse()) undo();
+  }
+}
