@@ -37,6 +37,8 @@ interface SocketAddress {
 }
 
 export class SimulatedNetwork {
+  /** Returns the minimum latency of a link, or `undefined` for the default. */
+  latencyMsOf: ((from: string, to: string) => number | undefined) | undefined;
   readonly #environment: Environment;
   readonly #latencyMs: number;
   readonly #jitterMs: number;
@@ -135,7 +137,8 @@ export class SimulatedNetwork {
     // Real sockets deliver a Buffer, whose `slice` does not copy, so use the same type here.
     const bytes = Buffer.from(datagram.bytes);
     const sourceIp = source.host.ip;
-    after(delayMs + this.#latencyMs + random() * this.#jitterMs, () => {
+    const latencyMs = this.latencyMsOf?.(datagram.from, datagram.to) ?? this.#latencyMs;
+    after(delayMs + latencyMs + random() * this.#jitterMs, () => {
       const receive = target.host.receiverAt(target.port);
       if (receive === undefined || sourceIp === undefined) return;
       this.#observer?.onReceive(datagram);

@@ -4,6 +4,7 @@
  * @module
  */
 import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
+import { EventEmitter } from "node:events";
 import type { Cancel } from "../../../../lib/environment.ts";
 import { type Random, seededRandom } from "../../../../lib/random.ts";
 import type { SimulatedCluster } from "../../cluster/simulated_cluster.ts";
@@ -16,6 +17,8 @@ export interface RunContext {
   /** The process whose callback, or the microtasks after it, the event loop is running. */
   active: NodeProcess | undefined;
   isOver: boolean;
+  /** The exit code of the real process. */
+  readonly exitCode: typeof process.exitCode;
   /** Adds a line to the trace. The text is hashed, so it must not contain real paths or times. */
   note(host: string, text: string): void;
   /** Ends the run with a failure that the simulated code cannot catch. */
@@ -62,9 +65,15 @@ export class NodeProcess {
   readonly system: SimulatedProcess;
   /** Source for `node:crypto`. It is separate, so that refilling a pool shifts no other draws. */
   readonly entropy: Random;
+  /** The reading of the monotonic clock when the process started. */
+  readonly startMs: number;
   /** The process exits once no operation is pending and none of these has a reference. */
   readonly resources = new Set<ProcessResource>();
+  /** The listeners that the program added with `process.on`. */
+  readonly events = new EventEmitter();
   exitCode = 0;
+  /** Number of times that the current turn has read a clock. */
+  clockReadCount = 0;
   readonly #locals = new Map<unknown, unknown>();
   #pendingCount = 0;
 
@@ -73,6 +82,7 @@ export class NodeProcess {
     this.host = host;
     this.options = options;
     this.system = host.spawn();
+    this.startMs = this.system.platform.nowMs();
     this.entropy = seededRandom(String(this.system.platform.random()));
   }
 
@@ -119,10 +129,25 @@ export class NodeProcess {
    *
    * @param message Names the call, and says what to do instead if there is a way.
    */
-  escape(message: string): Error {
-    const error = new Error(message);
+  escape(message: string, error = new Error(message)): Error {
     this.run.fail(NO_ESCAPE, error, this.host.name);
     return error;
+  }
+
+  /** Delivers a signal, which ends the process unless the program listens for it. */
+  signal(name: NodeJS.Signals): void {
+    if (name === "SIGKILL" || this.events.listenerCount(name) === 0) this.end(name);
+    else this.after(0, () => this.events.emit(name, name));
+  }
+
+  /** Calls the program's `exit` listeners and ends the process. Call it during a turn. */
+  exit(): void {
+    this.#takeExitCode();
+    const listeners = this.events.listeners("exit");
+    this.events.removeAllListeners("exit");
+    for (const listener of listeners) listener.call(process, this.exitCode);
+    this.#takeExitCode();
+    this.end(this.exitCode);
   }
 
   /** Ends the process at once. Its pending callbacks never run. */
@@ -136,11 +161,13 @@ export class NodeProcess {
     });
   }
 
-  #turn(action: () => void): void {
+  #turn(action: () => void, isFinal = false): void {
     const { run } = this;
+    if (run.active !== undefined) run.active.#takeExitCode();
     run.active = this;
+    this.clockReadCount = 0;
     // The microtasks of this turn run before the next timer of the cluster.
-    run.cluster.after(0, () => this.#endTurn());
+    run.cluster.after(0, () => this.#endTurn(isFinal));
     try {
       PROCESSES.run(this, action);
     } catch (error) {
@@ -148,11 +175,20 @@ export class NodeProcess {
     }
   }
 
-  #endTurn(): void {
+  #endTurn(isFinal: boolean): void {
+    if (this.run.active !== undefined) this.run.active.#takeExitCode();
     this.run.active = undefined;
     if (this.#pendingCount > 0 || this.options.isTestCode || !this.system.isRunning) return;
     for (const resource of this.resources) if (resource.hasRef()) return;
-    this.end(this.exitCode);
+    if (isFinal) this.#turn(() => this.exit());
+    else this.#turn(() => this.events.emit("beforeExit", this.exitCode), true);
+  }
+
+  /** `process.exitCode` cannot be redefined, so an assignment to it is undone after each turn. */
+  #takeExitCode(): void {
+    if (process.exitCode === this.run.exitCode) return;
+    this.exitCode = Number(process.exitCode ?? 0);
+    process.exitCode = this.run.exitCode;
   }
 
   /** Fails the run, unless the process has ended: `process.exit` stops its caller by throwing. */
@@ -163,7 +199,22 @@ export class NodeProcess {
 
 /** Returns the process that the running code belongs to, or `undefined` outside a simulation. */
 export function currentProcess(): NodeProcess | undefined {
-  return PROCESSES.getStore();
+  const process = PROCESSES.getStore();
+  if (process !== undefined && process.run.active !== process) reportForeignTurn(process);
+  return process;
+}
+
+/** Fails the run if code of `process` was resumed by something other than its own event loop. */
+function reportForeignTurn(process: NodeProcess): void {
+  const { active, isOver } = process.run;
+  if (isOver || (process.options.isTestCode && active?.options.isTestCode === true)) return;
+  outside(() =>
+    process.escape(
+      active === undefined
+        ? "the code awaited real work, such as import() or a promise from outside the simulation"
+        : `state is shared between hosts: ${active.host.name} resumed code of ${process.host.name}`,
+    ),
+  );
 }
 
 /** Runs `action` with the real built-ins. */
@@ -211,6 +262,18 @@ export class Patches {
       },
     });
     this.define(owner, name, { value, writable: true });
+  }
+
+  /** Gives each process its own value of `owner[name]`, which `create` builds on first use. */
+  localize(owner: object, name: PropertyKey, create: (process: NodeProcess) => unknown): void {
+    const before = Object.getOwnPropertyDescriptor(owner, name);
+    const shared = { value: before?.value as unknown };
+    const createSlot = (process: NodeProcess) => ({ value: create(process) });
+    const slot = () => currentProcess()?.local(createSlot) ?? shared;
+    this.define(owner, name, {
+      get: () => (slot() === shared && before?.get ? before.get.call(owner) : slot().value),
+      set: (value: unknown) => (slot().value = value),
+    });
   }
 
   /** Makes every call of the listed functions fail the run. `label` is the name of `owner`. */

@@ -1,0 +1,205 @@
+/**
+ * Makes the built-ins of Node.js act on the simulated process that calls them. This directory is
+ * the only one that uses private Node.js APIs. {@linkcode PRIVATE_APIS} lists them.
+ *
+ * @module
+ */
+import asyncHooks, { AsyncLocalStorage } from "node:async_hooks";
+import { syncBuiltinESMExports } from "node:module";
+import timers from "node:timers/promises";
+import { promisify } from "node:util";
+import zlib from "node:zlib";
+import { UserError } from "../../../../lib/platform/user_error.ts";
+import { SimulatedCluster } from "../../cluster/simulated_cluster.ts";
+import { patchComputation } from "./computation.ts";
+import { currentProcess, NodeProcess, outside, Patches, type RunContext } from "./context.ts";
+import { patchModules } from "./modules.ts";
+import { patchProcess } from "./process_object.ts";
+import { adoptImmediate, adoptTimeout, patchTime } from "./time.ts";
+import type { RealImmediate, RealTimeout } from "./time.ts";
+
+interface PrivateApi {
+  readonly api: string;
+  readonly reason: string;
+  /** Runs in a simulated process, and returns whether the API behaves as expected. */
+  readonly probe: (process: NodeProcess) => boolean | Promise<boolean>;
+}
+
+/** Every private Node.js API in use. The self-test runs each probe before the first simulation. */
+export const PRIVATE_APIS: readonly PrivateApi[] = [
+  {
+    api: "Timeout: _idleTimeout, _onTimeout, _timerArgs, _repeat, _destroyed",
+    reason: "Node.js creates timers internally, without calling the global setTimeout.",
+    async probe() {
+      const calls: number[] = [];
+      const onTimeout = (step: number): number => calls.push(Math.round(performance.now()) + step);
+      const timeout = setTimeout(onTimeout, 1000, 1);
+      const interval = setInterval(onTimeout, 2000, 2);
+      await timers.setTimeout(1500);
+      timeout.refresh();
+      await timers.setTimeout(3000);
+      clearInterval(interval);
+      await timers.setTimeout(3000);
+      return calls.join() === "1001,2002,2501,4002";
+    },
+  },
+  {
+    api: "Immediate: _onImmediate, _argv",
+    reason: "Node.js creates immediates internally, without calling the global setImmediate.",
+    probe: async () => (await timers.setImmediate(true)) && performance.now() > 0,
+  },
+  {
+    api: "zlib stream: _handle with init, write and writeSync",
+    reason: "Compression must complete in virtual time instead of on the thread pool.",
+    probe: async () => zlib.gunzipSync(await promisify(zlib.gzip)("text")).toString() === "text",
+  },
+  {
+    api: "process.emit, as the way in which Node.js reports an unhandled rejection",
+    reason: "The rejection must fail the run without reaching the test runner.",
+    async probe(process) {
+      let reported: unknown;
+      process.onUncaught = (error) => void (reported = error);
+      const error = new Error("the self-test of hearsay/simulation rejected this promise");
+      void Promise.reject(error);
+      await timers.setTimeout(1);
+      return reported === error;
+    },
+  },
+  {
+    api: "async_hooks: the type names of resources, and ondone of a crypto job",
+    reason: "Any real resource that a process creates must fail the run.",
+    async probe(process) {
+      let isDetected = false;
+      process.escape = (message) => ((isDetected = true), new Error(message));
+      new RealMessageChannel().port1.close();
+      return isDetected;
+    },
+  },
+];
+
+const RealMessageChannel = MessageChannel;
+
+/** Real resources that only compute, and neither wait nor reach outside the process. */
+const HARMLESS_RESOURCES = new Set([
+  "HTTPINCOMINGMESSAGE",
+  "HTTPCLIENTREQUEST",
+  "ZLIB",
+  "BLOBREADER",
+]);
+
+/** Crypto jobs that draw from OpenSSL's random number generator. */
+const RANDOM_JOBS = /^(RANDOM|KEYGEN|KEYPAIRGEN)/;
+
+/** Set within {@linkcode withRuntime}, so that nested calls do not wait for their own caller. */
+const INSTALLATION = new AsyncLocalStorage<{ isActive: boolean }>();
+
+/** Uncaught errors are reported per thread, so the simulations of a thread take turns. */
+let queue: Promise<unknown> = Promise.resolve();
+
+let selfTest: Promise<void> | undefined;
+
+/**
+ * Patches the built-ins until `work` settles. Concurrent calls run one after another.
+ *
+ * @throws UserError if this version of Node.js fails the self-test, or if timers are faked.
+ */
+export async function withRuntime<T>(work: () => Promise<T>): Promise<T> {
+  const caller = currentProcess();
+  if (caller?.run.isOver === false) throw caller.escape("simulations cannot be nested");
+  if (INSTALLATION.getStore()?.isActive === true) return work();
+  const result = queue.then(async () => {
+    const [installation, patches] = [{ isActive: true }, new Patches()];
+    try {
+      install(patches);
+      await (selfTest ??= runSelfTest());
+      return await INSTALLATION.run(installation, work);
+    } finally {
+      installation.isActive = false;
+      patches.restore();
+      syncBuiltinESMExports();
+    }
+  });
+  queue = result.then(ignore, ignore);
+  return result;
+}
+
+function ignore(): void {}
+
+function install(patches: Patches): void {
+  if ("Deno" in globalThis || "Bun" in globalThis)
+    throw new UserError("hearsay/simulation runs only on Node.js");
+  const sample: unknown = setTimeout(ignore, 0);
+  clearTimeout(sample as NodeJS.Timeout);
+  if ("clock" in setTimeout || !Object.hasOwn(Object(sample) as object, "_idleTimeout"))
+    throw new UserError("cannot simulate while fake timers are installed");
+  try {
+    // Promises are not resources of interest, and tracking them is slow where it can be avoided.
+    const callbacks = { init: onResource, trackPromises: false };
+    const hook = asyncHooks.createHook(callbacks).enable();
+    patches.onRestore(() => hook.disable());
+    patchTime(patches);
+    patchComputation(patches);
+    patchProcess(patches);
+    patchModules(patches);
+    syncBuiltinESMExports();
+  } catch (error) {
+    throw unsupported(`its built-ins cannot be patched (${String(error)})`);
+  }
+}
+
+/** Adopts the timers of a simulated process, and fails the run on any other real resource. */
+function onResource(_id: number, type: string, _triggerId: number, resource: object): void {
+  const isTimer = type === "Timeout" || type === "Immediate";
+  const isNative = type !== "PROMISE" && type in asyncHooks.asyncWrapProviders;
+  const simulated = isTimer || isNative ? currentProcess() : undefined;
+  if (simulated === undefined || HARMLESS_RESOURCES.has(type)) return;
+  if (type === "Timeout") return adoptTimeout(simulated, resource as RealTimeout);
+  if (type === "Immediate") return adoptImmediate(simulated, resource as RealImmediate);
+  const error = new Error();
+  const report = (): void => {
+    // The innermost frames are this hook's. The last frame inside Node.js is the call to name.
+    const frames = error.stack!.split("\n").slice(2);
+    const caller = frames.findIndex((frame) => !/node:|<anonymous>\)$/.test(frame));
+    const call = /at (?:new |async )?(\S+) \(/.exec(frames.at(Math.max(caller, 0) - 1) ?? "")?.[1];
+    error.message =
+      `${call ?? "a call"} used the real operating system (${type}); ` +
+      "if a library saved it before the simulation began, load that library with sim.import";
+    simulated.escape(error.message, error);
+  };
+  // A synchronous crypto call also creates a job, but only an asynchronous one gets `ondone`.
+  if (!type.endsWith("REQUEST") || RANDOM_JOBS.test(type)) outside(report);
+  else process.nextTick(() => "ondone" in resource && outside(report));
+}
+
+async function runSelfTest(): Promise<void> {
+  for (const { api, probe } of PRIVATE_APIS) {
+    const cluster = new SimulatedCluster({ timeLimitMs: 600_000 });
+    const { promise, resolve, reject } = Promise.withResolvers<boolean>();
+    const run: RunContext = {
+      cluster,
+      active: undefined,
+      isOver: false,
+      exitCode: process.exitCode,
+      note: ignore,
+      fail: (_checker, error) => reject(error),
+    };
+    const probing = new NodeProcess(run, cluster.host("probe"), {
+      isTestCode: true,
+      argv: [],
+      env: {},
+      dataDirectory: "/data",
+      readOnly: [],
+      onOutput: ignore,
+      onExit: ignore,
+    });
+    probing.after(0, () => resolve(probe(probing)));
+    const result = await cluster.run(() => promise).catch(String);
+    run.isOver = true;
+    probing.end("power-cut");
+    if (result !== true) throw unsupported(`${api} has changed${result ? ` (${result})` : ""}`);
+  }
+}
+
+function unsupported(reason: string): Error {
+  return new UserError(`hearsay/simulation does not support Node.js ${process.version}: ${reason}`);
+}

@@ -1,0 +1,166 @@
+/**
+ * Gives each simulated process its own `process` object, console and view of the machine, and
+ * refuses the calls that would reach the real ones.
+ *
+ * @module
+ */
+import asyncHooks from "node:async_hooks";
+import childProcess from "node:child_process";
+import { Console } from "node:console";
+import diagnosticsChannel from "node:diagnostics_channel";
+import { EventEmitter } from "node:events";
+import os from "node:os";
+import { Readable, Writable } from "node:stream";
+import { StringDecoder } from "node:string_decoder";
+import v8 from "node:v8";
+import vm from "node:vm";
+import workerThreads from "node:worker_threads";
+import { type NodeProcess, outside, type Patches } from "./context.ts";
+
+/** The reported size of every quantity of memory. Real sizes differ from run to run. */
+const MEMORY_BYTES = 2 ** 26;
+
+export function patchProcess(patches: Patches): void {
+  patchIdentity(patches);
+  patchEvents(patches);
+  patchExit(patches);
+  patchOutput(patches);
+  refuseEscapes(patches);
+}
+
+function patchIdentity(patches: Patches): void {
+  patches.localize(process, "env", ({ options }) => ({ ...options.env }));
+  patches.localize(process, "argv", ({ options }) => [...options.argv]);
+  patches.localize(process, "execArgv", () => []);
+  patches.localize(process, "pid", ({ entropy }) => 100 + Math.floor(entropy() * 30_000));
+  patches.route(process, "cwd", ({ options }) => options.dataDirectory);
+  // The real process may be a test runner's child or worker, which the program must not talk to.
+  for (const name of ["send", "disconnect", "connected", "channel"].filter((key) => key in process))
+    patches.localize(process, name, () => undefined);
+  patches.localize(workerThreads, "isMainThread", () => true);
+  for (const name of ["parentPort", "workerData"])
+    patches.localize(workerThreads, name, () => null);
+
+  const memory = ["rss", "heapTotal", "heapUsed", "external", "arrayBuffers"];
+  patches.route(process.memoryUsage, "rss", () => MEMORY_BYTES);
+  patches.route(process, "memoryUsage", () =>
+    Object.fromEntries(memory.map((name) => [name, MEMORY_BYTES])),
+  );
+  patches.route(process, "cpuUsage", () => ({ user: 0, system: 0 }));
+  patches.route(os, "hostname", ({ host }) => host.name);
+  patches.route(os, "uptime", ({ run }) => run.cluster.nowMs() / 1000);
+  patches.route(os, "loadavg", () => [0, 0, 0]);
+  patches.route(os, "availableParallelism", () => 1);
+  const times = { user: 0, nice: 0, sys: 0, idle: 0, irq: 0 };
+  patches.route(os, "cpus", () => [{ model: "simulated", speed: 0, times: { ...times } }]);
+  for (const name of ["freemem", "totalmem"]) patches.route(os, name, () => 64 * MEMORY_BYTES);
+}
+
+function patchEvents(patches: Patches): void {
+  for (const [name, method] of Object.entries(EventEmitter.prototype)) {
+    if (typeof method !== "function" || name === "emit") continue;
+    patches.route(process, name, ({ events }, args, _real, self) => {
+      const result: unknown = Reflect.apply(method as () => unknown, events, args);
+      return result === events ? self : result;
+    });
+  }
+  // Node.js reports uncaught errors through `emit`. They fail the run even if the program has a
+  // listener, and they must not reach the test runner's listeners.
+  patches.route(process, "emit", (process, [event, ...args]: [string, ...unknown[]]) => {
+    if (event === "uncaughtException" || event === "unhandledRejection") {
+      process.onUncaught(args[0]);
+      return true;
+    }
+    if (event === "warning") process.options.onOutput(String(args[0]));
+    return process.events.emit(event, ...args);
+  });
+  // An error that leaves a microtask has lost its async context by the time Node.js reports it.
+  patches.route(globalThis, "queueMicrotask", (process, [callback], real) => {
+    if (typeof callback !== "function") return real(callback);
+    return real(() => {
+      try {
+        (callback as () => void)();
+      } catch (error) {
+        process.onUncaught(error);
+      }
+    });
+  });
+}
+
+function exit(simulated: NodeProcess, code: number | undefined): never {
+  if (simulated.options.isTestCode) throw simulated.escape("process.exit would end the test");
+  // The real property validates the code, and the process takes it from there.
+  if (code !== undefined) simulated.exitCode = process.exitCode = code;
+  simulated.exit();
+  // The program may catch this error, but nothing that it does afterward has an effect.
+  throw new Error("the process has exited");
+}
+
+function patchExit(patches: Patches): void {
+  patches.route(process, "exit", (process, [code]: [number?]) => exit(process, code));
+  patches.route(process, "abort", (process) => exit(process, 134));
+  patches.route(process, "kill", (simulated, [pid, signal = "SIGTERM"]) => {
+    if (signal === 0 && pid !== process.pid)
+      throw Object.assign(new Error("kill ESRCH"), { code: "ESRCH", syscall: "kill" });
+    if (signal === 0) return true;
+    if (pid !== process.pid || simulated.options.isTestCode || typeof signal !== "string")
+      throw simulated.escape(
+        "process.kill is simulated only for a host's own pid and a signal name",
+      );
+    simulated.signal(signal as NodeJS.Signals);
+    return true;
+  });
+}
+
+function patchOutput(patches: Patches): void {
+  // Node.js creates these streams on first use, which must not happen inside a simulated process.
+  const streams = { stdout: process.stdout, stderr: process.stderr };
+  for (const [name, stream] of Object.entries(streams))
+    patches.localize(process, name, ({ options, system }) => {
+      const decoder = new StringDecoder();
+      let partial = "";
+      const write = (chunk: Buffer, _encoding: string, done: () => void): void => {
+        if (options.isTestCode) outside(() => stream.write(chunk));
+        const lines = (partial + decoder.write(chunk)).split("\n");
+        partial = lines.pop()!;
+        if (!system.hasExited) for (const line of lines) options.onOutput(line);
+        done();
+      };
+      return Object.assign(new Writable({ write }), { fd: name === "stdout" ? 1 : 2 });
+    });
+  patches.localize(process, "stdin", () => Readable.from([]));
+  for (const name of Object.keys(Console.prototype) as "log"[])
+    if (typeof console[name] === "function")
+      patches.route(console, name, (process, args, real) =>
+        // The test runner's console labels the test's own output.
+        process.options.isTestCode && !name.startsWith("time")
+          ? outside(() => real(...args))
+          : process.local(newConsole)[name](...args),
+      );
+}
+
+function newConsole(): Console {
+  return new Console({ stdout: process.stdout, stderr: process.stderr });
+}
+
+function refuseEscapes(patches: Patches): void {
+  const ownHost = "run the other program with sim.host";
+  const spawners = ["spawn", "exec", "execFile"].flatMap((name) => [name, `${name}Sync`]);
+  patches.refuse(childProcess, "child_process", [...spawners, "fork"], ownHost);
+  patches.refuse(childProcess.ChildProcess.prototype, "child_process", ["spawn"], ownHost);
+  patches.refuse(workerThreads, "worker_threads", ["Worker", "MessageChannel", "BroadcastChannel"]);
+  patches.refuse(workerThreads, "worker_threads", ["setEnvironmentData", "postMessageToThread"]);
+  patches.refuse(globalThis, "globalThis", ["MessageChannel", "BroadcastChannel"]);
+  patches.refuse(Atomics, "Atomics", ["wait", "waitAsync"]);
+  patches.refuse(vm, "vm", ["createContext", "runInNewContext"], "a context has a real clock");
+  patches.refuse(vm.Script.prototype, "vm.Script", ["runInNewContext"]);
+  patches.refuse(asyncHooks, "async_hooks", ["createHook"], "a hook would observe every host");
+  for (const owner of [diagnosticsChannel, diagnosticsChannel.Channel.prototype])
+    patches.refuse(owner, "diagnostics_channel", ["subscribe"], "all hosts share the channels");
+  patches.refuse(v8, "v8", ["getHeapStatistics", "writeHeapSnapshot", "setFlagsFromString"]);
+  patches.refuse(os, "os", ["setPriority"]);
+  patches.refuse(process.report, "process.report", ["writeReport"]);
+  patches.refuse(process, "process", ["chdir", "execve", "reallyExit", "setuid", "setgid"]);
+  patches.refuse(process, "process", ["resourceUsage", "getActiveResourcesInfo", "binding"]);
+  patches.refuse(process, "process", ["loadEnvFile", "setUncaughtExceptionCaptureCallback"]);
+}

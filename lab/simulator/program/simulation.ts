@@ -1,0 +1,425 @@
+/**
+ * The object through which a test starts programs on simulated hosts and injects faults.
+ *
+ * @module
+ */
+import { isAbsolute, resolve as resolvePath } from "node:path";
+import { fileURLToPath, pathToFileURL } from "node:url";
+import { z } from "zod";
+import { InvalidTypeError, InvalidValueError } from "../../../lib/errors.ts";
+import { seededRandom } from "../../../lib/random.ts";
+import type { SimulatedHost } from "../cluster/simulated_host.ts";
+import type { Run, SimulationTest } from "./run.ts";
+import { currentProcess, type ExitCause, NodeProcess, outside } from "./runtime/context.ts";
+import { importModule } from "./runtime/modules.ts";
+
+/** The host on which the test function itself runs. */
+export const TEST_HOST = "test";
+
+/** How a program is started. Relative paths are resolved against the file that calls `host`. */
+export interface ProgramHostOptions {
+  /** Command-line arguments, which follow the program's path in `process.argv`. @default [] */
+  readonly args?: readonly string[];
+  /** The whole environment. Nothing is inherited from the real process. @default {} */
+  readonly env?: Readonly<Record<string, string>>;
+  /** Absolute path of the directory on the simulated disk, and the working directory. @default "/data" */
+  readonly dataDirectory?: string;
+  /** Real files and directories that the program may read, besides `node_modules`. @default [] */
+  readonly readOnly?: readonly (string | URL)[];
+  /** Receives each line of stdout and stderr, which also appear in the trace. */
+  readonly onOutput?: (line: string) => void;
+  /**
+   * Restarts the program this long after it exits by itself, as a supervisor would. Without it, a
+   * nonzero exit code fails the run.
+   */
+  readonly restartDelayMs?: number;
+}
+
+/**
+ * Controls one simulated run. All times are virtual and in milliseconds. A method that is given an
+ * unknown host or an invalid argument throws, and also fails the run.
+ *
+ * @experimental
+ */
+export interface Simulation {
+  /** The seed of this run. */
+  readonly seed: string;
+  /**
+   * Starts a program on a new host, whose name resolves in DNS. The process loads its own copy of
+   * every module. Resolves once the program's entry module has been evaluated, or it has ended.
+   *
+   * @param file A URL, or a path relative to the calling file.
+   */
+  host(name: string, file: string | URL, options?: ProgramHostOptions): Promise<void>;
+  /**
+   * Runs a function of the test on the host `name`, which is created on first use, and returns its
+   * result. A client can be partitioned and paused, but not crashed. The run fails if the test
+   * returns before the function does.
+   */
+  client<T>(name: string, main: () => T | Promise<T>): Promise<T>;
+  /** Imports a private copy of a module into the calling client or test, like `import()`. */
+  // oxlint-disable-next-line typescript/no-unnecessary-type-parameters
+  import<Module = Record<string, unknown>>(specifier: string | URL): Promise<Module>;
+  /** Kills the program, like SIGKILL. Its connections close, and its writes stay in the cache. */
+  crash(host: string): void;
+  /** Switches the machine off. Peers are not told, and unsynced writes may be lost or torn. */
+  powerCut(host: string): void;
+  /** Sends SIGTERM, and resolves once the program has exited. */
+  stop(host: string): Promise<void>;
+  /** Starts the program again with fresh memory and the same disk. A running one is killed. */
+  restart(host: string): Promise<void>;
+  /** Stops a process from running, like SIGSTOP or a long garbage collection. */
+  pause(host: string): void;
+  resume(host: string): void;
+  /**
+   * Drops all traffic between hosts of different groups, until `heal` or the returned function is
+   * called. A single group is cut off from all other hosts except the test's.
+   */
+  partition(...groups: readonly (readonly string[])[]): () => void;
+  /** Sets the minimum one-way latency. `from` and `to` default to all hosts. */
+  setLatency(latencyMs: number, from?: string, to?: string): void;
+  /** Removes what `partition` and `setLatency` did. */
+  heal(): void;
+  /** Sets the offset of a host's wall clock. Its timers and monotonic clock are not affected. */
+  setClockSkew(host: string, skewMs: number): void;
+  sleep(delayMs: number): Promise<void>;
+  /** Returns the time since the start of the run, without any host's clock skew. */
+  nowMs(): number;
+  /** Returns a number in [0, 1) that is determined by the seed. */
+  random(): number;
+  /** Adds a line to the trace. */
+  note(text: string): void;
+}
+
+const delaySchema = z.number().min(0);
+const pathSchema = z.union([z.string(), z.instanceof(URL)], "expected a file's path or URL");
+const functionSchema = z.custom((value) => typeof value === "function", "expected a function");
+const nameSchema = z
+  .string()
+  .regex(/^(?!localhost$)[a-z]([a-z0-9.-]*[a-z0-9])?$/, "expected a host name in lowercase");
+const hostOptionsSchema = z.strictObject({
+  args: z.array(z.string()).optional(),
+  env: z.record(z.string(), z.string()).optional(),
+  dataDirectory: z.string().refine(isAbsolute, "expected an absolute path").optional(),
+  readOnly: z.array(pathSchema).optional(),
+  onOutput: functionSchema.optional(),
+  restartDelayMs: delaySchema.optional(),
+});
+
+/** A host and the process that it runs. */
+export class ProgramHost {
+  readonly machine: SimulatedHost;
+  /** The program's file, or `undefined` for a client. */
+  readonly url: URL | undefined;
+  process!: NodeProcess;
+  readonly #run: Run;
+  readonly #options: ProgramHostOptions;
+  /** Called when the current process ends. */
+  #exitListeners: (() => void)[] = [];
+  #isStopping = false;
+
+  constructor(run: Run, name: string, url?: URL, options: ProgramHostOptions = {}) {
+    this.machine = run.cluster.host(name);
+    this.url = url;
+    this.#run = run;
+    this.#options = options;
+    run.cluster.dns.set(name, [this.machine.ip]);
+    if (url === undefined) this.#spawn([process.execPath], process.env as Record<string, string>);
+  }
+
+  /** Starts the program, and calls `onStarted` once its entry module has run or it has ended. */
+  start(onStarted: () => void = () => {}): void {
+    const [url, { args = [], env = {} }] = [this.url!, this.#options];
+    if ((this.process as NodeProcess | undefined) !== undefined) this.crash();
+    const started = this.#spawn([process.execPath, fileURLToPath(url), ...args], env);
+    started.note("starts");
+    this.#exitListeners.push(onStarted);
+    started.after(started.entropy(), () => {
+      importModule(started, url.href, url.href, true).then(onStarted, (error: unknown) =>
+        started.onUncaught(error),
+      );
+    });
+  }
+
+  crash(): void {
+    this.process.note("crashes");
+    this.process.end("SIGKILL");
+  }
+
+  powerCut(): void {
+    this.#run.note(this.machine.name, "loses power");
+    this.process.end("power-cut");
+    this.machine.powerCut();
+  }
+
+  stop(onExit: () => void): void {
+    if (this.process.hasExited) return onExit();
+    this.#isStopping = true;
+    this.#exitListeners.push(onExit);
+    this.process.note("receives SIGTERM");
+    this.process.signal("SIGTERM");
+  }
+
+  pause(): void {
+    if (this.process.system.isRunning) this.process.note("is paused");
+    this.process.system.pause();
+  }
+
+  resume(): void {
+    if (this.process.system.isPaused) this.process.note("resumes");
+    this.process.system.resume();
+  }
+
+  #spawn(argv: string[], env: Readonly<Record<string, string>>): NodeProcess {
+    const { dataDirectory = "/data", readOnly = [], onOutput } = this.#options;
+    this.#isStopping = false;
+    return (this.process = new NodeProcess(this.#run, this.machine, {
+      isTestCode: this.url === undefined,
+      argv,
+      env: { ...env },
+      dataDirectory: resolvePath(dataDirectory),
+      readOnly: readOnly.map((url) => fileURLToPath(url)),
+      onOutput: (line) => {
+        this.#run.print(this.machine.name, `> ${line}`);
+        onOutput?.(line);
+      },
+      onExit: (cause) => this.#onExit(cause),
+    }));
+  }
+
+  #onExit(cause: ExitCause): void {
+    const [run, { name }, exited] = [this.#run, this.machine, this.process];
+    if (run.isOver) return;
+    for (const listener of this.#exitListeners.splice(0)) listener();
+    if (cause === "SIGKILL" || cause === "power-cut") return;
+    const text = typeof cause === "number" ? `exits with code ${cause}` : `is ended by ${cause}`;
+    run.note(name, text);
+    const { restartDelayMs } = this.#options;
+    if (restartDelayMs !== undefined && !this.#isStopping)
+      run.cluster.after(restartDelayMs, () => this.process === exited && this.start());
+    // Shells report a process that a signal ended as 128 plus its number, and programs imitate that.
+    else if (typeof cause === "number" && cause !== 0 && !(this.#isStopping && cause === 143))
+      run.fail("exit_code", new Error(`${name} ${text}; set restartDelayMs to allow that`), name);
+  }
+}
+
+/** The hosts of one run. */
+export class SimulatedHosts {
+  readonly all = new Map<string, ProgramHost>();
+  readonly #run: Run;
+  readonly #test: NodeProcess;
+  /** Descriptions of the calls that the test must wait for, and has not yet. */
+  readonly #unfinished = new Set<{ readonly text: string }>();
+  readonly #partitions = new Set<() => void>();
+  readonly #latencies: { latencyMs: number; from?: string | undefined; to?: string | undefined }[] =
+    [];
+
+  constructor(run: Run) {
+    this.#run = run;
+    this.#test = new ProgramHost(run, TEST_HOST).process;
+    run.cluster.network.latencyMsOf = (from, to) =>
+      this.#latencies.findLast((each) => (each.from ?? from) === from && (each.to ?? to) === to)
+        ?.latencyMs;
+  }
+
+  /** Schedules `test`, and passes its result to `onPassed` unless the run fails. */
+  runTest<Result>(test: SimulationTest<Result>, onPassed: (result: Result) => void): void {
+    const sim = this.#createSimulation();
+    const finish = (result: Result): void => {
+      const [call] = this.#unfinished;
+      if (call !== undefined) throw new Error(`the test returned before ${call.text}; await it`);
+      // One more turn lets the test receive output and unhandled rejections that are under way.
+      currentProcess()!.after(0, () => outside(() => onPassed(result)));
+    };
+    this.#test.after(0, () => {
+      void new Promise<Result>((resolve) => resolve(test(sim)))
+        .then(finish)
+        .catch((error: unknown) => this.#run.fail("test", error, TEST_HOST));
+    });
+  }
+
+  close(): void {
+    for (const { process } of this.all.values()) process.end("power-cut");
+    this.#test.end("power-cut");
+  }
+
+  #createSimulation(): Simulation {
+    const { cluster, seed } = this.#run;
+    const methods: Omit<Simulation, "seed"> = {
+      host: (name, file, options) => this.#addHost(name, file, options),
+      client: (name, main) => this.#runClient(name, main),
+      import: <Module>(specifier: string | URL) =>
+        importModule(currentProcess()!, String(specifier), callerUrl().href) as Promise<Module>,
+      crash: (name) => this.#program(name).crash(),
+      powerCut: (name) => this.#program(name).powerCut(),
+      stop: (name) => this.#wait(`${name} had stopped`, (done) => this.#program(name).stop(done)),
+      restart: (name) =>
+        this.#wait(`${name} had started`, (done) => this.#program(name).start(done)),
+      pause: (name) => this.#host(name).pause(),
+      resume: (name) => this.#host(name).resume(),
+      partition: (...groups) => this.#partition(groups),
+      setLatency: (latencyMs, from, to) => {
+        for (const name of [from, to]) if (name !== undefined) this.#checkName(name);
+        this.#latencies.push({ latencyMs: check(delaySchema, latencyMs, "latencyMs"), from, to });
+        this.#run.note(
+          TEST_HOST,
+          `sets latency from ${from ?? "all"} to ${to ?? "all"}: ${latencyMs} ms`,
+        );
+      },
+      heal: () => {
+        for (const remove of this.#partitions) remove();
+        if (this.#latencies.splice(0).length > 0) this.#run.note(TEST_HOST, "resets the latency");
+      },
+      setClockSkew: (name, skewMs) => {
+        this.#host(name).machine.clockSkewMs = check(z.number(), skewMs, "skewMs");
+        this.#run.note(name, `has a clock skew of ${skewMs} ms`);
+      },
+      sleep: (delayMs) => {
+        check(delaySchema, delayMs, "delayMs");
+        return new Promise((resolve) => currentProcess()!.after(delayMs, resolve));
+      },
+      nowMs: cluster.nowMs,
+      random: seededRandom(`${seed}:test`),
+      note: (text) => currentProcess()!.note(text),
+    };
+    const guarded = Object.entries(methods).map(([name, method]) => [
+      name,
+      (...args: never[]) => this.#call(name, () => Reflect.apply(method, undefined, args)),
+    ]);
+    return { ...(Object.fromEntries(guarded) as typeof methods), seed };
+  }
+
+  /** Calls a method. Misuse fails the run, because a test's retry loop could swallow the error. */
+  #call(name: string, method: () => unknown): unknown {
+    try {
+      if (currentProcess()?.run !== this.#run || this.#test.hasExited)
+        throw new InvalidValueError(`sim.${name} was called outside its run`);
+      return method();
+    } catch (error) {
+      this.#run.fail("test", error, TEST_HOST);
+      throw error;
+    }
+  }
+
+  #addHost(name: string, file: string | URL, options: ProgramHostOptions = {}): Promise<void> {
+    this.#checkNew(name);
+    check(pathSchema, file, "file");
+    check(hostOptionsSchema, options, "options");
+    const [base, { onOutput, readOnly = [] }] = [callerUrl(), options];
+    const host = new ProgramHost(this.#run, name, resolveUrl(file, base), {
+      ...options,
+      readOnly: readOnly.map((path) => resolveUrl(path, base)),
+      ...(onOutput && { onOutput: (line) => this.#test.after(0, () => onOutput(line)) }),
+    });
+    this.all.set(name, host);
+    return this.#wait(`${name} had started`, (done) => host.start(done));
+  }
+
+  #runClient<T>(name: string, main: () => T | Promise<T>): Promise<T> {
+    check(functionSchema, main, "main");
+    if (!this.all.has(name) || this.all.get(name)!.url !== undefined) {
+      this.#checkNew(name);
+      this.all.set(
+        name,
+        outside(() => new ProgramHost(this.#run, name)),
+      );
+    }
+    const call = { text: `the client ${name} had finished` };
+    this.#unfinished.add(call);
+    return new Promise<T>((resolve) => {
+      this.#host(name).process.after(0, () => resolve((async () => main())()));
+    }).finally(() => this.#unfinished.delete(call));
+  }
+
+  /** Returns a promise that resolves in a turn of the calling process, once `done` is called. */
+  #wait(text: string, start: (done: () => void) => void): Promise<void> {
+    const [caller, call] = [currentProcess()!, { text }];
+    const { promise, resolve } = Promise.withResolvers<void>();
+    start(() => {
+      caller.after(0, () => {
+        this.#unfinished.delete(call);
+        resolve();
+      });
+    });
+    this.#unfinished.add(call);
+    return promise;
+  }
+
+  #partition(groups: readonly (readonly string[])[]): () => void {
+    const names = check(z.array(z.array(z.string()).min(1)).min(1), groups, "groups").flat();
+    for (const name of names) this.#checkName(name);
+    if (new Set(names).size < names.length)
+      throw new InvalidValueError("a host must not appear twice in a partition");
+    const sides = new Map(groups.flatMap((group, side) => group.map((name) => [name, side])));
+    const sideOf = (name: string): number | undefined =>
+      sides.get(name) ?? (groups.length === 1 && name !== TEST_HOST ? -1 : undefined);
+    const cancel = this.#run.cluster.network.drop(({ from, to }) => {
+      const [source, target] = [sideOf(from), sideOf(to)];
+      return source !== undefined && target !== undefined && source !== target;
+    });
+    const text = [...groups.map((group) => group.join(", ")), "the rest"]
+      .slice(0, Math.max(2, groups.length))
+      .join(" | ");
+    const remove = (): void => {
+      cancel();
+      if (this.#partitions.delete(remove)) this.#run.note(TEST_HOST, `heals ${text}`);
+    };
+    this.#run.note(TEST_HOST, `partitions ${text}`);
+    this.#partitions.add(remove);
+    return remove;
+  }
+
+  #checkNew(name: string): void {
+    if (this.#run.cluster.hasHost(check(nameSchema, name, "name")))
+      throw new InvalidValueError(`there is already a host called ${name}`);
+  }
+
+  #checkName(name: string): void {
+    if (name !== TEST_HOST) this.#host(name);
+  }
+
+  #host(name: string): ProgramHost {
+    const host = this.all.get(name);
+    if (host !== undefined) return host;
+    const known = [...this.all.keys()].join(", ") || "none";
+    throw new InvalidValueError(`there is no host called ${name}; the hosts so far are: ${known}`);
+  }
+
+  #program(name: string): ProgramHost {
+    const host = this.#host(name);
+    if (host.url !== undefined) return host;
+    throw new InvalidValueError(`${name} is a client; only a program from sim.host can be ended`);
+  }
+}
+
+/** Returns `value`, or throws InvalidTypeError if it does not match `schema`. */
+function check<T>(schema: z.ZodType, value: T, name: string): T {
+  const issue = schema.safeParse(value).error?.issues[0];
+  if (issue === undefined) return value;
+  const message = issue.message.replace(/^Invalid input: /, "");
+  throw new InvalidTypeError(`invalid ${[name, ...issue.path].join(".")}: ${message}`);
+}
+
+function resolveUrl(path: string | URL, base: URL): URL {
+  if (path instanceof URL || path.startsWith("file:")) return new URL(path);
+  return pathToFileURL(resolvePath(fileURLToPath(new URL(".", base)), path));
+}
+
+/** Returns the URL of the file that called a method of {@linkcode Simulation}. */
+function callerUrl(): URL {
+  // oxlint-disable-next-line typescript/unbound-method
+  const { prepareStackTrace, stackTraceLimit } = Error;
+  const holder: { stack?: NodeJS.CallSite[] } = {};
+  Object.assign(Error, {
+    stackTraceLimit: 16,
+    prepareStackTrace: (_: Error, sites: unknown) => sites,
+  });
+  Error.captureStackTrace(holder);
+  const [own, ...files] = holder.stack!.map((site) => site.getFileName());
+  Object.assign(Error, { prepareStackTrace, stackTraceLimit });
+  const file = files.find(
+    (each) => each && each !== own && (isAbsolute(each) || each.startsWith("file:")),
+  );
+  // Code from `node --eval` has no file, and resolves paths against the real working directory.
+  return outside(() => (file?.startsWith("file:") ? new URL(file) : pathToFileURL(file ?? "eval")));
+}
