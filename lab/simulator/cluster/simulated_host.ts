@@ -1,5 +1,5 @@
 /**
- * A simulated machine: an address, a disk and a wall clock that outlive its processes.
+ * A simulated machine: an address, a TCP stack, a disk and a wall clock that outlive its processes.
  *
  * @module
  */
@@ -7,6 +7,7 @@ import { seededRandom } from "../../../lib/random.ts";
 import { NetworkInterface } from "./network_interface.ts";
 import { SimulatedDisk } from "./simulated_disk.ts";
 import { type HostResources, type Infrastructure, SimulatedProcess } from "./simulated_process.ts";
+import { SimulatedTcp } from "./simulated_tcp.ts";
 
 export class SimulatedHost implements HostResources {
   readonly name: string;
@@ -14,6 +15,7 @@ export class SimulatedHost implements HostResources {
   /** The host's name in the simulated DNS. */
   readonly hostname: string;
   readonly networkInterface: NetworkInterface;
+  readonly tcp: SimulatedTcp;
   readonly disk: SimulatedDisk;
   clockSkewMs = 0;
   readonly #infrastructure: Infrastructure;
@@ -26,6 +28,7 @@ export class SimulatedHost implements HostResources {
     this.ip = ip;
     this.hostname = `${name}.test`;
     this.networkInterface = new NetworkInterface(name, ip);
+    this.tcp = new SimulatedTcp(infrastructure, this.networkInterface, seededRandom(`${seed}:tcp`));
     this.disk = new SimulatedDisk({
       random: seededRandom(`${seed}:disk`),
       after: (delayMs, action) =>
@@ -40,6 +43,7 @@ export class SimulatedHost implements HostResources {
   /** Starts a process. A host runs one process at a time, so any previous one is killed. */
   spawn(): SimulatedProcess {
     this.#process?.kill();
+    this.tcp.boot();
     this.#spawnCount += 1;
     const random = seededRandom(`${this.#seed}:${this.#spawnCount}`);
     this.#process = new SimulatedProcess(this.#infrastructure, this, random);
@@ -49,6 +53,7 @@ export class SimulatedHost implements HostResources {
   /** Kills the process. Writes that were not synced may be lost or torn. */
   powerCut(): void {
     this.#process?.kill();
+    this.tcp.powerCut();
     this.disk.crash();
   }
 }

@@ -5,18 +5,28 @@
  * @module
  */
 import asyncHooks, { AsyncLocalStorage } from "node:async_hooks";
+import dgram from "node:dgram";
+import { once } from "node:events";
+import http from "node:http";
 import { syncBuiltinESMExports } from "node:module";
+import net from "node:net";
+import { text } from "node:stream/consumers";
 import timers from "node:timers/promises";
 import { promisify } from "node:util";
 import zlib from "node:zlib";
 import { UserError } from "../../../../lib/platform/user_error.ts";
 import { SimulatedCluster } from "../../cluster/simulated_cluster.ts";
+import { patchAddresses } from "./addresses.ts";
 import { patchComputation } from "./computation.ts";
 import { currentProcess, NodeProcess, outside, Patches, type RunContext } from "./context.ts";
+import { patchFetch } from "./fetch.ts";
+import { patchHttp } from "./http.ts";
 import { patchModules } from "./modules.ts";
 import { patchProcess } from "./process_object.ts";
+import { patchSockets } from "./sockets.ts";
 import { adoptImmediate, adoptTimeout, patchTime } from "./time.ts";
 import type { RealImmediate, RealTimeout } from "./time.ts";
+import { patchUdp } from "./udp.ts";
 
 interface PrivateApi {
   readonly api: string;
@@ -52,6 +62,55 @@ export const PRIVATE_APIS: readonly PrivateApi[] = [
     api: "zlib stream: _handle with init, write and writeSync",
     reason: "Compression must complete in virtual time instead of on the thread pool.",
     probe: async () => zlib.gunzipSync(await promisify(zlib.gzip)("text")).toString() === "text",
+  },
+  {
+    api:
+      "net: _handle and its methods, kReinitializeHandle, _writeGeneric, _listen2, _reset, " +
+      "_unrefTimer, process.binding('stream_wrap'); tls.TLSSocket: _wrapHandle",
+    reason: "Libraries need real sockets, so only the libuv handle below them is replaced.",
+    async probe() {
+      net.createServer((socket) => socket.pipe(socket)).listen(80);
+      return (await text(net.connect(80).end("echo"))) === "echo";
+    },
+  },
+  {
+    api: "dgram.Socket: the handle in its state symbol, and that handle's owner_symbol",
+    reason: "Libraries need real sockets, so only the libuv handle below them is replaced.",
+    async probe() {
+      const socket = dgram.createSocket("udp4").bind(53, () => socket.send("echo", 53));
+      return String((await once(socket, "message"))[0]) === "echo";
+    },
+  },
+  {
+    api: "_http_common: parsers and their callbacks; http.Server: its list of connections",
+    reason: "Parsers must not outlive their process, and time out requests in virtual time.",
+    async probe() {
+      http.createServer().listen(80);
+      const socket = net.connect(80);
+      socket.write("GET");
+      return (await text(socket)).startsWith("HTTP/1.1 408") && performance.now() > 60_000;
+    },
+  },
+  {
+    api: "_http_agent: globalAgent; http.Agent: addRequest; http.ServerResponse: _storeHeader",
+    reason: "Each process needs its own connection pools, and its own clock in the Date header.",
+    async probe() {
+      http.createServer((_, response) => response.end()).listen(80);
+      const request = http.get("http://localhost");
+      const [{ headers }] = (await once(request, "response")) as [http.IncomingMessage];
+      const isOwnPool = Object.keys(http.globalAgent.sockets).join() === "localhost:80:";
+      return isOwnPool && headers.date === new Date().toUTCString();
+    },
+  },
+  {
+    api: "process.binding('natives'), for the source of undici; its global dispatcher symbols",
+    reason:
+      "fetch and WebSocket keep pools and timers in module state, so each process needs a copy.",
+    async probe() {
+      http.createServer((request, response) => request.pipe(response)).listen(80);
+      const response = await fetch("http://localhost", { method: "PUT", body: "echo" });
+      return (await response.text()) === "echo" && WebSocket !== outside(() => WebSocket);
+    },
   },
   {
     api: "process.emit, as the way in which Node.js reports an unhandled rejection",
@@ -138,6 +197,11 @@ function install(patches: Patches): void {
     const hook = asyncHooks.createHook(callbacks).enable();
     patches.onRestore(() => hook.disable());
     patchTime(patches);
+    patchAddresses(patches);
+    patchSockets(patches);
+    patchUdp(patches);
+    patchHttp(patches);
+    patchFetch(patches);
     patchComputation(patches);
     patchProcess(patches);
     patchModules(patches);
