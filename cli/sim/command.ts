@@ -16,7 +16,8 @@ import { replayFailure, traceRun } from "./replay.ts";
 import { checkSimulation, type SimFlags, type SimEnvironment } from "./request.ts";
 import { writeSimulationPage } from "./page.ts";
 import { runSimulation } from "./run.ts";
-import { resolveSystem } from "./system.ts";
+import { resolveSystem, testSimulator } from "./system.ts";
+import { traceTest } from "./test_file.ts";
 import { DAY_MS, durationOption, integerInRange } from "../shared/values.ts";
 import { seedsOption } from "../shared/seed_flags.ts";
 
@@ -29,10 +30,14 @@ export function simCommand(environment: SimEnvironment = {}): Command {
     .description(
       "Simulate a cluster in virtual time and check for invariant violations. A failing simulation is reduced to a minimal case and saved for replay.",
     )
+    .argument(
+      "[file]",
+      "test of your own Node.js program: a module whose default export is async (sim) => { … } (experimental; see docs/simulator/programs.md)",
+    )
     .optionsGroup("Common options:")
     .option(
       "--system <name>",
-      "system to simulate: secret, mesh, scores, chat or the path of your own module",
+      "built-in system to simulate: secret, mesh, scores or chat",
       "secret",
     )
     .option(
@@ -118,24 +123,30 @@ Examples:
   hearsay sim --seeds 1000 --faults plan.json    # the same faults for each seed
   hearsay sim --replay runs/sim-7.json           # replay a failure
   hearsay sim --system mesh --swarm --seeds 100  # the mesh on simulated hosts
-  hearsay sim --system ./counter.ts --swarm      # your own system
+  hearsay sim bank.sim.ts --seeds 100            # test your own program
+  hearsay sim bank.sim.ts --seed 7 --trace       # print its requests
 
 Exit codes: 0 no violation; 1 violation; 2 unusable arguments or input;
 3 inconclusive; 130 interrupted.`,
     )
-    .action(async (flags: SimFlags) => {
-      process.exitCode = await perform(command, flags, environment);
+    .action(async (file: string | undefined, flags: SimFlags) => {
+      process.exitCode = await perform(command, file, flags, environment);
     });
 }
 
 async function perform(
   command: Command,
+  file: string | undefined,
   flags: SimFlags,
   environment: SimEnvironment,
 ): Promise<number> {
-  if (flags.replay !== undefined) return replayFailure(command, flags.replay, flags, environment);
-  const simulation = await checkSimulation(command, flags, environment);
-  const { simulator = await resolveSystem(flags.system) } = environment;
+  if (flags.replay !== undefined) return replayFailure(command, file, flags, environment);
+  const simulation = await checkSimulation(command, flags, environment, file);
+  if (file !== undefined) {
+    if (flags.trace === true) return traceTest(simulation, flags, file);
+    return runSimulation(command, simulation, flags, testSimulator(file));
+  }
+  const { simulator = resolveSystem(flags.system) } = environment;
   if (flags.report !== undefined) {
     const line = commandLine(command, { report: undefined, trace: undefined, json: undefined });
     const run = await loadSimulator(simulator?.href);

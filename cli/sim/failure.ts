@@ -6,13 +6,10 @@
 import { createHash } from "node:crypto";
 import { dirname, join } from "node:path";
 import { replayText, writeReplay } from "../../lab/simulator/experiment/replay_file.ts";
-import {
-  SCENARIO_REPLAY,
-  type ScenarioReplay,
-} from "../../lab/simulator/experiment/scenario_replay.ts";
+import { SCENARIO_REPLAY } from "../../lab/simulator/experiment/scenario_replay.ts";
 import {
   shrink,
-  SHRINK_ATTEMPTS_MAX,
+  shrinkAttemptsMax,
   type ShrunkScenario,
 } from "../../lab/simulator/experiment/shrink.ts";
 import { driveAsync } from "../../lab/simulator/experiment/shrinking.ts";
@@ -39,9 +36,8 @@ export interface FailureOptions extends SimThreadOptions {
 }
 
 /** A failure that was saved as a replay file. */
-export interface SavedFailure extends Pick<ScenarioReplay, "scenario" | "violation" | "trace"> {
+export interface SavedFailure extends ShrunkScenario {
   readonly path: string;
-  readonly attempts: number;
 }
 
 /**
@@ -59,12 +55,12 @@ export async function saveFailure(
   const thread = new SimThread(options);
   let best: ShrunkScenario | undefined;
   const search = shrink(failing, {
-    attemptsMax: shouldShrink ? SHRINK_ATTEMPTS_MAX : 0,
+    attemptsMax: shouldShrink ? shrinkAttemptsMax(failing) : 0,
     shouldStop: () => signal.aborted || elapsedMs() > SHRINK_TIMEOUT_MS,
     onSmaller(smaller) {
       best = smaller;
       const note = `shrunk to ${describeSize(best.scenario)}`;
-      const [done, total] = [best.attempts, SHRINK_ATTEMPTS_MAX];
+      const [done, total] = [best.attempts, shrinkAttemptsMax(failing)];
       progress.show({ done, total, elapsedMs: elapsedMs(), noun: "attempt", note });
     },
   });
@@ -84,13 +80,15 @@ export async function saveFailure(
   const path = out ?? join("runs", `sim-${fileName(failing.seed)}.json`);
   const system = relativeSystemPath(dirname(path), failing.system);
   const { scenario, violation, trace } = best;
-  const replay = { scenario: { ...scenario, system }, violation, trace };
+  const node = scenario.program && process.version;
+  const replay = { node, scenario: { ...scenario, system }, violation, trace };
   await writeReplay(path, replayText(SCENARIO_REPLAY, replay));
   return { ...best, path };
 }
 
 export function describeSize(scenario: Scenario): string {
-  const { system, robots, words, plan, skippedTicks = [], deployment } = scenario;
+  const { system, robots, words, plan, skippedTicks = [], deployment, program } = scenario;
+  if (program !== undefined) return pluralize(plan.rules.length, "rule");
   if (deployment !== undefined) {
     const nodes = pluralize(nodesWithStep(deployment, "start").length, "node");
     return `${nodes}, ${pluralize(deployment.steps.length, "step")}, ${pluralize(plan.rules.length, "rule")}`;

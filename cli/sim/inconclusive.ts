@@ -4,6 +4,7 @@
  * @module
  */
 import { OPERATIONS_COUNTER } from "../../lab/simulator/deployment/workload.ts";
+import { whyFaultsWereIdle } from "../../lab/simulator/experiment/program_report.ts";
 import { Tally } from "../../lab/simulator/experiment/tally.ts";
 import type { SimulationOutcome } from "../../lab/simulator/world/outcome.ts";
 import type { Scenario } from "../../lab/simulator/world/scenario.ts";
@@ -16,12 +17,13 @@ import { pluralize, formatDuration } from "../../lib/format.ts";
  * @param base The scenario that the user asked for. Its rules precede any that `--swarm` adds.
  */
 export function whySweepIsInconclusive(
-  { heal, plan, faultsMs }: Scenario,
+  { heal, plan, faultsMs, program }: Scenario,
   tally: Tally,
 ): string | undefined {
   const { runs, failures, unconverged, counters } = tally;
   if (failures > 0) return undefined;
   if (runs === 0) return "no seed finished";
+  if (program !== undefined) return whyFaultsWereIdle(tally);
   if (heal === false && unconverged > 0)
     return `${pluralize(unconverged, "run")} did not converge within ${formatDuration(faultsMs)}; increase --fault-duration`;
   // Use the total, because random faults can keep every node down in an occasional seed.

@@ -50,13 +50,10 @@ function reportOf(
 ): Omit<ReportContent, "command" | "metadata" | "blocks"> {
   const { rounds, messages, payloads, generations, traceHash, violations } = outcome;
   const isSecret = scenario.system === SECRET;
-  const hasRounds = scenario.deployment === undefined;
   const hasHealed = scenario.heal !== false && scenario.plan.rules.length > 0;
   const roundsLabel = hasHealed ? "rounds after faults ended" : "rounds to converge";
   const roundsText = rounds === undefined ? "never" : formatThousands(rounds);
-  const agreed = isSecret
-    ? "Every robot learned every word"
-    : `The ${hasRounds ? "robots" : "nodes"} converged`;
+  const agreed = isSecret ? "Every robot learned every word" : "The nodes converged";
   const reason = whyRunIsInconclusive(base, scenario, outcome);
   const verdict =
     violations.length > 0
@@ -69,10 +66,10 @@ function reportOf(
     title: `seed ${scenario.seed}, ${describeSize(scenario)}`,
     isGood: violations.length === 0 && reason === undefined,
     verdict,
-    noun: hasRounds ? "robot" : "node",
+    noun: isSecret ? "robot" : "node",
     remarks: violations.map(violationText),
     figures: [
-      ...(hasRounds ? [[roundsLabel, roundsText] as const] : []),
+      ...(isSecret ? [[roundsLabel, roundsText] as const] : []),
       ["messages", formatThousands(messages)],
       ...(isSecret ? [["payload messages", formatThousands(payloads)] as const] : []),
       ["process starts", formatThousands(generations)],

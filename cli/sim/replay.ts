@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { dirname } from "node:path";
 import type { Command } from "commander";
 import { narrate } from "../../lab/simulator/experiment/narrate.ts";
 import {
@@ -11,6 +10,7 @@ import {
   type ScenarioReplay,
 } from "../../lab/simulator/experiment/scenario_replay.ts";
 import { loadSimulator } from "../../lab/simulator/experiment/load_simulator.ts";
+import { compareWithRecording } from "../../lab/simulator/experiment/program_report.ts";
 import { scenarioOf } from "../../lab/simulator/experiment/series.ts";
 import { trialAsync } from "../../lab/simulator/experiment/trial.ts";
 import type { SimulationOutcome } from "../../lab/simulator/world/outcome.ts";
@@ -18,7 +18,6 @@ import type { Scenario } from "../../lab/simulator/world/scenario.ts";
 import type { SimulationStep } from "../../lab/simulator/world/step.ts";
 import { NO_FAULTS } from "../../lib/faults/plan.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { VERSION } from "../../lib/platform/version.ts";
 import { exitCodeOf } from "../shared/exit_code.ts";
 import { exitOnClosedPipe } from "../shared/signals.ts";
 import { readReplay } from "../shared/read_replay.ts";
@@ -26,6 +25,7 @@ import { findExplicitOption } from "../shared/shared_options.ts";
 import { describeSize } from "./failure.ts";
 import { whyRunIsInconclusive } from "./inconclusive.ts";
 import { resolveSystem } from "./system.ts";
+import { replayTest } from "./test_file.ts";
 import { shellQuote } from "../../ui/terminal/printable.ts";
 import { writeSimulationPage } from "./page.ts";
 import { violationText } from "./report.ts";
@@ -48,14 +48,16 @@ const RECAP_STEPS_MAX = 8;
 /**
  * Replays a saved failure. Returns exit code 1 if the run still fails.
  *
+ * @param file The test file to run instead of the one that the replay file names.
  * @throws UserError (exit code 2) if the file is invalid or an option conflicts with --replay.
  */
 export async function replayFailure(
   command: Command,
-  path: string,
-  { json = false, report }: SimFlags,
+  file: string | undefined,
+  flags: SimFlags,
   environment: SimEnvironment,
 ): Promise<number> {
+  const { json = false, report, replay: path = "" } = flags;
   const conflicting = findExplicitOption(command, (name) => !OPTIONS_ALLOWED_WITH_REPLAY.has(name));
   if (conflicting !== undefined) {
     throw new UserError(
@@ -64,10 +66,13 @@ export async function replayFailure(
     );
   }
   const replay = readReplay(path, SCENARIO_REPLAY);
+  if (replay.scenario.program !== undefined) return replayTest(replay, path, flags, file);
+  if (file !== undefined)
+    throw new UserError(`cannot use a test file with ${path}: it replays a built-in system`, 2);
   checkScenario(replay.scenario, `the replay file ${path}`, environment);
   const print = new BufferedPrinter(json);
   if (!json) print.line(`seed ${replay.scenario.seed}: ${describeSize(replay.scenario)}`);
-  const { simulator = await resolveSystem(replay.scenario.system, dirname(path)) } = environment;
+  const { simulator = resolveSystem(replay.scenario.system) } = environment;
   const run = await loadSimulator(simulator?.href);
   if (report !== undefined) {
     const line = `hearsay sim --replay ${shellQuote(path)}`;
@@ -151,16 +156,9 @@ class BufferedPrinter {
 }
 
 function verdict(replay: ScenarioReplay, outcome: SimulationOutcome): string[] {
-  const { trace, hearsay } = replay;
   const found = isReproduced(replay, outcome);
-  const cause =
-    hearsay === VERSION
-      ? "the code has changed"
-      : `recorded with hearsay ${hearsay}, replayed with ${VERSION}`;
   return [
-    outcome.traceHash === trace
-      ? `trace matches the recording: ${trace}`
-      : `trace differs from the recording: ${outcome.traceHash} instead of ${trace} (${cause})`,
+    compareWithRecording(replay, outcome.traceHash),
     found
       ? styled("red", `violation reproduced: ${violationText(replay.violation)}`, process.stdout)
       : `violation not reproduced: ${violationText(replay.violation)}`,

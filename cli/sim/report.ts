@@ -7,6 +7,7 @@ import { ownCommand } from "../../lib/platform/own_command.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
 import type { FaultPlan } from "../../lib/faults/plan.ts";
 import type { Violation } from "../../lab/simulator/invariants/checker.ts";
+import { describeFailure } from "../../lab/simulator/experiment/program_report.ts";
 import { countSeeds } from "../../lab/simulator/experiment/seeds.ts";
 import { robotName } from "../../lib/ids.ts";
 import { scenarioOf } from "../../lab/simulator/experiment/series.ts";
@@ -19,6 +20,7 @@ import { type SavedFailure, describeSize } from "./failure.ts";
 import { whySweepIsInconclusive } from "./inconclusive.ts";
 import type { Simulation } from "./request.ts";
 import { SECRET } from "./system.ts";
+import { shellQuote } from "../../ui/terminal/printable.ts";
 import { styled, table } from "../../ui/terminal/table.ts";
 import type { Output } from "../../ui/terminal/terminal.ts";
 import { printText, printNotice } from "../../ui/terminal/wrap.ts";
@@ -95,7 +97,6 @@ function reportLines(
   const isSecret = series.base.system === SECRET;
   const plan = planOf(series);
   const faults = field("faults", [...faultLines(plan, tally, stream), ...faultEndLines(series)]);
-  const goal = isSecret ? "every robot knew every word" : "all robots converged";
   const perSecond = (count: number, noun: string): string =>
     `${formatThousands(Math.round((count * 1000) / Math.max(1, elapsedMs)))} ${noun}s/s`;
   const speed = [
@@ -109,7 +110,9 @@ function reportLines(
       `${describeRuns(simulation, tally)} in ${formatDuration(elapsedMs)}: ${speed.join(", ")}`,
     ]),
     ...(series.deployment === undefined
-      ? field("rounds", [roundsText(tally, `${roundsOrigin(series)}until ${goal}`)])
+      ? field("rounds", [
+          roundsText(tally, `${roundsOrigin(series)}until every robot knew every word`),
+        ])
       : field("counters", counterLines(tally, stream))),
     ...field("messages", [
       formatThousands(tally.messages) +
@@ -159,7 +162,7 @@ function describeNodes({ base, deployment }: Simulation["series"]): string {
     : pluralize(deployment.nodes, "node");
 }
 
-function counterLines({ counters }: Tally, stream: Output): string[] {
+export function counterLines({ counters }: Tally, stream: Output): string[] {
   const rows = counters.map(([name, total]) => [name, formatThousands(total)]);
   return table([{ title: "name" }, { title: "total", right: true }], rows, stream);
 }
@@ -167,8 +170,7 @@ function counterLines({ counters }: Tally, stream: Output): string[] {
 /** Describes the time from which rounds are counted, unless it is the start of the run. */
 function roundsOrigin({ base, swarm }: Simulation["series"]): string {
   if (base.heal === false || (swarm === undefined && base.faultsMs === 0)) return "";
-  const hasFaults = swarm !== undefined || base.plan.rules.length > 0;
-  return `from ${hasFaults ? "the end of faults" : formatDuration(base.faultsMs)} `;
+  return "from the end of faults ";
 }
 
 function roundsText({ rounds, unconverged, runs }: Tally, interval: string): string {
@@ -180,7 +182,7 @@ function roundsText({ rounds, unconverged, runs }: Tally, interval: string): str
   return `${text} ${interval}${missing}`;
 }
 
-function faultLines(plan: FaultPlan | undefined, tally: Tally, stream: Output): string[] {
+export function faultLines(plan: FaultPlan | undefined, tally: Tally, stream: Output): string[] {
   if (plan !== undefined) {
     if (plan.rules.length === 0) return ["none"];
     return plan.rules.map((rule, index) => {
@@ -226,12 +228,19 @@ function faultEndLines(series: Simulation["series"]): string[] {
   return [`faults end after ${fromS} to ${toS} s, depending on the seed`];
 }
 
-function violationLines({ base }: Simulation["series"], tally: Tally, stream: Output): string[] {
+export function violationLines(
+  { base }: Simulation["series"],
+  tally: Tally,
+  stream: Output,
+): string[] {
   const { failures, found } = tally;
   const reason = whySweepIsInconclusive(base, tally);
   if (reason !== undefined) return [styled("yellow", `unknown: ${reason}`, stream)];
   if (failures === 0) return [styled("green", "none", stream)];
-  const lines = found.map(({ seed, violation }) => `seed ${seed}: ${violationText(violation)}`);
+  const lines = found.map(
+    ({ seed, violation }) =>
+      `seed ${seed}: ${base.program === undefined ? violationText(violation) : describeFailure(violation).split("\n", 1)[0]}`,
+  );
   const more = failures - found.length;
   const rest = more > 0 ? [`and ${pluralize(more, "more failing seed")}`] : [];
   return [styled("red", `in ${pluralize(failures, "run")}`, stream), ...lines, ...rest];
@@ -241,8 +250,8 @@ export function violationText({ checker, atMs, robot, what }: Violation): string
   return `${checker} at ${formatThousands(Math.round(atMs))} ms${robot < 0 ? "" : `, ${robotName(robot)}`}: ${what}`;
 }
 
-function replayLine({ path }: SavedFailure): string {
-  return `replay: ${ownCommand()} sim --replay ${path}`;
+export function replayLine({ path }: SavedFailure): string {
+  return `replay: ${ownCommand()} sim --replay ${shellQuote(path)}`;
 }
 
 /** Returns warnings about faults that were configured but never injected. */
@@ -269,11 +278,11 @@ function neverFired(plan: FaultPlan | undefined, tally: Tally): string[] {
     .map((rule) => describeRule(rule));
 }
 
-function byKind({ rules }: Tally): [string, RuleCount][] {
+export function byKind({ rules }: Tally): [string, RuleCount][] {
   return [...rules].sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
-function field(name: string, [first = "", ...more]: readonly string[]): string[] {
+export function field(name: string, [first = "", ...more]: readonly string[]): string[] {
   return [
     name.padEnd(LABEL_COLUMNS) + first,
     ...more.map((line) => " ".repeat(LABEL_COLUMNS) + line),

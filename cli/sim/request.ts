@@ -16,6 +16,7 @@ import {
 import type { StrategyName } from "../../crdt/reconcile/strategy.ts";
 import { robotName } from "../../lib/ids.ts";
 import { bytesNeeded, endMsMax, VIRTUAL_MS_MAX } from "../../lab/simulator/experiment/limits.ts";
+import { PROGRAM_SCENARIO } from "../../lab/simulator/experiment/program_report.ts";
 import { describeSeeds, type SeedRange } from "../../lab/simulator/experiment/seeds.ts";
 import type { Series } from "../../lab/simulator/experiment/series.ts";
 import { formatThousands, formatGigabytes } from "../../lib/format.ts";
@@ -30,7 +31,7 @@ import { checkOutput } from "../../coordinator/run_directory.ts";
 import { type FaultFlags, givenFlags, plannedFaults, rulesOf } from "../shared/fault_flags.ts";
 import { findExplicitOption } from "../shared/shared_options.ts";
 import { checkDeployedRules, deploymentOptions } from "./deployment_flags.ts";
-import { isDeployedSystem, SECRET } from "./system.ts";
+import { isDeployedSystem, SECRET, SYSTEM_NAMES } from "./system.ts";
 import { seedRangeOf } from "../shared/seed_flags.ts";
 
 export interface SimFlags
@@ -90,6 +91,9 @@ const SECRET_ONLY_FLAGS = new Set([
 /** Flags that have no effect on a traced run. */
 const SWEEP_FLAGS = new Set(["jobs", "shrink", "out"]);
 
+/** The only flags that apply to a test file, which chooses its own hosts and faults. */
+const TEST_FILE_FLAGS = new Set([...SWEEP_FLAGS, "seed", "seeds", "durationMs", "trace", "json"]);
+
 const COPIES_DEFAULT = 2;
 
 /**
@@ -125,13 +129,16 @@ const SWARM_SETTING_FLAGS: readonly (readonly [flag: keyof SimFlags, name: Adjus
 /**
  * Validates the flags and builds the simulation request.
  *
+ * @param file The test file to run instead of a built-in system.
  * @throws UserError (exit code 2) if a flag is invalid.
  */
 export async function checkSimulation(
   command: Command,
   flags: SimFlags,
   { memoryBytes = usableMemoryBytes() }: SimEnvironment,
+  file?: string,
 ): Promise<Simulation> {
+  checkSystemFlags(command, flags, file);
   const { robots, copies, seed, swarm, out, durationMs } = flags;
   const isSeedGiven = command.getOptionValueSource("seed") === "cli";
   const seeds = seedRangeOf({ seeds: flags.seeds, ...(isSeedGiven && { seed }) }, 1);
@@ -153,8 +160,10 @@ export async function checkSimulation(
   if (durationMs !== undefined && seeds === undefined) {
     throw usageError("cannot use --duration without --seeds: add a count such as --seeds 1000000");
   }
-  checkSystemFlags(command, flags);
-  const base = scenarioOf(flags, await plannedFaults(flags));
+  const base =
+    file === undefined
+      ? scenarioOf(flags, await plannedFaults(flags))
+      : { ...PROGRAM_SCENARIO, system: file };
   checkPlanFits(base, flags);
   checkVirtualTimeLimit(base);
   const jobs = chooseWorkerCount(base, flags, memoryBytes);
@@ -167,7 +176,7 @@ export async function checkSimulation(
     base,
     ...(seeds === undefined && { seed }),
     ...(swarm === true && { swarm: { fixed: explicit.map(([, name]) => name) } }),
-    ...(isDeployedSystem(base.system) && { deployment: deploymentOptions(command, base) }),
+    ...(isDeployedSystem(flags.system) && { deployment: deploymentOptions(command, base) }),
   };
   return {
     series,
@@ -179,11 +188,19 @@ export async function checkSimulation(
   };
 }
 
-/**
- * @throws UserError (exit code 2) if an option that requires `--system secret` is used with another
- *   system.
- */
-function checkSystemFlags(command: Command, { system }: SimFlags): void {
+/** @throws UserError (exit code 2) if the system is unknown or an option has no effect on it. */
+function checkSystemFlags(command: Command, { system }: SimFlags, file: string | undefined): void {
+  const unused = findExplicitOption(command, (name) => !TEST_FILE_FLAGS.has(name));
+  if (file !== undefined && unused !== undefined) {
+    throw usageError(
+      `cannot use ${unused} with a test file: the option applies only to built-in systems`,
+    );
+  }
+  if (!SYSTEM_NAMES.includes(system)) {
+    throw usageError(
+      `--system must be one of ${SYSTEM_NAMES.join(", ")}, got ${system}; to test your own program, run: hearsay sim FILE`,
+    );
+  }
   if (system === SECRET) return;
   const conflicting = findExplicitOption(command, (name) => SECRET_ONLY_FLAGS.has(name));
   if (conflicting === undefined) return;
@@ -212,6 +229,8 @@ export function checkScenario(
   source: string,
   { memoryBytes = usableMemoryBytes() }: SimEnvironment,
 ): void {
+  if (!SYSTEM_NAMES.includes(scenario.system))
+    throw usageError(`cannot use ${source}: unknown system ${scenario.system}`);
   const isDeployed = isDeployedSystem(scenario.system);
   if (scenario.deployment?.nodes.length !== (isDeployed ? scenario.robots : undefined)) {
     const expected = isDeployed

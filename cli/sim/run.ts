@@ -5,10 +5,10 @@
  * @module
  */
 import type { Command } from "commander";
+import { DETERMINISTIC } from "../../lab/simulator/experiment/program_report.ts";
 import { countSeeds } from "../../lab/simulator/experiment/seeds.ts";
 import { scenarioOf } from "../../lab/simulator/experiment/series.ts";
 import { sweep, type SweepResult } from "../../lab/simulator/experiment/sweep.ts";
-import { NO_OPERATIONS } from "../../lab/simulator/world/system/invariant_checkers.ts";
 import { pluralize } from "../../lib/format.ts";
 import { createProgressView, type ProgressView } from "../../ui/terminal/progress.ts";
 import { exitCodeOf } from "../shared/exit_code.ts";
@@ -18,6 +18,8 @@ import { saveFailure, type SavedFailure } from "./failure.ts";
 import { whySweepIsInconclusive } from "./inconclusive.ts";
 import { printReport } from "./report.ts";
 import type { SimFlags, Simulation } from "./request.ts";
+import { printTestReport } from "./test_file.ts";
+import { shellQuote } from "../../ui/terminal/printable.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 
 export async function runSimulation(
@@ -37,7 +39,8 @@ export async function runSimulation(
       signal: interruption.signal,
     });
     progress.close();
-    printReport(simulation, result, failure, flags.json === true);
+    const print = simulation.series.base.program === undefined ? printReport : printTestReport;
+    print(simulation, result, failure, flags.json === true);
     const reason = interruption.exitCode === undefined ? "reached --duration" : "interrupted";
     if (result.next !== undefined) printIncomplete(command, simulation, result, reason);
     if (interruption.exitCode !== undefined && result.next !== undefined)
@@ -81,8 +84,7 @@ async function saveFirstFailure(
   options: Omit<Parameters<typeof saveFailure>[1], "progress">,
 ): Promise<SavedFailure | undefined> {
   const [first] = tally.found;
-  // A run without operations has nothing to shrink or replay.
-  if (first === undefined || first.violation.checker === NO_OPERATIONS) return undefined;
+  if (first === undefined || first.violation.checker === DETERMINISTIC) return undefined;
   const scenario = scenarioOf({ ...series, seed: first.seed }, 0);
   return saveFailure(scenario, { ...options, heapMb, progress });
 }
@@ -98,7 +100,8 @@ function printIncomplete(
   else if (series.seed !== undefined) printNotice("interrupted");
   else {
     const rest = `${next}..${seeds.last}`;
-    const line = commandLine(command, { seed: undefined, seeds: rest });
+    const options = commandLine(command, { seed: undefined, seeds: rest });
+    const line = [options, ...command.args.map(shellQuote)].join(" ");
     printNotice(`${reason} before seed ${next}; resume with: ${line}`);
   }
 }

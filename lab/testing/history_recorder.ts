@@ -3,11 +3,12 @@
  *
  * @module
  */
+import { AsyncResource } from "node:async_hooks";
 import type { HistoryEvent, Json, ProcessId } from "../checkers/history.ts";
 import { fingerprint, toJson } from "../checkers/linearizability/plain_data.ts";
 import { unguarded } from "../clock/unguarded.ts";
 
-/** The real clock, which a recorder may read even inside a simulated run. */
+/** The monotonic clock, which a recorder may read even where `testNode` forbids it. */
 const nowNs = (): bigint => {
   const [seconds, ns] = unguarded(process.hrtime)();
   return BigInt(seconds) * 1_000_000_000n + BigInt(ns);
@@ -27,7 +28,9 @@ export class HistoryRecorder {
   readonly #options: HistoryRecorderOptions;
   readonly #events: HistoryEvent[] = [];
   readonly #idleProcesses: ProcessId[] = [];
-  readonly #startedNs = nowNs();
+  /** In `simulate`, each client has its own clock, so read that of the recorder's creator. */
+  readonly #nowNs = AsyncResource.bind(nowNs);
+  readonly #startedNs = this.#nowNs();
   #processCount = 0;
   /** Retained because clients under faults usually ignore the errors of `record`. */
   #recordingError: Error | undefined;
@@ -86,7 +89,7 @@ export class HistoryRecorder {
   }
 
   #append(event: HistoryEvent): void {
-    this.#events.push({ ...event, timeNs: Number(nowNs() - this.#startedNs) });
+    this.#events.push({ ...event, timeNs: Number(this.#nowNs() - this.#startedNs) });
     // An indeterminate operation may still be running, so its process is never reused.
     if (event.type === "ok" || event.type === "fail") this.#idleProcesses.push(event.process);
   }

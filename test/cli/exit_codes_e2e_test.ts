@@ -64,6 +64,7 @@ const ROWS: readonly (readonly [code: number, line: string])[] = [
   [2, "glomers --only 1 --seed 1 --store text.txt/store"],
   [2, `${CHECK} text.txt`],
   [2, `${CHECK} empty`],
+  [2, "sim ./throws.mjs"],
   [2, "sim --system ./throws.mjs"],
   [2, "sim --replay empty"],
   [2, "sim --report text.txt/page.html"],

@@ -204,17 +204,24 @@ describe.each(["current", ...NODE_VERSIONS])("on Node %s", (version) => {
     expect(existsSync(join(dirname(written!), "report.html"))).toBe(true);
   });
 
-  it.runIf(IS_LONG)(
-    "hearsay sim finds the bug in the example from docs/simulator/systems.md",
-    async () => {
-      const work = fresh();
-      work.write("counter.ts", readFileSync(join(ROOT, "docs/examples/counter.ts"), "utf8"));
-      const args = ["sim", "--system", "counter.ts", "--swarm", "--seeds", "1..100"];
-      const { code, stdout } = await work.run("npx", "hearsay", ...args);
-      expect(stdout).toMatch(/^smallest .* every_addition_counts /m);
-      expect(code).toBe(1);
-    },
-  );
+  it("'hearsay sim FILE' finds the bug in the example counter, and simulate() replays it", async () => {
+    const work = fresh();
+    for (const file of ["counter.ts", "counter_sim.ts"])
+      work.write(file, readFileSync(join(ROOT, "docs/examples/counter", file), "utf8"));
+    const args = ["sim", "counter_sim.ts", "--seeds", "10", "--no-shrink", "--out", "bug.json"];
+    const found = await work.run("npx", "hearsay", ...args);
+    expect(found).toMatchObject({
+      code: 1,
+      stdout: expect.stringMatching(/has \d+ of \d+ additions/),
+    });
+    work.write(
+      "replay.mjs",
+      `import { simulate } from "hearsay/simulation";
+      import test from "./counter_sim.ts";
+      await simulate({ replay: "bug.json" }, test).catch((error) => console.log(error.message));`,
+    );
+    expect((await work.run("node", "replay.mjs")).stdout).toContain("trace matches the recording");
+  });
 
   it("'hearsay sim' simulates a range of seeds in worker threads", async () => {
     const args = ["sim", "--seeds", `1..${runs(10, 200)}`, "--swarm"];
@@ -229,13 +236,12 @@ it.runIf(IS_LONG)("the vitest examples in docs/workbench/testing.md pass", async
   linkPackages(work, "vitest");
   for (const code of blocks("docs/workbench/testing.md", "ts"))
     work.write(exampleFileName(code)!, code);
-  work.write("counter.ts", readFileSync(join(ROOT, "docs/examples/counter.ts"), "utf8"));
   const primary = await startRedis({ extraArgs: ["--repl-diskless-sync-delay", "0"] });
   const replica = await startRedis({ extraArgs: ["--replicaof", "127.0.0.1", `${primary.port}`] });
   const env = [`PRIMARY_URL=${primary.url}`, `REPLICA_URL=${replica.url}`, "NO_COLOR=1"];
   const vitest = ["node", "node_modules/vitest/vitest.mjs", "run", "--testTimeout=120000"];
   const { code, stdout, stderr } = await work.run("env", ...env, ...vitest);
-  expect(stdout + stderr).toContain("10 passed (10)");
+  expect(stdout + stderr).toContain("5 passed (5)");
   expect(code).toBe(0);
 });
 
@@ -520,7 +526,7 @@ describe("type declarations under strict compiler settings", () => {
     const work = consumer.fresh();
     linkNodeTypes(work);
     const code = `import type { NodeProgram } from "hearsay/node";
-      import { DEFAULT_SCENARIO, simulateSystem } from "hearsay/simulation";
+      import { simulate } from "hearsay/simulation";
       export { RedisStreamsTransport } from "hearsay/redis";
       export { HttpTransport } from "hearsay/http";
       export { checkHistory, testNode } from "hearsay/testing";
@@ -533,8 +539,8 @@ describe("type declarations under strict compiler settings", () => {
       export const isOn: boolean | undefined = mesh.map<Flag>("flags").get("a")?.on;
       export const echo: NodeProgram = (node) =>
         node.on("echo", ({ body }) => ({ type: "echo_ok", echo: body["echo"] }));
-      // @ts-expect-error: not a system definition.
-      simulateSystem({})(DEFAULT_SCENARIO);`;
+      // @ts-expect-error: a host runs a file, not a function.
+      await simulate({}, (sim) => sim.host("a", () => {}));`;
     expect(await typeCheck(work, code, "--types", "node")).toBe("");
   });
 });

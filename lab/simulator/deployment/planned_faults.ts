@@ -1,29 +1,57 @@
 /**
- * Applies the crash, pause and clock rules of a fault plan to the nodes of a deployment. They come
- * on top of the deployment's own steps, which may have taken a rule's target down already.
+ * Applies the crash, pause and clock rules of a fault plan to simulated hosts. They come on top of
+ * the steps of a deployment or test, which may have taken a rule's target down already.
  *
  * @module
  */
 import { isClockRule } from "../../../lib/faults/plan.ts";
 import type { SimulatedCluster } from "../cluster/simulated_cluster.ts";
 import type { RuleFault, WorldFaults } from "../world/world_faults.ts";
-import type { DeployedNode } from "./deployed_node.ts";
+
+/** The supervisor of a host's process. */
+export interface FaultTarget {
+  readonly host: { readonly name: string };
+  /** Clock rules skip a host whose state is `"retired"`. */
+  readonly state?: string;
+  /** Number of starts so far. */
+  readonly generation: number;
+  /** Whether the host has a process that can be killed. It may be paused. */
+  readonly hasProcess: boolean;
+  /** Whether the host has a process that is not paused. */
+  readonly isRunning: boolean;
+  readonly storage: { erase(): void };
+  start(): void;
+  kill(): void;
+  powerCut(): void;
+  pause(): void;
+  resume(): void;
+  /** Sets an offset of the wall clock that is added to any other skew. */
+  setClockError(errorMs: number): void;
+}
 
 /** Interval at which clock rules set the wall clocks, well below the skew that the mesh notices. */
 const CLOCK_STEP_MS = 100;
 
-export class PlannedFaults<App> {
+export class PlannedFaults {
   readonly #cluster: SimulatedCluster;
   readonly #faults: WorldFaults;
-  readonly #nodes: readonly DeployedNode<App>[];
+  readonly #nodes: readonly FaultTarget[];
+  /** The time from which the rules count. */
+  readonly #startMs: number;
 
-  constructor(cluster: SimulatedCluster, faults: WorldFaults, nodes: readonly DeployedNode<App>[]) {
+  constructor(cluster: SimulatedCluster, faults: WorldFaults, nodes: readonly FaultTarget[]) {
     this.#cluster = cluster;
     this.#faults = faults;
     this.#nodes = nodes;
+    this.#startMs = cluster.nowMs();
   }
 
-  /** Schedules the faults. Call it at time 0. */
+  /** Time since the plan began. */
+  get elapsedMs(): number {
+    return this.#cluster.nowMs() - this.#startMs;
+  }
+
+  /** Schedules the faults. Call it right after the constructor. */
   start(): void {
     for (const fault of this.#faults.scheduled) this.#after(fault.atMs, () => this.#inject(fault));
     if (this.#faults.injector.plan.rules.some(isClockRule)) this.#stepClocks();
@@ -48,7 +76,7 @@ export class PlannedFaults<App> {
   }
 
   /** Returns the scheduled target or, if it is not running, the next node that the rule allows. */
-  #targetOf({ kind, robot, rule: index }: RuleFault): DeployedNode<App> | undefined {
+  #targetOf({ kind, robot, rule: index }: RuleFault): FaultTarget | undefined {
     const rule = this.#faults.injector.plan.rules[index]!;
     const names: readonly string[] | undefined = "robots" in rule ? rule.robots : undefined;
     // A power cut is scheduled once for every node.
@@ -61,7 +89,7 @@ export class PlannedFaults<App> {
     );
   }
 
-  #crash(node: DeployedNode<App>, fault: RuleFault): void {
+  #crash(node: FaultTarget, fault: RuleFault): void {
     const { kind, forMs, robot } = fault;
     if (kind === "power-cut") node.powerCut();
     else node.kill();
@@ -72,7 +100,7 @@ export class PlannedFaults<App> {
       if (node.generation !== generation) return;
       node.start();
       if (kind !== "crash-loop") return;
-      const next = this.#faults.lifecycle.crashAfterStart(robot, this.#cluster.nowMs());
+      const next = this.#faults.lifecycle.crashAfterStart(robot, this.elapsedMs);
       if (next === undefined) return;
       this.#after(next.afterMs, () => {
         if (node.hasProcess) this.#crash(node, { ...fault, forMs: next.downMs });
@@ -81,9 +109,10 @@ export class PlannedFaults<App> {
   }
 
   #stepClocks(): void {
-    const nowMs = this.#cluster.nowMs();
-    for (const node of this.#nodes.filter(({ state }) => state !== "retired"))
-      node.setClockError(Math.round(this.#faults.clockMs(node.index, nowMs * 1000) - nowMs));
+    const nowMs = this.elapsedMs;
+    for (const [index, node] of this.#nodes.entries())
+      if (node.state !== "retired")
+        node.setClockError(Math.round(this.#faults.clockMs(index, nowMs * 1000) - nowMs));
     this.#after(CLOCK_STEP_MS, () => this.#stepClocks());
   }
 

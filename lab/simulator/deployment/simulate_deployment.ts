@@ -68,7 +68,7 @@ class DeploymentRun<App> {
   readonly #deployment: Deployment;
   readonly #cluster: SimulatedCluster;
   readonly #injector: FaultInjector;
-  readonly #planned: PlannedFaults<App>;
+  readonly #planned: PlannedFaults;
   readonly #trace: RunTrace;
   /** The nodes of the plan by index, followed by those that procedures have added. */
   readonly #nodes: DeployedNode<App>[] = [];

@@ -95,6 +95,12 @@ export const scenarioSchema = z
       convergenceRoundsMax: integer(0, COUNT_MAX),
       skippedTicks: z.array(skippedTick, "an array").readonly().exactOptional(),
       deployment: deployment.exactOptional(),
+      program: z
+        .strictObject({
+          hasPlan: z.boolean("true or false"),
+          timeLimitMs: z.number().positive().optional(),
+        })
+        .exactOptional(),
     },
     "an object",
   )

@@ -10,6 +10,7 @@ import type { Violation } from "../invariants/checker.ts";
 import type { SimulationOutcome } from "../world/outcome.ts";
 import { DEFAULT_SCENARIO, type Scenario, type SkippedTick } from "../world/scenario.ts";
 import { firstThatFails, minimize, smallerNumbers, type Trials } from "./delta_debugging.ts";
+import { DETERMINISTIC } from "./program_report.ts";
 import { type Shrunk, searchSmaller, type ShrinkOptions } from "./shrinking.ts";
 import { DeploymentTrials } from "./shrink_deployment.ts";
 import { simplerRules, withRobots, withSkippedTicks } from "./shrink_rules.ts";
@@ -19,6 +20,7 @@ interface FailingScenario {
   readonly scenario: Scenario;
   readonly violation: Violation;
   readonly trace: string;
+  readonly outcome: SimulationOutcome;
 }
 
 export type ShrunkScenario = Shrunk<FailingScenario>;
@@ -28,6 +30,9 @@ export type ShrunkScenario = Shrunk<FailingScenario>;
  * many runs take a few seconds.
  */
 export const SHRINK_ATTEMPTS_MAX = 2000;
+
+/** The same limit for the test of a program, whose runs can take a hundred times as long. */
+const PROGRAM_ATTEMPTS_MAX = 60;
 
 /**
  * Extra seeds to try for each smaller candidate. Removing robots changes the random choices, so a
@@ -61,7 +66,7 @@ const TICKS_MAX = 4000;
  * Minimizes a failing scenario, accepting only reductions that still fail the same checker. Yields
  * scenarios to run, starting with `scenario` itself, and receives their outcomes.
  *
- * @returns `undefined` if `scenario` does not fail.
+ * @returns `undefined` if `scenario` does not fail, or not in the same way every time.
  */
 export function* shrink(
   scenario: Scenario,
@@ -69,28 +74,63 @@ export function* shrink(
 ): Generator<Scenario, ShrunkScenario | undefined, SimulationOutcome> {
   const outcome = yield scenario;
   const [violation] = outcome.violations;
-  if (violation === undefined) return undefined;
-  const isDeployment = scenario.deployment !== undefined;
-  const mayEndEarly = !isDeployment && endedEarly(scenario, outcome);
+  if (violation === undefined || violation.checker === DETERMINISTIC) return undefined;
+  const { deployment, program } = scenario;
+  const mayEndEarly = (deployment ?? program) === undefined && endedEarly(scenario, outcome);
   const search = searchSmaller(
-    { scenario, violation, trace: outcome.traceHash },
-    (best) =>
-      isDeployment
-        ? new DeploymentTrials(() => best().scenario).all()
-        : new ScenarioTrials(best, mayEndEarly).all(),
-    { attemptsMax: SHRINK_ATTEMPTS_MAX, ...limits },
+    {
+      scenario: withInjectedFaults(scenario, outcome),
+      violation,
+      trace: outcome.traceHash,
+      outcome,
+    },
+    (best) => {
+      if (program !== undefined) return programTrials(() => best().scenario);
+      if (deployment !== undefined) return new DeploymentTrials(() => best().scenario).all();
+      return new ScenarioTrials(best, mayEndEarly).all();
+    },
+    { attemptsMax: shrinkAttemptsMax(scenario), ...limits },
   );
   let next = search.next();
   while (next.done !== true) {
     const candidate = next.value;
-    const { violations, traceHash, ...rest } = yield candidate;
-    const same = violations.find(({ checker }) => checker === violation.checker);
-    const isSame = same !== undefined && (!mayEndEarly || endedEarly(candidate, rest));
+    const result = yield candidate;
+    const { violations, traceHash } = result;
+    const same = violations.find(
+      ({ checker, origin }) => checker === violation.checker && origin === violation.origin,
+    );
+    const isSame = same !== undefined && (!mayEndEarly || endedEarly(candidate, result));
     next = search.next(
-      isSame ? { scenario: candidate, violation: same, trace: traceHash } : undefined,
+      isSame
+        ? { scenario: candidate, violation: same, trace: traceHash, outcome: result }
+        : undefined,
     );
   }
   return next.value;
+}
+
+/** Returns the maximum number of candidates to run while shrinking `scenario`. */
+export function shrinkAttemptsMax({ program }: Scenario): number {
+  return program === undefined ? SHRINK_ATTEMPTS_MAX : PROGRAM_ATTEMPTS_MAX;
+}
+
+/** Copies the faults that a program's test injected into its scenario, where they can be changed. */
+function withInjectedFaults(scenario: Scenario, { injected }: SimulationOutcome): Scenario {
+  if (injected === undefined) return scenario;
+  const program = { ...scenario.program, hasPlan: true };
+  return { ...scenario, plan: injected.plan, faultsMs: injected.durationMs, program };
+}
+
+/** Removes and simplifies the seeded faults of a program. Everything else is up to its test. */
+function* programTrials(best: () => Scenario): Trials<Scenario> {
+  const rulesOf = (): readonly Rule[] => best().plan.rules;
+  const withRules = (rules: readonly Rule[]): Scenario => ({
+    ...best(),
+    plan: { ...best().plan, rules },
+  });
+  yield* minimize(rulesOf(), (rules) => [withRules(rules)]);
+  // A rule without these fields would no longer name the hosts that matter.
+  yield* simplerRules(rulesOf, () => best().faultsMs, withRules, ["robots", "from", "to"]);
 }
 
 /**

@@ -61,13 +61,18 @@ export function withSkippedTicks(
  * @param rulesOf Returns the rules of the smallest failure so far.
  * @param endMs Returns the end of the fault phase.
  * @param withRules Builds a candidate from modified rules.
+ * @param keptFields Optional fields that are never removed.
  */
 export function* simplerRules<C>(
   rulesOf: () => readonly Rule[],
   endMs: () => number,
   withRules: (rules: readonly Rule[]) => C,
+  keptFields: readonly string[] = [],
 ): Trials<C> {
-  const strategies = [simplerForms, (rule: Rule) => narrowerWindows(rule, endMs())];
+  const strategies = [
+    (rule: Rule) => simplerForms(rule, keptFields),
+    (rule: Rule) => narrowerWindows(rule, endMs()),
+  ];
   for (let index = 0; index < rulesOf().length; index++) {
     for (const simpler of strategies) {
       let found = true;
@@ -85,10 +90,10 @@ export function* simplerRules<C>(
  * Yields simpler variants of a rule. Each variant makes one change: it removes an optional field,
  * removes a robot, or sets a count or rate to 1.
  */
-function* simplerForms(rule: Rule): Generator<Rule> {
+function* simplerForms(rule: Rule, keptFields: readonly string[]): Generator<Rule> {
   const fields = rule as unknown as Fields;
   for (const name of Object.keys(fields)) {
-    if (name === "kind" || name === "afterMs" || name === "untilMs") continue;
+    if (["kind", "afterMs", "untilMs", ...keptFields].includes(name)) continue;
     const { [name]: _, ...rest } = fields;
     yield* parseRule(rest);
   }

@@ -4,12 +4,12 @@
  * @module
  */
 import { Worker } from "node:worker_threads";
+import { UserError } from "../../../lib/platform/user_error.ts";
 import { type TaskResult, SIGNAL, type SimulationTask, type WorkerSettings } from "./task.ts";
 
 export interface SimThreadOptions {
   /**
-   * URL of the module to run. It must either export a `simulate` function or default-export the
-   * system to simulate.
+   * URL of the module to run. It must export a `simulate` function.
    *
    * @default the built-in `secret` system
    */
@@ -39,7 +39,7 @@ export class SimThread {
   readonly #worker: Worker;
   readonly #signals = new Int32Array(new SharedArrayBuffer(8));
   #waiting: { onReport: (report: TaskResult) => void; reject: (error: Error) => void } | undefined;
-  #reason: string | undefined;
+  #error: Error | undefined;
   #hasExited = false;
 
   constructor({ simulator, heapMb = 0 }: SimThreadOptions = {}) {
@@ -55,7 +55,13 @@ export class SimThread {
       },
     });
     this.#worker.on("message", (report: TaskResult) => this.#waiting?.onReport(report));
-    this.#worker.on("error", (error) => (this.#reason ??= String(error).split("\n", 1)[0]!));
+    this.#worker.on("error", (error: Error) => {
+      // Errors lose their class on the way from the worker.
+      this.#error ??=
+        error?.name === "UserError"
+          ? new UserError(error.message, 2)
+          : new WorkerExitError(String(error).split("\n", 1)[0]);
+    });
     this.#worker.on("exit", () => this.#onExit());
   }
 
@@ -68,11 +74,12 @@ export class SimThread {
    * Runs a task on the worker. Only one task may be pending at a time.
    *
    * @throws WorkerExitError (as a rejection) if the thread exits before responding.
+   * @throws UserError (as a rejection) if the simulator module cannot load the user's file.
    */
   perform<K extends SimulationTask["kind"]>(
     task: Extract<SimulationTask, { readonly kind: K }>,
   ): Promise<Extract<TaskResult, { readonly kind: K }>> {
-    if (this.#hasExited) return Promise.reject(new WorkerExitError(this.#reason));
+    if (this.#hasExited) return Promise.reject(this.#error);
     return new Promise((resolve, reject) => {
       this.#waiting = {
         reject,
@@ -93,14 +100,14 @@ export class SimThread {
 
   /** Terminates the worker immediately. Idempotent. */
   async terminate(): Promise<void> {
-    this.#reason ??= "worker was terminated";
+    this.#error ??= new WorkerExitError("worker was terminated");
     await this.#worker.terminate();
   }
 
   #onExit(): void {
     this.#hasExited = true;
-    this.#reason ??= "worker exited";
-    this.#waiting?.reject(new WorkerExitError(this.#reason));
+    this.#error ??= new WorkerExitError("worker exited");
+    this.#waiting?.reject(this.#error);
     this.#waiting = undefined;
   }
 }

@@ -93,8 +93,8 @@ class Sweep {
     this.#chunkSeeds = Math.max(
       1,
       Math.min(
-        // A single deployment takes about as long as a whole chunk of other scenarios.
-        series.deployment === undefined ? CHUNK_SEEDS_MAX : 1,
+        // A single deployment or program takes about as long as a whole chunk of other scenarios.
+        (series.deployment ?? series.base.program) === undefined ? CHUNK_SEEDS_MAX : 1,
         Math.floor(CHUNK_ROBOTS_MAX / series.base.robots),
         Math.ceil(countSeeds(seeds) / (jobs * CHUNKS_PER_JOB)),
       ),

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { FaultPlan } from "../../../lib/faults/plan.ts";
 import { hash32 } from "../../../lib/random.ts";
 import type { Violation } from "../invariants/checker.ts";
 import type { SimulationOutcome } from "../world/outcome.ts";
@@ -52,6 +53,7 @@ export interface TallyData {
   readonly firedByIndex: readonly number[];
   readonly counters: ReadonlyMap<string, number>;
   readonly failures: number;
+  readonly requestedRules: number;
   readonly found: readonly SeedFailure[];
 }
 
@@ -79,6 +81,8 @@ export class Tally {
   unconverged = 0;
   /** Number of runs with a violation. */
   failures = 0;
+  /** Number of rules in the plan that a test passed to `injectFaults`. */
+  requestedRules = 0;
   #trace = "";
   readonly #hash: [number, number] = [0, 0];
   readonly #rounds = new Map<number, number>();
@@ -150,7 +154,9 @@ export class Tally {
     this.#addHash(scenario.seed, outcome.traceHash);
     if (outcome.rounds === undefined) this.unconverged += 1;
     else increase(this.#rounds, Math.round(outcome.rounds * BUCKETS_PER_ROUND), 1);
-    this.#addRules(scenario, outcome.fired);
+    const { plan, isRequested } = outcome.injected ?? { plan: scenario.plan };
+    this.#addRules(plan, outcome.fired);
+    if (isRequested) this.requestedRules = Math.max(this.requestedRules, plan.rules.length);
     for (const [name, count] of Object.entries(outcome.counters ?? {}))
       increase(this.#counters, name, count);
     const [violation] = outcome.violations;
@@ -170,6 +176,7 @@ export class Tally {
     this.earlyDone += other.earlyDone;
     this.unconverged += other.unconverged;
     this.failures += other.failures;
+    this.requestedRules = Math.max(this.requestedRules, other.requestedRules);
     if (other.runs > 0) this.#trace = other.trace;
     this.#sumHash(...other.hash);
     for (const [rounds, count] of other.rounds) increase(this.#rounds, rounds, count);
@@ -201,6 +208,7 @@ export class Tally {
       earlyDone,
       unconverged,
       failures,
+      requestedRules: this.requestedRules,
       trace: this.#trace,
       hash: this.#hash,
       rounds: this.#rounds,
@@ -228,7 +236,7 @@ export class Tally {
     this.#hash[1] = (this.#hash[1] + low) >>> 0;
   }
 
-  #addRules({ plan: { rules } }: Scenario, fired: readonly number[]): void {
+  #addRules({ rules }: FaultPlan, fired: readonly number[]): void {
     for (const [index, { kind }] of rules.entries()) {
       const count = fired[index] ?? 0;
       const first = rules.findIndex((rule) => rule.kind === kind) === index;

@@ -58,6 +58,8 @@ export interface Violation {
   readonly robot: number;
   /** One-line description of the expected and the observed behavior. */
   readonly what: string;
+  /** The kind and source location of an error, which tell the assertions of a test apart. */
+  readonly origin?: string;
 }
 
 /**

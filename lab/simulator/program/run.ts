@@ -5,9 +5,11 @@
  */
 import { inspect } from "node:util";
 import { crc32 } from "node:zlib";
+import type { FaultPlan } from "../../../lib/faults/plan.ts";
 import { hash32 } from "../../../lib/random.ts";
 import { SimulatedCluster } from "../cluster/simulated_cluster.ts";
 import { NO_EXCEPTION } from "../world/exceptions.ts";
+import type { SimulationOutcome } from "../world/outcome.ts";
 import { TraceHash } from "../world/trace_hash.ts";
 import type { RunContext } from "./runtime/context.ts";
 import { withRuntime } from "./runtime/mod.ts";
@@ -24,6 +26,8 @@ export interface ProgramOptions {
   readonly latencyJitterMs?: number | undefined;
   /** Virtual time after which the run fails. @default ten minutes */
   readonly timeLimitMs?: number | undefined;
+  /** Rules that replace those of `injectFaults`, when shrinking or replaying. */
+  readonly plan?: FaultPlan | undefined;
 }
 
 /** An event of a run, such as a connection, a request, a fault or a line of output. */
@@ -42,7 +46,10 @@ export interface ProgramFailure {
   readonly error: unknown;
 }
 
-export interface ProgramRun<Result = unknown> {
+export interface ProgramRun<Result = unknown> extends Pick<
+  SimulationOutcome,
+  "injected" | "fired" | "counters"
+> {
   /** Hash of all traffic, faults and the result, as 16 hexadecimal digits. */
   readonly traceHash: string;
   readonly lines: readonly TraceLine[];
@@ -69,6 +76,7 @@ export function runProgram<Result>(
 /** The clock, the trace and the verdict of one run. */
 export class Run implements RunContext {
   readonly seed: string;
+  readonly plan: FaultPlan | undefined;
   readonly cluster: SimulatedCluster;
   readonly exitCode = process.exitCode;
   active: RunContext["active"];
@@ -82,6 +90,7 @@ export class Run implements RunContext {
   constructor(options: ProgramOptions) {
     const { seed, latencyMs = 1, latencyJitterMs = 9 } = options;
     this.seed = seed;
+    this.plan = options.plan;
     this.#timeLimitMs = options.timeLimitMs ?? TIME_LIMIT_MS_DEFAULT;
     const timeLimitMs = 2 * this.#timeLimitMs;
     this.cluster = new SimulatedCluster({ seed, latencyMs, latencyJitterMs, timeLimitMs });
@@ -135,7 +144,15 @@ export class Run implements RunContext {
     const [traceHash, virtualMs] = [this.#hash.text, this.cluster.nowMs()];
     hosts.close();
     process.exitCode = this.exitCode;
-    const run = { traceHash, lines: this.#lines, virtualMs, events: this.cluster.events };
+    const run = {
+      traceHash,
+      lines: this.#lines,
+      virtualMs,
+      events: this.cluster.events,
+      counters: Object.fromEntries(hosts.counters),
+      fired: [],
+      ...hosts.faults?.outcome,
+    };
     const failure = this.#failure;
     return failure === undefined ? { ...run, result } : { ...run, result: undefined, failure };
   }

@@ -9,6 +9,7 @@ import { z } from "zod";
 import { InvalidTypeError, InvalidValueError } from "../../../lib/errors.ts";
 import { seededRandom } from "../../../lib/random.ts";
 import type { SimulatedHost } from "../cluster/simulated_host.ts";
+import { type FaultableHost, type InjectFaultsOptions, SeededFaults } from "./faults.ts";
 import type { Run, SimulationTest } from "./run.ts";
 import { currentProcess, type ExitCause, NodeProcess, outside } from "./runtime/context.ts";
 import { importModule } from "./runtime/modules.ts";
@@ -82,6 +83,12 @@ export interface Simulation {
   heal(): void;
   /** Sets the offset of a host's wall clock. Its timers and monotonic clock are not affected. */
   setClockSkew(host: string, skewMs: number): void;
+  /**
+   * Injects faults that are drawn from the seed into the hosts and clients that exist. Resolves
+   * after `durationMs`, once they are removed and every program that they ended has started again.
+   * It can be called once per run. If the run fails, these faults are shrunk.
+   */
+  injectFaults(options: InjectFaultsOptions): Promise<void>;
   sleep(delayMs: number): Promise<void>;
   /** Returns the time since the start of the run, without any host's clock skew. */
   nowMs(): number;
@@ -89,6 +96,8 @@ export interface Simulation {
   random(): number;
   /** Adds a line to the trace. */
   note(text: string): void;
+  /** Adds `amount` (default 1) to a counter that is totaled over all seeds. */
+  count(name: string, amount?: number): void;
 }
 
 const delaySchema = z.number().min(0);
@@ -107,11 +116,12 @@ const hostOptionsSchema = z.strictObject({
 });
 
 /** A host and the process that it runs. */
-export class ProgramHost {
+export class ProgramHost implements FaultableHost {
   readonly machine: SimulatedHost;
   /** The program's file, or `undefined` for a client. */
   readonly url: URL | undefined;
   process!: NodeProcess;
+  changeCount = 0;
   readonly #run: Run;
   readonly #options: ProgramHostOptions;
   /** Called when the current process ends. */
@@ -125,6 +135,11 @@ export class ProgramHost {
     this.#options = options;
     run.cluster.dns.set(name, [this.machine.ip]);
     if (url === undefined) this.#spawn([process.execPath], process.env as Record<string, string>);
+  }
+
+  get state(): FaultableHost["state"] {
+    if (this.process.hasExited || this.#isStopping) return "down";
+    return this.process.system.isPaused ? "paused" : "running";
   }
 
   /** Starts the program, and calls `onStarted` once its entry module has run or it has ended. */
@@ -142,17 +157,20 @@ export class ProgramHost {
   }
 
   crash(): void {
+    this.changeCount += 1;
     this.process.note("crashes");
     this.process.end("SIGKILL");
   }
 
   powerCut(): void {
+    this.changeCount += 1;
     this.#run.note(this.machine.name, "loses power");
     this.process.end("power-cut");
     this.machine.powerCut();
   }
 
   stop(onExit: () => void): void {
+    this.changeCount += 1;
     if (this.process.hasExited) return onExit();
     this.#isStopping = true;
     this.#exitListeners.push(onExit);
@@ -161,6 +179,7 @@ export class ProgramHost {
   }
 
   pause(): void {
+    this.changeCount += 1;
     if (this.process.system.isRunning) this.process.note("is paused");
     this.process.system.pause();
   }
@@ -172,6 +191,7 @@ export class ProgramHost {
 
   #spawn(argv: string[], env: Readonly<Record<string, string>>): NodeProcess {
     const { dataDirectory = "/data", readOnly = [], onOutput } = this.#options;
+    this.changeCount += 1;
     this.#isStopping = false;
     return (this.process = new NodeProcess(this.#run, this.machine, {
       isTestCode: this.url === undefined,
@@ -206,6 +226,8 @@ export class ProgramHost {
 /** The hosts of one run. */
 export class SimulatedHosts {
   readonly all = new Map<string, ProgramHost>();
+  readonly counters = new Map<string, number>();
+  faults: SeededFaults | undefined;
   readonly #run: Run;
   readonly #test: NodeProcess;
   /** Descriptions of the calls that the test must wait for, and has not yet. */
@@ -274,6 +296,7 @@ export class SimulatedHosts {
         this.#host(name).machine.clockSkewMs = check(z.number(), skewMs, "skewMs");
         this.#run.note(name, `has a clock skew of ${skewMs} ms`);
       },
+      injectFaults: (options) => this.#injectFaults(options),
       sleep: (delayMs) => {
         check(delaySchema, delayMs, "delayMs");
         return new Promise((resolve) => currentProcess()!.after(delayMs, resolve));
@@ -281,6 +304,10 @@ export class SimulatedHosts {
       nowMs: cluster.nowMs,
       random: seededRandom(`${seed}:test`),
       note: (text) => currentProcess()!.note(text),
+      count: (name, amount = 1) => {
+        const total = this.counters.get(check(z.string(), name, "name")) ?? 0;
+        this.counters.set(name, total + check(z.number(), amount, "amount"));
+      },
     };
     const guarded = Object.entries(methods).map(([name, method]) => [
       name,
@@ -329,6 +356,23 @@ export class SimulatedHosts {
     return new Promise<T>((resolve) => {
       this.#host(name).process.after(0, () => resolve((async () => main())()));
     }).finally(() => this.#unfinished.delete(call));
+  }
+
+  #injectFaults(options: InjectFaultsOptions): Promise<void> {
+    const run = this.#run;
+    return this.#wait("injectFaults had finished", (done) => {
+      // Waiting a turn includes the clients that the caller starts right after this call.
+      run.cluster.after(0, () => {
+        try {
+          if (this.faults !== undefined)
+            throw new InvalidValueError("injectFaults can be called only once per run");
+          this.faults = new SeededFaults(run, this.all, options, run.plan);
+          this.faults.start(TEST_HOST, done);
+        } catch (error) {
+          run.fail("test", error, TEST_HOST);
+        }
+      });
+    });
   }
 
   /** Returns a promise that resolves in a turn of the calling process, once `done` is called. */

@@ -44,10 +44,8 @@ export const EVENT = {
    * robot index, generation.
    */
   reassert: 15,
-  /** A node's timer fires. Argument: timer ID. */
-  timer: 16,
   /** No timed rule is left to start or end, in a run whose faults never heal. */
-  planSettled: 17,
+  planSettled: 16,
 } as const;
 
 /**

@@ -65,22 +65,6 @@ export async function runDeterministicallyAsync<T>(
 }
 
 /**
- * Runs the synchronous function `work`. Any call it makes to a built-in clock, random number
- * generator or timer throws an error.
- *
- * @param instead Replacement to suggest in error messages.
- */
-export function runDeterministically<T>(instead: string, work: () => T): T {
-  guardPlatform();
-  const run = { isOver: false, instead };
-  try {
-    return RUNS.run(run, work);
-  } finally {
-    run.isOver = true;
-  }
-}
-
-/**
  * Runs `work` with access to the real clock, randomness and timers, for example to report progress
  * from inside a simulated run.
  */

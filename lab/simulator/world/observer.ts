@@ -35,7 +35,6 @@ const TAG = {
   paused: 17,
   resumed: 18,
   tickLost: 19,
-  operated: 20,
 } as const;
 
 type Untimed = SimulationStep extends infer S
@@ -206,19 +205,14 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate, 
     if (this.#recorder) this.#record({ kind: "refused", robot, peer, messageId: id, reason });
   }
 
-  operated(robot: number, operation: unknown, result: unknown): void {
-    this.#hash.add(TAG.operated, robot, this.#nowUs);
-    if (this.#recorder) this.#record({ kind: "operated", robot, operation, result });
-  }
-
   converged(robot: number): void {
-    if (this.#population.knows) this.#record({ kind: "converged", robot });
+    if (this.#recorder) this.#record({ kind: "converged", robot });
   }
 
   done(robot: number): void {
     this.#hash.add(TAG.done, robot, this.#nowUs);
     this.#checkerSet?.done(this.#views[robot]!, this.#nowMs);
-    if (this.#population.knows) this.#record({ kind: "done", robot });
+    if (this.#recorder) this.#record({ kind: "done", robot });
   }
 
   claimed(robot: number, result: ClaimResult): void {
@@ -273,8 +267,7 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate, 
   }
 
   #knows(robot: number): KnownWords {
-    const knows = this.#population.knows?.(robot);
-    return knows === undefined ? {} : { knows };
+    return { knows: this.#population.knows(robot) };
   }
 
   #messageFields(

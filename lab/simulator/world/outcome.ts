@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { FaultPlan } from "../../../lib/faults/plan.ts";
 import type { Violation } from "../invariants/checker.ts";
 import type { SimulationObserver } from "./observer.ts";
 import type { World } from "./world.ts";
@@ -25,7 +26,7 @@ export interface SimulationOutcome {
   readonly rounds: number | undefined;
   /** Number of messages sent, including dropped ones. */
   readonly messages: number;
-  /** Number of sent messages that carried an update. For custom systems, equal to `messages`. */
+  /** Number of sent messages that carried an update. */
   readonly payloads: number;
   /** Total bytes sent. Present only if the simulation serialized every message. */
   readonly bytes?: number;
@@ -33,33 +34,44 @@ export interface SimulationOutcome {
   readonly generations: number;
   /** Number of times each fault rule fired, by rule index. */
   readonly fired: readonly number[];
-  /**
-   * Number of times a robot reported "done" while another robot was still missing a word. Always 0
-   * for custom systems.
-   */
+  /** Number of times a robot reported "done" while another robot was still missing a word. */
   readonly earlyDone: number;
-  /**
-   * Total number of times a robot reported "done", including repeated reports after restarts.
-   * Always 0 for custom systems.
-   */
+  /** Total number of times a robot reported "done", including repeated reports after restarts. */
   readonly done: number;
-  /** Statistics by name. Present only for the `mesh`, `scores` and `chat` systems. */
+  /** Statistics by name. Absent for the `secret` system. */
   readonly counters?: Readonly<Record<string, number>>;
   /** Violations in chronological order; empty if the run passed. */
   readonly violations: readonly Violation[];
+  /** The lines of the trace. Present only for the test of a program. */
+  readonly lines?: readonly {
+    readonly atMs: number;
+    readonly host: string;
+    readonly text: string;
+  }[];
+  /** Present if the test of a program called `injectFaults`. */
+  readonly injected?: InjectedFaults | undefined;
+}
+
+/** The seeded faults of a program's run. */
+export interface InjectedFaults {
+  readonly plan: FaultPlan;
+  readonly durationMs: number;
+  /** Whether the test supplied the plan, so that each of its rules is expected to fire. */
+  readonly isRequested: boolean;
+  /** Virtual time at which a rule fired for the first time. */
+  readonly firstFiredMs: number | undefined;
 }
 
 /**
  * Collects the outcome of a finished run.
  *
- * @param quiescence Total and premature counts of "done" reports. Omitted for systems that do not
- *   report completion.
+ * @param quiescence Total and premature counts of "done" reports.
  */
 export function outcomeOf<Summary, Update, View>(
   world: World<Summary, Update, View>,
   observer: SimulationObserver<Summary, Update, View>,
   faults: WorldFaults,
-  quiescence: Pick<SimulationOutcome, "done" | "earlyDone"> = { done: 0, earlyDone: 0 },
+  quiescence: Pick<SimulationOutcome, "done" | "earlyDone">,
 ): SimulationOutcome {
   return {
     traceHash: observer.traceHash,

@@ -1,5 +1,5 @@
 /**
- * The interface through which the simulator drives the nodes of any system.
+ * The interface through which the simulator drives its robots, whatever messages they exchange.
  *
  * @module
  */
@@ -7,25 +7,13 @@ import type { RobotId } from "../../../lib/ids.ts";
 import type { GossipMessage } from "../../../robots/engine/message.ts";
 import type { Random } from "../../../lib/random.ts";
 import type { Effects } from "../../../robots/engine/robot.ts";
-import type { Cancel } from "../../../lib/environment.ts";
 import type { MessageContent } from "./step.ts";
-
-/** {@linkcode Effects} plus timers, which are canceled when the node crashes. */
-export interface WorldEffects<Summary, Update> extends Effects<Summary, Update> {
-  /**
-   * Sets a timer for the currently executing node. `action` receives the node's local time and is
-   * deferred while the node is paused.
-   */
-  after(delayMs: number, action: (nowMs: number) => void): Cancel;
-}
 
 /**
  * A running node, from one start until the next crash. The gossip engine's `Robot` implements this
  * interface.
  */
 export interface Actor<Summary, Update> {
-  /** Called when the node starts. */
-  start?(nowMs: number, effects: WorldEffects<Summary, Update>): void;
   tick(nowMs: number, random: Random, effects: Effects<Summary, Update>): void;
   receive(
     message: GossipMessage<Summary, Update>,
@@ -62,14 +50,9 @@ export interface Population<Summary, Update, View> {
   /** Returns whether a fault may wipe the node's persistent state. */
   mayForget(index: number): boolean;
   forget(index: number): void;
-  /** Called when all faults have ended. */
-  heal?(): void;
   view(index: number, clockMs: () => number): View;
-  /**
-   * Returns the indexes of the words that a node knows, for display in traces. Only the `secret`
-   * system implements this method.
-   */
-  knows?(index: number): number[];
+  /** Returns the indexes of the words that a node knows, for display in traces. */
+  knows(index: number): number[];
   /**
    * Returns whether a message contains words of the secret. If this method is omitted, every
    * message with an `update` field is assumed to contain words.

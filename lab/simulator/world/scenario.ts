@@ -23,7 +23,7 @@ export interface SkippedTick {
  */
 export interface Scenario {
   /**
-   * System to simulate: the name of a built-in system or the path of a module.
+   * System to simulate: the name of a built-in system or the path of a test file.
    *
    * @default "secret"
    */
@@ -96,6 +96,15 @@ export interface Scenario {
   readonly skippedTicks?: readonly SkippedTick[];
   /** Nodes and their lifecycles. Applies only to the `mesh`, `scores` and `chat` systems. */
   readonly deployment?: Deployment;
+  /**
+   * Present if the system is the test of a Node.js program. The test starts its own hosts, so of
+   * the other fields only the seed, the latency and the faults apply.
+   */
+  readonly program?: {
+    /** Whether `plan` replaces the rules of `injectFaults`, as it does in a saved failure. */
+    readonly hasPlan: boolean;
+    readonly timeLimitMs?: number | undefined;
+  };
 }
 
 /** The default scenario of `hearsay sim`: ten robots and no faults. */

@@ -9,7 +9,7 @@ import { KeyedRandom } from "../../../lib/random.ts";
 import type { Exchange } from "../../../robots/engine/robot.ts";
 import { familyOf, type Rule, RULE_KINDS, type RuleKind } from "../../../lib/faults/plan.ts";
 import { SwarmRandom } from "./swarm_random.ts";
-import { convergenceRounds, DEFAULT_SCENARIO, type Scenario } from "./scenario.ts";
+import { convergenceRounds, type Scenario } from "./scenario.ts";
 import { drawRule, withRandomWindow } from "./swarm_rules.ts";
 
 /**
@@ -38,14 +38,6 @@ export const PHASE_PERIODS_MAX = 15;
 const EXCHANGES: readonly Exchange[] = ["push-pull", "push-pull", "pull", "push"];
 
 /**
- * Returns whether a fault kind applies only to the `secret` system. Such faults target the store,
- * the publishing of the result, or a robot's initial words.
- */
-function isSecretOnly(kind: RuleKind): boolean {
-  return affectsPublishing(kind) || kind === "crash-amnesia";
-}
-
-/**
  * Returns whether a fault kind affects result publishing. Such faults only take effect if a robot
  * finishes during the fault phase.
  */
@@ -69,11 +61,7 @@ export function swarmScenario(
   const draws = new KeyedRandom(`${seed}:swarm`);
   draws.select(0);
   const first = new SwarmRandom(draws, base.robots, base.gossipMs, 0);
-  const possible =
-    base.system === DEFAULT_SCENARIO.system
-      ? RULE_KINDS
-      : RULE_KINDS.filter((kind) => !isSecretOnly(kind));
-  const kinds = first.sample(first.integer(RULES_MIN, RULES_MAX), possible);
+  const kinds = first.sample(first.integer(RULES_MIN, RULES_MAX), RULE_KINDS);
   const needsPublishing = kinds.some(affectsPublishing);
   const drawn = drawSettings(base, first, needsPublishing);
   for (const name of fixed) restoreSetting(drawn, base, name);

@@ -14,10 +14,18 @@ export class SwarmRandom {
   readonly periodMs: number;
   readonly phaseMs: number;
   readonly #draws: KeyedRandom;
+  readonly #names: readonly string[];
 
-  constructor(draws: KeyedRandom, robots: number, periodMs: number, phaseMs: number) {
+  /** @param robots The names of the robots, or their number if they are called r1, r2 and so on. */
+  constructor(
+    draws: KeyedRandom,
+    robots: number | readonly string[],
+    periodMs: number,
+    phaseMs: number,
+  ) {
     this.#draws = draws;
-    this.robots = robots;
+    this.#names = typeof robots === "number" ? [] : robots;
+    this.robots = typeof robots === "number" ? robots : robots.length;
     this.periodMs = periodMs;
     this.phaseMs = phaseMs;
   }
@@ -81,7 +89,10 @@ export class SwarmRandom {
     const count = this.integer(1, Math.max(1, Math.min(max, robots - 1)));
     const first = this.integer(0, robots - 1);
     const step = this.#coprimeStep();
-    return Array.from({ length: count }, (_, i) => `r${((first + i * step) % robots) + 1}`);
+    return Array.from({ length: count }, (_, i) => {
+      const index = (first + i * step) % robots;
+      return this.#names[index] ?? `r${index + 1}`;
+    });
   }
 
   /**

@@ -7,19 +7,16 @@
 import { type Draft, emptyDraft, type GossipMessage } from "../../../robots/engine/message.ts";
 import { KeyedRandom } from "../../../lib/random.ts";
 import { InvariantViolation } from "../../../robots/engine/replica.ts";
-import type { RobotEvent } from "../../../robots/engine/robot.ts";
+import type { Effects, RobotEvent } from "../../../robots/engine/robot.ts";
 import type { RobotId } from "../../../lib/ids.ts";
 import { ON_TIME } from "../../../lib/faults/tick_faults.ts";
 import { decodeMessage } from "../../../robots/engine/envelope.ts";
-import type { Cancel } from "../../../lib/environment.ts";
 import { EVENT, LOOKAHEAD_US } from "./events.ts";
 import { SimulatedProcesses } from "./processes.ts";
 import { prefetch } from "./prefetch.ts";
 import type { WorldOptions, Publishing } from "./world_options.ts";
 import { Medium } from "./medium.ts";
-import type { WorldEffects } from "./population.ts";
 import { InboxDelivery } from "./inbox_delivery.ts";
-import { NodeTimers } from "./node_timers.ts";
 import type { SkippedTick } from "./scenario.ts";
 import { EventBatch } from "./timing_wheel.ts";
 import type { RuleFault } from "./world_faults.ts";
@@ -37,7 +34,7 @@ export const LARGE_CLUSTER_ROBOTS = 1000;
  */
 const TICK_PHASE_KEY = -1;
 
-export class World<Summary, Update, View> implements WorldEffects<Summary, Update> {
+export class World<Summary, Update, View> implements Effects<Summary, Update> {
   readonly draft: Draft<Summary, Update> = emptyDraft();
   readonly medium: Medium<Summary, Update>;
   readonly processes: SimulatedProcesses;
@@ -48,7 +45,6 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
   readonly #neverHeals: boolean;
   readonly #delivery: InboxDelivery;
   readonly #publishing: Publishing | undefined;
-  readonly #timers: NodeTimers;
   readonly #peers: KeyedRandom;
   readonly #incoming: Draft<Summary, Update> = emptyDraft();
   /** Tick count of each robot, across restarts. */
@@ -108,20 +104,8 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
       draws: new KeyedRandom(`${scenario.seed}:lives`),
       faults,
       onStart: (robot) => this.#onStart(robot),
-      onResume: (robot, nowUs) => {
-        this.#timers.resume(robot, nowUs);
-        this.#delivery.drain(robot, nowUs);
-      },
+      onResume: (robot, nowUs) => this.#delivery.drain(robot, nowUs),
       onExit: (robot) => this.#onExit(robot),
-    });
-    this.#timers = new NodeTimers({
-      population,
-      wheel,
-      isActive: (robot) => this.processes.isActive(robot),
-      call: (robot, action) => {
-        this.#acting = robot;
-        action(faults.clockMs(robot, this.#nowUs));
-      },
     });
     this.#publishing = options.publishing?.(this.processes, () => this.#nowUs);
   }
@@ -171,13 +155,6 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
       throw new Error(`cannot send message: recipient ${to} is not at roster position ${position}`);
     }
     this.medium.send(this.#acting, position, message, this.#nowUs);
-  }
-
-  after(delayMs: number, action: (nowMs: number) => void): Cancel {
-    const robot = this.#acting;
-    const lateUs = this.#options.faults.slowUs(robot, this.#nowUs);
-    const atUs = this.#nowUs + Math.max(Math.round(delayMs * 1000) + lateUs, LOOKAHEAD_US);
-    return this.#timers.set(robot, atUs, action);
   }
 
   event(event: RobotEvent): void {
@@ -269,9 +246,6 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
         return;
       case EVENT.end:
         this.#finished = true;
-        return;
-      case EVENT.timer:
-        this.#timers.fire(subject);
         return;
       default:
         this.#publish(kind, subject, detail);
@@ -387,8 +361,6 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
       generation,
     );
     this.#delivery.drain(robot, this.#nowUs);
-    this.#acting = robot;
-    population.robot(robot)!.start?.(this.#options.faults.clockMs(robot, this.#nowUs), this);
   }
 
   #onExit(robot: number): void {
@@ -409,7 +381,6 @@ export class World<Summary, Update, View> implements WorldEffects<Summary, Updat
   #heal(): void {
     this.#healed = true;
     this.#options.faults.heal();
-    this.#options.population.heal?.();
     this.medium.heal();
     this.#options.observer.healed();
     this.processes.heal(this.#nowUs);

@@ -3,37 +3,65 @@
  * run on only one host and restart promptly. Eventually, the robots must be spread evenly across
  * the hosts and stop moving.
  */
+import assert from "node:assert/strict";
 import { expect, test } from "vitest";
 
-import { DEFAULT_SCENARIO, type Scenario } from "../../../lab/simulator/world/scenario.ts";
-import { swarmScenario } from "../../../lab/simulator/world/swarm.ts";
-import { simulateSystem } from "../../../lab/simulator/world/system/simulate_system.ts";
-import { seeds } from "../../support/runs.ts";
-import { hostSystem } from "./hosts/host_system.ts";
+import { LEASE_MS, RENEW_MS } from "../../../coordinator/host/leases.ts";
+import { simulate, type SimulationTest } from "../../../lab/simulator/mod.ts";
+import { isOutageRule, familyOf, type Rule, RULE_KINDS } from "../../../lib/faults/plan.ts";
+import { robotId } from "../../../lib/ids.ts";
+import { COMMAND_TIMEOUT_MS } from "../../../robots/redis/connect.ts";
+import { runs } from "../../support/runs.ts";
+import { CHECK_INTERVAL_MS, HostInvariants } from "./hosts/host_invariants.ts";
+import type { HostPlan } from "./hosts/host_program.ts";
 
-const SLOTS = 7;
+const SLOTS = Array.from({ length: 7 }, (_, i) => robotId(`robot${i + 1}`));
 
-/**
- * Base scenario. Fault durations scale with the gossip interval, so a long interval is used. Faults
- * then last 10 to 30 s, which is long enough for leases to expire.
- */
-const BASE = { ...DEFAULT_SCENARIO, system: "hosts", gossipMs: 2000, latencyJitterMs: 0 };
+/** Hosts use monotonic clocks, and TCP turns the corruption of a command into its loss. */
+const KINDS = RULE_KINDS.filter(
+  (kind) =>
+    (["message", "partition"].includes(familyOf(kind)!) || isOutageRule({ kind } as Rule)) &&
+    !["corrupt", "truncate", "pad", "blank", "garbage"].includes(kind),
+);
 
-function scenarioOf(seed: string, settledMs: number): Scenario {
-  const scenario = swarmScenario({ ...BASE, robots: 3 + (Number(seed) % 3) }, seed, ["latencyMs"]);
-  // Hosts use monotonic clocks, so clock faults do not apply.
-  const rules = scenario.plan.rules.filter(({ kind }) => !kind.startsWith("clock-"));
-  return { ...scenario, plan: { rules }, convergenceRoundsMax: settledMs / BASE.gossipMs };
+/** @param brokenCount Number of robots that always crash shortly after starting. */
+function hostsTest(brokenCount: number, settledMs: number): SimulationTest {
+  return async (sim) => {
+    // The faults last long enough for leases to expire.
+    const durationMs = 10_000 + Math.floor(20_000 * sim.random());
+    const invariants = new HostInvariants(SLOTS.slice(brokenCount), () => sim.nowMs());
+    const onOutput = (line: string): void => invariants.onRedisOutput(line);
+    await sim.host("redis", "./hosts/redis_program.ts", { args: [String(LEASE_MS)], onOutput });
+    for (const name of ["h1", "h2", "h3", "h4"].slice(0, 2 + (Number(sim.seed) % 3))) {
+      const plan: HostPlan = {
+        capacity: name === "h2" ? 1 : SLOTS.length,
+        slots: SLOTS,
+        broken: SLOTS.slice(0, brokenCount),
+        killsUntilMs: Date.now() + durationMs,
+        leaseMs: LEASE_MS,
+        renewMs: RENEW_MS,
+        timeoutMs: COMMAND_TIMEOUT_MS,
+      };
+      await sim.host(name, "./hosts/host_program.ts", {
+        args: [JSON.stringify(plan)],
+        onOutput: (line) => invariants.onHostOutput(name, line),
+      });
+    }
+    setInterval(() => invariants.check(), CHECK_INTERVAL_MS);
+    await sim.injectFaults({ durationMs, kinds: KINDS });
+    const deadlineMs = sim.nowMs() + settledMs;
+    do {
+      assert.ok(sim.nowMs() < deadlineMs, `the robots did not settle within ${settledMs} ms`);
+      await sim.sleep(2000);
+    } while (!invariants.isSettled);
+  };
 }
 
-test("keeps each robot on exactly one host through failover and rebalancing", () => {
-  const run = simulateSystem(hostSystem({ slots: SLOTS, broken: 0 }));
-  for (const seed of seeds(20, 3000))
-    expect(run(scenarioOf(seed, 24_000)).violations, `seed ${seed}`).toEqual([]);
+test("keeps each robot on exactly one host through failover and rebalancing", async () => {
+  const { faultsFired } = await simulate({ seeds: runs(10, 3000) }, hostsTest(0, 24_000));
+  expect(Object.keys(faultsFired).length).toBeGreaterThan(5);
 });
 
-test("a crash-looping robot is restarted with backoff and eventually marked as failed", () => {
-  const run = simulateSystem(hostSystem({ slots: SLOTS, broken: 1 }));
-  for (const seed of seeds(3, 500))
-    expect(run(scenarioOf(seed, 80_000)).violations, `seed ${seed}`).toEqual([]);
+test("a crash-looping robot is restarted with backoff and eventually marked as failed", async () => {
+  await expect(simulate({ seeds: runs(1, 500) }, hostsTest(1, 80_000))).resolves.toBeDefined();
 });

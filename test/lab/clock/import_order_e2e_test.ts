@@ -7,8 +7,8 @@ const LAB = new URL("../../../lab/", import.meta.url).href;
 
 // The program needs its own process, because this one may already have loaded the clock.
 const PROGRAM = `
-  const { runDeterministically } = await import("${LAB}simulator/world/forbid_nondeterminism.ts");
-  runDeterministically("a seed", () => {});
+  const { runDeterministicallyAsync } = await import("${LAB}simulator/world/forbid_nondeterminism.ts");
+  await runDeterministicallyAsync(async () => {});
   const { testNode } = await import("${LAB}testing/mod.ts");
   const echo = (node) => node.on("echo", ({ body }) => ({ type: "echo_ok", echo: body.echo }));
   const { valid } = await testNode(echo, { workload: "echo" });

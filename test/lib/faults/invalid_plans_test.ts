@@ -5,10 +5,10 @@
  */
 import { describe, expect, test } from "vitest";
 import { type FaultPlan, FaultyTransport, MemoryNetwork, robotId } from "../../../crdt/mod.ts";
-import counter from "../../../docs/examples/counter.ts";
 import { deploymentScenario } from "../../../lab/simulator/deployment/deployment_scenario.ts";
 import { simulateDeployment } from "../../../lab/simulator/deployment/simulate_deployment.ts";
-import { DEFAULT_SCENARIO, simulateSystem } from "../../../lab/simulator/mod.ts";
+import { simulate as simulateProgram } from "../../../lab/simulator/mod.ts";
+import { DEFAULT_SCENARIO } from "../../../lab/simulator/world/scenario.ts";
 import { simulate } from "../../../lab/simulator/world/simulate.ts";
 import { testNode } from "../../../lab/testing/mod.ts";
 import { InvalidValueError, Mesh, MeshObserver } from "../../../mesh/mod.ts";
@@ -33,7 +33,10 @@ const TRANSPORTS: EntryPoints = {
 const ENTRY_POINTS: EntryPoints = {
   ...TRANSPORTS,
   simulate: (plan) => simulate({ ...DEFAULT_SCENARIO, plan }),
-  simulateSystem: (plan) => simulateSystem(counter)({ ...DEFAULT_SCENARIO, faultsMs: 300, plan }),
+  injectFaults: (plan) =>
+    simulateProgram({ out: false }, (sim) => sim.injectFaults({ durationMs: 300, plan })).catch(
+      (error: Error) => Promise.reject(error.cause),
+    ),
   simulateDeployment: (plan) =>
     simulateDeployment(() => expect.unreachable())({ ...deploymentScenario("1"), plan }),
   testNode: (faults) => testNode(() => {}, { workload: "echo", faults }),
@@ -109,11 +112,4 @@ test("Mesh.open rejects an invalid plan before it acquires its directory or port
   // Both are in use, so an attempt to acquire either would fail with a different error.
   const opening = Mesh.open({ dir, bind: running.status().address, faults: MISSPELLED });
   await expect(opening).rejects.toThrow(/^faults\.rules\[0\]\.kind must be/);
-});
-
-test("simulateSystem rejects a rule for a robot that does not exist", () => {
-  const plan: FaultPlan = { rules: [{ kind: "loss", rate: 1, from: ["n0"] }] };
-  expect(() => simulateSystem(counter)({ ...DEFAULT_SCENARIO, faultsMs: 300, plan })).toThrow(
-    "cannot use scenario.plan: unknown robot n0, expected r1 to r10",
-  );
 });

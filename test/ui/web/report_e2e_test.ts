@@ -57,8 +57,8 @@ describe("hearsay sim --report", () => {
 
   it("shows how many nodes are up when the simulated system has no secret", async () => {
     const file = join(tempDirectory(), "run.html");
-    const system = join(import.meta.dirname, "../../../docs/examples/counter.ts");
-    const { code } = await hearsay(["sim", "--system", system, "--robots", "3", "--report", file]);
+    const system = ["--system", "chat", "--robots", "3", "--fault-duration", "1s"];
+    const { code } = await hearsay(["sim", ...system, "--report", file]);
     expect(code).toBe(0);
     const { page, errors } = await open(file);
     await eventually(async () => /3 of 3 are up/.test((await page.textContent("#rings"))!));

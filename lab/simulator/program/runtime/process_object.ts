@@ -152,7 +152,12 @@ function refuseEscapes(patches: Patches): void {
   patches.refuse(workerThreads, "worker_threads", ["setEnvironmentData", "postMessageToThread"]);
   patches.refuse(globalThis, "globalThis", ["MessageChannel", "BroadcastChannel"]);
   patches.refuse(Atomics, "Atomics", ["wait", "waitAsync"]);
-  patches.refuse(vm, "vm", ["createContext", "runInNewContext"], "a context has a real clock");
+  patches.refuse(
+    vm,
+    "vm",
+    ["createContext", "runInNewContext"],
+    "a context has a real clock, as does the timeoutMs of checkHistory",
+  );
   patches.refuse(vm.Script.prototype, "vm.Script", ["runInNewContext"]);
   patches.refuse(asyncHooks, "async_hooks", ["createHook"], "a hook would observe every host");
   for (const owner of [diagnosticsChannel, diagnosticsChannel.Channel.prototype])

@@ -1,30 +1,23 @@
 /**
- * Invariants of the simulated hosts.
+ * Invariants of the simulated hosts, checked against what the hosts and Redis print. A host that
+ * cannot reach Redis may leave its robots running, because they can do nothing without Redis.
  *
  * @module
  */
+import assert from "node:assert/strict";
+import { LEASE_MS, RENEW_MS } from "../../../../coordinator/host/leases.ts";
+import { fairShares } from "../../../../coordinator/policy/fair_share.ts";
 import { ABANDONED_MS } from "../../../../coordinator/policy/hosted_robots.ts";
-import { COMMAND_TIMEOUT_MS } from "../../../../robots/redis/connect.ts";
-import { LEASE_MS } from "../../../../coordinator/host/leases.ts";
-import type { Invariant, InvariantContext } from "../../../../lab/simulator/world/system/system.ts";
 import type { RobotId } from "../../../../lib/ids.ts";
-import { RedisNode } from "./redis_node.ts";
-import { type Operation, SimulatedHost } from "./simulated_host.ts";
+import { COMMAND_TIMEOUT_MS } from "../../../../robots/redis/connect.ts";
+import type { HostReport } from "./host_program.ts";
+import { REPORT_MS } from "./simulated_redis.ts";
 
-export type HostNode = RedisNode | SimulatedHost;
-type HostInvariant = Invariant<HostNode, Operation>;
+/** How often to check. This is much shorter than any time limit that an invariant enforces. */
+export const CHECK_INTERVAL_MS = 100;
 
-/**
- * A host that has not renewed its leases for this long is considered down or partitioned from
- * Redis.
- */
+/** A host that has not renewed its leases for this long is considered down or partitioned. */
 const HOST_TIMEOUT_MS = 1000;
-
-/**
- * How often to check the invariants. This is much shorter than any time limit that an invariant
- * enforces.
- */
-const CHECK_INTERVAL_MS = 100;
 
 /**
  * Maximum failover time: the sum of the lease duration, the failure detection delay and one Redis
@@ -37,123 +30,140 @@ const LOOP_STARTS_MAX = 10;
 /** Time window for counting the starts of a crash-looping robot. */
 const LOOP_MS = 5000;
 
-/** Tracks the most recent state of each node. */
-class NodeTracker {
-  readonly #hosts = new Map<string, InvariantContext<SimulatedHost>>();
-  #redis: RedisNode | undefined;
-  #checkedMs = 0;
+/** The hosts have settled once no robot has moved between them for this long. */
+const STABLE_MS = 5000;
 
-  /** Records a node's state and returns whether the next check is due. */
-  observe({ node, id, atMs }: InvariantContext<HostNode>): boolean {
-    if (node instanceof SimulatedHost) this.#hosts.set(id, { node, id, atMs });
-    else this.#redis = node;
-    if (atMs < this.#checkedMs + CHECK_INTERVAL_MS) return false;
-    this.#checkedMs = atMs;
-    return true;
+/** The state of a host's latest process. */
+interface HostState {
+  readonly capacity: number;
+  readonly starts: { readonly robot: RobotId; readonly atMs: number }[];
+  running: readonly RobotId[];
+  held: readonly RobotId[];
+  /** Time since which the host has renewed every lease on schedule. */
+  healthySinceMs: number;
+  /** Time of the last successful lease renewal and heartbeat. */
+  lastPollMs: number;
+  /** Time at which a robot last started or exited. */
+  changedMs: number;
+}
+
+export class HostInvariants {
+  readonly #healthy: readonly RobotId[];
+  readonly #nowMs: () => number;
+  readonly #hosts = new Map<string, HostState>();
+  /** Upper bound on the time at which Redis received each host's last command. */
+  readonly #lastCommandMs = new Map<string, number>();
+  readonly #twiceSinceMs = new Map<RobotId, number>();
+  readonly #heldMs = new Map<RobotId, number>();
+  readonly #killed = new Map<RobotId, { host: HostState; fromMs: number; untilMs: number }>();
+
+  /** @param healthy The robots that do not crash on their own. */
+  constructor(healthy: readonly RobotId[], nowMs: () => number) {
+    this.#healthy = healthy;
+    this.#nowMs = nowMs;
   }
 
-  /** Returns the hosts that are up and can reach Redis. */
-  connected(nowMs: number): SimulatedHost[] {
-    return [...this.#hosts.values()]
-      .filter(({ node, atMs }) => Math.min(atMs, node.lastPollMs) > nowMs - HOST_TIMEOUT_MS)
-      .map(({ node }) => node);
+  onRedisOutput(line: string): void {
+    if (line === "started") this.#lastCommandMs.clear();
+    else this.#lastCommandMs.set(line, this.#nowMs() + REPORT_MS);
   }
 
-  /**
-   * Checks that each host has been either continuously healthy or continuously unreachable for
-   * `forMs`.
-   */
-  isStable(nowMs: number, forMs: number): boolean {
-    const connected = this.connected(nowMs);
-    return [...this.#hosts.values()].every(({ id, node }) => {
-      const sinceMs = connected.includes(node)
-        ? node.healthySinceMs
-        : this.#redis?.lastCommandMs.get(id);
-      return (sinceMs ?? 0) <= nowMs - forMs;
-    });
+  onHostOutput(name: string, line: string): void {
+    const { capacity, isPolled, started, exited, killed, running, held } = JSON.parse(
+      line,
+    ) as HostReport;
+    const nowMs = this.#nowMs();
+    if (capacity !== undefined) {
+      const times = { healthySinceMs: Infinity, lastPollMs: -Infinity, changedMs: nowMs };
+      this.#hosts.set(name, { capacity, starts: [], running, held, ...times });
+    }
+    const host = Object.assign(this.#hosts.get(name)!, { running, held });
+    if (isPolled && nowMs - host.lastPollMs > 2 * RENEW_MS) host.healthySinceMs = nowMs;
+    if (isPolled) host.lastPollMs = nowMs;
+    if (started ?? exited) host.changedMs = nowMs;
+    if (started) host.starts.push({ robot: started, atMs: nowMs });
+    if (killed) {
+      const fromMs = nowMs + CHECK_INTERVAL_MS;
+      this.#killed.set(killed.robot, { host, fromMs, untilMs: nowMs + killed.forMs });
+    }
   }
-}
 
-/** Checks that a robot never runs on two connected hosts at once for more than one lease period. */
-export function noDuplicateRobots(): HostInvariant {
-  const tracker = new NodeTracker();
-  const sinceMs = new Map<RobotId, number>();
-  return {
-    name: "never_twice",
-    afterStep(at) {
-      if (!tracker.observe(at)) return undefined;
-      const running = tracker.connected(at.atMs).flatMap((host) => host.running);
-      const twice = new Set(running.filter((robot, index) => running.indexOf(robot) !== index));
-      for (const robot of sinceMs.keys()) if (!twice.has(robot)) sinceMs.delete(robot);
-      for (const robot of twice) {
-        if (!sinceMs.has(robot)) sinceMs.set(robot, at.atMs);
-        const forMs = Math.round(at.atMs - sinceMs.get(robot)!);
-        if (forMs > LEASE_MS)
-          return `${robot} must not run on two hosts for more than ${LEASE_MS} ms, got ${forMs} ms`;
-      }
-      return undefined;
-    },
-  };
-}
+  /** @throws AssertionError if an invariant does not hold. */
+  check(): void {
+    const nowMs = this.#nowMs();
+    const connected = [...this.#hosts.values()].filter(
+      ({ lastPollMs }) => lastPollMs > nowMs - HOST_TIMEOUT_MS,
+    );
+    this.#checkNoDuplicates(connected, nowMs);
+    this.#checkFailover(connected, nowMs);
+    this.#checkStaysDown(connected, nowMs);
+    this.#checkBackoff();
+  }
 
-/** Checks that a robot restarts on a healthy host within `TAKEOVER_MS_MAX` after its host fails. */
-export function failsOverInTime(robots: readonly RobotId[]): HostInvariant {
-  const tracker = new NodeTracker();
-  const heldMs = new Map(robots.map((robot) => [robot, 0]));
-  return {
-    name: "taken_over",
-    afterStep(at) {
-      if (!tracker.observe(at)) return undefined;
-      const hosts = tracker.connected(at.atMs);
-      // A robot that is waiting to be restarted still counts as assigned to its host.
-      for (const robot of hosts.flatMap((host) => host.robots.held)) heldMs.set(robot, at.atMs);
-      const totalCapacity = hosts.reduce((sum, { capacity }) => sum + capacity, 0);
-      if (totalCapacity < robots.length || !tracker.isStable(at.atMs, TAKEOVER_MS_MAX))
-        return undefined;
-      const missing = robots.find((robot) => heldMs.get(robot)! < at.atMs - TAKEOVER_MS_MAX);
-      if (missing === undefined) return undefined;
-      return `${missing} must restart within ${TAKEOVER_MS_MAX} ms, but has been down since ${heldMs.get(missing)} ms`;
-    },
-  };
-}
+  /** Whether each healthy robot runs on exactly one host, in a balanced and stable assignment. */
+  get isSettled(): boolean {
+    const hosts = [...this.#hosts.values()];
+    const running = hosts.flatMap((host) => host.running).sort();
+    if (running.join() !== this.#healthy.toSorted().join()) return false;
+    const loads = hosts.map(({ capacity }, index) => ({ id: String(index), capacity }));
+    const shares = fairShares(loads, this.#healthy.length);
+    return hosts.every(
+      (host, index) =>
+        this.#nowMs() - host.changedMs >= STABLE_MS &&
+        host.held.length === host.running.length &&
+        // Failed robots still count toward each host's share, so allow one extra robot per host.
+        host.running.length <= shares.get(String(index))! + 1,
+    );
+  }
 
-/** Checks that a killed robot stays down for the requested time, as long as its host is healthy. */
-export function staysDown(): HostInvariant {
-  const tracker = new NodeTracker();
-  const killed = new Map<RobotId, { host: SimulatedHost; fromMs: number; untilMs: number }>();
-  return {
-    name: "stays_down",
-    afterOperation({ node, atMs }, { forMs }, robot) {
-      if (!(node instanceof SimulatedHost) || robot === undefined) return undefined;
-      const fromMs = atMs + CHECK_INTERVAL_MS;
-      killed.set(robot as RobotId, { host: node, fromMs, untilMs: atMs + forMs });
-      return undefined;
-    },
-    afterStep(at) {
-      if (!tracker.observe(at)) return undefined;
-      const hosts = tracker.connected(at.atMs);
-      for (const [robot, { host, fromMs, untilMs }] of killed) {
-        const isHealthy = hosts.includes(host) && host.healthySinceMs < fromMs;
-        if (!isHealthy || at.atMs > untilMs) killed.delete(robot);
-        else if (at.atMs > fromMs && hosts.some(({ running }) => running.includes(robot)))
-          return `${robot} must stay down until ${untilMs} ms, but is running`;
-      }
-      return undefined;
-    },
-  };
-}
+  /** Checks that a robot never runs on two connected hosts for more than one lease period. */
+  #checkNoDuplicates(connected: readonly HostState[], nowMs: number): void {
+    const running = connected.flatMap((host) => host.running);
+    const twice = new Set(running.filter((robot, index) => running.indexOf(robot) !== index));
+    for (const robot of this.#twiceSinceMs.keys())
+      if (!twice.has(robot)) this.#twiceSinceMs.delete(robot);
+    for (const robot of twice) {
+      if (!this.#twiceSinceMs.has(robot)) this.#twiceSinceMs.set(robot, nowMs);
+      const forMs = Math.round(nowMs - this.#twiceSinceMs.get(robot)!);
+      assert.ok(forMs <= LEASE_MS, `${robot} has run on two hosts for ${forMs} ms`);
+    }
+  }
 
-/** Checks that a robot that keeps crashing is restarted with backoff. */
-export function crashLoopsSlowDown(): HostInvariant {
-  return {
-    name: "crash_loops_slow_down",
-    afterStep({ node, atMs }) {
-      if (!(node instanceof SimulatedHost)) return undefined;
-      const recent = node.starts.filter((start) => start.atMs > atMs - LOOP_MS);
-      const robot = recent.at(-1)?.robot;
-      const starts = recent.filter((start) => start.robot === robot).length;
-      if (starts <= LOOP_STARTS_MAX) return undefined;
-      return `${robot} must start at most ${LOOP_STARTS_MAX} times in ${LOOP_MS} ms, got ${starts}`;
-    },
-  };
+  /** Checks that a robot restarts on a healthy host in time after its host fails. */
+  #checkFailover(connected: readonly HostState[], nowMs: number): void {
+    // A robot that is waiting to be restarted still counts as assigned to its host.
+    for (const robot of connected.flatMap(({ held }) => held)) this.#heldMs.set(robot, nowMs);
+    const fromMs = nowMs - TAKEOVER_MS_MAX;
+    // Each host must have been either healthy or unreachable all the time.
+    const isStable = [...this.#hosts].every(
+      ([name, host]) =>
+        (connected.includes(host) ? host.healthySinceMs : (this.#lastCommandMs.get(name) ?? 0)) <=
+        fromMs,
+    );
+    const totalCapacity = connected.reduce((sum, { capacity }) => sum + capacity, 0);
+    if (totalCapacity < this.#healthy.length || !isStable) return;
+    for (const robot of this.#healthy) {
+      const heldMs = this.#heldMs.get(robot) ?? 0;
+      assert.ok(heldMs >= fromMs, `${robot} has been down since ${heldMs} ms`);
+    }
+  }
+
+  /** Checks that a killed robot stays down for the requested time while its host is healthy. */
+  #checkStaysDown(connected: readonly HostState[], nowMs: number): void {
+    for (const [robot, { host, fromMs, untilMs }] of this.#killed) {
+      const isHealthy = connected.includes(host) && host.healthySinceMs < fromMs;
+      if (!isHealthy || nowMs > untilMs) this.#killed.delete(robot);
+      else if (nowMs > fromMs && connected.some(({ running }) => running.includes(robot)))
+        assert.fail(`${robot} must stay down until ${untilMs} ms, but is running`);
+    }
+  }
+
+  /** Checks that a robot that keeps crashing is restarted with backoff. */
+  #checkBackoff(): void {
+    for (const { starts } of this.#hosts.values()) {
+      const recent = starts.filter(({ atMs }) => atMs > starts.at(-1)!.atMs - LOOP_MS);
+      for (const [robot, { length }] of Map.groupBy(recent, (start) => start.robot))
+        assert.ok(length <= LOOP_STARTS_MAX, `${robot} started ${length} times in ${LOOP_MS} ms`);
+    }
+  }
 }

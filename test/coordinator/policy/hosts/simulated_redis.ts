@@ -4,11 +4,26 @@
  *
  * @module
  */
-import { LEASE_MS } from "../../../../coordinator/host/leases.ts";
 import type { RobotId } from "../../../../lib/ids.ts";
 
 /** Job lock duration, matching coordinator/bullmq/start_queue.ts. */
 const LOCK_MS = 2000;
+
+export const REDIS_PORT = 6379;
+
+/** Minimum time between two lines that Redis prints about one host. */
+export const REPORT_MS = 500;
+
+export interface Command {
+  readonly host: string;
+  /** Identifies the sending process among those of its host. */
+  readonly generation: number;
+  /** Sequence number, which keeps increasing across host restarts. */
+  readonly number: number;
+  readonly sentMs: number;
+  readonly method: Exclude<keyof SimulatedRedis, symbol>;
+  readonly args: readonly unknown[];
+}
 
 interface Announcement {
   readonly capacity: number;
@@ -21,13 +36,15 @@ interface Announcement {
  */
 export class SimulatedRedis {
   readonly #nowMs: () => number;
+  readonly #leaseMs: number;
   readonly #leases = new Map<RobotId, { readonly holder: string; readonly untilMs: number }>();
   readonly #hosts = new Map<string, Announcement>();
   readonly #failed = new Set<RobotId>();
   /** Lock expiration time of each queued start job, keyed by robot. */
   readonly #requests = new Map<RobotId, number>();
 
-  constructor(nowMs: () => number) {
+  constructor(nowMs: () => number, leaseMs: number) {
+    this.#leaseMs = leaseMs;
     this.#nowMs = nowMs;
   }
 
@@ -92,7 +109,7 @@ export class SimulatedRedis {
   }
 
   #hold(robot: RobotId, holder: string): void {
-    this.#leases.set(robot, { holder, untilMs: this.#nowMs() + LEASE_MS });
+    this.#leases.set(robot, { holder, untilMs: this.#nowMs() + this.#leaseMs });
   }
 
   #holder(robot: RobotId): string | undefined {

@@ -10,7 +10,6 @@ import { describe, expect, it } from "vitest";
 import {
   allowNondeterminism,
   runDeterministicallyAsync,
-  runDeterministically,
 } from "../../../../lab/simulator/world/forbid_nondeterminism.ts";
 
 /** Forbidden calls, with the API name expected in the error. */
@@ -60,10 +59,10 @@ describe("inside a deterministic run", () => {
     },
   );
 
-  it("Math.random() throws inside runDeterministically() and suggests a replacement", () => {
-    expect(() => runDeterministically("the seeded generator", () => Math.random())).toThrow(
-      /^Math\.random .*: use the seeded generator$/,
-    );
+  it("Math.random() throws with the replacement that the run suggests", async () => {
+    await expect(
+      runDeterministicallyAsync(async () => Math.random(), "the seeded generator"),
+    ).rejects.toThrow(/^Math\.random .*: use the seeded generator$/);
     expect(Math.random()).toBeLessThan(1);
   });
 

@@ -1,0 +1,112 @@
+/**
+ * Scenarios and reports for the test of a Node.js program, shared by `simulate` and `hearsay sim`.
+ * This module does not load the runtime that simulates programs.
+ *
+ * @module
+ */
+import { describeRule } from "../../../lib/faults/describe.ts";
+import type { Rule } from "../../../lib/faults/plan.ts";
+import { formatThousands, pluralize } from "../../../lib/format.ts";
+import { VERSION } from "../../../lib/platform/version.ts";
+import { COLUMNS_DEFAULT, wrapLine } from "../../../ui/terminal/wrap.ts";
+import type { Violation } from "../invariants/checker.ts";
+import type { SimulationOutcome } from "../world/outcome.ts";
+import { DEFAULT_SCENARIO, type Scenario } from "../world/scenario.ts";
+import type { ScenarioReplay } from "./scenario_replay.ts";
+import type { Tally } from "./tally.ts";
+
+/** Checker name of a seed whose runs differ. Such a failure can be neither shrunk nor replayed. */
+export const DETERMINISTIC = "deterministic";
+
+/** The default scenario of a test. Its system stands for a function that is passed to `simulate`. */
+export const PROGRAM_SCENARIO: Scenario = {
+  ...DEFAULT_SCENARIO,
+  system: "simulate()",
+  program: { hasPlan: false },
+};
+
+/** Number of trace lines shown at the first fault and at the end. Together they fit a screen. */
+const EXCERPT_LINES = 10;
+
+/** Describes a rule in terms of hosts. */
+export function describeHostRule(rule: Rule): string {
+  const text = describeRule(rule).replace("its share", "its disk");
+  const hosts = text.replace(/\b(a|all|one|bridge) robot(s?)\b/g, "$1 host$2");
+  return rule.kind === "power-cut" ? `power cut: ${hosts}` : hosts;
+}
+
+export function describeFailure({ checker, atMs, what }: Violation): string {
+  return checker === DETERMINISTIC ? what : `at ${formatThousands(Math.round(atMs))} ms ${what}`;
+}
+
+/** Formats every line of a run's trace. */
+export function traceLines({ lines = [] }: SimulationOutcome): string[] {
+  const columns = lines.reduce((max, { host }) => Math.max(max, host.length), 0);
+  return lines.map(
+    ({ atMs, host, text }) => `${atMs.toFixed(1).padStart(8)} ms  ${host.padEnd(columns)}  ${text}`,
+  );
+}
+
+/** Lists the seeded faults of a run and how often each one fired. */
+export function seededFaultLines({ injected, fired }: SimulationOutcome): string[] {
+  return (injected?.plan.rules ?? []).map(
+    (rule, index) =>
+      `${index + 1}. ${describeHostRule(rule)} (fired ${pluralize(fired[index]!, "time")})`,
+  );
+}
+
+/** Formats a failed run: the error, the faults, and the trace at the first fault and at the end. */
+export function failureLines(seed: string, outcome: SimulationOutcome, attempts: number): string[] {
+  const { injected, lines = [], violations, traceHash } = outcome;
+  const trace = traceLines(outcome).map((line) =>
+    line.length < COLUMNS_DEFAULT ? line : `${line.slice(0, COLUMNS_DEFAULT - 1)}…`,
+  );
+  const faultIndex = lines.findIndex(({ atMs }) => atMs >= (injected?.firstFiredMs ?? Infinity));
+  const start = faultIndex < 0 ? Infinity : Math.max(0, faultIndex - EXCERPT_LINES / 2);
+  const skipped = trace.length - 2 * EXCERPT_LINES - start;
+  const excerpt =
+    skipped > 1
+      ? [
+          ...trace.slice(start, start + EXCERPT_LINES + 3),
+          `       … ${pluralize(skipped, "line")}`,
+          ...trace.slice(3 - EXCERPT_LINES),
+        ]
+      : trace.slice(-2 * EXCERPT_LINES - 1);
+  const faults = seededFaultLines(outcome).map((line) => `  ${line}`);
+  const title = `seeded faults${attempts > 0 ? `, shrunk in ${pluralize(attempts, "attempt")}` : ""}:`;
+  return [
+    ...[
+      `seed ${seed} failed ${describeFailure(violations[0]!)}`,
+      ...(injected === undefined
+        ? []
+        : ["", faults.length > 0 ? title : `${title} none`, ...faults]),
+    ].map((line) => wrapLine(line, COLUMNS_DEFAULT)),
+    "",
+    `${excerpt.length < trace.length ? "excerpt of " : ""}trace ${traceHash}:`,
+    ...excerpt,
+  ];
+}
+
+/** Returns whether a replay has the recorded trace, and the likely reason if it does not. */
+export function compareWithRecording(replay: ScenarioReplay, traceHash: string): string {
+  const { trace, hearsay, node = process.version } = replay;
+  if (traceHash === trace) return `trace matches the recording: ${trace}`;
+  let cause = "the code has changed";
+  if (node !== process.version)
+    cause = `recorded with Node.js ${node}, replayed with ${process.version}`;
+  if (hearsay !== VERSION) cause = `recorded with hearsay ${hearsay}, replayed with ${VERSION}`;
+  return `trace differs from the recording: ${traceHash} instead of ${trace} (${cause})`;
+}
+
+/** Returns why runs that all passed were not tested under the faults that the test asked for. */
+export function whyFaultsWereIdle({
+  rules,
+  firedByIndex,
+  requestedRules,
+}: Tally): string | undefined {
+  const advice = "keep clients working while injectFaults runs, or try more seeds";
+  const idle = firedByIndex.indexOf(0);
+  if (idle >= 0 && idle < requestedRules) return `plan.rules[${idle}] never fired; ${advice}`;
+  if (rules.size === 0 || firedByIndex.some((count) => count > 0)) return undefined;
+  return `no seeded fault fired; ${advice}`;
+}

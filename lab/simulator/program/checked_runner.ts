@@ -1,0 +1,147 @@
+/**
+ * Runs the scenarios of one test, and repeats some of them to detect nondeterminism.
+ *
+ * @module
+ */
+import { inspect, stripVTControlCharacters } from "node:util";
+import { NO_FAULTS } from "../../../lib/faults/plan.ts";
+import { DETERMINISTIC, traceLines } from "../experiment/program_report.ts";
+import type { Violation } from "../invariants/checker.ts";
+import type { SimulationOutcome } from "../world/outcome.ts";
+import type { Scenario } from "../world/scenario.ts";
+import { type ProgramRun, runProgram, type SimulationTest } from "./run.ts";
+
+/** One run of a test. */
+export interface CheckedRun {
+  readonly scenario: Scenario;
+  readonly outcome: SimulationOutcome;
+  /** The value that the test returned. */
+  readonly result: unknown;
+  /** The error that failed the run. */
+  readonly error: unknown;
+}
+
+/** One in this many passing runs is repeated. */
+const REPEAT_INTERVAL = 10;
+
+/** Longer messages are cut off in reports. The `cause` of a `SimulationError` has all of it. */
+const MESSAGE_CHARS_MAX = 400;
+
+const LIKELY_CAUSES = `likely causes:
+- A variable outside the test function keeps state between runs.
+- The test uses a library that it did not load with sim.import.`;
+
+/** Matches the file and line of a stack frame, without the query of a process's module. */
+const FRAME = /^ +at .*?([^/\\( ?]+)(?:\?\S*)?:(\d+):\d+\)?$/;
+
+/** Matches the stack frames of Node.js, of libraries and of this directory. */
+const FOREIGN_FRAME =
+  /[( ]node:|node_modules|(?<!test[/\\])lab[/\\](clock|simulator[/\\](program|cluster))[/\\]/;
+
+export class CheckedRunner {
+  readonly #test: SimulationTest;
+  /** An earlier run, which no longer repeats if a later one has left state behind. */
+  #earlier: CheckedRun | undefined;
+  #runCount = 0;
+
+  constructor(test: SimulationTest) {
+    this.#test = test;
+  }
+
+  /** Runs a scenario. If it proves nondeterministic, that is the violation of its outcome. */
+  async run(scenario: Scenario): Promise<CheckedRun> {
+    let run: CheckedRun | undefined;
+    if (this.#earlier === undefined) {
+      // Without this run, state that the very first failure leaves behind would go unnoticed, and
+      // the shrinker would conclude that the failure needs no faults.
+      const program = { ...scenario.program, hasPlan: true };
+      this.#earlier = await this.#runOnce({ ...scenario, plan: NO_FAULTS, program });
+      if (this.#earlier.outcome.injected === undefined) run = { ...this.#earlier, scenario };
+    }
+    const earlier = run === undefined ? [this.#earlier] : [];
+    run ??= await this.#runOnce(scenario);
+    const hasFailed = run.outcome.violations.length > 0;
+    const isSampled = this.#runCount++ % REPEAT_INTERVAL === 0;
+    for (const expected of hasFailed ? [run, ...earlier] : isSampled ? [run] : []) {
+      const again = await this.#runOnce(expected.scenario);
+      const what = describeDifference(expected, again);
+      if (what === undefined) continue;
+      const violations = [{ checker: DETERMINISTIC, atMs: 0, robot: -1, what }];
+      return { ...run, outcome: { ...run.outcome, violations }, error: run.error ?? again.error };
+    }
+    if (!hasFailed) this.#earlier = run;
+    return run;
+  }
+
+  async #runOnce(scenario: Scenario): Promise<CheckedRun> {
+    const { seed, latencyMs, latencyJitterMs, plan, program } = scenario;
+    const { failure, result, ...run } = await runProgram(this.#test, {
+      seed,
+      latencyMs,
+      latencyJitterMs,
+      timeLimitMs: program?.timeLimitMs,
+      plan: program?.hasPlan === true ? plan : undefined,
+    });
+    const unused = {
+      rounds: undefined,
+      messages: 0,
+      payloads: 0,
+      generations: 0,
+      earlyDone: 0,
+      done: 0,
+    };
+    const violations = failure === undefined ? [] : [violationOf(failure)];
+    return { scenario, outcome: { ...unused, ...run, violations }, result, error: failure?.error };
+  }
+}
+
+function violationOf({
+  checker,
+  host,
+  atMs,
+  error,
+}: NonNullable<ProgramRun["failure"]>): Violation {
+  const { name = "", stack, cause } = Object(error) as Partial<Error>;
+  const frames = String(stack)
+    .split("\n")
+    .filter((frame) => !FOREIGN_FRAME.test(frame));
+  const location = frames.map((frame) => FRAME.exec(frame)?.slice(1).join(":")).find(Boolean);
+  const where = location === undefined ? host : `${host} (${location})`;
+  // The message of a failed `fetch` says nothing without its cause.
+  const message =
+    cause instanceof Error ? `${summarize(error)}: ${cause.message}` : summarize(error);
+  return {
+    checker,
+    atMs,
+    robot: -1,
+    what: `on ${where}: ${message}`,
+    origin: `${name} ${location ?? host}`,
+  };
+}
+
+/** Puts an error on one line. Assertions have their values on later lines of the message. */
+function summarize(error: unknown): string {
+  const text = error instanceof Error ? `${error.name}: ${error.message}` : inspect(error);
+  const line = stripVTControlCharacters(text).replaceAll(/\s+/g, " ").trim();
+  return line.length > MESSAGE_CHARS_MAX ? `${line.slice(0, MESSAGE_CHARS_MAX)}…` : line;
+}
+
+/** Returns how two runs of one scenario differ, or `undefined` if they do not. */
+function describeDifference(first: CheckedRun, second: CheckedRun): string | undefined {
+  const [a, b] = [first.outcome, second.outcome];
+  if (a.traceHash === b.traceHash && a.violations[0]?.what === b.violations[0]?.what)
+    return undefined;
+  const [before, after] = [a, b].map((outcome) => [
+    ...traceLines(outcome),
+    outcome.violations[0]?.what ?? "the test passes",
+    `the traces look the same, but timing or data differ: hash ${outcome.traceHash}`,
+  ]) as [string[], string[]];
+  const words = (line = ""): string => line.replaceAll(/ +/g, " ").trim();
+  const index = before.findIndex((line, i) => words(line) !== words(after[i]));
+  return [
+    `seed ${first.scenario.seed} is nondeterministic: two runs differ at line ${index + 1} of the trace`,
+    `  first:  ${words(before[index])}`,
+    `  second: ${words(after[index])}`,
+    LIKELY_CAUSES,
+  ].join("\n");
+}

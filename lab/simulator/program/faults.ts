@@ -1,0 +1,347 @@
+/**
+ * Seeded faults for the test of a program: draws a fault plan for its hosts and applies it.
+ *
+ * @module
+ */
+import { InvalidValueError } from "../../../lib/errors.ts";
+import { PASS } from "../../../lib/faults/outcome.ts";
+import { parsePlan } from "../../../lib/faults/parse_plan.ts";
+import {
+  DELAY_MS_MAX,
+  familyOf,
+  type FaultPlan,
+  isClockRule,
+  isOutageRule,
+  robotsInPlan,
+  type Rule,
+  RULE_DEFINITIONS,
+  RULE_KINDS,
+  type RuleKind,
+} from "../../../lib/faults/plan.ts";
+import type { RuleFields } from "../../../lib/faults/rule_fields.ts";
+import { formatDuration } from "../../../lib/format.ts";
+import { checkOptions } from "../../../lib/options.ts";
+import { KeyedRandom } from "../../../lib/random.ts";
+import type { SimulatedHost } from "../cluster/simulated_host.ts";
+import { type FaultTarget, PlannedFaults } from "../deployment/planned_faults.ts";
+import type { InjectedFaults } from "../world/outcome.ts";
+import { SwarmRandom } from "../world/swarm_random.ts";
+import { drawRule, withRandomWindow } from "../world/swarm_rules.ts";
+import { WorldFaults } from "../world/world_faults.ts";
+import type { RunContext } from "./runtime/context.ts";
+
+/** Options of `injectFaults`. */
+export interface InjectFaultsOptions {
+  /** Length of the fault phase. Outages and delays are drawn as fractions of it. */
+  readonly durationMs: number;
+  /**
+   * Kinds of rules to draw from; see docs/simulator/faults.md.
+   *
+   * @default crashes, power cuts, pauses, partitions, loss, delays, duplicates and clock errors
+   */
+  readonly kinds?: readonly RuleKind[];
+  /**
+   * Hosts and clients whose processes and traffic are affected. Clients are never crashed, and of
+   * the host `test` only the traffic is affected.
+   *
+   * @default all that exist, except `test`
+   */
+  readonly hosts?: readonly string[];
+  /** Rules to apply instead of drawn ones. They name hosts, and their times count from the call. */
+  readonly plan?: FaultPlan;
+}
+
+/** The controls of a host or client. */
+export interface FaultableHost {
+  readonly machine: SimulatedHost;
+  /** The program's file, or `undefined` for a client. */
+  readonly url: URL | undefined;
+  /** Number of starts, stops, crashes and pauses. A fault is undone only if it was the last one. */
+  readonly changeCount: number;
+  readonly state: "running" | "paused" | "down";
+  start(onStarted: () => void): void;
+  crash(): void;
+  powerCut(): void;
+  pause(): void;
+  resume(): void;
+}
+
+/**
+ * Default kinds, in groups that are drawn equally often. Real networks have checksums and real
+ * disks keep their files, so corruption and `crash-amnesia` must be asked for.
+ */
+const GROUPS: readonly (readonly RuleKind[])[] = [
+  ["crash", "crash", "crash-loop", "power-cut"],
+  ["pause"],
+  ["partition", "cut", "halves", "isolate", "one-way", "bridge", "flapping", "deaf", "mute"],
+  ["loss", "burst-loss", "delay", "clog", "duplicate", "reorder", "clock-skew", "clock-jump"],
+];
+
+/** Few rules leave the program enough time to work between faults. */
+const RULES_MAX = 4;
+
+/** Time scales of a rule, as fractions of the fault phase. An outage lasts up to five times this. */
+const PERIODS = [1 / 40, 1 / 12, 1 / 6];
+
+/** Minimum time between two trace lines about one rule and link, so that they bury no others. */
+const NOTE_INTERVAL_MS = 1000;
+
+/** The seeded faults of one run. */
+export class SeededFaults {
+  readonly #run: RunContext;
+  readonly #hosts: ReadonlyMap<string, FaultableHost>;
+  /** Names of the affected hosts. */
+  readonly #names: readonly string[];
+  readonly #options: InjectFaultsOptions;
+  readonly #faults: WorldFaults;
+  #firstFiredMs: number | undefined;
+
+  /**
+   * @param hosts All hosts and clients but the test's.
+   * @param replacement Rules to apply instead of all others, when shrinking or replaying.
+   * @throws InvalidTypeError or InvalidValueError if a fault that `options` asks for cannot apply.
+   */
+  constructor(
+    run: RunContext & { readonly seed: string },
+    hosts: ReadonlyMap<string, FaultableHost>,
+    options: InjectFaultsOptions,
+    replacement: FaultPlan | undefined,
+  ) {
+    const isList = (list: unknown): list is RuleKind[] => Array.isArray(list) && list.length > 0;
+    checkOptions(options, {
+      durationMs: [
+        "number",
+        `a number from 100 to ${DELAY_MS_MAX}`,
+        (ms: number) => ms >= 100 && ms <= DELAY_MS_MAX,
+      ],
+      kinds: [
+        "object",
+        "an array of rule kinds",
+        (kinds) =>
+          isList(kinds) && (kinds as RuleKind[]).every((kind) => RULE_KINDS.includes(kind)),
+      ],
+      hosts: ["object", "an array of host names", isList],
+      plan: ["object", "a fault plan"],
+    });
+    const { durationMs, kinds } = options;
+    if (durationMs === undefined) throw new InvalidValueError("injectFaults needs a durationMs");
+    const plan = options.plan === undefined ? undefined : parsePlan(options.plan, "plan");
+    if (plan !== undefined && (kinds ?? options.hosts) !== undefined)
+      throw new InvalidValueError("cannot use kinds or hosts with plan: its rules name their own");
+    const named = [...(options.hosts ?? []), ...(plan === undefined ? [] : robotsInPlan(plan))];
+    const unknown = named.find((name) => !run.cluster.hasHost(name));
+    if (unknown !== undefined)
+      throw new InvalidValueError(`cannot inject faults: there is no host called ${unknown}`);
+    this.#run = run;
+    this.#hosts = hosts;
+    this.#options = { ...options, ...(plan && { plan }) };
+    this.#names = [...new Set([...(options.hosts ?? hosts.keys()), ...named])];
+    for (const kind of kinds ?? []) this.#check({ kind });
+    // The test's own faults are validated even if they are replaced.
+    const own = plan
+      ? { ...plan, rules: plan.rules.map((rule) => this.#aim(rule)) }
+      : this.#draw(run.seed);
+    this.#faults = new WorldFaults(
+      { plan: replacement ?? own, seed: run.seed, faultsMs: durationMs },
+      { ids: this.#names },
+    );
+  }
+
+  /** The plan, and how often each of its rules has fired. */
+  get outcome(): { readonly injected: InjectedFaults; readonly fired: readonly number[] } {
+    const [{ plan, fired }, { durationMs }] = [this.#faults.injector, this.#options];
+    const isRequested = this.#options.plan !== undefined;
+    return { injected: { plan, durationMs, isRequested, firstFiredMs: this.#firstFiredMs }, fired };
+  }
+
+  /** Injects the faults, and calls `onHealed` once every host that they took down is up again. */
+  start(testHost: string, onHealed: () => void): void {
+    const [run, faults] = [this.#run, this.#faults];
+    const { cluster } = run;
+    const onFired = (): void => void (this.#firstFiredMs ??= cluster.nowMs());
+    const targets = this.#names.map(
+      (name) => new HostTarget(run, cluster.host(name), this.#hosts.get(name), onFired),
+    );
+    const planned = new PlannedFaults(cluster, faults, targets);
+    const notedMs = new Map<string, number>();
+    const isAffected = (name: string): boolean => this.#options.hosts?.includes(name) ?? true;
+    const isExempt = (name: string): boolean => name === testHost && !this.#names.includes(name);
+    cluster.network.inject({
+      decide: (from, to, nowMs, bytes) => {
+        if (faults.healed || from === to || isExempt(from) || isExempt(to)) return PASS;
+        if (!isAffected(from) && !isAffected(to)) return PASS;
+        const outcome = faults.injector.decide(from, to, planned.elapsedMs, bytes);
+        if (outcome.kind === "pass") return outcome;
+        onFired();
+        const rule = outcome.kind === "deliver" ? outcome.firings[0]!.rule : outcome.rule;
+        const verb = outcome.kind === "deliver" ? "disturbs" : "drops";
+        const text = `fault ${rule + 1} (${faults.injector.plan.rules[rule]!.kind}) ${verb} packets to ${to}`;
+        if (nowMs >= (notedMs.get(from + text) ?? -Infinity) + NOTE_INTERVAL_MS) {
+          notedMs.set(from + text, nowMs);
+          run.note(from, text);
+        }
+        return outcome;
+      },
+    });
+    run.note(testHost, `injects faults for ${formatDuration(this.#options.durationMs)}`);
+    planned.start();
+    cluster.after(this.#options.durationMs, () => {
+      run.note(testHost, "ends the faults");
+      planned.heal();
+      void Promise.all(targets.map((target) => target.recover())).then(onHealed);
+    });
+  }
+
+  #draw(seed: string): FaultPlan {
+    const { durationMs, kinds } = this.#options;
+    const groups = (kinds === undefined ? GROUPS : Map.groupBy(kinds, familyOf).values().toArray())
+      .map((group) => group.filter((kind) => this.#problemOf({ kind }) === undefined))
+      .filter((group) => group.length > 0);
+    if (groups.length === 0)
+      throw new InvalidValueError("cannot inject faults: start the hosts and clients first");
+    const draws = new KeyedRandom(`${seed}:faults`);
+    draws.select(0);
+    const choice = new SwarmRandom(draws, 0, 0, 0);
+    const rules = Array.from({ length: choice.integer(1, RULES_MAX) }, () => {
+      const kind = choice.pick(choice.pick(groups));
+      const periodMs = durationMs * choice.pick(PERIODS);
+      const random = new SwarmRandom(
+        draws,
+        this.#victimsOf(kind),
+        periodMs,
+        Math.floor(durationMs),
+      );
+      const { carrying: _, ...rule } = drawRule(kind, random) as Rule & { carrying?: unknown };
+      const hasWindow = familyOf(kind) === "partition" || random.chance(0.5);
+      return this.#aim(hasWindow ? withRandomWindow(rule, random) : rule);
+    });
+    return parsePlan({ rules });
+  }
+
+  /** Validates a rule, and makes a process rule name the hosts that it can hit. */
+  #aim(rule: Rule): Rule {
+    this.#check(rule);
+    if (familyOf(rule.kind) !== "process" || "robots" in rule) return rule;
+    return { ...rule, robots: this.#victimsOf(rule.kind) } as Rule;
+  }
+
+  #check(rule: Pick<Rule, "kind">): void {
+    const problem = this.#problemOf(rule);
+    if (problem !== undefined)
+      throw new InvalidValueError(`cannot inject ${rule.kind}: ${problem}`);
+  }
+
+  /** Returns why a rule, or any rule of a kind, could never fire. */
+  #problemOf(
+    rule: Pick<Rule, "kind"> & { afterMs?: number; robots?: readonly string[] },
+  ): string | undefined {
+    const { kind, afterMs = 0, robots = [] } = rule;
+    const victims = this.#victimsOf(kind);
+    if (afterMs >= this.#options.durationMs) return "the rule starts after durationMs";
+    if ("carrying" in rule) return "packets cannot be selected by what they carry";
+    if (isOutageRule(rule as Rule) || isClockRule(rule as Rule)) {
+      if (victims.length > 0 && robots.every((name) => victims.includes(name))) return undefined;
+      return `it applies only to ${kind === "pause" ? "hosts and clients" : "programs from sim.host"}`;
+    }
+    if (familyOf(kind) === "process" || familyOf(kind) === "store")
+      return "it applies only to robots";
+    const { robots: field }: RuleFields = RULE_DEFINITIONS[kind].fields;
+    const countMin = (field?.takes === "robots" && field.distinctMin) || (kind === "cut" ? 2 : 1);
+    if (victims.length >= countMin && new Set([...victims, ...this.#hosts.keys()]).size > 1)
+      return undefined;
+    return `it needs ${Math.max(2, countMin)} hosts or clients; the test's own traffic is exempt, so send requests from sim.client`;
+  }
+
+  #victimsOf(kind: RuleKind): readonly string[] {
+    if (familyOf(kind) !== "process") return this.#names;
+    // The clocks of clients stay true, because tests measure time with them.
+    return this.#names.filter((name) =>
+      kind === "pause" ? this.#hosts.has(name) : this.#hosts.get(name)?.url,
+    );
+  }
+}
+
+/** Applies process faults to one host, and remembers what it must undo. */
+class HostTarget implements FaultTarget {
+  readonly host: SimulatedHost;
+  readonly storage = { erase: (): void => this.#erase() };
+  readonly #run: RunContext;
+  readonly #program: FaultableHost | undefined;
+  readonly #onFired: () => void;
+  /** The host's `changeCount` after the last fault. */
+  #faultedAt: number | undefined;
+  #started: Promise<void> | undefined;
+  #clockErrorMs = 0;
+
+  /** @param program `undefined` for the test's host, whose process no rule names. */
+  constructor(
+    run: RunContext,
+    host: SimulatedHost,
+    program: FaultableHost | undefined,
+    onFired: () => void,
+  ) {
+    this.#run = run;
+    this.host = host;
+    this.#program = program;
+    this.#onFired = onFired;
+  }
+
+  get generation(): number {
+    return this.#program!.changeCount;
+  }
+
+  get hasProcess(): boolean {
+    return this.#program?.url !== undefined && this.#program.state !== "down";
+  }
+
+  get isRunning(): boolean {
+    return this.#program?.state === "running";
+  }
+
+  start(): void {
+    this.#started = new Promise((resolve) => this.#program!.start(resolve));
+  }
+
+  kill(): void {
+    this.#apply("crash");
+  }
+
+  powerCut(): void {
+    this.#apply("powerCut");
+  }
+
+  pause(): void {
+    this.#apply("pause");
+  }
+
+  resume(): void {
+    this.#program!.resume();
+  }
+
+  setClockError(errorMs: number): void {
+    if (errorMs === this.#clockErrorMs) return;
+    this.host.clockSkewMs += errorMs - this.#clockErrorMs;
+    this.#clockErrorMs = errorMs;
+    this.#onFired();
+    this.#run.note(this.host.name, `has a clock skew of ${this.host.clockSkewMs} ms`);
+  }
+
+  /** Undoes the last fault, and resolves once the program has started. */
+  async recover(): Promise<void> {
+    if (this.#faultedAt === undefined) return;
+    if (this.#faultedAt === this.generation)
+      this[this.#program!.state === "down" ? "start" : "resume"]();
+    await this.#started;
+  }
+
+  #apply(fault: "crash" | "powerCut" | "pause"): void {
+    this.#onFired();
+    this.#program![fault]();
+    this.#faultedAt = this.generation;
+  }
+
+  #erase(): void {
+    this.#run.note(this.host.name, "loses its files");
+    this.host.disk.wipe();
+  }
+}

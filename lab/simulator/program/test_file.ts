@@ -1,0 +1,37 @@
+/**
+ * The simulator module with which the workers of `hearsay sim` run a test file. The query of this
+ * module's URL gives the file's `path`, and its `name` for error messages.
+ *
+ * @module
+ */
+import { quote } from "../../../lib/format.ts";
+import { importDefault } from "../../../lib/platform/import_default.ts";
+import { UserError } from "../../../lib/platform/user_error.ts";
+import type { SimulateAsync } from "../experiment/trial.ts";
+import { CheckedRunner } from "./checked_runner.ts";
+import { ON_SIMULATE } from "./simulate.ts";
+import type { SimulationTest } from "./run.ts";
+
+const query = new URL(import.meta.url).searchParams;
+const runner = new CheckedRunner(await loadTest(query.get("path")!));
+
+export const simulate: SimulateAsync = async (scenario) => (await runner.run(scenario)).outcome;
+
+async function loadTest(path: string): Promise<SimulationTest> {
+  const expected = "its default export must be the test function, async (sim) => { … }";
+  let misuse: UserError | undefined;
+  Reflect.set(globalThis, ON_SIMULATE, () => {
+    throw (misuse = unusable(`it calls simulate() itself; ${expected}`));
+  });
+  const imported = await importDefault(path);
+  if (misuse !== undefined) throw misuse;
+  if (!imported.ok && process.env["HEARSAY_DEBUG"]) console.error(imported.cause);
+  if (!imported.ok) throw unusable(imported.problem);
+  if (typeof imported.value === "function") return imported.value as SimulationTest;
+  const { value } = imported;
+  throw unusable(`${expected}, got ${value instanceof Object ? "an object" : quote(value)}`);
+}
+
+function unusable(problem: string): UserError {
+  return new UserError(`cannot load the test ${query.get("name")}: ${problem}`, 2);
+}
