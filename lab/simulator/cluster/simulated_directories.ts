@@ -38,6 +38,17 @@ export class SimulatedDirectories {
     );
   }
 
+  /** Returns the file or directory at `path`, if there is one. */
+  find(path: string): Entry | undefined {
+    return this.#cached.get(absolute(path));
+  }
+
+  /** Lists the absolute paths of the entries of a directory. */
+  list(path: string): string[] {
+    const directory = this.directory(path);
+    return [...this.#cached.keys()].filter((each) => each !== "/" && parentOf(each) === directory);
+  }
+
   file(path: string): SimulatedFile {
     const entry = this.#entry(path);
     if (entry === "directory") throw systemError("EISDIR", path);
@@ -94,7 +105,7 @@ export class SimulatedDirectories {
   }
 
   #entry(path: string): Entry {
-    const entry = this.#cached.get(absolute(path));
+    const entry = this.find(path);
     if (entry === undefined) throw systemError("ENOENT", path);
     return entry;
   }

@@ -65,6 +65,11 @@ export class SimulatedDisk {
     };
   }
 
+  /** Synchronous access to the files, without latency, injected errors or the capacity limit. */
+  get directories(): SimulatedDirectories {
+    return this.#directories;
+  }
+
   get usedBytes(): number {
     return this.#directories.files().reduce((sum, [, file]) => sum + file.bytes.length, 0);
   }

@@ -11,8 +11,9 @@ import { SimulatedCluster } from "../cluster/simulated_cluster.ts";
 import { NO_EXCEPTION } from "../world/exceptions.ts";
 import type { SimulationOutcome } from "../world/outcome.ts";
 import { TraceHash } from "../world/trace_hash.ts";
-import type { RunContext } from "./runtime/context.ts";
+import { NO_ESCAPE, type RunContext } from "./runtime/context.ts";
 import { withRuntime } from "./runtime/mod.ts";
+import { watchSharedState } from "./runtime/shared_state.ts";
 import { type Simulation, SimulatedHosts, TEST_HOST } from "./simulation.ts";
 
 /** A test that starts hosts, injects faults, and throws if the program misbehaves. */
@@ -122,6 +123,7 @@ export class Run implements RunContext {
   }
 
   async execute<Result>(test: SimulationTest<Result>): Promise<ProgramRun<Result>> {
+    const undoSharedChanges = watchSharedState(this);
     const hosts = new SimulatedHosts(this);
     let result: Result | undefined;
     hosts.runTest(test, (value) => {
@@ -140,6 +142,13 @@ export class Run implements RunContext {
     } catch (error) {
       this.fail(NO_EXCEPTION, error, this.active?.host.name ?? TEST_HOST);
     }
+    const shared = undoSharedChanges().join(", ");
+    if (shared !== "")
+      this.fail(
+        NO_ESCAPE,
+        new Error(`state is shared between hosts: ${shared} changed`),
+        TEST_HOST,
+      );
     this.isOver = true;
     const [traceHash, virtualMs] = [this.#hash.text, this.cluster.nowMs()];
     hosts.close();

@@ -232,6 +232,8 @@ export type SimulatedCall<Self, Args> = (
 
 /** Changes built-ins for as long as simulations run. Outside a process, they behave as before. */
 export class Patches {
+  /** The setters of all patched properties. They keep the values of the processes apart. */
+  static readonly setters = new WeakSet<object>();
   readonly #undo: (() => void)[] = [];
 
   /** Sends the calls of `owner[name]` that simulated processes make to `simulated`. */
@@ -291,6 +293,8 @@ export class Patches {
   define(owner: object, name: PropertyKey, descriptor: PropertyDescriptor): void {
     const before = Object.getOwnPropertyDescriptor(owner, name);
     const enumerable = before?.enumerable ?? false;
+    // oxlint-disable-next-line typescript/unbound-method
+    if (descriptor.set !== undefined) Patches.setters.add(descriptor.set);
     Object.defineProperty(owner, name, { configurable: true, enumerable, ...descriptor });
     this.onRestore(() => {
       if (before === undefined) Reflect.deleteProperty(owner, name);

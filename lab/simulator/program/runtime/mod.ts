@@ -8,9 +8,10 @@ import asyncHooks, { AsyncLocalStorage } from "node:async_hooks";
 import dgram from "node:dgram";
 import { once } from "node:events";
 import http from "node:http";
-import { syncBuiltinESMExports } from "node:module";
 import net from "node:net";
 import { text } from "node:stream/consumers";
+import fs from "node:fs";
+import Module, { createRequire, syncBuiltinESMExports } from "node:module";
 import timers from "node:timers/promises";
 import { promisify } from "node:util";
 import zlib from "node:zlib";
@@ -24,6 +25,8 @@ import { patchHttp } from "./http.ts";
 import { patchModules } from "./modules.ts";
 import { patchProcess } from "./process_object.ts";
 import { patchSockets } from "./sockets.ts";
+import { patchFiles } from "./files.ts";
+import { patchSharedState } from "./shared_state.ts";
 import { adoptImmediate, adoptTimeout, patchTime } from "./time.ts";
 import type { RealImmediate, RealTimeout } from "./time.ts";
 import { patchUdp } from "./udp.ts";
@@ -134,6 +137,29 @@ export const PRIVATE_APIS: readonly PrivateApi[] = [
       return isDetected;
     },
   },
+  {
+    api: "Module: _load, _cache, _nodeModulePaths, prototype.load, prototype._compile",
+    reason: "No process may reach the real module cache, which all hosts would share.",
+    probe(process) {
+      process.escape = (message) => new Error(message);
+      try {
+        return new Module("probe").require("./probe") as never;
+      } catch (error) {
+        const isRefused = String(error).includes("real module loader");
+        return isRefused && createRequire("/a/probe.js").cache === Reflect.get(Module, "_cache");
+      }
+    },
+  },
+  {
+    api: "fs.Stats.prototype and new fs.Dirent(name, type, parentPath)",
+    reason: "Simulated files must be described by the real classes.",
+    probe() {
+      fs.writeFileSync("probe", "");
+      const [entry] = fs.readdirSync("/data", { withFileTypes: true });
+      const { mtime } = fs.statSync("probe");
+      return entry!.isFile() && entry!.parentPath === "/data" && mtime.getTime() === Date.now();
+    },
+  },
 ];
 
 const RealMessageChannel = MessageChannel;
@@ -205,6 +231,8 @@ function install(patches: Patches): void {
     patchComputation(patches);
     patchProcess(patches);
     patchModules(patches);
+    patchFiles(patches);
+    patchSharedState(patches);
     syncBuiltinESMExports();
   } catch (error) {
     throw unsupported(`its built-ins cannot be patched (${String(error)})`);

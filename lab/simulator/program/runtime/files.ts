@@ -1,0 +1,217 @@
+/**
+ * Derives the synchronous, callback and promise forms of node:fs from {@linkcode FileOperations},
+ * and refuses its other functions. File streams work unchanged, because they call these forms.
+ *
+ * @module
+ */
+// On Node.js 22, this module saves functions of node:fs to quote a failed assertion. It must get
+// the real ones.
+import "node:assert";
+import fs from "node:fs";
+import { createInterface } from "node:readline";
+import { types } from "node:util";
+import type { NodeProcess, Patches } from "./context.ts";
+import { FileOperations } from "./file_operations.ts";
+
+type Operation = Exclude<keyof FileOperations, "call">;
+
+const OPERATIONS = Object.getOwnPropertyNames(FileOperations.prototype).slice(1) as Operation[];
+
+/** The only SQL that lib/platform/directory_lock.ts runs. */
+const LOCK_SQL = "PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE";
+
+export function patchFiles(patches: Patches): void {
+  const simulated = new Set(["createReadStream", "createWriteStream"]);
+  for (const name of OPERATIONS) simulated.add(name).add(`${name}Sync`);
+  for (const [label, owner] of Object.entries({ fs, "fs.promises": fs.promises })) {
+    const isRefused = (key: string): boolean =>
+      /^[a-z]/.test(key) && !simulated.has(key) && typeof Reflect.get(owner, key) === "function";
+    patches.refuse(owner, label, Object.keys(owner).filter(isRefused));
+  }
+  const route = (
+    name: Operation,
+    owner: object,
+    key: string,
+    syncOwner: object,
+    syncKey: string,
+  ) => {
+    patches.route(syncOwner, syncKey, (process, args) => {
+      const steps = stepsOf(process, `fs.${name}Sync`, name, args);
+      for (;;) {
+        const { done, value } = steps.next();
+        if (done) return value;
+      }
+    });
+    patches.route(owner, key, (process, args, real) => {
+      const callback = typeof args.at(-1) === "function" ? (args.pop() as Function) : undefined;
+      // Node.js throws its own error for a missing callback, before it does anything.
+      if (callback === undefined && name !== "close") return real(...args);
+      if (name === "read") withBuffer(args, 1);
+      return runSteps(process, stepsOf(process, `fs.${name}`, name, args), (error, value) => {
+        if (name === "exists") callback!(value);
+        else if (error && callback === undefined) throw error;
+        else if (error) callback!(error);
+        else if (/^(read|writev?)$/.test(name)) callback!(null, value, args[1]);
+        else callback?.(null, ...(value === undefined ? [] : [value]));
+      });
+    });
+  };
+  route("realpath", fs.realpath, "native", fs.realpathSync, "native");
+  for (const name of OPERATIONS) {
+    route(name, fs, name, fs, `${name}Sync`);
+    if (!(name in fs.promises)) continue;
+    patches.route(fs.promises, name, (process, args) => {
+      const result = promised(process, `fs.promises.${name}`, name, args);
+      return name === "open" ? result.then((fd) => fileHandle(process, fd as number)) : result;
+    });
+  }
+  for (const name of ["createReadStream", "createWriteStream"] as const)
+    patches.route(fs, name, (_process, [path, options]: [unknown, { fd?: unknown }?], real) => {
+      const handle = options?.fd as Partial<Record<typeof name, Function>> | undefined;
+      return handle?.[name] ? handle[name](options) : real(path, options);
+    });
+}
+
+/**
+ * Returns a replacement for node:sqlite that can only lock a file. Node.js has no other way to lock
+ * one, so the journal of the mesh uses it.
+ */
+export function lockOnlySqlite(process: NodeProcess): object {
+  const owners = new Map<string, object>();
+  const refuse = (name: string) => process.escape(`node:sqlite is not simulated (${name})`);
+  class DatabaseSync {
+    readonly #path: string;
+
+    constructor(path: string) {
+      if (!path.endsWith(".lock")) throw refuse("new DatabaseSync");
+      fs.closeSync(fs.openSync(path, "a"));
+      this.#path = fs.realpathSync(path);
+    }
+
+    exec(sql: string): void {
+      if (sql !== LOCK_SQL) throw refuse("exec");
+      if (owners.has(this.#path)) throw new Error("database is locked");
+      owners.set(this.#path, this);
+    }
+
+    prepare(): never {
+      throw refuse("prepare");
+    }
+
+    close(): void {
+      if (owners.get(this.#path) === this) owners.delete(this.#path);
+    }
+
+    [Symbol.dispose](): void {
+      this.close();
+    }
+  }
+  return { DatabaseSync };
+}
+
+function createOperations(process: NodeProcess): FileOperations {
+  return new FileOperations(process);
+}
+
+function* stepsOf(process: NodeProcess, call: string, name: Operation, args: unknown[]) {
+  // `process.exit` stops its caller by throwing, so `catch` and `finally` blocks may get here.
+  if (process.hasExited) throw new Error("the process has exited");
+  const operations = Object.assign(process.local(createOperations), { call });
+  const result: unknown = (operations[name] as Function).apply(operations, args);
+  return types.isGeneratorObject(result) ? yield* result as Generator<undefined, unknown> : result;
+}
+
+/** Runs each step after a delay, and reports the outcome after another. */
+function runSteps(
+  process: NodeProcess,
+  steps: Generator<undefined, unknown>,
+  finish: (error: unknown, value?: unknown) => void,
+): void {
+  process.complete(() => {
+    try {
+      const { done, value } = steps.next();
+      if (done) process.complete(() => finish(undefined, value));
+      else runSteps(process, steps, finish);
+    } catch (error) {
+      process.complete(() => finish(error));
+    }
+  });
+}
+
+function promised(process: NodeProcess, call: string, name: Operation, args: unknown[]) {
+  return new Promise((resolve, reject) =>
+    runSteps(process, stepsOf(process, call, name, args), (error, value) =>
+      error ? reject(error) : resolve(value),
+    ),
+  );
+}
+
+/** Inserts the buffer of a `read` that has it among its options, or has none. */
+function withBuffer(args: unknown[], index: number): void {
+  if (ArrayBuffer.isView(args[index])) return;
+  args.splice(
+    index,
+    0,
+    (args[index] as { buffer?: unknown } | undefined)?.buffer ?? Buffer.alloc(16_384),
+  );
+}
+
+function fileHandle(process: NodeProcess, fd: number): object {
+  const pending = new Set<Promise<unknown>>();
+  const call = (name: Operation, args: unknown[]): Promise<unknown> => {
+    const result = promised(process, `fs.promises.FileHandle.${name}`, name, [handle.fd, ...args]);
+    pending.add(result);
+    return result.finally(() => pending.delete(result));
+  };
+  const close = async (): Promise<void> => {
+    if (handle.fd === -1) return;
+    handle.fd = -1;
+    await Promise.allSettled(pending);
+    await promised(process, "fs.promises.FileHandle.close", "close", [fd]);
+  };
+  const forStream = (options?: object) => {
+    const closeStream = (_fd: number, done: (error?: unknown) => void) =>
+      void close().then(done, done);
+    return { ...options, fd, fs: { ...fs, close: closeStream } };
+  };
+  const handle = {
+    fd,
+    close,
+    [Symbol.asyncDispose]: close,
+    async read(...args: unknown[]) {
+      withBuffer(args, 0);
+      return { bytesRead: await call("read", args), buffer: args[0] };
+    },
+    write: async (...args: unknown[]) => ({
+      bytesWritten: await call("write", args),
+      buffer: args[0],
+    }),
+    writev: async (...args: unknown[]) => ({
+      bytesWritten: await call("writev", args),
+      buffers: args[0],
+    }),
+    createReadStream: (options?: object) => fs.createReadStream("", forStream(options)),
+    createWriteStream: (options?: object) => fs.createWriteStream("", forStream(options)),
+    readLines: (options?: object) =>
+      createInterface({ input: fs.createReadStream("", forStream(options)), crlfDelay: Infinity }),
+  };
+  const renamed = { sync: "fsync", datasync: "fdatasync", stat: "fstat", truncate: "ftruncate" };
+  for (const name of [...Object.keys(renamed), "readFile", "writeFile", "appendFile"])
+    Reflect.set(handle, name, (...args: unknown[]) =>
+      call((renamed[name as "sync"] ?? name) as Operation, args),
+    );
+  for (const name of [
+    "chmod",
+    "chown",
+    "utimes",
+    "readv",
+    "readableWebStream",
+    "pull",
+    "pullSync",
+    "writer",
+  ])
+    Reflect.set(handle, name, () => {
+      throw process.escape(`FileHandle.${name} is not simulated`);
+    });
+  return handle;
+}

@@ -1,0 +1,152 @@
+/**
+ * Resolves, reads and compiles the files of a simulated program. This happens synchronously and
+ * outside the simulation, so a process cannot tell whether a file was already cached.
+ *
+ * @module
+ */
+import fs from "node:fs";
+import Module from "node:module";
+import { basename, dirname, extname, join } from "node:path";
+import { pathToFileURL } from "node:url";
+import vm from "node:vm";
+import { currentProcess, outside, type Patches } from "./context.ts";
+import { type TransformedModule, transformCommonJs, transformModule } from "./module_transform.ts";
+
+export type CompiledFile =
+  | { readonly kind: "json"; readonly text: string }
+  | { readonly kind: "commonjs"; readonly create: (load: unknown) => Function }
+  | ({ readonly kind: "module"; readonly start: Function } & TransformedModule);
+
+/** Compiled files by path. They outlive an installation of the patches, unless they change. */
+const FILES = new Map<string, { readonly version: string; readonly file: CompiledFile }>();
+
+/** Results that are reused until the patches are removed. */
+const ANSWERS = new Map<string, unknown>();
+
+/** The import that {@linkcode resolveImport} is passing through the resolver of Node.js. */
+let query: { readonly parentURL: string; url?: string; error?: unknown } | undefined;
+
+/** Gives access to the real resolver, and keeps simulated processes away from the real loader. */
+export function patchModuleFiles(patches: Patches): void {
+  const hooks = Module.registerHooks({
+    resolve(specifier, context, next) {
+      if (query === undefined) {
+        refuseSharedModule("import", specifier);
+        return next(specifier, context);
+      }
+      try {
+        query.url = next(specifier, { ...context, parentURL: query.parentURL }).url;
+      } catch (error) {
+        query.error = error;
+      }
+      // `import.meta.resolve` would hide some errors, and Node.js must not cache the answer.
+      throw query;
+    },
+  });
+  patches.route(Module, "_load", (_process, args, real) => {
+    refuseSharedModule("require", String(args[0]));
+    return outside(() => real(...args));
+  });
+  patches.onRestore(() => {
+    hooks.deregister();
+    ANSWERS.clear();
+  });
+}
+
+/** Returns the URL that `import(specifier)` would load in the module at `parentUrl`. */
+export function resolveImport(specifier: string, parentUrl: string): string {
+  return remember(`import ${parentUrl} ${specifier}`, () => {
+    const asked: typeof query = (query = { parentURL: parentUrl });
+    try {
+      return import.meta.resolve(specifier);
+    } catch (error) {
+      if (asked.url === undefined) throw asked.error ?? error;
+      return asked.url;
+    } finally {
+      query = undefined;
+    }
+  });
+}
+
+/** Returns the result of `require.resolve(specifier, options)` in the file `parent`. */
+export function resolveRequire(specifier: string, parent: string, options?: object): string {
+  return remember(`require ${parent}\0${specifier}\0${JSON.stringify(options)}`, () =>
+    Module.createRequire(parent).resolve(specifier, options),
+  );
+}
+
+export function compileFile(path: string): CompiledFile {
+  return remember(`compile ${path}`, () => {
+    const source = fs.readFileSync(path, "utf8").replace(/^\uFEFF/, "");
+    const type = { m: "module", c: "commonjs" }[extname(path)[1]!] ?? packageType(dirname(path));
+    const version = `${type} ${source}`;
+    if (FILES.get(path)?.version !== version)
+      FILES.set(path, { version, file: compile(path, source.replace(/^#!/, "//"), type) });
+    return FILES.get(path)!.file;
+  });
+}
+
+function compile(path: string, source: string, type: unknown): CompiledFile {
+  if (path.endsWith(".json")) return { kind: "json", text: source };
+  const code = /\.[cm]?ts$/.test(path) ? stripTypes(source) : source;
+  try {
+    if (type !== "module") {
+      const header = "function(exports,require,module,__filename,__dirname){";
+      const body = `$load$=>${header}\n${transformCommonJs(code)}\n}`;
+      return { kind: "commonjs", create: evaluate(body, path) as (load: unknown) => Function };
+    }
+  } catch (error) {
+    // Like Node.js, try a file without a declared type as an ES module next.
+    if (type === "commonjs") throw error;
+  }
+  try {
+    const transformed = transformModule(code);
+    const start = evaluate(transformed.code, pathToFileURL(path).href);
+    return { kind: "module", start, ...transformed };
+  } catch (error) {
+    throw new SyntaxError(`${(error as Error).message} in ${path}`);
+  }
+}
+
+function evaluate(expression: string, filename: string): Function {
+  // An `import()` inside `eval` then reaches the hook above, instead of failing in a catchable way.
+  const importModuleDynamically = vm.constants.USE_MAIN_CONTEXT_DEFAULT_LOADER;
+  const options = { filename, lineOffset: -1, importModuleDynamically };
+  return new vm.Script(`(${expression})`, options).runInThisContext() as Function;
+}
+
+/** Removes TypeScript syntax without the warning that this function of Node.js is experimental. */
+function stripTypes(source: string): string {
+  const emitWarning = Object.getOwnPropertyDescriptor(process, "emitWarning")!;
+  Object.defineProperty(process, "emitWarning", { value: () => {} });
+  try {
+    return Module.stripTypeScriptTypes(source);
+  } finally {
+    Object.defineProperty(process, "emitWarning", emitWarning);
+  }
+}
+
+/** Returns the `type` field of the nearest package.json. */
+function packageType(directory: string): string | undefined {
+  return remember(`type ${directory}`, () => {
+    if (basename(directory) === "node_modules") return undefined;
+    const path = join(directory, "package.json");
+    if (fs.existsSync(path))
+      return (JSON.parse(fs.readFileSync(path, "utf8").trim()) as { type?: string }).type;
+    return dirname(directory) === directory ? undefined : packageType(dirname(directory));
+  });
+}
+
+function remember<T>(key: string, compute: () => T): T {
+  if (!ANSWERS.has(key)) ANSWERS.set(key, outside(compute));
+  return ANSWERS.get(key) as T;
+}
+
+function refuseSharedModule(call: string, specifier: string): void {
+  const process = currentProcess();
+  if (process === undefined || Module.isBuiltin(specifier)) return;
+  throw process.escape(
+    `${call}("${specifier}") through the real module loader is not simulated, because all hosts ` +
+      "would share the module; in a test, use sim.import(), and in a program, avoid eval",
+  );
+}

@@ -1,0 +1,213 @@
+/**
+ * Keeps simulated processes from sharing state through the objects of the thread. Each process has
+ * its own view of the global object, `process`, `console` and the built-in modules. A change to
+ * anything else, such as a prototype, is undone after the run and fails it.
+ *
+ * @module
+ */
+import fs from "node:fs";
+import { currentProcess, type NodeProcess, outside, Patches, type RunContext } from "./context.ts";
+import { lockOnlySqlite } from "./files.ts";
+
+/** Property descriptors by key, where `undefined` means that the property does not exist. */
+type Properties = Map<PropertyKey, PropertyDescriptor | undefined>;
+
+const [GLOBAL, PROCESS, CONSOLE] = [globalThis, process, console];
+
+/** Objects whose setters only store the value, so a view can store it instead. */
+const STORING_SETTERS = new Set<object>([GLOBAL, CONSOLE]);
+
+const WATCHERS = new WeakMap<RunContext, Watcher>();
+
+export function patchSharedState(patches: Patches): void {
+  // This loads the lazy globals, some of which define other globals.
+  Object.getOwnPropertyDescriptors(GLOBAL);
+  const objects = { globalThis: GLOBAL, global: GLOBAL, process: PROCESS, console: CONSOLE };
+  for (const [name, real] of Object.entries(objects)) {
+    let value: unknown = real;
+    patches.define(GLOBAL, name, {
+      get: () => currentProcess()?.local(createViews).of(real, name) ?? value,
+      set: (next) => {
+        const process = currentProcess();
+        if (process !== undefined) throw process.escape(`replacing ${name} is not simulated`);
+        value = next;
+      },
+    });
+  }
+  patches.route(PROCESS, "getBuiltinModule", (process, [name], real) =>
+    name === "node:sqlite" || outside(() => real(name))
+      ? builtinOf(process, String(name))
+      : undefined,
+  );
+}
+
+/** Returns the exports of a built-in module as `process` sees them. */
+export function builtinOf(process: NodeProcess, specifier: string): unknown {
+  const name = specifier.replace(/^node:/, "");
+  if (name === "sqlite") return process.local(lockOnlySqlite);
+  const real = outside(() => PROCESS.getBuiltinModule(specifier))!;
+  WATCHERS.get(process.run)?.watch(real, name);
+  // A view of a class, such as the exports of node:events, would not be identical to the class.
+  return typeof real === "function" ? real : process.local(createViews).of(real, name);
+}
+
+/** Starts watching the shared objects. The result undoes and lists the changes to them. */
+export function watchSharedState(run: RunContext): () => string[] {
+  const watcher = new Watcher();
+  WATCHERS.set(run, watcher);
+  watcher.watch(GLOBAL, "globalThis");
+  const iterator: unknown = Object.getPrototypeOf([].values());
+  watcher.watch({ TypedArray: Object.getPrototypeOf(Uint8Array) as unknown, iterator }, "");
+  return () => watcher.finish();
+}
+
+class Watcher {
+  /** The original descriptors of the properties that some process has overridden. */
+  readonly originals = new Map<object, Properties>();
+  readonly accessors = new Patches();
+  readonly #snapshots = new Map<object, { label: string; properties: Properties }>();
+  readonly #roots = new Set<object>();
+
+  /** Records `root`, and the classes, prototypes and plain objects that it exports. */
+  watch(root: object, label: string): void {
+    if (this.#roots.has(root)) return;
+    this.#roots.add(root);
+    const prefix = root === GLOBAL || label === "" ? "" : `${label}.`;
+    outside(() => {
+      this.#record({ value: root }, label);
+      for (const [key, descriptor] of this.#snapshots.get(root)?.properties ?? [])
+        if (typeof key === "string" && !key.startsWith("_"))
+          this.#record(key === "Buffer" ? { value: Buffer } : descriptor!, prefix + key, key);
+    });
+  }
+
+  finish(): string[] {
+    this.accessors.restore();
+    const changes: string[] = [];
+    for (const [owner, { label, properties }] of this.#snapshots) {
+      for (const key of new Set([...properties.keys(), ...Reflect.ownKeys(owner)])) {
+        const [before, now] = [properties.get(key), Object.getOwnPropertyDescriptor(owner, key)];
+        if (Object.is(before?.value, now?.value) && before?.get === now?.get) continue;
+        // Node.js replaces the getter of a lazily loaded property by its value.
+        if (before?.get && now && !now.get && before.get.call(owner) === now.value) continue;
+        changes.push(`${label}.${String(key)}`);
+        if (before === undefined) Reflect.deleteProperty(owner, key);
+        else Reflect.defineProperty(owner, key, before);
+      }
+    }
+    return changes;
+  }
+
+  #record({ value }: { value?: unknown }, label: string, key = "Root"): void {
+    const isClass = typeof value === "function" && /^[A-Z]/.test(key);
+    if (!isClass && (typeof value !== "object" || value === null)) return;
+    if (this.#snapshots.has(value) || value === PROCESS) return;
+    // Lower-case objects other than namespaces hold the changing state of Node.js itself.
+    if (/^[a-z]/.test(key) && key !== "iterator" && key !== "constants") return;
+    const properties: Properties = new Map();
+    for (const each of Reflect.ownKeys(value))
+      properties.set(each, Object.getOwnPropertyDescriptor(value, each));
+    this.#snapshots.set(value, { label, properties });
+    if (isClass) this.#record(properties.get("prototype") ?? {}, `${label}.prototype`);
+  }
+}
+
+function createViews(process: NodeProcess): Views {
+  return new Views(process);
+}
+
+/** The views of one process, and the changes that it has made through them. */
+class Views {
+  readonly changes = new Map<object, Properties>();
+  readonly #process: NodeProcess;
+  readonly #views = new Map<object, object>();
+
+  constructor(process: NodeProcess) {
+    this.#process = process;
+  }
+
+  of(real: object, label: string): object {
+    if (!this.#views.has(real)) this.#views.set(real, this.#create(real, label));
+    return this.#views.get(real)!;
+  }
+
+  #create(real: object, label: string): object {
+    const changes: Properties = new Map();
+    this.changes.set(real, changes);
+    const describe = (key: PropertyKey): PropertyDescriptor | undefined => {
+      if (changes.has(key)) return changes.get(key);
+      const originals = WATCHERS.get(this.#process.run)?.originals.get(real);
+      const found = originals?.has(key)
+        ? originals.get(key)
+        : Object.getOwnPropertyDescriptor(real, key);
+      return found && { ...found, configurable: true };
+    };
+    const change = (key: PropertyKey, descriptor: PropertyDescriptor | undefined): true => {
+      changes.set(key, descriptor);
+      this.#routeProperty(real, key);
+      return true;
+    };
+    // The target holds copies of changed properties, because a proxy must agree with its target.
+    const view: object = new Proxy(Object.create(null) as object, {
+      get: (_target, key) => {
+        const value: unknown = changes.has(key)
+          ? read(changes.get(key), view)
+          : Reflect.get(real, key);
+        return real === fs && value === fs.promises ? this.of(fs.promises, "fs.promises") : value;
+      },
+      set: (target, key, value, receiver: object) => {
+        const found = describe(key);
+        if (found?.set && changes.has(key)) return Reflect.set(target, key, value, receiver);
+        // These properties already have a value per process.
+        if (found?.set && (Patches.setters.has(found.set) || key === "exitCode"))
+          return Reflect.set(real, key, value);
+        if (found && !found.set && !found.writable) return false;
+        if (found?.set && !STORING_SETTERS.has(real))
+          throw this.#process.escape(`assigning ${label}.${String(key)} is not simulated`);
+        const rest = found && receiver === view ? {} : { enumerable: true, configurable: true };
+        return Reflect.defineProperty(receiver, key, { value, writable: true, ...rest });
+      },
+      defineProperty(target, key, descriptor) {
+        const found = describe(key);
+        if (found !== undefined) Object.defineProperty(target, key, found);
+        if (!Reflect.defineProperty(target, key, descriptor)) return false;
+        return change(key, Object.getOwnPropertyDescriptor(target, key));
+      },
+      deleteProperty: (target, key) =>
+        Reflect.deleteProperty(target, key) && change(key, undefined),
+      getOwnPropertyDescriptor: (_target, key) => describe(key),
+      has: (_target, key) =>
+        describe(key) !== undefined || key in Object(Object.getPrototypeOf(real)),
+      ownKeys: () =>
+        [...new Set([...Reflect.ownKeys(real), ...changes.keys()])].filter(describe) as string[],
+      getPrototypeOf: () => Object.getPrototypeOf(real) as object,
+      setPrototypeOf: () => false,
+      preventExtensions: () => false,
+    });
+    return view;
+  }
+
+  /** Makes a change visible to bare names and to Node.js itself, but only in this process. */
+  #routeProperty(real: object, key: PropertyKey): void {
+    const { originals, accessors } = WATCHERS.get(this.#process.run)!;
+    const original = Object.getOwnPropertyDescriptor(real, key);
+    const known: Properties = originals.get(real) ?? new Map();
+    if (known.has(key) || original?.configurable === false || this.#process.run.isOver) return;
+    originals.set(real, known.set(key, original));
+    accessors.define(real, key, {
+      get() {
+        const changes = currentProcess()?.local(createViews).changes.get(real);
+        return read((changes?.has(key) ? changes : known).get(key), real);
+      },
+      set(value) {
+        const view = currentProcess()?.local(createViews).of(real, "");
+        if (view !== undefined) Reflect.set(view, key, value);
+        else known.set(key, { value, writable: true, enumerable: true });
+      },
+    });
+  }
+}
+
+function read(descriptor: PropertyDescriptor | undefined, self: object): unknown {
+  return descriptor?.get ? descriptor.get.call(self) : descriptor?.value;
+}
