@@ -22,6 +22,7 @@ import { reconcile } from "./reconcile.ts";
 import { scale } from "./scale.ts";
 import { scores } from "./scores.ts";
 import { sessions } from "./sessions.ts";
+import { simulatedHttp } from "./simulated_http.ts";
 import { simulator } from "./simulator.ts";
 import { start } from "./start.ts";
 import { transport } from "./transport.ts";
@@ -46,6 +47,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   scores,
   reconcile,
   simulator,
+  simulatedHttp,
   workbench,
   checkRegisters,
   checkTransactions,
