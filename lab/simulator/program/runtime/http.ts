@@ -56,10 +56,12 @@ export function patchHttp(patches: Patches): void {
 }
 
 function patchAgents(patches: Patches): void {
-  // `http.request` and the accessor `http.globalAgent` both read this property.
-  const agents = process.getBuiltinModule("_http_agent")!;
+  // `http.request` reads the private property.
+  const agents = process.getBuiltinModule("_http_agent") as { globalAgent: http.Agent };
   const options = { keepAlive: true, scheduling: "lifo", timeout: 5000 } as const;
   patches.localize(agents, "globalAgent", () => new http.Agent(options));
+  // Defining the accessor again marks it as one that a process may assign to.
+  patches.define(http, "globalAgent", Object.getOwnPropertyDescriptor(http, "globalAgent")!);
   // Test code can also use an agent that it created before the run, or in another process.
   patches.route(http.Agent.prototype, "addRequest", (_, args, real, agent) => {
     if (!SPLIT_AGENTS.has(agent)) {

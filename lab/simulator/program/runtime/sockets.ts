@@ -123,6 +123,11 @@ export function patchSockets(patches: Patches): void {
     self._handle = new ServerHandle(process, binding, ip ?? "::", port, flags);
     return real(ip ?? "::", port, ip === null ? 6 : type, backlog, fd, flags);
   });
+  patches.routeNew(net, "Socket", (process, [options], real) => {
+    if (typeof options !== "number" && (options as net.SocketConstructorOpts)?.fd === undefined)
+      return real(options);
+    throw process.escape("net.Socket on a file descriptor is not simulated");
+  });
   const advice = "use plain TCP or HTTP/1.1 in simulations";
   patches.refuse(tls, "tls", ["connect", "createServer"], advice);
   patches.refuse(https, "https", ["request", "get", "createServer"], advice);

@@ -7,8 +7,8 @@ import { lookup } from "node:dns/promises";
 import { once } from "node:events";
 import type { AddressInfo, Server } from "node:net";
 import { expect, it } from "vitest";
-import { runProgram, type SimulationTest } from "../../../../../lab/simulator/program/run.ts";
-import { seeds } from "../../../../support/runs.ts";
+import { simulate, type SimulationTest } from "../../../../../lab/simulator/mod.ts";
+import { runs } from "../../../../support/runs.ts";
 
 /** Where the two sides of a case run. They may share variables and promises, but not sockets. */
 export interface Peers {
@@ -49,8 +49,7 @@ export function conforms(
     });
   };
   it(`${name}: in the simulation`, async () => {
-    for (const seed of seeds(2, 50))
-      expect((await runProgram(test, { seed })).failure).toBeUndefined();
+    await expect(simulate({ seeds: runs(2, 50), out: false }, test)).resolves.toBeDefined();
   });
 }
 
