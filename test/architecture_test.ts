@@ -287,6 +287,27 @@ describe("robot startup rule", () => {
   });
 });
 
+describe("simulation runtime rule", () => {
+  const files = {
+    "lab/simulator/mod.ts": `import "./program/runtime/a.ts";`,
+    "lab/simulator/program/runtime/a.ts": "",
+  };
+
+  it.each([
+    ["cli/main.ts", `await import("../lab/simulator/mod.ts");`],
+    ["lab/testing/mod.ts", `export * from "../simulator/mod.ts";`],
+  ])("rejects %s if it loads the runtime", (path, source) => {
+    expect(check({ ...files, [path]: source })).toEqual([
+      expect.stringContaining(`must not be loaded by ${path} -> lab/simulator/mod.ts -> `),
+    ]);
+  });
+
+  it("allows type-only imports", () => {
+    const source = `import type { A } from "../lab/simulator/mod.ts";`;
+    expect(check({ ...files, "cli/main.ts": source })).toEqual([]);
+  });
+});
+
 describe("file conventions", () => {
   it("requires snake_case paths", () => {
     for (const path of ["bench/aB.ts", "bench/a-b.ts", "bench/Sub/a.ts", "bench/_a.ts"]) {

@@ -114,6 +114,12 @@ const STARTUP = {
   packages: ["bullmq", "zod", "commander"],
 };
 
+/** The directory that uses private Node.js APIs, and the only entry point that may load it. */
+const RUNTIME = { directory: "lab/simulator/program/runtime", entry: "lab/simulator/mod.ts" };
+
+/** Programs that are not exported. A worker loads the runtime only if it is given a test file. */
+const PROGRAMS = ["cli/main.ts", STARTUP.program, "lab/simulator/experiment/worker.ts"];
+
 const SNAKE_CASE = /^[a-z0-9]+(_[a-z0-9]+)*$/;
 
 const MODULE_HEADER = /^(#!.*\n)?\/\*\*(?:(?!\*\/)[^])*@module\b/;
@@ -147,6 +153,7 @@ export function violationsOf(files: Files): string[] {
     ]),
     ...findCycles(parsed),
     ...checkStartup(parsed),
+    ...checkRuntime(parsed),
   ].sort();
 }
 
@@ -267,6 +274,22 @@ function checkStartup(parsed: readonly Parsed[]): string[] {
     const loaded = targetsOf(path, syntax, ({ typeOnly, lazy }) => !typeOnly && !lazy);
     for (const target of loaded)
       if (!chains.has(target)) chains.set(target, `${chain} -> ${target}`);
+  }
+  return found;
+}
+
+/** Reports the chains of imports, even dynamic ones, that load {@linkcode RUNTIME} elsewhere. */
+function checkRuntime(parsed: readonly Parsed[]): string[] {
+  const byPath = new Map(parsed.map((file) => [file.path, file]));
+  const entries = [...ENTRY_POINTS, ...PROGRAMS].filter((path) => path !== RUNTIME.entry);
+  const chains = new Map(entries.map((path) => [path, path]));
+  const found: string[] = [];
+  for (const [path, chain] of chains) {
+    const syntax = byPath.get(path)?.syntax;
+    if (isIn(path, [RUNTIME.directory])) found.push(`${path}: must not be loaded by ${chain}`);
+    else if (syntax !== undefined)
+      for (const target of targetsOf(path, syntax, ({ typeOnly }) => !typeOnly))
+        if (!chains.has(target)) chains.set(target, `${chain} -> ${target}`);
   }
   return found;
 }

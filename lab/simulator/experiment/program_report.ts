@@ -104,9 +104,10 @@ export function whyFaultsWereIdle({
   firedByIndex,
   requestedRules,
 }: Tally): string | undefined {
-  const advice = "keep clients working while injectFaults runs, or try more seeds";
+  const advice = "start the clients before awaiting injectFaults, or try more seeds";
   const idle = firedByIndex.indexOf(0);
-  if (idle >= 0 && idle < requestedRules) return `plan.rules[${idle}] never fired; ${advice}`;
+  if (idle >= 0 && idle < requestedRules)
+    return `plan.rules[${idle}] never fired while the program had work; ${advice}`;
   if (rules.size === 0 || firedByIndex.some((count) => count > 0)) return undefined;
-  return `no seeded fault fired; ${advice}`;
+  return `no seeded fault fired while the program had work; ${advice}`;
 }

@@ -32,7 +32,7 @@ export type ShrunkScenario = Shrunk<FailingScenario>;
 export const SHRINK_ATTEMPTS_MAX = 2000;
 
 /** The same limit for the test of a program, whose runs can take a hundred times as long. */
-const PROGRAM_ATTEMPTS_MAX = 60;
+const PROGRAM_ATTEMPTS_MAX = 80;
 
 /**
  * Extra seeds to try for each smaller candidate. Removing robots changes the random choices, so a
@@ -131,6 +131,7 @@ function* programTrials(best: () => Scenario): Trials<Scenario> {
   yield* minimize(rulesOf(), (rules) => [withRules(rules)]);
   // A rule without these fields would no longer name the hosts that matter.
   yield* simplerRules(rulesOf, () => best().faultsMs, withRules, ["robots", "from", "to"]);
+  yield* minimize(rulesOf(), (rules) => [withRules(rules)]);
 }
 
 /**

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { inspect, stripVTControlCharacters } from "node:util";
+import { inspect, stripVTControlCharacters, types } from "node:util";
 import { NO_FAULTS } from "../../../lib/faults/plan.ts";
 import { DETERMINISTIC, traceLines } from "../experiment/program_report.ts";
 import type { Violation } from "../invariants/checker.ts";
@@ -37,6 +37,11 @@ const FRAME = /^ +at .*?([^/\\( ?]+)(?:\?\S*)?:(\d+):\d+\)?$/;
 /** Matches the stack frames of Node.js, of libraries and of this directory. */
 const FOREIGN_FRAME =
   /[( ]node:|node_modules|(?<!test[/\\])lab[/\\](clock|simulator[/\\](program|cluster))[/\\]/;
+
+/** Returns whether `value` can be a test. Calling a generator function would run none of it. */
+export function isTestFunction(value: unknown): value is SimulationTest {
+  return typeof value === "function" && !types.isGeneratorFunction(value);
+}
 
 export class CheckedRunner {
   readonly #test: SimulationTest;

@@ -81,7 +81,7 @@ const GROUPS: readonly (readonly RuleKind[])[] = [
 const RULES_MAX = 4;
 
 /** Time scales of a rule, as fractions of the fault phase. An outage lasts up to five times this. */
-const PERIODS = [1 / 40, 1 / 12, 1 / 6];
+const PERIODS = [1 / 30, 1 / 12, 1 / 8, 1 / 6];
 
 /** Minimum time between two trace lines about one rule and link, so that they bury no others. */
 const NOTE_INTERVAL_MS = 1000;
@@ -95,6 +95,7 @@ export class SeededFaults {
   readonly #options: InjectFaultsOptions;
   readonly #faults: WorldFaults;
   #firstFiredMs: number | undefined;
+  #endedMs = Infinity;
 
   /**
    * @param hosts All hosts and clients but the test's.
@@ -128,6 +129,7 @@ export class SeededFaults {
     const plan = options.plan === undefined ? undefined : parsePlan(options.plan, "plan");
     if (plan !== undefined && (kinds ?? options.hosts) !== undefined)
       throw new InvalidValueError("cannot use kinds or hosts with plan: its rules name their own");
+    if (plan?.rules.length === 0) throw new InvalidValueError("plan must have a rule");
     const named = [...(options.hosts ?? []), ...(plan === undefined ? [] : robotsInPlan(plan))];
     const unknown = named.find((name) => !run.cluster.hasHost(name));
     if (unknown !== undefined)
@@ -147,11 +149,18 @@ export class SeededFaults {
     );
   }
 
-  /** The plan, and how often each of its rules has fired. */
-  get outcome(): { readonly injected: InjectedFaults; readonly fired: readonly number[] } {
+  /** Returns the plan, and how often each of its rules has fired. */
+  outcome(firstPacketMs = 0): {
+    readonly injected: InjectedFaults;
+    readonly fired: readonly number[];
+  } {
     const [{ plan, fired }, { durationMs }] = [this.#faults.injector, this.#options];
     const isRequested = this.#options.plan !== undefined;
-    return { injected: { plan, durationMs, isRequested, firstFiredMs: this.#firstFiredMs }, fired };
+    const isEarly = firstPacketMs >= this.#endedMs;
+    return {
+      injected: { plan, durationMs, isRequested, isEarly, firstFiredMs: this.#firstFiredMs },
+      fired,
+    };
   }
 
   /** Injects the faults, and calls `onHealed` once every host that they took down is up again. */
@@ -187,6 +196,7 @@ export class SeededFaults {
     planned.start();
     cluster.after(this.#options.durationMs, () => {
       run.note(testHost, "ends the faults");
+      this.#endedMs = cluster.nowMs();
       planned.heal();
       void Promise.all(targets.map((target) => target.recover())).then(onHealed);
     });
@@ -202,7 +212,7 @@ export class SeededFaults {
     const draws = new KeyedRandom(`${seed}:faults`);
     draws.select(0);
     const choice = new SwarmRandom(draws, 0, 0, 0);
-    const rules = Array.from({ length: choice.integer(1, RULES_MAX) }, () => {
+    const rules = Array.from({ length: choice.integer(2, RULES_MAX) }, () => {
       const kind = choice.pick(choice.pick(groups));
       const periodMs = durationMs * choice.pick(PERIODS);
       const random = new SwarmRandom(
@@ -211,7 +221,11 @@ export class SeededFaults {
         periodMs,
         Math.floor(durationMs),
       );
-      const { carrying: _, ...rule } = drawRule(kind, random) as Rule & { carrying?: unknown };
+      const rule = drawRule(kind, random);
+      Reflect.deleteProperty(rule, "carrying");
+      // Most drawn stalls are too short to outlast a timeout or a lease.
+      if ("forMs" in rule && random.chance(0.5))
+        Object.assign(rule, { forMs: Math.ceil(0.8 * rule.everyMs) });
       const hasWindow = familyOf(kind) === "partition" || random.chance(0.5);
       return this.#aim(hasWindow ? withRandomWindow(rule, random) : rule);
     });

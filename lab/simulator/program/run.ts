@@ -82,6 +82,8 @@ export class Run implements RunContext {
   readonly exitCode = process.exitCode;
   active: RunContext["active"];
   isOver = false;
+  /** Virtual time at which the first packet was sent. */
+  firstPacketMs: number | undefined;
   readonly #timeLimitMs: number;
   readonly #hash = new TraceHash();
   readonly #lines: TraceLine[] = [];
@@ -96,7 +98,10 @@ export class Run implements RunContext {
     const timeLimitMs = 2 * this.#timeLimitMs;
     this.cluster = new SimulatedCluster({ seed, latencyMs, latencyJitterMs, timeLimitMs });
     this.cluster.network.observe({
-      onSend: ({ from, to, bytes }) => this.#addToHash(hash32(from, hash32(to)), crc32(bytes)),
+      onSend: ({ from, to, bytes }) => {
+        this.firstPacketMs ??= this.cluster.nowMs();
+        this.#addToHash(hash32(from, hash32(to)), crc32(bytes));
+      },
       onReceive() {},
     });
   }
@@ -160,7 +165,7 @@ export class Run implements RunContext {
       events: this.cluster.events,
       counters: Object.fromEntries(hosts.counters),
       fired: [],
-      ...hosts.faults?.outcome,
+      ...hosts.faults?.outcome(this.firstPacketMs),
     };
     const failure = this.#failure;
     return failure === undefined ? { ...run, result } : { ...run, result: undefined, failure };

@@ -5,8 +5,8 @@
  */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { inspect } from "node:util";
 import { InvalidTypeError, InvalidValueError } from "../../../lib/errors.ts";
-import { quote } from "../../../lib/format.ts";
 import { checkOptions, type OptionRule } from "../../../lib/options.ts";
 import { VIRTUAL_MS_MAX } from "../experiment/limits.ts";
 import {
@@ -25,7 +25,7 @@ import { shrink } from "../experiment/shrink.ts";
 import { driveAsync } from "../experiment/shrinking.ts";
 import { Tally } from "../experiment/tally.ts";
 import type { Scenario } from "../world/scenario.ts";
-import { type CheckedRun, CheckedRunner } from "./checked_runner.ts";
+import { type CheckedRun, CheckedRunner, isTestFunction } from "./checked_runner.ts";
 import { withRuntime } from "./runtime/mod.ts";
 import type { SimulationTest } from "./run.ts";
 
@@ -257,8 +257,10 @@ function checkArguments(options: SimulationOptions, test: unknown): void {
     out: ["string|boolean", "a path or false", (out: unknown) => out !== true && out !== ""],
     signal: ["object", "an AbortSignal", (signal: unknown) => signal instanceof AbortSignal],
   });
-  if (typeof test !== "function")
-    throw new InvalidTypeError(`test must be a function, got ${quote(test)}`);
+  if (!isTestFunction(test))
+    throw new InvalidTypeError(
+      `test must be a function, async (sim) => { … }, got ${inspect(test, { depth: 0 })}`,
+    );
   const [ignored] =
     Object.entries(options).find(
       ([name, value]) => value !== undefined && name !== "replay" && name !== "signal",

@@ -359,7 +359,7 @@ export class SimulatedHosts {
   }
 
   #injectFaults(options: InjectFaultsOptions): Promise<void> {
-    const run = this.#run;
+    const [run, site] = [this.#run, new Error("call site")];
     return this.#wait("injectFaults had finished", (done) => {
       // Waiting a turn includes the clients that the caller starts right after this call.
       run.cluster.after(0, () => {
@@ -369,7 +369,8 @@ export class SimulatedHosts {
           this.faults = new SeededFaults(run, this.all, options, run.plan);
           this.faults.start(TEST_HOST, done);
         } catch (error) {
-          run.fail("test", error, TEST_HOST);
+          const stack = site.stack!.replace(/.*/, () => String(error));
+          run.fail("test", Object.assign(error as Error, { stack }), TEST_HOST);
         }
       });
     });

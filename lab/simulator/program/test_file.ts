@@ -4,11 +4,11 @@
  *
  * @module
  */
-import { quote } from "../../../lib/format.ts";
+import { inspect } from "node:util";
 import { importDefault } from "../../../lib/platform/import_default.ts";
 import { UserError } from "../../../lib/platform/user_error.ts";
 import type { SimulateAsync } from "../experiment/trial.ts";
-import { CheckedRunner } from "./checked_runner.ts";
+import { CheckedRunner, isTestFunction } from "./checked_runner.ts";
 import { ON_SIMULATE } from "./simulate.ts";
 import type { SimulationTest } from "./run.ts";
 
@@ -27,9 +27,8 @@ async function loadTest(path: string): Promise<SimulationTest> {
   if (misuse !== undefined) throw misuse;
   if (!imported.ok && process.env["HEARSAY_DEBUG"]) console.error(imported.cause);
   if (!imported.ok) throw unusable(imported.problem);
-  if (typeof imported.value === "function") return imported.value as SimulationTest;
-  const { value } = imported;
-  throw unusable(`${expected}, got ${value instanceof Object ? "an object" : quote(value)}`);
+  if (isTestFunction(imported.value)) return imported.value;
+  throw unusable(`${expected}, got ${inspect(imported.value, { depth: -1 })}`);
 }
 
 function unusable(problem: string): UserError {

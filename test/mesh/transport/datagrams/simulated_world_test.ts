@@ -48,7 +48,10 @@ async function checkDelivery(sim: Simulation): Promise<void> {
       }),
     ),
   );
-  await sim.injectFaults({ durationMs: FAULTS_MS, kinds: KINDS });
+  const kinds = KINDS.filter(
+    (kind) => names.length > 2 || !["bridge", "majorities-ring"].includes(kind),
+  );
+  await sim.injectFaults({ durationMs: FAULTS_MS, kinds });
   await sim.sleep(DELIVERY_MS);
   const surviving = [...latest.values()];
   for (const { sent, lostCount } of surviving) {

@@ -1,0 +1,118 @@
+/** Tests `hearsay sim FILE`, which runs the test of a Node.js program. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+
+import { counterTest } from "../../../docs/examples/counter/counter_sim.ts";
+import { simulate, type SimulationError } from "../../../lab/simulator/mod.ts";
+import leaseTest from "../../lab/simulator/program/fixtures/lease_sim.ts";
+import { cases, runs } from "../../support/runs.ts";
+import { enterTempDirectory, sim } from "./fixture.ts";
+
+const LEASE = join(import.meta.dirname, "../../lab/simulator/program/fixtures/lease_sim.ts");
+const ENTRY = new URL("../../../lab/simulator/mod.ts", import.meta.url).href;
+
+function writeTest(code: string): string {
+  writeFileSync(join(enterTempDirectory(), "test.mjs"), code);
+  return "test.mjs";
+}
+
+test("finds the same failure as simulate(), and each replays the other's file", async () => {
+  const directory = enterTempDirectory();
+  const found = await sim([LEASE, "--seeds", "10", "--jobs", "1"]);
+  const error = (await simulate({ seeds: 10 }, leaseTest).catch(
+    (thrown: unknown) => thrown,
+  )) as SimulationError;
+  expect(found.code).toBe(1);
+  expect(found.stdout).toContain(error.message.slice(0, error.message.indexOf("complete trace")));
+  expect(found.stdout).toMatch(/renewals +\d+/);
+  expect(found.stdout).not.toMatch(/robot|round/);
+
+  const replay = join(directory, /replay: hearsay sim --replay (\S+)/.exec(found.stdout)![1]!);
+  await expect(simulate({ replay }, leaseTest)).rejects.toThrow("trace matches the recording");
+  expect(await sim(["--replay", error.replay!])).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining("hearsay sim FILE --replay"),
+  });
+  const other = await sim([LEASE, "--replay", error.replay!, "--json"]);
+  expect(JSON.parse(other.stdout.trim().split("\n").at(-1)!)).toMatchObject({ sameTrace: true });
+
+  enterTempDirectory();
+  expect(await sim(["--replay", replay])).toMatchObject({
+    code: 1,
+    stdout: expect.stringMatching(/holder +is paused[^]*trace matches[^]*the lease has expired/),
+  });
+});
+
+test("gives a passing seed the same hash as simulate()", async () => {
+  const file = writeTest("export default (sim) => sim.note(`${Math.random()}`);");
+  const {
+    runs: [run],
+  } = await simulate({ seed: 3 }, (each) => each.note(`${Math.random()}`));
+  const { code, stdout } = await sim([file, "--seed", "3", "--json"]);
+  expect({ code, ...JSON.parse(stdout) }).toMatchObject({ code: 0, traceHash: run!.traceHash });
+  expect((await sim([file, "--seed", "3", "--trace"])).stdout).toMatch(
+    new RegExp(`ms +test +0\\.\\d+\n\ntrace ${run!.traceHash}`),
+  );
+});
+
+test("reports state that is kept between runs as nondeterminism", async () => {
+  const file = writeTest("let runs = 0; export default (sim) => sim.note(`run ${++runs}`);");
+  expect(await sim([file])).toMatchObject({
+    code: 1,
+    stdout: expect.stringMatching(/seed 1 is nondeterministic[^]*run 1\n.*run 2/),
+  });
+});
+
+test("is inconclusive if no seeded fault fires", async () => {
+  const file = writeTest(`export default (sim) => Promise.all([
+    sim.client("a", () => {}), sim.client("b", () => {}),
+    sim.injectFaults({ durationMs: 1000, kinds: ["loss"] }),
+  ]);`);
+  expect(await sim([file])).toMatchObject({
+    code: 3,
+    stdout: expect.stringContaining("no seeded fault"),
+  });
+});
+
+test.each(
+  cases(
+    [
+      ["export default { create() {} };", "default export must be the test function"],
+      [
+        `import { simulate } from "${ENTRY}"; simulate({}, () => {}); export default () => {};`,
+        "calls simulate()",
+      ],
+    ],
+    [
+      [`import { simulate } from "${ENTRY}"; await simulate({}, () => {});`, "calls simulate()"],
+      ["export const x = 7;", "got undefined"],
+      ["export default function* () {}", "GeneratorFunction"],
+      ["throw new Error('no');", "import failed: Error: no (test.mjs:1)"],
+    ],
+  ),
+)("rejects the module %j with one line", async (source, problem) => {
+  const { code, stderr } = await sim([writeTest(source)]);
+  expect(stderr).toMatch(/^cannot load the test test\.mjs: .*\n$/);
+  expect(stderr).toContain(problem);
+  expect(code).toBe(2);
+});
+
+test.each(["--robots 3", "--swarm", "--loss 0.1", "--system mesh", "--report a.html", "--no-heal"])(
+  "rejects %s, which has no effect on a test file",
+  async (option) => {
+    const [flag] = option.split(" ");
+    expect(await sim([LEASE, ...option.split(" ")])).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining(`cannot use ${flag} with a test file`),
+    });
+  },
+);
+
+test("the example counter loses an addition unless it persists them", async () => {
+  const options = { seeds: 10, out: false, shrink: false } as const;
+  await expect(simulate(options, counterTest())).rejects.toThrow(
+    /has\s+\d+\s+of\s+\d+\s+additions/,
+  );
+  await simulate({ ...options, seeds: runs(5, 500) }, counterTest("--persist"));
+});

@@ -1,0 +1,173 @@
+/** Tests `sim.injectFaults`. */
+import { expect, test } from "vitest";
+import {
+  type InjectFaultsOptions,
+  type Rule,
+  simulate,
+  type Simulation,
+  type SimulationTest,
+} from "../../../../lab/simulator/mod.ts";
+import { runs } from "../../../support/runs.ts";
+
+const durationMs = 2000;
+
+/** Starts the hosts a and b and the client c. Returns the times at which hosts have started. */
+async function startHosts(sim: Simulation): Promise<[host: string, atMs: number][]> {
+  const starts: [string, number][] = [];
+  for (const name of ["a", "b"])
+    await sim.host(name, "./fixtures/register.ts", {
+      onOutput: () => starts.push([name, sim.nowMs()]),
+    });
+  await sim.client("c", () => {});
+  return starts;
+}
+
+/** Returns whether a host answers within 200 ms. */
+function answers(host: string): Promise<boolean> {
+  const request = fetch(`http://${host}`, { signal: AbortSignal.timeout(200) });
+  return request
+    .then((response) => response.text())
+    .then(
+      () => true,
+      () => false,
+    );
+}
+
+async function resultOf<T>(body: SimulationTest<T>): Promise<T> {
+  return (await simulate({ out: false }, body)).runs[0]!.result;
+}
+
+function inject(sim: Simulation, ...rules: Rule[]): Promise<void> {
+  return sim.injectFaults({ durationMs, plan: { rules } });
+}
+
+test("every host is up and has the true time once drawn faults have ended", async () => {
+  const { faultsFired } = await simulate({ seeds: runs(12, 300) }, async (sim) => {
+    await startHosts(sim);
+    const traffic = sim.client("c", async () => {
+      for (let i = 0; i < 4; i++) await Promise.all([answers("a"), answers("b"), sim.sleep(500)]);
+    });
+    await sim.injectFaults({ durationMs });
+    const dates = ["a", "b"].map(async (host) =>
+      (await fetch(`http://${host}`)).headers.get("date"),
+    );
+    for (const date of await Promise.all(dates))
+      expect(Math.abs(Date.now() - Date.parse(date!))).toBeLessThan(1100);
+    await traffic;
+  });
+  expect(Object.keys(faultsFired)).toEqual(expect.arrayContaining(["crash", "pause"]));
+});
+
+test("counts the times of a plan from the call, and spares the test's own traffic", async () => {
+  const seen = await resultOf(async (sim) => {
+    await startHosts(sim);
+    await sim.sleep(5000);
+    const faults = inject(sim, { kind: "loss", rate: 1, afterMs: 1000 });
+    const before = await sim.client("c", () => answers("a"));
+    await sim.sleep(1000);
+    const during = [await sim.client("c", () => answers("b")), await answers("b")];
+    await faults;
+    return [before, ...during, await sim.client("d", () => answers("b"))];
+  });
+  expect(seen).toEqual([true, false, true, true]);
+});
+
+test("affects only the listed hosts", async () => {
+  const { runs: results } = await simulate({ seeds: 4 }, async (sim) => {
+    const starts = await startHosts(sim);
+    const faults = sim.injectFaults({ durationMs, hosts: ["b"], kinds: ["crash", "loss"] });
+    expect(await sim.client("c", () => answers("a"))).toBe(true);
+    await faults;
+    return starts.slice(2).map(([name]) => name);
+  });
+  expect(new Set(results.flatMap(({ result }) => result))).toEqual(new Set(["b"]));
+});
+
+test("does not restart a host that the test stopped while it was down", async () => {
+  const starts = await resultOf(async (sim) => {
+    const all = await startHosts(sim);
+    const faults = inject(sim, { kind: "power-cut", everyMs: 100, downMs: 1000, untilMs: 100 });
+    await sim.sleep(500);
+    await sim.stop("a");
+    await faults;
+    return all.map(([name]) => name);
+  });
+  expect(starts).toEqual(["a", "b", "b"]);
+});
+
+test.each<[object, string]>([
+  [{ durationMs: undefined }, "needs a durationMs"],
+  [{ durationMs: 0 }, "durationMs must be"],
+  [{ duration: 5 }, 'got "duration"'],
+  [{ kinds: [] }, "kinds must be"],
+  [{ kinds: ["crush"] }, 'got ["crush"]'],
+  [{ kinds: ["tick-loss"] }, "cannot inject tick-loss: it applies only to robots"],
+  [{ kinds: ["crash"], hosts: ["c"] }, "cannot inject crash: it applies only to programs"],
+  [{ kinds: ["bridge"], hosts: ["a", "b"] }, "it needs 3 hosts or clients"],
+  [{ hosts: ["r1"] }, "there is no host called r1"],
+  [{ plan: { rules: [] } }, "plan must have a rule"],
+  [{ plan: { rules: [{ kind: "deaf", robots: ["x"] }] } }, "there is no host called x"],
+  [{ plan: { rules: [{ kind: "halves", afterMs: 2000 }] } }, "starts after durationMs"],
+  [
+    { plan: { rules: [{ kind: "halves" }] }, kinds: ["loss"] },
+    "cannot use kinds or hosts with plan",
+  ],
+  [
+    { plan: { rules: [{ kind: "pause", robots: ["test"], everyMs: 9, forMs: 1 }] } },
+    "only to hosts",
+  ],
+])("fails the run for the options %j", async (options, message) => {
+  const running = resultOf(async (sim) => {
+    await sim.host("a", "./fixtures/register.ts");
+    for (const name of ["b", "c"]) await sim.client(name, () => {});
+    await sim.injectFaults({ durationMs, ...options } as InjectFaultsOptions).catch(() => {});
+  });
+  await expect(running).rejects.toMatchObject({
+    cause: { message: expect.stringContaining(message) },
+  });
+});
+
+test.each<[string, SimulationTest]>([
+  ["start the hosts and clients first", (sim) => sim.injectFaults({ durationMs })],
+  [
+    "the test returned before injectFaults had finished",
+    async (sim) => void (await startHosts(sim), sim.injectFaults({ durationMs })),
+  ],
+  [
+    "only once per run",
+    async (sim) => {
+      await startHosts(sim);
+      for (const _ of [1, 2]) await sim.injectFaults({ durationMs });
+    },
+  ],
+])("fails a misuse with %j", async (message, body) => {
+  await expect(resultOf(body)).rejects.toMatchObject({
+    cause: { message: expect.stringContaining(message) },
+  });
+});
+
+test.each<[string, Partial<InjectFaultsOptions>]>([
+  ["no seeded fault fired", { kinds: ["loss", "halves"] }],
+  [
+    "plan.rules[1] never fired",
+    { plan: { rules: [{ kind: "pause", everyMs: 99, forMs: 9 }, { kind: "halves" }] } },
+  ],
+])("is inconclusive without traffic: %s", async (message, options) => {
+  const running = simulate({ seeds: 2 }, async (sim) => {
+    await startHosts(sim);
+    await sim.injectFaults({ durationMs, ...options });
+  });
+  await expect(running).rejects.toMatchObject({
+    code: "ERR_SIMULATION_INCONCLUSIVE",
+    message: expect.stringContaining(message),
+  });
+});
+
+test("is inconclusive if the requests only begin after the faults", async () => {
+  const running = simulate({ seeds: 2 }, async (sim) => {
+    await startHosts(sim);
+    await sim.injectFaults({ durationMs, kinds: ["crash"] });
+    expect(await sim.client("c", () => answers("a"))).toBe(true);
+  });
+  await expect(running).rejects.toMatchObject({ code: "ERR_SIMULATION_INCONCLUSIVE" });
+});
