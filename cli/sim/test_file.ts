@@ -9,7 +9,7 @@ import {
   compareWithRecording,
   describeFailure,
   DETERMINISTIC,
-  failureLines,
+  failureParagraphs,
   PROGRAM_SCENARIO,
   seededFaultLines,
   traceLines,
@@ -77,7 +77,9 @@ export function printTestReport(
   const [first] = found;
   if (failure !== undefined) {
     const { scenario, outcome, attempts } = failure;
-    lines.push("", ...failureLines(scenario.seed, outcome, attempts), "", replayLine(failure));
+    // The error comes last, where it stays on the screen.
+    const paragraphs = failureParagraphs(scenario.seed, outcome, attempts).reverse();
+    lines.push(...paragraphs.map((text) => `\n${text}`), replayLine(failure));
   } else if (first?.violation.checker === DETERMINISTIC) lines.push("", first.violation.what);
   else if (first !== undefined)
     lines.push("", `seed ${first.seed} did not fail in the same way when it ran again on its own`);

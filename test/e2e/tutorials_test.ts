@@ -127,7 +127,9 @@ test("the simulator prints what its tutorial shows", async () => {
   await expectOnScreen(tutorial, 0);
   // Each of the remaining steps takes seconds.
   if (!IS_LONG) return;
-  for (const exitCode of [0, 1, 1]) await expectOnScreen(tutorial, exitCode);
+  for (const exitCode of [0, 1]) await expectOnScreen(tutorial, exitCode);
+  // A replay prints its whole trace, which is taller than the screen.
+  await expectRun(tutorial, 1);
   expect(tutorial.isFinished).toBe(true);
 });
 

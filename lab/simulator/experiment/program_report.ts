@@ -25,8 +25,8 @@ export const PROGRAM_SCENARIO: Scenario = {
   program: { hasPlan: false },
 };
 
-/** Number of trace lines shown at the first fault and at the end. Together they fit a screen. */
-const EXCERPT_LINES = 10;
+/** Number of trace lines shown before the first fault, from that fault on, and at the end. */
+const EXCERPT = { before: 5, after: 9, end: 7 };
 
 /** Describes a rule in terms of hosts. */
 export function describeHostRule(rule: Rule): string {
@@ -55,36 +55,42 @@ export function seededFaultLines({ injected, fired }: SimulationOutcome): string
   );
 }
 
-/** Formats a failed run: the error, the faults, and the trace at the first fault and at the end. */
-export function failureLines(seed: string, outcome: SimulationOutcome, attempts: number): string[] {
+/** Formats a failed run as paragraphs: the error, any seeded faults, and an excerpt of the trace. */
+export function failureParagraphs(
+  seed: string,
+  outcome: SimulationOutcome,
+  attempts: number,
+): string[] {
   const { injected, lines = [], violations, traceHash } = outcome;
   const trace = traceLines(outcome).map((line) =>
     line.length < COLUMNS_DEFAULT ? line : `${line.slice(0, COLUMNS_DEFAULT - 1)}…`,
   );
   const faultIndex = lines.findIndex(({ atMs }) => atMs >= (injected?.firstFiredMs ?? Infinity));
-  const start = faultIndex < 0 ? Infinity : Math.max(0, faultIndex - EXCERPT_LINES / 2);
-  const skipped = trace.length - 2 * EXCERPT_LINES - start;
+  const { before, after, end } = EXCERPT;
+  const skipped = faultIndex < 0 ? 0 : trace.length - end - (faultIndex + after);
   const excerpt =
     skipped > 1
       ? [
-          ...trace.slice(start, start + EXCERPT_LINES + 3),
+          ...trace.slice(Math.max(0, faultIndex - before), faultIndex + after),
           `       … ${pluralize(skipped, "line")}`,
-          ...trace.slice(3 - EXCERPT_LINES),
+          ...trace.slice(-end),
         ]
-      : trace.slice(-2 * EXCERPT_LINES - 1);
+      : trace.slice(-(before + after + end + 1));
   const faults = seededFaultLines(outcome).map((line) => `  ${line}`);
   const title = `seeded faults${attempts > 0 ? `, shrunk in ${pluralize(attempts, "attempt")}` : ""}:`;
   return [
-    ...[
-      `seed ${seed} failed ${describeFailure(violations[0]!)}`,
-      ...(injected === undefined
-        ? []
-        : ["", faults.length > 0 ? title : `${title} none`, ...faults]),
-    ].map((line) => wrapLine(line, COLUMNS_DEFAULT)),
-    "",
-    `${excerpt.length < trace.length ? "excerpt of " : ""}trace ${traceHash}:`,
-    ...excerpt,
+    wrap([`seed ${seed} failed ${describeFailure(violations[0]!)}`]),
+    ...(injected === undefined
+      ? []
+      : [wrap([faults.length > 0 ? title : `${title} none`, ...faults])]),
+    [`${excerpt.length < trace.length ? "excerpt of " : ""}trace ${traceHash}:`, ...excerpt].join(
+      "\n",
+    ),
   ];
+}
+
+function wrap(lines: readonly string[]): string {
+  return lines.map((line) => wrapLine(line, COLUMNS_DEFAULT)).join("\n");
 }
 
 /** Returns whether a replay has the recorded trace, and the likely reason if it does not. */

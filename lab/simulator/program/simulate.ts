@@ -13,7 +13,7 @@ import {
   compareWithRecording,
   DETERMINISTIC,
   describeHostRule,
-  failureLines,
+  failureParagraphs,
   PROGRAM_SCENARIO,
   traceLines,
   whyFaultsWereIdle,
@@ -191,7 +191,7 @@ async function reportFailure(
   const run = async (candidate: Scenario) =>
     (latest = candidate === failed.scenario ? failed : await runner.run(candidate)).outcome;
   const { scenario, outcome, violation, trace, attempts } = (await driveAsync(search, run))!;
-  const lines = [...failureLines(scenario.seed, outcome, attempts), ""];
+  const lines = failureParagraphs(scenario.seed, outcome, attempts).map((text) => `${text}\n`);
   const name = `sim-${scenario.seed.replaceAll(/\W/g, "_").slice(0, 20)}-${trace.slice(0, 8)}.json`;
   let path = replay;
   if (recording !== undefined) lines.push(compareWithRecording(recording, trace));

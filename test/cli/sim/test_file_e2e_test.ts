@@ -24,7 +24,7 @@ test("finds the same failure as simulate(), and each replays the other's file", 
     (thrown: unknown) => thrown,
   )) as SimulationError;
   expect(found.code).toBe(1);
-  expect(found.stdout).toContain(error.message.slice(0, error.message.indexOf("complete trace")));
+  for (const text of error.message.split("\n\n").slice(0, -1)) expect(found.stdout).toContain(text);
   expect(found.stdout).toMatch(/renewals +\d+/);
   expect(found.stdout).not.toMatch(/robot|round/);
 
