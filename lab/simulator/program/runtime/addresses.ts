@@ -40,7 +40,7 @@ export function patchAddresses(patches: Patches): void {
     );
   });
   const queries = Object.keys(dns).filter((name) => name.startsWith("resolve"));
-  const refused = [...queries, "reverse", "lookupService", "setServers", "Resolver"];
+  const refused = [...queries, "reverse", "lookupService", "getServers", "setServers", "Resolver"];
   patches.refuse(dns, "dns", refused, "use dns.lookup");
   patches.refuse(dns.promises, "dns.promises", refused, "use dns.promises.lookup");
   patches.route(os, "networkInterfaces", ({ host }) => {

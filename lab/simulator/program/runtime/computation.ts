@@ -5,6 +5,7 @@
  */
 import { AsyncResource } from "node:async_hooks";
 import crypto from "node:crypto";
+import { getEventListeners } from "node:events";
 import zlib from "node:zlib";
 import { type NodeProcess, outside, type Patches } from "./context.ts";
 
@@ -42,14 +43,40 @@ export function patchComputation(patches: Patches): void {
   patches.routeNew(globalThis, "WeakRef", (process, [target], real) =>
     real(retain(process, target)),
   );
-  for (const name of ["timeout", "any"])
-    patches.route(AbortSignal, name, (process, args, real) => retain(process, real(...args)));
+  // Node.js holds these signals or their timers until they fire, and with them the whole run.
+  patches.route(AbortSignal, "timeout", (_process, [delayMs]: [number], real) => {
+    if (delayMs !== delayMs >>> 0) return real(delayMs);
+    const [controller, message] = [
+      new AbortController(),
+      "The operation was aborted due to timeout",
+    ];
+    setTimeout(() => controller.abort(new DOMException(message, "TimeoutError")), delayMs).unref();
+    return controller.signal;
+  });
+  patches.route(AbortSignal, "any", (process, args, real) => {
+    const signal = real(...args) as AbortSignal;
+    process.local(newSignalList).push(signal);
+    return signal;
+  });
 }
 
 /** Keeps `value` from being collected for as long as the process exists. */
 function retain<T>(process: NodeProcess, value: T): T {
   process.local(newList).push(value);
   return value;
+}
+
+/** Creates a list of signals that lose their listeners when the process ends. */
+function newSignalList(process: NodeProcess): AbortSignal[] {
+  const signals: AbortSignal[] = [];
+  const release = (): void => {
+    for (const signal of signals) {
+      for (const listener of getEventListeners(signal, "abort"))
+        signal.removeEventListener("abort", listener as () => void);
+    }
+  };
+  process.resources.add({ hasRef: () => false, release });
+  return signals;
 }
 
 function newList(): unknown[] {

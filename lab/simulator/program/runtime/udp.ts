@@ -123,6 +123,7 @@ class DatagramHandle extends SocketHandle {
       list.map((it) => new Uint8Array(it.buffer, it.byteOffset, it.byteLength)),
     );
     if (process.hasExited) return 0;
+    if (given?.includes(":") === !this.#isIpv6) return errnoOf("EINVAL");
     const { ip, port } =
       given === undefined
         ? this.#remote!

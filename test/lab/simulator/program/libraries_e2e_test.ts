@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { ConsumerProject } from "../../../support/consumer_project.ts";
-import { cases, IS_LONG, seeds } from "../../../support/runs.ts";
+import { cases, IS_LONG, runs, seeds } from "../../../support/runs.ts";
 
 const NODE_VERSIONS = cases([], ["22.18.0", "24"]);
 
@@ -30,18 +30,24 @@ describe.each(["current", ...NODE_VERSIONS])("on Node %s", (version) => {
     ) as T;
   }
 
-  it("gives each seed the same hash alone, in sequence and in reverse order", async () => {
-    const all = seeds(2, 50);
-    const hashes = await run<Record<string, string>>("main.ts", ...all);
+  const all = seeds(2, 50);
+  let sequence: Promise<Record<string, string>> | undefined;
+  const inSequence = () => (sequence ??= run("main.ts", ...all));
+
+  it("gives each seed the same hash in sequence and in reverse order", async () => {
+    const hashes = await inSequence();
     expect(new Set(Object.values(hashes)).size).toBe(all.length);
     expect(await run("main.ts", ...all.toReversed())).toEqual(hashes);
-    // The first and the last seed have already run in a fresh process.
-    for (const seed of IS_LONG ? all : [])
-      expect(await run("main.ts", seed)).toEqual({ [seed]: hashes[seed] });
   });
 
-  it.runIf(IS_LONG)("keeps memory flat over 5,000 seeds of Express and fetch", async () => {
-    const sizes = await run<number[]>("heap.ts", "5000");
+  // Each of two seeds has already been the first in a fresh process.
+  it.runIf(IS_LONG)("gives each seed the same hash alone", async () => {
+    for (const [seed, hash] of Object.entries(await inSequence()))
+      expect(await run("main.ts", seed)).toEqual({ [seed]: hash });
+  });
+
+  it("keeps memory flat over many seeds of Express and fetch", async () => {
+    const sizes = await run<number[]>("heap.ts", String(runs(15, 5000)));
     expect(sizes.at(-1)! - sizes[0]!).toBeLessThan(GROWTH_BYTES_MAX);
   });
 });

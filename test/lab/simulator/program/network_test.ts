@@ -230,6 +230,22 @@ it("gives each process its own pools, and leaves the real ones empty", async () 
     expect(Object.keys({ ...sockets, ...freeSockets }).join()).not.toContain("echo");
 });
 
+it("closes a server's idle connections in an order that does not depend on memory", async () => {
+  const order = await passes(async (sim) => {
+    const [server, closed] = [http.createServer((_, response) => response.end()), [] as number[]];
+    let count = 0;
+    server.listen(80).on("connection", (socket) => {
+      const index = count++;
+      socket.on("close", () => closed.push(index));
+    });
+    await Promise.all(Array.from({ length: 20 }, () => fetch("http://localhost")));
+    server.close();
+    await sim.sleep(10);
+    return closed;
+  });
+  expect(order).toEqual([...Array(20).keys()]);
+});
+
 it("confines a new global dispatcher or agent to the process that sets it", async () => {
   const { lines, result } = await runProgram(
     async (sim) => {

@@ -160,7 +160,7 @@ conforms("listen fails on a busy port and on a foreign address", async (peers) =
     await assert.rejects(once(net.createServer().listen(port), "listening"), {
       code: "EADDRINUSE",
     });
-    await assert.rejects(listen(net.createServer(), "192.0.2.1"), { code: "EADDRNOTAVAIL" });
+    await assert.rejects(listen(net.createServer(), "203.0.113.77"), { code: "EADDRNOTAVAIL" });
     await once(first.close(), "close");
     assert.equal(first.address(), null);
   });

@@ -54,9 +54,10 @@ conforms("bind and send report the errors of the operating system", async (peers
       syscall: "bind",
       port,
     });
-    await assert.rejects(bind(second, "192.0.2.1"), { code: "EADDRNOTAVAIL" });
+    await assert.rejects(bind(second, "203.0.113.77"), { code: "EADDRNOTAVAIL" });
     const tooLong = send(first, "x".repeat(65_508), port, address);
     await assert.rejects(tooLong, { code: "EMSGSIZE", syscall: "send", address, port });
+    await assert.rejects(send(first, "x", port, "::1"), { code: "EINVAL" });
     first.close();
     second.close();
   });
