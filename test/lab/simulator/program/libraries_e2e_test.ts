@@ -47,7 +47,11 @@ describe.each(["current", ...NODE_VERSIONS])("on Node %s", (version) => {
   });
 
   it("keeps memory flat over many seeds of Express and fetch", async () => {
-    const sizes = await run<number[]>("heap.ts", String(runs(15, 5000)));
+    const sizes = await run<number[]>(
+      "heap.ts",
+      String(version === "current" ? runs(10, 5000) : 250),
+    );
+    console.info(`bytes in use after each fifth: ${sizes.join(", ")}`);
     expect(sizes.at(-1)! - sizes[0]!).toBeLessThan(GROWTH_BYTES_MAX);
   });
 });

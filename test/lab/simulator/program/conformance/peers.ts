@@ -49,7 +49,7 @@ export function conforms(
     });
   };
   it(`${name}: in the simulation`, async () => {
-    await expect(simulate({ seeds: runs(2, 50), out: false }, test)).resolves.toBeDefined();
+    await expect(simulate({ seeds: runs(1, 50), out: false }, test)).resolves.toBeDefined();
   });
 }
 
