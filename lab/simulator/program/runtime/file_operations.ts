@@ -158,8 +158,6 @@ export class FileOperations {
 
   *writeFile(target: Target, data: unknown, given?: Options | string, flag = "w"): Steps {
     const options = { flag, ...parseOptions(given) };
-    if (typeof data === "object" && !ArrayBuffer.isView(data) && this.call.includes("promises"))
-      throw this.#process.escape(`${this.call} is simulated only for a string or a buffer`);
     const isText = typeof data === "string";
     const bytes = isText ? Buffer.from(data, options.encoding as BufferEncoding) : data;
     const { bytes: checked } = parseRange(bytes as ArrayBufferView, []);
@@ -209,8 +207,9 @@ export class FileOperations {
 
   *rm(given: fs.PathLike, options?: Options): Steps {
     const at = this.#locate("lstat", given, true);
-    if (at.entry === undefined) return options?.force ? undefined : at.fail("ENOENT");
-    if (at.entry !== "directory") return this.unlink(given);
+    if (at.entry === undefined && !options?.force) at.fail("ENOENT");
+    if (at.entry instanceof SimulatedFile) this.unlink(given);
+    if (at.entry !== "directory") return;
     if (!options?.recursive) {
       const message = `Path is a directory: rm returned EISDIR (is a directory) ${String(given)}`;
       throw Object.assign(new Error(message), { code: "ERR_FS_EISDIR" });
@@ -322,26 +321,30 @@ export class FileOperations {
   }
 
   #locate(syscall: string, given: fs.PathLike, isWrite = false, to?: fs.PathLike): Location {
-    const { dataDirectory, readOnly } = this.#process.options;
+    const { dataDirectory, readOnly, isTestCode } = this.#process.options;
     const path = this.#resolve(given);
     const fail = (code: string): never => {
       throw systemError(code, syscall, toText(given), to && toText(to));
     };
     if (toText(given) === "") fail("ENOENT");
-    // The ancestors of the data directory can be inspected and synced.
-    if (contains(dataDirectory, path) || (!isWrite && contains(path, dataDirectory))) {
+    const packages = /^.*[/\\]node_modules(?=$|[/\\])/.exec(path) ?? [];
+    const roots = [...readOnly, ...packages].filter((root) => contains(root, path));
+    // The ancestors of the data directory can be inspected and synced. Real files may be inside it.
+    const isOwn = contains(dataDirectory, path) || (!isWrite && contains(path, dataDirectory));
+    if (isOwn && !roots.some((root) => contains(dataDirectory, root))) {
       let parent = dirname(path);
       while (this.#tree.find(parent) === undefined) parent = dirname(parent);
       if (this.#tree.find(parent) !== "directory") fail("ENOTDIR");
       return { path, entry: this.#tree.find(path), isReal: false, fail };
     }
-    const isReadable =
-      path.split(sep).includes("node_modules") || readOnly.some((each) => contains(each, path));
-    if (isWrite || !isReadable) {
-      const advice = isWrite ? "set the host's dataDirectory" : "add it to the host's readOnly";
-      const problem = `${path} is outside the data directory ${dataDirectory}`;
+    if (isWrite || roots.length === 0) {
+      const advice = isTestCode
+        ? "a test must use real files before or after the simulation"
+        : isWrite
+          ? `a host can write only below its dataDirectory option, ${dataDirectory}`
+          : "add the path to the host's readOnly option";
       throw this.#process.escape(
-        `${this.call} is not simulated here: ${problem}; ${advice} option`,
+        `${this.call} of the real path ${path} is not simulated; ${advice}`,
       );
     }
     try {
@@ -386,12 +389,12 @@ export class FileOperations {
     const { ino, mode, mtimeMs } = known ?? { ino: 1, mode: isFile ? 0o644 : 0o755, mtimeMs: 0 };
     const isLinked = !isFile || isReal || this.#tree.files().some(([, file]) => file === entry);
     const size = isFile ? entry.bytes.length : 4096;
-    return Object.assign(Object.create(fs.Stats.prototype) as fs.Stats, {
-      ...{ dev: 1, ino, nlink: Number(isLinked), uid: 0, gid: 0, rdev: 0, size, blksize: 4096 },
-      ...{ atimeMs: mtimeMs, mtimeMs, ctimeMs: mtimeMs, birthtimeMs: mtimeMs },
-      blocks: Math.ceil(size / 512),
-      mode: mode | (isFile ? fs.constants.S_IFREG : fs.constants.S_IFDIR),
-    });
+    const times = { atimeMs: mtimeMs, mtimeMs, ctimeMs: mtimeMs, birthtimeMs: mtimeMs };
+    const fixed = { dev: 1, uid: 0, gid: 0, rdev: 0, blksize: 4096 };
+    const blocks = Math.ceil(size / 512);
+    const type = isFile ? fs.constants.S_IFREG : fs.constants.S_IFDIR;
+    const fields = { ino, size, blocks, nlink: Number(isLinked), mode: mode | type };
+    return Object.assign(Object.create(fs.Stats.prototype) as fs.Stats, fixed, times, fields);
   }
 }
 

@@ -8,8 +8,9 @@
 // the real ones.
 import "node:assert";
 import fs from "node:fs";
+import type { FileHandle } from "node:fs/promises";
 import { createInterface } from "node:readline";
-import { types } from "node:util";
+import { callbackify, types } from "node:util";
 import type { NodeProcess, Patches } from "./context.ts";
 import { FileOperations } from "./file_operations.ts";
 
@@ -138,7 +139,39 @@ function runSteps(
   });
 }
 
-function promised(process: NodeProcess, call: string, name: Operation, args: unknown[]) {
+/** Implements `writeFile` for a stream or another iterable. */
+async function writeChunks(
+  target: unknown,
+  chunks: AsyncIterable<string>,
+  options: { flag: string; mode?: fs.Mode; flush?: boolean },
+) {
+  const { flag, mode, flush, ...rest } = options;
+  const isOpen = typeof target === "number" || "fd" in Object(target);
+  const file = (
+    isOpen ? target : await fs.promises.open(target as string, flag, mode)
+  ) as FileHandle;
+  try {
+    for await (const chunk of chunks) await fs.promises.writeFile(file, chunk, rest);
+    if (flush === true) await fs.promises.writeFile(file, "", { flush });
+  } finally {
+    if (!isOpen) await file.close();
+  }
+}
+
+function promised(
+  process: NodeProcess,
+  call: string,
+  name: Operation,
+  args: unknown[],
+): Promise<unknown> {
+  const data = Object(args[1]) as AsyncIterable<string>;
+  if (
+    /^(write|append)File$/.test(name) &&
+    (Array.isArray(data) || "next" in data || Symbol.asyncIterator in data)
+  ) {
+    const options = typeof args[2] === "string" ? { encoding: args[2] } : (args[2] as object);
+    return writeChunks(args[0], data, { flag: name[0]!, ...options });
+  }
   return new Promise((resolve, reject) =>
     runSteps(process, stepsOf(process, call, name, args), (error, value) =>
       error ? reject(error) : resolve(value),
@@ -169,11 +202,11 @@ function fileHandle(process: NodeProcess, fd: number): object {
     await Promise.allSettled(pending);
     await promised(process, "fs.promises.FileHandle.close", "close", [fd]);
   };
-  const forStream = (options?: object) => {
-    const closeStream = (_fd: number, done: (error?: unknown) => void) =>
-      void close().then(done, done);
-    return { ...options, fd, fs: { ...fs, close: closeStream } };
-  };
+  const forStream = (options?: object) => ({
+    ...options,
+    fd,
+    fs: { ...fs, close: callbackify((_fd: number) => close()) },
+  });
   const handle = {
     fd,
     close,

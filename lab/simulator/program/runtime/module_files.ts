@@ -17,6 +17,13 @@ export type CompiledFile =
   | { readonly kind: "commonjs"; readonly create: (load: unknown) => Function }
   | ({ readonly kind: "module"; readonly start: Function } & TransformedModule);
 
+const TYPES: Readonly<Record<string, string>> = {
+  ".cjs": "commonjs",
+  ".cts": "commonjs",
+  ".mjs": "module",
+  ".mts": "module",
+};
+
 /** Compiled files by path. They outlive an installation of the patches, unless they change. */
 const FILES = new Map<string, { readonly version: string; readonly file: CompiledFile }>();
 
@@ -78,7 +85,7 @@ export function resolveRequire(specifier: string, parent: string, options?: obje
 export function compileFile(path: string): CompiledFile {
   return remember(`compile ${path}`, () => {
     const source = fs.readFileSync(path, "utf8").replace(/^\uFEFF/, "");
-    const type = { m: "module", c: "commonjs" }[extname(path)[1]!] ?? packageType(dirname(path));
+    const type = TYPES[extname(path)] ?? packageType(dirname(path));
     const version = `${type} ${source}`;
     if (FILES.get(path)?.version !== version)
       FILES.set(path, { version, file: compile(path, source.replace(/^#!/, "//"), type) });
@@ -104,7 +111,7 @@ function compile(path: string, source: string, type: unknown): CompiledFile {
     const start = evaluate(transformed.code, pathToFileURL(path).href);
     return { kind: "module", start, ...transformed };
   } catch (error) {
-    throw new SyntaxError(`${(error as Error).message} in ${path}`);
+    throw new SyntaxError(`${(error as Error).message} in ${path}`, { cause: error });
   }
 }
 

@@ -91,7 +91,9 @@ export function transformModule(source: string): TransformedModule {
       } else {
         // The property gives an anonymous function or class its name. The expression may be in
         // parentheses, which are not part of its node.
-        const keywords = /^export.*?default/s.exec(source.slice(node.start))![0];
+        const keywords = /^export(\s|\/\*.*?\*\/|\/\/[^\n]*)+default/s.exec(
+          source.slice(node.start),
+        )![0];
         const end = source[node.end - 1] === ";" ? node.end - 1 : node.end;
         edits.pop();
         edits.push([node.start, node.start + keywords.length, ";const $default$={default:"]);
@@ -138,7 +140,7 @@ export function transformModule(source: string): TransformedModule {
 
   const names = [...imports.keys()];
   const setters = names.map((name) => `$value$=>${name}=$value$`).join();
-  prologue += `${names.map((name) => `let ${name};`).join("")}`;
+  prologue += names.map((name) => `let ${name};`).join("");
   prologue += `$link$([${setters}],[${locals.map((local) => `()=>${local}`).join()}]);yield;`;
   const header = `${isAsync ? "async " : ""}function*($link$,$set$,$load$,$meta$){"use strict";`;
   const resolve = (to: string | ImportEntry) =>

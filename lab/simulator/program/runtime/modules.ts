@@ -4,9 +4,9 @@
  * @module
  */
 import Module from "node:module";
-import { dirname } from "node:path";
+import { dirname, extname } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { currentProcess, type NodeProcess, outside, type Patches } from "./context.ts";
+import { type NodeProcess, outside, type Patches } from "./context.ts";
 import { compileFile, patchModuleFiles, resolveImport, resolveRequire } from "./module_files.ts";
 import type { ImportEntry, TransformedModule } from "./module_transform.ts";
 import { builtinOf } from "./shared_state.ts";
@@ -39,13 +39,13 @@ export function patchModules(patches: Patches): void {
   patches.route(Module, "createRequire", (process, [from], real) => {
     outside(() => real(from));
     const path = String(from).startsWith("file:") ? fileURLToPath(String(from)) : String(from);
-    return process.local(createLoader).createModule(path).require;
+    return process.local(createLoader).createRequire(new Module(path));
   });
-  let cache: unknown = Reflect.get(Module, "_cache");
-  patches.define(Module, "_cache", {
-    get: () => currentProcess()?.local(createLoader).cache ?? cache,
-    set: (value) => (cache = value),
-  });
+  patches.localize(Module, "_cache", (process) => process.local(createLoader).cache);
+  // The cache would be written to the real disk. Callers must expect it to be disabled anyway.
+  patches.route(Module, "enableCompileCache", () => ({
+    status: Module.constants.compileCacheStatus.DISABLED,
+  }));
   patches.refuse(Module, "module", ["register", "registerHooks", "runMain"]);
   patches.refuse(Module.prototype, "Module.prototype", ["load", "_compile"]);
   patches.refuse(process, "process", ["dlopen"], ADDON_ADVICE);
@@ -68,7 +68,7 @@ class Loader {
   }
 
   async import(specifier: string, parentUrl: string, type: unknown, isMain = false) {
-    const url = resolveImport(specifier, parentUrl);
+    const url = this.#resolve(specifier, parentUrl, () => resolveImport(specifier, parentUrl));
     if (isMain) this.#mainUrl = url;
     const instance = this.#link(url, type);
     // Only a CommonJS entry point runs outside a microtask, which decides when `nextTick` fires.
@@ -77,13 +77,10 @@ class Loader {
     return instance.namespace();
   }
 
-  /** Creates the `module` object of a CommonJS file, with its `require` function. */
-  createModule(path: string, parent?: NodeJS.Module): NodeJS.Module {
-    const module = new Module(path, parent);
-    if (parent === undefined && pathToFileURL(path).href === this.#mainUrl)
-      this.#main = Object.assign(module, { id: ".", parent: null });
+  createRequire(module: Module): (specifier: string) => unknown {
+    const path = (module.filename ||= module.id);
     const resolve = (specifier: string, options?: object) =>
-      resolveRequire(specifier, path, options);
+      this.#resolve(specifier, path, () => resolveRequire(specifier, path, options));
     resolve.paths = (specifier: string) =>
       outside(() => Module.createRequire(path).resolve.paths(specifier));
     const require = (specifier: string): unknown =>
@@ -94,9 +91,19 @@ class Loader {
       throw this.#process.escape("changing require.extensions is not simulated");
     };
     const extensions = new Proxy({ ".js": refuse, ".json": refuse }, { defineProperty: refuse });
-    Object.assign(require, { resolve, extensions, cache: this.cache, main: this.#main });
-    const paths = (Reflect.get(Module, "_nodeModulePaths") as Function)(module.path) as string[];
-    return Object.assign(module, { filename: path, paths, require });
+    return Object.assign(require, { resolve, extensions, cache: this.cache, main: this.#main });
+  }
+
+  /** Calls `resolve`, which sees only real files, and refuses to overlook a simulated one. */
+  #resolve(specifier: string, parent: string, resolve: () => string): string {
+    try {
+      return resolve();
+    } catch (error) {
+      const path = URL.parse(specifier, new URL(parent, "file:").href)?.pathname;
+      const files = this.#process.host.disk.directories.files();
+      if (!files.some(([name]) => name === path || name.startsWith(`${path}.`))) throw error;
+      throw this.#process.escape(`loading ${path} from the simulated disk is not simulated`);
+    }
   }
 
   #compile(path: string) {
@@ -104,17 +111,22 @@ class Loader {
     return compileFile(path);
   }
 
-  #require(path: string, parent?: NodeJS.Module): unknown {
+  #require(path: string, parent?: Module): unknown {
     if (Module.isBuiltin(path)) return builtinOf(this.#process, path);
     const cached = this.cache[path];
     if (cached !== undefined) return cached.exports;
     const file = this.#compile(path);
-    const module = (this.cache[path] = this.createModule(path, parent));
+    const module = (this.cache[path] = new Module(path, parent));
+    module.filename = path;
+    module.paths = (Reflect.get(Module, "_nodeModulePaths") as Function)(module.path) as string[];
+    if (parent === undefined && pathToFileURL(path).href === this.#mainUrl)
+      this.#main = Object.assign(module, { id: ".", parent: null });
+    const require = (module.require = this.createRequire(module));
     try {
       if (file.kind === "json") module.exports = JSON.parse(file.text);
       else if (file.kind === "module") module.exports = this.#requireModule(path);
       else {
-        const { exports, require } = module as { exports: unknown; require: unknown };
+        const exports: unknown = module.exports;
         const load = this.#dynamicImport(() => pathToFileURL(path).href);
         file.create(load).call(exports, exports, require, module, path, module.path);
       }
@@ -174,6 +186,10 @@ class Loader {
     created.push(instance);
     const filename = url.startsWith("node:") ? url : fileURLToPath(url);
     const file = filename === url ? undefined : this.#compile(filename);
+    if (file !== undefined && !/^(\.[cm]?[jt]s|\.json)?$/.test(extname(filename))) {
+      const message = `Unknown file extension "${extname(filename)}" for ${filename}`;
+      throw Object.assign(new TypeError(message), { code: "ERR_UNKNOWN_FILE_EXTENSION" });
+    }
     if (file?.kind !== "module") {
       instance.wrap(() => (file ? this.#require(filename) : builtinOf(this.#process, url)), type);
       return instance;

@@ -5,7 +5,10 @@
  *
  * @module
  */
+import { EventEmitter } from "node:events";
 import fs from "node:fs";
+import { isBuiltin } from "node:module";
+import stream from "node:stream";
 import { currentProcess, type NodeProcess, outside, Patches, type RunContext } from "./context.ts";
 import { lockOnlySqlite } from "./files.ts";
 
@@ -16,6 +19,12 @@ const [GLOBAL, PROCESS, CONSOLE] = [globalThis, process, console];
 
 /** Objects whose setters only store the value, so a view can store it instead. */
 const STORING_SETTERS = new Set<object>([GLOBAL, CONSOLE]);
+
+/** Accessors that keep a setting of the whole thread. */
+const SETTINGS = [
+  [EventEmitter, "defaultMaxListeners", "events"],
+  [EventEmitter, "captureRejections", "events"],
+] as const;
 
 const WATCHERS = new WeakMap<RunContext, Watcher>();
 
@@ -34,10 +43,9 @@ export function patchSharedState(patches: Patches): void {
       },
     });
   }
-  patches.route(PROCESS, "getBuiltinModule", (process, [name], real) =>
-    name === "node:sqlite" || outside(() => real(name))
-      ? builtinOf(process, String(name))
-      : undefined,
+  patches.refuse(stream, "stream", ["setDefaultHighWaterMark"], "all hosts share the setting");
+  patches.route(PROCESS, "getBuiltinModule", (process, [name]: [string]) =>
+    isBuiltin(name) ? builtinOf(process, name) : undefined,
   );
 }
 
@@ -45,7 +53,13 @@ export function patchSharedState(patches: Patches): void {
 export function builtinOf(process: NodeProcess, specifier: string): unknown {
   const name = specifier.replace(/^node:/, "");
   if (name === "sqlite") return process.local(lockOnlySqlite);
-  const real = outside(() => PROCESS.getBuiltinModule(specifier))!;
+  // Loading these changes every EventEmitter of the thread for good.
+  if (name === "domain" || name === "repl") throw process.escape(`node:${name} is not simulated`);
+  const real = outside(() => PROCESS.getBuiltinModule(specifier));
+  if (real === undefined) {
+    const error = new Error(`No such built-in module: ${specifier}`);
+    throw Object.assign(error, { code: "ERR_UNKNOWN_BUILTIN_MODULE" });
+  }
   WATCHERS.get(process.run)?.watch(real, name);
   // A view of a class, such as the exports of node:events, would not be identical to the class.
   return typeof real === "function" ? real : process.local(createViews).of(real, name);
@@ -55,9 +69,10 @@ export function builtinOf(process: NodeProcess, specifier: string): unknown {
 export function watchSharedState(run: RunContext): () => string[] {
   const watcher = new Watcher();
   WATCHERS.set(run, watcher);
+  const TypedArray: unknown = Object.getPrototypeOf(Uint8Array);
   watcher.watch(GLOBAL, "globalThis");
-  const iterator: unknown = Object.getPrototypeOf([].values());
-  watcher.watch({ TypedArray: Object.getPrototypeOf(Uint8Array) as unknown, iterator }, "");
+  watcher.watch({ Buffer, crypto, navigator, performance, TypedArray }, "globalThis");
+  watcher.watch({ versions: PROCESS.versions, release: PROCESS.release }, "process");
   return () => watcher.finish();
 }
 
@@ -66,27 +81,39 @@ class Watcher {
   readonly originals = new Map<object, Properties>();
   readonly accessors = new Patches();
   readonly #snapshots = new Map<object, { label: string; properties: Properties }>();
-  readonly #roots = new Set<object>();
+  readonly #roots = new Set<object>([PROCESS]);
+  readonly #settings = SETTINGS.map(([owner, key]) => Reflect.get(owner, key) as unknown);
 
-  /** Records `root`, and the classes, prototypes and plain objects that it exports. */
+  /** Records `root`, the objects and functions that it holds, and their prototypes. */
   watch(root: object, label: string): void {
     if (this.#roots.has(root)) return;
     this.#roots.add(root);
-    const prefix = root === GLOBAL || label === "" ? "" : `${label}.`;
+    const prefix = label === "globalThis" ? "" : `${label}.`;
     outside(() => {
-      this.#record({ value: root }, label);
-      for (const [key, descriptor] of this.#snapshots.get(root)?.properties ?? [])
-        if (typeof key === "string" && !key.startsWith("_"))
-          this.#record(key === "Buffer" ? { value: Buffer } : descriptor!, prefix + key, key);
+      this.#record(root, label);
+      for (const [key, descriptor] of this.#snapshots.get(root)!.properties) {
+        // The others hold the changing state of Node.js itself, or of a test runner.
+        if (typeof key !== "string" || key.startsWith("_")) continue;
+        const value: unknown = descriptor!.value;
+        this.#record(value, prefix + key);
+        if (typeof value === "function" && /^[A-Z]/.test(key))
+          this.#record(value.prototype, `${prefix}${key}.prototype`);
+      }
     });
   }
 
   finish(): string[] {
     this.accessors.restore();
     const changes: string[] = [];
+    for (const [index, [owner, key, label]] of SETTINGS.entries()) {
+      if (Reflect.get(owner, key) !== this.#settings[index]) changes.push(`${label}.${key}`);
+      Reflect.set(owner, key, this.#settings[index]);
+    }
     for (const [owner, { label, properties }] of this.#snapshots) {
-      for (const key of new Set([...properties.keys(), ...Reflect.ownKeys(owner)])) {
-        const [before, now] = [properties.get(key), Object.getOwnPropertyDescriptor(owner, key)];
+      for (const key of Reflect.ownKeys(owner))
+        if (!properties.has(key)) properties.set(key, undefined);
+      for (const [key, before] of properties) {
+        const now = Object.getOwnPropertyDescriptor(owner, key);
         if (Object.is(before?.value, now?.value) && before?.get === now?.get) continue;
         // Node.js replaces the getter of a lazily loaded property by its value.
         if (before?.get && now && !now.get && before.get.call(owner) === now.value) continue;
@@ -98,17 +125,12 @@ class Watcher {
     return changes;
   }
 
-  #record({ value }: { value?: unknown }, label: string, key = "Root"): void {
-    const isClass = typeof value === "function" && /^[A-Z]/.test(key);
-    if (!isClass && (typeof value !== "object" || value === null)) return;
-    if (this.#snapshots.has(value) || value === PROCESS) return;
-    // Lower-case objects other than namespaces hold the changing state of Node.js itself.
-    if (/^[a-z]/.test(key) && key !== "iterator" && key !== "constants") return;
+  #record(owner: unknown, label: string): void {
+    if (owner !== Object(owner) || this.#snapshots.has(owner as object)) return;
     const properties: Properties = new Map();
-    for (const each of Reflect.ownKeys(value))
-      properties.set(each, Object.getOwnPropertyDescriptor(value, each));
-    this.#snapshots.set(value, { label, properties });
-    if (isClass) this.#record(properties.get("prototype") ?? {}, `${label}.prototype`);
+    for (const key of Reflect.ownKeys(owner as object))
+      properties.set(key, Object.getOwnPropertyDescriptor(owner, key));
+    this.#snapshots.set(owner as object, { label, properties });
   }
 }
 
@@ -159,6 +181,7 @@ class Views {
         const found = describe(key);
         if (found?.set && changes.has(key)) return Reflect.set(target, key, value, receiver);
         // These properties already have a value per process.
+        // oxlint-disable-next-line typescript/unbound-method
         if (found?.set && (Patches.setters.has(found.set) || key === "exitCode"))
           return Reflect.set(real, key, value);
         if (found && !found.set && !found.writable) return false;

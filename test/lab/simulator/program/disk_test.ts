@@ -1,0 +1,101 @@
+import { dirname, join } from "node:path";
+import { expect, it } from "vitest";
+import { runProgram } from "../../../../lab/simulator/program/run.ts";
+import { withRuntime } from "../../../../lab/simulator/program/runtime/mod.ts";
+import { seeds } from "../../../support/runs.ts";
+import { outputOf, writeProgram } from "./programs.ts";
+
+/** Runs `write`, ends the host within `delayMs`, and collects what "file" then holds, per seed. */
+async function contentsAfter(fault: "crash" | "powerCut", write: string, delayMs = 0) {
+  const main = writeProgram({
+    "main.mjs": `import fs from "node:fs";
+      const syncDirectory = () => fs.fsyncSync(fs.openSync("."));
+      if (fs.existsSync("started"))
+        console.log(fs.existsSync("file") ? fs.readFileSync("file", "latin1") : "no file");
+      else { fs.writeFileSync("started", ""); syncDirectory(); ${write} }`,
+  });
+  const contents = new Set<string>();
+  await withRuntime(async () => {
+    for (let seed = 1; seed <= 20; seed++) {
+      const run = await runProgram(
+        async (sim) => {
+          await sim.host("a", main);
+          await sim.sleep(sim.random() * delayMs);
+          sim[fault]("a");
+          await sim.restart("a");
+        },
+        { seed: String(seed) },
+      );
+      contents.add(outputOf(run).join());
+    }
+  });
+  return [...contents].sort();
+}
+
+it("keeps unsynced writes across a crash", async () => {
+  expect(await contentsAfter("crash", `fs.writeFileSync("file", "text")`)).toEqual(["text"]);
+});
+
+it("can crash between the truncation and the write of writeFile", async () => {
+  const write = `fs.writeFileSync("file", "old"); fs.writeFile("file", "new", () => {})`;
+  expect(await contentsAfter("crash", write, 2)).toEqual(["", "new", "old"]);
+});
+
+it("loses or tears unsynced data in a power cut", async () => {
+  const write = `fs.writeFileSync("file", "a longer text"); syncDirectory()`;
+  const contents = await contentsAfter("powerCut", write);
+  expect(contents).toEqual(expect.arrayContaining(["", "a longer text"]));
+  expect(contents.length).toBeGreaterThan(2);
+});
+
+it("can lose a synced file in a power cut until its directory is synced", async () => {
+  const write = `fs.writeFileSync("new", "text", { flush: true }); fs.renameSync("new", "file");`;
+  expect(await contentsAfter("powerCut", write)).toEqual(["no file", "text"]);
+  expect(await contentsAfter("powerCut", `${write} syncDirectory()`)).toEqual(["text"]);
+});
+
+it("writes nothing after process.exit, even in a finally block", async () => {
+  const write = `try { process.exit() } finally { fs.writeFileSync("file", "text") }`;
+  expect(await contentsAfter("crash", write)).toEqual(["no file"]);
+});
+
+it("reads real files below readOnly and node_modules, and prints descriptors 1 and 2", async () => {
+  const main = writeProgram({
+    "main.cjs": `const fs = require("fs");
+      fs.writeSync(1, fs.readFileSync(__dirname + "/node_modules/a/text") + "\\n");
+      fs.writeSync(2, fs.readdirSync(__dirname + "/static") + "\\n");
+      fs.createReadStream(__dirname + "/static/page").on("data", (data) => console.log(\`\${data}\`));`,
+    "node_modules/a/text": "package",
+    "static/page": "content",
+  });
+  const readOnly = [join(dirname(main), "static")];
+  for (const dataDirectory of ["/var/lib/app", dirname(main)]) {
+    const run = await runProgram(
+      (sim) => sim.host("a", main, { readOnly, dataDirectory }).then(() => sim.sleep(20)),
+      { seed: "1" },
+    );
+    expect(outputOf(run)).toEqual(["package", "page", "content"]);
+  }
+});
+
+it("keeps the flushed writes of a mesh across a power cut, and locks its directory", async () => {
+  const mesh = new URL("../../../../mesh/mod.ts", import.meta.url);
+  const main = writeProgram({
+    "main.mjs": `import { Mesh } from "${mesh.href}";
+      const mesh = await Mesh.open({ id: "a", dir: "mesh" });
+      await Mesh.open({ id: "a", dir: "mesh" }).catch((error) => console.log(error.code));
+      console.log(mesh.get("key")); mesh.set("key", "value"); await mesh.flush();`,
+  });
+  for (const seed of seeds(2, 50)) {
+    const run = await runProgram(
+      async (sim) => {
+        await sim.host("a", main);
+        sim.powerCut("a");
+        await sim.restart("a");
+      },
+      { seed },
+    );
+    const locked = expect.stringContaining("LOCKED") as string;
+    expect(outputOf(run)).toEqual([locked, "undefined", locked, "value"]);
+  }
+});
