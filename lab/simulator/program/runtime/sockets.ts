@@ -84,6 +84,11 @@ export function patchSockets(patches: Patches): void {
       const attach = Reflect.get(self, reinitialize) as (handle: object) => void;
       attach.call(self, new StreamHandle(process, binding));
     }
+    // Node.js would create a native handle for each further address that a custom lookup returns.
+    self.once("connectionAttempt", () => {
+      if ((self.autoSelectFamilyAttemptedAddresses as string[] | undefined) !== undefined)
+        throw process.escape("net.connect to several addresses of one name is not simulated");
+    });
     return real(...args);
   });
   patches.route(socket, "_writeGeneric", (_, args: WriteArgs, real, self) => {
@@ -128,6 +133,7 @@ export function patchSockets(patches: Patches): void {
       return real(options);
     throw process.escape("net.Socket on a file descriptor is not simulated");
   });
+  patches.define(socket, "constructor", { value: net.Socket, writable: true });
   const advice = "use plain TCP or HTTP/1.1 in simulations";
   patches.refuse(tls, "tls", ["connect", "createServer"], advice);
   patches.refuse(https, "https", ["request", "get", "createServer"], advice);

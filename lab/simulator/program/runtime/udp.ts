@@ -35,6 +35,7 @@ export function patchUdp(patches: Patches): void {
   const { prototype } = dgram.Socket;
   patches.route(dgram, "createSocket", create);
   patches.routeNew(dgram, "Socket", create);
+  patches.define(prototype, "constructor", { value: dgram.Socket, writable: true });
   for (const name of ["bind", "connect", "send", "close"]) {
     patches.route(prototype, name, (process, args, real, self) => {
       checkOwner(process, stateOf(self).handle, `dgram.Socket.${name}`);

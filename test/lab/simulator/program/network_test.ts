@@ -297,6 +297,17 @@ it.each<[string, (sim: Simulation) => unknown]>([
   ["dgram.Socket.addMembership", () => dgram.createSocket("udp4").addMembership("224.0.0.1")],
   ["dgram.Socket.send to 192.0.2.1", () => dgram.createSocket("udp4").send("", 53, "192.0.2.1")],
   ["net.connect to 192.0.2.1", () => fetch("http://192.0.2.1")],
+  [
+    "net.connect to several addresses",
+    () => {
+      const all = ["127.0.0.1", "127.0.0.2"].map((address) => ({ address, family: 4 }));
+      return net.connect({
+        port: 80,
+        host: "a",
+        lookup: (_name, _options, done) => done(null, all),
+      });
+    },
+  ],
   ["dns.lookup of example.com", () => fetch("http://example.com")],
   ["dns.lookup of example.com", () => dns.promises.lookup("example.com")],
   ["dns.resolve4", () => dns.resolve4("test", () => {})],

@@ -25,6 +25,7 @@ conforms("a connection emits its events in order and reports both addresses", as
       return addresses;
     },
     async (socket) => {
+      assert.equal(socket.constructor, net.Socket);
       assert.deepEqual([socket.readyState, socket.pending], ["opening", true]);
       const events = record(socket);
       await once(socket, "connect");
