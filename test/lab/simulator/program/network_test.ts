@@ -238,9 +238,12 @@ it("closes a server's idle connections in an order that does not depend on memor
       const index = count++;
       socket.on("close", () => closed.push(index));
     });
-    await Promise.all(Array.from({ length: 20 }, () => fetch("http://localhost")));
-    server.close();
-    await sim.sleep(10);
+    // The second round reuses the parsers of the first, in another order.
+    for (let round = 0; round < 2; round++) {
+      await Promise.all(Array.from({ length: 10 }, () => fetch("http://localhost")));
+      server.closeIdleConnections();
+      await sim.sleep(10);
+    }
     return closed;
   });
   expect(order).toEqual([...Array(20).keys()]);

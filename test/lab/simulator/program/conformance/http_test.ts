@@ -144,7 +144,7 @@ conforms("an upgraded connection carries raw bytes", async (peers) => {
 
 conforms("each response arrives in the async context of its request", async (peers) => {
   const storage = new AsyncLocalStorage<string>();
-  await serve(peers, {}, echo, async (url) => {
+  await serve(peers, {}, echo, async (url, server) => {
     for (const name of ["first", "second"]) {
       const seen = await new Promise((resolve) => {
         const onResponse = (response: http.IncomingMessage): void =>
@@ -153,6 +153,11 @@ conforms("each response arrives in the async context of its request", async (pee
       });
       assert.equal(seen, name);
     }
+    // An error comes from the reused socket instead of the parser.
+    server.removeAllListeners("request").on("request", hangUp);
+    const request = storage.run("third", () => http.get(url));
+    const failed = new Promise((resolve) => request.on("error", () => resolve(storage.getStore())));
+    assert.equal(await failed, "third");
   });
 });
 
