@@ -29,7 +29,7 @@ import { replayTest } from "./test_file.ts";
 import { shellQuote } from "../../ui/terminal/printable.ts";
 import { writeSimulationPage } from "./page.ts";
 import { violationText } from "./report.ts";
-import { checkScenario, type SimFlags, type SimEnvironment, type Simulation } from "./request.ts";
+import { checkScenario, type SimFlags, type SimEnvironment, type SimRequest } from "./request.ts";
 import { printText } from "../../ui/terminal/wrap.ts";
 import { styled } from "../../ui/terminal/table.ts";
 
@@ -99,7 +99,7 @@ export async function replayFailure(
 }
 
 export async function traceRun(
-  { series }: Simulation,
+  { series }: SimRequest,
   { json = false }: SimFlags,
   simulator: URL | undefined,
 ): Promise<number> {

@@ -18,7 +18,7 @@ import { PHASE_PERIODS_MAX, PHASE_PERIODS_MIN } from "../../lab/simulator/world/
 import { pluralize, formatThousands, formatDuration } from "../../lib/format.ts";
 import { type SavedFailure, describeSize } from "./failure.ts";
 import { whySweepIsInconclusive } from "./inconclusive.ts";
-import type { Simulation } from "./request.ts";
+import type { SimRequest } from "./request.ts";
 import { SECRET } from "./system.ts";
 import { shellQuote } from "../../ui/terminal/printable.ts";
 import { styled, table } from "../../ui/terminal/table.ts";
@@ -28,7 +28,7 @@ import { printText, printNotice } from "../../ui/terminal/wrap.ts";
 const LABEL_COLUMNS = 12;
 
 export function printReport(
-  simulation: Simulation,
+  simulation: SimRequest,
   result: SweepResult,
   failure: SavedFailure | undefined,
   json: boolean,
@@ -46,7 +46,7 @@ export function printReport(
 }
 
 function reportJson(
-  { series, seeds, seedsText }: Simulation,
+  { series, seeds, seedsText }: SimRequest,
   { tally, elapsedMs, died }: SweepResult,
   failure: SavedFailure | undefined,
 ): unknown {
@@ -82,13 +82,13 @@ function reportJson(
 }
 
 /** Returns the fields that apply only to systems with a fixed size and gossip rounds. */
-function gossipJson({ robots, words }: Simulation["series"]["base"], tally: Tally): object {
+function gossipJson({ robots, words }: SimRequest["series"]["base"], tally: Tally): object {
   const { rounds = null, unconverged, payloads, done, earlyDone } = tally;
   return { robots, words, rounds, unconverged, payloads, quiescence: { done, early: earlyDone } };
 }
 
 function reportLines(
-  simulation: Simulation,
+  simulation: SimRequest,
   { tally, elapsedMs }: SweepResult,
   failure: SavedFailure | undefined,
   stream: Output,
@@ -139,12 +139,12 @@ function reportLines(
 }
 
 /** Returns the fault plan shared by all runs, or `undefined` if each seed generates its own. */
-function planOf(series: Simulation["series"]): FaultPlan | undefined {
+function planOf(series: SimRequest["series"]): FaultPlan | undefined {
   if (series.swarm === undefined) return series.base.plan;
   return series.seed === undefined ? undefined : scenarioOf(series, 0).plan;
 }
 
-function describeRuns({ series, seeds, seedsText }: Simulation, { runs }: Tally): string {
+function describeRuns({ series, seeds, seedsText }: SimRequest, { runs }: Tally): string {
   const { system, words } = series.base;
   const total = countSeeds(seeds);
   const which =
@@ -155,7 +155,7 @@ function describeRuns({ series, seeds, seedsText }: Simulation, { runs }: Tally)
   return `${which}, ${describeNodes(series)}, ${size}`;
 }
 
-function describeNodes({ base, deployment }: Simulation["series"]): string {
+function describeNodes({ base, deployment }: SimRequest["series"]): string {
   if (deployment === undefined) return pluralize(base.robots, "robot");
   return deployment.nodes === undefined
     ? "random cluster size"
@@ -168,7 +168,7 @@ export function counterLines({ counters }: Tally, stream: Output): string[] {
 }
 
 /** Describes the time from which rounds are counted, unless it is the start of the run. */
-function roundsOrigin({ base, swarm }: Simulation["series"]): string {
+function roundsOrigin({ base, swarm }: SimRequest["series"]): string {
   if (base.heal === false || (swarm === undefined && base.faultsMs === 0)) return "";
   return "from the end of faults ";
 }
@@ -204,7 +204,7 @@ export function faultLines(plan: FaultPlan | undefined, tally: Tally, stream: Ou
 }
 
 /** Returns the time at which the faults end, unless they stay on or it depends on the seed. */
-function faultsEndMs(series: Simulation["series"]): number | undefined {
+function faultsEndMs(series: SimRequest["series"]): number | undefined {
   const { base, seed, swarm, deployment } = series;
   if (base.heal === false || base.faultsMs === 0) return undefined;
   const isFixed =
@@ -214,7 +214,7 @@ function faultsEndMs(series: Simulation["series"]): number | undefined {
   return isFixed || seed !== undefined ? scenarioOf(series, 0).faultsMs : undefined;
 }
 
-function faultEndLines(series: Simulation["series"]): string[] {
+function faultEndLines(series: SimRequest["series"]): string[] {
   const { base, deployment } = series;
   if (base.plan.rules.length === 0 && series.swarm === undefined) return [];
   if (base.heal === false) return ["faults without an end time stay on for the whole run"];
@@ -229,7 +229,7 @@ function faultEndLines(series: Simulation["series"]): string[] {
 }
 
 export function violationLines(
-  { base }: Simulation["series"],
+  { base }: SimRequest["series"],
   tally: Tally,
   stream: Output,
 ): string[] {
@@ -255,7 +255,7 @@ export function replayLine({ path }: SavedFailure): string {
 }
 
 /** Returns warnings about faults that were configured but never injected. */
-function unusedFaultWarnings({ series }: Simulation, tally: Tally): string[] {
+function unusedFaultWarnings({ series }: SimRequest, tally: Tally): string[] {
   const plan = planOf(series);
   const never = neverFired(plan, tally);
   if (plan !== undefined) return never.map((rule) => `note: this fault never fired: ${rule}`);

@@ -66,7 +66,7 @@ export interface SimEnvironment {
   readonly memoryBytes?: number;
 }
 
-export interface Simulation {
+export interface SimRequest {
   readonly series: Series;
   readonly seeds: SeedRange;
   readonly seedsText: string;
@@ -137,7 +137,7 @@ export async function checkSimulation(
   flags: SimFlags,
   { memoryBytes = usableMemoryBytes() }: SimEnvironment,
   file?: string,
-): Promise<Simulation> {
+): Promise<SimRequest> {
   checkSystemFlags(command, flags, file);
   const { robots, copies, seed, swarm, out, durationMs } = flags;
   const isSeedGiven = command.getOptionValueSource("seed") === "cli";

@@ -17,14 +17,14 @@ import { Interruption } from "../shared/signals.ts";
 import { saveFailure, type SavedFailure } from "./failure.ts";
 import { whySweepIsInconclusive } from "./inconclusive.ts";
 import { printReport } from "./report.ts";
-import type { SimFlags, Simulation } from "./request.ts";
+import type { SimFlags, SimRequest } from "./request.ts";
 import { printTestReport } from "./test_file.ts";
 import { shellQuote } from "../../ui/terminal/printable.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 
 export async function runSimulation(
   command: Command,
-  simulation: Simulation,
+  simulation: SimRequest,
   flags: SimFlags,
   simulator: URL | undefined,
 ): Promise<number> {
@@ -56,7 +56,7 @@ export async function runSimulation(
 }
 
 function runSeeds(
-  { series, seeds, jobs, heapMb, durationMs }: Simulation,
+  { series, seeds, jobs, heapMb, durationMs }: SimRequest,
   simulator: URL | undefined,
   signal: AbortSignal,
   progress: ProgressView,
@@ -79,7 +79,7 @@ function runSeeds(
 
 async function saveFirstFailure(
   { tally }: SweepResult,
-  { series, heapMb }: Simulation,
+  { series, heapMb }: SimRequest,
   progress: ProgressView,
   options: Omit<Parameters<typeof saveFailure>[1], "progress">,
 ): Promise<SavedFailure | undefined> {
@@ -92,7 +92,7 @@ async function saveFirstFailure(
 /** Prints why some seeds were not simulated and how to resume. */
 function printIncomplete(
   command: Command,
-  { series, seeds }: Simulation,
+  { series, seeds }: SimRequest,
   { died, next }: SweepResult,
   reason: string,
 ): void {

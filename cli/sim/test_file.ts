@@ -30,12 +30,12 @@ import { exitOnClosedPipe } from "../shared/signals.ts";
 import type { SavedFailure } from "./failure.ts";
 import { whyRunIsInconclusive, whySweepIsInconclusive } from "./inconclusive.ts";
 import { byKind, counterLines, faultLines, field, replayLine, violationLines } from "./report.ts";
-import type { SimFlags, Simulation } from "./request.ts";
+import type { SimFlags, SimRequest } from "./request.ts";
 import { testSimulator } from "./system.ts";
 
 /** Prints the result of a sweep, followed by its first failure. */
 export function printTestReport(
-  { series, seeds, seedsText }: Simulation,
+  { series, seeds, seedsText }: SimRequest,
   { tally, elapsedMs, died }: SweepResult,
   failure: SavedFailure | undefined,
   json: boolean,
@@ -88,7 +88,7 @@ export function printTestReport(
 
 /** Runs one seed and prints its whole trace. */
 export async function traceTest(
-  { series }: Simulation,
+  { series }: SimRequest,
   { json }: SimFlags,
   file: string,
 ): Promise<number> {
