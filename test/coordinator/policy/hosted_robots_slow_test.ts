@@ -24,6 +24,9 @@ const KINDS = RULE_KINDS.filter(
     !["corrupt", "truncate", "pad", "blank", "garbage"].includes(kind),
 );
 
+/** The kinds that make leases expire most often. Every other seed draws only from these. */
+const OUTAGES = ["pause", "isolate", "flapping"] as const;
+
 /** @param brokenCount Number of robots that always crash shortly after starting. */
 function hostsTest(brokenCount: number, settledMs: number): SimulationTest {
   return async (sim) => {
@@ -32,6 +35,7 @@ function hostsTest(brokenCount: number, settledMs: number): SimulationTest {
     const invariants = new HostInvariants(SLOTS.slice(brokenCount), () => sim.nowMs());
     const onOutput = (line: string): void => invariants.onRedisOutput(line);
     await sim.host("redis", "./hosts/redis_program.ts", { args: [String(LEASE_MS)], onOutput });
+    setInterval(() => invariants.check(), CHECK_INTERVAL_MS);
     for (const name of ["h1", "h2", "h3", "h4"].slice(0, 2 + (Number(sim.seed) % 3))) {
       const plan: HostPlan = {
         capacity: name === "h2" ? 1 : SLOTS.length,
@@ -46,9 +50,10 @@ function hostsTest(brokenCount: number, settledMs: number): SimulationTest {
         args: [JSON.stringify(plan)],
         onOutput: (line) => invariants.onHostOutput(name, line),
       });
+      // A host that joins late makes the others give up robots.
+      await sim.sleep(sim.random() < 0.5 ? 0 : 2000);
     }
-    setInterval(() => invariants.check(), CHECK_INTERVAL_MS);
-    await sim.injectFaults({ durationMs, kinds: KINDS });
+    await sim.injectFaults({ durationMs, kinds: Number(sim.seed) % 2 === 0 ? OUTAGES : KINDS });
     const deadlineMs = sim.nowMs() + settledMs;
     do {
       assert.ok(sim.nowMs() < deadlineMs, `the robots did not settle within ${settledMs} ms`);
@@ -58,10 +63,11 @@ function hostsTest(brokenCount: number, settledMs: number): SimulationTest {
 }
 
 test("keeps each robot on exactly one host through failover and rebalancing", async () => {
-  const { faultsFired } = await simulate({ seeds: runs(10, 3000) }, hostsTest(0, 24_000));
+  const { faultsFired } = await simulate({ seeds: runs(10, 1500) }, hostsTest(0, 24_000));
   expect(Object.keys(faultsFired).length).toBeGreaterThan(5);
 });
 
 test("a crash-looping robot is restarted with backoff and eventually marked as failed", async () => {
-  await expect(simulate({ seeds: runs(1, 500) }, hostsTest(1, 80_000))).resolves.toBeDefined();
+  const { faultsFired } = await simulate({ seeds: runs(1, 250) }, hostsTest(1, 80_000));
+  expect(faultsFired).not.toEqual({});
 });

@@ -24,7 +24,7 @@ const WORKERS = 2;
 const IDLE_MS = 200;
 
 /** Probability that a process hangs when asked to exit. */
-const HANG_RATE = 0.2;
+const HANG_RATE = 0.5;
 
 type Method = Command["method"];
 type Rest<F> = F extends (host: string, ...rest: infer R) => unknown ? R : [];
