@@ -376,7 +376,10 @@ export class Messenger {
     this.#options.send(to.id, encodeMessageFrame({ ...frame, ...recipient, sender }));
   }
 
-  /** Repeats the request for an acknowledgment, which also reveals the loss of the last frames. */
+  /**
+   * Asks for an acknowledgment again if none arrives in time. The request carries the current
+   * offset, so the recipient also learns whether it has missed the last frames of the stream.
+   */
   #awaitAck(outbox: Outbox): void {
     if (outbox.ackedOffset >= outbox.dueOffset) return;
     outbox.cancelTimer ??= this.#timers.after(ACK_TIMEOUT_MS, () => {
