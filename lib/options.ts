@@ -36,11 +36,25 @@ export function checkOptions(options: unknown, rules: Readonly<Record<string, Op
   if (typeof options !== "object" || options === null || Array.isArray(options))
     throw new InvalidTypeError(`options must be an object, got ${quote(options)}`);
   checkOptionNames(options, Object.keys(rules));
-  for (const [name, [types, requirement, isValid]] of Object.entries(rules)) {
+  for (const [name, rule] of Object.entries(rules)) {
     const value = (options as Record<string, unknown>)[name];
-    if (value === undefined) continue;
-    const message = `${name} must be ${requirement}, got ${quote(value)}`;
-    if (!types.split("|").includes(typeof value)) throw new InvalidTypeError(message);
-    if (isValid?.(value as never) === false) throw new InvalidValueError(message);
+    if (value !== undefined) checkValue(name, value, rule);
   }
+}
+
+/**
+ * Validates and returns an option or argument.
+ *
+ * @throws InvalidTypeError if `value` has the wrong type.
+ * @throws InvalidValueError if it fails the rule's check.
+ */
+export function checkValue<T>(
+  name: string,
+  value: T,
+  [types, requirement, isValid]: OptionRule,
+): T {
+  const hasType = types.split("|").includes(typeof value);
+  if (hasType && isValid?.(value as never) !== false) return value;
+  const message = `${name} must be ${requirement}, got ${quote(value)}`;
+  throw hasType ? new InvalidValueError(message) : new InvalidTypeError(message);
 }

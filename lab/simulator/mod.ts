@@ -24,11 +24,10 @@
 export { InvalidTypeError, InvalidValueError } from "../../lib/errors.ts";
 export type { FaultPlan, Rule, RuleKind } from "../../lib/faults/plan.ts";
 export type { InjectFaultsOptions } from "./program/faults.ts";
-export type { SimulationTest } from "./program/run.ts";
 export {
   simulate,
   SimulationError,
   type SimulationOptions,
   type SimulationSummary,
 } from "./program/simulate.ts";
-export type { ProgramHostOptions, Simulation } from "./program/simulation.ts";
+export type { ProgramHostOptions, Simulation, SimulationTest } from "./program/simulation.ts";

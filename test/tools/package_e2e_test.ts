@@ -206,8 +206,8 @@ describe.each(["current", ...NODE_VERSIONS])("on Node %s", (version) => {
 
   it("'hearsay sim FILE' finds the bug in the example counter, and simulate() replays it", async () => {
     const work = fresh();
-    for (const file of ["counter.ts", "counter_sim.ts"])
-      work.write(file, readFileSync(join(ROOT, "docs/examples/counter", file), "utf8"));
+    for (const name of ["counter.ts", "counter_sim.ts"])
+      work.write(name, readFileSync(join(ROOT, "docs/examples/counter", name), "utf8"));
     const args = ["sim", "counter_sim.ts", "--seeds", "10", "--no-shrink", "--out", "bug.json"];
     const found = await work.run("npx", "hearsay", ...args);
     expect(found).toMatchObject({
@@ -570,6 +570,9 @@ it.each([
   const loaded = await modulesLoadedBy(entry);
   expect(loaded.some((url) => url.includes("node_modules/hearsay/"))).toBe(true);
   expect(loaded.filter((url) => HEAVY_DEPENDENCIES.test(url))).toEqual([]);
+  // The runtime is the only code that uses private Node.js APIs.
+  const hasRuntime = loaded.some((url) => url.includes("/simulator/program/runtime/"));
+  expect(hasRuntime).toBe(entry === "hearsay/simulation");
 });
 
 it("importing hearsay/mesh loads at most 8 files and 550 kB", async () => {

@@ -9,7 +9,8 @@ import { DETERMINISTIC, traceLines } from "../experiment/program_report.ts";
 import type { Violation } from "../invariants/checker.ts";
 import type { SimulationOutcome } from "../world/outcome.ts";
 import type { Scenario } from "../world/scenario.ts";
-import { type ProgramRun, runProgram, type SimulationTest } from "./run.ts";
+import { type ProgramRun, runProgram } from "./run.ts";
+import type { SimulationTest } from "./simulation.ts";
 
 /** One run of a test. */
 export interface CheckedRun {
@@ -141,12 +142,15 @@ function describeDifference(first: CheckedRun, second: CheckedRun): string | und
     outcome.violations[0]?.what ?? "the test passes",
     `the traces look the same, but timing or data differ: hash ${outcome.traceHash}`,
   ]) as [string[], string[]];
-  const words = (line = ""): string => line.replaceAll(/ +/g, " ").trim();
-  const index = before.findIndex((line, i) => words(line) !== words(after[i]));
+  const index = before.findIndex((line, i) => collapseSpaces(line) !== collapseSpaces(after[i]));
   return [
     `seed ${first.scenario.seed} is nondeterministic: two runs differ at line ${index + 1} of the trace`,
-    `  first:  ${words(before[index])}`,
-    `  second: ${words(after[index])}`,
+    `  first:  ${collapseSpaces(before[index])}`,
+    `  second: ${collapseSpaces(after[index])}`,
     LIKELY_CAUSES,
   ].join("\n");
+}
+
+function collapseSpaces(line = ""): string {
+  return line.replaceAll(/ +/g, " ").trim();
 }

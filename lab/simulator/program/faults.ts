@@ -28,7 +28,7 @@ import type { InjectedFaults } from "../world/outcome.ts";
 import { SwarmRandom } from "../world/swarm_random.ts";
 import { drawRule, withRandomWindow } from "../world/swarm_rules.ts";
 import { WorldFaults } from "../world/world_faults.ts";
-import type { RunContext } from "./runtime/context.ts";
+import type { ProgramContext } from "./runtime/context.ts";
 
 /** Options of `injectFaults`. */
 export interface InjectFaultsOptions {
@@ -88,7 +88,7 @@ const NOTE_INTERVAL_MS = 1000;
 
 /** The seeded faults of one run. */
 export class SeededFaults {
-  readonly #run: RunContext;
+  readonly #run: ProgramContext;
   readonly #hosts: ReadonlyMap<string, FaultableHost>;
   /** Names of the affected hosts. */
   readonly #names: readonly string[];
@@ -103,12 +103,11 @@ export class SeededFaults {
    * @throws InvalidTypeError or InvalidValueError if a fault that `options` asks for cannot apply.
    */
   constructor(
-    run: RunContext & { readonly seed: string },
+    run: ProgramContext & { readonly seed: string },
     hosts: ReadonlyMap<string, FaultableHost>,
     options: InjectFaultsOptions,
     replacement: FaultPlan | undefined,
   ) {
-    const isList = (list: unknown): list is RuleKind[] => Array.isArray(list) && list.length > 0;
     checkOptions(options, {
       durationMs: [
         "number",
@@ -118,10 +117,10 @@ export class SeededFaults {
       kinds: [
         "object",
         "an array of rule kinds",
-        (kinds) =>
-          isList(kinds) && (kinds as RuleKind[]).every((kind) => RULE_KINDS.includes(kind)),
+        (kinds: RuleKind[]) =>
+          isNonEmptyArray(kinds) && kinds.every((kind) => RULE_KINDS.includes(kind)),
       ],
-      hosts: ["object", "an array of host names", isList],
+      hosts: ["object", "an array of host names", isNonEmptyArray],
       plan: ["object", "a fault plan"],
     });
     const { durationMs, kinds } = options;
@@ -279,7 +278,7 @@ export class SeededFaults {
 class HostTarget implements FaultTarget {
   readonly host: SimulatedHost;
   readonly storage = { erase: (): void => this.#erase() };
-  readonly #run: RunContext;
+  readonly #run: ProgramContext;
   readonly #program: FaultableHost | undefined;
   readonly #onFired: () => void;
   /** The host's `changeCount` after the last fault. */
@@ -289,7 +288,7 @@ class HostTarget implements FaultTarget {
 
   /** @param program `undefined` for the test's host, whose process no rule names. */
   constructor(
-    run: RunContext,
+    run: ProgramContext,
     host: SimulatedHost,
     program: FaultableHost | undefined,
     onFired: () => void,
@@ -358,4 +357,8 @@ class HostTarget implements FaultTarget {
     this.#run.note(this.host.name, "loses its files");
     this.host.disk.wipe();
   }
+}
+
+function isNonEmptyArray(value: unknown): boolean {
+  return Array.isArray(value) && value.length > 0;
 }

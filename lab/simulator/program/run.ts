@@ -11,13 +11,10 @@ import { SimulatedCluster } from "../cluster/simulated_cluster.ts";
 import { NO_EXCEPTION } from "../world/exceptions.ts";
 import type { SimulationOutcome } from "../world/outcome.ts";
 import { TraceHash } from "../world/trace_hash.ts";
-import { NO_ESCAPE, type RunContext } from "./runtime/context.ts";
+import { NO_ESCAPE } from "./runtime/context.ts";
 import { withRuntime } from "./runtime/mod.ts";
 import { watchSharedState } from "./runtime/shared_state.ts";
-import { type Simulation, SimulatedHosts, TEST_HOST } from "./simulation.ts";
-
-/** A test that starts hosts, injects faults, and throws if the program misbehaves. */
-export type SimulationTest<Result = unknown> = (sim: Simulation) => Result | Promise<Result>;
+import { type HostedRun, SimulatedHosts, type SimulationTest, TEST_HOST } from "./simulation.ts";
 
 export interface ProgramOptions {
   readonly seed: string;
@@ -75,12 +72,12 @@ export function runProgram<Result>(
 }
 
 /** The clock, the trace and the verdict of one run. */
-export class Run implements RunContext {
+class Run implements HostedRun {
   readonly seed: string;
   readonly plan: FaultPlan | undefined;
   readonly cluster: SimulatedCluster;
   readonly exitCode = process.exitCode;
-  active: RunContext["active"];
+  active: HostedRun["active"];
   isOver = false;
   /** Virtual time at which the first packet was sent. */
   firstPacketMs: number | undefined;
@@ -112,7 +109,6 @@ export class Run implements RunContext {
     this.print(host, text);
   }
 
-  /** Adds a line to the trace but not to its hash, because output may contain real paths. */
   print(host: string, text: string): void {
     if (this.isOver) return;
     if (this.#lines.length >= LINES_MAX) this.#lines.splice(0, LINES_MAX / 2);

@@ -18,8 +18,7 @@ import {
   traceLines,
   whyFaultsWereIdle,
 } from "../experiment/program_report.ts";
-import { parseReplay, replayText, writeReplay } from "../experiment/replay_file.ts";
-import { SCENARIO_REPLAY, type ScenarioReplay } from "../experiment/scenario_replay.ts";
+import type { ScenarioReplay } from "../experiment/scenario_replay.ts";
 import { parseSeeds } from "../experiment/seeds.ts";
 import { shrink } from "../experiment/shrink.ts";
 import { driveAsync } from "../experiment/shrinking.ts";
@@ -27,7 +26,7 @@ import { Tally } from "../experiment/tally.ts";
 import type { Scenario } from "../world/scenario.ts";
 import { type CheckedRun, CheckedRunner, isTestFunction } from "./checked_runner.ts";
 import { withRuntime } from "./runtime/mod.ts";
-import type { SimulationTest } from "./run.ts";
+import type { SimulationTest } from "./simulation.ts";
 
 /** Options of {@linkcode simulate}. */
 export interface SimulationOptions {
@@ -197,6 +196,7 @@ async function reportFailure(
   if (recording !== undefined) lines.push(compareWithRecording(recording, trace));
   else if (out !== false) {
     const file = out ?? join("runs", name);
+    const { replayText, SCENARIO_REPLAY, writeReplay } = await loadReplayFormat();
     const log = `${file.replace(/\.json$/, "")}.log`;
     try {
       await writeReplay(
@@ -220,6 +220,7 @@ async function reportFailure(
 }
 
 async function readRecording(path: string): Promise<ScenarioReplay> {
+  const { parseReplay, SCENARIO_REPLAY } = await loadReplayFormat();
   const parsed = await readFile(path, "utf8").then(
     (text) => parseReplay(text, SCENARIO_REPLAY),
     (error: Error) => ({ ok: false, problem: error.message }) as const,
@@ -229,12 +230,26 @@ async function readRecording(path: string): Promise<ScenarioReplay> {
   throw new InvalidValueError(`cannot use the replay file ${path}: ${problem}`);
 }
 
-function checkArguments(options: SimulationOptions, test: unknown): void {
-  const duration = (min: number): OptionRule => [
+/**
+ * Loads the modules for replay files on demand, because they depend on zod, which is slow to load.
+ * Loading zod sets global variables, so it must wait until no other simulation is running.
+ */
+function loadReplayFormat() {
+  return withRuntime(async () => ({
+    ...(await import("../experiment/replay_file.ts")),
+    ...(await import("../experiment/scenario_replay.ts")),
+  }));
+}
+
+function durationRule(minMs: number): OptionRule {
+  return [
     "number",
-    `a number from ${min} to ${VIRTUAL_MS_MAX}`,
-    (ms: number) => ms >= min && ms <= VIRTUAL_MS_MAX,
+    `a number from ${minMs} to ${VIRTUAL_MS_MAX}`,
+    (ms: number) => ms >= minMs && ms <= VIRTUAL_MS_MAX,
   ];
+}
+
+function checkArguments(options: SimulationOptions, test: unknown): void {
   checkOptions(options, {
     seeds: [
       "number",
@@ -249,8 +264,8 @@ function checkArguments(options: SimulationOptions, test: unknown): void {
           String(seed) ||
         (typeof seed === "string" && seed !== "" && (options.seeds ?? 1) === 1),
     ],
-    latencyMs: duration(0.001),
-    latencyJitterMs: duration(0),
+    latencyMs: durationRule(0.001),
+    latencyJitterMs: durationRule(0),
     timeLimitMs: ["number", "a positive number", (ms: number) => ms > 0 && ms < Infinity],
     replay: ["string", "a path"],
     shrink: ["boolean", "true or false"],

@@ -5,17 +5,26 @@
  */
 import { isAbsolute, resolve as resolvePath } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { z } from "zod";
-import { InvalidTypeError, InvalidValueError } from "../../../lib/errors.ts";
+import { InvalidValueError } from "../../../lib/errors.ts";
+import type { FaultPlan } from "../../../lib/faults/plan.ts";
+import { checkOptions, checkValue, type OptionRule } from "../../../lib/options.ts";
 import { seededRandom } from "../../../lib/random.ts";
 import type { SimulatedHost } from "../cluster/simulated_host.ts";
 import { type FaultableHost, type InjectFaultsOptions, SeededFaults } from "./faults.ts";
-import type { Run, SimulationTest } from "./run.ts";
-import { currentProcess, type ExitCause, NodeProcess, outside } from "./runtime/context.ts";
+import {
+  currentProcess,
+  type ProgramContext,
+  type ProgramExitCause,
+  ProgramProcess,
+  outside,
+} from "./runtime/context.ts";
 import { importModule } from "./runtime/modules.ts";
 
 /** The host on which the test function itself runs. */
 export const TEST_HOST = "test";
+
+/** A test that starts hosts, injects faults, and throws if the program misbehaves. */
+export type SimulationTest<Result = unknown> = (sim: Simulation) => Result | Promise<Result>;
 
 /** How a program is started. Relative paths are resolved against the file that calls `host`. */
 export interface ProgramHostOptions {
@@ -100,35 +109,62 @@ export interface Simulation {
   count(name: string, amount?: number): void;
 }
 
-const delaySchema = z.number().min(0);
-const pathSchema = z.union([z.string(), z.instanceof(URL)], "expected a file's path or URL");
-const functionSchema = z.custom((value) => typeof value === "function", "expected a function");
-const nameSchema = z
-  .string()
-  .regex(/^(?!localhost$)[a-z]([a-z0-9.-]*[a-z0-9])?$/, "expected a host name in lowercase");
-const hostOptionsSchema = z.strictObject({
-  args: z.array(z.string()).optional(),
-  env: z.record(z.string(), z.string()).optional(),
-  dataDirectory: z.string().refine(isAbsolute, "expected an absolute path").optional(),
-  readOnly: z.array(pathSchema).optional(),
-  onOutput: functionSchema.optional(),
-  restartDelayMs: delaySchema.optional(),
-});
+/** The run that the hosts belong to. */
+export interface HostedRun extends ProgramContext {
+  readonly seed: string;
+  /** Rules that replace those of `injectFaults`, when shrinking or replaying. */
+  readonly plan: FaultPlan | undefined;
+  /** Adds a line to the trace but not to its hash, because output may contain real paths. */
+  print(host: string, text: string): void;
+}
+
+const NUMBER: OptionRule = ["number", "a finite number", Number.isFinite];
+const DELAY: OptionRule = [
+  "number",
+  "a non-negative number",
+  (ms: number) => ms >= 0 && ms < Infinity,
+];
+const FUNCTION: OptionRule = ["function", "a function"];
+const HOST_NAME: OptionRule = [
+  "string",
+  "a host name in lowercase, other than localhost",
+  (name: string) => /^(?!localhost$)[a-z]([a-z0-9.-]*[a-z0-9])?$/.test(name),
+];
+const GROUPS: OptionRule = [
+  "object",
+  "one or more non-empty arrays of host names",
+  (groups: unknown[]) =>
+    groups.length > 0 && groups.every((group) => isArrayOf(group, isString) && group.length > 0),
+];
+const HOST_OPTIONS: Readonly<Record<keyof ProgramHostOptions, OptionRule>> = {
+  args: ["object", "an array of strings", (args) => isArrayOf(args, isString)],
+  env: [
+    "object",
+    "an object whose values are strings",
+    (env: object) =>
+      Object.prototype.toString.call(env) === "[object Object]" &&
+      Object.values(env).every(isString),
+  ],
+  dataDirectory: ["string", "an absolute path", isAbsolute],
+  readOnly: ["object", "an array of paths or URLs", (paths) => isArrayOf(paths, isPath)],
+  onOutput: FUNCTION,
+  restartDelayMs: DELAY,
+};
 
 /** A host and the process that it runs. */
 export class ProgramHost implements FaultableHost {
   readonly machine: SimulatedHost;
   /** The program's file, or `undefined` for a client. */
   readonly url: URL | undefined;
-  process!: NodeProcess;
+  process!: ProgramProcess;
   changeCount = 0;
-  readonly #run: Run;
+  readonly #run: HostedRun;
   readonly #options: ProgramHostOptions;
   /** Called when the current process ends. */
   #exitListeners: (() => void)[] = [];
   #isStopping = false;
 
-  constructor(run: Run, name: string, url?: URL, options: ProgramHostOptions = {}) {
+  constructor(run: HostedRun, name: string, url?: URL, options: ProgramHostOptions = {}) {
     this.machine = run.cluster.host(name);
     this.url = url;
     this.#run = run;
@@ -145,7 +181,7 @@ export class ProgramHost implements FaultableHost {
   /** Starts the program, and calls `onStarted` once its entry module has run or it has ended. */
   start(onStarted: () => void = () => {}): void {
     const [url, { args = [], env = {} }] = [this.url!, this.#options];
-    if ((this.process as NodeProcess | undefined) !== undefined) this.crash();
+    if ((this.process as ProgramProcess | undefined) !== undefined) this.crash();
     const started = this.#spawn([process.execPath, fileURLToPath(url), ...args], env);
     started.note("starts");
     this.#exitListeners.push(onStarted);
@@ -189,11 +225,11 @@ export class ProgramHost implements FaultableHost {
     this.process.system.resume();
   }
 
-  #spawn(argv: string[], env: Readonly<Record<string, string>>): NodeProcess {
+  #spawn(argv: string[], env: Readonly<Record<string, string>>): ProgramProcess {
     const { dataDirectory = "/data", readOnly = [], onOutput } = this.#options;
     this.changeCount += 1;
     this.#isStopping = false;
-    return (this.process = new NodeProcess(this.#run, this.machine, {
+    return (this.process = new ProgramProcess(this.#run, this.machine, {
       isTestCode: this.url === undefined,
       argv,
       env: { ...env },
@@ -207,7 +243,7 @@ export class ProgramHost implements FaultableHost {
     }));
   }
 
-  #onExit(cause: ExitCause): void {
+  #onExit(cause: ProgramExitCause): void {
     const [run, { name }, exited] = [this.#run, this.machine, this.process];
     if (run.isOver) return;
     for (const listener of this.#exitListeners.splice(0)) listener();
@@ -228,15 +264,15 @@ export class SimulatedHosts {
   readonly all = new Map<string, ProgramHost>();
   readonly counters = new Map<string, number>();
   faults: SeededFaults | undefined;
-  readonly #run: Run;
-  readonly #test: NodeProcess;
+  readonly #run: HostedRun;
+  readonly #test: ProgramProcess;
   /** Descriptions of the calls that the test must wait for, and has not yet. */
   readonly #unfinished = new Set<{ readonly text: string }>();
   readonly #partitions = new Set<() => void>();
   readonly #latencies: { latencyMs: number; from?: string | undefined; to?: string | undefined }[] =
     [];
 
-  constructor(run: Run) {
+  constructor(run: HostedRun) {
     this.#run = run;
     this.#test = new ProgramHost(run, TEST_HOST).process;
     run.cluster.network.latencyMsOf = (from, to) =>
@@ -282,7 +318,7 @@ export class SimulatedHosts {
       partition: (...groups) => this.#partition(groups),
       setLatency: (latencyMs, from, to) => {
         for (const name of [from, to]) if (name !== undefined) this.#checkName(name);
-        this.#latencies.push({ latencyMs: check(delaySchema, latencyMs, "latencyMs"), from, to });
+        this.#latencies.push({ latencyMs: checkValue("latencyMs", latencyMs, DELAY), from, to });
         this.#run.note(
           TEST_HOST,
           `sets latency from ${from ?? "all"} to ${to ?? "all"}: ${latencyMs} ms`,
@@ -293,20 +329,20 @@ export class SimulatedHosts {
         if (this.#latencies.splice(0).length > 0) this.#run.note(TEST_HOST, "resets the latency");
       },
       setClockSkew: (name, skewMs) => {
-        this.#host(name).machine.clockSkewMs = check(z.number(), skewMs, "skewMs");
+        this.#host(name).machine.clockSkewMs = checkValue("skewMs", skewMs, NUMBER);
         this.#run.note(name, `has a clock skew of ${skewMs} ms`);
       },
       injectFaults: (options) => this.#injectFaults(options),
       sleep: (delayMs) => {
-        check(delaySchema, delayMs, "delayMs");
+        checkValue("delayMs", delayMs, DELAY);
         return new Promise((resolve) => currentProcess()!.after(delayMs, resolve));
       },
       nowMs: cluster.nowMs,
       random: seededRandom(`${seed}:test`),
       note: (text) => currentProcess()!.note(text),
       count: (name, amount = 1) => {
-        const total = this.counters.get(check(z.string(), name, "name")) ?? 0;
-        this.counters.set(name, total + check(z.number(), amount, "amount"));
+        const total = this.counters.get(checkValue("name", name, ["string", "a string"])) ?? 0;
+        this.counters.set(name, total + checkValue("amount", amount, NUMBER));
       },
     };
     const guarded = Object.entries(methods).map(([name, method]) => [
@@ -330,8 +366,8 @@ export class SimulatedHosts {
 
   #addHost(name: string, file: string | URL, options: ProgramHostOptions = {}): Promise<void> {
     this.#checkNew(name);
-    check(pathSchema, file, "file");
-    check(hostOptionsSchema, options, "options");
+    checkValue("file", file, ["string|object", "a path or URL", isPath]);
+    checkOptions(options, HOST_OPTIONS);
     const [base, { onOutput, readOnly = [] }] = [callerUrl(), options];
     const host = new ProgramHost(this.#run, name, resolveUrl(file, base), {
       ...options,
@@ -343,7 +379,7 @@ export class SimulatedHosts {
   }
 
   #runClient<T>(name: string, main: () => T | Promise<T>): Promise<T> {
-    check(functionSchema, main, "main");
+    checkValue("main", main, FUNCTION);
     if (!this.all.has(name) || this.all.get(name)!.url !== undefined) {
       this.#checkNew(name);
       this.all.set(
@@ -391,7 +427,7 @@ export class SimulatedHosts {
   }
 
   #partition(groups: readonly (readonly string[])[]): () => void {
-    const names = check(z.array(z.array(z.string()).min(1)).min(1), groups, "groups").flat();
+    const names = checkValue("groups", groups, GROUPS).flat();
     for (const name of names) this.#checkName(name);
     if (new Set(names).size < names.length)
       throw new InvalidValueError("a host must not appear twice in a partition");
@@ -415,7 +451,7 @@ export class SimulatedHosts {
   }
 
   #checkNew(name: string): void {
-    if (this.#run.cluster.hasHost(check(nameSchema, name, "name")))
+    if (this.#run.cluster.hasHost(checkValue("name", name, HOST_NAME)))
       throw new InvalidValueError(`there is already a host called ${name}`);
   }
 
@@ -437,12 +473,16 @@ export class SimulatedHosts {
   }
 }
 
-/** Returns `value`, or throws InvalidTypeError if it does not match `schema`. */
-function check<T>(schema: z.ZodType, value: T, name: string): T {
-  const issue = schema.safeParse(value).error?.issues[0];
-  if (issue === undefined) return value;
-  const message = issue.message.replace(/^Invalid input: /, "");
-  throw new InvalidTypeError(`invalid ${[name, ...issue.path].join(".")}: ${message}`);
+function isPath(path: unknown): boolean {
+  return typeof path === "string" || path instanceof URL;
+}
+
+function isArrayOf(value: unknown, isItem: (item: unknown) => boolean): value is unknown[] {
+  return Array.isArray(value) && value.every(isItem);
+}
+
+function isString(value: unknown): boolean {
+  return typeof value === "string";
 }
 
 function resolveUrl(path: string | URL, base: URL): URL {

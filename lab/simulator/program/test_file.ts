@@ -10,7 +10,7 @@ import { UserError } from "../../../lib/platform/user_error.ts";
 import type { SimulateAsync } from "../experiment/trial.ts";
 import { CheckedRunner, isTestFunction } from "./checked_runner.ts";
 import { ON_SIMULATE } from "./simulate.ts";
-import type { SimulationTest } from "./run.ts";
+import type { SimulationTest } from "./simulation.ts";
 
 const query = new URL(import.meta.url).searchParams;
 const runner = new CheckedRunner(await loadTest(query.get("path")!));

@@ -61,7 +61,9 @@ describe("hearsay sim --report", () => {
     const { code } = await hearsay(["sim", ...system, "--report", file]);
     expect(code).toBe(0);
     const { page, errors } = await open(file);
-    await eventually(async () => /3 of 3 are up/.test((await page.textContent("#rings"))!));
+    // The ring also shows the nodes that the deployment adds to the first three.
+    await eventually(async () => (await page.textContent("#rings"))!.includes(" are up"));
+    expect(await page.textContent("#rings")).toMatch(/^([1-9]\d*) of \1 are up/);
     expect(errors).toEqual([]);
   });
 });

@@ -9,7 +9,7 @@ import { isIP } from "node:net";
 import os from "node:os";
 import { getSystemErrorMap } from "node:util";
 import { isLocal } from "../../cluster/simulated_tcp.ts";
-import type { NodeProcess, Patches } from "./context.ts";
+import type { ProgramProcess, Patches } from "./context.ts";
 
 type LookupArgs = [name: unknown, options?: unknown, callback?: unknown];
 
@@ -61,7 +61,7 @@ export function errnoOf(code: string): number {
 }
 
 /** Returns the name of the host that has the address, for the trace. */
-export function hostNameOf(process: NodeProcess, ip: string): string | undefined {
+export function hostNameOf(process: ProgramProcess, ip: string): string | undefined {
   if (isLocal(process.host.networkInterface, ip)) return "localhost";
   for (const [name, ips] of process.run.cluster.dns)
     if (ips.includes(ip)) return name.replace(/\.test$/, "");
@@ -69,7 +69,7 @@ export function hostNameOf(process: NodeProcess, ip: string): string | undefined
 }
 
 /** Returns the address that traffic for `given` goes to. Fails the run if no host has it. */
-export function destinationOf(process: NodeProcess, call: string, given: string): string {
+export function destinationOf(process: ProgramProcess, call: string, given: string): string {
   const ip = { "0.0.0.0": "127.0.0.1", "::": "::1" }[given] ?? unmap(given);
   if (hostNameOf(process, ip) !== undefined) return ip;
   throw process.escape(`${call} to ${given} leaves the simulation: no host has this address`);
@@ -77,7 +77,7 @@ export function destinationOf(process: NodeProcess, call: string, given: string)
 
 /** Returns the address that a socket listens on, or `undefined` if the host does not have it. */
 export function bindingOf(
-  process: NodeProcess,
+  process: ProgramProcess,
   given: string,
   isIpv6Only: boolean,
 ): string | undefined {
@@ -88,7 +88,11 @@ export function bindingOf(
 }
 
 /** Returns the source address of traffic from a socket that is bound to `boundIp`. */
-export function sourceOf(process: NodeProcess, boundIp: string, toIp: string): string | undefined {
+export function sourceOf(
+  process: ProgramProcess,
+  boundIp: string,
+  toIp: string,
+): string | undefined {
   const { ip, networkInterface } = process.host;
   if (toIp === "::1") return toIp;
   if (boundIp === "0.0.0.0" || boundIp === "::") return toIp.startsWith("127.") ? "127.0.0.1" : ip;
@@ -109,7 +113,7 @@ function isName(name: unknown): name is string {
   return typeof name === "string" && name !== "" && isIP(name) === 0;
 }
 
-function resolveName(process: NodeProcess, given: string, options: unknown): string | undefined {
+function resolveName(process: ProgramProcess, given: string, options: unknown): string | undefined {
   const name = given.toLowerCase().replace(/\.$/, "");
   const { family = options, hints = 0 } = (options ?? {}) as LookupOptions;
   const wantsIpv6 = family === 6 || family === "IPv6";

@@ -7,7 +7,7 @@ import { AsyncResource } from "node:async_hooks";
 import crypto from "node:crypto";
 import { getEventListeners } from "node:events";
 import zlib from "node:zlib";
-import { type NodeProcess, outside, type Patches } from "./context.ts";
+import { type ProgramProcess, outside, type Patches } from "./context.ts";
 
 type Callback = (error: unknown, ...results: unknown[]) => void;
 
@@ -61,13 +61,13 @@ export function patchComputation(patches: Patches): void {
 }
 
 /** Keeps `value` from being collected for as long as the process exists. */
-function retain<T>(process: NodeProcess, value: T): T {
+function retain<T>(process: ProgramProcess, value: T): T {
   process.local(newList).push(value);
   return value;
 }
 
 /** Creates a list of signals that lose their listeners when the process ends. */
-function newSignalList(process: NodeProcess): AbortSignal[] {
+function newSignalList(process: ProgramProcess): AbortSignal[] {
   const signals: AbortSignal[] = [];
   const release = (): void => {
     for (const signal of signals) {
@@ -115,7 +115,12 @@ function patchRandomness(patches: Patches): void {
 }
 
 /** Fills a buffer with seeded bytes. `offset` and `size` count elements, as in `randomFillSync`. */
-function fill<T extends Uint8Array>(process: NodeProcess, target: T, offset = 0, size?: number): T {
+function fill<T extends Uint8Array>(
+  process: ProgramProcess,
+  target: T,
+  offset = 0,
+  size?: number,
+): T {
   const isView = ArrayBuffer.isView(target);
   const bytes = isView
     ? new Uint8Array(target.buffer, target.byteOffset, target.byteLength)
@@ -126,7 +131,7 @@ function fill<T extends Uint8Array>(process: NodeProcess, target: T, offset = 0,
   return target;
 }
 
-function randomUuid(process: NodeProcess): string {
+function randomUuid(process: ProgramProcess): string {
   const bytes = fill(process, Buffer.alloc(16));
   // These bits mark a version 4 UUID (RFC 9562).
   bytes[6] = (bytes[6]! & 0x0f) | 0x40;
@@ -136,7 +141,7 @@ function randomUuid(process: NodeProcess): string {
 
 /** Computes a result now. If the last argument is a callback, it receives the result later. */
 function withCallback(
-  process: NodeProcess,
+  process: ProgramProcess,
   args: unknown[],
   compute: (...args: unknown[]) => unknown,
 ): unknown {
@@ -164,7 +169,7 @@ function patchCryptoJobs(patches: Patches): void {
 }
 
 /** Stops the virtual clock until real work without a synchronous form has finished. */
-function holdClock(process: NodeProcess, work: () => unknown): Promise<unknown> {
+function holdClock(process: ProgramProcess, work: () => unknown): Promise<unknown> {
   const result = outside(() => Promise.resolve(work()));
   let isSettled = false;
   const markSettled = (): boolean => (isSettled = true);

@@ -12,10 +12,10 @@ import type { SimulatedHost } from "../../cluster/simulated_host.ts";
 import type { SimulatedProcess } from "../../cluster/simulated_process.ts";
 
 /** The state that all processes of one run share. */
-export interface RunContext {
+export interface ProgramContext {
   readonly cluster: SimulatedCluster;
   /** The process whose callback, or the microtasks after it, the event loop is running. */
-  active: NodeProcess | undefined;
+  active: ProgramProcess | undefined;
   isOver: boolean;
   /** The exit code of the real process. */
   readonly exitCode: typeof process.exitCode;
@@ -25,7 +25,7 @@ export interface RunContext {
   fail(checker: string, error: unknown, host: string): void;
 }
 
-export interface NodeProcessOptions {
+export interface ProgramProcessOptions {
   /** Whether the process runs a function of the test, which may share the test's variables. */
   readonly isTestCode: boolean;
   readonly argv: readonly string[];
@@ -37,30 +37,30 @@ export interface NodeProcessOptions {
   /** Receives each line of stdout and stderr. */
   readonly onOutput: (line: string) => void;
   /** Called once, after the process has ended. */
-  readonly onExit: (cause: ExitCause) => void;
+  readonly onExit: (cause: ProgramExitCause) => void;
 }
 
 /** An exit code, the signal that ended the process, or the loss of the whole machine. */
-export type ExitCause = number | NodeJS.Signals | "power-cut";
+export type ProgramExitCause = number | NodeJS.Signals | "power-cut";
 
 /** A timer, socket or other handle that a process owns. */
 export interface ProcessResource {
   /** Returns whether the resource keeps the process alive, like `hasRef` of a libuv handle. */
   hasRef(): boolean;
   /** Frees the resource after its process has ended. It must not call into the process. */
-  release(cause: ExitCause): void;
+  release(cause: ProgramExitCause): void;
 }
 
 /** Checker name of failures in which the program used something that is not simulated. */
 export const NO_ESCAPE = "no_escape";
 
-const PROCESSES = new AsyncLocalStorage<NodeProcess | undefined>();
+const PROCESSES = new AsyncLocalStorage<ProgramProcess | undefined>();
 
 /** A Node.js process on a simulated host. */
-export class NodeProcess {
-  readonly run: RunContext;
+export class ProgramProcess {
+  readonly run: ProgramContext;
   readonly host: SimulatedHost;
-  readonly options: NodeProcessOptions;
+  readonly options: ProgramProcessOptions;
   /** The event loop, clocks and `Math.random` stream of the process. */
   readonly system: SimulatedProcess;
   /** Source for `node:crypto`. It is separate, so that refilling a pool shifts no other draws. */
@@ -77,7 +77,7 @@ export class NodeProcess {
   readonly #locals = new Map<unknown, unknown>();
   #pendingCount = 0;
 
-  constructor(run: RunContext, host: SimulatedHost, options: NodeProcessOptions) {
+  constructor(run: ProgramContext, host: SimulatedHost, options: ProgramProcessOptions) {
     this.run = run;
     this.host = host;
     this.options = options;
@@ -91,7 +91,7 @@ export class NodeProcess {
   }
 
   /** Returns this process's instance of some state, which `create` builds on first use. */
-  local<T>(create: (process: NodeProcess) => T): T {
+  local<T>(create: (process: ProgramProcess) => T): T {
     if (!this.#locals.has(create)) this.#locals.set(create, create(this));
     return this.#locals.get(create) as T;
   }
@@ -119,7 +119,7 @@ export class NodeProcess {
     this.after(this.entropy(), AsyncResource.bind(action));
   }
 
-  /** Adds a line to the trace; see {@linkcode RunContext.note}. */
+  /** Adds a line to the trace; see {@linkcode ProgramContext.note}. */
   note(text: string): void {
     if (!this.hasExited) this.run.note(this.host.name, text);
   }
@@ -151,7 +151,7 @@ export class NodeProcess {
   }
 
   /** Ends the process at once. Its pending callbacks never run. */
-  end(cause: ExitCause): void {
+  end(cause: ProgramExitCause): void {
     if (this.hasExited) return;
     this.system.kill();
     outside(() => {
@@ -198,14 +198,14 @@ export class NodeProcess {
 }
 
 /** Returns the process that the running code belongs to, or `undefined` outside a simulation. */
-export function currentProcess(): NodeProcess | undefined {
+export function currentProcess(): ProgramProcess | undefined {
   const process = PROCESSES.getStore();
   if (process !== undefined && process.run.active !== process) reportForeignTurn(process);
   return process;
 }
 
 /** Fails the run if code of `process` was resumed by something other than its own event loop. */
-function reportForeignTurn(process: NodeProcess): void {
+function reportForeignTurn(process: ProgramProcess): void {
   const { active, isOver } = process.run;
   if (isOver || (process.options.isTestCode && active?.options.isTestCode === true)) return;
   outside(() =>
@@ -224,7 +224,7 @@ export function outside<T>(action: () => T): T {
 
 /** A replacement for a built-in function. `real` is bound to `self`. */
 export type SimulatedCall<Self, Args> = (
-  process: NodeProcess,
+  process: ProgramProcess,
   args: Args,
   real: (...args: unknown[]) => unknown,
   self: Self,
@@ -267,10 +267,10 @@ export class Patches {
   }
 
   /** Gives each process its own value of `owner[name]`, which `create` builds on first use. */
-  localize(owner: object, name: PropertyKey, create: (process: NodeProcess) => unknown): void {
+  localize(owner: object, name: PropertyKey, create: (process: ProgramProcess) => unknown): void {
     const before = Object.getOwnPropertyDescriptor(owner, name);
     const shared = { value: before?.value as unknown };
-    const createSlot = (process: NodeProcess) => ({ value: create(process) });
+    const createSlot = (process: ProgramProcess) => ({ value: create(process) });
     const slot = () => currentProcess()?.local(createSlot) ?? shared;
     this.define(owner, name, {
       get: () => (slot() === shared && before?.get ? before.get.call(owner) : slot().value),
@@ -281,7 +281,7 @@ export class Patches {
   /** Makes every call of the listed functions fail the run. `label` is the name of `owner`. */
   refuse(owner: object, label: string, names: readonly string[], advice = ""): void {
     for (const name of names.filter((each) => each in owner)) {
-      const fail = (process: NodeProcess): never => {
+      const fail = (process: ProgramProcess): never => {
         throw process.escape(`${label}.${name} is not simulated${advice && `; ${advice}`}`);
       };
       this.route(owner, name, fail);

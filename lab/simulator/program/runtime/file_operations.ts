@@ -12,7 +12,7 @@ import { fileURLToPath } from "node:url";
 import { getSystemErrorMap } from "node:util";
 import type { SimulatedDirectories } from "../../cluster/simulated_directories.ts";
 import { SimulatedFile } from "../../cluster/simulated_file.ts";
-import { type NodeProcess, outside } from "./context.ts";
+import { type ProgramProcess, outside } from "./context.ts";
 
 type Entry = SimulatedFile | "directory";
 type Steps<T = void> = Generator<undefined, T>;
@@ -54,12 +54,12 @@ const FD_MIN = 1_000_000;
 export class FileOperations {
   /** The call in progress, for the message of an escape. */
   call = "";
-  readonly #process: NodeProcess;
+  readonly #process: ProgramProcess;
   readonly #tree: SimulatedDirectories;
   readonly #open = new Map<number, Location & { entry: Entry; flags: number; offset: number }>();
   #nextFd = FD_MIN;
 
-  constructor(process: NodeProcess) {
+  constructor(process: ProgramProcess) {
     this.#process = process;
     this.#tree = process.host.disk.directories;
     const { dataDirectory } = process.options;

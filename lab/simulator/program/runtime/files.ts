@@ -11,7 +11,7 @@ import fs from "node:fs";
 import type { FileHandle } from "node:fs/promises";
 import { createInterface } from "node:readline";
 import { callbackify, types } from "node:util";
-import type { NodeProcess, Patches } from "./context.ts";
+import type { ProgramProcess, Patches } from "./context.ts";
 import { FileOperations } from "./file_operations.ts";
 
 type Operation = Exclude<keyof FileOperations, "call">;
@@ -77,7 +77,7 @@ export function patchFiles(patches: Patches): void {
  * Returns a replacement for node:sqlite that can only lock a file. Node.js has no other way to lock
  * one, so the journal of the mesh uses it.
  */
-export function lockOnlySqlite(process: NodeProcess): object {
+export function lockOnlySqlite(process: ProgramProcess): object {
   const owners = new Map<string, object>();
   const refuse = (name: string) => process.escape(`node:sqlite is not simulated (${name})`);
   class DatabaseSync {
@@ -110,11 +110,11 @@ export function lockOnlySqlite(process: NodeProcess): object {
   return { DatabaseSync };
 }
 
-function createOperations(process: NodeProcess): FileOperations {
+function createOperations(process: ProgramProcess): FileOperations {
   return new FileOperations(process);
 }
 
-function* stepsOf(process: NodeProcess, call: string, name: Operation, args: unknown[]) {
+function* stepsOf(process: ProgramProcess, call: string, name: Operation, args: unknown[]) {
   // `process.exit` stops its caller by throwing, so `catch` and `finally` blocks may get here.
   if (process.hasExited) throw new Error("the process has exited");
   const operations = Object.assign(process.local(createOperations), { call });
@@ -124,7 +124,7 @@ function* stepsOf(process: NodeProcess, call: string, name: Operation, args: unk
 
 /** Runs each step after a delay, and reports the outcome after another. */
 function runSteps(
-  process: NodeProcess,
+  process: ProgramProcess,
   steps: Generator<undefined, unknown>,
   finish: (error: unknown, value?: unknown) => void,
 ): void {
@@ -159,7 +159,7 @@ async function writeChunks(
 }
 
 function promised(
-  process: NodeProcess,
+  process: ProgramProcess,
   call: string,
   name: Operation,
   args: unknown[],
@@ -189,7 +189,7 @@ function withBuffer(args: unknown[], index: number): void {
   );
 }
 
-function fileHandle(process: NodeProcess, fd: number): object {
+function fileHandle(process: ProgramProcess, fd: number): object {
   const pending = new Set<Promise<unknown>>();
   const call = (name: Operation, args: unknown[]): Promise<unknown> => {
     const result = promised(process, `fs.promises.FileHandle.${name}`, name, [handle.fd, ...args]);

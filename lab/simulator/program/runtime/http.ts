@@ -7,7 +7,7 @@
 import http from "node:http";
 import type { Socket } from "node:net";
 import { hostNameOf } from "./addresses.ts";
-import { type NodeProcess, outside, Patches } from "./context.ts";
+import { type ProgramProcess, outside, Patches } from "./context.ts";
 import { symbolOf } from "./sockets.ts";
 
 /** A native HTTP parser. `onIncoming` receives each message once its headers are complete. */
@@ -108,7 +108,7 @@ function patchParsers(patches: Patches): void {
   );
 }
 
-function createPool(process: NodeProcess): ParserPool {
+function createPool(process: ProgramProcess): ParserPool {
   return new ParserPool(process);
 }
 
@@ -116,9 +116,9 @@ function createPool(process: NodeProcess): ParserPool {
 class ParserPool {
   readonly inUse = new Map<Parser, { startMs: number; hasHeaders: boolean }>();
   readonly #free: Parser[] = [];
-  readonly #process: NodeProcess;
+  readonly #process: ProgramProcess;
 
-  constructor(process: NodeProcess) {
+  constructor(process: ProgramProcess) {
     this.#process = process;
     // The process may end inside a callback of a parser, which must return first.
     process.resources.add({ hasRef: () => false, release: () => this.#closeSoon() });

@@ -19,7 +19,13 @@ import { UserError } from "../../../../lib/platform/user_error.ts";
 import { SimulatedCluster } from "../../cluster/simulated_cluster.ts";
 import { patchAddresses } from "./addresses.ts";
 import { patchComputation } from "./computation.ts";
-import { currentProcess, NodeProcess, outside, Patches, type RunContext } from "./context.ts";
+import {
+  currentProcess,
+  ProgramProcess,
+  outside,
+  Patches,
+  type ProgramContext,
+} from "./context.ts";
 import { patchFetch } from "./fetch.ts";
 import { patchHttp } from "./http.ts";
 import { patchModules } from "./modules.ts";
@@ -35,7 +41,7 @@ interface PrivateApi {
   readonly api: string;
   readonly reason: string;
   /** Runs in a simulated process, and returns whether the API behaves as expected. */
-  readonly probe: (process: NodeProcess) => boolean | Promise<boolean>;
+  readonly probe: (process: ProgramProcess) => boolean | Promise<boolean>;
 }
 
 /** Every private Node.js API in use. The self-test runs each probe before the first simulation. */
@@ -267,7 +273,7 @@ async function runSelfTest(): Promise<void> {
   for (const { api, probe } of PRIVATE_APIS) {
     const cluster = new SimulatedCluster({ timeLimitMs: 600_000 });
     const { promise, resolve, reject } = Promise.withResolvers<boolean>();
-    const run: RunContext = {
+    const run: ProgramContext = {
       cluster,
       active: undefined,
       isOver: false,
@@ -275,7 +281,7 @@ async function runSelfTest(): Promise<void> {
       note: ignore,
       fail: (_checker, error) => reject(error),
     };
-    const probing = new NodeProcess(run, cluster.host("probe"), {
+    const probing = new ProgramProcess(run, cluster.host("probe"), {
       isTestCode: true,
       argv: [],
       env: {},

@@ -6,7 +6,7 @@
 import Module from "node:module";
 import { dirname, extname } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { type NodeProcess, outside, type Patches } from "./context.ts";
+import { type ProgramProcess, outside, type Patches } from "./context.ts";
 import { compileFile, patchModuleFiles, resolveImport, resolveRequire } from "./module_files.ts";
 import type { ImportEntry, TransformedModule } from "./module_transform.ts";
 import { builtinOf } from "./shared_state.ts";
@@ -26,7 +26,7 @@ const ADDON_ADVICE =
 
 /** Imports a module into `process`, like `import(specifier)` in the module at `parentUrl`. */
 export function importModule(
-  process: NodeProcess,
+  process: ProgramProcess,
   specifier: string,
   parentUrl: string,
   isMain = false,
@@ -51,19 +51,19 @@ export function patchModules(patches: Patches): void {
   patches.refuse(process, "process", ["dlopen"], ADDON_ADVICE);
 }
 
-function createLoader(process: NodeProcess): Loader {
+function createLoader(process: ProgramProcess): Loader {
   return new Loader(process);
 }
 
 /** The modules of one process. */
 class Loader {
   readonly cache = Object.create(null) as Record<string, NodeJS.Module | undefined>;
-  readonly #process: NodeProcess;
+  readonly #process: ProgramProcess;
   readonly #instances = new Map<string, Instance>();
   #mainUrl: string | undefined;
   #main: NodeJS.Module | undefined;
 
-  constructor(process: NodeProcess) {
+  constructor(process: ProgramProcess) {
     this.#process = process;
   }
 

@@ -15,7 +15,7 @@ import { StringDecoder } from "node:string_decoder";
 import v8 from "node:v8";
 import vm from "node:vm";
 import workerThreads from "node:worker_threads";
-import { type NodeProcess, outside, type Patches } from "./context.ts";
+import { type ProgramProcess, outside, type Patches } from "./context.ts";
 
 /** The reported size of every quantity of memory. Real sizes differ from run to run. */
 const MEMORY_BYTES = 2 ** 26;
@@ -87,7 +87,7 @@ function patchEvents(patches: Patches): void {
   });
 }
 
-function exit(simulated: NodeProcess, code: number | undefined): never {
+function exit(simulated: ProgramProcess, code: number | undefined): never {
   if (simulated.options.isTestCode) throw simulated.escape("process.exit would end the test");
   // The real property validates the code, and the process takes it from there.
   if (code !== undefined) simulated.exitCode = process.exitCode = code;

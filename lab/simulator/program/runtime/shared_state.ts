@@ -9,7 +9,13 @@ import { EventEmitter } from "node:events";
 import fs from "node:fs";
 import { isBuiltin } from "node:module";
 import stream from "node:stream";
-import { currentProcess, type NodeProcess, outside, Patches, type RunContext } from "./context.ts";
+import {
+  currentProcess,
+  type ProgramProcess,
+  outside,
+  Patches,
+  type ProgramContext,
+} from "./context.ts";
 import { lockOnlySqlite } from "./files.ts";
 
 /** Property descriptors by key, where `undefined` means that the property does not exist. */
@@ -26,7 +32,7 @@ const SETTINGS = [
   [EventEmitter, "captureRejections", "events"],
 ] as const;
 
-const WATCHERS = new WeakMap<RunContext, Watcher>();
+const WATCHERS = new WeakMap<ProgramContext, Watcher>();
 
 export function patchSharedState(patches: Patches): void {
   // This loads the lazy globals, some of which define other globals.
@@ -50,7 +56,7 @@ export function patchSharedState(patches: Patches): void {
 }
 
 /** Returns the exports of a built-in module as `process` sees them. */
-export function builtinOf(process: NodeProcess, specifier: string): unknown {
+export function builtinOf(process: ProgramProcess, specifier: string): unknown {
   const name = specifier.replace(/^node:/, "");
   if (name === "sqlite") return process.local(lockOnlySqlite);
   // Loading these changes every EventEmitter of the thread for good.
@@ -66,7 +72,7 @@ export function builtinOf(process: NodeProcess, specifier: string): unknown {
 }
 
 /** Starts watching the shared objects. The result undoes and lists the changes to them. */
-export function watchSharedState(run: RunContext): () => string[] {
+export function watchSharedState(run: ProgramContext): () => string[] {
   const watcher = new Watcher();
   WATCHERS.set(run, watcher);
   const TypedArray: unknown = Object.getPrototypeOf(Uint8Array);
@@ -134,17 +140,17 @@ class Watcher {
   }
 }
 
-function createViews(process: NodeProcess): Views {
+function createViews(process: ProgramProcess): Views {
   return new Views(process);
 }
 
 /** The views of one process, and the changes that it has made through them. */
 class Views {
   readonly changes = new Map<object, Properties>();
-  readonly #process: NodeProcess;
+  readonly #process: ProgramProcess;
   readonly #views = new Map<object, object>();
 
-  constructor(process: NodeProcess) {
+  constructor(process: ProgramProcess) {
     this.#process = process;
   }
 

@@ -21,8 +21,8 @@ import {
 } from "./addresses.ts";
 import {
   currentProcess,
-  type ExitCause,
-  type NodeProcess,
+  type ProgramExitCause,
+  type ProgramProcess,
   type Patches,
   type ProcessResource,
 } from "./context.ts";
@@ -146,13 +146,13 @@ export function patchSockets(patches: Patches): void {
 
 /** The part of a libuv handle that all sockets share. */
 export abstract class SocketHandle implements ProcessResource {
-  readonly process: NodeProcess;
+  readonly process: ProgramProcess;
   protected isReferenced = true;
   protected isClosed = false;
   /** The async context of the handle's callbacks. */
   protected scope = new AsyncResource("SimulatedSocket");
 
-  constructor(process: NodeProcess) {
+  constructor(process: ProgramProcess) {
     this.process = process;
     process.resources.add(this);
   }
@@ -162,7 +162,7 @@ export abstract class SocketHandle implements ProcessResource {
   /** Frees the address or connection. */
   protected abstract dispose(): void;
 
-  release(cause: ExitCause): void {
+  release(cause: ProgramExitCause): void {
     this.isClosed = true;
     if (cause !== "power-cut") this.dispose();
   }
@@ -191,7 +191,7 @@ export abstract class SocketHandle implements ProcessResource {
 }
 
 /** Fails the run unless `handle` is absent or belongs to `process`. */
-export function checkOwner(process: NodeProcess, handle: unknown, call: string): void {
+export function checkOwner(process: ProgramProcess, handle: unknown, call: string): void {
   const owner = handle instanceof SocketHandle ? handle.process : undefined;
   if (!handle || owner === process) return;
   const whose = owner ? `another process, on ${owner.host.name}` : "code outside the simulation";
@@ -217,7 +217,7 @@ class ServerHandle extends SocketHandle {
   #stop: Cancel | undefined;
 
   constructor(
-    process: NodeProcess,
+    process: ProgramProcess,
     binding: StreamBinding,
     ip: string,
     port: number,
@@ -278,7 +278,7 @@ class StreamHandle extends SocketHandle {
   #userBuffer: Uint8Array | undefined;
   #keepAlive: RetryPolicy | undefined;
 
-  constructor(process: NodeProcess, binding: StreamBinding) {
+  constructor(process: ProgramProcess, binding: StreamBinding) {
     super(process);
     this.#binding = binding;
   }

@@ -6,7 +6,12 @@
 import { AsyncResource } from "node:async_hooks";
 import timers from "node:timers";
 import type { Cancel } from "../../../../lib/environment.ts";
-import { currentProcess, type NodeProcess, type Patches, type ProcessResource } from "./context.ts";
+import {
+  currentProcess,
+  type ProgramProcess,
+  type Patches,
+  type ProcessResource,
+} from "./context.ts";
 
 /** The private fields of a Node.js timer. */
 export interface RealTimeout extends NodeJS.Timeout {
@@ -36,7 +41,7 @@ const CLEARED_IMMEDIATES = new WeakSet<object>();
  * Makes a real timer fire in virtual time. Adopting the object, rather than replacing `setTimeout`,
  * also covers the timers that Node.js creates internally, such as socket timeouts.
  */
-export function adoptTimeout(process: NodeProcess, timeout: RealTimeout): void {
+export function adoptTimeout(process: ProgramProcess, timeout: RealTimeout): void {
   // Node.js announces a timer again when it is refreshed or reused after it has fired.
   const previous = TIMERS.get(timeout);
   const isRefreshed = previous !== undefined && timeout._idleTimeout === PARKED_MS;
@@ -47,7 +52,7 @@ export function adoptTimeout(process: NodeProcess, timeout: RealTimeout): void {
 }
 
 /** Makes a real immediate run in virtual time. */
-export function adoptImmediate(process: NodeProcess, immediate: RealImmediate): void {
+export function adoptImmediate(process: ProgramProcess, immediate: RealImmediate): void {
   const { _onImmediate: callback, _argv: args = [] } = immediate;
   const scope = new AsyncResource("VirtualTimer");
   immediate._onImmediate = () => {};
@@ -58,12 +63,12 @@ export function adoptImmediate(process: NodeProcess, immediate: RealImmediate): 
 
 class VirtualTimer implements ProcessResource {
   readonly delayMs: number;
-  readonly #process: NodeProcess;
+  readonly #process: ProgramProcess;
   readonly #timeout: RealTimeout;
   readonly #scope = new AsyncResource("VirtualTimer");
   #cancel: Cancel | undefined;
 
-  constructor(process: NodeProcess, timeout: RealTimeout, delayMs: number) {
+  constructor(process: ProgramProcess, timeout: RealTimeout, delayMs: number) {
     this.delayMs = delayMs;
     this.#process = process;
     this.#timeout = timeout;
@@ -166,7 +171,7 @@ interface TemporalNamespace {
 }
 
 function patchMonotonicClock(patches: Patches): void {
-  const uptimeNs = (process: NodeProcess): number => Math.round(uptimeMs(process) * 1e6);
+  const uptimeNs = (process: ProgramProcess): number => Math.round(uptimeMs(process) * 1e6);
   patches.route(performance, "now", uptimeMs);
   const { timeOrigin } = performance;
   patches.define(performance, "timeOrigin", { get: () => currentProcess()?.startMs ?? timeOrigin });
@@ -185,17 +190,17 @@ function patchMonotonicClock(patches: Patches): void {
   patches.refuse(performance, "performance", ["mark", "measure", "timerify"]);
 }
 
-function wallMs(process: NodeProcess): number {
+function wallMs(process: ProgramProcess): number {
   countClockRead(process);
   return process.system.platform.wallMs();
 }
 
-function uptimeMs(process: NodeProcess): number {
+function uptimeMs(process: ProgramProcess): number {
   countClockRead(process);
   return process.system.platform.nowMs() - process.startMs;
 }
 
-function countClockRead(process: NodeProcess): void {
+function countClockRead(process: ProgramProcess): void {
   process.clockReadCount += 1;
   if (process.clockReadCount > CLOCK_READS_MAX)
     throw process.escape("a loop waits for the clock, which advances only between callbacks");

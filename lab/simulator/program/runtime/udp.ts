@@ -14,7 +14,7 @@ import {
   type TcpAddress,
 } from "../../cluster/simulated_tcp.ts";
 import { bindingOf, destinationOf, errnoOf, socketName, sourceOf } from "./addresses.ts";
-import { type NodeProcess, outside, type Patches } from "./context.ts";
+import { type ProgramProcess, outside, type Patches } from "./context.ts";
 import { checkOwner, SocketHandle, symbolOf } from "./sockets.ts";
 
 interface SocketState {
@@ -48,7 +48,7 @@ export function patchUdp(patches: Patches): void {
 }
 
 function create(
-  process: NodeProcess,
+  process: ProgramProcess,
   [options, listener]: unknown[],
   real: (...args: unknown[]) => unknown,
 ): dgram.Socket {
@@ -75,7 +75,7 @@ class DatagramHandle extends SocketHandle {
   #local: (TcpAddress & { readonly shownIp: string }) | undefined;
   #remote: TcpAddress | undefined;
 
-  constructor(process: NodeProcess, isIpv6: boolean) {
+  constructor(process: ProgramProcess, isIpv6: boolean) {
     super(process);
     this.#isIpv6 = isIpv6;
   }

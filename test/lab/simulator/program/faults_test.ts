@@ -120,7 +120,7 @@ test.each<[object, string]>([
   const running = resultOf(async (sim) => {
     await sim.host("a", "./fixtures/register.ts");
     for (const name of ["b", "c"]) await sim.client(name, () => {});
-    await sim.injectFaults({ durationMs, ...options } as InjectFaultsOptions).catch(() => {});
+    await sim.injectFaults({ durationMs, ...options }).catch(() => {});
   });
   await expect(running).rejects.toMatchObject({
     cause: { message: expect.stringContaining(message) },

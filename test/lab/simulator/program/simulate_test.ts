@@ -26,13 +26,17 @@ async function failureOf(
   return error as SimulationError;
 }
 
+function countAndDraw(sim: Simulation): number {
+  sim.count("runs");
+  return Math.random();
+}
+
 test("returns each seed's hash and result, which do not depend on the other seeds", async () => {
-  const body = (sim: Simulation): number => (sim.count("runs"), Math.random());
-  const { runs, counters } = await simulate({ seed: 7, seeds: 3 }, body);
+  const { runs, counters } = await simulate({ seed: 7, seeds: 3 }, countAndDraw);
   expect(runs.map(({ seed }) => seed)).toEqual(["7", "8", "9"]);
   expect(new Set(runs.map(({ result }) => result)).size).toBe(3);
   expect(counters).toEqual({ runs: 3 });
-  expect((await simulate({ seed: "9" }, body)).runs).toEqual([runs[2]]);
+  expect((await simulate({ seed: "9" }, countAndDraw)).runs).toEqual([runs[2]]);
 });
 
 test.each<[unknown, unknown, string]>([
@@ -59,6 +63,24 @@ test.each([undefined, "./test.ts", function* () {}, async function* () {}])(
     await expect(simulate({}, body as SimulationTest)).rejects.toThrow(/^test must be a/);
   },
 );
+
+test.each<[keyof Simulation, unknown[], string]>([
+  ["host", ["A", "a.js"], "name must be a host name in lowercase"],
+  ["host", ["a"], "file must be a path or URL"],
+  ["host", ["a", "a.js", { arg: [] }], 'got "arg"'],
+  ["host", ["a", "a.js", { args: [1] }], "args must be an array of strings"],
+  ["host", ["a", "a.js", { env: { PORT: 80 } }], "env must be an object whose values are strings"],
+  ["host", ["a", "a.js", { env: null }], "env must be"],
+  ["host", ["a", "a.js", { dataDirectory: "data" }], "dataDirectory must be an absolute path"],
+  ["client", ["a"], "main must be a function"],
+  ["partition", ["a", "b"], "groups must be"],
+  ["sleep", [Number.NaN], "delayMs must be a non-negative number, got NaN"],
+])("fails the run if sim.%s is given %j, even if the error is caught", async (name, args, text) => {
+  const { cause } = await failureOf({}, (sim) => {
+    assert.throws(() => Reflect.apply(sim[name] as () => void, sim, args));
+  });
+  expect(cause).toMatchObject({ message: expect.stringContaining(text) });
+});
 
 test("stops between seeds when its signal is aborted", async () => {
   const controller = new AbortController();
@@ -143,37 +165,39 @@ describe("nondeterminism", () => {
   });
 });
 
-describe("history checkers", () => {
-  /** Runs clients that write to a primary and read from the host `reader`. */
-  async function checkRegister(sim: Simulation, reader: string): Promise<number> {
-    await sim.host("replica", "./fixtures/register.ts");
-    await sim.host("primary", "./fixtures/register.ts", { args: ["replica"] });
-    const recorder = new HistoryRecorder();
-    const call = async (host: string, path = ""): Promise<number> =>
-      Number(await (await fetch(`http://${host}/${path}`)).text());
-    const writer = sim.client("writer", async () => {
-      for (const value of [1, 2, 3])
-        await recorder.record("write", value, () => call("primary", `${value}`));
-    });
-    await sim.sleep(20);
-    await sim.client("reader", async () => {
-      for (let i = 0; i < 5; i++) await recorder.record("read", null, () => call(reader));
-    });
-    await writer;
-    const { history } = recorder;
-    const timesNs = history.map(({ timeNs }) => timeNs!);
-    assert.deepEqual(
-      timesNs,
-      timesNs.toSorted((a, b) => a - b),
-    );
-    const { valid, explanation } = checkHistory(history, {
-      model: "cas-register",
-      initialValue: 0,
-    });
-    assert.equal(valid, true, explanation);
-    return timesNs.at(-1)!;
-  }
+async function call(host: string, path = ""): Promise<number> {
+  return Number(await (await fetch(`http://${host}/${path}`)).text());
+}
 
+/** Runs clients that write to a primary and read from the host `reader`. */
+async function checkRegister(sim: Simulation, reader: string): Promise<number> {
+  await sim.host("replica", "./fixtures/register.ts");
+  await sim.host("primary", "./fixtures/register.ts", { args: ["replica"] });
+  const recorder = new HistoryRecorder();
+  const writer = sim.client("writer", async () => {
+    for (const value of [1, 2, 3])
+      await recorder.record("write", value, () => call("primary", `${value}`));
+  });
+  await sim.sleep(20);
+  await sim.client("reader", async () => {
+    for (let i = 0; i < 5; i++) await recorder.record("read", null, () => call(reader));
+  });
+  await writer;
+  const { history } = recorder;
+  const timesNs = history.map(({ timeNs }) => timeNs!);
+  assert.deepEqual(
+    timesNs,
+    timesNs.toSorted((a, b) => a - b),
+  );
+  const { valid, explanation } = checkHistory(history, {
+    model: "cas-register",
+    initialValue: 0,
+  });
+  assert.equal(valid, true, explanation);
+  return timesNs.at(-1)!;
+}
+
+describe("history checkers", () => {
   test("find stale reads from a replica by seed", async () => {
     const { message, code } = await failureOf({ seeds: 20 }, (sim) =>
       checkRegister(sim, "replica"),
