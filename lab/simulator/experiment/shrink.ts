@@ -29,7 +29,7 @@ export type ShrunkScenario = Shrunk<FailingScenario>;
  * Maximum number of candidate scenarios to run while shrinking one failure. With ten robots, this
  * many runs take a few seconds.
  */
-export const SHRINK_ATTEMPTS_MAX = 2000;
+const SHRINK_ATTEMPTS_MAX = 2000;
 
 /** The same limit for the test of a program, whose runs can take a hundred times as long. */
 const PROGRAM_ATTEMPTS_MAX = 80;

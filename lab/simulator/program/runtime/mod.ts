@@ -45,7 +45,7 @@ interface PrivateApi {
 }
 
 /** Every private Node.js API in use. The self-test runs each probe before the first simulation. */
-export const PRIVATE_APIS: readonly PrivateApi[] = [
+const PRIVATE_APIS: readonly PrivateApi[] = [
   {
     api: "Timeout: _idleTimeout, _onTimeout, _timerArgs, _repeat, _destroyed",
     reason: "Node.js creates timers internally, without calling the global setTimeout.",
