@@ -90,7 +90,7 @@ export async function replayFailure(
   const outcome = await trialAsync(replay.scenario, run, { recorder });
   if (json) print.line(JSON.stringify(verdictJson(replay, outcome)));
   else {
-    if (recap.length > 0) print.line("\nthe last operations, crashes and restarts above:");
+    if (recap.length > 0) print.line("\nthe last crashes and restarts above:");
     for (const step of recap) print.step(step, replay.scenario);
     for (const line of verdict(replay, outcome)) print.line(line);
   }
@@ -124,7 +124,7 @@ export async function traceRun(
 /** Returns whether to repeat a step next to the verdict, where messages cannot bury it. */
 function isRecapped(step: SimulationStep): boolean {
   if (step.kind === "generation-started") return step.generation > 1;
-  return step.kind === "operated" || step.kind === "generation-ended";
+  return step.kind === "generation-ended";
 }
 
 /** Buffered line writer for stdout. */

@@ -10,7 +10,7 @@ import { ranges } from "../../../ui/terminal/printable.ts";
 import type { MessageStep, SimulationStep } from "../world/step.ts";
 import { robotName } from "../../../lib/ids.ts";
 
-/** Messages, operations and results are truncated to this length. */
+/** Messages are truncated to this length. */
 const VALUE_CHARS_MAX = 200;
 
 /** Width of the timestamp column; fits 99 s at microsecond precision. */
@@ -47,8 +47,6 @@ function describeStep(step: SimulationStep, plan: FaultPlan): string {
       return `${robotName(step.robot)} now knows ${formatIndexes(step.knows ?? [])}`;
     case "refused":
       return `${robotName(step.robot)} rejects ${step.messageId} from ${robotName(step.peer)}: ${step.reason}`;
-    case "operated":
-      return `${robotName(step.robot)} executes ${quote(step.operation, VALUE_CHARS_MAX)}: ${quote(step.result, VALUE_CHARS_MAX)}`;
     case "noted":
       return step.robot < 0 ? step.text : `${robotName(step.robot)} ${step.text}`;
     case "stopped":

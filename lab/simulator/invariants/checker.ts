@@ -66,41 +66,41 @@ export interface Violation {
  * Observes one run. Hooks are optional and are called in event order; `atMs` is the virtual time
  * since the start. Hooks must not throw or retain their arguments.
  */
-export interface Checker<View = RobotView, Sent = SecretMessage> {
+export interface Checker<Sent = SecretMessage> {
   readonly name: string;
   readonly violations: readonly Violation[];
   /**
    * Called when a robot starts or restarts. At this point, `robot.known` contains only the words
    * initially assigned to the robot (its share).
    */
-  generationStarted?(robot: View, atMs: number): void;
+  generationStarted?(robot: RobotView, atMs: number): void;
   /**
    * Called when a robot crashes. `panicked` means that the robot itself detected an invariant
    * violation.
    */
-  generationEnded?(robot: View, panicked: boolean, atMs: number): void;
+  generationEnded?(robot: RobotView, panicked: boolean, atMs: number): void;
   /** Called at the start of a robot's gossip tick, before the robot sends any messages. */
-  ticking?(robot: View, atMs: number): void;
-  ticked?(robot: View, atMs: number): void;
+  ticking?(robot: RobotView, atMs: number): void;
+  ticked?(robot: RobotView, atMs: number): void;
   /**
    * Called just before a robot handles a message. If the robot replies, the `sent` hook runs after
    * this hook.
    */
-  receiving?(robot: View, message: Sent, atMs: number): void;
+  receiving?(robot: RobotView, message: Sent, atMs: number): void;
   /** Called after a robot has handled a message. */
-  received?(robot: View, message: Sent, atMs: number): void;
+  received?(robot: RobotView, message: Sent, atMs: number): void;
   /** Called when a robot sends a message, during a tick or in reply. */
-  sent?(robot: View, to: number, message: Sent, atMs: number): void;
+  sent?(robot: RobotView, to: number, message: Sent, atMs: number): void;
   /** Called when a robot rejects a message that it cannot decode. */
-  refused?(robot: View, atMs: number): void;
+  refused?(robot: RobotView, atMs: number): void;
   /** Called when a message is queued. `backlog` is the new inbox length. */
   queued?(robot: number, backlog: number, atMs: number): void;
   /** Called when a robot reports that it is done. */
-  done?(robot: View, atMs: number): void;
+  done?(robot: RobotView, atMs: number): void;
   /** Called when a robot receives the result of its attempt to set the winner key. */
-  claimed?(robot: View, result: ClaimResult, atMs: number): void;
+  claimed?(robot: RobotView, result: ClaimResult, atMs: number): void;
   /** Called when a robot has written `bytes` to the output file. */
-  wrote?(robot: View, bytes: Uint8Array, atMs: number): void;
+  wrote?(robot: RobotView, bytes: Uint8Array, atMs: number): void;
   /** Called when a fault permanently deletes a robot's share of the secret. */
   forgot?(robot: number, atMs: number): void;
   /** Called when a fault deletes the winner key. */
@@ -108,5 +108,5 @@ export interface Checker<View = RobotView, Sent = SecretMessage> {
   /** Called when all faults have ended. */
   healed?(atMs: number): void;
   /** Called at the end of the run: every robot is done, or the deadline has passed. */
-  ended?(robots: readonly View[], atMs: number): void;
+  ended?(robots: readonly RobotView[], atMs: number): void;
 }

@@ -10,28 +10,26 @@ export const VIOLATIONS_MAX = 16;
 
 type Hook = Exclude<keyof Checker, "name" | "violations">;
 
-type With<H extends Hook, V, S> = Checker<V, S> & Required<Pick<Checker<V, S>, H>>;
+type With<H extends Hook, S> = Checker<S> & Required<Pick<Checker<S>, H>>;
 
 /**
  * Calls each hook on every checker, in order. For the most frequently called hooks, the loop is
  * unrolled to keep each call site monomorphic, which doubles the speed.
  */
-export class CheckerSet<View = RobotView, Sent = SecretMessage> implements Required<
-  Omit<Checker<View, Sent>, "name">
-> {
-  readonly #checkers: readonly Checker<View, Sent>[];
+export class CheckerSet<Sent = SecretMessage> implements Required<Omit<Checker<Sent>, "name">> {
+  readonly #checkers: readonly Checker<Sent>[];
   readonly #lists: readonly (readonly Violation[])[];
   /** Number of violations already copied from each checker to {@linkcode violations}. */
   readonly #copiedCounts: number[];
   readonly #violations: Violation[] = [];
-  readonly #ticking: readonly With<"ticking", View, Sent>[];
-  readonly #ticked: readonly With<"ticked", View, Sent>[];
-  readonly #receiving: readonly With<"receiving", View, Sent>[];
-  readonly #received: readonly With<"received", View, Sent>[];
-  readonly #sent: readonly With<"sent", View, Sent>[];
+  readonly #ticking: readonly With<"ticking", Sent>[];
+  readonly #ticked: readonly With<"ticked", Sent>[];
+  readonly #receiving: readonly With<"receiving", Sent>[];
+  readonly #received: readonly With<"received", Sent>[];
+  readonly #sent: readonly With<"sent", Sent>[];
 
   /** @param checkers Each checker must append to its `violations` array and never replace it. */
-  constructor(checkers: readonly Checker<View, Sent>[]) {
+  constructor(checkers: readonly Checker<Sent>[]) {
     this.#checkers = checkers;
     this.#lists = checkers.map(({ violations }) => violations);
     this.#copiedCounts = checkers.map(() => 0);
@@ -62,15 +60,15 @@ export class CheckerSet<View = RobotView, Sent = SecretMessage> implements Requi
     return this.#violations;
   }
 
-  generationStarted(robot: View, atMs: number): void {
+  generationStarted(robot: RobotView, atMs: number): void {
     for (const checker of this.#checkers) checker.generationStarted?.(robot, atMs);
   }
 
-  generationEnded(robot: View, panicked: boolean, atMs: number): void {
+  generationEnded(robot: RobotView, panicked: boolean, atMs: number): void {
     for (const checker of this.#checkers) checker.generationEnded?.(robot, panicked, atMs);
   }
 
-  ticking(robot: View, atMs: number): void {
+  ticking(robot: RobotView, atMs: number): void {
     const all = this.#ticking;
     all[0]?.ticking(robot, atMs);
     all[1]?.ticking(robot, atMs);
@@ -78,7 +76,7 @@ export class CheckerSet<View = RobotView, Sent = SecretMessage> implements Requi
     for (let i = 3; i < all.length; i++) all[i]!.ticking(robot, atMs);
   }
 
-  ticked(robot: View, atMs: number): void {
+  ticked(robot: RobotView, atMs: number): void {
     const all = this.#ticked;
     all[0]?.ticked(robot, atMs);
     all[1]?.ticked(robot, atMs);
@@ -86,7 +84,7 @@ export class CheckerSet<View = RobotView, Sent = SecretMessage> implements Requi
     for (let i = 3; i < all.length; i++) all[i]!.ticked(robot, atMs);
   }
 
-  receiving(robot: View, message: Sent, atMs: number): void {
+  receiving(robot: RobotView, message: Sent, atMs: number): void {
     const all = this.#receiving;
     all[0]?.receiving(robot, message, atMs);
     all[1]?.receiving(robot, message, atMs);
@@ -95,7 +93,7 @@ export class CheckerSet<View = RobotView, Sent = SecretMessage> implements Requi
     for (let i = 4; i < all.length; i++) all[i]!.receiving(robot, message, atMs);
   }
 
-  received(robot: View, message: Sent, atMs: number): void {
+  received(robot: RobotView, message: Sent, atMs: number): void {
     const all = this.#received;
     all[0]?.received(robot, message, atMs);
     all[1]?.received(robot, message, atMs);
@@ -107,7 +105,7 @@ export class CheckerSet<View = RobotView, Sent = SecretMessage> implements Requi
     for (let i = 7; i < all.length; i++) all[i]!.received(robot, message, atMs);
   }
 
-  sent(robot: View, to: number, message: Sent, atMs: number): void {
+  sent(robot: RobotView, to: number, message: Sent, atMs: number): void {
     const all = this.#sent;
     all[0]?.sent(robot, to, message, atMs);
     all[1]?.sent(robot, to, message, atMs);
@@ -116,7 +114,7 @@ export class CheckerSet<View = RobotView, Sent = SecretMessage> implements Requi
     for (let i = 4; i < all.length; i++) all[i]!.sent(robot, to, message, atMs);
   }
 
-  refused(robot: View, atMs: number): void {
+  refused(robot: RobotView, atMs: number): void {
     for (const checker of this.#checkers) checker.refused?.(robot, atMs);
   }
 
@@ -124,15 +122,15 @@ export class CheckerSet<View = RobotView, Sent = SecretMessage> implements Requi
     for (const checker of this.#checkers) checker.queued?.(robot, backlog, atMs);
   }
 
-  done(robot: View, atMs: number): void {
+  done(robot: RobotView, atMs: number): void {
     for (const checker of this.#checkers) checker.done?.(robot, atMs);
   }
 
-  claimed(robot: View, result: ClaimResult, atMs: number): void {
+  claimed(robot: RobotView, result: ClaimResult, atMs: number): void {
     for (const checker of this.#checkers) checker.claimed?.(robot, result, atMs);
   }
 
-  wrote(robot: View, bytes: Uint8Array, atMs: number): void {
+  wrote(robot: RobotView, bytes: Uint8Array, atMs: number): void {
     for (const checker of this.#checkers) checker.wrote?.(robot, bytes, atMs);
   }
 
@@ -148,14 +146,14 @@ export class CheckerSet<View = RobotView, Sent = SecretMessage> implements Requi
     for (const checker of this.#checkers) checker.healed?.(atMs);
   }
 
-  ended(robots: readonly View[], atMs: number): void {
+  ended(robots: readonly RobotView[], atMs: number): void {
     for (const checker of this.#checkers) checker.ended?.(robots, atMs);
   }
 }
 
-function withHook<H extends Hook, V, S>(
-  checkers: readonly Checker<V, S>[],
+function withHook<H extends Hook, S>(
+  checkers: readonly Checker<S>[],
   hook: H,
-): readonly With<H, V, S>[] {
-  return checkers.filter((checker): checker is With<H, V, S> => checker[hook] !== undefined);
+): readonly With<H, S>[] {
+  return checkers.filter((checker): checker is With<H, S> => checker[hook] !== undefined);
 }

@@ -4,7 +4,7 @@
  * @module
  */
 import { BoundedInbox } from "./bounded_inbox.ts";
-import type { AnyMessage, Checker, RobotView, GroundTruth } from "./checker.ts";
+import type { AnyMessage, Checker, GroundTruth } from "./checker.ts";
 import { Convergence } from "./convergence.ts";
 import { ExchangeModel } from "./exchange.ts";
 import { Immutable } from "./immutable.ts";
@@ -50,7 +50,7 @@ export function secretCheckers(truth: GroundTruth): {
  * reconciliation strategy, which has its own message format.
  */
 export function contentFreeCheckers(truth: GroundTruth): {
-  readonly all: readonly Checker<RobotView, AnyMessage>[];
+  readonly all: readonly Checker<AnyMessage>[];
   readonly honesty: QuiescenceHonesty;
 } {
   const honesty = new QuiescenceHonesty(truth);

@@ -28,12 +28,12 @@ type MutableContext = { -readonly [K in keyof MessageContext]: MessageContext[K]
 
 export interface MediumOptions<Summary, Update> {
   readonly scenario: Scenario;
-  readonly population: Pick<Population<Summary, Update, unknown>, "ids" | "keys" | "carriesWords">;
+  readonly population: Pick<Population<Summary, Update>, "ids" | "keys" | "carriesWords">;
   readonly codec: ReplicaCodec<Summary, Update>;
   readonly wheel: TimingWheel;
   readonly injector: FaultInjector;
   readonly observer: Pick<
-    SimulationObserver<Summary, Update, never>,
+    SimulationObserver<Summary, Update>,
     "sent" | "lost" | "rejected" | "altered"
   >;
   readonly wire: boolean;

@@ -43,23 +43,23 @@ type Untimed = SimulationStep extends infer S
     : never
   : never;
 
-export interface SimulationObserverOptions<Summary, Update, View> {
-  readonly population: Population<Summary, Update, View>;
+export interface SimulationObserverOptions<Summary, Update> {
+  readonly population: Population<Summary, Update>;
   readonly faults: WorldFaults;
-  readonly checkerSet: CheckerSet<View, GossipMessage<Summary, Update>> | undefined;
+  readonly checkerSet: CheckerSet<GossipMessage<Summary, Update>> | undefined;
   readonly recorder: Recorder | undefined;
 }
 
-export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate, View = RobotView> {
+export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate> {
   readonly #hash = new TraceHash();
-  readonly #checkerSet: CheckerSet<View, GossipMessage<Summary, Update>> | undefined;
-  readonly #views: readonly View[];
-  readonly #population: Population<Summary, Update, View>;
+  readonly #checkerSet: CheckerSet<GossipMessage<Summary, Update>> | undefined;
+  readonly #views: readonly RobotView[];
+  readonly #population: Population<Summary, Update>;
   readonly #recorder: Recorder | undefined;
   #nowUs = 0;
   #violationsRecorded = 0;
 
-  constructor(options: SimulationObserverOptions<Summary, Update, View>) {
+  constructor(options: SimulationObserverOptions<Summary, Update>) {
     const { population, faults, checkerSet, recorder } = options;
     this.#population = population;
     this.#checkerSet = checkerSet;

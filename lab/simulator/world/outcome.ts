@@ -69,9 +69,9 @@ export interface InjectedFaults {
  *
  * @param quiescence Total and premature counts of "done" reports.
  */
-export function outcomeOf<Summary, Update, View>(
-  world: World<Summary, Update, View>,
-  observer: SimulationObserver<Summary, Update, View>,
+export function outcomeOf<Summary, Update>(
+  world: World<Summary, Update>,
+  observer: SimulationObserver<Summary, Update>,
   faults: WorldFaults,
   quiescence: Pick<SimulationOutcome, "done" | "earlyDone">,
 ): SimulationOutcome {

@@ -7,6 +7,7 @@ import type { RobotId } from "../../../lib/ids.ts";
 import type { GossipMessage } from "../../../robots/engine/message.ts";
 import type { Random } from "../../../lib/random.ts";
 import type { Effects } from "../../../robots/engine/robot.ts";
+import type { RobotView } from "../invariants/checker.ts";
 import type { MessageContent } from "./step.ts";
 
 /**
@@ -23,11 +24,8 @@ export interface Actor<Summary, Update> {
   ): void;
 }
 
-/**
- * All nodes of a simulation, addressed by zero-based index. @typeParam View The view of a node
- * exposed to checkers.
- */
-export interface Population<Summary, Update, View> {
+/** All nodes of a simulation, addressed by zero-based index. */
+export interface Population<Summary, Update> {
   readonly size: number;
   readonly ids: readonly RobotId[];
   /**
@@ -50,7 +48,7 @@ export interface Population<Summary, Update, View> {
   /** Returns whether a fault may wipe the node's persistent state. */
   mayForget(index: number): boolean;
   forget(index: number): void;
-  view(index: number, clockMs: () => number): View;
+  view(index: number, clockMs: () => number): RobotView;
   /** Returns the indexes of the words that a node knows, for display in traces. */
   knows(index: number): number[];
   /**
@@ -64,6 +62,6 @@ export interface Population<Summary, Update, View> {
 
 /** The part of {@linkcode Population} that does not depend on message types. */
 export type UntypedPopulation = Pick<
-  Population<unknown, unknown, unknown>,
+  Population<unknown, unknown>,
   "size" | "ids" | "keys" | "generations" | "uptimeMs" | "begin" | "end" | "mayForget" | "forget"
 >;

@@ -18,7 +18,7 @@ import type { EventBatch } from "./timing_wheel.ts";
 export function prefetch(
   { size, kinds, subjects }: EventBatch,
   inFlight: Pick<InFlight<unknown, unknown>, "to">,
-  population: Pick<Population<unknown, unknown, unknown>, "prefetchEngine" | "prefetchReplica">,
+  population: Pick<Population<unknown, unknown>, "prefetchEngine" | "prefetchReplica">,
 ): number {
   let sum = 0;
   for (let i = 0; i < size; i++) {

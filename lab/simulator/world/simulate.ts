@@ -7,7 +7,7 @@ import { parsePlan } from "../../../lib/faults/parse_plan.ts";
 import type { GossipMessage } from "../../../robots/engine/message.ts";
 import type { ReplicaCodec } from "../../../robots/engine/replica.ts";
 import { SYNC_CODEC } from "../../../crdt/gossip/state_replica.ts";
-import type { RobotView, GroundTruth } from "../invariants/checker.ts";
+import type { GroundTruth } from "../invariants/checker.ts";
 import { contentFreeCheckers, secretCheckers } from "../invariants/checkers.ts";
 import type { QuiescenceHonesty } from "../invariants/quiescence_honesty.ts";
 import { CheckerSet } from "../invariants/checker_set.ts";
@@ -76,7 +76,7 @@ export function simulate(scenario: Scenario, options: SimulateOptions = {}): Sim
     const { secret } = population;
     const checkers = checked ? contentFreeCheckers(truthOf(scenario, secret)) : undefined;
     const checkerSet =
-      checkers && new CheckerSet<RobotView, GossipMessage<undefined, Uint8Array>>(checkers.all);
+      checkers && new CheckerSet<GossipMessage<undefined, Uint8Array>>(checkers.all);
     const setup = { scenario, population, secret, codec: SYNC_CODEC, checkerSet };
     return runWorld(setup, checkers?.honesty, options);
   }
@@ -93,11 +93,11 @@ export function simulate(scenario: Scenario, options: SimulateOptions = {}): Sim
 
 interface WorldSetup<Summary, Update> {
   readonly scenario: Scenario;
-  readonly population: Population<Summary, Update, RobotView>;
+  readonly population: Population<Summary, Update>;
   /** The underlying population, which exposes each robot's words. */
   readonly secret: SecretPopulation;
   readonly codec: ReplicaCodec<Summary, Update>;
-  readonly checkerSet: CheckerSet<RobotView, GossipMessage<Summary, Update>> | undefined;
+  readonly checkerSet: CheckerSet<GossipMessage<Summary, Update>> | undefined;
 }
 
 function runWorld<Summary, Update>(

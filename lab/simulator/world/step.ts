@@ -35,12 +35,6 @@ export type SimulationStep = { readonly atMs: number } & (
   | ({ readonly kind: "learned"; readonly robot: number } & KnownWords)
   /** `robot` could not decode a message from `peer`. */
   | ({ readonly kind: "refused"; readonly reason: string } & MessageRoute)
-  | {
-      readonly kind: "operated";
-      readonly robot: number;
-      readonly operation: unknown;
-      readonly result: unknown;
-    }
   /** A free-form description of something that `robot` did, or the cluster if it is -1. */
   | { readonly kind: "noted"; readonly robot: number; readonly text: string }
   | { readonly kind: "stopped"; readonly robot: number }

@@ -34,17 +34,17 @@ export const LARGE_CLUSTER_ROBOTS = 1000;
  */
 const TICK_PHASE_KEY = -1;
 
-export class World<Summary, Update, View> implements Effects<Summary, Update> {
+export class World<Summary, Update> implements Effects<Summary, Update> {
   readonly draft: Draft<Summary, Update> = emptyDraft();
   readonly medium: Medium<Summary, Update>;
   readonly processes: SimulatedProcesses;
-  readonly #options: WorldOptions<Summary, Update, View>;
+  readonly #options: WorldOptions<Summary, Update>;
   readonly #robots: number;
   readonly #gossipUs: number;
   readonly #healUs: number;
   readonly #neverHeals: boolean;
   readonly #delivery: InboxDelivery;
-  readonly #publishing: Publishing | undefined;
+  readonly #publishing: Publishing;
   readonly #peers: KeyedRandom;
   readonly #incoming: Draft<Summary, Update> = emptyDraft();
   /** Tick count of each robot, across restarts. */
@@ -65,7 +65,7 @@ export class World<Summary, Update, View> implements Effects<Summary, Update> {
   /** Stores the prefetch result so that the compiler cannot eliminate the loads. */
   prefetchSink = 0;
 
-  constructor(options: WorldOptions<Summary, Update, View>) {
+  constructor(options: WorldOptions<Summary, Update>) {
     const { scenario, population, codec, wheel, faults, observer, wire } = options;
     this.#options = options;
     this.#robots = scenario.robots;
@@ -107,7 +107,7 @@ export class World<Summary, Update, View> implements Effects<Summary, Update> {
       onResume: (robot, nowUs) => this.#delivery.drain(robot, nowUs),
       onExit: (robot) => this.#onExit(robot),
     });
-    this.#publishing = options.publishing?.(this.processes, () => this.#nowUs);
+    this.#publishing = options.publishing(this.processes, () => this.#nowUs);
   }
 
   get events(): number {
@@ -172,10 +172,6 @@ export class World<Summary, Update, View> implements Effects<Summary, Update> {
     this.#done[robot] = 1;
     this.#doneCount += 1;
     if (this.#options.untilConverged) return;
-    if (this.#publishing === undefined) {
-      this.#checkCompletion();
-      return;
-    }
     // Publish the result in a separate event, because the robot is still in the middle of a tick.
     const generation = this.#options.population.generations[robot]!;
     this.#options.wheel.schedule(this.#nowUs + LOOKAHEAD_US, EVENT.publish, robot, generation);
@@ -271,7 +267,7 @@ export class World<Summary, Update, View> implements Effects<Summary, Update> {
       return;
     }
     this.#acting = robot;
-    this.#publishing?.perform(kind, robot, generation, this.#nowUs);
+    this.#publishing.perform(kind, robot, generation, this.#nowUs);
     this.#checkCompletion();
   }
 
@@ -369,13 +365,12 @@ export class World<Summary, Update, View> implements Effects<Summary, Update> {
     this.#complete[robot] = 0;
     this.#done[robot] = 0;
     if (this.#neverHeals) this.#convergedUs = undefined;
-    this.#publishing?.ended(robot);
+    this.#publishing.ended(robot);
   }
 
   #inject(fault: RuleFault): void {
     if (fault.kind !== "store-amnesia") this.processes.inject(fault, this.#nowUs);
-    else if (this.#publishing?.forget(this.#nowUs) === true)
-      this.#options.faults.recordFiring(fault.rule);
+    else if (this.#publishing.forget(this.#nowUs)) this.#options.faults.recordFiring(fault.rule);
   }
 
   #heal(): void {
@@ -398,8 +393,7 @@ export class World<Summary, Update, View> implements Effects<Summary, Update> {
     this.#convergedUs ??= this.#nowUs;
     if (this.#isPlanPending) return;
     if (untilConverged) this.#finished = true;
-    else if (this.#doneCount === this.#robots && this.#publishing?.announced !== false)
-      this.#finished = true;
+    else if (this.#doneCount === this.#robots && this.#publishing.announced) this.#finished = true;
   }
 }
 

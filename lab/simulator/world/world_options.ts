@@ -28,22 +28,19 @@ export interface Publishing {
   forget(nowUs: number): boolean;
 }
 
-export interface WorldOptions<Summary, Update, View> {
+export interface WorldOptions<Summary, Update> {
   readonly scenario: Scenario;
-  readonly population: Population<Summary, Update, View>;
+  readonly population: Population<Summary, Update>;
   readonly codec: ReplicaCodec<Summary, Update>;
   readonly wheel: TimingWheel;
   readonly faults: WorldFaults;
-  readonly observer: SimulationObserver<Summary, Update, View>;
+  readonly observer: SimulationObserver<Summary, Update>;
   readonly wire: boolean;
   /**
    * Whether to stop as soon as the nodes converge, instead of waiting for a winner to write the
    * output file.
    */
   readonly untilConverged: boolean;
-  /**
-   * Creates the handler for the final phase, in which a winner is chosen and writes the output
-   * file. If omitted, the run ends when all nodes are done.
-   */
-  readonly publishing?: (processes: SimulatedProcesses, nowUs: () => number) => Publishing;
+  /** Creates the handler for the final phase, in which a winner writes the output file. */
+  readonly publishing: (processes: SimulatedProcesses, nowUs: () => number) => Publishing;
 }

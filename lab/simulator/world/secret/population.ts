@@ -27,7 +27,7 @@ export function secretWords(count: number): Uint8Array[] {
   return Array.from({ length: count }, (_, index) => encoder.encode(`word${index} `));
 }
 
-export class SecretPopulation implements Population<SecretSummary, SecretUpdate, RobotView> {
+export class SecretPopulation implements Population<SecretSummary, SecretUpdate> {
   readonly ids: readonly RobotId[];
   readonly keys: Int32Array;
   readonly roster: Roster;

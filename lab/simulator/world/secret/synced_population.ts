@@ -48,7 +48,7 @@ class SyncedReplica extends StateReplica<GSet> {
 
 type SyncedRobot = Robot<undefined, Uint8Array>;
 
-export class SyncedPopulation implements Population<undefined, Uint8Array, RobotView> {
+export class SyncedPopulation implements Population<undefined, Uint8Array> {
   /**
    * The wrapped `SecretPopulation`, which stores each robot's ID, initial words and known words.
    */
