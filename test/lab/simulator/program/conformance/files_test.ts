@@ -168,12 +168,17 @@ conforms("a FileHandle reads, writes and syncs", async (at) => {
   await directory.close();
 });
 
-conforms("streams write and read in chunks", async (at) => {
+conforms("streams write and read in chunks, with backpressure", async (at) => {
   const chunks = ["a", "b", "c"].map((letter) => letter.repeat(50_000));
   await pipeline(chunks, fs.createWriteStream(at("a"), { flush: true }));
   const appender = fs.createWriteStream("", { fd: await fsp.open(at("a"), "a") });
   await pipeline(fs.createReadStream(at("a"), { start: 49_999, end: 50_000 }), appender);
   assert.equal(await text(fs.createReadStream(at("a"))), `${chunks.join("")}ab`);
+  const slow = fs.createWriteStream(at("c"), { highWaterMark: 4 });
+  assert.deepEqual([slow.write("ab"), slow.write("cd")], [true, false]);
+  await once(slow, "drain");
+  assert.equal(fs.readFileSync(at("c"), "utf8"), "abcd");
+  await once(slow.end(), "close");
   const [error] = (await once(fs.createReadStream(at("none")), "error")) as [{ code: string }];
   assert.equal(error.code, "ENOENT");
   await fsp.writeFile(at("b"), fs.createReadStream(at("a"), { end: 1 }));

@@ -5,7 +5,7 @@ import http from "node:http";
 import net from "node:net";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
-import { conforms, listen, next, type Peers } from "./peers.ts";
+import { conforms, FLOOD_BYTES, listen, next, type Peers } from "./peers.ts";
 
 const echo: http.RequestListener = (request, response) => void request.pipe(response);
 
@@ -21,6 +21,8 @@ const hangUp: http.RequestListener = ({ socket, url }, response) => {
   if (url === "/") socket.destroy();
   else response.write("part", () => socket.destroy());
 };
+
+const reset: http.RequestListener = ({ socket }) => void socket.resetAndDestroy();
 
 const answerSlowly: http.RequestListener = ({ url }, response) =>
   void sleep(url === "/slow" ? 20 : 0).then(() => response.end(url));
@@ -69,6 +71,45 @@ conforms("a refused or dropped request fails with the usual error", async (peers
     assert.equal(await fetch(url).catch(causeOf), "UND_ERR_SOCKET");
     assert.equal(await fetch(`http://${peers.serverIp}:2`).catch(causeOf), "ECONNREFUSED");
   });
+});
+
+conforms("a reset fails a request with ECONNRESET", async (peers) => {
+  await serve(peers, {}, reset, async (url) => {
+    await assert.rejects(get(url), { code: "ECONNRESET", syscall: "read" });
+    assert.equal(await fetch(url).catch(causeOf), "ECONNRESET");
+  });
+});
+
+conforms("a client that half-closes after its request receives the response", async (peers) => {
+  await serve(peers, {}, tellPort, async (url) => {
+    const socket = net.connect(Number(new URL(url).port), peers.serverIp);
+    assert.match(await text(socket.end("GET / HTTP/1.1\r\nHost: a\r\n\r\n")), /^HTTP\/1.1 200 /);
+  });
+});
+
+conforms("an unread response blocks the server, and then arrives in full", async (peers) => {
+  const blocked = Promise.withResolvers<number>();
+  const flood = async (response: http.ServerResponse): Promise<void> => {
+    const chunk = Buffer.alloc(64 * 1024, "a");
+    let size = 0;
+    for (; response.writableLength === 0 && size < FLOOD_BYTES; size += chunk.length) {
+      response.write(chunk);
+      await sleep(0);
+    }
+    blocked.resolve(size);
+    response.end();
+  };
+  await serve(
+    peers,
+    {},
+    (_, response) => void flood(response),
+    async (url) => {
+      const response = await next<http.IncomingMessage>(http.get(url), "response");
+      const size = await blocked.promise;
+      assert.ok(size < FLOOD_BYTES);
+      assert.equal((await text(response)).length, size);
+    },
+  );
 });
 
 conforms("a client's timeout closes the server's response", async (peers) => {

@@ -19,6 +19,9 @@ export interface Peers {
   readonly client: <T>(main: () => T | Promise<T>) => Promise<T>;
 }
 
+/** More than the kernel's buffers hold, on Linux and in the simulation. */
+export const FLOOD_BYTES = 64 * 1024 * 1024;
+
 const LOOPBACK: Peers = {
   serverIp: "127.0.0.1",
   clientIp: "127.0.0.1",

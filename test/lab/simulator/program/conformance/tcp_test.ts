@@ -6,10 +6,7 @@ import net, { type Socket } from "node:net";
 import { networkInterfaces } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { getSystemErrorName, promisify } from "node:util";
-import { conforms, listen, next, type Peers } from "./peers.ts";
-
-/** More than the kernel's buffers hold, on Linux and in the simulation. */
-const FLOOD_BYTES = 64 * 1024 * 1024;
+import { conforms, FLOOD_BYTES, listen, next, type Peers } from "./peers.ts";
 
 const addressesOf = (socket: Socket): unknown[] => [
   [socket.localAddress, socket.localPort, socket.localFamily],
