@@ -49,6 +49,12 @@ export function adoptTimeout(process: ProgramProcess, timeout: RealTimeout): voi
   previous?.stop();
   if (process.hasExited) Object.assign(timeout, { _idleTimeout: 1, _onTimeout: null });
   else TIMERS.set(timeout, new VirtualTimer(process, timeout, delayMs));
+  // A reused timer has already been scheduled with its real delay.
+  if (previous !== undefined) refreshReal(timeout);
+}
+
+function refreshReal(timeout: RealTimeout): void {
+  (Object.getPrototypeOf(timeout) as RealTimeout).refresh.call(timeout);
 }
 
 /** Makes a real immediate run in virtual time. */
@@ -74,7 +80,7 @@ class VirtualTimer implements ProcessResource {
     this.#timeout = timeout;
     timeout._idleTimeout = PARKED_MS;
     timeout.refresh = () => {
-      if (timeout._destroyed) (Object.getPrototypeOf(timeout) as RealTimeout).refresh.call(timeout);
+      if (timeout._destroyed) refreshReal(timeout);
       else this.#start();
       return timeout;
     };
