@@ -79,6 +79,8 @@ export function patchSockets(patches: Patches): void {
     const path = typeof target === "object" ? target?.path : isPath && target;
     if (path) throw process.escape(`net.connect to the Unix socket ${path} is not simulated`);
     checkOwner(process, self._handle, "socket.connect");
+    if (typeof target === "object" && "port" in target)
+      process.local(createPlainTargets).add(targetOf(target));
     if (self.destroyed || !self._handle) {
       self._peername = null;
       const attach = Reflect.get(self, reinitialize) as (handle: object) => void;
@@ -135,7 +137,16 @@ export function patchSockets(patches: Patches): void {
   });
   patches.define(socket, "constructor", { value: net.Socket, writable: true });
   const advice = "use plain TCP or HTTP/1.1 in simulations";
-  patches.refuse(tls, "tls", ["connect", "createServer"], advice);
+  patches.refuse(tls, "tls", ["createServer"], advice);
+  // Some clients, such as the mesh, try TLS after a plain connection was reset. That probe fails as
+  // it would against any plain server. All other uses need a TLS server, which cannot exist here.
+  patches.route(tls, "connect", (process, [options]: [tls.ConnectionOptions?]) => {
+    if (options?.socket || !process.local(createPlainTargets).has(targetOf(options)))
+      throw process.escape(`tls.connect is not simulated; ${advice}`);
+    const probe = net.connect(options as net.TcpNetConnectOpts);
+    const error = Object.assign(new Error("the server does not speak TLS"), { code: "EPROTO" });
+    return probe.once("connect", () => probe.destroy(error));
+  });
   patches.refuse(https, "https", ["request", "get", "createServer"], advice);
   const http2Calls = ["connect", "createServer", "createSecureServer", "performServerHandshake"];
   patches.refuse(http2, "http2", http2Calls, advice);
@@ -207,6 +218,16 @@ export function symbolOf(object: object, description: string): symbol {
 
 export function privateBinding(name: string): unknown {
   return (process as unknown as { binding(name: string): unknown }).binding(name);
+}
+
+/** Creates the set of addresses to which a process has connected without TLS. */
+function createPlainTargets(): Set<string> {
+  return new Set();
+}
+
+function targetOf(options: object | undefined): string {
+  const { host, port } = Object(options) as Partial<net.TcpNetConnectOpts>;
+  return `${host}:${port}`;
 }
 
 class ServerHandle extends SocketHandle {

@@ -279,6 +279,31 @@ it("runs the mesh on its default platform, with peers given by name", async () =
   expect(outputs).toEqual(["a,b,c", "a,b,c", "a,b,c"]);
 });
 
+it("a socket timeout that is set again does not fire in real time", async () => {
+  const hasFired = await passes(async (sim) => {
+    await sim.host("echo", ECHO);
+    const socket = net.connect(7, "echo");
+    await echoes(socket);
+    let timedOut = false;
+    socket.setTimeout(10).setTimeout(10, () => (timedOut = true));
+    // These turns take much longer in real time than in virtual time.
+    for (let turn = 0; turn < 800; turn++) await new Promise(setImmediate);
+    return timedOut;
+  });
+  expect(hasFired).toBe(false);
+});
+
+it("a TLS probe fails if the process has already connected to the port without TLS", async () => {
+  const code = await passes(async (sim) => {
+    await sim.host("echo", ECHO);
+    const target = { host: "echo", port: 7 };
+    await echoes(net.connect(target));
+    const [error] = (await once(tls.connect(target), "error")) as [NodeJS.ErrnoException];
+    return error.code;
+  });
+  expect(code).toBe("EPROTO");
+});
+
 it.each<[string, (sim: Simulation) => unknown]>([
   ["tls.connect", () => tls.connect(443, "test")],
   ["tls.connect", () => fetch("https://test")],
