@@ -26,6 +26,9 @@ export const TEST_HOST = "test";
 /** A test that starts hosts, injects faults, and throws if the program misbehaves. */
 export type SimulationTest<Result = unknown> = (sim: Simulation) => Result | Promise<Result>;
 
+/** Time after which a program counts as started, because a top-level `await` may never end. */
+const STARTUP_MS_MAX = 5000;
+
 /** How a program is started. Relative paths are resolved against the file that calls `host`. */
 export interface ProgramHostOptions {
   /** Command-line arguments, which follow the program's path in `process.argv`. @default [] */
@@ -57,6 +60,7 @@ export interface Simulation {
   /**
    * Starts a program on a new host, whose name resolves in DNS. The process loads its own copy of
    * every module. Resolves once the program's entry module has been evaluated, or it has ended.
+   * It waits at most five seconds for a top-level `await`, such as a server's main loop.
    *
    * @param file A URL, or a path relative to the calling file.
    */
@@ -184,9 +188,15 @@ export class ProgramHost implements FaultableHost {
     if ((this.process as ProgramProcess | undefined) !== undefined) this.crash();
     const started = this.#spawn([process.execPath, fileURLToPath(url), ...args], env);
     started.note("starts");
-    this.#exitListeners.push(onStarted);
+    let isStarting = true;
+    const finish = (): void => {
+      if (isStarting) onStarted();
+      isStarting = false;
+    };
+    this.#exitListeners.push(finish);
+    this.#run.cluster.after(STARTUP_MS_MAX, finish);
     started.after(started.entropy(), () => {
-      importModule(started, url.href, url.href, true).then(onStarted, (error: unknown) =>
+      importModule(started, url.href, url.href, true).then(finish, (error: unknown) =>
         started.onUncaught(error),
       );
     });

@@ -8,6 +8,7 @@ import {
   type SimulationTest,
 } from "../../../../lab/simulator/mod.ts";
 import { runs } from "../../../support/runs.ts";
+import { writeProgram } from "./programs.ts";
 
 const durationMs = 2000;
 
@@ -40,6 +41,21 @@ async function resultOf<T>(body: SimulationTest<T>): Promise<T> {
 function inject(sim: Simulation, ...rules: Rule[]): Promise<void> {
   return sim.injectFaults({ durationMs, plan: { rules } });
 }
+
+test("starts and restarts a program whose top-level await never ends", async () => {
+  const file = writeProgram({
+    "main.mjs": `import { once } from "node:events";
+      import { createServer } from "node:http";
+      await once(createServer((_, response) => response.end()).listen(80), "close");`,
+  });
+  const isUp = await resultOf(async (sim) => {
+    await sim.host("a", file);
+    await answers("a");
+    await inject(sim, { kind: "crash", everyMs: 500, downMs: 5000 });
+    return answers("a");
+  });
+  expect(isUp).toBe(true);
+});
 
 test("every host is up and has the true time once drawn faults have ended", async () => {
   const { faultsFired } = await simulate({ seeds: runs(12, 300) }, async (sim) => {
