@@ -22,7 +22,6 @@ import {
 import { commandLogger } from "../shared/mesh_logger.ts";
 import { readText } from "../shared/read_input.ts";
 import { allowedHostsOption } from "../shared/serve.ts";
-import { choiceOption } from "../shared/shared_options.ts";
 import { onSignals } from "../shared/signals.ts";
 import {
   type Address,
@@ -69,12 +68,9 @@ export function scoresCommand(): Command {
       )
       .addOption(peersOption())
       .addOption(
-        choiceOption(
-          "--merge <rule>",
-          "how to combine a new score with the player's existing score",
-          SCORE_RULES,
-          "last",
-        ),
+        new Option("--merge <rule>", "how to combine a new score with the player's existing score")
+          .choices(SCORE_RULES)
+          .default("last"),
       )
       .addOption(
         dataDirOption("directory in which to persist scores (default: keep scores in memory only)"),
