@@ -38,6 +38,9 @@ jobs:
       fail-fast: false
       matrix:
         system: [secret, mesh, scores, chat]
+        include:
+          - system: scores
+            file: test/apps/scores/simulation/cluster.ts
     steps:
       - uses: actions/checkout@v6
         with:
@@ -50,11 +53,11 @@ jobs:
         run: npm ci
       - name: Simulate for 30 minutes
         env:
-          SYSTEM: ${{ matrix.system }}
+          TARGET: ${{ matrix.file || format('--system {0} --swarm', matrix.system) }}
         # The first seed grows faster with the date than any run can use seeds, so none is repeated.
         run: |
           first=$(($(date +%s) * 1000000))
-          node bin/hearsay.mjs sim --system "$SYSTEM" --swarm --seeds "$first..$((first + 999999999))" --duration 30m
+          node bin/hearsay.mjs sim $TARGET --seeds "$first..$((first + 999999999))" --duration 30m
       - name: Upload the replay file
         if: failure()
         uses: actions/upload-artifact@v5

@@ -35,14 +35,10 @@ export function simCommand(environment: SimEnvironment = {}): Command {
       "test of your own Node.js program: a module whose default export is async (sim) => { … } (experimental; see docs/simulator/programs.md)",
     )
     .optionsGroup("Common options:")
-    .option(
-      "--system <name>",
-      "built-in system to simulate: secret, mesh, scores or chat",
-      "secret",
-    )
+    .option("--system <name>", "built-in system to simulate: secret, mesh or chat", "secret")
     .option(
       "--robots <n>",
-      "number of robots or nodes; mesh, scores and chat otherwise draw 1 to 30 from the seed",
+      "number of robots or nodes; mesh and chat otherwise draw 1 to 30 from the seed",
       count,
       robots,
     )

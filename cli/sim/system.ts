@@ -12,7 +12,6 @@ export const SECRET = DEFAULT_SCENARIO.system;
 const DEPLOYED_SYSTEMS: Readonly<Record<string, URL>> = {
   mesh: new URL("../../lab/simulator/mesh/mesh_system.ts", import.meta.url),
   chat: new URL("../../apps/chat/chat_system.ts", import.meta.url),
-  scores: new URL("../../apps/scores/scores_system.ts", import.meta.url),
 };
 
 /** Names that `--system` accepts. */

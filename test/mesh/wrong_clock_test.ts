@@ -3,9 +3,9 @@ import { describe, expect, test } from "vitest";
 
 import { SCORE_RULES, type ScoreRule } from "../../apps/scores/core/shared_scores.ts";
 import { ScoresService } from "../../apps/scores/service.ts";
-import { ScoresClient } from "../../apps/scores/simulation/scores_client.ts";
 import type { Mesh } from "../../mesh/mod.ts";
 import { cases } from "../support/runs.ts";
+import { ScoresClient } from "../support/scores_client.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
 
 const YEAR_MS = 365 * 86_400_000;
@@ -30,7 +30,7 @@ function add(mesh: Mesh, ttlMs: number): void {
 }
 
 function serve(mesh: Mesh, merge: ScoreRule): ScoresClient {
-  return new ScoresClient(new ScoresService(mesh, mesh.status().address, { peers: [], merge }));
+  return ScoresClient.of(new ScoresService(mesh, mesh.status().address, { peers: [], merge }));
 }
 
 describe.each(cases([YEAR_MS], [-YEAR_MS]))("after a node that was off by %i ms", (skewMs) => {

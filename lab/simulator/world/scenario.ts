@@ -94,7 +94,7 @@ export interface Scenario {
    * @default []
    */
   readonly skippedTicks?: readonly SkippedTick[];
-  /** Nodes and their lifecycles. Applies only to the `mesh`, `scores` and `chat` systems. */
+  /** Nodes and their lifecycles. Applies only to the `mesh` and `chat` systems. */
   readonly deployment?: Deployment;
   /**
    * Present if the system is the test of a Node.js program. The test starts its own hosts, so of

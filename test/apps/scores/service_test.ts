@@ -3,17 +3,15 @@ import { expect, test } from "vitest";
 
 import { SCORE_RULES } from "../../../apps/scores/core/shared_scores.ts";
 import { ScoresService, type ScoresServiceOptions } from "../../../apps/scores/service.ts";
-import { ScoresClient } from "../../../apps/scores/simulation/scores_client.ts";
 import type { Mesh } from "../../../mesh/mesh.ts";
+import { ScoresClient } from "../../support/scores_client.ts";
 import { simulateMesh } from "../../support/simulated_mesh.ts";
 
 /** Virtual time in which two nodes are certain to converge. */
 const SETTLE_MS = 30_000;
 
 function serve(mesh: Mesh, options: Partial<ScoresServiceOptions> = {}): ScoresClient {
-  return new ScoresClient(
-    new ScoresService(mesh, mesh.status().address, { peers: [], ...options }),
-  );
+  return ScoresClient.of(new ScoresService(mesh, mesh.status().address, { peers: [], ...options }));
 }
 
 test("prefers the later nanosecond timestamp to the later write, and leaves the clock alone", () =>

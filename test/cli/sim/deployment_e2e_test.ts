@@ -14,7 +14,7 @@ function traceHashOf({ stdout }: { readonly stdout: string }): string {
   return /"traceHash":"(\w{16})"/.exec(stdout)![1]!;
 }
 
-test.runIf(IS_LONG).each(["mesh", "scores", "chat"])(
+test.runIf(IS_LONG).each(["mesh", "chat"])(
   "%s has the same trace across processes, worker counts and recording",
   async (system) => {
     const out = `${enterTempDirectory()}/failure.json`;
@@ -68,22 +68,19 @@ const HOST_RULES: Rule[] = [
   { kind: "clock-freeze", everyMs: 1000, forMs: 500 },
 ];
 
-test.each(cases(["chat"], ["mesh", "scores"]))(
-  "%s runs crash, pause and clock rules",
-  async (system) => {
-    const args = ["--system", system, "--robots", "3", "--fault-duration", "4s", "--trace"];
-    const { code, stdout } = await sim([...args, "--faults", planFile({ rules: HOST_RULES })]);
-    for (const effect of [
-      "loses its directory",
-      "power-cut",
-      " pauses",
-      "r1 has a clock skew of 5000 ms",
-    ])
-      expect(stdout).toContain(effect);
-    // Exit code 0 also means that every rule fired.
-    expect(code).toBe(0);
-  },
-);
+test.each(cases(["chat"], ["mesh"]))("%s runs crash, pause and clock rules", async (system) => {
+  const args = ["--system", system, "--robots", "3", "--fault-duration", "4s", "--trace"];
+  const { code, stdout } = await sim([...args, "--faults", planFile({ rules: HOST_RULES })]);
+  for (const effect of [
+    "loses its directory",
+    "power-cut",
+    " pauses",
+    "r1 has a clock skew of 5000 ms",
+  ])
+    expect(stdout).toContain(effect);
+  // Exit code 0 also means that every rule fired.
+  expect(code).toBe(0);
+});
 
 test("keeps a crash rule that causes a failure, and replays it", async () => {
   enterTempDirectory();

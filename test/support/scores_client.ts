@@ -1,11 +1,11 @@
 /**
- * A client that calls the HTTP handlers of a scores node in-process, without a socket.
+ * A client of the HTTP API of a scores node.
  *
  * @module
  */
-import { parseJson, stringifyJson } from "../../../lib/json.ts";
-import type { Conflict } from "../core/conflicts.ts";
-import type { ScoresService } from "../service.ts";
+import { parseJson, stringifyJson } from "../../lib/json.ts";
+import type { Conflict } from "../../apps/scores/core/conflicts.ts";
+import type { ScoresService } from "../../apps/scores/service.ts";
 
 export interface LeaderboardEntry {
   readonly rank: number;
@@ -20,14 +20,25 @@ export interface Leaderboard {
   readonly players: readonly LeaderboardEntry[];
 }
 
-/** The part of a Node.js request that the write guard reads. */
-const BINDINGS = { incoming: { headers: {} } };
+interface Health {
+  readonly status: string;
+  readonly peers: readonly { readonly status: string }[];
+}
+
+type Send = (path: string, init: RequestInit) => Response | Promise<Response>;
 
 export class ScoresClient {
-  readonly #service: ScoresService;
+  readonly #request: Send;
 
-  constructor(service: ScoresService) {
-    this.#service = service;
+  constructor(request: Send) {
+    this.#request = request;
+  }
+
+  /** Returns a client that calls the handlers of `service` without a socket. */
+  static of(service: ScoresService): ScoresClient {
+    return new ScoresClient((path, init) =>
+      service.fetch(new Request(`http://localhost${path}`, init), { incoming: { headers: {} } }),
+    );
   }
 
   submit(player: string, score: number): Promise<Response> {
@@ -44,11 +55,15 @@ export class ScoresClient {
   }
 
   leaderboard(): Promise<Leaderboard> {
-    return this.#get("/leaderboard") as Promise<Leaderboard>;
+    return this.#get("/leaderboard?limit=1000") as Promise<Leaderboard>;
   }
 
   async conflicts(): Promise<readonly Conflict[]> {
     return ((await this.#get("/conflicts")) as { conflicts: Conflict[] }).conflicts;
+  }
+
+  health(): Promise<Health> {
+    return this.#get("/health") as Promise<Health>;
   }
 
   async isHealthy(): Promise<boolean> {
@@ -60,6 +75,6 @@ export class ScoresClient {
   }
 
   async #send(method: string, path: string, body: string | null = null): Promise<Response> {
-    return this.#service.fetch(new Request(`http://localhost${path}`, { method, body }), BINDINGS);
+    return this.#request(path, { method, body });
   }
 }
