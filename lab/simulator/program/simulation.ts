@@ -263,7 +263,7 @@ export class ProgramHost implements FaultableHost {
     const { restartDelayMs } = this.#options;
     if (restartDelayMs !== undefined && !this.#isStopping)
       run.cluster.after(restartDelayMs, () => this.process === exited && this.start());
-    // Shells report a process that a signal ended as 128 plus its number, and programs imitate that.
+    // A program that is asked to stop may exit with 143, which is how shells report SIGTERM.
     else if (typeof cause === "number" && cause !== 0 && !(this.#isStopping && cause === 143))
       run.fail("exit_code", new Error(`${name} ${text}; set restartDelayMs to allow that`), name);
   }

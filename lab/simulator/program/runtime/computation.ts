@@ -15,8 +15,6 @@ type Callback = (error: unknown, ...results: unknown[]) => void;
 interface ZlibHandle {
   init(...args: unknown[]): unknown;
   writeSync(...args: unknown[]): void;
-  /** Node.js clears this field when the write has failed or the stream is destroyed. */
-  readonly buffer: unknown;
 }
 
 /** TypeScript declares this namespace only together with the DOM. */
@@ -40,11 +38,14 @@ export function patchComputation(patches: Patches): void {
 
   // No seed controls when garbage is collected, so a process never observes it.
   patches.route(FinalizationRegistry.prototype, "register", () => {});
-  patches.routeNew(globalThis, "WeakRef", (process, [target], real) =>
-    real(retain(process, target)),
-  );
-  // Node.js holds these signals or their timers until they fire, and with them the whole run.
+  patches.routeNew(globalThis, "WeakRef", (process, [target], real) => {
+    process.local(newWeakRefTargets).push(target);
+    return real(target);
+  });
+  // Node.js keeps these signals or their timers reachable until they fire. One that never fires
+  // would keep its whole run in memory.
   patches.route(AbortSignal, "timeout", (_process, [delayMs]: [number], real) => {
+    // Node.js throws its own error for anything but an unsigned 32-bit integer.
     if (delayMs !== delayMs >>> 0) return real(delayMs);
     const [controller, message] = [
       new AbortController(),
@@ -60,12 +61,6 @@ export function patchComputation(patches: Patches): void {
   });
 }
 
-/** Keeps `value` from being collected for as long as the process exists. */
-function retain<T>(process: ProgramProcess, value: T): T {
-  process.local(newList).push(value);
-  return value;
-}
-
 /** Creates a list of signals that lose their listeners when the process ends. */
 function newSignalList(process: ProgramProcess): AbortSignal[] {
   const signals: AbortSignal[] = [];
@@ -79,7 +74,8 @@ function newSignalList(process: ProgramProcess): AbortSignal[] {
   return signals;
 }
 
-function newList(): unknown[] {
+/** Creates a list that keeps objects from being collected for as long as their process exists. */
+function newWeakRefTargets(): unknown[] {
   return [];
 }
 

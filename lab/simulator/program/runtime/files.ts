@@ -16,7 +16,9 @@ import { FileOperations } from "./file_operations.ts";
 
 type Operation = Exclude<keyof FileOperations, "call">;
 
-const OPERATIONS = Object.getOwnPropertyNames(FileOperations.prototype).slice(1) as Operation[];
+const OPERATIONS = Object.getOwnPropertyNames(FileOperations.prototype).filter(
+  (name) => name !== "constructor",
+) as Operation[];
 
 /** The only SQL that lib/platform/directory_lock.ts runs. */
 const LOCK_SQL = "PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE";
@@ -29,20 +31,15 @@ export function patchFiles(patches: Patches): void {
       /^[a-z]/.test(key) && !simulated.has(key) && typeof Reflect.get(owner, key) === "function";
     patches.refuse(owner, label, Object.keys(owner).filter(isRefused));
   }
-  const route = (
-    name: Operation,
-    owner: object,
-    key: string,
-    syncOwner: object,
-    syncKey: string,
-  ) => {
-    patches.route(syncOwner, syncKey, (process, args) => {
+  const routeSync = (name: Operation, owner: object, key: string): void =>
+    patches.route(owner, key, (process, args) => {
       const steps = stepsOf(process, `fs.${name}Sync`, name, args);
       for (;;) {
         const { done, value } = steps.next();
         if (done) return value;
       }
     });
+  const routeCallback = (name: Operation, owner: object, key: string): void =>
     patches.route(owner, key, (process, args, real) => {
       const callback = typeof args.at(-1) === "function" ? (args.pop() as Function) : undefined;
       // Node.js throws its own error for a missing callback, before it does anything.
@@ -56,10 +53,11 @@ export function patchFiles(patches: Patches): void {
         else callback?.(null, ...(value === undefined ? [] : [value]));
       });
     });
-  };
-  route("realpath", fs.realpath, "native", fs.realpathSync, "native");
+  routeSync("realpath", fs.realpathSync, "native");
+  routeCallback("realpath", fs.realpath, "native");
   for (const name of OPERATIONS) {
-    route(name, fs, name, fs, `${name}Sync`);
+    routeSync(name, fs, `${name}Sync`);
+    routeCallback(name, fs, name);
     if (!(name in fs.promises)) continue;
     patches.route(fs.promises, name, (process, args) => {
       const result = promised(process, `fs.promises.${name}`, name, args);
@@ -114,6 +112,7 @@ function createOperations(process: ProgramProcess): FileOperations {
   return new FileOperations(process);
 }
 
+/** Returns the steps of an operation. A crash can happen between any two of an asynchronous call. */
 function* stepsOf(process: ProgramProcess, call: string, name: Operation, args: unknown[]) {
   // `process.exit` stops its caller by throwing, so `catch` and `finally` blocks may get here.
   if (process.hasExited) throw new Error("the process has exited");
@@ -170,7 +169,7 @@ function promised(
     (Array.isArray(data) || "next" in data || Symbol.asyncIterator in data)
   ) {
     const options = typeof args[2] === "string" ? { encoding: args[2] } : (args[2] as object);
-    return writeChunks(args[0], data, { flag: name[0]!, ...options });
+    return writeChunks(args[0], data, { flag: name === "appendFile" ? "a" : "w", ...options });
   }
   return new Promise((resolve, reject) =>
     runSteps(process, stepsOf(process, call, name, args), (error, value) =>

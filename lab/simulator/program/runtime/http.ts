@@ -68,7 +68,8 @@ function patchAgents(patches: Patches): void {
       SPLIT_AGENTS.add(agent);
       for (const name of ["requests", "sockets", "freeSockets", "totalSocketCount"]) {
         const create = (): unknown => (name === "totalSocketCount" ? 0 : Object.create(null));
-        // Undoing this would keep every agent of a sweep alive. Other code sees no difference.
+        // This patch is never undone, because the list of things to undo would keep every agent of
+        // a sweep in memory. Code outside a simulation still sees the agent's own values.
         new Patches().localize(agent, name, create);
       }
     }
@@ -88,7 +89,7 @@ function patchParsers(patches: Patches): void {
   const list = Reflect.get(probe, symbolOf(probe, "http.server.connections")) as ConnectionsList;
   probe.close();
   const prototype = Object.getPrototypeOf(list) as ConnectionsList;
-  // The real order depends on memory addresses.
+  // Node.js orders the parsers by memory address, which differs from run to run.
   for (const name of ["all", "idle", "active"]) {
     patches.route(prototype, name, (process, _, real) => {
       const listed = new Set(real() as Parser[]);

@@ -75,11 +75,14 @@ const PRIVATE_APIS: readonly PrivateApi[] = [
   {
     api:
       "net: _handle and its methods, kReinitializeHandle, _writeGeneric, _listen2, _reset, " +
-      "_unrefTimer, process.binding('stream_wrap'); tls.TLSSocket: _wrapHandle",
+      "_unrefTimer, _peername, _pendingData, _isStdio, process.binding('stream_wrap'); " +
+      "tls.TLSSocket: _wrapHandle",
     reason: "Libraries need real sockets, so only the libuv handle below them is replaced.",
     async probe() {
       net.createServer((socket) => socket.pipe(socket)).listen(80);
-      return (await text(net.connect(80).end("echo"))) === "echo";
+      net.createServer((socket) => socket.resetAndDestroy()).listen(81);
+      const reset = await text(net.connect(81)).catch(String);
+      return reset.includes("ECONNRESET") && (await text(net.connect(80).end("echo"))) === "echo";
     },
   },
   {
@@ -91,7 +94,7 @@ const PRIVATE_APIS: readonly PrivateApi[] = [
     },
   },
   {
-    api: "_http_common: parsers and their callbacks; http.Server: its list of connections",
+    api: "_http_common: parsers and their callbacks; http.Server: its connections symbol",
     reason: "Parsers must not outlive their process, and time out requests in virtual time.",
     async probe() {
       http.createServer().listen(80);
@@ -101,7 +104,9 @@ const PRIVATE_APIS: readonly PrivateApi[] = [
     },
   },
   {
-    api: "_http_agent: globalAgent; http.Agent: addRequest; http.ServerResponse: _storeHeader",
+    api:
+      "_http_agent: globalAgent; http.Agent: addRequest, totalSocketCount; " +
+      "http.ServerResponse: _storeHeader, _header",
     reason: "Each process needs its own connection pools, and its own clock in the Date header.",
     async probe() {
       http.createServer((_, response) => response.end()).listen(80);
@@ -168,6 +173,7 @@ const PRIVATE_APIS: readonly PrivateApi[] = [
   },
 ];
 
+/** Saved before it is patched, so that a probe can create a real resource. */
 const RealMessageChannel = MessageChannel;
 
 /** Real resources that only compute, and neither wait nor reach outside the process. */
@@ -187,6 +193,7 @@ const INSTALLATION = new AsyncLocalStorage<{ isActive: boolean }>();
 /** Uncaught errors are reported per thread, so the simulations of a thread take turns. */
 let queue: Promise<unknown> = Promise.resolve();
 
+/** The result of the self-test, which runs once per thread. */
 let selfTest: Promise<void> | undefined;
 
 /**

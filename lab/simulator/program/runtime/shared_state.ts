@@ -98,7 +98,7 @@ class Watcher {
     outside(() => {
       this.#record(root, label);
       for (const [key, descriptor] of this.#snapshots.get(root)!.properties) {
-        // The others hold the changing state of Node.js itself, or of a test runner.
+        // Symbols and private names hold the changing state of Node.js or of a test runner.
         if (typeof key !== "string" || key.startsWith("_")) continue;
         const value: unknown = descriptor!.value;
         this.#record(value, prefix + key);
