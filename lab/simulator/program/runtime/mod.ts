@@ -265,7 +265,8 @@ function onResource(_id: number, type: string, _triggerId: number, resource: obj
     // The innermost frames are this hook's. The last frame inside Node.js is the call to name.
     const frames = error.stack!.split("\n").slice(2);
     const caller = frames.findIndex((frame) => !/node:|<anonymous>\)$/.test(frame));
-    const call = /at (?:new |async )?(\S+) \(/.exec(frames.at(Math.max(caller, 0) - 1) ?? "")?.[1];
+    const frame = frames.at(Math.max(caller, 0) - 1) ?? "";
+    const call = /at (?:new |async |Proxy\.)?(\S+) \(/.exec(frame)?.[1];
     error.message =
       `${call ?? "a call"} used the real operating system (${type}); ` +
       "if a library saved it before the simulation began, load that library with sim.import";

@@ -6,6 +6,7 @@
  */
 import asyncHooks from "node:async_hooks";
 import childProcess from "node:child_process";
+import cluster from "node:cluster";
 import { Console } from "node:console";
 import diagnosticsChannel from "node:diagnostics_channel";
 import { EventEmitter } from "node:events";
@@ -148,6 +149,7 @@ function refuseEscapes(patches: Patches): void {
   const spawners = ["spawn", "exec", "execFile"].flatMap((name) => [name, `${name}Sync`]);
   patches.refuse(childProcess, "child_process", [...spawners, "fork"], ownHost);
   patches.refuse(childProcess.ChildProcess.prototype, "child_process", ["spawn"], ownHost);
+  patches.refuse(cluster, "cluster", ["fork"], ownHost);
   patches.refuse(workerThreads, "worker_threads", ["Worker", "MessageChannel", "BroadcastChannel"]);
   patches.refuse(workerThreads, "worker_threads", ["setEnvironmentData", "postMessageToThread"]);
   patches.refuse(globalThis, "globalThis", ["MessageChannel", "BroadcastChannel"]);

@@ -32,6 +32,12 @@ const SETTINGS = [
   [EventEmitter, "captureRejections", "events"],
 ] as const;
 
+/**
+ * Loading the first two changes every EventEmitter of the thread for good. The others act on the
+ * real process without creating a resource that would give them away.
+ */
+const REFUSED_MODULES = /^(domain|repl|inspector|test|trace_events|wasi)\b/;
+
 const WATCHERS = new WeakMap<ProgramContext, Watcher>();
 
 export function patchSharedState(patches: Patches): void {
@@ -59,8 +65,7 @@ export function patchSharedState(patches: Patches): void {
 export function builtinOf(process: ProgramProcess, specifier: string): unknown {
   const name = specifier.replace(/^node:/, "");
   if (name === "sqlite") return process.local(lockOnlySqlite);
-  // Loading these changes every EventEmitter of the thread for good.
-  if (name === "domain" || name === "repl") throw process.escape(`node:${name} is not simulated`);
+  if (REFUSED_MODULES.test(name)) throw process.escape(`node:${name} is not simulated`);
   const real = outside(() => PROCESS.getBuiltinModule(specifier));
   if (real === undefined) {
     const error = new Error(`No such built-in module: ${specifier}`);

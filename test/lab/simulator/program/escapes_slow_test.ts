@@ -1,0 +1,131 @@
+/** Whatever leaves the simulation must fail the run, even if the program swallows the error. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as realSleep } from "node:timers/promises";
+import { randomBytes } from "node:crypto";
+import { describe, expect, it } from "vitest";
+
+import { simulate, type SimulationTest } from "../../../../lab/simulator/mod.ts";
+import { tempDirectory } from "../../../support/hearsay.ts";
+
+async function messageOf(test: SimulationTest): Promise<string> {
+  const out = join(tempDirectory(), "replay.json");
+  return simulate({ seeds: 1, out }, test).then(
+    () => "the run passed",
+    (error: Error) => error.message.replaceAll(/\s+/g, " "),
+  );
+}
+
+function programFile(source: string): string {
+  const file = join(tempDirectory(), "program.mjs");
+  writeFileSync(file, source);
+  return file;
+}
+
+function failureOfProgram(source: string): Promise<string> {
+  const file = programFile(source);
+  return messageOf(async (sim) => {
+    await sim.host("app", file);
+    await sim.sleep(1000);
+  });
+}
+
+/** Statements, in which `node(name)` loads a built-in module, and the text that names each. */
+const ESCAPES = [
+  ['node("child_process").execSync("true")', "child_process.execSync"],
+  ['node("child_process").spawn("true")', "child_process.spawn"],
+  ['node("child_process").fork("other.js")', "child_process.fork"],
+  ['await node("util").promisify(node("child_process").execFile)("true")', "execFile"],
+  ['node("cluster").fork()', "cluster.fork"],
+  ['new (node("worker_threads").Worker)("", { eval: true })', "Worker"],
+  ["new MessageChannel()", "MessageChannel"],
+  ['new BroadcastChannel("all")', "BroadcastChannel"],
+  ["Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1)", "Atomics.wait"],
+  ['node("http2").connect("http://app")', "http2"],
+  ['node("http2").createServer().listen(80)', "http2"],
+  ['node("tls").connect(443, "app")', "tls.connect"],
+  ['await fetch("https://app/")', "tls.connect"],
+  ['await fetch("http://example.com/")', "example.com"],
+  ['node("net").connect(80, "192.0.2.1").on("error", () => {})', "192.0.2.1"],
+  ['node("net").connect("/run/docker.sock").on("error", () => {})', "Unix"],
+  ['await node("dns").promises.resolve4("app")', "resolve4"],
+  ['node("fs").readFileSync("/etc/hostname")', "/etc/hostname"],
+  ['await node("fs/promises").writeFile("/tmp/escaped", "")', "/tmp/escaped"],
+  ['node("fs").watch(".")', "watch"],
+  ['process.dlopen({}, "addon.node")', "dlopen"],
+  ['new (node("sqlite").DatabaseSync)("/tmp/escaped.db")', "sqlite"],
+  ['node("inspector").open()', "node:inspector"],
+  ['new (node("wasi").WASI)({ version: "preview1" })', "node:wasi"],
+  ['node("trace_events").createTracing({ categories: ["v8"] }).enable()', "node:trace_events"],
+  ['node("vm").runInNewContext("Date.now()")', "vm.runInNewContext"],
+  ['node("crypto").generateKeyPairSync("ed25519")', "crypto.generateKeyPairSync"],
+  ['await crypto.subtle.generateKey("Ed25519", true, ["sign"])', "crypto.subtle.generateKey"],
+  ['node("crypto").checkPrime(7n, () => {})', "Error: checkPrime"],
+  ['node("perf_hooks").monitorEventLoopDelay().enable()', "monitorEventLoopDelay"],
+  ['node("diagnostics_channel").subscribe("all", () => {})', "diagnostics_channel.subscribe"],
+  ["process.kill(1)", "process.kill"],
+  ['process.chdir("/")', "process.chdir"],
+  ["for (const end = Date.now() + 1; Date.now() < end; );", "a loop waits for the clock"],
+  ['Function("return this")().shared = 1', "shared"],
+  ["Array.prototype.shared = 1", "shared"],
+] as const;
+
+describe("a program", () => {
+  it.each(ESCAPES)("fails the run with %s", async (statement, expected) => {
+    const source = `const node = (name) => process.getBuiltinModule("node:" + name);
+      try { ${statement} } catch {}`;
+    expect(await failureOfProgram(source)).toContain(expected);
+  });
+
+  it.each([
+    ['Promise.reject(new Error("boom"))'],
+    ['process.on("unhandledRejection", () => {}); Promise.reject(new Error("boom"))'],
+    ['setTimeout(() => { throw new Error("boom") }, 500)'],
+    ['setImmediate(async () => { throw new Error("boom") })'],
+    ['process.nextTick(() => { throw new Error("boom") })'],
+    ['queueMicrotask(() => { throw new Error("boom") })'],
+    ['throw new Error("boom")'],
+  ])("fails the run with the uncaught error of %s", async (source) => {
+    expect(await failureOfProgram(source)).toContain("boom");
+  });
+
+  it.each(["process.exit(3)", "process.exitCode = 3", "setTimeout(() => process.exit(3), 9)"])(
+    "fails the run with the exit code of %s",
+    async (source) => {
+      expect(await failureOfProgram(source)).toContain("app exits with code 3");
+      expect(process.exitCode).toBeUndefined();
+    },
+  );
+});
+
+describe("a test", () => {
+  const savedRandomBytes = randomBytes;
+
+  it.each<[string, SimulationTest, string]>([
+    ["forgets to await a client", (sim) => void sim.client("a", () => sim.sleep(9)), "await it"],
+    ["leaves a rejection unhandled", () => void Promise.reject(new Error("boom")), "boom"],
+    ["waits forever", () => new Promise(() => {}), "did not finish"],
+    ["calls process.exit", () => process.exit(0), "process.exit"],
+    ["uses a saved function", () => savedRandomBytes(4).length, "randomBytes"],
+    ["nests simulations", () => simulate({ seeds: 1 }, () => {}).catch(() => {}), "nested"],
+    ["passes a function as a host", (sim) => sim.host("a", (() => {}) as never), "path or URL"],
+    ["mistypes an option", (sim) => sim.host("a", "a.js", { argv: [] } as never), "argv"],
+    [
+      "swallows the error for an unknown host",
+      (sim) => expect(() => sim.partition(["typo"])).toThrow(),
+      "no host called typo",
+    ],
+  ])("fails if it %s", async (_name, test, expected) => {
+    expect(await messageOf(test)).toContain(expected);
+  });
+
+  it("fails if it continues after a promise from outside the simulation", async () => {
+    const real = realSleep(200);
+    const message = await messageOf(async (sim) => {
+      setInterval(() => {}, 0.1);
+      await real;
+      await sim.sleep(1);
+    });
+    expect(message).toMatch(/real work|nondetermin/);
+  });
+});

@@ -1,0 +1,137 @@
+/** Timers, clocks, randomness and the life cycle of simulated processes. */
+import { randomBytes, randomInt, scrypt } from "node:crypto";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { promisify } from "node:util";
+import { gunzip, gzip } from "node:zlib";
+import { AsyncLocalStorage } from "node:async_hooks";
+import { once } from "node:events";
+import { expect, it, onTestFinished, vi } from "vitest";
+
+import { simulate, type Simulation, type SimulationTest } from "../../../../lab/simulator/mod.ts";
+import { tempDirectory } from "../../../support/hearsay.ts";
+
+async function resultOf<T>(test: SimulationTest<T>, seed = 1): Promise<T> {
+  const out = join(tempDirectory(), "replay.json");
+  return (await simulate({ seeds: 1, seed, out }, test)).runs[0]!.result;
+}
+
+/** Runs a program on the host `app`, and returns its output with the virtual time of each line. */
+function outputOf(
+  source: string,
+  script: (sim: Simulation) => Promise<void>,
+  options: Parameters<Simulation["host"]>[2] = {},
+): Promise<string[]> {
+  const file = join(tempDirectory(), "program.mjs");
+  writeFileSync(file, source);
+  return resultOf(async (sim) => {
+    const lines: string[] = [];
+    const onOutput = (line: string) => lines.push(`${Math.round(sim.nowMs() / 100) * 100} ${line}`);
+    await sim.host("app", file, { ...options, onOutput });
+    await script(sim);
+    return lines;
+  });
+}
+
+async function drawEverything(): Promise<unknown[]> {
+  await sleep(Math.random() * 1000);
+  const bytes = crypto.getRandomValues(new Uint32Array(2));
+  const random = [Math.random(), crypto.randomUUID(), randomBytes(4).join(), randomInt(1e9)];
+  const format = new Intl.DateTimeFormat("en", { second: "numeric", fractionalSecondDigits: 3 });
+  const clocks = [Date.now(), new Date().toJSON(), performance.now(), process.hrtime.bigint()];
+  return [bytes.join(), ...random, ...clocks, format.format(), process.uptime(), process.pid];
+}
+
+it("derives every clock and random value from the seed", async () => {
+  const [first, again] = [await resultOf(drawEverything), await resultOf(drawEverything)];
+  const other = await resultOf(drawEverything, 2);
+  expect(again).toEqual(first);
+  expect(other.filter((value, index) => value === first[index])).toEqual([]);
+});
+
+it("orders callbacks as Node.js does, and keeps the program's async context", async () => {
+  const run = async (): Promise<unknown[]> => {
+    const [order, storage] = [[] as unknown[], new AsyncLocalStorage<string>()];
+    await sleep(1);
+    storage.run("kept", () => setTimeout(() => order.push(storage.getStore()), 20));
+    const immediate = setImmediate(() => order.push("immediate"));
+    clearImmediate(setImmediate(() => order.push("cleared")));
+    clearTimeout(Number(setTimeout(() => order.push("cleared"), 1)));
+    queueMicrotask(() => order.push("microtask"));
+    await sleep(40);
+    return [...order, typeof immediate.unref];
+  };
+  expect(await resultOf(run)).toEqual(await run());
+});
+
+it("completes timeouts and thread pool work in virtual time", async () => {
+  const elapsedMs = await resultOf(async () => {
+    await once(AbortSignal.timeout(90_000), "abort");
+    expect(String(await promisify(gunzip)(await promisify(gzip)("text")))).toBe("text");
+    await expect(promisify(gunzip)("not gzip")).rejects.toMatchObject({ code: "Z_DATA_ERROR" });
+    expect(await promisify(scrypt)("password", "salt", 4)).toHaveLength(4);
+    expect((await crypto.subtle.digest("SHA-256", new Uint8Array())).byteLength).toBe(32);
+    return performance.now();
+  });
+  expect(elapsedMs).toBeGreaterThan(90_000);
+  expect(elapsedMs).toBeLessThan(90_010);
+});
+
+it("restores the built-ins, and leaves other code alone during a run", async () => {
+  const builtIns = () => [Date, Date.now, Math.random, setTimeout, process.env, process.stdout];
+  const [before, startMs] = [[...builtIns(), randomBytes], Date.now()];
+  const observed: number[] = [];
+  const observer = setInterval(() => observed.push(Date.now()), 1);
+  onTestFinished(() => clearInterval(observer));
+  await resultOf(async () => {
+    process.env["SET_BY_THE_TEST"] = "1";
+    for (let i = 0; i < 20_000; i++) await sleep(1);
+  });
+  expect([...builtIns(), randomBytes].filter((each, index) => each !== before[index])).toEqual([]);
+  expect(process.env["SET_BY_THE_TEST"]).toBeUndefined();
+  expect(observed.length).toBeGreaterThan(0);
+  expect(observed.filter((ms) => ms < startMs || ms > Date.now())).toEqual([]);
+});
+
+it("refuses to run under fake timers", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  await expect(resultOf(() => {})).rejects.toThrow("fake timers");
+});
+
+it("discards the timers and memory of a crashed program, and delays those of a paused one", async () => {
+  const source = `let count = 0;
+    setInterval(() => console.log(++count, new Date().getUTCMinutes()), 1000);`;
+  const output = await outputOf(source, async (sim) => {
+    await sim.sleep(1500);
+    sim.pause("app");
+    await sim.sleep(2000);
+    sim.resume("app");
+    await sim.sleep(500);
+    sim.crash("app");
+    await sim.sleep(3000);
+    sim.setClockSkew("app", 120_000);
+    await sim.restart("app");
+    await sim.sleep(1500);
+  });
+  expect(output).toEqual(["1000 1 0", "3500 2 0", "8000 1 2"]);
+});
+
+it("lets a program finish its work after SIGTERM", async () => {
+  const source = `const timer = setInterval(() => {}, 1000);
+    setInterval(() => {}, 1000).unref();
+    process.once("SIGTERM", () => setTimeout(() => clearInterval(timer), 700));
+    process.on("exit", (code) => console.log("exit", code, process.argv[2], process.env.MODE));`;
+  const options = { args: ["argument"], env: { MODE: "variable" } };
+  expect(await outputOf(source, (sim) => sim.stop("app"), options)).toEqual([
+    "700 exit 0 argument variable",
+  ]);
+});
+
+it("restarts a program that exits, and ignores what it does after process.exit", async () => {
+  const source = `console.log("start");
+    setTimeout(() => { try { process.exit(1); } catch { console.log("zombie"); } }, 100);`;
+  const output = await outputOf(source, (sim) => sim.sleep(1500), { restartDelayMs: 900 });
+  expect(output).toEqual(["0 start", "1000 start"]);
+});
