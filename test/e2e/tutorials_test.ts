@@ -9,7 +9,7 @@ import { openWatched, startChromium } from "../../tools/chromium.ts";
 import { wrapLine } from "../../ui/terminal/wrap.ts";
 import { freePorts } from "../support/free_ports.ts";
 import { hearsay, type Running, startHearsay } from "../support/hearsay.ts";
-import { blocksOf } from "../support/markdown.ts";
+import { blocksOf, patternOf } from "../support/markdown.ts";
 import { waitFor } from "../support/mesh_command.ts";
 import { IS_LONG } from "../support/runs.ts";
 
@@ -77,19 +77,6 @@ async function expectOnScreen(tutorial: Tutorial, exitCode: number): Promise<voi
 async function waitForOutput(tutorial: Tutorial, output: () => string): Promise<void> {
   const pattern = patternOf(tutorial.next());
   await waitFor(async () => expect(output()).toMatch(pattern));
-}
-
-/** Matches output that has the lines of `shown` in order, with any text in place of each "…". */
-function patternOf(shown: string): RegExp {
-  const lines = shown.split("\n").map((line) =>
-    line
-      .trim()
-      .replaceAll(/[$()*+.?[\\\]^{|}]/g, "\\$&")
-      // The real output may be aligned differently, or wrapped.
-      .replaceAll(/ +/g, "\\s+")
-      .replaceAll("…", "[^]*?"),
-  );
-  return new RegExp(lines.join("[^]*?"));
 }
 
 // The gate runs these commands in the smoke test and in control_test.ts, with fewer robots.

@@ -45,6 +45,19 @@ export function blocksOf(markdown: string, languages: readonly string[]): string
     .map(([, , code]) => code!);
 }
 
+/** Matches output that has the lines of `shown` in order, with any text in place of each "…". */
+export function patternOf(shown: string): RegExp {
+  const lines = shown.split("\n").map((line) =>
+    line
+      .trim()
+      .replaceAll(/[$()*+.?[\\\]^{|}]/g, "\\$&")
+      // The real output may be aligned differently, or wrapped.
+      .replaceAll(/ +/g, "\\s+")
+      .replaceAll("…", "[^]*?"),
+  );
+  return new RegExp(lines.join("[^]*?"));
+}
+
 /** Returns inline code and the lines of code blocks, with continuation lines joined. */
 export function codeOf(markdown: string): string[] {
   const blocks = [...markdown.matchAll(FENCE)].flatMap(([, , code]) =>

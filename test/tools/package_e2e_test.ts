@@ -24,7 +24,7 @@ import type { RunResult } from "../../coordinator/observe/run_result.ts";
 import { eventually } from "../support/eventually.ts";
 import { freePorts } from "../support/free_ports.ts";
 import { examplesOf, normalizeOutput, expectedOutputOf } from "../support/examples.ts";
-import { blocksOf, linksOf } from "../support/markdown.ts";
+import { blocksOf, linksOf, patternOf } from "../support/markdown.ts";
 import { redisUrl, startRedis } from "../support/redis.ts";
 import { copyProject, pack, ConsumerProject } from "../support/consumer_project.ts";
 import { IS_LONG, runs } from "../support/runs.ts";
@@ -204,23 +204,47 @@ describe.each(["current", ...NODE_VERSIONS])("on Node %s", (version) => {
     expect(existsSync(join(dirname(written!), "report.html"))).toBe(true);
   });
 
-  it("'hearsay sim FILE' finds the bug in the example counter, and simulate() replays it", async () => {
-    const work = fresh();
-    for (const name of ["counter.ts", "counter_sim.ts"])
-      work.write(name, readFileSync(join(ROOT, "docs/examples/counter", name), "utf8"));
-    const args = ["sim", "counter_sim.ts", "--seeds", "10", "--no-shrink", "--out", "bug.json"];
-    const found = await work.run("npx", "hearsay", ...args);
-    expect(found).toMatchObject({
-      code: 1,
-      stdout: expect.stringMatching(/has \d+ of \d+ additions/),
-    });
-    work.write(
-      "replay.mjs",
-      `import { simulate } from "hearsay/simulation";
-      import test from "./counter_sim.ts";
-      await simulate({ replay: "bug.json" }, test).catch((error) => console.log(error.message));`,
+  describe("the examples in docs/simulator/programs.md", () => {
+    const page = "docs/simulator/programs.md";
+    const [copy, ...scripts] = blocks(page, "sh");
+    const [excerpt, program] = blocks(page, "js");
+    const outputs = blocks(page, "text");
+    const isLiteral = IS_LONG && version === "current";
+
+    async function withExamples(): Promise<ConsumerProject> {
+      const work = fresh();
+      const packages = join(consumer.directory, "node_modules");
+      expect((await work.run("sh", "-c", copy!.replace("node_modules", packages))).code).toBe(0);
+      return work;
+    }
+
+    it.each(["payment", "lease", "booking"].map((name, index) => [name, index] as const))(
+      "%s fails, replays with the same trace, and passes once fixed",
+      async (_name, index) => {
+        const work = await withExamples();
+        const shown = outputs[index]!.trimEnd();
+        const seed = /^seed (\d+)/m.exec(shown)![1];
+        const run = (line: string) =>
+          work.run("sh", "-c", isLiteral ? line : line.replace(/--seeds \d+/, `--seed ${seed}`));
+        const [find, replay, fix] = scripts[index]!.split("\n");
+        const found = await run(isLiteral ? find! : `${find} --no-shrink`);
+        const expected = isLiteral ? shown : /^seed .*…/m.exec(shown)![0] + "AssertionError";
+        expect(found).toMatchObject({
+          code: 1,
+          stdout: expect.stringMatching(patternOf(expected)),
+        });
+        expect((await run(replay!)).stdout).toContain("trace matches the recording");
+        expect(await run(fix!)).toMatchObject({ code: 0 });
+      },
     );
-    expect((await work.run("node", "replay.mjs")).stdout).toContain("trace matches the recording");
+
+    it("run in node:test", async () => {
+      const work = await withExamples();
+      expect(readFileSync(join(work.directory, "payment/test.mjs"), "utf8")).toContain(excerpt);
+      work.write(exampleFileName(program!)!, program!);
+      const { code, stdout } = await work.run("node", "--test", exampleFileName(program!)!);
+      expect({ code, stdout }).toEqual({ code: 1, stdout: expect.stringContaining("charged a,") });
+    });
   });
 
   it("'hearsay sim' simulates a range of seeds in worker threads", async () => {

@@ -1,0 +1,20 @@
+// One of three servers that sell seats, and share the bookings through the mesh.
+import { createServer } from "node:http";
+import { hostname } from "node:os";
+import { Mesh } from "hearsay/mesh";
+
+const servers = ["a", "b", "c"];
+const peers = servers.map((name) => `${name}:7946`);
+// A real deployment sets `keys` instead of `insecure`.
+const mesh = await Mesh.open({ bind: "0.0.0.0:7946", peers, insecure: true });
+
+createServer((request, response) => {
+  const seat = request.url.slice(1);
+  // The mesh accepts writes on both sides of a partition, so each seat needs a single seller.
+  const seller = servers[seat % servers.length];
+  if (process.env.FIXED && seller !== hostname())
+    return response.writeHead(307, { location: `http://${seller}/${seat}` }).end();
+  if (mesh.get(seat)) return response.writeHead(409).end();
+  mesh.set(seat, "booked");
+  return response.writeHead(201).end();
+}).listen(80);
