@@ -1,29 +1,20 @@
 /** Whatever leaves the simulation must fail the run, even if the program swallows the error. */
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { stat } from "node:fs";
 import { setTimeout as realSleep } from "node:timers/promises";
-import { randomBytes } from "node:crypto";
 import { describe, expect, it } from "vitest";
 
 import { simulate, type SimulationTest } from "../../../../lab/simulator/mod.ts";
-import { tempDirectory } from "../../../support/hearsay.ts";
+import { writeProgram } from "./programs.ts";
 
 async function messageOf(test: SimulationTest): Promise<string> {
-  const out = join(tempDirectory(), "replay.json");
-  return simulate({ seeds: 1, out }, test).then(
+  return simulate({ out: false }, test).then(
     () => "the run passed",
     (error: Error) => error.message.replaceAll(/\s+/g, " "),
   );
 }
 
-function programFile(source: string): string {
-  const file = join(tempDirectory(), "program.mjs");
-  writeFileSync(file, source);
-  return file;
-}
-
 function failureOfProgram(source: string): Promise<string> {
-  const file = programFile(source);
+  const file = writeProgram({ "program.mjs": source });
   return messageOf(async (sim) => {
     await sim.host("app", file);
     await sim.sleep(1000);
@@ -99,20 +90,21 @@ describe("a program", () => {
 });
 
 describe("a test", () => {
-  const savedRandomBytes = randomBytes;
+  const [savedStat, savedRandom] = [stat, Math.random];
 
   it.each<[string, SimulationTest, string]>([
     ["forgets to await a client", (sim) => void sim.client("a", () => sim.sleep(9)), "await it"],
     ["leaves a rejection unhandled", () => void Promise.reject(new Error("boom")), "boom"],
     ["waits forever", () => new Promise(() => {}), "did not finish"],
     ["calls process.exit", () => process.exit(0), "process.exit"],
-    ["uses a saved function", () => savedRandomBytes(4).length, "randomBytes"],
+    ["uses a saved function for I/O", () => savedStat("/", () => {}), "stat used the real"],
+    ["uses a saved source of randomness", () => savedRandom(), "nondeterministic"],
     ["nests simulations", () => simulate({ seeds: 1 }, () => {}).catch(() => {}), "nested"],
     ["passes a function as a host", (sim) => sim.host("a", (() => {}) as never), "path or URL"],
     ["mistypes an option", (sim) => sim.host("a", "a.js", { argv: [] } as never), "argv"],
     [
       "swallows the error for an unknown host",
-      (sim) => expect(() => sim.partition(["typo"])).toThrow(),
+      (sim) => expect(() => sim.partition(["typo"])).toThrow("typo"),
       "no host called typo",
     ],
   ])("fails if it %s", async (_name, test, expected) => {

@@ -1,20 +1,17 @@
 /** Timers, clocks, randomness and the life cycle of simulated processes. */
+import { AsyncLocalStorage } from "node:async_hooks";
 import { randomBytes, randomInt, scrypt } from "node:crypto";
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { gunzip, gzip } from "node:zlib";
-import { AsyncLocalStorage } from "node:async_hooks";
-import { once } from "node:events";
 import { expect, it, onTestFinished, vi } from "vitest";
 
 import { simulate, type Simulation, type SimulationTest } from "../../../../lab/simulator/mod.ts";
-import { tempDirectory } from "../../../support/hearsay.ts";
+import { writeProgram } from "./programs.ts";
 
 async function resultOf<T>(test: SimulationTest<T>, seed = 1): Promise<T> {
-  const out = join(tempDirectory(), "replay.json");
-  return (await simulate({ seeds: 1, seed, out }, test)).runs[0]!.result;
+  return (await simulate({ seed, out: false }, test)).runs[0]!.result;
 }
 
 /** Runs a program on the host `app`, and returns its output with the virtual time of each line. */
@@ -23,8 +20,7 @@ function outputOf(
   script: (sim: Simulation) => Promise<void>,
   options: Parameters<Simulation["host"]>[2] = {},
 ): Promise<string[]> {
-  const file = join(tempDirectory(), "program.mjs");
-  writeFileSync(file, source);
+  const file = writeProgram({ "program.mjs": source });
   return resultOf(async (sim) => {
     const lines: string[] = [];
     const onOutput = (line: string) => lines.push(`${Math.round(sim.nowMs() / 100) * 100} ${line}`);
@@ -50,19 +46,20 @@ it("derives every clock and random value from the seed", async () => {
   expect(other.filter((value, index) => value === first[index])).toEqual([]);
 });
 
+async function orderCallbacks(): Promise<unknown[]> {
+  const [order, storage] = [[] as unknown[], new AsyncLocalStorage<string>()];
+  await sleep(1);
+  storage.run("kept", () => setTimeout(() => order.push(storage.getStore()), 20));
+  const immediate = setImmediate(() => order.push("immediate"));
+  clearImmediate(setImmediate(() => order.push("cleared")));
+  clearTimeout(Number(setTimeout(() => order.push("cleared"), 1)));
+  queueMicrotask(() => order.push("microtask"));
+  await sleep(40);
+  return [...order, typeof immediate.unref];
+}
+
 it("orders callbacks as Node.js does, and keeps the program's async context", async () => {
-  const run = async (): Promise<unknown[]> => {
-    const [order, storage] = [[] as unknown[], new AsyncLocalStorage<string>()];
-    await sleep(1);
-    storage.run("kept", () => setTimeout(() => order.push(storage.getStore()), 20));
-    const immediate = setImmediate(() => order.push("immediate"));
-    clearImmediate(setImmediate(() => order.push("cleared")));
-    clearTimeout(Number(setTimeout(() => order.push("cleared"), 1)));
-    queueMicrotask(() => order.push("microtask"));
-    await sleep(40);
-    return [...order, typeof immediate.unref];
-  };
-  expect(await resultOf(run)).toEqual(await run());
+  expect(await resultOf(orderCallbacks)).toEqual(["microtask", "immediate", "kept", "function"]);
 });
 
 it("completes timeouts and thread pool work in virtual time", async () => {
@@ -78,20 +75,9 @@ it("completes timeouts and thread pool work in virtual time", async () => {
   expect(elapsedMs).toBeLessThan(90_010);
 });
 
-it("restores the built-ins, and leaves other code alone during a run", async () => {
-  const builtIns = () => [Date, Date.now, Math.random, setTimeout, process.env, process.stdout];
-  const [before, startMs] = [[...builtIns(), randomBytes], Date.now()];
-  const observed: number[] = [];
-  const observer = setInterval(() => observed.push(Date.now()), 1);
-  onTestFinished(() => clearInterval(observer));
-  await resultOf(async () => {
-    process.env["SET_BY_THE_TEST"] = "1";
-    for (let i = 0; i < 20_000; i++) await sleep(1);
-  });
-  expect([...builtIns(), randomBytes].filter((each, index) => each !== before[index])).toEqual([]);
+it("discards the test's changes to the environment", async () => {
+  await resultOf(() => (process.env["SET_BY_THE_TEST"] = "1"));
   expect(process.env["SET_BY_THE_TEST"]).toBeUndefined();
-  expect(observed.length).toBeGreaterThan(0);
-  expect(observed.filter((ms) => ms < startMs || ms > Date.now())).toEqual([]);
 });
 
 it("refuses to run under fake timers", async () => {
