@@ -7,7 +7,7 @@ const directory = openSync(".");
 createServer((request, response) => {
   if (request.method === "POST") {
     const order = request.url.split("/").at(-1);
-    const key = request.headers["idempotency-key"] ?? crypto.randomUUID();
+    const key = String(request.headers["idempotency-key"] ?? crypto.randomUUID());
     writeFileSync(`${order}.${key}`, "");
     fsyncSync(directory);
   }

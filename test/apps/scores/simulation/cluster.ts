@@ -193,17 +193,14 @@ class ScoresCluster {
     this.#sim.count("seeds with a JSON peer");
     return this.#sim.client(JSON_PEER, () => {
       createServer((request, response) => {
-        if (request.headers["content-type"] !== "application/json")
-          return void response.writeHead(400).end();
-        text(request).then(
-          (body) => {
-            for (const [id, entry] of Object.entries(parseJson(body) as State))
-              pushed.add(keyOf(id, entry));
-            response.end();
-          },
-          // The sender crashed.
-          () => {},
-        );
+        const accept = (body: string): void => {
+          for (const [id, entry] of Object.entries(parseJson(body) as State))
+            pushed.add(keyOf(id, entry));
+          response.end();
+        };
+        if (request.headers["content-type"] !== "application/json") response.writeHead(400).end();
+        // Reading fails if the sender has crashed.
+        else text(request).then(accept, () => {});
       }).listen(PORT);
     });
   }
