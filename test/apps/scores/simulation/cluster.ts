@@ -39,6 +39,9 @@ const GOSSIP_PROBABILITY = 0.25;
 /** Offsets of a JSON peer's timestamp from the current one: stale, barely later, an hour later. */
 const GOSSIP_OFFSETS_NS = [-1n, 0n, 1n, 7n, 3_600_000_000_000n];
 
+/** Number of writes in flight at a power cut, so that some were answered just before it. */
+const BURST_WRITES = 8;
+
 const REQUEST_TIMEOUT_MS = 3000;
 
 /** Time allowed for convergence. It covers the longest pause between retries to a JSON peer. */
@@ -57,6 +60,7 @@ export default async function simulateScores(sim: Simulation, root: URL = ROOT):
   const cluster = new ScoresCluster(sim, root);
   await cluster.start();
   await cluster.writeDuringFaults();
+  await cluster.cutPowerAfterWrite();
   await cluster.checkConvergence();
   await cluster.writeDuringReplacement();
   await cluster.checkConvergence();
@@ -74,7 +78,8 @@ class ScoresCluster {
   /** Entries that the nodes have pushed to the JSON peer, if the cluster has one. */
   readonly #pushed: Set<string> | undefined;
   readonly #conflicts: Conflict[] = [];
-  readonly #clients: Promise<void>[] = [];
+  /** The clients and starts that the test must wait for before it ends. */
+  readonly #pending: Promise<void>[] = [];
   #isWriting = false;
 
   constructor(sim: Simulation, root: URL) {
@@ -98,6 +103,20 @@ class ScoresCluster {
     // Faults leave the clients' own links alone, so that clients reach both sides of a partition.
     const faults = this.#sim.injectFaults({ durationMs, hosts: this.#originals });
     await this.#writeDuring(durationMs / OPERATIONS_PER_CLIENT, () => faults);
+  }
+
+  /** Cuts a node's power while it acknowledges writes, which seeded faults rarely do. */
+  async cutPowerAfterWrite(): Promise<void> {
+    const [sim, node] = [this.#sim, this.#pick(this.#originals)];
+    const heal = sim.partition([node]);
+    const writes = Array.from({ length: BURST_WRITES }, () =>
+      tolerateOutage(() => this.#mark(node)),
+    );
+    await Promise.race(writes);
+    sim.powerCut(node);
+    heal();
+    this.#pending.push(sim.restart(node));
+    await Promise.all(writes);
   }
 
   /** Replaces each node as docs/mesh/deployment.md says: its successor must be ready first. */
@@ -172,7 +191,7 @@ class ScoresCluster {
           this.#generations.set(node, this.#generationOf(node) + 1);
       },
     });
-    this.#clients.push(started);
+    this.#pending.push(started);
     await this.#until(`${node} is ready`, () => clientOf(node).isHealthy());
   }
 
@@ -210,7 +229,7 @@ class ScoresCluster {
     for (const node of this.#members) this.#startClient(node, pauseMs);
     await action();
     this.#isWriting = false;
-    await Promise.all(this.#clients.splice(0));
+    await Promise.all(this.#pending.splice(0));
   }
 
   /** Starts the client of a node, which repeats: add a marker, read, and change a player. */
@@ -232,7 +251,7 @@ class ScoresCluster {
         await sim.sleep(sim.random() * 2 * pauseMs);
       }
     };
-    this.#clients.push(sim.client(`client-${node}`, run));
+    this.#pending.push(sim.client(`client-${node}`, run));
   }
 
   #drawOperation(read: Read, generation: number, marker: string): Operation {
