@@ -9,6 +9,7 @@
 import assert from "node:assert/strict";
 import { createServer } from "node:http";
 import { text } from "node:stream/consumers";
+import { fileURLToPath } from "node:url";
 
 import type { Conflict } from "../../../../apps/scores/core/conflicts.ts";
 import { SCORE_RULES } from "../../../../apps/scores/core/shared_scores.ts";
@@ -18,6 +19,7 @@ import { type LeaderboardEntry, ScoresClient } from "../../../support/scores_cli
 import { type Operation, type Read, ScoresHistory, SUM_BASE } from "./history.ts";
 
 const ROOT = new URL("../../../../", import.meta.url);
+const KEY_FILE = fileURLToPath(new URL("cluster_key.txt", import.meta.url));
 const PORT = 8081;
 const JSON_PEER = "json-peer";
 
@@ -183,9 +185,13 @@ class ScoresCluster {
   async #startNode(node: string, seeds: readonly string[], hasDisk: boolean): Promise<void> {
     const peers = [...seeds, ...(this.#pushed ? [JSON_PEER] : [])].map((peer) => `${peer}:${PORT}`);
     const flags = `--id ${node} --bind 0.0.0.0:${PORT} --peers ${peers.join()} --merge ${this.#history.rule}`;
+    const args = ["scores", ...flags.split(" ")];
+    if (hasDisk) args.push("--data-dir", "/data");
+    // A key turns JSON gossip off, which `sum` does anyway.
+    if (this.#history.rule === "sum") args.push("--key-file", KEY_FILE);
     const started = this.#sim.host(node, new URL("bin/hearsay.mjs", this.#root), {
-      args: ["scores", ...flags.split(" "), ...(hasDisk ? ["--data-dir", "/data"] : [])],
-      readOnly: [this.#root],
+      args,
+      readOnly: [this.#root, KEY_FILE],
       onOutput: (line) => {
         if (line.includes(" listening on "))
           this.#generations.set(node, this.#generationOf(node) + 1);
