@@ -70,15 +70,15 @@ export class Operator<App> {
    */
   async follow(name: string, random: Random, procedure: () => Promise<void>): Promise<void> {
     [this.#procedure, this.#random] = [name, random];
-    await this.write();
+    this.write();
     await this.settle();
     this.context.note(this.members[0]!.index, `is part of the procedure "${name}"`);
     this.context.count(`seeds with procedure: ${name}`);
     await procedure();
     await this.settle();
-    await this.write();
+    this.write();
     await this.settle();
-    for (const { running } of this.members) await this.#hooks.checkReads(running!);
+    for (const { running } of this.members) this.#hooks.checkReads(running!.app);
   }
 
   pick<T>(choices: readonly T[]): T {
@@ -120,7 +120,7 @@ export class Operator<App> {
   /** Polls the readiness of open nodes, and returns whether one became ready in time. */
   async becomesReady(nodes: readonly DeployedNode<App>[], timeoutMs: number): Promise<boolean> {
     for (let waitedMs = 0; waitedMs < timeoutMs; waitedMs += PROBE_INTERVAL_MS) {
-      for (const { running } of nodes) if (await this.#hooks.isReady(running!.app)) return true;
+      for (const { running } of nodes) if (this.#hooks.isReady(running!.app)) return true;
       await this.context.cluster.sleep(PROBE_INTERVAL_MS);
     }
     return false;
@@ -203,8 +203,8 @@ export class Operator<App> {
   }
 
   /** Writes on a node. From now on, that write and its causal past must survive. */
-  async write(node: DeployedNode<App> = this.pick(this.members)): Promise<VersionVector> {
-    const seen = await this.#hooks.write(node.running!, this.#random);
+  write(node: DeployedNode<App> = this.pick(this.members)): VersionVector {
+    const seen = this.#hooks.write(node.running!.app);
     this.#written = mergeVersions(this.#written, seen);
     return seen;
   }

@@ -68,7 +68,7 @@ const WRONG_KEY = new Uint8Array(KEY_BYTES).fill(0xff);
 async function replace<App>(operator: Operator<App>): Promise<void> {
   for (const old of operator.members) {
     await operator.join([operator.create()]);
-    await operator.write(old);
+    operator.write(old);
     await handOff(operator, old);
   }
 }
@@ -131,7 +131,7 @@ async function scaleIn<App>(operator: Operator<App>, joiningCount: number): Prom
   const spreadMs = operator.pick([0, 10, 200]);
   const departures = leaving.map(async (node) => {
     await cluster.sleep(operator.pick([0, 1, 2]) * spreadMs);
-    await operator.write(node);
+    operator.write(node);
     await handOff(operator, node, outageMs > 0 ? [] : staying);
   });
   await Promise.all([operator.join(joining), ...departures]);
@@ -170,7 +170,7 @@ async function rotateByKeyring<App>(operator: Operator<App>): Promise<void> {
   for (const step of ["add", "use", "remove"] as const) {
     for (const node of operator.members) {
       operator.meshOf(node).keyring[step](step === "remove" ? oldKey : newKey);
-      await operator.write(node);
+      operator.write(node);
       await operator.context.cluster.sleep(operator.pick([0, 200]));
     }
     await operator.settle();
@@ -185,7 +185,7 @@ async function rotateByRestarts<App>(operator: Operator<App>): Promise<void> {
   for (const keys of [[oldKey, newKey], [newKey, oldKey], [newKey]]) {
     operator.settings = { ...operator.settings, keys };
     for (const node of operator.members) {
-      await operator.write(node);
+      operator.write(node);
       await handOff(operator, node);
       reconfigure(operator, node);
       await operator.join([node]);
@@ -196,7 +196,7 @@ async function rotateByRestarts<App>(operator: Operator<App>): Promise<void> {
 /** Restores a backup into the running mesh, which must keep its later writes. */
 async function restoreIntoMesh<App>(operator: Operator<App>): Promise<void> {
   const { restored } = await backUp(operator, {});
-  await operator.write();
+  operator.write();
   await operator.settle();
   await operator.join([restored]);
 }
@@ -205,7 +205,7 @@ async function restoreIntoMesh<App>(operator: Operator<App>): Promise<void> {
 async function restoreAsNewCluster<App>(operator: Operator<App>): Promise<void> {
   const cluster = "restored";
   const { restored, saved } = await backUp(operator, { cluster, peers: [] });
-  const later = await operator.write();
+  const later = operator.write();
   // The second seed is stale: it belongs to the old cluster, which refuses the node.
   const empty = operator.create({
     cluster,
@@ -268,8 +268,8 @@ async function flapLink<App>(operator: Operator<App>): Promise<void> {
   await operator.join([node]);
   for (let round = 0; round < 2; round++) {
     await cluster.until(() => !node.host.networkInterface.isUp, upMs);
-    await operator.write(node);
-    await operator.write();
+    operator.write(node);
+    operator.write();
     await operator.settle();
   }
   cancel!();
@@ -292,7 +292,7 @@ async function startBeforeNetwork<App>(operator: Operator<App>): Promise<void> {
   await operator.join(nodes);
   await operator.settle();
   await handOff(operator, seed);
-  for (const node of nodes) await operator.write(node);
+  for (const node of nodes) operator.write(node);
   await operator.expect("late_address", "a node does not advertise its machine's address", () =>
     nodes.every((node) => operator.meshOf(node).status().address === addressOf(node)),
   );
@@ -342,7 +342,7 @@ async function backUp<App>(
   operator: Operator<App>,
   overrides: Partial<NodeConfig>,
 ): Promise<{ restored: DeployedNode<App>; saved: VersionVector }> {
-  const saved = await operator.write();
+  const saved = operator.write();
   await operator.settle();
   const temporary = operator.create({ dir: DATA_DIRECTORY });
   await operator.startReady([temporary]);

@@ -92,13 +92,13 @@ export interface WorkloadContext<App> {
 export interface ProcedureHooks<App> {
   meshOf(app: App): Mesh;
   /** Returns the result of the application's readiness probe. */
-  isReady(app: App): boolean | Promise<boolean>;
+  isReady(app: App): boolean;
   /** Makes one write, and returns the writes that the node has seen, including that one. */
-  write(node: RunningNode<App>, random: Random): VersionVector | Promise<VersionVector>;
+  write(app: App): VersionVector;
   /** Returns the writes that a node has seen. */
   writesOf(app: App): VersionVector;
   /** Compares a node's reads with the application's model. */
-  checkReads(node: RunningNode<App>): unknown;
+  checkReads(app: App): void;
 }
 
 /** An application, its clients and its oracle, for one run. Any exception is a violation. */

@@ -45,12 +45,12 @@ class MeshWorkload implements DeploymentWorkload<MeshClient> {
   readonly procedureHooks: ProcedureHooks<MeshClient> = {
     meshOf: ({ mesh }) => mesh,
     isReady: (client) => this.#oracle.hasJoined(client),
-    write: ({ app }) => {
+    write: (app) => {
       this.#updates.insert(app);
       return app.observe();
     },
     writesOf: ({ markers }) => markers.read(),
-    checkReads: ({ app }) => app.checkReads(),
+    checkReads: (app) => app.checkReads(),
   };
   readonly #context: WorkloadContext<MeshClient>;
   readonly #oracle: MeshOracle;
