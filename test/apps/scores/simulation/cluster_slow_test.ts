@@ -5,10 +5,11 @@ import { pathToFileURL } from "node:url";
 import { expect, test } from "vitest";
 
 import { simulate } from "../../../../lab/simulator/mod.ts";
+import { runProgram } from "../../../../lab/simulator/program/run.ts";
 import { applyEdit, type Edit } from "../../../simulation/mutants/mutant.ts";
 import { SOURCES } from "../../../support/architecture.ts";
 import { tempDirectory } from "../../../support/hearsay.ts";
-import { IS_LONG, runs } from "../../../support/runs.ts";
+import { IS_LONG } from "../../../support/runs.ts";
 import simulateScores from "./cluster.ts";
 
 const ROOT = join(import.meta.dirname, "../../../..");
@@ -86,9 +87,17 @@ const MUTANTS: readonly ScoresMutant[] = [
 ];
 
 test("keeps every acknowledged score during faults and a rolling replacement", async () => {
-  const seeds = runs(1, 300);
-  const { counters } = await simulate({ seeds, out: false }, simulateScores);
-  expect(counters["operations acknowledged"]).toBeGreaterThan(10 * seeds);
+  // `simulate` would run its first seed three times, which is too slow for the gate.
+  const { failure, counters, fired } = await runProgram(simulateScores, { seed: "3" });
+  expect(failure).toBeUndefined();
+  expect(counters?.["operations acknowledged"]).toBeGreaterThan(10);
+  expect(Math.max(...fired)).toBeGreaterThan(0);
+});
+
+test.runIf(IS_LONG)("passes 300 seeds, which cover every merge rule and JSON peers", async () => {
+  const { counters } = await simulate({ seeds: 300, out: false }, simulateScores);
+  for (const kind of ["--merge last", "--merge max", "--merge sum", "a JSON peer"])
+    expect(counters[`seeds with ${kind}`], kind).toBeGreaterThan(30);
 });
 
 test.each(MUTANTS)("the search string for $bug occurs once", (mutant) => {
