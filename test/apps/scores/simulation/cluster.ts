@@ -102,7 +102,7 @@ class ScoresCluster {
 
   async writeDuringFaults(): Promise<void> {
     const durationMs = this.#pick(FAULT_DURATIONS_MS);
-    // Faults leave the clients' own links alone, so that clients reach both sides of a partition.
+    // Rules name only the nodes, so that clients keep writing on both sides of a partition.
     const faults = this.#sim.injectFaults({ durationMs, hosts: this.#originals });
     await this.#writeDuring(durationMs / OPERATIONS_PER_CLIENT, () => faults);
   }
