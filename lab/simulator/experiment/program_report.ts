@@ -110,7 +110,7 @@ export function whyFaultsWereIdle({
   firedByIndex,
   requestedRules,
 }: Tally): string | undefined {
-  const advice = "start the clients before awaiting injectFaults, or try more seeds";
+  const advice = "send requests from sim.client while injectFaults runs, or try more seeds";
   const idle = firedByIndex.indexOf(0);
   if (idle >= 0 && idle < requestedRules)
     return `plan.rules[${idle}] never fired while the program had work; ${advice}`;

@@ -154,8 +154,8 @@ export class Tally {
     this.#addHash(scenario.seed, outcome.traceHash);
     if (outcome.rounds === undefined) this.unconverged += 1;
     else increase(this.#rounds, Math.round(outcome.rounds * BUCKETS_PER_ROUND), 1);
-    const { plan, isRequested, isEarly } = outcome.injected ?? { plan: scenario.plan };
-    this.#addRules(plan, isEarly ? [] : outcome.fired);
+    const { plan, isRequested, isIdle } = outcome.injected ?? { plan: scenario.plan };
+    this.#addRules(plan, isIdle ? [] : outcome.fired);
     if (isRequested) this.requestedRules = Math.max(this.requestedRules, plan.rules.length);
     for (const [name, count] of Object.entries(outcome.counters ?? {}))
       increase(this.#counters, name, count);

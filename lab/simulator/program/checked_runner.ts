@@ -30,7 +30,8 @@ const MESSAGE_CHARS_MAX = 400;
 
 const LIKELY_CAUSES = `likely causes:
 - A variable outside the test function keeps state between runs.
-- The test uses a library that it did not load with sim.import.`;
+- The test uses a library that it did not load with sim.import.
+- The program uses randomized cryptography, such as ECDSA signatures.`;
 
 /** Matches the file and line of a stack frame, without the query of a process's module. */
 const FRAME = /^ +at .*?([^/\\( ?]+)(?:\?\S*)?:(\d+):\d+\)?$/;

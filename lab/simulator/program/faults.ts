@@ -60,8 +60,9 @@ export interface FaultableHost {
   readonly changeCount: number;
   readonly state: "running" | "paused" | "down";
   start(onStarted: () => void): void;
-  crash(): void;
-  powerCut(): void;
+  /** @param mayWait Whether the fault may wait for a synchronous write, in order to interrupt it. */
+  crash(mayWait: boolean): void;
+  powerCut(mayWait: boolean): void;
   pause(): void;
   resume(): void;
 }
@@ -71,7 +72,7 @@ export interface FaultableHost {
  * disks keep their files, so corruption and `crash-amnesia` must be asked for.
  */
 const GROUPS: readonly (readonly RuleKind[])[] = [
-  ["crash", "crash", "crash-loop", "power-cut"],
+  ["crash", "power-cut", "crash-loop", "power-cut"],
   ["pause"],
   ["partition", "cut", "halves", "isolate", "one-way", "bridge", "flapping", "deaf", "mute"],
   ["loss", "burst-loss", "delay", "clog", "duplicate", "reorder", "clock-skew", "clock-jump"],
@@ -95,7 +96,9 @@ export class SeededFaults {
   readonly #options: InjectFaultsOptions;
   readonly #faults: WorldFaults;
   #firstFiredMs: number | undefined;
-  #endedMs = Infinity;
+  #hadTraffic = false;
+  /** Whether a packet was sent that a network fault could have hit. */
+  #hadTarget = false;
 
   /**
    * @param hosts All hosts and clients but the test's.
@@ -149,15 +152,17 @@ export class SeededFaults {
   }
 
   /** Returns the plan, and how often each of its rules has fired. */
-  outcome(firstPacketMs = 0): {
+  outcome(): {
     readonly injected: InjectedFaults;
     readonly fired: readonly number[];
   } {
     const [{ plan, fired }, { durationMs }] = [this.#faults.injector, this.#options];
     const isRequested = this.#options.plan !== undefined;
-    const isEarly = firstPacketMs >= this.#endedMs;
+    const needsTarget = this.#options.kinds?.some((kind) => familyOf(kind) !== "process") === true;
+    const isIdle =
+      (this.#run.sendCount > 0 && !this.#hadTraffic) || (needsTarget && !this.#hadTarget);
     return {
-      injected: { plan, durationMs, isRequested, isEarly, firstFiredMs: this.#firstFiredMs },
+      injected: { plan, durationMs, isRequested, isIdle, firstFiredMs: this.#firstFiredMs },
       fired,
     };
   }
@@ -165,7 +170,7 @@ export class SeededFaults {
   /** Injects the faults, and calls `onHealed` once every host that they took down is up again. */
   start(testHost: string, onHealed: () => void): void {
     const [run, faults] = [this.#run, this.#faults];
-    const { cluster } = run;
+    const { cluster, sendCount } = run;
     const onFired = (): void => void (this.#firstFiredMs ??= cluster.nowMs());
     const targets = this.#names.map(
       (name) => new HostTarget(run, cluster.host(name), this.#hosts.get(name), onFired),
@@ -178,6 +183,7 @@ export class SeededFaults {
       decide: (from, to, nowMs, bytes) => {
         if (faults.healed || from === to || isExempt(from) || isExempt(to)) return PASS;
         if (!isAffected(from) && !isAffected(to)) return PASS;
+        this.#hadTarget = true;
         const outcome = faults.injector.decide(from, to, planned.elapsedMs, bytes);
         if (outcome.kind === "pass") return outcome;
         onFired();
@@ -195,7 +201,7 @@ export class SeededFaults {
     planned.start();
     cluster.after(this.#options.durationMs, () => {
       run.note(testHost, "ends the faults");
-      this.#endedMs = cluster.nowMs();
+      this.#hadTraffic = run.sendCount > sendCount;
       planned.heal();
       void Promise.all(targets.map((target) => target.recover())).then(onHealed);
     });
@@ -213,7 +219,8 @@ export class SeededFaults {
     const choice = new SwarmRandom(draws, 0, 0, 0);
     const rules = Array.from({ length: choice.integer(2, RULES_MAX) }, () => {
       const kind = choice.pick(choice.pick(groups));
-      const periodMs = durationMs * choice.pick(PERIODS);
+      // Power cuts are drawn about three times as far apart as crashes, and would rarely fire.
+      const periodMs = (durationMs * choice.pick(PERIODS)) / (kind === "power-cut" ? 3 : 1);
       const random = new SwarmRandom(
         draws,
         this.#victimsOf(kind),
@@ -347,13 +354,14 @@ class HostTarget implements FaultTarget {
     await this.#started;
   }
 
-  #apply(fault: "crash" | "powerCut" | "pause"): void {
+  #apply(fault: "crash" | "powerCut" | "pause", mayWait = true): void {
     this.#onFired();
-    this.#program![fault]();
+    this.#program![fault](mayWait);
     this.#faultedAt = this.generation;
   }
 
   #erase(): void {
+    this.#apply("crash", false);
     this.#run.note(this.host.name, "loses its files");
     this.host.disk.wipe();
   }

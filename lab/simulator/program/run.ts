@@ -14,7 +14,13 @@ import { TraceHash } from "../world/trace_hash.ts";
 import { NO_ESCAPE } from "./runtime/context.ts";
 import { withRuntime } from "./runtime/mod.ts";
 import { watchSharedState } from "./runtime/shared_state.ts";
-import { type HostedRun, SimulatedHosts, type SimulationTest, TEST_HOST } from "./simulation.ts";
+import {
+  DRAIN_MS_MAX,
+  type HostedRun,
+  SimulatedHosts,
+  type SimulationTest,
+  TEST_HOST,
+} from "./simulation.ts";
 
 export interface ProgramOptions {
   readonly seed: string;
@@ -79,8 +85,7 @@ class Run implements HostedRun {
   readonly exitCode = process.exitCode;
   active: HostedRun["active"];
   isOver = false;
-  /** Virtual time at which the first packet was sent. */
-  firstPacketMs: number | undefined;
+  sendCount = 0;
   readonly #timeLimitMs: number;
   readonly #hash = new TraceHash();
   readonly #lines: TraceLine[] = [];
@@ -92,11 +97,10 @@ class Run implements HostedRun {
     this.seed = seed;
     this.plan = options.plan;
     this.#timeLimitMs = options.timeLimitMs ?? TIME_LIMIT_MS_DEFAULT;
-    const timeLimitMs = 2 * this.#timeLimitMs;
+    const timeLimitMs = 2 * (this.#timeLimitMs + DRAIN_MS_MAX);
     this.cluster = new SimulatedCluster({ seed, latencyMs, latencyJitterMs, timeLimitMs });
     this.cluster.network.observe({
       onSend: ({ from, to, bytes }) => {
-        this.firstPacketMs ??= this.cluster.nowMs();
         this.#addToHash(hash32(from, hash32(to)), crc32(bytes));
       },
       onReceive() {},
@@ -133,10 +137,9 @@ class Run implements HostedRun {
       this.#ended.resolve();
     });
     this.cluster.after(this.#timeLimitMs, () => {
-      const message =
-        `the test did not finish in ${this.#timeLimitMs} ms of virtual time; it waits for ` +
-        "something that never happens, or for real work such as import()";
-      this.fail("time_limit", new Error(message), TEST_HOST);
+      const awaited = hosts.awaited();
+      const message = `the test did not finish in ${this.#timeLimitMs} ms of virtual time; ${awaited}`;
+      if (awaited !== undefined) this.fail("time_limit", new Error(message), TEST_HOST);
     });
     try {
       await this.cluster.run(() => this.#ended.promise);
@@ -161,7 +164,7 @@ class Run implements HostedRun {
       events: this.cluster.events,
       counters: Object.fromEntries(hosts.counters),
       fired: [],
-      ...hosts.faults?.outcome(this.firstPacketMs),
+      ...hosts.faults?.outcome(),
     };
     const failure = this.#failure;
     return failure === undefined ? { ...run, result } : { ...run, result: undefined, failure };

@@ -122,6 +122,13 @@ export interface HostedRun extends ProgramContext {
   print(host: string, text: string): void;
 }
 
+/** Time that a test's pending work gets after it has returned. An open connection uses all of it. */
+export const DRAIN_MS_MAX = 30_000;
+const DRAIN_STEP_MS = 10;
+
+/** A seeded crash may wait for up to this many steps of synchronous writes. */
+const WRITE_STEPS_MAX = 12;
+
 const NUMBER: OptionRule = ["number", "a finite number", Number.isFinite];
 const DELAY: OptionRule = [
   "number",
@@ -167,6 +174,8 @@ export class ProgramHost implements FaultableHost {
   /** Called when the current process ends. */
   #exitListeners: (() => void)[] = [];
   #isStopping = false;
+  /** Applies a fault that is waiting for a write. */
+  #strike: (() => void) | undefined;
 
   constructor(run: HostedRun, name: string, url?: URL, options: ProgramHostOptions = {}) {
     this.machine = run.cluster.host(name);
@@ -185,6 +194,7 @@ export class ProgramHost implements FaultableHost {
   /** Starts the program, and calls `onStarted` once its entry module has run or it has ended. */
   start(onStarted: () => void = () => {}): void {
     const [url, { args = [], env = {} }] = [this.url!, this.#options];
+    this.#strike?.();
     if ((this.process as ProgramProcess | undefined) !== undefined) this.crash();
     const started = this.#spawn([process.execPath, fileURLToPath(url), ...args], env);
     started.note("starts");
@@ -195,24 +205,45 @@ export class ProgramHost implements FaultableHost {
     };
     this.#exitListeners.push(finish);
     this.#run.cluster.after(STARTUP_MS_MAX, finish);
+    started.isLoading = true;
     started.after(started.entropy(), () => {
-      importModule(started, url.href, url.href, true).then(finish, (error: unknown) =>
-        started.onUncaught(error),
-      );
+      importModule(started, url.href, url.href, true)
+        .then(() => (started.isLoading = false))
+        .then(finish, (error: unknown) => started.onUncaught(error));
     });
   }
 
-  crash(): void {
-    this.changeCount += 1;
-    this.process.note("crashes");
-    this.process.end("SIGKILL");
+  crash(mayWait = false): void {
+    this.#end(mayWait, () => {
+      this.process.note("crashes");
+      this.process.end("SIGKILL");
+    });
   }
 
-  powerCut(): void {
+  powerCut(mayWait = false): void {
+    this.#end(mayWait, () => {
+      this.#run.note(this.machine.name, "loses power");
+      this.process.end("power-cut");
+      this.machine.powerCut();
+    });
+  }
+
+  /**
+   * Applies a fault that ends the process. Synchronous writes take no time, so a fault can only hit
+   * one by waiting for it. If none comes, the fault strikes just before the restart.
+   */
+  #end(mayWait: boolean, fault: () => void): void {
+    const { process } = this;
+    this.#strike?.();
     this.changeCount += 1;
-    this.#run.note(this.machine.name, "loses power");
-    this.process.end("power-cut");
-    this.machine.powerCut();
+    this.#isStopping = true;
+    if (!mayWait || !process.hasWrittenSync || process.entropy() < 0.5) return fault();
+    let steps = Math.floor(process.entropy() * WRITE_STEPS_MAX);
+    process.onSyncWriteStep = () => void (steps-- === 0 && this.#strike?.());
+    this.#strike = () => {
+      this.#strike = undefined;
+      outside(fault);
+    };
   }
 
   stop(onExit: () => void): void {
@@ -257,14 +288,14 @@ export class ProgramHost implements FaultableHost {
     const [run, { name }, exited] = [this.#run, this.machine, this.process];
     if (run.isOver) return;
     for (const listener of this.#exitListeners.splice(0)) listener();
-    if (cause === "SIGKILL" || cause === "power-cut") return;
+    if (cause === "power-cut" || (cause === "SIGKILL" && this.#isStopping)) return;
     const text = typeof cause === "number" ? `exits with code ${cause}` : `is ended by ${cause}`;
     run.note(name, text);
     const { restartDelayMs } = this.#options;
     if (restartDelayMs !== undefined && !this.#isStopping)
       run.cluster.after(restartDelayMs, () => this.process === exited && this.start());
     // A program that is asked to stop may exit with 143, which is how shells report SIGTERM.
-    else if (typeof cause === "number" && cause !== 0 && !(this.#isStopping && cause === 143))
+    else if (cause !== 0 && !(this.#isStopping && (cause === "SIGTERM" || cause === 143)))
       run.fail("exit_code", new Error(`${name} ${text}; set restartDelayMs to allow that`), name);
   }
 }
@@ -278,6 +309,7 @@ export class SimulatedHosts {
   readonly #test: ProgramProcess;
   /** Descriptions of the calls that the test must wait for, and has not yet. */
   readonly #unfinished = new Set<{ readonly text: string }>();
+  #hasReturned = false;
   readonly #partitions = new Set<() => void>();
   readonly #latencies: { latencyMs: number; from?: string | undefined; to?: string | undefined }[] =
     [];
@@ -296,14 +328,36 @@ export class SimulatedHosts {
     const finish = (result: Result): void => {
       const [call] = this.#unfinished;
       if (call !== undefined) throw new Error(`the test returned before ${call.text}; await it`);
-      // One more turn lets the test receive output and unhandled rejections that are under way.
-      currentProcess()!.after(0, () => outside(() => onPassed(result)));
+      this.#hasReturned = true;
+      // Asking for the process also fails the run if real work has resumed the test.
+      currentProcess()!.run.cluster.after(0, () => drain(result));
+    };
+    // Pending requests and timers still run for a while, because their callbacks may throw.
+    const drain = (result: Result, waitedMs = 0): void => {
+      const processes = [this.#test, ...this.all.values().map(({ process }) => process)].filter(
+        ({ options }) => options.isTestCode,
+      );
+      const failed = processes.find(({ exitCode = 0 }) => exitCode !== 0);
+      if (failed !== undefined)
+        this.#run.fail("exit_code", new Error("the test set process.exitCode"), failed.host.name);
+      else if (waitedMs >= DRAIN_MS_MAX || processes.every(({ isIdle }) => isIdle))
+        onPassed(result);
+      else this.#run.cluster.after(DRAIN_STEP_MS, () => drain(result, waitedMs + DRAIN_STEP_MS));
     };
     this.#test.after(0, () => {
       void new Promise<Result>((resolve) => resolve(test(sim)))
         .then(finish)
         .catch((error: unknown) => this.#run.fail("test", error, TEST_HOST));
     });
+  }
+
+  /** Returns what the test is still waiting for, or `undefined` if it has returned. */
+  awaited(): string | undefined {
+    if (this.#hasReturned) return undefined;
+    const [call] = this.#unfinished;
+    return call === undefined
+      ? "it waits for something that never happens, or for real work such as import()"
+      : `time ran out before ${call.text}`;
   }
 
   close(): void {
@@ -378,7 +432,11 @@ export class SimulatedHosts {
     this.#checkNew(name);
     checkValue("file", file, ["string|object", "a path or URL", isPath]);
     checkOptions(options, HOST_OPTIONS);
-    const [base, { onOutput, readOnly = [] }] = [callerUrl(), options];
+    const [base, { env = {}, onOutput, readOnly = [] }] = [callerUrl(), options];
+    if ("TZ" in env && env["TZ"] !== outside(() => process.env["TZ"]))
+      throw new InvalidValueError(
+        "hosts share the real time zone; set TZ for the real process too",
+      );
     const host = new ProgramHost(this.#run, name, resolveUrl(file, base), {
       ...options,
       readOnly: readOnly.map((path) => resolveUrl(path, base)),

@@ -5,7 +5,7 @@
  */
 import { AsyncResource } from "node:async_hooks";
 import dns, { type LookupAddress, type LookupOptions } from "node:dns";
-import { isIP } from "node:net";
+import net, { isIP } from "node:net";
 import os from "node:os";
 import { getSystemErrorMap } from "node:util";
 import { isLocal } from "../../cluster/simulated_tcp.ts";
@@ -39,6 +39,10 @@ export function patchAddresses(patches: Patches): void {
       process.after(LOOKUP_MS, () => (ip ? resolve(result) : reject(notFound(name)))),
     );
   });
+  // A name has one address, so these settings of the whole thread have no effect in a simulation.
+  for (const owner of [dns, dns.promises]) patches.route(owner, "setDefaultResultOrder", () => {});
+  for (const name of ["setDefaultAutoSelectFamily", "setDefaultAutoSelectFamilyAttemptTimeout"])
+    patches.route(net, name, () => {});
   const queries = Object.keys(dns).filter((name) => name.startsWith("resolve"));
   const refused = [...queries, "reverse", "lookupService", "getServers", "setServers", "Resolver"];
   patches.refuse(dns, "dns", refused, "use dns.lookup");

@@ -17,6 +17,8 @@ export interface ProgramContext {
   /** The process whose callback, or the microtasks after it, the event loop is running. */
   active: ProgramProcess | undefined;
   isOver: boolean;
+  /** Number of connection attempts, writes and datagrams so far. */
+  sendCount: number;
   /** The exit code of the real process. */
   readonly exitCode: typeof process.exitCode;
   /** Adds a line to the trace. The text is hashed, so it must not contain real paths or times. */
@@ -54,6 +56,9 @@ export interface ProcessResource {
 /** Checker name of failures in which the program used something that is not simulated. */
 export const NO_ESCAPE = "no_escape";
 
+/** The exit code of Node.js when nothing is left that could settle a top-level `await`. */
+const UNSETTLED_TOP_LEVEL_AWAIT = 13;
+
 const PROCESSES = new AsyncLocalStorage<ProgramProcess | undefined>();
 
 /** A Node.js process on a simulated host. */
@@ -71,7 +76,13 @@ export class ProgramProcess {
   readonly resources = new Set<ProcessResource>();
   /** The listeners that the program added with `process.on`. */
   readonly events = new EventEmitter();
-  exitCode = 0;
+  /** The value of `process.exitCode` between turns. */
+  exitCode: typeof process.exitCode;
+  /** Whether the entry module is still being evaluated. */
+  isLoading = false;
+  hasWrittenSync = false;
+  /** Called between the steps of synchronous writes to the disk. It may end the process. */
+  onSyncWriteStep: (() => void) | undefined;
   /** Number of times that the current turn has read a clock. */
   clockReadCount = 0;
   readonly #locals = new Map<unknown, unknown>();
@@ -88,6 +99,13 @@ export class ProgramProcess {
 
   get hasExited(): boolean {
     return this.system.hasExited;
+  }
+
+  /** Whether nothing keeps the event loop alive. */
+  get isIdle(): boolean {
+    if (this.#pendingCount > 0) return false;
+    for (const resource of this.resources) if (resource.hasRef()) return false;
+    return true;
   }
 
   /** Returns this process's instance of some state, which `create` builds on first use. */
@@ -142,12 +160,10 @@ export class ProgramProcess {
 
   /** Calls the program's `exit` listeners and ends the process. Call it during a turn. */
   exit(): void {
-    this.#takeExitCode();
     const listeners = this.events.listeners("exit");
     this.events.removeAllListeners("exit");
-    for (const listener of listeners) listener.call(process, this.exitCode);
-    this.#takeExitCode();
-    this.end(this.exitCode);
+    for (const listener of listeners) listener.call(process, process.exitCode ?? 0);
+    this.end(Number(process.exitCode ?? 0));
   }
 
   /** Ends the process at once. Its pending callbacks never run. */
@@ -163,8 +179,7 @@ export class ProgramProcess {
 
   #turn(action: () => void, isFinal = false): void {
     const { run } = this;
-    if (run.active !== undefined) run.active.#takeExitCode();
-    run.active = this;
+    activate(run, this);
     this.clockReadCount = 0;
     // The microtasks of this turn run before the next timer of the cluster.
     run.cluster.after(0, () => this.#endTurn(isFinal));
@@ -176,25 +191,25 @@ export class ProgramProcess {
   }
 
   #endTurn(isFinal: boolean): void {
-    if (this.run.active !== undefined) this.run.active.#takeExitCode();
-    this.run.active = undefined;
-    if (this.#pendingCount > 0 || this.options.isTestCode || !this.system.isRunning) return;
-    for (const resource of this.resources) if (resource.hasRef()) return;
-    if (isFinal) this.#turn(() => this.exit());
-    else this.#turn(() => this.events.emit("beforeExit", this.exitCode), true);
-  }
-
-  /** `process.exitCode` cannot be redefined, so an assignment to it is undone after each turn. */
-  #takeExitCode(): void {
-    if (process.exitCode === this.run.exitCode) return;
-    this.exitCode = Number(process.exitCode ?? 0);
-    process.exitCode = this.run.exitCode;
+    activate(this.run, undefined);
+    if (this.options.isTestCode || !this.system.isRunning || !this.isIdle) return;
+    if (!isFinal) return this.#turn(() => this.events.emit("beforeExit", this.exitCode ?? 0), true);
+    if (this.isLoading) this.exitCode ??= UNSETTLED_TOP_LEVEL_AWAIT;
+    this.#turn(() => this.exit());
   }
 
   /** Fails the run, unless the process has ended: `process.exit` stops its caller by throwing. */
   onUncaught(error: unknown): void {
     if (!this.hasExited) this.run.fail("no_exception", error, this.host.name);
   }
+}
+
+/** `process.exitCode` cannot be redefined, so its value is swapped along with the active process. */
+function activate(run: ProgramContext, next: ProgramProcess | undefined): void {
+  if (run.active !== undefined) run.active.exitCode = process.exitCode;
+  run.active = next;
+  const { exitCode } = next ?? run;
+  if (process.exitCode !== exitCode) process.exitCode = exitCode;
 }
 
 /** Returns the process that the running code belongs to, or `undefined` outside a simulation. */

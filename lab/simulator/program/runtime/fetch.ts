@@ -37,6 +37,11 @@ export function patchFetch(patches: Patches): void {
       "WebSocket",
       (process) => process.local(loadUndici).exports["WebSocket"],
     );
+  patches.route(globalThis, "fetch", (_process, args: [unknown, RequestInit?], real) => {
+    const [input, init] = args;
+    if (!(init?.body instanceof FormData)) return real(...args);
+    return real(input, { ...init, body: encodeForm(init.body) });
+  });
   for (const key of DISPATCHER_KEYS) {
     const real = Reflect.get(globalThis, key) as object | undefined;
     if (real === undefined) continue;
@@ -58,6 +63,34 @@ export function patchFetch(patches: Patches): void {
       () => Reflect.get(globalThis, key) === router && Reflect.set(globalThis, key, real),
     );
   }
+}
+
+/**
+ * Encodes a form as `fetch` does (RFC 7578), but with a seeded boundary. The real undici draws the
+ * boundary with a function that it saved before the simulation.
+ */
+function encodeForm(form: FormData): Blob {
+  const boundary = `----formdata-${crypto.randomUUID()}`;
+  const parts = [...form].flatMap(([name, value]) => {
+    const head = `--${boundary}\r\nContent-Disposition: form-data; name=${quote(withCrlf(name))}`;
+    if (typeof value === "string") return [`${head}\r\n\r\n${withCrlf(value)}\r\n`];
+    const type = value.type || "application/octet-stream";
+    return [
+      `${head}; filename=${quote(value.name)}\r\nContent-Type: ${type}\r\n\r\n`,
+      value,
+      "\r\n",
+    ];
+  });
+  const type = `multipart/form-data; boundary=${boundary}`;
+  return new Blob([...parts, `--${boundary}--\r\n`], { type });
+}
+
+function quote(name: string): string {
+  return `"${name.replaceAll(/["\r\n]/g, encodeURIComponent)}"`;
+}
+
+function withCrlf(text: string): string {
+  return text.replaceAll(/\r?\n|\r/g, "\r\n");
 }
 
 function loadUndici(): {

@@ -20,6 +20,8 @@ const OPERATIONS = Object.getOwnPropertyNames(FileOperations.prototype).filter(
   (name) => name !== "constructor",
 ) as Operation[];
 
+const WRITES = /^(write|append|copy|rename|f?truncate|unlink|rm)/;
+
 /** The only SQL that lib/platform/directory_lock.ts runs. */
 const LOCK_SQL = "PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE";
 
@@ -34,9 +36,12 @@ export function patchFiles(patches: Patches): void {
   const routeSync = (name: Operation, owner: object, key: string): void =>
     patches.route(owner, key, (process, args) => {
       const steps = stepsOf(process, `fs.${name}Sync`, name, args);
-      for (;;) {
-        const { done, value } = steps.next();
-        if (done) return value;
+      const isWrite = WRITES.test(name) && args[0] !== 1 && args[0] !== 2;
+      process.hasWrittenSync ||= isWrite;
+      for (let step: IteratorResult<undefined, unknown> | undefined; ; step = steps.next()) {
+        if (isWrite) process.onSyncWriteStep?.();
+        if (process.hasExited) throw new Error("the process has exited");
+        if (step?.done === true) return step.value;
       }
     });
   const routeCallback = (name: Operation, owner: object, key: string): void =>

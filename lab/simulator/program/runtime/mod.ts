@@ -30,7 +30,7 @@ import { patchFetch } from "./fetch.ts";
 import { patchHttp } from "./http.ts";
 import { patchModules } from "./modules.ts";
 import { patchProcess } from "./process_object.ts";
-import { patchSockets } from "./sockets.ts";
+import { patchSockets, privateBinding } from "./sockets.ts";
 import { patchFiles } from "./files.ts";
 import { patchSharedState } from "./shared_state.ts";
 import { adoptImmediate, adoptTimeout, patchTime } from "./time.ts";
@@ -149,6 +149,23 @@ const PRIVATE_APIS: readonly PrivateApi[] = [
     },
   },
   {
+    api: "process.binding('fs') and process.binding('spawn_sync')",
+    reason: "A synchronous function that was saved before the simulation must fail the run too.",
+    probe(process) {
+      process.escape = (message) => new Error(message);
+      try {
+        return realStatSync("/") as never;
+      } catch (error) {
+        return String(error).includes("statSync used the real operating system");
+      }
+    },
+  },
+  {
+    api: "console: _stdout and _stderr",
+    reason: "Loggers such as winston write to them, and their output belongs to their host.",
+    probe: () => Reflect.get(console, "_stdout") === process.stdout,
+  },
+  {
     api: "Module: _load, _cache, _nodeModulePaths, prototype.load, prototype._compile",
     reason: "No process may reach the real module cache, which all hosts would share.",
     probe(process) {
@@ -174,7 +191,7 @@ const PRIVATE_APIS: readonly PrivateApi[] = [
 ];
 
 /** Saved before it is patched, so that a probe can create a real resource. */
-const RealMessageChannel = MessageChannel;
+const [RealMessageChannel, realStatSync] = [MessageChannel, fs.statSync];
 
 /** Real resources that only compute, and neither wait nor reach outside the process. */
 const HARMLESS_RESOURCES = new Set([
@@ -245,6 +262,7 @@ function install(patches: Patches): void {
     patchProcess(patches);
     patchModules(patches);
     patchFiles(patches);
+    guardBindings(patches);
     patchSharedState(patches);
     syncBuiltinESMExports();
   } catch (error) {
@@ -261,20 +279,43 @@ function onResource(_id: number, type: string, _triggerId: number, resource: obj
   if (type === "Timeout") return adoptTimeout(simulated, resource as RealTimeout);
   if (type === "Immediate") return adoptImmediate(simulated, resource as RealImmediate);
   const error = new Error();
-  const report = (): void => {
-    // The innermost frames are this hook's. The last frame inside Node.js is the call to name.
-    const frames = error.stack!.split("\n").slice(2);
-    const caller = frames.findIndex((frame) => !/node:|<anonymous>\)$/.test(frame));
-    const frame = frames.at(Math.max(caller, 0) - 1) ?? "";
-    const call = /at (?:new |async |Proxy\.)?(\S+) \(/.exec(frame)?.[1];
-    error.message =
-      `${call ?? "a call"} used the real operating system (${type}); ` +
-      "if a library saved it before the simulation began, load that library with sim.import";
-    simulated.escape(error.message, error);
-  };
+  const report = (): void => void escapeAt(simulated, error, type);
   // A synchronous crypto call also creates a job, but only an asynchronous one gets `ondone`.
   if (!type.endsWith("REQUEST") || RANDOM_JOBS.test(type)) outside(report);
   else process.nextTick(() => "ondone" in resource && outside(report));
+}
+
+/** Synchronous I/O creates no resource, so a function that was saved earlier is stopped here. */
+function guardBindings(patches: Patches): void {
+  for (const name of ["fs", "spawn_sync"]) {
+    const binding = privateBinding(name) as Record<string, unknown>;
+    for (const key of Object.keys(binding)) {
+      if (!/^[a-z]/.test(key) || typeof binding[key] !== "function") continue;
+      patches.route(binding, key, (simulated, args, real) => {
+        const error = new Error();
+        // Node.js itself may read files, for example to quote a failed assertion.
+        if (!/node:(fs|child_process|internal\/fs)/.test(entryFrameOf(error))) return real(...args);
+        throw outside(() => escapeAt(simulated, error, name));
+      });
+    }
+  }
+}
+
+/** Returns the stack frame through which the program entered Node.js. */
+function entryFrameOf(error: Error): string {
+  const frames = error.stack!.split("\n").slice(1);
+  const inside = frames.slice(frames.findIndex((frame) => frame.includes("node:")));
+  const caller = inside.findIndex((frame) => !/node:|<anonymous>\)$/.test(frame));
+  return inside.at(Math.max(caller, 0) - 1) ?? "";
+}
+
+/** Fails the run with `error`, and names the call that its stack shows. */
+function escapeAt(simulated: ProgramProcess, error: Error, resource: string): Error {
+  const call = /at (?:new |async |Object\.|Proxy\.)?(\S+) \(/.exec(entryFrameOf(error))?.[1];
+  error.message =
+    `${call ?? "a call"} used the real operating system (${resource}); ` +
+    "if a library saved it before the simulation began, load that library with sim.import";
+  return simulated.escape(error.message, error);
 }
 
 async function runSelfTest(): Promise<void> {
@@ -285,6 +326,7 @@ async function runSelfTest(): Promise<void> {
       cluster,
       active: undefined,
       isOver: false,
+      sendCount: 0,
       exitCode: process.exitCode,
       note: ignore,
       fail: (_checker, error) => reject(error),

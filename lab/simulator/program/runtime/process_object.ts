@@ -21,6 +21,11 @@ import { type ProgramProcess, outside, type Patches } from "./context.ts";
 /** The reported size of every quantity of memory. Real sizes differ from run to run. */
 const MEMORY_BYTES = 2 ** 26;
 
+/** Converts assigned values to strings, as the real `process.env` does. */
+const STRINGS_ONLY: ProxyHandler<object> = {
+  set: (env, name, value) => Reflect.set(env, name, String(value)),
+};
+
 export function patchProcess(patches: Patches): void {
   patchIdentity(patches);
   patchEvents(patches);
@@ -30,14 +35,22 @@ export function patchProcess(patches: Patches): void {
 }
 
 function patchIdentity(patches: Patches): void {
-  patches.localize(process, "env", ({ options }) => ({ ...options.env }));
+  patches.localize(process, "env", ({ options }) => new Proxy({ ...options.env }, STRINGS_ONLY));
   patches.localize(process, "argv", ({ options }) => [...options.argv]);
   patches.localize(process, "execArgv", () => []);
   patches.localize(process, "pid", ({ entropy }) => 100 + Math.floor(entropy() * 30_000));
+  patches.localize(process, "ppid", () => 1);
+  patches.route(os, "tmpdir", () => process.env["TMPDIR"] ?? "/tmp");
+  patches.route(os, "homedir", () => process.env["HOME"] ?? "/root");
+  // The simulated disk has no permissions, so the mask has no effect.
+  patches.route(process, "umask", () => 0o022);
   patches.route(process, "cwd", ({ options }) => options.dataDirectory);
   // The real process may be a test runner's child or worker, which the program must not talk to.
+  // The runner itself does, even when a test calls it, for example through `import()` in vitest.
   for (const name of ["send", "disconnect", "connected", "channel"].filter((key) => key in process))
-    patches.localize(process, name, () => undefined);
+    patches.localize(process, name, ({ options }) =>
+      options.isTestCode ? outside((): unknown => Reflect.get(process, name)) : undefined,
+    );
   patches.localize(workerThreads, "isMainThread", () => true);
   for (const name of ["parentPort", "workerData"])
     patches.localize(workerThreads, name, () => null);
@@ -90,8 +103,7 @@ function patchEvents(patches: Patches): void {
 
 function exit(simulated: ProgramProcess, code: number | undefined): never {
   if (simulated.options.isTestCode) throw simulated.escape("process.exit would end the test");
-  // The real property validates the code, and the process takes it from there.
-  if (code !== undefined) simulated.exitCode = process.exitCode = code;
+  if (code !== undefined) process.exitCode = code;
   simulated.exit();
   // The program may catch this error, but nothing that it does afterward has an effect.
   throw new Error("the process has exited");
@@ -116,10 +128,12 @@ function patchExit(patches: Patches): void {
 function patchOutput(patches: Patches): void {
   // Node.js creates these streams on first use, which must not happen inside a simulated process.
   const streams = { stdout: process.stdout, stderr: process.stderr };
-  for (const [name, stream] of Object.entries(streams))
-    patches.localize(process, name, ({ options, system }) => {
+  for (const [name, stream] of Object.entries(streams)) {
+    patches.localize(console, `_${name}`, () => Reflect.get(process, name));
+    patches.localize(process, name, ({ options, resources, system }) => {
       const decoder = new StringDecoder();
       let partial = "";
+      resources.add({ hasRef: () => false, release: () => partial && options.onOutput(partial) });
       const write = (chunk: Buffer, _encoding: string, done: () => void): void => {
         if (options.isTestCode) outside(() => stream.write(chunk));
         const lines = (partial + decoder.write(chunk)).split("\n");
@@ -129,6 +143,7 @@ function patchOutput(patches: Patches): void {
       };
       return Object.assign(new Writable({ write }), { fd: name === "stdout" ? 1 : 2 });
     });
+  }
   patches.localize(process, "stdin", () => Readable.from([]));
   for (const name of Object.keys(Console.prototype) as "log"[])
     if (typeof console[name] === "function")
@@ -153,6 +168,11 @@ function refuseEscapes(patches: Patches): void {
   patches.refuse(workerThreads, "worker_threads", ["Worker", "MessageChannel", "BroadcastChannel"]);
   patches.refuse(workerThreads, "worker_threads", ["setEnvironmentData", "postMessageToThread"]);
   patches.refuse(globalThis, "globalThis", ["MessageChannel", "BroadcastChannel"]);
+  // These two exist from Node.js 24 and 25 on.
+  const { locks = {} } = navigator as { locks?: object };
+  patches.refuse(locks, "navigator.locks", ["request"], "all hosts share the locks");
+  const { Storage } = globalThis as { Storage?: { prototype: object } };
+  patches.refuse(Storage?.prototype ?? {}, "Storage", ["setItem"], "all hosts share the items");
   patches.refuse(Atomics, "Atomics", ["wait", "waitAsync"]);
   patches.refuse(
     vm,

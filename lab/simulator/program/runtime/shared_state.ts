@@ -9,6 +9,7 @@ import { EventEmitter } from "node:events";
 import fs from "node:fs";
 import { isBuiltin } from "node:module";
 import stream from "node:stream";
+import { inspect } from "node:util";
 import {
   currentProcess,
   type ProgramProcess,
@@ -37,6 +38,9 @@ const SETTINGS = [
  * real process without creating a resource that would give them away.
  */
 const REFUSED_MODULES = /^(domain|repl|inspector|test|trace_events|wasi)\b/;
+
+/** Programs often change these. They affect only diagnostics, so they are restored without failing. */
+const DIAGNOSTICS = /^(Error\.(stackTraceLimit|prepareStackTrace)|events\.defaultMaxListeners)$/;
 
 const WATCHERS = new WeakMap<ProgramContext, Watcher>();
 
@@ -84,6 +88,7 @@ export function watchSharedState(run: ProgramContext): () => string[] {
   watcher.watch(GLOBAL, "globalThis");
   watcher.watch({ Buffer, crypto, navigator, performance, TypedArray }, "globalThis");
   watcher.watch({ versions: PROCESS.versions, release: PROCESS.release }, "process");
+  watcher.watch({ defaultOptions: inspect.defaultOptions }, "util.inspect");
   return () => watcher.finish();
 }
 
@@ -133,7 +138,7 @@ class Watcher {
         else Reflect.defineProperty(owner, key, before);
       }
     }
-    return changes;
+    return changes.filter((name) => !DIAGNOSTICS.test(name));
   }
 
   #record(owner: unknown, label: string): void {

@@ -193,7 +193,12 @@ function patchMonotonicClock(patches: Patches): void {
     const elapsedNs = uptimeNs(process) - seconds * 1e9 - ns;
     return [Math.floor(elapsedNs / 1e9), elapsedNs % 1e9];
   });
-  patches.refuse(performance, "performance", ["mark", "measure", "timerify"]);
+  patches.refuse(performance, "performance", [
+    "mark",
+    "measure",
+    "timerify",
+    "eventLoopUtilization",
+  ]);
 }
 
 function wallMs(process: ProgramProcess): number {

@@ -1,5 +1,6 @@
 /** Whatever leaves the simulation must fail the run, even if the program swallows the error. */
-import { stat } from "node:fs";
+import { execSync } from "node:child_process";
+import { readFileSync, stat } from "node:fs";
 import { setTimeout as realSleep } from "node:timers/promises";
 import { describe, expect, it } from "vitest";
 
@@ -59,6 +60,7 @@ const ESCAPES = [
   ["for (const end = Date.now() + 1; Date.now() < end; );", "a loop waits for the clock"],
   ['Function("return this")().shared = 1', "shared"],
   ["Array.prototype.shared = 1", "shared"],
+  ['node("util").inspect.defaultOptions.depth = 0', "inspect.defaultOptions.depth"],
 ] as const;
 
 describe("a program", () => {
@@ -80,17 +82,26 @@ describe("a program", () => {
     expect(await failureOfProgram(source)).toContain("boom");
   });
 
-  it.each(["process.exit(3)", "process.exitCode = 3", "setTimeout(() => process.exit(3), 9)"])(
-    "fails the run with the exit code of %s",
-    async (source) => {
-      expect(await failureOfProgram(source)).toContain("app exits with code 3");
-      expect(process.exitCode).toBeUndefined();
-    },
-  );
+  it.each([
+    ["process.exit(3)", "exits with code 3"],
+    ["process.exitCode = 3", "exits with code 3"],
+    ["process.exitCode = 3; setTimeout(() => process.exit(process.exitCode ?? 0))", "with code 3"],
+    ["await new Promise(() => {})", "exits with code 13"],
+    ['process.kill(process.pid, "SIGABRT")', "is ended by SIGABRT"],
+    ['process.kill(process.pid, "SIGKILL")', "is ended by SIGKILL"],
+  ])("fails the run by ending with %s", async (source, expected) => {
+    expect(await failureOfProgram(source)).toContain(expected);
+    expect(process.exitCode).toBeUndefined();
+  });
 });
+
+function fail(): never {
+  throw new Error("boom");
+}
 
 describe("a test", () => {
   const [savedStat, savedRandom] = [stat, Math.random];
+  const [savedRead, savedExec] = [readFileSync, execSync];
 
   it.each<[string, SimulationTest, string]>([
     ["forgets to await a client", (sim) => void sim.client("a", () => sim.sleep(9)), "await it"],
@@ -98,6 +109,25 @@ describe("a test", () => {
     ["waits forever", () => new Promise(() => {}), "did not finish"],
     ["calls process.exit", () => process.exit(0), "process.exit"],
     ["uses a saved function for I/O", () => savedStat("/", () => {}), "stat used the real"],
+    [
+      "uses a saved synchronous function",
+      () => savedRead(import.meta.filename, "utf8"),
+      "readFileSync used",
+    ],
+    ["starts a process with a saved function", () => savedExec("true"), "execSync used"],
+    ["throws after it has returned", (sim) => void sim.sleep(9000).then(fail), "boom"],
+    [
+      "has a client that throws after it has returned",
+      (sim) => sim.client("a", () => void setTimeout(fail, 9000)),
+      "boom",
+    ],
+    ["imports a module for real", async () => void (await import("ws")), "import()"],
+    ["sets an exit code", () => void (process.exitCode = 1), "set process.exitCode"],
+    [
+      "gives a host a time zone",
+      (sim) => sim.host("a", "a.js", { env: { TZ: "Etc/GMT+9" } }),
+      "time zone",
+    ],
     ["uses a saved source of randomness", () => savedRandom(), "nondeterministic"],
     ["nests simulations", () => simulate({ seeds: 1 }, () => {}).catch(() => {}), "nested"],
     ["passes a function as a host", (sim) => sim.host("a", (() => {}) as never), "path or URL"],

@@ -50,8 +50,10 @@ test("starts and restarts a program whose top-level await never ends", async () 
   });
   const isUp = await resultOf(async (sim) => {
     await sim.host("a", file);
-    await answers("a");
-    await inject(sim, { kind: "crash", everyMs: 500, downMs: 5000 });
+    await Promise.all([
+      inject(sim, { kind: "crash", everyMs: 500, downMs: 5000 }),
+      sim.sleep(1).then(() => answers("a")),
+    ]);
     return answers("a");
   });
   expect(isUp).toBe(true);
@@ -93,7 +95,7 @@ test("affects only the listed hosts", async () => {
     const starts = await startHosts(sim);
     const faults = sim.injectFaults({ durationMs, hosts: ["b"], kinds: ["crash", "loss"] });
     expect(await sim.client("c", () => answers("a"))).toBe(true);
-    await faults;
+    await Promise.all([faults, sim.client("c", () => answers("b"))]);
     return starts.slice(2).map(([name]) => name);
   });
   expect(new Set(results.flatMap(({ result }) => result))).toEqual(new Set(["b"]));
@@ -179,11 +181,54 @@ test.each<[string, Partial<InjectFaultsOptions>]>([
   });
 });
 
-test("is inconclusive if the requests only begin after the faults", async () => {
+test("is inconclusive if all requests come before or after the faults", async () => {
   const running = simulate({ seeds: 2 }, async (sim) => {
     await startHosts(sim);
+    expect(await answers("a")).toBe(true);
     await sim.injectFaults({ durationMs, kinds: ["crash"] });
     expect(await sim.client("c", () => answers("a"))).toBe(true);
   });
   await expect(running).rejects.toMatchObject({ code: "ERR_SIMULATION_INCONCLUSIVE" });
+});
+
+test("is inconclusive if network faults were asked for and all traffic was exempt", async () => {
+  const running = simulate({ seeds: 4 }, async (sim) => {
+    await startHosts(sim);
+    const faults = sim.injectFaults({ durationMs, kinds: ["loss", "pause"] });
+    await Promise.all([faults, sim.sleep(1).then(() => answers("a"))]);
+  });
+  await expect(running).rejects.toMatchObject({ code: "ERR_SIMULATION_INCONCLUSIVE" });
+});
+
+test.each([
+  ["crash", "overwrites a file", false, 'fs.writeFileSync("count", text, { flush: true })'],
+  [
+    "power-cut",
+    "renames a file before syncing it",
+    false,
+    `fs.writeFileSync("next", text); fs.renameSync("next", "count"); fs.fsyncSync(directory);
+    fs.fsyncSync(fs.openSync("count"))`,
+  ],
+  ["power-cut", "replaces a file correctly", true, "replace(text)"],
+] as const)("%s interrupts a program that synchronously %s", async (kind, _, isSafe, save) => {
+  const file = writeProgram({
+    "main.mjs": `import fs from "node:fs";
+      const directory = fs.openSync(".");
+      function replace(text) {
+        fs.writeFileSync("next", text, { flush: true });
+        fs.renameSync("next", "count");
+        fs.fsyncSync(directory);
+      }
+      if (!fs.existsSync("count")) replace("[0]");
+      let [count] = JSON.parse(fs.readFileSync("count", "utf8"));
+      setInterval(() => { const text = \`[\${++count}]\`; ${save}; }, 20);`,
+  });
+  const outcome = await simulate({ seeds: 10, out: false, shrink: false }, async (sim) => {
+    await sim.host("a", file);
+    await sim.injectFaults({ durationMs, kinds: [kind] });
+  }).then(
+    () => "passed",
+    (error: Error) => error.message,
+  );
+  expect(outcome).toMatch(isSafe ? /^passed$/ : /SyntaxError/);
 });

@@ -75,16 +75,15 @@ describe("a run fails, and the change is undone, after", () => {
     ["Function('return this')().escape = 1", "globalThis.escape", () => escape],
     ["Array.prototype.leaked = 1", "Array.prototype.leaked", () => "leaked" in []],
     ["delete Math.hypot", "Math.hypot", () => "hypot" in Math],
-    ["Error.stackTraceLimit = 3", "Error.stackTraceLimit", () => Error.stackTraceLimit],
     ["atob.leaked = 1", "atob.leaked", () => "leaked" in atob],
     ["performance.leaked = 1", "performance.leaked", () => "leaked" in performance],
     ["process.versions.leaked = 1", "process.versions.leaked", () => process.versions["leaked"]],
     ["require('events').prototype.a = 1", "events.prototype.a", () => "a" in process],
     ["require('fs').Stats.prototype.a = 1", "fs.Stats.prototype.a", () => "a" in fs.statSync(".")],
     [
-      "require('events').defaultMaxListeners = 3",
-      "events.defaultMaxListeners",
-      () => EventEmitter.defaultMaxListeners,
+      "require('events').captureRejections = true",
+      "events.captureRejections",
+      () => EventEmitter.captureRejections,
     ],
   ])("%s", async ([code, name, observe]) => {
     const before = observe();

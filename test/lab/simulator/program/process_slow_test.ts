@@ -1,7 +1,9 @@
 /** Timers, clocks, randomness and the life cycle of simulated processes. */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { randomBytes, randomInt, scrypt } from "node:crypto";
+import { getDefaultResultOrder } from "node:dns";
 import { once } from "node:events";
+import { tmpdir } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { gunzip, gzip } from "node:zlib";
@@ -120,4 +122,37 @@ it("restarts a program that exits, and ignores what it does after process.exit",
     setTimeout(() => { try { process.exit(1); } catch { console.log("zombie"); } }, 100);`;
   const output = await outputOf(source, (sim) => sim.sleep(1500), { restartDelayMs: 900 });
   expect(output).toEqual(["0 start", "1000 start"]);
+});
+
+it("reports what a logger writes to the console's stream, even without a newline", async () => {
+  const source = `console._stdout.write("first\\n"); console._stderr.write("last");`;
+  expect(await outputOf(source, (sim) => sim.sleep(100))).toEqual(["0 first", "0 last"]);
+});
+
+it("keeps common settings of a program away from the real process", async () => {
+  const [before, source] = [
+    [Error.stackTraceLimit, getDefaultResultOrder(), tmpdir()],
+    `Error.stackTraceLimit = 3;
+    process.getBuiltinModule("dns").setDefaultResultOrder("ipv6first");
+    console.log(process.getBuiltinModule("os").tmpdir());`,
+  ];
+  const output = await outputOf(source, (sim) => sim.sleep(100), { env: { TMPDIR: "/data" } });
+  expect(output).toEqual(["0 /data"]);
+  expect([Error.stackTraceLimit, getDefaultResultOrder(), tmpdir()]).toEqual(before);
+});
+
+it("sends a form with a boundary that the seed determines", async () => {
+  const source = `import { createServer } from "node:http";
+    createServer(async (request, response) => {
+      const form = await new Response(request, { headers: request.headers }).formData();
+      console.log(form.get("text"), ...(await form.get("file").bytes()));
+      response.end();
+    }).listen(80);`;
+  const [output] = await outputOf(source, async () => {
+    const body = new FormData();
+    body.set("text", "é");
+    body.set("file", new Blob([Uint8Array.of(0, 200)]));
+    await fetch("http://app", { method: "POST", body });
+  });
+  expect(output).toContain("é 0 200");
 });
