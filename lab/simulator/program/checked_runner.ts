@@ -31,7 +31,7 @@ const MESSAGE_CHARS_MAX = 400;
 const LIKELY_CAUSES = `likely causes:
 - A variable outside the test function keeps state between runs.
 - The test uses a library that it did not load with sim.import.
-- The program uses randomized cryptography, such as ECDSA signatures.`;
+- The program uses ECDSA signatures, or FormData in a Request or Response.`;
 
 /** Matches the file and line of a stack frame, without the query of a process's module. */
 const FRAME = /^ +at .*?([^/\\( ?]+)(?:\?\S*)?:(\d+):\d+\)?$/;

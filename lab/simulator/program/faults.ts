@@ -21,7 +21,7 @@ import {
 import type { RuleFields } from "../../../lib/faults/rule_fields.ts";
 import { formatDuration } from "../../../lib/format.ts";
 import { checkOptions } from "../../../lib/options.ts";
-import { KeyedRandom } from "../../../lib/random.ts";
+import { KeyedRandom, seededRandom } from "../../../lib/random.ts";
 import type { SimulatedHost } from "../cluster/simulated_host.ts";
 import { type FaultTarget, PlannedFaults } from "../deployment/planned_faults.ts";
 import type { InjectedFaults } from "../world/outcome.ts";
@@ -60,9 +60,8 @@ export interface FaultableHost {
   readonly changeCount: number;
   readonly state: "running" | "paused" | "down";
   start(onStarted: () => void): void;
-  /** @param mayWait Whether the fault may wait for a synchronous write, in order to interrupt it. */
-  crash(mayWait: boolean): void;
-  powerCut(mayWait: boolean): void;
+  crash(): void;
+  powerCut(): void;
   pause(): void;
   resume(): void;
 }
@@ -87,16 +86,19 @@ const PERIODS = [1 / 30, 1 / 12, 1 / 8, 1 / 6];
 /** Minimum time between two trace lines about one rule and link, so that they bury no others. */
 const NOTE_INTERVAL_MS = 1000;
 
+/** A crash may come this early, within this many steps of synchronous writes, to interrupt one. */
+const [EARLY_MS_MAX, WRITE_STEPS_MAX] = [1000, 12];
+
 /** The seeded faults of one run. */
 export class SeededFaults {
-  readonly #run: ProgramContext;
+  readonly #run: ProgramContext & { readonly seed: string };
   readonly #hosts: ReadonlyMap<string, FaultableHost>;
   /** Names of the affected hosts. */
   readonly #names: readonly string[];
   readonly #options: InjectFaultsOptions;
   readonly #faults: WorldFaults;
   #firstFiredMs: number | undefined;
-  #hadTraffic = false;
+  #hadWork = false;
   /** Whether a packet was sent that a network fault could have hit. */
   #hadTarget = false;
 
@@ -159,8 +161,7 @@ export class SeededFaults {
     const [{ plan, fired }, { durationMs }] = [this.#faults.injector, this.#options];
     const isRequested = this.#options.plan !== undefined;
     const needsTarget = this.#options.kinds?.some((kind) => familyOf(kind) !== "process") === true;
-    const isIdle =
-      (this.#run.sendCount > 0 && !this.#hadTraffic) || (needsTarget && !this.#hadTarget);
+    const isIdle = (this.#run.workCount > 0 && !this.#hadWork) || (needsTarget && !this.#hadTarget);
     return {
       injected: { plan, durationMs, isRequested, isIdle, firstFiredMs: this.#firstFiredMs },
       fired,
@@ -170,7 +171,7 @@ export class SeededFaults {
   /** Injects the faults, and calls `onHealed` once every host that they took down is up again. */
   start(testHost: string, onHealed: () => void): void {
     const [run, faults] = [this.#run, this.#faults];
-    const { cluster, sendCount } = run;
+    const { cluster, workCount } = run;
     const onFired = (): void => void (this.#firstFiredMs ??= cluster.nowMs());
     const targets = this.#names.map(
       (name) => new HostTarget(run, cluster.host(name), this.#hosts.get(name), onFired),
@@ -199,12 +200,37 @@ export class SeededFaults {
     });
     run.note(testHost, `injects faults for ${formatDuration(this.#options.durationMs)}`);
     planned.start();
+    this.#aimAtWrites(targets, planned);
     cluster.after(this.#options.durationMs, () => {
       run.note(testHost, "ends the faults");
-      this.#hadTraffic = run.sendCount > sendCount;
+      this.#hadWork = run.workCount > workCount;
       planned.heal();
       void Promise.all(targets.map((target) => target.recover())).then(onHealed);
     });
+  }
+
+  /**
+   * Synchronous writes take no time, so no scheduled fault would ever interrupt one. Half of the
+   * crashes and power cuts therefore come early, if their host writes shortly before they are due.
+   */
+  #aimAtWrites(targets: readonly HostTarget[], planned: PlannedFaults): void {
+    const { scheduled, injector } = this.#faults;
+    const armed = scheduled.flatMap(({ kind, rule, robot, atMs }) => {
+      const random = seededRandom(`${this.#run.seed}:${kind}:${atMs}`);
+      if (!/^(crash|power-cut)/.test(kind) || random() < 0.5) return [];
+      const fromMs = Math.max(atMs - EARLY_MS_MAX, injector.plan.rules[rule]!.afterMs ?? 0);
+      const steps = Math.floor(random() * WRITE_STEPS_MAX);
+      return [{ kind, target: targets[robot]!, fromMs, atMs, steps }];
+    });
+    this.#run.faultAtWrite = (host) => {
+      const nowMs = planned.elapsedMs;
+      const due = armed.find(
+        ({ target, fromMs, atMs }) => target.host === host && fromMs <= nowMs && nowMs < atMs,
+      );
+      if (due === undefined || !due.target.isRunning || this.#faults.healed) return undefined;
+      if (due.steps-- !== 0) return undefined;
+      return () => due.target.endEarly(due.kind === "power-cut" ? "powerCut" : "crash");
+    };
   }
 
   #draw(seed: string): FaultPlan {
@@ -281,6 +307,8 @@ export class SeededFaults {
   }
 }
 
+type HostFault = "crash" | "powerCut" | "pause";
+
 /** Applies process faults to one host, and remembers what it must undo. */
 class HostTarget implements FaultTarget {
   readonly host: SimulatedHost;
@@ -290,6 +318,8 @@ class HostTarget implements FaultTarget {
   readonly #onFired: () => void;
   /** The host's `changeCount` after the last fault. */
   #faultedAt: number | undefined;
+  /** The last fault, if it came early and its scheduled time is yet to come. */
+  #early: HostFault | undefined;
   #started: Promise<void> | undefined;
   #clockErrorMs = 0;
 
@@ -311,6 +341,7 @@ class HostTarget implements FaultTarget {
   }
 
   get hasProcess(): boolean {
+    if (this.#early !== undefined && this.#faultedAt === this.generation) return true;
     return this.#program?.url !== undefined && this.#program.state !== "down";
   }
 
@@ -328,6 +359,12 @@ class HostTarget implements FaultTarget {
 
   powerCut(): void {
     this.#apply("powerCut");
+  }
+
+  /** Applies a fault ahead of the plan, which still finds the process and arranges its restart. */
+  endEarly(fault: HostFault): void {
+    this.#apply(fault);
+    this.#early = fault;
   }
 
   pause(): void {
@@ -354,14 +391,14 @@ class HostTarget implements FaultTarget {
     await this.#started;
   }
 
-  #apply(fault: "crash" | "powerCut" | "pause", mayWait = true): void {
+  #apply(fault: HostFault): void {
     this.#onFired();
-    this.#program![fault](mayWait);
+    if (fault !== this.#early || this.#faultedAt !== this.generation) this.#program![fault]();
+    this.#early = undefined;
     this.#faultedAt = this.generation;
   }
 
   #erase(): void {
-    this.#apply("crash", false);
     this.#run.note(this.host.name, "loses its files");
     this.host.disk.wipe();
   }

@@ -11,7 +11,7 @@ import { SimulatedCluster } from "../cluster/simulated_cluster.ts";
 import { NO_EXCEPTION } from "../world/exceptions.ts";
 import type { SimulationOutcome } from "../world/outcome.ts";
 import { TraceHash } from "../world/trace_hash.ts";
-import { NO_ESCAPE } from "./runtime/context.ts";
+import { activate, NO_ESCAPE } from "./runtime/context.ts";
 import { withRuntime } from "./runtime/mod.ts";
 import { watchSharedState } from "./runtime/shared_state.ts";
 import {
@@ -82,10 +82,10 @@ class Run implements HostedRun {
   readonly seed: string;
   readonly plan: FaultPlan | undefined;
   readonly cluster: SimulatedCluster;
-  readonly exitCode = process.exitCode;
+  exitCode = process.exitCode;
   active: HostedRun["active"];
   isOver = false;
-  sendCount = 0;
+  workCount = 0;
   readonly #timeLimitMs: number;
   readonly #hash = new TraceHash();
   readonly #lines: TraceLine[] = [];
@@ -156,7 +156,7 @@ class Run implements HostedRun {
     this.isOver = true;
     const [traceHash, virtualMs] = [this.#hash.text, this.cluster.nowMs()];
     hosts.close();
-    process.exitCode = this.exitCode;
+    activate(this, undefined);
     const run = {
       traceHash,
       lines: this.#lines,

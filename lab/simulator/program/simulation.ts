@@ -126,9 +126,6 @@ export interface HostedRun extends ProgramContext {
 export const DRAIN_MS_MAX = 30_000;
 const DRAIN_STEP_MS = 10;
 
-/** A seeded crash may wait for up to this many steps of synchronous writes. */
-const WRITE_STEPS_MAX = 12;
-
 const NUMBER: OptionRule = ["number", "a finite number", Number.isFinite];
 const DELAY: OptionRule = [
   "number",
@@ -174,8 +171,6 @@ export class ProgramHost implements FaultableHost {
   /** Called when the current process ends. */
   #exitListeners: (() => void)[] = [];
   #isStopping = false;
-  /** Applies a fault that is waiting for a write. */
-  #strike: (() => void) | undefined;
 
   constructor(run: HostedRun, name: string, url?: URL, options: ProgramHostOptions = {}) {
     this.machine = run.cluster.host(name);
@@ -194,7 +189,6 @@ export class ProgramHost implements FaultableHost {
   /** Starts the program, and calls `onStarted` once its entry module has run or it has ended. */
   start(onStarted: () => void = () => {}): void {
     const [url, { args = [], env = {} }] = [this.url!, this.#options];
-    this.#strike?.();
     if ((this.process as ProgramProcess | undefined) !== undefined) this.crash();
     const started = this.#spawn([process.execPath, fileURLToPath(url), ...args], env);
     started.note("starts");
@@ -213,37 +207,18 @@ export class ProgramHost implements FaultableHost {
     });
   }
 
-  crash(mayWait = false): void {
-    this.#end(mayWait, () => {
-      this.process.note("crashes");
-      this.process.end("SIGKILL");
-    });
-  }
-
-  powerCut(mayWait = false): void {
-    this.#end(mayWait, () => {
-      this.#run.note(this.machine.name, "loses power");
-      this.process.end("power-cut");
-      this.machine.powerCut();
-    });
-  }
-
-  /**
-   * Applies a fault that ends the process. Synchronous writes take no time, so a fault can only hit
-   * one by waiting for it. If none comes, the fault strikes just before the restart.
-   */
-  #end(mayWait: boolean, fault: () => void): void {
-    const { process } = this;
-    this.#strike?.();
+  crash(): void {
     this.changeCount += 1;
     this.#isStopping = true;
-    if (!mayWait || !process.hasWrittenSync || process.entropy() < 0.5) return fault();
-    let steps = Math.floor(process.entropy() * WRITE_STEPS_MAX);
-    process.onSyncWriteStep = () => void (steps-- === 0 && this.#strike?.());
-    this.#strike = () => {
-      this.#strike = undefined;
-      outside(fault);
-    };
+    this.process.note("crashes");
+    this.process.end("SIGKILL");
+  }
+
+  powerCut(): void {
+    this.changeCount += 1;
+    this.#run.note(this.machine.name, "loses power");
+    this.process.end("power-cut");
+    this.machine.powerCut();
   }
 
   stop(onExit: () => void): void {
@@ -325,9 +300,12 @@ export class SimulatedHosts {
   /** Schedules `test`, and passes its result to `onPassed` unless the run fails. */
   runTest<Result>(test: SimulationTest<Result>, onPassed: (result: Result) => void): void {
     const sim = this.#createSimulation();
+    const failIfUnfinished = (): void => {
+      for (const { text } of this.#unfinished)
+        this.#run.fail("test", new Error(`the test returned before ${text}; await it`), TEST_HOST);
+    };
     const finish = (result: Result): void => {
-      const [call] = this.#unfinished;
-      if (call !== undefined) throw new Error(`the test returned before ${call.text}; await it`);
+      failIfUnfinished();
       this.#hasReturned = true;
       // Asking for the process also fails the run if real work has resumed the test.
       currentProcess()!.run.cluster.after(0, () => drain(result));
@@ -337,6 +315,7 @@ export class SimulatedHosts {
       const processes = [this.#test, ...this.all.values().map(({ process }) => process)].filter(
         ({ options }) => options.isTestCode,
       );
+      failIfUnfinished();
       const failed = processes.find(({ exitCode = 0 }) => exitCode !== 0);
       if (failed !== undefined)
         this.#run.fail("exit_code", new Error("the test set process.exitCode"), failed.host.name);

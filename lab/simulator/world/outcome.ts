@@ -58,7 +58,7 @@ export interface InjectedFaults {
   readonly durationMs: number;
   /** Whether the test supplied the plan, so that each of its rules is expected to fire. */
   readonly isRequested: boolean;
-  /** Whether the faults missed all traffic, because it came at other times or was exempt. */
+  /** Whether the faults missed all work, because it came at other times or was exempt. */
   readonly isIdle: boolean;
   /** Virtual time at which a rule fired for the first time. */
   readonly firstFiredMs: number | undefined;

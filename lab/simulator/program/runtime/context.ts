@@ -17,10 +17,12 @@ export interface ProgramContext {
   /** The process whose callback, or the microtasks after it, the event loop is running. */
   active: ProgramProcess | undefined;
   isOver: boolean;
-  /** Number of connection attempts, writes and datagrams so far. */
-  sendCount: number;
+  /** Number of connection attempts, datagrams, and writes to sockets and files so far. */
+  workCount: number;
   /** The exit code of the real process. */
-  readonly exitCode: typeof process.exitCode;
+  exitCode: typeof process.exitCode;
+  /** Asked between the steps of synchronous writes. Returns a function if a fault is to strike. */
+  faultAtWrite?: (host: SimulatedHost) => (() => void) | undefined;
   /** Adds a line to the trace. The text is hashed, so it must not contain real paths or times. */
   note(host: string, text: string): void;
   /** Ends the run with a failure that the simulated code cannot catch. */
@@ -80,9 +82,6 @@ export class ProgramProcess {
   exitCode: typeof process.exitCode;
   /** Whether the entry module is still being evaluated. */
   isLoading = false;
-  hasWrittenSync = false;
-  /** Called between the steps of synchronous writes to the disk. It may end the process. */
-  onSyncWriteStep: (() => void) | undefined;
   /** Number of times that the current turn has read a clock. */
   clockReadCount = 0;
   readonly #locals = new Map<unknown, unknown>();
@@ -148,7 +147,7 @@ export class ProgramProcess {
    * @param message Names the call, and says what to do instead if there is a way.
    */
   escape(message: string, error = new Error(message)): Error {
-    this.run.fail(NO_ESCAPE, error, this.host.name);
+    if (!this.hasExited) this.run.fail(NO_ESCAPE, error, this.host.name);
     return error;
   }
 
@@ -205,8 +204,8 @@ export class ProgramProcess {
 }
 
 /** `process.exitCode` cannot be redefined, so its value is swapped along with the active process. */
-function activate(run: ProgramContext, next: ProgramProcess | undefined): void {
-  if (run.active !== undefined) run.active.exitCode = process.exitCode;
+export function activate(run: ProgramContext, next: ProgramProcess | undefined): void {
+  (run.active ?? run).exitCode = process.exitCode;
   run.active = next;
   const { exitCode } = next ?? run;
   if (process.exitCode !== exitCode) process.exitCode = exitCode;

@@ -10,7 +10,7 @@ import { constants } from "node:os";
 import { basename, dirname, join, relative, resolve, sep } from "node:path";
 import { fileURLToPath } from "node:url";
 import { getSystemErrorMap } from "node:util";
-import type { SimulatedDirectories } from "../../cluster/simulated_directories.ts";
+import { SimulatedDirectories } from "../../cluster/simulated_directories.ts";
 import { SimulatedFile } from "../../cluster/simulated_file.ts";
 import { type ProgramProcess, outside } from "./context.ts";
 
@@ -55,7 +55,7 @@ export class FileOperations {
   /** The call in progress, for the message of an escape. */
   call = "";
   readonly #process: ProgramProcess;
-  readonly #tree: SimulatedDirectories;
+  #tree: SimulatedDirectories;
   readonly #open = new Map<number, Location & { entry: Entry; flags: number; offset: number }>();
   #nextFd = FD_MIN;
 
@@ -66,6 +66,28 @@ export class FileOperations {
     if (this.#tree.find(dataDirectory) !== undefined) return;
     this.#tree.makeDirectories(dataDirectory);
     for (let path = dataDirectory; path !== dirname(path);) this.#tree.sync((path = dirname(path)));
+  }
+
+  /**
+   * Switches to a copy of the files. A process that has ended cannot be stopped before the end of
+   * its turn, and errors would make a loop that retries its writes spin forever.
+   */
+  detach(): void {
+    const original = this.#process.host.disk.directories;
+    if (this.#tree !== original) return;
+    this.#tree = new SimulatedDirectories(
+      original.files().map(([path, { bytes }]) => [path, bytes]),
+    );
+    const directories = new Set(["/"]);
+    for (const directory of directories) {
+      this.#tree.makeDirectories(directory);
+      for (const path of original.list(directory))
+        if (original.find(path) === "directory") directories.add(path);
+    }
+    const copies = new Map(original.files().map(([path, file]) => [file, this.#tree.file(path)]));
+    for (const open of this.#open.values())
+      if (open.entry !== "directory")
+        open.entry = copies.get(open.entry) ?? new SimulatedFile(open.entry.bytes);
   }
 
   open(given: fs.PathLike, flag?: string | number | null, mode?: fs.Mode): number {

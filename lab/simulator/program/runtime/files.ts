@@ -11,16 +11,14 @@ import fs from "node:fs";
 import type { FileHandle } from "node:fs/promises";
 import { createInterface } from "node:readline";
 import { callbackify, types } from "node:util";
-import type { ProgramProcess, Patches } from "./context.ts";
+import { outside, type Patches, type ProgramProcess } from "./context.ts";
 import { FileOperations } from "./file_operations.ts";
 
-type Operation = Exclude<keyof FileOperations, "call">;
+type Operation = Exclude<keyof FileOperations, "call" | "detach">;
 
 const OPERATIONS = Object.getOwnPropertyNames(FileOperations.prototype).filter(
-  (name) => name !== "constructor",
+  (name) => name !== "constructor" && name !== "detach",
 ) as Operation[];
-
-const WRITES = /^(write|append|copy|rename|f?truncate|unlink|rm)/;
 
 /** The only SQL that lib/platform/directory_lock.ts runs. */
 const LOCK_SQL = "PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE";
@@ -36,11 +34,13 @@ export function patchFiles(patches: Patches): void {
   const routeSync = (name: Operation, owner: object, key: string): void =>
     patches.route(owner, key, (process, args) => {
       const steps = stepsOf(process, `fs.${name}Sync`, name, args);
-      const isWrite = WRITES.test(name) && args[0] !== 1 && args[0] !== 2;
-      process.hasWrittenSync ||= isWrite;
       for (let step: IteratorResult<undefined, unknown> | undefined; ; step = steps.next()) {
-        if (isWrite) process.onSyncWriteStep?.();
-        if (process.hasExited) throw new Error("the process has exited");
+        const isExposed = isWrite(name, args) && !process.hasExited;
+        const strike = isExposed ? process.run.faultAtWrite?.(process.host) : undefined;
+        if (strike !== undefined) {
+          process.local(createOperations).detach();
+          outside(strike);
+        }
         if (step?.done === true) return step.value;
       }
     });
@@ -113,15 +113,23 @@ export function lockOnlySqlite(process: ProgramProcess): object {
   return { DatabaseSync };
 }
 
+/** Returns whether an operation changes the disk. Descriptors 1 and 2 are stdout and stderr. */
+function isWrite(name: Operation, [target]: unknown[]): boolean {
+  return (
+    /^(write|append|copy|rename|f?truncate|unlink|rm)/.test(name) && target !== 1 && target !== 2
+  );
+}
+
 function createOperations(process: ProgramProcess): FileOperations {
   return new FileOperations(process);
 }
 
 /** Returns the steps of an operation. A crash can happen between any two of an asynchronous call. */
 function* stepsOf(process: ProgramProcess, call: string, name: Operation, args: unknown[]) {
-  // `process.exit` stops its caller by throwing, so `catch` and `finally` blocks may get here.
-  if (process.hasExited) throw new Error("the process has exited");
   const operations = Object.assign(process.local(createOperations), { call });
+  // `process.exit` stops its caller by throwing, so `catch` and `finally` blocks may get here.
+  if (process.hasExited) operations.detach();
+  else if (isWrite(name, args)) process.run.workCount += 1;
   const result: unknown = (operations[name] as Function).apply(operations, args);
   return types.isGeneratorObject(result) ? yield* result as Generator<undefined, unknown> : result;
 }

@@ -201,6 +201,9 @@ const HARMLESS_RESOURCES = new Set([
   "BLOBREADER",
 ]);
 
+/** The parts of Node.js that read source files, for example to quote a failed assertion. */
+const READS_SOURCES = /node:(internal\/)?(assert|errors|modules|source_map)/;
+
 /** Crypto jobs that draw from OpenSSL's random number generator. */
 const RANDOM_JOBS = /^(RANDOM|KEYGEN|KEYPAIRGEN)/;
 
@@ -278,7 +281,7 @@ function onResource(_id: number, type: string, _triggerId: number, resource: obj
   if (simulated === undefined || HARMLESS_RESOURCES.has(type)) return;
   if (type === "Timeout") return adoptTimeout(simulated, resource as RealTimeout);
   if (type === "Immediate") return adoptImmediate(simulated, resource as RealImmediate);
-  const error = new Error();
+  const error = errorWithStack();
   const report = (): void => void escapeAt(simulated, error, type);
   // A synchronous crypto call also creates a job, but only an asynchronous one gets `ondone`.
   if (!type.endsWith("REQUEST") || RANDOM_JOBS.test(type)) outside(report);
@@ -292,26 +295,37 @@ function guardBindings(patches: Patches): void {
     for (const key of Object.keys(binding)) {
       if (!/^[a-z]/.test(key) || typeof binding[key] !== "function") continue;
       patches.route(binding, key, (simulated, args, real) => {
-        const error = new Error();
-        // Node.js itself may read files, for example to quote a failed assertion.
-        if (!/node:(fs|child_process|internal\/fs)/.test(entryFrameOf(error))) return real(...args);
+        const error = errorWithStack();
+        const caller = framesOf(error).find((frame) => !/node:(fs|internal\/fs)/.test(frame));
+        if (READS_SOURCES.test(caller ?? "")) return real(...args);
         throw outside(() => escapeAt(simulated, error, name));
       });
     }
   }
 }
 
-/** Returns the stack frame through which the program entered Node.js. */
-function entryFrameOf(error: Error): string {
-  const frames = error.stack!.split("\n").slice(1);
-  const inside = frames.slice(frames.findIndex((frame) => frame.includes("node:")));
-  const caller = inside.findIndex((frame) => !/node:|<anonymous>\)$/.test(frame));
-  return inside.at(Math.max(caller, 0) - 1) ?? "";
+/** Creates an error with enough frames, whatever limit the program has set. */
+function errorWithStack(): Error {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 20;
+  const error = new Error();
+  Error.stackTraceLimit = stackTraceLimit;
+  return error;
+}
+
+/** Returns the stack frames of `error`, from the innermost one inside Node.js on. */
+function framesOf(error: Error): string[] {
+  const frames = String(error.stack).split("\n").slice(1);
+  return frames.slice(frames.findIndex((frame) => frame.includes("node:")));
 }
 
 /** Fails the run with `error`, and names the call that its stack shows. */
 function escapeAt(simulated: ProgramProcess, error: Error, resource: string): Error {
-  const call = /at (?:new |async |Object\.|Proxy\.)?(\S+) \(/.exec(entryFrameOf(error))?.[1];
+  // The program entered Node.js through the last frame of the first run of frames inside it.
+  const frames = framesOf(error);
+  const caller = frames.findIndex((frame) => !/node:(?!internal\/process)/.test(frame));
+  const entry = frames.at(Math.max(caller, 0) - 1) ?? "";
+  const call = /at (?:new |async |Object\.|Proxy\.)?(\S+) \(/.exec(entry)?.[1];
   error.message =
     `${call ?? "a call"} used the real operating system (${resource}); ` +
     "if a library saved it before the simulation began, load that library with sim.import";
@@ -326,7 +340,7 @@ async function runSelfTest(): Promise<void> {
       cluster,
       active: undefined,
       isOver: false,
-      sendCount: 0,
+      workCount: 0,
       exitCode: process.exitCode,
       note: ignore,
       fail: (_checker, error) => reject(error),

@@ -101,7 +101,9 @@ function patchEvents(patches: Patches): void {
   });
 }
 
-function exit(simulated: ProgramProcess, code: number | undefined): never {
+function exit(simulated: ProgramProcess, code: number | undefined): void {
+  // Throwing again would make a loop that catches the error spin forever.
+  if (simulated.hasExited) return;
   if (simulated.options.isTestCode) throw simulated.escape("process.exit would end the test");
   if (code !== undefined) process.exitCode = code;
   simulated.exit();

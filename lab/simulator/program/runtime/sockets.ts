@@ -341,7 +341,7 @@ class StreamHandle extends SocketHandle {
     if (ip === undefined) return errnoOf("EINVAL");
     const local = { ip, port: this.#local.port || process.host.tcp.choosePort(ip, 0)! };
     process.note(`connects to ${hostNameOf(process, remote.ip)}:${port}`);
-    process.run.sendCount += 1;
+    process.run.workCount += 1;
     this.#connectRequest = request;
     this.attach(process.host.tcp.connect(local, remote), given.includes(":"));
     return 0;
@@ -353,7 +353,7 @@ class StreamHandle extends SocketHandle {
 
   write(bytes: Uint8Array, done: WriteCallback, socket: NetInternals): void {
     if (this.process.hasExited) return;
-    this.process.run.sendCount += 1;
+    this.process.run.workCount += 1;
     this.bytesWritten += bytes.length;
     this.#blocked = { bytes, done, socket };
     if (!this.#continueWrite()) this.#blocked.done = AsyncResource.bind(done);

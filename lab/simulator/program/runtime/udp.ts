@@ -133,7 +133,7 @@ class DatagramHandle extends SocketHandle {
     const local = this.#local!;
     const sourceIp = sourceOf(process, local.ip, ip);
     if (sourceIp === undefined) return errnoOf("EINVAL");
-    process.run.sendCount += 1;
+    process.run.workCount += 1;
     if (isLocal(host, ip)) {
       const target = this.#find(port, (other) => covers(other, ip));
       if (target) target.#receive(bytes, { ip: sourceIp, port: local.port }, LOOPBACK_LATENCY_MS);

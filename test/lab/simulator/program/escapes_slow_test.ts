@@ -115,6 +115,16 @@ describe("a test", () => {
       "readFileSync used",
     ],
     ["starts a process with a saved function", () => savedExec("true"), "execSync used"],
+    [
+      "passes a saved function as a callback",
+      () => ["true"].map(savedExec as never),
+      "execSync used",
+    ],
+    [
+      "starts a client after it has returned",
+      (sim) => void sim.sleep(9).then(() => sim.client("a", () => new Promise(() => {}))),
+      "await it",
+    ],
     ["throws after it has returned", (sim) => void sim.sleep(9000).then(fail), "boom"],
     [
       "has a client that throws after it has returned",

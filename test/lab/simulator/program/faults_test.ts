@@ -209,6 +209,12 @@ test.each([
     `fs.writeFileSync("next", text); fs.renameSync("next", "count"); fs.fsyncSync(directory);
     fs.fsyncSync(fs.openSync("count"))`,
   ],
+  [
+    "crash",
+    "rewrites a file at startup",
+    false,
+    `fs.writeFileSync("count", text); await new Promise((resolve) => setTimeout(resolve, 1e9))`,
+  ],
   ["power-cut", "replaces a file correctly", true, "replace(text)"],
 ] as const)("%s interrupts a program that synchronously %s", async (kind, _, isSafe, save) => {
   const file = writeProgram({
@@ -221,14 +227,42 @@ test.each([
       }
       if (!fs.existsSync("count")) replace("[0]");
       let [count] = JSON.parse(fs.readFileSync("count", "utf8"));
-      setInterval(() => { const text = \`[\${++count}]\`; ${save}; }, 20);`,
+      // The process that a fault interrupts must not get stuck in this loop.
+      for (;;) {
+        try {
+          const text = \`[\${++count}]\`;
+          ${save};
+          await new Promise((resolve) => setTimeout(resolve, 20));
+        } catch {}
+      }`,
   });
   const outcome = await simulate({ seeds: 10, out: false, shrink: false }, async (sim) => {
     await sim.host("a", file);
     await sim.injectFaults({ durationMs, kinds: [kind] });
+    await sim.sleep(10);
   }).then(
     () => "passed",
     (error: Error) => error.message,
   );
   expect(outcome).toMatch(isSafe ? /^passed$/ : /SyntaxError/);
+});
+
+test("keeps the planned outage of a host whose write it interrupts", async () => {
+  const file = writeProgram({
+    "main.mjs": `import fs from "node:fs";
+      setInterval(() => { fs.writeFileSync("file", ""); console.log("wrote"); }, 50);`,
+  });
+  const rule = { kind: "crash", everyMs: 1000, downMs: 1000, untilMs: 1500 } as const;
+  const { runs: results } = await simulate({ seeds: 8, out: false }, async (sim) => {
+    const timesMs = [0];
+    await sim.host("a", file, { onOutput: () => timesMs.push(sim.nowMs()) });
+    await sim.injectFaults({ durationMs: 5000, plan: { rules: [rule] } });
+    const gapsMs = timesMs.slice(1).map((ms, index) => ms - timesMs[index]!);
+    return { outagesMs: gapsMs.filter((ms) => ms > 100), isUp: timesMs.at(-1)! > 4900 };
+  });
+  const outagesMs = results.flatMap(({ result }) => result.outagesMs);
+  expect(results.every(({ result }) => result.isUp)).toBe(true);
+  expect(Math.min(...outagesMs)).toBeGreaterThan(1000);
+  expect(Math.max(...outagesMs)).toBeGreaterThan(1200);
+  expect(Math.max(...outagesMs)).toBeLessThan(2200);
 });
