@@ -115,11 +115,7 @@ describe("a test", () => {
       "readFileSync used",
     ],
     ["starts a process with a saved function", () => savedExec("true"), "execSync used"],
-    [
-      "passes a saved function as a callback",
-      () => ["true"].map(savedExec as never),
-      "execSync used",
-    ],
+    ["passes a saved function as a callback", () => ["true"].map(savedExec), "execSync used"],
     [
       "starts a client after it has returned",
       (sim) => void sim.sleep(9).then(() => sim.client("a", () => new Promise(() => {}))),
