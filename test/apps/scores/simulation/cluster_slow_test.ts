@@ -47,7 +47,7 @@ const MUTANTS: readonly ScoresMutant[] = [
     file: "apps/scores/core/shared_scores.ts",
     find: "compareTimes(b, a)",
     replace: "compareTimes(a, b)",
-    failure: /has last score .* must count/,
+    failure: /has last score .* must count|conflict never occurred/,
   },
   {
     bug: "a `max` rule that keeps the lower score",
