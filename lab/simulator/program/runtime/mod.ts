@@ -321,7 +321,8 @@ function framesOf(error: Error): string[] {
 
 /** Fails the run with `error`, and names the call that its stack shows. */
 function escapeAt(simulated: ProgramProcess, error: Error, resource: string): Error {
-  // The program entered Node.js through the last frame of the first run of frames inside it.
+  // The stack lists frames of Node.js first and then the program's. The frame just before the
+  // program's is the function that it called.
   const frames = framesOf(error);
   const caller = frames.findIndex((frame) => !/node:(?!internal\/process)/.test(frame));
   const entry = frames.at(Math.max(caller, 0) - 1) ?? "";

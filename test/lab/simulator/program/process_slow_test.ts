@@ -1,4 +1,4 @@
-/** Timers, clocks, randomness and the life cycle of simulated processes. */
+/** Tests the timers, clocks, randomness, output and restarts of simulated processes. */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { randomBytes, randomInt, scrypt } from "node:crypto";
 import { getDefaultResultOrder } from "node:dns";
