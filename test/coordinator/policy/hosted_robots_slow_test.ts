@@ -35,7 +35,7 @@ function hostsTest(brokenCount: number, settledMs: number): SimulationTest {
     const invariants = new HostInvariants(SLOTS.slice(brokenCount), () => sim.nowMs());
     const onOutput = (line: string): void => invariants.onRedisOutput(line);
     await sim.host("redis", "./hosts/redis_program.ts", { args: [String(LEASE_MS)], onOutput });
-    setInterval(() => invariants.check(), CHECK_INTERVAL_MS);
+    setInterval(() => invariants.check(), CHECK_INTERVAL_MS).unref();
     for (const name of ["h1", "h2", "h3", "h4"].slice(0, 2 + (Number(sim.seed) % 3))) {
       const plan: HostPlan = {
         capacity: name === "h2" ? 1 : SLOTS.length,
@@ -63,11 +63,11 @@ function hostsTest(brokenCount: number, settledMs: number): SimulationTest {
 }
 
 test("keeps each robot on exactly one host through failover and rebalancing", async () => {
-  const { faultsFired } = await simulate({ seeds: runs(10, 1500) }, hostsTest(0, 24_000));
+  const { faultsFired } = await simulate({ seeds: runs(20, 3000) }, hostsTest(0, 24_000));
   expect(Object.keys(faultsFired).length).toBeGreaterThan(5);
 });
 
 test("a crash-looping robot is restarted with backoff and eventually marked as failed", async () => {
-  const { faultsFired } = await simulate({ seeds: runs(1, 250) }, hostsTest(1, 80_000));
+  const { faultsFired } = await simulate({ seeds: runs(3, 500) }, hostsTest(1, 80_000));
   expect(faultsFired).not.toEqual({});
 });

@@ -67,7 +67,7 @@ async function checkDelivery(sim: Simulation): Promise<void> {
 }
 
 test("each message is delivered once or reported as lost, unless its sender or receiver crashes", async () => {
-  const { counters } = await simulate({ seeds: runs(10, 2000) }, checkDelivery);
+  const { counters } = await simulate({ seeds: runs(30, 5000) }, checkDelivery);
   expect(counters["restarts"]).toBeGreaterThan(10);
   expect(counters["messages"]).toBeGreaterThan(100);
 });
