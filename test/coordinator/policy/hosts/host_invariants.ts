@@ -82,7 +82,9 @@ export class HostInvariants {
     if (isPolled) host.lastPollMs = nowMs;
     if (started ?? exited) host.changedMs = nowMs;
     if (started) host.starts.push({ robot: started, atMs: nowMs });
-    if (killed) {
+    // A host that has just resumed may kill a robot whose lease another host took long ago.
+    const isCurrent = nowMs - host.lastPollMs <= 2 * RENEW_MS;
+    if (killed && isCurrent && host.healthySinceMs <= nowMs - RENEW_MS) {
       const fromMs = nowMs + CHECK_INTERVAL_MS;
       this.#killed.set(killed.robot, { host, fromMs, untilMs: nowMs + killed.forMs });
     }
