@@ -27,6 +27,9 @@ const KINDS = RULE_KINDS.filter(
 /** The kinds that make leases expire most often. Every other seed draws only from these. */
 const OUTAGES = ["pause", "isolate", "flapping"] as const;
 
+/** The simulated Redis discards reordered commands, so jitter would act as a fault that never ends. */
+const IN_ORDER = { latencyJitterMs: 0 };
+
 /** @param brokenCount Number of robots that always crash shortly after starting. */
 function hostsTest(brokenCount: number, settledMs: number): SimulationTest {
   return async (sim) => {
@@ -63,11 +66,17 @@ function hostsTest(brokenCount: number, settledMs: number): SimulationTest {
 }
 
 test("keeps each robot on exactly one host through failover and rebalancing", async () => {
-  const { faultsFired } = await simulate({ seeds: runs(20, 3000) }, hostsTest(0, 24_000));
+  const { faultsFired } = await simulate(
+    { ...IN_ORDER, seeds: runs(20, 3000) },
+    hostsTest(0, 24_000),
+  );
   expect(Object.keys(faultsFired).length).toBeGreaterThan(5);
 });
 
 test("a crash-looping robot is restarted with backoff and eventually marked as failed", async () => {
-  const { faultsFired } = await simulate({ seeds: runs(3, 500) }, hostsTest(1, 80_000));
+  const { faultsFired } = await simulate(
+    { ...IN_ORDER, seeds: runs(3, 500) },
+    hostsTest(1, 80_000),
+  );
   expect(faultsFired).not.toEqual({});
 });
