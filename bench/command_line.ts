@@ -16,7 +16,7 @@ import { loss } from "./mesh/loss.ts";
 import { membership } from "./mesh/membership.ts";
 import { nodes } from "./mesh/nodes.ts";
 import { transfer } from "./mesh/transfer.ts";
-import { overload, writes } from "./mesh/writes.ts";
+import { writes } from "./mesh/writes.ts";
 import { rateLimit } from "./rate_limit.ts";
 import { reconcile } from "./reconcile.ts";
 import { scale } from "./scale.ts";
@@ -34,7 +34,6 @@ export const BENCHMARKS: readonly Benchmark[] = [
   start,
   scale,
   writes,
-  overload,
   nodes,
   loss,
   keys,

@@ -17,17 +17,19 @@ export type Rounds<Name extends string, Sample = number> = Readonly<
  * Runs a warm-up round and then measures each implementation once per round, in a fixed order.
  *
  * @param count Number of rounds, excluding the warm-up.
+ * @param options Measurements that start new processes gain nothing from a warm-up and can skip it.
  */
 export async function interleave<Name extends string, Sample = number>(
   count: number,
   contenders: Readonly<Record<Name, Measure<Sample>>>,
+  { skipWarmUp = false } = {},
 ): Promise<Rounds<Name, Sample>> {
   const names = Object.keys(contenders) as Name[];
   const samples = Object.fromEntries(names.map((name) => [name, [] as Sample[]])) as Record<
     Name,
     Sample[]
   >;
-  for (let round = 0; round <= count; round++) {
+  for (let round = skipWarmUp ? 1 : 0; round <= count; round++) {
     for (const name of names) {
       const sample = await contenders[name]();
       if (round > 0) samples[name].push(sample);

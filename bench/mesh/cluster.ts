@@ -13,9 +13,10 @@ import type { Pace, StoreName } from "./node_main.ts";
 import { type ArgumentsOf, type Method, NodeProcess, type ResultOf } from "./node_process.ts";
 import type { LinkFaults } from "./stores/store.ts";
 
-/** Only the last contender encrypts its traffic, so no target applies to it. */
-export const CONTENDERS = ["mesh", "Yjs", "Redis", "encrypted mesh"] as const;
-export type Contender = (typeof CONTENDERS)[number];
+export type Contender = keyof typeof SETUPS;
+
+/** The contenders that are measured at every cluster size and key count. */
+export const CONTENDERS: readonly Contender[] = ["mesh", "Yjs", "Redis", "encrypted mesh"];
 
 /** Resources that all nodes used together. */
 export interface Usage {
@@ -25,9 +26,24 @@ export interface Usage {
 }
 
 export interface Replication extends Usage {
-  /** For each key, the time from its write until it was visible on every node. */
+  /** For each key, the time from its last write until it was visible on every node. */
   readonly lagsMs: readonly number[];
 }
+
+interface Setup {
+  readonly store: StoreName;
+  readonly isEncrypted?: boolean;
+  readonly isUdpOnly?: boolean;
+}
+
+const SETUPS = {
+  mesh: { store: "mesh" },
+  "encrypted mesh": { store: "mesh", isEncrypted: true },
+  "encrypted mesh, UDP only": { store: "mesh", isEncrypted: true, isUdpOnly: true },
+  Yjs: { store: "Yjs" },
+  Redis: { store: "Redis" },
+  "bare TCP": { store: "bare TCP" },
+} satisfies Record<string, Setup>;
 
 const DEFAULT_VALUE_BYTES = 100;
 
@@ -67,20 +83,21 @@ export class Cluster {
 
   /** Starts a process and loads the store's code, without opening the store. */
   async spawn(): Promise<NodeProcess> {
-    const store: StoreName = this.#contender === "encrypted mesh" ? "mesh" : this.#contender;
     const node = new NodeProcess(`n${this.#spawnCount++}`, this.network);
     this.nodes.push(node);
-    await node.call("load", store);
+    await node.call("load", SETUPS[this.#contender].store);
     return node;
   }
 
   /** Opens the store of a spawned node and waits for its initial sync. */
   async open(node: NodeProcess, dir?: string): Promise<void> {
+    const { isEncrypted = false, isUdpOnly = false }: Setup = SETUPS[this.#contender];
     node.address = await node.call("open", {
       id: node.id,
       seed: this.nodes[0]!.address,
       dir,
-      isEncrypted: this.#contender === "encrypted mesh",
+      isEncrypted,
+      isUdpOnly,
       faults: this.#faults,
     });
   }

@@ -2,7 +2,8 @@
  * Measures stores of 1,000 to 1,000,000 keys with 20-byte values. One node writes the keys, restarts
  * from disk in a new process and takes a snapshot. A second node joins, and the first deletes all
  * keys in batches of 100. CPU time is the sum over both nodes and the Redis server, a stall is the
- * longest on either node, and the heap is that of the second node, including buffers.
+ * longest on either node, and the heap is that of the second node, including buffers. The
+ * encrypted join is measured in several rounds, each with a new second node.
  *
  * @module
  */
@@ -11,6 +12,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { atMost, type Benchmark, type Row } from "../benchmark.ts";
 import { figure } from "../report.ts";
+import { interleave } from "../rounds.ts";
 import { chart, type Metric } from "./charts.ts";
 import { Cluster, type Contender, CONTENDERS } from "./cluster.ts";
 import type { KeyRange } from "./dataset.ts";
@@ -19,6 +21,7 @@ import { compare, compareAll } from "./rows.ts";
 const FULL_SIZES = [1000, 10_000, 100_000, 1_000_000];
 const QUICK_SIZES = [1000, 30_000];
 const VALUE_BYTES = 20;
+const JOIN_ROUNDS = 5;
 
 /** The ratio to Yjs when it was first measured, which must not get worse. */
 const HEAP_RATIO_MAX = 0.66;
@@ -53,8 +56,11 @@ export const keys: Benchmark = {
         results.push(await measure(name, count, dir).finally(remove));
       }
     }
+    const largest = sizes.at(-1)!;
+    progress(`${figure(largest)} keys, encrypted joins`);
+    const encryptedJoin = await encryptedJoinRow(largest, quick ? 1 : JOIN_ROUNDS);
     return {
-      rows: rowsOf(sizes.at(-1)!, (name) => costs.get(name)!.at(-1)!),
+      rows: [...rowsOf(largest, (name) => costs.get(name)!.at(-1)!), encryptedJoin],
       charts: chartsOf(sizes, [...costs.values()]),
     };
   },
@@ -81,6 +87,33 @@ async function measure(name: Contender, count: number, dir: string): Promise<Cos
   const deletion = name === "mesh" ? await measureDeletion(cluster, range) : NOT_MEASURED;
   await cluster.stop();
   return { restart, snapshot, join: joinCost, deletion, heapBytes };
+}
+
+/** Compares the encrypted mesh with unencrypted Yjs. */
+async function encryptedJoinRow(count: number, rounds: number): Promise<Row> {
+  const clusters: Cluster[] = [];
+  const prepare = async (name: Contender) => {
+    const cluster = await Cluster.start(name, 1);
+    clusters.push(cluster);
+    const range = cluster.newKeys(count, VALUE_BYTES);
+    await changeAll(cluster, range, () => cluster.write(range, { kind: "throttled" }));
+    return () => measureJoinCpuS(cluster, range);
+  };
+  const measures = { mesh: await prepare("encrypted mesh"), yjs: await prepare("Yjs") };
+  const { mesh, yjs } = await interleave(rounds, measures, { skipWarmUp: true });
+  for (const cluster of clusters) await cluster.stop();
+  const label = `CPU for an encrypted join, ${figure(count)} keys`;
+  return compare(label, "s", mesh, ["Yjs", yjs], atMost(1));
+}
+
+async function measureJoinCpuS(cluster: Cluster, range: KeyRange): Promise<number> {
+  // Wait until the previous round's node is declared dead, so that the new one does not contact it.
+  await cluster.grow(1);
+  const joiner = await cluster.spawn();
+  const { cpuMs } = await cluster.measure(() => cluster.open(joiner));
+  await cluster.verify(range);
+  await cluster.nodes.pop()!.kill();
+  return cpuMs / 1000;
 }
 
 async function measureRestart(cluster: Cluster, dir: string): Promise<StepCost> {
@@ -139,7 +172,6 @@ function rowsOf(count: number, costsOf: (name: Contender) => Costs): Row[] {
     stallRow("join", mesh.join),
     stallRow("snapshot", mesh.snapshot),
     stallRow("mass delete", mesh.deletion),
-    joins.encrypted,
     joins.redis,
     compare(heapLabel, "B", heap("mesh"), ["Redis client", heap("Redis")]),
   ];

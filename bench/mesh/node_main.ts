@@ -29,6 +29,7 @@ const STORES = {
   mesh: async () => (await import("./stores/mesh.ts")).openMesh,
   Yjs: async () => (await import("./stores/yjs.ts")).openYjs,
   Redis: async () => (await import("./stores/redis.ts")).openRedis,
+  "bare TCP": async () => (await import("./stores/bare_tcp.ts")).openBareTcp,
 };
 
 class NodeCommands {
@@ -53,6 +54,16 @@ class NodeCommands {
 
   /** Writes `range`. Single writes begin at `startMs`. */
   async write(range: KeyRange, pace: Pace, startMs: number): Promise<void> {
+    for (let passesLeft = (range.passes ?? 1) - 1; passesLeft >= 0; passesLeft--)
+      await this.#writePass(range, pace, startMs, passesLeft);
+  }
+
+  async #writePass(
+    range: KeyRange,
+    pace: Pace,
+    startMs: number,
+    passesLeft: number,
+  ): Promise<void> {
     const { first, count } = range;
     const batchSize = pace.kind === "single" ? 1 : BATCH_SIZE;
     this.#writeTimesMs = [];
@@ -62,7 +73,7 @@ class NodeCommands {
       const nowMs = machineNowMs();
       const batch: Entry[] = [];
       for (let i = done; i < Math.min(count, done + batchSize); i++) {
-        batch.push([keyAt(first + i), valueAt(first + i, range)]);
+        batch.push([keyAt(first + i), valueAt(first + i, range, passesLeft)]);
         this.#writeTimesMs.push(nowMs);
       }
       this.#store.write(batch);
@@ -77,14 +88,18 @@ class NodeCommands {
     }
   }
 
-  /** Starts recording when each key of `range` next changes. */
-  watch({ first, count }: KeyRange): void {
+  /** Starts recording when each key of `range` next changes or, with passes, gets its final value. */
+  watch(range: KeyRange): void {
+    const { first, count, passes = 1 } = range;
+    const finalValues =
+      passes > 1 ? Array.from({ length: count }, (_, i) => valueAt(first + i, range)) : undefined;
     this.#arrivalTimesMs = new Float64Array(count);
     this.#arrival = Promise.withResolvers();
     let missing = count;
     const unsubscribe = this.#store.subscribe((key) => {
       const offset = indexOfKey(key) - first;
       if (this.#arrivalTimesMs[offset] !== 0) return;
+      if (finalValues && this.#store.get(key) !== finalValues[offset]) return;
       this.#arrivalTimesMs[offset] = machineNowMs();
       if (--missing > 0) return;
       unsubscribe();
@@ -97,7 +112,7 @@ class NodeCommands {
     return this.#arrival.promise;
   }
 
-  /** Returns a timestamp for each key of the latest `write` and the latest `watch`. */
+  /** Returns a timestamp for each key of the latest pass of `write` and the latest `watch`. */
   times(): { writtenMs: number[]; arrivedMs: number[] } {
     return { writtenMs: this.#writeTimesMs, arrivedMs: [...this.#arrivalTimesMs] };
   }

@@ -15,13 +15,14 @@ const CLUSTER_KEY = new Uint8Array(32).fill(1);
 /** Each round of overwrites adds half a megabyte to the journal. */
 const FILLER = { keys: ["a", "b", "c", "d", "e"], valueBytes: 100_000 };
 
-export const openMesh: OpenStore = async ({ id, seed, dir, isEncrypted, faults }) => {
+export const openMesh: OpenStore = async ({ id, seed, dir, isEncrypted, isUdpOnly, faults }) => {
   let blocked: readonly string[] = [];
   const mesh = await Mesh.open({
     id,
     peers: seed === undefined ? [] : [seed],
     ...(dir !== undefined && { dir }),
     ...(isEncrypted && { keys: [CLUSTER_KEY] }),
+    ...(isUdpOnly && { platform: { ...NODE_PLATFORM, listenTcp: undefined } as Platform }),
     ...(faults && { platform: faultyPlatform(faults, (source) => blocked.includes(source)) }),
   });
   // A node without seeds has its data already, but would wait for `seedTimeoutMs`.

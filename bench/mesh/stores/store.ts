@@ -21,6 +21,8 @@ export interface StoreOptions {
   /** Directory in which to persist the data. */
   readonly dir: string | undefined;
   readonly isEncrypted: boolean;
+  /** Whether the mesh runs on a platform without TCP. */
+  readonly isUdpOnly: boolean;
   readonly faults: LinkFaults | undefined;
 }
 

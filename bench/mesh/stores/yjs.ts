@@ -9,12 +9,11 @@ import { existsSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { join } from "node:path";
-import { setImmediate } from "node:timers/promises";
 import { applyUpdate, Doc, encodeStateAsUpdate, type YMapEvent } from "yjs";
+import { drain, readFrames, writeFrame } from "./frames.ts";
 import type { Entry, OpenStore, Store } from "./store.ts";
 
 const HOST = "127.0.0.1";
-const LENGTH_BYTES = 4;
 
 export const openYjs: OpenStore = async ({ seed, dir }) => {
   const store = new YjsStore(dir && join(dir, "snapshot"));
@@ -64,9 +63,8 @@ class YjsStore implements Store {
     });
   }
 
-  async writable(): Promise<void> {
-    await setImmediate();
-    for (const socket of this.#sockets) if (socket.writableNeedDrain) await once(socket, "drain");
+  writable(): Promise<void> {
+    return drain(this.#sockets);
   }
 
   subscribe(listener: (key: string) => void): () => void {
@@ -100,36 +98,4 @@ class YjsStore implements Store {
   #broadcast(update: Uint8Array, source?: Socket): void {
     for (const socket of this.#sockets) if (socket !== source) writeFrame(socket, update);
   }
-}
-
-/** Queues a length-prefixed frame. All frames of one tick are sent in a single system call. */
-function writeFrame(socket: Socket, frame: Uint8Array): void {
-  const length = Buffer.allocUnsafe(LENGTH_BYTES);
-  length.writeUInt32LE(frame.length);
-  socket.cork();
-  socket.write(length);
-  socket.write(frame);
-  process.nextTick(() => socket.uncork());
-}
-
-function readFrames(socket: Socket, onFrames: (frames: readonly Uint8Array[]) => void): void {
-  let parts: Buffer[] = [];
-  let missingBytes = 0;
-  socket.on("data", (data: Buffer) => {
-    parts.push(data);
-    missingBytes -= data.length;
-    if (missingBytes > 0) return;
-    const frames: Uint8Array[] = [];
-    let bytes = Buffer.concat(parts);
-    for (;;) {
-      const end = LENGTH_BYTES + (bytes.length < LENGTH_BYTES ? 0 : bytes.readUInt32LE());
-      missingBytes = end - bytes.length;
-      if (missingBytes > 0) break;
-      frames.push(bytes.subarray(LENGTH_BYTES, end));
-      bytes = bytes.subarray(end);
-    }
-    // Copy the remainder, so that it does not keep a large frame in memory.
-    parts = [Buffer.from(bytes)];
-    if (frames.length > 0) onFrames(frames);
-  });
 }
