@@ -73,7 +73,7 @@ async function openMesh(): Promise<Mesh> {
   const opened = await Mesh.open({
     peers,
     keys: ["a key that every server of the benchmark has"],
-    ...(loss > 0 && { platform: faultyPlatform({ loss, delayMs: 0 }, () => false) }),
+    ...(loss > 0 && { tcp: false, platform: faultyPlatform({ loss, delayMs: 0 }, () => false) }),
   });
   await opened.joined();
   return opened;

@@ -255,6 +255,7 @@ export class Mesh implements AsyncDisposable {
       clockSkewMs: Math.round(clock.time.skewMs),
       storage: replica.status,
       backlog: this.#core.replicator.backlog,
+      tcpPeers: this.#core.tcpPeers,
       partitionedFrom: blocked === "all" ? this.peers.map(({ id }) => id) : [...blocked],
     };
   }

@@ -11,6 +11,7 @@ import { newGeneration, wireGenerationOf } from "../lib/generation.ts";
 import { type RobotId, robotId } from "../lib/ids.ts";
 import type { Platform } from "../lib/platform/platform.ts";
 import type { Journal } from "../lib/storage/journal_contract.ts";
+import type { SendOptions } from "../lib/transport/transport.ts";
 import { AddressVerifier } from "./discovery/address_verifier.ts";
 import { Diagnostics } from "./discovery/diagnostics.ts";
 import { SEED_TIMEOUT_MS_DEFAULT, Seeds } from "./discovery/seeds.ts";
@@ -186,12 +187,16 @@ export class MeshCore {
       events: this.store.events,
       isReliable: transport.isReliable ?? false,
       isBlocked: (peer) => this.#isBlocked(peer),
-      send: (to, frame) => this.#transmit(to, withType(APPLICATION, frame), false),
+      send: (to, frame) => this.#transmit(to, withType(APPLICATION, frame), { unreliable: false }),
     });
   }
 
   get isClosed(): boolean {
     return this.#isClosed;
+  }
+
+  get tcpPeers(): readonly string[] {
+    return this.#transport.tcpPeers ?? [];
   }
 
   get metrics(): MeshMetrics {
@@ -216,6 +221,7 @@ export class MeshCore {
     this.#transport.onPeer?.((peer) => this.#onHandshake(peer));
     this.#transport.onPeer?.((peer) => this.#addressVerifier.onHandshake(peer));
     this.#transport.onSendError?.(this.diagnostics.onSendError);
+    if (this.#transport.tcpError) this.diagnostics.onTcpUnavailable(this.#transport.tcpError);
     await this.#transport.start({
       message: (bytes) => this.#receive(bytes),
       malformed: () => {},
@@ -338,14 +344,17 @@ export class MeshCore {
   #send(recipients: readonly string[], type: number, body: Uint8Array, unreliable: boolean): void {
     if (this.#isClosed || this.blocked === "all") return;
     const message = withType(type, body);
-    for (const to of recipients) this.#transmit(to, message, unreliable);
+    // Replication tolerates duplicates. All of its reliable messages share a channel, because a
+    // barrier must queue behind the pushes that were sent before it.
+    const options = { unreliable, bulk: type === REPLICATION && !unreliable };
+    for (const to of recipients) this.#transmit(to, message, options);
   }
 
-  #transmit(to: string, message: Uint8Array, unreliable: boolean): void {
+  #transmit(to: string, message: Uint8Array, options: SendOptions): void {
     if (this.#isBlocked(to) || this.#backlog.isCongested(to)) return;
     // Treat a send error as packet loss, which every protocol tolerates.
     try {
-      const sent = this.#transport.send(to as RobotId, message, { unreliable });
+      const sent = this.#transport.send(to as RobotId, message, options);
       this.#backlog.track(to, message.length, sent, this.diagnostics.onSendError);
     } catch (error) {
       this.diagnostics.onSendError(error);

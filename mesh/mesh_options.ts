@@ -71,6 +71,7 @@ const UDP_OPTIONS = [
   "insecure",
   "retry",
   "faults",
+  "tcp",
 ] as const;
 
 type Limits = readonly [min: number, max: number];
@@ -105,10 +106,10 @@ export const CONNECTION_OPTIONS = [
   "peers",
   "logger",
   "platform",
-  ...UDP_OPTIONS,
+  ...UDP_OPTIONS.filter((name) => name !== "tcp"),
 ];
 
-const OPTION_NAMES = [...CONNECTION_OPTIONS, "dir", ...Object.keys(OPTION_LIMITS)];
+const OPTION_NAMES = [...CONNECTION_OPTIONS, "dir", "tcp", ...Object.keys(OPTION_LIMITS)];
 
 /** Matches addresses such as `localhost:5001` and `[::1]:5001`, but not `::1`. */
 const ADDRESS_PATTERN = /^[^\s/,]+(?<!:):\d{1,5}$/;
@@ -137,7 +138,10 @@ export function checkOptions(options: MeshOptions, allowedNames = OPTION_NAMES):
     throwInvalid("fanout must be an integer", options.fanout);
   if (typeof options.bind === "object")
     checkOptionTypes(options.bind, { host: "string", port: "number" });
-  checkOptionTypes({ insecure: options.insecure }, { insecure: "boolean" });
+  checkOptionTypes(
+    { insecure: options.insecure, tcp: options.tcp },
+    { insecure: "boolean", tcp: "boolean" },
+  );
   checkNames(retry, Object.keys(RETRY_OPTION_LIMITS));
   if (transport !== undefined) checkCustomTransport(transport, options);
 }

@@ -70,6 +70,11 @@ export interface MeshStatus {
   readonly storage: StorageStatus;
   /** Changes that have not reached a peer or the disk yet. */
   readonly backlog: Backlog;
+  /**
+   * IDs of the members with which data is currently replicated over TCP, in either direction. All
+   * other traffic uses UDP, or the custom transport.
+   */
+  readonly tcpPeers: readonly string[];
   /** IDs of the members blocked by `Mesh.partition()`. */
   readonly partitionedFrom: readonly string[];
 }

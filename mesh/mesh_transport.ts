@@ -50,6 +50,10 @@ export interface MeshTransport extends Transport {
    * @default false
    */
   readonly isReliable?: boolean;
+  /** IDs of the peers with which `bulk` messages are currently exchanged over TCP. */
+  readonly tcpPeers?: readonly string[];
+  /** The reason why the transport could not open its TCP port. */
+  readonly tcpError?: Error | undefined;
   /** Encryption keys, if the transport supports encryption. */
   readonly keyring?: Keyring;
   /** Throws if a seed address is malformed or can never be reached. Must not use the network. */
@@ -107,6 +111,13 @@ export interface UdpOptions {
    * @default the bound address, or the machine's current external IP address if that is a wildcard
    */
   readonly advertise?: string;
+  /**
+   * Also listens on the TCP port with the number of `bind`, and replicates over TCP while traffic to
+   * a peer is heavy. Wherever TCP is blocked or slow, UDP is used instead.
+   *
+   * @default true
+   */
+  readonly tcp?: boolean;
   /** Cluster name. Nodes with different names refuse to connect. @default "hearsay" */
   readonly cluster?: string;
   /**
@@ -128,7 +139,7 @@ export interface UdpOptions {
   /** Retransmission timeouts and retry limit. */
   readonly retry?: RetryOptions;
   /**
-   * Faults to inject into outgoing datagrams, for testing (see docs/simulator/faults.md). The plan
+   * Faults to inject into outgoing UDP and TCP traffic, for testing (see docs/simulator/faults.md). The plan
    * may have only message and partition rules, without `carrying`, and random partitions must list
    * their `robots`. Any other plan is rejected with `InvalidValueError`.
    *
@@ -165,7 +176,7 @@ export function openUdp(
   generation: string,
 ): Promise<MeshTransport> {
   const { id, bind = 0, keys = [], insecure = false, retry = {}, faults } = options;
-  const { advertise, cluster, platform = NODE_PLATFORM } = options;
+  const { advertise, cluster, tcp = true, platform = NODE_PLATFORM } = options;
   return openUdpTransport({
     ...parseBind(bind),
     self: robotId(id),
@@ -173,6 +184,7 @@ export function openUdp(
     keys,
     insecure,
     retry,
+    tcp,
     platform,
     ...(advertise !== undefined && { advertise }),
     ...(cluster !== undefined && { cluster }),
@@ -196,7 +208,7 @@ function parseHostPort(bind: string): { host?: string; port: number } {
   return { ...(host !== undefined && { host }), port: Number(digits) };
 }
 
-/** Returns a wrapper that applies a fault plan to outgoing datagrams. */
+/** Returns a wrapper that applies a fault plan to outgoing datagrams and TCP frames. */
 function withFaults(
   plan: FaultPlan,
   seed: string,

@@ -114,12 +114,13 @@ const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
     argsMax: 0,
     execute(_first, _rest, { mesh }) {
       const status = mesh.status();
-      const { skewedNodes, partitionedFrom, sendErrors } = status;
+      const { skewedNodes, partitionedFrom, sendErrors, tcpPeers } = status;
       const observers = status.observers.filter((id) => !isTemporaryNode(id));
       return {
         lines: [
           `${status.id}${status.address === "" ? "" : ` at ${status.address}`}: ${pluralize(status.keyCount, "key")}, ${pluralize(status.alive, "other member")} alive`,
           ...status.seeds.map(formatSeed),
+          ...(tcpPeers.length > 0 ? [`replicating over TCP with ${formatList(tcpPeers)}`] : []),
           ...(partitionedFrom.length > 0
             ? [`partitioned from ${formatList(partitionedFrom)} (type "heal" to reconnect)`]
             : []),

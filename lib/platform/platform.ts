@@ -10,6 +10,7 @@ import type { Environment } from "../environment.ts";
 import { REAL_TIME } from "./clock.ts";
 import { type FileSystem, NODE_FILE_SYSTEM } from "./file_system.ts";
 import { LookupQueue } from "./lookup_queue.ts";
+import { bindTcp, type TcpPort } from "./tcp_port.ts";
 import { bindUdp, type UdpSocket } from "./udp_socket.ts";
 
 /** Clocks, randomness, network and disk of one process. `nowMs` is monotonic. */
@@ -24,6 +25,12 @@ export interface Platform extends Environment {
    * @throws Error with a system code such as `EADDRINUSE` if the socket cannot be bound.
    */
   readonly bindUdp: (host: string, port: number) => Promise<UdpSocket>;
+  /**
+   * Listens on a TCP port of an IP address.
+   *
+   * @throws Error with a system code such as `EADDRINUSE` if the port cannot be bound.
+   */
+  readonly bindTcp: (ip: string, port: number) => Promise<TcpPort>;
   /**
    * Resolves a host name to all of its IPv4 and IPv6 addresses.
    *
@@ -43,6 +50,7 @@ export const NODE_PLATFORM: Platform = {
   wallMs: () => Date.now(),
   randomBytes: (count) => randomBytes(count),
   bindUdp,
+  bindTcp,
   // All meshes in the process share this queue, because they share the thread pool.
   lookup: new LookupQueue(
     async (host) => (await lookup(host, { all: true })).map(({ address }) => address),

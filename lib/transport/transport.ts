@@ -31,6 +31,13 @@ export interface SendOptions {
    * @default false
    */
   readonly unreliable?: boolean;
+  /**
+   * Allows a transport to use a separate channel for the message while traffic is heavy. The message
+   * may then arrive twice, even if the transport otherwise delivers each message once.
+   *
+   * @default false
+   */
+  readonly bulk?: boolean;
 }
 
 /** The reason a transport dropped messages. Loss is not an error, since delivery is best effort. */

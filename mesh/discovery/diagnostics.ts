@@ -121,6 +121,12 @@ export class Diagnostics {
     this.#warnOnce(message);
   }
 
+  onTcpUnavailable(error: Error): void {
+    const message = `cannot listen for TCP, so bulk replication uses only UDP: ${error.message}; choose another port or set \`tcp: false\``;
+    this.#log("warn", "tcp_unavailable", { err: error }, message);
+    if (this.#logger === undefined) this.#platform.warn(new Error(message, { cause: error }));
+  }
+
   onClockJump(jumpMs: number): void {
     const message = `the wall clock jumped ahead by ${jumpMs} ms: the machine was suspended, or its clock was set`;
     this.#log("warn", "clock_jumped", { jumpMs }, message);

@@ -27,7 +27,7 @@ import { decodeReport } from "./report.ts";
 export type { HearsayEvent } from "../../lib/events.ts";
 
 /** Options for {@linkcode MeshObserver.open}. */
-export interface MeshObserverOptions extends Omit<UdpOptions, "id"> {
+export interface MeshObserverOptions extends Omit<UdpOptions, "id" | "tcp"> {
   /** Observer ID, which must differ from every member's ID. @default a random ID */
   readonly id?: string;
   /** Transport to use instead of UDP. It is closed when the observer closes. */
@@ -115,7 +115,8 @@ export class MeshObserver implements AsyncDisposable {
     const generation = Buffer.from(platform.randomBytes(4)).toString("hex");
     const { id = options.transport?.self ?? `observer-${generation}` } = options;
     checkOptions({ ...options, id }, [...CONNECTION_OPTIONS, "event", "sample", "memberList"]);
-    const transport = options.transport ?? (await openUdp({ ...options, id }, generation));
+    const transport =
+      options.transport ?? (await openUdp({ ...options, id, tcp: false }, generation));
     const observer = new MeshObserver(transport, options);
     try {
       await observer.#start();

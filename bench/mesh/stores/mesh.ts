@@ -22,7 +22,8 @@ export const openMesh: OpenStore = async ({ id, seed, dir, isEncrypted, isUdpOnl
     peers: seed === undefined ? [] : [seed],
     ...(dir !== undefined && { dir }),
     ...(isEncrypted && { keys: [CLUSTER_KEY] }),
-    ...(isUdpOnly && { platform: { ...NODE_PLATFORM, listenTcp: undefined } as Platform }),
+    // The faults apply only to datagrams, so TCP would bypass them.
+    tcp: !isUdpOnly && faults === undefined,
     ...(faults && { platform: faultyPlatform(faults, (source) => blocked.includes(source)) }),
   });
   // A node without seeds has its data already, but would wait for `seedTimeoutMs`.

@@ -6,11 +6,13 @@
 import type { Cancel, Environment } from "../../../lib/environment.ts";
 import { type Random, randomBelow } from "../../../lib/random.ts";
 import type { Platform } from "../../../lib/platform/platform.ts";
+import type { TcpPort, TcpSocket } from "../../../lib/platform/tcp_port.ts";
 import type { UdpSocket } from "../../../lib/platform/udp_socket.ts";
 import { EventLoop } from "./event_loop.ts";
 import { networkError, type NetworkInterface, type Receiver } from "./network_interface.ts";
 import type { SimulatedDisk } from "./simulated_disk.ts";
 import type { SimulatedNetwork } from "./simulated_network.ts";
+import type { SimulatedTcp, TcpConnection } from "./simulated_tcp.ts";
 
 /** Resources that all hosts share. */
 export interface Infrastructure extends Pick<Environment, "nowMs" | "after"> {
@@ -22,6 +24,7 @@ export interface Infrastructure extends Pick<Environment, "nowMs" | "after"> {
 /** Resources of a host, which outlive its processes. */
 export interface HostResources {
   readonly networkInterface: NetworkInterface;
+  readonly tcp: SimulatedTcp;
   readonly disk: SimulatedDisk;
   /** Offset of the wall clock from the true time. Assigning to it makes the clock jump. */
   clockSkewMs: number;
@@ -33,6 +36,9 @@ const START_WALL_MS = Date.UTC(2030, 0, 1);
 /** Response time of a nearby DNS server. */
 const LOOKUP_MS = 2;
 
+/** Node.js's default for `listen()`. */
+const TCP_BACKLOG = 511;
+
 export class SimulatedProcess {
   readonly host: HostResources;
   readonly platform: Platform;
@@ -42,7 +48,7 @@ export class SimulatedProcess {
   readonly usage = { timers: 0, sockets: 0, datagramsSent: 0, bytesSent: 0 };
   readonly #infrastructure: Infrastructure;
   readonly #loop: EventLoop;
-  readonly #sockets = new Set<UdpSocket>();
+  readonly #sockets = new Set<{ close(): unknown }>();
 
   constructor(infrastructure: Infrastructure, host: HostResources, random: Random) {
     const { nowMs, warnings } = infrastructure;
@@ -58,6 +64,7 @@ export class SimulatedProcess {
       random,
       randomBytes: (count) => new Uint8Array(count).map(() => randomBelow(random, 256)),
       bindUdp: (ip, port) => this.#bindUdp(ip, port),
+      bindTcp: (ip, port) => this.#bindTcp(ip, port),
       lookup: (hostname) => this.#lookup(hostname),
       fileSystem: host.disk.fileSystem,
       warn: (error) => {
@@ -156,6 +163,77 @@ export class SimulatedProcess {
         if (this.#sockets.delete(socket)) host.release(port);
         this.usage.sockets = this.#sockets.size;
         return this.#loop.sleep(0);
+      },
+    };
+    this.usage.sockets = this.#sockets.add(socket).size;
+    return socket;
+  }
+
+  async #bindTcp(ip: string, port: number): Promise<TcpPort> {
+    await this.#loop.sleep(0);
+    const { tcp, networkInterface } = this.host;
+    if (tcp.choosePort(ip, port) === undefined)
+      throw networkError("listen", "EADDRINUSE", `${ip}:${port}`);
+    let listener = (socket: TcpSocket): void => socket.close();
+    const queue: TcpConnection[] = [];
+    const accept = (): void => {
+      for (const connection of queue.splice(0)) listener(this.#tcpSocketOf(connection));
+    };
+    // The UDP socket follows a change of the host's address, so this port does too.
+    const stop = tcp.listen({
+      ip: "0.0.0.0",
+      port,
+      queue,
+      backlog: TCP_BACKLOG,
+      onReady: () => void this.#loop.after(0, accept),
+    });
+    const tcpPort: TcpPort = {
+      listen: (onConnection) => void (listener = onConnection),
+      connect: (toIp, toPort) => {
+        const local = { ip: networkInterface.ip ?? ip, port: tcp.choosePort(ip, 0)! };
+        return this.#tcpSocketOf(tcp.connect(local, { ip: toIp, port: toPort }));
+      },
+      close: () => {
+        if (this.#sockets.delete(tcpPort)) stop();
+        this.usage.sockets = this.#sockets.size;
+        return this.#loop.sleep(0);
+      },
+    };
+    this.usage.sockets = this.#sockets.add(tcpPort).size;
+    return tcpPort;
+  }
+
+  #tcpSocketOf(connection: TcpConnection): TcpSocket {
+    const unsent: Uint8Array[] = [];
+    const flush = (): void => {
+      for (let bytes; (bytes = unsent[0]);) {
+        const count = connection.write(bytes);
+        // A failed connection is readable, and the read reports its end.
+        if (typeof count === "string") return;
+        this.usage.bytesSent += count;
+        if (count < bytes.length) return void (unsent[0] = bytes.subarray(count));
+        unsent.shift();
+      }
+    };
+    const socket: TcpSocket = {
+      listen: (onData, onEnd) => {
+        const poll = (): void => {
+          if (this.#sockets.has(socket)) flush();
+          while (this.#sockets.has(socket) && connection.isReadable) {
+            const bytes = connection.read(Infinity);
+            if (typeof bytes === "string") return onEnd();
+            onData(bytes);
+          }
+        };
+        connection.onReady = () => void this.#loop.after(0, poll);
+        connection.onReady();
+      },
+      write: (bytes) => {
+        if (this.#sockets.has(socket) && unsent.push(bytes) === 1) flush();
+      },
+      close: () => {
+        if (this.#sockets.delete(socket)) connection.close();
+        this.usage.sockets = this.#sockets.size;
       },
     };
     this.usage.sockets = this.#sockets.add(socket).size;

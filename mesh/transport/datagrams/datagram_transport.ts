@@ -9,6 +9,7 @@ import { type RobotId, robotId } from "../../../lib/ids.ts";
 import { newGeneration } from "../../../lib/generation.ts";
 import { InvalidValueError } from "../../../lib/errors.ts";
 import { NODE_PLATFORM, type Platform } from "../../../lib/platform/platform.ts";
+import type { TcpSocket } from "../../../lib/platform/tcp_port.ts";
 import { UserError } from "../../../lib/platform/user_error.ts";
 import {
   MESSAGE_BYTES_MAX,
@@ -32,6 +33,23 @@ import type { Link } from "./link.ts";
 import type { Rejection } from "./rejection.ts";
 import { RETRY_DEFAULTS, type RetryOptions } from "./round_trip.ts";
 
+/** Options for sending on a {@linkcode DatagramMedium}. */
+export interface MediumSendOptions extends SendOptions {
+  /**
+   * Writes the bytes to this connection instead of sending a datagram. Both channels share one
+   * method, so that a wrapper which injects faults sees all traffic.
+   */
+  readonly socket?: TcpSocket;
+}
+
+/** TCP connections on the same addresses as the datagrams. */
+export interface StreamMedium {
+  /** Starts passing incoming connections to `listener`. */
+  listen(listener: (socket: TcpSocket) => void): void;
+  /** Starts connecting to a resolved address. */
+  connect(address: string): TcpSocket;
+}
+
 /** The underlying channel that carries datagrams. It may drop, duplicate and reorder them. */
 export interface DatagramMedium extends Transport {
   /** Address advertised to peers. It may change. */
@@ -40,6 +58,10 @@ export interface DatagramMedium extends Transport {
   readonly aliases?: readonly string[];
   /** Whether the address is reachable only from this machine. */
   readonly isLocal: boolean;
+  /** The second channel for bulk messages, if the medium has one. */
+  readonly streams?: StreamMedium | undefined;
+  /** The reason why `streams` could not be opened. */
+  readonly streamError?: Error | undefined;
   /** Sets the listener for datagrams that could not be sent. */
   onSendError?(listener: (error: Error) => void): void;
   /** Sets the address to which datagrams for `id` are sent. */
@@ -78,9 +100,9 @@ export interface DatagramTransportOptions {
   readonly insecure?: boolean;
   /** Retransmission timeouts and retry limit. */
   readonly retry?: RetryOptions;
-  /** Wraps the underlying datagram medium, for example to inject faults. @default no wrapper */
+  /** Wraps the medium, including its TCP streams, for example to inject faults. @default none */
   readonly through?: (datagrams: Transport) => Transport;
-  /** Clocks, randomness and UDP sockets, for simulation. @default the real operating system */
+  /** Clocks, randomness and sockets, for simulation. @default the real operating system */
   readonly platform?: Platform;
 }
 
@@ -164,6 +186,15 @@ export class DatagramTransport implements Transport {
         this.#traffic.sentBytes += datagram.length;
         void this.#medium.send(to ?? (address as RobotId), datagram);
       },
+      streams: carrier.streams && {
+        connect: (address) => carrier.streams!.connect(address),
+        write: (socket, bytes, to) => {
+          this.#traffic.sentBytes += bytes.length;
+          const sendOptions: MediumSendOptions = { socket };
+          void this.#medium.send(to, bytes, sendOptions);
+        },
+        onReceived: (sizeBytes) => void (this.#traffic.receivedBytes += sizeBytes),
+      },
       handlers: {
         message: (bytes, source) => this.#handlers?.message(bytes, source),
         lost: (...loss) => this.#handlers?.lost(...loss),
@@ -180,6 +211,16 @@ export class DatagramTransport implements Transport {
     return this.#carrier.address;
   }
 
+  /** IDs of the peers with which bulk messages are currently exchanged over TCP. */
+  get tcpPeers(): readonly string[] {
+    return this.#endpoint.streamPeers;
+  }
+
+  /** The reason why the TCP port could not be opened, in which case only datagrams are used. */
+  get tcpError(): Error | undefined {
+    return this.#carrier.streamError;
+  }
+
   /**
    * Starts delivering messages. The source of each message is the sender's ID.
    *
@@ -188,6 +229,7 @@ export class DatagramTransport implements Transport {
   start(handlers: TransportHandlers): Promise<void> {
     if (this.#closing) return Promise.reject(new TransportClosedError(this.self));
     this.#handlers = handlers;
+    this.#carrier.streams?.listen((socket) => this.#endpoint.accept(socket));
     return this.#medium.start({
       message: (datagram, address) => void this.receive(datagram, address),
       malformed: () => {},
@@ -205,7 +247,7 @@ export class DatagramTransport implements Transport {
   send(to: RobotId, bytes: Uint8Array, options?: SendOptions): Promise<void> {
     if (this.#closing) return Promise.reject(new TransportClosedError(this.self));
     if (bytes.length > MESSAGE_BYTES_MAX) return Promise.reject(messageTooLargeError(bytes.length));
-    return this.#endpoint.send(to, bytes, options?.unreliable) ?? SENT;
+    return this.#endpoint.send(to, bytes, options) ?? SENT;
   }
 
   /** Does nothing: messages are never redelivered after a restart. */

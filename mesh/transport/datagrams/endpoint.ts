@@ -5,7 +5,8 @@
  * @module
  */
 import type { RobotId } from "../../../lib/ids.ts";
-import type { TransportHandlers } from "../../../lib/transport/transport.ts";
+import type { TcpSocket } from "../../../lib/platform/tcp_port.ts";
+import type { SendOptions, TransportHandlers } from "../../../lib/transport/transport.ts";
 import { Compressor } from "./compressor.ts";
 import type { HandshakeOptions } from "./handshake_options.ts";
 import type { Initiator } from "./initiator.ts";
@@ -15,6 +16,8 @@ import { DATAGRAM_BYTES_MAX } from "./segment.ts";
 import { StalledLinks } from "./round_trip.ts";
 import type { Session } from "./session.ts";
 import { SessionLayer } from "./session_layer.ts";
+import { type StreamNetwork, StreamReceiver } from "./stream.ts";
+import { StreamSender } from "./stream_sender.ts";
 
 /** Maximum number of tracked peers. Beyond this, the least recently seen peer is evicted. */
 const PEERS_MAX = 2048;
@@ -48,12 +51,15 @@ export interface EndpointOptions extends HandshakeOptions {
   readonly handlers: Pick<TransportHandlers, "message" | "lost">;
   /** Called when a peer first connects, restarts or changes address. */
   readonly onPeer: (peer: PeerInfo) => void;
+  /** The network for TCP streams. Without it, all messages are sent as datagrams. */
+  readonly streams?: StreamNetwork | undefined;
 }
 
 interface Peer {
   readonly id: RobotId;
   readonly link: Link;
   readonly route: PeerRoute;
+  readonly stream: StreamSender | undefined;
   generation: string | undefined;
   /** Sessions with this peer, newest first. */
   sessions: Session[];
@@ -69,6 +75,7 @@ export class Endpoint {
   readonly #options: EndpointOptions;
   readonly #layer: SessionLayer;
   readonly #initiator: Initiator;
+  readonly #receiver: StreamReceiver | undefined;
   readonly #stalled = new StalledLinks();
   readonly #compressor = new Compressor();
   readonly #peers = new Map<RobotId, Peer>();
@@ -88,6 +95,14 @@ export class Endpoint {
       onReset: (session, source) => this.#onReset(session, source),
     });
     this.#initiator = this.#layer.initiator;
+    this.#receiver =
+      options.streams &&
+      new StreamReceiver({
+        environment: options.environment,
+        network: options.streams,
+        sessionOf: (token) => this.#layer.sessions.establishedByToken(token),
+        deliver: (message, from) => options.handlers.message(message, from),
+      });
     options.keys.watch(() => this.#onKeysChanged());
   }
 
@@ -96,7 +111,8 @@ export class Endpoint {
    *
    * @returns A promise to await before sending more, or `undefined` if there is no backpressure.
    */
-  send(to: RobotId, message: Uint8Array, unreliable = false): Promise<void> | undefined {
+  send(to: RobotId, message: Uint8Array, options: SendOptions = {}): Promise<void> | undefined {
+    const { unreliable = false, bulk = false } = options;
     const { self, environment, handlers } = this.#options;
     const peer = this.#peers.get(to);
     if (to === self) {
@@ -109,6 +125,8 @@ export class Endpoint {
       // peer costs only one datagram.
       this.reconnect(to, peer.route.advertised ?? peer.route.address);
     } else if (!unreliable || !peer.link.sendUnreliable(message)) {
+      const session = bulk && !this.#isClosing ? peer.sessions[0] : undefined;
+      if (session !== undefined && peer.stream?.send(message, session)) return undefined;
       if (!peer.link.send(message)) handlers.lost(to, 1, "outbox-full");
       if (peer.sessions.length === 0) this.#connect(peer);
       return peer.link.drained();
@@ -131,15 +149,16 @@ export class Endpoint {
   removePeer(id: RobotId): void {
     this.#initiator.cancel(id);
     this.#layer.sessions.endWhere((session) => session.peer.id === id);
+    this.#receiver?.closeOrphans();
     const peer = this.#peers.get(id);
     if (peer === undefined) return;
-    const { link, route } = peer;
+    const { link, route, stream } = peer;
     this.#peers.delete(id);
     this.#initiator.budget.cancel(peer.startHandshake);
     route.close();
     link.close();
     this.#initialSeq = Math.max(this.#initialSeq, link.outgoing.next);
-    this.#lost(id, link.outgoing.drop("all"));
+    this.#lost(id, link.outgoing.drop("all") + (stream?.close().length ?? 0));
   }
 
   /**
@@ -169,6 +188,19 @@ export class Endpoint {
     return peer.link;
   }
 
+  /** Handles an untrusted TCP connection. */
+  accept(socket: TcpSocket): void {
+    if (this.#isClosing || this.#receiver === undefined) socket.close();
+    else this.#receiver.accept(socket);
+  }
+
+  /** The peers with which a TCP stream is open in either direction. */
+  get streamPeers(): RobotId[] {
+    return [...this.#peers.values()]
+      .filter(({ id, stream }) => stream?.isOpen || this.#receiver?.has(id))
+      .map(({ id }) => id);
+  }
+
   /** Whether any message sent to a responsive peer is still unacknowledged. */
   get isBusy(): boolean {
     return [...this.#peers.values()].some(({ link }) => link.isBusy);
@@ -182,10 +214,15 @@ export class Endpoint {
     );
   }
 
-  /** Stops delivering incoming messages, but keeps retransmitting outgoing ones. */
+  /**
+   * Stops delivering incoming messages, but keeps retransmitting outgoing ones. It closes all
+   * streams, because no time remains to find out whether one has stalled.
+   */
   stopReceiving(): void {
     this.#isClosing = true;
     this.#initiator.expedite();
+    this.#receiver?.close();
+    for (const { stream } of this.#peers.values()) stream?.fallBackUnless(undefined);
   }
 
   /** Cancels all timers. */
@@ -210,6 +247,8 @@ export class Endpoint {
     }
     peer.sessions.unshift(session);
     for (const old of peer.sessions.splice(SESSIONS_PER_PEER_MAX)) this.#layer.sessions.end(old);
+    this.#receiver?.closeOrphans();
+    peer.stream?.fallBackUnless(session);
     peer.isConnecting = false;
     if (isOtherGeneration) peer.route.reset(address);
     else peer.route.onDatagram(address);
@@ -226,7 +265,8 @@ export class Endpoint {
    * peer's running process to one that has exited.
    */
   #setGeneration(peer: Peer, generation: string): void {
-    if (peer.generation !== undefined) this.#lost(peer.id, peer.link.reset());
+    if (peer.generation !== undefined)
+      this.#lost(peer.id, peer.link.reset() + (peer.stream?.close().length ?? 0));
     this.#layer.sessions.endWhere(
       (session) => session.peer.id === peer.id && session.peer.generation !== generation,
     );
@@ -250,10 +290,12 @@ export class Endpoint {
   #onKeysChanged(): void {
     const { all, first } = this.#options.keys;
     this.#layer.sessions.endWhere(({ key }) => !all.includes(key));
+    this.#receiver?.closeOrphans();
     for (const peer of this.#peers.values()) {
       if (peer.sessions.length === 0) continue;
       peer.sessions = peer.sessions.filter(({ key }) => all.includes(key));
       if (peer.sessions.length === 0) peer.link.close();
+      peer.stream?.fallBackUnless(peer.sessions[0]);
       if (peer.sessions[0]?.key !== first && !this.#isClosing) this.#connect(peer);
     }
   }
@@ -295,7 +337,7 @@ export class Endpoint {
     const known = this.#peers.get(id);
     if (known !== undefined) return known;
     if (this.#peers.size >= PEERS_MAX) this.#evictPeer();
-    const { environment, retry, handlers, transmit } = this.#options;
+    const { environment, retry, handlers, transmit, streams } = this.#options;
     const link = new Link({
       environment,
       retry,
@@ -319,6 +361,15 @@ export class Endpoint {
       id,
       link,
       route,
+      stream:
+        streams &&
+        new StreamSender({
+          environment,
+          network: streams,
+          link,
+          // Try the advertised address first, because a NAT maps the source of datagrams only for UDP.
+          addresses: () => route.knownAddresses.toReversed(),
+        }),
       generation: undefined,
       sessions: [],
       isConnecting: false,

@@ -82,8 +82,8 @@ export class Link {
   }
 
   /** Queues a copy of `message`. Returns false if the send queue is full. */
-  send(message: Uint8Array): boolean {
-    const isQueued = this.#queue.add(message);
+  send(message: Uint8Array, queueBytesMax?: number): boolean {
+    const isQueued = this.#queue.add(message, queueBytesMax);
     this.#wakeBy(this.outgoing.dueAtMs);
     return isQueued;
   }

@@ -114,6 +114,11 @@ export class Outgoing {
     return this.#roundTrip.minimumMs;
   }
 
+  /** The lowest round-trip time ever measured in milliseconds, or infinity if there is none. */
+  get lowestRoundTripMs(): number {
+    return this.#roundTrip.lowestMs;
+  }
+
   /** Returns a segment that may be sent now: probes first, then lost segments, then new ones. */
   take(nowMs: number): SentSegment | undefined {
     if (nowMs >= this.#lossAtMs) this.#detectLosses(nowMs);

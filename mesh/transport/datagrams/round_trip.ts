@@ -55,6 +55,7 @@ export class RoundTripEstimator {
   #ambiguousAcks = 0;
   #latestMs = 0;
   #minimumMs = 0;
+  #lowestMs = Infinity;
   #periodMinimumMs = Infinity;
   #periodEndMs = -Infinity;
 
@@ -65,6 +66,11 @@ export class RoundTripEstimator {
   /** Lowest recent RTT, which estimates the delay without queueing. 0 before the first sample. */
   get minimumMs(): number {
     return this.#minimumMs;
+  }
+
+  /** Lowest RTT ever measured, which a busy peer cannot raise. Infinite before the first sample. */
+  get lowestMs(): number {
+    return this.#lowestMs;
   }
 
   get latestMs(): number {
@@ -112,6 +118,7 @@ export class RoundTripEstimator {
     // A longer sample means that the process was paused, and would delay loss detection for as long.
     const tripMs = Math.min(Math.max(roundTripMs, Number.MIN_VALUE), this.#retry.timeoutMsMax);
     this.#latestMs = tripMs;
+    this.#lowestMs = Math.min(this.#lowestMs, tripMs);
     if (nowMs >= this.#periodEndMs) {
       this.#minimumMs = this.#periodMinimumMs;
       this.#periodMinimumMs = Infinity;

@@ -26,6 +26,20 @@ export class Seal {
     this.#checksumSeed = crc32(key);
   }
 
+  /** Number of bytes that sealing appends. */
+  get trailerBytes(): number {
+    return this.#isEncrypted ? TAG_BYTES : CHECKSUM_BYTES;
+  }
+
+  /**
+   * Returns a seal with an independent key. As in Noise's REKEY (section 4.2), the new key is an
+   * encryption of zeros, so `nonce` must never be used to seal anything.
+   */
+  derive(nonce: Uint8Array): Seal {
+    const key = createCipheriv("aes-256-gcm", this.#key, nonce).update(new Uint8Array(KEY_BYTES));
+    return new Seal(key, this.#isEncrypted);
+  }
+
   /** Builds a datagram from a plaintext `head` and a protected `body`. Never reuse a nonce. */
   seal(head: Uint8Array, nonce: Uint8Array, body: Uint8Array): Uint8Array {
     if (!this.#isEncrypted) {
@@ -44,7 +58,7 @@ export class Seal {
 
   /** Returns the body of a datagram, or `undefined` if it fails the integrity check. */
   open(datagram: Uint8Array, headBytes: number, nonce: Uint8Array): Uint8Array | undefined {
-    const end = datagram.length - (this.#isEncrypted ? TAG_BYTES : CHECKSUM_BYTES);
+    const end = datagram.length - this.trailerBytes;
     if (end < headBytes) return undefined;
     const body = datagram.subarray(headBytes, end);
     const trailer = datagram.subarray(end);

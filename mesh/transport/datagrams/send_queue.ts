@@ -47,10 +47,10 @@ export class SendQueue {
     return this.#waiting.length === 0 && this.#batchMessages === 0;
   }
 
-  /** Queues a copy of `message`. Returns false if the queue is full. */
-  add(message: Uint8Array): boolean {
+  /** Queues a copy of `message`. Returns false if the queue would exceed `bytesMax`. */
+  add(message: Uint8Array, bytesMax = WAITING_BYTES_MAX): boolean {
     const bytes = numberBytes(message.length) + message.length;
-    if (this.bytes + bytes > WAITING_BYTES_MAX) return false;
+    if (this.bytes + bytes > bytesMax) return false;
     if (this.#batch.length + bytes > CONTENT_BYTES_MAX) this.#finishBatch();
     if (bytes > CONTENT_BYTES_MAX) {
       this.#split(message);

@@ -42,7 +42,16 @@ export interface SessionOptions {
   readonly startedAtMs: number;
 }
 
+/** The seals of one end of a TCP stream; see stream.ts. */
+export interface StreamSeals {
+  readonly sending: Seal;
+  readonly receiving: Seal;
+}
+
 export class Session {
+  /** The highest stream numbers that this side has used and accepted. */
+  lastSentStream = 0;
+  lastReceivedStream = 0;
   readonly key: ClusterKey;
   readonly token: number;
   readonly peer: PeerIdentity;
@@ -91,6 +100,20 @@ export class Session {
     if (seq >= this.#seen.floor + REPLAY_WINDOW_SIZE)
       this.#seen.advanceTo(seq - REPLAY_WINDOW_SIZE + 1);
     return this.#seen.add(seq) ? body : "duplicate";
+  }
+
+  /** Derives the seals for a stream of which this side is the sender or the receiver. */
+  streamSeals(streamNumber: number, role: "sender" | "receiver"): StreamSeals {
+    // The nonce of a datagram starts with zeros. Both sides number their streams from 1, so the
+    // first byte also keeps the key for messages apart from the key for acknowledgments.
+    const [messages, acks] = [1, 2].map((purpose) => {
+      const nonce = Buffer.alloc(NONCE_BYTES);
+      nonce[0] = purpose;
+      nonce.writeUInt32BE(streamNumber, 1);
+      return nonce;
+    });
+    const [sent, received] = role === "sender" ? [messages!, acks!] : [acks!, messages!];
+    return { sending: this.#sealing.derive(sent), receiving: this.#opening.derive(received) };
   }
 
   /** Returns the datagram's zero-padded sequence number. It is valid until the next call. */

@@ -46,6 +46,11 @@ export class SessionTable {
     return this.#byToken.get(token);
   }
 
+  establishedByToken(token: number): Session | undefined {
+    const session = this.#byToken.get(token);
+    return session && !this.#halfOpen.has(session) ? session : undefined;
+  }
+
   byPeerToken(token: number): Session | undefined {
     return this.#byPeerToken.get(token);
   }

@@ -4,11 +4,11 @@
  * @module
  */
 
-/** Totals since the transport was opened. Sizes exclude UDP, IP and HTTP headers. */
+/** Totals since the transport was opened. Sizes exclude UDP, TCP, IP and HTTP headers. */
 export interface TransportStats {
-  /** Size of all datagrams sent, including handshakes and retransmissions. */
+  /** Size of all datagrams and TCP data sent, including handshakes and retransmissions. */
   readonly sentBytes: number;
-  /** Size of all datagrams received, including rejected ones. */
+  /** Size of all datagrams and TCP data received, including rejected ones. */
   readonly receivedBytes: number;
   /** Number of times a segment was sent again because it was not acknowledged. */
   readonly retransmissions: number;

@@ -1,14 +1,19 @@
 /**
  * Exposes a raw UDP socket as an unreliable transport, so that faults can be injected below the
- * reliability layer.
+ * reliability layer. It also owns the TCP port with the same number, if there is one.
  *
  * @module
  */
 import { isIP } from "node:net";
 import type { RobotId } from "../../../lib/ids.ts";
 import { type AddressLocation, resolveRecords } from "../datagrams/address_records.ts";
-import type { DatagramMedium } from "../datagrams/datagram_transport.ts";
+import type {
+  DatagramMedium,
+  MediumSendOptions,
+  StreamMedium,
+} from "../datagrams/datagram_transport.ts";
 import type { Platform } from "../../../lib/platform/platform.ts";
+import type { TcpPort } from "../../../lib/platform/tcp_port.ts";
 import type { UdpSocket } from "../../../lib/platform/udp_socket.ts";
 import { Routes } from "../datagrams/routes.ts";
 import type { TransportHandlers } from "../../../lib/transport/transport.ts";
@@ -16,10 +21,21 @@ import { formatAddress, type HostPort, parseAddress, unreachableReason } from ".
 
 const SENT = Promise.resolve();
 
+/** The sockets of one port number. */
+export interface BoundPort {
+  readonly udp: UdpSocket;
+  readonly tcp?: TcpPort;
+  /** The reason why the TCP port could not be opened. */
+  readonly tcpError?: Error;
+}
+
 export class DatagramSocket implements DatagramMedium {
   readonly self: RobotId;
   readonly isLocal: boolean;
+  readonly streams: StreamMedium | undefined;
+  readonly streamError: Error | undefined;
   readonly #socket: UdpSocket;
+  readonly #tcp: TcpPort | undefined;
   readonly #advertised: HostPort;
   readonly #lookup: Platform["lookup"];
   readonly #routes = new Routes();
@@ -27,8 +43,18 @@ export class DatagramSocket implements DatagramMedium {
   #isClosed = false;
 
   /** @param advertised A fixed address, or the socket itself in order to follow its address. */
-  constructor(self: RobotId, socket: UdpSocket, advertised: HostPort, lookup: Platform["lookup"]) {
+  constructor(self: RobotId, bound: BoundPort, advertised: HostPort, lookup: Platform["lookup"]) {
+    const { udp: socket, tcp, tcpError } = bound;
     this.self = self;
+    this.streams = tcp && {
+      listen: (listener) => tcp.listen(listener),
+      connect(address) {
+        const { host, port } = parseAddress(address);
+        return tcp.connect(host, port);
+      },
+    };
+    this.streamError = tcpError;
+    this.#tcp = tcp;
     this.#socket = socket;
     this.#lookup = lookup;
     this.#advertised = advertised;
@@ -69,7 +95,12 @@ export class DatagramSocket implements DatagramMedium {
     return SENT;
   }
 
-  send(to: RobotId, datagram: Uint8Array): Promise<void> {
+  send(to: RobotId, datagram: Uint8Array, options?: MediumSendOptions): Promise<void> {
+    if (options?.socket !== undefined) {
+      // A fault may redirect the bytes to this node. They must then not reach the peer.
+      if (to !== this.self) options.socket.write(datagram);
+      return SENT;
+    }
     try {
       const { host, port } = parseAddress(this.#routes.of(to));
       if (!this.#isClosed) this.#socket.send(datagram, host, port);
@@ -112,6 +143,6 @@ export class DatagramSocket implements DatagramMedium {
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    await this.#socket.close();
+    await Promise.all([this.#socket.close(), this.#tcp?.close()]);
   }
 }

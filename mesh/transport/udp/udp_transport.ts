@@ -4,12 +4,13 @@
  * @module
  */
 import { robotId } from "../../../lib/ids.ts";
-import { NODE_PLATFORM } from "../../../lib/platform/platform.ts";
+import { NODE_PLATFORM, type Platform } from "../../../lib/platform/platform.ts";
+import { isWildcard } from "../../../lib/platform/reachable_host.ts";
 import {
   DatagramTransport,
   type DatagramTransportOptions,
 } from "../datagrams/datagram_transport.ts";
-import { DatagramSocket } from "./datagram_socket.ts";
+import { type BoundPort, DatagramSocket } from "./datagram_socket.ts";
 import { resolveAdvertised } from "./udp_address.ts";
 
 export type { DatagramTransport } from "../datagrams/datagram_transport.ts";
@@ -33,7 +34,17 @@ export interface UdpTransportOptions extends DatagramTransportOptions {
    * @default the bound address, or the machine's current external IP address if that is a wildcard
    */
   readonly advertise?: string;
+  /**
+   * Also listens on the TCP port with the same number, and sends `bulk` messages over TCP while
+   * traffic is heavy. If that port is taken, the transport uses only UDP and sets `tcpError`.
+   *
+   * @default false
+   */
+  readonly tcp?: boolean;
 }
+
+/** Number of free UDP ports to try until one is free for TCP too. */
+const PORT_ATTEMPTS_MAX = 8;
 
 /** Likely causes of bind errors, by system error code. */
 const BIND_ERROR_HINTS: Readonly<Record<string, string>> = {
@@ -70,19 +81,39 @@ const BIND_ERROR_HINTS: Readonly<Record<string, string>> = {
 export async function openUdpTransport(options: UdpTransportOptions): Promise<DatagramTransport> {
   const { self, host = "127.0.0.1", port = 0, advertise, platform = NODE_PLATFORM } = options;
   const id = robotId(self);
-  const socket = await platform.bindUdp(host, port).catch(rethrowWithHint);
+  const bound = await bindPort(platform, host, port, options.tcp ?? false);
+  const socket = bound.udp;
   try {
     const advertised =
       advertise === undefined
         ? socket
         : await resolveAdvertised(advertise, socket, platform.lookup);
     return new DatagramTransport(
-      new DatagramSocket(id, socket, advertised, platform.lookup),
+      new DatagramSocket(id, bound, advertised, platform.lookup),
       options,
     );
   } catch (error) {
-    await socket.close();
+    await Promise.all([socket.close(), bound.tcp?.close()]);
     throw error;
+  }
+}
+
+async function bindPort(
+  platform: Platform,
+  host: string,
+  port: number,
+  withTcp: boolean,
+): Promise<BoundPort> {
+  for (let attempt = 1; ; attempt++) {
+    const udp = await platform.bindUdp(host, port).catch(rethrowWithHint);
+    if (!withTcp) return { udp };
+    try {
+      // A host name could resolve to another address for TCP than it did for UDP.
+      return { udp, tcp: await platform.bindTcp(isWildcard(host) ? host : udp.host, udp.port) };
+    } catch (error) {
+      if (port !== 0 || attempt === PORT_ATTEMPTS_MAX) return { udp, tcpError: error as Error };
+      await udp.close();
+    }
   }
 }
 

@@ -36,7 +36,7 @@ function open({ fileSystem }: SimulatedDisk): Promise<Mesh> {
       }),
   };
   current = platform;
-  return Mesh.open({ id: "a", dir: DIRECTORY, platform });
+  return Mesh.open({ id: "a", dir: DIRECTORY, tcp: false, platform });
 }
 
 function numbersOf(mesh: Mesh): number[] {

@@ -109,7 +109,7 @@ describe("Endpoint under 30% packet loss", () => {
     const times: number[] = [];
     for (let number = 0; number < MESSAGES; number++) {
       const before = b.received.length;
-      void a.endpoint.send(b.id, payload(number, 10), unreliable);
+      void a.endpoint.send(b.id, payload(number, 10), { unreliable });
       let waitedMs = 0;
       for (; waitedMs < 2000 && b.received.length === before; waitedMs++) world.timers.advance(1);
       if (b.received.length > before) times.push(waitedMs);
@@ -216,7 +216,7 @@ describe.each([
     };
     const [a, b] = createPair(world, { keys });
     for (let i = 0; i < 1000; i++) {
-      void a.endpoint.send(b.id, payload(i, 10), i % 2 === 0);
+      void a.endpoint.send(b.id, payload(i, 10), { unreliable: i % 2 === 0 });
       world.timers.advance(10);
     }
     expect(b.received).toHaveLength(1000);
@@ -266,8 +266,8 @@ describe("encryption keys", () => {
       step();
       for (let i = 0; i < 100; i++) {
         // Disable retransmission so that it cannot hide a lost message.
-        void a.endpoint.send(b.id, payload(sent, 10), sent > 0);
-        void b.endpoint.send(a.id, payload(sent, 10), sent > 0);
+        void a.endpoint.send(b.id, payload(sent, 10), { unreliable: sent > 0 });
+        void b.endpoint.send(a.id, payload(sent, 10), { unreliable: sent > 0 });
         sent += 1;
         world.timers.advance(3);
       }
@@ -303,7 +303,7 @@ test("piggybacks the acknowledgment on an immediate reply instead of sending it 
   const world = new UdpWorld("1");
   const a = world.join("a");
   const b: UdpNode = world.join("b", {
-    onMessage: () => void b.endpoint.send(a.id, Buffer.from("pong"), true),
+    onMessage: () => void b.endpoint.send(a.id, Buffer.from("pong"), { unreliable: true }),
   });
   a.endpoint.setAddress(b.id, "b");
   b.endpoint.connect("a");
@@ -403,7 +403,7 @@ test("an unreliable message to a peer that never responded costs one datagram", 
   a.endpoint.setAddress(ABSENT, ABSENT);
   for (const text of ["exhausts the handshake attempts", "ping"]) {
     world.datagrams = 0;
-    void a.endpoint.send(ABSENT, Buffer.from(text), true);
+    void a.endpoint.send(ABSENT, Buffer.from(text), { unreliable: true });
     world.timers.advance(2 * RECOVERY_MS);
   }
   expect(world.datagrams).toBe(1);

@@ -47,7 +47,7 @@ function recordTraffic(world: UdpWorld): [UdpNode, UdpNode, Uint8Array[]] {
   for (let i = 0; i < 100; i++) {
     world.timers.advance(20);
     void a.endpoint.send(b.id, new Uint8Array(i * 100).fill(i));
-    void b.endpoint.send(a.id, new Uint8Array(i * 10).fill(i), i % 2 === 0);
+    void b.endpoint.send(a.id, new Uint8Array(i * 10).fill(i), { unreliable: i % 2 === 0 });
   }
   world.timers.advance(1000);
   world.sniff = () => {};
