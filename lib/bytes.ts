@@ -26,8 +26,8 @@ const LAST_BYTE_UNIT = 2 ** (7 * (NUMBER_BYTES_MAX - 1));
 /** ASCII strings shorter than this are encoded in JavaScript, which is faster than TextEncoder. */
 const SHORT_STRING_LENGTH = 0x80;
 
-/** The same limit for decoding. It is lower because TextDecoder has less overhead per call. */
-const SHORT_DECODE_BYTES = 48;
+/** The same limit for the writer and the reader. It is lower because they allocate no array. */
+const SHORT_TEXT_LENGTH = 32;
 
 /** Encodes `text` as UTF-8. Lone surrogates become U+FFFD. */
 export function utf8(text: string): Uint8Array {
@@ -129,12 +129,16 @@ export class ByteWriter {
   /** Appends `text` as length-prefixed UTF-8. */
   text(text: string): this {
     const { length } = text;
-    if (length >= SHORT_STRING_LENGTH) return this.bytes(encoder.encode(text));
-    this.#reserve(1 + length);
-    if (!writeAscii(text, this.#bytes, this.#length + 1)) return this.bytes(encoder.encode(text));
-    this.#bytes[this.#length] = length;
-    this.#length += 1 + length;
-    return this;
+    // Assume that the text is ASCII, so that its size is known before it is encoded.
+    const start = this.#length;
+    this.number(length).#reserve(length);
+    const at = this.#length;
+    const isAscii =
+      length < SHORT_TEXT_LENGTH
+        ? writeAscii(text, this.#bytes, at)
+        : encoder.encodeInto(text, this.#bytes.subarray(at, at + length)).read === length;
+    this.#length = isAscii ? at + length : start;
+    return isAscii ? this : this.bytes(encoder.encode(text));
   }
 
   /** Appends `bytes` without a length prefix. */
@@ -182,6 +186,8 @@ export class ByteWriter {
  */
 export class ByteReader {
   readonly #bytes: Uint8Array;
+  /** The same memory as `#bytes`. A `Buffer` decodes a range without creating a view of it. */
+  #buffer: Buffer | undefined;
   #offset = 0;
   #ok = true;
 
@@ -209,9 +215,13 @@ export class ByteReader {
   }
 
   number(): number {
+    const bytes = this.#bytes;
+    if (!this.#ok) return 0;
+    // Most numbers are tags and lengths of one byte.
+    if (this.#offset < bytes.length && bytes[this.#offset]! < 0x80) return bytes[this.#offset++]!;
     let value = 0;
-    for (let unit = 1; this.remaining > 0; unit *= 0x80) {
-      const byte = this.#bytes[this.#offset++]!;
+    for (let unit = 1; this.#offset < bytes.length; unit *= 0x80) {
+      const byte = bytes[this.#offset++]!;
       value += (byte & 0x7f) * unit;
       if (byte < 0x80) {
         // Reject a varint that ends in a redundant zero byte, because that encoding is not
@@ -242,14 +252,17 @@ export class ByteReader {
 
   text(): string {
     const length = this.count();
-    const ascii =
-      length < SHORT_DECODE_BYTES ? readAscii(this.#bytes, this.#offset, length) : undefined;
-    if (ascii !== undefined) {
-      this.#offset += length;
-      return ascii;
-    }
+    const bytes = this.#bytes;
+    const start = this.#offset;
+    this.#offset += length;
+    const ascii = length < SHORT_TEXT_LENGTH ? readAscii(bytes, start, length) : undefined;
+    if (ascii !== undefined) return ascii;
+    this.#buffer ??= Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+    const text = this.#buffer.toString(undefined, start, this.#offset);
+    // A `Buffer` replaces malformed UTF-8 with U+FFFD, which well-formed text may also contain.
+    if (!text.includes("\uFFFD")) return text;
     try {
-      return decoder.decode(this.raw(length));
+      return decoder.decode(bytes.subarray(start, this.#offset));
     } catch {
       this.#ok = false;
       return "";

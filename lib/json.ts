@@ -127,6 +127,8 @@ function replaceBigInt(_: string, value: unknown): unknown {
  * character.
  */
 function hasLongNumber(text: string): boolean {
+  // A document that is a single string contains no number.
+  if (text.charCodeAt(0) === 0x22) return false;
   for (let at = UNSAFE_INTEGER_DIGITS - 1; at < text.length; at += UNSAFE_INTEGER_DIGITS) {
     if (!isDigit(text, at)) continue;
     let [first, last] = [at, at];

@@ -15,6 +15,8 @@ interface TreeNode {
   readonly children: TreeNode[] | undefined;
   /** The tree's version when the node was created. Older nodes may be in use by an iterator. */
   readonly version: number;
+  /** The position of the last insertion. Keys often arrive in order, so the next may go there too. */
+  hint: number;
 }
 
 /** Adding a key, deleting a key and starting an iteration take O(log n) time. */
@@ -71,8 +73,9 @@ export class SortedKeys {
   /** Inserts a key below `node`. Returns the node's new right sibling if it had to be split. */
   #insert(node: TreeNode, key: string): TreeNode | undefined {
     const { keys, children } = node;
-    const index = floorIndex(node, key);
-    if (children === undefined) keys.splice(index + 1, 0, key);
+    const index = isFloorIndex(node, key, node.hint) ? node.hint : floorIndex(node, key);
+    node.hint = children === undefined ? index + 1 : index;
+    if (children === undefined) insertAt(keys, index + 1, key);
     else {
       const right = this.#insert((children[index] = this.#writable(children[index]!)), key);
       if (right === undefined) return undefined;
@@ -102,7 +105,7 @@ export class SortedKeys {
   }
 
   #createNode(keys: string[], children: TreeNode[] | undefined): TreeNode {
-    return { keys, children, version: this.#version };
+    return { keys, children, version: this.#version, hint: 0 };
   }
 }
 
@@ -113,7 +116,7 @@ function chunksOf<T>(items: readonly T[]): T[][] {
 }
 
 function emptyLeaf(): TreeNode {
-  return { keys: [], children: undefined, version: 0 };
+  return { keys: [], children: undefined, version: 0, hint: 0 };
 }
 
 /**
@@ -128,6 +131,18 @@ function floorIndex({ keys, children }: TreeNode, key: string): number {
     else low = middle + 1;
   }
   return low - 1;
+}
+
+/** Returns whether {@linkcode floorIndex} would return `index`, which must not be negative. */
+function isFloorIndex({ keys, children }: TreeNode, key: string, index: number): boolean {
+  if (index >= keys.length || (index + 1 < keys.length && key >= keys[index + 1]!)) return false;
+  return (index === 0 && children !== undefined) || key >= keys[index]!;
+}
+
+/** Like `splice`, which is slower because it allocates an array for its result. */
+function insertAt(keys: string[], index: number, key: string): void {
+  for (let at = keys.push(key) - 1; at > index; at--) keys[at] = keys[at - 1]!;
+  keys[index] = key;
 }
 
 function* keysFrom(node: TreeNode, first: string): Generator<string, void> {

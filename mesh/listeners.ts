@@ -11,7 +11,7 @@ import { describeType } from "./values.ts";
  * all listeners have received the current one.
  */
 export class EventQueue {
-  readonly #deliveries: (() => void)[] = [];
+  #deliveries: (() => void)[] = [];
   #isHeld = false;
 
   /**
@@ -31,7 +31,7 @@ export class EventQueue {
       action();
     } finally {
       for (const deliver of this.#deliveries) deliver();
-      this.#deliveries.length = 0;
+      this.#deliveries = [];
       this.#isHeld = false;
     }
   }
@@ -47,6 +47,8 @@ export function checkListener(listener: unknown): void {
 export class Emitter<Args extends unknown[]> {
   readonly #queue: EventQueue;
   readonly #listeners = new Set<(...args: Args) => void>();
+  /** A copy of the listeners, which queued events share until the listeners change. */
+  #snapshot: readonly ((...args: Args) => void)[] | undefined;
   readonly #onListenersChange: (() => void) | undefined;
 
   /** @param onListenersChange Called after a listener has been added or removed. */
@@ -67,9 +69,9 @@ export class Emitter<Args extends unknown[]> {
   add(listener: (...args: Args) => void): () => void {
     checkListener(listener);
     this.#listeners.add(listener);
-    this.#onListenersChange?.();
+    this.#afterChange();
     return () => {
-      if (this.#listeners.delete(listener)) this.#onListenersChange?.();
+      if (this.#listeners.delete(listener)) this.#afterChange();
     };
   }
 
@@ -79,7 +81,7 @@ export class Emitter<Args extends unknown[]> {
    */
   emit(...args: Args): void {
     if (!this.hasListeners) return;
-    const listeners = [...this.#listeners];
+    const listeners = (this.#snapshot ??= [...this.#listeners]);
     this.#queue.add(() => {
       for (const listener of listeners) {
         try {
@@ -91,6 +93,11 @@ export class Emitter<Args extends unknown[]> {
         }
       }
     });
+  }
+
+  #afterChange(): void {
+    this.#snapshot = undefined;
+    this.#onListenersChange?.();
   }
 }
 

@@ -562,8 +562,8 @@ export class Mesh implements AsyncDisposable {
   }
 
   /**
-   * Sends the pending writes, yields to the event loop, and resolves once both backlogs in
-   * `status().backlog` are at most 256 KiB, not counting later writes. Await it after each batch of
+   * Yields to the event loop, and resolves once both backlogs in `status().backlog`, together with
+   * the unsent writes, are at most 256 KiB, not counting later writes. Await it after each batch of
    * a bulk write to keep replication lag and memory bounded. It does not wait for a failed disk, a
    * failed peer or a peer that has made no progress for 10 seconds. For durability, see
    * {@linkcode Mesh.flush}.

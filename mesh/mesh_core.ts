@@ -15,6 +15,7 @@ import type { SendOptions } from "../lib/transport/transport.ts";
 import { AddressVerifier } from "./discovery/address_verifier.ts";
 import { Diagnostics } from "./discovery/diagnostics.ts";
 import { SEED_TIMEOUT_MS_DEFAULT, Seeds } from "./discovery/seeds.ts";
+import { HASH_SECRET_BYTES } from "./dots/key_hasher.ts";
 import { Handoff } from "./handoff.ts";
 import { IsolationDetector } from "./isolation_detector.ts";
 import { isLive, type Member } from "./membership/member.ts";
@@ -140,6 +141,7 @@ export class MeshCore {
       id,
       writer: Buffer.from(platform.randomBytes(WRITER_NAME_BYTES)).toString("base64url"),
       owner: generationName({ id, generation }),
+      hashSecret: platform.randomBytes(HASH_SECRET_BYTES),
       nowMs: () => this.clock.nowMs(),
       isAlive: (owner) => this.#isAlive(owner),
     });
@@ -179,7 +181,7 @@ export class MeshCore {
       onEvict: (removals) => this.replicator.journal?.appendEviction(removals),
       checkpoint: () => this.replicator.journal?.appendCheckpoint(),
       onWrite: () => this.replicator.commitSoon(),
-      onChange: (keys, origin) => this.observers.changed(keys, origin),
+      onChange: (changes, origin) => this.observers.changed(changes, origin),
     });
     this.messenger = new Messenger({
       environment: platform,

@@ -6,6 +6,7 @@
  */
 import { ChurnMap } from "./dots/churn_map.ts";
 import type { Delta, Entry, Expiry } from "./dots/delta.ts";
+import { KeyTable } from "./dots/key_table.ts";
 import { removalOf } from "./dots/writer_entries.ts";
 import type { Environment } from "../lib/environment.ts";
 import { MeshClosedError } from "./errors.ts";
@@ -67,7 +68,20 @@ export interface MeshStoreEffects {
   /** Called after every local write. */
   onWrite(): void;
   /** Called with the stored keys of every batch of changes. */
-  onChange(keys: Iterable<string>, origin: string): void;
+  onChange(changes: readonly { readonly key: string }[], origin: string): void;
+}
+
+/** A stored key's siblings at the last `publish`, and now. */
+interface UnpublishedChange {
+  readonly key: string;
+  readonly previous: readonly Entry[];
+  current: readonly Entry[];
+}
+
+/** The changes that a collection's watcher is about to receive. */
+interface Batch {
+  readonly watcher: Watcher | undefined;
+  readonly changes: StoredChange[];
 }
 
 export class MeshStore {
@@ -83,8 +97,9 @@ export class MeshStore {
   readonly #sweeper: ExpirySweeper;
   /** Sorted keys of each collection that has any, by collection prefix. */
   readonly #keys = new ChurnMap<string, SortedKeys>();
-  /** The previous siblings of each key that has changed since the last `publish`. */
-  #unpublished = new Map<string, readonly Entry[]>();
+  /** The keys that have changed since the last `publish`, in the order of their first change. */
+  readonly #unpublished: KeyTable<UnpublishedChange>;
+  #lastPrefix = "";
   #lastSerial = 0;
   #isCleanupScheduled = false;
   #isClosed = false;
@@ -100,6 +115,7 @@ export class MeshStore {
     this.#replica = replica;
     this.#effects = effects;
     this.#environment = environment;
+    this.#unpublished = new KeyTable(replica.index.hasher);
     this.#renewals = new Renewals(replica.durable, {
       write: (key, value, expiry) => replica.set(key, value, { expiry }),
       extend: (target, expiry) => this.#extend(target, expiry),
@@ -117,9 +133,9 @@ export class MeshStore {
     for (const key of replica.index.keysWhere(hasExpiry))
       if (!isRenewalKey(key)) this.#expiries.update(collectionOf(key), [], replica.index.get(key));
     if (this.#expiries.size > 0) effects.checkpoint();
-    replica.index.onChange = (key, siblings) => {
-      if (isRenewalKey(key)) this.#renewals.onChange(key, siblings);
-      else if (!this.#unpublished.has(key)) this.#unpublished.set(key, siblings);
+    replica.index.onChange = (key, before, after) => {
+      if (isRenewalKey(key)) this.#renewals.onChange(key, before);
+      else this.#markChanged(key, before, after);
     };
     this.#notifyWatchers(id);
     this.#sweeper.schedule();
@@ -304,26 +320,25 @@ export class MeshStore {
     if (this.#expiries.size > 0) this.#effects.checkpoint();
   }
 
+  #markChanged(key: string, previous: readonly Entry[], current: readonly Entry[]): void {
+    const change = this.#unpublished.get(key);
+    if (change === undefined) this.#unpublished.set({ key, previous, current });
+    else change.current = current;
+  }
+
   #publish(source: string, isLocalWrite: boolean): void {
-    if (this.#unpublished.size > 0) this.#effects.onChange(this.#unpublished.keys(), source);
+    const { items } = this.#unpublished;
+    if (items.length > 0) this.#effects.onChange(items, source);
     this.#notifyWatchers(source, isLocalWrite);
   }
 
   #notifyWatchers(source: string, isLocalWrite = false): void {
     const revoked = this.#applyRenewals(isLocalWrite);
-    if (this.#unpublished.size === 0) return;
-    const unpublished = this.#unpublished;
-    this.#unpublished = new Map();
-    const byCollection = new Map<
-      string,
-      { watcher: Watcher; changes: StoredChange[] } | undefined
-    >();
+    if (this.#unpublished.items.length === 0) return;
+    const batches = new Map<string, Batch>();
     let hasExpiringKeys = false;
-    let prefix: string | undefined;
-    for (const [key, previous] of unpublished) {
-      // Reusing the previous string avoids hashing the same prefix again for every key.
-      if (prefix === undefined || !key.startsWith(prefix)) prefix = collectionOf(key);
-      const current = this.#replica.index.get(key);
+    for (const { key, previous, current } of this.#unpublished.takeAll()) {
+      const prefix = this.#prefixOf(key);
       let before = previous;
       let after = current;
       if (before.length === 0 && after.length > 0) this.#keysOf(prefix).add(key);
@@ -335,38 +350,53 @@ export class MeshStore {
         this.#expiries.update(prefix, previous, current);
         after = withoutHidden(current);
       }
-      if (!byCollection.has(prefix)) {
-        const watcher = this.watcherOf(prefix);
-        byCollection.set(prefix, watcher && { watcher, changes: [] });
-      }
-      const changes = byCollection.get(prefix)?.changes;
-      if (changes === undefined || (before !== previous && areSameEntries(before, after))) continue;
-      const added = after.find((entry) => !before.includes(entry));
-      const hasExpired = (entry: Entry): boolean =>
-        isLocalWrite
-          ? this.#expiries.remainingMs(entry) <= 0
-          : this.#expiries.isOverdue(entry) || revoked?.has(entry) === true;
+      let batch = batches.get(prefix);
+      if (batch === undefined)
+        batches.set(prefix, (batch = { watcher: this.watcherOf(prefix), changes: [] }));
+      if (!batch.watcher || (before !== previous && areSameEntries(before, after))) continue;
+      const added = firstAdded(before, after);
       // If a new write is not visible, it has expired on its way to this node.
       const isExpiry =
         isExpiring &&
         added === undefined &&
-        (current.some((entry) => !previous.includes(entry)) ||
-          before.every((entry) => after.includes(entry) || hasExpired(entry)));
+        (firstAdded(previous, current) !== undefined ||
+          this.#haveExpired(before, after, isLocalWrite, revoked));
       const origin = added?.node ?? (isExpiry ? this.#id : source);
-      changes.push({ key: key.slice(prefix.length), before, after, origin, isExpiry });
+      batch.changes.push({ key: key.slice(prefix.length), before, after, origin, isExpiry });
     }
     if (hasExpiringKeys) this.#sweeper.schedule();
     this.events.hold(() => {
-      for (const batch of byCollection.values()) batch?.watcher(batch.changes);
+      for (const batch of batches.values()) batch.watcher?.(batch.changes);
     });
+  }
+
+  /** Returns whether all siblings that are in `before` but not in `after` have expired. */
+  #haveExpired(
+    before: readonly Entry[],
+    after: readonly Entry[],
+    isLocalWrite: boolean,
+    revoked: ReadonlySet<Entry> | undefined,
+  ): boolean {
+    const hasExpired = (entry: Entry): boolean =>
+      isLocalWrite
+        ? this.#expiries.remainingMs(entry) <= 0
+        : this.#expiries.isOverdue(entry) || revoked?.has(entry) === true;
+    return before.every((entry) => after.includes(entry) || hasExpired(entry));
+  }
+
+  /** Like `collectionOf`, but reuses the previous string, which need not be hashed again. */
+  #prefixOf(key: string): string {
+    if (this.#lastPrefix === "" || !key.startsWith(this.#lastPrefix))
+      this.#lastPrefix = collectionOf(key);
+    return this.#lastPrefix;
   }
 
   /** Applies the unpublished changes to renewals. Returns the values that a peer has revoked, if any. */
   #applyRenewals(isLocalWrite: boolean): ReadonlySet<Entry> | undefined {
     const renewals = this.#renewals;
     if (renewals.keyCount > 0)
-      for (const [key, before] of this.#unpublished)
-        renewals.onTargetsChange(before, this.#replica.index.get(key), isLocalWrite);
+      for (const { previous, current } of this.#unpublished.items)
+        renewals.onTargetsChange(previous, current, isLocalWrite);
     renewals.apply();
     if (renewals.hasOrphans) this.#scheduleCleanup();
     const revoked = this.#replica.isMerging || isLocalWrite ? [] : renewals.takeRevoked();
@@ -393,14 +423,18 @@ export class MeshStore {
 
   #extend(entry: Entry, expiry: Expiry): void {
     const { key } = entry;
-    const siblings = this.#unpublished.get(key) ?? this.#replica.index.get(key);
-    if (this.#expiries.extend(collectionOf(key), siblings, entry, expiry))
-      this.#unpublished.set(key, siblings);
+    const current = this.#replica.index.get(key);
+    const previous = this.#unpublished.get(key)?.previous ?? current;
+    if (this.#expiries.extend(collectionOf(key), previous, entry, expiry))
+      this.#markChanged(key, previous, current);
   }
 
   #expire(outdatedKeys: readonly string[], due: readonly Entry[], isHolding: boolean): void {
     const { index } = this.#replica;
-    for (const key of outdatedKeys) index.onChange(key, index.get(key));
+    for (const key of outdatedKeys) {
+      const siblings = index.get(key);
+      index.onChange(key, siblings, siblings);
+    }
     const evictable = due.filter((entry) => !(isHolding && this.#hold(entry)));
     // In a `sum` map, the siblings of a stored key are versions of one contribution, and one of
     // them may record a delete. Evict them together, because evicting only that version would
@@ -420,7 +454,7 @@ export class MeshStore {
     const { key } = entry;
     const siblings = this.#replica.index.get(key);
     const isHeld = isRenewable(entry) && this.#expiries.hold(collectionOf(key), siblings, entry);
-    if (isHeld) this.#unpublished.set(key, siblings);
+    if (isHeld) this.#markChanged(key, siblings, siblings);
     return isHeld;
   }
 
@@ -451,6 +485,10 @@ export class MeshStore {
     keys.delete(key);
     if (keys.size === 0) this.#keys.delete(prefix);
   }
+}
+
+function firstAdded(before: readonly Entry[], after: readonly Entry[]): Entry | undefined {
+  return after.find((entry) => !before.includes(entry));
 }
 
 function areSameEntries(a: readonly Entry[], b: readonly Entry[]): boolean {

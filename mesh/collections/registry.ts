@@ -186,7 +186,8 @@ export class CollectionRegistry {
 
 /** Identifies a collection by its key prefix. Maps have the same ID whatever their merge rule. */
 function idOf(prefix: string): string {
-  return MAP_KINDS.has(prefix.charAt(0)) ? KIND.last + prefix.slice(1) : prefix;
+  const kind = prefix.charAt(0);
+  return kind !== KIND.last && MAP_KINDS.has(kind) ? KIND.last + prefix.slice(1) : prefix;
 }
 
 const MAX_LATTICE = {

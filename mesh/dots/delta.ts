@@ -34,7 +34,8 @@ export interface Expiry {
 export interface Entry extends HlcTimestamp {
   readonly writer: string;
   readonly seq: number;
-  readonly key: string;
+  /** The key index may replace this string with an equal one. */
+  key: string;
   readonly value: EntryValue;
   /**
    * The entry's expiry, which is absent if the entry is permanent. The node that stores the entry
@@ -64,6 +65,9 @@ export type Delta = readonly DeltaSection[];
 
 /** Target size of a page. A larger entry gets a page of its own. */
 const PAGE_BYTES = 32 * 1024;
+
+/** Sizes the initial buffer of a page, so that it seldom has to grow more than twice. */
+const ENTRY_BYTES_TYPICAL = 64;
 
 /** Limit on the names of writers and nodes, which are repeated on every page. */
 const NAME_LENGTH_MAX = 256;
@@ -111,7 +115,8 @@ export interface Page {
 
 /** Encodes a delta lazily. Always yields at least one page. */
 export function* encodeDelta(delta: Delta): Generator<Page, void> {
-  const page = new ByteWriter();
+  const entryCount = delta.reduce((sum, { entries }) => sum + entries.length, 0);
+  const page = new ByteWriter(Math.min((1 + entryCount) * ENTRY_BYTES_TYPICAL, PAGE_BYTES));
   const finishPage = (): Page => {
     const bytes = page.finish();
     page.clear();

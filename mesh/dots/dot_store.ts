@@ -17,9 +17,16 @@ import { type VersionVector, versionOf } from "../../lib/version_vector.ts";
 import { CausalContext } from "./causal_context.ts";
 import type { Delta, DeltaSection, Entry, EntryValue, Expiry, SeqRange } from "./delta.ts";
 import { KeyIndex } from "./key_index.ts";
-import { Pacer } from "./pacer.ts";
+import { KeyTable } from "./key_table.ts";
+import { ITEMS_PER_STEP, Pacer } from "./pacer.ts";
 import { addRemoval, type AppliedSection, type Removals, Tombstones } from "./tombstones.ts";
 import { findGaps, mergeRanges, rangesInclude, WriterEntries } from "./writer_entries.ts";
+
+/** Typical encoded size of an entry without its key and value. */
+const ENTRY_OVERHEAD_BYTES = 14;
+
+/** Typical encoded size of a removed range. */
+const REMOVAL_BYTES = 5;
 
 export interface WriteOptions {
   readonly expiry?: Expiry | undefined;
@@ -55,6 +62,7 @@ export class DotStore {
   readonly #heads = new Map<string, number>();
   readonly #pacer = new Pacer();
   #uncommittedRemovals: Removals = new Map();
+  #uncommittedBytes = 0;
   #lastSeq = 0;
   #size = 0;
 
@@ -70,6 +78,11 @@ export class DotStore {
   /** Number of entries, including all siblings. */
   get size(): number {
     return this.#size;
+  }
+
+  /** Approximate encoded size of the next commit. */
+  get uncommittedBytes(): number {
+    return this.#uncommittedBytes;
   }
 
   /**
@@ -95,6 +108,7 @@ export class DotStore {
     const { writer } = this;
     const entry: Entry = { era, wallMs, counter, node, writer, seq: ++this.#lastSeq, key, value };
     if (options?.expiry !== undefined) entry.expiry = options.expiry;
+    this.#uncommittedBytes += estimateBytes(entry);
     this.#add(
       entry,
       (sibling) => (options?.replaces?.(sibling) ?? true) && this.#unlinkLocally(sibling),
@@ -135,6 +149,7 @@ export class DotStore {
       return { writer, requires: committedSeq, seq: this.#lastSeq, removed, entries };
     });
     this.#uncommittedRemovals = new Map();
+    this.#uncommittedBytes = 0;
     this.#advance(delta);
     return delta;
   }
@@ -215,27 +230,29 @@ export class DotStore {
     return { writer, requires, seq: seq > seenSeq ? seq : 0, removed, entries };
   }
 
-  /**
-   * Adds a delta's entries. A key's old entries are removed together with the arrival of its last
-   * new entry. Removing them earlier could expose an outdated sibling, and removing them later would
-   * show a false conflict.
-   */
+  /** Adds a delta's entries, and removes the old entries of their keys that the delta lists. */
   *#addEntries(delta: readonly AppliedSection[]): Generator<void, void> {
     const removals = new Map(delta.map(({ writer, removed }) => [writer, removed]));
-    const lastByKey = new Map<string, Entry>();
+    const unlinkIfRemoved = (sibling: Entry): boolean =>
+      rangesInclude(removals.get(sibling.writer) ?? [], sibling.seq) && this.#unlink(sibling);
+    const entryCount = delta.reduce((sum, { entries }) => sum + entries.length, 0);
+    if (entryCount < ITEMS_PER_STEP) {
+      for (const { entries } of delta)
+        for (const entry of entries) this.#add(entry, unlinkIfRemoved);
+      if (this.#pacer.shouldPause(entryCount)) yield;
+      return;
+    }
+    // Readers run during the pauses, so remove a key's old entries together with the arrival of its
+    // last new entry. Removing them earlier could expose an outdated sibling, and removing them
+    // later would show a false conflict.
+    const lastByKey = new KeyTable<Entry>(this.index.hasher);
     if (this.#size > 0 && delta.some(({ removed }) => removed.length > 0)) {
       yield* forEachEntry(delta, this.#pacer, (entry) => {
-        if (this.index.get(entry.key).length > 0) lastByKey.set(entry.key, entry);
+        if (this.index.get(entry.key).length > 0) lastByKey.set(entry);
       });
     }
     yield* forEachEntry(delta, this.#pacer, (entry) =>
-      this.#add(
-        entry,
-        (sibling) =>
-          lastByKey.get(entry.key) === entry &&
-          rangesInclude(removals.get(sibling.writer) ?? [], sibling.seq) &&
-          this.#unlink(sibling),
-      ),
+      this.#add(entry, (sibling) => lastByKey.get(entry.key) === entry && unlinkIfRemoved(sibling)),
     );
   }
 
@@ -302,9 +319,17 @@ export class DotStore {
     if (!this.#unlink(entry)) return false;
     const { writer, seq } = entry;
     // Other replicas cannot have an uncommitted entry, so its removal need not be replicated.
-    if (seq <= this.context.get(writer)) addRemoval(this.#uncommittedRemovals, writer, [seq, seq]);
+    if (seq > this.context.get(writer)) this.#uncommittedBytes -= estimateBytes(entry);
+    else {
+      addRemoval(this.#uncommittedRemovals, writer, [seq, seq]);
+      this.#uncommittedBytes += REMOVAL_BYTES;
+    }
     return true;
   }
+}
+
+function estimateBytes({ key, value }: Entry): number {
+  return ENTRY_OVERHEAD_BYTES + key.length + value.length;
 }
 
 function* forEachEntry(

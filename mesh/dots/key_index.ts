@@ -4,71 +4,69 @@
  * @module
  */
 import { compareStamps } from "../../lib/hybrid_logical_clock.ts";
-import { ChurnMap } from "./churn_map.ts";
 import type { Entry } from "./delta.ts";
+import { KeyHasher } from "./key_hasher.ts";
+import { KeyTable } from "./key_table.ts";
 
 const NO_ENTRIES: readonly Entry[] = [];
 
-/**
- * A `Map` rehashes all its keys at once when it grows or shrinks. Splitting the index into this many
- * maps keeps those pauses short.
- */
-const SHARD_COUNT = 32;
-
 /** Most keys have a single entry, which is stored without an array to save memory. */
-type Shard = ChurnMap<string, Entry | Entry[]>;
+type Stored = Entry | { readonly key: string; readonly siblings: readonly Entry[] };
 
 /** Maps each key to its siblings: the concurrent writes that no later write has replaced. */
 export class KeyIndex {
-  /** Called with a key's previous siblings after they have changed. Must not modify the store. */
-  onChange: (key: string, before: readonly Entry[]) => void = () => {};
-  readonly #shards: (Shard | undefined)[] = [];
+  /** Called after a key's siblings have changed. Must not modify the store. */
+  onChange: (key: string, before: readonly Entry[], after: readonly Entry[]) => void = () => {};
+  /** Other tables of the same keys share this hasher, so that a write hashes its key only once. */
+  readonly hasher: KeyHasher;
+  readonly #table: KeyTable<Stored>;
+
+  /** @param hashSecret See {@linkcode KeyHasher}. It affects no result and no order. */
+  constructor(hashSecret?: Uint8Array) {
+    this.hasher = new KeyHasher(hashSecret);
+    this.#table = new KeyTable(this.hasher);
+  }
 
   /** Number of keys. */
   get size(): number {
-    return this.#shards.reduce((sum, shard) => sum + (shard?.size ?? 0), 0);
+    return this.#table.items.length;
   }
 
-  /** Iterates over the keys in no particular order. */
-  *keys(): Iterable<string> {
-    for (const shard of this.#shards) for (const [key] of shard ?? []) yield key;
+  /** Returns the keys in no particular order. */
+  keys(): string[] {
+    return this.#table.items.map(({ key }) => key);
   }
 
   /** Iterates over the keys that have a sibling that satisfies `predicate`. */
   *keysWhere(predicate: (entry: Entry) => boolean): Iterable<string> {
-    for (const shard of this.#shards)
-      for (const [key, stored] of shard ?? []) if (toSiblings(stored).some(predicate)) yield key;
+    for (const stored of this.#table.items)
+      if (toSiblings(stored).some(predicate)) yield stored.key;
   }
 
   /** Returns the siblings of `key`, newest first. The order is the same on every replica. */
   get(key: string): readonly Entry[] {
-    return toSiblings(this.#shards[shardOf(key)]?.get(key));
+    return toSiblings(this.#table.get(key));
   }
 
   /** Calls `shouldRemove` once per sibling of `key`, removes those it selects, and adds `added`. */
   update(key: string, shouldRemove: (sibling: Entry) => boolean, added?: Entry): void {
-    const shard: Shard = (this.#shards[shardOf(key)] ??= new ChurnMap());
-    const before = toSiblings(shard.get(key));
+    const stored = this.#table.get(key);
+    // The first copy of the key stays in the sorted keys, so do not keep a second one in memory.
+    if (stored !== undefined && added !== undefined) added.key = stored.key;
+    const before = toSiblings(stored);
     const after = added ? [added] : [];
     for (const sibling of before) if (!shouldRemove(sibling)) after.push(sibling);
     if (added === undefined && after.length === before.length) return;
-    if (after.length === 0) shard.delete(key);
-    else shard.set(key, after.length === 1 ? after[0]! : after.sort(newestFirst));
-    this.onChange(key, before);
+    if (after.length === 0) this.#table.delete(key);
+    else if (after.length === 1) this.#table.set(after[0]!);
+    else this.#table.set({ key: after[0]!.key, siblings: after.sort(newestFirst) });
+    this.onChange(stored?.key ?? key, before, after);
   }
 }
 
-function toSiblings(stored: Entry | Entry[] | undefined): readonly Entry[] {
+function toSiblings(stored: Stored | undefined): readonly Entry[] {
   if (stored === undefined) return NO_ENTRIES;
-  return Array.isArray(stored) ? stored : [stored];
-}
-
-function shardOf(key: string): number {
-  let hash = 0;
-  for (let i = 0; i < key.length; i++) hash = (Math.imul(hash, 31) + key.charCodeAt(i)) | 0;
-  // The square root gives the shards different sizes, so that they do not all rehash at the same
-  // time.
-  return Math.floor(Math.sqrt(hash & (SHARD_COUNT * SHARD_COUNT - 1)));
+  return "siblings" in stored ? stored.siblings : [stored];
 }
 
 function newestFirst(a: Entry, b: Entry): number {

@@ -5,7 +5,7 @@
  */
 
 /** Number of entries or ranges that are processed between pauses, which takes about 10 ms. */
-const ITEMS_PER_STEP = 2048;
+export const ITEMS_PER_STEP = 2048;
 
 /**
  * Counts merged items, and requests a pause during a large merge or after a series of small ones.
@@ -15,10 +15,11 @@ export class Pacer {
   #itemsInMerge = 0;
   #itemsSincePause = 0;
 
-  /** Counts one processed item and returns whether to pause. */
-  shouldPause(): boolean {
-    this.#itemsSincePause += 1;
-    return ++this.#itemsInMerge >= ITEMS_PER_STEP && this.#endStepIfFull();
+  /** Counts processed items and returns whether to pause. */
+  shouldPause(itemCount = 1): boolean {
+    this.#itemsSincePause += itemCount;
+    this.#itemsInMerge += itemCount;
+    return this.#itemsInMerge >= ITEMS_PER_STEP && this.#endStepIfFull();
   }
 
   /** Marks the end of a merge and returns whether to pause before the next one. */

@@ -101,17 +101,16 @@ export class Observers {
   }
 
   /** Records that the node `origin`, which may be this one, has changed some keys. */
-  changed(changedKeys: Iterable<string>, origin: string): void {
+  changed(changes: readonly { readonly key: string }[], origin: string): void {
     if (this.#expiresAtMs.size === 0) return;
-    const keys = [...changedKeys];
     const peer = origin === this.#observed.self.id ? undefined : (origin as RobotId);
     const kind = peer === undefined ? "wrote" : "merged";
-    const reported = keys.slice(0, REPORTED_KEYS_MAX);
-    for (const key of reported) {
+    const reported = changes.slice(0, REPORTED_KEYS_MAX);
+    for (const { key } of reported) {
       const label = labelOf(key).slice(0, LABEL_LENGTH_MAX);
       this.#add(kind, { key: label, ...(peer !== undefined && { peer }) });
     }
-    this.#add(kind, { count: keys.length - reported.length, fields: this.#state() });
+    this.#add(kind, { count: changes.length - reported.length, fields: this.#state() });
   }
 
   memberChanged(kind: MemberEventKind, { id }: Member): void {

@@ -81,6 +81,7 @@ export class Broadcaster {
   #openWindow(peer: string): SendWindow {
     const window = new SendWindow(this.#environment, {
       sendCheckpoint: (offset) => this.#effects.sendCheckpoint(peer, offset),
+      peerCount: () => this.#windows.size,
       onChange: () => this.#effects.onBacklogChange(),
     });
     this.#windows.set(peer, window);

@@ -12,7 +12,7 @@ import type { Environment } from "../../lib/environment.ts";
  * Maximum total size of the waiting tasks. Beyond it, the oldest task is dropped, which is safe
  * because anti-entropy repairs the loss.
  */
-const WAITING_BYTES_MAX = 16 * 1024 * 1024;
+export const WAITING_BYTES_MAX: number = 16 * 1024 * 1024;
 
 /**
  * Minimum size that a task counts for. Finding a ready task scans the whole queue, and this minimum

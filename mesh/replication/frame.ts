@@ -97,7 +97,7 @@ export function encodeFrame({
   const writer = new ByteWriter(page.length + 64).number(FRAME_TYPES.indexOf(type));
   writeHeader(writer.text(from).fixed(generation).number(seq).number(index), header);
   writer.bytes(page);
-  return writer.fixed(checksumOf(writer.view(0), writer.length)).finish();
+  return writer.fixed(checksumOf(writer.view(0), writer.length)).view(0);
 }
 
 /** Decodes a frame, or returns `undefined` if it is malformed or corrupted. */

@@ -38,6 +38,8 @@ export interface MeshReplicaOptions {
   readonly writer: string;
   /** Generation name under which this node owns ephemeral entries. */
   readonly owner: string;
+  /** Random bytes that protect the key index from hash flooding; see `KeyHasher`. */
+  readonly hashSecret?: Uint8Array;
   /** Returns the mesh time in milliseconds. */
   readonly nowMs: () => number;
   /** Returns whether the member with the given generation name is alive. */
@@ -60,7 +62,7 @@ export function durablePart(delta: Delta): Delta {
 
 export class MeshReplica {
   /** The entries of all stores. */
-  readonly index = new KeyIndex();
+  readonly index: KeyIndex;
   readonly durable: DotStore;
   readonly #options: MeshReplicaOptions;
   /** Ephemeral entries of other members, keyed by writer. */
@@ -70,6 +72,7 @@ export class MeshReplica {
 
   constructor(options: MeshReplicaOptions) {
     this.#options = options;
+    this.index = new KeyIndex(options.hashSecret);
     this.durable = new DotStore(options.writer, this.index);
     this.#localEphemeral = new DotStore(EPHEMERAL_PREFIX + options.owner, this.index);
   }
@@ -102,6 +105,11 @@ export class MeshReplica {
   /** Number of entries in all stores. */
   get size(): number {
     return this.#stores.reduce((sum, { size }) => sum + size, 0);
+  }
+
+  /** See {@linkcode DotStore.uncommittedBytes}. */
+  get uncommittedBytes(): number {
+    return this.durable.uncommittedBytes + this.#localEphemeral.uncommittedBytes;
   }
 
   get status(): StorageStatus {

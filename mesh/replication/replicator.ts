@@ -134,8 +134,10 @@ export class Replicator {
     );
     this.#broadcaster = this.#createBroadcaster();
     this.#backpressure = new Backpressure(environment);
-    this.#commitTimer = new CommitTimer(environment, () =>
-      this.#isDiskBehind ? this.commitSoon() : this.commit(),
+    this.#commitTimer = new CommitTimer(
+      environment,
+      () => replica.uncommittedBytes,
+      () => (this.#isDiskBehind ? this.commitSoon() : this.commit()),
     );
     this.journal = journal && this.#createJournal(journal);
     this.#cleanUpPeriodically();
@@ -190,11 +192,15 @@ export class Replicator {
   }
 
   /**
-   * Commits the local changes, and calls `onWritable` once the current backlog has fallen to the
+   * Calls `onWritable` once the current backlog, including uncommitted changes, has fallen to the
    * high-water mark. The call always happens in a later turn of the event loop.
    */
   whenWritable(onWritable: () => void): Cancel {
-    this.commit();
+    // If the writer need not wait, leave its changes to the commit timer. Larger commits cost less
+    // per write, and omit the values that have been overwritten in the meantime.
+    const { peerBytes, diskBytes } = this.backlog;
+    if (Math.max(peerBytes, diskBytes) + this.#replica.uncommittedBytes > HIGH_WATER_MARK_BYTES)
+      this.commit();
     const backlogs = this.#broadcaster.trackBacklogs();
     if (this.journal !== undefined) backlogs.push(this.journal.trackBacklog());
     return this.#backpressure.wait(backlogs, onWritable);

@@ -1,7 +1,8 @@
 /**
  * End-to-end flow control for the commits pushed to one peer. The sender inserts checkpoints into
  * the stream of commits, and the peer acknowledges each one after merging everything before it. The
- * window is the amount of data that may be unacknowledged.
+ * window is the amount of data that may be unacknowledged. It grows to what the peer can receive
+ * and merge in a second, so a fast peer absorbs a burst and a slow one is not buried in old values.
  *
  * A commit that does not fit in the window is skipped instead of queued. The next checkpoint
  * depends on the skipped commits, so the peer pulls what it is missing. A pull transfers only the
@@ -12,6 +13,7 @@
 import type { Cancel, Environment } from "../../lib/environment.ts";
 import { randomBelow } from "../../lib/random.ts";
 import { HIGH_WATER_MARK_BYTES } from "./backpressure.ts";
+import { WAITING_BYTES_MAX } from "./causal_queue.ts";
 
 /**
  * Number of pushed bytes between two checkpoints. Occasional small writes therefore cause no
@@ -19,8 +21,17 @@ import { HIGH_WATER_MARK_BYTES } from "./backpressure.ts";
  */
 const CHECKPOINT_BYTES = 32 * 1024;
 
-/** Limit on unacknowledged pushes. A writer that respects the high-water mark stays below it. */
-const WINDOW_BYTES = HIGH_WATER_MARK_BYTES + 2 * CHECKPOINT_BYTES;
+/** Initial and minimum window. A writer that respects the high-water mark stays below it. */
+const WINDOW_BYTES_MIN = HIGH_WATER_MARK_BYTES + 2 * CHECKPOINT_BYTES;
+
+/**
+ * Maximum window. With one more commit and the pages of a download, 1 MiB each, it fits in the
+ * transport's send queue of 4 MiB.
+ */
+const WINDOW_BYTES_MAX = 2 * 1024 * 1024;
+
+/** Time in which the peer should be able to acknowledge a full window. */
+const WINDOW_MS = 1000;
 
 /**
  * Maximum number of bytes pushed to a peer while it is suspected of having failed. If the peer is
@@ -36,8 +47,18 @@ const STALL_MS = 10_000;
 
 export interface SendWindowEffects {
   sendCheckpoint(offset: number): void;
+  /** Returns the number of peers that receive pushes from this node. */
+  peerCount(): number;
   /** Called when the backlog may have shrunk or the peer may have stalled. */
   onChange(): void;
+}
+
+/** A checkpoint whose round trip is being timed. */
+interface TimedCheckpoint {
+  readonly offset: number;
+  readonly sentAtMs: number;
+  /** Bytes that the peer had to process before it could acknowledge the checkpoint. */
+  readonly pendingBytes: number;
 }
 
 /**
@@ -57,6 +78,8 @@ export class SendWindow {
   #dueOffset: number;
   #ackedOffset: number;
   #checkpointOffset = 0;
+  #windowBytes = WINDOW_BYTES_MIN;
+  #timed: TimedCheckpoint | undefined;
   #suspectedAtOffset = Infinity;
   #progressAtMs = 0;
   #cancelRetry: Cancel = () => {};
@@ -75,7 +98,7 @@ export class SendWindow {
 
   get isFull(): boolean {
     return (
-      this.#endOffset - this.#startOffset > WINDOW_BYTES ||
+      this.#endOffset - this.#startOffset > this.#windowBytes ||
       this.#endOffset - this.#suspectedAtOffset > SUSPECT_WINDOW_BYTES
     );
   }
@@ -102,7 +125,13 @@ export class SendWindow {
 
   onPushed(sizeBytes: number): void {
     this.#endOffset += sizeBytes;
-    if (this.#endOffset - this.#dueOffset >= CHECKPOINT_BYTES) this.#sendCheckpoint();
+    if (this.#endOffset - this.#dueOffset < CHECKPOINT_BYTES) return;
+    this.#timed ??= {
+      offset: this.#endOffset,
+      sentAtMs: this.#environment.nowMs(),
+      pendingBytes: this.#endOffset - this.#startOffset,
+    };
+    this.#sendCheckpoint();
   }
 
   onSkipped(sizeBytes: number): void {
@@ -116,6 +145,7 @@ export class SendWindow {
     this.#ackedOffset = offset;
     this.#startOffset = Math.max(this.#startOffset, offset);
     this.#progressAtMs = this.#environment.nowMs();
+    if (this.#timed !== undefined && offset >= this.#timed.offset) this.#resize(this.#timed);
     if (this.backlogBytes === 0) this.#cancelRetry();
     else if (offset === this.#checkpointOffset) this.#sendCheckpoint();
     this.#effects.onChange();
@@ -138,6 +168,17 @@ export class SendWindow {
   close(): void {
     this.#ackedOffset = this.#dueOffset;
     this.#cancelRetry();
+  }
+
+  #resize({ sentAtMs, pendingBytes }: TimedCheckpoint): void {
+    this.#timed = undefined;
+    const elapsedMs = Math.max(1, this.#environment.nowMs() - sentAtMs);
+    const measuredBytes = (pendingBytes * WINDOW_MS) / elapsedMs;
+    // A timely reply gives only a lower bound for the peer's speed, because it includes latency.
+    const wantedBytes = Math.max(measuredBytes, elapsedMs < WINDOW_MS ? this.#windowBytes : 0);
+    // The pushes of all writers may have to wait in the peer's causal queue at the same time.
+    const bytesMax = Math.min(WINDOW_BYTES_MAX, WAITING_BYTES_MAX / this.#effects.peerCount());
+    this.#windowBytes = Math.max(WINDOW_BYTES_MIN, Math.min(wantedBytes, bytesMax));
   }
 
   #sendCheckpoint(): void {

@@ -181,3 +181,38 @@ test("overwrites behind a stalled disk are coalesced, and the last one is persis
     sim.powerCut("a");
     expect((await sim.open("a", { dir: DIR })).get("key")).toBe("last");
   }));
+
+test("a bulk writer's overwrites are coalesced, but not for as long as it keeps writing", () =>
+  simulateMesh(async (sim) => {
+    const [a, b] = await sim.openAll(["a", "b"]);
+    const onChange = vi.fn<() => void>();
+    b.on("change", onChange);
+    for (let index = 0; index < 200; index++) {
+      a.set("key", noise(index, 2000));
+      await a.writable();
+    }
+    await sim.sleep(100);
+    expect(b.get("key")).toEqual(a.get("key"));
+    expect(onChange.mock.calls.length).toBeGreaterThan(2);
+    expect(onChange.mock.calls.length).toBeLessThan(10);
+  }));
+
+test.each([
+  { peer: "fast", path: { roundTripMs: 20 }, isSkipping: false },
+  { peer: "slow", path: { roundTripMs: 20, megabitsPerSecond: 1 }, isSkipping: true },
+])("a burst of 1.5 MB to a $peer peer skips values: $isSkipping", ({ path, isSkipping }) =>
+  simulateMesh(async (sim) => {
+    modelPath(sim, path);
+    const [a, sink] = await sim.openAll(["a", "sink"]);
+    await writeBulk(a, () => 0);
+    await a.replicated();
+    const onChange = vi.fn<() => void>();
+    sink.on("change", onChange);
+    for (let index = 0; index < 15; index++) {
+      a.set("key", noise(index, 100_000));
+      await sim.sleep(1);
+    }
+    await a.replicated();
+    expect(onChange.mock.calls.length < 15).toBe(isSkipping);
+  }),
+);
