@@ -11,14 +11,20 @@ import type { Episode, Target } from "./episode.ts";
 import { applicationMessages, collections, messages, reports } from "./mesh_targets.ts";
 import { Mutator } from "./mutator.ts";
 import { reconciliation } from "./reconciliation_target.ts";
+import { keyedStreams, streamsInTransit, streamStrangers } from "./stream_targets.ts";
 import { datagrams, handshakePayloads, httpRequests, segments } from "./transport_targets.ts";
 
-/** Targets and their number of inputs under `npm run test:long`. The numbers add up to 1,000,000. */
+/** Targets and their number of inputs under `npm run test:long`. The numbers add up to 1,103,000. */
 const TARGETS: readonly (readonly [name: string, inputs: number, target: Target])[] = [
   ["datagrams, encrypted", 125_000, datagrams(true)],
   ["datagrams, unencrypted", 125_000, datagrams(false)],
   ["handshake payloads", 1000, handshakePayloads],
   ["segments", 380_000, segments],
+  ["TCP strangers, encrypted", 50_000, streamStrangers(true)],
+  ["TCP strangers, unencrypted", 50_000, streamStrangers(false)],
+  ["TCP in transit, encrypted", 1000, streamsInTransit(true)],
+  ["TCP in transit, unencrypted", 1000, streamsInTransit(false)],
+  ["TCP sizes and acknowledgments", 1000, keyedStreams],
   ["HTTP requests", 4000, httpRequests],
   ["membership", 30_000, messages(/membership/)],
   ["probes and clock", 30_000, messages(/probe/)],

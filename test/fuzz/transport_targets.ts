@@ -19,7 +19,7 @@ import type { Target } from "./episode.ts";
 import { type Sample, traceFields } from "./fields.ts";
 
 const PORT = 7946;
-const KEYS = [new Uint8Array(32).fill(7)];
+export const KEYS = [new Uint8Array(32).fill(7)];
 const IGNORE = { message() {}, malformed() {}, lost() {} };
 
 /** Messages that are packed, sliced, fragmented and compressed. */
@@ -181,8 +181,8 @@ function exchange(a: DatagramTransport, b: DatagramTransport): void {
   }
 }
 
-/** Reads a datagram as overlapping header words and an opaque rest, whatever its format. */
-function readHeaderWords(datagram: Uint8Array): void {
+/** Reads a packet as overlapping header words and an opaque rest, whatever its format. */
+export function readHeaderWords(datagram: Uint8Array): void {
   for (let offset = 0; offset < 12; offset++) {
     new ByteReader(datagram.subarray(offset)).fixed(1);
     const reader = new ByteReader(datagram.subarray(offset));
