@@ -52,8 +52,9 @@ export class SimulatedHost implements HostResources {
 
   /** Kills the process. Writes that were not synced may be lost or torn. */
   powerCut(): void {
-    this.#process?.kill();
+    // The stack goes first, or the process would close its connections and so notify its peers.
     this.tcp.powerCut();
+    this.#process?.kill();
     this.disk.crash();
   }
 }

@@ -164,3 +164,20 @@ describe("run", () => {
       await sim.until(() => b.get("key") === 1);
     }));
 });
+
+it("does not tell its TCP peers when a host loses power", () =>
+  simulate(async (cluster) => {
+    const [client, server] = [cluster.host("client"), cluster.host("server")];
+    const events: string[] = [];
+    const listening = await server.spawn().platform.bindTcp(server.ip, 80);
+    listening.listen(() => events.push("accepted"));
+    const port = await client.spawn().platform.bindTcp(client.ip, 80);
+    port.connect(server.ip, 80).listen(
+      () => events.push("data"),
+      () => events.push("ended"),
+    );
+    await cluster.sleep(100);
+    server.powerCut();
+    await cluster.sleep(100);
+    expect(events).toEqual(["accepted"]);
+  }));
