@@ -101,6 +101,7 @@ class DeploymentRun<App> {
       this.#addNode(index, nodeConfig(this.#cluster, this.#deployment, index));
     this.#planned = new PlannedFaults(this.#cluster, faults, [...this.#nodes]);
     this.#context = {
+      seed,
       deployment: this.#deployment,
       hasClockFaults:
         plan.rules.some(isClockRule) || nodesWithStep(deployment, "set-clock").length > 0,

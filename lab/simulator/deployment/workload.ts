@@ -71,6 +71,7 @@ export type LifecycleEvent = NodeChange & { readonly node: number };
 
 /** Services that the runner provides to a workload. */
 export interface WorkloadContext<App> {
+  readonly seed: string;
   readonly deployment: Deployment;
   /** Whether a step or a fault rule sets a wall clock. */
   readonly hasClockFaults: boolean;

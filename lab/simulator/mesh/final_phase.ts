@@ -42,6 +42,9 @@ const IDLE_WINDOW_MS = 10_000;
 const IDLE_BYTES_PER_SECOND_MAX = 1500;
 const IDLE_TIMERS_MAX = 25;
 
+/** An idle node has its UDP and TCP ports, but no connection. */
+const IDLE_SOCKETS_MAX = 2;
+
 export interface FinalPhaseOptions {
   readonly context: WorkloadContext<MeshClient>;
   readonly oracle: MeshOracle;
@@ -156,8 +159,9 @@ export class FinalPhase {
     if (rate > IDLE_BYTES_PER_SECOND_MAX)
       clients[0]!.fail("idle_cost", `idle nodes send ${rate} bytes per second each`);
     for (const { node, fail } of clients) {
-      const { timers } = node.process.usage;
+      const { timers, sockets } = node.process.usage;
       if (timers > IDLE_TIMERS_MAX) fail("idle_cost", `has ${timers} timers while idle`);
+      if (sockets > IDLE_SOCKETS_MAX) fail("idle_cost", `has ${sockets} sockets while idle`);
     }
   }
 

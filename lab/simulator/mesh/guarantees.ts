@@ -83,7 +83,7 @@ export type Guarantee =
   | "no_false_death"
   /** A node with another ID at a dead member's address does not become a member. */
   | "address_reuse"
-  /** An idle node's traffic and timers are bounded, whatever its history. */
+  /** An idle node's traffic, timers and sockets are bounded, whatever its history. */
   | "idle_cost"
   /** An idle node stores only live values, counter contributions and one record per writer. */
   | "bounded_storage";

@@ -21,6 +21,7 @@ import { MeshClient } from "./client.ts";
 import { ONLY_KEY } from "./collections.ts";
 import { ExpiryClient } from "./expiry_client.ts";
 import { FinalPhase } from "./final_phase.ts";
+import { Floods } from "./floods.ts";
 import { COLLECTION_NAMES } from "./history.ts";
 import { MessageOracle } from "./messages.ts";
 import { MeshOracle, WAIT_METHODS } from "./oracle.ts";
@@ -46,6 +47,7 @@ class MeshWorkload implements DeploymentWorkload<MeshClient> {
     meshOf: ({ mesh }) => mesh,
     isReady: (client) => this.#oracle.hasJoined(client),
     write: (app) => {
+      void this.#floods.start(app);
       this.#updates.insert(app);
       return app.observe();
     },
@@ -56,6 +58,7 @@ class MeshWorkload implements DeploymentWorkload<MeshClient> {
   readonly #oracle: MeshOracle;
   readonly #messages: MessageOracle;
   readonly #updates: UpdateGenerator;
+  readonly #floods: Floods;
   readonly #tuning: { readonly reapTimeoutMs: number; readonly fanout: number };
   readonly #flushProbability: number;
   readonly #drainsBeforeClose: boolean;
@@ -73,6 +76,7 @@ class MeshWorkload implements DeploymentWorkload<MeshClient> {
     this.#oracle = new MeshOracle(context);
     this.#messages = new MessageOracle(context);
     this.#updates = new UpdateGenerator(random, deployment.nodes.length);
+    this.#floods = new Floods(context);
     this.#tuning = {
       reapTimeoutMs: pick([2000, 15_000, 600_000], random),
       fanout: pick([1, 2, 4, 64], random),
@@ -91,7 +95,7 @@ class MeshWorkload implements DeploymentWorkload<MeshClient> {
     const { index, options } = node;
     const client: MeshClient = new MeshClient({
       node,
-      mesh: await Mesh.open({ ...options, ...this.#tuning }),
+      mesh: await Mesh.open({ ...options, ...this.#tuning, ...this.#floods.drawOptions(options) }),
       history: this.#oracle.history,
       cursor: (this.#latest.get(index) ?? this.#latest.get(0))?.logReader.cursor ?? "",
       fail: (guarantee, message) => this.#context.fail(guarantee, message, index),
@@ -117,6 +121,7 @@ class MeshWorkload implements DeploymentWorkload<MeshClient> {
   }
 
   async operate({ app, index }: RunningNode<MeshClient>, random: Random): Promise<void> {
+    void this.#floods.start(app);
     for (let count = randomBelow(random, 4); count > 0; count--) this.#updates.apply(app, random);
     this.#expiryClients.get(index)?.update(random);
     this.#messages.operate(app, random);

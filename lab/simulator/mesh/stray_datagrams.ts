@@ -18,7 +18,7 @@ import type { MeshClient } from "./client.ts";
 import { pick } from "./updates.ts";
 
 /** An address that is reserved for documentation (RFC 5737), so no simulated host has it. */
-const SOURCE_IP = "192.0.2.1";
+export const STRANGER_IP = "192.0.2.1";
 
 /** How long the attacker sends copies of datagrams. Long enough to hijack an unprotected route. */
 const RACE_MS = 1000;
@@ -47,5 +47,5 @@ export function raceDatagrams({ node, note }: MeshClient, cluster: SimulatedClus
 
 function deliver(node: MeshClient["node"], bytes: Uint8Array, sourcePort: number): void {
   const port = Number(node.options.bind.split(":").at(-1));
-  node.process.host.networkInterface.receiverAt(port)?.(bytes, SOURCE_IP, sourcePort);
+  node.process.host.networkInterface.receiverAt(port)?.(bytes, STRANGER_IP, sourcePort);
 }

@@ -26,7 +26,7 @@ const OVERSIZED_BATCH: Batch = { keys: 13, paddingBytes: 90_000 };
 const MULTI_TURN_BATCH: Batch = { keys: 4500, paddingBytes: 0 };
 
 /** Larger clusters skip the largest values and batches, which would take seconds to simulate. */
-const SMALL_CLUSTER_NODES_MAX = 6;
+export const SMALL_CLUSTER_NODES_MAX = 6;
 
 /** Returns a random element of a non-empty array. */
 export function pick<T>(items: readonly T[], random: Random): T {

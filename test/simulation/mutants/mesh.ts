@@ -206,6 +206,20 @@ const BROKEN_GUARANTEES: readonly Mutant[] = [
     description: "adopts any node that responds at a dead member's address",
   },
   {
+    name: "idle-stream-stays-open",
+    file: "mesh/transport/datagrams/stream_sender.ts",
+    find: ">= IDLE.periodMs",
+    replace: ">= Infinity",
+    extraEdits: [
+      {
+        file: "mesh/transport/datagrams/stream.ts",
+        find: "const SILENCE_MS_MAX =",
+        replace: "const SILENCE_MS_MAX = 1000 *",
+      },
+    ],
+    description: "keeps a TCP connection after the traffic has ended",
+  },
+  {
     name: "clock-never-recovers",
     file: "mesh/mesh_clock.ts",
     find: "if (!isSkewed(majorityMs)) return;",
