@@ -33,8 +33,11 @@ export interface TcpSocket {
 
 /** Listens on a real port. @throws Error if the address is in use or unavailable. */
 export async function bindTcp(host: string, port: number): Promise<TcpPort> {
-  let onConnection = (socket: TcpSocket): void => socket.close();
-  const server = createServer({ noDelay: true }, (socket) => onConnection(wrap(socket)));
+  let onConnection: ((socket: TcpSocket) => void) | undefined;
+  const server = createServer({ noDelay: true }, (socket) => {
+    if (onConnection === undefined) socket.destroy();
+    else onConnection(wrap(socket));
+  });
   // Without `exclusive`, node:cluster workers share a port and get each other's connections.
   await once(server.listen({ host, port, exclusive: true }), "listening");
   // A failed accept, for example for lack of file descriptors, affects only that connection.

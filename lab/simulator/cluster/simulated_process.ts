@@ -174,10 +174,13 @@ export class SimulatedProcess {
     const { tcp, networkInterface } = this.host;
     if (tcp.choosePort(ip, port) === undefined)
       throw networkError("listen", "EADDRINUSE", `${ip}:${port}`);
-    let listener = (socket: TcpSocket): void => socket.close();
+    let listener: ((socket: TcpSocket) => void) | undefined;
     const queue: TcpConnection[] = [];
     const accept = (): void => {
-      for (const connection of queue.splice(0)) listener(this.#tcpSocketOf(connection));
+      for (const connection of queue.splice(0)) {
+        if (listener === undefined) connection.close();
+        else listener(this.#tcpSocketOf(connection));
+      }
     };
     // The UDP socket follows a change of the host's address, so this port does too.
     const stop = tcp.listen({

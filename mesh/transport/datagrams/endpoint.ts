@@ -222,7 +222,7 @@ export class Endpoint {
     this.#isClosing = true;
     this.#initiator.expedite();
     this.#receiver?.close();
-    for (const { stream } of this.#peers.values()) stream?.fallBackUnless(undefined);
+    for (const { stream } of this.#peers.values()) stream?.fallBack();
   }
 
   /** Cancels all timers. */
@@ -248,7 +248,7 @@ export class Endpoint {
     peer.sessions.unshift(session);
     for (const old of peer.sessions.splice(SESSIONS_PER_PEER_MAX)) this.#layer.sessions.end(old);
     this.#receiver?.closeOrphans();
-    peer.stream?.fallBackUnless(session);
+    peer.stream?.onSessionsChanged(peer.sessions);
     peer.isConnecting = false;
     if (isOtherGeneration) peer.route.reset(address);
     else peer.route.onDatagram(address);
@@ -295,7 +295,7 @@ export class Endpoint {
       if (peer.sessions.length === 0) continue;
       peer.sessions = peer.sessions.filter(({ key }) => all.includes(key));
       if (peer.sessions.length === 0) peer.link.close();
-      peer.stream?.fallBackUnless(peer.sessions[0]);
+      peer.stream?.onSessionsChanged(peer.sessions);
       if (peer.sessions[0]?.key !== first && !this.#isClosing) this.#connect(peer);
     }
   }

@@ -41,7 +41,7 @@ const SILENCE_MS_MAX = 10_000;
 
 /** An acknowledgment costs as much as a message, so one covers this much time or data. */
 const ACK_DELAY_MS = 25;
-const ACK_AFTER_BYTES = 256 * 1024;
+const ACK_AFTER_BYTES = 64 * 1024;
 
 /** The input and output that all streams of a node share. */
 export interface StreamNetwork {

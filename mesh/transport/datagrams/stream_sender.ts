@@ -84,6 +84,8 @@ export class StreamSender {
   #current: OutgoingStream | undefined;
   /** The traffic on the link in the current period. */
   #period = { endMs: -Infinity, bytes: 0, firstSeq: 0 };
+  /** Selects the address to try. It advances whenever the peer does not accept a stream. */
+  #addressIndex = 0;
   #failureCount = 0;
   #retryAtMs = -Infinity;
 
@@ -110,9 +112,21 @@ export class StreamSender {
     return true;
   }
 
-  /** Closes the stream unless it belongs to `session`, and hands its messages to the link. */
-  fallBackUnless(session: Session | undefined): void {
-    if (this.#current?.session !== session) this.#fallBack();
+  /**
+   * Hands the stream's messages to the link if its session has ended or has an outdated key.
+   *
+   * @param sessions The sessions with the peer, newest first.
+   */
+  onSessionsChanged(sessions: readonly Session[]): void {
+    const session = this.#current?.session;
+    if (session === undefined) return;
+    if (!sessions.includes(session) || session.key !== sessions[0]!.key) this.fallBack();
+  }
+
+  /** Closes the stream and hands its unacknowledged messages to the link. */
+  fallBack(): void {
+    // These messages were already accepted, so the limit of the link's queue must not drop them.
+    for (const message of this.close()) this.#options.link.send(message, Infinity);
   }
 
   /** Closes the stream and returns its unacknowledged messages. */
@@ -139,7 +153,7 @@ export class StreamSender {
   #open(session: Session): void {
     const { environment, network } = this.#options;
     const addresses = this.#options.addresses();
-    const socket = network.connect(addresses[this.#failureCount % addresses.length]!);
+    const socket = network.connect(addresses[this.#addressIndex % addresses.length]!);
     const current: OutgoingStream = {
       stream: new Stream(network, socket, {
         onFrame: (content) => this.#onAck(current, decodeAck(content)),
@@ -186,7 +200,7 @@ export class StreamSender {
     if (current.isBehind && (isDrained || isIdle)) return this.#fail(current);
     if (isIdle) {
       this.#failureCount = 0;
-      return this.#fallBack();
+      return this.fallBack();
     }
     if (link.outgoing.first > current.probeSeq) {
       const dueCount = roundTrips.length === LAG_ROUND_TRIPS_MAX ? roundTrips.shift()! : 0;
@@ -202,13 +216,9 @@ export class StreamSender {
 
   #fail({ openedAtMs }: OutgoingStream): void {
     const nowMs = this.#options.environment.nowMs();
+    if (!this.isOpen) this.#addressIndex += 1;
     if (nowMs - openedAtMs > BACKOFF_MS_MAX) this.#failureCount = 0;
     this.#retryAtMs = nowMs + Math.min(BACKOFF_MS_MIN * 2 ** this.#failureCount++, BACKOFF_MS_MAX);
-    this.#fallBack();
-  }
-
-  #fallBack(): void {
-    // These messages were already accepted, so the limit of the link's queue must not drop them.
-    for (const message of this.close()) this.#options.link.send(message, Infinity);
+    this.fallBack();
   }
 }

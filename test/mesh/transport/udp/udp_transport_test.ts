@@ -1,7 +1,11 @@
 /** Tests the UDP transport on real sockets: bind restrictions, name resolution and shutdown. */
+import { randomBytes } from "node:crypto";
 import { Socket } from "node:dgram";
+import { once } from "node:events";
+import { type AddressInfo, createServer } from "node:net";
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { robotId } from "../../../../lib/ids.ts";
+import { NODE_PLATFORM } from "../../../../lib/platform/platform.ts";
 import {
   type DatagramTransport,
   openUdpTransport,
@@ -111,3 +115,70 @@ test.each(["127.0.0.1:0", "no-port", "[]:1"])(
     expect(events).toContain(b.id);
   },
 );
+
+describe("the TCP port of a mesh", () => {
+  test.each([
+    ["127.0.0.1", "127.0.0.1"],
+    ["localhost", "0.0.0.0"],
+  ])("carries heavy writes between %s and %s, and is released", async (hostA, hostB) => {
+    await using a = await Mesh.open({ id: "a", keys: [KEY], bind: { host: hostA } });
+    const { address } = a.status();
+    const options = { keys: [KEY], bind: { host: hostB }, advertise: "127.0.0.1" };
+    await using b = await Mesh.open({ id: "b", ...options, peers: [address] });
+    await b.joined();
+    let count = 0;
+    const write = async (): Promise<void> => {
+      for (const mesh of [a, b]) mesh.set(String(count++ % 100), randomBytes(50_000));
+      await Promise.all([a.writable(), b.writable()]);
+    };
+    while (a.status().tcpPeers.length === 0) await write();
+    for (let i = 0; i < 20; i++) await write();
+    await Promise.all([a.replicated(), b.replicated()]);
+    expect(b.status().keyCount).toBe(Math.min(count, 100));
+    for (const [key, value] of a.entries())
+      expect(Buffer.compare(b.get(key) as Uint8Array, value as Uint8Array)).toBe(0);
+    await a.close();
+    await listenTcp(portOf(address));
+  });
+
+  test("is not used with `tcp: false`", async () => {
+    const port = await listenTcp(0);
+    const warn = vi.fn();
+    await using mesh = await Mesh.open({
+      bind: port,
+      tcp: false,
+      platform: { ...NODE_PLATFORM, warn },
+    });
+    expect([portOf(mesh.status().address), warn.mock.calls]).toEqual([port, []]);
+  });
+
+  test("is reported if another server has it, and the mesh still replicates", async () => {
+    const port = await listenTcp(0);
+    const warn = vi.fn();
+    await using a = await Mesh.open({ bind: port, platform: { ...NODE_PLATFORM, warn } });
+    expect(String(warn.mock.lastCall)).toMatch(/uses only UDP: .*EADDRINUSE.*`tcp: false`/);
+    await using b = await Mesh.open({ peers: [a.status().address] });
+    await b.joined();
+    b.set("key", 1);
+    await eventually(() => a.get("key") === 1);
+  });
+
+  test("is chosen again if the free UDP port is taken for TCP", async () => {
+    const bindTcp = vi.fn(NODE_PLATFORM.bindTcp).mockRejectedValueOnce(new Error("EADDRINUSE"));
+    const { transport } = await open("a", { tcp: true, platform: { ...NODE_PLATFORM, bindTcp } });
+    expect(transport.tcpError).toBeUndefined();
+    expect(bindTcp).toHaveBeenLastCalledWith("127.0.0.1", portOf(transport.address));
+  });
+});
+
+function portOf(address: string): number {
+  return Number(address.split(":").at(-1));
+}
+
+/** Listens until the test ends, and returns the port. */
+async function listenTcp(port: number): Promise<number> {
+  const server = createServer();
+  await once(server.listen(port, "127.0.0.1"), "listening");
+  onTestFinished(() => void server.close());
+  return (server.address() as AddressInfo).port;
+}
