@@ -8,10 +8,12 @@
  * @module
  */
 import { checksumOf } from "../../../lib/checksum.ts";
-import type { Cancel } from "../../../lib/environment.ts";
+import type { Cancel, Environment } from "../../../lib/environment.ts";
 import { type Random, randomBelow } from "../../../lib/random.ts";
 import type { NetworkInterface } from "./network_interface.ts";
-import type { Infrastructure } from "./simulated_process.ts";
+import type { SimulatedNetwork } from "./simulated_network.ts";
+
+type TcpInfrastructure = Pick<Environment, "after"> & { readonly network: SimulatedNetwork };
 
 export interface TcpAddress {
   readonly ip: string;
@@ -77,7 +79,7 @@ const ORPHAN: RetryPolicy = { firstMs: 60_000, retries: 0 };
 const BACKOFF_MS_MAX = 120_000;
 
 export class SimulatedTcp {
-  readonly infrastructure: Infrastructure;
+  readonly infrastructure: TcpInfrastructure;
   readonly random: Random;
   readonly connections = new Map<number, TcpConnection>();
   readonly #host: NetworkInterface;
@@ -86,7 +88,7 @@ export class SimulatedTcp {
   #lastId = 0;
   #portCount = 0;
 
-  constructor(infrastructure: Infrastructure, host: NetworkInterface, random: Random) {
+  constructor(infrastructure: TcpInfrastructure, host: NetworkInterface, random: Random) {
     this.infrastructure = infrastructure;
     this.random = random;
     this.#host = host;
