@@ -143,7 +143,7 @@ describe("the TCP port of a mesh", () => {
 
   test("is not used with `tcp: false`", async () => {
     const port = await listenTcp(0);
-    const warn = vi.fn();
+    const warn = vi.fn<(error: Error) => void>();
     await using mesh = await Mesh.open({
       bind: port,
       tcp: false,
@@ -154,7 +154,7 @@ describe("the TCP port of a mesh", () => {
 
   test("is reported if another server has it, and the mesh still replicates", async () => {
     const port = await listenTcp(0);
-    const warn = vi.fn();
+    const warn = vi.fn<(error: Error) => void>();
     await using a = await Mesh.open({ bind: port, platform: { ...NODE_PLATFORM, warn } });
     expect(String(warn.mock.lastCall)).toMatch(/uses only UDP: .*EADDRINUSE.*`tcp: false`/);
     await using b = await Mesh.open({ peers: [a.status().address] });
@@ -164,7 +164,9 @@ describe("the TCP port of a mesh", () => {
   });
 
   test("is chosen again if the free UDP port is taken for TCP", async () => {
-    const bindTcp = vi.fn(NODE_PLATFORM.bindTcp).mockRejectedValueOnce(new Error("EADDRINUSE"));
+    const bindTcp = vi
+      .fn<typeof NODE_PLATFORM.bindTcp>(NODE_PLATFORM.bindTcp)
+      .mockRejectedValueOnce(new Error("EADDRINUSE"));
     const { transport } = await open("a", { tcp: true, platform: { ...NODE_PLATFORM, bindTcp } });
     expect(transport.tcpError).toBeUndefined();
     expect(bindTcp).toHaveBeenLastCalledWith("127.0.0.1", portOf(transport.address));
