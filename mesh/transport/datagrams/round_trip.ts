@@ -68,7 +68,7 @@ export class RoundTripEstimator {
     return this.#minimumMs;
   }
 
-  /** Lowest RTT ever measured, which a busy peer cannot raise. Infinite before the first sample. */
+  /** Lowest RTT ever measured, including handshakes. A peer that becomes busy cannot raise it. */
   get lowestMs(): number {
     return this.#lowestMs;
   }
@@ -100,6 +100,7 @@ export class RoundTripEstimator {
 
   /** Records the duration of a handshake, which is the minimum timeout until the next RTT sample. */
   recordHandshake(durationMs: number): void {
+    this.#lowestMs = Math.min(this.#lowestMs, durationMs);
     this.#handshakeMs = Math.min(durationMs + 2 * ACK_DELAY_MS, HANDSHAKE_MS_MAX);
   }
 
