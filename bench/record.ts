@@ -43,12 +43,22 @@ export function record(
     write(`the ${name} benchmark (${section})`, text);
   for (const [file, svg] of Object.entries(charts)) results.write(file, svg);
 
-  for (const [section, listed] of Object.entries(summarize(benchmark, rows))) {
-    const lines = listed.map((row) => [name, ...cells(row), date]);
+  const { headline, missed } = summarize(benchmark, rows);
+  const summary = (section: string, columns: readonly string[], lines: string[][]): void =>
     new PageDirectory(join(root, "bench")).update("README.md", (before) =>
-      replaceRows(before, `npm run bench (${section})`, names, name, lines),
+      replaceRows(before, `npm run bench (${section})`, columns, names, name, lines),
     );
-  }
+  summary(
+    "headline",
+    [...COLUMNS, "date"],
+    headline.map((row) => [name, ...cells(row), date]),
+  );
+  // The results page has the details of these rows, so the README only lists them.
+  summary(
+    "missed",
+    ["value", "target"],
+    missed.map(cells).map(([label, , , value, target]) => [name, label!, value!, target!]),
+  );
   return true;
 }
 
@@ -67,6 +77,7 @@ export function summarize(
 function replaceRows(
   page: string,
   section: string,
+  columns: readonly string[],
   names: readonly string[],
   name: string,
   replacements: readonly string[][],
@@ -77,6 +88,6 @@ function replaceRows(
   const rows = names.flatMap((each) =>
     each === name ? replacements : previous.filter(([first]) => first === each),
   );
-  const table = markdownTable(["benchmark", "measurement", ...COLUMNS, "date"], rows);
+  const table = markdownTable(["benchmark", "measurement", ...columns], rows);
   return replaceGeneratedSection(page, section, table);
 }

@@ -46,7 +46,7 @@ it("lists the headline rows and other missed targets in the README, and every ro
   const tables = read(README).split("## Other missed targets");
   expect(tables.map((table) => table.match(/^\| hop .*/gm))).toEqual([
     ["| hop | headline | 1 s | 1 s floor | 1x | <= 2x | reached | today |"],
-    ["| hop | slow detail | 1 s | 1 s floor | 1x | <= 0.5x | MISSED | today |"],
+    ["| hop | slow detail | 1x | <= 0.5x |"],
   ]);
   expect(read(RESULTS)).toContain("| detail | 1 s |");
   expect(read(RESULTS)).toContain("`npm run bench -- hop` on today: a laptop.");
