@@ -207,11 +207,13 @@ test("the three-server tutorial's program shares a session and shuts down cleanl
     .replace('"hearsay-mesh"', '"hearsay/mesh"')
     .replaceAll('"hearsay-mesh/', '"hearsay/')
     .replace("listen(PORT)", 'listen(PORT, "127.0.0.1")');
-  const ports = await freePorts(2);
-  const MESH_PEERS = ports.map((port) => `127.0.0.1:${port}`).join();
-  const exits = ports.map((port) => {
+  // A mesh listens for TCP too, so it cannot share a port number with the web server.
+  const ports = [...(await freePorts(4))];
+  const meshAddresses = ports.splice(2).map((port) => `127.0.0.1:${port}`);
+  const MESH_PEERS = meshAddresses.join();
+  const exits = ports.map((port, index) => {
     const secrets = { MESH_KEY: "a key for the tutorial's servers", SESSION_SECRET: "secret" };
-    const settings = { PORT: String(port), MESH_BIND: `127.0.0.1:${port}`, MESH_PEERS };
+    const settings = { PORT: String(port), MESH_BIND: meshAddresses[index]!, MESH_PEERS };
     const child = spawn(process.execPath, ["--input-type=module", "--eval", code], {
       cwd: ROOT,
       env: { ...process.env, ...secrets, ...settings },
