@@ -38,8 +38,8 @@ export function writePlainJavascript(): PlainProgram {
       write(join(directory, path.replace(/\.ts$/, ".js")), code);
     }
   });
-  const wire = "proto/gen/hearsay.js";
-  write(join(directory, wire), readFileSync(join(ROOT, wire), "utf8"));
+  for (const wire of globSync("proto/gen/*.js", { cwd: ROOT }))
+    write(join(directory, wire), readFileSync(join(ROOT, wire), "utf8"));
   write(join(directory, "package.json"), '{ "type": "module" }\n');
   symlinkSync(join(ROOT, "node_modules"), join(directory, "node_modules"));
   return { path: join(directory, "robots/main.js"), remove };

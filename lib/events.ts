@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { hearsay } from "../proto/gen/hearsay.js";
+import { hearsay } from "../proto/gen/events.js";
 import type { RobotId } from "./ids.ts";
 
 const { Event } = hearsay.v1;

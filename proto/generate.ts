@@ -9,16 +9,25 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 const root = join(import.meta.dirname, "..");
-const sources = ["envelope", "secret", "events", "chat"].map((name) =>
-  join("proto", `${name}.proto`),
-);
-const outputs = ["hearsay.js", "hearsay.d.ts"];
+
+/**
+ * The .proto files of each generated module. Events are separate because the mesh needs only them,
+ * and a bundler cannot remove the unused messages of a module.
+ */
+const MODULES = { hearsay: ["envelope", "secret", "chat"], events: ["events"] };
+const outputs = Object.keys(MODULES).flatMap((name) => [`${name}.js`, `${name}.d.ts`]);
+
+function generate(directory: string): void {
+  for (const [name, files] of Object.entries(MODULES)) generateModule(directory, name, files);
+}
 
 /** Generates a static ES module and its types. Long is not needed: all integers are 32-bit. */
-function generate(directory: string): void {
-  const [code, types] = outputs.map((file) => join(directory, file)) as [string, string];
+function generateModule(directory: string, name: string, files: readonly string[]): void {
+  const [code, types] = [join(directory, `${name}.js`), join(directory, `${name}.d.ts`)];
+  const sources = files.map((file) => join("proto", `${file}.proto`));
   const omitted = ["create", "convert", "verify", "delimited", "typeurl", "service", "beautify"];
-  const flags = ["-t", "static-module", "-w", "esm", "--es6", "--force-number"];
+  // Modules with the same root would overwrite each other's messages.
+  const flags = ["-t", "static-module", "-w", "esm", "--es6", "--force-number", "--root", name];
   run("pbjs", [...flags, ...omitted.map((part) => `--no-${part}`), "-o", code, ...sources]);
   const runtime = "\\$protobuf=protobufjs/minimal.js";
   run("pbts", ["--no-comments", "--import", runtime, "-o", types, code]);

@@ -22,8 +22,10 @@ const SOURCE_PATH = /^(mesh|lib|proto)\b/;
 const INPUT_OPTIONS: InputOptions = {
   cwd: ROOT,
   platform: "node",
-  // protobufjs loads this optional package for 64-bit integers, which no message has.
-  resolve: { alias: { long: false } },
+  // protobufjs loads these modules for 64-bit integers and RPC services, which no format has.
+  resolve: {
+    alias: { long: false, "./rpc": false, "./aspromise": false, "./eventemitter": false },
+  },
 };
 
 /**

@@ -1,0 +1,164 @@
+import * as $protobuf from "protobufjs/minimal.js";
+
+export namespace hearsay {
+
+    namespace v1 {
+
+        interface IEvent extends hearsay.v1.Event.$Properties {
+        }
+
+        class Event {
+            constructor(p?: hearsay.v1.Event.$Properties);
+            $unknowns?: Uint8Array[];
+            kind: string;
+            robot: string;
+            generation: number;
+            count: number;
+            messageIds: string[];
+            known: number;
+            total: number;
+            peers: string[];
+            reason: string;
+            payloads: number;
+            violation?: (hearsay.v1.Violation.$Properties|null);
+            file?: (hearsay.v1.File.$Properties|null);
+            host: string;
+            lamport: number;
+            seq: number;
+            atMs: number;
+            keys: string[];
+            state: string;
+            passages: hearsay.v1.Passage.$Properties[];
+            robotsStarted: number;
+            robotsComplete: number;
+            knownWords?: (hearsay.v1.KnownWords.$Properties|null);
+            static encode(m: hearsay.v1.Event.$Properties, w?: $protobuf.Writer): $protobuf.Writer;
+            static decode(r: ($protobuf.Reader|Uint8Array), l?: number): hearsay.v1.Event & hearsay.v1.Event.$Shape;
+        }
+
+        namespace Event {
+            interface $Properties {
+                kind?: (string|null);
+                robot?: (string|null);
+                generation?: (number|null);
+                count?: (number|null);
+                messageIds?: (string[]|null);
+                known?: (number|null);
+                total?: (number|null);
+                peers?: (string[]|null);
+                reason?: (string|null);
+                payloads?: (number|null);
+                violation?: (hearsay.v1.Violation.$Properties|null);
+                file?: (hearsay.v1.File.$Properties|null);
+                host?: (string|null);
+                lamport?: (number|null);
+                seq?: (number|null);
+                atMs?: (number|null);
+                keys?: (string[]|null);
+                state?: (string|null);
+                passages?: (hearsay.v1.Passage.$Properties[]|null);
+                robotsStarted?: (number|null);
+                robotsComplete?: (number|null);
+                knownWords?: (hearsay.v1.KnownWords.$Properties|null);
+                $unknowns?: Uint8Array[];
+            }
+            type $Shape = hearsay.v1.Event.$Properties;
+        }
+
+        interface IKnownWords extends hearsay.v1.KnownWords.$Properties {
+        }
+
+        class KnownWords {
+            constructor(p?: hearsay.v1.KnownWords.$Properties);
+            $unknowns?: Uint8Array[];
+            robot: string;
+            count: number;
+            bitset: Uint8Array;
+            static encode(m: hearsay.v1.KnownWords.$Properties, w?: $protobuf.Writer): $protobuf.Writer;
+            static decode(r: ($protobuf.Reader|Uint8Array), l?: number): hearsay.v1.KnownWords & hearsay.v1.KnownWords.$Shape;
+        }
+
+        namespace KnownWords {
+            interface $Properties {
+                robot?: (string|null);
+                count?: (number|null);
+                bitset?: (Uint8Array|null);
+                $unknowns?: Uint8Array[];
+            }
+            type $Shape = hearsay.v1.KnownWords.$Properties;
+        }
+
+        interface IPassage extends hearsay.v1.Passage.$Properties {
+        }
+
+        class Passage {
+            constructor(p?: hearsay.v1.Passage.$Properties);
+            $unknowns?: Uint8Array[];
+            agoMs: number;
+            peer: number;
+            hasUpdate: boolean;
+            static encode(m: hearsay.v1.Passage.$Properties, w?: $protobuf.Writer): $protobuf.Writer;
+            static decode(r: ($protobuf.Reader|Uint8Array), l?: number): hearsay.v1.Passage & hearsay.v1.Passage.$Shape;
+        }
+
+        namespace Passage {
+            interface $Properties {
+                agoMs?: (number|null);
+                peer?: (number|null);
+                hasUpdate?: (boolean|null);
+                $unknowns?: Uint8Array[];
+            }
+            type $Shape = hearsay.v1.Passage.$Properties;
+        }
+
+        interface IViolation extends hearsay.v1.Violation.$Properties {
+        }
+
+        class Violation {
+            constructor(p?: hearsay.v1.Violation.$Properties);
+            $unknowns?: Uint8Array[];
+            what: string;
+            index: number;
+            knownValue: Uint8Array;
+            givenValue: Uint8Array;
+            messageId: string;
+            static encode(m: hearsay.v1.Violation.$Properties, w?: $protobuf.Writer): $protobuf.Writer;
+            static decode(r: ($protobuf.Reader|Uint8Array), l?: number): hearsay.v1.Violation & hearsay.v1.Violation.$Shape;
+        }
+
+        namespace Violation {
+            interface $Properties {
+                what?: (string|null);
+                index?: (number|null);
+                knownValue?: (Uint8Array|null);
+                givenValue?: (Uint8Array|null);
+                messageId?: (string|null);
+                $unknowns?: Uint8Array[];
+            }
+            type $Shape = hearsay.v1.Violation.$Properties;
+        }
+
+        interface IFile extends hearsay.v1.File.$Properties {
+        }
+
+        class File {
+            constructor(p?: hearsay.v1.File.$Properties);
+            $unknowns?: Uint8Array[];
+            path: string;
+            bytes: number;
+            sha256: string;
+            static encode(m: hearsay.v1.File.$Properties, w?: $protobuf.Writer): $protobuf.Writer;
+            static decode(r: ($protobuf.Reader|Uint8Array), l?: number): hearsay.v1.File & hearsay.v1.File.$Shape;
+        }
+
+        namespace File {
+            interface $Properties {
+                path?: (string|null);
+                bytes?: (number|null);
+                sha256?: (string|null);
+                $unknowns?: Uint8Array[];
+            }
+            type $Shape = hearsay.v1.File.$Properties;
+        }
+    }
+}
