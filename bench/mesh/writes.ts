@@ -33,7 +33,9 @@ const FULL_PLAN = {
   rounds: 5,
   cold: 30_000,
   flood: 200_000,
-  steady: 40_000,
+  // Every round starts on UDP, because the streams close while other contenders run. It must be long
+  // enough for that start not to dominate.
+  steady: 120_000,
   hot: 40_000,
   single: 30,
 };
@@ -55,7 +57,7 @@ type SamplesOf = (name: Contender) => number[];
 export const writes: Benchmark = {
   name: "mesh:writes",
   description: "throughput, latency and lag on 5 nodes vs. Yjs and Redis",
-  headlineRowCount: 3,
+  headlineRowCount: 2,
   async run({ quick, progress }) {
     const plan = quick ? QUICK_PLAN : FULL_PLAN;
     return { rows: [...(await warmRows(plan, progress)), ...(await coldRows(plan, progress))] };
