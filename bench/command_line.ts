@@ -57,13 +57,13 @@ export const HELP = `Usage: npm run bench [-- [OPTION...] [NAME...]]
 
 Measures hearsay against baselines in the same run, and records the results in
 bench/README.md and docs/results/. Without a name, runs the headline benchmarks
-(*), which take about 15 minutes on two cores.
+(*), which take about 20 minutes on two cores.
 
 Benchmarks:
 ${BENCHMARKS.map(helpLine).join("\n")}
 
 Options:
-  --all    run every benchmark, which takes about 35 minutes
+  --all    run every benchmark, which takes about 40 minutes
   --quick  smoke test: use small sizes and record nothing
   --json   print one JSON object with every row instead of tables
   --help   show this help
