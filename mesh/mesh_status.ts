@@ -72,7 +72,8 @@ export interface MeshStatus {
   readonly backlog: Backlog;
   /**
    * IDs of the members with which data is currently replicated over TCP, in either direction. All
-   * other traffic uses UDP, or the custom transport.
+   * other traffic uses UDP, or the custom transport. A peer whose connection has silently failed
+   * can stay in the list for 10 seconds.
    */
   readonly tcpPeers: readonly string[];
   /** IDs of the members blocked by `Mesh.partition()`. */

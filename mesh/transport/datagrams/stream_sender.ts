@@ -30,7 +30,11 @@ const ROUND_TRIP_MS_MAX = 15;
 /** A stream is closed once it has taken this long to deliver this many bytes. */
 const IDLE = { periodMs: 2000, bytes: 32 * 1024 } as const;
 
-const CHECK_INTERVAL_MS = 150;
+/**
+ * Two checks are the shortest lag that ends a stream. A writer that awaits `writable()` queues
+ * 256 KiB, which takes that long on a saturated network of 20 Mbit/s.
+ */
+const CHECK_INTERVAL_MS = 50;
 
 /**
  * A stream has fallen behind if a message is still unacknowledged after this many later round trips

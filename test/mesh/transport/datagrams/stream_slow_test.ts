@@ -175,19 +175,22 @@ describe("the choice of channel", () => {
       expect(tap.sockets).toEqual([]);
     }));
 
-  test("a stream that lags behind UDP is drained and left, without sending anything twice", () =>
-    simulateMesh(async (sim) => {
-      const { a, tap, received, ...pair } = await openPair(sim);
-      await pair.sendFor(1000);
-      tap.alter = (bytes) => {
-        sim.cluster.after(800, () => tap.sockets[0]!.write(bytes));
-        return [];
-      };
-      await pair.sendFor(1800);
-      expect(a.tcpPeers).toEqual([]);
-      await pair.expectNoLoss();
-      expect(new Set(received).size).toBe(received.length);
-    }));
+  test.each([200, 800])(
+    "a stream that lags by %i ms is left without sending anything twice",
+    (lagMs) =>
+      simulateMesh(async (sim) => {
+        const { a, tap, received, ...pair } = await openPair(sim);
+        await pair.sendFor(1000);
+        tap.alter = (bytes) => {
+          sim.cluster.after(lagMs, () => tap.sockets[0]!.write(bytes));
+          return [];
+        };
+        await pair.sendFor(lagMs + 500);
+        expect(a.tcpPeers).toEqual([]);
+        await pair.expectNoLoss();
+        expect(new Set(received).size).toBe(received.length);
+      }),
+  );
 
   test("a stream stays in use while its receiver is merely busy", () =>
     simulateMesh(async (sim) => {
