@@ -88,7 +88,10 @@ class NodeCommands {
     }
   }
 
-  /** Starts recording when each key of `range` next changes or, with passes, gets its final value. */
+  /**
+   * Starts recording when each key of `range` next changes. If the range is written several times,
+   * only the arrival of a key's final value counts.
+   */
   watch(range: KeyRange): void {
     const { first, count, passes = 1 } = range;
     const finalValues =

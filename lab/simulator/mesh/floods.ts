@@ -12,7 +12,7 @@ import type { MeshClient } from "./client.ts";
 import { STRANGER_IP } from "./stray_datagrams.ts";
 import { pick, SMALL_CLUSTER_NODES_MAX } from "./updates.ts";
 
-/** Share of the runs with a small cluster that have floods. */
+/** Probability that a run includes floods. Runs with a large cluster never do. */
 const RUN_PROBABILITY = 0.3;
 
 /** Probability that a write of a flood is followed by a reset of the node's connections. */
