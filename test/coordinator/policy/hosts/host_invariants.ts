@@ -152,10 +152,12 @@ export class HostInvariants {
 
   /** Checks that a killed robot stays down for the requested time while its host is healthy. */
   #checkStaysDown(connected: readonly HostState[], nowMs: number): void {
+    // A host that has just resumed needs a moment to kill the robots whose leases it has lost.
+    const current = connected.filter((host) => host.healthySinceMs <= nowMs - CHECK_INTERVAL_MS);
     for (const [robot, { host, fromMs, untilMs }] of this.#killed) {
       const isHealthy = connected.includes(host) && host.healthySinceMs < fromMs;
       if (!isHealthy || nowMs > untilMs) this.#killed.delete(robot);
-      else if (nowMs > fromMs && connected.some(({ running }) => running.includes(robot)))
+      else if (nowMs > fromMs && current.some(({ running }) => running.includes(robot)))
         assert.fail(`${robot} must stay down until ${untilMs} ms, but is running`);
     }
   }
