@@ -71,8 +71,12 @@ describe.each(CLOCKS)("when the clock of %s is off by %i ms", (skewedId, aheadMs
           sim.heal();
           await sim.sleep(isPartitioned ? 2000 : 100);
           expect(nodes.map((mesh) => mesh.get("x"))).toEqual(IDS.map(() => [value, last.id]));
-          // Also make the clock jump while the node is running.
-          sim.host(skewedId).clockSkewMs = value % 20 < 10 ? aheadMs : 0;
+          if (value % 10 !== 0) continue;
+          // Also make the clock jump while the node is running. A jump ahead counts as a suspension
+          // until a peer answers, which takes one round trip from the next reading of the clock.
+          sim.host(skewedId).clockSkewMs = value % 20 === 0 ? aheadMs : 0;
+          nodes[IDS.indexOf(skewedId)]!.nowMs();
+          await sim.sleep(100);
         }
       },
       { timeLimitMs: 10 * HOUR_MS },
