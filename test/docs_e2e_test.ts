@@ -3,7 +3,7 @@
  * documentation match the code.
  */
 import { execFile } from "node:child_process";
-import { existsSync, globSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, globSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import type { Command } from "commander";
@@ -146,7 +146,10 @@ describe("examples in doc comments", () => {
   it.each(examples)(
     "the example in %s prints the documented output",
     async (_path, { code, prints }) => {
-      const file = join(tempDirectory(), "example.ts");
+      const directory = tempDirectory();
+      // The examples of the adapters import the frameworks that they adapt.
+      symlinkSync(join(ROOT, "node_modules"), join(directory, "node_modules"));
+      const file = join(directory, "example.ts");
       writeFileSync(file, code);
       const options = { cwd: ROOT, timeout: EXAMPLE_TIMEOUT_MS };
       const { stdout } = await promisify(execFile)(process.execPath, [file], options);
