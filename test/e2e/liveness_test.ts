@@ -17,6 +17,12 @@ const ISOLATE_R2 = [
   JSON.stringify({ rules: [{ kind: "partition", groups: [["r2"]] }] }),
 ];
 
+async function statusOf(run: string): Promise<RunStatus> {
+  const result = await hearsayInProcess(["status", run, "--redis", redisUrl, "--json"]);
+  expect(result.code, result.stderr).toBe(0);
+  return JSON.parse(result.stdout);
+}
+
 /** Starts a run in which the coordinator hosts r1 and a second process hosts r2. */
 async function startRun(...args: string[]) {
   const run = freshRun();
@@ -27,8 +33,7 @@ async function startRun(...args: string[]) {
   const printed = (text: string) => eventually(() => coordinator.stderr().includes(text));
   const startHost = () =>
     startHearsay(["host", run, "--hosted", "1", "--redis", redisUrl, "--runs-dir", dir]);
-  const status = async (): Promise<RunStatus> =>
-    JSON.parse((await hearsayInProcess(["status", run, "--redis", redisUrl, "--json"])).stdout);
+  const status = () => statusOf(run);
   await printed("has not started and no host has room for it; ");
   const host = startHost();
   await eventually(async () => (await status()).robotsStarted === 2);
@@ -74,10 +79,8 @@ test("`status` knows the robots' progress after Redis has lost their events", as
   await eventually(() => coordinator.stderr().includes("r1 knows every word"));
   const { redis, keys } = await openStore(run);
   await redis.xtrim(keys.events, "MAXLEN", 0);
-  const status = async (): Promise<RunStatus> =>
-    JSON.parse((await hearsayInProcess(["status", run, "--redis", redisUrl, "--json"])).stdout);
-  await eventually(async () => (await status()).robotsStarted === 1);
-  expect((await status()).robotsComplete).toBe(1);
+  await eventually(async () => (await statusOf(run)).robotsStarted === 1);
+  expect((await statusOf(run)).robotsComplete).toBe(1);
 });
 
 test.runIf(IS_LONG)("counts a robot again after it and its host were frozen", async () => {
