@@ -21,7 +21,7 @@ function directoryWith(files: Readonly<Record<string, string>>): string {
   return directory;
 }
 
-const SYNTAX_ERRORS = [TEST, "node", "sim --system", "check - --model"].flatMap((command) =>
+const SYNTAX_ERRORS = [TEST, "node", "sim", "check - --model"].flatMap((command) =>
   ["mjs", "js", "ts"].flatMap((type) => [
     [command, `./lib/broken.${type}`, `broken.${type}:3`],
     [command, `./imports_${type}.mjs`, `lib/broken.${type}:3`],
