@@ -152,6 +152,8 @@ describe.runIf(IS_LONG)("the documentation site", () => {
         colorScheme,
       });
       await page.goto(home + path, { waitUntil: "networkidle" });
+      // The theme switch gets its label during hydration, which can outlast the network traffic.
+      await page.waitForSelector(".VPSwitchAppearance[title^=Switch]", { state: "attached" });
       await expectAccessible(page);
       expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(
         width,
