@@ -34,8 +34,13 @@ export interface UdpSocket {
   close(): Promise<void>;
 }
 
-/** Socket buffer size, to absorb bursts while the process is busy. The OS may cap it. */
-const BUFFER_BYTES = 4 * 1024 * 1024;
+/**
+ * Socket buffer sizes, which the OS may cap. The receive buffer absorbs bursts while the process is
+ * busy. It must stay small, because an overloaded node reads every datagram late by the length of
+ * that queue, and would see a suspicion only after its peers had declared it dead.
+ */
+const RECEIVE_BUFFER_BYTES = 256 * 1024;
+const SEND_BUFFER_BYTES = 4 * 1024 * 1024;
 
 /** Prefix of an IPv4 address on a dual-stack socket (RFC 4291, section 2.5.5.2). */
 const IPV4_MAPPED_PREFIX = "::ffff:";
@@ -44,8 +49,8 @@ const IPV4_MAPPED_PREFIX = "::ffff:";
 export async function bindUdp(host: string, port: number): Promise<UdpSocket> {
   const socket = createSocket({
     type: isIPv6(host) ? "udp6" : "udp4",
-    recvBufferSize: BUFFER_BYTES,
-    sendBufferSize: BUFFER_BYTES,
+    recvBufferSize: RECEIVE_BUFFER_BYTES,
+    sendBufferSize: SEND_BUFFER_BYTES,
     // The default lookup defers every datagram to the next tick, even for an IP address.
     lookup: (name, options, callback) => {
       const family = isIP(name);
