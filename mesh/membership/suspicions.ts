@@ -74,14 +74,14 @@ export class Suspicions {
 
   /**
    * IDs of the suspects whose refutation should have arrived by gossip by now. The caller contacts
-   * them directly. A suspect is listed until the minimum timeout has passed, so it is contacted
-   * before it can be declared dead.
+   * them directly. A suspect is listed until the minimum timeout has passed and it has had its last
+   * chance, so it is contacted before it can be declared dead.
    */
   get overdue(): string[] {
     const [nowMs, minTimeoutMs] = [this.#environment.nowMs(), this.#minTimeoutMs()];
-    const isOverdue = ({ sinceMs, graceEndMs }: Suspicion): boolean =>
+    const isOverdue = ({ sinceMs, graceEndMs, hadLastChance }: Suspicion): boolean =>
       nowMs - sinceMs >= GOSSIP_FRACTION * minTimeoutMs &&
-      nowMs < Math.max(sinceMs + minTimeoutMs, graceEndMs);
+      (!hadLastChance || nowMs < Math.max(sinceMs + minTimeoutMs, graceEndMs));
     return [...this.#suspicions.values()].filter(isOverdue).map(({ id }) => id);
   }
 

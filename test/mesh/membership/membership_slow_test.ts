@@ -8,7 +8,12 @@ import { seededRandom } from "../../../lib/random.ts";
 import type { MemberStatus, Mesh } from "../../../mesh/mod.ts";
 import { cases, runs, seeds } from "../../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../../support/simulated_mesh.ts";
-import { areConnected, recordEvents } from "./membership_helpers.ts";
+import {
+  areConnected,
+  createMemoryNetwork,
+  openWithTransport,
+  recordEvents,
+} from "./membership_helpers.ts";
 
 function openNodes(sim: MeshSimulation, count: number, first = 0): Promise<Mesh[]> {
   return Promise.all(
@@ -152,6 +157,26 @@ test.each(seeds(1, 20))(
       { seed },
     ),
 );
+
+test("a suspect is not declared dead as long as retransmitted messages arrive", () =>
+  simulateMesh(async (sim) => {
+    const network = createMemoryNetwork(sim);
+    let isLossy = false;
+    const open = (id: string): Promise<Mesh> => {
+      const transport = network.transport(id);
+      const send = transport.send.bind(transport);
+      transport.send = (to, bytes, options) =>
+        isLossy && options?.unreliable ? Promise.resolve() : send(to, bytes, options);
+      return openWithTransport(sim, { id, peers: ["a"], transport });
+    };
+    const nodes = await Promise.all(["a", "b", "c", "d", "e"].map(open));
+    await sim.until(() => areConnected(nodes));
+    const logs = nodes.map(recordEvents);
+    isLossy = true;
+    await sim.until(() => nodes[0]!.peers.some(({ status }) => status === "suspect"));
+    await sim.sleep(120_000);
+    expect(logs.flat()).toEqual([]);
+  }));
 
 test.each([0, 120_000])(
   "reconnects within 5 s if a partition heals %i ms after detection",
