@@ -21,7 +21,10 @@ function generate(directory: string): void {
   for (const [name, files] of Object.entries(MODULES)) generateModule(directory, name, files);
 }
 
-/** Generates a static ES module and its types. Long is not needed: all integers are 32-bit. */
+/**
+ * Generates a static ES module and its types. All integers in the schemas are 32-bit, so the module
+ * does without `Long`, the 64-bit integer type of protobufjs.
+ */
 function generateModule(directory: string, name: string, files: readonly string[]): void {
   const [code, types] = [join(directory, `${name}.js`), join(directory, `${name}.d.ts`)];
   const sources = files.map((file) => join("proto", `${file}.proto`));

@@ -33,8 +33,8 @@ const FULL_PLAN = {
   rounds: 5,
   cold: 30_000,
   flood: 200_000,
-  // Every round starts on UDP, because the streams close while other contenders run. It must be long
-  // enough for that start not to dominate.
+  // Every round starts on UDP, because the streams close while other contenders run. A round
+  // must be long enough for that start not to dominate.
   steady: 120_000,
   hot: 40_000,
   single: 30,
