@@ -348,12 +348,15 @@ export class MeshCore {
     const message = withType(type, body);
     // Replication tolerates duplicates. All of its reliable messages share a channel, because a
     // barrier must queue behind the pushes that were sent before it.
-    const options = { unreliable, bulk: type === REPLICATION && !unreliable };
+    const bulk = type === REPLICATION && !unreliable;
+    // A notice of leaving that is stuck behind bulk data would make the node appear to have failed.
+    const final = type === MEMBERSHIP && this.membership.self.status === "left";
+    const options = { unreliable, bulk, final };
     for (const to of recipients) this.#transmit(to, message, options);
   }
 
   #transmit(to: string, message: Uint8Array, options: SendOptions): void {
-    if (this.#isBlocked(to) || this.#backlog.isCongested(to)) return;
+    if (this.#isBlocked(to) || (this.#backlog.isCongested(to) && !options.final)) return;
     // Treat a send error as packet loss, which every protocol tolerates.
     try {
       const sent = this.#transport.send(to as RobotId, message, options);

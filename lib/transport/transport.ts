@@ -38,6 +38,14 @@ export interface SendOptions {
    * @default false
    */
   readonly bulk?: boolean;
+  /**
+   * Marks the last message to a peer. If a retransmitting transport closes before its queue for that
+   * peer has drained, it sends this message once more, ahead of the queue. The message must fit in
+   * one datagram, and may arrive twice. A later final message replaces an earlier one.
+   *
+   * @default false
+   */
+  readonly final?: boolean;
 }
 
 /** The reason a transport dropped messages. Loss is not an error, since delivery is best effort. */

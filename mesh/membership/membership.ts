@@ -266,8 +266,9 @@ export class Membership {
    */
   leave(): void {
     this.#table.self = { ...this.self, status: "left" };
-    for (const { id } of this.#table.livePeers) this.announceTo(id);
     for (const { id } of this.sample(ANNOUNCE_FANOUT)) this.#send(id, SYNC_REPLY, 0);
+    // The short notice comes last, because a closing transport repeats only its final message.
+    for (const { id } of this.#table.livePeers) this.announceTo(id);
     this.stop();
   }
 

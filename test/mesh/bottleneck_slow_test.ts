@@ -4,6 +4,8 @@ import { expect, test } from "vitest";
 import type { Mesh } from "../../mesh/mod.ts";
 import { HELLO } from "../../mesh/transport/datagrams/control.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
+import { recordEvents } from "./membership/membership_helpers.ts";
+import { fill } from "./scenarios.ts";
 import { openCluster } from "./traffic_helpers.ts";
 import { cases, IS_LONG } from "../support/runs.ts";
 
@@ -127,3 +129,23 @@ test("a node does not keep retransmitting to 30 peers that are all slow at once"
     await sim.sleep(600);
     expect(retransmissions() - before).toBeLessThan(3 * peers.length);
   }));
+
+test.each([100, 200, 400])(
+  "a node that closes with writes queued at %i datagrams per second is seen as left",
+  (datagramsPerSecond) =>
+    simulateMesh(
+      async (sim) => {
+        const [a, b] = await sim.openAll(["a", "b"]);
+        const log = recordEvents(b);
+        const queue = new Bottleneck(sim, datagramsPerSecond, 1000);
+        fill(a, 5000, 1000);
+        await sim.sleep(1000);
+        await a.close();
+        await sim.sleep(queue.queueMs + 100);
+        expect(b.status().keyCount).toBeLessThan(5000);
+        expect(log).toEqual(["a left"]);
+      },
+      // At this distance, bulk messages share the datagram link with the notice.
+      { latencyMs: 20 },
+    ),
+);

@@ -68,6 +68,8 @@ interface Peer {
   readonly startHandshake: () => void;
   lastSeenMs: number;
   lastResetMs: number;
+  /** See {@linkcode SendOptions.final}. */
+  finalMessage?: Uint8Array;
 }
 
 export class Endpoint {
@@ -115,6 +117,7 @@ export class Endpoint {
     const { unreliable = false, bulk = false } = options;
     const { self, environment, handlers } = this.#options;
     const peer = this.#peers.get(to);
+    if (options.final && peer !== undefined) peer.finalMessage = new Uint8Array(message);
     if (to === self) {
       const copy = new Uint8Array(message);
       environment.after(0, () => handlers.message(copy, self));
@@ -225,10 +228,11 @@ export class Endpoint {
     for (const { stream } of this.#peers.values()) stream?.fallBack();
   }
 
-  /** Cancels all timers. */
+  /** Sends the final messages that may still be queued, and cancels all timers. */
   close(): void {
     this.#initiator.close();
-    for (const { link, route, startHandshake } of this.#peers.values()) {
+    for (const { link, route, startHandshake, finalMessage } of this.#peers.values()) {
+      if (finalMessage !== undefined && !link.outgoing.isEmpty) link.sendUnreliable(finalMessage);
       this.#initiator.budget.cancel(startHandshake);
       route.close();
       link.close();
