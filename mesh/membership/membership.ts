@@ -462,8 +462,8 @@ export class Membership {
       // Always answer a member that asks only about this node. Members that cannot hear this node
       // would otherwise use up the budget, and those that can would declare it dead.
       const isAsked = known === this.self && updates.length === 1;
-      if (isAsked) this.announceTo(sender.id);
-      else if (this.#budget.take()) this.#sendRecord(sender.id, known);
+      const hasBudget = this.#budget.take();
+      if (isAsked || hasBudget) this.#sendRecord(sender.id, known, !(isAsked && hasBudget));
       return;
     }
   }
@@ -502,12 +502,14 @@ export class Membership {
     // One exchange of member lists fetches many refutations at once.
     if (overdue.length > EXCHANGE_COST)
       for (const { id } of this.sample(1, ({ status }) => status === "alive")) this.#trySync(id);
-    // A suspect that receives its own record refutes it. Each is asked once with retransmission, so
-    // that neither a lack of budget nor a lost datagram gets a reachable member declared dead.
+    // A suspect that receives its own record refutes it. Each is asked at least once, so that a lack
+    // of budget never gets a reachable member declared dead. Retransmitting that last chance, or its
+    // answer, does need budget, because unlimited retransmissions would sustain an overload.
     for (const id of overdue) {
       const isLastChance = this.#suspicions.takeLastChance(id);
-      if (isLastChance || this.#budget.take())
-        this.#sendRecord(id, this.#table.get(id)!, !isLastChance);
+      const hasBudget = this.#budget.take();
+      if (isLastChance || hasBudget)
+        this.#sendRecord(id, this.#table.get(id)!, !(isLastChance && hasBudget));
     }
   }
 

@@ -64,12 +64,14 @@ async function expectIdle(sim: MeshSimulation, nodes: Mesh[], queue: Bottleneck)
 
 test.each(
   cases(
-    [[50, 750, Infinity]],
+    [
+      [50, 750, Infinity],
+      [20, 150, Infinity],
+    ],
     [
       [50, 750, 200],
       [50, 400, Infinity],
       [50, 400, 200],
-      [20, 150, Infinity],
       [100, 1500, Infinity],
     ],
   ),
