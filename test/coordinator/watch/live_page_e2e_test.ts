@@ -1,5 +1,5 @@
 /** Tests the live page's status messages, reconnection and controls in a browser. */
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 
 import { LiveFeed } from "../../../ui/web/live_feed.ts";
 import { LiveRun } from "../../../coordinator/watch/live_run.ts";
@@ -92,6 +92,10 @@ it.runIf(IS_LONG)(
       const sent = { kind: "sent" as const, robot: "a", atMs, messageIds, passages, peers: ["b"] };
       first.live.onEvent({ kind: "started", robot: "a", atMs });
       first.live.onEvent({ ...sent, count: MESSAGE_COUNT });
+      // Keep reporting, or a slow machine marks the page as stale before it has drawn the messages.
+      const report = { kind: "sent" as const, robot: "a", atMs, count: 0 };
+      const timer = setInterval(() => first.live.onEvent(report), 100);
+      onTestFinished(() => clearInterval(timer));
       const rings = (): Promise<string | null> => page.textContent("#rings");
       await eventually(async () => /before 2\d\d s was discarded$/.test((await rings())!));
       await eventually(async () => (await rings())!.includes("1 of 1 are up"));
