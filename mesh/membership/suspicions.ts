@@ -28,6 +28,8 @@ interface Suspicion {
   readonly accusers: Set<string>;
   isReportedDead: boolean;
   hadLastChance: boolean;
+  /** The longest delay of any ack, refutation or timer since the suspicion began. */
+  longestDelayMs: number;
   endMs: number;
   /** End of the time that the member is given to refute after the timeout has been shortened. */
   graceEndMs: number;
@@ -107,6 +109,7 @@ export class Suspicions {
       accusers: new Set(),
       isReportedDead: false,
       hadLastChance: false,
+      longestDelayMs: 0,
       endMs: 0,
       graceEndMs: 0,
       cancel: () => {},
@@ -125,11 +128,14 @@ export class Suspicions {
   /**
    * Records how late an ack, a refutation or a timer was. On an overloaded machine, most messages
    * are prompt and a few take seconds. Confirmations then prove little, so suspicions run for the
-   * maximum timeout.
+   * maximum timeout. A delay above the minimum timeout raises that maximum in proportion, because
+   * it shows that a running member can stay silent for longer.
    */
   onDelay(delayMs: number): void {
-    if (delayMs > this.#delayMsMax)
-      this.#overloadedUntilMs = this.#environment.nowMs() + OVERLOAD_MEMORY_MS;
+    if (delayMs <= this.#delayMsMax) return;
+    this.#overloadedUntilMs = this.#environment.nowMs() + OVERLOAD_MEMORY_MS;
+    for (const suspicion of this.#suspicions.values())
+      suspicion.longestDelayMs = Math.max(suspicion.longestDelayMs, delayMs);
   }
 
   /** Treats one member as overloaded, so that a suspicion of it runs for the maximum timeout. */
@@ -173,7 +179,8 @@ export class Suspicions {
       suspicion.graceEndMs,
     );
     suspicion.cancel = after(Math.max(0, suspicion.endMs - nowMs()), () => {
-      const latestMs = suspicion.sinceMs + MAX_TIMEOUT_MULTIPLIER * this.#minTimeoutMs();
+      const baseMs = Math.max(this.#minTimeoutMs(), suspicion.longestDelayMs);
+      const latestMs = suspicion.sinceMs + MAX_TIMEOUT_MULTIPLIER * baseMs;
       const { id, untilMs } = this.#busyMember;
       const busyUntilMs = id === suspicion.id ? untilMs : -Infinity;
       const extendedMs = Math.min(latestMs, Math.max(this.#overloadedUntilMs, busyUntilMs));

@@ -178,6 +178,44 @@ test("a suspect is not declared dead as long as retransmitted messages arrive", 
     expect(logs.flat()).toEqual([]);
   }));
 
+test.each([30_000, 300_000])(
+  "a node that is paused for %i ms while it suspects a peer lets the peer refute",
+  (pauseMs) =>
+    simulateMesh(async (sim) => {
+      const [a] = await sim.openAll(["a", "b"]);
+      await sim.sleep(35_000);
+      const events = recordEvents(a);
+      const heal = sim.drop(({ from }) => from === "a");
+      await sim.until(() => a.peers[0]!.status === "suspect");
+      sim.process("a").pause();
+      heal();
+      await sim.sleep(pauseMs);
+      sim.process("a").resume();
+      await sim.sleep(20_000);
+      expect(events).toEqual([]);
+    }),
+);
+
+test("slow refutations extend the suspicion of a slower member, but not of a crashed one forever", () =>
+  simulateMesh(async (sim) => {
+    const [a] = await sim.openAll(["a", "b", "c", "d", "slow", "slower"]);
+    await sim.sleep(35_000);
+    const events = recordEvents(a);
+    const stall = async (id: string, durationMs: number): Promise<void> => {
+      sim.process(id).pause();
+      await sim.sleep(durationMs);
+      sim.process(id).resume();
+      await sim.sleep(2000);
+    };
+    // The first stall shows the overload, which raises the timeout to its maximum of 24 s.
+    await stall("slow", 4000);
+    await Promise.all([stall("slow", 15_000), stall("slower", 35_000)]);
+    expect(events).toEqual([]);
+    sim.process("slower").pause();
+    for (let round = 0; round < 6; round++) await stall("slow", 15_000);
+    expect(events).toEqual(["slower failed"]);
+  }));
+
 test.each([0, 120_000])(
   "reconnects within 5 s if a partition heals %i ms after detection",
   (delayMs) =>
