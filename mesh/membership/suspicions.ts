@@ -28,11 +28,11 @@ interface Suspicion {
   readonly accusers: Set<string>;
   isReportedDead: boolean;
   hadLastChance: boolean;
-  /** The longest delay of any ack, refutation or timer since the suspicion began. */
-  longestDelayMs: number;
   endMs: number;
   /** End of the time that the member is given to refute after the timeout has been shortened. */
   graceEndMs: number;
+  /** Time until which long delays extend the suspicion, even beyond the maximum timeout. */
+  delayedUntilMs: number;
   cancel: Cancel;
 }
 
@@ -109,9 +109,9 @@ export class Suspicions {
       accusers: new Set(),
       isReportedDead: false,
       hadLastChance: false,
-      longestDelayMs: 0,
       endMs: 0,
       graceEndMs: 0,
+      delayedUntilMs: 0,
       cancel: () => {},
     };
     suspicion.accusers.add(accuser);
@@ -128,14 +128,17 @@ export class Suspicions {
   /**
    * Records how late an ack, a refutation or a timer was. On an overloaded machine, most messages
    * are prompt and a few take seconds. Confirmations then prove little, so suspicions run for the
-   * maximum timeout. A delay above the minimum timeout raises that maximum in proportion, because
-   * it shows that a running member can stay silent for longer.
+   * maximum timeout. A delay above the minimum timeout shows that a running member can stay silent
+   * for longer, so it raises that maximum in proportion, for as long as it is remembered.
    */
   onDelay(delayMs: number): void {
     if (delayMs <= this.#delayMsMax) return;
     this.#overloadedUntilMs = this.#environment.nowMs() + OVERLOAD_MEMORY_MS;
-    for (const suspicion of this.#suspicions.values())
-      suspicion.longestDelayMs = Math.max(suspicion.longestDelayMs, delayMs);
+    for (const suspicion of this.#suspicions.values()) {
+      const latestMs = suspicion.sinceMs + MAX_TIMEOUT_MULTIPLIER * delayMs;
+      const untilMs = Math.min(latestMs, this.#overloadedUntilMs);
+      suspicion.delayedUntilMs = Math.max(suspicion.delayedUntilMs, untilMs);
+    }
   }
 
   /** Treats one member as overloaded, so that a suspicion of it runs for the maximum timeout. */
@@ -178,12 +181,16 @@ export class Suspicions {
       suspicion.sinceMs + this.#timeoutMs(suspicion),
       suspicion.graceEndMs,
     );
-    suspicion.cancel = after(Math.max(0, suspicion.endMs - nowMs()), () => {
-      const baseMs = Math.max(this.#minTimeoutMs(), suspicion.longestDelayMs);
-      const latestMs = suspicion.sinceMs + MAX_TIMEOUT_MULTIPLIER * baseMs;
+    const waitMs = Math.max(0, suspicion.endMs - nowMs());
+    const dueAtMs = nowMs() + waitMs;
+    suspicion.cancel = after(waitMs, () => {
+      // After a pause, this timer may be the first to show that the node could not hear anyone.
+      this.onDelay(nowMs() - dueAtMs);
+      const latestMs = suspicion.sinceMs + MAX_TIMEOUT_MULTIPLIER * this.#minTimeoutMs();
       const { id, untilMs } = this.#busyMember;
       const busyUntilMs = id === suspicion.id ? untilMs : -Infinity;
-      const extendedMs = Math.min(latestMs, Math.max(this.#overloadedUntilMs, busyUntilMs));
+      const overloadEndMs = Math.min(latestMs, Math.max(this.#overloadedUntilMs, busyUntilMs));
+      const extendedMs = Math.max(overloadEndMs, suspicion.delayedUntilMs);
       if (extendedMs > Math.max(suspicion.endMs, nowMs())) {
         suspicion.graceEndMs = extendedMs;
         return this.#scheduleExpiry(suspicion);

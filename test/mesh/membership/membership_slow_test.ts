@@ -15,6 +15,14 @@ import {
   recordEvents,
 } from "./membership_helpers.ts";
 
+/** Pauses a node, resumes it, and gives it two seconds to catch up. */
+async function stall(sim: MeshSimulation, id: string, durationMs: number): Promise<void> {
+  sim.process(id).pause();
+  await sim.sleep(durationMs);
+  sim.process(id).resume();
+  await sim.sleep(2000);
+}
+
 function openNodes(sim: MeshSimulation, count: number, first = 0): Promise<Mesh[]> {
   return Promise.all(
     Array.from({ length: count }, (_, i) => sim.open(`n${first + i}`, { seeds: ["n0"] })),
@@ -178,15 +186,20 @@ test("a suspect is not declared dead as long as retransmitted messages arrive", 
     expect(logs.flat()).toEqual([]);
   }));
 
-test.each([30_000, 300_000])(
-  "a node that is paused for %i ms while it suspects a peer lets the peer refute",
-  (pauseMs) =>
+test.each([
+  [30_000, 0],
+  [30_000, 3950],
+  [300_000, 0],
+])(
+  "a node that is paused for %i ms, %i ms into a suspicion, lets the suspect refute",
+  (pauseMs, ageMs) =>
     simulateMesh(async (sim) => {
       const [a] = await sim.openAll(["a", "b"]);
       await sim.sleep(35_000);
       const events = recordEvents(a);
       const heal = sim.drop(({ from }) => from === "a");
       await sim.until(() => a.peers[0]!.status === "suspect");
+      await sim.sleep(ageMs);
       sim.process("a").pause();
       heal();
       await sim.sleep(pauseMs);
@@ -201,19 +214,25 @@ test("slow refutations extend the suspicion of a slower member, but not of a cra
     const [a] = await sim.openAll(["a", "b", "c", "d", "slow", "slower"]);
     await sim.sleep(35_000);
     const events = recordEvents(a);
-    const stall = async (id: string, durationMs: number): Promise<void> => {
-      sim.process(id).pause();
-      await sim.sleep(durationMs);
-      sim.process(id).resume();
-      await sim.sleep(2000);
-    };
     // The first stall shows the overload, which raises the timeout to its maximum of 24 s.
-    await stall("slow", 4000);
-    await Promise.all([stall("slow", 15_000), stall("slower", 35_000)]);
+    await stall(sim, "slow", 4000);
+    await Promise.all([stall(sim, "slow", 15_000), stall(sim, "slower", 35_000)]);
     expect(events).toEqual([]);
     sim.process("slower").pause();
-    for (let round = 0; round < 6; round++) await stall("slow", 15_000);
+    for (let round = 0; round < 6; round++) await stall(sim, "slow", 15_000);
     expect(events).toEqual(["slower failed"]);
+  }));
+
+test("short stalls do not prolong the extension that one long pause gave a suspicion", () =>
+  simulateMesh(async (sim) => {
+    const [a] = await sim.openAll(["a", "b", "c", "slow", "crashed"]);
+    await sim.sleep(35_000);
+    const events = recordEvents(a);
+    sim.process("crashed").pause();
+    await sim.until(() => a.peers.some(({ status }) => status === "suspect"));
+    await stall(sim, "a", 60_000);
+    for (let round = 0; round < 8; round++) await stall(sim, "slow", 3000);
+    expect(events).toContain("crashed failed");
   }));
 
 test.each([0, 120_000])(
