@@ -30,7 +30,7 @@ const PROMPT_MS = SEED_TIMEOUT_MS + 5000;
 const ALL_PEERS_MS = 30_000;
 
 /** Interval of continuous writes. It is short enough that a commit is always in flight. */
-const WRITE_INTERVAL_MS = 4;
+export const WRITE_INTERVAL_MS = 4;
 
 /** Share of runs that include each optional stage. Each costs as much as the fault phase. */
 const STAGE_PROBABILITY = 0.3;

@@ -6,13 +6,18 @@ import { expect, test } from "vitest";
 import { deploymentScenario } from "../../../../lab/simulator/deployment/deployment_scenario.ts";
 import { simulate } from "../../../../lab/simulator/mesh/mesh_system.ts";
 import { PROCEDURE_NAMES } from "../../../../lab/simulator/world/deployment.ts";
-import { runs, seeds } from "../../../support/runs.ts";
+import { IS_LONG, runs, seeds } from "../../../support/runs.ts";
 
 const NODES_MAX = runs(4, 8);
 
 test.each(seeds(6, 200))("keeps every guarantee with seed %s", async (seed) => {
   const nodes = 1 + (Number(seed) % NODES_MAX);
   const { violations } = await simulate(deploymentScenario(seed, { nodes }));
+  expect(violations).toEqual([]);
+});
+
+test.runIf(IS_LONG)("does not mistake pushes to 29 peers for a busy loop", async () => {
+  const { violations } = await simulate(deploymentScenario("1798440660000118"));
   expect(violations).toEqual([]);
 });
 
