@@ -113,10 +113,16 @@ export interface Page {
   readonly isLast: boolean;
 }
 
+/** Returns the number of entries of all writers in a delta. */
+export function countEntries(delta: Delta): number {
+  return delta.reduce((sum, { entries }) => sum + entries.length, 0);
+}
+
 /** Encodes a delta lazily. Always yields at least one page. */
 export function* encodeDelta(delta: Delta): Generator<Page, void> {
-  const entryCount = delta.reduce((sum, { entries }) => sum + entries.length, 0);
-  const page = new ByteWriter(Math.min((1 + entryCount) * ENTRY_BYTES_TYPICAL, PAGE_BYTES));
+  const page = new ByteWriter(
+    Math.min((1 + countEntries(delta)) * ENTRY_BYTES_TYPICAL, PAGE_BYTES),
+  );
   const finishPage = (): Page => {
     const bytes = page.finish();
     page.clear();

@@ -15,7 +15,15 @@
 import type { HlcTimestamp } from "../../lib/hybrid_logical_clock.ts";
 import { type VersionVector, versionOf } from "../../lib/version_vector.ts";
 import { CausalContext } from "./causal_context.ts";
-import type { Delta, DeltaSection, Entry, EntryValue, Expiry, SeqRange } from "./delta.ts";
+import {
+  countEntries,
+  type Delta,
+  type DeltaSection,
+  type Entry,
+  type EntryValue,
+  type Expiry,
+  type SeqRange,
+} from "./delta.ts";
 import { KeyIndex } from "./key_index.ts";
 import { KeyTable } from "./key_table.ts";
 import { ITEMS_PER_STEP, Pacer } from "./pacer.ts";
@@ -235,7 +243,7 @@ export class DotStore {
     const removals = new Map(delta.map(({ writer, removed }) => [writer, removed]));
     const unlinkIfRemoved = (sibling: Entry): boolean =>
       rangesInclude(removals.get(sibling.writer) ?? [], sibling.seq) && this.#unlink(sibling);
-    const entryCount = delta.reduce((sum, { entries }) => sum + entries.length, 0);
+    const entryCount = countEntries(delta);
     if (entryCount < ITEMS_PER_STEP) {
       for (const { entries } of delta)
         for (const entry of entries) this.#add(entry, unlinkIfRemoved);

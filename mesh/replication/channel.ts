@@ -8,7 +8,7 @@
  *
  * @module
  */
-import { type Delta, encodeDelta, type Page } from "../dots/delta.ts";
+import { countEntries, type Delta, encodeDelta, type Page } from "../dots/delta.ts";
 import type { Environment } from "../../lib/environment.ts";
 import { messageId, type Origin, type RobotId } from "../../lib/ids.ts";
 import { randomBelow } from "../../lib/random.ts";
@@ -133,8 +133,7 @@ export class Channel {
     const first = remaining.next().value!;
     if (first.isLast) return this.send([to], header, [first]);
     const message = { ...this.#self, seq: ++this.#lastSeq, header };
-    const entryCount = delta.reduce((sum, { entries }) => sum + entries.length, 0);
-    const sizeBytes = entryCount * REFERENCE_BYTES + WINDOW_PAGES_MAX * first.bytes.length;
+    const sizeBytes = countEntries(delta) * REFERENCE_BYTES + WINDOW_PAGES_MAX * first.bytes.length;
     const upload = {
       to,
       seq: message.seq,

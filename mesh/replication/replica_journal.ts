@@ -15,6 +15,7 @@
  */
 import { ByteWriter } from "../../lib/bytes.ts";
 import {
+  countEntries,
   type Delta,
   DeltaDecoder,
   encodeDelta,
@@ -177,7 +178,7 @@ export class ReplicaJournal {
    */
   appendReceived(records: readonly Uint8Array[], delta: Delta): void {
     this.append(records);
-    const entryCount = delta.reduce((sum, { entries }) => sum + entries.length, 0);
+    const entryCount = countEntries(delta);
     if (entryCount <= 2 * this.#effects.entryCount() || this.#rewriting !== undefined) return;
     const sizeBytes = records.reduce((sum, { length }) => sum + length, 0);
     this.#appendedBytes += this.#snapshotBytes - sizeBytes;
