@@ -213,7 +213,7 @@ export class Mesh implements AsyncDisposable {
         address,
         status,
         isLeaving,
-        clockSkewMs: this.#core.clock.skewMsOf(id) ?? 0,
+        clockSkewMs: this.#core.clock.skewMsOf(id),
         messageBacklogBytes: this.#core.messenger.backlogBytes(id),
       }));
   }
@@ -252,7 +252,7 @@ export class Mesh implements AsyncDisposable {
       ignoredMembers: this.#core.diagnostics.ignoredMemberCount,
       observers: observers.ids,
       skewedNodes: clock.skewedNodes,
-      clockSkewMs: Math.round(clock.time.skewMs),
+      clockSkewMs: Math.round(clock.skewMsOf(this.id)),
       storage: replica.status,
       backlog: this.#core.replicator.backlog,
       tcpPeers: this.#core.tcpPeers,

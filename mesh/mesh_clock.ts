@@ -63,8 +63,10 @@ export class MeshClock {
   #isOutvoted = false;
   /** This node's skew when mesh time was last known to be right. Jumps are measured from it. */
   #baselineSkewMs = 0;
-  /** Monotonic time at which the current jump was noticed, or `undefined` if there is none. */
-  #jumpedAtMs: number | undefined;
+  /** Size of the current jump at the last reading, or 0 if there is none. */
+  #jumpMs = 0;
+  /** Monotonic time at which the current jump was noticed. */
+  #jumpedAtMs = 0;
 
   /**
    * @param localMs Monotonic clock.
@@ -130,11 +132,11 @@ export class MeshClock {
   }
 
   /**
-   * Returns the offset of a member's wall clock from the shared clock, or `undefined` if the member
-   * has not reported it.
+   * Returns the offset of a member's wall clock from mesh time, or 0 if the member has not reported
+   * it.
    */
-  skewMsOf(id: string): number | undefined {
-    return id === this.#self ? this.time.skewMs : this.#peerSkewsMs.get(id);
+  skewMsOf(id: string): number {
+    return id === this.#self ? this.#wallMs() - this.nowMs() : (this.#peerSkewsMs.get(id) ?? 0);
   }
 
   /**
@@ -147,21 +149,18 @@ export class MeshClock {
     const local = this.time;
     const aheadMs = remote.nowMs - local.nowMs;
     // Any other report may have waited in a socket buffer since before the suspension.
-    const settlesJump = requestedAtMs >= (this.#jumpedAtMs ?? Infinity);
-    if (remote.hasJumped) {
-      // The peer's mesh time may be behind, so only its wall clock is of use.
-      this.#peerSkewsMs.set(id, remote.skewMs + aheadMs);
-    } else if (remote.epoch === local.epoch && remote.originMs === local.originMs) {
+    const settlesJump = local.hasJumped && requestedAtMs >= this.#jumpedAtMs;
+    this.#peerSkewsMs.set(id, remote.skewMs + aheadMs);
+    // After a jump, the peer's mesh time may be behind, so only its wall clock is of use.
+    if (remote.hasJumped) return this.#followMajority();
+    if (remote.epoch === local.epoch && remote.originMs === local.originMs) {
       // Both nodes follow the same clock. A report that is behind was only delayed by the network,
       // so ignore it. A report that is ahead means that the local monotonic clock is slow or was
       // stopped, so catch up with it.
       this.#offsetMs += Math.max(0, aheadMs);
       this.#peerSkewsMs.set(id, remote.skewMs);
       if (settlesJump || this.#checkWallClock() === 0) this.#dropJump();
-    } else {
-      this.#peerSkewsMs.set(id, remote.skewMs + aheadMs);
-      if (settlesJump || takesPrecedence(remote, local)) this.#adopt(remote, aheadMs);
-    }
+    } else if (settlesJump || takesPrecedence(remote, local)) this.#adopt(remote, aheadMs);
     this.#followMajority();
   }
 
@@ -177,18 +176,20 @@ export class MeshClock {
   /** Reacts to changes of the wall clock, and returns the size of the current jump, or 0. */
   #checkWallClock(): number {
     const skewMs = this.#ownSkewMs;
-    // After a step back, the old baseline would hide a suspension of up to the same length.
-    if (skewMs <= this.#baselineSkewMs - SKEW_THRESHOLD_MS) this.#baselineSkewMs = skewMs;
+    // A wrong wall clock that steps to mesh time, with or without the current jump, was corrected.
+    // Its old error must not count as part of this or a later suspension.
+    if (isSkewed(this.#baselineSkewMs) && !(isSkewed(skewMs) && isSkewed(skewMs - this.#jumpMs)))
+      this.#baselineSkewMs = 0;
     const jumpMs = skewMs - this.#baselineSkewMs;
-    // A wall clock that jumps to mesh time was corrected.
+    // After a step back, the old baseline would hide a suspension of up to the same length.
+    if (jumpMs <= -SKEW_THRESHOLD_MS) this.#baselineSkewMs = skewMs;
     const hasJumped = jumpMs >= SKEW_THRESHOLD_MS && isSkewed(skewMs);
-    if (!hasJumped) this.#jumpedAtMs = undefined;
-    else if (this.#jumpedAtMs === undefined) {
+    if (hasJumped && this.#jumpMs === 0) {
       this.#jumpedAtMs = this.#localMs();
       this.#effects.onJump(Math.round(jumpMs));
     }
-    if (!isSkewed(skewMs) || this.#isOutvoted || this.#effects.liveCount() > 1)
-      return hasJumped ? jumpMs : 0;
+    this.#jumpMs = hasJumped ? jumpMs : 0;
+    if (!isSkewed(skewMs) || this.#isOutvoted || this.#effects.liveCount() > 1) return this.#jumpMs;
     // A node without peers follows its own wall clock, unless that clock is known to be wrong.
     this.#step(Math.round(skewMs));
     // A clock that was set back counts as new. Its earlier origin would otherwise give it
@@ -226,7 +227,7 @@ export class MeshClock {
 
   #dropJump(): void {
     this.#baselineSkewMs = this.#ownSkewMs;
-    this.#jumpedAtMs = undefined;
+    this.#jumpMs = 0;
   }
 
   #step(stepMs: number): void {

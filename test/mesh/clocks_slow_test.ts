@@ -156,6 +156,50 @@ test("a node whose clock jumped keeps the majority's time while it is isolated",
     expect(await sampleErrorsMs(sim, nodes, 30_000)).toEqual([0]);
   }));
 
+describe.each([-HOUR_MS, -5000, 5000, HOUR_MS])(
+  "an isolated node, outvoted by %i ms,",
+  (skewMs) => {
+    /** Isolates node c, and then applies each step and reads the clock. */
+    async function isolate(sim: MeshSimulation, steps: readonly string[]): Promise<Mesh> {
+      const mesh = (await startMesh(sim, [0, 0, skewMs]))[2]!;
+      sim.partition(["c"]);
+      await sim.until(() => mesh.status().alive === 0);
+      for (const step of steps) {
+        if (step.includes("correction")) sim.host("c").clockSkewMs = 0;
+        if (step.includes("suspension")) {
+          sim.process("c").suspend();
+          await sim.sleep(60_000);
+          sim.process("c").resume();
+        }
+        mesh.nowMs();
+      }
+      return mesh;
+    }
+
+    test.each([
+      "suspension",
+      "correction, suspension",
+      "suspension, correction",
+      "suspension, suspension, correction, suspension",
+    ])("has the right time after a %s", (steps) =>
+      simulateMesh(async (sim) => {
+        const mesh = await isolate(sim, steps.split(", "));
+        expect(await sampleErrorsMs(sim, [mesh])).toEqual([0]);
+        expect(mesh.status().clockSkewMs).toBeCloseTo(sim.host("c").clockSkewMs, -2);
+      }),
+    );
+
+    test("learns the time from its peers after a correction during a suspension", () =>
+      simulateMesh(async (sim) => {
+        const mesh = await isolate(sim, ["correction and suspension"]);
+        sim.heal();
+        await sim.until(() => mesh.status().alive === 2);
+        await sim.sleep(SETTLE_MS);
+        expect(await sampleErrorsMs(sim, [mesh])).toEqual([0]);
+      }));
+  },
+);
+
 test("the majority keeps its time when it merges with an older, skewed minority", () =>
   simulateMesh(async (sim) => {
     const nodes = await startMesh(sim, [HOUR_MS, HOUR_MS, 0, 0, 0]);

@@ -8,6 +8,7 @@
 import { shuffle } from "../../../lib/random.ts";
 import { MergeRuleConflictError } from "../../../mesh/mod.ts";
 import type { NodeGeneration, WorkloadContext } from "../deployment/workload.ts";
+import { nodesWithStep } from "../world/deployment.ts";
 import { checkInvalidCalls } from "./api_checks.ts";
 import { HOT_KEYS, type MeshClient } from "./client.ts";
 import { ONLY_KEY } from "./collections.ts";
@@ -81,9 +82,17 @@ export class FinalPhase {
       await checkIsolation(survivors, this.#context);
       await this.#converge(survivors);
     }
-    await this.#eventually(survivors, (client, fail) => checkClocks(client, survivors, fail));
+    if (this.#canKnowTime())
+      await this.#eventually(survivors, (client, fail) => checkClocks(client, survivors, fail));
     await checkInvalidCalls(survivors[0]!);
     if (survivors.length > 1) await this.#checkRuleConflict(survivors[0]!, survivors[1]!);
+  }
+
+  /** Without a peer, a node cannot tell a suspension from a simultaneous change of its clock. */
+  #canKnowTime(): boolean {
+    const { deployment, hasClockFaults } = this.#context;
+    if (this.#survivors.length > 1 || !hasClockFaults) return true;
+    return !nodesWithStep(deployment, "suspend").includes(this.#survivors[0]!.node.index);
   }
 
   async #converge(clients: readonly MeshClient[]): Promise<void> {
