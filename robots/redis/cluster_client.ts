@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { Cluster, type ClusterOptions } from "ioredis";
+import { Cluster, type ClusterOptions, type Redis } from "ioredis";
 
 import type { RedisEndpoint } from "./url.ts";
 
@@ -58,4 +58,18 @@ export class SendOnceCluster extends Cluster {
     command.reject(new Error(`cannot send ${command.name}: not connected to the Redis Cluster`));
     return command.promise;
   }
+}
+
+/** Works around two defects in how ioredis follows a redirection to `node` during resharding. */
+export function guardRedirections(cluster: Cluster, node: Redis): void {
+  // A late redirection adds a connection to a client that is closing, which would then never end.
+  if (cluster.status === "disconnecting") node.disconnect();
+  // ioredis drops the promise of ASKING, so a timeout or a closed connection would crash the
+  // process. The redirected command fails too in those cases, and reports the error.
+  const asking = node.asking.bind(node);
+  node.asking = (...args) => {
+    const reply = asking(...args);
+    reply.catch(() => {});
+    return reply;
+  };
 }

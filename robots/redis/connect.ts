@@ -4,10 +4,16 @@
  * @module
  */
 import type { ConnectionOptions } from "node:tls";
-import { Redis, type RedisOptions, type SentinelAddress, SentinelConnector } from "ioredis";
+import {
+  Cluster,
+  Redis,
+  type RedisOptions,
+  type SentinelAddress,
+  SentinelConnector,
+} from "ioredis";
 
 import type { RedisClient } from "./client.ts";
-import { RetryingCluster, SendOnceCluster } from "./cluster_client.ts";
+import { guardRedirections, RetryingCluster, SendOnceCluster } from "./cluster_client.ts";
 import { isDemotion, isForbidden, REDIS_VERSION_MIN } from "./errors.ts";
 import { KEY_TTL_MS } from "./keys.ts";
 import { tlsOptions, withServerName } from "./tls.ts";
@@ -217,15 +223,16 @@ function splitAddress(address: string): RedisEndpoint {
 /**
  * Prevents a Redis client, and any copies that BullMQ makes of it, from writing to stderr.
  *
- * There are two sources of such output. First, ioredis prints errors that have no listener. Second,
- * ioredis and BullMQ check the server with INFO on each connection and print warnings. Those checks
- * are redundant, because `findRedis` has already checked the server.
+ * There are two sources of such output. First, ioredis leaves some errors unhandled. Second, ioredis
+ * and BullMQ check the server with INFO on each connection and print warnings. Those checks are
+ * redundant, because `findRedis` has already checked the server.
  */
 function suppressWarnings(
   redis: RedisClient,
   onError: (error: Error) => void = () => {},
 ): RedisClient {
   redis.on("error", onError);
+  if (redis instanceof Cluster) redis.on("+node", (node: Redis) => guardRedirections(redis, node));
   const copy: (...args: never[]) => RedisClient = redis.duplicate.bind(redis);
   const duplicate = (...args: never[]): RedisClient => suppressWarnings(copy(...args));
   const originalInfo = redis.info.bind(redis);

@@ -1,11 +1,13 @@
-import { expect, onTestFinished, test } from "vitest";
+import { setImmediate } from "node:timers/promises";
+import type { Cluster } from "ioredis";
+import { expect, onTestFinished, test, vi } from "vitest";
 
 import { retryFor } from "../../../lib/platform/deadline.ts";
-import { onPrimaryChange, primaries, primaryOf } from "../../../robots/redis/client.ts";
+import { hashSlot, onPrimaryChange, primaries, primaryOf } from "../../../robots/redis/client.ts";
 import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
 import { execEach } from "../../../robots/redis/pipeline.ts";
 import { BOUNDED_MS, eventually } from "../../support/eventually.ts";
-import { startCluster } from "../../support/redis_topologies.ts";
+import { type ClusterDeployment, startCluster } from "../../support/redis_topologies.ts";
 
 /** Keys that cover all three shards. */
 const KEYS = ["a", "b", "c", "{a}2"];
@@ -16,6 +18,14 @@ async function connectToCluster() {
   onTestFinished(() => close(redis));
   await whenReady(redis, BOUNDED_MS);
   return { cluster, redis };
+}
+
+/** Makes the owner of the key `a` reply with ASK, naming a node that does not respond. */
+async function redirectToPausedNode(cluster: ClusterDeployment): Promise<void> {
+  const source = cluster.shardOf("a").primary.redis;
+  const target = cluster.shardOf("b").primary.redis;
+  await source.cluster("SETSLOT", hashSlot("a"), "MIGRATING", await target.cluster("MYID"));
+  await target.client("PAUSE", BOUNDED_MS);
 }
 
 test("routes commands to the owner of each key, before and after resharding", async () => {
@@ -42,6 +52,40 @@ test("rejects a pending command when its primary dies, and then uses the new pri
   expect(await retryFor(BOUNDED_MS, async () => primaries(redis))).toHaveLength(3);
   await retryFor(BOUNDED_MS, () => redis.set("a", "1"));
   expect(await replica.redis.get("a")).toBe("1");
+});
+
+test("a connection that closes during resharding causes no unhandled rejection", async () => {
+  const onUnhandled = vi.fn<() => void>();
+  process.on("unhandledRejection", onUnhandled);
+  onTestFinished(() => void process.off("unhandledRejection", onUnhandled));
+  const { cluster, redis } = await connectToCluster();
+  const queueClient = connect(cluster.url, { role: "bullmq" });
+  // BullMQ makes such a copy for its blocking commands.
+  const clients = [redis, queueClient, (queueClient as Cluster).duplicate()];
+  onTestFinished(async () => void (await Promise.all(clients.map(close))));
+  await Promise.all(clients.map((client) => whenReady(client, BOUNDED_MS)));
+  await redirectToPausedNode(cluster);
+  for (const client of clients) {
+    const pending = client.get("a").catch(String);
+    // Replies arrive in order, so the client has followed the redirection by the end of this call.
+    await primaryOf(client, "a").ping();
+    await close(client);
+    expect(await pending).toBe("Error: Connection is closed.");
+  }
+  await setImmediate();
+  expect(onUnhandled).not.toHaveBeenCalled();
+});
+
+test("close() rejects a command whose redirection arrives while the client is closing", async () => {
+  const { cluster, redis } = await connectToCluster();
+  await Promise.all((redis as Cluster).nodes().map((node) => node.ping()));
+  await redirectToPausedNode(cluster);
+  // A frozen server keeps its connection open until the redirection has arrived.
+  process.kill(cluster.shardOf("b").primary.pid, "SIGSTOP");
+  const pending = redis.get("a").catch(String);
+  await close(redis);
+  await eventually(() => redis.status === "end");
+  expect(await pending).toMatch(/Error: /);
 });
 
 test("rejects commands instead of queuing them while no node is reachable", async () => {
