@@ -492,12 +492,14 @@ export class Mesh implements AsyncDisposable {
   /**
    * Resolves once everything that this node has written or received so far would survive its crash.
    * With `dir`, the data is on this node's disk. Without `dir`, at least one peer that is not leaving
-   * has the data, on disk if that peer has `dir`. While the only candidates are failed peers or
-   * silent seeds, the promise stays pending and the node issues a warning.
+   * has the data, on disk if that peer has `dir`. If there is no such peer, the promise stays pending
+   * and the node issues a warning, as long as the node is still joining through its seeds or lists a
+   * failed peer. A failed peer is listed for `reapTimeoutMs`.
    *
    * Time complexity: O(m + g) for m members and g generations that have written, plus the wait.
    *
-   * @throws NoPeerError if the node has no `dir`, and has had no candidate for 5 seconds.
+   * @throws NoPeerError if the node has no `dir`, has had no peer that is staying for 5 seconds, is
+   *   not joining and lists no failed peer. The node keeps the writes, so the call can be repeated.
    * @throws MeshClosedError if the mesh is closed first.
    * @throws Error with a system code such as `ENOSPC` if the journal cannot be written.
    */

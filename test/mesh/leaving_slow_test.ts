@@ -127,6 +127,26 @@ describe("flush() without a directory", () => {
       }),
   );
 
+  test.each([
+    { until: "it starts a new mesh", options: { seeds: ["a", "b"], seedTimeoutMs: 60_000 } },
+    { until: "its failed peer is reaped", options: { reapTimeoutMs: 60_000 }, peer: "b" },
+  ])("waits until $until, and can be repeated after the error", ({ options, peer }) =>
+    simulateMesh(async (sim) => {
+      const [a] = await sim.openAll(peer === undefined ? ["a"] : ["a", peer], options);
+      if (peer !== undefined) {
+        await a.joined();
+        sim.kill(peer);
+      }
+      a.set("x", 1);
+      const outcome = a.flush().catch((error: unknown) => error);
+      expect(await isPendingAfter(sim, 50_000, outcome)).toBe(true);
+      expect(await outcome).toBeInstanceOf(NoPeerError);
+      const b = await sim.open("b", { seeds: ["a"] });
+      await a.flush();
+      expect(b.get("x")).toBe(1);
+    }),
+  );
+
   test("warns during a partition, and completes after it", () =>
     simulateMesh(async (sim) => {
       const { logger, linesOf } = recordingLogger();

@@ -5,7 +5,7 @@
  */
 import { flushCompileCache } from "node:module";
 
-import { Mesh, type MeshOptions } from "../../../mesh/mod.ts";
+import { Mesh, type MeshOptions, NoPeerError } from "../../../mesh/mod.ts";
 import type { Operation, State } from "./oracle.ts";
 
 export type Commands = typeof commands;
@@ -26,7 +26,7 @@ const commands = {
     mesh.set(String(id), id);
     sums.add(sumKey, amount);
     log.append(id);
-    await mesh.flush();
+    await flush();
     return wasDeleted;
   },
   partition: (ids: readonly string[]): void => mesh.partition(ids),
@@ -36,6 +36,14 @@ const commands = {
     log: Array.from(log.entries(), ({ value }) => value),
   }),
 };
+
+/** On a busy machine, a node without `dir` may be alone until its peers have restarted. */
+function flush(): Promise<void> {
+  return mesh.flush().catch((error: unknown) => {
+    if (!(error instanceof NoPeerError)) throw error;
+    return flush();
+  });
+}
 
 process.on("message", ([id, command, argument]: [number, keyof Commands, never]) => {
   void Promise.resolve(commands[command](argument)).then((result) => process.send!([id, result]));
