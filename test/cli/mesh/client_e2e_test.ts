@@ -52,10 +52,15 @@ test("'get' prints JSON, and exits with 1 if the key does not exist", async () =
 });
 
 test("'members' lists every member, but not the nodes of earlier commands", async () => {
-  await using seed = await Mesh.open({ id: "n0" });
+  // All nodes share one thread. On a busy machine, they would suspect each other at the default
+  // interval, and the resulting traffic would delay the command by seconds.
+  const options = { probeIntervalMs: 10_000, logger };
+  await using seed = await Mesh.open({ id: "n0", ...options });
   const peers = [seed.status().address];
   const others = await Promise.all(
-    Array.from({ length: runs(3, 40) }, (_, i) => Mesh.open({ id: `n${i + 1}`, peers, logger })),
+    Array.from({ length: runs(3, 40) }, (_, i) =>
+      Mesh.open({ id: `n${i + 1}`, peers, ...options }),
+    ),
   );
   onTestFinished(async () => void (await Promise.all(others.map((node) => node.close()))));
   // A node that closes before it has heard from anyone cannot announce that it is leaving.
