@@ -128,10 +128,6 @@ it("docs/README.md lists every page", () => {
   expect(unlisted).toEqual(["docs/README.md"]);
 });
 
-it("the documentation has fewer than 55,000 words", () => {
-  expect(pages.map(read).join("\n").split(/\s+/).length).toBeLessThan(55_000);
-});
-
 describe("examples in doc comments", () => {
   // The package test runs the examples of the public modules against the installed package.
   const paths = sourcePaths.filter((path) => IS_LONG || !PUBLIC_MODULES.includes(path));

@@ -70,7 +70,8 @@ export class Suspicions {
 
   /** ID of the suspected member whose timeout expires first. */
   get next(): string | undefined {
-    return [...this.#suspicions.values()].sort((a, b) => a.endMs - b.endMs)[0]?.id;
+    const [first] = [...this.#suspicions].sort(([, a], [, b]) => a.endMs - b.endMs);
+    return first?.[0];
   }
 
   /**
@@ -133,12 +134,10 @@ export class Suspicions {
   onDelay(delayMs: number): void {
     if (delayMs <= this.#delayMsMax) return;
     this.#overloadedUntilMs = this.#environment.nowMs() + OVERLOAD_MEMORY_MS;
-    for (const each of this.#suspicions.values()) {
-      const endMs = Math.min(
-        each.sinceMs + MAX_TIMEOUT_MULTIPLIER * delayMs,
-        this.#overloadedUntilMs,
-      );
-      each.delayedUntilMs = Math.max(each.delayedUntilMs, endMs);
+    for (const suspicion of this.#suspicions.values()) {
+      const latestMs = suspicion.sinceMs + MAX_TIMEOUT_MULTIPLIER * delayMs;
+      const untilMs = Math.min(latestMs, this.#overloadedUntilMs);
+      suspicion.delayedUntilMs = Math.max(suspicion.delayedUntilMs, untilMs);
     }
   }
 
@@ -190,8 +189,8 @@ export class Suspicions {
       const latestMs = suspicion.sinceMs + MAX_TIMEOUT_MULTIPLIER * this.#minTimeoutMs();
       const { id, untilMs } = this.#busyMember;
       const busyUntilMs = id === suspicion.id ? untilMs : -Infinity;
-      const cappedMs = Math.min(latestMs, Math.max(this.#overloadedUntilMs, busyUntilMs));
-      const extendedMs = Math.max(cappedMs, suspicion.delayedUntilMs);
+      const overloadEndMs = Math.min(latestMs, Math.max(this.#overloadedUntilMs, busyUntilMs));
+      const extendedMs = Math.max(overloadEndMs, suspicion.delayedUntilMs);
       if (extendedMs > Math.max(suspicion.endMs, nowMs())) {
         suspicion.graceEndMs = extendedMs;
         return this.#scheduleExpiry(suspicion);

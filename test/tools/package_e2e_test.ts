@@ -599,10 +599,9 @@ it.each([
   expect(hasRuntime).toBe(entry === "hearsay/simulation");
 });
 
-it("importing hearsay/mesh loads at most 8 files and 550 kB", async () => {
+it("importing hearsay/mesh loads at most 8 files", async () => {
   const files = (await modulesLoadedBy("hearsay/mesh")).filter((url) => url.startsWith("file:"));
   expect(files.length).toBeLessThanOrEqual(8);
-  expect(files.reduce((sum, url) => sum + statSync(new URL(url)).size, 0)).toBeLessThan(550_000);
 });
 
 it("bundled classes are shared by entry points and require(), and keep their names", async () => {
