@@ -1,3 +1,4 @@
+import { randomInt } from "node:crypto";
 import { join } from "node:path";
 import { defineConfig } from "vitest/config";
 
@@ -7,11 +8,13 @@ const SETUP = "test/support/setup.ts";
 const SMOKE = ["test/smoke/*_test.ts"];
 const E2E = ["test/e2e/**/*_test.ts", "test/**/*_{e2e,slow}_test.ts"];
 
-/** See CONTRIBUTING.md for the tiers. `--mode long` runs the full range of seeds. */
+/** See CONTRIBUTING.md for the tiers, and test/support/runs.ts for the modes. */
 export default defineConfig(({ mode }) => {
-  const isLong = mode === "long";
+  const isNightly = mode === "nightly";
+  const isLong = isNightly || mode === "long";
+  const firstSeed = chooseFirstSeed(isNightly);
   const common = (timeoutMs: number) => ({
-    provide: { isLong },
+    provide: { isLong, isNightly, firstSeed },
     setupFiles: [SETUP],
     // Let Node load the sources, as it does for users. Vite's module runner would turn every use of
     // an import into a property lookup, which slows down simulations.
@@ -27,8 +30,8 @@ export default defineConfig(({ mode }) => {
       // Without this cache, every child process and thread would strip the same types again.
       NODE_COMPILE_CACHE: join(import.meta.dirname, ".cache/compile"),
     },
-    testTimeout: isLong ? 6_000_000 : timeoutMs,
-    hookTimeout: isLong ? 6_000_000 : timeoutMs,
+    testTimeout: isNightly ? 6_000_000 : timeoutMs,
+    hookTimeout: isNightly ? 6_000_000 : timeoutMs,
   });
   const withRedis = { ...common(600_000), globalSetup: ["test/support/global_setup.ts"] };
   return {
@@ -39,7 +42,7 @@ export default defineConfig(({ mode }) => {
         { test: { ...withRedis, name: "smoke", include: SMOKE, maxWorkers: "100%" } },
         {
           test: {
-            ...common(30_000),
+            ...common(isLong ? 600_000 : 30_000),
             name: "unit",
             include: ["test/**/*_test.ts"],
             exclude: [...SMOKE, ...E2E],
@@ -62,3 +65,13 @@ export default defineConfig(({ mode }) => {
     },
   };
 });
+
+function chooseFirstSeed(isNightly: boolean): number {
+  if (isNightly && !process.env["HEARSAY_TEST_SEED"]) {
+    process.env["HEARSAY_TEST_SEED"] = String(randomInt(2 ** 30));
+    console.log(`To repeat this run, set HEARSAY_TEST_SEED=${process.env["HEARSAY_TEST_SEED"]}`);
+  }
+  const text = process.env["HEARSAY_TEST_SEED"] || "1";
+  if (/^\d{1,15}$/.test(text)) return Number(text);
+  throw new Error(`HEARSAY_TEST_SEED must be an integer of at most 15 digits, got "${text}"`);
+}

@@ -1,7 +1,7 @@
 /**
  * Tests failovers that lose the winner key. The replica is promoted before the claim, while clients
  * still use the old primary, and a proxy moves them over at an exact step of the protocol.
- * `npm run test:long` performs 20 such failovers, of which 5 force a double write.
+ * `npm run test:nightly` performs 20 such failovers, of which 5 force a double write.
  */
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";

@@ -4,7 +4,7 @@
  */
 import { expect, test } from "vitest";
 import { heapBytes } from "../support/hostile.ts";
-import { runs } from "../support/runs.ts";
+import { runs, seedFor } from "../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
 import { chatEvents, chatFrames, scoresEntries, scoresRequests } from "./app_targets.ts";
 import type { Episode, Target } from "./episode.ts";
@@ -14,7 +14,7 @@ import { reconciliation } from "./reconciliation_target.ts";
 import { keyedStreams, streamsInTransit, streamStrangers } from "./stream_targets.ts";
 import { datagrams, handshakePayloads, httpRequests, segments } from "./transport_targets.ts";
 
-/** Targets and their number of inputs under `npm run test:long`. The numbers add up to 1,103,000. */
+/** Targets and their number of inputs under `npm run test:nightly`. They add up to 1,103,000. */
 const TARGETS: readonly (readonly [name: string, inputs: number, target: Target])[] = [
   ["datagrams, encrypted", 125_000, datagrams(true)],
   ["datagrams, unencrypted", 125_000, datagrams(false)],
@@ -54,17 +54,17 @@ const HEAP_GROWTH_BYTES_MAX = 96 * 1024 * 1024;
 
 const HEAP_BYTES_BEFORE = heapBytes();
 
-test.each(TARGETS)("a node survives mutated input: %s", async (name, inputsLong, target) => {
-  const total = runs(Math.min(300, inputsLong / 40), inputsLong);
+test.each(TARGETS)("a node survives mutated input: %s", async (name, inputsNightly, target) => {
+  const total = runs(Math.min(300, inputsNightly / 40), inputsNightly);
   const inputs = Math.min(total, EPISODE_INPUTS_MAX);
   for (let count = inputs; count <= total; count += inputs) {
-    const seed = `${name}:${count}`;
+    const seed = seedFor(`${name}:${count}`);
     const run = simulateMesh(
       async (sim) => {
         const episode = await target(sim, new Mutator(seed));
         await attack(sim, episode, inputs);
         // The default run is too short to reveal growth.
-        if (count === inputsLong) checkMemory(name, count);
+        if (count === inputsNightly) checkMemory(name, count);
         await sim.sleep(SETTLE_MS);
         await episode.use();
         await episode.finish?.();

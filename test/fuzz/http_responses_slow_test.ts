@@ -13,7 +13,7 @@ import { unpack } from "../../mesh/transport/http/body.ts";
 import { tryUrlOf } from "../../mesh/transport/http/gossip_url.ts";
 import { HttpTransport } from "../../mesh/transport/http/http_transport.ts";
 import { gossipHeaders } from "../../mesh/transport/http/signature.ts";
-import { runs } from "../support/runs.ts";
+import { runs, seedFor } from "../support/runs.ts";
 import { traceFields } from "./fields.ts";
 import { Mutator } from "./mutator.ts";
 
@@ -21,7 +21,7 @@ const STATUSES = [0, 100, 101, 204, 301, 403, 404, 503, 999];
 
 test.each([true, false])("a node survives mutated responses (keys: %s)", async (hasKeys) => {
   const keys = hasKeys ? [new Uint8Array(32).fill(7)] : [];
-  const mutator = new Mutator(`HTTP responses:${hasKeys}`);
+  const mutator = new Mutator(seedFor(`HTTP responses:${hasKeys}`));
   const server = createServer();
   await once(server.listen(0, "127.0.0.1"), "listening");
   const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;

@@ -5,10 +5,10 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 
 import { eventually } from "../support/eventually.ts";
-import { runs } from "../support/runs.ts";
+import { IS_LONG, runs } from "../support/runs.ts";
 import type { ScaleReport } from "./scale_program.ts";
 
-const NODE_COUNT = runs(5, 100);
+const NODE_COUNT = runs(IS_LONG ? 30 : 5, 100);
 const SURVIVOR_COUNT = runs(2, 5);
 
 const TEST_MS = 600_000;

@@ -1,5 +1,5 @@
 /**
- * Tests that the mesh simulation catches injected bugs. `npm run test:long` runs every mutant, as
+ * Tests that the mesh simulation catches injected bugs. `npm run test:nightly` runs every mutant, as
  * does `node test/simulation/run_mesh_mutants.ts`.
  *
  * @module

@@ -8,7 +8,7 @@ import { test, vi } from "vitest";
 
 import { type Random, randomBelow, seededRandom, shuffle } from "../../../lib/random.ts";
 import { freePorts } from "../../support/free_ports.ts";
-import { seeds } from "../../support/runs.ts";
+import { IS_LONG, seeds } from "../../support/runs.ts";
 import { IN_MEMORY, NODE_IDS, PERSISTENT, ProcessCluster } from "./process_cluster.ts";
 
 /** Long enough for the failure detector to declare a node dead. */
@@ -18,7 +18,7 @@ const FAULTS = [killOneNode, pauseOneNode, killDuringPartition, restartStaleNode
 
 vi.setConfig({ maxConcurrency: availableParallelism() });
 
-test.skipIf(process.platform === "win32").concurrent.for(seeds(1, 20))(
+test.skipIf(process.platform === "win32").concurrent.for(seeds(IS_LONG ? 3 : 1, 20))(
   "nothing is lost, resurrected or counted twice despite kills, pauses, partitions and outages (seed %s)",
   async (seed, { expect }) => {
     const random = seededRandom(seed);

@@ -7,7 +7,7 @@
 import { expect } from "vitest";
 import { checkHistory, type HistoryEvent, type Verdict } from "../../../lab/testing/mod.ts";
 import { randomBelow, seededRandom } from "../../../lib/random.ts";
-import { runs } from "../../support/runs.ts";
+import { HAS_FIXED_SEEDS, runs, seedFor } from "../../support/runs.ts";
 
 type Value = HistoryEvent["value"];
 
@@ -93,7 +93,7 @@ export function expectAgreement(
   const verdicts: Verdict[] = [];
   const outcomes = new Set<string>();
   for (let seed = 0; seed < count; seed++) {
-    const random = seededRandom(`${model} ${seed}`);
+    const random = seededRandom(seedFor(`${model} ${seed}`));
     const { calls, history } = generate((bound) => randomBelow(random, bound));
     const expected = oracle(calls);
     const { valid, explanation } = checkHistory(history, { model });
@@ -104,6 +104,7 @@ export function expectAgreement(
     verdicts.push(valid);
     for (const { outcome, end } of calls) outcomes.add(end === Infinity ? "pending" : outcome);
   }
+  if (!HAS_FIXED_SEEDS) return;
   expect([...outcomes].toSorted()).toEqual(["fail", "info", "ok", "pending"]);
   expect(verdicts.filter((valid) => valid === false).length).toBeGreaterThanOrEqual(count / 4);
   expect(verdicts.filter((valid) => valid === true).length).toBeGreaterThanOrEqual(count / 5);

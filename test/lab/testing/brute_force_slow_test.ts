@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { checkHistory, type HistoryEvent, type Model } from "../../../lab/testing/mod.ts";
 import { type Random, randomBelow, seededRandom } from "../../../lib/random.ts";
-import { seeds } from "../../support/runs.ts";
+import { HAS_FIXED_SEEDS, seeds } from "../../support/runs.ts";
 
 type Input = { key: string; item: string };
 
@@ -60,6 +60,7 @@ test.each<[string, Model, string[]]>([
     expect(checkHistory(historyOf(calls), { model }).valid, `seed ${seed}`).toBe(expected);
     return expected;
   });
+  if (!HAS_FIXED_SEEDS) return;
   const invalidFraction = verdicts.filter((valid) => !valid).length / verdicts.length;
   expect(invalidFraction).toBeGreaterThan(0.4);
   expect(invalidFraction).toBeLessThan(0.6);

@@ -8,7 +8,7 @@ import {
   type ModelName,
   type ValidPrefix,
 } from "../../../lab/testing/mod.ts";
-import { seeds } from "../../support/runs.ts";
+import { HAS_FIXED_SEEDS, seeds } from "../../support/runs.ts";
 
 /** The contents of all objects, by key. */
 type Data = Record<string, Json>;
@@ -137,6 +137,7 @@ test.each<[string, ModelName, Reference]>([
     if (valid === false) expectRealTimeOrder(anomalies[0]!.prefix!, history, seed);
     return valid;
   });
+  if (!HAS_FIXED_SEEDS) return;
   expect(verdicts.filter((valid) => valid === false).length).toBeGreaterThan(verdicts.length / 4);
   expect(verdicts.filter((valid) => valid === true).length).toBeGreaterThan(verdicts.length / 4);
   expect(endings.size).toBe(4);

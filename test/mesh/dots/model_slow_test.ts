@@ -5,7 +5,7 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 
-import { IS_LONG, runs } from "../../support/runs.ts";
+import { IS_NIGHTLY, runs } from "../../support/runs.ts";
 import { MUTANTS, RENEWAL_MUTANTS } from "./model/mutants.ts";
 
 function modelCheck(...args: string[]): Promise<string[]> {
@@ -27,7 +27,7 @@ test("every reachable state of three replicas matches the specification", async 
   expect(await modelCheck("--depth", String(runs(5, 6)))).toEqual([passed, passed, renewals]);
 });
 
-test.runIf(IS_LONG)("the search finds a counterexample for every planted bug", async () => {
+test.runIf(IS_NIGHTLY)("the search finds a counterexample for every planted bug", async () => {
   expect(await modelCheck("--mutants")).toEqual(
     [...MUTANTS, ...RENEWAL_MUTANTS].map(({ name }) =>
       expect.stringMatching(`^${name}: \\d+ states, violation after`),

@@ -9,7 +9,7 @@ import { runProgram } from "../../../../lab/simulator/program/run.ts";
 import { applyEdit, type Edit } from "../../../simulation/mutants/mutant.ts";
 import { SOURCES } from "../../../support/architecture.ts";
 import { tempDirectory } from "../../../support/hearsay.ts";
-import { IS_LONG } from "../../../support/runs.ts";
+import { IS_NIGHTLY } from "../../../support/runs.ts";
 import simulateScores from "./cluster.ts";
 
 const ROOT = join(import.meta.dirname, "../../../..");
@@ -94,17 +94,20 @@ test("keeps every acknowledged score during faults and a rolling replacement", a
   expect(Math.max(...fired)).toBeGreaterThan(0);
 });
 
-test.runIf(IS_LONG)("passes 300 seeds, which cover every merge rule and JSON peers", async () => {
-  const { counters } = await simulate({ seeds: 300, out: false }, simulateScores);
-  for (const kind of ["--merge last", "--merge max", "--merge sum", "a JSON peer"])
-    expect(counters[`seeds with ${kind}`], kind).toBeGreaterThan(30);
-});
+test.runIf(IS_NIGHTLY)(
+  "passes 300 seeds, which cover every merge rule and JSON peers",
+  async () => {
+    const { counters } = await simulate({ seeds: 300, out: false }, simulateScores);
+    for (const kind of ["--merge last", "--merge max", "--merge sum", "a JSON peer"])
+      expect(counters[`seeds with ${kind}`], kind).toBeGreaterThan(30);
+  },
+);
 
 test.each(MUTANTS)("the search string for $bug occurs once", (mutant) => {
   expect(() => mutatedSource(mutant)).not.toThrow();
 });
 
-test.runIf(IS_LONG).each(MUTANTS)("finds $bug", async (mutant) => {
+test.runIf(IS_NIGHTLY).each(MUTANTS)("finds $bug", async (mutant) => {
   const root = tempDirectory();
   for (const path of [...SOURCES, "bin", "package.json"])
     cpSync(join(ROOT, path), join(root, path), { recursive: true });

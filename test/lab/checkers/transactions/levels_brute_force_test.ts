@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { LEVELS } from "../../../../lab/checkers/transactions/levels.ts";
 import { checkHistory } from "../../../../lab/workbench/history/check_history.ts";
 import { randomBelow, seededRandom } from "../../../../lib/random.ts";
-import { runs } from "../../../support/runs.ts";
+import { HAS_FIXED_SEEDS, runs, seedFor } from "../../../support/runs.ts";
 import { DEFINITIONS, satisfies } from "./definitions.ts";
 import { randomTransactions, transactionEvents } from "./small_histories.ts";
 
@@ -20,7 +20,7 @@ describe.each([
   ["rw-register", "w"],
 ] as const)("%s", (model, write) => {
   test.each(Object.keys(DEFINITIONS))("agrees with a brute-force search on %s", (level) => {
-    const random = seededRandom(`${model} ${level}`);
+    const random = seededRandom(seedFor(`${model} ${level}`));
     const outcomes = new Set<string>();
     let invalidCount = 0;
     for (let checked = 0; checked < HISTORY_COUNT;) {
@@ -36,6 +36,7 @@ describe.each([
       const expected = history.some(({ type }) => type === "ok") ? isValid : "unknown";
       if (valid !== expected) expect(valid, JSON.stringify(history)).toBe(expected);
     }
+    if (!HAS_FIXED_SEEDS) return;
     expect(invalidCount / HISTORY_COUNT).toBeGreaterThan(0.25);
     expect(invalidCount / HISTORY_COUNT).toBeLessThan(0.75);
     expect(outcomes.size).toBe(3);

@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { ConsumerProject } from "../../../support/consumer_project.ts";
-import { cases, IS_LONG, runs, seeds } from "../../../support/runs.ts";
+import { IS_NIGHTLY, runs, seeds } from "../../../support/runs.ts";
 
-const NODE_VERSIONS = cases([], ["22.18.0", "24"]);
+const NODE_VERSIONS = IS_NIGHTLY ? ["22.18.0", "24"] : [];
 
 /** Allows for V8's optimized code. A run that stayed reachable would hold over 1 MB. */
 const GROWTH_BYTES_MAX = 10_000_000;
@@ -41,7 +41,7 @@ describe.each(["current", ...NODE_VERSIONS])("on Node %s", (version) => {
   });
 
   // Each of two seeds has already been the first in a fresh process.
-  it.runIf(IS_LONG)("gives each seed the same hash alone", async () => {
+  it.runIf(IS_NIGHTLY)("gives each seed the same hash alone", async () => {
     for (const [seed, hash] of Object.entries(await inSequence()))
       expect(await run("main.ts", seed)).toEqual({ [seed]: hash });
   });

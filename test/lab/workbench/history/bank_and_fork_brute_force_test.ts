@@ -7,7 +7,7 @@ import type { HistoryEvent, Verdict } from "../../../../lab/checkers/history.ts"
 import { checkHistory } from "../../../../lab/workbench/history/check_history.ts";
 import type { CheckOptions } from "../../../../lab/workbench/history/options.ts";
 import { type Random, randomBelow, seededRandom } from "../../../../lib/random.ts";
-import { runs } from "../../../support/runs.ts";
+import { HAS_FIXED_SEEDS, runs, seedFor } from "../../../support/runs.ts";
 import { satisfies, type Step, type Txn } from "../../checkers/transactions/definitions.ts";
 import {
   eventsOf,
@@ -23,7 +23,7 @@ function expectAgreement(
   options: CheckOptions,
   generate: (random: Random) => readonly [HistoryEvent[], Verdict],
 ): void {
-  const random = seededRandom(JSON.stringify(options));
+  const random = seededRandom(seedFor(JSON.stringify(options)));
   const verdicts: Verdict[] = [];
   const types = new Set<string>();
   while (verdicts.length < HISTORY_COUNT) {
@@ -33,6 +33,7 @@ function expectAgreement(
     verdicts.push(valid);
     for (const { type } of history) types.add(type);
   }
+  if (!HAS_FIXED_SEEDS) return;
   for (const verdict of [true, false])
     expect(verdicts.filter((each) => each === verdict).length).toBeGreaterThan(HISTORY_COUNT / 4);
   expect(types.size).toBe(4);
