@@ -45,7 +45,7 @@ export interface RunShape {
 
 /** Creates a run for {@linkcode SECRET}, assigning the words to robots round-robin. */
 export async function makeRun(shape: RunShape = {}): Promise<TestRun> {
-  const { run = freshRun(), robots = 2, url = redisUrl } = shape;
+  const { run = freshRun(), robots = 2, url = redisUrl() } = shape;
   const store = await openStore(run, url);
   const config: RunConfig = {
     version: "0.1.0",
@@ -80,7 +80,7 @@ export async function makeRun(shape: RunShape = {}): Promise<TestRun> {
 }
 
 /** Connects to Redis and returns a `RunStore`. The connection is closed when the test finishes. */
-export async function openStore(run: RunName, url = redisUrl): Promise<RunStore> {
+export async function openStore(run: RunName, url = redisUrl()): Promise<RunStore> {
   const redis = await openRedis(url);
   return new RunStore(redis, run);
 }
@@ -130,7 +130,7 @@ export async function waitForLeasePolls(pollCount: number): Promise<void> {
 
 /** Runs `hearsay ARGS` in this process, using the shared Redis server unless `--redis` is given. */
 export function command(...args: string[]): Promise<CommandResult> {
-  return hearsayInProcess(args.includes("--redis") ? args : [...args, "--redis", redisUrl]);
+  return hearsayInProcess(args.includes("--redis") ? args : [...args, "--redis", redisUrl()]);
 }
 
 /** Runs a command and returns its stdout. Throws if it fails or writes to stderr. */

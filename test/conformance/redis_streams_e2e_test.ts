@@ -22,7 +22,7 @@ for (const packing of cases([true], [false])) {
     const keys = runKeys(freshRun());
     const clients: RedisClient[] = [];
     const open = async (role: "commands" | "blocking"): Promise<RedisClient> => {
-      const redis = connect(redisUrl, { role, name: `test-${randomBytes(3).toString("hex")}` });
+      const redis = connect(redisUrl(), { role, name: `test-${randomBytes(3).toString("hex")}` });
       clients.push(redis);
       await whenReady(redis, BOUNDED_MS);
       return redis;

@@ -187,7 +187,7 @@ it.runIf(IS_LONG)(
 
     const queue = new Queue("ticks-1", {
       prefix: "{hearsay:control-ticks}",
-      connection: { url: redisUrl },
+      connection: { url: redisUrl() },
     });
     onTestFinished(() => queue.close());
     await queue.pause();

@@ -43,7 +43,7 @@ async function startRun(...args: string[]) {
   const events: HearsayEvent[] = [];
   return {
     store,
-    target: [run, "--redis", redisUrl, "--runs-dir", dir],
+    target: [run, "--redis", redisUrl(), "--runs-dir", dir],
     waitForEvent: async (expected: Partial<HearsayEvent>): Promise<void> => {
       const matcher = expect.objectContaining(expected);
       await eventually(async () => {
@@ -52,7 +52,7 @@ async function startRun(...args: string[]) {
       });
     },
     finish: async (exitCode = 0) => {
-      await unblockClaims(redisUrl, run);
+      await unblockClaims(redisUrl(), run);
       const done = await running.finished;
       expect(done.code, done.stderr).toBe(exitCode);
       return resultOf(done);

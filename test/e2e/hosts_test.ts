@@ -51,7 +51,7 @@ async function startRun(...more: string[]) {
       "--hosted",
       `${robots}`,
       "--redis",
-      redisUrl,
+      redisUrl(),
       "--runs-dir",
       dir,
     ];
@@ -130,7 +130,7 @@ test.runIf(IS_LONG)("a run succeeds when host clocks are ten minutes ahead or be
 });
 
 async function statusOf(run: string): Promise<RunStatus> {
-  const { stdout } = await hearsayInProcess(["status", run, "--redis", redisUrl, "--json"]);
+  const { stdout } = await hearsayInProcess(["status", run, "--redis", redisUrl(), "--json"]);
   return JSON.parse(stdout) as RunStatus;
 }
 
@@ -164,7 +164,7 @@ test("with --add-robot, a host that would stand by adds a robot to the run", asy
 
 test.runIf(IS_LONG)("hosts that wait for a run start with equal shares", async () => {
   const run = freshRun();
-  const location = ["--redis", redisUrl, "--runs-dir", tempDirectory()];
+  const location = ["--redis", redisUrl(), "--runs-dir", tempDirectory()];
   const hosts = [1, 2, 3].map(() => startHearsay(["host", run, "--repeat", ...location]));
   await eventually(() => hosts.every(({ stderr }) => stderr().includes("host-waiting")));
   const args = ["--run", run, "--hosted", "0", "--robots", "6", "--wait-for-all", "--json"];
@@ -182,7 +182,7 @@ test.runIf(IS_LONG)(
       run,
       "--repeat",
       "--redis",
-      redisUrl,
+      redisUrl(),
       "--runs-dir",
       tempDirectory(),
     ]);
@@ -204,7 +204,7 @@ test.runIf(IS_LONG)(
       run,
       "--coordinate",
       "--redis",
-      redisUrl,
+      redisUrl(),
       "--runs-dir",
       tempDirectory(),
     ]);

@@ -18,7 +18,7 @@ const ISOLATE_R2 = [
 ];
 
 async function statusOf(run: string): Promise<RunStatus> {
-  const result = await hearsayInProcess(["status", run, "--redis", redisUrl, "--json"]);
+  const result = await hearsayInProcess(["status", run, "--redis", redisUrl(), "--json"]);
   expect(result.code, result.stderr).toBe(0);
   return JSON.parse(result.stdout);
 }
@@ -32,7 +32,7 @@ async function startRun(...args: string[]) {
   const coordinator = startHearsay(["run", ...settings, ...args]);
   const printed = (text: string) => eventually(() => coordinator.stderr().includes(text));
   const startHost = () =>
-    startHearsay(["host", run, "--hosted", "1", "--redis", redisUrl, "--runs-dir", dir]);
+    startHearsay(["host", run, "--hosted", "1", "--redis", redisUrl(), "--runs-dir", dir]);
   const status = () => statusOf(run);
   await printed("has not started and no host has room for it; ");
   const host = startHost();
@@ -48,7 +48,7 @@ test("names a dead robot that holds the only copy of some words, and waits for a
   await printed(`cannot finish: ${reason}`);
   expect((await status()).obstacle).toContain(reason);
 
-  await unblockClaims(redisUrl, run);
+  await unblockClaims(redisUrl(), run);
   startHost();
   const done = await coordinator.finished;
   expect(done.code, done.stderr).toBe(0);
@@ -63,7 +63,7 @@ test("says that a killed robot cannot restart while the supervision queue is pau
   const store = await openStore(run);
   const queue = new Queue("supervision", {
     prefix: store.keys.bull,
-    connection: { url: redisUrl },
+    connection: { url: redisUrl() },
   });
   onTestFinished(() => queue.close());
   await queue.pause();
@@ -100,7 +100,7 @@ test.runIf(IS_LONG)("counts a robot again after it and its host were frozen", as
 
 test.runIf(IS_LONG)("names a winner that vanished before it wrote the file", async () => {
   const run = freshRun();
-  const shared = ["--redis", redisUrl, "--runs-dir", tempDirectory()];
+  const shared = ["--redis", redisUrl(), "--runs-dir", tempDirectory()];
   const faults = JSON.stringify({ rules: [{ kind: "write-error", rate: 1 }] });
   const job = ["--run", run, "--robots", "2", "--hosted", "0", "--faults", faults, "--json"];
   const coordinator = startHearsay(["run", ...shared, ...job]);
@@ -111,7 +111,7 @@ test.runIf(IS_LONG)("names a winner that vanished before it wrote the file", asy
   host.process.kill("SIGKILL");
   await printed("has won but has not written the file; waiting for ");
 
-  await unblockClaims(redisUrl, run);
+  await unblockClaims(redisUrl(), run);
   startHearsay(["host", run, "--hosted", "2", ...shared]);
   expect(resultOf(await coordinator.finished).claims).toBe(1);
 });
@@ -123,7 +123,7 @@ test.runIf(IS_LONG).for(["SIGKILL", "SIGTERM"] as const)(
     await printed("2 of 2 robots know every word");
     host.process.kill(signal);
     await host.finished;
-    await unblockClaims(redisUrl, run);
+    await unblockClaims(redisUrl(), run);
     expect(resultOf(await coordinator.finished)).toMatchObject({
       robotsComplete: 1,
       down: [expect.any(String)],
@@ -161,7 +161,7 @@ test.runIf(IS_LONG).for([[["--wait-for-all"]], [[]]])(
       generation: 1,
       state: "failed",
     });
-    await unblockClaims(redisUrl, run);
+    await unblockClaims(redisUrl(), run);
     const { code, stderr } = await coordinator.finished;
     expect(stderr).toContain(`the run failed: ${lost!.robot} has used up its restarts; `);
     expect([code, (await status()).state]).toEqual([1, "failed"]);

@@ -14,7 +14,7 @@ test.for(cases(["bullmq"] as const, ["timer"] as const))(
   "with %s ticks, robots stay paused through data loss, and then report the words they know",
   async (ticks) => {
     const { run, store } = await makeRun({ config: { startsPaused: true, ticks } });
-    const location = [run, "--runs-dir", tempDirectory(), "--redis", redisUrl];
+    const location = [run, "--runs-dir", tempDirectory(), "--redis", redisUrl()];
     const robots = [1, 2].map(() => startHearsay(["robot", ...location]));
     const reader = new EventReader((await openStore(run)).redis, store.keys);
     const events: HearsayEvent[] = [];

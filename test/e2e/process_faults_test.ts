@@ -278,7 +278,7 @@ test.runIf(IS_LONG)("a run succeeds despite a store outage and backward clock ju
   const beforeMs = Date.now();
   const run = await startRun(rules, "--hosted", "0");
   // Faults must also apply to robots on other hosts.
-  const locationArgs = ["--redis", redisUrl, "--runs-dir", run.dir];
+  const locationArgs = ["--redis", redisUrl(), "--runs-dir", run.dir];
   await openStore(run.run);
   const host = startHearsay(["host", run.run, "--hosted", "4", ...locationArgs]);
   const hosted = await host.finished;
@@ -312,7 +312,7 @@ test.runIf(linux)(
     const faults = async (...rules: Rule[]): Promise<void> => {
       const plan = join(dir, "next.json");
       await writeFile(plan, JSON.stringify({ rules }));
-      const done = await hearsayInProcess(["faults", run, "set", plan, "--redis", redisUrl]);
+      const done = await hearsayInProcess(["faults", run, "set", plan, "--redis", redisUrl()]);
       expect(done.code, done.stderr).toBe(0);
     };
     const crash: Rule = { kind: "crash", everyMs: 200, downMs: 60_000, robots: [r2] };

@@ -17,7 +17,7 @@ import { IS_LONG } from "../support/runs.ts";
 
 function startRemoteRobot(run: string, ...args: string[]): void {
   const host = ["--host-name", "yonder", "--runs-dir", tempDirectory()];
-  startHearsay(["robot", run, "--repeat", "--redis", redisUrl, ...host, ...args]);
+  startHearsay(["robot", run, "--repeat", "--redis", redisUrl(), ...host, ...args]);
 }
 
 test.runIf(IS_LONG)(
@@ -58,7 +58,7 @@ test("the summary counts a robot that joined later and names the host that has t
   startRemoteRobot(run);
   startRemoteRobot(run);
   await eventually(() => running.stdout().includes("2 of 2 robots know every word"));
-  await unblockClaims(redisUrl, run);
+  await unblockClaims(redisUrl(), run);
   const { stdout } = await running.finished;
   expect(stdout).toContain("secret.txt on host yonder");
   expect(stdout).toMatch(/1 configured.* 2 started.* 2 complete/);

@@ -76,7 +76,7 @@ describe("usage errors exit with code 2", () => {
         "--quiet-period",
         "0",
         "--redis",
-        redisUrl,
+        redisUrl(),
         "--runs-dir",
       ];
       const on = await hearsay([...quick, tempDirectory()], { env: { HEARSAY_JSON: "1" } });
@@ -175,7 +175,7 @@ describe("errors found after the arguments were parsed", () => {
   test("fails when the results directory cannot be created", async () => {
     const directory = tempDirectory();
     await writeFile(join(directory, "file"), "");
-    const args = ["run", "--redis", redisUrl, "--runs-dir", join(directory, "file/runs")];
+    const args = ["run", "--redis", redisUrl(), "--runs-dir", join(directory, "file/runs")];
     for (const more of [[], ["--json"], ["--kill-every", "20ms"]]) {
       const done = await hearsayInProcess([...args, ...more]);
       expect(done.code).toBe(2);
@@ -204,7 +204,7 @@ describe("errors found after the arguments were parsed", () => {
   });
 
   test("`hearsay host` fails when the run does not exist", async () => {
-    const done = await hearsayInProcess(["host", freshRun(), "--redis", redisUrl]);
+    const done = await hearsayInProcess(["host", freshRun(), "--redis", redisUrl()]);
     expect(done.code).toBe(2);
     expectOneLine(done, /run \S+ not found/);
   });

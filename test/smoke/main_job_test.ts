@@ -18,7 +18,7 @@ const SECRET = "every robot holds words that no other robot has";
 
 test("a killed robot is restarted, and exactly one robot wins and writes the secret to a file", async () => {
   const [run, directory] = [freshRun(), tempDirectory()];
-  const redis = new Redis(redisUrl);
+  const redis = new Redis(redisUrl());
   onTestFinished(() => redis.disconnect());
 
   // Keep r1 disconnected until it has been killed. The other robots need its part of the secret, so
@@ -31,7 +31,7 @@ test("a killed robot is restarted, and exactly one robot wins and writes the sec
   await eventually(async () => (await readR1()).state === "running");
   await eventually(async () => (await redis.keys(`{hearsay:${run}}:ticks-*`)).length > 0);
   process.kill((await readR1()).pid, "SIGKILL");
-  expect(await hearsay(["faults", run, "heal", "--redis", redisUrl])).toMatchObject({ code: 0 });
+  expect(await hearsay(["faults", run, "heal", "--redis", redisUrl()])).toMatchObject({ code: 0 });
 
   const finished = await coordinator.finished;
   expect(finished).toMatchObject({ code: 0 });

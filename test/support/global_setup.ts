@@ -13,8 +13,8 @@ import { findRedis } from "../../coordinator/redis_server/find.ts";
 
 declare module "vitest" {
   interface ProvidedContext {
-    /** URL of the shared Redis server. */
-    redisUrl: string;
+    /** The shared Redis server, or the error for the tests that need one. */
+    redis: { kind: "running"; url: string } | { kind: "missing"; message: string };
   }
 }
 
@@ -34,7 +34,12 @@ export default async function setup(project: TestProject): Promise<() => Promise
     cacheDir: join(import.meta.dirname, "../../.cache"),
     log: (line) => console.error(line),
   });
-  const [redis] = await Promise.all([found, compiled]);
-  project.provide("redisUrl", redis.url);
+  const [redis] = await Promise.all([found.catch((error: Error) => error), compiled]);
+  if (redis instanceof Error) {
+    // Throwing here would also cancel the tests that need no Redis.
+    project.provide("redis", { kind: "missing", message: redis.message });
+    return async () => {};
+  }
+  project.provide("redis", { kind: "running", url: redis.url });
   return redis.stop;
 }

@@ -98,7 +98,7 @@ export function tempDirectory(): string {
 
 /** Returns arguments for a run that uses the shared Redis and writes its results to `directory`. */
 export function onSharedRedis(run: string, directory: string): string[] {
-  return ["--run", run, "--runs-dir", directory, "--redis", redisUrl];
+  return ["--run", run, "--runs-dir", directory, "--redis", redisUrl()];
 }
 
 /** Finds the PIDs of a run's robots by searching process environments in /proc. Linux only. */

@@ -22,8 +22,17 @@ import { BOUNDED_MS } from "./eventually.ts";
 /** Directory in which the downloaded redis-server binary is cached. */
 export const cacheDir = join(import.meta.dirname, "../../.cache");
 
-/** URL of the shared server. Use {@linkcode freshRun} in each test, and never call FLUSHALL. */
-export const redisUrl: string = inject("redisUrl");
+/**
+ * Returns the URL of the shared server. Use {@linkcode freshRun} in each test, and never call
+ * FLUSHALL.
+ *
+ * @throws Error with installation instructions if this machine has no Redis.
+ */
+export function redisUrl(): string {
+  const shared = inject("redis");
+  if (shared.kind === "missing") throw new Error(shared.message);
+  return shared.url;
+}
 
 /** Returns a unique run name. */
 export function freshRun(): RunName {
@@ -36,7 +45,7 @@ export function freshRun(): RunName {
  * Connects a client with which the current test prepares or inspects Redis, and closes it when the
  * test finishes. Unlike a robot, a test does not retry, so the client outwaits a slow server.
  */
-export async function openRedis(url = redisUrl): Promise<RedisClient> {
+export async function openRedis(url = redisUrl()): Promise<RedisClient> {
   const redis = connect(url, { commandTimeoutMs: BOUNDED_MS });
   onTestFinished(() => close(redis));
   await whenReady(redis, BOUNDED_MS);

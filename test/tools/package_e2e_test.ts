@@ -195,7 +195,7 @@ describe.each(["current", ...NODE_VERSIONS])("on Node %s", (version) => {
 
   it("'hearsay run' finishes with a winning robot", async () => {
     const run = `package-${version.replaceAll(/\W/g, "-")}-${process.pid}`;
-    const args = ["--redis", redisUrl, "--run", run, "--robots", "3", "--json"];
+    const args = ["--redis", redisUrl(), "--run", run, "--robots", "3", "--json"];
     const { code, stdout } = await fresh().run("npx", "hearsay", "run", ...args);
     expect(code).toBe(0);
     const { winner, file: written } = JSON.parse(stdout) as RunResult;
@@ -530,7 +530,7 @@ it.each(["votes.js", "redis_votes.js"])(
       .replaceAll("5001", String(first))
       .replaceAll("5002", String(second))
       .split("&")
-      .map((line) => work.start(line.trim().split(" ").slice(1), { REDIS_URL: redisUrl }));
+      .map((line) => work.start(line.trim().split(" ").slice(1), { REDIS_URL: redisUrl() }));
     await eventually(() => votes.every((printed) => printed().length >= 2));
     expect(votes.map((printed) => printed())).toEqual(["2\n", "2\n"]);
   },

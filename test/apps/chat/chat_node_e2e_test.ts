@@ -93,7 +93,7 @@ it("leaves the conversation unchanged when a message is invalid", async () => {
 });
 
 it("converges over Redis Streams despite message loss and duplication", async () => {
-  const chat = overRedis(redisUrl, freshRun());
+  const chat = overRedis(redisUrl(), freshRun());
   const nodes = [
     await open({ open: chat }),
     await open({ open: chat }),
@@ -119,7 +119,7 @@ it("restores identity and history on restart and serves the history to peers", a
   const first = await open({ dir });
   await first.execute({ kind: "say", text: "remember" });
   await first.close();
-  const chat = overRedis(redisUrl, freshRun());
+  const chat = overRedis(redisUrl(), freshRun());
   const restarted = await open({ dir, open: chat });
   expect(restarted.mesh.id).toBe(first.mesh.id);
   await restarted.execute({ kind: "say", text: "again" });

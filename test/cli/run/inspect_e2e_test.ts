@@ -218,7 +218,7 @@ describe("filtering and ordering", () => {
 test("--follow streams entries from existing and newly joined robots until Ctrl-C", async () => {
   const { run, store } = await makeRun();
   await addToInbox(store, r1, [message(r2, words)]);
-  const args = ["inspect", run, "--follow", "--redis", redisUrl, "--runs-dir", tempDirectory()];
+  const args = ["inspect", run, "--follow", "--redis", redisUrl(), "--runs-dir", tempDirectory()];
   const following = startHearsay(args);
   await eventually(() => following.stdout().includes("r1  from r2"));
   await appendEvents(store.redis, store.keys, [{ kind: "ticked", robot: "r2", count: 41 }]);

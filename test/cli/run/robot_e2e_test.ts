@@ -31,7 +31,7 @@ const UNSHARE = ["--map-root-user", "--pid", "--kill-child"];
 const CAN_UNSHARE = spawnSync("unshare", [...UNSHARE, "true"]).status === 0;
 
 function startRobot(run: string, ...more: string[]): Running {
-  const url = more.includes("--redis") ? [] : ["--redis", redisUrl];
+  const url = more.includes("--redis") ? [] : ["--redis", redisUrl()];
   return startHearsay(["robot", run, "--runs-dir", tempDirectory(), ...url, ...more]);
 }
 
@@ -72,7 +72,7 @@ test("single robots reconstruct the secret and exit when the run ends", async ()
   const { run, store } = await makeRun({ robots: 2 });
   const dir = tempDirectory();
   const robots = [1, 2].map(() =>
-    startHearsay(["robot", run, "--runs-dir", dir, "--redis", redisUrl]),
+    startHearsay(["robot", run, "--runs-dir", dir, "--redis", redisUrl()]),
   );
   const ends = await Promise.all(robots.map(({ finished }) => finished));
   expect(ends.map(({ code }) => code)).toEqual([0, 0]);
@@ -170,7 +170,11 @@ test("exits with an error when another process takes over the robot's lease", as
 
 test("a BullMQ job restarts a killed robot on its own host, ahead of jobs that no host accepts", async () => {
   const { run, store } = await makeRun({ robots: 8, config: LONG_QUIET_PERIOD });
-  const queue = new StartQueue({ prefix: store.keys.bull, redisUrl, logger: makeLogger("silent") });
+  const queue = new StartQueue({
+    prefix: store.keys.bull,
+    redisUrl: redisUrl(),
+    logger: makeLogger("silent"),
+  });
   onTestFinished(() => queue.close());
   await queue.ensure((await store.slots()).map((robot) => ({ robot, reason: "initial start" })));
   const r8 = robotId("r8");
@@ -197,7 +201,7 @@ test.runIf(CAN_UNSHARE)("robots with the same host name and PID take different s
     "--runs-dir",
     tempDirectory(),
     "--redis",
-    redisUrl,
+    redisUrl(),
   ];
   for (const robot of [r1, r2]) {
     await waitForStart(store, robot, startHearsay(args, { launcher: ["unshare", ...UNSHARE] }));

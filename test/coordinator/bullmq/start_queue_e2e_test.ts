@@ -23,7 +23,7 @@ type Ensure = (robot: RobotId) => StartOutcome | Promise<StartOutcome>;
 
 const requests = (...robots: RobotId[]) => robots.map((robot) => ({ robot, reason: "test" }));
 
-function fixture(url = redisUrl) {
+function fixture(url = redisUrl()) {
   const options = {
     prefix: runKeys(freshRun()).bull,
     redisUrl: url,

@@ -15,7 +15,7 @@ import { makeLogger } from "../../../lib/platform/logger.ts";
 import { BOUNDED_MS, eventually } from "../../support/eventually.ts";
 import { freshRun, openRedis, redisUrl, startRedis } from "../../support/redis.ts";
 
-async function fixture(everyMs: number, url = redisUrl) {
+async function fixture(everyMs: number, url = redisUrl()) {
   const prefix = runKeys(freshRun()).bull;
   const dueTimes: number[] = [];
   const warnings: string[] = [];
@@ -114,7 +114,7 @@ test("tick queues in the same run have independent intervals", async () => {
         prefix: run.bull,
         queue: `ticks-${i}`,
         everyMs,
-        redisUrl,
+        redisUrl: redisUrl(),
         onTick: () => (counts[i]! += 1),
         onWarning: () => {},
         logger: makeLogger("silent"),
@@ -127,7 +127,7 @@ test("tick queues in the same run have independent intervals", async () => {
 });
 
 function openQueue(prefix: string): Queue {
-  const connection = connect(redisUrl, { role: "bullmq" });
+  const connection = connect(redisUrl(), { role: "bullmq" });
   const queue = new Queue("ticks-test", { prefix, connection, skipMetasUpdate: true });
   onTestFinished(() => queue.close().then(() => close(connection)));
   return queue;

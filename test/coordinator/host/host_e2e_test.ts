@@ -17,7 +17,14 @@ const LONG_MS = 3_600_000;
 async function fixture() {
   const { run, store, leases } = await makeRun({ config: { quietMs: LONG_MS } });
   const logger = makeLogger("silent");
-  const options = { redisUrl, run, name: "here", capacity: 2, dir: tempDirectory(), logger };
+  const options = {
+    redisUrl: redisUrl(),
+    run,
+    name: "here",
+    capacity: 2,
+    dir: tempDirectory(),
+    logger,
+  };
   const host = new Host({ ...options, logLevel: "silent" });
   onTestFinished(() => host.close());
   await host.start();

@@ -59,9 +59,9 @@ async function directoryWithServer(name: string): Promise<string> {
 
 describe("findRedis with a configured URL", () => {
   it("prefers --redis, then HEARSAY_REDIS, then REDIS_URL", async () => {
-    const env = { ...NO_PATH, HEARSAY_REDIS: redisUrl, REDIS_URL: NOWHERE };
-    expect(await find({ env })).toMatchObject({ url: redisUrl, private: false, warnings: [] });
-    expect((await find({ env: { ...NO_PATH, REDIS_URL: redisUrl } })).url).toBe(redisUrl);
+    const env = { ...NO_PATH, HEARSAY_REDIS: redisUrl(), REDIS_URL: NOWHERE };
+    expect(await find({ env })).toMatchObject({ url: redisUrl(), private: false, warnings: [] });
+    expect((await find({ env: { ...NO_PATH, REDIS_URL: redisUrl() } })).url).toBe(redisUrl());
     await expect(find({ env, url: NOWHERE })).rejects.toThrow("connection refused");
   });
 

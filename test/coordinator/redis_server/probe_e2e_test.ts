@@ -56,7 +56,7 @@ function startFakeRedis(version: string): Promise<number> {
 
 describe("probe", () => {
   it("returns the configuration of a private server", async () => {
-    const info = await probe(redisUrl, TIMEOUT_MS);
+    const info = await probe(redisUrl(), TIMEOUT_MS);
     expect(info).toEqual({
       product: expect.stringMatching(/^(Redis|Valkey)$/),
       mode: "standalone",
@@ -153,8 +153,8 @@ describe("probe", () => {
   });
 
   it("rejects a database number that is out of range", async () => {
-    expect(await probeError(`${redisUrl}/999`)).toBe(
-      `cannot use Redis at ${redisUrl}/999: the database number is out of range`,
+    expect(await probeError(`${redisUrl()}/999`)).toBe(
+      `cannot use Redis at ${redisUrl()}/999: the database number is out of range`,
     );
   });
 

@@ -12,7 +12,7 @@ import { EventReporter } from "../../../robots/process/event_reporter.ts";
 import { robotId } from "../../../lib/ids.ts";
 import { freshRun, openRedis, redisUrl, startRedis } from "../../support/redis.ts";
 
-async function fixture(url = redisUrl, group = robotId("r1")) {
+async function fixture(url = redisUrl(), group = robotId("r1")) {
   const redis = await openRedis(url);
   const keys = runKeys(freshRun());
   const reporter = new EventReporter({ redis, keys, id: undefined }, group, 2, "here");
@@ -48,7 +48,7 @@ test("preserves buffered events and their order after a failed send", async () =
 
 test("bounds the batch of a large group, keeps its counts exact and names the winner", async () => {
   const group = robotId("r1-r5000");
-  const { reporter } = await fixture(redisUrl, group);
+  const { reporter } = await fixture(redisUrl(), group);
   const progress = { known: 1, total: 3, robotsStarted: 5000, robotsComplete: 7 };
   reporter.trackProgress(() => progress);
   for (const robot of membersOf(group)) {

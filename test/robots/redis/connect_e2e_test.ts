@@ -80,9 +80,9 @@ async function startLossyProxy(url: string) {
 
 describe("connect (commands role)", () => {
   it("rejects pending writes when the connection is lost and never resends them", async () => {
-    const proxy = await startLossyProxy(redisUrl);
+    const proxy = await startLossyProxy(redisUrl());
     const redis = await open(proxy.url);
-    const other = await open(redisUrl);
+    const other = await open(redisUrl());
     const key = freshRun();
     proxy.dropReplies = true;
     const single = captureFailure(redis.xadd(key, "*", "n", "1"));
@@ -102,7 +102,7 @@ describe("connect (commands role)", () => {
   });
 
   it("rejects commands while disconnected instead of queuing them", async () => {
-    const redis = connect(redisUrl);
+    const redis = connect(redisUrl());
     onTestFinished(() => redis.disconnect());
     const { error } = await captureFailure(redis.ping());
     expect(error.message).toMatch("enableOfflineQueue");
@@ -148,12 +148,12 @@ describe("connect (commands role)", () => {
 
 describe("connect (blocking role)", () => {
   it("does not time out during a blocking read of the maximum duration", async () => {
-    const redis = await open(redisUrl, { role: "blocking", blockMsMax: 100 });
+    const redis = await open(redisUrl(), { role: "blocking", blockMsMax: 100 });
     expect(await redis.xread("BLOCK", 100, "STREAMS", freshRun(), "$")).toBeNull();
   });
 
   it("a pending blocking read fails when the connection is lost", async () => {
-    const proxy = await startLossyProxy(redisUrl);
+    const proxy = await startLossyProxy(redisUrl());
     const redis = await open(proxy.url, { role: "blocking" });
     const read = captureFailure(redis.xread("BLOCK", 1_000, "STREAMS", freshRun(), "$"));
     proxy.disconnect();
@@ -197,7 +197,7 @@ describe("whenReady", () => {
   });
 
   it("whenReady() rejects immediately if the Redis client is already closed", async () => {
-    const redis = await open(redisUrl);
+    const redis = await open(redisUrl());
     await close(redis);
     const { ms } = await captureFailure(whenReady(redis, READY_MS));
     expect(ms).toBeLessThan(BOUNDED_MS);
@@ -206,7 +206,7 @@ describe("whenReady", () => {
 
 describe("close", () => {
   it("waits for in-flight replies", async () => {
-    const redis = await open(redisUrl);
+    const redis = await open(redisUrl());
     const key = freshRun();
     const replies = [redis.set(key, "1", "EX", 10), redis.get(key)];
     await close(redis);
@@ -215,7 +215,7 @@ describe("close", () => {
   });
 
   it("closes the connection without waiting for a blocking read to finish", async () => {
-    const redis = await open(redisUrl, { role: "blocking", blockMsMax: 2 * BOUNDED_MS });
+    const redis = await open(redisUrl(), { role: "blocking", blockMsMax: 2 * BOUNDED_MS });
     const read = captureFailure(redis.xread("BLOCK", 2 * BOUNDED_MS, "STREAMS", freshRun(), "$"));
     const beforeMs = performance.now();
     await close(redis);
@@ -257,7 +257,7 @@ describe("rediss://", () => {
     const pem = readFileSync(cert);
     const settings = { cert: pem, key: readFileSync(key), ca: pem, requestCert: true };
     const tlsProxy = createTlsServer(settings, (client) => {
-      const upstream = connectTcp(Number(new URL(redisUrl).port), "127.0.0.1");
+      const upstream = connectTcp(Number(new URL(redisUrl()).port), "127.0.0.1");
       for (const socket of [client, upstream]) socket.on("error", () => {});
       client.pipe(upstream).pipe(client);
     });

@@ -19,7 +19,7 @@ import { freshRun, redisUrl } from "../../support/redis.ts";
 import { BOUNDED_MS } from "../../support/eventually.ts";
 
 async function open(role: RedisRole): Promise<RedisClient> {
-  const redis = connect(redisUrl, { role });
+  const redis = connect(redisUrl(), { role });
   onTestFinished(() => close(redis));
   await whenReady(redis, BOUNDED_MS);
   return redis;

@@ -14,7 +14,7 @@ import { freshRun, redisUrl } from "../../support/redis.ts";
 import { BOUNDED_MS } from "../../support/eventually.ts";
 
 async function open(): Promise<RedisClient> {
-  const redis = connect(redisUrl);
+  const redis = connect(redisUrl());
   onTestFinished(() => close(redis));
   await whenReady(redis, BOUNDED_MS);
   return redis;

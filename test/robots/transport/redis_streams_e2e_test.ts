@@ -11,7 +11,7 @@ test("skips the entries of another run, and lets the inbox expire", async () => 
   const [self, inbox] = [robotId("r1"), `${freshRun()}:inbox`];
   const commands = await openRedis();
   const open = (runId?: string): RedisStreamsTransport => {
-    const blocking = connect(redisUrl, { role: "blocking" });
+    const blocking = connect(redisUrl(), { role: "blocking" });
     const options = { self, commands, blocking, runId, inboxTtlMs: 3_600_000 };
     const transport = new RedisStreamsTransport({ ...options, inboxKey: () => inbox });
     onTestFinished(() => transport.close());

@@ -18,7 +18,7 @@ interface ReceivedEntry {
   readonly fields: ReadonlyMap<string, Buffer>;
 }
 
-async function fixture(url = redisUrl) {
+async function fixture(url = redisUrl()) {
   const key = runKeys(freshRun()).inbox(robotId("r1"));
   const clients: RedisClient[] = [];
   for (const role of ["commands", "blocking", "commands"] as const) {
