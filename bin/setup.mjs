@@ -2,6 +2,10 @@
  * Sets up a git checkout before `npm start` or `npm test`. Installs the dependencies if they do not
  * match the lockfile, and then selects a supported Node.js binary.
  *
+ * Scripts in package.json start with `npm run -s setup`. A `pre` hook would be skipped with
+ * `ignore-scripts=true`. Running this file directly would make the shell remember the path of the
+ * old `node` for the rest of the script.
+ *
  * This file is plain JavaScript so that Node.js 20 can run it. It logs only to stderr, because
  * stdout is reserved for the command's output.
  *

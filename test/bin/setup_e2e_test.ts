@@ -127,6 +127,21 @@ describe("setup", () => {
     expect(statSync(join(root, "node_modules")).mtimeMs).toBe(before);
   });
 
+  it.each(["test", "package"])("precedes `npm run %s` even with ignore-scripts", (script) => {
+    const root = clone();
+    cpSync(join(ROOT, "package.json"), join(root, "package.json"));
+    writeFileSync(
+      join(root, "bin/setup.mjs"),
+      `import fs from "node:fs";
+      fs.mkdirSync("node_modules/.bin", { recursive: true });
+      for (const name of ["node", "vitest"])
+        fs.writeFileSync("node_modules/.bin/" + name, "#!/bin/sh\\necho from setup", { mode: 0o755 });`,
+    );
+    const options = { cwd: root, env: environment(root), encoding: "utf8" } as const;
+    const stdout = execFileSync("npm", ["run", "-s", "--ignore-scripts", script], options);
+    expect(stdout).toBe("from setup\n");
+  });
+
   it("runs npm ci without lifecycle scripts and discards its stdout", () => {
     const root = clone();
     expect(setUp(root, "works")).toMatchObject({
