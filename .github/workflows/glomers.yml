@@ -1,8 +1,8 @@
 name: glomers
 
 on:
-  push:
-  pull_request:
+  schedule:
+    - cron: "47 3 * * *"
   workflow_dispatch:
 
 concurrency:

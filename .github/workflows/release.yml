@@ -11,11 +11,13 @@ permissions:
 jobs:
   build:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 150
     steps:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
+          # The upgrade tests run earlier commits.
+          fetch-depth: 0
       - uses: actions/setup-node@v6
         with:
           node-version: "24"
@@ -31,8 +33,7 @@ jobs:
           }
           expect .version "${GITHUB_REF_NAME#v}"
           expect .repository.url "git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
-      - run: .ci/run
-      - run: npm run test:long -- test/tools/package_e2e_test.ts
+      - run: npm run test:release
       - run: npm run package -- "$RUNNER_TEMP/packages"
       - uses: actions/upload-artifact@v5
         with:

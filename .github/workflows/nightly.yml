@@ -1,4 +1,4 @@
-name: long
+name: nightly
 
 on:
   schedule:
@@ -10,7 +10,7 @@ permissions:
 
 jobs:
   test:
-    name: All tests with full seed ranges, shard ${{ matrix.shard }}
+    name: All tests at full size, shard ${{ matrix.shard }}
     runs-on: ubuntu-latest
     timeout-minutes: 240
     strategy:
@@ -28,19 +28,16 @@ jobs:
           node-version: "26"
           cache: npm
       - name: Test
-        run: npm run test:long -- --shard ${{ matrix.shard }}/${{ strategy.job-total }}
+        run: npm run test:nightly -- --shard ${{ matrix.shard }}/${{ strategy.job-total }}
 
-  simulate:
-    name: Simulate ${{ matrix.system }} on new seeds
+  sweep:
+    name: Sweep ${{ matrix.system }} on new seeds
     runs-on: ubuntu-latest
     timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:
-        system: [secret, mesh, scores, chat]
-        include:
-          - system: scores
-            file: test/apps/scores/simulation/cluster.ts
+        system: [secret, mesh, scores, chat, fuzz, checkers]
     steps:
       - uses: actions/checkout@v6
         with:
@@ -49,23 +46,15 @@ jobs:
         with:
           node-version: "26"
           cache: npm
-      - name: Install
-        run: npm ci
-      - name: Simulate for 30 minutes
-        env:
-          TARGET: ${{ matrix.file || format('--system {0} --swarm', matrix.system) }}
-        # The first seed grows faster with the date than any run can use seeds, so none is repeated.
-        run: |
-          first=$(($(date +%s) * 1000000))
-          node bin/hearsay.mjs sim $TARGET --seeds "$first..$((first + 999999999))" --duration 30m
+      - run: npm run test:release -- sweep:${{ matrix.system }} --duration 30m
       - name: Upload the replay file
-        if: failure()
+        if: failure() && hashFiles('runs/sim-*.json') != ''
         uses: actions/upload-artifact@v5
         with:
           name: replay-${{ matrix.system }}
           path: runs/sim-*.json
       - name: Explain how to replay the failure
-        if: failure()
+        if: failure() && hashFiles('runs/sim-*.json') != ''
         env:
           SYSTEM: ${{ matrix.system }}
         run: |

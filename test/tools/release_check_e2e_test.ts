@@ -1,0 +1,82 @@
+/** Tests `npm run test:release` in a project whose steps only print how they were called. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { cpSync, mkdirSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { describe, expect, test } from "vitest";
+
+import { eventually } from "../support/eventually.ts";
+import { tempDirectory } from "../support/hearsay.ts";
+
+const ROOT = join(import.meta.dirname, "../..");
+
+/** Joined at run time, so that the real release check does not find long tests in this file. */
+const LONG_TEST = ["IS", "LONG"].join("_");
+const PRINT_CALL = `console.log("called:", ...process.argv.slice(2), process.env.HEARSAY_TEST_SEED)`;
+
+function start(args: readonly string[], gate = "exit 0") {
+  const root = tempDirectory();
+  for (const path of ["tools/release_check.ts", "lib", "package.json"])
+    cpSync(join(ROOT, path), join(root, path), { recursive: true });
+  for (const [path, content] of Object.entries({
+    ".ci/run": `#!/bin/sh\n${gate}`,
+    "test/docker/check.sh": "#!/bin/sh",
+    "bin/hearsay.mjs": PRINT_CALL,
+    "node_modules/vitest/vitest.mjs": PRINT_CALL,
+    "test/e2e/gate_only_test.ts": "",
+    "test/e2e/failover_test.ts": LONG_TEST,
+    "test/mesh/churn_slow_test.ts": LONG_TEST,
+    "test/mesh/scale_e2e_test.ts": LONG_TEST,
+    "test/tools/package_e2e_test.ts": LONG_TEST,
+  })) {
+    mkdirSync(dirname(join(root, path)), { recursive: true });
+    writeFileSync(join(root, path), content, { mode: 0o755 });
+  }
+  const child = spawn(process.execPath, [join(root, "tools/release_check.ts"), ...args]);
+  let output = "";
+  for (const stream of [child.stdout, child.stderr]) stream.on("data", (data) => (output += data));
+  const finished = once(child, "close").then(([code]) => ({ code: code as number, output }));
+  return { child, finished, output: () => output };
+}
+
+describe.skipIf(process.platform === "win32")("the release check", () => {
+  test("runs each file with long tests once, and continues after a failed step", async () => {
+    const { code, output } = await start(["--duration", "1ms"], "exit 1").finished;
+    expect(code).toBe(1);
+    expect(output.match(/\S+_test\.ts/g)).toEqual([
+      "test/e2e/failover_test.ts",
+      "test/mesh/churn_slow_test.ts",
+      "test/tools/package_e2e_test.ts",
+      "test/mesh/scale_e2e_test.ts",
+    ]);
+    expect(output).toMatch(/^gate +FAILED +\d.*\nprocesses +passed +\d/m);
+    expect(output).toMatch(/Repeat what failed:\nnpm run test:release -- gate\n$/);
+  });
+
+  test("starts each sweep from a new seed, and prints the command that repeats it", async () => {
+    const callOf = (output: string) => /^called: sim .* --duration .*/m.exec(output)![0];
+    const { output } = await start(["sweep:mesh"]).finished;
+    const printed = /test:release -- (.*)/.exec(output)![1]!.split(" ");
+    expect(callOf((await start(printed).finished).output)).toBe(callOf(output));
+    expect(callOf((await start(["sweep:mesh"]).finished).output)).not.toBe(callOf(output));
+  });
+
+  test("gives each round of a sweep other seeds, until it is interrupted", async () => {
+    const { child, finished, output } = start(["sweep:fuzz", "gate", "--seed=7", "--duration=9m"]);
+    await eventually(() => /called: .* 7\n.*\ncalled: .* 10007\n/.test(output()));
+    child.kill("SIGINT");
+    expect((await finished).code).toBe(130);
+    expect(output()).toMatch(/^sweep:fuzz +interrupted .*\ngate +not run$/m);
+  });
+
+  test.each([
+    ["gates", 'unknown step "gates"'],
+    ["gate --seed 1", "apply only to sweeps"],
+    ["sweep --duration 5", "--duration must be a duration"],
+    ["sweep --seed x", "--seed must be an integer"],
+  ])("rejects `%s` before it runs anything", async (line, message) => {
+    const { code, output } = await start(line.split(" ")).finished;
+    expect(code).toBe(2);
+    expect(output.trim().split("\n")).toEqual([expect.stringContaining(message)]);
+  });
+});
