@@ -63,3 +63,15 @@ it("applies the stored name bindings and adds a key suffix to other contested na
     "bob#k3",
   ]);
 });
+
+it("keeps the joiners in emoji and words, and escapes hidden characters", async () => {
+  const scotland = "🏴\u{e0067}\u{e0062}\u{e0073}\u{e0063}\u{e0074}\u{e007f}";
+  const intact = `👨\u200d👩\u200d👧 👩🏽\u200d💻 ❤\ufe0f\u200d🔥 ${scotland} \u06cc\u200c\u062e`;
+  const directory = tempDirectory();
+  const journal = await ChatJournal.open(directory);
+  const header = { author: "ann.1", seen: {}, orderMs: 1, wallMs: 1, signature: "" };
+  journal.append({ kind: "joined", ...header, seq: 1, name: "ann" });
+  journal.append({ kind: "message", ...header, seq: 2, text: `${intact} a\u200db\u200b` });
+  await journal.close();
+  expect(await log(directory)).toContain(`ann: ${intact} a\\u{200d}b\\u{200b}\n`);
+});

@@ -13,12 +13,30 @@ const DUMP_LINE_BYTES = 16;
  */
 const UNPRINTABLE = /[\p{C}\p{Zl}\p{Zp}]/gu;
 
-/** Matches arguments that need no shell quoting. */
-const SHELL_PLAIN = /^[A-Za-z0-9_./:=@%+,~-]+$/;
+/** Matches arguments that need no quoting. Shells expand a leading `~`, and zsh a leading `=`. */
+const SHELL_PLAIN = /^(?!=)[A-Za-z0-9_./:=@%+,-]+$/;
 
-/** Replaces unprintable characters with Unicode escapes. */
+/** Format characters that change how the text around them is drawn, and so are not hidden. */
+const SHAPING = [
+  // A joiner inside an emoji, such as a family.
+  /(?<=\p{Extended_Pictographic}[\ufe0f\p{Emoji_Modifier}]?)\u200d(?=\p{Extended_Pictographic})/u,
+  // The flags of England, Scotland and Wales, which are spelled with tag characters.
+  /\u{1f3f4}\u{e0067}\u{e0062}[\u{e0061}-\u{e007a}]{3}\u{e007f}/u,
+  // A joiner or non-joiner in the Arabic and Indic scripts, whose spelling needs them.
+  /(?<=[\p{Script=Arabic}\u0900-\u0dff])\p{Join_Control}/u,
+];
+
+const SHAPING_OR_UNPRINTABLE = new RegExp(
+  `(${SHAPING.map(({ source }) => source).join("|")})|${UNPRINTABLE.source}`,
+  "gu",
+);
+
+/** Replaces unprintable characters with Unicode escapes, but keeps emoji and words intact. */
 export function printable(text: string): string {
-  return text.replaceAll(UNPRINTABLE, escapeCharacter);
+  return text.replaceAll(
+    SHAPING_OR_UNPRINTABLE,
+    (character, shaping: string | undefined) => shaping ?? escapeCharacter(character),
+  );
 }
 
 /** Quotes `text` as in JSON and escapes unprintable characters. */

@@ -7,12 +7,14 @@ import { shellQuote } from "../../../../ui/terminal/printable.ts";
 import { DEFAULT_PLAN } from "../../../../lab/workbench/plan.ts";
 
 test("quoted arguments round-trip through a shell", () => {
-  const words = ["/a b/node.ts", "it's", '"$HOME" `x`', "", "./plain.ts", "*"];
+  const words = ["/a b/node.ts", "it's", '"$HOME" `x`', "", "./plain.ts", "*", "~", "~/a"];
   const output = execFileSync("sh", ["-c", `printf '%s\\n' ${words.map(shellQuote).join(" ")}`], {
     encoding: "utf8",
   });
   expect(output.split("\n").slice(0, -1)).toEqual(words);
   expect(shellQuote("./plain.ts")).toBe("./plain.ts");
+  // Only zsh expands this one.
+  expect(shellQuote("=node")).toBe("'=node'");
 });
 
 test("quotes a path that contains a space", () => {
