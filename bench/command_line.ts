@@ -69,10 +69,14 @@ Options:
   --help   show this help
 
 Examples:
-  npm run bench                     the headline results
-  npm run bench -- mesh:writes hop  every row of two benchmarks
-  npm run bench -- mesh             every benchmark of a group
-  npm run bench -- --quick hop      check that a benchmark still works
+  npm run bench
+
+Measure every row of two benchmarks, or every benchmark of a group:
+  npm run bench -- mesh:writes hop
+  npm run bench -- mesh
+
+Check that a benchmark still works:
+  npm run bench -- --quick hop
 
 Exit codes: 0 completed (even if a target is missed), 1 a benchmark failed,
 2 invalid usage.

@@ -103,11 +103,15 @@ const PRODUCTS: Readonly<Record<string, Readonly<Record<string, CommandEntry>>>>
 };
 
 const GETTING_STARTED = `
-Start here:
-  hearsay run               # watch ten robots reconstruct a secret
-  hearsay run --control     # inject the faults yourself, in the browser
-  hearsay glomers --only 1  # test a node, as Maelstrom would
-  hearsay help COMMAND      # see a command's options and examples
+Start here. Watch ten robots gossip, then inject faults from the browser:
+  hearsay run
+  hearsay run --control
+
+Test a node, as Maelstrom would:
+  hearsay glomers --only 1
+
+See a command's options and examples:
+  hearsay help sim
 
 To learn how gossip spreads, open the playground in a browser:
   ${join(RUNS_FROM_SOURCE ? "." : PACKAGE_ROOT, "docs/playground.html")}`;

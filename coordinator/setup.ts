@@ -6,6 +6,7 @@
  */
 import { join } from "node:path";
 import { Cluster } from "ioredis";
+import { ownCommand } from "../lib/platform/own_command.ts";
 import { ownerOf, type RedisClient } from "../robots/redis/client.ts";
 import { chooseHashTags } from "../robots/redis/keys.ts";
 import type { RobotId } from "../lib/ids.ts";
@@ -97,7 +98,7 @@ export async function setUpRun(
     const config = { ...settings, hashTags: hashTagsOf(store) };
     if (!(await store.create(config))) {
       throw new UserError(
-        `cannot start: the run name is in use (${run} exists in Redis); pass --again to replace the existing run, remove it with 'hearsay clean ${run}', or choose another name with --run`,
+        `cannot start: the run name is in use (${run} exists in Redis); pass --again to replace the existing run, remove it with '${ownCommand()} clean ${run}', or choose another name with --run`,
       );
     }
     const logFile =

@@ -30,9 +30,9 @@ export function chatCommand(): Command {
     .addHelpText(
       "after",
       `
-Examples:
-  hearsay chat --as alice  # in one terminal
-  hearsay chat --as bob    # in another
+Examples, each in its own terminal:
+  hearsay chat --as alice
+  hearsay chat --as bob
   hearsay chat bots 20 --rate 5
   hearsay chat watch
 

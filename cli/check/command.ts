@@ -64,7 +64,8 @@ export function checkCommand(): Command {
       `
 Examples:
   hearsay check history.edn --model cas-register --initial-value 0
-  hearsay check *.jsonl --model list-append -c serializable --report check.html
+  hearsay check a.jsonl b.jsonl --model list-append -c serializable \\
+    --report check.html
   hearsay check store/latest/history.jsonl --model broadcast
   cat jepsen.log | hearsay check - --model ./my_model.ts --timeout 1m
 

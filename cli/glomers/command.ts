@@ -72,11 +72,15 @@ Challenges:
 ${rowLines()}
 
 Examples:
-  hearsay glomers                                # in real time: nine minutes
-  hearsay glomers --virtual --strict --seeds 20  # 20 seeds for each challenge
   hearsay glomers --only 3d,3e
   hearsay glomers --only "6*" --virtual --nemesis partition,pause --loss 0.1
-  hearsay glomers --only 3d --print-maelstrom    # show a challenge's settings
+
+Run all challenges in real time (nine minutes), or 20 times in virtual time:
+  hearsay glomers
+  hearsay glomers --virtual --strict --seeds 20
+
+Show a challenge's settings:
+  hearsay glomers --only 3d --print-maelstrom
 
 Additional faults apply to every challenge that tolerates them. Performance
 targets, such as messages per operation, are then not checked.

@@ -3,6 +3,8 @@
  *
  * @module
  */
+import { ownCommand } from "../../lib/platform/own_command.ts";
+import { shellQuote } from "../../ui/terminal/printable.ts";
 import { reportPath } from "../../lab/workbench/report/failure_summary.ts";
 import {
   type SeedResult,
@@ -54,7 +56,7 @@ export function rerunCommand(
   seed: string,
 ): string {
   const { delivery, nemesis, nemesisIntervalMs, loss, duplicate } = flags;
-  const parts = ["npx hearsay glomers --only", id, "--seed", seed];
+  const parts = [ownCommand(), "glomers --only", id, "--seed", shellQuote(seed)];
   if (flags.virtual === true) parts.push("--virtual");
   if (flags.strict === true) parts.push("--strict");
   if (delivery === "exact") parts.push("--delivery", delivery);

@@ -76,10 +76,13 @@ export function meshCommand(): Command {
       "after",
       `
 Examples:
-  hearsay mesh a 5001                 # then type: set message hello
-  hearsay mesh b 5002 localhost 5001  # in a second terminal: get message
   hearsay mesh get message --peers localhost:5001
   hearsay mesh --bind 0.0.0.0:5001 --peers db1:5001 --key-file cluster.key
+
+Start two nodes in separate terminals. Type "set message hello" in one, and
+"get message" in the other:
+  hearsay mesh a 5001
+  hearsay mesh b 5002 localhost 5001
 
 A non-loopback address requires --key-file, with the same key on every node.
 In the shell, type "help" for its commands.`,

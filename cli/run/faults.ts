@@ -60,15 +60,23 @@ export function faultsCommand(): Command {
       "after",
       `
 Examples:
-  hearsay faults demo                               # show the current faults
-  hearsay faults demo set --loss 0.3 --delay 50ms   # replace them
-  hearsay faults demo set --corrupt 0.01 --add      # add to them
-  hearsay faults demo set plan.json                 # load a fault plan
-  hearsay faults demo partition r1,r2 r3,r4         # isolate two groups
-  hearsay faults demo partition r1 r2,r3 --one-way  # block r1 to r2 and r3
-  hearsay faults demo partition r1-r500             # isolate a range of robots
-  hearsay faults demo heal                          # remove only the partitions
-  hearsay faults demo clear                         # remove all faults
+  hearsay faults demo set --loss 0.3 --delay 50ms
+  hearsay faults demo set plan.json
+
+Show the current faults, and add to them instead of replacing them:
+  hearsay faults demo
+  hearsay faults demo set --corrupt 0.01 --add
+
+Isolate two groups, or a range of robots:
+  hearsay faults demo partition r1,r2 r3,r4
+  hearsay faults demo partition r1-r500
+
+Block only the messages from r1 to r2 and r3:
+  hearsay faults demo partition r1 r2,r3 --one-way
+
+Remove only the partitions, or all faults:
+  hearsay faults demo heal
+  hearsay faults demo clear
 
 Changes reach every robot within a second.`,
     )

@@ -96,7 +96,9 @@ export function hostCommand(): Command {
 Examples:
   hearsay run --run demo --redis redis://10.0.0.5 --hosted 0
   hearsay host demo --redis redis://10.0.0.5 --hosted 5
-  hearsay host demo --redis redis://10.0.0.5 --repeat  # join every run "demo"
+
+Join one run named "demo" after another:
+  hearsay host demo --redis redis://10.0.0.5 --repeat
 
 ${EXIT_CODES}`,
     );
@@ -116,9 +118,13 @@ export function robotCommand(): Command {
     `
 Examples:
   hearsay run --run demo --redis redis://10.0.0.5 --hosted 0
-  hearsay robot demo --redis redis://10.0.0.5  # add a robot from any machine
-  hearsay robot demo --wait 1m                 # wait for the run to start
-  hearsay robot demo --robot r3                # run as the robot named r3
+  hearsay robot demo --redis redis://10.0.0.5
+
+Wait for the run to start:
+  hearsay robot demo --wait 1m
+
+Run as the robot named r3:
+  hearsay robot demo --robot r3
 
 The command takes over a robot that is not running, along with its part of the
 secret. If all robots are running, it joins as a new robot without words. If the

@@ -55,7 +55,9 @@ export function killCommand(): Command {
 Examples:
   hearsay kill demo r3
   hearsay kill demo r3 --redis redis://10.0.0.5
-  hearsay kill demo r1-r500  # kill the process that runs this group
+
+Kill the process that runs a group:
+  hearsay kill demo r1-r500
 
 A robot that shares its process (--robots-per-process) restarts alone, inside
 that process.`,

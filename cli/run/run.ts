@@ -208,7 +208,9 @@ Examples:
   hearsay run --robots 20 --loss 0.3 --kill-every 200ms
   hearsay run --secret-file picture.png --chunk-bytes 4096 --out copy.png
   hearsay run --robots 10000 --robots-per-process 5000
-  hearsay run --redis redis://10.0.0.5 --hosted 0  # other machines host robots
+
+Coordinate robots that other machines host:
+  hearsay run --redis redis://10.0.0.5 --hosted 0
 
 The variable HEARSAY_SOME_NAME sets --some-name, except for --watch, --control
 and --bind.

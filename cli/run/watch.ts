@@ -74,11 +74,17 @@ export function watchCommand(): Command {
       "after",
       `
 Examples:
-  hearsay watch                 # the most recent run
-  hearsay watch demo --control  # a run, with buttons that inject faults
-  hearsay watch runs/demo       # the report of a finished run
-  hearsay watch store           # the results of hearsay test
-  hearsay watch localhost:5001  # the mesh that this node belongs to
+  hearsay watch
+
+Watch a run by name instead of the latest, with buttons that inject faults:
+  hearsay watch demo --control
+
+Show the report of a finished run, or the results of 'hearsay test':
+  hearsay watch runs/demo
+  hearsay watch store
+
+Watch the mesh that a node belongs to:
+  hearsay watch localhost:5001
   hearsay watch 10.0.0.5:5001 --key-file mesh.key --cluster production
 
 Prometheus metrics are at /metrics. On a non-loopback address, viewers of a run

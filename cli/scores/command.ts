@@ -130,10 +130,11 @@ export function scoresCommand(): Command {
       .addHelpText(
         "after",
         `
-Examples:
-  hearsay scores --bind 8081                         # in one terminal
-  hearsay scores --bind 8082 --peers localhost:8081  # in another
+Examples, each in its own terminal:
+  hearsay scores --bind 8081
+  hearsay scores --bind 8082 --peers localhost:8081
 
+Submit scores to one server and read them from the other:
   curl "http://localhost:8081/update?playerId=alice&score=100"
   curl "http://localhost:8081/update" -d playerId=bob -d score=90
   curl "http://localhost:8082/state"`,

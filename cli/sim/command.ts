@@ -112,15 +112,21 @@ export function simCommand(environment: SimEnvironment = {}): Command {
       "after",
       `
 Examples:
-  hearsay sim                                    # one run without faults
-  hearsay sim --robots 5 --words 8 --trace       # print every step
-  hearsay sim --loss 0.3 --report run.html       # write an interactive report
-  hearsay sim --seeds 1000 --swarm               # random faults for each seed
-  hearsay sim --seeds 1000 --faults plan.json    # the same faults for each seed
-  hearsay sim --replay runs/sim-7.json           # replay a failure
-  hearsay sim --system mesh --swarm --seeds 100  # the mesh on simulated hosts
-  hearsay sim bank.sim.ts --seeds 100            # test your own program
-  hearsay sim bank.sim.ts --seed 7 --trace       # print its requests
+  hearsay sim
+  hearsay sim --robots 5 --words 8 --trace
+  hearsay sim --loss 0.3 --report run.html
+
+Give each seed random faults, or all seeds the same, and replay a failure:
+  hearsay sim --seeds 1000 --swarm
+  hearsay sim --seeds 1000 --faults plan.json
+  hearsay sim --replay runs/sim-7.json
+
+Run the mesh on simulated hosts:
+  hearsay sim --system mesh --swarm --seeds 100
+
+Test your own program, and print its requests for one seed:
+  hearsay sim bank.sim.ts --seeds 100
+  hearsay sim bank.sim.ts --seed 7 --trace
 
 Exit codes: 0 no violation; 1 violation; 2 unusable arguments or input;
 3 inconclusive; 130 interrupted.`,

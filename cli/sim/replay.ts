@@ -17,6 +17,7 @@ import type { SimulationOutcome } from "../../lab/simulator/world/outcome.ts";
 import type { Scenario } from "../../lab/simulator/world/scenario.ts";
 import type { SimulationStep } from "../../lab/simulator/world/step.ts";
 import { NO_FAULTS } from "../../lib/faults/plan.ts";
+import { ownCommand } from "../../lib/platform/own_command.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { exitCodeOf } from "../shared/exit_code.ts";
 import { exitOnClosedPipe } from "../shared/signals.ts";
@@ -75,7 +76,7 @@ export async function replayFailure(
   const { simulator = resolveSystem(replay.scenario.system) } = environment;
   const run = await loadSimulator(simulator?.href);
   if (report !== undefined) {
-    const line = `hearsay sim --replay ${shellQuote(path)}`;
+    const line = `${ownCommand()} sim --replay ${shellQuote(path)}`;
     // The rules of a saved failure were not requested by the user, so they need not fire.
     await writeSimulationPage(replay.scenario, run, report, line, {
       ...replay.scenario,

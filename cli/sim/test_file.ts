@@ -22,7 +22,9 @@ import type { SweepResult } from "../../lab/simulator/experiment/sweep.ts";
 import type { SimulationOutcome } from "../../lab/simulator/world/outcome.ts";
 import type { Scenario } from "../../lab/simulator/world/scenario.ts";
 import { formatDuration, formatThousands, pluralize } from "../../lib/format.ts";
+import { ownCommand } from "../../lib/platform/own_command.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
+import { shellQuote } from "../../ui/terminal/printable.ts";
 import { styled } from "../../ui/terminal/table.ts";
 import { printText } from "../../ui/terminal/wrap.ts";
 import { exitCodeOf } from "../shared/exit_code.ts";
@@ -121,7 +123,7 @@ export async function replayTest(
     throw new UserError(`cannot use --report with ${path}: it replays a test file`, 2);
   if (file === undefined && scenario.system === PROGRAM_SCENARIO.system) {
     throw new UserError(
-      `cannot replay ${path} without its test, because simulate() wrote it; run: hearsay sim FILE --replay ${path}`,
+      `cannot replay ${path} without its test, because simulate() wrote it; run: ${ownCommand()} sim FILE --replay ${shellQuote(path)}`,
       2,
     );
   }

@@ -142,8 +142,10 @@ Examples:
     --rate 100 --expect "servers.msgs-per-op<30,p50<400ms,max<600ms"
   hearsay test -w g-set --module ./set.ts --nemesis partition,kill --strict
   hearsay test -w kafka --module ./kafka.ts --seeds 100
-  hearsay test -w lin-kv --module ./kv.ts -- --eager  # pass --eager to nodes
   hearsay test --replay store/latest/case.json
+
+Pass --eager to the nodes:
+  hearsay test -w lin-kv --module ./kv.ts -- --eager
 
 With --module, a seed gives the same run. With --bin, it gives the same
 operations and faults, but not the same timing.

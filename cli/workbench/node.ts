@@ -37,8 +37,12 @@ ${formatProgramList(named)}
 Examples:
   hearsay node echo
   hearsay node ./echo.ts
-  hearsay node broadcast --help      # show the program's options
-  hearsay node ./gossip.ts --fast 7  # set node.args to ["--fast", "7"]
+
+Show a program's options:
+  hearsay node broadcast --help
+
+Set node.args to ["--fast", "7"]:
+  hearsay node ./gossip.ts --fast 7
 
 A complete node (echo.ts):
   /** @type {import("hearsay/node").NodeProgram} */

@@ -5,6 +5,7 @@
  */
 import { existsSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
+import { shellQuote } from "../../ui/terminal/printable.ts";
 import type { RunOutcome } from "./run_view.ts";
 import { pluralize, formatList, formatThousands, formatDuration } from "../../lib/format.ts";
 import type { Glyphs } from "../../ui/terminal/glyphs.ts";
@@ -110,7 +111,7 @@ export function copyLines(outcome: RunOutcome, project: string | undefined): Ter
   return [
     [],
     [span(`   ${plainText(heading)}`, "dim")],
-    [span(`   docker compose${option} cp robot:${directory} .`)],
+    [span(`   docker compose${option} cp robot:${shellQuote(directory)} .`)],
   ];
 }
 

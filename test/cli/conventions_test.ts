@@ -6,6 +6,7 @@ import { describe, expect, test } from "vitest";
 
 import { PROGRAMS } from "../../apps/glomers/programs.ts";
 import { createProgram } from "../../cli/main.ts";
+import { shellHazardsOf } from "../support/shell_hazards.ts";
 import { hearsayInProcess } from "./in_process.ts";
 
 const COLUMNS = 80;
@@ -73,11 +74,11 @@ async function helpOf(words: readonly string[]): Promise<string> {
 describe.each(commands)("%s", (path, command) => {
   test("has help that fits 80 columns, with examples that parse", async () => {
     const help = await helpOf(path.split(" ").slice(1));
-    const examples = help
-      .replaceAll("\\\n", "")
-      .match(/(?<=^ {2}(.*[|;(] ?)?hearsay )[^#|>)\n]*/gm);
+    const examples = help.replaceAll("\\\n", "").match(/(?<=^ {2}(.*[|;(] ?)?hearsay )[^|>)\n]*/gm);
     expect(examples).not.toBeNull();
     for (const example of examples!) await parseLine(example);
+    const lines = help.match(/^ {2}(.*[|;(] ?)?(hearsay|curl) (.*\\\n)*.*/gm)!;
+    expect(lines.flatMap(shellHazardsOf)).toEqual([]);
   });
 
   test("lists each subcommand on one line, and groups a long list of options", () => {
@@ -95,7 +96,7 @@ describe.each(commands)("%s", (path, command) => {
 
 test("hearsay --help groups the commands and says where to start", async () => {
   expect(program.commands.filter((command) => !command.helpGroup())).toEqual([]);
-  expect(await helpOf([])).toMatch(/Start here:\n[^]*--control[^]*playground/);
+  expect(await helpOf([])).toMatch(/Start here\.[^]*--control[^]*playground/);
 });
 
 test.each(["nonsense", "run nonsense", "chat nonsense", "node ./echo.ts"])(

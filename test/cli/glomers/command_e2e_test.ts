@@ -145,7 +145,7 @@ describe("Matrix in virtual time", () => {
     expect(readdirSync(store).toSorted()).toEqual(["broadcast", "latest"]);
     expect(readdirSync(join(store, "latest"))).toContain("results.html");
     expect(readFileSync(join(store, "latest/results.html"), "utf8")).toContain(
-      "npx hearsay glomers --only b --seed 1 --virtual --loss 0.2",
+      "hearsay glomers --only b --seed 1 --virtual --loss 0.2",
     );
   });
 
@@ -231,7 +231,7 @@ describe("hearsay glomers", () => {
     running.process.kill("SIGINT");
     const { code, stdout, stderr } = await running.finished;
     expect(code).toBe(130);
-    expect(stderr).toMatch(/interrupted; resume with: npx hearsay glomers --only 1,2 --seed \d+$/m);
+    expect(stderr).toMatch(/interrupted; resume with: hearsay glomers --only 1,2 --seed \d+$/m);
     expect(stdout).toMatch(/^1 +echo +not run/m);
     expect(stdout).toMatch(/^2 +unique ids +not run/m);
     expect(stdout).toContain("0 of 2 tests passed");

@@ -124,7 +124,7 @@ describe("failure details", () => {
     expect(lines[0]).toMatch(/^3d, seed 8: lost: 19 is missing!+…$/);
     expect(lines[0]!.length).toBeLessThan(230);
     expect(lines.slice(1)).toEqual([
-      "  rerun: npx hearsay glomers --only 3d --seed 8 --virtual",
+      "  rerun: hearsay glomers --only 3d --seed 8 --virtual",
       "  report: store/broadcast/x/results.html",
       "0 of 1 test passed",
       "",
@@ -149,10 +149,10 @@ describe("failure details", () => {
       duplicate: 0.2,
     };
     expect(rerunCommand(flags, { id: "4" }, "9")).toBe(
-      "npx hearsay glomers --only 4 --seed 9 --virtual --strict --nemesis kill,pause --nemesis-interval 2s --loss 0.1 --duplicate 0.2",
+      "hearsay glomers --only 4 --seed 9 --virtual --strict --nemesis kill,pause --nemesis-interval 2s --loss 0.1 --duplicate 0.2",
     );
     expect(rerunCommand({ ...FLAGS, delivery: "exact" }, { id: "3d" }, "9")).toBe(
-      "npx hearsay glomers --only 3d --seed 9 --delivery exact",
+      "hearsay glomers --only 3d --seed 9 --delivery exact",
     );
   });
 });
@@ -162,7 +162,7 @@ describe("resumeCommand()", () => {
     const flags = { ...FLAGS, seeds: 2, virtual: true };
     const rows = [result("1", 2, good("7"), good("8")), result("2", 2, good("7")), result("3a", 2)];
     expect(resumeCommand(rows, flags)).toBe(
-      "npx hearsay glomers --only 2,3a --seed 7 --virtual --seeds 2",
+      "hearsay glomers --only 2,3a --seed 7 --virtual --seeds 2",
     );
     expect(resumeCommand(rows.slice(0, 1), flags)).toBe(undefined);
   });
