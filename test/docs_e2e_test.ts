@@ -13,10 +13,18 @@ import { describeRule } from "../lib/faults/describe.ts";
 import { examplePlan } from "./support/example_plan.ts";
 import { examplesOf, normalizeOutput } from "./support/examples.ts";
 import { tempDirectory } from "./support/hearsay.ts";
-import { anchorsOf, codeOf, commandLinesOf, flagsOf, linksOf } from "./support/markdown.ts";
+import {
+  anchorsOf,
+  blocksOf,
+  codeOf,
+  commandLinesOf,
+  flagsOf,
+  linksOf,
+} from "./support/markdown.ts";
 import { createProgram } from "../cli/main.ts";
 import { SOURCES } from "./support/architecture.ts";
 import { IS_LONG } from "./support/runs.ts";
+import { shellHazardsOf } from "./support/shell_hazards.ts";
 import { PUBLIC_MODULES } from "../tools/entries.ts";
 
 const ROOT = join(import.meta.dirname, "..");
@@ -25,9 +33,9 @@ const ROOT = join(import.meta.dirname, "..");
 const EXAMPLE_TIMEOUT_MS = 120_000;
 
 /** Flags in the guides that belong to other programs, or are placeholders. */
-const OTHER_FLAGS = ["--build", "--scale", "--some-name"];
+const OTHER_FLAGS = ["--build", "--missed", "--scale", "--some-name", "--volumes"];
 
-const pages = globSync(["*.md", "{bench,mesh}/*.md", "docs/**/*.md"], { cwd: ROOT });
+const pages = globSync(["*.md", "{bench,cli,entries,mesh}/*.md", "docs/**/*.md"], { cwd: ROOT });
 const sourcePaths = globSync(`{${SOURCES.join()}}/**/*.ts`, { cwd: ROOT });
 const sources = [...sourcePaths, ...globSync("bin/*.mjs", { cwd: ROOT })].map(read).join();
 
@@ -52,6 +60,12 @@ describe.each(pages)("%s", (page) => {
       return anchor !== undefined && !anchorsOf(read(target)).includes(anchor);
     });
     expect(broken).toEqual([]);
+  });
+
+  it("has only commands that can be pasted into bash and zsh", () => {
+    const inline = text.match(/(?<=`)(npx|npm|node|hearsay|docker|curl|redis-cli) [^`\n]+(?=`)/g);
+    const scripts = [...blocksOf(text, ["sh", "bash", "shell"]), ...(inline ?? [])];
+    expect(scripts.flatMap(shellHazardsOf)).toEqual([]);
   });
 
   it("every source path mentioned in the docs exists", () => {
@@ -183,6 +197,14 @@ describe("documentation parsers", () => {
       ["run", []],
     ]);
   });
+
+  it.each(["# a", "b # a", "3*", "/?a=1", ".a[0]", "=a", "<run>", "$flags", '"a!b"', '"$a:ro"'])(
+    "reports %s as a shell hazard unless it is in single quotes",
+    (words) => {
+      expect(shellHazardsOf(`echo ${words}`)).toHaveLength(1);
+      expect(shellHazardsOf(`echo '${words}'`)).toEqual([]);
+    },
+  );
 
   it("extracts examples and their expected output", () => {
     const source =

@@ -2,9 +2,7 @@
  * Builds the tarballs of the two npm packages, `hearsay` and `hearsay-mesh`. Their manifests are
  * derived from the project's package.json, which is private because it describes a clone.
  *
- * ```sh
- * npm run package [-- DIR]      # default: the project root
- * ```
+ * `npm run package` writes them to the project root, and `npm run package -- DIR` to a directory.
  *
  * @module
  */

@@ -67,8 +67,10 @@ async function expectRun(tutorial: Tutorial, exitCode = 0): Promise<void> {
 /** Like `expectRun`, but the text must still be visible in a terminal of 80 columns and 24 rows. */
 async function expectOnScreen(tutorial: Tutorial, exitCode: number): Promise<void> {
   const options = { cwd: tutorial.cwd, env: { npm_lifecycle_event: "npx" } };
-  const { code, stdout, stderr } = await hearsay(tutorial.nextArgs(), options);
-  const rows = (stdout + stderr).split("\n").flatMap((line) => wrapLine(line, 80).split("\n"));
+  const [args, count = Infinity] = tutorial.nextArgs().join(" ").split(" | head -");
+  const { code, stdout, stderr } = await hearsay(args!.split(" "), options);
+  const lines = (stdout + stderr).split("\n").slice(0, Number(count));
+  const rows = lines.flatMap((line) => wrapLine(line, 80).split("\n"));
   expect(rows.slice(-24).join("\n")).toMatch(patternOf(tutorial.next()));
   expect(code).toBe(exitCode);
 }
@@ -114,9 +116,7 @@ test("the simulator prints what its tutorial shows", async () => {
   await expectOnScreen(tutorial, 0);
   // Each of the remaining steps takes seconds.
   if (!IS_LONG) return;
-  for (const exitCode of [0, 1]) await expectOnScreen(tutorial, exitCode);
-  // A replay prints its whole trace, which is taller than the screen.
-  await expectRun(tutorial, 1);
+  for (const exitCode of [0, 1, 1]) await expectOnScreen(tutorial, exitCode);
   expect(tutorial.isFinished).toBe(true);
 });
 
@@ -149,7 +149,6 @@ test("the README's examples of faults and of a history work without other files"
   const argsOf = (pattern: RegExp): string[] =>
     lines
       .find((line) => pattern.test(line))!
-      .replace(/ +#.*/, "")
       .split(" ")
       .slice(2);
   const faults = [...argsOf(/^npx hearsay test .*--nemesis/), "--seed", "1", "--no-store"];

@@ -1,10 +1,9 @@
 /** Tests `hearsay sim FILE`, which runs the test of a Node.js program. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 
-import { counterTest } from "../../../docs/examples/counter/counter_sim.ts";
-import { simulate, type SimulationError } from "../../../lab/simulator/mod.ts";
+import { simulate, type SimulationTest, type SimulationError } from "../../../lab/simulator/mod.ts";
 import leaseTest from "../../lab/simulator/program/fixtures/lease_sim.ts";
 import { cases, runs } from "../../support/runs.ts";
 import { enterTempDirectory, sim } from "./fixture.ts";
@@ -111,8 +110,9 @@ test.each(["--robots 3", "--swarm", "--loss 0.1", "--system mesh", "--report a.h
 
 test("the example counter loses an addition unless it persists them", async () => {
   const options = { seeds: 10, out: false, shrink: false } as const;
-  await expect(simulate(options, counterTest())).rejects.toThrow(
-    /has\s+\d+\s+of\s+\d+\s+additions/,
-  );
-  await simulate({ ...options, seeds: runs(5, 500) }, counterTest("--persist"));
+  const file = new URL("../../../docs/examples/counter/test.mjs", import.meta.url);
+  const { default: counterTest } = (await import(file.href)) as { default: SimulationTest };
+  await expect(simulate(options, counterTest)).rejects.toThrow(/has\s+\d+\s+of\s+\d+\s+additions/);
+  vi.stubEnv("FIXED", "1");
+  await simulate({ ...options, seeds: runs(5, 500) }, counterTest);
 });
