@@ -61,12 +61,12 @@ const REDIS = html`<section id="redis" aria-labelledby="redis-title" hidden>
     <div>
       <h3>Tick jobs</h3>
       <p class="hint" id="tick-total"></p>
-      <table id="tick-queues"></table>
+      <div class="wide" tabindex="0"><table id="tick-queues"></table></div>
     </div>
     <div>
       <h3>Restart jobs</h3>
       <p class="hint" id="restart-total"></p>
-      <table id="restart-jobs"></table>
+      <div class="wide" tabindex="0"><table id="restart-jobs"></table></div>
     </div>
   </div>
 </section>`;

@@ -5,7 +5,7 @@
 import { describe, expect, test } from "vitest";
 
 import { openWatched, startChromium } from "../../tools/chromium.ts";
-import { expectAccessible } from "../support/accessibility.ts";
+import { expectAccessible, expectFitsWithWideFont } from "../support/accessibility.ts";
 import { ChatUser } from "../support/chat_user.ts";
 import { eventually } from "../support/eventually.ts";
 import { freePorts } from "../support/free_ports.ts";
@@ -78,6 +78,7 @@ describe.skipIf(noPseudoTerminal())("hearsay chat watch", () => {
       );
       expect(await page.evaluate(SCROLL_TOP)).toBe(0);
       await expectAccessible(page);
+      await expectFitsWithWideFont(page);
       await page.click("#latest");
       await eventually(async () =>
         (await page.textContent("#timelines"))!.includes("while scrolled"),

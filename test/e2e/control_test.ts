@@ -6,18 +6,13 @@ import { expect, it, onTestFinished } from "vitest";
 
 import { sleep } from "../../lib/platform/deadline.ts";
 import { openWatched, startChromium } from "../../tools/chromium.ts";
-import { expectAccessible } from "../support/accessibility.ts";
+import { expectAccessible, expectFitsWithWideFont } from "../support/accessibility.ts";
 import { eventually } from "../support/eventually.ts";
-import {
-  tempDirectory,
-  hearsay,
-  onSharedRedis,
-  robotProcessesOf,
-  startHearsay,
-} from "../support/hearsay.ts";
+import { tempDirectory, hearsay, onSharedRedis, startHearsay } from "../support/hearsay.ts";
 import { redisUrl } from "../support/redis.ts";
 import { hearsayInProcess } from "../cli/in_process.ts";
 import { IS_LONG } from "../support/runs.ts";
+import { robotProcessesOf } from "../support/processes.ts";
 
 it("the web page can partition the network, kill and restart robots, and set the loss rate", async () => {
   const dir = tempDirectory();
@@ -142,6 +137,7 @@ it.runIf(IS_LONG)(
     expect(await layout()).toEqual(before);
     expect(await page.isDisabled("#cut")).toBe(true);
     await expectAccessible(page);
+    await expectFitsWithWideFont(page);
 
     // The first click follows a finished run, and the second replaces an active one.
     for (let i = 0; i < 2; i++) {
@@ -157,7 +153,7 @@ it.runIf(IS_LONG)(
     expect((await run.finished).code).toBe(0);
     expect(count("the run was stopped")).toBe(3);
     expect(readdirSync(dir)).toHaveLength(3);
-    expect(await robotProcessesOf("control-again")).toEqual([]);
+    expect(robotProcessesOf("control-again")).toEqual([]);
     await eventually(() => page.isDisabled("#again"));
     expect(errors).toEqual([]);
   },

@@ -20,3 +20,19 @@ export async function expectAccessible(page: Page): Promise<void> {
   );
   expect(failures).toEqual([]);
 }
+
+/**
+ * Asserts that the page fits a small phone whichever fonts are installed. It widens the text by the
+ * letter spacing that WCAG 1.4.12 requires pages to tolerate, which stands in for a wide font.
+ */
+export async function expectFitsWithWideFont(page: Page): Promise<void> {
+  const viewport = page.viewportSize()!;
+  await page.setViewportSize({ ...viewport, width: 320 });
+  await page.evaluate(`(async () => {
+    document.adoptedStyleSheets = [await new CSSStyleSheet().replace("* { letter-spacing: 0.12em }")];
+    for (let frame = 0; frame < 2; frame++) await new Promise(requestAnimationFrame);
+  })()`);
+  expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(320);
+  await page.evaluate("document.adoptedStyleSheets = []");
+  await page.setViewportSize(viewport);
+}

@@ -100,11 +100,16 @@ export class Leaders {
     name.append(choose);
     // Names need not be unique, and the form takes the id.
     if (displayName !== id) name.append(element("small", id));
-    row.append(
-      element("td", rank.toLocaleString("en-US"), "number"),
-      name,
-      element("td", score.toLocaleString("en-US"), "number"),
-    );
+    row.append(element("td", rank.toLocaleString("en-US"), "number"), name, scoreCell(score));
     return row;
   }
+}
+
+function scoreCell(score: number): HTMLElement {
+  const digits = element("span");
+  for (const group of score.toLocaleString("en-US").split(/(?<=,)/))
+    digits.append(group, element("wbr"));
+  const cell = element("td", "", "number");
+  cell.append(digits);
+  return cell;
 }

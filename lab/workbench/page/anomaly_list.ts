@@ -149,16 +149,18 @@ function renderPrefix(prefix: ValidPrefix, lines?: readonly number[]): Html {
     lines === undefined ? "event" : "line",
   ];
   const table = (body: readonly Html[]) =>
-    html`<table class="steps">
-      <thead>
-        <tr>
-          ${headers.map((text) => html`<th scope="col">${text}</th>`)}
-        </tr>
-      </thead>
-      <tbody>
-        ${body}
-      </tbody>
-    </table>`;
+    html`<div class="wide" tabindex="0" role="group" aria-label="Steps">
+      <table class="steps">
+        <thead>
+          <tr>
+            ${headers.map((text) => html`<th scope="col">${text}</th>`)}
+          </tr>
+        </thead>
+        <tbody>
+          ${body}
+        </tbody>
+      </table>
+    </div>`;
   const earlier = rows.slice(0, -STEPS_LISTED);
   return html`${renderPrefixTimeline(prefix)}
     <p class="hint">

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { watchMesh } from "../../../apps/dashboard/watch_mesh.ts";
 import { Mesh } from "../../../mesh/mod.ts";
 import { openWatched, startChromium } from "../../../tools/chromium.ts";
-import { expectAccessible } from "../../support/accessibility.ts";
+import { expectAccessible, expectFitsWithWideFont } from "../../support/accessibility.ts";
 import { eventually } from "../../support/eventually.ts";
 
 const LISTEN = { port: 0, host: "127.0.0.1" };
@@ -41,6 +41,7 @@ it("shows every node on a phone, exports its metrics, draws a partition, and wit
     await waitForText(page, "#sides", /a\s*partition[^]*b/);
     expect(await page.textContent("#agreement")).toContain("partitioned");
     await expectAccessible(page);
+    await expectFitsWithWideFont(page);
     expect(errors).toEqual([]);
   } finally {
     await server.close();

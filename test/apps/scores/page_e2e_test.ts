@@ -7,7 +7,7 @@ import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 
 import { openWatched, startChromium } from "../../../tools/chromium.ts";
-import { expectAccessible } from "../../support/accessibility.ts";
+import { expectAccessible, expectFitsWithWideFont } from "../../support/accessibility.ts";
 import { eventually } from "../../support/eventually.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { send, openCluster, openScores } from "../../support/scores_cluster.ts";
@@ -216,6 +216,7 @@ test("the widest score and a whole long name fit in a 320-pixel viewport", async
   const clipped = `[...document.querySelectorAll("#players button")].filter((name) => name.scrollWidth > name.clientWidth).length`;
   expect(await page.evaluate(clipped)).toBe(0);
   await expectAccessible(page);
+  await expectFitsWithWideFont(page);
 });
 
 test.runIf(IS_LONG)(

@@ -4,7 +4,7 @@ import { pathToFileURL } from "node:url";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { openWatched, startChromium } from "../../../tools/chromium.ts";
-import { expectAccessible } from "../../support/accessibility.ts";
+import { expectAccessible, expectFitsWithWideFont } from "../../support/accessibility.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { hearsayInProcess } from "../in_process.ts";
 import { check, op } from "./fixture.ts";
@@ -23,6 +23,7 @@ async function open(file: string): Promise<Page> {
     await page.setViewportSize({ width, height: 800 });
     await page.goto(pathToFileURL(file).href);
     await expectAccessible(page);
+    await expectFitsWithWideFont(page);
     expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(width);
     const box = (await page.locator(".offending text").first().boundingBox())!;
     expect(box.x).toBeGreaterThan(0);
@@ -87,5 +88,6 @@ it("the report of a lost value shows the dropped messages on its first screen", 
   const [from, to] = [await link.getAttribute("data-from"), await link.getAttribute("data-to")];
   expect(Number(to) - Number(from)).toBeCloseTo(1);
   await expectAccessible(page);
+  await expectFitsWithWideFont(page);
   expect(errors).toEqual([]);
 });

@@ -10,7 +10,7 @@ import { serveStore } from "../../../lab/workbench/page/store_server.ts";
 import { openStore } from "../../../lab/workbench/store.ts";
 import { openWatched, startChromium } from "../../../tools/chromium.ts";
 import { sim } from "../../cli/sim/fixture.ts";
-import { expectAccessible } from "../../support/accessibility.ts";
+import { expectAccessible, expectFitsWithWideFont } from "../../support/accessibility.ts";
 import { eventually } from "../../support/eventually.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { IS_LONG } from "../../support/runs.ts";
@@ -48,6 +48,7 @@ test("the results index gives each verdict its own color and symbol, and has no 
   expect(new Set(badges.map(([, symbol]) => symbol)).size).toBe(5);
   for (const [, , href] of badges) expect((await fetch(href)).status).toBe(200);
   await expectAccessible(page);
+  await expectFitsWithWideFont(page);
   await page.selectOption("[name=verdict]", "invalid");
   await page.click("form button");
   await page.getByText("1 of 5 runs").waitFor();
@@ -86,6 +87,7 @@ test("the chat observer fits 20 participants, keeps unchanged rows and names who
     const box = await page.getByText("message 6").boundingBox();
     expect(box!.width).toBeGreaterThan(160);
     await expectAccessible(page);
+    await expectFitsWithWideFont(page);
   };
   await expectReadable();
   await page.setViewportSize(PHONE);

@@ -11,7 +11,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 
 import { openWatched, startChromium, type WatchedPage } from "../../../../tools/chromium.ts";
 import { MANIFEST } from "../../../../tools/entries.ts";
-import { expectAccessible } from "../../../support/accessibility.ts";
+import { expectAccessible, expectFitsWithWideFont } from "../../../support/accessibility.ts";
 import { eventually } from "../../../support/eventually.ts";
 import { cases, IS_LONG } from "../../../support/runs.ts";
 
@@ -221,6 +221,7 @@ describe("playground", () => {
       }
       await pauseAtStart(page);
       await expectAccessible(page);
+      await expectFitsWithWideFont(page);
       expect(errors).toEqual([]);
     },
   );
