@@ -1,4 +1,6 @@
 import { randomInt } from "node:crypto";
+import { realpathSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { defineConfig } from "vitest/config";
 
@@ -25,6 +27,9 @@ export default defineConfig(({ mode }) => {
     restoreMocks: true,
     unstubEnvs: true,
     env: {
+      // On macOS, the path of the temporary directory contains a symbolic link. Programs report
+      // resolved paths, which would differ from the ones that the tests expect.
+      TMPDIR: realpathSync(tmpdir()),
       // The CLI's suggested commands depend on the npm script that started it.
       npm_lifecycle_event: "test",
       // Without this cache, every child process and thread would strip the same types again.

@@ -6,6 +6,7 @@ import { delimiter, join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 
 import { eventually } from "../support/eventually.ts";
+import { isAlive } from "../support/processes.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 /**
@@ -84,9 +85,8 @@ function sandbox({ bare = false, main = MAIN, setup = SETUP } = {}): string {
 }
 
 /** Starts `hearsay wait`. Returns its output lines and the pid of the CLI process. */
-async function wait(node: string, shim: string, before: string[] = []) {
-  const [command, ...args] = [...before, node, shim, "wait"];
-  const child = spawn(command, args, { stdio: ["pipe", "pipe", "inherit"] });
+async function wait(node: string, shim: string, { detached = false } = {}) {
+  const child = spawn(node, [shim, "wait"], { detached, stdio: ["pipe", "pipe", "inherit"] });
   onTestFinished(() => void child.kill("SIGKILL"));
   const lines: string[] = [];
   child.stdout.setEncoding("utf8").on("data", (text: string) => {
@@ -98,12 +98,6 @@ async function wait(node: string, shim: string, before: string[] = []) {
     if (isAlive(pid)) process.kill(pid, "SIGKILL");
   });
   return { child, lines, pid };
-}
-
-/** Returns whether the process is running. Zombies count as exited. */
-function isAlive(pid: number): boolean {
-  const { stdout } = spawnSync("ps", ["-o", "stat=", "-p", String(pid)], { encoding: "utf8" });
-  return /^[^Z]/.test(stdout.trim());
 }
 
 async function end(child: ChildProcess): Promise<number | string | null> {
@@ -193,7 +187,7 @@ describe.skipIf(oldNode === undefined)("hearsay on an unsupported Node.js versio
   });
 
   it("forwards only one signal from a burst of identical signals", async () => {
-    const { child, lines } = await wait(oldNode!, sandbox(), ["setsid"]);
+    const { child, lines } = await wait(oldNode!, sandbox(), { detached: true });
     const group = -child.pid!;
     for (const name of ["SIGINT", "SIGINT", "SIGINT"]) process.kill(group, name);
     await eventually(() => lines.includes("SIGINT"));

@@ -13,7 +13,6 @@ import {
   tempDirectory,
   onSharedRedis,
   resultOf,
-  robotProcessesOf,
   skewedClock,
   startHearsay,
 } from "../support/hearsay.ts";
@@ -22,8 +21,7 @@ import { startNode } from "../support/redis_node.ts";
 import { makeRun, openStore, r1 } from "../cli/fixture.ts";
 import { hearsayInProcess } from "../cli/in_process.ts";
 import { IS_LONG } from "../support/runs.ts";
-
-const linux = process.platform === "linux";
+import { robotProcessesOf } from "../support/processes.ts";
 
 /**
  * Fault plan that makes every write of the result file fail. The run cannot finish until the plan
@@ -79,7 +77,7 @@ test("another host takes over a paused host's robots, and the old robot processe
   );
   earth.process.kill("SIGSTOP");
   await eventually(async () => (await robotsOn("mars")).length === 4);
-  if (linux) await eventually(async () => (await robotProcessesOf(run)).length === 4);
+  await eventually(() => robotProcessesOf(run).length === 4);
   await store.setFaults({ rules: [] });
   const done = await coordinator.finished;
   expect(done.code, done.stderr).toBe(0);
@@ -88,7 +86,7 @@ test("another host takes over a paused host's robots, and the old robot processe
   expect(restarts).toBeGreaterThanOrEqual(2);
   earth.process.kill("SIGCONT");
   expect([(await earth.finished).code, (await mars.finished).code]).toEqual([0, 0]);
-  if (linux) expect(await robotProcessesOf(run)).toEqual([]);
+  expect(robotProcessesOf(run)).toEqual([]);
 });
 
 test.runIf(IS_LONG)("a run succeeds when host clocks are ten minutes ahead or behind", async () => {

@@ -10,16 +10,14 @@ import { eventually } from "../support/eventually.ts";
 import {
   tempDirectory,
   hearsay,
-  isAlive,
   onSharedRedis,
   resultOf,
-  robotProcessesOf,
   startHearsay,
 } from "../support/hearsay.ts";
 import { freshRun } from "../support/redis.ts";
 import { IS_LONG } from "../support/runs.ts";
+import { isAlive, robotProcessesOf } from "../support/processes.ts";
 
-const linux = process.platform === "linux";
 const sha256 = (bytes: Uint8Array): string => createHash("sha256").update(bytes).digest("hex");
 
 test("completes a run cleanly when robots are killed at random", async () => {
@@ -36,7 +34,7 @@ test("completes a run cleanly when robots are killed at random", async () => {
   expect(sha256(await readFile(result.file!))).toBe(sha256(await readFile(file)));
   const record = JSON.parse(await readFile(join(dir, run, "run.json"), "utf8"));
   expect(record.config).toMatchObject({ killEveryMs: 500, hosted: 4 });
-  if (linux) expect(await robotProcessesOf(run)).toEqual([]);
+  expect(robotProcessesOf(run)).toEqual([]);
 });
 
 test.runIf(IS_LONG)(
@@ -63,33 +61,30 @@ test.runIf(IS_LONG)(
   },
 );
 
-test.runIf(linux)(
-  "sending SIGKILL to the coordinator also stops the robots and private Redis server",
-  async () => {
-    const run = freshRun();
-    const dir = tempDirectory();
-    const args = [
-      "--run",
-      run,
-      "--runs-dir",
-      dir,
-      "--robots",
-      "3",
-      "--quiet-period",
-      "1m",
-      "--kill-every",
-      "700ms",
-    ];
-    const running = startHearsay(["run", ...args]);
-    await eventually(async () => (await robotProcessesOf(run)).length >= 2);
-    const client = connect((await redisOfRun(run, { dir })).url);
-    await eventually(() => client.status === "ready");
-    const serverPid = Number(/process_id:(\d+)/.exec(await client.info("server"))![1]);
-    client.disconnect();
-    expect(await isAlive(serverPid)).toBe(true);
-    running.process.kill("SIGKILL");
-    await running.finished;
-    await eventually(async () => (await robotProcessesOf(run)).length === 0);
-    await eventually(async () => !(await isAlive(serverPid)));
-  },
-);
+test("sending SIGKILL to the coordinator also stops the robots and private Redis server", async () => {
+  const run = freshRun();
+  const dir = tempDirectory();
+  const args = [
+    "--run",
+    run,
+    "--runs-dir",
+    dir,
+    "--robots",
+    "3",
+    "--quiet-period",
+    "1m",
+    "--kill-every",
+    "700ms",
+  ];
+  const running = startHearsay(["run", ...args]);
+  await eventually(() => robotProcessesOf(run).length >= 2);
+  const client = connect((await redisOfRun(run, { dir })).url);
+  await eventually(() => client.status === "ready");
+  const serverPid = Number(/process_id:(\d+)/.exec(await client.info("server"))![1]);
+  client.disconnect();
+  expect(isAlive(serverPid)).toBe(true);
+  running.process.kill("SIGKILL");
+  await running.finished;
+  await eventually(() => robotProcessesOf(run).length === 0);
+  await eventually(() => !isAlive(serverPid));
+});

@@ -15,18 +15,12 @@ import { type Rule, RULE_KINDS } from "../../lib/faults/plan.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import { secretCodec } from "../../robots/secret/codec.ts";
 import { eventually } from "../support/eventually.ts";
-import {
-  tempDirectory,
-  onSharedRedis,
-  resultOf,
-  robotProcessesOf,
-  startHearsay,
-} from "../support/hearsay.ts";
+import { tempDirectory, onSharedRedis, resultOf, startHearsay } from "../support/hearsay.ts";
 import { freshRun, openRedis, redisUrl } from "../support/redis.ts";
 import { hearsayInProcess } from "../cli/in_process.ts";
 import { IS_LONG } from "../support/runs.ts";
+import { isStopped, robotProcessesOf } from "../support/processes.ts";
 
-const linux = process.platform === "linux";
 const sha256 = (bytes: Uint8Array): string => createHash("sha256").update(bytes).digest("hex");
 
 /**
@@ -59,11 +53,6 @@ async function waitForRobots(run: RunName): Promise<RunStore> {
   return store;
 }
 
-/** Checks whether a process is stopped (SIGSTOP). */
-async function isStopped(pid: number): Promise<boolean> {
-  return /\) T /.test(await readFile(`/proc/${pid}/stat`, "utf8").catch(() => ""));
-}
-
 /** Waits for the run to succeed and returns its result, events and fault counts. */
 async function waitForSuccess({ run, dir, running }: Awaited<ReturnType<typeof startRun>>) {
   const done = await running.finished;
@@ -74,7 +63,7 @@ async function waitForSuccess({ run, dir, running }: Awaited<ReturnType<typeof s
   expect(sha256(await readFile(result.file!))).toBe(record.config.secret.sha256);
   // No partially written files may remain.
   expect((await readdir(join(dir, run))).filter((name) => name.endsWith(".tmp"))).toEqual([]);
-  if (linux) expect(await robotProcessesOf(run)).toEqual([]);
+  expect(robotProcessesOf(run)).toEqual([]);
   const lines = (await readFile(join(dir, run, "events.jsonl"), "utf8")).trim().split("\n");
   const events = lines.map((line) => JSON.parse(line) as HearsayEvent);
   return { result, events, fired: Object.values(record.fired as Record<string, number>) };
@@ -300,46 +289,43 @@ function longPauses(robot: string): Rule[] {
   return Array.from({ length: 60 }, () => pause);
 }
 
-test.runIf(linux)(
-  "replacing the fault plan resumes paused robots and restarts killed ones",
-  async () => {
-    const waiting: Rule = { kind: "write-error", rate: 1 };
-    const started = await startRun([waiting]);
-    const { run, dir } = started;
-    const store = await waitForRobots(run);
-    const r1 = robotId("r1");
-    const r2 = robotId("r2");
-    const faults = async (...rules: Rule[]): Promise<void> => {
-      const plan = join(dir, "next.json");
-      await writeFile(plan, JSON.stringify({ rules }));
-      const done = await hearsayInProcess(["faults", run, "set", plan, "--redis", redisUrl()]);
-      expect(done.code, done.stderr).toBe(0);
-    };
-    const crash: Rule = { kind: "crash", everyMs: 200, downMs: 60_000, robots: [r2] };
-    await faults(waiting, crash, ...longPauses(r1));
-    const { pid } = (await store.rosterEntry(r1))!;
-    await eventually(() => isStopped(pid));
-    await eventually(async () => (await store.rosterEntry(r2))?.state === "restarting");
-    await faults(waiting);
-    await eventually(async () => !(await isStopped(pid)));
-    await eventually(async () => (await store.rosterEntry(r2))?.state === "running");
-    expect((await store.rosterEntry(r1))!.pid).toBe(pid);
-    await faults({ kind: "delay", delayMs: 1 });
-    const { events } = await waitForSuccess(started);
-    const injected = events.filter(
-      ({ kind, reason }) => kind === "faulted" && /kill|pause/.test(reason!),
-    );
-    expect(injected.map(({ robot }) => robot).sort()).toEqual([r1, r2]);
-  },
-);
+test("replacing the fault plan resumes paused robots and restarts killed ones", async () => {
+  const waiting: Rule = { kind: "write-error", rate: 1 };
+  const started = await startRun([waiting]);
+  const { run, dir } = started;
+  const store = await waitForRobots(run);
+  const r1 = robotId("r1");
+  const r2 = robotId("r2");
+  const faults = async (...rules: Rule[]): Promise<void> => {
+    const plan = join(dir, "next.json");
+    await writeFile(plan, JSON.stringify({ rules }));
+    const done = await hearsayInProcess(["faults", run, "set", plan, "--redis", redisUrl()]);
+    expect(done.code, done.stderr).toBe(0);
+  };
+  const crash: Rule = { kind: "crash", everyMs: 200, downMs: 60_000, robots: [r2] };
+  await faults(waiting, crash, ...longPauses(r1));
+  const { pid } = (await store.rosterEntry(r1))!;
+  await eventually(() => isStopped(pid));
+  await eventually(async () => (await store.rosterEntry(r2))?.state === "restarting");
+  await faults(waiting);
+  await eventually(() => !isStopped(pid));
+  await eventually(async () => (await store.rosterEntry(r2))?.state === "running");
+  expect((await store.rosterEntry(r1))!.pid).toBe(pid);
+  await faults({ kind: "delay", delayMs: 1 });
+  const { events } = await waitForSuccess(started);
+  const injected = events.filter(
+    ({ kind, reason }) => kind === "faulted" && /kill|pause/.test(reason!),
+  );
+  expect(injected.map(({ robot }) => robot).sort()).toEqual([r1, r2]);
+});
 
-test.runIf(linux)("a paused robot exits when its host is killed", async () => {
+test("a paused robot exits when its host is killed", async () => {
   const r1 = robotId("r1");
   const { run, running } = await startRun([...longPauses(r1), { kind: "write-error", rate: 1 }]);
   const store = await waitForRobots(run);
   const { pid } = (await store.rosterEntry(r1))!;
   await eventually(() => isStopped(pid));
   running.process.kill("SIGKILL");
-  await eventually(async () => (await robotProcessesOf(run)).length === 0);
-  expect(await isStopped(pid)).toBe(false);
+  await eventually(() => robotProcessesOf(run).length === 0);
+  expect(isStopped(pid)).toBe(false);
 });

@@ -9,10 +9,11 @@ import type { RedisClient } from "../../robots/redis/client.ts";
 import { close, connect } from "../../robots/redis/connect.ts";
 import { runKeys } from "../../robots/redis/keys.ts";
 import { unblockClaims } from "../support/blocked_run.ts";
-import { hearsay, robotProcessesOf } from "../support/hearsay.ts";
+import { hearsay } from "../support/hearsay.ts";
 import { expectOneWinner, HeldRun } from "../support/held_run.ts";
 import { startRedis } from "../support/redis.ts";
 import { IS_LONG } from "../support/runs.ts";
+import { robotProcessesOf } from "../support/processes.ts";
 
 describe.runIf(IS_LONG)("a run wins and leaves nothing behind", () => {
   test("after CLIENT KILL every 100 ms for 60 s", async () => {
@@ -46,13 +47,13 @@ async function expectCleanWinAfter(
   onTestFinished(() => close(redis));
   const run = new HeldRun(url);
   await run.waitForAll("ticked", redis, runKeys(run.name));
-  expect(await robotProcessesOf(run.name)).not.toEqual([]);
+  expect(robotProcessesOf(run.name)).not.toEqual([]);
 
   await disrupt(redis, run);
   await unblockClaims(url, run.name);
 
   await expectOneWinner(run);
-  expect(await robotProcessesOf(run.name)).toEqual([]);
+  expect(robotProcessesOf(run.name)).toEqual([]);
   const cleaned = await hearsay(["clean", run.name, "--redis", url]);
   expect(cleaned.code, cleaned.stderr).toBe(0);
   expect(await redis.keys("*")).toEqual([]);

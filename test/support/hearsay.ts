@@ -5,7 +5,6 @@
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
-import { readdir, readFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -99,24 +98,6 @@ export function tempDirectory(): string {
 /** Returns arguments for a run that uses the shared Redis and writes its results to `directory`. */
 export function onSharedRedis(run: string, directory: string): string[] {
   return ["--run", run, "--runs-dir", directory, "--redis", redisUrl()];
-}
-
-/** Finds the PIDs of a run's robots by searching process environments in /proc. Linux only. */
-export async function robotProcessesOf(run: string): Promise<number[]> {
-  const pids = (await readdir("/proc")).filter((name) => /^\d+$/.test(name)).map(Number);
-  const found = await Promise.all(
-    pids.map(async (pid) => {
-      const environ = await readFile(`/proc/${pid}/environ`, "utf8").catch(() => "");
-      return environ.includes(`"run":"${run}"`);
-    }),
-  );
-  return pids.filter((_, i) => found[i]);
-}
-
-/** Checks whether a process exists and is not a zombie. */
-export async function isAlive(pid: number): Promise<boolean> {
-  const stat = await readFile(`/proc/${pid}/stat`, "utf8").catch(() => undefined);
-  return stat !== undefined && !/\) Z /.test(stat);
 }
 
 /** Returns the current environment without variables that affect hearsay or colored output. */

@@ -4,11 +4,11 @@
  * @module
  */
 import { randomUUID } from "node:crypto";
-import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { BadOutput, Crash, NodeHost } from "../../lab/workbench/nodes/node_host.ts";
 import { processHost, type ProcessHostOptions } from "../../lab/workbench/nodes/process_host.ts";
 import type { Message } from "../../lab/node/message.ts";
+import { commandOf, processesWith } from "./processes.ts";
 
 export const HOSTILE = join(import.meta.dirname, "../lab/workbench/hostile");
 
@@ -18,22 +18,9 @@ process.env["HEARSAY_TEST_FAMILY"] = MARKER.split("=")[1];
 
 /** Returns the command lines of any processes that this test file left running. */
 export function orphans(): string[] {
-  return (
-    readdirSync("/proc")
-      .filter((name) => /^\d+$/.test(name) && Number(name) !== process.pid)
-      .filter((name) => readProcFile(name, "environ").includes(MARKER))
-      .map((name) => readProcFile(name, "cmdline").replaceAll("\0", " "))
-      // An empty command line means that the process exited while it was being inspected.
-      .filter((command) => command !== "")
-  );
-}
-
-function readProcFile(id: string, file: string): string {
-  try {
-    return readFileSync(`/proc/${id}/${file}`, "latin1");
-  } catch {
-    return "";
-  }
+  return processesWith(MARKER)
+    .map(commandOf)
+    .filter((command) => command !== "");
 }
 
 export class HostedNode {

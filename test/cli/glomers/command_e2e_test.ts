@@ -14,6 +14,7 @@ import type { NodeProgram } from "../../../lab/node/node.ts";
 import { eventually } from "../../support/eventually.ts";
 import { tempDirectory, hearsay, startHearsay } from "../../support/hearsay.ts";
 import { hearsayInProcess } from "../in_process.ts";
+import { processesWith } from "../../support/processes.ts";
 
 const NODES = join(import.meta.dirname, "../../lab/workbench");
 
@@ -180,19 +181,6 @@ describe("Matrix in virtual time", () => {
   });
 });
 
-/** Counts the processes whose environment contains `mark`. Linux only. */
-function countProcessesWith(mark: string): number {
-  const pids = readdirSync("/proc").filter((name) => /^\d+$/.test(name));
-  return pids.filter((pid) => {
-    try {
-      return readFileSync(`/proc/${pid}/environ`, "utf8").includes(mark);
-    } catch {
-      // The process has exited or belongs to another user.
-      return false;
-    }
-  }).length;
-}
-
 describe("hearsay glomers", () => {
   it("prints the results table and exits with code 0 when all challenges pass", async () => {
     const cwd = tempDirectory();
@@ -227,7 +215,7 @@ describe("hearsay glomers", () => {
     const [name = "", value = ""] = mark.split("=");
     const running = startHearsay(["glomers", "--only", "1,2"], { cwd, env: { [name]: value } });
     // Wait for the command and at least one node to be running.
-    await eventually(() => countProcessesWith(mark) > 1);
+    await eventually(() => processesWith(mark).length > 1);
     running.process.kill("SIGINT");
     const { code, stdout, stderr } = await running.finished;
     expect(code).toBe(130);
@@ -235,7 +223,7 @@ describe("hearsay glomers", () => {
     expect(stdout).toMatch(/^1 +echo +not run/m);
     expect(stdout).toMatch(/^2 +unique ids +not run/m);
     expect(stdout).toContain("0 of 2 tests passed");
-    expect(countProcessesWith(mark)).toBe(0);
+    expect(processesWith(mark).length).toBe(0);
   });
 
   it("--print-maelstrom prints the Maelstrom commands without running them", async () => {

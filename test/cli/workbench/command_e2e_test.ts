@@ -10,6 +10,7 @@ import { eventually } from "../../support/eventually.ts";
 import { type Finished, tempDirectory, hearsay, startHearsay } from "../../support/hearsay.ts";
 import { hearsayInProcess } from "../in_process.ts";
 import { IS_LONG } from "../../support/runs.ts";
+import { isAlive } from "../../support/processes.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const NODES = join(ROOT, "test/lab/workbench");
@@ -396,7 +397,7 @@ describe("hearsay test --bin", () => {
     const { code, stdout } = await running.finished;
     expect(code).toBe(130);
     expect(stdout).toContain("interrupted");
-    for (const pid of pids) await eventually(() => !existsSync(`/proc/${pid}`));
+    for (const pid of pids) await eventually(() => !isAlive(pid));
   });
 });
 
