@@ -11,6 +11,7 @@ export function startRedis(): Promise<FoundRedis> {
   return findRedis({
     env: { ...process.env, HEARSAY_REDIS_PRIVATE: "1", HEARSAY_REDIS: "", REDIS_URL: "" },
     cacheDir: join(import.meta.dirname, "..", ".cache"),
+    prefersExecutable: true,
     log: (line) => process.stderr.write(`${line}\n`),
   });
 }

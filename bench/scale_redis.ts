@@ -7,10 +7,9 @@ import { mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Redis } from "ioredis";
-import { redisOnPath } from "../coordinator/redis_server/binary.ts";
 import { type GuardedProcess, spawnGuarded } from "../coordinator/redis_server/guard.ts";
 import { findFreePort } from "../coordinator/redis_server/private_server.ts";
-import { cachedRedis } from "../coordinator/redis_server/unpack.ts";
+import { startRedis } from "./redis_server.ts";
 import { sum } from "../tools/statistics.ts";
 import { waitFor } from "./poll.ts";
 
@@ -77,7 +76,8 @@ export class RedisShards {
 
 /** Starts a server. `startPrivateServer` would reject a cluster node that has no hash slots yet. */
 async function startShard(isClustered: boolean): Promise<Shard> {
-  const binary = redisOnPath(process.env) ?? cachedRedis(join(import.meta.dirname, "../.cache"));
+  const { binary, stop } = await startRedis();
+  await stop();
   if (binary === undefined) throw new Error("cannot start Redis: no local binary found");
   const [port, busPort] = await Promise.all([findFreePort(), findFreePort()]);
   const dir = await mkdtemp(join(tmpdir(), "hearsay-redis-"));

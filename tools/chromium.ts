@@ -15,7 +15,8 @@ import {
 } from "playwright-core";
 
 import { libraryDirectories } from "../coordinator/redis_server/binary.ts";
-import { unpackProgram } from "../coordinator/redis_server/debian_packages.ts";
+import { installInCache } from "../coordinator/redis_server/cache.ts";
+import { debianInstaller } from "../coordinator/redis_server/debian_packages.ts";
 import { findOnPath, isExecutable } from "../lib/platform/executable.ts";
 import { writeAtomically } from "../lib/storage/write_atomically.ts";
 
@@ -74,12 +75,10 @@ export async function launchFirstWorking(
   const cached = await tryUnpacked(root);
   if (cached !== undefined) return cached;
   if (findOnPath("apt-get", env) === undefined) return launch({ channel: "chrome" });
-  const runs = async (directory: string): Promise<boolean> => {
-    const launched = await tryUnpacked(directory);
-    await launched?.browser.close();
-    return launched !== undefined;
-  };
-  await unpackProgram({ cacheDir, directoryName: "chromium", packages: [PACKAGES], runs }, env);
+  await installInCache(root, debianInstaller([PACKAGES], env), async (directory) => {
+    const { browser } = await launchUnpacked(directory);
+    await browser.close();
+  });
   return launchUnpacked(root);
 }
 

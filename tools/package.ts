@@ -44,7 +44,6 @@ const ENGINES = { node: "^22.18.0 || >=24.2.0" };
 const FILES = [
   "{README,ALGORITHM,ARCHITECTURE,CHANGELOG,SECURITY}.md",
   "bin/{hearsay,runtime}.mjs",
-  "docker-compose.yml",
   "docs/**/*.{md,html}",
   "docs/examples/**/*.*",
 ];

@@ -272,7 +272,8 @@ async function perform(flags: Flags, command: Command): Promise<void> {
       createWatcher,
       announce: (watcher) => {
         watcher.note(`run ${options.run}, seed ${options.seed}, ${redis.source}`);
-        if (redis.access) watcher.note(`inspect Redis with: ${redis.access.cliCommand}`);
+        if (redis.access?.cliCommand)
+          watcher.note(`inspect Redis with: ${redis.access.cliCommand}`);
         for (const warning of redis.warnings) watcher.note(`warning: ${warning}`);
         warnOnFrequentKills(options);
       },

@@ -47,7 +47,7 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
     return;
   }
   printText(`${describeStatus(status, process.stdout).join("\n")}\n`);
-  if (access !== undefined) printText(`\ninspect Redis with: ${access.cliCommand}\n`);
+  if (access?.cliCommand) printText(`\ninspect Redis with: ${access.cliCommand}\n`);
   for (const warning of warningsOf(status)) printNotice(`warning: ${warning}`);
 }
 

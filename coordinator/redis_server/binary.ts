@@ -3,17 +3,19 @@
  *
  * @module
  */
-import { execFile } from "node:child_process";
-import { existsSync, readdirSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
-import { promisify } from "node:util";
+import { existsSync, readdirSync, realpathSync } from "node:fs";
+import { delimiter, dirname, join, resolve } from "node:path";
+
 import { findOnPath, isExecutable } from "../../lib/platform/executable.ts";
+import { REDIS_VERSION_MIN } from "../../robots/redis/errors.ts";
+import { atLeast } from "./server_info.ts";
+import { runTool } from "./tool.ts";
 
 export interface RedisBinary {
   readonly path: string;
   /** LD_LIBRARY_PATH for the shared libraries bundled with the executable, if any. */
   readonly libraryPath?: string;
-  /** Where the executable came from, for display: its path, or a note that it was unpacked. */
+  /** Where the executable came from, for display: its path, or the source that provided it. */
   readonly origin: string;
 }
 
@@ -22,51 +24,55 @@ export interface RedisBinary {
  * maintain it.
  */
 const EXECUTABLE_NAMES = ["valkey-server", "redis-server"];
-/** Timeout for `--version`, which normally takes milliseconds. */
-const VERSION_TIMEOUT_MS = 5_000;
+/** Timeout for `--version`. It takes milliseconds, unless macOS first scans a new executable. */
+const VERSION_TIMEOUT_MS = 10_000;
+
+/** Error for a server executable that is older than hearsay supports. */
+export class OldRedisError extends Error {}
+
+/** Lists every valkey-server on `env.PATH`, then every redis-server, without duplicates. */
+export function redisOnPath(env: NodeJS.ProcessEnv): string[] {
+  const directories = (env["PATH"] ?? "").split(delimiter);
+  const paths = EXECUTABLE_NAMES.flatMap((name) =>
+    directories.flatMap((PATH) => findOnPath(name, { PATH }) ?? []),
+  );
+  const targets = paths.map((path) => realpathSync(path));
+  return paths.filter((_, i) => targets.indexOf(targets[i]!) === i).map((path) => resolve(path));
+}
+
+/** Returns the server executable that a package manager or a build has put under `root`, if any. */
+export function findInstalledRedis(root: string, origin: string): RedisBinary | undefined {
+  const path = EXECUTABLE_NAMES.flatMap((name) => [
+    join(root, "usr/bin", name),
+    join(root, "bin", name),
+  ]).find((each) => isExecutable(each));
+  if (path === undefined) return undefined;
+  const libraryPath = libraryDirectories(root).join(":");
+  return { path, origin, ...(libraryPath !== "" && { libraryPath }) };
+}
+
+/** Returns the command-line client next to `binary` or on PATH, if there is one. */
+export function cliOf(binary: RedisBinary): string | undefined {
+  const PATH = [dirname(binary.path), process.env["PATH"]].join(delimiter);
+  return findOnPath("redis-cli", { PATH }) ?? findOnPath("valkey-cli", { PATH });
+}
 
 /**
- * Searches `env.PATH` for valkey-server, then redis-server. There is no need to look for an `.exe`,
- * because Redis has no native Windows build.
+ * Returns `binary` after checking its version.
+ *
+ * @throws OldRedisError if it is too old, or Error if it does not run.
  */
-export function redisOnPath(env: NodeJS.ProcessEnv): RedisBinary | undefined {
-  const path = EXECUTABLE_NAMES.map((server) => findOnPath(server, env)).find(Boolean);
-  return path === undefined ? undefined : { path, origin: path };
+export async function requireVersion(binary: RedisBinary): Promise<RedisBinary> {
+  const options = { env: environmentOf(binary), stallMs: VERSION_TIMEOUT_MS };
+  const version = /\bv=(\d[\d.]*)/.exec(await runTool(binary.path, ["--version"], options))?.[1];
+  if (version === undefined) throw new Error(`${binary.path} reports no version`);
+  if (atLeast(version, REDIS_VERSION_MIN)) return binary;
+  throw new OldRedisError(`Redis ${version} is older than ${REDIS_VERSION_MIN}`);
 }
 
-/** Returns the Redis server executable from the packages unpacked at `root`, if any. */
-export function findUnpackedRedis(root: string, origin: string): RedisBinary | undefined {
-  for (const server of EXECUTABLE_NAMES) {
-    const path = join(root, "usr/bin", server);
-    if (isExecutable(path))
-      return { path, libraryPath: libraryDirectories(root).join(":"), origin };
-  }
-  return undefined;
-}
-
-/** Returns the command-line client next to `binary`, or else the name to look up on PATH. */
-export function cliOf(binary: RedisBinary): string {
-  const paths = ["redis-cli", "valkey-cli"].map((name) => resolve(dirname(binary.path), name));
-  return paths.find((path) => isExecutable(path)) ?? "redis-cli";
-}
-
-/** Returns the version reported by `binary`, or `undefined` if it cannot be executed. */
-export async function versionOf(binary: RedisBinary): Promise<string | undefined> {
-  try {
-    const { stdout } = await promisify(execFile)(binary.path, ["--version"], {
-      env: environmentOf(binary),
-      timeout: VERSION_TIMEOUT_MS,
-      killSignal: "SIGKILL",
-    });
-    return /\bv=(\d[\w.]*)/.exec(stdout)?.[1];
-  } catch {
-    return undefined;
-  }
-}
-
-export function environmentOf(binary: RedisBinary): NodeJS.ProcessEnv {
-  const { libraryPath } = binary;
-  return libraryPath === undefined ? process.env : { ...process.env, LD_LIBRARY_PATH: libraryPath };
+export function environmentOf({ libraryPath }: RedisBinary): NodeJS.ProcessEnv {
+  // Redis 7.2 and later exit if the environment names a locale that is not installed.
+  return { ...process.env, LC_ALL: "C", ...(libraryPath && { LD_LIBRARY_PATH: libraryPath }) };
 }
 
 /** Lists the multiarch library directories under `root`, such as `usr/lib/aarch64-linux-gnu`. */

@@ -3,14 +3,19 @@
  *
  * @module
  */
+import { resolve } from "node:path";
+
+import { formatDuration } from "../../lib/format.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { redisOnPath, type RedisBinary } from "./binary.ts";
-import { composeRedis } from "./compose.ts";
+import { OldRedisError, type RedisBinary } from "./binary.ts";
+import type { RedisContainer } from "./container.ts";
+import { hasOldRedisPackage } from "./debian_packages.ts";
 import { noRedisMessage } from "./no_redis.ts";
 import { type PrivateServer, startPrivateServer } from "./private_server.ts";
 import { Prober } from "./probe.ts";
 import type { RedisInfo } from "./server_info.ts";
-import { cachedRedis, unpackRedis } from "./unpack.ts";
+import { REDIS_SOURCES, type RedisSource } from "./sources.ts";
+import { stallTimeoutMs } from "./tool.ts";
 import { redactRedisUrl, toClusterUrl, withPassword } from "../../robots/redis/url.ts";
 
 export interface FindOptions {
@@ -26,12 +31,14 @@ export interface FindOptions {
   readonly env: NodeJS.ProcessEnv;
   /** Directory in which a downloaded redis-server binary is cached. */
   readonly cacheDir: string;
-  /** Receives a progress message before each slow step. */
+  /** Receives the progress of slow steps, and the reason why a source failed. */
   readonly log: (line: string) => void;
   /** URL at which to look for a running local server. @default "redis://127.0.0.1:6379" */
   readonly localUrl?: string;
-  /** Whether a Redis package or container image may be downloaded. @default true */
+  /** Whether a package, container image or source release may be downloaded. @default true */
   readonly allowDownload?: boolean;
+  /** Whether to try a container last, because the caller needs an executable. @default false */
+  readonly prefersExecutable?: boolean;
   /** Password that a private server requires. @default none */
   readonly privatePassword?: string;
 }
@@ -45,6 +52,8 @@ export interface FoundRedis {
   readonly private: boolean;
   /** For a private server, the means by which this user's other processes authenticate. */
   readonly access?: Pick<PrivateServer, "directory" | "cliCommand">;
+  /** The executable of a private server that does not run in a container. */
+  readonly binary?: RedisBinary;
   /** Warnings about the server's configuration. */
   readonly warnings: readonly string[];
   /**
@@ -64,10 +73,11 @@ export const LOCAL_URL = "redis://127.0.0.1:6379";
  * so ticks are noticeably late at lower values.
  */
 const HZ_MIN = 100;
+/** Time between progress messages, so that a build of one minute prints a few lines. */
+const PROGRESS_INTERVAL_MS = 10_000;
 
 /**
- * Tries each source of Redis, cheapest first: the configured URL, a running local server, an
- * installed executable, a cached or downloaded executable, and a container.
+ * Tries the configured URL, a running local server, and then each of {@linkcode REDIS_SOURCES}.
  *
  * @throws UserError if the configured server is unusable, or if every source fails. In the latter
  *   case the message lists the attempts and suggests what to install.
@@ -76,66 +86,104 @@ export async function findRedis(options: FindOptions): Promise<FoundRedis> {
   const { env, cacheDir, log, localUrl = LOCAL_URL, allowDownload = true } = options;
   const configuredUrl = [options.url, env["HEARSAY_REDIS"], env["REDIS_URL"]].find((url) => url);
   if (configuredUrl !== undefined) {
-    return external(configuredUrl, env, `at ${redactRedisUrl(configuredUrl)}`);
+    return external(configuredUrl, env);
   }
 
-  const steps: [string, () => Promise<FoundRedis>][] = [
-    ["127.0.0.1:6379", () => local(localUrl, env)],
-    ["PATH", () => startPrivate(redisOnPath(env), options)],
-    ["cache", () => startPrivate(cachedRedis(cacheDir), options)],
-  ];
-  if (allowDownload) {
-    steps.push(
-      ["packages", async () => startPrivate(await unpackRedis(cacheDir, log, env), options)],
-      ["docker", () => container(log, env)],
-    );
-  }
   const tried: string[] = [];
-  for (const [name, step] of steps) {
-    try {
-      return await step();
-    } catch (error) {
-      tried.push(`${name}: ${(error as Error).message}`);
+  try {
+    return await local(localUrl, env);
+  } catch (error) {
+    tried.push(`127.0.0.1:6379: ${(error as Error).message}`);
+  }
+  // Report an invalid timeout once, rather than as the failure of every source.
+  stallTimeoutMs(env);
+  const reporter = new ProgressReporter(log);
+  const context = { env, cached: resolve(cacheDir, "redis"), progress: reporter.update };
+  let hasOldPackage = hasOldRedisPackage();
+  for (const { name, find, get } of usableSources(options)) {
+    const paths = find(context);
+    if (paths.length === 0) tried.push(`${name}: not found`);
+    for (const path of paths) {
+      try {
+        return await startPrivate(await get(path, context), options);
+      } catch (error) {
+        hasOldPackage ||= name === "apt" && error instanceof OldRedisError;
+        const failure = `${name}: ${(error as Error).message}`;
+        tried.push(failure);
+        log(`Cannot get Redis from ${failure}`);
+      } finally {
+        reporter.stop();
+      }
     }
   }
-  throw new UserError(noRedisMessage(tried, env, process.platform, !allowDownload));
+  const { platform } = process;
+  throw new UserError(noRedisMessage(tried, { env, platform, allowDownload, hasOldPackage }));
+}
+
+function usableSources({ allowDownload = true, prefersExecutable }: FindOptions): RedisSource[] {
+  const sources = REDIS_SOURCES.filter(({ kind }) => allowDownload || kind === "installed");
+  const containers = sources.filter(({ kind }) => kind === "container");
+  // Neither Redis nor Valkey runs natively on Windows.
+  if (process.platform === "win32") return containers;
+  if (!prefersExecutable) return sources;
+  return [...sources.filter(({ kind }) => kind !== "container"), ...containers];
+}
+
+/** Logs each step when it starts, and its progress at intervals. */
+class ProgressReporter {
+  readonly #log: (line: string) => void;
+  #step: string | undefined;
+  #done = "";
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(log: (line: string) => void) {
+    this.#log = log;
+  }
+
+  readonly update = (step: string, done = "still working"): void => {
+    this.#done = done;
+    if (step === this.#step) return;
+    this.stop();
+    this.#step = step;
+    this.#log(`${step}…`);
+    const startMs = performance.now();
+    this.#timer = setInterval(() => {
+      this.#log(`  ${this.#done} after ${formatDuration(performance.now() - startMs)}`);
+    }, PROGRESS_INTERVAL_MS);
+  };
+
+  stop(): void {
+    clearInterval(this.#timer);
+    this.#step = undefined;
+  }
 }
 
 async function local(url: string, env: NodeJS.ProcessEnv): Promise<FoundRedis> {
   if (env["HEARSAY_REDIS_PRIVATE"] === "1")
     throw new Error("skipped because HEARSAY_REDIS_PRIVATE=1 is set");
-  return external(url, env, `at ${url}`);
+  return external(url, env);
 }
 
 async function startPrivate(
-  binary: RedisBinary | undefined,
+  program: RedisBinary | RedisContainer,
   { privatePassword: password }: FindOptions,
 ): Promise<FoundRedis> {
-  if (binary === undefined) throw new Error("no server executable found");
-  const server = await startPrivateServer(binary, password === undefined ? {} : { password });
+  const server = await startPrivateServer(program, password === undefined ? {} : { password });
   const { url, port, info, directory, cliCommand, stop } = server;
-  const source = `private ${info.product} ${info.version} on port ${port} (${binary.origin})`;
+  const source = `private ${info.product} ${info.version} on port ${port} (${program.origin})`;
   return {
     url,
     source,
     info,
     private: true,
     access: { directory, cliCommand },
+    ...("path" in program && { binary: program }),
     warnings: [],
     stop,
   };
 }
 
-async function container(log: (line: string) => void, env: NodeJS.ProcessEnv): Promise<FoundRedis> {
-  const url = await composeRedis(log, env);
-  return external(url, env, `in a container at ${url} (left running)`);
-}
-
-async function external(
-  givenUrl: string,
-  env: NodeJS.ProcessEnv,
-  location: string,
-): Promise<FoundRedis> {
+async function external(givenUrl: string, env: NodeJS.ProcessEnv): Promise<FoundRedis> {
   const url = withPassword(givenUrl, env["HEARSAY_REDIS_PASSWORD"]);
   const prober = new Prober(url, PROBE_TIMEOUT_MS, env);
   const info = await prober.info();
@@ -156,7 +204,7 @@ async function external(
     );
   }
   const isCluster = info.mode === "cluster";
-  const source = `${info.product} ${info.version} ${isCluster ? "cluster " : ""}${location}`;
+  const source = `${info.product} ${info.version} ${isCluster ? "cluster " : ""}at ${redactRedisUrl(givenUrl)}`;
   return {
     // A process that starts later must be able to connect even if the given nodes have failed.
     url: isCluster ? toClusterUrl(url, await prober.clusterNodes()) : url,

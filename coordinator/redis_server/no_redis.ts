@@ -8,33 +8,46 @@ import { REDIS_VERSION_MIN } from "../../robots/redis/errors.ts";
 
 /** Install command for each package manager. The first manager found on PATH is suggested. */
 const INSTALL_COMMANDS: readonly (readonly [string, string])[] = [
-  ["brew", "brew install redis"],
+  ["brew", "brew install valkey"],
   ["apt-get", "sudo apt-get install redis-server"],
   ["dnf", "sudo dnf install valkey"],
   ["apk", "sudo apk add valkey"],
   ["pacman", "sudo pacman -S valkey"],
   ["zypper", "sudo zypper install valkey"],
+  ["snap", "sudo snap install redis"],
 ];
+
+/** The facts that decide which advice can help. */
+interface Machine {
+  readonly env: NodeJS.ProcessEnv;
+  readonly platform: NodeJS.Platform;
+  readonly allowDownload: boolean;
+  /** Whether apt would install a Redis that is too old. */
+  readonly hasOldPackage: boolean;
+}
 
 /**
  * Builds a one-line error with Redis installation instructions and the reason each attempt failed.
  */
-export function noRedisMessage(
-  tried: readonly string[],
-  env: NodeJS.ProcessEnv,
-  platform: NodeJS.Platform = process.platform,
-  suggestDownload = false,
-): string {
-  const download = suggestDownload ? "pass --download-redis to download one, " : "";
+export function noRedisMessage(tried: readonly string[], machine: Machine): string {
   return (
-    `cannot find or start a Redis server (version ${REDIS_VERSION_MIN} or later): ${advice(env, platform)}, ` +
-    `${download}or pass --redis redis://host:6379 (tried ${tried.join("; ")})`
+    `cannot find or start a Redis server (version ${REDIS_VERSION_MIN} or later): ${advice(machine)}, ` +
+    `or pass --redis redis://host:6379 (tried ${tried.join("; ")})`
   );
 }
 
-function advice(env: NodeJS.ProcessEnv, platform: NodeJS.Platform): string {
-  if (platform === "win32") return "run hearsay inside WSL, or start Docker";
-  const [, command] = INSTALL_COMMANDS.find(([name]) => findOnPath(name, env) !== undefined) ?? [];
-  if (command !== undefined) return `install one with \`${command}\``;
-  return platform === "darwin" ? "install Homebrew and run `brew install redis`" : "install one";
+function advice({ env, platform, allowDownload, hasOldPackage }: Machine): string {
+  const has = (name: string): boolean => findOnPath(name, env) !== undefined;
+  const andDownload = allowDownload ? "" : " and pass --download-redis";
+  const orDownload = allowDownload ? "" : ", pass --download-redis to download one";
+  if (platform === "win32") {
+    const install = has("docker") ? "" : "run `winget install Docker.DockerDesktop`, then ";
+    return `${install}start Docker${andDownload}`;
+  }
+  const [, command] =
+    INSTALL_COMMANDS.find(([name]) => has(name) && !(name === "apt-get" && hasOldPackage)) ?? [];
+  if (command !== undefined) return `install one with \`${command}\`${orDownload}`;
+  if (platform === "darwin") return `install Homebrew and run \`brew install valkey\`${orDownload}`;
+  if (!has("apt-get")) return `install your system's valkey or redis package${orDownload}`;
+  return `install the tools to build one with \`sudo apt-get install build-essential\`${andDownload}`;
 }

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { existsSync } from "node:fs";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { createServer, type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
@@ -14,6 +15,7 @@ import { isExecutable } from "../../lib/platform/executable.ts";
 import { shellQuote } from "../../ui/terminal/printable.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { cliOf, type RedisBinary } from "./binary.ts";
+import { type RedisContainer, spawnContainer } from "./container.ts";
 import { spawnGuarded, type GuardedProcess } from "./guard.ts";
 import { probe } from "./probe.ts";
 import type { RedisInfo } from "./server_info.ts";
@@ -35,14 +37,14 @@ export interface PrivateServer {
   readonly port: number;
   /** Owner-only directory with the password and a redis-cli script. It is removed on exit. */
   readonly directory: string;
-  /** Shell command that starts an authenticated redis-cli. It does not contain the password. */
-  readonly cliCommand: string;
+  /** Shell command that starts an authenticated redis-cli, if there is one. It has no password. */
+  readonly cliCommand: string | undefined;
   /** PID of the redis-server process. Exposed so that tests can kill or pause the server. */
   readonly pid: number;
   readonly info: RedisInfo;
   /** Resolves with the last log lines once the server has exited and its directory is removed. */
   readonly exited: Promise<string>;
-  /** Stops the server within 3 s, using SIGKILL if necessary. Idempotent; never rejects. */
+  /** Stops the server in bounded time, using SIGKILL if necessary. Idempotent; never rejects. */
   readonly stop: () => Promise<void>;
 }
 
@@ -56,6 +58,8 @@ const PRIVATE_HZ = 100;
  * times as long.
  */
 const START_TIMEOUT_MS = 10_000;
+/** Startup timeout for a container, whose engine must also create a network and a file system. */
+const CONTAINER_START_TIMEOUT_MS = 30_000;
 const START_POLL_MS = 5;
 /**
  * Timeout for one readiness probe. It is short because the port may belong to an unrelated program
@@ -67,21 +71,22 @@ const PROBE_TIMEOUT_MS = 500;
  */
 const PORT_ATTEMPTS_MAX = 5;
 const DIRECTORY_PREFIX = "hearsay-redis-";
-const CLI_FILE = "redis-cli";
+const IS_WINDOWS = process.platform === "win32";
+const CLI_FILE = IS_WINDOWS ? "redis-cli.cmd" : "redis-cli";
 const PASSWORD_FILE = "password";
 
 /**
- * Starts `binary` and waits until it accepts commands.
+ * Starts `program` and waits until it accepts commands.
  *
- * @throws UserError if it does not start within 10 s or cannot listen on the requested port.
+ * @throws UserError if it does not start in time or cannot listen on the requested port.
  */
 export async function startPrivateServer(
-  binary: RedisBinary,
+  program: RedisBinary | RedisContainer,
   options: PrivateServerOptions = {},
 ): Promise<PrivateServer> {
   for (let attempt = 1; ; attempt++) {
     try {
-      return await startOnce(binary, options.port ?? (await findFreePort()), options);
+      return await startOnce(program, options.port ?? (await findFreePort()), options);
     } catch (error) {
       const canRetry = options.port === undefined && attempt < PORT_ATTEMPTS_MAX;
       if (!(error instanceof PortInUseError)) throw error;
@@ -103,7 +108,7 @@ export async function readPrivatePassword(directory: string): Promise<string | u
 class PortInUseError extends Error {}
 
 async function startOnce(
-  binary: RedisBinary,
+  program: RedisBinary | RedisContainer,
   port: number,
   options: PrivateServerOptions,
 ): Promise<PrivateServer> {
@@ -113,13 +118,23 @@ async function startOnce(
   const directory = await mkdtemp(join(tmpdir(), DIRECTORY_PREFIX));
   let server: GuardedProcess | undefined;
   try {
-    const [configFile, cliCommand] = await Promise.all([
-      writePassword(directory, password),
-      writeCliScript(directory, binary, port),
-    ]);
-    const args = [configFile, ...serverArgs(port, persistence ?? directory, options)];
-    server = await spawnGuarded(binary, args, directory);
-    const info = await waitUntilReady(server, url, port);
+    // The password is stored in files, because every user can read a process's arguments.
+    await writeFile(join(directory, PASSWORD_FILE), password ?? "", { mode: 0o600 });
+    const script = cliScript(directory, program, port);
+    if (script !== undefined) await writeFile(join(directory, CLI_FILE), script, { mode: 0o700 });
+    const config = passwordConfig(password);
+    const isContainer = "engine" in program;
+    if (isContainer) {
+      const args = serverArgs(port, "/tmp", options);
+      server = await spawnContainer(program, args, directory, { port, config, password });
+    } else {
+      const configFile = join(directory, "redis.conf");
+      await writeFile(configFile, config, { mode: 0o600 });
+      const args = [configFile, ...serverArgs(port, persistence ?? directory, options)];
+      server = await spawnGuarded(program, args, directory);
+    }
+    const info = await waitUntilReady(server, url, port, isContainer);
+    const cliCommand = cliCommandIn(directory);
     const { pid, exited } = server;
     return { url, port, directory, cliCommand, pid, info, exited, stop: server.stop };
   } catch (error) {
@@ -129,39 +144,39 @@ async function startOnce(
   }
 }
 
-/**
- * Stores the password in files, because every user can read a process's arguments. Returns the path
- * of the server's configuration file.
- */
-async function writePassword(directory: string, password = ""): Promise<string> {
-  const configFile = join(directory, "redis.conf");
+function passwordConfig(password = ""): string {
   const escaped = Buffer.from(password).toString("hex").replaceAll(/../g, "\\x$&");
-  await writeFile(configFile, `requirepass "${escaped}"\n`, { mode: 0o600 });
-  await writeFile(join(directory, PASSWORD_FILE), password, { mode: 0o600 });
-  return configFile;
+  return `requirepass "${escaped}"\n`;
 }
 
-/** Writes a script that starts redis-cli for this server, and returns the command that runs it. */
-async function writeCliScript(
+/** Returns a script that starts redis-cli for this server, or `undefined` if there is no client. */
+function cliScript(
   directory: string,
-  binary: RedisBinary,
+  program: RedisBinary | RedisContainer,
   port: number,
-): Promise<string> {
-  const path = join(directory, CLI_FILE);
-  const { libraryPath } = binary;
-  const lines = [
+): string | undefined {
+  if ("engine" in program) {
+    const client = `${basename(directory)} redis-cli -p ${port}`;
+    if (IS_WINDOWS) return `@${basename(program.engine)} exec -it ${client} %*\r\n`;
+    const flags = "flags=-i; [ -t 0 ] && [ -t 1 ] && flags=-it";
+    return `#!/bin/sh\n${flags}\nexec ${shellQuote(program.engine)} exec $flags ${client} "$@"\n`;
+  }
+  const cli = cliOf(program);
+  if (cli === undefined) return undefined;
+  const { libraryPath } = program;
+  return [
     "#!/bin/sh",
     `export REDISCLI_AUTH="$(cat ${shellQuote(join(directory, PASSWORD_FILE))})"`,
     ...(libraryPath === undefined ? [] : [`export LD_LIBRARY_PATH=${shellQuote(libraryPath)}`]),
-    `exec ${shellQuote(cliOf(binary))} -p ${port} "$@"`,
-  ];
-  await writeFile(path, `${lines.join("\n")}\n`, { mode: 0o700 });
-  return cliCommandIn(directory);
+    `exec ${shellQuote(cli)} -p ${port} "$@"\n`,
+  ].join("\n");
 }
 
-/** Returns the command that starts redis-cli for the private server that owns `directory`. */
-export function cliCommandIn(directory: string): string {
+/** Returns the command, if any, that starts redis-cli for the server that owns `directory`. */
+export function cliCommandIn(directory: string): string | undefined {
   const path = join(directory, CLI_FILE);
+  if (!existsSync(path)) return undefined;
+  if (IS_WINDOWS) return path.includes(" ") ? `cmd /c "${path}"` : path;
   // The temporary directory may be mounted with `noexec`.
   return `${isExecutable(path) ? "" : "sh "}${shellQuote(path)}`;
 }
@@ -189,14 +204,16 @@ async function waitUntilReady(
   server: GuardedProcess,
   url: string,
   port: number,
+  isContainer: boolean,
 ): Promise<RedisInfo> {
-  const deadlineMs = performance.now() + START_TIMEOUT_MS;
+  const timeoutMs = isContainer ? CONTAINER_START_TIMEOUT_MS : START_TIMEOUT_MS;
+  const deadlineMs = performance.now() + timeoutMs;
   let ended: string | undefined;
   void server.exited.then((logTail) => (ended = logTail));
   let last = "no response";
   while (performance.now() < deadlineMs) {
     if (ended !== undefined) {
-      if (/Address already in use/i.test(ended)) {
+      if (/Address already in use|port is already allocated/i.test(ended)) {
         throw new PortInUseError(`cannot start a private Redis server: port ${port} is in use`);
       }
       const [line = ""] = ended.trim().split("\n").slice(-1);
@@ -206,6 +223,8 @@ async function waitUntilReady(
     }
     try {
       const info = await probe(url, PROBE_TIMEOUT_MS);
+      // A PID inside a container does not identify a process on this machine.
+      if (isContainer) return { ...info, pid: undefined };
       if (info.pid === server.pid) return info;
       last = "another Redis server is listening on the port";
     } catch (error) {
@@ -215,7 +234,7 @@ async function waitUntilReady(
     await sleep(START_POLL_MS);
   }
   throw new UserError(
-    `cannot start a private Redis server within ${formatDuration(START_TIMEOUT_MS)} (last error: ${last})`,
+    `cannot start a private Redis server within ${formatDuration(timeoutMs)} (last error: ${last})`,
   );
 }
 

@@ -84,7 +84,7 @@ function parseInfo(text: string): RedisInfo {
 }
 
 /** Checks that `version` >= `minimum`, comparing only the components present in `minimum`. */
-function atLeast(version: string, minimum: string): boolean {
+export function atLeast(version: string, minimum: string): boolean {
   const have = version.split(".").map(Number);
   for (const [index, want] of minimum.split(".").map(Number).entries()) {
     const part = have[index] ?? 0;

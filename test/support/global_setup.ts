@@ -9,12 +9,15 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import type { TestProject } from "vitest/node";
 
+import type { RedisBinary } from "../../coordinator/redis_server/binary.ts";
 import { findRedis } from "../../coordinator/redis_server/find.ts";
 
 declare module "vitest" {
   interface ProvidedContext {
     /** The shared Redis server, or the error for the tests that need one. */
-    redis: { kind: "running"; url: string } | { kind: "missing"; message: string };
+    redis:
+      | { kind: "running"; url: string; binary: RedisBinary | undefined }
+      | { kind: "missing"; message: string };
   }
 }
 
@@ -32,6 +35,8 @@ export default async function setup(project: TestProject): Promise<() => Promise
       REDIS_URL: undefined,
     },
     cacheDir: join(import.meta.dirname, "../../.cache"),
+    // End-to-end tests start, pause and kill servers of their own.
+    prefersExecutable: project.name !== "smoke",
     log: (line) => console.error(line),
   });
   const [redis] = await Promise.all([found.catch((error: Error) => error), compiled]);
@@ -40,6 +45,6 @@ export default async function setup(project: TestProject): Promise<() => Promise
     project.provide("redis", { kind: "missing", message: redis.message });
     return async () => {};
   }
-  project.provide("redis", { kind: "running", url: redis.url });
+  project.provide("redis", { kind: "running", url: redis.url, binary: redis.binary });
   return redis.stop;
 }

@@ -4,10 +4,9 @@
  * @module
  */
 import { randomBytes } from "node:crypto";
-import { join } from "node:path";
 import { inject, onTestFinished } from "vitest";
 
-import { redisOnPath, type RedisBinary } from "../../coordinator/redis_server/binary.ts";
+import type { RedisBinary } from "../../coordinator/redis_server/binary.ts";
 import type { RedisClient } from "../../robots/redis/client.ts";
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import { isRunName, type RunName } from "../../robots/redis/keys.ts";
@@ -16,11 +15,7 @@ import {
   type PrivateServerOptions,
   startPrivateServer,
 } from "../../coordinator/redis_server/private_server.ts";
-import { cachedRedis } from "../../coordinator/redis_server/unpack.ts";
 import { BOUNDED_MS } from "./eventually.ts";
-
-/** Directory in which the downloaded redis-server binary is cached. */
-export const cacheDir = join(import.meta.dirname, "../../.cache");
 
 /**
  * Returns the URL of the shared server. Use {@linkcode freshRun} in each test, and never call
@@ -29,9 +24,7 @@ export const cacheDir = join(import.meta.dirname, "../../.cache");
  * @throws Error with installation instructions if this machine has no Redis.
  */
 export function redisUrl(): string {
-  const shared = inject("redis");
-  if (shared.kind === "missing") throw new Error(shared.message);
-  return shared.url;
+  return sharedRedis().url;
 }
 
 /** Returns a unique run name. */
@@ -66,9 +59,17 @@ export async function startRedis(options: PrivateServerOptions = {}): Promise<Pr
 
 /** Returns the Redis binary that the global setup found or downloaded. */
 export function redisBinary(): RedisBinary {
-  const binary = redisOnPath(process.env) ?? cachedRedis(cacheDir);
+  const { binary } = sharedRedis();
   if (binary === undefined) {
-    throw new Error("cannot start a dedicated Redis server: no local binary found");
+    throw new Error(
+      "this test needs a Redis executable, not a container; see docs/install.md#redis",
+    );
   }
   return binary;
+}
+
+function sharedRedis(): { url: string; binary: RedisBinary | undefined } {
+  const shared = inject("redis");
+  if (shared.kind === "missing") throw new Error(shared.message);
+  return shared;
 }

@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 import { findOnPath } from "../../lib/platform/executable.ts";
 import { launchFirstWorking } from "../../tools/chromium.ts";
 import { tempDirectory } from "../support/hearsay.ts";
-import { cacheDir } from "../support/redis.ts";
+import { cacheDirectory } from "../../lib/platform/paths.ts";
 import { IS_LONG } from "../support/runs.ts";
 
 async function select(path: string, cache: string) {
@@ -22,7 +22,7 @@ function writeScript(path: string, body: string): void {
 test.skipIf(process.platform !== "linux")(
   "prefers a Chromium on PATH to a download, and skips one that cannot render a page",
   async () => {
-    const { executablePath, env = {} } = await select(process.env["PATH"]!, cacheDir);
+    const { executablePath, env = {} } = await select(process.env["PATH"]!, cacheDirectory());
     const variables = ["LD_LIBRARY_PATH", "FONTCONFIG_FILE"]
       .filter((name) => name in env)
       .map((name) => `${name}='${env[name]}'`);

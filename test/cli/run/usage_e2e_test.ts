@@ -90,7 +90,9 @@ describe("errors from Redis", () => {
     async (name) => {
       const run = freshRun();
       const { code, stdout, stderr } = await command(name, run, ...(name === "kill" ? ["r1"] : []));
-      expect(stderr).toMatch(new RegExp(`run ${run} not found in Redis [\\d.]+ at redis://`));
+      expect(stderr).toMatch(
+        new RegExp(`run ${run} not found in (Redis|Valkey) [\\d.]+ at redis://`),
+      );
       expectOneLine(stderr);
       expect({ code, stdout }).toEqual({ code: 2, stdout: "" });
     },
