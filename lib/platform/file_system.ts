@@ -28,7 +28,10 @@ export interface FileSystem {
   open(path: string): Promise<OpenFile>;
   /** Creates and opens an owner-only file. Rejects with `EEXIST` if it exists. */
   create(path: string): Promise<OpenFile>;
-  /** Renames a file within its directory, atomically replacing `to`. */
+  /**
+   * Renames a file within its directory, atomically replacing `to`. On Windows, it rejects with
+   * `EPERM` while `to` is open.
+   */
   rename(from: string, to: string): Promise<void>;
   /** Removes a file if it exists. */
   remove(path: string): Promise<void>;
@@ -62,11 +65,11 @@ export const NODE_FILE_SYSTEM: FileSystem = {
   makeDirectories: async (path) => makeDirectories(path, DIRECTORY_MODE),
   lockDirectory: async (path) => lockDirectory(path),
   async syncDirectory(path) {
-    // Windows neither supports nor needs this.
-    if (process.platform === "win32") return;
     const directory = await open(path, "r");
     try {
       await directory.sync();
+    } catch (error) {
+      ignoreOnWindows(error);
     } finally {
       await directory.close();
     }
@@ -98,6 +101,14 @@ export function readableFile(file: { readonly fd: number }): ReadableFile {
 /** Checks whether `error` is a system error with one of the given codes. */
 export function hasErrorCode(error: unknown, ...codes: readonly string[]): boolean {
   return error instanceof Error && "code" in error && codes.includes(String(error.code));
+}
+
+/**
+ * Handles an error from syncing a directory, which Windows does not support. Callers try anyway,
+ * because a simulated disk needs the sync on every system.
+ */
+export function ignoreOnWindows(error: unknown): void {
+  if (process.platform !== "win32") throw error;
 }
 
 function wrapHandle(handle: FileHandle): OpenFile {

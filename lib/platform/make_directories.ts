@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { mkdirSync } from "node:fs";
+import { existsSync, mkdirSync } from "node:fs";
 import { dirname } from "node:path";
 
 /**
@@ -28,6 +28,7 @@ function makeDirectory(path: string, mode: number | undefined): void {
   try {
     mkdirSync(path, mode);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== "EEXIST") throw error;
+    // Windows and macOS report other codes for the root of a drive.
+    if ((error as NodeJS.ErrnoException).code !== "EEXIST" && !existsSync(path)) throw error;
   }
 }

@@ -16,7 +16,7 @@ import {
   writeSync,
 } from "node:fs";
 import { join } from "node:path";
-import { readableFile } from "../platform/file_system.ts";
+import { ignoreOnWindows, readableFile } from "../platform/file_system.ts";
 import { makeDirectories } from "../platform/make_directories.ts";
 import { UserError } from "../platform/user_error.ts";
 import { ancestorsOf, ignoreUnsyncable } from "./ancestors.ts";
@@ -168,12 +168,13 @@ function makeDurableDirectory(path: string): void {
   }
 }
 
-/** Makes the names in a directory durable. Windows neither supports nor needs this. */
+/** Makes the names in a directory durable. */
 function syncDirectory(path: string): void {
-  if (process.platform === "win32") return;
   const directory = openSync(path, "r");
   try {
     fsyncSync(directory);
+  } catch (error) {
+    ignoreOnWindows(error);
   } finally {
     closeSync(directory);
   }

@@ -167,7 +167,7 @@ class FileJournal implements Journal {
     try {
       // These records may have been acknowledged, so they must be durable before the rename.
       await sinceSnapshot.drain((body) => replacement.append(body));
-      await replacement.install();
+      await replacement.replace(this.#file);
     } catch (error) {
       await replacement.discard();
       throw error;

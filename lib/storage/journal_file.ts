@@ -13,7 +13,12 @@ import { RecordWriter, type WriteStep } from "./record_writer.ts";
 export class JournalFile {
   readonly path: string;
   readonly #fileSystem: FileSystem;
-  readonly #file: OpenFile;
+  #file: OpenFile;
+  /**
+   * Whether the file was closed to make way for a replacement. If the rename still fails, for
+   * example because a virus scanner has the file open, the next write reopens it.
+   */
+  #isReleased = false;
   #writer = new RecordWriter();
   #isNameDurable = false;
 
@@ -67,14 +72,23 @@ export class JournalFile {
     return this.#execute(this.#writer.append(body));
   }
 
-  /** Writes `records` to a temporary file, which the caller must install or discard. */
+  /** Writes `records` to a temporary file, which the caller must put in place or discard. */
   createReplacement(records: Iterable<Uint8Array>): Promise<JournalFile> {
     return JournalFile.#createTemporary(this.#fileSystem, this.path, records);
   }
 
   /** Renames this replacement over the journal. The rename is durable after `syncName`. */
-  install(): Promise<void> {
-    return this.#fileSystem.rename(temporaryPath(this.path), this.path);
+  async replace(current: JournalFile): Promise<void> {
+    try {
+      return await this.#install();
+    } catch (error) {
+      if (!hasErrorCode(error, "EPERM", "EBUSY")) throw error;
+    }
+    // Windows cannot replace a file that is open. Other systems keep it open, because only its
+    // handle reveals whether a rename that failed with an I/O error took effect.
+    await current.close();
+    current.#isReleased = true;
+    await this.#install();
   }
 
   /** Closes and removes this replacement. If removal fails, the next open or snapshot retries. */
@@ -85,6 +99,7 @@ export class JournalFile {
 
   /** Ensures that a restart will find this file under the journal's name. */
   async syncName(): Promise<void> {
+    if (this.#isReleased) await this.#reopen();
     // Writes to a removed file succeed, but the data is lost when the file is closed.
     if (this.#file.isRemoved())
       throw new StorageUnavailableError("cannot write journal: the file was removed");
@@ -108,10 +123,20 @@ export class JournalFile {
   /** Installs the first file of a journal, whose directory may be new. */
   async #installFirst(): Promise<void> {
     await syncAncestors(this.#fileSystem, dirname(this.path));
-    await this.install();
+    await this.#install();
+  }
+
+  #install(): Promise<void> {
+    return this.#fileSystem.rename(temporaryPath(this.path), this.path);
+  }
+
+  async #reopen(): Promise<void> {
+    this.#file = await this.#fileSystem.open(this.path);
+    this.#isReleased = false;
   }
 
   async #execute(steps: Iterable<WriteStep>): Promise<void> {
+    if (this.#isReleased) await this.#reopen();
     for (const step of steps) {
       if (step.kind === "write") await this.#file.write(step.offset, step.bytes);
       else if (step.kind === "truncate") await this.#file.truncate(step.length);

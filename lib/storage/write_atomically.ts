@@ -77,7 +77,8 @@ export async function removeTemporaryFiles(path: string): Promise<void> {
 
 async function isInPlace(path: string, bytes: Uint8Array): Promise<boolean> {
   try {
-    const isOwnerOnly = ((await stat(path)).mode & 0o077) === 0;
+    // Windows has no permission bits. A file inherits the access rights of its directory.
+    const isOwnerOnly = process.platform === "win32" || ((await stat(path)).mode & 0o077) === 0;
     return isOwnerOnly && (await readFile(path)).equals(bytes);
   } catch {
     return false;

@@ -1,6 +1,7 @@
 /** Tests the journal on a simulated disk that crashes, corrupts data, fails and fills up. */
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 
+import { systemError } from "../../../lab/simulator/cluster/simulated_directories.ts";
 import type { SimulatedDisk } from "../../../lab/simulator/cluster/simulated_disk.ts";
 import { openJournal } from "../../../lib/storage/journal.ts";
 import type { Journal } from "../../../lib/storage/journal_contract.ts";
@@ -20,6 +21,18 @@ function open({ fileSystem }: SimulatedDisk): Promise<Journal> {
   return openJournal(DIRECTORY, { fileSystem });
 }
 
+/** Opens the journal on a file system that, like Windows, cannot replace a file that is open. */
+function openOnWindows(disk: SimulatedDisk, isOpenElsewhere = false): Promise<Journal> {
+  const { fileSystem } = disk;
+  const rename = async (from: string, to: string): Promise<void> => {
+    // The lock and the replacement account for two handles.
+    const isOpen = isOpenElsewhere || disk.handleCount > 2;
+    if (isOpen && disk.directories.find(to)) throw systemError("EPERM", to);
+    await fileSystem.rename(from, to);
+  };
+  return openJournal(DIRECTORY, { fileSystem: { ...fileSystem, rename } });
+}
+
 function encode(number: number): Uint8Array {
   return Uint8Array.of(number);
 }
@@ -27,9 +40,9 @@ function encode(number: number): Uint8Array {
 function ignore(): void {}
 
 /** Appends before, during and after a snapshot, and continues after write errors. */
-const store: Store = {
+const storeOf = (openForWriting: typeof open): Store => ({
   async write(disk, onFlush) {
-    const journal = await open(disk);
+    const journal = await openForWriting(disk);
     let count = [...journal.records].length;
     // Vary the batch size, so that a frame can be shorter than the torn tail that it replaces.
     const appendBatches = async (...sizes: number[]): Promise<void> => {
@@ -51,32 +64,55 @@ const store: Store = {
     await journal.close();
     return numbers;
   },
-};
+});
 
-testCrashes(store, runs(20, 400));
+const store = storeOf(open);
+
 testCorruption(store);
 
-it.each([1, 2, 5, Infinity])(
-  "loses and leaks nothing if %d consecutive operations fail at any point",
-  async (failures) => {
-    for (let nth = 1, hasFailed = true; hasFailed; nth++) {
-      const disk = createDisk(`${nth} ${failures}`);
-      hasFailed = false;
-      disk.beforeOperation(nth, () => {
-        hasFailed = true;
-        disk.isFailing = true;
-        disk.beforeOperation(failures, () => (disk.isFailing = false));
-      });
-      let flushed = 0;
-      await store
-        .write(disk, (count) => (flushed = count))
-        .catch((error: unknown) => expect(String(error)).toContain("EIO"));
-      expect(disk.handleCount).toBe(0);
-      disk.crash();
-      await expectRecovery(store, disk, flushed);
-    }
-  },
-);
+describe.each([
+  ["POSIX", store],
+  ["Windows", storeOf(openOnWindows)],
+  ["Windows while another program reads the file", storeOf((disk) => openOnWindows(disk, true))],
+])("on %s", (_, subject) => {
+  testCrashes(subject, runs(20, 400));
+
+  it.each([1, 2, 5, Infinity])(
+    "loses and leaks nothing if %d consecutive operations fail at any point",
+    async (failures) => {
+      for (let nth = 1, hasFailed = true; hasFailed; nth++) {
+        const disk = createDisk(`${nth} ${failures}`);
+        hasFailed = false;
+        disk.beforeOperation(nth, () => {
+          hasFailed = true;
+          disk.isFailing = true;
+          disk.beforeOperation(failures, () => (disk.isFailing = false));
+        });
+        let flushed = 0;
+        await subject
+          .write(disk, (count) => (flushed = count))
+          .catch((error: unknown) => expect(String(error)).toContain("EIO"));
+        expect(disk.handleCount).toBe(0);
+        disk.crash();
+        await expectRecovery(subject, disk, flushed);
+      }
+    },
+  );
+});
+
+it.each([
+  ["compacts the journal on Windows", false, [1, 2]],
+  ["keeps appending on Windows if another program prevents compaction", true, [0, 2]],
+])("%s", async (_, isOpenElsewhere, expected) => {
+  const disk = createDisk();
+  const journal = await openOnWindows(disk, isOpenElsewhere);
+  journal.append(encode(0));
+  await journal.snapshot([encode(1)]).catch(ignore);
+  journal.append(encode(2));
+  await journal.flush();
+  disk.crash();
+  expect(await store.read(disk)).toEqual(expected);
+});
 
 it("resumes writing on a full disk without room for a snapshot", async () => {
   const disk = createDisk();
