@@ -50,7 +50,6 @@ export async function bindUdp(host: string, port: number): Promise<UdpSocket> {
   const socket = createSocket({
     type: isIPv6(host) ? "udp6" : "udp4",
     recvBufferSize: RECEIVE_BUFFER_BYTES,
-    sendBufferSize: SEND_BUFFER_BYTES,
     // The default lookup defers every datagram to the next tick, even for an IP address.
     lookup: (name, options, callback) => {
       const family = isIP(name);
@@ -66,6 +65,11 @@ export async function bindUdp(host: string, port: number): Promise<UdpSocket> {
   } catch (error) {
     socket.close();
     throw error;
+  }
+  try {
+    socket.setSendBufferSize(SEND_BUFFER_BYTES);
+  } catch {
+    // macOS and the BSDs may reject a size above their limit instead of capping it.
   }
   // Some systems report ICMP "port unreachable" as a socket error. Treat it as packet loss.
   socket.on("error", () => {});
