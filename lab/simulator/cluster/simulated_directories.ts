@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { posix } from "node:path";
+import { posix, sep, win32 } from "node:path";
 import type { Random } from "../../../lib/random.ts";
 import { SimulatedFile } from "./simulated_file.ts";
 
@@ -40,7 +40,7 @@ export class SimulatedDirectories {
 
   /** Returns the file or directory at `path`, if there is one. */
   find(path: string): Entry | undefined {
-    return this.#cached.get(absolute(path));
+    return this.#cached.get(diskPath(path));
   }
 
   /** Lists the absolute paths of the entries of a directory. */
@@ -58,17 +58,17 @@ export class SimulatedDirectories {
   /** Returns the absolute path of a directory, which must exist. */
   directory(path: string): string {
     if (this.#entry(path) !== "directory") throw systemError("ENOTDIR", path);
-    return absolute(path);
+    return diskPath(path);
   }
 
   makeDirectories(path: string): void {
-    if (this.#cached.has(absolute(path))) return;
+    if (this.#cached.has(diskPath(path))) return;
     this.makeDirectories(parentOf(path));
     this.#link(path, "directory");
   }
 
   create(path: string): SimulatedFile {
-    if (this.#cached.has(absolute(path))) throw systemError("EEXIST", path);
+    if (this.#cached.has(diskPath(path))) throw systemError("EEXIST", path);
     const file = new SimulatedFile();
     this.#link(path, file);
     return file;
@@ -77,14 +77,14 @@ export class SimulatedDirectories {
   rename(from: string, to: string): void {
     const file = this.file(from);
     this.#change(to, (entries) => {
-      entries.delete(absolute(from));
-      entries.set(absolute(to), file);
+      entries.delete(diskPath(from));
+      entries.set(diskPath(to), file);
     });
   }
 
   remove(path: string): void {
-    if (this.#cached.has(absolute(path)))
-      this.#change(path, (entries) => entries.delete(absolute(path)));
+    if (this.#cached.has(diskPath(path)))
+      this.#change(path, (entries) => entries.delete(diskPath(path)));
   }
 
   sync(path: string): void {
@@ -111,7 +111,7 @@ export class SimulatedDirectories {
   }
 
   #link(path: string, entry: Entry): void {
-    this.#change(path, (entries) => entries.set(absolute(path), entry));
+    this.#change(path, (entries) => entries.set(diskPath(path), entry));
   }
 
   #change(path: string, apply: Change["apply"]): void {
@@ -125,10 +125,27 @@ export function systemError(code: string, path: string): Error {
   return Object.assign(new Error(`${code}: simulated disk error, '${path}'`), { code });
 }
 
-function absolute(path: string): string {
-  return posix.resolve("/", path);
+/**
+ * Converts a path of this system to an absolute POSIX path, which the simulated disk uses on every
+ * system. On Windows, `\data` becomes `/data`, `C:\app` becomes `/C:/app`, and `\\server\share`
+ * becomes `/UNC:/server/share`.
+ *
+ * @param base The POSIX path at which a relative path starts.
+ */
+export function diskPath(path: string, base = "/"): string {
+  if (sep === "/") return posix.resolve(base, path);
+  const rooted = path
+    .replace(/^\\\\/, "/UNC:/")
+    .replace(/^[a-z]:(?=[/\\])/i, (drive) => `/${drive.toUpperCase()}`);
+  return posix.resolve(base, rooted.replaceAll(sep, "/"));
+}
+
+/** Reverses {@linkcode diskPath}. A path without a drive stays the same on every system. */
+export function systemPath(path: string): string {
+  if (sep === "/" || !/^\/([A-Z]|UNC):/.test(path)) return path;
+  return win32.resolve(`${path.slice(1).replace(/^UNC:/, "/")}/`);
 }
 
 function parentOf(path: string): string {
-  return posix.dirname(absolute(path));
+  return posix.dirname(diskPath(path));
 }

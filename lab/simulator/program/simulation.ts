@@ -6,6 +6,7 @@
 import { isAbsolute, resolve as resolvePath } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { InvalidValueError } from "../../../lib/errors.ts";
+import { diskPath } from "../cluster/simulated_directories.ts";
 import type { FaultPlan } from "../../../lib/faults/plan.ts";
 import { checkOptions, checkValue, type OptionRule } from "../../../lib/options.ts";
 import { seededRandom } from "../../../lib/random.ts";
@@ -249,8 +250,8 @@ export class ProgramHost implements FaultableHost {
       isTestCode: this.url === undefined,
       argv,
       env: { ...env },
-      dataDirectory: resolvePath(dataDirectory),
-      readOnly: readOnly.map((url) => fileURLToPath(url)),
+      dataDirectory: diskPath(dataDirectory),
+      readOnly: readOnly.map((url) => diskPath(fileURLToPath(url))),
       onOutput: (line) => {
         this.#run.print(this.machine.name, `> ${line}`);
         onOutput?.(line);

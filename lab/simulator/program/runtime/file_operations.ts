@@ -6,12 +6,12 @@
  * @module
  */
 import fs from "node:fs";
-import { constants } from "node:os";
-import { basename, dirname, join, relative, resolve, sep } from "node:path";
+import { basename, dirname, join, relative } from "node:path/posix";
 import { fileURLToPath } from "node:url";
 import { getSystemErrorMap } from "node:util";
-import { SimulatedDirectories } from "../../cluster/simulated_directories.ts";
+import { diskPath, SimulatedDirectories, systemPath } from "../../cluster/simulated_directories.ts";
 import { SimulatedFile } from "../../cluster/simulated_file.ts";
+import { errnoOf } from "./addresses.ts";
 import { type ProgramProcess, outside } from "./context.ts";
 
 type Entry = SimulatedFile | "directory";
@@ -40,7 +40,9 @@ interface Location {
   fail(code: string): never;
 }
 
-const { O_RDWR, O_WRONLY, O_CREAT, O_EXCL, O_TRUNC, O_APPEND, O_SYNC, O_DSYNC } = fs.constants;
+const { O_RDWR, O_WRONLY, O_CREAT, O_EXCL, O_TRUNC, O_APPEND } = fs.constants;
+// Node.js does not define these flags on Windows. The defaults are those of libuv.
+const { O_SYNC = 0x800_0000, O_DSYNC = 0x400_0000 }: Partial<typeof fs.constants> = fs.constants;
 
 /** Inode number, mode and modification time by disk, and then by file or by path of a directory. */
 const METADATA = new WeakMap<
@@ -251,7 +253,7 @@ export class FileOperations {
     if (at.entry) at.fail("EEXIST");
     const hasParent = this.#tree.find(dirname(at.path)) !== undefined;
     if (!hasParent && !options?.recursive) at.fail("ENOENT");
-    const first = hasParent ? at.path : this.mkdir(dirname(at.path), options);
+    const first = hasParent ? systemPath(at.path) : this.mkdir(dirname(at.path), options);
     this.#tree.makeDirectories(at.path);
     this.#touch(at.path, at.path, options?.mode ?? 0o777);
     return options?.recursive ? first : undefined;
@@ -263,7 +265,7 @@ export class FileOperations {
     if (at.entry !== "directory") at.fail("ENOTDIR");
     const list = (path: string): string[] =>
       at.isReal
-        ? outside(() => fs.readdirSync(path)).map((name) => join(path, name))
+        ? outside(() => fs.readdirSync(systemPath(path))).map((name) => join(path, name))
         : this.#tree.list(path);
     const paths = list(at.path).sort();
     for (const path of recursive ? paths : [])
@@ -312,7 +314,7 @@ export class FileOperations {
 
   realpath(given: fs.PathLike, options?: Options | string): Buffer | string {
     const { path, isReal } = this.#existing("realpath", given);
-    const real = isReal ? outside(() => fs.realpathSync(path)) : path;
+    const real = isReal ? outside(() => fs.realpathSync(systemPath(path))) : systemPath(path);
     return encode(Buffer.from(real), parseOptions(options).encoding);
   }
 
@@ -339,7 +341,7 @@ export class FileOperations {
   }
 
   #resolve(given: fs.PathLike): string {
-    return resolve(this.#process.options.dataDirectory, toText(given));
+    return diskPath(toText(given), this.#process.options.dataDirectory);
   }
 
   #locate(syscall: string, given: fs.PathLike, isWrite = false, to?: fs.PathLike): Location {
@@ -349,7 +351,7 @@ export class FileOperations {
       throw systemError(code, syscall, toText(given), to && toText(to));
     };
     if (toText(given) === "") fail("ENOENT");
-    const packages = /^.*[/\\]node_modules(?=$|[/\\])/.exec(path) ?? [];
+    const packages = /^.*\/node_modules(?=$|\/)/.exec(path) ?? [];
     const roots = [...readOnly, ...packages].filter((root) => contains(root, path));
     // The ancestors of the data directory can be inspected and synced. Real files may be inside it.
     const isOwn = contains(dataDirectory, path) || (!isWrite && contains(path, dataDirectory));
@@ -359,19 +361,20 @@ export class FileOperations {
       if (this.#tree.find(parent) !== "directory") fail("ENOTDIR");
       return { path, entry: this.#tree.find(path), isReal: false, fail };
     }
+    const real = systemPath(path);
     if (isWrite || roots.length === 0) {
       const advice = isTestCode
         ? "a test must use real files before or after the simulation"
         : isWrite
-          ? `a host can write only below its dataDirectory option, ${dataDirectory}`
+          ? `a host can write only below its dataDirectory option, ${systemPath(dataDirectory)}`
           : "add the path to the host's readOnly option";
       throw this.#process.escape(
-        `${this.call} of the real path ${path} is not simulated; ${advice}`,
+        `${this.call} of the real path ${real} is not simulated; ${advice}`,
       );
     }
     try {
       const read = () =>
-        fs.statSync(path).isDirectory() ? "directory" : new SimulatedFile(fs.readFileSync(path));
+        fs.statSync(real).isDirectory() ? "directory" : new SimulatedFile(fs.readFileSync(real));
       return { path, entry: outside(read), isReal: true, fail };
     } catch (error) {
       const { code } = error as { code: string };
@@ -421,11 +424,11 @@ export class FileOperations {
 }
 
 function contains(directory: string, path: string): boolean {
-  return relative(directory, path).split(sep)[0] !== "..";
+  return relative(directory, path).split("/")[0] !== "..";
 }
 
 function systemError(code: string, syscall: string, path?: string, dest?: string): Error {
-  const errno = -constants.errno[code as "EIO"];
+  const errno = errnoOf(code);
   const paths = [path, dest]
     .flatMap((each) => (each === undefined ? [] : ` '${each}'`))
     .join(" ->");
@@ -439,7 +442,8 @@ function invalidArgument(code: string, name: string, value: unknown): Error {
 }
 
 function toText(path: fs.PathLike): string {
-  if (path instanceof URL) return fileURLToPath(path);
+  // Windows would reject a URL without a drive, such as file:///data.
+  if (path instanceof URL) return fileURLToPath(path, path.host ? {} : { windows: false });
   if (typeof path === "string" || Buffer.isBuffer(path)) return String(path);
   throw invalidArgument("ERR_INVALID_ARG_TYPE", "path", path);
 }

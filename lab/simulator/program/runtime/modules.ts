@@ -4,8 +4,9 @@
  * @module
  */
 import Module from "node:module";
-import { dirname, extname } from "node:path";
+import { dirname, extname, isAbsolute } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
+import { diskPath } from "../../cluster/simulated_directories.ts";
 import { type ProgramProcess, outside, type Patches } from "./context.ts";
 import { compileFile, patchModuleFiles, resolveImport, resolveRequire } from "./module_files.ts";
 import type { ImportEntry, TransformedModule } from "./module_transform.ts";
@@ -99,7 +100,10 @@ class Loader {
     try {
       return resolve();
     } catch (error) {
-      const path = URL.parse(specifier, new URL(parent, "file:").href)?.pathname;
+      const base = parent.startsWith("file:") ? parent : `file://${diskPath(parent)}`;
+      const path = isAbsolute(specifier)
+        ? diskPath(specifier)
+        : URL.parse(specifier, base)?.pathname;
       const files = this.#process.host.disk.directories.files();
       if (!files.some(([name]) => name === path || name.startsWith(`${path}.`))) throw error;
       throw this.#process.escape(`loading ${path} from the simulated disk is not simulated`);

@@ -16,6 +16,7 @@ import { StringDecoder } from "node:string_decoder";
 import v8 from "node:v8";
 import vm from "node:vm";
 import workerThreads from "node:worker_threads";
+import { systemPath } from "../../cluster/simulated_directories.ts";
 import { type ProgramProcess, outside, type Patches } from "./context.ts";
 
 /** The reported size of every quantity of memory. Real sizes differ from run to run. */
@@ -44,7 +45,7 @@ function patchIdentity(patches: Patches): void {
   patches.route(os, "homedir", () => process.env["HOME"] ?? "/root");
   // The simulated disk has no permissions, so the mask has no effect.
   patches.route(process, "umask", () => 0o022);
-  patches.route(process, "cwd", ({ options }) => options.dataDirectory);
+  patches.route(process, "cwd", ({ options }) => systemPath(options.dataDirectory));
   // The real process may be a test runner's child or worker, which the program must not talk to.
   // The runner itself does, even when a test calls it, for example through `import()` in vitest.
   for (const name of ["send", "disconnect", "connected", "channel"].filter((key) => key in process))
