@@ -64,5 +64,7 @@ export function npmCommand(args) {
   // Use npm_execpath only if it points to npm itself, because other package managers also set this
   // variable.
   const script = process.env.npm_execpath;
-  return script?.endsWith("npm-cli.js") ? [process.execPath, [script, ...args]] : ["npm", args];
+  if (script?.endsWith("npm-cli.js")) return [process.execPath, [script, ...args]];
+  // On Windows, npm is a batch file, which only the shell can run.
+  return process.platform === "win32" ? ["cmd.exe", ["/d", "/c", "npm", ...args]] : ["npm", args];
 }

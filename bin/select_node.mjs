@@ -21,7 +21,7 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { delimiter, dirname, join, relative, resolve } from "node:path";
+import { basename, delimiter, dirname, join, relative, resolve } from "node:path";
 
 import {
   cachedNode,
@@ -146,7 +146,8 @@ function installFromNpm(directory, timeoutMs) {
   if (actual !== integrity) throw new Error(`integrity check failed for ${name}@${version}`);
 
   const executable = `package/bin/node${EXE}`;
-  run(["tar", ["-xzf", tarball, executable]], directory, timeoutMs);
+  // GNU tar, which comes with Git for Windows, would take a drive letter for a host name.
+  run(["tar", ["-xzf", basename(tarball), executable]], directory, timeoutMs);
   rmSync(tarball);
   return join(directory, executable);
 }
@@ -170,7 +171,7 @@ function link(target) {
   mkdirSync(dirname(path), { recursive: true });
   if (IS_WINDOWS) {
     // Write a batch file instead, because symbolic links require elevated privileges on Windows.
-    const script = `@"${target}" %*\r\n`;
+    const script = `@"${batchPath(target, dirname(path))}" %*\r\n`;
     if (existsSync(path) && readFileSync(path, "utf8") === script) return false;
     writeFileSync(path, script);
     return true;
@@ -180,4 +181,13 @@ function link(target) {
   symlinkSync(target, temporary);
   renameSync(temporary, path);
   return true;
+}
+
+/**
+ * Returns how a batch file in `directory` refers to `target`. cmd.exe does not read batch files as
+ * UTF-8, so the result avoids the names of the user and the project, which may have accents.
+ */
+function batchPath(target, directory) {
+  if (target.startsWith(NODE_CACHE)) return `%~dp0${relative(directory, target)}`;
+  return /^[ -~]+$/.test(target) ? target : "node.exe";
 }

@@ -80,7 +80,6 @@ function install() {
   const [command, args] = npmCommand(["ci", ...flags]);
   const { error, status, signal } = spawnSync(command, args, {
     cwd: ROOT,
-    shell: process.platform === "win32" && command === "npm",
     stdio: ["ignore", "ignore", "inherit"],
   });
   if (status === 0) return;

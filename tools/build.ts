@@ -5,10 +5,10 @@
  * @module
  */
 import { execFileSync } from "node:child_process";
-import { cpSync, globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { bundleMesh } from "./bundle_mesh.ts";
-import { ROOT, withPublicImports } from "./entries.ts";
+import { findFiles, ROOT, withPublicImports } from "./entries.ts";
 
 export const DIST: string = join(ROOT, "dist");
 
@@ -27,7 +27,7 @@ export async function build(): Promise<void> {
   // The compiler runs twice, because only the declarations keep their comments.
   compile(DIST, "js", "--removeComments");
   writeDeclarations(DIST);
-  for (const path of globSync(ASSETS, { cwd: ROOT })) cpSync(join(ROOT, path), join(DIST, path));
+  for (const path of findFiles(ASSETS)) cpSync(join(ROOT, path), join(DIST, path));
   await bundleMesh(DIST);
   runScript("tools/bundle_pages.ts", DIST);
 }
@@ -43,7 +43,7 @@ export function writeDeclarations(directory: string): void {
 function compile(directory: string, extension: "js" | "d.ts", ...flags: string[]): void {
   const project = ["--project", "tsconfig.package.json", "--noCheck", "--outDir", directory];
   runScript("node_modules/typescript/bin/tsc", ...project, ...flags);
-  for (const path of globSync(`**/*.${extension}`, { cwd: directory })) {
+  for (const path of findFiles(`**/*.${extension}`, directory)) {
     const file = join(directory, path);
     const source = `${path.slice(0, -extension.length)}ts`;
     const text = withPublicImports(source, readFileSync(file, "utf8"));

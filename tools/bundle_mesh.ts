@@ -8,7 +8,7 @@
  * @module
  */
 import { copyFileSync } from "node:fs";
-import { join, relative } from "node:path";
+import { join, relative, sep } from "node:path";
 import { build, type InputOptions } from "rolldown";
 import { dts } from "rolldown-plugin-dts";
 import { ENTRY_SOURCES, ROOT } from "./entries.ts";
@@ -102,5 +102,5 @@ function sourceOf(entry: string): string {
 }
 
 function outputName(path: string): string {
-  return relative(ROOT, path).replace(/\.ts$/, ".js");
+  return relative(ROOT, path).replaceAll(sep, "/").replace(/\.ts$/, ".js");
 }

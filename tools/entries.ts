@@ -1,10 +1,12 @@
 /**
- * Maps source modules to the package entry points that export them.
+ * Maps source modules to the package entry points that export them, and has the helpers that the
+ * build tools share.
  *
  * @module
  */
-import { readFileSync } from "node:fs";
-import { join, posix } from "node:path";
+import { execFileSync, type ExecFileSyncOptions } from "node:child_process";
+import { globSync, readFileSync } from "node:fs";
+import { join, posix, sep } from "node:path";
 
 export const ROOT: string = join(import.meta.dirname, "..");
 
@@ -69,6 +71,17 @@ export function withPublicImports(module: string, source: string): string {
       return name === undefined ? specifier : JSON.stringify(name);
     }),
   );
+}
+
+/** Lists the matching files below `cwd`, with `/` as the separator on every system. */
+export function findFiles(patterns: string | string[], cwd: string = ROOT): string[] {
+  return globSync(patterns, { cwd }).map((path) => path.replaceAll(sep, "/"));
+}
+
+/** Runs npm. On Windows, it is a batch file, which only the shell can run. */
+export function runNpm(args: string[], options: ExecFileSyncOptions): void {
+  if (process.platform === "win32") execFileSync("cmd.exe", ["/d", "/c", "npm", ...args], options);
+  else execFileSync("npm", args, options);
 }
 
 function targetOf(module: string, specifier: string): string {

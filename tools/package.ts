@@ -6,22 +6,13 @@
  *
  * @module
  */
-import { execFileSync } from "node:child_process";
-import {
-  cpSync,
-  globSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, relative, resolve } from "node:path";
 import { Command } from "commander";
 import { build, DIST } from "./build.ts";
 import { bundleMeshAlone } from "./bundle_mesh.ts";
-import { ADAPTER_SOURCES, ENTRY_SOURCES, MANIFEST, ROOT } from "./entries.ts";
+import { ADAPTER_SOURCES, ENTRY_SOURCES, findFiles, MANIFEST, ROOT, runNpm } from "./entries.ts";
 import { REPOSITORY_URL, withoutDeadLinks } from "./links.ts";
 
 /** The fields that both packages copy from package.json. The owner supplies the last four. */
@@ -72,14 +63,14 @@ async function pack(stage: (directory: string) => object | Promise<object>): Pro
     write(join(directory, "package.json"), `${JSON.stringify(manifest, null, 2)}\n`);
     cpSync(join(ROOT, "LICENSE"), join(directory, "LICENSE"));
     const args = ["pack", "--pack-destination", output, "--loglevel=warn"];
-    execFileSync("npm", args, { cwd: directory, stdio: "inherit" });
+    runNpm(args, { cwd: directory, stdio: "inherit" });
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }
 }
 
 function stageHearsay(directory: string): object {
-  const files = globSync(FILES, { cwd: ROOT });
+  const files = findFiles(FILES);
   const published = new Set([...files, "LICENSE"]);
   for (const path of files) {
     if (path.endsWith(".md")) write(join(directory, path), readPage(path, published));
@@ -100,7 +91,7 @@ async function stageMesh(directory: string): Promise<object> {
   await bundleMeshAlone(DIST, join(directory, "dist"));
   // Adapters import only ../mod.js, so the compiler's output works next to the bundle.
   cpSync(join(DIST, "mesh/adapters"), join(directory, "dist/adapters"), { recursive: true });
-  for (const path of globSync("dist/**/*.d.ts", { cwd: directory })) {
+  for (const path of findFiles("dist/**/*.d.ts", directory)) {
     const types = readFileSync(join(directory, path), "utf8");
     write(join(directory, path), types.replaceAll(/"hearsay(\/mesh|(?=\/))/g, `"${name}`));
   }

@@ -9,7 +9,6 @@ import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import {
   cpSync,
-  globSync,
   mkdirSync,
   readFileSync,
   rmSync,
@@ -21,7 +20,7 @@ import { dirname, join, posix } from "node:path";
 import { Command } from "commander";
 import { type Address, bindAddress, LOOPBACK } from "../../cli/shared/values.ts";
 import { writeDeclarations } from "../build.ts";
-import { ENTRY_SOURCES, MANIFEST, ROOT, withPublicImports } from "../entries.ts";
+import { ENTRY_SOURCES, findFiles, MANIFEST, ROOT, runNpm, withPublicImports } from "../entries.ts";
 import { REPOSITORY_URL, withoutDeadLinks } from "../links.ts";
 
 /** An entry of VitePress' sidebar. */
@@ -36,8 +35,8 @@ const SITE = join(ROOT, "site");
 const CONTENT = join(SITE, "content");
 const INDEX = "docs/README.md";
 const PLAYGROUND = "docs/playground.html";
-const PAGES = globSync(["*.md", "bench/README.md", "docs/**/*.md"], { cwd: ROOT });
-const PICTURES = globSync("docs/**/*.{svg,png,jpg}", { cwd: ROOT });
+const PAGES = findFiles(["*.md", "bench/README.md", "docs/**/*.md"]);
+const PICTURES = findFiles("docs/**/*.{svg,png,jpg}");
 const PUBLISHED = new Set([...PAGES, ...PICTURES, PLAYGROUND]);
 
 const flags = new Command("npm run docs --")
@@ -86,7 +85,7 @@ function installGenerator(): void {
   if (installed >= locked) return;
   console.error("Installing the site generator…");
   const args = "ci --include=dev --ignore-scripts --no-audit --no-fund --loglevel=error";
-  execFileSync("npm", args.split(" "), { cwd: SITE, stdio: ["ignore", "ignore", "inherit"] });
+  runNpm(args.split(" "), { cwd: SITE, stdio: ["ignore", "ignore", "inherit"] });
 }
 
 function copyPage(page: string): void {
