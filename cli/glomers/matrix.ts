@@ -16,6 +16,7 @@ import {
 } from "../../lab/workbench/challenges/challenge_result.ts";
 import type { ProgressView } from "../../ui/terminal/progress.ts";
 import { RECOVERY_MS } from "../../lab/workbench/run/execute.ts";
+import { requireRealTimeFaults } from "../../lab/workbench/run/real_time.ts";
 import { testInVirtualTime } from "../../lab/workbench/run/run_test.ts";
 import type { TestPlan } from "../../lab/workbench/plan.ts";
 import { workloadOf } from "../../lab/workbench/workloads/registry.ts";
@@ -61,6 +62,7 @@ export class Matrix {
       row,
       plan: planForChallenge(row, String(seed), this.#flags),
     }));
+    if (this.#flags.virtual !== true) for (const { plan } of planned) requireRealTimeFaults(plan);
     for (const { row, plan } of planned)
       if (this.#has(row)) this.#totalS += plannedSeconds(plan) * seeds;
     const results: ChallengeResult[] = [];

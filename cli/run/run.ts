@@ -23,6 +23,8 @@ import { BULLMQ_PERIOD_MS_MIN } from "../../coordinator/bullmq/ticks.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import type { RunWatcher } from "../../coordinator/observe/run_view.ts";
 import { makeWatcher } from "../../coordinator/observe/watcher.ts";
+import { refuseProcessPauses } from "../../coordinator/host/pause.ts";
+import { canPauseProcesses } from "../../lib/platform/signal_process.ts";
 import { expandRanges } from "../../coordinator/nemesis/change_faults.ts";
 import {
   type FaultFlags,
@@ -371,6 +373,8 @@ async function resolveOptions(flags: Flags & { readonly again: boolean }): Promi
     );
   }
   checkMachine({ ...flags, robots: hosted });
+  const faults = expandRanges(await plannedFaults(flags));
+  if (hosted > 0 && !canPauseProcesses()) refuseProcessPauses(faults, flags, flags.hostName);
   const run =
     flags.run ?? (`run-${currentTimestamp()}-${randomBytes(2).toString("hex")}` as RunName);
   const secret = await readSecret(flags);
@@ -390,7 +394,7 @@ async function resolveOptions(flags: Flags & { readonly again: boolean }): Promi
     seed: flags.seed ?? randomBytes(4).toString("hex"),
     secret,
     chunkBytes: flags.chunkBytes ?? defaultChunkBytes(secret.length),
-    faults: expandRanges(await plannedFaults(flags)),
+    faults,
     redisUrl: flags.redis,
     out: flags.out === undefined ? undefined : resolve(flags.out),
   };

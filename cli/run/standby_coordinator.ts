@@ -120,7 +120,8 @@ export class StandbyCoordinator {
   /** Interrupts the coordinator, if this host started one. */
   stop(): void {
     this.#isStopped = true;
-    this.#child?.kill("SIGTERM");
+    // On Windows, any signal would kill the coordinator, which gets Ctrl-C from the console anyway.
+    if (process.platform !== "win32") this.#child?.kill("SIGTERM");
   }
 
   /** Waits until the coordinator, if this host started one, has printed its summary and exited. */

@@ -5,7 +5,7 @@
  */
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { realpath } from "node:fs/promises";
-import { basename, dirname, join } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import {
   type ConsistencyModel,
   MODELS,
@@ -217,5 +217,5 @@ export async function readTestReplay(
   }
   const replay = readReplay(file, TEST_REPLAY);
   // Resolve the `latest` symlink first, since the module path is relative to the real directory.
-  return { ...replay, module: module ?? join(dirname(await realpath(file)), replay.module) };
+  return { ...replay, module: module ?? resolve(dirname(await realpath(file)), replay.module) };
 }

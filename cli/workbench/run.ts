@@ -38,6 +38,7 @@ import {
   type SingleRunOptions,
   withProgress,
 } from "./single_run.ts";
+import { requireRealTimeFaults } from "../../lab/workbench/run/real_time.ts";
 import { planOf, readTestReplay, type TestFlags, withFaultFile } from "./request.ts";
 import { reportSweep, type SweepRow, sweepRow } from "./sweep.ts";
 import { type Target, resolveTarget } from "./target.ts";
@@ -98,6 +99,7 @@ class TestCommand {
     const plan = await withFaultFile(planOf(flags, this.#args, seed), flags);
     const target = await resolveTarget(flags);
     requireCheckableModels(plan);
+    if (target.program === undefined) requireRealTimeFaults(plan);
     for (const warning of warnings) printNotice(warning);
     const runs = seeds === undefined ? 1 : countSeeds(seeds);
     return runs === 1 ? this.#runSingle(target, plan) : this.#sweep(target, plan, runs);

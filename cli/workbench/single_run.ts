@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { join, relative } from "node:path";
+import { join, relative, sep } from "node:path";
 import { mkdir, realpath } from "node:fs/promises";
 import { stringifyJson } from "../../lib/json.ts";
 import { NS_PER_S } from "../../lab/clock/clock.ts";
@@ -154,7 +154,7 @@ export async function saveCase(
 ): Promise<void> {
   // The path is resolved from the real directory, which differs if the store is a symbolic link.
   const path = relative(await realpath(directory), await realpath(module));
-  const replay = { plan, script, module: path, anomaly, trace };
+  const replay = { plan, script, module: path.replaceAll(sep, "/"), anomaly, trace };
   await writeReplay(join(directory, "case.json"), replayText(TEST_REPLAY, replay));
 }
 

@@ -11,6 +11,8 @@ import { seededRandom } from "../../lib/random.ts";
 import { after, monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { Logger, LogLevel } from "../../lib/platform/logger.ts";
 import { pollUntil, retryFor, sleep } from "../../lib/platform/deadline.ts";
+import { canPauseProcesses } from "../../lib/platform/signal_process.ts";
+import { cannotPauseMessage, refuseProcessPauses } from "./pause.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import { fairShares } from "../policy/fair_share.ts";
@@ -149,6 +151,10 @@ export class Host {
     await whenReady(this.#redis, STARTUP_TIMEOUT_MS);
     const description = await this.#register();
     if (hasEnded(description.state)) return this.#ended.resolve(undefined);
+    if (!canPauseProcesses()) {
+      const { plan } = await retryFor(STARTUP_TIMEOUT_MS, () => this.#store.faults());
+      if (plan !== undefined) refuseProcessPauses(plan, description.config, this.#options.name);
+    }
     this.#run = { ...description, state: "running" };
     this.#barrier = new CompletionBarrier(this.#store, description.config);
     if (pinned !== undefined) await this.#pin(pinned.robot);
@@ -191,6 +197,12 @@ export class Host {
       child.forward(control);
       return true;
     }
+    // A plan with pauses is refused earlier, unless it was activated while this host was joining.
+    if (command === "pause" && !canPauseProcesses()) {
+      const warning = `warning: ${cannotPauseMessage(this.#options.name)}`;
+      this.#report("", 0, "hindered", warning).catch(() => {});
+      return true;
+    }
     if (command === "pause") child.pause(forMs);
     else if (command === "resume") child.resume();
     else {
@@ -218,7 +230,8 @@ export class Host {
     for (;;) {
       const description = await retryFor(STARTUP_TIMEOUT_MS, () => this.#store.describe());
       if (description === undefined) throw new Error(`run ${run} not found`);
-      const self = { id: this.#id, name, capacity: groupCount({ ...description.config, robots }) };
+      const capacity = groupCount({ ...description.config, robots });
+      const self = { id: this.#id, name, capacity, canPause: canPauseProcesses() };
       this.#registry ??= new HostRegistry(this.#redis, this.#store.keys, self);
       if (description.state !== "dealing") return description;
       if (monotonicNowMs() > deadlineMs) {

@@ -35,6 +35,8 @@ export interface RegisteredHost extends HostLoad {
   readonly number: number;
   /** The only robot that the host runs, if it is pinned to one. Its capacity is then 0. */
   readonly robot?: RobotId;
+  /** Whether the host's system can pause a process. @default true */
+  readonly canPause?: boolean;
 }
 
 export class HostRegistry {

@@ -5,7 +5,10 @@
  * @module
  */
 import { spawn } from "node:child_process";
+import type { FaultPlan } from "../../lib/faults/plan.ts";
 import { signalProcess } from "../../lib/platform/signal_process.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
+import { type GroupLayout, groupNames, groupSize } from "../../robots/redis/robot_groups.ts";
 
 /**
  * Shell script that resumes the paused process if this process dies. It waits for its stdin to
@@ -37,4 +40,20 @@ export function pauseUntilClosed(pid: number): () => void {
     guard.kill("SIGKILL");
     guard.stdin.destroy();
   };
+}
+
+/**
+ * Checks a fault plan on behalf of a host that cannot pause processes. Robots that share a process
+ * are paused inside it, which works on every system.
+ *
+ * @throws UserError (exit code 2) if the plan may pause a process.
+ */
+export function refuseProcessPauses(plan: FaultPlan, layout: GroupLayout, host: string): void {
+  if (!plan.rules.some(({ kind }) => kind === "pause")) return;
+  if (groupNames(layout).every((group) => groupSize(group) > 1)) return;
+  throw new UserError(cannotPauseMessage(host), 2);
+}
+
+export function cannotPauseMessage(host: string): string {
+  return `cannot inject pauses: host ${host} runs Windows, which cannot pause a process; remove the pause rule from the fault plan, or use WSL`;
 }

@@ -8,6 +8,8 @@ import type { RobotId } from "../../lib/ids.ts";
 import { type FaultPlan, isPartitionRule, NO_FAULTS, robotsInPlan } from "../../lib/faults/plan.ts";
 import { tryParsePlan } from "../../lib/faults/parse_plan.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
+import type { RegisteredHost } from "../host/host_registry.ts";
+import { refuseProcessPauses } from "../host/pause.ts";
 import { sortRobots } from "../host/robot_order.ts";
 import { hasEnded, type RunConfig } from "../../robots/redis/run_config.ts";
 import { groupSize, membersOf } from "../../robots/redis/robot_groups.ts";
@@ -36,6 +38,10 @@ export async function changeFaults(
   }
   const plan = expandRanges(change(current, description.config));
   await checkRobots(store, robotsInPlan(plan), "cannot use this fault plan");
+  for (const heartbeat of await store.redis.hvals(store.keys.hosts)) {
+    const { name, canPause = true } = JSON.parse(heartbeat) as RegisteredHost;
+    if (!canPause) refuseProcessPauses(plan, description.config, name);
+  }
   await store.setFaults(plan);
   return plan;
 }

@@ -6,9 +6,19 @@
  * @module
  */
 import { createWriteStream, type WriteStream } from "node:fs";
-import { mkdir, readdir, readFile, rename, stat, symlink, writeFile } from "node:fs/promises";
+import {
+  mkdir,
+  readdir,
+  readFile,
+  rename,
+  stat,
+  symlink,
+  unlink,
+  writeFile,
+} from "node:fs/promises";
 import { dirname, join, relative, resolve } from "node:path";
 import { parseJson } from "../../lib/json.ts";
+import { hasErrorCode } from "../../lib/platform/file_system.ts";
 import { makeDirectories } from "../../lib/platform/make_directories.ts";
 import type { Verdict } from "../checkers/history.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
@@ -175,15 +185,22 @@ async function createUniqueDirectory(path: string): Promise<string> {
   throw new UserError(`cannot store results: too many runs named ${path}`);
 }
 
-/** Updates `latest` atomically so that the link is never missing. */
+/** Updates `latest`, atomically where possible so that the link is never missing. */
 async function updateLatestLink(dir: string, path: string): Promise<void> {
-  const link = `${path}.latest`;
+  const latest = join(dir, "latest");
   try {
-    await symlink(relative(dir, path), link);
-    await rename(link, join(dir, "latest"));
+    if (process.platform === "win32") {
+      // Unlike a symbolic link, a junction needs no privileges, but a rename cannot replace it.
+      await unlink(latest).catch(() => {});
+      await symlink(path, latest, "junction");
+    } else {
+      await symlink(relative(dir, path), `${path}.latest`);
+      await rename(`${path}.latest`, latest);
+    }
   } catch (error) {
-    // Ignore permission errors, because the link is optional and Windows requires special
-    // privileges to create symlinks.
-    if ((error as NodeJS.ErrnoException).code !== "EPERM") throw error;
+    // The link is optional. A concurrent run may have just created it, and file systems such as FAT
+    // have no links, which Windows reports as EISDIR.
+    const windowsCodes = process.platform === "win32" ? ["EEXIST", "EISDIR"] : [];
+    if (!hasErrorCode(error, "EPERM", "ENOTSUP", ...windowsCodes)) throw error;
   }
 }

@@ -20,9 +20,10 @@ test("the simulator runs 10 seeds without an invariant violation", async () => {
 });
 
 test("the Gossip Glomers echo program passes its test when run as a real process", async () => {
-  const bin = join(import.meta.dirname, "../../bin/hearsay");
-  const options = ["-w", "echo", "--node-count", "1", "--time-limit", "1", "--bin", bin];
-  const result = await hearsay(["test", ...options, "--", "node", "echo"], {
+  const script = join(import.meta.dirname, "../../bin/hearsay");
+  const bin = process.platform === "win32" ? ["node", "--", `${script}.mjs`] : [script, "--"];
+  const options = ["-w", "echo", "--node-count", "1", "--time-limit", "1", "--bin", ...bin];
+  const result = await hearsay(["test", ...options, "node", "echo"], {
     cwd: tempDirectory(),
   });
   expect(result).toMatchObject({ code: 0, stdout: expect.stringMatching(/^VALID /) });

@@ -53,7 +53,11 @@ export function printableJson(value: unknown): string {
 
 /** Quotes a shell argument if necessary. */
 export function shellQuote(text: string): string {
-  return SHELL_PLAIN.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
+  if (SHELL_PLAIN.test(text)) return text;
+  // cmd.exe has no single quotes. A browser, which also runs this module, has no `process`.
+  if (globalThis.process?.platform === "win32")
+    return `"${text.replaceAll(/\\+(?="|$)/g, "$&$&").replaceAll('"', '""')}"`;
+  return `'${text.replaceAll("'", `'\\''`)}'`;
 }
 
 export type TextOrHex = { readonly text: string } | { readonly hex: string };

@@ -3,12 +3,13 @@
  *
  * @module
  */
-import { accessSync, constants, realpathSync, statSync } from "node:fs";
-import { delimiter, join, resolve } from "node:path";
+import { realpathSync, statSync } from "node:fs";
+import { basename, delimiter, resolve } from "node:path";
+import { isExecutable } from "../../../lib/platform/executable.ts";
 import { UserError } from "../../../lib/platform/user_error.ts";
 
 /**
- * Looks for `bin` in the working directory and then, if it contains no `/`, on PATH. As in
+ * Looks for `bin` in the working directory and then, if it is a bare name, on PATH. As in
  * Maelstrom, symlinks in a local path are resolved so that a script can find the files next to it.
  * A command found on PATH keeps its name, because some programs behave differently depending on how
  * they are invoked.
@@ -16,19 +17,20 @@ import { UserError } from "../../../lib/platform/user_error.ts";
  * @throws UserError with exit code 2 if the file is missing or not executable.
  */
 export function resolveExecutable(bin: string, path: string = process.env["PATH"] ?? ""): string {
+  if (bin === process.execPath) return bin;
   const localPath = resolve(bin);
-  if (isFile(localPath)) {
-    if (!isExecutable(localPath))
-      throw new UserError(`cannot run ${bin}: file is not executable (try chmod +x ${bin})`, 2);
-    return realpathSync(localPath);
-  }
-  if (!bin.includes("/")) {
-    for (const directory of path.split(delimiter)) {
-      const file = join(directory, bin);
-      if (directory !== "" && isFile(file) && isExecutable(file)) return resolve(file);
-    }
+  const local = filesNamed(localPath);
+  const localProgram = local.find(canSpawn);
+  if (localProgram !== undefined) return realpathSync(localProgram);
+  if (isFile(localPath)) throw notExecutable(bin, localPath);
+  const isCommand = basename(bin) === bin;
+  const directories = isCommand ? path.split(delimiter).filter(Boolean) : [];
+  const files = [...local, ...directories.flatMap((each) => filesNamed(resolve(each, bin)))];
+  const program = files.find(canSpawn);
+  if (program !== undefined) return program;
+  if (process.platform === "win32" && files.length > 0) throw notExecutable(bin, files[0]!);
+  if (isCommand)
     throw new UserError(`cannot run ${bin}: not found in the working directory or on PATH`, 2);
-  }
   const reason =
     statSync(localPath, { throwIfNoEntry: false }) === undefined
       ? "no such file"
@@ -44,11 +46,21 @@ function isFile(path: string): boolean {
   }
 }
 
-function isExecutable(path: string): boolean {
-  try {
-    accessSync(path, constants.X_OK);
-    return true;
-  } catch {
-    return false;
-  }
+/** Lists the files that `path` can refer to. On Windows, a command may omit its extension. */
+function filesNamed(path: string): string[] {
+  const extensions = process.platform === "win32" ? [".com", ".exe", ".bat", ".cmd", ""] : [""];
+  return extensions.map((extension) => path + extension).filter(isFile);
+}
+
+function canSpawn(file: string): boolean {
+  return process.platform === "win32" ? /\.(com|exe)$/i.test(file) : isExecutable(file);
+}
+
+function notExecutable(bin: string, file: string): UserError {
+  const launcher = /\.(bat|cmd)$/i.test(file) ? "cmd -- /c" : "INTERPRETER --";
+  const reason =
+    process.platform === "win32"
+      ? `Windows starts only .exe files; for a script, use --bin ${launcher} "${file}"`
+      : `file is not executable (try chmod +x ${bin})`;
+  return new UserError(`cannot run ${bin}: ${reason}`, 2);
 }

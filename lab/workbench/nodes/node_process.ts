@@ -15,7 +15,7 @@ import { LineReader } from "../../node/line_reader.ts";
 import type { PartialLine } from "./node_host.ts";
 import type { NodeLog } from "./node_log.ts";
 import { printablePrefix, readMessage } from "./node_output.ts";
-import { MARK_VARIABLE, signalGroup } from "./process_group.ts";
+import { hasProcessGroups, killTree, MARK_VARIABLE, signalGroup } from "./process_group.ts";
 
 /** Maximum message size. Large enough for programs that send their full state in one line. */
 const LINE_BYTES_MAX = 16 * 1024 * 1024;
@@ -168,11 +168,12 @@ export class NodeProcess {
     });
   }
 
-  /** Sends SIGKILL to the process group. Resolves when the process has exited. */
+  /** Kills the process and its descendants. Resolves when the process has exited. */
   async kill(): Promise<void> {
+    // Kill before closing stdin, which would give the node a chance to shut down gracefully.
+    if (this.pid !== undefined && !this.#hasExited) killTree(this.pid);
     this.#end();
     if (this.pid === undefined) return;
-    if (!this.#hasExited) signalGroup(this.pid, "SIGKILL");
     await waitAtMost(EXIT_TIMEOUT_MS, this.#exit.promise);
     await waitAtMost(DRAIN_TIMEOUT_MS, this.#drained.promise);
     this.#stderr!.destroy();
@@ -249,7 +250,7 @@ export class NodeProcess {
   async #onExit(code: number | null, signal: NodeJS.Signals | null): Promise<void> {
     this.#hasExited = true;
     // Kill remaining children, which would keep stdout open.
-    signalGroup(this.pid!, "SIGKILL");
+    if (hasProcessGroups()) signalGroup(this.pid!, "SIGKILL");
     this.#exit.resolve();
     if (this.#isClosed) return;
     await waitAtMost(DRAIN_TIMEOUT_MS, this.#drained.promise);
@@ -272,8 +273,10 @@ export class NodeProcess {
     try {
       const env = { ...process.env, [MARK_VARIABLE]: mark, [DISK_VARIABLE]: disk };
       // Use a separate process group so that descendants can be killed and Ctrl-C does not reach
-      // the node.
-      return spawn(file, args, { cwd: dir, detached: true, env }).once("error", onError);
+      // the node. On Windows, a hidden console keeps Ctrl-C away, and a child that is not detached
+      // ends with this process.
+      const options = { cwd: dir, env, detached: hasProcessGroups(), windowsHide: true };
+      return spawn(file, args, options).once("error", onError);
     } catch (error) {
       queueMicrotask(() => onError(error as Error));
       return undefined;

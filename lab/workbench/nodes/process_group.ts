@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { spawnSync } from "node:child_process";
 import { readdir, readFile } from "node:fs/promises";
 import { setTimeout } from "node:timers/promises";
 
@@ -25,6 +26,23 @@ const SCANS_MAX = 40;
 const EMPTY_SCANS = 2;
 const SCAN_INTERVAL_MS = 20;
 
+/** Time limit for taskkill, which normally takes a tenth of a second. */
+const TASKKILL_TIMEOUT_MS = 5000;
+
+/** Returns whether this system has process groups. */
+export function hasProcessGroups(): boolean {
+  return process.platform !== "win32";
+}
+
+/** Kills a running process and its group or, on Windows, its descendants. */
+export function killTree(leader: number): void {
+  if (hasProcessGroups()) return signalGroup(leader, "SIGKILL");
+  // This call is synchronous, because taskkill finds descendants only while their parent is alive.
+  const options = { stdio: "ignore", windowsHide: true, timeout: TASKKILL_TIMEOUT_MS } as const;
+  const { status } = spawnSync("taskkill", ["/f", "/t", "/pid", String(leader)], options);
+  if (status !== 0) signalProcess(leader, "SIGKILL");
+}
+
 /** Signals a process group. Does nothing if the group no longer exists. */
 export function signalGroup(leader: number, signal: NodeJS.Signals): void {
   signalProcess(-leader, signal);
@@ -35,6 +53,7 @@ export function signalGroup(leader: number, signal: NodeJS.Signals): void {
  * Linux's /proc, so it does nothing on other platforms.
  */
 export async function killMarked(mark: string): Promise<void> {
+  if (process.platform !== "linux") return;
   let emptyScans = 0;
   for (let scan = 0; scan < SCANS_MAX; scan++) {
     const found = await findMarked(mark);

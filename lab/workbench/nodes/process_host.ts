@@ -69,8 +69,11 @@ class ProcessHost implements NodeHost {
    * directories on demand, and all of them are deleted when the run ends.
    */
   readonly #disks = join(tmpdir(), `hearsay-disks-${randomUUID()}`);
-  /** Number of disk wipes per node. Each wipe switches to a new directory. */
-  readonly #diskWipes = new Map<string, number>();
+  /**
+   * Each node's storage directory. They are numbered, because a node's name need not be a valid file
+   * name, and some file systems ignore case.
+   */
+  readonly #diskPaths = new Map<string, string>();
   readonly #watchdog: Watchdog;
   readonly #processes = new Map<string, NodeProcess>();
   readonly #logs = new Map<string, NodeLog>();
@@ -90,13 +93,14 @@ class ProcessHost implements NodeHost {
     const { args, clock, dir = tmpdir() } = this.#options;
     void this.kill(node);
     const mark = `${this.#mark}${++this.#startCount}.`;
+    const disk = this.#diskPaths.get(node) ?? join(this.#disks, String(this.#startCount));
+    this.#diskPaths.set(node, disk);
     const child = new NodeProcess({
       node,
       file: this.#file,
       args,
       dir,
-      // Encode the node name to prevent path traversal.
-      disk: join(this.#disks, `of-${encodeURIComponent(node)}-${this.#diskWipes.get(node) ?? 0}`),
+      disk,
       mark,
       log: this.#logOf(node),
       isFull: () => clock.waiting > WAITING_MAX,
@@ -128,7 +132,7 @@ class ProcessHost implements NodeHost {
   }
 
   wipeDisk(node: string): void {
-    this.#diskWipes.set(node, (this.#diskWipes.get(node) ?? 0) + 1);
+    this.#diskPaths.delete(node);
   }
 
   partialLine(node: string): PartialLine | undefined {

@@ -51,7 +51,7 @@ export class Watchdog {
       detached: true,
       stdio: ["pipe", "ignore", "ignore"],
     });
-    // If no shell is available, run without a watchdog.
+    // If no shell is available, run without a watchdog. Windows ends the nodes by itself.
     this.#shell.on("error", () => {});
     this.#shell.stdin?.on("error", () => {});
     this.#closed = new Promise((resolve) => void this.#shell.once("close", resolve));

@@ -3,6 +3,9 @@
  *
  * @module
  */
+import { canPauseProcesses } from "../../../lib/platform/signal_process.ts";
+import { UserError } from "../../../lib/platform/user_error.ts";
+import type { TestPlan } from "../plan.ts";
 import { WallClock } from "../clock/wall_clock.ts";
 import { processHost, type ProcessHostOptions } from "../nodes/process_host.ts";
 import { runTest, type TestOptions, type TestResult } from "./run_test.ts";
@@ -10,11 +13,12 @@ import { runTest, type TestOptions, type TestResult } from "./run_test.ts";
 /**
  * Runs each node as a process. Resolves after all of them have exited.
  *
- * @throws UserError if the executable is not found.
+ * @throws UserError if the executable is not found, or this system cannot inject the faults.
  */
 export async function testInRealTime(
   options: TestOptions & Omit<ProcessHostOptions, "clock" | "args">,
 ): Promise<TestResult> {
+  requireRealTimeFaults(options.plan);
   const clock = new WallClock();
   try {
     return await runTest(
@@ -25,4 +29,15 @@ export async function testInRealTime(
   } finally {
     clock.stop();
   }
+}
+
+/** @throws UserError (exit code 2) if this system cannot inject the plan's faults into processes. */
+export function requireRealTimeFaults({ nemesis, faults }: TestPlan): void {
+  const hasPauses =
+    nemesis.faults.includes("pause") || faults.rules.some(({ kind }) => kind === "pause");
+  if (!hasPauses || canPauseProcesses()) return;
+  throw new UserError(
+    "cannot inject pauses: Windows cannot pause a process; leave out that fault, test in virtual time, or use WSL",
+    2,
+  );
 }
