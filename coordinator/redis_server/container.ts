@@ -49,7 +49,7 @@ export async function pullImage(
   env: NodeJS.ProcessEnv,
   progress: (step: string) => void,
 ): Promise<RedisContainer> {
-  const name = basename(engine);
+  const name = basename(engine, ".exe");
   const query = { env, stallMs: Math.min(ENGINE_TIMEOUT_MS, stallTimeoutMs(env)) };
   progress(`Starting Redis with ${name}`);
   await runTool(engine, ["ps", "--quiet"], query);
@@ -70,6 +70,7 @@ export async function spawnContainer(
   directory: string,
   { port, config, password }: { port: number; config: string; password: string | undefined },
 ): Promise<GuardedProcess> {
+  const cancelCleanup = removeAfterExit(directory);
   const name = basename(directory);
   const run = [
     ["run", "--rm", "--interactive", "--name", name, "--publish", `127.0.0.1:${port}:${port}`],
@@ -86,7 +87,6 @@ export async function spawnContainer(
     windowsHide: true,
   });
   await once(client, "spawn");
-  const cancelCleanup = removeAfterExit(directory);
   // Ignore EPIPE: the client may exit before the pipe is closed.
   client.stdin.on("error", () => {});
   let logTail = "";

@@ -87,8 +87,8 @@ test(
     expect(code, stderr).toBe(0);
     expect(`${stdout}${stderr}`.match(/allkeys-lru/g)).toHaveLength(1);
     const denied = JSON.stringify(await sendCommand(server, "ACL", "LOG"));
-    // Clients try CLIENT SETNAME but do not depend on it.
-    expect(denied.replaceAll("client|setname", "")).not.toMatch(/"object","[^"]/);
+    // Clients try CLIENT SETNAME and, since Redis 7.2, SETINFO, but do not depend on them.
+    expect(denied.replaceAll(/client\|set(name|info)/g, "")).not.toMatch(/"object","[^"]/);
   },
 );
 

@@ -4,12 +4,15 @@ import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 
+import { cliOf } from "../../coordinator/redis_server/binary.ts";
 import { probe } from "../../coordinator/redis_server/probe.ts";
 import { BLOCK_CLAIMS } from "../support/blocked_run.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { hearsay, startHearsay, tempDirectory } from "../support/hearsay.ts";
+import { redisBinary } from "../support/redis.ts";
 
-test("the private Redis requires a password that only the owner's commands have", async () => {
+test("the private Redis requires a password that only the owner's commands have", async (context) => {
+  if (cliOf(redisBinary()) === undefined) context.skip("requires redis-cli");
   const cwd = tempDirectory();
   const out = join(cwd, "out.txt");
   writeFileSync(out, "readable by all", { mode: 0o644 });

@@ -5,12 +5,14 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 
+import { cliOf } from "../../coordinator/redis_server/binary.ts";
 import { openWatched, startChromium } from "../../tools/chromium.ts";
 import { wrapLine } from "../../ui/terminal/wrap.ts";
 import { freePorts } from "../support/free_ports.ts";
 import { hearsay, type Running, startHearsay } from "../support/hearsay.ts";
 import { blocksOf, patternOf } from "../support/markdown.ts";
 import { waitFor } from "../support/mesh_command.ts";
+import { redisBinary } from "../support/redis.ts";
 import { IS_LONG } from "../support/runs.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
@@ -82,7 +84,8 @@ async function waitForOutput(tutorial: Tutorial, output: () => string): Promise<
 }
 
 // The gate runs these commands in the smoke test and in control_test.ts, with fewer robots.
-test.runIf(IS_LONG)("the robots survive the tutorial's partition and crash", async () => {
+test.runIf(IS_LONG)("the robots survive the tutorial's partition and crash", async (context) => {
+  if (cliOf(redisBinary()) === undefined) context.skip("requires redis-cli");
   const tutorial = new Tutorial("robots");
   await expectRun(tutorial);
 

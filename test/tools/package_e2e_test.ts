@@ -297,6 +297,10 @@ describe.each([
     for (const field of ["private", "scripts"]) expect(manifest).not.toHaveProperty(field);
   });
 
+  it("has no Compose file, which would need a clone", () => {
+    expect(existsSync(pathOf("docker-compose.yml"))).toBe(false);
+  });
+
   it("has no link to a file that it lacks", () => {
     const dead = files("**/*.md").flatMap((page) =>
       linksOf(readFileSync(pathOf(page), "utf8")).filter(

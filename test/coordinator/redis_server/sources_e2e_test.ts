@@ -212,7 +212,24 @@ describe("the order of sources", () => {
     await machine.find();
     expect(machine.lines[1]).toContain("mamba made no progress for 2");
     const pid = Number(readFileSync(join(machine.bin, "mamba.pid"), "utf8"));
-    await eventually(async () => !(await isAlive(pid)));
+    await eventually(() => !isAlive(pid));
+  });
+
+  it("starts a container with one command that needs no Compose file", async () => {
+    // This engine runs the container's command directly, on loopback.
+    const { bin } = new Machine({ "redis-server": realServer() });
+    const machine = new Machine({
+      podman: `[ "$1" = run ] || exit 0; echo "$@" >"$0.args"
+        until [ "$1" = -c ]; do shift; done; PATH="${bin}:$PATH" exec sh "$@" --bind 127.0.0.1`,
+    });
+    const { url, source, stop } = await machine.find({ privatePassword: "hunter2" });
+    expect(source).toContain("(podman container)");
+    const args = readFileSync(join(machine.bin, "podman.args"), "utf8");
+    expect(args).toMatch(/--rm .*--publish 127.0.0.1:/);
+    expect(args).not.toContain("hunter2");
+    expect(await machine.failure({ url: url.replace(":hunter2@", "") })).toContain("password");
+    await stop();
+    expect(await machine.failure({ url })).toContain("connection refused");
   });
 
   it("rejects an invalid timeout", async () => {
@@ -228,7 +245,7 @@ describe("the order of sources", () => {
     expect(machine.cached).toHaveLength(1);
     child.kill(signal);
     await eventually(() => machine.cached.length === 0);
-    await eventually(async () => !(await isAlive(Number(readFileSync(pidFile, "utf8")))));
+    await eventually(() => !isAlive(Number(readFileSync(pidFile, "utf8"))));
   });
 });
 
@@ -336,6 +353,11 @@ describe("without any source", () => {
       stderr: expect.stringContaining("sudo dnf install valkey"),
     });
   });
+});
+
+it("finds docker.exe on Windows, and not the shell script next to it", () => {
+  const { bin } = new Machine({ docker: "", "docker.exe": "" });
+  expect(findOnPath("docker", { Path: bin }, "win32")).toBe(join(bin, "docker.exe"));
 });
 
 it("uses the same image as docker-compose.yml", () => {
