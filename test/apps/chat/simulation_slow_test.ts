@@ -3,15 +3,13 @@ import { expect, test } from "vitest";
 
 import { simulate } from "../../../apps/chat/chat_system.ts";
 import { deploymentScenario } from "../../../lab/simulator/deployment/deployment_scenario.ts";
-import { runs } from "../../support/runs.ts";
-
-const SEEDS = runs(2, 500);
+import { seeds } from "../../support/runs.ts";
 
 test("keeps its invariants under random faults", async () => {
   let [acknowledged, required] = [0, 0];
-  for (let seed = 1; seed <= SEEDS; seed++) {
+  for (const seed of seeds(2, 500)) {
     const { violations, counters } = await simulate(
-      deploymentScenario(String(seed), { nodes: 2 + (seed % 3) }),
+      deploymentScenario(seed, { nodes: 2 + (Number(seed) % 3) }),
     );
     expect(violations, `seed ${seed}`).toEqual([]);
     acknowledged += counters?.["acknowledged writes"] ?? 0;

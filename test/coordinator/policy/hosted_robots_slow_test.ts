@@ -11,7 +11,7 @@ import { simulate, type SimulationTest } from "../../../lab/simulator/mod.ts";
 import { isOutageRule, familyOf, type Rule, RULE_KINDS } from "../../../lib/faults/plan.ts";
 import { robotId } from "../../../lib/ids.ts";
 import { COMMAND_TIMEOUT_MS } from "../../../robots/redis/connect.ts";
-import { runs } from "../../support/runs.ts";
+import { FIRST_SEED, runs } from "../../support/runs.ts";
 import { CHECK_INTERVAL_MS, HostInvariants } from "./hosts/host_invariants.ts";
 import type { HostPlan } from "./hosts/host_program.ts";
 
@@ -67,7 +67,7 @@ function hostsTest(brokenCount: number, settledMs: number): SimulationTest {
 
 test("keeps each robot on exactly one host through failover and rebalancing", async () => {
   const { faultsFired } = await simulate(
-    { ...IN_ORDER, seeds: runs(20, 3000) },
+    { ...IN_ORDER, seed: FIRST_SEED, seeds: runs(20, 3000) },
     hostsTest(0, 24_000),
   );
   expect(Object.keys(faultsFired).length).toBeGreaterThan(5);
@@ -75,7 +75,7 @@ test("keeps each robot on exactly one host through failover and rebalancing", as
 
 test("a crash-looping robot is restarted with backoff and eventually marked as failed", async () => {
   const { faultsFired } = await simulate(
-    { ...IN_ORDER, seeds: runs(3, 500) },
+    { ...IN_ORDER, seed: FIRST_SEED, seeds: runs(3, 500) },
     hostsTest(1, 80_000),
   );
   expect(faultsFired).not.toEqual({});

@@ -9,7 +9,7 @@ import { runProgram } from "../../../../lab/simulator/program/run.ts";
 import { applyEdit, type Edit } from "../../../simulation/mutants/mutant.ts";
 import { SOURCES } from "../../../support/architecture.ts";
 import { tempDirectory } from "../../../support/hearsay.ts";
-import { IS_NIGHTLY } from "../../../support/runs.ts";
+import { FIRST_SEED, IS_NIGHTLY } from "../../../support/runs.ts";
 import simulateScores from "./cluster.ts";
 
 const ROOT = join(import.meta.dirname, "../../../..");
@@ -97,7 +97,10 @@ test("keeps every acknowledged score during faults and a rolling replacement", a
 test.runIf(IS_NIGHTLY)(
   "passes 300 seeds, which cover every merge rule and JSON peers",
   async () => {
-    const { counters } = await simulate({ seeds: 300, out: false }, simulateScores);
+    const { counters } = await simulate(
+      { seed: FIRST_SEED, seeds: 300, out: false },
+      simulateScores,
+    );
     for (const kind of ["--merge last", "--merge max", "--merge sum", "a JSON peer"])
       expect(counters[`seeds with ${kind}`], kind).toBeGreaterThan(30);
   },

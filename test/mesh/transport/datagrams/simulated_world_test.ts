@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { expect, test } from "vitest";
 import { simulate, type Simulation } from "../../../../lab/simulator/mod.ts";
 import { familyOf, isOutageRule, type Rule, RULE_KINDS } from "../../../../lib/faults/plan.ts";
-import { runs } from "../../../support/runs.ts";
+import { FIRST_SEED, runs } from "../../../support/runs.ts";
 
 const FAULTS_MS = 1500;
 
@@ -67,7 +67,7 @@ async function checkDelivery(sim: Simulation): Promise<void> {
 }
 
 test("each message is delivered once or reported as lost, unless its sender or receiver crashes", async () => {
-  const { counters } = await simulate({ seeds: runs(30, 5000) }, checkDelivery);
+  const { counters } = await simulate({ seed: FIRST_SEED, seeds: runs(30, 5000) }, checkDelivery);
   expect(counters["restarts"]).toBeGreaterThan(10);
   expect(counters["messages"]).toBeGreaterThan(100);
 });

@@ -8,7 +8,7 @@ import { once } from "node:events";
 import type { AddressInfo, Server } from "node:net";
 import { expect, it } from "vitest";
 import { simulate, type SimulationTest } from "../../../../../lab/simulator/mod.ts";
-import { runs } from "../../../../support/runs.ts";
+import { FIRST_SEED, runs } from "../../../../support/runs.ts";
 
 /** Where the two sides of a case run. They may share variables and promises, but not sockets. */
 export interface Peers {
@@ -52,7 +52,9 @@ export function conforms(
     });
   };
   it(`${name}: in the simulation`, async () => {
-    await expect(simulate({ seeds: runs(1, 50), out: false }, test)).resolves.toBeDefined();
+    await expect(
+      simulate({ seed: FIRST_SEED, seeds: runs(1, 50), out: false }, test),
+    ).resolves.toBeDefined();
   });
 }
 
