@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { spawnSync } from "node:child_process";
+import { execFile, spawnSync } from "node:child_process";
 import { readdir, readFile } from "node:fs/promises";
 import { setTimeout } from "node:timers/promises";
 
@@ -12,6 +12,9 @@ import { signalProcess } from "../../../lib/platform/signal_process.ts";
 
 /** Environment variable that marks a run's processes and their descendants. */
 export const MARK_VARIABLE = "HEARSAY_NODE";
+
+/** Arguments that make `ps` print every process's ID, command line and environment. */
+export const PS_ARGUMENTS: readonly string[] = ["axeww", "-o", "pid=", "-o", "command="];
 
 /**
  * Maximum number of scans of the process table. Several are needed because processes may fork
@@ -49,11 +52,11 @@ export function signalGroup(leader: number, signal: NodeJS.Signals): void {
 }
 
 /**
- * Kills all processes whose `HEARSAY_NODE` environment variable starts with `mark`. Relies on
- * Linux's /proc, so it does nothing on other platforms.
+ * Kills all processes whose `HEARSAY_NODE` environment variable starts with `mark`. Does nothing on
+ * Windows, which does not show the environment of other processes.
  */
 export async function killMarked(mark: string): Promise<void> {
-  if (process.platform !== "linux") return;
+  if (process.platform === "win32") return;
   let emptyScans = 0;
   for (let scan = 0; scan < SCANS_MAX; scan++) {
     const found = await findMarked(mark);
@@ -66,11 +69,23 @@ export async function killMarked(mark: string): Promise<void> {
 
 /** Returns the IDs of running processes whose marker environment variable starts with `mark`. */
 async function findMarked(mark: string): Promise<number[]> {
+  if (process.platform !== "linux") return findMarkedWithPs(mark);
   const names = await readdir("/proc").catch(() => []);
   const found = await Promise.all(
     names.filter((name) => /^\d+$/.test(name)).map((name) => pidIfMarked(name, mark)),
   );
   return found.filter((id) => id !== undefined);
+}
+
+/** Serves macOS and BSD, which have no /proc. Linux containers often have no `ps`. */
+function findMarkedWithPs(mark: string): Promise<number[]> {
+  return new Promise((resolve) => {
+    // If `ps` fails, the process groups have still been killed.
+    execFile("ps", PS_ARGUMENTS, { maxBuffer: Infinity }, (_error, table) => {
+      const rows = table.split("\n").filter((row) => row.includes(` ${MARK_VARIABLE}=${mark}`));
+      resolve(rows.map((row) => Number.parseInt(row)).filter((pid) => pid > 0));
+    });
+  });
 }
 
 async function pidIfMarked(name: string, mark: string): Promise<number | undefined> {

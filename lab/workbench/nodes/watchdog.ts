@@ -5,7 +5,13 @@
  * @module
  */
 import { type ChildProcess, spawn } from "node:child_process";
-import { MARK_VARIABLE } from "./process_group.ts";
+import { MARK_VARIABLE, PS_ARGUMENTS } from "./process_group.ts";
+
+/** Prints the IDs of the processes that have the marker. The brackets keep grep from finding itself. */
+const FIND_MARKED =
+  process.platform === "linux"
+    ? `grep -lsz "^${MARK_VARIABLE}=$1" /proc/[0-9]*/environ | cut -d / -f 3`
+    : `ps ${PS_ARGUMENTS.join(" ")} | grep "[ ]${MARK_VARIABLE}=$1" | awk '{ print $1 }'`;
 
 /**
  * The watchdog's shell script. It reads commands that register a process group (`+ GROUP`),
@@ -28,10 +34,7 @@ for group in $groups; do kill -KILL "-$group"; done
 quiet=0
 for round in 1 2 3 4 5 6 7 8 9 10; do
   found=
-  for file in $(grep -lsz "^${MARK_VARIABLE}=$1" /proc/[0-9]*/environ); do
-    process=\${file#/proc/}
-    kill -KILL "\${process%/environ}" && found=yes
-  done
+  for process in $(${FIND_MARKED}); do kill -KILL "$process" && found=yes; done
   if [ -n "$found" ]; then quiet=0; else quiet=$((quiet + 1)); fi
   [ $quiet -ge 2 ] && exit 0
   sleep 0.2

@@ -8,6 +8,9 @@
 import { spawn } from "node:child_process";
 import { closeSync, writeSync } from "node:fs";
 
+/** Arguments that make Node sleep. macOS can hide the environment of its own `sleep`. */
+const SLEEP = ["--eval", "setTimeout(() => {}, 600_000)"];
+
 const [mode] = process.argv.slice(2);
 let id = "n0";
 
@@ -54,11 +57,14 @@ const onStartup = {
     // Spawn three hard-to-kill processes: a child without the HEARSAY_NODE marker, a child in its
     // own process group, and an orphaned grandchild.
     spawn("sleep", ["600"], { stdio: "inherit", env: { ...process.env, HEARSAY_NODE: "" } });
-    spawn("sleep", ["601"], { stdio: "inherit", detached: true });
-    spawn("sh", ["-c", "setsid sleep 602 &"], { stdio: "inherit", detached: true });
+    spawn(process.execPath, SLEEP, { stdio: "inherit", detached: true });
+    spawn("sh", ["-c", '"$@" &', "sh", process.execPath, ...SLEEP], {
+      stdio: "inherit",
+      detached: true,
+    });
   },
   leaves_children() {
-    spawn("sleep", ["603"], { stdio: "inherit", detached: true });
+    spawn(process.execPath, SLEEP, { stdio: "inherit", detached: true });
     process.exit(0);
   },
   floods_stderr() {

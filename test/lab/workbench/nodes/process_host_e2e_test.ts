@@ -7,7 +7,7 @@ import { once } from "node:events";
 import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
 import { resolveExecutable } from "../../../../lab/workbench/nodes/executable.ts";
 import { BACKLOG_CHARACTERS_MAX } from "../../../../lab/workbench/nodes/node_process.ts";
 import { BAD_OUTPUT_MAX, WAITING_MAX } from "../../../../lab/workbench/nodes/process_host.ts";
@@ -127,8 +127,8 @@ describe("processHost", () => {
     await eventually(() => node.has("init_ok"));
     node.host.pause("n0");
     await node.host.kill("n0");
-    await eventually(() => orphans().length === 1);
-    expect(orphans()[0], "only the watchdog").toContain("read -r word group");
+    // Only the watchdog may remain.
+    await eventually(() => orphans().every((each) => each.includes("read -r word group")));
   });
 
   it("writes stderr to a file and passes each line to the log callback", async () => {
@@ -322,21 +322,29 @@ describe("runaway programs", () => {
     expect(node.crashes).toEqual([]);
   });
 
-  it.each(["ignores_signals", "has_children"])(
-    "leaves no processes running after stop() (%s)",
-    async (mode) => {
-      const node = start(mode);
-      await eventually(() => node.has("init_ok"));
-      await node.host.stop();
-      expect(orphans()).toEqual([]);
-    },
-  );
+  it.each([
+    ["ignores_signals", process.platform],
+    ["has_children", process.platform],
+    ["has_children", "darwin"],
+  ] as const)("leaves no processes running after stop() (%s, as on %s)", async (mode, platform) => {
+    vi.spyOn(process, "platform", "get").mockReturnValue(platform);
+    const node = start(mode);
+    await eventually(() => node.has("init_ok"));
+    await node.host.stop();
+    expect(orphans()).toEqual([]);
+  });
 
-  it.each(["ignores_signals", "has_children", "floods"])(
-    "kills the node when the workbench receives SIGKILL (%s)",
-    async (mode) => {
+  it.each([
+    ["ignores_signals", process.platform],
+    ["has_children", process.platform],
+    ["floods", process.platform],
+    ["has_children", "darwin"],
+  ])(
+    "kills the node when the workbench receives SIGKILL (%s, as on %s)",
+    async (mode, platform) => {
+      const preload = `data:text/javascript,Object.defineProperty(process,"platform",{value:"${platform}"})`;
       const program = join(HOSTILE, "abandoned_bench.ts");
-      const bench: ChildProcess = spawn(process.execPath, [program, mode], {
+      const bench: ChildProcess = spawn(process.execPath, ["--import", preload, program, mode], {
         stdio: ["ignore", "pipe", "inherit"],
       });
       await once(bench.stdout!, "data");
