@@ -39,6 +39,8 @@ function start(args: readonly string[], gate = "exit 0") {
   return { child, finished, output: () => output };
 }
 
+const callOf = (output: string) => /^called: sim .* --duration .*/m.exec(output)![0];
+
 describe.skipIf(process.platform === "win32")("the release check", () => {
   test("runs each file with long tests once, and continues after a failed step", async () => {
     const { code, output } = await start(["--duration", "1ms"], "exit 1").finished;
@@ -54,7 +56,6 @@ describe.skipIf(process.platform === "win32")("the release check", () => {
   });
 
   test("starts each sweep from a new seed, and prints the command that repeats it", async () => {
-    const callOf = (output: string) => /^called: sim .* --duration .*/m.exec(output)![0];
     const { output } = await start(["sweep:mesh"]).finished;
     const printed = /test:release -- (.*)/.exec(output)![1]!.split(" ");
     expect(callOf((await start(printed).finished).output)).toBe(callOf(output));
