@@ -53,6 +53,37 @@ jobs:
       - name: Gate
         run: .ci/run
 
+  windows:
+    name: Windows
+    runs-on: windows-latest
+    timeout-minutes: 20
+    defaults:
+      run:
+        shell: cmd
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: "22"
+          check-latest: true
+          cache: npm
+      - name: Run the mesh, simulator, workbench and apps
+        run: npm test -- test/smoke/systems_test.ts
+      - name: Test paths, processes, the journal and refusals
+        run: npm run test:e2e -- test/e2e/windows_test.ts
+      - name: Run a Gossip Glomers challenge
+        run: npm run glomers -- --only 1
+      # Redis has no Windows build, and the runner has no Linux containers. Memurai is a port of
+      # Redis whose installer starts it on port 6379.
+      - name: Install Redis
+        run: choco install memurai-developer --yes --no-progress
+      - name: Run the main job
+        run: npm start -- --redis redis://127.0.0.1:6379 --robots 5 --loss 0.3 --secret-file LICENSE --out secret.txt
+      - name: Compare the secret
+        run: git diff --no-index --exit-code LICENSE secret.txt
+
   compose:
     name: docker compose up
     runs-on: ubuntu-latest

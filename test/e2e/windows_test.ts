@@ -68,6 +68,16 @@ test("--bin refuses a script and says how to run it", async () => {
   });
 });
 
+test("check finds the stale read in a history with CRLF line endings", async () => {
+  const file = join(tempDirectory(), "history.edn");
+  const history = readFileSync(new URL("../../docs/examples/history.edn", import.meta.url), "utf8");
+  writeFileSync(file, history.replaceAll("\n", "\r\n"));
+  expect(await hearsayInProcess(["check", file, "--model", "cas-register"])).toMatchObject({
+    code: 1,
+    stdout: expect.stringMatching(/^INVALID/),
+  });
+});
+
 test("the simulated disk accepts both separators and drive letters", async () => {
   const cwd = tempDirectory();
   writeFileSync(
