@@ -86,7 +86,7 @@ test("the simulated disk accepts both separators and drive letters", async () =>
     import assert from "node:assert";
     import fs from "node:fs";
     export default async (sim) => {
-      assert.equal(fs.mkdirSync("\\data\\a\\b", { recursive: true }), "/data/a");
+      assert.equal(fs.mkdirSync("\\data\\a\\b", { recursive: true }), "\\data\\a");
       fs.writeFileSync("a\\b\\file", "text");
       assert.equal(fs.readFileSync(new URL("file:///data/a/b/file"), "utf8"), "text");
       assert.equal(fs.existsSync("c:\\node_modules\\missing"), false);

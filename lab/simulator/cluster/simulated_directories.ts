@@ -140,9 +140,9 @@ export function diskPath(path: string, base = "/"): string {
   return posix.resolve(base, rooted.replaceAll(sep, "/"));
 }
 
-/** Reverses {@linkcode diskPath}. A path without a drive stays the same on every system. */
+/** Reverses {@linkcode diskPath}. */
 export function systemPath(path: string): string {
-  if (sep === "/" || !/^\/([A-Z]|UNC):/.test(path)) return path;
+  if (sep === "/" || !/^\/([A-Z]|UNC):/.test(path)) return path.replaceAll("/", sep);
   return win32.resolve(`${path.slice(1).replace(/^UNC:/, "/")}/`);
 }
 

@@ -272,13 +272,13 @@ export class FileOperations {
       if (this.stat(path)!.isDirectory()) paths.push(...list(path).sort());
     return paths.map((path) => {
       const name = relative(at.path, path);
-      if (!withFileTypes) return encode(Buffer.from(name), encoding);
+      if (!withFileTypes) return encode(Buffer.from(systemPath(name)), encoding);
       const type = this.stat(path)!.isFile() ? 1 : 2;
       const parent = join(toText(given), dirname(name));
       return Reflect.construct(fs.Dirent, [
         encode(Buffer.from(basename(name)), encoding),
         type,
-        parent,
+        name.includes("/") ? systemPath(parent) : parent,
       ]);
     });
   }
