@@ -171,7 +171,7 @@ function link(target) {
   mkdirSync(dirname(path), { recursive: true });
   if (IS_WINDOWS) {
     // Write a batch file instead, because symbolic links require elevated privileges on Windows.
-    const script = `@"${batchPath(target, dirname(path))}" %*\r\n`;
+    const script = batchFile(target, dirname(path));
     if (existsSync(path) && readFileSync(path, "utf8") === script) return false;
     writeFileSync(path, script);
     return true;
@@ -184,10 +184,14 @@ function link(target) {
 }
 
 /**
- * Returns how a batch file in `directory` refers to `target`. cmd.exe does not read batch files as
+ * Returns a batch file for `directory` that runs `target`. cmd.exe does not read batch files as
  * UTF-8, so the result avoids the names of the user and the project, which may have accents.
  */
-function batchPath(target, directory) {
-  if (target.startsWith(NODE_CACHE)) return `%~dp0${relative(directory, target)}`;
-  return /^[ -~]+$/.test(target) ? target : "node.exe";
+function batchFile(target, directory) {
+  if (!target.startsWith(NODE_CACHE))
+    return `@"${/^[ -~]+$/.test(target) ? target : "node.exe"}" %*\r\n`;
+  // If the caller quotes the command, as npm's launchers do, %~dp0 is correct only in a subroutine.
+  const locate = ["@goto start", ":locate", '@set "here=%~dp0"', "@exit /b"];
+  const start = [":start", "@setlocal", "@call :locate"];
+  return [...locate, ...start, `@"%here%${relative(directory, target)}" %*`, ""].join("\r\n");
 }

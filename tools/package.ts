@@ -7,6 +7,7 @@
  * @module
  */
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join, relative, resolve } from "node:path";
 import { Command } from "commander";
@@ -90,7 +91,8 @@ async function stageMesh(directory: string): Promise<object> {
   write(join(directory, "README.md"), readPage("mesh/README.md", new Set()));
   await bundleMeshAlone(DIST, join(directory, "dist"));
   // Adapters import only ../mod.js, so the compiler's output works next to the bundle.
-  cpSync(join(DIST, "mesh/adapters"), join(directory, "dist/adapters"), { recursive: true });
+  // On Windows, Node 22 crashes in an unfiltered cpSync of a directory whose path has accents.
+  await cp(join(DIST, "mesh/adapters"), join(directory, "dist/adapters"), { recursive: true });
   for (const path of findFiles("dist/**/*.d.ts", directory)) {
     const types = readFileSync(join(directory, path), "utf8");
     write(join(directory, path), types.replaceAll(/"hearsay(\/mesh|(?=\/))/g, `"${name}`));

@@ -62,6 +62,9 @@ export class RobotBundle {
     try {
       await writeFile(temporary, code);
       await rename(temporary, this.path);
+    } catch (error) {
+      // Windows cannot replace an identical bundle that another process has open.
+      if (!this.exists) throw error;
     } finally {
       await rm(temporary, { force: true });
     }

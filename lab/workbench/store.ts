@@ -198,9 +198,10 @@ async function updateLatestLink(dir: string, path: string): Promise<void> {
       await rename(`${path}.latest`, latest);
     }
   } catch (error) {
-    // The link is optional. A concurrent run may have just created it, and file systems such as FAT
+    // The link is optional. A concurrent run may be replacing it, and file systems such as FAT
     // have no links, which Windows reports as EISDIR.
-    const windowsCodes = process.platform === "win32" ? ["EEXIST", "EISDIR"] : [];
+    const windowsCodes =
+      process.platform === "win32" ? ["EEXIST", "EBUSY", "ENOENT", "EISDIR"] : [];
     if (!hasErrorCode(error, "EPERM", "ENOTSUP", ...windowsCodes)) throw error;
   }
 }
