@@ -1,5 +1,6 @@
 /** Tests how benchmark results are recorded, on a copy of the real pages. */
-import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { cp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, expectTypeOf, it } from "vitest";
@@ -13,10 +14,10 @@ const NAMES = BENCHMARKS.map(({ name }) => name);
 
 let root: string;
 
-beforeEach(() => {
+beforeEach(async () => {
   root = mkdtempSync(join(tmpdir(), "hearsay-test-"));
   for (const path of [README, "docs/results"])
-    cpSync(join(import.meta.dirname, "../..", path), join(root, path), { recursive: true });
+    await cp(join(import.meta.dirname, "../..", path), join(root, path), { recursive: true });
 });
 
 afterEach(() => rmSync(root, { recursive: true }));

@@ -4,7 +4,7 @@
  * @module
  */
 import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { resultDirectory } from "../../robots/redis/result_directory.ts";
@@ -88,33 +88,41 @@ test("ignores calls to log() and close() once the directory is closed", async ()
   expect(await events(directory)).toEqual([]);
 });
 
-test("close() resolves even if the event log cannot be written", async () => {
-  const directory = new RunDirectory(tempDirectory(), RUN);
-  const creating = directory.create();
-  await creating;
-  // The log file is opened asynchronously, so removing the directory now makes the open fail.
-  await rm(directory.path, { recursive: true });
-  directory.log({ kind: "sent", robot: "r1" });
-  await expect(directory.close()).resolves.toBeUndefined();
-});
+// Windows may not remove a directory with an open file.
+test.skipIf(process.platform === "win32")(
+  "close() resolves even if the event log cannot be written",
+  async () => {
+    const directory = new RunDirectory(tempDirectory(), RUN);
+    const creating = directory.create();
+    await creating;
+    // The log file is opened asynchronously, so removing the directory now makes the open fail.
+    await rm(directory.path, { recursive: true });
+    directory.log({ kind: "sent", robot: "r1" });
+    await expect(directory.close()).resolves.toBeUndefined();
+  },
+);
 
 test("rejects an existing run directory without modifying it", async () => {
   const dir = tempDirectory();
   await mkdir(join(dir, RUN));
   await writeFile(join(dir, RUN, "secret.txt"), "precious");
   expect(await errorMessage(new RunDirectory(dir, RUN).create())).toMatch(
-    /^cannot start: the run name is in use \(.*\/x already exists\)/,
+    /^cannot start: the run name is in use \(.*[/\\]x already exists\)/,
   );
   expect(await readFile(join(dir, RUN, "secret.txt"), "utf8")).toBe("precious");
 });
 
-test("reports why the directory cannot be created", async () => {
-  const file = join(tempDirectory(), "file");
-  await writeFile(file, "");
-  expect(await errorMessage(new RunDirectory(join(file, "runs"), RUN).create())).toBe(
-    `cannot write ${file}/runs/x: a path component is not a directory`,
-  );
-});
+// Windows reports ENOENT instead of ENOTDIR.
+test.skipIf(process.platform === "win32")(
+  "reports why the directory cannot be created",
+  async () => {
+    const file = join(tempDirectory(), "file");
+    await writeFile(file, "");
+    expect(await errorMessage(new RunDirectory(join(file, "runs"), RUN).create())).toBe(
+      `cannot write ${file}/runs/x: a path component is not a directory`,
+    );
+  },
+);
 
 test("discard() removes the directory", async () => {
   const dir = tempDirectory();
@@ -126,9 +134,9 @@ test("discard() removes the directory", async () => {
 });
 
 test("resultDirectory() falls back to the run name if the directory name is missing or unsafe", () => {
-  expect(resultDirectory("/data", RUN, "x-2")).toBe("/data/x-2");
+  expect(resultDirectory("/data", RUN, "x-2")).toBe(resolve("/data/x-2"));
   for (const directory of ["..", "../y", "/etc", "a/b", "", undefined]) {
-    expect(resultDirectory("/data", RUN, directory)).toBe("/data/x");
+    expect(resultDirectory("/data", RUN, directory)).toBe(resolve("/data/x"));
   }
 });
 
@@ -180,9 +188,9 @@ test("checkOutput() requires a file path in an existing directory", async () => 
   expect(await readdir(dir)).toEqual(["old.txt"]);
   expect(await errorMessage(checkOutput(dir))).toBe(`cannot write ${dir}: is a directory`);
   expect(await errorMessage(checkOutput(join(dir, "no", "x")))).toBe(
-    `cannot write ${dir}/no/x: the parent directory does not exist`,
+    `cannot write ${join(dir, "no/x")}: the parent directory does not exist`,
   );
   expect(await errorMessage(checkOutput(join(dir, "old.txt", "x")))).toMatch(
-    /^cannot write .*\/old\.txt\/x: /,
+    /^cannot write .*old\.txt[/\\]x: /,
   );
 });

@@ -6,7 +6,7 @@
  * overwrites, deletes, concurrent writes, a reset sum and an ephemeral key.
  * golden/v2 adds entries with the longest possible TTL, and the eviction of an expired one.
  */
-import { cpSync } from "node:fs";
+import { cp } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 
@@ -15,7 +15,7 @@ import { tempDirectory } from "../support/hearsay.ts";
 
 test("a version 1 directory restores every collection type and accepts new writes", async () => {
   const dir = tempDirectory();
-  cpSync(join(import.meta.dirname, "golden/v1"), dir, { recursive: true });
+  await cp(join(import.meta.dirname, "golden/v1"), dir, { recursive: true });
   for (const visits of [111, 112]) {
     await using mesh = await Mesh.open({ id: "a", dir });
     expect(Object.fromEntries(mesh.entries())).toEqual({
@@ -45,7 +45,7 @@ test("a version 1 directory restores every collection type and accepts new write
 
 test("a version 2 directory restores expiring entries but not evicted ones", async () => {
   const dir = tempDirectory();
-  cpSync(join(import.meta.dirname, "golden/v2"), dir, { recursive: true });
+  await cp(join(import.meta.dirname, "golden/v2"), dir, { recursive: true });
   await using mesh = await Mesh.open({ id: "a", dir });
   expect(Object.fromEntries(mesh.entries())).toEqual({ permanent: 1, expiring: 2 });
   expect(mesh.map("hits", { merge: "sum" }).get("ann")).toBe(3);

@@ -4,7 +4,8 @@
  * @module
  */
 import { type ChildProcess, spawn } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -91,7 +92,8 @@ export function resultOf({ stdout, stderr, code }: Finished): RunResult {
 /** Creates a directory that is removed when the test finishes. */
 export function tempDirectory(): string {
   const directory = mkdtempSync(join(tmpdir(), "hearsay-test-"));
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  // Windows cannot remove the directory until files that are being closed are released.
+  onTestFinished(() => rm(directory, { recursive: true, force: true, maxRetries: 5 }));
   return directory;
 }
 

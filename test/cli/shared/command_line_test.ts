@@ -3,6 +3,8 @@ import { expect, test } from "vitest";
 
 import { commandLine } from "../../../cli/shared/shared_options.ts";
 
+const IS_WINDOWS = process.platform === "win32";
+
 function parseArgs(...args: string[]): Command {
   return new Command("sim")
     .addOption(new Option("--robots <n>", "").argParser(Number).default(10))
@@ -20,8 +22,12 @@ test.for([
   [["--no-shrink"], {}, "hearsay sim --no-shrink"],
   [["--seeds", "1..9"], { seeds: "4..9" }, "hearsay sim --seeds 4..9"],
   [["--seeds", "1..9", "--swarm"], { seeds: undefined }, "hearsay sim --swarm"],
-  [["--seed", "it's a $X"], {}, `hearsay sim --seed 'it'\\''s a $X'`],
-  [["--seed", ""], {}, "hearsay sim --seed ''"],
+  [
+    ["--seed", "it's a $X"],
+    {},
+    IS_WINDOWS ? `hearsay sim --seed "it's a $X"` : `hearsay sim --seed 'it'\\''s a $X'`,
+  ],
+  [["--seed", ""], {}, IS_WINDOWS ? 'hearsay sim --seed ""' : "hearsay sim --seed ''"],
 ] as const)("formats arguments %j with overrides %j as %s", ([args, changed, expected]) => {
   expect(commandLine(parseArgs(...args), changed)).toBe(expected);
 });

@@ -2,6 +2,7 @@
 import { chmod, mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
 import { RobotBundle } from "../../../coordinator/host/robot_bundle.ts";
@@ -32,7 +33,7 @@ function source(path: string, code: string): Promise<void> {
 }
 
 async function readExport(bundle: RobotBundle): Promise<unknown> {
-  const module = (await import(bundle.path)) as { text: unknown };
+  const module = (await import(pathToFileURL(bundle.path).href)) as { text: unknown };
   return module.text;
 }
 
@@ -103,7 +104,7 @@ describe("RobotBundle build failures", () => {
     await expect(new RobotBundle(root).build()).rejects.toThrow("EEXIST");
   });
 
-  test.skipIf(process.getuid?.() === 0)(
+  test.skipIf(process.platform === "win32" || process.getuid?.() === 0)(
     "fails to build when the repository is read-only",
     async () => {
       await chmod(root, 0o555);
@@ -118,9 +119,9 @@ describe("robotProgram", () => {
     // Use a separate root to avoid sharing `.cache` with other tests.
     for (const directory of ["robots", "lib", "proto/gen"]) {
       await rm(join(root, directory), { recursive: true });
-      await symlink(join(ROOT, directory), join(root, directory));
+      await symlink(join(ROOT, directory), join(root, directory), "junction");
     }
-    await symlink(join(ROOT, "node_modules"), join(root, "node_modules"));
+    await symlink(join(ROOT, "node_modules"), join(root, "node_modules"), "junction");
     const bundle = new RobotBundle(root);
     await bundle.build();
     expect((await readFile(bundle.path, "utf8")).length).toBeGreaterThan(100_000);

@@ -59,7 +59,7 @@ test("formats the summary of a successful run", () => {
     "",
     " ✓ r7 reconstructed the secret",
     "   winner     r7",
-    "   file       runs/demo/secret.txt (1,448 bytes)",
+    `   file       ${join("runs/demo/secret.txt")} (1,448 bytes)`,
     `   sha256     ${"ab".repeat(32)}`,
     "   time       2.35 s (3 s total)",
     "   converged  after 1.23 s",
@@ -67,7 +67,7 @@ test("formats the summary of a successful run", () => {
     "   faults     234 lost · 1 duplicated · 2 delayed",
     "   robots     10 configured · 9 started · 8 complete · 1 restart",
     "   health     0 violations · 0 quarantined",
-    "   report     runs/demo/report.html",
+    `   report     ${join("runs/demo/report.html")}`,
   ]);
 });
 

@@ -10,13 +10,17 @@ const NOW = new Date("2026-11-20T20:13:03.123Z");
 const ECHO = { workload: "echo", seed: "7" } as const;
 
 describe("openStore", () => {
-  test("creates a <workload>/<time>-<seed> directory and points the 'latest' link to it", async () => {
-    const dir = tempDirectory();
-    const run = await openStore(dir, ECHO, NOW);
-    expect(run.path).toBe(join(dir, "echo", "20261120T201303.123Z-7"));
-    await openStore(dir, { workload: "g-set", seed: "8" }, NOW);
-    expect(readlinkSync(join(dir, "latest"))).toBe(join("g-set", "20261120T201303.123Z-8"));
-  });
+  // On Windows, the link is an absolute junction, which test/e2e/windows_test.ts covers.
+  test.skipIf(process.platform === "win32")(
+    "creates a <workload>/<time>-<seed> directory and points the 'latest' link to it",
+    async () => {
+      const dir = tempDirectory();
+      const run = await openStore(dir, ECHO, NOW);
+      expect(run.path).toBe(join(dir, "echo", "20261120T201303.123Z-7"));
+      await openStore(dir, { workload: "g-set", seed: "8" }, NOW);
+      expect(readlinkSync(join(dir, "latest"))).toBe(join("g-set", "20261120T201303.123Z-8"));
+    },
+  );
 
   test("writes files from a string or a stream", async () => {
     const run = await openStore(tempDirectory(), ECHO, NOW);

@@ -7,16 +7,22 @@ import { makeDirectories } from "../../../lib/platform/make_directories.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 
 describe("makeDirectories()", () => {
-  it("creates missing directories with the given mode and accepts existing ones", () => {
-    const path = join(tempDirectory(), "a", "b", "c");
-    for (let i = 0; i < 2; i++) makeDirectories(path, 0o700);
-    for (const each of [path, join(path, "..")]) expect(statSync(each).mode & 0o777).toBe(0o700);
-  });
+  // Windows has no permission bits.
+  it.skipIf(process.platform === "win32")(
+    "creates missing directories with the given mode and accepts existing ones",
+    () => {
+      const path = join(tempDirectory(), "a", "b", "c");
+      for (let i = 0; i < 2; i++) makeDirectories(path, 0o700);
+      for (const each of [path, join(path, "..")]) expect(statSync(each).mode & 0o777).toBe(0o700);
+    },
+  );
 
   it("throws if a parent path is a file rather than a directory", () => {
     const file = join(tempDirectory(), "file");
     writeFileSync(file, "");
-    expect(() => makeDirectories(join(file, "below"))).toThrow("ENOTDIR");
+    expect(() => makeDirectories(join(file, "below"))).toThrow(
+      process.platform === "win32" ? "ENOENT" : "ENOTDIR",
+    );
   });
 
   it.runIf(process.platform === "linux")(

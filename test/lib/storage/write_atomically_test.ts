@@ -17,23 +17,27 @@ test("writes the exact bytes, creates missing directories and leaves no temporar
   expect(await readdir(directory)).toEqual(["secret.txt"]);
 });
 
-test("a concurrent reader never sees a partial file", async () => {
-  const path = join(tempDirectory(), "secret.txt");
-  const versions = ["a", "b"].map((letter) => Buffer.alloc(4 * 1024 * 1024, letter));
-  await writeAtomically(path, versions[0]!, "r1");
-  const written = new AbortController();
-  const seen = new Set<string>();
-  const reading = (async () => {
-    while (!written.signal.aborted) {
-      const found = await readFile(path);
-      seen.add(`${versions.findIndex((bytes) => bytes.equals(found))}`);
-    }
-  })();
-  for (let i = 1; i <= 10; i++) await writeAtomically(path, versions[i % 2]!, "r1");
-  written.abort();
-  await reading;
-  expect([...seen].sort()).toEqual(["0", "1"]);
-});
+// Windows cannot replace a file that is open.
+test.skipIf(process.platform === "win32")(
+  "a concurrent reader never sees a partial file",
+  async () => {
+    const path = join(tempDirectory(), "secret.txt");
+    const versions = ["a", "b"].map((letter) => Buffer.alloc(4 * 1024 * 1024, letter));
+    await writeAtomically(path, versions[0]!, "r1");
+    const written = new AbortController();
+    const seen = new Set<string>();
+    const reading = (async () => {
+      while (!written.signal.aborted) {
+        const found = await readFile(path);
+        seen.add(`${versions.findIndex((bytes) => bytes.equals(found))}`);
+      }
+    })();
+    for (let i = 1; i <= 10; i++) await writeAtomically(path, versions[i % 2]!, "r1");
+    written.abort();
+    await reading;
+    expect([...seen].sort()).toEqual(["0", "1"]);
+  },
+);
 
 test("does not rewrite a file that already has the same content", async () => {
   const path = join(tempDirectory(), "secret.txt");
@@ -45,12 +49,16 @@ test("does not rewrite a file that already has the same content", async () => {
   expect(await stat(path)).toMatchObject({ ino, mtime: longAgo });
 });
 
-test("restricts an existing file to its owner, even if it has the same content", async () => {
-  const path = join(tempDirectory(), "secret.txt");
-  await writeFile(path, "secret", { mode: 0o644 });
-  await writeAtomically(path, Buffer.from("secret"), "r1");
-  expect((await stat(path)).mode & 0o777).toBe(0o600);
-});
+// Windows has no permission bits.
+test.skipIf(process.platform === "win32")(
+  "restricts an existing file to its owner, even if it has the same content",
+  async () => {
+    const path = join(tempDirectory(), "secret.txt");
+    await writeFile(path, "secret", { mode: 0o644 });
+    await writeAtomically(path, Buffer.from("secret"), "r1");
+    expect((await stat(path)).mode & 0o777).toBe(0o600);
+  },
+);
 
 test("overwrites an existing file if the content differs", async () => {
   const path = join(tempDirectory(), "secret.txt");
@@ -112,6 +120,6 @@ test("propagates the file system error if the path is not writable", async () =>
     code: "EEXIST",
   });
   await expect(writeAtomically(join(directory, "secret.txt"), bytes, "r1")).rejects.toMatchObject({
-    code: expect.stringMatching(/^(EISDIR|ENOTEMPTY|EEXIST)$/) as string,
+    code: expect.stringMatching(/^(EISDIR|ENOTEMPTY|EEXIST|EPERM)$/) as string,
   });
 });

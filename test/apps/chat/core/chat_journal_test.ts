@@ -1,5 +1,6 @@
 /** Tests chat journal round trips and compatibility with earlier formats. */
-import { cpSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
+import { cp } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 
@@ -50,7 +51,7 @@ it("returns all events in order after reopening", async () => {
 
 it("can read and append to a journal written in the current file format", async () => {
   const directory = tempDirectory();
-  cpSync(CURRENT_FORMAT_DIR, directory, { recursive: true });
+  await cp(CURRENT_FORMAT_DIR, directory, { recursive: true });
   expect([...readRecords(directory)]).toEqual(EVENTS);
   await write(directory);
   expect([...readRecords(directory)]).toEqual([...EVENTS, ...EVENTS]);

@@ -4,6 +4,7 @@
  * @module
  */
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { badLinks, DEFAULT_PLAN, type TestPlan } from "../../../../lab/workbench/plan.ts";
 import { type TestResult, testInVirtualTime } from "../../../../lab/workbench/run/run_test.ts";
 import type { NodeProgram } from "../../../../lab/node/node.ts";
@@ -50,7 +51,7 @@ export const KILLS_AND_PAUSES: Partial<TestPlan> = {
 /** Tests a fixture node, such as `correct/echo`. */
 export async function trial(file: string, plan: Plan): Promise<TestResult> {
   const path = join(import.meta.dirname, "..", `${file}.ts`);
-  const { default: program } = (await import(path)) as { default: NodeProgram };
+  const { default: program } = (await import(pathToFileURL(path).href)) as { default: NodeProgram };
   return testInVirtualTime({
     program,
     plan: {

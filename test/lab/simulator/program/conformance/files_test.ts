@@ -25,7 +25,8 @@ const FORMS: Record<string, Call> = {
 };
 
 function conforms(name: string, check: (at: At) => Promise<void>): void {
-  it(`${name}: on the real file system`, async () => {
+  // The simulation follows POSIX, so Windows is no reference for it.
+  it.skipIf(process.platform === "win32")(`${name}: on the real file system`, async () => {
     const directory = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), "hearsay-files-")));
     onTestFinished(() => fs.rmSync(directory, { recursive: true }));
     await expect(check((file) => join(directory, file))).resolves.toBeUndefined();
@@ -64,7 +65,7 @@ for (const [form, call] of Object.entries(FORMS)) {
     assert.equal(await call("mkdir", at("c"), 0o700), undefined);
     await call("writeFile", at("a/b/file"), "abc", { mode: 0o600 });
     const names = (await call("readdir", at(""), { recursive: true })) as string[];
-    assert.deepEqual(names.sort(), ["a", "a/b", "a/b/file", "c"]);
+    assert.deepEqual(names.sort(), ["a", join("a/b"), join("a/b/file"), "c"]);
     const [entry] = (await call("readdir", at("a"), { withFileTypes: true })) as fs.Dirent[];
     assert.deepEqual([entry!.name, entry!.parentPath, entry!.isDirectory()], ["b", at("a"), true]);
     const stats = (await call("stat", at("a/b/file"))) as fs.Stats;
@@ -104,7 +105,11 @@ for (const [form, call] of Object.entries(FORMS)) {
     ];
     for (const [message, name, ...args] of errors)
       await assert.rejects(call(name, ...args), { message, code: message.split(":")[0] });
-    await assert.rejects(call("readFile", none), { errno: -2, syscall: "open", path: none });
+    await assert.rejects(call("readFile", none), {
+      errno: process.platform === "win32" ? -4058 : -2,
+      syscall: "open",
+      path: none,
+    });
     await assert.rejects(call("readFile", full), { code: "EISDIR" });
     await assert.rejects(call("rm", none), { code: "ENOENT" });
     await assert.rejects(call("rm", full), { code: "ERR_FS_EISDIR" });

@@ -35,7 +35,8 @@ export function conforms(
   check: (peers: Peers) => Promise<void>,
   { isLocal = false } = {},
 ): void {
-  it(`${name}: on the real loopback interface`, async () => {
+  // The simulation follows POSIX, so Windows is no reference for it.
+  it.skipIf(process.platform === "win32")(`${name}: on the real loopback interface`, async () => {
     await expect(check(LOOPBACK)).resolves.toBeUndefined();
   });
 
