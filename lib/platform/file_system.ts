@@ -3,8 +3,9 @@
  *
  * @module
  */
-import { fstatSync, readSync } from "node:fs";
+import { fdatasync, fstatSync, fsync, readSync } from "node:fs";
 import { type FileHandle, open, readFile, rename, rm } from "node:fs/promises";
+import { promisify } from "node:util";
 import { lockDirectory } from "./directory_lock.ts";
 import { makeDirectories } from "./make_directories.ts";
 
@@ -67,7 +68,7 @@ export const NODE_FILE_SYSTEM: FileSystem = {
   async syncDirectory(path) {
     const directory = await open(path, "r");
     try {
-      await directory.sync();
+      await syncFile(directory);
     } catch (error) {
       ignoreOnWindows(error);
     } finally {
@@ -98,6 +99,14 @@ export function readableFile(file: { readonly fd: number }): ReadableFile {
   };
 }
 
+/**
+ * Makes a file durable through its descriptor, because the `FileHandle` of Yarn Plug'n'Play does not
+ * implement `sync()` and `datasync()`. The caller must keep the file open until this resolves.
+ */
+export function syncFile(file: FileHandle, sync: typeof fsync = fsync): Promise<void> {
+  return promisify(sync)(file.fd);
+}
+
 /** Checks whether `error` is a system error with one of the given codes. */
 export function hasErrorCode(error: unknown, ...codes: readonly string[]): boolean {
   return error instanceof Error && "code" in error && codes.includes(String(error.code));
@@ -119,7 +128,7 @@ function wrapHandle(handle: FileHandle): OpenFile {
         done += (await handle.write(bytes, done, bytes.length - done, offset + done)).bytesWritten;
     },
     truncate: (length) => handle.truncate(length),
-    sync: () => handle.datasync(),
+    sync: () => syncFile(handle, fdatasync),
     isRemoved: () => fstatSync(handle.fd).nlink === 0,
     close: () => handle.close(),
   };

@@ -6,7 +6,7 @@
 import { createHash, randomInt } from "node:crypto";
 import { mkdir, open, readdir, readFile, rename, rm, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { NODE_FILE_SYSTEM } from "../platform/file_system.ts";
+import { NODE_FILE_SYSTEM, syncFile } from "../platform/file_system.ts";
 import { syncAncestors } from "./ancestors.ts";
 
 const OWNER_ONLY = 0o600;
@@ -49,7 +49,7 @@ export async function writeAtomically(
     await file.writeFile(bytes.subarray(0, half));
     await halfway?.();
     await file.writeFile(bytes.subarray(half));
-    await file.sync();
+    await syncFile(file);
   } finally {
     await file.close();
   }
