@@ -5,7 +5,11 @@
  */
 import { inspect } from "node:util";
 import type { ClientRateLimitInfo, Store } from "express-rate-limit";
+import * as expressRateLimit from "express-rate-limit";
 import { InvalidValueError, type MergedMap, type Mesh } from "../mod.ts";
+import { checkPeerVersion } from "./peer_version.ts";
+
+checkPeerVersion("express-rate-limit", "6.1", expressRateLimit, "rateLimit");
 
 /** Options for {@linkcode MeshRateLimitStore}. */
 export interface MeshRateLimitStoreOptions {

@@ -5,8 +5,12 @@
  */
 import { EventEmitter } from "node:events";
 import { inspect } from "node:util";
-import { Keyv, type KeyvOptions } from "keyv";
+import type { Keyv, KeyvOptions } from "keyv";
+import * as keyv from "keyv";
 import { InvalidValueError, type Mesh, type MeshMap } from "../mod.ts";
+import { checkPeerVersion } from "./peer_version.ts";
+
+checkPeerVersion("keyv", "5.5", (keyv as Partial<typeof keyv>).Keyv?.prototype, "getRaw");
 
 /** One write of a batch. Keyv 5 gives a `ttl`, and Keyv 6 an `expires`. */
 interface Write {
@@ -131,7 +135,7 @@ export class MeshKeyvStore extends EventEmitter {
   }
 }
 
-class CheckedKeyv extends Keyv {
+class CheckedKeyv extends keyv.Keyv {
   override set(...args: Parameters<Keyv["set"]>): Promise<boolean> {
     const [key, , ttl] = args;
     return this.#write([{ key, ttl }], () => super.set(...args));

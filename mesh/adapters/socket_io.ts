@@ -10,14 +10,8 @@
 import { randomUUID } from "node:crypto";
 import { inspect, types } from "node:util";
 import type { Namespace, Server } from "socket.io";
-import {
-  Adapter,
-  type BroadcastOptions,
-  ClusterAdapter,
-  type ClusterMessage,
-  type ClusterResponse,
-  MessageType,
-} from "socket.io-adapter";
+import type { BroadcastOptions, ClusterMessage, ClusterResponse } from "socket.io-adapter";
+import * as socketIoAdapter from "socket.io-adapter";
 import {
   InvalidValueError,
   type Mesh,
@@ -25,6 +19,11 @@ import {
   type MeshMap,
   type SendResult,
 } from "../mod.ts";
+import { checkPeerVersion } from "./peer_version.ts";
+
+checkPeerVersion("socket.io-adapter", "2.5.4 (with socket.io 4.6)", socketIoAdapter, "MessageType");
+const { Adapter, ClusterAdapter, MessageType } = socketIoAdapter;
+type MessageType = socketIoAdapter.MessageType;
 
 /**
  * Default request timeout. A request must outlast the detection of a crash. That usually takes 5 to 9
@@ -90,6 +89,7 @@ export function createAdapter(
   // Socket.IO calls this with `new`, so it cannot be an arrow function.
   return function (namespace) {
     const { server } = namespace;
+    checkPeerVersion("socket.io", "4.6", server, "_opts");
     if (server._opts.connectionStateRecovery)
       throw new InvalidValueError(
         "cannot use connectionStateRecovery: the mesh does not store messages",

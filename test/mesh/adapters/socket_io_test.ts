@@ -107,6 +107,14 @@ test("refuses connection state recovery and invalid options", () =>
       expect(() => createAdapter(mesh, invalid as object)).toThrow(InvalidValueError);
   }));
 
+test("names the required version if the server lacks what Socket.IO 4.6 added", () =>
+  simulateMesh(async (sim) => {
+    const adapter = createAdapter(await sim.open("a"));
+    expect(() => adapter({ server: {} } as never)).toThrow(
+      "socket.io is too old; upgrade it to 4.6",
+    );
+  }));
+
 test.each(seeds(2, 40))(
   "at 10%% loss, a crash is detected within the default request timeout (seed %i)",
   (seed) =>
