@@ -3,8 +3,9 @@
  *
  * @module
  */
+import { RUNS_FROM_SOURCE } from "./paths.ts";
 
-/** Names of the npm scripts that run the CLI. */
+/** Names of the npm scripts that run the CLI in a clone. */
 const SCRIPTS = new Set(["hearsay", "start", "glomers"]);
 
 /**
@@ -12,6 +13,11 @@ const SCRIPTS = new Set(["hearsay", "start", "glomers"]);
  * suggested commands.
  */
 export function ownCommand(env: NodeJS.ProcessEnv = process.env): string {
+  if (!RUNS_FROM_SOURCE) {
+    const [manager] = /^(npm|pnpm|yarn)\b/.exec(env["npm_config_user_agent"] ?? "") ?? [];
+    if (manager === undefined) return "hearsay";
+    return `${manager === "npm" ? "npx" : manager} hearsay`;
+  }
   const script = env["npm_lifecycle_event"] ?? "";
   if (script === "npx") return "npx hearsay";
   return SCRIPTS.has(script) ? "npm run hearsay --" : "hearsay";

@@ -1,19 +1,26 @@
 /**
- * Builds the Maelstrom command for a challenge. The command must be run from the repository root.
+ * Builds the Maelstrom command for a challenge. In a clone, it must be run from the root directory.
  * Maelstrom supports neither performance targets nor seeds.
  *
  * @module
  */
+import { join } from "node:path";
+import { PACKAGE_ROOT, RUNS_FROM_SOURCE } from "../../../lib/platform/paths.ts";
+import { shellQuote } from "../../../ui/terminal/printable.ts";
 import type { Challenge } from "./challenge.ts";
 
-const MAELSTROM = "maelstrom/maelstrom";
+/** Under Plug'n'Play, the nodes find their dependencies only if Yarn has started Maelstrom. */
+const MAELSTROM = `${process.versions["pnp"] === undefined ? "" : "yarn exec "}maelstrom/maelstrom`;
 
 /**
- * Path of the launcher script. On any Node.js version, it starts just one process per node. Startup
- * time matters because Maelstrom allows only 10 seconds to start 25 nodes.
+ * The executable and its first arguments. A clone's launcher script starts just one process per
+ * node on any Node.js version. Startup time matters because Maelstrom allows only 10 seconds to
+ * start 25 nodes.
  */
-const BIN = "bin/hearsay";
+const BIN = RUNS_FROM_SOURCE
+  ? "bin/hearsay --"
+  : `${shellQuote(process.execPath)} -- ${shellQuote(join(PACKAGE_ROOT, "bin/hearsay.mjs"))}`;
 
 export function maelstromCommand({ flags, program, args = [] }: Challenge): string {
-  return [MAELSTROM, "test", flags, "--bin", BIN, "--", "node", program, ...args].join(" ");
+  return [MAELSTROM, "test", flags, "--bin", BIN, "node", program, ...args].join(" ");
 }
