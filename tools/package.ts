@@ -12,6 +12,7 @@ import { tmpdir } from "node:os";
 import { dirname, join, relative, resolve } from "node:path";
 import { Command } from "commander";
 import { build, DIST } from "./build.ts";
+import { bundleBullmq } from "./bundle_bullmq.ts";
 import { bundleMeshAlone } from "./bundle_mesh.ts";
 import { ADAPTER_SOURCES, ENTRY_SOURCES, findFiles, MANIFEST, ROOT, runNpm } from "./entries.ts";
 import { REPOSITORY_URL, withoutDeadLinks } from "./links.ts";
@@ -34,10 +35,17 @@ const ENGINES = { node: "^22.18.0 || >=24.2.0" };
 
 /** The files of `hearsay` outside dist/. The guides are included because `--help` refers to them. */
 const FILES = [
-  "{README,ALGORITHM,ARCHITECTURE,CHANGELOG,SECURITY}.md",
+  "{ALGORITHM,ARCHITECTURE,CHANGELOG,SECURITY}.md",
   "bin/{hearsay,runtime}.mjs",
   "docs/**/*.{md,html}",
   "docs/examples/**/*.*",
+];
+
+/** Guides and examples that build a Docker image or a tarball, and so need a clone. */
+const CLONE_ONLY_FILES = [
+  "docs/robots/docker.md",
+  "docs/mesh/three_servers.md",
+  "docs/examples/{deployment,three_servers}/*",
 ];
 
 const program = new Command("npm run package --")
@@ -55,7 +63,7 @@ await pack(stageHearsay);
 await pack(stageMesh);
 
 /** Lets `stage` fill a directory and return its manifest's own fields, and packs the result. */
-async function pack(stage: (directory: string) => object | Promise<object>): Promise<void> {
+async function pack(stage: (directory: string) => Promise<object>): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), "hearsay-package-"));
   try {
     const shared = Object.entries(MANIFEST).filter(([field]) => SHARED_FIELDS.includes(field));
@@ -70,9 +78,15 @@ async function pack(stage: (directory: string) => object | Promise<object>): Pro
   }
 }
 
-function stageHearsay(directory: string): object {
-  const files = findFiles(FILES);
-  const published = new Set([...files, "LICENSE"]);
+async function stageHearsay(directory: string): Promise<object> {
+  const cloneOnly = findFiles(CLONE_ONLY_FILES);
+  const files = findFiles(FILES).filter((path) => !cloneOnly.includes(path));
+  const published = new Set([...files, "README.md", "LICENSE"]);
+  // The project's own README describes a clone. This one moves up a directory, as do its links.
+  write(
+    join(directory, "README.md"),
+    readPage("cli/README.md", published).replaceAll("](../", "]("),
+  );
   for (const path of files) {
     if (path.endsWith(".md")) write(join(directory, path), readPage(path, published));
     else cpSync(join(ROOT, path), join(directory, path));
@@ -82,15 +96,26 @@ function stageHearsay(directory: string): object {
     recursive: true,
     filter: (path) => !path.endsWith(".d.ts") || declarations.includes(relative(DIST, path)),
   });
-  const { name, description, keywords, bin, dependencies } = MANIFEST;
-  return { name, description, keywords, bin, exports: exportsOf(ENTRY_SOURCES), dependencies };
+  await bundleBullmq(join(directory, "dist"));
+  const { name, description, keywords, bin } = MANIFEST;
+  const { bullmq: _bundled, ...dependencies } = MANIFEST.dependencies;
+  return {
+    name,
+    description,
+    keywords,
+    bin,
+    exports: exportsOf(ENTRY_SOURCES),
+    dependencies,
+    // Yarn would otherwise keep the playground and the guides in a zip archive.
+    preferUnplugged: true,
+  };
 }
 
 async function stageMesh(directory: string): Promise<object> {
   const name = `${MANIFEST.name}-mesh`;
   write(join(directory, "README.md"), readPage("mesh/README.md", new Set()));
   await bundleMeshAlone(DIST, join(directory, "dist"));
-  // Adapters import only ../mod.js, so the compiler's output works next to the bundle.
+  // Adapters import the mesh from ../mod.js, so the compiler's output works next to the bundle.
   // On Windows, Node 22 crashes in an unfiltered cpSync of a directory whose path has accents.
   await cp(join(DIST, "mesh/adapters"), join(directory, "dist/adapters"), { recursive: true });
   for (const path of findFiles("dist/**/*.d.ts", directory)) {
@@ -131,8 +156,18 @@ function declarationsOf(sources: readonly string[]): string[] {
 }
 
 function readPage(page: string, published: ReadonlySet<string>): string {
-  const markdown = readFileSync(join(ROOT, page), "utf8");
+  const markdown = withPackageCommands(readFileSync(join(ROOT, page), "utf8"));
   return withoutDeadLinks(markdown, page, (path) => published.has(path), REPOSITORY_URL);
+}
+
+/** Translates the commands of a clone for a project that has installed the package. */
+function withPackageCommands(markdown: string): string {
+  return markdown.replaceAll(/^```sh\n[^]*?^```/gm, (block) =>
+    block
+      .replaceAll(/^npm start( --)?/gm, "npx hearsay run")
+      .replaceAll(/^npx node /gm, "node ")
+      .replaceAll(" docs/examples/", " node_modules/hearsay/docs/examples/"),
+  );
 }
 
 function write(path: string, text: string): void {

@@ -60,10 +60,17 @@ export class ConsumerProject {
   readonly directory: string;
   /** Directory of the `node` executable. */
   readonly #bin: string;
+  /** Variables to add to the environment of commands. */
+  readonly #env: NodeJS.ProcessEnv;
 
-  private constructor(directory: string, bin: string = dirname(process.execPath)) {
+  private constructor(
+    directory: string,
+    bin: string = dirname(process.execPath),
+    env: NodeJS.ProcessEnv = {},
+  ) {
     this.directory = directory;
     this.#bin = bin;
+    this.#env = env;
   }
 
   /** Creates a project and installs packages, given as tarballs, git URLs or names. */
@@ -95,6 +102,28 @@ export class ConsumerProject {
     return new ConsumerProject(directory, bin);
   }
 
+  /** Returns this project with the `node` executable from the directory `bin`. */
+  withNode(bin: string): ConsumerProject {
+    return new ConsumerProject(this.directory, bin, this.#env);
+  }
+
+  /** Returns this project with access to the pnpm or Yarn that `tools` has installed. */
+  withPackageManager(tools: ConsumerProject): ConsumerProject {
+    const registry = execFileSync("npm", ["config", "get", "registry"], {
+      encoding: "utf8",
+    }).trim();
+    // Yarn 1 and Yarn 4 each have their own setting for the registry.
+    this.write(".yarnrc", `registry "${registry}"\n`);
+    return new ConsumerProject(this.directory, this.#bin, {
+      PATH: join(tools.directory, "node_modules/.bin") + delimiter + process.env["PATH"],
+      YARN_NPM_REGISTRY_SERVER: registry,
+      YARN_ENABLE_TELEMETRY: "0",
+      // A shared cache could supply an earlier tarball that has the same version.
+      YARN_CACHE_FOLDER: join(tools.directory, "cache"),
+      YARN_GLOBAL_FOLDER: join(tools.directory, "global"),
+    });
+  }
+
   write(path: string, text: string): void {
     mkdirSync(dirname(join(this.directory, path)), { recursive: true });
     writeFileSync(join(this.directory, path), text);
@@ -102,7 +131,11 @@ export class ConsumerProject {
 
   /** Runs a program and returns its result, even if it exits with a nonzero code. */
   async run(command: string, ...args: string[]): Promise<CommandResult> {
-    const options = { cwd: this.directory, env: cleanEnv(this.#bin), timeout: COMMAND_TIMEOUT_MS };
+    const options = {
+      cwd: this.directory,
+      env: cleanEnv(this.#bin, this.#env),
+      timeout: COMMAND_TIMEOUT_MS,
+    };
     try {
       const { stdout, stderr } = await promisify(execFile)(command, args, options);
       return { code: 0, stdout, stderr };
@@ -118,7 +151,7 @@ export class ConsumerProject {
    * output so far.
    */
   start(args: readonly string[], env: Record<string, string> = {}): () => string {
-    const options = { cwd: this.directory, env: { ...cleanEnv(this.#bin), ...env } };
+    const options = { cwd: this.directory, env: { ...cleanEnv(this.#bin, this.#env), ...env } };
     const child = spawn(join(this.#bin, "node"), args, options);
     onTestFinished(() => void child.kill("SIGKILL"));
     let printed = "";
@@ -140,7 +173,11 @@ export class ConsumerProject {
 }
 
 /** Returns the environment without variables set by npm, vitest or the test setup. */
-function cleanEnv(bin: string = dirname(process.execPath)): NodeJS.ProcessEnv {
+function cleanEnv(
+  bin: string = dirname(process.execPath),
+  added: NodeJS.ProcessEnv = {},
+): NodeJS.ProcessEnv {
   const kept = Object.entries(process.env).filter(([name]) => !INHERITED_VARIABLES.test(name));
-  return { ...Object.fromEntries(kept), PATH: `${bin}${delimiter}${process.env["PATH"] ?? ""}` };
+  const env = { ...Object.fromEntries(kept), ...added };
+  return { ...env, PATH: `${bin}${delimiter}${env["PATH"] ?? ""}` };
 }

@@ -1,6 +1,7 @@
 /**
  * Installs each package in an empty project and tests its library, types, CLI and documented
- * examples. The long test suite repeats these tests on every supported runtime.
+ * examples. The long tests add the oldest Node.js, pnpm and Yarn, and the nightly ones every other
+ * supported runtime.
  */
 import { execFileSync } from "node:child_process";
 import {
@@ -16,33 +17,60 @@ import {
 } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
-import { dirname, join, resolve } from "node:path";
+import { dirname, join } from "node:path";
+import { build } from "rolldown";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 
 import { ADAPTER_SOURCES, MANIFEST, PUBLIC_MODULES } from "../../tools/entries.ts";
-import type { RunResult } from "../../coordinator/observe/run_result.ts";
 import { eventually } from "../support/eventually.ts";
 import { freePorts } from "../support/free_ports.ts";
 import { examplesOf, normalizeOutput, expectedOutputOf } from "../support/examples.ts";
 import { blocksOf, linksOf, patternOf } from "../support/markdown.ts";
 import { redisUrl, startRedis } from "../support/redis.ts";
 import { copyProject, pack, ConsumerProject } from "../support/consumer_project.ts";
-import { IS_LONG, runs } from "../support/runs.ts";
+import { cases, IS_LONG, IS_NIGHTLY, runs } from "../support/runs.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 
 /** Additional Node.js versions for long test runs. The first is the oldest supported version. */
-const NODE_VERSIONS = IS_LONG ? ["22.18.0", "24.2.0", "26"] : [];
+const NODE_VERSIONS = cases([], ["22.18.0", ...(IS_NIGHTLY ? ["24.2.0", "26"] : [])]);
 
 /** JavaScript runtimes other than Node.js, each with the arguments needed to run a script. */
-const RUNTIMES = IS_LONG ? { deno: ["run", "--allow-all"], bun: [] } : {};
+const RUNTIMES = IS_NIGHTLY ? { deno: ["run", "--allow-all"], bun: [] } : {};
+
+/** Package managers other than npm, for long test runs. Yarn 4 uses Plug'n'Play. */
+const PACKAGE_MANAGERS = cases(
+  [],
+  [
+    { manager: "pnpm", source: "pnpm@12.31.0" },
+    { manager: "yarn", source: "yarn@1.22.22" },
+    { manager: "yarn", source: "@yarnpkg/cli-dist@4.19.0" },
+  ],
+);
+
+/** For each adapter that checks its library when it loads, a version that is too old. */
+const OLD_PEERS = [
+  { adapter: "keyv", library: "keyv", version: "4.5.4" },
+  { adapter: "express-rate-limit", library: "express-rate-limit", version: "5.5.1" },
+  { adapter: "socket.io", library: "socket.io-adapter", version: "2.4.0" },
+];
+
+/** A program that prints a value which has survived a restart of the mesh. */
+const PERSISTENCE_PROGRAM = `import { Mesh } from "hearsay/mesh";
+  const first = await Mesh.open({ dir: "data" });
+  first.set("key", "kept");
+  await first.flush();
+  await first.close();
+  const second = await Mesh.open({ dir: "data" });
+  console.log(second.get("key"));
+  await second.close();`;
 
 /**
  * Matches the CLI, server and Redis dependencies, the adapters and their libraries. Importing the
  * library must not load any of them.
  */
 const HEAVY_DEPENDENCIES =
-  /node_modules\/(ioredis|bullmq|zod|commander|pino|hono|@hono|keyv|express.*|socket\.io.*)\/|\/dist\/.*adapters\//;
+  /node_modules\/(ioredis|bullmq|zod|commander|pino|hono|@hono|keyv|express.*|socket\.io.*)\/|\/dist\/(bullmq|.*adapters)\//;
 
 let file: string;
 let meshFile: string;
@@ -147,11 +175,49 @@ async function typeCheck(work: ConsumerProject, code: string, ...flags: string[]
   return (await work.run("node", compiler, ...all.split(" "), ...flags, "program.ts")).stdout;
 }
 
+/** Runs a shell command that must succeed, and returns its stdout. */
+async function shell(work: ConsumerProject, line: string): Promise<string> {
+  const { code, stdout, stderr } = await work.run("sh", "-c", line);
+  expect(code, `${line}\n${stdout}${stderr}`).toBe(0);
+  return stdout;
+}
+
+/** Saves the files and runs the commands of the packaged README, with `runner` in place of npx. */
+async function expectReadmeWorks(work: ConsumerProject, runner: string): Promise<void> {
+  const page = readFileSync(join(consumer.directory, "node_modules/hearsay/README.md"), "utf8");
+  for (const code of blocksOf(page, ["js"])) work.write(exampleFileName(code)!, code);
+  let output = "";
+  for (const block of blocksOf(page, ["sh"])) {
+    const line = block.replace(/^npx/, runner).replace(/^node/, nodeCommandOf(runner));
+    const settings = line.includes("hearsay run") ? `HEARSAY_ROBOTS=3 REDIS_URL=${redisUrl()}` : "";
+    output += await shell(work, `${settings} ${line}`);
+  }
+  expect(output).toMatch(/^violations +none$[^]*reconstructed the secret[^]*^VALID [^]*^blue$/m);
+  expect(globSync("runs/*/{secret.txt,report.html}", { cwd: work.directory })).toHaveLength(2);
+  expect(existsSync(/\S+playground\.html/.exec(output)![0])).toBe(true);
+  expect(readFileSync(join(work.directory, "run.html"), "utf8")).toContain(`${runner} hearsay sim`);
+}
+
+function nodeDirectoryOf(version: string): string {
+  if (version === "current") return dirname(process.execPath);
+  return join(runtimes.directory, `node_modules/node-${version}/bin`);
+}
+
+function nodeCommandOf(runner: string): string {
+  return runner === "yarn" ? "yarn node" : "node";
+}
+
+/** Checks that importing each adapter of hearsay-mesh names its library in `OLD_PEERS`. */
+async function expectOldPeersRejected(work: ConsumerProject, node = "node"): Promise<void> {
+  for (const { adapter, library } of OLD_PEERS) {
+    work.write(`${adapter}.mjs`, `import "hearsay-mesh/${adapter}";`);
+    const { stderr } = await work.run("sh", "-c", `${node} ${adapter}.mjs`);
+    expect(stderr).toContain(`the installed ${library} is too old; upgrade it to`);
+  }
+}
+
 describe.each(["current", ...NODE_VERSIONS])("on Node %s", (version) => {
-  const fresh = (project = consumer): ConsumerProject =>
-    NODE_VERSIONS.includes(version)
-      ? project.fresh(join(runtimes.directory, `node_modules/node-${version}/bin`))
-      : project.fresh();
+  const fresh = (project = consumer): ConsumerProject => project.fresh(nodeDirectoryOf(version));
 
   it("the example in the README of hearsay-mesh runs", async () => {
     expect(await runProgram(meshExample, fresh(meshConsumer), "node")).toBe(MESH_OUTPUT);
@@ -193,23 +259,14 @@ describe.each(["current", ...NODE_VERSIONS])("on Node %s", (version) => {
     expect(await page.text()).toContain(`${commands.length} of ${commands.length} runs`);
   });
 
-  it("'hearsay run' finishes with a winning robot", async () => {
-    const run = `package-${version.replaceAll(/\W/g, "-")}-${process.pid}`;
-    const args = ["--redis", redisUrl(), "--run", run, "--robots", "3", "--json"];
-    const { code, stdout } = await fresh().run("npx", "hearsay", "run", ...args);
-    expect(code).toBe(0);
-    const { winner, file: written } = JSON.parse(stdout) as RunResult;
-    expect(winner).toMatch(/^r\d+$/);
-    expect(existsSync(written!)).toBe(true);
-    expect(existsSync(join(dirname(written!), "report.html"))).toBe(true);
-  });
+  it("the commands in the packaged README work", () => expectReadmeWorks(fresh(), "npx"));
 
   describe("the examples in docs/simulator/programs.md", () => {
     const page = "docs/simulator/programs.md";
     const [copy, ...scripts] = blocks(page, "sh");
     const [excerpt, program] = blocks(page, "js");
     const outputs = blocks(page, "text");
-    const isLiteral = IS_LONG && version === "current";
+    const isLiteral = IS_NIGHTLY && version === "current";
 
     async function withExamples(): Promise<ConsumerProject> {
       const work = fresh();
@@ -255,6 +312,137 @@ describe.each(["current", ...NODE_VERSIONS])("on Node %s", (version) => {
   });
 });
 
+describe.each(PACKAGE_MANAGERS)("with $source", ({ manager, source }) => {
+  let tools: ConsumerProject;
+  let project: ConsumerProject;
+  const node = nodeCommandOf(manager);
+
+  async function add(...packages: string[]): Promise<ConsumerProject> {
+    const created = (await ConsumerProject.install()).withPackageManager(tools);
+    await shell(created, `${manager} add ${packages.join(" ")}`);
+    return created;
+  }
+
+  beforeAll(async () => {
+    tools = await ConsumerProject.install(source);
+    const libraries = ["express", ...Object.keys(MANIFEST.peerDependencies)];
+    const pinned = libraries.map((name) => `${name}@${MANIFEST.devDependencies[name]}`);
+    project = await add(file, meshFile, ...pinned);
+    return () => [project, tools].forEach((each) => each.remove());
+  });
+
+  describe.each(["current", NODE_VERSIONS[0]!])("on Node %s", (version) => {
+    // Yarn 1 runs commands in the project's root, so the tests cannot use subdirectories.
+    const work = (): ConsumerProject => project.withNode(nodeDirectoryOf(version));
+
+    it("the commands in the packaged README work, and their results can be served", async () => {
+      await shell(work(), "rm -rf runs store");
+      await expectReadmeWorks(work(), manager);
+      // `serve` runs until it is stopped, which is simplest from inside its process.
+      work().write(
+        "serve.mjs",
+        `const [port, report] = process.argv.splice(2, 2, "serve", "--bind", process.argv[2]);
+        void import(new URL("bin/hearsay.mjs", import.meta.resolve("hearsay/package.json")));
+        setInterval(async () => {
+          const page = await fetch(\`http://127.0.0.1:\${port}/\${report}\`).catch(() => {});
+          if (page) process.exit((await page.text()).includes('"valid"') ? 0 : 1);
+        }, 200);`,
+      );
+      const [results] = globSync("echo/2*/results.json", { cwd: join(project.directory, "store") });
+      await shell(work(), `${node} serve.mjs ${(await freePorts(1))[0]} ${results}`);
+    });
+
+    it("the mesh persists its data, and the adapters work", async () => {
+      work().write("persist.mjs", PERSISTENCE_PROGRAM);
+      expect(await shell(work(), `${node} persist.mjs`)).toContain("kept");
+      work().write("adapters.mjs", adapterProgram().replace(" as { port: number }", ""));
+      expect(await shell(work(), `${node} adapters.mjs`)).toContain("[]\n{ age: 30 }\n200\n");
+    });
+
+    it("'hearsay sim FILE' runs a program that imports installed packages", async () => {
+      work().write(
+        "server.mjs",
+        `import express from "express";
+        ${PERSISTENCE_PROGRAM}
+        express().get("/", (_request, response) => response.end("hello")).listen(80);`,
+      );
+      work().write(
+        "test.mjs",
+        `export default async (sim) => {
+          await sim.host("a", "./server.mjs");
+          await sim.sleep(5000);
+          await (await fetch("http://a")).text();
+        };`,
+      );
+      const trace = await shell(work(), `${manager} hearsay sim test.mjs --seed 1 --trace`);
+      expect(trace).toContain("responds 200 to GET /");
+    });
+
+    it("the command for Maelstrom starts a node", () => expectMaelstromNode(work(), manager));
+  });
+
+  it("hearsay-mesh installs beside old libraries, which only their adapters reject", async () => {
+    const old = await add(meshFile, ...OLD_PEERS.map((peer) => `${peer.library}@${peer.version}`));
+    onTestFinished(() => old.remove());
+    old.write("program.mjs", meshExample);
+    expect(await shell(old, `${node} program.mjs`)).toContain("color green b");
+    await expectOldPeersRejected(old, node);
+  });
+});
+
+/** Runs the output of `--print-maelstrom` with a stand-in, which asks the node for its help. */
+async function expectMaelstromNode(work: ConsumerProject, runner: string): Promise<void> {
+  const script = 'until [ "$1" = --bin ]; do shift; done; bin=$2; shift 3; "$bin" "$@" --help';
+  work.write("maelstrom/maelstrom", `#!/bin/sh\n${script}\n`);
+  const print = `${runner} hearsay glomers --only 1 --print-maelstrom | grep maelstrom/`;
+  const help = await shell(work, `chmod +x maelstrom/maelstrom; ${print} | sh`);
+  expect(help).toContain("Usage: hearsay node echo");
+}
+
+it("the command for Maelstrom starts a node", () => expectMaelstromNode(consumer.fresh(), "npx"));
+
+it("writes files without FileHandle.sync() and datasync(), as under Plug'n'Play", async () => {
+  const work = consumer.fresh();
+  work.write(
+    "yarn.mjs",
+    `import { open } from "node:fs/promises";
+    const handle = await open(import.meta.filename);
+    Object.assign(Object.getPrototypeOf(handle), { sync: undefined, datasync: undefined });
+    await handle.close();`,
+  );
+  work.write("persist.mjs", PERSISTENCE_PROGRAM);
+  const node = "NODE_OPTIONS=--import=./yarn.mjs node";
+  expect(await shell(work, `${node} persist.mjs`)).toBe("kept\n");
+  await shell(work, `${node} ../node_modules/.bin/hearsay run --redis ${redisUrl()} --robots 2`);
+});
+
+it("the example of the simulator's tutorial runs from node_modules", async () => {
+  const page = join(consumer.directory, "node_modules/hearsay/docs/simulator/tutorial.md");
+  const [line] = /^npx hearsay sim \S+\/counter\/\S+/m.exec(readFileSync(page, "utf8"))!;
+  expect(await shell(consumer, `FIXED=1 ${line} --seed 3`)).toMatch(/^failures +none$/m);
+});
+
+it("an adapter rejects a library that is too old, also in a bundle", async () => {
+  // The gate substitutes empty modules, which saves downloading the libraries.
+  const peers = cases(
+    [],
+    OLD_PEERS.map(({ library, version }) => `${library}@${version}`),
+  );
+  const project = await ConsumerProject.install(meshFile, ...peers);
+  onTestFinished(() => project.remove());
+  if (!IS_LONG)
+    for (const { library } of OLD_PEERS)
+      project.write(`node_modules/${library}/index.js`, "module.exports = class {};");
+  await expectOldPeersRejected(project);
+  for (const { adapter, library } of OLD_PEERS) {
+    const output = { file: join(project.directory, "bundle.mjs"), minify: true };
+    await build({ input: join(project.directory, `${adapter}.mjs`), platform: "node", output });
+    expect(
+      (await project.run("node", "--eval", 'import("./bundle.mjs").catch(console.log)')).stdout,
+    ).toContain(`the installed ${library} is too old`);
+  }
+});
+
 it.runIf(IS_LONG)("the vitest examples in docs/workbench/testing.md pass", async () => {
   const work = consumer.fresh();
   linkPackages(work, "vitest");
@@ -270,7 +458,7 @@ it.runIf(IS_LONG)("the vitest examples in docs/workbench/testing.md pass", async
 });
 
 describe.each([
-  { name: "hearsay", bytesMax: 6e6 },
+  { name: "hearsay", bytesMax: 7e6 },
   { name: "hearsay-mesh", bytesMax: 1e6 },
 ])("the $name package", ({ name, bytesMax }) => {
   const project = (): ConsumerProject => (name === "hearsay" ? consumer : meshConsumer);
@@ -299,6 +487,20 @@ describe.each([
 
   it("has no Compose file, which would need a clone", () => {
     expect(existsSync(pathOf("docker-compose.yml"))).toBe(false);
+  });
+
+  it("has no dependency with an install script, for which pnpm would fail", () => {
+    const lockfile = readFileSync(join(project().directory, "package-lock.json"), "utf8");
+    expect(lockfile).not.toContain("hasInstallScript");
+  });
+
+  it("shows no command that needs a clone, unless its section says so", () => {
+    const commands = files("**/*.md")
+      .flatMap((page) => readFileSync(pathOf(page), "utf8").split(/^##+ /m))
+      .filter((section) => !/(in|from) a clone(?!, or| of this)/i.test(section))
+      .flatMap((section) => blocksOf(section, ["sh"]));
+    const needsClone = /npm (start|test|run)|npx node|docker compose| (apps|bin|docs|test)\//;
+    expect(commands.filter((command) => needsClone.test(command))).toEqual([]);
   });
 
   it("has no link to a file that it lacks", () => {
@@ -381,7 +583,7 @@ describe.each([
     expect(await work.run("node", "program.cjs")).toMatchObject({ code: 0, stdout: "true\n" });
   });
 
-  it("declare their libraries as optional peer dependencies", () => {
+  it("declare their libraries as optional peer dependencies of any version", () => {
     const manifest = createRequire(`${project().directory}/`)(
       `${name}/package.json`,
     ) as typeof MANIFEST;
@@ -389,6 +591,7 @@ describe.each([
     expect(peers).toEqual(expect.arrayContaining(libraries));
     for (const peer of peers)
       expect(manifest.peerDependenciesMeta[peer]).toEqual({ optional: true });
+    expect(new Set(Object.values(manifest.peerDependencies))).toEqual(new Set(["*"]));
   });
 });
 
@@ -421,10 +624,11 @@ it("hearsay-mesh loads no adapter, and an adapter names its missing library", as
   expect(stderr).toContain("Cannot find package 'keyv'");
 });
 
-it.runIf(IS_LONG)("the adapters work with the oldest libraries in their peer ranges", async () => {
-  const oldest = Object.entries(MANIFEST.peerDependencies).map(
-    ([library, range]) => `${library}@${/[\d.]+/.exec(range)![0]}`,
-  );
+it.runIf(IS_LONG)("the adapters work with the oldest documented libraries", async () => {
+  const page = readFileSync(join(ROOT, "docs/mesh/adapters.md"), "utf8");
+  const rows = [...page.matchAll(/^\| `(\S+)` \| ([\d.]+) \|$/gm)];
+  const oldest = rows.map(([, library, version]) => `${library}@${version}`);
+  expect(oldest).toHaveLength(Object.keys(MANIFEST.peerDependencies).length);
   const project = await ConsumerProject.install(meshFile, "express@4", ...oldest);
   onTestFinished(() => project.remove());
   const code = adapterProgram();
@@ -451,11 +655,9 @@ it.runIf(IS_LONG)("MeshKeyvStore passes Keyv's conformance suite", async () => {
   expect(await typeCheck(work, program, "--types", "node")).toBe("");
 });
 
-it("the installed command prints the package's version and its playground's path", async () => {
+it("the installed command prints the package's version", async () => {
   const work = consumer.fresh();
   expect((await work.run("npx", "hearsay", "--version")).stdout).toBe(`${MANIFEST.version}\n`);
-  const { stdout } = await work.run("npx", "hearsay", "--help");
-  expect(existsSync(resolve(work.directory, /\S+playground\.html/.exec(stdout)![0]))).toBe(true);
 });
 
 it("creating the tarball does not delete unrelated files in the output directory", () => {
