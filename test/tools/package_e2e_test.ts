@@ -345,7 +345,7 @@ describe.each(PACKAGE_MANAGERS)("with $source", ({ manager, source }) => {
         void import(new URL("bin/hearsay.mjs", import.meta.resolve("hearsay/package.json")));
         setInterval(async () => {
           const page = await fetch(\`http://127.0.0.1:\${port}/\${report}\`).catch(() => {});
-          if (page) process.exit((await page.text()).includes('"valid"') ? 0 : 1);
+          if (page) process.exit((await page.json())["valid?"] ? 0 : 1);
         }, 200);`,
       );
       const [results] = globSync("echo/2*/results.json", { cwd: join(project.directory, "store") });
