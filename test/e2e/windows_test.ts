@@ -113,17 +113,17 @@ test("a mesh compacts its journal and recovers from it", async () => {
   await reopened.close();
 });
 
+function startRun(...faults: readonly string[]) {
+  const [run, cwd] = [freshRun(), tempDirectory()];
+  startHearsay(["run", ...onSharedRedis(run, cwd), "--robots", "2", "--hosted", "0", ...faults]);
+  return {
+    run,
+    host: startHearsay(["host", run, "--wait", "5m", "--redis", redisUrl()], { cwd, env }),
+  };
+}
+
 // These tests need a coordinator on another system.
 describe.skipIf(IS_WINDOWS)("a Windows host", () => {
-  function startRun(...faults: readonly string[]) {
-    const [run, cwd] = [freshRun(), tempDirectory()];
-    startHearsay(["run", ...onSharedRedis(run, cwd), "--robots", "2", "--hosted", "0", ...faults]);
-    return {
-      run,
-      host: startHearsay(["host", run, "--wait", "5m", "--redis", redisUrl()], { cwd, env }),
-    };
-  }
-
   test("refuses to join a run that pauses processes", async () => {
     expect(await startRun("--faults", PAUSES).host.finished).toMatchObject(REFUSAL);
   });

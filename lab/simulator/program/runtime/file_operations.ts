@@ -42,7 +42,8 @@ interface Location {
 
 const { O_RDWR, O_WRONLY, O_CREAT, O_EXCL, O_TRUNC, O_APPEND } = fs.constants;
 // Node.js does not define these flags on Windows. The defaults are those of libuv.
-const { O_SYNC = 0x800_0000, O_DSYNC = 0x400_0000 }: Partial<typeof fs.constants> = fs.constants;
+const O_SYNC = fs.constants.O_SYNC ?? 0x800_0000;
+const O_DSYNC = fs.constants.O_DSYNC ?? 0x400_0000;
 
 /** Inode number, mode and modification time by disk, and then by file or by path of a directory. */
 const METADATA = new WeakMap<
