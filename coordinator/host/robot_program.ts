@@ -39,9 +39,11 @@ export async function prepareRobotProgram(): Promise<void> {
 
 /** Returns the arguments and environment for `process.execPath`. */
 export function robotProgram(robots = 1): { args: string[]; env: Record<string, string> } {
+  const semiSpaceMb = Math.ceil(robots / ROBOTS_PER_SEMI_SPACE_MB);
   return {
     args: [
-      `--max-semi-space-size=${Math.ceil(robots / ROBOTS_PER_SEMI_SPACE_MB)}`,
+      // With a small semi-space, Yarn Plug'n'Play takes twice as long to load the program.
+      ...(process.versions["pnp"] === undefined ? [`--max-semi-space-size=${semiSpaceMb}`] : []),
       ...(robots > 1 ? GROUP_FLAGS : []),
       bundle?.exists ? bundle.path : PROGRAM,
     ],
