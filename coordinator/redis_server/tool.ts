@@ -35,6 +35,14 @@ const OUTPUT_CHARACTERS_MAX = 64 * 1024;
 const IS_WINDOWS = process.platform === "win32";
 
 /**
+ * Runs its arguments, and kills their process group when stdin closes, which happens however this
+ * process exits. The guard starts first, so that the program never runs without it.
+ */
+const GUARD_SCRIPT = `exec 3<&0 </dev/null
+( { read -r line <&3; kill -s KILL 0; } >/dev/null 2>&1 & )
+exec "$@" 3<&-`;
+
+/**
  * Returns how long a download or build may make no progress.
  *
  * @throws UserError (exit code 2) if HEARSAY_DOWNLOAD_TIMEOUT is not a positive duration.
@@ -63,15 +71,11 @@ export async function runTool(
   const name = basename(command);
   const path = name === command ? findOnPath(name, env) : command;
   if (path === undefined) throw new Error(`${name} not found`);
-  const child = spawn(path, args, {
-    env,
-    cwd,
-    stdio: ["ignore", "pipe", "pipe"],
-    // A separate process group lets one signal reach the program's children too.
-    detached: !IS_WINDOWS,
-  });
+  // A separate process group lets one signal reach the program's children too.
+  const child = IS_WINDOWS
+    ? spawn(path, args, { env, cwd, stdio: ["ignore", "pipe", "pipe"] })
+    : spawn("/bin/sh", ["-c", GUARD_SCRIPT, "sh", path, ...args], { env, cwd, detached: true });
   await once(child, "spawn");
-  const cancelCleanup = afterExit('kill -s KILL -- "-$1"', String(child.pid));
   let timeout: string | undefined;
   const abort = (reason: string): void => {
     timeout = reason;
@@ -92,7 +96,6 @@ export async function runTool(
   await once(child, "close");
   clearTimeout(stall);
   clearTimeout(total);
-  cancelCleanup();
   if (timeout !== undefined) throw new ToolTimeoutError(`${name} ${timeout}`);
   if (child.exitCode === 0) return output;
   const status = child.signalCode ?? `exit code ${child.exitCode}`;
@@ -113,14 +116,10 @@ export function errorLine(output: string): string {
  * called first. It has no effect on Windows, which has no `sh`.
  */
 export function removeAfterExit(directory: string): () => void {
-  // The second pass removes what a program wrote while it was being killed.
-  return afterExit('rm -rf "$1"; sleep 1; rm -rf "$1"', directory);
-}
-
-/** Starts a shell that runs `script` if its pipe from this process closes without a line. */
-function afterExit(script: string, argument: string): () => void {
   if (IS_WINDOWS) return () => {};
-  const shell = spawn("/bin/sh", ["-c", `read -r line || { ${script}; }`, "sh", argument], {
+  // The second pass removes what a program wrote while it was being killed.
+  const script = 'read -r line || { rm -rf "$1"; sleep 1; rm -rf "$1"; }';
+  const shell = spawn("/bin/sh", ["-c", script, "sh", directory], {
     stdio: ["pipe", "ignore", "ignore"],
     detached: true,
   });
