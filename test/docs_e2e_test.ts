@@ -37,7 +37,9 @@ const OTHER_FLAGS = ["--build", "--missed", "--scale", "--some-name", "--volumes
 
 const pages = globSync(["*.md", "{bench,cli,entries,mesh}/*.md", "docs/**/*.md"], { cwd: ROOT });
 const sourcePaths = globSync(`{${SOURCES.join()}}/**/*.ts`, { cwd: ROOT });
-const sources = [...sourcePaths, ...globSync("bin/*.mjs", { cwd: ROOT })].map(read).join();
+const sources = [...sourcePaths, ...globSync(["bin/*.mjs", "vitest.config.ts"], { cwd: ROOT })]
+  .map(read)
+  .join();
 
 /** Returns the flags that a command and its subcommands accept. */
 function flagsOfCommand({ options, commands }: Command): string[] {

@@ -19,6 +19,7 @@ import { delimiter, dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { onTestFinished } from "vitest";
 
+import NODE_PACKAGES from "../../bin/node_packages.json" with { type: "json" };
 import { MANIFEST, ROOT } from "../../tools/entries.ts";
 
 const INHERITED_VARIABLES =
@@ -32,6 +33,10 @@ export interface CommandResult {
   readonly stdout: string;
   readonly stderr: string;
 }
+
+/** The npm package whose versions contain the Node.js releases for this system. */
+export const NODE_PACKAGE: string =
+  NODE_PACKAGES[`${process.platform}-${process.arch}` as keyof typeof NODE_PACKAGES]?.name;
 
 /** Builds both npm packages in `directory` and returns the paths of the tarballs. */
 export async function pack(directory: string): Promise<[hearsay: string, mesh: string]> {

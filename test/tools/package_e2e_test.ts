@@ -27,7 +27,7 @@ import { freePorts } from "../support/free_ports.ts";
 import { examplesOf, normalizeOutput, expectedOutputOf } from "../support/examples.ts";
 import { blocksOf, linksOf, patternOf } from "../support/markdown.ts";
 import { redisUrl, startRedis } from "../support/redis.ts";
-import { copyProject, pack, ConsumerProject } from "../support/consumer_project.ts";
+import { copyProject, pack, ConsumerProject, NODE_PACKAGE } from "../support/consumer_project.ts";
 import { cases, IS_LONG, IS_NIGHTLY, runs } from "../support/runs.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
@@ -96,9 +96,7 @@ beforeAll(async () => {
       ...Object.keys(MANIFEST.peerDependencies),
     );
 
-  const nodes = NODE_VERSIONS.map(
-    (version) => `node-${version}@npm:node-linux-${process.arch}@${version}`,
-  );
+  const nodes = NODE_VERSIONS.map((version) => `node-${version}@npm:${NODE_PACKAGE}@${version}`);
   runtimes = await ConsumerProject.install(...nodes, ...Object.keys(RUNTIMES));
 });
 
@@ -529,9 +527,9 @@ describe.each([
 it.runIf(IS_LONG)(
   "both packages name the required version if they are imported on Node 20",
   async () => {
-    const old = await ConsumerProject.install(`node-linux-${process.arch}@20`);
+    const old = await ConsumerProject.install(`${NODE_PACKAGE}@20`);
     onTestFinished(() => old.remove());
-    const bin = join(old.directory, `node_modules/node-linux-${process.arch}/bin`);
+    const bin = join(old.directory, `node_modules/${NODE_PACKAGE}/bin`);
     for (const [project, entry] of [
       [consumer, "hearsay/mesh"],
       [meshConsumer, "hearsay-mesh"],

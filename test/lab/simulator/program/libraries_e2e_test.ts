@@ -3,7 +3,7 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { ConsumerProject } from "../../../support/consumer_project.ts";
+import { ConsumerProject, NODE_PACKAGE } from "../../../support/consumer_project.ts";
 import { IS_NIGHTLY, runs, seeds } from "../../../support/runs.ts";
 
 const NODE_VERSIONS = IS_NIGHTLY ? ["22.18.0", "24"] : [];
@@ -14,7 +14,7 @@ const GROWTH_BYTES_MAX = 10_000_000;
 let runtimes: ConsumerProject;
 
 beforeAll(async () => {
-  const nodes = NODE_VERSIONS.map((each) => `node-${each}@npm:node-linux-${process.arch}@${each}`);
+  const nodes = NODE_VERSIONS.map((each) => `node-${each}@npm:${NODE_PACKAGE}@${each}`);
   runtimes = await ConsumerProject.install(...nodes);
 });
 

@@ -125,6 +125,7 @@ describe("processHost", () => {
   it("kills a paused node and its children", async () => {
     const node = start("has_children");
     await eventually(() => node.has("init_ok"));
+    expect(orphans().length).toBeGreaterThan(1);
     node.host.pause("n0");
     await node.host.kill("n0");
     // Only the watchdog may remain.

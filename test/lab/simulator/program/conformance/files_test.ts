@@ -25,8 +25,8 @@ const FORMS: Record<string, Call> = {
 };
 
 function conforms(name: string, check: (at: At) => Promise<void>): void {
-  // The simulation follows POSIX, so Windows is no reference for it.
-  it.skipIf(process.platform === "win32")(`${name}: on the real file system`, async () => {
+  // The simulation follows Linux, so other systems are no reference for it.
+  it.runIf(process.platform === "linux")(`${name}: on the real file system`, async () => {
     const directory = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), "hearsay-files-")));
     onTestFinished(() => fs.rmSync(directory, { recursive: true }));
     await expect(check((file) => join(directory, file))).resolves.toBeUndefined();

@@ -35,8 +35,8 @@ export function conforms(
   check: (peers: Peers) => Promise<void>,
   { isLocal = false } = {},
 ): void {
-  // The simulation follows POSIX, so Windows is no reference for it.
-  it.skipIf(process.platform === "win32")(`${name}: on the real loopback interface`, async () => {
+  // The simulation follows Linux, so other systems are no reference for it.
+  it.runIf(process.platform === "linux")(`${name}: on the real loopback interface`, async () => {
     await expect(check(LOOPBACK)).resolves.toBeUndefined();
   });
 
