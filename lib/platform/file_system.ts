@@ -103,8 +103,10 @@ export function readableFile(file: { readonly fd: number }): ReadableFile {
  * Makes a file durable through its descriptor, because the `FileHandle` of Yarn Plug'n'Play does not
  * implement `sync()` and `datasync()`. The caller must keep the file open until this resolves.
  */
-export function syncFile(file: FileHandle, sync: typeof fsync = fsync): Promise<void> {
-  return promisify(sync)(file.fd);
+export async function syncFile(file: FileHandle, sync: typeof fsync = fsync): Promise<void> {
+  // A closed handle has the descriptor -1, which Node would report as an invalid argument.
+  if (file.fd < 0) throw Object.assign(new Error("cannot sync a closed file"), { code: "EBADF" });
+  await promisify(sync)(file.fd);
 }
 
 /** Checks whether `error` is a system error with one of the given codes. */
