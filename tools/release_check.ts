@@ -13,8 +13,10 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 
 import { durationArgument, formatDuration, parseDuration } from "../lib/format.ts";
+import { signalProcess } from "../lib/platform/signal_process.ts";
 
 const ROOT = join(import.meta.dirname, "..");
+const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 const MINUTE_MS = 60_000;
 const VITEST = [process.execPath, "node_modules/vitest/vitest.mjs", "run"];
 
@@ -94,8 +96,7 @@ async function main(): Promise<number> {
     console.log(HELP);
     return 0;
   }
-  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const)
-    process.on(signal, () => interruption.abort(signal));
+  for (const signal of SIGNALS) process.on(signal, () => interruption.abort(signal));
 
   const { steps, firstSeed, durationMs } = options;
   const summary: string[] = [];
@@ -192,9 +193,9 @@ async function execute([program, ...args]: readonly string[], testSeed?: number)
     // A process group lets an interruption reach the programs that a shell script has started.
     detached: true,
   });
-  const interrupt = () => process.kill(-child.pid!, "SIGINT");
-  interruption.signal.addEventListener("abort", interrupt);
+  const interrupt = () => signalProcess(-child.pid!, "SIGINT");
+  for (const signal of SIGNALS) process.on(signal, interrupt);
   const [code] = (await once(child, "exit")) as [number | null];
-  interruption.signal.removeEventListener("abort", interrupt);
+  for (const signal of SIGNALS) process.off(signal, interrupt);
   return code === 0 && !interruption.signal.aborted;
 }

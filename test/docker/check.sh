@@ -11,8 +11,12 @@ SECTIONS=(basics supervision robots_only host_network scale cluster two_machines
 # Contains every character that is special in a URL, a shell or a Compose file.
 PASSWORD=$'Zx9%41k @:/#?"\'$HOME\\'
 
-# The timeout only guards against hangs.
-compose() { timeout 900 docker compose "$@"; }
+# The timeout only guards against hangs, and macOS has none. --foreground lets Ctrl-C reach Compose.
+if command -v timeout >/dev/null; then
+  compose() { timeout --foreground 900 docker compose "$@"; }
+else
+  compose() { docker compose "$@"; }
+fi
 step() { echo "== $*"; }
 fail() {
   echo "FAILED: $*" >&2
@@ -206,6 +210,7 @@ done
 scratch=$(mktemp -d)
 log=$scratch/log
 trap 'clean_up; rm -r "$scratch"' EXIT
+trap 'exit 130' INT
 [ "$1" = basics ] || compose build
 for section in "$@"; do
   clean_up

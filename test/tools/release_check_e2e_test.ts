@@ -1,12 +1,13 @@
 /** Tests `npm run test:release` in a project whose steps only print how they were called. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, mkdirSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, expect, test } from "vitest";
 
 import { eventually } from "../support/eventually.ts";
 import { tempDirectory } from "../support/hearsay.ts";
+import { isAlive } from "../support/processes.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 
@@ -14,12 +15,13 @@ const ROOT = join(import.meta.dirname, "../..");
 const LONG_TEST = ["IS", "LONG"].join("_");
 const PRINT_CALL = `console.log("called:", ...process.argv.slice(2), process.env.HEARSAY_TEST_SEED)`;
 
-function start(args: readonly string[], gate = "exit 0") {
+function start(args: readonly string[], gate = "#!/bin/sh") {
   const root = tempDirectory();
   for (const path of ["tools/release_check.ts", "lib", "package.json"])
     cpSync(join(ROOT, path), join(root, path), { recursive: true });
   for (const [path, content] of Object.entries({
-    ".ci/run": `#!/bin/sh\n${gate}`,
+    ".ci/run": gate,
+    "bin/npm": '#!/bin/sh\necho "npm has PID $$"; exec sleep 600',
     "test/docker/check.sh": "#!/bin/sh",
     "bin/hearsay.mjs": PRINT_CALL,
     "node_modules/vitest/vitest.mjs": PRINT_CALL,
@@ -32,7 +34,9 @@ function start(args: readonly string[], gate = "exit 0") {
     mkdirSync(dirname(join(root, path)), { recursive: true });
     writeFileSync(join(root, path), content, { mode: 0o755 });
   }
-  const child = spawn(process.execPath, [join(root, "tools/release_check.ts"), ...args]);
+  const child = spawn(process.execPath, [join(root, "tools/release_check.ts"), ...args], {
+    env: { ...process.env, PATH: `${root}/bin:${process.env["PATH"]}` },
+  });
   let output = "";
   for (const stream of [child.stdout, child.stderr]) stream.on("data", (data) => (output += data));
   const finished = once(child, "close").then(([code]) => ({ code: code as number, output }));
@@ -43,7 +47,7 @@ const callOf = (output: string) => /^called: sim .* --duration .*/m.exec(output)
 
 describe.skipIf(process.platform === "win32")("the release check", () => {
   test("runs each file with long tests once, and continues after a failed step", async () => {
-    const { code, output } = await start(["--duration", "1ms"], "exit 1").finished;
+    const { code, output } = await start(["--duration", "1ms"], "#!/bin/sh\nexit 1").finished;
     expect(code).toBe(1);
     expect(output.match(/\S+_test\.ts/g)).toEqual([
       "test/e2e/failover_test.ts",
@@ -68,6 +72,19 @@ describe.skipIf(process.platform === "win32")("the release check", () => {
     child.kill("SIGINT");
     expect((await finished).code).toBe(130);
     expect(output()).toMatch(/^sweep:fuzz +interrupted .*\ngate +not run$/m);
+  });
+
+  test("stops the real gate script and its command when interrupted", async () => {
+    const { child, finished, output } = start(
+      ["gate"],
+      readFileSync(join(ROOT, ".ci/run"), "utf8"),
+    );
+    await eventually(() => output().includes("npm has PID"));
+    child.kill("SIGINT");
+    expect((await finished).code).toBe(130);
+    const pids = output().match(/(?<=npm has PID )\d+/g)!;
+    expect(pids).toHaveLength(1);
+    await eventually(() => !isAlive(Number(pids[0])));
   });
 
   test.each([
