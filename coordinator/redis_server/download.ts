@@ -71,6 +71,7 @@ export async function download(
 
 /** Parses the setting called `name`. The error omits the value, which may contain a password. */
 export function parseHttpUrl(name: string, value: string): URL {
+  if (/%(?![\da-f]{2})/i.test(value)) throw new Error(`${name} must encode "%" as "%25"`);
   if (/^https?:\/\//i.test(value) && URL.canParse(value)) return new URL(value);
   throw new Error(`${name} must be an http:// or https:// URL`);
 }

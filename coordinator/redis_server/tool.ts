@@ -107,7 +107,10 @@ export function errorLine(output: string): string {
   const lines = stripVTControlCharacters(output)
     .trim()
     .split(/\s*[\r\n]\s*/);
-  const line = lines.find((each) => /^E: |^critical |error[: ](?!.*\(ignored\))/i.test(each));
+  // make also prints its commands, which can contain the compiler flag -Werror.
+  const line = lines.find((each) =>
+    /^E: |^critical |(?<!-W)error[: ](?!.*\(ignored\))/i.test(each),
+  );
   return (line ?? lines.at(-1)!).slice(0, 300);
 }
 

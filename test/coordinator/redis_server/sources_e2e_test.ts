@@ -232,6 +232,21 @@ describe("the order of sources", () => {
     expect(await machine.failure({ url })).toContain("connection refused");
   });
 
+  it("reports a compiler's error rather than the command before it", async () => {
+    const machine = new Machine({
+      conda: "echo cc -Werror a.c; echo a.c: error: no stdio.h; exit 1",
+    });
+    expect(await machine.failure()).toContain("failed: a.c: error: no stdio.h");
+  });
+
+  it("explains how to write a percent sign in a proxy's password", async () => {
+    const machine = new Machine(COMPILER, {
+      HEARSAY_REDIS_MIRROR: "http://127.0.0.1:1",
+      HTTP_PROXY: "http://a:100%@127.0.0.1:1",
+    });
+    expect(await machine.failure()).toContain('HTTP_PROXY must encode "%" as "%25"');
+  });
+
   it("rejects an invalid timeout", async () => {
     const machine = new Machine({}, { HEARSAY_DOWNLOAD_TIMEOUT: "soon" });
     await expect(machine.find()).rejects.toMatchObject({ exitCode: 2 });
