@@ -72,7 +72,7 @@ function runSeeds(
     signal,
     onProgress: ({ done, failures, elapsedMs }) => {
       const note = failures > 0 ? { note: pluralize(failures, "failure") } : {};
-      progress.show({ done, total, elapsedMs, noun: "seed", ...note });
+      progress.show({ done, total, elapsedMs, durationMs, noun: "seed", ...note });
     },
   });
 }

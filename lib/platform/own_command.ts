@@ -6,7 +6,7 @@
 import { RUNS_FROM_SOURCE } from "./paths.ts";
 
 /** Names of the npm scripts that run the CLI in a clone. */
-const SCRIPTS = new Set(["hearsay", "start", "glomers"]);
+const SCRIPTS = new Set(["hearsay", "start", "glomers", "test:release"]);
 
 /**
  * Returns the command that runs hearsay, such as `npx hearsay`, so that users can copy and paste

@@ -24,6 +24,8 @@ export interface RobotProgress {
   readonly done: number;
   readonly total: number;
   readonly elapsedMs: number;
+  /** Time after which the work ends even if it is not done. */
+  readonly durationMs?: number | undefined;
   /** Singular name of the counted unit, such as `seed`. */
   readonly noun: string;
   readonly note?: string;
@@ -78,14 +80,20 @@ class ProgressBar implements ProgressView {
 }
 
 export function progressLine(progress: RobotProgress, glyphs: Glyphs): TerminalLine {
-  const { done, total, elapsedMs, noun, note } = progress;
-  const { filled, left } = bar(total > 0 ? done / total : 0, BAR_COLUMNS, glyphs);
-  const parts = [`${formatThousands(done)} of ${pluralize(total, noun)}`];
+  const { done, total, elapsedMs, durationMs = Infinity, noun, note } = progress;
+  const timeFraction = Math.min(1, elapsedMs / durationMs);
+  const fraction = Math.max(total > 0 ? done / total : 0, timeFraction);
+  const { filled, left } = bar(fraction, BAR_COLUMNS, glyphs);
+  const parts = [
+    timeFraction > done / total
+      ? pluralize(done, noun)
+      : `${formatThousands(done)} of ${pluralize(total, noun)}`,
+  ];
   if (elapsedMs >= RATE_MS_MIN && done > 0) {
     const perSecond = (done * 1000) / elapsedMs;
     parts.push(`${rateText(perSecond)} ${noun}s/s`);
-    if (done < total)
-      parts.push(`${formatDuration(1000 * Math.ceil((total - done) / perSecond))} left`);
+    const leftSeconds = Math.min((total - done) / perSecond, (durationMs - elapsedMs) / 1000);
+    if (leftSeconds > 0) parts.push(`${formatDuration(1000 * Math.ceil(leftSeconds))} left`);
   }
   if (note !== undefined) parts.push(note);
   return [
