@@ -1,7 +1,7 @@
 /**
  * Bundles BullMQ into the `hearsay` package. As a dependency, it would bring the optional native
- * addon msgpackr-extract, whose install script makes `pnpm add` fail until the user rules on it.
- * BullMQ works without the addon, and no entry point exposes BullMQ's classes.
+ * addon msgpackr-extract, whose install script makes `pnpm add` fail until the user approves or
+ * rejects it. BullMQ works without the addon, and no entry point exposes BullMQ's classes.
  *
  * @module
  */

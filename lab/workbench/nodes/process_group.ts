@@ -77,7 +77,7 @@ async function findMarked(mark: string): Promise<number[]> {
   return found.filter((id) => id !== undefined);
 }
 
-/** Serves macOS and BSD, which have no /proc. Linux containers often have no `ps`. */
+/** Finds marked processes on systems without /proc. Linux cannot rely on `ps` being installed. */
 function findMarkedWithPs(mark: string): Promise<number[]> {
   return new Promise((resolve) => {
     // If `ps` fails, the process groups have still been killed.
