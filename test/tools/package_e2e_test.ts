@@ -329,55 +329,60 @@ describe.each(PACKAGE_MANAGERS)("with $source", ({ manager, source }) => {
     return () => [project, tools].forEach((each) => each.remove());
   });
 
-  describe.each(["current", NODE_VERSIONS[0]!])("on Node %s", (version) => {
-    // Yarn 1 runs commands in the project's root, so the tests cannot use subdirectories.
-    const work = (): ConsumerProject => project.withNode(nodeDirectoryOf(version));
+  describe.each(IS_NIGHTLY ? ["current", NODE_VERSIONS[0]!] : ["current"])(
+    "on Node %s",
+    (version) => {
+      // Yarn 1 runs commands in the project's root, so the tests cannot use subdirectories.
+      const work = (): ConsumerProject => project.withNode(nodeDirectoryOf(version));
 
-    it("the commands in the packaged README work, and their results can be served", async () => {
-      await shell(work(), "rm -rf runs store");
-      await expectReadmeWorks(work(), manager);
-      // `serve` runs until it is stopped, which is simplest from inside its process.
-      work().write(
-        "serve.mjs",
-        `const [port, report] = process.argv.splice(2, 2, "serve", "--bind", process.argv[2]);
+      it("the commands in the packaged README work, and their results can be served", async () => {
+        await shell(work(), "rm -rf runs store");
+        await expectReadmeWorks(work(), manager);
+        // `serve` runs until it is stopped, which is simplest from inside its process.
+        work().write(
+          "serve.mjs",
+          `const [port, report] = process.argv.splice(2, 2, "serve", "--bind", process.argv[2]);
         void import(new URL("bin/hearsay.mjs", import.meta.resolve("hearsay/package.json")));
         setInterval(async () => {
           const page = await fetch(\`http://127.0.0.1:\${port}/\${report}\`).catch(() => {});
           if (page) process.exit((await page.json())["valid?"] ? 0 : 1);
         }, 200);`,
-      );
-      const [results] = globSync("echo/2*/results.json", { cwd: join(project.directory, "store") });
-      await shell(work(), `${node} serve.mjs ${(await freePorts(1))[0]} ${results}`);
-    });
+        );
+        const [results] = globSync("echo/2*/results.json", {
+          cwd: join(project.directory, "store"),
+        });
+        await shell(work(), `${node} serve.mjs ${(await freePorts(1))[0]} ${results}`);
+      });
 
-    it("the mesh persists its data, and the adapters work", async () => {
-      work().write("persist.mjs", PERSISTENCE_PROGRAM);
-      expect(await shell(work(), `${node} persist.mjs`)).toContain("kept");
-      work().write("adapters.mjs", adapterProgram().replace(" as { port: number }", ""));
-      expect(await shell(work(), `${node} adapters.mjs`)).toContain("[]\n{ age: 30 }\n200\n");
-    });
+      it("the mesh persists its data, and the adapters work", async () => {
+        work().write("persist.mjs", PERSISTENCE_PROGRAM);
+        expect(await shell(work(), `${node} persist.mjs`)).toContain("kept");
+        work().write("adapters.mjs", adapterProgram().replace(" as { port: number }", ""));
+        expect(await shell(work(), `${node} adapters.mjs`)).toContain("[]\n{ age: 30 }\n200\n");
+      });
 
-    it("'hearsay sim FILE' runs a program that imports installed packages", async () => {
-      work().write(
-        "server.mjs",
-        `import express from "express";
+      it("'hearsay sim FILE' runs a program that imports installed packages", async () => {
+        work().write(
+          "server.mjs",
+          `import express from "express";
         ${PERSISTENCE_PROGRAM}
         express().get("/", (_request, response) => response.end("hello")).listen(80);`,
-      );
-      work().write(
-        "test.mjs",
-        `export default async (sim) => {
+        );
+        work().write(
+          "test.mjs",
+          `export default async (sim) => {
           await sim.host("a", "./server.mjs");
           await sim.sleep(5000);
           await (await fetch("http://a")).text();
         };`,
-      );
-      const trace = await shell(work(), `${manager} hearsay sim test.mjs --seed 1 --trace`);
-      expect(trace).toContain("responds 200 to GET /");
-    });
+        );
+        const trace = await shell(work(), `${manager} hearsay sim test.mjs --seed 1 --trace`);
+        expect(trace).toContain("responds 200 to GET /");
+      });
 
-    it("the command for Maelstrom starts a node", () => expectMaelstromNode(work(), manager));
-  });
+      it("the command for Maelstrom starts a node", () => expectMaelstromNode(work(), manager));
+    },
+  );
 
   it("hearsay-mesh installs beside old libraries, which only their adapters reject", async () => {
     const old = await add(meshFile, ...OLD_PEERS.map((peer) => `${peer.library}@${peer.version}`));
