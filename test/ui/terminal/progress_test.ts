@@ -45,6 +45,13 @@ describe("progressLine", () => {
     );
   });
 
+  test("follows the time limit only if it will end the work first", () => {
+    expect(textOf({ ...PROGRESS, durationMs: 2000 })).toBe(
+      " ████████████░░░░░░░░░░░░ 1,500 seeds · 1,500 seeds/s · 1 s left",
+    );
+    expect(textOf({ ...PROGRESS, durationMs: 60_000 })).toBe(textOf(PROGRESS));
+  });
+
   test("omits the ETA at the start and on completion", () => {
     expect(textOf({ ...PROGRESS, elapsedMs: 100 })).toMatch(/ 1,500 of 60,000 seeds$/);
     expect(textOf({ ...PROGRESS, done: 0 })).toMatch(/ 0 of 60,000 seeds$/);
