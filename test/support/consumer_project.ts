@@ -10,6 +10,7 @@ import {
   globSync,
   mkdirSync,
   mkdtempSync,
+  readFileSync,
   rmSync,
   statSync,
   writeFileSync,
@@ -19,7 +20,6 @@ import { delimiter, dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { onTestFinished } from "vitest";
 
-import NODE_PACKAGES from "../../bin/node_packages.json" with { type: "json" };
 import { MANIFEST, ROOT } from "../../tools/entries.ts";
 
 const INHERITED_VARIABLES =
@@ -34,9 +34,13 @@ export interface CommandResult {
   readonly stderr: string;
 }
 
+const NODE_PACKAGES = JSON.parse(
+  readFileSync(join(ROOT, "bin/node_packages.json"), "utf8"),
+) as Record<string, { name: string }>;
+
 /** The npm package whose versions contain the Node.js releases for this system. */
-export const NODE_PACKAGE: string =
-  NODE_PACKAGES[`${process.platform}-${process.arch}` as keyof typeof NODE_PACKAGES]?.name;
+export const NODE_PACKAGE: string | undefined =
+  NODE_PACKAGES[`${process.platform}-${process.arch}`]?.name;
 
 /** Builds both npm packages in `directory` and returns the paths of the tarballs. */
 export async function pack(directory: string): Promise<[hearsay: string, mesh: string]> {
