@@ -22,6 +22,8 @@ export default defineConfig(({ mode }) => {
     // an import into a property lookup, which slows down simulations.
     // Node 22 needs it nonetheless, because it cannot parse the `using` declarations in tests.
     experimental: { viteModuleRunner: process.versions.node.startsWith("22."), nodeLoader: false },
+    // Even then, it loads only the test files, because it reads the real clock during an import.
+    server: { deps: { external: [/(?<!_test)\.ts$/] } },
     // Reuse workers across test files, because starting a worker and loading the sources takes
     // longer than most test files.
     isolate: false,
