@@ -101,7 +101,7 @@ export class MeshClock {
   ttlStartMs(): number {
     const nowMs = this.nowMs();
     const isUndecided =
-      this.#ownSkewMs >= SKEW_THRESHOLD_MS &&
+      this.#wallMs() - nowMs >= SKEW_THRESHOLD_MS &&
       !this.#isOutvoted &&
       this.#majoritySkewMs() === undefined;
     return isUndecided ? Math.max(nowMs, this.#wallMs()) : nowMs;

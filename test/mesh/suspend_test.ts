@@ -58,6 +58,19 @@ test.each(
   }),
 );
 
+test("a slightly fast wall clock does not lengthen a TTL after a suspension", () =>
+  simulateMesh(async (sim) => {
+    const [a] = await openWithKey(sim, 2);
+    sim.host("a").clockSkewMs = 500;
+    await sim.sleep(5000);
+    sim.process("a").suspend();
+    await sim.sleep(MINUTE_MS);
+    sim.process("a").resume();
+    a!.set("new", 2, { ttlMs: 100 });
+    await sim.sleep(200);
+    expect(a!.get("new")).toBeUndefined();
+  }));
+
 test("reports from before the suspension do not take the lost time back", () =>
   simulateMesh(async (sim) => {
     const [a] = await openWithKey(sim, 3);
