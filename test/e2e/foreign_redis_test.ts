@@ -41,6 +41,16 @@ async function sendCommand(
   }
 }
 
+/** Returns the commands and keys that the server's ACL has denied, except optional commands. */
+async function deniedRequests(server: PrivateServer): Promise<string[]> {
+  // Clients try CLIENT SETNAME and, since Redis 7.2, SETINFO, but do not depend on them.
+  const optional = new Set(["client|setname", "client|setinfo"]);
+  const entries = (await sendCommand(server, "ACL", "LOG")) as string[][];
+  return entries
+    .map((fields) => fields[fields.indexOf("object") + 1]!)
+    .filter((name) => !optional.has(name));
+}
+
 const args = (url: string, ...more: string[]): string[] => {
   const locationArgs = ["--run", freshRun(), "--runs-dir", tempDirectory(), "--redis", url];
   return [
@@ -86,9 +96,11 @@ test(
     const { code, stdout, stderr } = await hearsay(args(url));
     expect(code, stderr).toBe(0);
     expect(`${stdout}${stderr}`.match(/allkeys-lru/g)).toHaveLength(1);
-    const denied = JSON.stringify(await sendCommand(server, "ACL", "LOG"));
-    // Clients try CLIENT SETNAME and, since Redis 7.2, SETINFO, but do not depend on them.
-    expect(denied.replaceAll(/client\|set(name|info)/g, "")).not.toMatch(/"object","[^"]/);
+    expect(await deniedRequests(server)).toEqual([]);
+
+    // The exception for optional commands must not hide any other CLIENT subcommand.
+    await expect(sendCommand({ ...server, url }, "CLIENT", "GETNAME")).rejects.toThrow("NOPERM");
+    expect(await deniedRequests(server)).toEqual(["client|getname"]);
   },
 );
 
