@@ -155,7 +155,8 @@ test.runIf(IS_LONG)("a waiting host does not rejoin a run that a snapshot revive
   await earlier.finished;
   await printed(host, "the run has ended");
   await rollBack();
-  await expectCleanWin(startRun(SECRET, ...args));
+  // With one copy of each word, neither robot can win before the other has started.
+  await expectCleanWin(startRun(SECRET, ...args, "--copies", "1"));
   expect(host.stderr().match(/"host-started"/g)).toHaveLength(2);
 });
 
