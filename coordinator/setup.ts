@@ -12,7 +12,7 @@ import { chooseHashTags } from "../robots/redis/keys.ts";
 import type { RobotId } from "../lib/ids.ts";
 import { describeRule } from "../lib/faults/describe.ts";
 import { monotonicNowMs } from "../lib/platform/clock.ts";
-import { pollUntil, retryFor } from "../lib/platform/deadline.ts";
+import { pollUntil } from "../lib/platform/deadline.ts";
 import type { Logger } from "../lib/platform/logger.ts";
 import { UserError } from "../lib/platform/user_error.ts";
 import { close, connect, whenReady } from "../robots/redis/connect.ts";
@@ -30,9 +30,7 @@ import type { RunWatcher } from "./observe/run_view.ts";
 import type { RunOptions } from "./options.ts";
 import { RunDirectory } from "./run_directory.ts";
 import { createRunConfig, createShares, splitSecret } from "./shares.ts";
-
-/** How long to keep retrying the setup while Redis is unavailable. */
-const SETUP_TIMEOUT_MS = 15_000;
+import { outlastOutage } from "../robots/redis/errors.ts";
 
 /** How long to wait for the expected hosts. Containers can be slow to start on a busy machine. */
 const HOSTS_TIMEOUT_MS = 30_000;
@@ -92,11 +90,14 @@ export async function setUpRun(
   const commands = connect(redisUrl, { role: "commands", name: "hearsay-run" });
   const blocking = connect(redisUrl, { role: "blocking", name: "hearsay-watch" });
   const store = new RunStore(commands, run);
+  const onWait = (message: string): void => watcher.note(message);
+  const attempt = <T>(step: () => Promise<T>): Promise<T> =>
+    outlastOutage(step, { isCanceled: isInterrupted, onWait });
   try {
     await directory.create();
-    await Promise.all([whenReady(commands), whenReady(blocking)]);
+    await attempt(() => Promise.all([whenReady(commands), whenReady(blocking)]));
     const config = { ...settings, hashTags: hashTagsOf(store) };
-    if (!(await store.create(config))) {
+    if (!(await attempt(() => store.create(config)))) {
       throw new UserError(
         `cannot start: the run name is in use (${run} exists in Redis); pass --again to replace the existing run, remove it with '${ownCommand()} clean ${run}', or choose another name with --run`,
       );
@@ -107,11 +108,17 @@ export async function setUpRun(
         : undefined;
     const pageUrl = await beforeStart(directory.path);
     await waitForHosts(store, inputs, isInterrupted);
-    // These steps are idempotent, so they are safe to retry.
-    const startedAtMs = await retryFor(SETUP_TIMEOUT_MS, async () => {
-      await store.setFaults(faults);
-      await store.storeShares(shares);
-      if (preview !== undefined) await store.setPreview(preview);
+    await attempt(() => store.setFaults(faults));
+    await store.storeShares(shares, {
+      attempt,
+      isCanceled: isInterrupted,
+      onProgress: (progress) => watcher.note(`storing the shares in Redis: ${progress}`),
+    });
+    if (preview !== undefined) await attempt(() => store.setPreview(preview));
+    const startedAtMs = await attempt(async () => {
+      // Redis may have restarted without its data since the run was created.
+      if ((await store.describe()) === undefined)
+        await store.restore({ config, state: "dealing", startedAtMs: 0 }, shares);
       return store.open();
     });
     const context: RunContext = {
@@ -132,6 +139,9 @@ export async function setUpRun(
     await directory.record(runSettings(context));
     return context;
   } catch (error) {
+    // Hosts may be waiting for the shares. Without an ID, the name belongs to another run.
+    if (store.id !== undefined)
+      await store.end("failed", { reason: String(error) }).catch(() => {});
     await directory.discard();
     await Promise.all([close(commands), close(blocking)]);
     watcher.close();

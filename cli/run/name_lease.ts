@@ -15,6 +15,7 @@ import { RunStore } from "../../robots/redis/run_store.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { endRun } from "./stop.ts";
 import { describeHolders, waitForLeases } from "./wait_for_leases.ts";
+import { type OutageOptions, outlastOutage } from "../../robots/redis/errors.ts";
 
 /**
  * Name of the coordinator's lease. Leases are keyed by robot name, so the coordinator uses a
@@ -25,7 +26,7 @@ export const COORDINATOR = robotId("coordinator");
 /** How long to wait for the lease of a dead coordinator to expire. */
 const EXPIRY_WAIT_MS = 2 * LEASE_MS;
 
-export interface NameLeaseOptions {
+export interface NameLeaseOptions extends OutageOptions {
   readonly redisUrl: string;
   readonly run: RunName;
   readonly holder: string;
@@ -56,9 +57,9 @@ export class NameLease {
   static async acquire(options: NameLeaseOptions): Promise<NameLease> {
     const lease = new NameLease(options);
     try {
-      await whenReady(lease.#client);
-      await lease.#acquire(options.again ? EXPIRY_WAIT_MS : 0);
-      if (options.again) await lease.#removePreviousRun();
+      await outlastOutage(() => whenReady(lease.#client), options);
+      await outlastOutage(() => lease.#acquire(options.again ? EXPIRY_WAIT_MS : 0), options);
+      if (options.again) await outlastOutage(() => lease.#removePreviousRun(), options);
       return lease;
     } catch (error) {
       await lease.release();

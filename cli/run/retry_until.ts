@@ -5,6 +5,7 @@
  */
 import { UserError } from "../../lib/platform/user_error.ts";
 import { RunNotFoundError } from "../shared/shared_options.ts";
+import { outlastOutage } from "../../robots/redis/errors.ts";
 
 /**
  * Delay between attempts. It is fairly long to keep CPU usage low, since many hosts on one machine
@@ -57,13 +58,17 @@ export class RetryUntil {
 
   /**
    * Calls `attempt` repeatedly until it succeeds. Returns `undefined` if the loop is stopped first.
-   * If the deadline passes, throws the most recent error.
+   * If the deadline passes, throws the most recent error. A stall of Redis is outlasted even then.
    */
   async untilDone<T>(attempt: () => Promise<T>): Promise<T | undefined> {
     while (!this.#isStopped) {
       try {
-        return await attempt();
+        return await outlastOutage(attempt, {
+          isCanceled: () => this.#isStopped,
+          onWait: this.#onWait,
+        });
       } catch (error) {
+        if (this.#isStopped) break;
         const isUsageError =
           error instanceof UserError &&
           error.exitCode === 2 &&

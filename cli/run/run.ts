@@ -57,6 +57,7 @@ import { durationArgument, formatDuration } from "../../lib/format.ts";
 import { ROBOTS_PER_PROCESS_MAX } from "../../robots/redis/robot_groups.ts";
 import type { ListenOptions } from "../../ui/web/http_server.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
+import { outlastOutage } from "../../robots/redis/errors.ts";
 
 /**
  * How long to wait for Redis to accept connections. Redis may be starting in a container at the
@@ -257,14 +258,17 @@ async function perform(flags: Flags, command: Command): Promise<void> {
   if (options.hosted > 0) void prepareRobotProgram();
   const allowDownload =
     flags.downloadRedis === true || booleanFromEnv("HEARSAY_DOWNLOAD_REDIS") || RUNS_FROM_SOURCE;
+  const note = (line: string): void => startupWatcher.note(line);
   // With --again, retry until Redis is ready. Docker Compose uses this flag, and it starts Redis at
   // the same time as this command.
   const redis = await new RetryUntil(again ? REDIS_STARTUP_TIMEOUT_MS : 0, () => {}).untilDone(() =>
-    findRedisWith(options.redisUrl, (line) => startupWatcher.note(line), allowDownload),
+    outlastOutage(() => findRedisWith(options.redisUrl, note, allowDownload), { onWait: note }),
   );
   if (redis === undefined) return;
   try {
-    await checkRequirements(redis.url, runRequirements(options));
+    await outlastOutage(() => checkRequirements(redis.url, runRequirements(options)), {
+      onWait: note,
+    });
     const session = new RunSession({
       options: { ...options, redisDirectory: redis.access?.directory },
       redisUrl: redis.url,

@@ -16,6 +16,8 @@ import { pollUntil } from "../../lib/platform/deadline.ts";
 import { makeLogger } from "../../lib/platform/logger.ts";
 import { onSignals, signalExitCode } from "../shared/signals.ts";
 import { NameLease } from "./name_lease.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
+import { printNotice } from "../../ui/terminal/wrap.ts";
 
 /** How long `--watch` delays the run to give the user time to open the page. */
 const VIEWER_TIMEOUT_MS = 15_000;
@@ -71,6 +73,11 @@ export class RunSession {
         if (!(await this.#performRun(repeat, true, performance.now()))) isSuccess = false;
       }
       return this.#abortCode ?? (isSuccess ? 0 : 1);
+    } catch (error) {
+      // A signal cancels the wait for an unavailable Redis, which then fails.
+      if (this.#signal === undefined || !(error instanceof UserError)) throw error;
+      printNotice(`interrupted by ${this.#signal}: ${error.message}`);
+      return signalExitCode(this.#signal);
     } finally {
       await this.#page?.close();
       removeHandlers();
@@ -84,7 +91,14 @@ export class RunSession {
     const run = new Run({ options, redisUrl, watcher, logger });
     this.#run = run;
     const holder = newHolder(options.hostName);
-    const name = await NameLease.acquire({ redisUrl, run: options.run, holder, again });
+    const name = await NameLease.acquire({
+      redisUrl,
+      run: options.run,
+      holder,
+      again,
+      isCanceled: () => this.#isInterrupted,
+      onWait: (message) => watcher.note(message),
+    });
     try {
       await run.prepare(async (directory) => {
         announce(watcher);

@@ -10,7 +10,7 @@ import type { RobotId } from "../../lib/ids.ts";
 import { seededRandom } from "../../lib/random.ts";
 import { after, monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { Logger, LogLevel } from "../../lib/platform/logger.ts";
-import { pollUntil, retryFor, sleep } from "../../lib/platform/deadline.ts";
+import { pollUntil, sleep } from "../../lib/platform/deadline.ts";
 import { canPauseProcesses } from "../../lib/platform/signal_process.ts";
 import { cannotPauseMessage, refuseProcessPauses } from "./pause.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
@@ -40,11 +40,16 @@ import { TickRelay } from "./tick_relay.ts";
 import { Ticks } from "../bullmq/ticks.ts";
 import { groupCount, groupOf, membersOf } from "../../robots/redis/robot_groups.ts";
 import { formatDuration } from "../../lib/format.ts";
+import { outlastOutage } from "../../robots/redis/errors.ts";
 
-/** How long to keep retrying each startup step while Redis is unavailable. */
-const STARTUP_TIMEOUT_MS = 15_000;
+/**
+ * Maximum size of the shares that a host caches for one process. The host downloads them before it
+ * renews the lease, and a larger share would cross its link twice. The robot and the coordinator
+ * can restore a share of any size.
+ */
+const CACHED_SHARE_BYTES_MAX = 32 * 1024;
 
-/** How long to wait for the coordinator to distribute the secret, which can wait for hosts first. */
+/** How long the distribution of the secret may stand still. It can wait for hosts first. */
 const OPEN_TIMEOUT_MS = 60_000;
 
 /**
@@ -148,16 +153,16 @@ export class Host {
   async start(): Promise<void> {
     const { redisUrl, logger, pinned } = this.#options;
     await prepareRobotProgram();
-    await whenReady(this.#redis, STARTUP_TIMEOUT_MS);
+    await this.#retry(() => whenReady(this.#redis));
     const description = await this.#register();
     if (hasEnded(description.state)) return this.#ended.resolve(undefined);
     if (!canPauseProcesses()) {
-      const { plan } = await retryFor(STARTUP_TIMEOUT_MS, () => this.#store.faults());
+      const { plan } = await this.#retry(() => this.#store.faults());
       if (plan !== undefined) refuseProcessPauses(plan, description.config, this.#options.name);
     }
     this.#run = { ...description, state: "running" };
     this.#barrier = new CompletionBarrier(this.#store, description.config);
-    if (pinned !== undefined) await this.#pin(pinned.robot);
+    if (pinned !== undefined) await this.#retry(() => this.#pin(this.#pinnedRobot ?? pinned.robot));
     const bull = { prefix: this.#store.keys.bull, redisUrl, logger };
     this.#queue = new StartQueue(bull);
     const keeper = new LeaseKeeper({
@@ -176,8 +181,8 @@ export class Host {
       poll: () => this.#poll(keeper),
     });
     this.#keeper = keeper;
-    await retryFor(STARTUP_TIMEOUT_MS, () => keeper.refresh());
-    await retryFor(STARTUP_TIMEOUT_MS, async () => this.#balance((await this.#store.poll()).slots));
+    await this.#retry(() => keeper.refresh());
+    await this.#retry(async () => this.#balance((await this.#store.poll()).slots));
     keeper.start();
     await this.#waitForOtherHosts();
     if (this.#closed) return;
@@ -226,21 +231,31 @@ export class Host {
    */
   async #register(): Promise<RunDescription> {
     const { run, name, capacity: robots } = this.#options;
-    const deadlineMs = monotonicNowMs() + OPEN_TIMEOUT_MS;
+    let progress = { pieces: 0, atMs: monotonicNowMs() };
     for (;;) {
-      const description = await retryFor(STARTUP_TIMEOUT_MS, () => this.#store.describe());
+      const description = await this.#retry(() => this.#store.describe());
       if (description === undefined) throw new Error(`run ${run} not found`);
       const capacity = groupCount({ ...description.config, robots });
       const self = { id: this.#id, name, capacity, canPause: canPauseProcesses() };
       this.#registry ??= new HostRegistry(this.#redis, this.#store.keys, self);
       if (description.state !== "dealing") return description;
-      if (monotonicNowMs() > deadlineMs) {
+      const pieces = await this.#retry(() => this.#store.sharePieces.count());
+      if (pieces !== progress.pieces) progress = { pieces, atMs: monotonicNowMs() };
+      if (monotonicNowMs() > progress.atMs + OPEN_TIMEOUT_MS) {
         throw new Error(`timed out waiting for run ${run} to distribute its secret`);
       }
       // The next round repeats a heartbeat that fails.
       await this.#registry.announce(monotonicNowMs()).catch(() => {});
       await sleep(RENEW_MS / 2);
     }
+  }
+
+  /** Repeats a startup step while Redis is unavailable. */
+  #retry<T>(step: () => Promise<T>): Promise<T> {
+    return outlastOutage(step, {
+      isCanceled: () => this.#closed !== undefined,
+      onWait: (reason) => this.#options.logger.warn({ event: "host-waiting", reason }),
+    });
   }
 
   /** Acquires the lease of the only robot that this host will run. */
@@ -368,13 +383,12 @@ export class Host {
     const { robot } = record;
     const lastGeneration = (await this.#store.rosterEntry(robot))?.generation ?? 0;
     const members = membersOf(robot);
-    const [generation, shares] = await Promise.all([
+    const [generation] = await Promise.all([
       this.#store.nextGeneration(robot, Math.max(record.generation, lastGeneration)),
-      this.#store.shares(members),
+      this.#cacheShares(members),
       this.#barrier.withdraw(robot),
     ]);
     record.generation = generation;
-    for (const [member, share] of shares) this.#shares.set(member, share);
     if (this.#robots.isOver) return;
     const shareCount = members.filter((member) => this.#shares.has(member)).length;
     const settings = {
@@ -397,6 +411,13 @@ export class Host {
     logger.debug({ event: "robot-spawned", robot, generation, pid: child.pid });
     await this.#updateRoster(child, "running");
     if (generation > 1) await this.#report(robot, generation, "restarted");
+  }
+
+  async #cacheShares(members: readonly RobotId[]): Promise<void> {
+    const sizes = await this.#store.sharePieces.sizes(members);
+    if (sizes.values().reduce((sum, bytes) => sum + bytes, 0) > CACHED_SHARE_BYTES_MAX) return;
+    for (const [member, share] of await this.#store.shares([...sizes.keys()]))
+      this.#shares.set(member, share);
   }
 
   async #exited(

@@ -212,9 +212,12 @@ export class FaultNemesis {
    */
   async #deleteShare(robot: RobotId, forMs: number, reason: string): Promise<void> {
     const { store, config, onShareDeleted } = this.#options;
-    const shares = await store.redis.hgetallBuffer(store.keys.shares);
-    if (!isShareRedundant(new Map(Object.entries(shares)), robot, config.secret.wordCount)) return;
+    const shares = await store.shares(
+      (await store.redis.hkeys(store.keys.shares)).filter(isRobotId),
+    );
+    if (!isShareRedundant(shares, robot, config.secret.wordCount)) return;
     onShareDeleted(robot);
+    // Without its first piece, a share cannot be loaded.
     await store.redis.hdel(store.keys.shares, robot);
     // Broadcast the command, because any host may have cached the robot's share of the secret.
     this.#downUntilMs.set(robot, this.#options.elapsedMs() + forMs);

@@ -45,7 +45,7 @@ export interface RobotTally {
   /** Whether the robot's current process has reported that it stopped. */
   stopped: boolean;
   /**
-   * Reason why the robot's current process cannot claim the winner key or write the result file.
+   * Reason why the robot's current process cannot start, claim the winner key or write the file.
    * Empty if the robot is not blocked.
    */
   blockedReason: string;
@@ -248,6 +248,8 @@ export class RunTally {
         robot.stopped ||= !isMember && (event.generation ?? 0) === robot.generation;
         break;
       case "started":
+        if (!isMember && event.generation === robot.generation) robot.blockedReason = "";
+        break;
       case "died":
       case "merged":
       case "converged":

@@ -8,7 +8,11 @@ import { Redis } from "ioredis";
 
 import { UserError } from "../../lib/platform/user_error.ts";
 import { close } from "../../robots/redis/connect.ts";
-import { explainFailure, RedisRejectedError } from "../../robots/redis/errors.ts";
+import {
+  explainFailure,
+  RedisRejectedError,
+  RedisStalledError,
+} from "../../robots/redis/errors.ts";
 import { tlsOptions, withServerName } from "../../robots/redis/tls.ts";
 import {
   type RedisEndpoint,
@@ -106,10 +110,12 @@ export class Prober {
     let cause: Error | undefined;
     redis.on("error", (error: Error) => void (cause ??= error));
     const { promise: timeout, reject } = Promise.withResolvers<never>();
-    const timer = setTimeout(
-      () => reject(new Error(`no response within ${formatDuration(this.#timeoutMs)}`)),
-      this.#timeoutMs,
-    );
+    let isStalled = false;
+    const timer = setTimeout(() => {
+      // The kernel accepts connections for a frozen server, but not for a wrong address.
+      isStalled = redis.stream?.connecting === false;
+      reject(new Error(`no response within ${formatDuration(this.#timeoutMs)}`));
+    }, this.#timeoutMs);
     try {
       const result = redis.connect().then(async () => {
         const info = await fetchInfo(redis);
@@ -122,11 +128,14 @@ export class Prober {
       if (error instanceof UserError) throw error;
       const server =
         topology.kind === "standalone" ? "" : ` (${kind} ${endpoint.host}:${endpoint.port})`;
-      throw await explainFailure(
+      const failure = await explainFailure(
         this.#redactedUrl + server,
         { ...endpoint, tls },
         cause ?? (error as Error),
       );
+      throw isStalled || /^(LOADING|BUSY) /.test((error as Error).message)
+        ? new RedisStalledError(failure.message)
+        : failure;
     } finally {
       clearTimeout(timer);
       // Until it is closed, this connection counts toward maxclients.

@@ -19,6 +19,7 @@ import type { ControlCommand } from "./host_protocol.ts";
 import type { GroupFaults } from "./injected_faults.ts";
 import { RobotInstance, type RobotServices } from "./robot_instance.ts";
 import { tickRound } from "./tick_round.ts";
+import { outlastOutage } from "../redis/errors.ts";
 
 /** Minimum downtime of a killed robot, which limits the rate of a crash loop. */
 const DOWN_MS_MIN = 100;
@@ -174,7 +175,7 @@ export class GroupMembers {
   async fetchMissingShares(): Promise<void> {
     const { context, shares } = this.#options;
     const missing = membersOf(context.group).filter((robot) => !shares.has(robot));
-    for (const [robot, share] of await context.store.shares(missing)) {
+    for (const [robot, share] of await context.store.shares(missing, { attempt: outlastOutage })) {
       this.#find(robot)?.addShare(share);
       shares.set(robot, share);
     }

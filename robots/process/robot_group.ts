@@ -19,6 +19,7 @@ import { GroupClaimant } from "./group_claimant.ts";
 import { GroupMembers, type GroupMembersOptions } from "./group_members.ts";
 import { GroupNetwork } from "./group_network.ts";
 import type { ControlCommand } from "./host_protocol.ts";
+import { outlastOutage } from "../redis/errors.ts";
 
 /** Polling interval for the run state, peer list and fault plan. */
 const POLL_MS = 250;
@@ -55,7 +56,10 @@ export interface RobotGroupOptions {
 }
 
 /** The robots' data in Redis, which the process writes back after data loss. */
-type StoredMembers = Pick<GroupMembersOptions, "shares" | "restarts">;
+type StoredMembers = Pick<GroupMembersOptions, "shares" | "restarts"> & {
+  /** Number of pieces that Redis had when the shares were last read. */
+  sharePieces: number;
+};
 
 export class RobotGroup {
   readonly #context: GroupContext;
@@ -69,6 +73,7 @@ export class RobotGroup {
   #activePlan: ActivePlan;
   #slots: readonly RobotId[] | undefined;
   #polling = false;
+  #isFetchingShares = false;
   #isPaused: boolean;
   #lastContactMs = monotonicNowMs();
 
@@ -120,20 +125,32 @@ export class RobotGroup {
   static async load(options: RobotGroupOptions): Promise<RobotGroup> {
     const { store, group, generation, shareCount = 0, host, logger } = options;
     const members = membersOf(group);
-    const [run, shares, restarts, faults] = await Promise.all([
+    const [run, sharePieces, restarts, faults] = await Promise.all([
       store.describeOpen(),
-      store.shares(members),
+      store.sharePieces.count(),
       store.lastGenerations(groupSize(group) > 1 ? members : []),
       store.faults(),
     ]);
     if (run === undefined) throw new Error(`run ${store.run} not found`);
+    const reporter = new EventReporter(store, group, generation, host);
+    const shares = await store.shares(members, {
+      attempt: outlastOutage,
+      onProgress: (progress) => {
+        reporter
+          .forRobot(group, generation)
+          .record("hindered", {
+            alone: true,
+            fields: { reason: `is loading its share: ${progress}` },
+          });
+        reporter.send().catch(() => {});
+      },
+    });
     if (shares.size < shareCount) {
       throw new Error(`cannot find robot ${group}'s share of the secret in Redis`);
     }
-    const reporter = new EventReporter(store, group, generation, host);
     const context = { store, run, group, generation, reporter, logger };
     const activePlan = await activatePlan(faults.version, faults.plan, context);
-    return new RobotGroup(options, context, { shares, restarts }, activePlan);
+    return new RobotGroup(options, context, { shares, sharePieces, restarts }, activePlan);
   }
 
   /** Starts the robots. With BullMQ ticks, the caller must call {@linkcode tick}. */
@@ -205,6 +222,7 @@ export class RobotGroup {
       return this.#end.resolve({ kind: "superseded", by: "another process" });
     }
     if (store.hasLostData(epoch)) await this.#restoreAfterDataLoss();
+    void this.#fetchRestoredShares(poll.sharePieces);
     if (faultsVersion !== undefined && faultsVersion !== this.#activePlan.version) {
       await this.#reloadPlan();
     }
@@ -243,10 +261,25 @@ export class RobotGroup {
     this.#members.setFaults(this.#activePlan.faults);
   }
 
+  /** Looks for missing shares whenever the stored pieces change, without holding up the polls. */
+  async #fetchRestoredShares(sharePieces: number): Promise<void> {
+    if (this.#isFetchingShares || sharePieces === this.#stored.sharePieces) return;
+    this.#isFetchingShares = true;
+    try {
+      await this.#members.fetchMissingShares();
+      this.#stored.sharePieces = sharePieces;
+    } catch {
+      // The next poll tries again.
+    } finally {
+      this.#isFetchingShares = false;
+    }
+  }
+
   async #restoreAfterDataLoss(): Promise<void> {
     const { store, run, group, generation } = this.#context;
     const { shares, restarts } = this.#stored;
-    await this.#members.fetchMissingShares();
+    // Redis may now have other pieces, even if their number is the same.
+    this.#stored.sharePieces = -1;
     await store.restore({ ...run, state: "running" }, shares, async () => {
       const entry = { host: this.#host, pid: process.pid, generation, state: "running" } as const;
       await store.addRobot(group, entry);

@@ -7,6 +7,7 @@
 import { connect } from "node:net";
 
 import { UserError } from "../../lib/platform/user_error.ts";
+import { sleep } from "../../lib/platform/deadline.ts";
 
 /** The oldest Redis version that supports XAUTOCLAIM and exclusive stream ranges. */
 export const REDIS_VERSION_MIN = "6.2";
@@ -19,6 +20,21 @@ export class RedisRejectedError extends UserError {}
 
 /** Thrown when the address leads to a replica, which can be temporary during a failover. */
 export class ReadOnlyReplicaError extends RedisRejectedError {}
+
+/** Thrown when a server accepts a connection but does not answer, as a frozen or paused one does. */
+export class RedisStalledError extends UserError {}
+
+/**
+ * How long a step that a run depends on waits for an unavailable Redis. It covers a failover, the
+ * fork of a large server or the migration of a virtual machine.
+ */
+export const OUTAGE_MS_MAX = 30_000;
+
+const OUTAGE_RETRY_MS = 100;
+
+/** Errors of a connection that is silent or lost, and replies of a server that will recover. */
+const OUTAGE =
+  /timed out|timeout|not ready|not connected|isn't (writeable|ready)|max retries|Connection is closed|Command aborted|slots cache|startup nodes|redirections|sentinels are unreachable|\bE(CONN|PIPE|TIMEDOUT|HOSTUNREACH|NETUNREACH)|^(LOADING|BUSY|CLUSTERDOWN|TRYAGAIN|MOVED|ASK) /i;
 
 /**
  * Patterns that match Redis error replies, each with an explanation for the user. The replies are
@@ -89,6 +105,52 @@ export function isForbidden(error: unknown): error is Error {
 /** Checks whether a command failed, directly or in a script, because the server became a replica. */
 export function isDemotion(error: Error): boolean {
   return /(^|-)(READONLY|MASTERDOWN|UNBLOCKED) /.test(error.message);
+}
+
+/** Checks whether `error` means that a Redis that was reachable is unavailable for the moment. */
+export function isOutage(error: unknown): error is Error {
+  if (error instanceof UserError) return error instanceof RedisStalledError;
+  return error instanceof Error && (OUTAGE.test(error.message) || isDemotion(error));
+}
+
+export interface OutageOptions {
+  /** Ends the wait early. */
+  readonly isCanceled?: () => boolean;
+  /** Receives a message for the user when the wait begins. */
+  readonly onWait?: (message: string) => void;
+}
+
+/**
+ * Repeats `step` while Redis is unavailable. Each call has its own {@linkcode OUTAGE_MS_MAX}, so a
+ * sequence of steps fails only if it stops making progress.
+ *
+ * @param step Must be idempotent, because Redis may still execute a command that has timed out.
+ * @throws UserError if the outage lasts, the wait is canceled or Redis rejects a command. Any other
+ *   error of `step` is thrown at once.
+ */
+export async function outlastOutage<T>(
+  step: () => Promise<T>,
+  { isCanceled, onWait }: OutageOptions = {},
+): Promise<T> {
+  let endMs: number | undefined;
+  for (;;) {
+    try {
+      return await step();
+    } catch (error) {
+      if (!isOutage(error)) {
+        const reason = rejectionReason(error);
+        throw reason === undefined ? error : new RedisRejectedError(`cannot use Redis: ${reason}`);
+      }
+      if (isCanceled?.() || performance.now() >= (endMs ?? Infinity)) {
+        const prefix = error instanceof UserError ? "" : "Redis is not responding: ";
+        throw new UserError(prefix + error.message);
+      }
+      if (endMs === undefined)
+        onWait?.(`Redis is not responding; waiting up to ${OUTAGE_MS_MAX / 1000} s`);
+      endMs ??= performance.now() + OUTAGE_MS_MAX;
+      await sleep(OUTAGE_RETRY_MS);
+    }
+  }
 }
 
 /** Converts a connection or probe failure to a one-line user-facing error. */

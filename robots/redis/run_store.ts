@@ -21,7 +21,7 @@ import {
   encodeRosterEntry,
   encodeRunConfig,
 } from "./stored_json.ts";
-import { sleep } from "../../lib/platform/deadline.ts";
+import { sleep, withDeadline } from "../../lib/platform/deadline.ts";
 import { execAll } from "./pipeline.ts";
 import {
   controlKeys,
@@ -34,12 +34,17 @@ import {
 import { fetchRedisOffsetMs, redisOffsetMs } from "./redis_clock.ts";
 import { groupNames, membersOf } from "./robot_groups.ts";
 import { readRunIndex, removeDataKeys, removeLeases } from "./run_keyspace.ts";
+import { fieldBatches, PieceStore, type PieceTransferOptions } from "./piece_store.ts";
 
 const EXPIRE_FIRST_KEY = `redis.call('PEXPIRE', KEYS[1], ${KEY_TTL_MS})`;
 
-/** Sets all fields at once, so that readers never see a run without a `state` field. */
+/**
+ * Sets all fields at once, so that readers never see a run without a `state` field. A repeated call
+ * recognizes its own run by the ID in ARGV[2].
+ */
 const CREATE_SCRIPT = `
-if redis.call('HEXISTS', KEYS[1], 'config') == 1 then return 0 end
+local config, id = unpack(redis.call('HMGET', KEYS[1], 'config', 'id'))
+if config then return id == ARGV[2] and 1 or 0 end
 redis.call('HSET', KEYS[1], unpack(ARGV))
 ${EXPIRE_FIRST_KEY}
 return 1`;
@@ -64,12 +69,8 @@ redis.call('HSET', KEYS[1], 'id', ARGV[2])
 ${EXPIRE_FIRST_KEY}
 return 1`;
 
-const HSETNX_MANY_SCRIPT = `
-for i = 1, #ARGV, 2 do redis.call('HSETNX', KEYS[1], ARGV[i], ARGV[i + 1]) end
-${EXPIRE_FIRST_KEY}`;
-
-/** Sets the state unless it is known. `dealing` can only come from an old snapshot. */
-const RESTORE_STATE_SCRIPT = `
+/** Sets the state, unless the run has started or ended. */
+const LEAVE_DEALING_SCRIPT = `
 if (redis.call('HGET', KEYS[1], 'state') or 'dealing') == 'dealing' then
   redis.call('HSET', KEYS[1], 'state', ARGV[1])
 end
@@ -91,8 +92,8 @@ return 1`;
 /** The start of an ordered ID: the time of its creation on the Redis clock, in microseconds. */
 const ORDERED_ID = /^\d{16}(?=-)/;
 
-/** Maximum number of commands that store shares. Thousands would time out on a busy machine. */
-const SHARE_BATCHES_MAX = 50;
+/** How long a restore waits for the shares. A longer upload must not hold up the caller's polls. */
+const RESTORE_SHARES_WAIT_MS = 500;
 
 /** Polling interval while waiting for the secret to be distributed. */
 const SHARES_POLL_MS = 50;
@@ -115,6 +116,8 @@ export interface PolledRunState {
   readonly epoch: string | undefined;
   /** Version of the active fault plan, if any. */
   readonly faultsVersion: string | undefined;
+  /** Number of stored pieces of shares. It changes while a process restores them. */
+  readonly sharePieces: number;
   /** The result of {@linkcode RunStore.slots}. The array is reused until it changes. */
   readonly slots: readonly RobotId[];
 }
@@ -154,7 +157,12 @@ export class RunStore {
   readonly run: RunName;
   readonly keys: RunKeys;
   readonly redis: RedisClient;
+  /** The robots' initial shares of the secret. */
+  readonly sharePieces: PieceStore<RobotId>;
   #id: string | undefined;
+  /** The identity that a call of `create` has sent without receiving a reply. */
+  #unconfirmed: { readonly id: string; readonly epoch: string } | undefined;
+  #restoringShares: Promise<void> | undefined;
   /**
    * The last known value of the run's `epoch` field. It is set on the first read and after each
    * restore. If Redis holds a different value, data has been lost.
@@ -178,6 +186,7 @@ export class RunStore {
     this.redis = redis;
     this.run = run;
     this.keys = runKeys(run, redis);
+    this.sharePieces = this.#pieceStore(this.keys.shares, KEY_TTL_MS);
   }
 
   /** The run's ID, once it is known. It distinguishes runs with the same name. */
@@ -190,12 +199,16 @@ export class RunStore {
     return this.#startsPaused && this.#unpausedAtMs === undefined;
   }
 
-  /** Creates the run. Returns `false` if the name is in use. */
+  /** Creates the run. Returns `false` if the name is in use. Safe to retry after a lost reply. */
   async create(config: RunConfig): Promise<boolean> {
-    const id = await this.#newOrderedId(await this.redis.hget(this.keys.run, "id"));
-    const epoch = randomUUID();
-    const fields = Object.entries({ config: encodeRunConfig(config), state: "dealing", epoch, id });
+    const { id, epoch } = this.#unconfirmed ?? {
+      id: await this.#newOrderedId(await this.redis.hget(this.keys.run, "id")),
+      epoch: randomUUID(),
+    };
+    this.#unconfirmed = { id, epoch };
+    const fields = Object.entries({ id, epoch, config: encodeRunConfig(config), state: "dealing" });
     const created = await this.redis.eval(CREATE_SCRIPT, 1, this.keys.run, ...fields.flat());
+    this.#unconfirmed = undefined;
     if (created === 1) [this.#id, this.#epoch, this.#layout] = [id, epoch, config];
     this.#startsPaused = config.startsPaused === true;
     return created === 1;
@@ -227,14 +240,14 @@ export class RunStore {
   }
 
   /**
-   * Marks the run as running once all shares are stored. Returns the start time on the local
-   * monotonic clock.
+   * Marks the run as running once all shares are stored, unless it has been stopped meanwhile.
+   * Returns the start time on the local monotonic clock.
    */
   async open(): Promise<number> {
     const offsetMs = await fetchRedisOffsetMs(primaryOf(this.redis, this.keys.run));
     const startedAtMs = monotonicNowMs();
-    const opened = { state: "running", startedAtMs: startedAtMs - offsetMs };
-    await this.#write(this.keys.run, (steps, key) => steps.hset(key, opened));
+    const steps = this.redis.pipeline().hset(this.keys.run, "startedAtMs", startedAtMs - offsetMs);
+    await execAll(steps.eval(LEAVE_DEALING_SCRIPT, 1, this.keys.run, "running"));
     return startedAtMs;
   }
 
@@ -290,6 +303,7 @@ export class RunStore {
    * Restores missing or outdated data without overwriting newer values. Returns the current epoch,
    * which another process may have created. Does nothing if a newer run has taken over the name.
    *
+   * @param shares Only missing pieces are sent, and a long upload continues in the background.
    * @param restoreMore Restores additional data. If it fails, {@linkcode hasLostData} stays true.
    */
   async restore(
@@ -306,11 +320,8 @@ export class RunStore {
     pipeline.hsetnx(this.keys.run, "config", encodeRunConfig(run.config));
     pipeline.hsetnx(this.keys.run, "startedAtMs", run.startedAtMs - offsetMs);
     if (this.#unpausedAtMs) pipeline.hsetnx(this.keys.run, "unpausedAtMs", this.#unpausedAtMs);
-    for (const fields of shareBatches(shares)) {
-      pipeline.eval(HSETNX_MANY_SCRIPT, 1, this.keys.shares, ...fields);
-    }
     pipeline.hsetnx(this.keys.run, "epoch", randomUUID());
-    pipeline.eval(RESTORE_STATE_SCRIPT, 1, this.keys.run, run.state);
+    pipeline.eval(LEAVE_DEALING_SCRIPT, 1, this.keys.run, run.state);
     for (const queue of this.#queues) pipeline.sadd(this.keys.queues, queue);
     pipeline.pexpire(this.keys.queues, KEY_TTL_MS);
     // The counts may be outdated, and every live group reports its own again on each poll.
@@ -319,7 +330,13 @@ export class RunStore {
     const epoch = (await execAll(pipeline)).at(-1) as string | null;
     await restoreMore();
     this.#connection = connection;
-    return (this.#epoch = epoch ?? undefined);
+    this.#epoch = epoch ?? undefined;
+    this.#restoringShares ??= this.storeShares(shares)
+      // Without an epoch that matches, the caller's next poll restores again.
+      .catch(() => void (this.#epoch = ""))
+      .finally(() => (this.#restoringShares = undefined));
+    await withDeadline(this.#restoringShares, RESTORE_SHARES_WAIT_MS, "restoring").catch(() => {});
+    return epoch ?? undefined;
   }
 
   /**
@@ -358,15 +375,20 @@ export class RunStore {
     return fields as Record<string, string>;
   }
 
-  async storeShares(shares: ReadonlyMap<RobotId, Uint8Array>): Promise<void> {
-    const pipeline = this.redis.pipeline();
-    for (const fields of shareBatches(shares)) pipeline.hset(this.keys.shares, ...fields);
-    await execAll(pipeline.pexpire(this.keys.shares, KEY_TTL_MS));
+  /** Uploads the parts of `shares` that Redis lacks, unless the run has ended. */
+  storeShares(
+    shares: ReadonlyMap<RobotId, Uint8Array>,
+    options?: PieceTransferOptions,
+  ): Promise<void> {
+    return this.sharePieces.write(shares, options);
   }
 
   /** Returns the initial shares of the secret of those `robots` that have one. */
-  shares(robots: readonly RobotId[]): Promise<Map<RobotId, Uint8Array>> {
-    return this.#readFields(this.keys.shares, robots);
+  shares(
+    robots: readonly RobotId[],
+    options?: PieceTransferOptions,
+  ): Promise<Map<RobotId, Uint8Array>> {
+    return this.sharePieces.read(robots, options);
   }
 
   /** Lists the run's initial groups in order, followed by those that joined later, by name. */
@@ -478,11 +500,12 @@ export class RunStore {
   }
 
   async poll(): Promise<PolledRunState> {
-    const [run, faultsVersion, rosterSize] = await this.#read((steps) =>
+    const [run, faultsVersion, rosterSize, sharePieces] = await this.#read((steps) =>
       steps
         .hmget(this.keys.run, "state", "epoch", "id", "unpausedAtMs")
         .hget(this.keys.faults, "version")
-        .hlen(this.keys.roster),
+        .hlen(this.keys.roster)
+        .hlen(this.keys.shares),
     );
     const [state, epoch, id, unpausedAtMs] = run as (string | null)[];
     this.#unpausedAtMs ??= unpausedAtMs ?? undefined;
@@ -493,6 +516,7 @@ export class RunStore {
       faultsVersion: this.#isOutdatedPlan(faultsVersion as string | null)
         ? undefined
         : (faultsVersion as string),
+      sharePieces: sharePieces as number,
       slots,
     };
   }
@@ -527,6 +551,10 @@ export class RunStore {
 
   #isOutdatedPlan(version: string | null): boolean {
     return version === null || isEarlier(version, this.#faults.version);
+  }
+
+  #pieceStore<Name extends string>(key: string, ttlMs: number): PieceStore<Name> {
+    return new PieceStore(this, key, ttlMs, async (queue) => (await this.#read(queue))[0]);
   }
 
   /** Runs commands on the control keys. If those belong to an earlier run, deletes them first. */
@@ -577,9 +605,11 @@ export class RunStore {
   }
 
   async #readFields(key: string, robots: readonly RobotId[]): Promise<Map<RobotId, Buffer>> {
-    if (robots.length === 0) return new Map();
-    const [reply] = await this.#read((steps) => steps.hmgetBuffer(key, ...robots));
-    const values = reply as (Buffer | null)[];
+    const values: (Buffer | null)[] = [];
+    for (const batch of fieldBatches(robots)) {
+      const [reply] = await this.#read((steps) => steps.hmgetBuffer(key, ...batch));
+      values.push(...(reply as (Buffer | null)[]));
+    }
     return new Map(values.flatMap((value, i) => (value === null ? [] : [[robots[i]!, value]])));
   }
 
@@ -599,13 +629,6 @@ function isEarlier(id: string | undefined, other: string | undefined): boolean {
 /** Returns the position of an ordered ID, or NaN for any other value, which compares as false. */
 function orderOf(id: string | null | undefined): number {
   return Number(ORDERED_ID.exec(id ?? "")?.[0]);
-}
-
-/** Splits shares into lists of alternating hash fields and values. */
-function* shareBatches(shares: ReadonlyMap<RobotId, Uint8Array>): Generator<(string | Buffer)[]> {
-  const fields = [...shares].flatMap(([robot, share]) => [robot, Buffer.from(share)]);
-  const step = 2 * Math.ceil(shares.size / SHARE_BATCHES_MAX);
-  for (let start = 0; start < fields.length; start += step) yield fields.slice(start, start + step);
 }
 
 function planFields(plan: FaultPlan): { plan: string; inWords: string } {

@@ -97,13 +97,14 @@ test("restore() adds missing data without overwriting existing data", async () =
   await store.create(RUN_CONFIG);
   const startedAtMs = await store.open();
   await store.storeShares(new Map([[R1, Buffer.from("first")]]));
-  await store.end("won");
   const other = {
     config: { ...RUN_CONFIG, seed: "other" },
     state: "running",
     startedAtMs: 9,
   } as const;
   const shares = new Map([R1, R2].map((robot) => [robot, Buffer.from(`of ${robot}`)]));
+  await store.restore(other, shares);
+  await store.end("won");
   await store.restore(other, shares);
   expect(await store.describe()).toMatchObject({
     config: RUN_CONFIG,
@@ -123,7 +124,13 @@ test("restore() recreates a run under a new epoch after Redis loses its data", a
   expect((await store.poll()).state).toBeUndefined();
   const epoch = await store.restore(run, new Map([[R1, Buffer.from("share")]]));
   expect(await store.describe()).toEqual({ ...run, epoch, startedAtMs: near(run.startedAtMs) });
-  const expected = { state: "running", epoch, faultsVersion: undefined, slots: [R1, R2] };
+  const expected = {
+    state: "running",
+    epoch,
+    faultsVersion: undefined,
+    sharePieces: 1,
+    slots: [R1, R2],
+  };
   expect(await store.poll()).toEqual(expected);
   expect(epoch).not.toBe(run.epoch);
   // A second call to restore() adds its own data without changing the epoch ID again.

@@ -1,0 +1,228 @@
+/**
+ * Moves values of any size to and from a Redis hash in small pieces, so that a transfer neither
+ * times out on a slow link nor delays the lease renewals and polls that share the link.
+ *
+ * The pieces of the value `r1` are in the fields `r1`, `r1/1`, `r1/2` and so on. As in TFTP, a short
+ * piece, which may be empty, marks the end. A small value is therefore an ordinary field, and any
+ * process can tell how much of a large one Redis has.
+ *
+ * @module
+ */
+import type { ChainableCommander } from "ioredis";
+import { formatThousands, percent } from "../../lib/format.ts";
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
+import type { RedisClient } from "./client.ts";
+import type { RunKeys } from "./keys.ts";
+
+/**
+ * Size of a full piece. One piece for each of ten robots passes a 1 Mbit/s link in a third of a
+ * second, and a piece with its header fits a 4 KiB allocation in Redis.
+ */
+export const PIECE_BYTES = 4000;
+
+/** Maximum number of fields in one command. Full pieces then add up to 4 MB. */
+const FIELDS_MAX = 1000;
+
+/** Time by which a batch of pieces may lengthen a round trip. It is far below the lease TTL. */
+const BATCH_DELAY_MS = 200;
+
+/** Interval between progress messages. A shorter transfer has none. */
+const PROGRESS_MS = 3000;
+
+/** Returns each value's size or, if it is incomplete, -1 minus the number of its leading pieces. */
+const MEASURE_SCRIPT = `
+local sizes = {}
+for i, name in ipairs(ARGV) do
+  local field, pieces = name, 0
+  while not sizes[i] and redis.call('HEXISTS', KEYS[1], field) == 1 do
+    local bytes = redis.call('HSTRLEN', KEYS[1], field)
+    if bytes ~= ${PIECE_BYTES} then sizes[i] = pieces * ${PIECE_BYTES} + bytes end
+    pieces = pieces + 1
+    field = name .. '/' .. pieces
+  end
+  sizes[i] = sizes[i] or -1 - pieces
+end
+return sizes`;
+
+/** Stores pieces, unless the run with the ID ARGV[1] has ended or been replaced. */
+const WRITE_SCRIPT = `
+local state, id = unpack(redis.call('HMGET', KEYS[2], 'state', 'id'))
+if id and ARGV[1] ~= '' and id ~= ARGV[1] then return 0 end
+if state == 'won' or state == 'stopped' or state == 'failed' then return 0 end
+redis.call('HSET', KEYS[1], unpack(ARGV, 3))
+redis.call('PEXPIRE', KEYS[1], ARGV[2])
+return 1`;
+
+export interface PieceTransferOptions {
+  /** Performs one round trip, which it may retry. By default, an error ends the transfer. */
+  readonly attempt?: <T>(step: () => Promise<T>) => Promise<T>;
+  /** Ends the transfer early and without an error. A canceled download returns no values. */
+  readonly isCanceled?: () => boolean;
+  /** Receives a text such as `40% of 16 MB` every few seconds. */
+  readonly onProgress?: (progress: string) => void;
+}
+
+interface OwningRun {
+  readonly redis: RedisClient;
+  readonly keys: RunKeys;
+  readonly id: string | undefined;
+}
+
+/** Runs one command and returns its reply, which never comes from an earlier run's data. */
+type GuardedRead = (queue: (steps: ChainableCommander) => ChainableCommander) => Promise<unknown>;
+
+interface ValuePiece<Name> {
+  readonly name: Name;
+  readonly field: string;
+  readonly start: number;
+  readonly end: number;
+}
+
+/** One of a run's hashes. All writers of a name must write the same value. */
+export class PieceStore<Name extends string> {
+  readonly #run: OwningRun;
+  readonly #key: string;
+  readonly #ttlMs: number;
+  readonly #read: GuardedRead;
+
+  /** @param ttlMs Time after the latest write at which the hash expires. */
+  constructor(run: OwningRun, key: string, ttlMs: number, read: GuardedRead) {
+    this.#run = run;
+    this.#key = key;
+    this.#ttlMs = ttlMs;
+    this.#read = read;
+  }
+
+  /** Returns the number of stored pieces, which shows other processes that an upload advances. */
+  count(): Promise<number> {
+    return this.#run.redis.hlen(this.#key);
+  }
+
+  /** Returns the size in bytes of each of the values that Redis has in full. */
+  async sizes(names: readonly Name[], options?: PieceTransferOptions): Promise<Map<Name, number>> {
+    const measured = await this.#measure(names, options);
+    return new Map(names.flatMap((name, i) => (measured[i]! < 0 ? [] : [[name, measured[i]!]])));
+  }
+
+  /**
+   * Uploads the pieces that Redis lacks. Stops early if the run ends, so that a late upload cannot
+   * bring back an erased secret. A value that is removed from `values` meanwhile is abandoned.
+   */
+  async write(
+    values: ReadonlyMap<Name, Uint8Array>,
+    options?: PieceTransferOptions,
+  ): Promise<void> {
+    const { redis, keys, id = "" } = this.#run;
+    const send = async (batch: readonly ValuePiece<Name>[]): Promise<boolean> => {
+      const fields = batch.flatMap(({ name, field, start, end }) => {
+        const value = values.get(name);
+        return value ? [field, Buffer.from(value.subarray(start, end))] : [];
+      });
+      if (fields.length === 0) return true;
+      const args = [this.#key, keys.run, id, this.#ttlMs, ...fields];
+      return (await redis.eval(WRITE_SCRIPT, 2, ...args)) === 1;
+    };
+    // Measure again after each pass, because Redis may have lost the earlier pieces.
+    for (;;) {
+      const entries = [...values];
+      const measured = await this.#measure([...values.keys()], options);
+      const missing = entries.flatMap(([name, { length }], i) =>
+        measured[i]! < 0 ? piecesOf(name, length).slice(-1 - measured[i]!) : [],
+      );
+      if (missing.length === 0 || !(await transfer(missing, send, options))) return;
+    }
+  }
+
+  /** Downloads those of the values that Redis has in full. */
+  async read(names: readonly Name[], options?: PieceTransferOptions): Promise<Map<Name, Buffer>> {
+    const sizes = [...(await this.sizes(names, options))];
+    const values = new Map(sizes.map(([name, bytes]) => [name, Buffer.alloc(bytes)]));
+    const receive = async (batch: readonly ValuePiece<Name>[]): Promise<boolean> => {
+      const fields = batch.map(({ field }) => field);
+      const reply = await this.#read((steps) => steps.hmgetBuffer(this.#key, ...fields));
+      const pieces = reply as (Buffer | null)[];
+      for (const [i, { name, start, end }] of batch.entries()) {
+        if (pieces[i]?.length === end - start) values.get(name)?.set(pieces[i], start);
+        else values.delete(name);
+      }
+      return values.size > 0;
+    };
+    const pieces = sizes.flatMap(([name, bytes]) => piecesOf(name, bytes));
+    return (await transfer(pieces, receive, options)) ? values : new Map();
+  }
+
+  async #measure(
+    names: readonly Name[],
+    { attempt = (step) => step() }: PieceTransferOptions = {},
+  ): Promise<number[]> {
+    const sizes: number[] = [];
+    for (const batch of fieldBatches(names)) {
+      const reply = await attempt(() =>
+        this.#read((steps) => steps.eval(MEASURE_SCRIPT, 1, this.#key, ...batch)),
+      );
+      sizes.push(...(reply as number[]));
+    }
+    return sizes;
+  }
+}
+
+/** Splits hash fields into lists that are short enough for one command. */
+export function* fieldBatches<Field>(fields: readonly Field[]): Generator<Field[]> {
+  for (let at = 0; at < fields.length; at += FIELDS_MAX) yield fields.slice(at, at + FIELDS_MAX);
+}
+
+function piecesOf<Name extends string>(name: Name, bytes: number): ValuePiece<Name>[] {
+  return Array.from({ length: Math.floor(bytes / PIECE_BYTES) + 1 }, (_, i) => ({
+    name,
+    field: i === 0 ? name : `${name}/${i}`,
+    start: i * PIECE_BYTES,
+    end: Math.min((i + 1) * PIECE_BYTES, bytes),
+  }));
+}
+
+/**
+ * Moves one batch of pieces at a time. As in LEDBAT (RFC 6817), the window follows the delay that
+ * the transfer adds to the shortest round trip. Returns `false` if `move` does, or if canceled.
+ */
+async function transfer<Name>(
+  pieces: readonly ValuePiece<Name>[],
+  move: (batch: readonly ValuePiece<Name>[]) => Promise<boolean>,
+  { attempt = (step) => step(), isCanceled, onProgress }: PieceTransferOptions = {},
+): Promise<boolean> {
+  const totalBytes = pieces.reduce((sum, { start, end }) => sum + end - start, 0);
+  let [next, doneBytes, windowBytes] = [0, 0, PIECE_BYTES];
+  // The first batches may queue behind other traffic, so a long round trip is not taken as latency.
+  let latencyMs = BATCH_DELAY_MS;
+  let reportedAtMs = monotonicNowMs();
+
+  async function step(): Promise<boolean> {
+    let bytes = 0;
+    const batch: ValuePiece<Name>[] = [];
+    for (const piece of pieces.slice(next, next + FIELDS_MAX)) {
+      batch.push(piece);
+      bytes += piece.end - piece.start;
+      if (bytes >= windowBytes) break;
+    }
+    // If this batch fails, the next attempt starts with the smallest window.
+    windowBytes = PIECE_BYTES;
+    const sentAtMs = monotonicNowMs();
+    const proceeds = await move(batch);
+    const elapsedMs = monotonicNowMs() - sentAtMs;
+    latencyMs = Math.min(latencyMs, elapsedMs);
+    const growth = Math.min(2, (latencyMs + BATCH_DELAY_MS) / elapsedMs);
+    windowBytes = Math.max(PIECE_BYTES, bytes * growth);
+    next += batch.length;
+    doneBytes += bytes;
+    return proceeds;
+  }
+
+  while (next < pieces.length) {
+    if (monotonicNowMs() - reportedAtMs >= PROGRESS_MS) {
+      reportedAtMs = monotonicNowMs();
+      const fraction = Math.floor((100 * doneBytes) / totalBytes) / 100;
+      onProgress?.(`${percent(fraction)} of ${formatThousands(totalBytes / 1e6, 2)} MB`);
+    }
+    if (isCanceled?.() || !(await attempt(step))) return false;
+  }
+  return true;
+}
