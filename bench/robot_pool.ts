@@ -102,7 +102,7 @@ export class RobotPool {
     const spawnedAtMs = monotonicNowMs();
     const child = spawn(process.execPath, program.args, {
       env: { ...process.env, ...program.env, [SETTINGS_VARIABLE]: JSON.stringify(settings) },
-      stdio: ["ignore", "ignore", "inherit", "ipc"],
+      stdio: ["ignore", 2, "inherit", "ipc"],
     });
     this.#children.add(child);
     const readyAtMs = await withDeadline(

@@ -3,20 +3,22 @@
  *
  * @module
  */
-import { makeLogger } from "../lib/platform/logger.ts";
+import { logDestination, makeLogger } from "../lib/platform/logger.ts";
 import { retryFor } from "../lib/platform/deadline.ts";
 import { close, connect, whenReady } from "./redis/connect.ts";
 import { RunStore } from "./redis/run_store.ts";
 import { RobotGroup } from "./process/robot_group.ts";
 import {
   type ChildCommand,
+  type ChildMessage,
   type ChildSettings,
   EXIT_FAILED,
   EXIT_SUPERSEDED,
   EXIT_PANIC,
   EXIT_STOPPED,
   EXIT_TERMINATED,
-  JOINED_MESSAGE,
+  HEARTBEAT_MS,
+  LOG_FD,
   SETTINGS_VARIABLE,
 } from "./process/host_protocol.ts";
 
@@ -26,9 +28,10 @@ const READY_TIMEOUT_MS = 30_000;
 async function main(): Promise<number> {
   const settings = JSON.parse(process.env[SETTINGS_VARIABLE] ?? "{}") as ChildSettings;
   const { redisUrl, run, robot, generation, host, dir } = settings;
-  const logger = makeLogger(settings.logLevel, { run, robot, generation });
-  const commands = connect(redisUrl, { role: "commands", name: `hearsay-${robot}` });
-  const blocking = connect(redisUrl, { role: "blocking", name: `hearsay-${robot}-inbox` });
+  const logger = makeLogger(settings.logLevel, { run, robot, generation }, logDestination(LOG_FD));
+  const onError = startHeartbeats();
+  const commands = connect(redisUrl, { role: "commands", name: `hearsay-${robot}`, onError });
+  const blocking = connect(redisUrl, { role: "blocking", name: `hearsay-${robot}-inbox`, onError });
   const backlog: ChildCommand[] = [];
   const enqueue = (message: ChildCommand): void => {
     if (message.command !== "tick") backlog.push(message);
@@ -48,15 +51,21 @@ async function main(): Promise<number> {
         ...options,
         shareCount,
         store: new RunStore(commands, run, settings.runId),
+      }).catch((error: unknown) => {
+        // These errors come from the program or its input, so another attempt would not help.
+        if (error instanceof TypeError || error instanceof RangeError) return error;
+        onError(error);
+        throw error;
       });
     });
+    if (group instanceof Error) throw group;
     let terminated = false;
     process.on("SIGTERM", () => {
       terminated = true;
       group.stop();
     });
     await group.start();
-    process.send?.(JOINED_MESSAGE, () => {});
+    send({ kind: "joined" });
     process
       .off("message", enqueue)
       .on("message", (message: ChildCommand) => dispatch(group, message));
@@ -69,10 +78,25 @@ async function main(): Promise<number> {
     throw end.error;
   } catch (error) {
     logger.error({ event: "robot-failed", error: error instanceof Error ? error.message : error });
+    send({ kind: "failed", error: String(error) });
     return EXIT_FAILED;
   } finally {
     await Promise.all([close(commands), close(blocking)]);
   }
+}
+
+/** Sends heartbeats to the host. Returns a function that adds an error to the next one. */
+function startHeartbeats(): (error: unknown) => void {
+  let latest: string | undefined;
+  setInterval(() => {
+    send({ kind: "heartbeat", error: latest });
+    latest = undefined;
+  }, HEARTBEAT_MS);
+  return (error) => void (latest = String(error));
+}
+
+function send(message: ChildMessage): void {
+  process.send?.(message, () => {});
 }
 
 function dispatch(group: RobotGroup, message: ChildCommand): void {

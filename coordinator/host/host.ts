@@ -1,7 +1,7 @@
 /**
  * Supervises a run's robots on this machine: processes start jobs, spawns robots, renews their
- * leases, relays ticks and restarts robots that die. It also enqueues start jobs for robots without
- * a lease, so a run recovers from the loss of a host within seconds.
+ * leases, relays ticks and restarts robots that die or freeze. It also enqueues start jobs for robots
+ * without a lease, so a run recovers from the loss of a host within seconds.
  *
  * @module
  */
@@ -26,7 +26,7 @@ import { claimAnySlot, unusedSlots } from "./claim_slot.ts";
 import { LEASE_MS, Leases, newHolder, RENEW_MS } from "./leases.ts";
 import { type RunDescription, RunStore } from "../../robots/redis/run_store.ts";
 import { LeaseKeeper } from "./lease_keeper.ts";
-import { type ChildExit, RobotChild } from "./robot_child.ts";
+import { type ChildExit, describeExit, RobotChild, summarizeError } from "./robot_child.ts";
 import { prepareRobotProgram } from "./robot_program.ts";
 import { EXIT_SUPERSEDED, EXIT_STOPPED } from "../../robots/process/host_protocol.ts";
 import { hasEnded, type RosterEntry } from "../../robots/redis/run_config.ts";
@@ -39,6 +39,7 @@ import {
 import { TickRelay } from "./tick_relay.ts";
 import { Ticks } from "../bullmq/ticks.ts";
 import { groupCount, groupOf, membersOf } from "../../robots/redis/robot_groups.ts";
+import { CANNOT_START } from "../observe/run_tally.ts";
 import { formatDuration } from "../../lib/format.ts";
 import { outlastOutage } from "../../robots/redis/errors.ts";
 
@@ -57,6 +58,12 @@ const OPEN_TIMEOUT_MS = 60_000;
  * replacement of a dead host that is still registered.
  */
 const SURPLUS_MS = LEASE_MS + RENEW_MS;
+
+/**
+ * Number of consecutive failed starts of a robot after which the host reports the error and leaves
+ * robots to other hosts. A single failure may be due to a reconnect or a stray signal.
+ */
+const FAILED_STARTS_MAX = 2;
 
 export interface HostOptions {
   readonly redisUrl: string;
@@ -89,6 +96,8 @@ export interface HostOptions {
   readonly stderr?: number | "inherit";
 }
 
+type ProcessIdentity = Pick<RobotChild, "robot" | "generation" | "pid">;
+
 export class Host {
   readonly #options: HostOptions;
   readonly #id: string;
@@ -101,6 +110,10 @@ export class Host {
   readonly #startReasons = new Map<RobotId, string>();
   /** The latest process that this host started for each robot, even if it has exited. */
   readonly #lastChildren = new Map<RobotId, RobotChild>();
+  /** The number of each robot's failed starts since it last joined the run. */
+  readonly #failedStarts = new Map<RobotId, number>();
+  /** The start error that was last reported for each robot, so that retries do not repeat it. */
+  readonly #startErrors = new Map<RobotId, string>();
   readonly #robots: HostedRobots<RobotChild>;
   readonly #relay = new TickRelay<RobotChild>((child) => child.tick());
   readonly #ended = Promise.withResolvers<string | undefined>();
@@ -111,6 +124,7 @@ export class Host {
   #hosts: readonly RegisteredHost[] = [];
   #pinnedRobot: RobotId | undefined;
   #surplusSinceMs: number | undefined;
+  #balancedAtMs = Infinity;
   #queue: StartQueue | undefined;
   #worker: StartWorker | undefined;
   #ticks: Ticks | undefined;
@@ -371,8 +385,13 @@ export class Host {
     const record = this.#robots.recordOf(robot);
     try {
       if (!(await this.#leases.acquire(robot, this.#id))) return "running";
+      this.#robots.leaseAcquired(record);
       await this.#spawn(record);
       return "started";
+    } catch (error) {
+      if (record.state === "loading")
+        await this.#spawnFailed(record, summarizeError(String(error)));
+      throw error;
     } finally {
       this.#robots.notStarted(record);
     }
@@ -389,7 +408,7 @@ export class Host {
       this.#barrier.withdraw(robot),
     ]);
     record.generation = generation;
-    if (this.#robots.isOver) return;
+    if (this.#robots.isOver || record.state === "superseded") return;
     const shareCount = members.filter((member) => this.#shares.has(member)).length;
     const settings = {
       redisUrl,
@@ -403,10 +422,18 @@ export class Host {
       out,
       logLevel,
     };
-    const child = new RobotChild(settings, stderr);
+    const child = new RobotChild(settings, {
+      logFd: stderr === "inherit" ? 2 : stderr,
+      onJoined: () => {
+        this.#failedStarts.delete(robot);
+        this.#startErrors.delete(robot);
+        this.#options.onJoined?.(robot, generation);
+      },
+      onStartError: (error) => this.#reportStartError(robot, error),
+      onStderr: (text) => logger.warn({ event: "robot-stderr", robot, generation, text }),
+    });
     this.#robots.started(record, child);
     this.#lastChildren.set(robot, child);
-    void child.joined.then(() => this.#options.onJoined?.(robot, generation));
     void child.exited.then((exit) => this.#exited(record, child, exit));
     logger.debug({ event: "robot-spawned", robot, generation, pid: child.pid });
     await this.#updateRoster(child, "running");
@@ -428,13 +455,20 @@ export class Host {
     // A robot exits cleanly on its own only when it has detected that the run is over.
     if (exit.code === EXIT_STOPPED && record.state === "running") this.#robots.end();
     if (exit.code === EXIT_SUPERSEDED) this.#onLeaseLost(record.robot);
-    const cause = exit.signal === null ? `exit code ${exit.code}` : `killed by ${exit.signal}`;
+    const cause = describeExit(exit);
+    const hasFailedToStart =
+      !child.hasJoined && record.state === "running" && (exit.wasFrozen || !child.isKilled);
     this.#startReasons.set(
       record.robot,
       record.state === "leaving" ? "moved to balance the hosts" : cause,
     );
-    const next = this.#robots.exited(record, exit.uptimeMs);
+    const next = this.#robots.exited(record, hasFailedToStart ? 0 : exit.uptimeMs);
     if (next === undefined) return;
+    if (hasFailedToStart) this.#countFailedStart(record.robot, cause);
+    if (exit.wasFrozen) {
+      const warning = "warning: its process was frozen, so its host killed it";
+      this.#report(record.robot, child.generation, "hindered", warning).catch(() => {});
+    }
     this.#barrier.withdraw(record.robot).catch(() => {});
     const { code, signal, uptimeMs } = exit;
     const logFields = {
@@ -442,19 +476,52 @@ export class Host {
       generation: child.generation,
       code,
       signal,
+      cause,
       uptimeMs: Math.round(uptimeMs),
     };
-    if (next === "failed" && this.#pinnedRobot !== undefined) this.#robots.end();
-    const state = next === "failed" ? next : "restarting";
-    if (next === "failed") this.#options.logger.error({ event: "robot-given-up", ...logFields });
-    else this.#options.logger.info({ event: "robot-ended", ...logFields, delayMs: next });
+    if (next !== "failed")
+      this.#options.logger.info({ event: "robot-ended", ...logFields, delayMs: next });
     void this.#report(record.robot, child.generation, "died", signal ?? `exit code ${code}`).catch(
       () => {},
     );
+    if (next === "failed") return this.#giveUp(child, cause);
     // If Redis is unavailable, a host will restart the robot once its lease expires.
-    await this.#updateRoster(child, state).catch(() => {});
-    if (next !== "failed") return;
-    await this.#leases.release(record.robot, this.#id).catch(() => {});
+    await this.#updateRoster(child, "restarting").catch(() => {});
+  }
+
+  /** Handles a start that failed before there was a process, with the same backoff as a crash. */
+  async #spawnFailed(record: HostedRobot<RobotChild>, error: string): Promise<void> {
+    const { robot, generation } = record;
+    this.#startReasons.set(robot, error);
+    this.#countFailedStart(robot, error);
+    if (this.#robots.exited(record, 0) === "failed")
+      await this.#giveUp({ robot, generation, pid: 0 }, error);
+  }
+
+  #countFailedStart(robot: RobotId, error: string): void {
+    const count = (this.#failedStarts.get(robot) ?? 0) + 1;
+    this.#failedStarts.set(robot, count);
+    if (count >= FAILED_STARTS_MAX) this.#reportStartError(robot, error);
+  }
+
+  #reportStartError(robot: RobotId, error: string): void {
+    if (this.#startErrors.get(robot) === error) return;
+    this.#startErrors.set(robot, error);
+    this.#options.logger.error({ event: "robot-cannot-start", robot, error });
+    const warning = `${CANNOT_START} on host ${this.#options.name}: ${error}`;
+    // If Redis is unavailable, the next failure is reported instead.
+    this.#report(robot, 0, "hindered", `warning: ${warning}`).catch(() =>
+      this.#startErrors.delete(robot),
+    );
+  }
+
+  /** Marks a robot as failed, after which no host restarts it. */
+  async #giveUp(last: ProcessIdentity, cause: string): Promise<void> {
+    const { robot, generation } = last;
+    if (this.#pinnedRobot !== undefined) this.#robots.end();
+    this.#options.logger.error({ event: "robot-given-up", robot, generation, cause });
+    await this.#updateRoster(last, "failed").catch(() => {});
+    await this.#leases.release(robot, this.#id).catch(() => {});
     this.#failIfPinned(`crashed too often and is not restarted (${cause})`);
   }
 
@@ -466,7 +533,10 @@ export class Host {
       return;
     }
     if (this.#closed) return;
-    if (this.#store.hasLostData(epoch)) await this.#restoreAfterDataLoss();
+    if (this.#store.hasLostData(epoch)) {
+      await this.#restoreAfterDataLoss();
+      this.#robots.awaitRecovery(LEASE_MS);
+    }
     await keeper.refresh();
     await this.#balance(slots);
     if (this.#pinnedRobot === undefined) await this.#enqueueAbandonedRobots(slots);
@@ -490,7 +560,13 @@ export class Host {
 
   /** Computes how many robots this host should run and moves any surplus to other hosts. */
   async #balance(slots: readonly RobotId[]): Promise<void> {
-    this.#hosts = await this.#registry!.announce(monotonicNowMs());
+    const isFailing = this.#failedStarts.values().some((count) => count >= FAILED_STARTS_MAX);
+    const joined = this.#robots.children.filter((child) => child.hasJoined).length;
+    const proven = isFailing && this.#pinnedRobot === undefined ? joined : undefined;
+    this.#hosts = await this.#registry!.announce(monotonicNowMs(), proven);
+    // Whatever kept this host from renewing its leases may have affected the others too.
+    if (monotonicNowMs() - this.#balancedAtMs > LEASE_MS) this.#robots.awaitRecovery(LEASE_MS);
+    this.#balancedAtMs = monotonicNowMs();
     this.#followTickQueue(this.#registry!.number);
     const pinned = new Set(this.#hosts.map(({ robot }) => robot));
     const shares = fairShares(this.#hosts, slots.filter((slot) => !pinned.has(slot)).length);
@@ -501,7 +577,9 @@ export class Host {
     this.#surplusSinceMs = share > 0 ? undefined : (this.#surplusSinceMs ?? monotonicNowMs());
     if (monotonicNowMs() - (this.#surplusSinceMs ?? Infinity) < SURPLUS_MS) return;
     // Surplus hosts take turns, because a new robot goes to the one with the lowest number.
-    const next = this.#hosts.find(({ id, capacity }) => capacity > 0 && shares.get(id) === 0);
+    const next = this.#hosts.find(
+      ({ id, capacity, provenCapacity = capacity }) => provenCapacity > 0 && shares.get(id) === 0,
+    );
     if (next?.id === this.#id) await this.#addRobot(slots);
   }
 
@@ -552,7 +630,7 @@ export class Host {
     if (requests.length > 0) await this.#queue!.ensure(requests);
   }
 
-  async #updateRoster(child: RobotChild, state: RosterEntry["state"]): Promise<void> {
+  async #updateRoster(child: ProcessIdentity, state: RosterEntry["state"]): Promise<void> {
     const { pid, generation, robot } = child;
     await this.#store.setRoster(robot, { host: this.#options.name, pid, generation, state });
   }

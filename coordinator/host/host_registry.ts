@@ -64,10 +64,15 @@ export class HostRegistry {
   }
 
   /** Sends a heartbeat and returns all live hosts, including this one, ordered by number. */
-  async announce(nowMs: number): Promise<RegisteredHost[]> {
+  async announce(nowMs: number, provenCapacity?: number): Promise<RegisteredHost[]> {
     this.#beat += 1;
     const { id: ownId, ...self } = this.#self;
-    const heartbeat = JSON.stringify({ ...self, number: this.#number, beat: this.#beat });
+    const heartbeat = JSON.stringify({
+      ...self,
+      provenCapacity,
+      number: this.#number,
+      beat: this.#beat,
+    });
     const reply = await this.#redis.eval(ANNOUNCE_SCRIPT, 1, this.#keys.hosts, ownId, heartbeat);
     const fields = reply as string[];
     const alive: RegisteredHost[] = [];

@@ -16,6 +16,9 @@ const POLL_MS = RENEW_MS / 2;
 /** How long a run may continue past its timeout before `onOverdue` is called. */
 const GRACE_MS = 10_000;
 
+/** Number of consecutive failed polls that are worth a warning. A reconnect causes fewer. */
+const FAILURES_BEFORE_WARNING = 4;
+
 export interface LeaseKeeperOptions {
   readonly store: RunStore;
   readonly leases: Leases;
@@ -42,6 +45,7 @@ export class LeaseKeeper {
   #joinedMs = monotonicNowMs();
   #timer: NodeJS.Timeout | undefined;
   #polling = false;
+  #failures = 0;
 
   constructor(options: LeaseKeeperOptions) {
     this.#options = options;
@@ -70,8 +74,12 @@ export class LeaseKeeper {
     const { timeoutMs, logger, onOverdue, poll = () => this.refresh() } = this.#options;
     try {
       await poll();
+      if (this.#failures >= FAILURES_BEFORE_WARNING) logger.warn({ event: "redis-recovered" });
+      this.#failures = 0;
     } catch (error) {
       logger.debug({ event: "poll-failed", error: String(error) });
+      if (++this.#failures === FAILURES_BEFORE_WARNING)
+        logger.warn({ event: "waiting-for-redis", error: String(error) });
     } finally {
       this.#polling = false;
       if (this.#options.store.isPaused) this.#joinedMs = monotonicNowMs();

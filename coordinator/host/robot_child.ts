@@ -6,22 +6,48 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import type { RobotId } from "../../lib/ids.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
+import { activityOf, FreezeDetector } from "./freeze_detector.ts";
 import { pauseUntilClosed } from "./pause.ts";
 import {
   type ChildCommand,
+  type ChildMessage,
   type ChildSettings,
   type ControlCommand,
+  HEARTBEAT_MS,
   SETTINGS_VARIABLE,
 } from "../../robots/process/host_protocol.ts";
 import { robotProgram } from "./robot_program.ts";
 import { groupSize } from "../../robots/redis/robot_groups.ts";
 import { parseRedisUrl } from "../../robots/redis/url.ts";
 
+/** How much of the end of stderr is kept. Node's report of a crash takes a few kilobytes. */
+const STDERR_CHARS_MAX = 16_384;
+
+/** Maximum length of an error in messages. The log has the whole text. */
+const ERROR_CHARS_MAX = 300;
+
+/** How long to wait for the last output after an exit. A descendant could keep the pipe open. */
+const OUTPUT_TIMEOUT_MS = 500;
+
+export interface RobotChildOptions {
+  /** File descriptor for the robot's logs. */
+  readonly logFd: number;
+  /** Called once the process has loaded the run and started its robots, which may be never. */
+  readonly onJoined: () => void;
+  /** Called repeatedly while an error keeps a live process from starting its robots. */
+  readonly onStartError: (error: string) => void;
+  readonly onStderr: (text: string) => void;
+}
+
 /** Exit status of a robot process. */
 export interface ChildExit {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
   readonly uptimeMs: number;
+  /** Whether the process was killed because it had stopped sending heartbeats. */
+  readonly wasFrozen: boolean;
+  /** The error that ended the process, if it is known. */
+  readonly error: string | undefined;
 }
 
 export class RobotChild {
@@ -30,14 +56,20 @@ export class RobotChild {
   readonly pid: number;
   /** Resolves when the process exits; never rejects. */
   readonly exited: Promise<ChildExit>;
-  /** Resolves once the process has loaded the run and started its robots, which may be never. */
-  readonly joined: Promise<unknown>;
   readonly #process: ChildProcess;
+  readonly #options: RobotChildOptions;
+  readonly #freeze = new FreezeDetector(() => activityOf(this.pid));
+  #hasJoined = false;
+  #wasFrozen = false;
+  #startErrors = 0;
+  #error: string | undefined;
+  #stderr = "";
   #tickPending = false;
   #pause: { readonly timer: NodeJS.Timeout; readonly end: () => void } | undefined;
 
-  /** @param stderr File descriptor for the robot's logs, or `inherit` for this process's stderr. */
-  constructor(settings: ChildSettings, stderr: number | "inherit") {
+  /** @throws Error for some failures to spawn. The others are reported as an exit. */
+  constructor(settings: ChildSettings, options: RobotChildOptions) {
+    this.#options = options;
     this.robot = settings.robot;
     this.generation = settings.generation;
     const spawnedAtMs = monotonicNowMs();
@@ -46,18 +78,37 @@ export class RobotChild {
     const unused = parseRedisUrl(settings.redisUrl).tls ? {} : { NODE_EXTRA_CA_CERTS: undefined };
     this.#process = spawn(process.execPath, args, {
       env: { ...process.env, ...env, ...unused, [SETTINGS_VARIABLE]: JSON.stringify(settings) },
-      stdio: ["ignore", "ignore", stderr, "ipc"],
+      stdio: ["ignore", options.logFd, "pipe", "ipc"],
     });
     this.pid = this.#process.pid ?? 0;
-    this.joined = new Promise((resolve) => this.#process.once("message", resolve));
-    this.exited = new Promise((resolve) => {
-      const end = (code: number | null, signal: NodeJS.Signals | null): void => {
-        this.resume();
-        resolve({ code, signal, uptimeMs: monotonicNowMs() - spawnedAtMs });
-      };
-      this.#process.once("exit", end);
-      this.#process.once("error", () => end(null, null));
+    this.#process.on("message", (message: ChildMessage) => this.#onMessage(message));
+    this.#process.stderr?.setEncoding("utf8").on("data", (text: string) => {
+      this.#stderr = (this.#stderr + text).slice(-STDERR_CHARS_MAX);
+      options.onStderr(text);
     });
+    const watchdog = setInterval(() => this.#killIfFrozen(), HEARTBEAT_MS);
+    this.exited = new Promise((resolve) => {
+      const end = (): void => {
+        clearInterval(watchdog);
+        this.resume();
+        const { exitCode: code, signalCode: signal } = this.#process;
+        // Earlier output, such as a warning, does not explain a kill.
+        const error = summarizeError(this.#error ?? (signal === "SIGKILL" ? "" : this.#stderr));
+        const uptimeMs = monotonicNowMs() - spawnedAtMs;
+        resolve({ code, signal, uptimeMs, wasFrozen: this.#wasFrozen, error: error || undefined });
+      };
+      this.#process.once("close", end);
+      this.#process.once("exit", () => setTimeout(end, OUTPUT_TIMEOUT_MS).unref());
+      this.#process.on("error", (error) => {
+        this.#error = error.message;
+        end();
+      });
+    });
+  }
+
+  /** Whether the process has started its robots. */
+  get hasJoined(): boolean {
+    return this.#hasJoined;
   }
 
   /**
@@ -107,7 +158,38 @@ export class RobotChild {
     this.#process.kill("SIGKILL");
   }
 
+  #onMessage(message: ChildMessage): void {
+    this.#freeze.reset();
+    if (message.kind === "joined") {
+      this.#hasJoined = true;
+      this.#options.onJoined();
+    } else if (message.kind === "failed") this.#error = message.error;
+    // A single error is normal while Redis restarts or fails over.
+    else if (message.error !== undefined && !this.#hasJoined && ++this.#startErrors > 1)
+      this.#options.onStartError(summarizeError(message.error));
+  }
+
+  #killIfFrozen(): void {
+    if (this.#pause !== undefined) this.#freeze.reset();
+    if (!this.#freeze.check()) return;
+    this.#wasFrozen = true;
+    this.kill();
+  }
+
   #send(command: ChildCommand, sent: () => void = () => {}): void {
     if (this.#process.connected) this.#process.send(command, () => sent());
   }
+}
+
+/** Says why a process ended, such as `killed by SIGKILL`. */
+export function describeExit({ code, signal, wasFrozen, error }: ChildExit): string {
+  if (wasFrozen) return "frozen";
+  return error ?? (signal === null ? `exit code ${code}` : `killed by ${signal}`);
+}
+
+/** Picks the line that names the error from text that may also have source code and a stack trace. */
+export function summarizeError(text: string): string {
+  const lines = text.split(/\r?\n/).filter((line) => /^(?!Node\.js v|\(Use `node)\S/.test(line));
+  const line = lines.findLast((each) => /^(\w*Error\b|FATAL ERROR)/.test(each)) ?? lines.at(-1);
+  return (line ?? "").replace(/^Error: /, "").slice(0, ERROR_CHARS_MAX);
 }

@@ -85,7 +85,8 @@ export class ObstacleDetector {
       const isSettled = isStalled && absent.length === 0 && !plan.rules.some(isPartitionRule);
       const isLastChance = lost.length === this.#initialSlots.size;
       const isFatal = config.waitForAll || isLastChance || (isSettled && this.#othersAgree(lost));
-      return { reason: `${describeFailure(lost)}; ${lostEffect}`, isFatal };
+      const errors = lost.flatMap((slot) => tally.startErrors.get(slot) ?? []).slice(0, 1);
+      return { reason: [describeFailure(lost), lostEffect, ...errors].join("; "), isFatal };
     }
     const effect = absent.length > 0 && this.#effectOfAbsence([...absent, ...lost], nowMs);
     if (effect) return this.#waitForHost(absent, effect, supervision);

@@ -103,6 +103,8 @@ export function explainTimeout(tally: RunTally, timeoutMs: number): string {
     if (blockedReason) return `${prefix}: ${name} ${blockedReason}`;
   }
   const knew = `no winner within ${formatDuration(timeoutMs)}: ${formatRobotCount(tally.complete, tally)} knew every word`;
+  const [startError] = tally.startErrors.values();
+  if (startError !== undefined) return `${knew}; ${startError}`;
   // The run has ended, so it is no longer waiting for anything.
   const cause = tally.obstacle?.replace(/; waiting for .*/, "") ?? describeDown(tally);
   const progress = cause === undefined ? knew : `${knew}; ${cause}`;

@@ -79,6 +79,9 @@ export function warningOf({ kind, reason, robot, host }: HearsayEvent): string |
  */
 export const HOST_GONE = "its host is gone";
 
+/** Begins the warning with which a host reports a robot that fails to start. */
+export const CANNOT_START = "cannot start";
+
 export class RunTally {
   readonly messages: MessageCounts = {
     sent: 0,
@@ -96,6 +99,8 @@ export class RunTally {
   readonly violationReasons: string[] = [];
   /** Maps each warning to the time of its latest report. The most recent warning is last. */
   readonly warnings = new Map<string, number>();
+  /** Maps each process that currently fails to start to a sentence with its error. */
+  readonly startErrors = new Map<string, string>();
   payloadMessages = 0;
   ticks = 0;
   restarts = 0;
@@ -179,6 +184,8 @@ export class RunTally {
 
   apply(event: HearsayEvent): void {
     const warning = warningOf(event);
+    if (warning?.startsWith(`${event.robot}: ${CANNOT_START}`))
+      this.startErrors.set(event.robot, warning.replace(":", ""));
     if (warning !== undefined) return this.#recordWarning(warning, event.atMs ?? 0);
     if (event.kind === "stuck") this.obstacle = event.reason || undefined;
     // Plan changes and the warnings of hosts concern no robot.
@@ -320,6 +327,7 @@ export class RunTally {
     const progress = progressOf(event);
     if (progress)
       Object.assign(robot, progress, { started: Math.max(robot.started, progress.started) });
+    if (progress) this.startErrors.delete(event.robot);
     if (event.kind === "died") this.#recordDeath(event);
     else if (progress && this.#presumedDead.delete(event.robot))
       this.#deadGenerations.delete(event.robot);

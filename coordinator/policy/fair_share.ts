@@ -12,6 +12,11 @@ export interface HostLoad {
   readonly number?: number;
   /** Maximum number of robots that the host can run. */
   readonly capacity: number;
+  /**
+   * Set on a host where robots have failed to start, to the number that run there nonetheless. The
+   * host receives more only if no other host has room.
+   */
+  readonly provenCapacity?: number | undefined;
 }
 
 /**
@@ -25,10 +30,20 @@ export function fairShares(hosts: readonly HostLoad[], robots: number): Map<stri
     (a, b) => (a.number ?? 0) - (b.number ?? 0) || (a.id < b.id ? -1 : 1),
   );
   const shares = new Map(sorted.map(({ id }) => [id, 0]));
+  const preferred = sorted.map(({ id, capacity, provenCapacity = capacity }) => ({
+    id,
+    capacity: provenCapacity,
+  }));
+  fill(shares, sorted, fill(shares, preferred, robots));
+  return shares;
+}
+
+/** Adds `robots` to the shares of `hosts`, and returns the number for which there is no room. */
+function fill(shares: Map<string, number>, hosts: readonly HostLoad[], robots: number): number {
   let rest = robots;
   for (;;) {
-    const open = sorted.filter(({ id, capacity }) => shares.get(id)! < capacity);
-    if (rest === 0 || open.length === 0) return shares;
+    const open = hosts.filter(({ id, capacity }) => shares.get(id)! < capacity);
+    if (rest === 0 || open.length === 0) return rest;
     const each = Math.max(1, Math.floor(rest / open.length));
     for (const { id, capacity } of open) {
       const share = shares.get(id)!;

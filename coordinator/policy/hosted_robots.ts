@@ -20,11 +20,20 @@ export const STOP_TIMEOUT_MS = 2500;
 
 /**
  * State of a robot on this host.
+ * - `starting`: this host is acquiring the lease.
+ * - `loading`: this host holds the lease and is preparing the process, which a slow link prolongs.
  * - `leaving`: asked to exit so that it can move to another host.
  * - `superseded`: another host holds the lease, so the local process's exit is ignored.
  * - `restarting`: waiting for a restart while this host keeps the lease.
  */
-type State = "absent" | "starting" | "running" | "leaving" | "superseded" | "restarting";
+type State =
+  | "absent"
+  | "starting"
+  | "loading"
+  | "running"
+  | "leaving"
+  | "superseded"
+  | "restarting";
 
 /** Handle to a robot process. Both methods return before the process exits. */
 export interface RobotProcess {
@@ -66,6 +75,7 @@ export class HostedRobots<Process extends RobotProcess> {
   /** Number of robots that this host should run. */
   #share = 0;
   #isOver = false;
+  #recoveringUntilMs = -Infinity;
 
   constructor(options: HostedRobotsOptions) {
     this.#options = options;
@@ -95,7 +105,9 @@ export class HostedRobots<Process extends RobotProcess> {
   /** The robots whose leases this host renews. */
   get held(): RobotId[] {
     return [...this.#records.values()]
-      .filter(({ child, state }) => child !== undefined || state === "restarting")
+      .filter(
+        ({ child, state }) => child !== undefined || state === "loading" || state === "restarting",
+      )
       .map(({ robot }) => robot);
   }
 
@@ -104,7 +116,7 @@ export class HostedRobots<Process extends RobotProcess> {
    * up capacity.
    */
   get spareCapacity(): number {
-    return this.#share - this.#in("starting", "running", "leaving", "superseded").length;
+    return this.#share - this.#in("starting", "loading", "running", "leaving", "superseded").length;
   }
 
   /** Whether the run has ended or this host is shutting down. */
@@ -131,6 +143,11 @@ export class HostedRobots<Process extends RobotProcess> {
     return "start";
   }
 
+  /** Records that this host has acquired the lease, which it must renew from now on. */
+  leaseAcquired(record: HostedRobot<Process>): void {
+    record.state = "loading";
+  }
+
   started(record: HostedRobot<Process>, child: Process): void {
     record.child = child;
     record.state = "running";
@@ -144,7 +161,7 @@ export class HostedRobots<Process extends RobotProcess> {
    * its lease.
    */
   notStarted(record: HostedRobot<Process>): void {
-    if (record.state === "starting") record.state = "absent";
+    if (record.child === undefined && record.state !== "restarting") record.state = "absent";
   }
 
   /**
@@ -180,10 +197,18 @@ export class HostedRobots<Process extends RobotProcess> {
     if (record.state === "restarting") {
       record.cancelTimer?.();
       record.state = "absent";
-    } else if (record.child !== undefined) {
+    } else if (record.child !== undefined || record.state === "loading") {
       record.state = "superseded";
-      record.child.kill();
+      record.child?.kill();
     }
+  }
+
+  /**
+   * Suspends takeovers and migrations for `forMs`. After an outage or data loss, Redis lacks the
+   * leases and robots of healthy hosts until they have written them back.
+   */
+  awaitRecovery(forMs: number): void {
+    this.#recoveringUntilMs = this.#options.nowMs() + forMs;
   }
 
   /**
@@ -193,6 +218,10 @@ export class HostedRobots<Process extends RobotProcess> {
    */
   balance(share: number): RobotId | undefined {
     this.#share = share;
+    // A full host does not watch the leases, so its earlier observations become outdated.
+    if (this.spareCapacity <= 0)
+      for (const record of this.#records.values()) record.unheldSinceMs = undefined;
+    if (this.#options.nowMs() < this.#recoveringUntilMs) return undefined;
     if (this.spareCapacity >= 0 || this.#in("leaving").length > 0) return undefined;
     const record = this.#in("running").at(-1);
     const child = record?.child;
@@ -210,6 +239,7 @@ export class HostedRobots<Process extends RobotProcess> {
     return [...holders].flatMap(([robot, holder]) => {
       const record = this.recordOf(robot);
       record.unheldSinceMs = holder === undefined ? (record.unheldSinceMs ?? nowMs) : undefined;
+      if (nowMs < this.#recoveringUntilMs) return [];
       return nowMs - (record.unheldSinceMs ?? nowMs) >= ABANDONED_MS ? robot : [];
     });
   }

@@ -20,7 +20,7 @@ export type LogLevel = (typeof LOG_LEVELS)[number];
 export function makeLogger(
   level: LogLevel,
   fields: Record<string, unknown> = {},
-  out: DestinationStream = stderr(),
+  out: DestinationStream = logDestination(2),
 ): Logger {
   return pino(
     { level, base: fields, timestamp: () => `,"time":"${new Date().toISOString()}"` },
@@ -28,9 +28,10 @@ export function makeLogger(
   );
 }
 
-function stderr(): DestinationStream {
-  const stream = destination({ dest: 2, sync: true });
-  // Ignore write errors: a closed stderr pipe must not crash the robot.
+/** Returns a destination that writes to a file descriptor. */
+export function logDestination(fd: number): DestinationStream {
+  const stream = destination({ dest: fd, sync: true });
+  // Ignore write errors: a closed pipe must not crash the robot.
   stream.on("error", () => {});
   return stream;
 }

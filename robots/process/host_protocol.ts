@@ -69,8 +69,23 @@ export type ChildCommand =
   | { readonly command: "tick" }
   | { readonly command: "stop" };
 
-/** The only message that a robot process sends to its host: its robots have started. */
-export const JOINED_MESSAGE = "joined";
+/** A message from a robot process to its host. Any of them shows that the process is not frozen. */
+export type ChildMessage =
+  /** The process has started its robots. */
+  | { readonly kind: "joined" }
+  /** `error` is the latest error since the previous heartbeat, if any. */
+  | { readonly kind: "heartbeat"; readonly error?: string | undefined }
+  /** The process is about to exit because of `error`. */
+  | { readonly kind: "failed"; readonly error: string };
+
+/** Interval between heartbeats. */
+export const HEARTBEAT_MS = 1000;
+
+/**
+ * File descriptor for the logs of a robot process. Its stderr goes to the host instead, because Node
+ * explains there why a program could not be loaded or has crashed.
+ */
+export const LOG_FD = 1;
 
 /** Exit code when the robot stops normally. */
 export const EXIT_STOPPED = 0;

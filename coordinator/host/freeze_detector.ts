@@ -1,0 +1,80 @@
+/**
+ * Tells a frozen robot process from a busy one.
+ *
+ * A process sends heartbeats from its event loop, whatever the state of Redis, the ticks or the run.
+ * Elapsed time without one proves nothing, because the process may be waiting for a core, or the
+ * whole machine may have been suspended. The detector therefore counts only the time in which the
+ * process could have sent a heartbeat.
+ *
+ * @module
+ */
+import { readFileSync } from "node:fs";
+import { availableParallelism, loadavg } from "node:os";
+import { HEARTBEAT_MS } from "../../robots/process/host_protocol.ts";
+
+/**
+ * How long a process may block its event loop. The longest regular steps, such as creating 10,000
+ * robots or hashing 64 MiB, need about a tenth of this.
+ */
+export const FROZEN_MS = 10_000;
+
+/** The unit of CPU times in /proc (USER_HZ). */
+const CLOCK_TICK_MS = 10;
+
+/** The load per core that is assumed at least. The average lags, and Windows always reports 0. */
+const LOAD_PER_CORE_MIN = 2;
+
+/** The scheduler's view of a process on Linux, or else the load of the whole machine. */
+export type ProcessActivity =
+  | { readonly state: string; readonly cpuMs: number }
+  | { readonly loadPerCore: number };
+
+export class FreezeDetector {
+  readonly #readActivity: () => ProcessActivity;
+  /** The silence counted so far, or `undefined` if there was a reset since the previous check. */
+  #silentMs: number | undefined;
+  #cpuMs: number | undefined;
+
+  /** @param readActivity Called only while the process is silent. */
+  constructor(readActivity: () => ProcessActivity) {
+    this.#readActivity = readActivity;
+  }
+
+  /** Records a heartbeat, or that the process has a reason to be silent. */
+  reset(): void {
+    this.#silentMs = this.#cpuMs = undefined;
+  }
+
+  /** Returns whether the process is frozen. Call it every `HEARTBEAT_MS`; late calls are harmless. */
+  check(): boolean {
+    this.#silentMs = this.#silentMs === undefined ? 0 : this.#silentMs + this.#usableMs();
+    return this.#silentMs >= FROZEN_MS;
+  }
+
+  /** Estimates how much of the latest interval the process could have used. */
+  #usableMs(): number {
+    const activity = this.#readActivity();
+    if ("loadPerCore" in activity)
+      return HEARTBEAT_MS / Math.max(LOAD_PER_CORE_MIN, activity.loadPerCore);
+    const { state, cpuMs } = activity;
+    const usedMs = cpuMs - (this.#cpuMs ?? cpuMs);
+    this.#cpuMs = cpuMs;
+    // R means running or waiting for a core. D means waiting for a disk, as a process does when
+    // it is swapping, but also when its file system hangs.
+    const isWorking = state === "R" || (state === "D" && usedMs > 0);
+    return isWorking ? Math.min(usedMs, HEARTBEAT_MS) : HEARTBEAT_MS;
+  }
+}
+
+/** Reads the activity of a process's main thread; see proc_pid_stat(5). */
+export function activityOf(pid: number): ProcessActivity {
+  try {
+    const stat = readFileSync(`/proc/${pid}/task/${pid}/stat`, "utf8");
+    // The fields follow the command name, which may itself contain spaces and parentheses.
+    const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+    const [userTicks, systemTicks] = [Number(fields[11]), Number(fields[12])];
+    return { state: fields[0]!, cpuMs: (userTicks + systemTicks) * CLOCK_TICK_MS };
+  } catch {
+    return { loadPerCore: loadavg()[0]! / availableParallelism() };
+  }
+}
