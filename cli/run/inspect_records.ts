@@ -51,7 +51,8 @@ export function inboxRecord(robot: string, entry: StreamEntry, codec: SecretCode
     ...(entry.fields.has("text") && { text: textOf(entry, "text") }),
     kinds: textOf(entry, "kinds"),
     ids: textOf(entry, "ids"),
-    messages: messagesOf(entry, codec),
+    bodyBytes: entry.bodyBytes,
+    messages: entry.isDetached ? [] : messagesOf(entry, codec),
   };
 }
 

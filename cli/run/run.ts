@@ -160,7 +160,7 @@ export function runCommand(): Command {
     )
     .option(
       "--inbox-max <n>",
-      "maximum number of entries in the inbox of each robot process",
+      "maximum number of unread entries in the inbox of each robot process",
       integerInRange(1, 1_000_000),
       1024,
     )

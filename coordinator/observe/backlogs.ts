@@ -1,11 +1,12 @@
 /**
- * Tracks the number of pending entries in each robot's inbox.
+ * Tracks the number of unread entries in each robot's inbox.
  *
  * @module
  */
 import { isRobotId, type RobotId } from "../../lib/ids.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import { execEach } from "../../robots/redis/pipeline.ts";
+import { COUNT_UNREAD_SCRIPT } from "../../robots/transport/inbox_scripts.ts";
 
 const REFRESH_MS = 250;
 
@@ -15,7 +16,9 @@ export async function inboxSizes(
 ): Promise<Map<string, number>> {
   const layout = await store.layout();
   const inboxes = robots.map((robot) => store.keys.inbox(robot, layout));
-  const sizes = await execEach(store.redis, inboxes, (pipeline, inbox) => pipeline.xlen(inbox));
+  const sizes = await execEach(store.redis, inboxes, (pipeline, inbox, i) =>
+    pipeline.eval(COUNT_UNREAD_SCRIPT, 2, inbox, store.keys.delivery(robots[i]!, layout)),
+  );
   return new Map(robots.map((robot, i) => [robot, Number(sizes[i])]));
 }
 

@@ -59,6 +59,12 @@ const TRACKED_GROUP_SIZE_MAX = 1000;
 /** Unacknowledged bytes above which the robots stop ticking, which leaves room for their replies. */
 const SENDING_BYTES_MAX = 2 * 1024 * 1024;
 
+/** Room for several times what a robot requests at once, and for about 1,500 entries of history. */
+const ROBOT_INBOX_LIMITS = { unreadBytesMax: 8 * 1024 * 1024, historyBytesMax: 256 * 1024 };
+
+/** Room for several rounds of a large group. Its entries have no text, so it keeps no history. */
+const GROUP_INBOX_LIMITS = { unreadBytesMax: 64 * 1024 * 1024, historyBytesMax: 0 };
+
 /** Protobuf tag of the `envelopes` field of a `Batch`. */
 const ENVELOPE_TAG = 10;
 
@@ -147,6 +153,11 @@ export class GroupNetwork {
       blocking,
       inboxKey: (owner) => store.keys.inbox(owner, config),
       inboxEntriesMax: config.inboxMax,
+      delivery: {
+        key: (owner) => store.keys.delivery(owner, config),
+        ...(this.#groupSize > 1 ? GROUP_INBOX_LIMITS : ROBOT_INBOX_LIMITS),
+      },
+      readTimeoutMs: Infinity,
       inboxTtlMs: KEY_TTL_MS,
       runId: store.id,
       grouped: this.#groupSize > 1,
@@ -201,7 +212,7 @@ export class GroupNetwork {
     }
   }
 
-  /** Deletes an entry from the inbox, so that it is never redelivered. */
+  /** Marks an inbox entry as read, so that it is never redelivered. */
   discard(source: MessageSource): Promise<void> {
     return this.#streams.discard(source);
   }

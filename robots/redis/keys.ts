@@ -97,6 +97,8 @@ export interface RunKeys {
    * @param placement The run's configuration. Without it, the group's name is the hash tag.
    */
   inbox(group: RobotId, placement?: KeyPlacement): string;
+  /** Returns the key of the hash with an inbox's delivery state, which is in the same hash slot. */
+  delivery(group: RobotId, placement?: KeyPlacement): string;
   /**
    * Returns the key of a robot's lease, an expiring string that identifies the process running the
    * robot.
@@ -134,10 +136,8 @@ export function runKeys(run: RunName, { isCluster } = { isCluster: false }): Run
       const suffix = tag === undefined ? "" : `:${tag}:ticks`;
       return { prefix: `{hearsay:${run}${suffix}}`, name: `ticks-${hostNumber}` };
     },
-    inbox(group, placement) {
-      const tag = placement?.hashTags?.[groupIndex(placement, group) % placement.hashTags.length];
-      return `${prefix}inbox:${tag === undefined ? `{${group}}` : `{${tag}}:${group}`}`;
-    },
+    inbox: (group, placement) => `${prefix}inbox:${withHashTag(group, placement)}`,
+    delivery: (group, placement) => `${prefix}delivery:${withHashTag(group, placement)}`,
     lease: (robot) => `${prefix}lease:{${robot}}`,
   };
 }
@@ -234,4 +234,9 @@ export function chooseHashTags(
   return Array.from({ length: HASH_TAGS_PER_SHARD }, (_, round) =>
     shards.map((tags) => tags[round % tags.length]!),
   ).flat();
+}
+
+function withHashTag(group: RobotId, placement: KeyPlacement | undefined): string {
+  const tag = placement?.hashTags?.[groupIndex(placement, group) % placement.hashTags.length];
+  return tag === undefined ? `{${group}}` : `{${tag}}:${group}`;
 }

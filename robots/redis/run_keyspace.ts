@@ -90,7 +90,11 @@ async function listDataKeys({ redis, keys }: Keyspace, index: RunIndex): Promise
 
 function slotKeys(keys: RunKeys, slots: readonly RobotId[], placement: KeyPlacement): string[] {
   const { deduplication } = queueKeys(keys.startQueue);
-  return slots.flatMap((slot) => [keys.inbox(slot, placement), deduplication(slot)]);
+  return slots.flatMap((slot) => [
+    keys.inbox(slot, placement),
+    keys.delivery(slot, placement),
+    deduplication(slot),
+  ]);
 }
 
 /** Lists the keys of a BullMQ queue. Every job is in the list or sorted set of its state. */

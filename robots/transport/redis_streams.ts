@@ -1,6 +1,6 @@
 /**
  * Gossip over Redis Streams, with one bounded inbox stream per robot. Any robot may write to an
- * inbox. Only the owner reads it and trims consumed entries, so XLEN is the backlog.
+ * inbox. Only the owner reads it, and deletes the entries that it has read unless it keeps a history.
  *
  * Each entry has human-readable `from`, `text`, `kinds` and `ids` fields and carries encoded
  * envelopes in `body`. Messages sent to a robot while a batch is in flight are combined into the next batch.
@@ -14,6 +14,7 @@ import { InvalidValueError } from "../../lib/errors.ts";
 import { hearsay } from "../../proto/gen/hearsay.js";
 import type { RobotId } from "../../lib/ids.ts";
 import { FieldWriter } from "./field_writer.ts";
+import { type InboxArguments, type InboxClient, withInboxScripts } from "./inbox_scripts.ts";
 import { Outbox, type OutboxEntry } from "../../lib/transport/outbox.ts";
 import {
   ENTRY_BYTES_MAX,
@@ -39,7 +40,7 @@ export { TransportClosedError } from "../../lib/transport/transport.ts";
 
 const { Batch } = hearsay.v1;
 
-/** Default maximum number of stream entries per inbox. */
+/** Default maximum number of unread entries per inbox. */
 export const INBOX_ENTRIES_MAX_DEFAULT = 1024;
 
 /**
@@ -48,49 +49,13 @@ export const INBOX_ENTRIES_MAX_DEFAULT = 1024;
  */
 const GROUPED_READ_ENTRIES_MAX = 64;
 
+/** The same limit for an inbox with a history, whose entries have at most about 2 KiB each. */
+const HISTORY_READ_ENTRIES_MAX = 128;
+
 /** Estimated encoding overhead per stream entry. */
 const ENTRY_OVERHEAD_BYTES = 128;
 /** Maximum number of bytes to keep from a malformed entry for debugging. */
 const EVIDENCE_BYTES_MAX = 4096;
-
-/**
- * Lua script that appends entries until the inbox is full and returns the number appended. It runs
- * atomically, so concurrent writers cannot overfill the inbox. All entries are packed into one
- * argument, because the Redis client is slow to encode many separate arguments.
- */
-const DELIVER_SCRIPT = `
-local length = redis.call('XLEN', KEYS[1])
-local capacity = tonumber(ARGV[1]) - length
-local from, entries, run, ttl = ARGV[2], ARGV[3], ARGV[4], ARGV[5]
-local tail = run == '' and { 'body', '' } or { 'run', run, 'body', '' }
-local accepted, at = 0, 1
-while at <= #entries and accepted < capacity do
-  local to, text, kinds, ids, body
-  to, text, kinds, ids, body, at = struct.unpack('>I4c0I4c0I4c0I4c0I4c0', entries, at)
-  tail[#tail] = body
-  if to ~= '' then
-    redis.call('XADD', KEYS[1], '*', 'from', from, 'to', to, unpack(tail))
-  elseif text ~= '' then
-    redis.call('XADD', KEYS[1], '*', 'from', from, 'text', text, 'kinds', kinds, 'ids', ids, unpack(tail))
-  else
-    redis.call('XADD', KEYS[1], '*', 'from', from, 'kinds', kinds, 'ids', ids, unpack(tail))
-  end
-  accepted = accepted + 1
-end
-if length == 0 and ttl ~= '0' then redis.call('PEXPIRE', KEYS[1], ttl) end
-return accepted`;
-
-/** A client on which {@linkcode DELIVER_SCRIPT} is defined. */
-type DeliveringRedis = (Redis | Cluster) & {
-  hearsayDeliver(
-    inbox: string,
-    capacity: number,
-    from: string,
-    entries: Buffer,
-    runId: string,
-    ttlMs: number,
-  ): Promise<number>;
-};
 
 /** The fields of an inbox entry. Lists are separated by spaces. */
 export interface InboxEntry {
@@ -122,11 +87,32 @@ export interface RedisStreamsOptions {
   /** Returns the key of a robot's inbox stream. */
   readonly inboxKey: (robot: RobotId) => string;
   /**
-   * Maximum number of stream entries per inbox. Entries sent to a full inbox are dropped.
+   * Maximum number of unread entries per inbox. Entries sent to a full inbox are dropped.
    *
    * @default 1024
    */
   readonly inboxEntriesMax?: number;
+  /**
+   * Adds a hash to each inbox, which bounds it in bytes and lets it keep a history. All senders must
+   * use the same settings.
+   *
+   * @default no limit in bytes, and entries are deleted once they are read
+   */
+  readonly delivery?: {
+    /** Returns the key of the hash. On a cluster, it must be in the same hash slot as the inbox. */
+    readonly key: (robot: RobotId) => string;
+    /** Maximum total size of the unread messages in an inbox. */
+    readonly unreadBytesMax: number;
+    /** Maximum total size of the entries that stay after they are read, or 0 to keep none. */
+    readonly historyBytesMax: number;
+  };
+  /**
+   * Time in milliseconds after which a read counts as stuck and `blocking` is reconnected. It must
+   * exceed 1000. Pass `Infinity` if that client has a timeout of its own, such as `socketTimeout`.
+   *
+   * @default 3000
+   */
+  readonly readTimeoutMs?: number;
   /**
    * Whether several robots share each inbox. If so, `self`, `inboxKey` and the `lost` handler refer
    * to groups, and messages must be sent with {@linkcode RedisStreamsTransport.append}.
@@ -155,7 +141,8 @@ export interface RedisStreamsOptions {
 export class RedisStreamsTransport implements Transport {
   /** The local robot ID. */
   readonly self: RobotId;
-  readonly #commands: DeliveringRedis;
+  readonly #commands: InboxClient;
+  readonly #delivery: RedisStreamsOptions["delivery"];
   readonly #inboxKey: (robot: RobotId) => string;
   readonly #grouped: boolean;
   readonly #inboxEntriesMax: number;
@@ -168,14 +155,15 @@ export class RedisStreamsTransport implements Transport {
   #closed = false;
 
   /**
-   * Creates the transport and registers its Lua script on `options.commands`.
+   * Creates the transport and registers its Lua scripts on both clients.
    *
    * @throws InvalidValueError if `keys` is passed. This transport does not encrypt.
    */
   constructor(options: RedisStreamsOptions) {
     rejectKeys(options, "RedisStreamsTransport", "use TLS (rediss://) and Redis ACLs");
     this.self = options.self;
-    this.#commands = options.commands as DeliveringRedis;
+    this.#commands = withInboxScripts(options.commands);
+    this.#delivery = options.delivery;
     this.#inboxKey = options.inboxKey;
     this.#grouped = options.grouped ?? false;
     this.#inboxEntriesMax = options.inboxEntriesMax ?? INBOX_ENTRIES_MAX_DEFAULT;
@@ -185,12 +173,11 @@ export class RedisStreamsTransport implements Transport {
     this.#reader = new StreamReader({
       commands: options.commands,
       blocking: options.blocking,
-      key: options.inboxKey(options.self),
+      inbox: this.#inboxOf(options.self),
+      timeoutMs: options.readTimeoutMs,
+      ...(options.delivery?.historyBytesMax && { entriesMax: HISTORY_READ_ENTRIES_MAX }),
       ...(this.#grouped && { entriesMax: GROUPED_READ_ENTRIES_MAX }),
     });
-    if (typeof this.#commands.hearsayDeliver !== "function") {
-      this.#commands.defineCommand("hearsayDeliver", { numberOfKeys: 1, lua: DELIVER_SCRIPT });
-    }
   }
 
   /** Whether more messages are waiting in the inbox than one read returns. */
@@ -228,16 +215,15 @@ export class RedisStreamsTransport implements Transport {
     return outbox.add(bytes, options?.label);
   }
 
-  /** Deletes the stream entry `source` from the inbox, so that it is never redelivered. */
-  async discard(source: MessageSource): Promise<void> {
-    await this.#commands.xdel(this.#inboxKey(this.self), source);
+  /** Marks the entries delivered so far as read, so that `source` is never redelivered. */
+  async discard(_source: MessageSource): Promise<void> {
+    await this.#reader.acknowledge();
   }
 
   /** Sends queued messages, stops reading and disconnects the blocking client. */
   async close(): Promise<void> {
     this.#closed = true;
-    await Promise.all([...this.#outboxes.values()].map((outbox) => outbox.close()));
-    await this.#reader.close();
+    await Promise.all([...this.#outboxes.values(), this.#reader].map((part) => part.close()));
   }
 
   /**
@@ -247,18 +233,25 @@ export class RedisStreamsTransport implements Transport {
   async append(owner: RobotId, entries: readonly InboxEntry[]): Promise<void> {
     const accepted = await this.#commands
       .hearsayDeliver(
-        this.#inboxKey(owner),
-        this.#inboxEntriesMax,
+        ...this.#inboxOf(owner),
         this.self,
         encodeEntries(entries),
-        this.#runId,
-        this.#inboxTtlMs,
+        this.#inboxEntriesMax,
+        this.#delivery?.unreadBytesMax ?? 0,
       )
       .catch(() => undefined);
+    // The run has ended, so nobody is waiting for these messages.
+    if (accepted === -1) return;
     let dropped = 0;
     for (const { count } of entries.slice(accepted)) dropped += count;
     if (dropped > 0)
       this.#lost(owner, dropped, accepted === undefined ? "unreachable" : "inbox-full");
+  }
+
+  #inboxOf(owner: RobotId): InboxArguments {
+    const keys = [this.#inboxKey(owner)];
+    if (this.#delivery !== undefined) keys.push(this.#delivery.key(owner));
+    return [keys.length, keys, this.#runId, this.#inboxTtlMs, this.#delivery?.historyBytesMax ?? 0];
   }
 
   #lost(to: RobotId, count: number, reason: LossReason): void {
@@ -266,7 +259,8 @@ export class RedisStreamsTransport implements Transport {
   }
 
   #onEntry(entry: StreamEntry): void {
-    if (!entry.isOfRun(this.#runId)) return;
+    // A body that is still detached has been erased, or an earlier reader has consumed it.
+    if (!entry.isOfRun(this.#runId) || entry.isDetached) return;
     const handlers = this.#handlers!;
     const body = entry.body;
     if (body === undefined) {
@@ -311,7 +305,7 @@ function packEntry({ kinds, ids, messages }: OutboxEntry): InboxEntry {
   return { count: messages.length, kinds: kinds.join(" "), ids: ids.join(" "), body };
 }
 
-/** Encodes entries as the argument of {@linkcode DELIVER_SCRIPT}. */
+/** Encodes entries as one argument for `hearsayDeliver`. */
 function encodeEntries(entries: readonly InboxEntry[]): Buffer {
   let expected = 0;
   for (const { to = "", ids = "", body } of entries) {

@@ -22,6 +22,7 @@ export const GROUPED_ENTRY_MESSAGES_MAX = 256;
 export const ENTRY_BYTES_MAX = MESSAGE_BYTES_MAX;
 
 const BODY = Buffer.from("body");
+const BODY_BYTES = Buffer.from("bodyBytes");
 const RUN = Buffer.from("run");
 
 export class StreamEntry {
@@ -46,6 +47,21 @@ export class StreamEntry {
   /** The value of the `body` field. */
   get body(): Buffer | undefined {
     return this.#find(BODY);
+  }
+
+  /** Whether the body is stored apart from the entry, or has been erased. */
+  get isDetached(): boolean {
+    return this.body === undefined && this.bodyBytes > 0;
+  }
+
+  /** The size of the body, even if it is detached. */
+  get bodyBytes(): number {
+    return this.body?.length ?? Number(this.#find(BODY_BYTES)?.toString()) >>> 0;
+  }
+
+  /** Returns a copy of the entry that contains its detached body. */
+  withBody(body: Buffer): StreamEntry {
+    return new StreamEntry(Buffer.from(this.id), [...this.#namesAndValues, BODY, body]);
   }
 
   /** Checks that the entry is not marked as belonging to a run other than `runId`. */

@@ -1,22 +1,22 @@
 /**
- * Reads a Redis stream as its sole consumer and trims consumed entries.
- *
- * Blocking reads use a dedicated connection, a finite BLOCK timeout and a watchdog, because a read
- * may otherwise never settle after a reconnect.
+ * Reads an inbox as its sole consumer, and acknowledges the entries that it has delivered.
  *
  * @module
  */
 import type { Cluster, Redis } from "ioredis";
 import { DeadlineExceededError, sleep, withDeadline } from "../../lib/platform/deadline.ts";
+import { type InboxArguments, type InboxClient, withInboxScripts } from "./inbox_scripts.ts";
 import { StreamEntry } from "./stream_entry.ts";
 
 /** How long each XREAD command waits for new entries. */
 const BLOCK_MS = 1000;
 
-/** A read that takes longer than this is considered stuck and triggers a reconnect. */
-const READ_TIMEOUT_MS = BLOCK_MS + 2000;
+const READ_TIMEOUT_MS_DEFAULT = BLOCK_MS + 2000;
 
 const READ_ENTRIES_MAX_DEFAULT = 512;
+
+/** Maximum total size of the detached bodies in one read: half a second at 5 Mbit/s. */
+const FETCH_BYTES_MAX = 300 * 1024;
 
 /** A read of more bytes than this shows that the reader is falling behind. */
 const BACKLOG_BYTES_MAX = 2 * 1024 * 1024;
@@ -24,42 +24,44 @@ const BACKLOG_BYTES_MAX = 2 * 1024 * 1024;
 /** Delay before retrying a failed read. */
 const RETRY_DELAY_MS = 50;
 
-/** Largest sequence part of a stream ID: 2^64 - 1. */
-const SEQ_MAX = "18446744073709551615";
-
 /** Stream ID that precedes every entry. */
 const STREAM_START_ID = "0-0";
 
 export type { StreamEntry };
 
 export interface StreamReaderOptions {
-  /** Shared Redis client that is used to trim the stream. */
+  /** Shared Redis client that is used to acknowledge entries. */
   readonly commands: Redis | Cluster;
   /** Dedicated client for blocking reads. The reader closes it. */
   readonly blocking: Redis | Cluster;
-  readonly key: string;
+  readonly inbox: InboxArguments;
   /** Maximum number of entries per read. @default 512 */
   readonly entriesMax?: number;
+  /** Time after which a read triggers a reconnect, or `Infinity`. @default 3000 */
+  readonly timeoutMs?: number | undefined;
 }
 
 export class StreamReader {
-  readonly #options: StreamReaderOptions;
+  readonly #commands: InboxClient;
+  readonly #blocking: InboxClient;
+  readonly #inbox: InboxArguments;
   readonly #entriesMax: number;
+  readonly #timeoutMs: number;
   #isBehind = false;
   #lastId = STREAM_START_ID;
+  /** Whether to ask Redis where the unread entries begin, because it may have lost data. */
+  #needsCursor = true;
+  #unacknowledgedBytes = 0;
   #closed = false;
-  #trimming: NodeJS.Immediate | undefined;
+  #acknowledging: NodeJS.Immediate | undefined;
   #loop: Promise<void> | undefined;
 
   constructor(options: StreamReaderOptions) {
-    this.#options = options;
+    this.#commands = withInboxScripts(options.commands);
+    this.#blocking = withInboxScripts(options.blocking);
+    this.#inbox = options.inbox;
     this.#entriesMax = options.entriesMax ?? READ_ENTRIES_MAX_DEFAULT;
-    // After a reconnect, read from the start of the stream. Redis may have restarted without its
-    // data, so new entries could have IDs below the last ID read. This causes few duplicates,
-    // because consumed entries are trimmed.
-    options.blocking.on("ready", () => {
-      this.#lastId = STREAM_START_ID;
-    });
+    this.#timeoutMs = options.timeoutMs ?? READ_TIMEOUT_MS_DEFAULT;
   }
 
   /** Whether the latest read was full or very large, so that more entries are probably waiting. */
@@ -68,87 +70,109 @@ export class StreamReader {
   }
 
   /**
-   * Starts reading the stream and calls `onEntry` for each entry. An entry may be delivered again
-   * if trimming the stream fails.
+   * Starts reading and calls `onEntry` for each unread entry. The next reader receives an entry again
+   * if this one could not acknowledge it.
    */
   start(onEntry: (entry: StreamEntry) => void): void {
     this.#loop = this.#run(onEntry);
   }
 
+  /** Marks the entries that have been delivered as read. Returns the cursor that Redis now has. */
+  acknowledge(redis = this.#commands): Promise<string> {
+    clearImmediate(this.#acknowledging);
+    this.#acknowledging = undefined;
+    const bytes = this.#unacknowledgedBytes;
+    this.#unacknowledgedBytes = 0;
+    return redis.hearsayAcknowledge(...this.#inbox, this.#lastId, bytes);
+  }
+
   async close(): Promise<void> {
     this.#closed = true;
-    this.#options.blocking.disconnect();
+    this.#blocking.disconnect();
     await this.#loop;
+    if (this.#acknowledging !== undefined) this.#acknowledgeInBackground();
   }
 
   async #run(onEntry: (entry: StreamEntry) => void): Promise<void> {
-    const { blocking } = this.#options;
+    let waiting: StreamEntry[] = [];
     while (!this.#closed) {
       let entries: StreamEntry[];
       try {
-        entries = await withDeadline(this.#read(), READ_TIMEOUT_MS, "a blocking read");
+        if (waiting.length === 0) waiting = await this.#read();
+        entries = await this.#takeWithBodies(waiting);
       } catch (error) {
         if (this.#closed) return;
-        if (error instanceof DeadlineExceededError) blocking.disconnect(true);
+        if (error instanceof DeadlineExceededError) this.#blocking.disconnect(true);
+        waiting = [];
+        this.#needsCursor = true;
         await sleep(RETRY_DELAY_MS);
         continue;
       }
-      const bytes = entries.reduce((sum, { body }) => sum + (body?.length ?? 0), 0);
-      this.#isBehind = entries.length === this.#entriesMax || bytes > BACKLOG_BYTES_MAX;
-      if (entries.length === 0) {
-        // A cluster client emits no `ready` event when a shard fails over, so rewind when idle.
-        if (blocking.isCluster) this.#lastId = STREAM_START_ID;
-        continue;
-      }
-      this.#lastId = entries.at(-1)!.id;
-      try {
-        for (const entry of entries) {
-          if (this.#closed) break;
-          onEntry(entry);
-        }
-      } catch (error) {
-        // Trim immediately so that the entry that caused the error is not redelivered after a
-        // restart.
-        this.#trim(this.#lastId);
-        throw error;
-      }
-      this.#trimSoon(this.#lastId);
+      if (entries.length > 0) this.#deliver(entries, onEntry);
     }
   }
 
   async #read(): Promise<StreamEntry[]> {
-    const { blocking, key } = this.#options;
-    const reply = await blocking.xreadBuffer(
-      "COUNT",
-      this.#entriesMax,
-      "BLOCK",
-      // Return at once after a backlog, so that `isBehind` does not stay set in an idle inbox.
-      this.#isBehind ? 1 : BLOCK_MS,
-      "STREAMS",
-      key,
-      this.#lastId,
+    if (this.#needsCursor) this.#lastId = await this.#watch(this.acknowledge(this.#blocking));
+    const [, [key]] = this.#inbox;
+    // Return at once after a backlog, so that `isBehind` does not stay set in an idle inbox.
+    const blockMs = this.#isBehind ? 1 : BLOCK_MS;
+    const limits = ["COUNT", this.#entriesMax, "BLOCK", blockMs] as const;
+    const entries = entriesOf(
+      await this.#watch(this.#blocking.xreadBuffer(...limits, "STREAMS", key!, this.#lastId)),
     );
-    return entriesOf(reply);
+    const bytes = entries.reduce((sum, entry) => sum + entry.bodyBytes, 0);
+    this.#isBehind = entries.length === this.#entriesMax || bytes > BACKLOG_BYTES_MAX;
+    // An inbox also looks idle if a failover that the client did not report has lowered its IDs, or
+    // if it is full because an acknowledgment was lost.
+    this.#needsCursor = entries.length === 0;
+    return entries;
   }
 
-  /** Defers trimming the stream so that replies to the consumed entries are sent first. */
-  #trimSoon(id: string): void {
-    clearImmediate(this.#trimming);
-    this.#trimming = setImmediate(() => this.#trim(id));
+  /** Removes as many entries from `waiting` as one read can fetch the detached bodies of. */
+  async #takeWithBodies(waiting: StreamEntry[]): Promise<StreamEntry[]> {
+    const [, [, stateKey]] = this.#inbox;
+    if (stateKey === undefined) return waiting.splice(0);
+    let bytes = 0;
+    const excess = waiting.findIndex(
+      (entry) => entry.isDetached && (bytes += entry.bodyBytes) > FETCH_BYTES_MAX,
+    );
+    const entries = waiting.splice(0, excess === -1 ? waiting.length : Math.max(1, excess));
+    const ids = entries.filter((entry) => entry.isDetached).map(({ id }) => id);
+    if (ids.length === 0) return entries;
+    const bodies = await this.#watch(this.#blocking.hmgetBuffer(stateKey, ...ids));
+    return entries.map((entry) => {
+      const body = entry.isDetached && bodies.shift();
+      return body ? entry.withBody(body) : entry;
+    });
   }
 
-  /** Removes all entries up to and including `id`. */
-  #trim(id: string): void {
-    const [ms = "", seq = ""] = id.split("-");
-    this.#trimBefore(seq === SEQ_MAX ? `${BigInt(ms) + 1n}-0` : `${ms}-${BigInt(seq) + 1n}`);
+  #deliver(entries: readonly StreamEntry[], onEntry: (entry: StreamEntry) => void): void {
+    try {
+      for (const entry of entries) {
+        if (this.#closed) break;
+        this.#lastId = entry.id;
+        this.#unacknowledgedBytes += entry.bodyBytes;
+        onEntry(entry);
+      }
+    } catch (error) {
+      // The entry that caused the error must not be redelivered after a restart.
+      this.#acknowledgeInBackground();
+      throw error;
+    }
+    // Let the replies to these entries go out first.
+    this.#acknowledging ??= setImmediate(() => this.#acknowledgeInBackground());
   }
 
-  /**
-   * Removes the entries before `id`. Errors are ignored, because at worst those entries are read
-   * again.
-   */
-  #trimBefore(id: string): void {
-    this.#options.commands.xtrim(this.#options.key, "MINID", id).catch(() => {});
+  /** Ignores errors, because the next acknowledgment covers the same entries. */
+  #acknowledgeInBackground(): void {
+    this.acknowledge().catch(() => {});
+  }
+
+  /** Applies the timeout. On a client without one, a read may never settle after a reconnect. */
+  #watch<T>(read: Promise<T>): Promise<T> {
+    if (this.#timeoutMs === Infinity) return read;
+    return withDeadline(read, this.#timeoutMs, "a blocking read");
   }
 }
 

@@ -29,7 +29,7 @@ async function fixture(url = redisUrl()) {
   }
   const [commands, blocking, admin] = clients as [RedisClient, RedisClient, RedisClient];
   const open = (redis: RedisClient) => {
-    const reader = new StreamReader({ commands, blocking: redis, key });
+    const reader = new StreamReader({ commands, blocking: redis, inbox: [1, [key], "", 0, 0] });
     onTestFinished(() => reader.close());
     return reader;
   };
