@@ -6,6 +6,7 @@
 import type { ConnectionOptions } from "node:tls";
 import {
   Cluster,
+  type Command,
   Redis,
   type RedisOptions,
   type SentinelAddress,
@@ -21,8 +22,8 @@ import { parseRedisUrl, type RedisAddress, type RedisEndpoint } from "./url.ts";
 
 /**
  * The purpose of a connection, which determines its timeouts and retries.
- * - `commands`: a command settles within its timeout and is never resent or queued offline. After a
- *   failure, Redis may or may not have executed it.
+ * - `commands`: a command fails once Redis has sent nothing for its timeout, and is never resent or
+ *   queued offline. After a failure, Redis may or may not have executed it.
  * - `blocking`: like `commands`, but for one blocking command at a time, such as `XREAD BLOCK`.
  * - `bullmq`: queues and retries commands indefinitely, as BullMQ requires. The keys that BullMQ
  *   creates through it expire.
@@ -69,6 +70,8 @@ const BLOCK_MS_MAX = 1_000;
  * dead.
  */
 const BLOCK_GRACE_MS = 2_000;
+/** Minimum time between extensions of the timeouts, because each visits every pending command. */
+const EXTEND_INTERVAL_MS = 50;
 /** Connection timeout. Even an intercontinental TLS handshake takes less than a second. */
 const CONNECT_TIMEOUT_MS = 5_000;
 /** Default timeout of `whenReady`. Connecting to a reachable server takes milliseconds. */
@@ -109,8 +112,26 @@ export function connect(url: string, options: RedisConnectOptions = {}): RedisCl
     const define = redis.defineCommand.bind(redis);
     redis.defineCommand = (name, script) =>
       define(name, { ...script, lua: withExpiry(script.lua) });
-  }
+  } else if (redis instanceof Cluster) redis.on("+node", extendTimeoutsOnProgress);
+  else extendTimeoutsOnProgress(redis);
   return redis;
+}
+
+/**
+ * Restarts the timeouts of the pending commands whenever data arrives. On a slow link, a large reply
+ * would otherwise fail itself and every command behind it, and their retries would add to the load.
+ */
+function extendTimeoutsOnProgress(redis: Redis): void {
+  let extendedAtMs = 0;
+  const extend = (): void => {
+    const nowMs = performance.now();
+    if (nowMs - extendedAtMs < EXTEND_INTERVAL_MS) return;
+    extendedAtMs = nowMs;
+    for (const { command } of redis.commandQueue.toArray()) {
+      (command as Command).extendTimeout(redis.options.commandTimeout!);
+    }
+  };
+  redis.on("connect", () => redis.stream.on("data", extend));
 }
 
 /**

@@ -18,6 +18,7 @@ import { UserError } from "../../../lib/platform/user_error.ts";
 import { createSelfSignedCertificate } from "../../support/certificate.ts";
 import { BOUNDED_MS, eventually } from "../../support/eventually.ts";
 import { freshRun, redisUrl, startRedis } from "../../support/redis.ts";
+import { slowLink } from "../../support/slow_link.ts";
 import { startNode } from "../../support/redis_node.ts";
 
 const READY_MS = 2 * BOUNDED_MS;
@@ -122,6 +123,15 @@ describe("connect (commands role)", () => {
     // The resumed server may need more than 200 ms to be scheduled.
     Object.assign(redis.options, { commandTimeout: BOUNDED_MS });
     expect(await redis.ping()).toBe("PONG");
+  });
+
+  it("does not time out a reply that keeps arriving, or the command behind it", async () => {
+    const key = freshRun();
+    await (await open(redisUrl())).set(key, Buffer.alloc(400_000), "EX", 60);
+    using link = await slowLink(redisUrl(), 1);
+    const redis = await open(link.url, { commandTimeoutMs: 2000 });
+    const [value, pong] = await Promise.all([redis.getBuffer(key), redis.ping()]);
+    expect([value?.length, pong]).toEqual([400_000, "PONG"]);
   });
 
   it("reports connection errors and reconnects soon after the server restarts", async () => {
