@@ -18,6 +18,8 @@ export namespace hearsay {
             offersUpdate: boolean;
             summary?: (Uint8Array|null);
             update?: (Uint8Array|null);
+            request?: (hearsay.v1.UpdateRequest.$Properties|null);
+            replyTo: number;
             checksum: number;
             static encode(m: hearsay.v1.Envelope.$Properties, w?: $protobuf.Writer): $protobuf.Writer;
             static decode(r: ($protobuf.Reader|Uint8Array), l?: number): hearsay.v1.Envelope & hearsay.v1.Envelope.$Shape;
@@ -33,10 +35,35 @@ export namespace hearsay {
                 offersUpdate?: (boolean|null);
                 summary?: (Uint8Array|null);
                 update?: (Uint8Array|null);
+                request?: (hearsay.v1.UpdateRequest.$Properties|null);
+                replyTo?: (number|null);
                 checksum?: (number|null);
                 $unknowns?: Uint8Array[];
             }
             type $Shape = hearsay.v1.Envelope.$Properties;
+        }
+
+        interface IUpdateRequest extends hearsay.v1.UpdateRequest.$Properties {
+        }
+
+        class UpdateRequest {
+            constructor(p?: hearsay.v1.UpdateRequest.$Properties);
+            $unknowns?: Uint8Array[];
+            stripes: number;
+            start: number;
+            bytesMax: number;
+            static encode(m: hearsay.v1.UpdateRequest.$Properties, w?: $protobuf.Writer): $protobuf.Writer;
+            static decode(r: ($protobuf.Reader|Uint8Array), l?: number): hearsay.v1.UpdateRequest & hearsay.v1.UpdateRequest.$Shape;
+        }
+
+        namespace UpdateRequest {
+            interface $Properties {
+                stripes?: (number|null);
+                start?: (number|null);
+                bytesMax?: (number|null);
+                $unknowns?: Uint8Array[];
+            }
+            type $Shape = hearsay.v1.UpdateRequest.$Properties;
         }
 
         interface IBatch extends hearsay.v1.Batch.$Properties {

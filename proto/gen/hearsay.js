@@ -39,6 +39,8 @@ export const hearsay = $root.hearsay = (() => {
              * @property {boolean|null} [offersUpdate] Envelope offersUpdate
              * @property {Uint8Array|null} [summary] Envelope summary
              * @property {Uint8Array|null} [update] Envelope update
+             * @property {hearsay.v1.UpdateRequest.$Properties|null} [request] Envelope request
+             * @property {number|null} [replyTo] Envelope replyTo
              * @property {number|null} [checksum] Envelope checksum
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
@@ -136,6 +138,22 @@ export const hearsay = $root.hearsay = (() => {
             Envelope.prototype.update = null;
 
             /**
+             * Envelope request.
+             * @member {hearsay.v1.UpdateRequest.$Properties|null|undefined} request
+             * @memberof hearsay.v1.Envelope
+             * @instance
+             */
+            Envelope.prototype.request = null;
+
+            /**
+             * Envelope replyTo.
+             * @member {number} replyTo
+             * @memberof hearsay.v1.Envelope
+             * @instance
+             */
+            Envelope.prototype.replyTo = 0;
+
+            /**
              * Envelope checksum.
              * @member {number} checksum
              * @memberof hearsay.v1.Envelope
@@ -190,6 +208,10 @@ export const hearsay = $root.hearsay = (() => {
                     w.uint32(/* id 7, wireType 2 =*/58).bytes(m.summary);
                 if (m.update != null && $Object.hasOwnProperty.call(m, "update"))
                     w.uint32(/* id 8, wireType 2 =*/66).bytes(m.update);
+                if (m.request != null && $Object.hasOwnProperty.call(m, "request"))
+                    $root.hearsay.v1.UpdateRequest.encode(m.request, w.uint32(/* id 9, wireType 2 =*/74).fork(), q + 1).ldelim();
+                if (m.replyTo != null && $Object.hasOwnProperty.call(m, "replyTo") && m.replyTo !== 0)
+                    w.uint32(/* id 10, wireType 0 =*/80).uint32(m.replyTo);
                 if (m.checksum != null && $Object.hasOwnProperty.call(m, "checksum") && m.checksum !== 0)
                     w.uint32(/* id 15, wireType 5 =*/125).fixed32(m.checksum);
                 if (m.$unknowns != null && $Object.hasOwnProperty.call(m, "$unknowns"))
@@ -304,6 +326,21 @@ export const hearsay = $root.hearsay = (() => {
                             m._update = "update";
                             continue;
                         }
+                    case 9: {
+                            if (u !== 2)
+                                break;
+                            m.request = $root.hearsay.v1.UpdateRequest.decode(r, r.size(), $undefined, q + 1, m.request);
+                            continue;
+                        }
+                    case 10: {
+                            if (u !== 0)
+                                break;
+                            if (v = r.uint32())
+                                m.replyTo = v;
+                            else
+                                delete m.replyTo;
+                            continue;
+                        }
                     case 15: {
                             if (u !== 5)
                                 break;
@@ -331,6 +368,182 @@ export const hearsay = $root.hearsay = (() => {
             };
 
             return Envelope;
+        })();
+
+        v1.UpdateRequest = (function() {
+
+            /**
+             * Properties of an UpdateRequest.
+             * @typedef {Object} hearsay.v1.UpdateRequest.$Properties
+             * @property {number|null} [stripes] UpdateRequest stripes
+             * @property {number|null} [start] UpdateRequest start
+             * @property {number|null} [bytesMax] UpdateRequest bytesMax
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+
+            /**
+             * Properties of an UpdateRequest.
+             * @memberof hearsay.v1
+             * @interface IUpdateRequest
+             * @augments hearsay.v1.UpdateRequest.$Properties
+             * @deprecated Use hearsay.v1.UpdateRequest.$Properties instead.
+             */
+
+            /**
+             * Shape of an UpdateRequest.
+             * @typedef {hearsay.v1.UpdateRequest.$Properties} hearsay.v1.UpdateRequest.$Shape
+             */
+
+            /**
+             * Constructs a new UpdateRequest.
+             * @memberof hearsay.v1
+             * @classdesc Represents an UpdateRequest.
+             * @constructor
+             * @param {hearsay.v1.UpdateRequest.$Properties=} [p] Properties to set
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+            const UpdateRequest = function (p) {
+                if (p)
+                    for (var ks = $Object.keys(p), i = 0; i < ks.length; ++i)
+                        if (p[ks[i]] != null && ks[i] !== "__proto__")
+                            this[ks[i]] = p[ks[i]];
+            };
+
+            /**
+             * UpdateRequest stripes.
+             * @member {number} stripes
+             * @memberof hearsay.v1.UpdateRequest
+             * @instance
+             */
+            UpdateRequest.prototype.stripes = 0;
+
+            /**
+             * UpdateRequest start.
+             * @member {number} start
+             * @memberof hearsay.v1.UpdateRequest
+             * @instance
+             */
+            UpdateRequest.prototype.start = 0;
+
+            /**
+             * UpdateRequest bytesMax.
+             * @member {number} bytesMax
+             * @memberof hearsay.v1.UpdateRequest
+             * @instance
+             */
+            UpdateRequest.prototype.bytesMax = 0;
+
+            /**
+             * Encodes the specified UpdateRequest message. Does not implicitly {@link hearsay.v1.UpdateRequest.verify|verify} messages.
+             * @function encode
+             * @memberof hearsay.v1.UpdateRequest
+             * @static
+             * @param {hearsay.v1.UpdateRequest.$Properties} m UpdateRequest message or plain object to encode
+             * @param {$protobuf.Writer} [w] Writer to encode to
+             * @returns {$protobuf.Writer} Writer
+             */
+            UpdateRequest.encode = function (m, w, q) {
+                if (!w)
+                    w = $Writer.create();
+                if (q === $undefined)
+                    q = 0;
+                if (q > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (m.stripes != null && $Object.hasOwnProperty.call(m, "stripes") && m.stripes !== 0)
+                    w.uint32(/* id 1, wireType 5 =*/13).fixed32(m.stripes);
+                if (m.start != null && $Object.hasOwnProperty.call(m, "start") && m.start !== 0)
+                    w.uint32(/* id 2, wireType 0 =*/16).uint32(m.start);
+                if (m.bytesMax != null && $Object.hasOwnProperty.call(m, "bytesMax") && m.bytesMax !== 0)
+                    w.uint32(/* id 3, wireType 0 =*/24).uint32(m.bytesMax);
+                if (m.$unknowns != null && $Object.hasOwnProperty.call(m, "$unknowns"))
+                    for (var i = 0; i < m.$unknowns.length; ++i)
+                        w.raw(m.$unknowns[i]);
+                return w;
+            };
+
+            /**
+             * Decodes an UpdateRequest message from the specified reader or buffer.
+             * @function decode
+             * @memberof hearsay.v1.UpdateRequest
+             * @static
+             * @param {$protobuf.Reader|Uint8Array} r Reader or buffer to decode from
+             * @param {number} [l] Message length if known beforehand
+             * @returns {hearsay.v1.UpdateRequest & hearsay.v1.UpdateRequest.$Shape} UpdateRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            UpdateRequest.decode = function (r, l, z, q, g) {
+                if (!(r instanceof $Reader))
+                    r = $Reader.create(r);
+                if (q === $undefined)
+                    q = 0;
+                if (q > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                var c, m, v;
+                if (l === $undefined)
+                    c = r.len;
+                else {
+                    c = r.pos + l;
+                    if (c > r.len)
+                        throw $RangeError("index out of range");
+                    l = r.len;
+                    r.len = c;
+                }
+                m = g || new $root.hearsay.v1.UpdateRequest();
+                while (r.pos < c) {
+                    var s = r.pos;
+                    var t = r.tag();
+                    if (t === z) {
+                        z = $undefined;
+                        break;
+                    }
+                    var u = t & 7;
+                    switch (t >>>= 3) {
+                    case 1: {
+                            if (u !== 5)
+                                break;
+                            if (v = r.fixed32())
+                                m.stripes = v;
+                            else
+                                delete m.stripes;
+                            continue;
+                        }
+                    case 2: {
+                            if (u !== 0)
+                                break;
+                            if (v = r.uint32())
+                                m.start = v;
+                            else
+                                delete m.start;
+                            continue;
+                        }
+                    case 3: {
+                            if (u !== 0)
+                                break;
+                            if (v = r.uint32())
+                                m.bytesMax = v;
+                            else
+                                delete m.bytesMax;
+                            continue;
+                        }
+                    }
+                    r.skipType(u, q, t);
+                    if (!r.discardUnknown) {
+                        $util.makeProp(m, "$unknowns", false);
+                        (m.$unknowns || (m.$unknowns = [])).push(r.raw(s, r.pos));
+                    }
+                }
+                if (l !== $undefined) {
+                    if (r.pos !== c)
+                        throw $RangeError("index out of range");
+                    r.len = l;
+                }
+                if (z !== $undefined)
+                    throw $Error("missing end group");
+                return m;
+            };
+
+            return UpdateRequest;
         })();
 
         v1.Batch = (function() {

@@ -5,7 +5,7 @@
  */
 import { hearsay } from "../../proto/gen/hearsay.js";
 import { isRobotId } from "../../lib/ids.ts";
-import type { GossipMessage } from "./message.ts";
+import type { GossipMessage, UpdateRequest } from "./message.ts";
 import type { ReplicaCodec } from "./replica.ts";
 import { MESSAGE_BYTES_MAX } from "../../lib/transport/transport.ts";
 import { checksumOf } from "../../lib/checksum.ts";
@@ -37,6 +37,8 @@ export function encodeMessage<Summary, Update>(
     offersUpdate,
     summary: summary === undefined ? null : codec.encodeSummary(summary),
     update: update === undefined ? null : codec.encodeUpdate(update),
+    request: message.request ?? null,
+    replyTo: message.replyTo ?? null,
   };
   const writer = Envelope.encode(fields, into);
   // Reserve space for the checksum and fill it in place. The writer's buffer is returned without a
@@ -89,14 +91,22 @@ export function decodeMessage<Summary, Update>(
     offersUpdate,
     summary,
     update,
+    request: requestOf(envelope),
+    replyTo: envelope.replyTo || undefined,
   };
   return { ok: true, message };
 }
 
-/** Returns the kind of content that a message carries: `summary`, `update` or `summary+update`. */
+/** Returns what a message carries: `summary`, `update`, `summary+update` or `empty`. */
 export function kindOf(message: GossipMessage<unknown, unknown>): string {
-  if (message.update === undefined) return "summary";
+  if (message.update === undefined) return message.summary === undefined ? "empty" : "summary";
   return message.summary === undefined ? "update" : "summary+update";
+}
+
+function requestOf({ request }: InstanceType<typeof Envelope>): UpdateRequest | undefined {
+  if (!request) return undefined;
+  const { stripes, start, bytesMax } = request as UpdateRequest;
+  return { stripes, start, bytesMax };
 }
 
 function isChecksumValid(bytes: Uint8Array): boolean {

@@ -13,6 +13,9 @@
  * A replica with sync sessions does not use summaries. It supplies the opening messages and replies
  * itself, and updates flow both ways until the states are equal.
  *
+ * With flow control, a summary requests only part of what is missing, or nothing while too many
+ * requests are unanswered.
+ *
  * Any message may be dropped, duplicated, delayed or reordered. The next tick starts a new
  * exchange.
  *
@@ -20,10 +23,10 @@
  */
 import type { RobotId } from "../../lib/ids.ts";
 import { afterReceiving, LAMPORT_START, tickLamport } from "./lamport.ts";
-import type { Draft, GossipMessage } from "./message.ts";
+import type { Draft, GossipMessage, UpdateRequest } from "./message.ts";
 import { samplePeers } from "../../lib/peer_sampling.ts";
 import { Quiescence } from "./quiescence.ts";
-import { type Random, randomBelow } from "../../lib/random.ts";
+import { type Random, randomBelow, shuffle } from "../../lib/random.ts";
 import type { Replica } from "./replica.ts";
 import { Roster } from "./roster.ts";
 
@@ -33,6 +36,20 @@ import { Roster } from "./roster.ts";
 export type Exchange = "push" | "pull" | "push-pull";
 
 export const EXCHANGES: readonly Exchange[] = ["push-pull", "pull", "push"];
+
+/** Limits the data that a robot requests and sends. All times are in milliseconds. */
+export interface FlowControl<Summary, Update> {
+  /**
+   * Returns the request to send in the message `seq`, or `undefined` to request nothing.
+   *
+   * @param remote The recipient's summary, if it is known.
+   */
+  request(seq: number, nowMs: number, remote?: Summary): UpdateRequest | undefined;
+  /** Returns the items to send for a peer's request, or `undefined` if none can be sent now. */
+  answer(remote: Summary, request: UpdateRequest): Update | undefined;
+  /** Records the arrival of a message, which may answer the request in the message `replyTo`. */
+  received(replyTo: number | undefined, nowMs: number): void;
+}
 
 /** Options for {@linkcode Robot}. */
 export interface RobotOptions<Summary, Update> {
@@ -55,6 +72,8 @@ export interface RobotOptions<Summary, Update> {
    * received nothing new for this long.
    */
   readonly quietMs: number;
+  /** Limits requests and updates. @default every exchange requests all missing items */
+  readonly flowControl?: FlowControl<Summary, Update> | undefined;
   /** Start time in milliseconds. */
   readonly nowMs: number;
 }
@@ -119,6 +138,7 @@ export class Robot<Summary, Update> {
   readonly #exchange: Exchange;
   readonly #fanout: number;
   readonly #quiescence: Quiescence;
+  readonly #flowControl: FlowControl<Summary, Update> | undefined;
   #roster = NO_PEERS;
   /** This robot's index in the peer list, or -1 if it is not listed. */
   #position = -1;
@@ -134,6 +154,7 @@ export class Robot<Summary, Update> {
     this.replica = options.replica;
     this.#exchange = options.exchange ?? "push-pull";
     this.#fanout = options.fanout ?? 1;
+    this.#flowControl = options.flowControl;
     this.#quiescence = new Quiescence(options.quietMs, options.nowMs);
   }
 
@@ -186,7 +207,9 @@ export class Robot<Summary, Update> {
     if (this.#fanout === 1 && peers > 0)
       this.#beginExchange(randomBelow(random, peers), nowMs, effects);
     else {
-      for (const peer of samplePeers(peers, this.#fanout, random)) {
+      const sample = samplePeers(peers, this.#fanout, random);
+      // Flow control may allow a request only to the first peer, and some are never sampled first.
+      for (const peer of this.#flowControl ? shuffle(sample, random) : sample) {
         this.#beginExchange(peer, nowMs, effects);
       }
     }
@@ -209,6 +232,7 @@ export class Robot<Summary, Update> {
   ): string | undefined {
     let refusal: string | undefined;
     this.#lamport = afterReceiving(this.#lamport, message.lamport);
+    this.#flowControl?.received(message.replyTo, nowMs);
     if (message.update !== undefined) {
       const outcome = this.replica.merge(message.update, message, nowMs);
       if (outcome.kind === "applied") {
@@ -221,7 +245,7 @@ export class Robot<Summary, Update> {
         this.#reply(message, outcome.replies, effects, sender);
       }
     }
-    if (message.summary !== undefined) this.#respond(message, message.summary, effects, sender);
+    if (message.summary !== undefined) this.#respond(message, nowMs, effects, sender);
     return refusal;
   }
 
@@ -237,7 +261,10 @@ export class Robot<Summary, Update> {
     const wantsUpdate = this.#exchange !== "push";
     const offersUpdate = this.#exchange !== "pull";
     const summary = this.replica.summarize();
-    this.#send(to, wantsUpdate, offersUpdate, summary, undefined, effects);
+    if (wantsUpdate && this.#flowControl !== undefined) {
+      const request = this.#flowControl.request(this.#seq + 1, nowMs);
+      this.#send(to, request !== undefined, offersUpdate, summary, undefined, effects, request);
+    } else this.#send(to, wantsUpdate, offersUpdate, summary, undefined, effects);
   }
 
   /**
@@ -290,17 +317,41 @@ export class Robot<Summary, Update> {
 
   #respond(
     message: GossipMessage<Summary, Update>,
-    remote: Summary,
+    nowMs: number,
     effects: Effects<Summary, Update>,
     sender: number | undefined,
   ): void {
     const to = this.#recipient(message.from, sender);
     if (to < 0) return;
+    if (this.#flowControl !== undefined) {
+      return this.#respondWithin(this.#flowControl, to, message, nowMs, effects);
+    }
+    const remote = message.summary!;
     const update = message.wantsUpdate ? this.replica.missing(remote) : undefined;
     const needsUpdate = message.offersUpdate && this.replica.lacks(remote);
     if (update === undefined && !needsUpdate) return;
     const summary = needsUpdate ? this.replica.summarize() : undefined;
     this.#send(to, needsUpdate, false, summary, update, effects);
+  }
+
+  /** Responds to a summary within the limits of flow control. */
+  #respondWithin(
+    flowControl: FlowControl<Summary, Update>,
+    to: number,
+    message: GossipMessage<Summary, Update>,
+    nowMs: number,
+    effects: Effects<Summary, Update>,
+  ): void {
+    const remote = message.summary!;
+    const update = message.request && flowControl.answer(remote, message.request);
+    // Even an empty answer is sent, because it lets the peer ask another robot for the same items.
+    const replyTo = message.request && message.seq;
+    const request = message.offersUpdate
+      ? flowControl.request(this.#seq + 1, nowMs, remote)
+      : undefined;
+    if (replyTo === undefined && request === undefined) return;
+    const summary = request && this.replica.summarize();
+    this.#send(to, request !== undefined, false, summary, update, effects, request, replyTo);
   }
 
   #send(
@@ -310,6 +361,8 @@ export class Robot<Summary, Update> {
     summary: Summary | undefined,
     update: Update | undefined,
     effects: Effects<Summary, Update>,
+    request?: UpdateRequest,
+    replyTo?: number,
   ): void {
     const { draft } = effects;
     draft.from = this.#id;
@@ -320,6 +373,8 @@ export class Robot<Summary, Update> {
     draft.offersUpdate = offersUpdate;
     draft.summary = summary;
     draft.update = update;
+    draft.request = request;
+    draft.replyTo = replyTo;
     effects.send(this.#roster.at(to), draft, to);
   }
 

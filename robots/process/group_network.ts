@@ -25,6 +25,7 @@ import { KEY_TTL_MS } from "../redis/keys.ts";
 import { groupAt, groupOf, groupSize } from "../redis/robot_groups.ts";
 import { NumberedRoster, numberOf } from "../redis/robot_names.ts";
 import { cachingSecretCodec, secretCodec } from "../secret/codec.ts";
+import { type CongestionWindow, LinkWindows, needsFlowControl } from "../secret/flow_control.ts";
 import type { SecretSummary, SecretUpdate } from "../secret/secret_replica.ts";
 import { type InboxEntry, RedisStreamsTransport } from "../transport/redis_streams.ts";
 import {
@@ -64,6 +65,12 @@ const ROBOT_INBOX_LIMITS = { unreadBytesMax: 8 * 1024 * 1024, historyBytesMax: 2
 
 /** Room for several rounds of a large group. Its entries have no text, so it keeps no history. */
 const GROUP_INBOX_LIMITS = { unreadBytesMax: 64 * 1024 * 1024, historyBytesMax: 0 };
+
+/**
+ * Messages that are due within this time already count as uploading. Otherwise, each request of one
+ * read would be answered with the whole upload window.
+ */
+const IMMINENT_MS = 50;
 
 /** Protobuf tag of the `envelopes` field of a `Batch`. */
 const ENVELOPE_TAG = 10;
@@ -106,6 +113,7 @@ interface EntryLabel extends MessageLabel {
 interface WheelSlot {
   readonly entries: Map<RobotId, PendingEntry[]>;
   readonly timer: NodeJS.Timeout;
+  readonly isImminent: boolean;
 }
 
 /** Delivers a message to a robot of this process. Returns `false` if the robot is down. */
@@ -113,6 +121,8 @@ export type Deliver = (to: RobotId, bytes: Uint8Array, source: MessageSource) =>
 
 export class GroupNetwork {
   readonly codec: ReplicaCodec<SecretSummary, SecretUpdate>;
+  /** The state of the link to Redis, or `undefined` if the secret needs no flow control. */
+  readonly windows: LinkWindows | undefined;
   readonly #context: GroupContext;
   readonly #streams: RedisStreamsTransport;
   readonly #groupSize: number;
@@ -141,6 +151,7 @@ export class GroupNetwork {
     const { store, group, reporter } = context;
     const { config } = context.run;
     this.codec = (groupSize(group) > 1 ? cachingSecretCodec : secretCodec)(config.secret.wordCount);
+    this.windows = needsFlowControl(config.secret) ? new LinkWindows(groupSize(group)) : undefined;
     this.#context = context;
     this.#groupSize = config.robotsPerProcess ?? 1;
     this.#slotMs =
@@ -178,6 +189,8 @@ export class GroupNetwork {
     const undelivered = reporter.counter("lost", "robot is down");
     void this.#streams.start({
       message: (bytes, source, to = group) => {
+        // The ID of a stream entry starts with the time at which Redis stored it.
+        if (this.windows) recordTransfer(this.windows.download, bytes.length, parseInt(source, 10));
         if (!this.#closed && !deliver(to, bytes, source)) undelivered.add(1);
       },
       malformed: (evidence, reason, source) => void quarantine.add(evidence, reason, source),
@@ -280,6 +293,7 @@ export class GroupNetwork {
     this.#heldBytes += length;
     const index = Math.ceil(dueMs / this.#slotMs);
     const slot = this.#wheel.get(index) ?? this.#addSlot(index);
+    if (slot.isImminent) this.#addUploading(length);
     let entries = slot.entries.get(group);
     if (entries === undefined) slot.entries.set(group, (entries = []));
     const countMax = label === undefined ? GROUPED_ENTRY_MESSAGES_MAX : ENTRY_MESSAGES_MAX;
@@ -294,25 +308,40 @@ export class GroupNetwork {
     const entries: WheelSlot["entries"] = new Map();
     const release = (): void => {
       this.#wheel.delete(index);
-      for (const [group, due] of entries) this.#append(group, due);
+      for (const [group, due] of entries) this.#append(group, due, slot.isImminent);
     };
     const waitMs = this.#context.run.startedAtMs + index * this.#slotMs - monotonicNowMs();
-    const slot = { entries, timer: setTimeout(release, Math.max(1, waitMs)) };
+    const timer = setTimeout(release, Math.max(1, waitMs));
+    const slot = { entries, timer, isImminent: waitMs <= IMMINENT_MS };
     this.#wheel.set(index, slot);
     return slot;
   }
 
-  #append(group: RobotId, entries: readonly PendingEntry[]): void {
+  #addUploading(bytes: number): void {
+    if (this.windows) this.windows.uploadingBytes += bytes;
+  }
+
+  #append(group: RobotId, entries: readonly PendingEntry[], wasImminent: boolean): void {
     const count = entries.reduce((sum, entry) => sum + entry.count, 0);
     const bytes = entries.reduce((sum, entry) => sum + entry.bytes, 0);
+    const startMs = monotonicNowMs();
     this.#sendingBytes += bytes;
+    if (!wasImminent) this.#addUploading(bytes);
     const finished = entries.map((entry) => entry.finish());
     const sending = this.#streams.append(group, finished).finally(() => {
       this.#sending.delete(sending);
       this.#sendingBytes -= bytes;
+      this.#addUploading(-bytes);
+      if (this.windows) recordTransfer(this.windows.upload, bytes, startMs);
       this.#heldBytes -= bytes;
       this.#heldMessages -= count;
     });
     this.#sending.add(sending);
   }
+}
+
+/** Records a transfer that began at `startMs` and has just ended. */
+function recordTransfer(window: CongestionWindow, bytes: number, startMs: number): void {
+  const nowMs = monotonicNowMs();
+  window.record(bytes, nowMs - startMs, nowMs);
 }

@@ -14,6 +14,7 @@ import { type Draft, emptyDraft } from "../engine/message.ts";
 import { InvariantViolation } from "../engine/replica.ts";
 import { type Effects, Robot, type RobotEvent } from "../engine/robot.ts";
 import type { Roster } from "../engine/roster.ts";
+import { SecretFlowControl } from "../secret/flow_control.ts";
 import {
   SecretReplica,
   type SecretSummary,
@@ -37,7 +38,7 @@ const DRAFT = emptyDraft<SecretSummary, SecretUpdate>();
 export interface RobotServices {
   readonly context: GroupContext;
   readonly network: GroupNetwork;
-  /** Selects peers. */
+  /** Selects peers, and the words to request from them. */
   readonly random: Random;
   /** Interns equal words within the process. A robot can read only the words it has received. */
   readonly wordPool: (Word | undefined)[];
@@ -74,7 +75,18 @@ export class RobotInstance implements Effects<SecretSummary, SecretUpdate> {
     this.#services = services;
     this.#faults = faults?.forRobot(id, generation);
     const nowMs = this.#nowMs();
-    this.#robot = new Robot({ id, generation, replica, exchange, fanout, quietMs, nowMs });
+    const { windows } = services.network;
+    const flowControl = windows && new SecretFlowControl(replica, secret, windows, services.random);
+    this.#robot = new Robot({
+      id,
+      generation,
+      replica,
+      exchange,
+      fanout,
+      quietMs,
+      flowControl,
+      nowMs,
+    });
   }
 
   /** Builds the context for rare events, such as a claim or a crash. */

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { STRIPES, type UpdateRequest } from "../engine/message.ts";
 import type { Bitset } from "./bitset.ts";
 
 /**
@@ -32,4 +33,24 @@ export function pickMissing(
     picked.push(index);
   }
   return picked;
+}
+
+/** Like {@linkcode pickMissing}, but follows the stripes, start and size limit of a request. */
+export function pickRequested(
+  local: Bitset,
+  remote: Bitset,
+  request: UpdateRequest,
+  bytesOf: (index: number) => number,
+): number[] {
+  const indexes: number[] = [];
+  let bytesLeft = request.bytesMax;
+  for (let offset = 0; offset < local.size; offset++) {
+    const index = (request.start + offset) % local.size;
+    const isRequested = ((request.stripes >>> (index % STRIPES)) & 1) === 1;
+    if (!isRequested || remote.has(index) || !local.has(index)) continue;
+    bytesLeft -= bytesOf(index);
+    if (indexes.length > 0 && bytesLeft < 0) break;
+    indexes.push(index);
+  }
+  return indexes.sort((a, b) => a - b);
 }

@@ -12,7 +12,8 @@ import {
   type Progress,
   type Replica,
 } from "../engine/replica.ts";
-import { pickMissing } from "./bitset_digest.ts";
+import type { UpdateRequest } from "../engine/message.ts";
+import { pickMissing, pickRequested } from "./bitset_digest.ts";
 
 export type Word = IndexedValue;
 
@@ -31,7 +32,7 @@ export const UPDATE_BYTES_MAX = 88 * 1024;
  * Maximum encoding overhead for each word of the secret: protobuf tags, length prefixes and the
  * word's index.
  */
-const WORD_OVERHEAD_BYTES_MAX = 14;
+export const WORD_OVERHEAD_BYTES_MAX = 14;
 
 /**
  * One robot's partial copy of the secret: a write-once map from word index to bytes. Peers exchange
@@ -60,10 +61,14 @@ export class SecretReplica implements Replica<SecretSummary, SecretUpdate> {
     return this.#known.snapshot();
   }
 
-  missing(remote: SecretSummary): SecretUpdate | undefined {
-    const indexes = pickMissing(this.#known, remote, UPDATE_BYTES_MAX, (index) => {
-      return this.#words.get(index)!.value.length + WORD_OVERHEAD_BYTES_MAX;
-    });
+  /** @param request The words to choose from. By default, the lowest indexes come first. */
+  missing(remote: SecretSummary, request?: UpdateRequest): SecretUpdate | undefined {
+    const bytesOf = (index: number): number =>
+      this.#words.get(index)!.value.length + WORD_OVERHEAD_BYTES_MAX;
+    const indexes =
+      request === undefined
+        ? pickMissing(this.#known, remote, UPDATE_BYTES_MAX, bytesOf)
+        : pickRequested(this.#known, remote, request, bytesOf);
     if (indexes.length === 0) return undefined;
     return indexes.map((index) => this.#words.get(index)!);
   }

@@ -6,6 +6,7 @@
 import { z } from "zod";
 import { STRATEGY_NAMES } from "../../../crdt/reconcile/strategy.ts";
 import { EXCHANGES } from "../../../robots/engine/robot.ts";
+import { CHUNK_BYTES_MAX } from "../../../robots/secret/split.ts";
 import { type Deployment, PROCEDURE_NAMES, SIMPLE_STEP_KINDS } from "../world/deployment.ts";
 import { ROBOTS_MAX, VIRTUAL_MS_MAX, WORDS_MAX } from "./limits.ts";
 import { planSchema } from "./replay_file.ts";
@@ -82,6 +83,14 @@ export const scenarioSchema = z
       copies: integer(1, ROBOTS_MAX),
       exchange: z.enum(EXCHANGES, `one of ${EXCHANGES.join(", ")}`),
       strategy: z.enum(STRATEGY_NAMES, `one of ${STRATEGY_NAMES.join(", ")}`).exactOptional(),
+      transfer: z
+        .strictObject({
+          chunkBytes: integer(16, CHUNK_BYTES_MAX),
+          mbitPerSec: z.number("a positive number").positive("a positive number"),
+          slowRobots: integer(0, ROBOTS_MAX),
+          hasFlowControl: z.boolean("true or false"),
+        })
+        .exactOptional(),
       fanout: integer(1, COUNT_MAX),
       gossipMs: timeMs(1),
       quietMs: timeMs(0),

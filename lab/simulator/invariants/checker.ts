@@ -24,6 +24,8 @@ export interface GroundTruth {
    * Maximum number of bytes of word data per update. A single-word update may exceed this limit.
    */
   readonly updateBytesMax: number;
+  /** Whether the robots request only part of what they lack. @default false */
+  readonly hasFlowControl?: boolean;
 }
 
 /** A live, read-only view of a robot. Checkers must copy any data they retain. */

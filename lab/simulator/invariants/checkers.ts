@@ -30,7 +30,8 @@ export function secretCheckers(truth: GroundTruth): {
   const all = [
     new Immutable(truth),
     new Monotone(truth),
-    new ExchangeModel(truth),
+    // The model describes the exchange in which every summary requests all missing words.
+    ...(truth.hasFlowControl ? [] : [new ExchangeModel(truth)]),
     new LamportOrder(truth),
     new MessageIds(truth),
     new PrematureWinner(truth),

@@ -46,6 +46,8 @@ export const EVENT = {
   reassert: 15,
   /** No timed rule is left to start or end, in a run whose faults never heal. */
   planSettled: 16,
+  /** A message enters or leaves a queue of the shared link. Argument: as for `arrive`. */
+  hop: 17,
 } as const;
 
 /**

@@ -14,6 +14,7 @@ import { EVENT, LOOKAHEAD_US } from "./events.ts";
 import { InFlight } from "./in_flight.ts";
 import type { Population } from "./population.ts";
 import type { Scenario } from "./scenario.ts";
+import type { SharedLink } from "./shared_link.ts";
 import { type TimingWheel, WHEEL_US_MAX } from "./timing_wheel.ts";
 import type { SimulationObserver } from "./observer.ts";
 
@@ -37,6 +38,8 @@ export interface MediumOptions<Summary, Update> {
     "sent" | "lost" | "rejected" | "altered"
   >;
   readonly wire: boolean;
+  /** Limits the bandwidth. It requires `wire`. */
+  readonly link?: SharedLink | undefined;
 }
 
 export class Medium<Summary, Update> {
@@ -158,7 +161,7 @@ export class Medium<Summary, Update> {
     nowUs: number,
     copy = 0,
   ): void {
-    const { population, wheel, wire } = this.#options;
+    const { population, wheel, wire, link } = this.#options;
     let travelUs = this.#latencyUs;
     if (this.#jitterUs > 0) {
       const { keys } = population;
@@ -170,7 +173,8 @@ export class Medium<Summary, Update> {
     if (atUs > WHEEL_US_MAX) return;
     const bytes = corrupted ?? (wire ? encodeMessage(message, this.#options.codec) : undefined);
     const slot = this.inFlight.put(from, receiver, message, bytes);
-    wheel.schedule(atUs, EVENT.arrive, slot, 0);
+    if (link === undefined) wheel.schedule(atUs, EVENT.arrive, slot, 0);
+    else link.send(slot, from, receiver, bytes!.length, atUs);
   }
 }
 

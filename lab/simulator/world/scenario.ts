@@ -17,6 +17,18 @@ export interface SkippedTick {
   readonly tick: number;
 }
 
+/** A file that robots exchange, and the link that limits them. */
+export interface FileTransfer {
+  /** Size of each word in bytes, at least 16. */
+  readonly chunkBytes: number;
+  /** Bandwidth of the link in each direction, in Mbit/s. */
+  readonly mbitPerSec: number;
+  /** Number of robots, starting with r1, that share the link. The others have no limit. */
+  readonly slowRobots: number;
+  /** Whether the robots use flow control, as they do in a real run with a large secret. */
+  readonly hasFlowControl: boolean;
+}
+
 /**
  * The complete input of a simulated run. To create one, copy {@linkcode DEFAULT_SCENARIO} and
  * override the fields you need.
@@ -48,6 +60,13 @@ export interface Scenario {
    * only to the `secret` system.
    */
   readonly strategy?: StrategyName;
+  /**
+   * Makes the secret a file and limits the bandwidth. Applies only to the `secret` system without a
+   * `strategy`.
+   *
+   * @default short words, unlimited bandwidth and no flow control
+   */
+  readonly transfer?: FileTransfer;
   /** Number of peers contacted per tick. Applies only to the `secret` system. @default 1 */
   readonly fanout: number;
   /** Interval between a node's ticks, in milliseconds. @default 100 */

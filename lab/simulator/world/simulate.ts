@@ -19,6 +19,7 @@ import type { Population } from "./population.ts";
 import { SecretPopulation } from "./secret/population.ts";
 import { SyncedPopulation } from "./secret/synced_population.ts";
 import type { Scenario } from "./scenario.ts";
+import { SharedLink } from "./shared_link.ts";
 import type { Recorder } from "./step.ts";
 import { TimingWheel } from "./timing_wheel.ts";
 import { SimulationObserver } from "./observer.ts";
@@ -48,8 +49,8 @@ export interface SimulateOptions {
    */
   readonly untilConverged?: boolean;
   /**
-   * Whether to reuse one object for all robots to save memory. Incompatible with checkers and
-   * recorders. Applies only to the `secret` system.
+   * Whether to reuse one object for all robots to save memory. Incompatible with checkers,
+   * recorders and file transfers. Applies only to the `secret` system.
    *
    * @default true for runs with 1,000 or more robots and no checkers or recorder
    */
@@ -82,7 +83,8 @@ export function simulate(scenario: Scenario, options: SimulateOptions = {}): Sim
   }
   const isObserved = checked || recorder !== undefined;
   const sharedState =
-    options.sharedState ?? (!isObserved && scenario.robots >= LARGE_CLUSTER_ROBOTS);
+    scenario.transfer === undefined &&
+    (options.sharedState ?? (!isObserved && scenario.robots >= LARGE_CLUSTER_ROBOTS));
   const population = new SecretPopulation(scenario, sharedState);
   const checkers = checked ? secretCheckers(truthOf(scenario, population)) : undefined;
   const checkerSet = checkers && new CheckerSet(checkers.all);
@@ -108,6 +110,7 @@ function runWorld<Summary, Update>(
   wheel.clear();
   const faults = new WorldFaults(scenario, population);
   const observer = new SimulationObserver({ population, faults, checkerSet, recorder });
+  const link = scenario.transfer && new SharedLink(scenario.transfer, secret.windows, wheel);
   const world = new World({
     scenario,
     population,
@@ -115,7 +118,8 @@ function runWorld<Summary, Update>(
     wheel,
     faults,
     observer,
-    wire,
+    wire: wire || link !== undefined,
+    link,
     untilConverged,
     publishing: (processes, nowUs) =>
       new ResultPublishing({
@@ -129,14 +133,24 @@ function runWorld<Summary, Update>(
       }),
   });
   world.run();
-  return outcomeOf(world, observer, faults, {
+  const outcome = outcomeOf(world, observer, faults, {
     earlyDone: honesty?.earlyCount ?? 0,
     done: honesty?.doneCount ?? 0,
   });
+  return link ? { ...outcome, linkDelayMsMax: link.delayMsMax } : outcome;
 }
 
 function truthOf(scenario: Scenario, population: SecretPopulation): GroundTruth {
   const { robots, exchange, fanout, quietMs, inboxMax } = scenario;
   const { words } = population;
-  return { robots, words, exchange, fanout, quietMs, inboxMax, updateBytesMax: UPDATE_BYTES_MAX };
+  return {
+    robots,
+    words,
+    exchange,
+    fanout,
+    quietMs,
+    inboxMax,
+    updateBytesMax: UPDATE_BYTES_MAX,
+    hasFlowControl: scenario.transfer?.hasFlowControl ?? false,
+  };
 }

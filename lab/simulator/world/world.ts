@@ -86,6 +86,7 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
       injector: faults.injector,
       observer,
       wire,
+      link: options.link,
     });
     this.#delivery = new InboxDelivery({
       scenario,
@@ -217,6 +218,9 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
         return;
       case EVENT.arrive:
         this.#delivery.arrive(subject, nowUs);
+        return;
+      case EVENT.hop:
+        if (this.#options.link!.advance(subject, nowUs)) this.#delivery.arrive(subject, nowUs);
         return;
       case EVENT.serve:
         if (this.#isCurrent(subject, detail)) this.#delivery.serve(subject, nowUs);

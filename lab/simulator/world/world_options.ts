@@ -7,6 +7,7 @@ import type { ReplicaCodec } from "../../../robots/engine/replica.ts";
 import type { SimulationObserver } from "./observer.ts";
 import type { Population } from "./population.ts";
 import type { SimulatedProcesses } from "./processes.ts";
+import type { SharedLink } from "./shared_link.ts";
 import type { Scenario } from "./scenario.ts";
 import type { TimingWheel } from "./timing_wheel.ts";
 import type { WorldFaults } from "./world_faults.ts";
@@ -36,6 +37,7 @@ export interface WorldOptions<Summary, Update> {
   readonly faults: WorldFaults;
   readonly observer: SimulationObserver<Summary, Update>;
   readonly wire: boolean;
+  readonly link?: SharedLink | undefined;
   /**
    * Whether to stop as soon as the nodes converge, instead of waiting for a winner to write the
    * output file.

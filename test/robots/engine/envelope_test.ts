@@ -48,6 +48,11 @@ const messages: fc.Arbitrary<SecretMessage> = fc.record({
   offersUpdate: fc.boolean(),
   summary: fc.option(summaries, { nil: undefined }),
   update: fc.option(updates, { nil: undefined }),
+  request: fc.option(
+    fc.record({ stripes: uint32, start: uint32, bytesMax: uint32 }, { noNullPrototype: true }),
+    { nil: undefined },
+  ),
+  replyTo: uint32.map((seq) => seq || undefined),
 });
 
 /** Converts a message to plain data for comparison. */
@@ -136,8 +141,9 @@ test("produces a standard protobuf message that ends with a CRC-32 of the preced
       const bytes = encode(message);
       const envelope = Envelope.decode(bytes);
       const { from, generation, seq, lamport, wantsUpdate, offersUpdate, checksum } = envelope;
-      const { summary, update, ...fields } = message;
+      const { summary, update, request, replyTo = 0, ...fields } = message;
       expect({ from, generation, seq, lamport, wantsUpdate, offersUpdate }).toEqual(fields);
+      expect([envelope.request ?? undefined, envelope.replyTo]).toMatchObject([request, replyTo]);
       expect(checksum).toBe(crc32(bytes.subarray(0, -CHECKSUM_BYTES)));
       expect(bytes.readUInt32LE(bytes.length - 4)).toBe(checksum);
       expect(Boolean(envelope.summary)).toBe(summary !== undefined);

@@ -68,9 +68,9 @@ export const WIRE_MUTANTS: readonly Mutant[] = [
       },
       {
         name: "envelope-offer-is-request",
-        find: "    from,\n    generation,\n    seq,\n    lamport,\n    wantsUpdate,\n    offersUpdate,\n    summary,\n    update,\n  };",
+        find: "    from,\n    generation,\n    seq,\n    lamport,\n    wantsUpdate,\n    offersUpdate,\n    summary,\n    update,\n",
         replace:
-          "    from,\n    generation,\n    seq,\n    lamport,\n    wantsUpdate: wantsUpdate || offersUpdate,\n    offersUpdate,\n    summary,\n    update,\n  };",
+          "    from,\n    generation,\n    seq,\n    lamport,\n    wantsUpdate: wantsUpdate || offersUpdate,\n    offersUpdate,\n    summary,\n    update,\n",
         description: "decodes an offer as a request",
       },
       {

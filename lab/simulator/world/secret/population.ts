@@ -9,6 +9,7 @@ import { type RobotId, robotId } from "../../../../lib/ids.ts";
 import { hash32, seededRandom } from "../../../../lib/random.ts";
 import { Roster } from "../../../../robots/engine/roster.ts";
 import { distributeShares } from "../../../../robots/secret/distribute.ts";
+import { LinkWindows } from "../../../../robots/secret/flow_control.ts";
 import type {
   SecretReplica,
   SecretSummary,
@@ -22,9 +23,11 @@ import { type RobotStates, SharedState, PerRobotState, type SecretRobot } from "
 import type { Scenario } from "../scenario.ts";
 
 /** Generates the words of the secret. All are distinct, so that a misplaced word is detected. */
-export function secretWords(count: number): Uint8Array[] {
+export function secretWords(count: number, bytesMin = 0): Uint8Array[] {
   const encoder = new TextEncoder();
-  return Array.from({ length: count }, (_, index) => encoder.encode(`word${index} `));
+  return Array.from({ length: count }, (_, index) =>
+    encoder.encode(`word${index} `.padEnd(bytesMin)),
+  );
 }
 
 export class SecretPopulation implements Population<SecretSummary, SecretUpdate> {
@@ -33,6 +36,8 @@ export class SecretPopulation implements Population<SecretSummary, SecretUpdate>
   readonly roster: Roster;
   readonly words: readonly Uint8Array[];
   readonly generations: Int32Array;
+  /** The state of each robot's link, if the scenario limits the bandwidth. */
+  readonly windows: readonly LinkWindows[];
   readonly #states: RobotStates;
   /**
    * The words that each robot starts with, or `undefined` if it has none or a fault deleted them.
@@ -45,18 +50,19 @@ export class SecretPopulation implements Population<SecretSummary, SecretUpdate>
    *   accessed at a time.
    */
   constructor(scenario: Scenario, sharedState = false) {
-    const { robots, words, copies, seed } = scenario;
+    const { robots, words, copies, seed, transfer } = scenario;
     this.ids = Array.from({ length: robots }, (_, i) => robotId(`r${i + 1}`));
     this.keys = Int32Array.from(this.ids, (id) => hash32(id));
     this.roster = new Roster(this.ids);
-    this.words = secretWords(words);
+    this.words = secretWords(words, transfer?.chunkBytes);
+    this.windows = transfer === undefined ? [] : this.ids.map(() => new LinkWindows(1));
     this.generations = new Int32Array(robots);
     this.#startedUs = new Float64Array(robots);
     const entries: Word[] = this.words.map((value, index) => ({ index, value }));
     this.#shares = distributeShares(words, robots, copies, seededRandom(`${seed}:deal`)).map(
       (indexes) => (indexes.length === 0 ? undefined : indexes.map((index) => entries[index]!)),
     );
-    const config = { scenario, roster: this.roster, common: [] };
+    const config = { scenario, roster: this.roster, common: [], windows: this.windows };
     this.#states = sharedState ? new SharedState(config) : new PerRobotState(config);
   }
 

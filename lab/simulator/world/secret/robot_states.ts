@@ -6,6 +6,8 @@
  * @module
  */
 import type { RobotId } from "../../../../lib/ids.ts";
+import { seededRandom } from "../../../../lib/random.ts";
+import { type LinkWindows, SecretFlowControl } from "../../../../robots/secret/flow_control.ts";
 import { Robot, SUSPENDED_STATE_LENGTH } from "../../../../robots/engine/robot.ts";
 import type { Roster } from "../../../../robots/engine/roster.ts";
 import {
@@ -46,6 +48,7 @@ export interface RobotConfig {
    * it knows.
    */
   readonly common: (Word | undefined)[];
+  readonly windows: readonly LinkWindows[];
 }
 
 function makeReplica({ scenario, common }: RobotConfig, id: RobotId): SecretReplica {
@@ -53,14 +56,31 @@ function makeReplica({ scenario, common }: RobotConfig, id: RobotId): SecretRepl
 }
 
 function makeRobot(
-  { scenario, roster }: RobotConfig,
+  { scenario, roster, windows }: RobotConfig,
   replica: SecretReplica,
   id: RobotId,
   generation: number,
   nowMs: number,
 ): SecretRobot {
-  const { exchange, fanout, quietMs } = scenario;
-  const robot = new Robot({ id, generation, replica, exchange, fanout, quietMs, nowMs });
+  const { exchange, fanout, quietMs, transfer, words, seed } = scenario;
+  const flowControl = transfer?.hasFlowControl
+    ? new SecretFlowControl(
+        replica,
+        { wordCount: words, bytes: words * transfer.chunkBytes },
+        windows[roster.positionOf(id)]!,
+        seededRandom(`${seed}:${id}:${generation}:requests`),
+      )
+    : undefined;
+  const robot = new Robot({
+    id,
+    generation,
+    replica,
+    exchange,
+    fanout,
+    quietMs,
+    flowControl,
+    nowMs,
+  });
   robot.setPeers(roster);
   return robot;
 }
