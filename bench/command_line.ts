@@ -9,6 +9,7 @@ import type { Benchmark } from "./benchmark.ts";
 import { checkRegisters, checkTransactions } from "./checkers.ts";
 import { checkPublicHistories } from "./checkers_public.ts";
 import { failureDetection } from "./failure_detection.ts";
+import { fileTransfer } from "./file_transfer.ts";
 import { hop } from "./hop.ts";
 import { importTime } from "./mesh/import_time.ts";
 import { keys } from "./mesh/keys.ts";
@@ -32,6 +33,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   transport,
   hop,
   start,
+  fileTransfer,
   scale,
   writes,
   nodes,

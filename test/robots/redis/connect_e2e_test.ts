@@ -18,7 +18,7 @@ import { UserError } from "../../../lib/platform/user_error.ts";
 import { createSelfSignedCertificate } from "../../support/certificate.ts";
 import { BOUNDED_MS, eventually } from "../../support/eventually.ts";
 import { freshRun, redisUrl, startRedis } from "../../support/redis.ts";
-import { slowLink } from "../../support/slow_link.ts";
+import { slowLink } from "../../../tools/slow_link.ts";
 import { startNode } from "../../support/redis_node.ts";
 
 const READY_MS = 2 * BOUNDED_MS;
