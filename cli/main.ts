@@ -12,6 +12,7 @@ import { VERSION } from "../lib/platform/version.ts";
 import { printable } from "../ui/terminal/printable.ts";
 import { printNotice } from "../ui/terminal/wrap.ts";
 import { helpCommand, helpLayout } from "./help.ts";
+import { describeUnknownVariables } from "./variables.ts";
 
 const COMMON_GROUP = "For all of these:";
 
@@ -131,6 +132,11 @@ export async function main(args: string[]): Promise<void> {
   }
   const [commandName = ""] = args;
   const program = await createProgram(commandName);
+  program.hook("preAction", (_, { options }) => {
+    const flags = options.flatMap(({ long }) => long ?? []);
+    for (const problem of describeUnknownVariables(process.env, flags))
+      printNotice(`warning: ${printable(problem)}`);
+  });
   try {
     await program.parseAsync(args, { from: "user" });
   } catch (error) {

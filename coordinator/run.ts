@@ -11,6 +11,7 @@ import type { FaultPlan } from "../lib/faults/plan.ts";
 import { FailoverWatcher } from "./failover_watcher.ts";
 import { RunMonitor, type Termination } from "./monitor.ts";
 import type { RunOutcome } from "./observe/run_view.ts";
+import { explainInfeasibility } from "./observe/feasibility.ts";
 import { reconcileWinner } from "./reconcile_winner.ts";
 import { RunReport } from "./report.ts";
 import {
@@ -40,6 +41,12 @@ export class Run {
   /** The fault plan that was last active. */
   get faults(): FaultPlan {
     return this.#report?.lastPlan ?? this.#inputs.options.faults;
+  }
+
+  /** Why no robot can win with the run's settings and latest faults, if that is the case. */
+  get infeasibility(): string | undefined {
+    const { killEveryMs } = this.#inputs.options;
+    return this.#context && explainInfeasibility(this.#context.config, this.faults, killEveryMs);
   }
 
   /** Ends the run early. Only the first reason is kept. */

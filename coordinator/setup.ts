@@ -12,7 +12,7 @@ import { chooseHashTags } from "../robots/redis/keys.ts";
 import type { RobotId } from "../lib/ids.ts";
 import { describeRule } from "../lib/faults/describe.ts";
 import { monotonicNowMs } from "../lib/platform/clock.ts";
-import { pollUntil } from "../lib/platform/deadline.ts";
+import { explainIfSlow, pollUntil } from "../lib/platform/deadline.ts";
 import type { Logger } from "../lib/platform/logger.ts";
 import { UserError } from "../lib/platform/user_error.ts";
 import { close, connect, whenReady } from "../robots/redis/connect.ts";
@@ -227,7 +227,9 @@ async function waitForHosts(
   if (expectedHosts === 0) return;
   const countHosts = (): Promise<number> => redis.hlen(keys.hosts).catch(() => 0);
   const isDone = (hosts: number): boolean => hosts >= expectedHosts || isInterrupted();
-  const hosts = await pollUntil(HOSTS_TIMEOUT_MS, countHosts, isDone);
+  const hosts = await explainIfSlow(pollUntil(HOSTS_TIMEOUT_MS, countHosts, isDone), () =>
+    watcher.note(`waiting for the hosts to register (${expectedHosts} expected)`),
+  );
   if (isDone(hosts)) return;
   watcher.note(`warning: starting with only ${hosts} of ${expectedHosts} expected hosts`);
 }

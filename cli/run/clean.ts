@@ -12,7 +12,7 @@ import { RENEW_MS } from "../../coordinator/host/leases.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import { hasEnded } from "../../robots/redis/run_config.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { commandOnRun, type RunFlags, unknownRun, withStore } from "./open_run.ts";
+import { commandOnRun, type RunFlags, waitingFor, unknownRun, withStore } from "./open_run.ts";
 import { jsonOption } from "../shared/shared_options.ts";
 import { endRun } from "./stop.ts";
 import { describeHolders, heldRobots, waitForLeases } from "./wait_for_leases.ts";
@@ -67,7 +67,7 @@ async function ensureEnded(store: RunStore, force: boolean): Promise<void> {
     // hosts have no leases to wait for.
     await sleep(RENEW_MS);
   }
-  const left = held.size > 0 ? await waitForLeases(store) : held;
+  const left = held.size > 0 ? await waitingFor("the robots to exit", waitForLeases(store)) : held;
   if (left.size > 0 && !force) {
     throw new UserError(
       `cannot clean ${run}: some robots are still running: ${describeHolders(left)}; pass --force to clean anyway`,

@@ -206,7 +206,8 @@ class HostSession {
     const [run, flags, logger] = [this.#run, this.#flags, this.#logger];
     this.#retry = new RetryUntil(
       this.#repeats || this.#standby ? Infinity : flags.waitMs,
-      (reason) => logger.info({ event: `${this.#role}-waiting`, reason }),
+      (reason, isLong) =>
+        logger[isLong ? "warn" : "info"]({ event: `${this.#role}-waiting`, reason }),
     );
     const joined = await this.#retry.untilDone(() =>
       withStore(run, flags, async (store, redis) => {
@@ -266,7 +267,11 @@ class HostSession {
         if (wasMissed || this.#retry.isExpired) return undefined;
       }
       if ((await this.#standby?.poll(store, redis.url)) === false) return undefined;
-      await this.#retry.pause(description ? "the run has ended" : unknownRun(run, redis).message);
+      await this.#retry.pause(
+        description
+          ? "the run has ended; waiting for the next one"
+          : unknownRun(run, redis).message,
+      );
     }
     return undefined;
   }

@@ -9,27 +9,23 @@ import { pollUntil } from "../../lib/platform/deadline.ts";
 import { sendControl } from "../../coordinator/host/control.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { LEASE_MS, Leases } from "../../coordinator/host/leases.ts";
+import { BACKOFF_MS_MAX } from "../../coordinator/policy/restart_policy.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import { hasEnded, type RosterEntry } from "../../robots/redis/run_config.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { checkRobotOrGroup } from "../../coordinator/nemesis/change_faults.ts";
-import { commandOnRun, type OpenRun, type RunFlags, withRun } from "./open_run.ts";
+import { commandOnRun, type OpenRun, type RunFlags, waitingFor, withRun } from "./open_run.ts";
 import { jsonOption } from "../shared/shared_options.ts";
 import { robotId } from "../shared/values.ts";
 import { groupOf } from "../../robots/redis/robot_groups.ts";
 import { formatDuration } from "../../lib/format.ts";
 import { printText } from "../../ui/terminal/wrap.ts";
 
-/**
- * How long to wait for the robot to exit. This must exceed the lease duration. If a remote robot
- * has no supervisor, its exit is detected only when its lease expires.
- */
+/** How long the host has to confirm the exit. A host that is slower loses its leases. */
 const KILL_TIMEOUT_MS = LEASE_MS + 1000;
 
-/**
- * How long to wait for the robot to restart. A robot's first restart normally takes about 150 ms.
- */
-const RESTART_TIMEOUT_MS = 1500;
+/** How long to wait for the restart: the longest backoff, and time for any host to take the job. */
+const RESTART_TIMEOUT_MS = BACKOFF_MS_MAX + 2 * KILL_TIMEOUT_MS;
 
 interface Flags extends RunFlags {
   readonly json?: boolean;
@@ -40,6 +36,7 @@ interface RobotSnapshot {
   /** Generation of the process, which differs from that of a robot that restarted inside it. */
   readonly processGeneration: number | undefined;
   readonly holder: string | undefined;
+  readonly hasRunEnded: boolean;
 }
 
 export function killCommand(): Command {
@@ -87,45 +84,53 @@ async function kill(
     );
   }
   const before = await readSnapshot(store, robot);
-  if (before.holder === undefined)
+  if (before.entry?.state !== "running")
     throw new UserError(`cannot kill ${robot}: the robot is not running`);
+  if (before.holder === undefined)
+    throw new UserError(`cannot kill ${robot}: its host ${before.entry.host} is not responding`);
   await sendControl(store.redis, store.keys, { command: "kill", robot });
   const poll = (): Promise<RobotSnapshot> => readSnapshot(store, robot);
   // The kill of a robot that shares its process shows only when a tick restarts the robot.
   const { config } = description;
   const timeoutMs = KILL_TIMEOUT_MS + (groupOf(config, robot) === robot ? 0 : config.gossipMs);
-  const after = await pollUntil(timeoutMs, poll, (snapshot) => hasExited(before, snapshot));
+  const exit = pollUntil(timeoutMs, poll, (now) => hasExited(before, now) || now.hasRunEnded);
+  const after = await waitingFor(`${robot} to exit`, exit);
   if (!hasExited(before, after)) {
+    if (after.hasRunEnded) throw new UserError(`cannot kill ${robot}: run ${run} has ended`);
     throw new UserError(
-      `${robot} did not exit within ${formatDuration(timeoutMs)} of the kill command; process ${before.holder} may be hung`,
+      `the host of ${robot} did not confirm the kill within ${formatDuration(timeoutMs)}; process ${before.holder} may be hung, and will kill ${robot} if it resumes`,
     );
   }
-  const hasRestarted = (snapshot: RobotSnapshot): boolean =>
-    hasExited(before, snapshot) && snapshot.entry?.state === "running";
-  // Wait for a restart only if one is already in progress, because the robot might never be
-  // restarted.
-  if (after.entry?.state !== "restarting") return { before, after };
-  return { before, after: await pollUntil(RESTART_TIMEOUT_MS, poll, hasRestarted) };
+  const isSettled = (now: RobotSnapshot): boolean =>
+    now.entry?.state !== "restarting" || now.hasRunEnded;
+  if (isSettled(after)) return { before, after };
+  const restart = pollUntil(RESTART_TIMEOUT_MS, poll, isSettled);
+  return { before, after: await waitingFor(`${robot} to restart`, restart) };
 }
 
 async function readSnapshot(store: RunStore, robot: RobotId): Promise<RobotSnapshot> {
   const group = groupOf(await store.layout(), robot);
-  const [entry, holders, restarts] = await Promise.all([
+  const [entry, holders, restarts, { state }] = await Promise.all([
     store.rosterEntry(group),
     new Leases(store.redis, store.keys).holders([group]),
     group === robot ? 0 : store.lastGeneration(robot),
+    store.poll(),
   ]);
   return {
     entry: entry && { ...entry, generation: entry.generation + restarts },
     processGeneration: entry?.generation,
     holder: holders.get(group),
+    hasRunEnded: hasEnded(state),
   };
 }
 
-/** Returns whether the robot's process has exited since the `before` snapshot was taken. */
-function hasExited(before: RobotSnapshot, { entry, holder }: RobotSnapshot): boolean {
-  if (holder === undefined || entry === undefined) return true;
-  return entry.generation !== before.entry?.generation || entry.state !== "running";
+/**
+ * Returns whether a host has recorded an exit since `before`. An expired lease is no evidence,
+ * because a robot keeps running while its host is frozen.
+ */
+function hasExited(before: RobotSnapshot, { entry }: RobotSnapshot): boolean {
+  if (entry === undefined) return false;
+  return entry.generation > before.entry!.generation || entry.state !== "running";
 }
 
 function describe(robot: RobotId, before: RobotSnapshot, after: RobotSnapshot): string {
@@ -136,6 +141,7 @@ function describe(robot: RobotId, before: RobotSnapshot, after: RobotSnapshot): 
     const isSameProcess = after.processGeneration === before.processGeneration;
     return `${killed}; restarted ${isSameProcess ? "in" : "as"} process ${entry.pid} on ${entry.host}, generation ${entry.generation}`;
   }
+  if (after.hasRunEnded) return `${killed}; the run has ended`;
   if (entry?.state === "restarting") return `${killed}; restart pending`;
   if (entry?.state === "failed") return `${killed}; restart budget exhausted`;
   return `${killed}; not restarted`;

@@ -7,7 +7,7 @@
 import { ownCommand } from "../../lib/platform/own_command.ts";
 import type { RedisClient } from "../../robots/redis/client.ts";
 import { robotId } from "../../lib/ids.ts";
-import { pollUntil } from "../../lib/platform/deadline.ts";
+import { explainIfSlow, pollUntil } from "../../lib/platform/deadline.ts";
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { LEASE_MS, Leases, RENEW_MS } from "../../coordinator/host/leases.ts";
@@ -58,8 +58,14 @@ export class NameLease {
     const lease = new NameLease(options);
     try {
       await outlastOutage(() => whenReady(lease.#client), options);
-      await outlastOutage(() => lease.#acquire(options.again ? EXPIRY_WAIT_MS : 0), options);
-      if (options.again) await outlastOutage(() => lease.#removePreviousRun(), options);
+      const { run, again, onWait } = options;
+      const takeName = async (): Promise<void> => {
+        await outlastOutage(() => lease.#acquire(again ? EXPIRY_WAIT_MS : 0), options);
+        if (again) await outlastOutage(() => lease.#removePreviousRun(), options);
+      };
+      await explainIfSlow(takeName(), () => {
+        if (again) onWait?.(`waiting for the previous run named ${run} to stop`);
+      });
       return lease;
     } catch (error) {
       await lease.release();

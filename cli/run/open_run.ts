@@ -5,6 +5,8 @@
  * @module
  */
 import { Argument, Command } from "commander";
+import { explainIfSlow } from "../../lib/platform/deadline.ts";
+import { printNotice } from "../../ui/terminal/wrap.ts";
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import type { FoundRedis } from "../../coordinator/redis_server/find.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
@@ -77,4 +79,11 @@ export async function withRun<T>(
 
 export function unknownRun(run: RunName, redis: FoundRedis): UserError {
   return new RunNotFoundError(`run ${run} not found in ${redis.source}`);
+}
+
+/** Awaits `work`. If it is slow, tells the user at a terminal what the command is waiting for. */
+export function waitingFor<T>(subject: string, work: Promise<T>): Promise<T> {
+  return explainIfSlow(work, () => {
+    if (process.stderr.isTTY) printNotice(`waiting for ${subject}`);
+  });
 }

@@ -13,18 +13,23 @@ import { outlastOutage } from "../../robots/redis/errors.ts";
  */
 export const RETRY_DELAY_MS = 500;
 
+/** How long a wait is normal when processes start together, or hosts elect a coordinator. */
+const LONG_WAIT_MS = 10_000;
+
 export class RetryUntil {
   readonly #endMs: number;
-  readonly #onWait: (reason: string) => void;
+  readonly #onWait: (reason: string, isLong: boolean) => void;
+  readonly #longAtMs = performance.now() + LONG_WAIT_MS;
+  #isLong = false;
   #isStopped = false;
   #lastReason: string | undefined;
   #wake = (): void => {};
 
   /**
    * @param waitMs How long to keep retrying.
-   * @param onWait Called whenever the reason for waiting changes.
+   * @param onWait Called whenever the reason for waiting changes, and when the wait becomes long.
    */
-  constructor(waitMs: number, onWait: (reason: string) => void) {
+  constructor(waitMs: number, onWait: (reason: string, isLong: boolean) => void) {
     this.#endMs = performance.now() + waitMs;
     this.#onWait = onWait;
   }
@@ -45,7 +50,9 @@ export class RetryUntil {
 
   /** Waits before the next attempt. Returns early if the loop is stopped. */
   async pause(reason: string): Promise<void> {
-    if (reason !== this.#lastReason) this.#onWait((this.#lastReason = reason));
+    const isLong = performance.now() >= this.#longAtMs;
+    if (reason !== this.#lastReason || isLong !== this.#isLong) this.#onWait(reason, isLong);
+    [this.#lastReason, this.#isLong] = [reason, isLong];
     if (this.#isStopped) return;
     await new Promise<void>((resolve) => {
       const timer = setTimeout(resolve, RETRY_DELAY_MS);
@@ -65,7 +72,7 @@ export class RetryUntil {
       try {
         return await outlastOutage(attempt, {
           isCanceled: () => this.#isStopped,
-          onWait: this.#onWait,
+          onWait: (reason) => this.#onWait(reason, true),
         });
       } catch (error) {
         if (this.#isStopped) break;

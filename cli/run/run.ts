@@ -261,7 +261,10 @@ async function perform(flags: Flags, command: Command): Promise<void> {
   const note = (line: string): void => startupWatcher.note(line);
   // With --again, retry until Redis is ready. Docker Compose uses this flag, and it starts Redis at
   // the same time as this command.
-  const redis = await new RetryUntil(again ? REDIS_STARTUP_TIMEOUT_MS : 0, () => {}).untilDone(() =>
+  const retry = new RetryUntil(again ? REDIS_STARTUP_TIMEOUT_MS : 0, (reason) =>
+    startupWatcher.note(`retrying: ${reason}`),
+  );
+  const redis = await retry.untilDone(() =>
     outlastOutage(() => findRedisWith(options.redisUrl, note, allowDownload), { onWait: note }),
   );
   if (redis === undefined) return;

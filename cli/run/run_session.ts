@@ -15,6 +15,7 @@ import type { ListenOptions } from "../../ui/web/http_server.ts";
 import { pollUntil } from "../../lib/platform/deadline.ts";
 import { makeLogger } from "../../lib/platform/logger.ts";
 import { onSignals, signalExitCode } from "../shared/signals.ts";
+import { DAY_MS } from "../shared/values.ts";
 import { NameLease } from "./name_lease.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
@@ -90,6 +91,7 @@ export class RunSession {
     const logger = makeLogger(options.logLevel, { run: options.run, host: options.hostName });
     const run = new Run({ options, redisUrl, watcher, logger });
     this.#run = run;
+    const isEndless = options.control === true && options.quietMs >= DAY_MS;
     const holder = newHolder(options.hostName);
     const name = await NameLease.acquire({
       redisUrl,
@@ -108,14 +110,22 @@ export class RunSession {
           this.#command = undefined;
         }
         if (options.control) {
-          if (options.quietMs >= options.timeoutMs)
+          if (isEndless)
             watcher.note("with --control, no robot wins unless you set --quiet-period (try 10s)");
           watcher.note("end the run on the page, or press Ctrl-C to exit");
         }
         return this.#page?.url;
       });
+      const findConflict = (): string[] =>
+        isEndless || !run.infeasibility ? [] : [run.infeasibility];
+      for (const conflict of findConflict()) watcher.note(`warning: ${conflict}`);
       const outcome = await run.perform();
-      printOutcome(outcome, { json, wallMs: performance.now() - startedAtMs });
+      // Repeat the warning next to the failure, since the first one has long scrolled away.
+      const warnings = [
+        ...outcome.warnings,
+        ...(outcome.problems.length > 0 ? findConflict() : []),
+      ];
+      printOutcome({ ...outcome, warnings }, { json, wallMs: performance.now() - startedAtMs });
       // The page must read the last events before a new run can replace them.
       await this.#page?.unfollow();
       // With --control, Ctrl-C is an orderly stop. So it is once the run has succeeded.

@@ -48,7 +48,8 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
   }
   printText(`${describeStatus(status, process.stdout).join("\n")}\n`);
   if (access?.cliCommand) printText(`\ninspect Redis with: ${access.cliCommand}\n`);
-  for (const warning of warningsOf(status)) printNotice(`warning: ${warning}`);
+  for (const warning of [...status.startErrors.map(printable), ...warningsOf(status)])
+    printNotice(`warning: ${warning}`);
 }
 
 /**
@@ -84,6 +85,7 @@ function describeStatus(status: RunStatus, stream: Output): string[] {
   const rows = status.robots.map((robot) => row(robot, ended));
   return [
     `run         ${styled("bold", status.run, stream)}, ${stateText(status)}`,
+    ...(ended ? [] : [`coordinator ${coordinatorText(status, stream)}`]),
     `config      ${configText(status)}`,
     `winner      ${winnerText(status)}`,
     `faults      ${status.faults.length > 0 ? status.faults.join("; ") : "none"}`,
@@ -91,6 +93,11 @@ function describeStatus(status: RunStatus, stream: Output): string[] {
     "",
     ...table(COLUMNS, rows, stream),
   ];
+}
+
+function coordinatorText({ coordinator }: RunStatus, stream: Output): string {
+  if (coordinator !== null) return printable(coordinator);
+  return styled("red", "dead or not responding; without it, there is no summary or report", stream);
 }
 
 function warningsOf({ run, unattended, obstacle }: RunStatus): string[] {

@@ -59,6 +59,10 @@ export interface RunStatus {
   readonly startedAtMs: number;
   readonly config: RunConfig;
   readonly reason: string | null;
+  /** Holder of the coordinator's lease, or `null` if the coordinator has exited or is frozen. */
+  readonly coordinator: string | null;
+  /** A sentence for each robot process that fails to start. */
+  readonly startErrors: readonly string[];
   readonly robots: readonly RobotStatus[];
   /** Number of robots that have started, according to the retained events. */
   readonly robotsStarted: number;
@@ -107,6 +111,8 @@ export async function takeSnapshot({ store, description }: OpenRun): Promise<Run
     startedAtMs,
     config,
     reason: fields["reason"] ?? null,
+    coordinator,
+    startErrors: [...replay.tally.startErrors.values()],
     robots,
     robotsStarted: replay.tally.started,
     robotsComplete: replay.tally.complete,

@@ -11,7 +11,7 @@ import { expireRunKeys } from "../../robots/redis/run_keyspace.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import { hasEnded, type RunState } from "../../robots/redis/run_config.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { commandOnRun, type RunFlags, withRun } from "./open_run.ts";
+import { commandOnRun, type RunFlags, waitingFor, withRun } from "./open_run.ts";
 import { jsonOption } from "../shared/shared_options.ts";
 import {
   describeHolders,
@@ -73,7 +73,7 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
 async function stop(store: RunStore): Promise<Stopped> {
   const robots = countRobots(await heldRobots(store));
   const before = await endRun(store, "stopped by hearsay stop");
-  const left = await waitForLeases(store);
+  const left = await waitingFor("the robots to exit", waitForLeases(store));
   // The coordinator normally restarts the expiry at the end, but it may have died.
   await expireRunKeys(store);
   return { before, robots, left };

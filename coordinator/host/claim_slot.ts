@@ -5,16 +5,13 @@
  */
 import type { RobotId } from "../../lib/ids.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
-import { LEASE_MS, Leases, RENEW_MS } from "./leases.ts";
+import { LEASE_MS, Leases } from "./leases.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import { execEach } from "../../robots/redis/pipeline.ts";
 import { groupAt, type GroupLayout } from "../../robots/redis/robot_groups.ts";
 
 /** Polling interval while waiting for a lease to be renewed or to expire. */
 const POLL_MS = 100;
-
-/** Maximum time for every existing lease to be renewed or to expire. */
-const LEASE_SETTLE_TIMEOUT_MS = LEASE_MS + 2 * RENEW_MS;
 
 /**
  * Acquires the lease of the first robot that is not running, or of a new robot if all are running.
@@ -38,8 +35,9 @@ export async function claimAnySlot(store: RunStore, holder: string): Promise<Rob
     for (const [i, robot] of candidates.entries()) {
       if (ttlsMs[i]! < 0 && (await leases.acquire(robot, holder))) return robot;
     }
+    // Any TTL passes this check once `LEASE_MS` has elapsed, which bounds the wait.
     const areAllRenewed = ttlsMs.every((ttlMs) => ttlMs > LEASE_MS - elapsedMs);
-    if (areAllRenewed || elapsedMs > LEASE_SETTLE_TIMEOUT_MS) {
+    if (areAllRenewed) {
       // The lease decides between processes that choose the same new name.
       for (const robot of unusedSlots(await store.layout(), slots)) {
         if (await leases.acquire(robot, holder)) return robot;

@@ -10,7 +10,7 @@ import type { RobotId } from "../../lib/ids.ts";
 import { seededRandom } from "../../lib/random.ts";
 import { after, monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { Logger, LogLevel } from "../../lib/platform/logger.ts";
-import { pollUntil, sleep } from "../../lib/platform/deadline.ts";
+import { explainIfSlow, pollUntil, sleep } from "../../lib/platform/deadline.ts";
 import { canPauseProcesses } from "../../lib/platform/signal_process.ts";
 import { cannotPauseMessage, refuseProcessPauses } from "./pause.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
@@ -44,9 +44,8 @@ import { formatDuration } from "../../lib/format.ts";
 import { outlastOutage } from "../../robots/redis/errors.ts";
 
 /**
- * Maximum size of the shares that a host caches for one process. The host downloads them before it
- * renews the lease, and a larger share would cross its link twice. The robot and the coordinator
- * can restore a share of any size.
+ * Maximum size of the shares that a host caches for one process. A cached share crosses the host's
+ * link twice. The robot and the coordinator can restore a share of any size.
  */
 const CACHED_SHARE_BYTES_MAX = 32 * 1024;
 
@@ -168,7 +167,9 @@ export class Host {
     const { redisUrl, logger, pinned } = this.#options;
     await prepareRobotProgram();
     await this.#retry(() => whenReady(this.#redis));
-    const description = await this.#register();
+    const description = await explainIfSlow(this.#register(), () =>
+      logger.info({ event: "host-waiting", reason: "the coordinator is distributing the secret" }),
+    );
     if (hasEnded(description.state)) return this.#ended.resolve(undefined);
     if (!canPauseProcesses()) {
       const { plan } = await this.#retry(() => this.#store.faults());

@@ -30,6 +30,17 @@ export function describePause({ isPaused, state, pageUrl }: RunView): string | u
   return `paused: set faults if you like, and press Start at ${pageUrl ?? "the page"}`;
 }
 
+/** Says what a run is waiting for other than gossip, or returns `undefined` if there is nothing. */
+export function describeNextStep({ state, tally, config }: RunView): string | undefined {
+  if (state === undefined) return "waiting for Redis";
+  if (state !== "running" || tally.written !== undefined) return undefined;
+  if (tally.winner !== undefined) return `waiting for ${tally.winner} to write the file`;
+  if (tally.complete < (config.waitForAll ? config.robots : 1)) return undefined;
+  const isBlocked = tally.robots.values().some(({ blockedReason }) => blockedReason !== "");
+  if (isBlocked) return "waiting for a claim to succeed";
+  return `waiting for ${formatDuration(config.quietMs)} of quiet`;
+}
+
 export interface SpreadOptions {
   readonly columns: number;
   /** History of the robots' progress (0 to 1), oldest sample first. */

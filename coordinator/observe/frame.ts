@@ -8,6 +8,7 @@ import { describeMissing } from "./progress_text.ts";
 import type { RunView } from "./run_view.ts";
 import {
   convergenceLine,
+  describeNextStep,
   describePause,
   faultLines,
   healthLines,
@@ -94,7 +95,8 @@ export function frame(view: RunView, options: FrameOptions): TerminalLine[] {
   const gap = fit([[]]);
   tableLines += reserve(rows.length + 1 - tableLines);
   const note = view.pageUrl === undefined ? options.lastNote : `live at ${view.pageUrl}`;
-  if (notices.length === 0) notices.push(free === 0 && note ? [span(` ${note}`, "dim")] : []);
+  const hint = (free === 0 && note) || describeNextStep(view);
+  if (notices.length === 0) notices.push(hint ? [span(` ${hint}`, "dim")] : []);
 
   return [
     titleLine(view, options),

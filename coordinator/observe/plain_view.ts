@@ -5,7 +5,7 @@
  */
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
-import { describePause, knownFraction } from "./footer.ts";
+import { describeNextStep, describePause, knownFraction } from "./footer.ts";
 import {
   describeDown,
   describeObstacle,
@@ -59,7 +59,7 @@ export class PlainView implements RunWatcher {
       `${formatRobotCount(tally.complete, tally)} know every word`,
       describeDown(tally),
       describeWaiting(tally),
-      `${Math.floor(100 * knownFraction(view))}% of words known`,
+      describeNextStep(view) ?? `${Math.floor(100 * knownFraction(view))}% of words known`,
     ];
     this.#line(view, parts.filter(Boolean).join("; "));
   }

@@ -77,3 +77,12 @@ export async function pollUntil<T>(
     await sleep(POLL_INTERVAL_MS);
   }
 }
+
+/** How long a wait may last before the user needs an explanation. */
+const SLOW_MS = 1000;
+
+/** Settles with the result of `work`, and calls `explain` once if that takes a noticeable time. */
+export function explainIfSlow<T>(work: Promise<T>, explain: () => void): Promise<T> {
+  const timer = setTimeout(explain, SLOW_MS);
+  return work.finally(() => clearTimeout(timer));
+}

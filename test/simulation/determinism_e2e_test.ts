@@ -2,7 +2,7 @@
  * Tests that a seed produces the same trace across processes, thread counts, observers and message
  * encodings.
  *
- * To test more seeds: `HEARSAY_SEEDS=10000 npx vitest run test/simulation/determinism_e2e_test.ts`.
+ * To test more seeds: `HEARSAY_TEST_SEEDS=10000 npx vitest run test/simulation/determinism_e2e_test.ts`.
  */
 import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
@@ -17,7 +17,7 @@ import { hashesOf } from "./hashes.ts";
 import { scenarioOfSeed } from "./series.ts";
 import { runs } from "../support/runs.ts";
 
-const SEEDS = Number(process.env["HEARSAY_SEEDS"] ?? runs(20, 300));
+const SEEDS = Number(process.env["HEARSAY_TEST_SEEDS"] ?? runs(20, 300));
 
 /** Long enough for 10,000 seeds on a busy machine. */
 const TIMEOUT_MS = 600_000;

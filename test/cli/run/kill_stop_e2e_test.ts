@@ -42,7 +42,8 @@ describe("kill", () => {
     expect(await reader.read()).toEqual([{ command: "kill", robot: "r1" }]);
     await testRun.store.setRoster(r1, entry(1, "restarting"));
     await testRun.leases.release(r1, "box/1");
-    await waitForLeasePolls(3);
+    // A busy host, or the backoff, can delay the restart for seconds.
+    await waitForLeasePolls(40);
     await testRun.leases.acquire(r1, "box/1");
     await testRun.store.setRoster(r1, entry(2, "running"));
     expect(await result).toEqual({
@@ -66,13 +67,14 @@ describe("kill", () => {
     expect((await result).stdout).toContain("restarted in process 101 on box, generation 2");
   });
 
-  test("prints 'restart pending' if the killed robot has not restarted yet", async () => {
+  test("stops waiting for the restart when the run ends", async () => {
     const testRun = await createHostedRun();
     const result = command("kill", testRun.run, "r1");
     await waitForKillCommand(testRun);
     await testRun.store.setRoster(r1, entry(1, "restarting"));
+    await testRun.store.end("won");
     expect((await result).stdout).toBe(
-      "killed r1 (process 101 on box, generation 1); restart pending\n",
+      "killed r1 (process 101 on box, generation 1); the run has ended\n",
     );
   });
 
@@ -89,11 +91,17 @@ describe("kill", () => {
     });
   });
 
-  test("fails when the robot's host ignores the kill command", async () => {
+  test("fails when the robot's host is frozen, although its lease expires", async () => {
     const testRun = await createHostedRun();
-    const { code, stdout, stderr } = await command("kill", testRun.run, "r1");
+    const result = command("kill", testRun.run, "r1");
+    await waitForKillCommand(testRun);
+    await testRun.leases.release(r1, "box/1");
+    const { code, stdout, stderr } = await result;
+    expect((await command("kill", testRun.run, "r1")).stderr).toContain(
+      "host box is not responding",
+    );
     expect(stderr).toBe(
-      "hearsay: r1 did not exit within 4 s of the kill command; process box/1 may be hung\n",
+      "hearsay: the host of r1 did not confirm the kill within 4 s; process box/1 may be hung, and will kill r1 if it resumes\n",
     );
     expect({ code, stdout }).toEqual({ code: 1, stdout: "" });
   });

@@ -54,11 +54,14 @@ test("prints the run's configuration and faults, then a status row for each robo
   const { run } = await makeBusyRun();
   const { stdout, code } = await command("status", run);
   expect(code).toBe(0);
-  const [head, config, winner, faults, quarantined, , ...table] = stdout.trimEnd().split("\n");
+  const [head, coordinator, config, winner, faults, quarantined, , ...table] = stdout
+    .trimEnd()
+    .split("\n");
   expect(head).toMatch(new RegExp(`^run +${run}, running, started [\\d. mins]+ ago$`));
   expect(config).toMatch(
     /3 robots \(1 started, 0 complete\), 8 words \(39 bytes\), each given to 1 robot, push-pull with fanout 1 every 50 ms/,
   );
+  expect(coordinator).toMatch(/^coordinator dead or not responding;/);
   expect(winner).toBe("winner      none yet");
   expect(faults).toBe("faults      drop 25% of messages");
   expect(quarantined).toBe("quarantine  1 message");
@@ -139,6 +142,7 @@ describe("status of a finished run", () => {
     const stdout = await output("status", run);
     expect(stdout).toContain("winner      r3 (generation 2), sha256 abc, wrote /tmp/secret.txt");
     expect(stdout).toMatch(/r2 .* stopped /);
+    expect(stdout).not.toContain("coordinator");
   });
 
   test("prints the failure reason", async () => {

@@ -32,9 +32,9 @@ test("prints progress once per second", () => {
     vi.advanceTimersByTime(100);
   }
   expect(lines()).toEqual([
-    "   0.0 s  1 of 2 robots know every word; 52% of words known",
-    "   1.0 s  1 of 2 robots know every word; 52% of words known",
-    "   2.0 s  1 of 2 robots know every word; 52% of words known",
+    "   0.0 s  1 of 2 robots know every word; waiting for 1 s of quiet",
+    "   1.0 s  1 of 2 robots know every word; waiting for 1 s of quiet",
+    "   2.0 s  1 of 2 robots know every word; waiting for 1 s of quiet",
   ]);
 });
 

@@ -18,7 +18,7 @@ import { ANY_TYPE, type AnyType } from "../../support/any_type.ts";
 import { type Link, runExchange } from "../../support/sync_exchange.ts";
 import { runs } from "../../support/runs.ts";
 
-const SEED_COUNT = Number(process.env["HEARSAY_SEEDS"] ?? runs(4, 12));
+const SEED_COUNT = Number(process.env["HEARSAY_TEST_SEEDS"] ?? runs(4, 12));
 
 /**
  * Limit on gossip rounds. It is high because, at 50% message loss, an exchange of 12 consecutive

@@ -17,7 +17,7 @@ import {
 import { ANY_TYPE, type AnyType } from "../../support/any_type.ts";
 import { runs } from "../../support/runs.ts";
 
-const SEED_COUNT = Number(process.env["HEARSAY_SEEDS"] ?? runs(1, 4));
+const SEED_COUNT = Number(process.env["HEARSAY_TEST_SEEDS"] ?? runs(1, 4));
 const MESSAGE_COUNT = 150;
 const LIMITS = { messageBytesMax: 1024, burstMessagesMax: 8 };
 const NOW_MS = 1_000_000;

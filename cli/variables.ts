@@ -1,0 +1,62 @@
+/**
+ * Finds mistyped `HEARSAY_*` variables, which would otherwise be ignored silently. They cause only a
+ * warning, because an environment is shared with other programs and other versions of hearsay.
+ *
+ * @module
+ */
+import { nearest } from "../lib/faults/nearest.ts";
+
+const PREFIX = "HEARSAY_";
+
+/**
+ * The variables that any command or Compose file reads. They are listed here because only the
+ * invoked command is loaded. test/cli/variables_test.ts checks that the list is complete.
+ */
+const SETTINGS = `
+  ADVERTISE AGAIN ALLOWED_HOSTS BIND CHUNK_BYTES CLUSTER COPIES CORS DEBUG DELAY DISCOVER DISK
+  DOWNLOAD_REDIS DOWNLOAD_TIMEOUT DUPLICATE DUPLICATE_COUNT EXCHANGE FANOUT FAULTS GOSSIP_INTERVAL
+  HOSTED HOST_NAME ID INBOX_MAX JSON KEY_FILE KILL_EVERY LOG_LEVEL LOSS NO_LIVE OUT PEERS
+  QUIET_PERIOD REDIS REDIS_BIND REDIS_CA REDIS_CERT REDIS_KEY REDIS_MIRROR REDIS_PASSWORD REDIS_PORT
+  REDIS_PRIVATE REPEAT ROBOTS ROBOT ROBOTS_PER_PROCESS RUN RUNS_DIR SECRET SECRET_FILE SEED
+  SHOW_SECRET TICKS TIMEOUT TOKEN_FILE WAIT WAIT_FOR_ALL`
+  .trim()
+  .split(/\s+/);
+
+/** Variables that hearsay, its Compose files or its tests set for their own processes. */
+const INTERNAL = /^HEARSAY_(COMPOSE_PROJECT|NODE|ROBOT_SETTINGS|SHIM|TEST_\w+)$/;
+
+/** Matches `NAME=value` for what Kubernetes injects for a service named `hearsay` or `hearsay-…`. */
+const SERVICE_LINK = /^\w+_(SERVICE_(HOST|PORT)|PORT_\d+_(TCP|UDP|SCTP)|PORT=(tcp|udp|sctp):)/;
+
+/**
+ * Returns a sentence for each variable that nothing reads. Values are omitted, as they may be secret.
+ *
+ * @param flags The options of the invoked command, such as `--watch`.
+ */
+export function describeUnknownVariables(
+  env: NodeJS.ProcessEnv,
+  flags: readonly string[] = [],
+): string[] {
+  return Object.entries(env).flatMap(([variable, value = ""]) => {
+    if (!variable.startsWith(PREFIX) || INTERNAL.test(variable)) return [];
+    if (SERVICE_LINK.test(`${variable}=${value}`)) return [];
+    const name = variable.slice(PREFIX.length);
+    // This typo happens to be the variable of another command, where it holds a robot's name.
+    if (name === "ROBOT" && flags.includes("--robots") && /^\d+$/.test(value))
+      return `ignoring ${variable} (did you mean ${PREFIX}ROBOTS?)`;
+    if (SETTINGS.includes(name)) return [];
+    const flag = `--${name.toLowerCase().replaceAll("_", "-")}`;
+    const intended = flags.includes(flag) ? flag : suggest(name);
+    return `ignoring unknown variable ${variable}${intended ? ` (did you mean ${intended}?)` : ""}`;
+  });
+}
+
+/** Returns the variable with a similar spelling, or else one that begins with the same words. */
+function suggest(name: string): string | undefined {
+  const spellings = SETTINGS.map((setting) => setting.toLowerCase());
+  const match =
+    nearest(name, spellings)?.toUpperCase() ??
+    SETTINGS.find((setting) => setting.startsWith(name.replace(/_MS$/, ""))) ??
+    SETTINGS.findLast((setting) => name.startsWith(`${setting}_`));
+  return match && PREFIX + match;
+}
