@@ -136,12 +136,10 @@ export class RobotGroup {
     const shares = await store.shares(members, {
       attempt: outlastOutage,
       onProgress: (progress) => {
-        reporter
-          .forRobot(group, generation)
-          .record("hindered", {
-            alone: true,
-            fields: { reason: `is loading its share: ${progress}` },
-          });
+        reporter.forRobot(group, generation).record("hindered", {
+          alone: true,
+          fields: { reason: `is loading its share: ${progress}` },
+        });
         reporter.send().catch(() => {});
       },
     });

@@ -7,7 +7,7 @@ import { robotId } from "../../lib/ids.ts";
 import { openStore } from "../cli/fixture.ts";
 import { hearsayInProcess } from "../cli/in_process.ts";
 import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
-import { eventually } from "../support/eventually.ts";
+import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { onSharedRedis, resultOf, startHearsay, tempDirectory } from "../support/hearsay.ts";
 import { freshRun, redisUrl } from "../support/redis.ts";
 import { IS_LONG } from "../support/runs.ts";
@@ -70,6 +70,10 @@ test("says that a killed robot cannot restart while the supervision queue is pau
   process.kill((await store.rosterEntry(robotId("r1")))!.pid, "SIGKILL");
   await eventually(() => coordinator.stderr().includes("cannot finish"));
   expect(coordinator.stderr()).toContain("the supervision queue is paused, so r1 cannot start");
+
+  await queue.resume();
+  await eventually(() => coordinator.stderr().includes("the run can continue"), BOUNDED_MS);
+  expect((await statusOf(run)).obstacle).toBeNull();
 });
 
 test("`status` knows the robots' progress after Redis has lost their events", async () => {

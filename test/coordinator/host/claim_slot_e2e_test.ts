@@ -2,6 +2,7 @@
 import { expect, onTestFinished, test } from "vitest";
 
 import { claimAnySlot } from "../../../coordinator/host/claim_slot.ts";
+import { LEASE_MS } from "../../../coordinator/host/leases.ts";
 import type { RobotId } from "../../../lib/ids.ts";
 import { type TestRun, makeRun, r1, r2, r3 } from "../../cli/fixture.ts";
 
@@ -39,4 +40,12 @@ test("skips a robot that has exhausted its restart budget", async () => {
   const { store } = await makeRun({ robots: 2 });
   await store.setRoster(r1, { host: "there", pid: 1, generation: 101, state: "failed" });
   expect(await claimAnySlot(store, "here")).toBe(r2);
+});
+
+test("adds a robot if a lease neither expires nor is renewed", async () => {
+  const { store } = await makeRun({ robots: 1 });
+  await store.redis.set(store.keys.lease(r1), "there");
+  const startedMs = performance.now();
+  expect(await claimAnySlot(store, "here")).toBe(r2);
+  expect(performance.now() - startedMs).toBeGreaterThan(LEASE_MS);
 });

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { LeaseKeeper } from "../../../coordinator/host/lease_keeper.ts";
 import { sendControl } from "../../../coordinator/host/control.ts";
 import { LEASE_MS } from "../../../coordinator/host/leases.ts";
@@ -61,4 +61,53 @@ test("reports a run timeout even while Redis is unavailable", async () => {
   keeper.start();
   await eventually(isOverdue);
   expect(store.redis.status).not.toBe("ready");
+});
+
+/** Starts a keeper in virtual time, with a timeout of one second. */
+async function pollInVirtualTime(poll: () => Promise<void>) {
+  const { store, leases } = await makeRun();
+  const logged: string[] = [];
+  const logger = makeLogger(
+    "warn",
+    {},
+    { write: (line) => void logged.push(JSON.parse(line).event) },
+  );
+  vi.useFakeTimers();
+  const [onOverdue, unused] = [vi.fn<() => void>(), () => []];
+  const handlers = { poll, onOverdue, robots: unused, execute: unused, onLeaseLost: unused };
+  new LeaseKeeper({
+    store,
+    leases,
+    logger,
+    holder: "here/1",
+    timeoutMs: 1000,
+    ...handlers,
+  }).start();
+  onTestFinished(() => void vi.useRealTimers());
+  return { store, logged, onOverdue };
+}
+
+test("allows ten seconds beyond the timeout, not counting the time that the run is paused", async () => {
+  const { store, onOverdue } = await pollInVirtualTime(async () => {});
+  const paused = vi.spyOn(store, "isPaused", "get").mockReturnValue(true);
+  await vi.advanceTimersByTimeAsync(60_000);
+  paused.mockRestore();
+  await vi.advanceTimersByTimeAsync(11_000);
+  expect(onOverdue).not.toHaveBeenCalled();
+  await vi.advanceTimersByTimeAsync(250);
+  expect(onOverdue).toHaveBeenCalled();
+});
+
+test("logs the start and the end of an outage once, and never overlaps polls", async () => {
+  const poll = vi.fn<() => Promise<void>>().mockRejectedValue(new Error("down"));
+  const { logged } = await pollInVirtualTime(poll);
+  await vi.advanceTimersByTimeAsync(750);
+  expect(logged).toEqual([]);
+  await vi.advanceTimersByTimeAsync(2000);
+  poll.mockResolvedValue();
+  await vi.advanceTimersByTimeAsync(2000);
+  expect(logged).toEqual(["waiting-for-redis", "redis-recovered"]);
+  poll.mockClear().mockReturnValue(new Promise(() => {}));
+  await vi.advanceTimersByTimeAsync(2000);
+  expect(poll).toHaveBeenCalledOnce();
 });

@@ -30,6 +30,7 @@ function diagnose(
   supervision: Partial<SupervisionState>,
   settings: Partial<RunConfig> = {},
   events: HearsayEvent[] = [],
+  elapsedMs = 60_000,
 ) {
   const secret = { ...RUN_CONFIG.secret, wordCount: 9 };
   const config = { ...RUN_CONFIG, robots: 3, copies: 1, secret, ...settings };
@@ -40,7 +41,7 @@ function diagnose(
   const tally = new RunTally(groupNames(config), config);
   const detector = new ObstacleDetector({ run: "demo", config, tally, shares });
   for (const event of [ticked("r3", 3), GONE]) tally.apply(event);
-  const [, obstacle] = [0, 60_000].map((nowMs) => {
+  const [, obstacle] = [0, elapsedMs].map((nowMs) => {
     for (const [i, words] of known.entries())
       tally.apply({ ...ticked(`r${i + 1}`, words), atMs: nowMs });
     for (const event of events) tally.apply(event);
@@ -128,4 +129,80 @@ test("the timeout message names the obstacle, or else the robots that are down",
   expect(explainTimeout(tally, 5)).toMatch(/0 of 1 robots knew every word; r3 is down$/);
   tally.apply({ kind: "stuck", robot: "", reason: "a cause; waiting for a host" });
   expect(explainTimeout(tally, 5)).toMatch(/knew every word; a cause$/);
+});
+
+test("waits a second before it counts missing words, and five before it reports a stall", () => {
+  const isFound = (supervision: Partial<SupervisionState>) => (elapsedMs: number) =>
+    diagnose([6, 6], supervision, {}, [], elapsedMs) !== undefined;
+  expect([999, 1000].map(isFound({ unattended: R3 }))).toEqual([false, true]);
+  expect([4999, 5000].map(isFound({}))).toEqual([false, true]);
+  expect(diagnose([6, 6], { failed: R3 }, {}, [], 4999)?.isFatal).toBe(false);
+});
+
+test("reports a stall only after every robot has started and has had 20 rounds", () => {
+  const reasons = [29, 30].map((count) => {
+    const events = ["r1", "r2"].map((robot) => ({ ...ticked(robot, 6), count, atMs: 60_000 }));
+    return diagnose([], {}, {}, events)?.reason;
+  });
+  expect(reasons).toEqual([
+    undefined,
+    "no progress: the robots have stopped learning words (faults: none)",
+  ]);
+  expect(diagnose([6], {})).toBeUndefined();
+});
+
+test("reports a stall despite a complete robot only if the run waits for all", () => {
+  expect(diagnose([9, 6], {})).toBeUndefined();
+  expect(diagnose([9, 6], {}, { waitForAll: true })?.isFatal).toBe(false);
+  expect(diagnose([9, 9, 9], {}, { waitForAll: true })).toBeUndefined();
+});
+
+test("does not need a robot that joined later", () => {
+  const joined = [robotId("r4")];
+  expect(
+    diagnose([9, 9, 9], { failed: joined, unattended: joined }, { waitForAll: true }),
+  ).toBeUndefined();
+});
+
+test("gives up if all robots have failed, but not while another one waits for a host", () => {
+  const all = ["r1", "r2", "r3"].map((name) => robotId(name));
+  expect(diagnose([], { failed: all })).toEqual({
+    reason: "r1, r2, r3 have used up their restarts; they hold the only copy of 9 words",
+    isFatal: true,
+  });
+  expect(diagnose([6, 6], { failed: R3, unattended: all.slice(0, 1) })?.isFatal).toBe(false);
+});
+
+test("tells a paused queue and a robot that never started from a lost host", () => {
+  expect(diagnose([6, 6], { unattended: R3, isQueuePaused: true })).toEqual({
+    reason: expect.stringMatching(/^the supervision queue is paused, so r3 cannot start; /),
+    isFatal: false,
+  });
+  expect(diagnose([3], { unattended: [robotId("r2")] })?.reason).toMatch(
+    /^r2 has not started and no host has room for it; /,
+  );
+});
+
+test("does not need a winner that has written the file or can lose the winner key", () => {
+  const lost = { failed: R3, claimant: R3[0] };
+  const plan: FaultPlan = { rules: [{ kind: "store-amnesia", everyMs: 1000 }] };
+  expect(diagnose([9, 9], lost, {}, [{ kind: "written", robot: "r3" }])).toBeUndefined();
+  expect(diagnose([9, 9], { ...lost, plan })).toBeUndefined();
+  expect(
+    diagnose([9, 9], { failed: R3, unattended: R3 }, {}, [{ kind: "winner", robot: "r3" }]),
+  ).toBeUndefined();
+});
+
+test("names the error of a robot that cannot start, until it does", () => {
+  const error: HearsayEvent = {
+    kind: "hindered",
+    robot: "r3",
+    reason: "warning: cannot start on host a: oops",
+  };
+  expect(diagnose([6, 6], { failed: R3 }, {}, [error])?.reason).toMatch(/; r3 cannot .*: oops$/);
+  const tally = new RunTally(["r3"]);
+  tally.apply(error);
+  expect(explainTimeout(tally, 5)).toMatch(/; r3 cannot start on host a: oops$/);
+  tally.apply(ticked("r3", 1));
+  expect(explainTimeout(tally, 5)).not.toContain("oops");
 });

@@ -87,3 +87,27 @@ test("does not mutate its input", () => {
 test("returns an empty map when there are no hosts", () => {
   expect(fairShares([], 7).size).toBe(0);
 });
+
+test.for([
+  { provenCapacity: 0, otherCapacity: 6, expected: [0, 6] },
+  { provenCapacity: 1, otherCapacity: 6, expected: [1, 5] },
+  { provenCapacity: 0, otherCapacity: 4, expected: [2, 4] },
+  { provenCapacity: 5, otherCapacity: 6, expected: [3, 3] },
+])(
+  "uses a host where starts fail only as a last resort: %j",
+  ({ provenCapacity, otherCapacity, expected }) => {
+    const hosts = [
+      { id: "a", capacity: 6, provenCapacity },
+      { id: "b", capacity: otherCapacity },
+    ];
+    expect([...fairShares(hosts, 6).values()]).toEqual(expected);
+  },
+);
+
+test("gives the remainder to the host with the lowest number", () => {
+  const hosts = [
+    { id: "a", number: 2, capacity: 9 },
+    { id: "b", number: 1, capacity: 9 },
+  ];
+  expect(Object.fromEntries(fairShares(hosts, 3))).toEqual({ a: 1, b: 2 });
+});

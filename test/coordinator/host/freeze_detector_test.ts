@@ -1,0 +1,40 @@
+import { expect, test } from "vitest";
+
+import {
+  activityOf,
+  FreezeDetector,
+  type ProcessActivity,
+} from "../../../coordinator/host/freeze_detector.ts";
+
+test.for<[string, (check: number) => ProcessActivity, number]>([
+  ["stopped", () => ({ state: "T", cpuMs: 500 }), 10],
+  ["blocked, waking briefly", (check) => ({ state: "S", cpuMs: 10 * check }), 10],
+  ["on a hung file system", () => ({ state: "D", cpuMs: 500 }), 10],
+  ["looping", (check) => ({ state: "R", cpuMs: 1000 * check }), 11],
+  ["looping while the host is paused", (check) => ({ state: "R", cpuMs: 60_000 * check }), 11],
+  ["getting a fifth of a core", (check) => ({ state: "R", cpuMs: 200 * check }), 51],
+  ["swapping", (check) => ({ state: "D", cpuMs: 100 * check }), 91],
+  ["waiting for a core", () => ({ state: "R", cpuMs: 500 }), -1],
+  ["on an idle machine without /proc", () => ({ loadPerCore: 0 }), 20],
+  ["on a busy machine without /proc", () => ({ loadPerCore: 8 }), 80],
+])("counts the silence of a process that is %s", ([, activityAt, firstFrozenCheck]) => {
+  let reads = 0;
+  const detector = new FreezeDetector(() => activityAt(++reads));
+  for (let round = 0; round < 2; round++) {
+    const verdicts = Array.from({ length: 200 }, () => detector.check());
+    expect(verdicts.indexOf(true)).toBe(firstFrozenCheck);
+    detector.reset();
+  }
+});
+
+test.runIf(process.platform === "linux")("reads the state and CPU time of a process", () => {
+  const { user, system } = process.threadCpuUsage();
+  expect(activityOf(process.pid)).toEqual({
+    state: "R",
+    cpuMs: expect.closeTo((user + system) / 1000, -2),
+  });
+});
+
+test("falls back to the machine's load if /proc has no such process", () => {
+  expect(activityOf(0)).toEqual({ loadPerCore: expect.any(Number) });
+});
