@@ -5,6 +5,7 @@
  */
 import { onPrimaryChange, primaryOf, type RedisClient } from "./client.ts";
 import { decodeEvent, encodeEvent, type HearsayEvent } from "../../lib/events.ts";
+import { pluralize } from "../../lib/format.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import type { StreamEntry } from "../transport/stream_entry.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
@@ -13,7 +14,7 @@ import { KEY_TTL_MS, type RunKeys } from "./keys.ts";
 import { fetchRedisOffsetMs, entryTimeMs } from "./redis_clock.ts";
 import { compareIds, newestId, nextEntries } from "./scan_stream.ts";
 
-/** Maximum length of the event stream: enough for a typical run, and about 20 MB at most. */
+/** Maximum length of the event stream: enough for a typical run, and about 25 MB at most. */
 export const EVENTS_MAX = 100_000;
 
 /**
@@ -23,6 +24,9 @@ export const EVENTS_MAX = 100_000;
 const EVIDENCE_BYTES_MAX = 4096;
 
 const QUARANTINE_MAX = 10_000;
+
+/** Maximum length of an event's `text`. A longer reason, such as a fault plan, is whole in `body`. */
+const TEXT_LENGTH_MAX = 300;
 
 /**
  * Appends events in order. Their timestamps must come from {@linkcode monotonicNowMs}.
@@ -46,6 +50,8 @@ export async function appendEvents(
       kind,
       "robot",
       robot,
+      "text",
+      eventText(event),
       "count",
       count ?? 1,
       "run",
@@ -148,4 +154,57 @@ export class EventReader {
  */
 export function eventOf({ id, body }: StreamEntry, offsetMs = 0): HearsayEvent | undefined {
   return body && decodeEvent(body, entryTimeMs(id) + offsetMs);
+}
+
+/** Describes an event to people who read the stream. The text has no words of the secret. */
+function eventText(event: HearsayEvent): string {
+  const { robot, host, reason, known, total } = event;
+  const subject = robot || (host ? `host ${host}` : "the run");
+  const progress = total ? ` (has ${known ?? 0} of ${total} words)` : "";
+  const text = `${subject} ${predicateOf(event)}${reason ? `: ${reason}` : ""}${progress}`;
+  return text.length > TEXT_LENGTH_MAX ? `${text.slice(0, TEXT_LENGTH_MAX)}...` : text;
+}
+
+function predicateOf({ kind, count, peers, reason, file }: HearsayEvent): string {
+  const counted = (noun: string, preposition = "to"): string =>
+    pluralize(count ?? 1, noun) + (peers?.length ? ` ${preposition} ${peers.join(", ")}` : "");
+  switch (kind) {
+    case "sent":
+    case "lost":
+    case "duplicated":
+    case "delayed":
+    case "reordered":
+    case "corrupted":
+    case "truncated":
+      return `${kind} ${counted("message")}`;
+    case "received":
+    case "quarantined":
+      return `${kind} ${counted("message", "from")}`;
+    case "rejected":
+      return `could not deliver ${counted("message")}`;
+    case "merged":
+      return `learned ${counted("word", "from")}`;
+    case "ticked":
+      return `ran ${counted("gossip round")}`;
+    case "converged":
+      return "completed the secret";
+    case "quiescent":
+      return "finished its quiet period";
+    case "winner":
+      return "won";
+    case "written":
+      return `wrote ${file?.path || "the result"}`;
+    case "hindered":
+      return "reports";
+    case "invariant-violated":
+      return "found an invariant violation";
+    case "faulted":
+      return "was hit by a fault";
+    case "planned":
+      return "has a new fault plan";
+    case "stuck":
+      return reason ? "cannot finish" : "can finish again";
+    default:
+      return kind;
+  }
 }
