@@ -2,8 +2,7 @@
 # neither arithmetic nor conditionals.
 services:
   # With the Redis of this project, the containers exit after the run, and `up` returns when they
-  # have. If `up` did not start the coordinator, one of the containers does, and finally stops
-  # Redis, because `up redis robot` would wait for it.
+  # have. If `up` did not start the coordinator, one of the containers does.
   robots: &robots
     command: [
         "host",
@@ -12,10 +11,10 @@ services:
         "--coordinate",
         # The name resolves while that service runs. The dot keeps search domains from applying.
         "--defer-to=coordinator.",
-        "--stop-redis",
         "--log-level",
         "${HEARSAY_LOG_LEVEL:-warn}",
       ]
+    depends_on: ["redis"]
     # `--scale robot=N` overrides the number of containers.
     scale: ${HEARSAY_ROBOTS:-10}
 

@@ -2,8 +2,9 @@
 #
 #   docker compose up                               start a run; repeat for the next one
 #   docker compose up --scale robot=4               choose the number of robots
-#   docker compose up --scale robot=5 redis robot   the same, coordinated from a robot container
+#   docker compose up --scale robot=5 robot         the same, coordinated from a robot container
 #   docker compose run --rm live                    start a run with the live terminal view
+#   docker compose run --rm --service-ports page    serve the live web page
 #   docker compose logs robot coordinator           show the logs
 #   docker compose cp robot:/data/. results         copy the winners' files
 #   docker compose down                             stop everything; results are kept
@@ -31,8 +32,6 @@ x-hearsay: &hearsay
     HEARSAY_DISCOVER: robot
     # Any one container may host all robots.
     HEARSAY_HOSTED: ${HEARSAY_ROBOTS:-}
-    # Containers can be slow to start on a busy machine.
-    HEARSAY_TIMEOUT: ${HEARSAY_TIMEOUT:-5m}
     HEARSAY_FAULTS: ${HEARSAY_FAULTS:+/faults}
     HEARSAY_SECRET_FILE: ${HEARSAY_SECRET_FILE:+/secret}
     # Passed through from the host environment when set.
@@ -48,6 +47,7 @@ x-hearsay: &hearsay
     HEARSAY_FANOUT:
     HEARSAY_EXCHANGE:
     HEARSAY_QUIET_PERIOD:
+    HEARSAY_TIMEOUT:
     HEARSAY_LOSS:
     HEARSAY_DUPLICATE:
     HEARSAY_DUPLICATE_COUNT:
@@ -80,9 +80,6 @@ services:
       - ""
       - --appendonly
       - "no"
-      # Marks the server as one that `hearsay host --stop-redis` may stop. The file is never written.
-      - --dbfilename
-      - hearsay-disposable.rdb
       - --maxmemory-policy
       - noeviction
       # At the default hz of 10, BullMQ ticks are up to 100 ms late.
@@ -90,10 +87,11 @@ services:
       - "100"
       - --requirepass
       - "${HEARSAY_REDIS_PASSWORD:-}"
+    # Lets redis-cli log in. Without a password, it stays unset, because an empty one is an error.
+    environment: ["REDISCLI_AUTH${HEARSAY_REDIS_PASSWORD:+=}${HEARSAY_REDIS_PASSWORD:-}"]
     # Avoid the anonymous volume that the image declares.
     tmpfs: ["/data"]
     healthcheck:
-      # A NOAUTH reply also counts as healthy.
       test: ["CMD", "redis-cli", "ping"]
       start_period: 1m
       start_interval: 500ms
@@ -131,6 +129,13 @@ services:
         condition: service_healthy
       robot:
         condition: service_started
+
+  # The live web page. `up` does not start it, so that a busy port cannot prevent a run.
+  page:
+    <<: *hearsay
+    profiles: ["page"]
+    command: ["watch", "demo", "--repeat", "--bind", "0.0.0.0:${HEARSAY_PAGE_PORT:-8080}"]
+    ports: ["127.0.0.1:${HEARSAY_PAGE_PORT:-8080}:${HEARSAY_PAGE_PORT:-8080}"]
 
 configs:
   faults:

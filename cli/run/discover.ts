@@ -33,8 +33,9 @@ async function countAddresses(hostname: string): Promise<number> {
     const records = await lookup(hostname, { all: true, family: 4 });
     return new Set(records.map(({ address }) => address)).size;
   } catch (error) {
-    throw new UserError(
-      `cannot discover robots: ${(error as Error).message}; start the robots first, or set --robots (HEARSAY_ROBOTS)`,
-    );
+    const remedy = process.env["HEARSAY_COMPOSE_PROJECT"]
+      ? "no robot container is running, so start the next run with 'docker compose up'"
+      : "start the robots first, or set --robots (HEARSAY_ROBOTS)";
+    throw new UserError(`cannot discover robots: ${(error as Error).message}; ${remedy}`);
   }
 }

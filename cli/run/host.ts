@@ -25,12 +25,7 @@ import { checkMachine, ROBOTS_MAX } from "./group_options.ts";
 import { COORDINATOR } from "./name_lease.ts";
 import { commandOnRun, type OpenRun, type RunFlags, unknownRun, withStore } from "./open_run.ts";
 import { RETRY_DELAY_MS, RetryUntil } from "./retry_until.ts";
-import {
-  DISPOSABLE_DBFILENAME,
-  REDIS_IDLE_MS,
-  STANDBY_DELAY_MS,
-  StandbyCoordinator,
-} from "./standby_coordinator.ts";
+import { STANDBY_DELAY_MS, StandbyCoordinator } from "./standby_coordinator.ts";
 
 const PROCESSES_DEFAULT = 10;
 
@@ -42,7 +37,6 @@ interface Flags extends RunFlags {
   readonly addRobot?: boolean;
   readonly coordinate?: boolean;
   readonly deferTo?: string;
-  readonly stopRedis?: boolean;
   readonly robot?: RobotId;
   readonly hostName: string;
   readonly waitMs: number;
@@ -66,7 +60,7 @@ export function hostCommand(): Command {
     .optionsGroup("For containers, as in docker-compose.yml:")
     .option(
       "--add-robot",
-      "if the run has more hosts than robot processes, add a robot instead of standing by",
+      "if the run has more hosts than robot processes, add a robot instead of standing by, and remove it when stopped",
     )
     .addOption(
       new Option(
@@ -78,14 +72,6 @@ export function hostCommand(): Command {
       new Option(
         "--defer-to <hostname>",
         "like --coordinate, but if this DNS name resolves, wait for the coordinator there, and exit if the name disappears",
-      )
-        .implies({ coordinate: true })
-        .conflicts(["repeat", "waitMs"]),
-    )
-    .addOption(
-      new Option(
-        "--stop-redis",
-        `like --coordinate, but if a host started the coordinator, one host finally shuts Redis down, after ${REDIS_IDLE_MS / 1000} s without a client, if it was started with --dbfilename ${DISPOSABLE_DBFILENAME}`,
       )
         .implies({ coordinate: true })
         .conflicts(["repeat", "waitMs"]),
@@ -185,7 +171,7 @@ class HostSession {
       void this.#host?.close();
     });
     try {
-      while (((await this.#hostOneRun()) || (await this.#endStandby())) && !this.#retry.isStopped) {
+      while ((await this.#hostOneRun()) && !this.#retry.isStopped) {
         this.#waitingSinceMs = monotonicNowMs();
       }
       this.#logger.info({ event: `${this.#role}-ended` });
@@ -209,38 +195,26 @@ class HostSession {
       (reason, isLong) =>
         logger[isLong ? "warn" : "info"]({ event: `${this.#role}-waiting`, reason }),
     );
-    const joined = await this.#retry.untilDone(() =>
+    const host = await this.#retry.untilDone(() =>
       withStore(run, flags, async (store, redis) => {
         for (const warning of redis.warnings) logger.warn({ event: "redis-warning", warning });
         const open = await this.#findRun(store, redis);
         if (open === undefined) return undefined;
-        const coordinator = await coordinatorOf(store);
-        this.#standby?.yieldTo(coordinator);
-        return { coordinator, host: await this.#join(open) };
+        this.#standby?.yieldTo(await coordinatorOf(store));
+        return this.#join(open);
       }),
     );
-    if (joined === undefined) return false;
+    if (host === undefined) return false;
     logger.info({ event: "host-started" });
-    const failure = await joined.host.ended;
-    await joined.host.close();
+    const failure = await host.ended;
+    await host.close();
     if (failure !== undefined) throw new UserError(failure);
-    if (this.#standby === undefined || this.#retry.isStopped) return this.#repeats;
-    // A new coordinator ends the run of a dead one, and then needs these hosts for its own run.
-    const coordinator = await withStore(run, flags, coordinatorOf).catch(() => undefined);
-    return coordinator !== undefined && coordinator !== joined.coordinator;
-  }
-
-  /** Outlasts the coordinator, if a host started it. Returns whether another run follows. */
-  async #endStandby(): Promise<boolean> {
     const standby = this.#standby;
-    if (!standby?.wasNeeded || !this.#flags.stopRedis) return false;
-    await standby.close();
-    if (this.#retry.isStopped) return false;
-    const isRunStarting = await withStore(this.#run, this.#flags, (store) =>
-      standby.stopRedis(store),
-    );
-    this.#standby = new StandbyCoordinator(this.#flags);
-    return isRunStarting;
+    if (standby === undefined || this.#retry.isStopped) return this.#repeats;
+    const isRunFollowing = withStore(run, flags, (store) => standby.isRunFollowing(store));
+    if (!(await isRunFollowing.catch(() => false))) return false;
+    this.#standby = new StandbyCoordinator(flags);
+    return true;
   }
 
   /**

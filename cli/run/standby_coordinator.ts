@@ -24,14 +24,8 @@ import { printNotice } from "../../ui/terminal/wrap.ts";
  */
 export const STANDBY_DELAY_MS = 5000;
 
-/** How long Redis must be without other clients before it is stopped. */
-export const REDIS_IDLE_MS = 10_000;
-
-/**
- * The `dbfilename` with which a server consents to being stopped. Any other server may hold someone
- * else's data, and an idle one looks no different from an unused one.
- */
-export const DISPOSABLE_DBFILENAME = "hearsay-disposable.rdb";
+/** How long a terminated coordinator has to come back. Containers start slowly on a busy machine. */
+const RESTART_TIMEOUT_MS = 20_000;
 
 /** Name of the lease that each arriving host overwrites. The election starts when it expires. */
 const ARRIVAL = robotId("host-arrival");
@@ -45,8 +39,8 @@ const STANDBY = robotId("standby-coordinator");
  */
 const EXITED = "exited";
 
-/** Name of the lease of the one host that stays after the run to stop Redis. */
-const STOPPER = robotId("redis-stopper");
+/** Polling interval after a run. The next `docker compose up` needs the hosts to have exited. */
+const EXIT_POLL_MS = 100;
 
 const LABEL_PREFIX = "standby-";
 
@@ -65,7 +59,7 @@ export class StandbyCoordinator {
   readonly #deferTo: string | undefined;
   #lookup: Promise<boolean> | undefined;
   #hasSeenRegular = false;
-  /** The coordinator of the run that this host joined, if any host started it. */
+  /** The coordinator of the run that this host joined. */
   #joined: string | undefined;
   #hasArrived = false;
   #hasExited = false;
@@ -111,7 +105,7 @@ export class StandbyCoordinator {
    * otherwise wait for the name and start a second run.
    */
   yieldTo(coordinator: string | undefined): void {
-    this.#joined = coordinator?.startsWith(LABEL_PREFIX) ? coordinator : undefined;
+    this.#joined = coordinator;
     if (coordinator === undefined || coordinator.startsWith(`${this.#label}/`)) return;
     this.#child?.kill("SIGKILL");
     this.#exited = undefined;
@@ -134,68 +128,32 @@ export class StandbyCoordinator {
     return this.#exited !== undefined;
   }
 
-  /** Whether this or another host started the coordinator. */
-  get wasNeeded(): boolean {
-    return this.#wasElected || this.#joined !== undefined;
-  }
-
   /**
-   * Waits for the coordinator to exit, and then lets one host stop Redis. Any host can do so, because
-   * the elected one may have died together with its coordinator.
-   *
-   * @returns `true` if another run is starting instead, which needs this host.
+   * Finds out, after the run, whether another one follows that needs this host. A new coordinator
+   * ends the run of a dead one. SIGTERM ends a run too, but may only mean that the coordinator's
+   * container is being restarted, or removed by scaling down.
    */
-  async stopRedis(store: RunStore): Promise<boolean> {
+  async isRunFollowing(store: RunStore): Promise<boolean> {
     const leases = new Leases(store.redis, store.keys);
+    const wasTerminated = (await store.runFields())["reason"] === "interrupted by SIGTERM";
+    const wasElected = this.#joined?.startsWith(LABEL_PREFIX) === true;
+    const waitMs = wasTerminated && !wasElected ? RESTART_TIMEOUT_MS : 0;
+    if (waitMs > 0) printNotice(`waiting up to ${waitMs / 1000} s for the coordinator to restart`);
+    const endMs = performance.now() + waitMs;
     while (!this.#isStopped) {
       const holders = await leases.holders([COORDINATOR, STANDBY]);
       const [coordinator, standby] = [holders.get(COORDINATOR), holders.get(STANDBY)];
       if (coordinator !== undefined && coordinator !== this.#joined) return true;
-      if (coordinator === undefined && (standby === undefined || standby === EXITED)) {
-        if (!(await leases.acquire(STOPPER, this.#holder))) return false;
-        if (standby === undefined) await reportLostCoordinator(store);
-        return this.#stopIdleRedis(store);
+      if (!wasElected && performance.now() >= endMs) return false;
+      if (wasElected && coordinator === undefined && (standby ?? EXITED) === EXITED) {
+        if (wasTerminated) return true;
+        // The lease has expired if the elected host died. Only one of the others reports that.
+        const key = store.keys.lease(STANDBY);
+        if (await store.redis.set(key, EXITED, "PX", STANDBY_DELAY_MS, "NX"))
+          await reportLostCoordinator(store);
+        return false;
       }
-      await sleep(RENEW_MS);
-    }
-    return false;
-  }
-
-  /**
-   * Stops Redis once it has been idle for `REDIS_IDLE_MS`. `docker compose up` returns only when
-   * every service named on its command line has exited. A server that is not marked as disposable
-   * is left running, with a warning.
-   *
-   * @returns `true` if another run is starting instead, which needs this host.
-   */
-  async #stopIdleRedis({ redis, keys }: RunStore): Promise<boolean> {
-    if (redis.isCluster || this.#isStopped) return false;
-    // Managed servers refuse CONFIG.
-    const setting = await redis.config("GET", "dbfilename").catch(() => []);
-    if (!Object.values(setting as object).includes(DISPOSABLE_DBFILENAME)) {
-      printNotice(
-        `warning: Redis stays up, because --stop-redis only stops a server that was started with --dbfilename ${DISPOSABLE_DBFILENAME}`,
-      );
-      return false;
-    }
-    process.stderr.write(`Redis stops after ${REDIS_IDLE_MS / 1000} s without a client.\n`);
-    let [connectionsBefore, usedAtMs] = ["", performance.now()];
-    while (!this.#isStopped) {
-      const leases = new Leases(redis, keys);
-      if ((await leases.renew(new Map([[STOPPER, this.#holder]]))).length > 0) break;
-      const holders = await leases.holders([COORDINATOR, ARRIVAL]);
-      if (holders.values().some((holder) => holder !== undefined)) return true;
-      const info = await redis.info();
-      const connections = /^total_connections_received:(\d+)/m.exec(info)?.[1] ?? "";
-      const isAlone = /^connected_clients:1\b/m.test(info);
-      if (!isAlone || connections !== connectionsBefore) usedAtMs = performance.now();
-      connectionsBefore = connections;
-      if (performance.now() - usedAtMs >= REDIS_IDLE_MS) {
-        // Redis closes the connection instead of replying.
-        await redis.shutdown().catch(() => {});
-        break;
-      }
-      await sleep(RENEW_MS);
+      await sleep(EXIT_POLL_MS);
     }
     return false;
   }

@@ -28,6 +28,10 @@ import {
   keyFileOption,
 } from "../shared/mesh_flags.ts";
 import { commandLogger, withFlagNames } from "../shared/mesh_logger.ts";
+import { sleep } from "../../lib/platform/deadline.ts";
+import { RunStore } from "../../robots/redis/run_store.ts";
+import { printNotice } from "../../ui/terminal/wrap.ts";
+import { RETRY_DELAY_MS, RetryUntil } from "./retry_until.ts";
 import { type RunFlags, withRun } from "./open_run.ts";
 import {
   listenOptionsOf,
@@ -40,6 +44,7 @@ import { PORT_MAX } from "../shared/values.ts";
 
 interface Flags extends RunFlags, ListenOptions, ClusterFlags {
   readonly control?: boolean;
+  readonly repeat?: boolean;
 }
 
 /** Matches the HOST:PORT address of a mesh member. */
@@ -49,7 +54,7 @@ const MEMBER_ADDRESS_PATTERN = /^\[?([\w.:-]+)\]?:(\d{1,5})$/;
 const MESH_FLAG_NAMES = { peers: "the address" };
 
 /** The options that apply to only some kinds of target. */
-const TARGET_OPTIONS = ["control", "redis", "dir", "keyFile", "cluster"];
+const TARGET_OPTIONS = ["control", "repeat", "redis", "dir", "keyFile", "cluster"];
 
 /** The directory in which `hearsay test` saves its results by default. */
 const STORE = "store";
@@ -65,6 +70,7 @@ export function watchCommand(): Command {
     )
     .optionsGroup("For a run:")
     .option("--control", "let any viewer kill robots and change the faults")
+    .option("--repeat", "wait for the run, and then show each later run with its name")
     .addOption(redisOption())
     .addOption(runsDirOption())
     .optionsGroup("For a mesh:")
@@ -132,7 +138,7 @@ async function perform(
     throw new UserError(`cannot watch ${target}: expected ${expected}`, 2);
   }
   if (target !== undefined && isRunName(target) && (await namesRun(target, flags, command))) {
-    accept("a run", "control", "redis", "dir");
+    accept("a run", "control", "repeat", "redis", "dir");
     return showRun(target, flags);
   }
   const recorded = target === undefined ? await newestIn(flags.dir) : await readRunRecord(target);
@@ -143,7 +149,7 @@ async function perform(
   const { run, directory, hasEnded } = recorded;
   const located = target === undefined ? ["dir"] : [];
   if (!hasEnded) {
-    accept(`the run in ${directory}`, "control", "redis", ...located);
+    accept(`the run in ${directory}`, "control", "repeat", "redis", ...located);
     return showRun(run, { ...flags, dir: dirname(directory) });
   }
   accept(`the report of the finished run ${run}`, ...located);
@@ -176,14 +182,35 @@ async function newestIn(dir: string): Promise<RecordedRun> {
 }
 
 async function showRun(run: RunName, flags: Flags): Promise<void> {
-  const { port, host, allowedHosts, control = false } = flags;
-  const directory = (await recordedRun(flags.dir, run))?.directory;
-  await withRun(run, flags, async ({ redis: { url: redisUrl } }) =>
-    keepServingUntilSignal(
-      await watchRun({ run, redisUrl, port, host, allowedHosts, control, directory }),
-      "live",
-    ),
-  );
+  const { port, host, allowedHosts, control = false, repeat = false } = flags;
+  const findDirectory = async (): Promise<string | undefined> =>
+    (await recordedRun(flags.dir, run))?.directory;
+  if (repeat) {
+    const retry = new RetryUntil(Infinity, (reason) => printNotice(`waiting: ${reason}`));
+    await retry.untilDone(() => withRun(run, flags, async () => {}));
+  }
+  await withRun(run, flags, async ({ store, redis: { url: redisUrl } }) => {
+    const directory = await findDirectory();
+    const page = await watchRun({ run, redisUrl, port, host, allowedHosts, control, directory });
+    const closing = new AbortController();
+    const followLaterRuns = async (): Promise<void> => {
+      for (let shownId = store.id; !closing.signal.aborted; await sleep(RETRY_DELAY_MS)) {
+        const latest = new RunStore(store.redis, run);
+        const { state = "dealing" } = (await latest.describe().catch(() => undefined)) ?? {};
+        if (state === "dealing" || latest.id === shownId) continue;
+        shownId = latest.id;
+        await page.unfollow();
+        page.follow(await findDirectory());
+      }
+    };
+    const following = repeat ? followLaterRuns() : undefined;
+    const close = async (): Promise<void> => {
+      closing.abort();
+      await following;
+      await page.close();
+    };
+    await keepServingUntilSignal({ url: page.url, close }, "live");
+  });
 }
 
 async function showMesh(member: string, flags: Flags): Promise<void> {

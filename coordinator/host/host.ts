@@ -38,7 +38,8 @@ import {
 } from "../bullmq/start_queue.ts";
 import { TickRelay } from "./tick_relay.ts";
 import { Ticks } from "../bullmq/ticks.ts";
-import { groupCount, groupOf, membersOf } from "../../robots/redis/robot_groups.ts";
+import { readWinner } from "../../robots/redis/winner_key.ts";
+import { groupCount, groupIndex, groupOf, membersOf } from "../../robots/redis/robot_groups.ts";
 import { CANNOT_START } from "../observe/run_tally.ts";
 import { formatDuration } from "../../lib/format.ts";
 import { outlastOutage } from "../../robots/redis/errors.ts";
@@ -343,8 +344,24 @@ export class Host {
     const own = [...robots].filter((robot) => holders.get(robot) === this.#id);
     const children = own.flatMap((robot) => this.#lastChildren.get(robot) ?? []);
     await Promise.all(children.map((child) => this.#updateRoster(child, "stopped")));
+    if (this.#options.addsRobot) await this.#removeAddedRobots(own);
     await Promise.all(own.map((robot) => this.#leases.release(robot, this.#id)));
     await this.#registry?.deregister();
+  }
+
+  /**
+   * Lets an active run shrink as it grew. It still needs its initial robots, which have the shares,
+   * and its winner, so other hosts take those over.
+   */
+  async #removeAddedRobots(own: readonly RobotId[]): Promise<void> {
+    if (own.length === 0 || hasEnded((await this.#store.poll()).state)) return;
+    const { config } = this.#run;
+    const { keys } = this.#store;
+    const winner = groupOf(config, (await readWinner(this.#redis, keys))?.claimant ?? "");
+    const added = own.filter(
+      (robot) => groupIndex(config, robot) >= groupCount(config) && robot !== winner,
+    );
+    if (added.length > 0) await this.#redis.hdel(keys.roster, ...added);
   }
 
   /** Marks a run that has overrun its timeout as failed, since its coordinator has probably died. */

@@ -39,7 +39,7 @@ export interface WatchedRun extends PageServer {
   /** Stops reading the run from Redis. The page keeps its history. */
   unfollow(): Promise<void>;
   /** Shows a new run with the same name. Call `unfollow` before the old run is replaced. */
-  follow(directory: string): void;
+  follow(directory: string | undefined): void;
 }
 
 /**

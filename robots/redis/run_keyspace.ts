@@ -8,7 +8,7 @@ import { isRobotId, type RobotId } from "../../lib/ids.ts";
 import type { RedisClient } from "./client.ts";
 import { controlKeys, KEY_TTL_MS, type KeyPlacement, queueKeys, type RunKeys } from "./keys.ts";
 import { execAll, execEach } from "./pipeline.ts";
-import { groupNames } from "./robot_groups.ts";
+import { groupNames, groupOf } from "./robot_groups.ts";
 import { decodeRunConfig } from "./stored_json.ts";
 
 interface Keyspace {
@@ -33,12 +33,22 @@ interface KeyList {
 
 /** Reads the index of whichever run Redis holds under this name. */
 export async function readRunIndex({ redis, keys }: Keyspace): Promise<RunIndex> {
-  const steps = redis.pipeline().hget(keys.run, "config").hkeys(keys.roster).smembers(keys.queues);
-  const [config, roster, queues] = (await execAll(steps)) as [string | null, string[], string[]];
+  const steps = redis.pipeline().hget(keys.run, "config").smembers(keys.queues);
+  // A robot that has left the roster still has an inbox and a generation.
+  steps.hkeys(keys.roster).hkeys(keys.generations);
+  const [config, queues, ...names] = (await execAll(steps)) as [
+    string | null,
+    string[],
+    ...string[][],
+  ];
   const placement = config === null ? { robots: 0 } : decodeRunConfig(config);
+  const seen = names
+    .flat()
+    .filter(isRobotId)
+    .map((name) => groupOf(placement, name));
   return {
     placement,
-    slots: [...new Set([...groupNames(placement), ...roster.filter(isRobotId)])],
+    slots: [...new Set([...groupNames(placement), ...seen])],
     // An edited index must not lead to the deletion of another application's keys.
     queues: [keys.startQueue, ...queues.filter((queue) => keys.ownsQueue(queue))],
   };

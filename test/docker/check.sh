@@ -7,7 +7,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-SECTIONS=(basics supervision robots_only host_network scale cluster two_machines)
+SECTIONS=(basics supervision robots_only page host_network scale cluster two_machines)
 # Contains every character that is special in a URL, a shell or a Compose file.
 PASSWORD=$'Zx9%41k @:/#?"\'$HOME\\'
 
@@ -33,6 +33,7 @@ eventually() { # Retries a command until it succeeds.
 hearsay() { compose exec -T robot hearsay "$@"; }
 redis() { compose exec -T redis redis-cli "$@"; }
 has_started() { [ "$(redis hlen hearsay:demo:roster)" = "$1" ]; }
+is_replaced() { [ "$(redis hget hearsay:demo:run id)" != "$1" ]; }
 start_jobs() { # Prints the data of the completed start jobs.
   redis eval "local jobs = redis.call('ZRANGE', KEYS[1] .. 'completed', 0, -1)
     for i, id in ipairs(jobs) do jobs[i] = redis.call('HGET', KEYS[1] .. id, 'data') end
@@ -131,12 +132,38 @@ supervision() {
   compose up --detach --scale robot=3 robot
   eventually has_jobs 1 '"robot":"r3","reason":"initial start"'
   [ "$(count_hosts)" = 3 ] || fail "the new robot is not in the new container"
+
+  step "scaling down removes that robot"
+  compose up --detach --scale robot=2 robot
+  eventually has_started 2
+
+  step "a restarted coordinator starts a new run with the same containers"
+  local id
+  id=$(redis hget hearsay:demo:run id)
+  compose restart coordinator
+  eventually is_replaced "$id"
+  eventually has_started 2
 }
 
 robots_only() {
-  win "up without the coordinator service" --scale robot=5 redis robot
+  compose up --detach --wait redis
+  [ "$(redis set mine kept 2>&1)" = OK ] || fail "redis-cli does not work without a password"
+  win "up without the coordinator service" --scale robot=5 robot
   expect_robots "5 configured"
   copy_results
+
+  step "a minute later, Redis still has each robot's messages"
+  sleep 60
+  for robot in r1 r2 r3 r4 r5; do
+    redis xrange "hearsay:demo:inbox:{$robot}" - + >"$log"
+    [ "$(grep -ac "^has .* of 79 words" "$log")" -ge 5 ] || fail "$robot has no history"
+  done
+  win "second up of the robots" robot
+  [ "$(redis get mine)" = kept ] || fail "the user's key is gone"
+
+  compose down
+  HEARSAY_REDIS_PASSWORD=$PASSWORD win "the robots start Redis if it is down" --scale robot=1 robot
+  [[ "$(redis get hearsay:demo:winner)" == *claimant* ]] || fail "redis-cli does not log in"
 
   step "no robot container coordinates while the coordinator service is slow"
   compose down
@@ -146,6 +173,17 @@ robots_only() {
   docker unpause hearsay-coordinator-1
   finish
   if compose logs robot | grep "run demo"; then fail "there were two coordinators"; fi
+}
+
+page() {
+  step "the live page is published on loopback"
+  compose run --detach --service-ports --label hearsay-check=1 --name hearsay-check-page page
+  win "a run for the page" --scale robot=2
+  eventually sh -c 'docker logs hearsay-check-page | grep "live at"'
+  [ "$(docker port hearsay-check-page 8080)" = 127.0.0.1:8080 ] || fail "the page is not on loopback"
+  docker run --rm --network host --entrypoint node hearsay:0.1.0 \
+    --eval 'process.exit((await fetch(process.argv[1])).ok ? 0 : 1)' \
+    "$(docker logs hearsay-check-page | grep -o 'http://127[^ ]*')" || fail "the page does not load"
 }
 
 host_network() {
@@ -172,7 +210,7 @@ scale() {
 cluster() {
   export COMPOSE_FILE=docker-compose.yml:docker-compose.cluster.yml HEARSAY_REDIS_PASSWORD=$PASSWORD
   win "up with the cluster override" --scale robot=3
-  compose exec -T --env REDISCLI_AUTH="$PASSWORD" redis redis-cli cluster info >"$log"
+  redis cluster info >"$log"
   grep -q cluster_size:3 "$log" || fail "the cluster does not have three primaries"
   win "second up on the same cluster" --scale robot=2
 }
@@ -197,7 +235,7 @@ two_machines() {
   compose -p hearsay-second logs robot >"$log"
   grep -q robot-joined "$log" || fail "the second machine ran no robot"
   [ "$(compose port redis 6379)" = "$HEARSAY_REDIS_BIND:6379" ] || fail "Redis is not on the requested address"
-  redis ping | grep -q NOAUTH || fail "Redis accepts anonymous clients"
+  compose exec -T redis env -u REDISCLI_AUTH redis-cli ping | grep -q NOAUTH || fail "Redis accepts anonymous clients"
 }
 
 [ $# -gt 0 ] || set -- "${SECTIONS[@]}"

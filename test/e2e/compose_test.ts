@@ -28,7 +28,7 @@ interface Service {
 }
 
 interface Compose {
-  readonly services: Record<"redis" | "coordinator" | "robot", Service>;
+  readonly services: Record<"redis" | "coordinator" | "robot" | "page", Service>;
 }
 
 function compose(): Compose {
@@ -76,8 +76,20 @@ describe("docker-compose.yml", () => {
     },
   );
 
-  it("publishes the Redis port only on the loopback interface", () => {
+  it("publishes ports only on the loopback interface", () => {
+    expect(services.page.ports!.map((port) => interpolate(port))).toEqual(["127.0.0.1:8080:8080"]);
     expect(services.redis.ports!.map((port) => interpolate(port))).toEqual(["127.0.0.1:6379:6379"]);
+  });
+
+  it("starts Redis for the robots, unless they use another machine's", () => {
+    expect(resolve(services.robot, {})).toMatchObject({ depends_on: ["redis"] });
+    expect(resolve(services.robot, { HEARSAY_REDIS: "redis://other" })).not.toHaveProperty(
+      "depends_on",
+    );
+  });
+
+  it("leaves the default timeout to the coordinator", () => {
+    expect(services.coordinator.environment).toMatchObject({ HEARSAY_TIMEOUT: null });
   });
 
   it("mounts the results volume at the image's output directory", () => {
@@ -137,12 +149,10 @@ const PASSWORD = `Zx9%41k @:/#?"'$HOME\\`;
 
 /** Starts a Redis and returns a function that starts a service without Docker. */
 async function createProject(settings: Variables) {
-  const redis = await startNode("standalone", {}, ["dbfilename hearsay-disposable.rdb"]);
+  const redis = await startNode("standalone", {});
   await redis.redis.config("SET", "requirepass", PASSWORD);
-  // Close this connection, because `--stop-redis` waits until Redis has no other clients.
-  redis.redis.disconnect();
   const directory = tempDirectory();
-  const start = (name: "coordinator" | "robot", more: Variables = {}): Running => {
+  const start = (name: "coordinator" | "robot" | "page", more: Variables = {}): Running => {
     const variables: Variables = {
       COMPOSE_PROJECT_NAME: "hearsay",
       HEARSAY_REDIS_PASSWORD: PASSWORD,
@@ -160,7 +170,9 @@ async function createProject(settings: Variables) {
       HEARSAY_DISCOVER: "127.0.0.1",
       HEARSAY_RUNS_DIR: directory,
     };
-    const args = command.map((word) => interpolate(word, variables));
+    const args = command.map((word) =>
+      interpolate(word, variables).replace("0.0.0.0", "127.0.0.1"),
+    );
     return startHearsay(args, { env: { ...Object.fromEntries(env), ...local }, cwd: directory });
   };
   return { directory, redis, start };
@@ -187,29 +199,27 @@ test("the coordinator and robot services complete a run with any password, and e
   expect(coordinator!.stdout).toMatch(/docker compose cp robot:\S+demo-\S+ \.\n/);
 });
 
-test.runIf(IS_LONG)(
-  "robot services start a coordinator if there is none, and then stop Redis",
-  async () => {
-    const { directory, redis, start } = await createProject({ HEARSAY_ROBOTS: "2" });
-    const alone = await finishAll([start("robot"), start("robot")]);
-    expect(alone).toMatchObject([{ code: 0 }, { code: 0 }]);
-    await expect(redis.redis.connect()).rejects.toThrow("Connection is closed");
-    const summaries = alone.map(({ stdout }) => stdout).filter(Boolean);
-    expect(summaries).toEqual([expect.stringContaining("reconstructed the secret")]);
+test("robot services start a coordinator if there is none, and leave Redis running", async () => {
+  const { directory, redis, start } = await createProject({ HEARSAY_ROBOTS: "2" });
+  const alone = await finishAll([start("robot"), start("robot")]);
+  expect(alone).toMatchObject([{ code: 0 }, { code: 0 }]);
+  expect(await redis.redis.xlen("hearsay:demo:inbox:{r1}")).toBeGreaterThan(0);
+  expect(alone.map(({ stderr }) => stderr).join()).not.toContain("died");
+  const summaries = alone.map(({ stdout }) => stdout).filter(Boolean);
+  expect(summaries).toEqual([expect.stringContaining("reconstructed the secret")]);
 
-    const results = (await readdir(directory)).sort();
-    expect(results).toEqual([expect.stringMatching(/^demo-\d{8}T/)]);
-    expect(summaries[0]).toContain(`docker compose cp robot:${join(directory, results[0]!)} .\n`);
-    for (const name of results) {
-      const record = await readFile(join(directory, name, "run.json"), "utf8");
-      const { result, config } = JSON.parse(record);
-      expect(result).toMatchObject({ robots: 2, claims: 1, violations: 0, restarts: 0 });
-      expect(result.file).toBe(join(directory, name, "secret.txt"));
-      const written = await readFile(result.file);
-      expect(createHash("sha256").update(written).digest("hex")).toBe(config.secret.sha256);
-    }
-  },
-);
+  const results = (await readdir(directory)).sort();
+  expect(results).toEqual([expect.stringMatching(/^demo-\d{8}T/)]);
+  expect(summaries[0]).toContain(`docker compose cp robot:${join(directory, results[0]!)} .\n`);
+  for (const name of results) {
+    const record = await readFile(join(directory, name, "run.json"), "utf8");
+    const { result, config } = JSON.parse(record);
+    expect(result).toMatchObject({ robots: 2, claims: 1, violations: 0, restarts: 0 });
+    expect(result.file).toBe(join(directory, name, "secret.txt"));
+    const written = await readFile(result.file);
+    expect(createHash("sha256").update(written).digest("hex")).toBe(config.secret.sha256);
+  }
+});
 
 test.runIf(IS_LONG)("robot services exit if their coordinator rejects a setting", async () => {
   const { start } = await createProject({ HEARSAY_LOSS: "2" });
@@ -241,3 +251,42 @@ test.runIf(IS_LONG)("the robot service of a second machine takes part in every r
   robot.process.kill("SIGTERM");
   expect(await robot.finished).toMatchObject({ code: 0, stdout: "" });
 });
+
+test("the robot and page services stay for the run of a restarted coordinator", async () => {
+  const { start } = await createProject({ HEARSAY_ROBOTS: "1", HEARSAY_PAGE_PORT: "0" });
+  const page = start("page");
+  await eventually(() => page.stderr().includes("waiting: run demo not found"));
+  const first = await startCoordinator(start, {
+    HEARSAY_QUIET_PERIOD: "1h",
+    HEARSAY_SEED: "first",
+  });
+  const robot = start("robot", { HEARSAY_LOG_LEVEL: "info" });
+  await eventually(
+    () => robot.stderr().includes("robot-joined") && page.stdout().includes("live at"),
+  );
+  first.process.kill("SIGTERM");
+  await first.finished;
+  const ends = await finishAll([start("coordinator", { HEARSAY_SEED: "second" }), robot]);
+  expect(ends).toMatchObject([{ code: 0 }, { code: 0 }]);
+
+  const { body } = await fetch(new URL("events", /http\S+/.exec(page.stdout())![0]));
+  let shown = "";
+  for await (const chunk of body!)
+    if ((shown += Buffer.from(chunk).toString()).includes("r1 won")) break;
+  expect(shown).toContain("seed second");
+  page.process.kill("SIGINT");
+  expect(await page.finished).toMatchObject({ code: 0 });
+});
+
+test.runIf(IS_LONG)(
+  "the other robot services start over if the coordinating one is removed",
+  async () => {
+    const { start } = await createProject({ HEARSAY_ROBOTS: "2", HEARSAY_LOG_LEVEL: "info" });
+    const first = start("robot", { HEARSAY_QUIET_PERIOD: "1h" });
+    await eventually(() => first.stderr().includes("robot-joined"));
+    const second = start("robot");
+    await eventually(() => second.stderr().includes("robot-joined"));
+    first.process.kill("SIGTERM");
+    expect((await second.finished).stdout).toContain("reconstructed the secret");
+  },
+);

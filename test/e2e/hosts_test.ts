@@ -5,6 +5,7 @@ import { expect, test } from "vitest";
 
 import type { RunStatus } from "../../cli/run/status_snapshot.ts";
 import { sendControl } from "../../coordinator/host/control.ts";
+import { readRunIndex } from "../../robots/redis/run_keyspace.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { type RobotId, robotId } from "../../lib/ids.ts";
 import type { FaultPlan } from "../../lib/faults/plan.ts";
@@ -17,8 +18,7 @@ import {
   startHearsay,
 } from "../support/hearsay.ts";
 import { freshRun, openRedis, redisUrl } from "../support/redis.ts";
-import { startNode } from "../support/redis_node.ts";
-import { makeRun, openStore, r1 } from "../cli/fixture.ts";
+import { makeRun, openStore, r1, r2, r3 } from "../cli/fixture.ts";
 import { hearsayInProcess } from "../cli/in_process.ts";
 import { IS_LONG } from "../support/runs.ts";
 import { robotProcessesOf } from "../support/processes.ts";
@@ -151,13 +151,37 @@ test("a run finishes on the remaining host after the coordinator is killed", asy
   expect((await readFile(join(venus.dir, run, "secret.txt"))).length).toBe(config.secret.bytes);
 });
 
-test("with --add-robot, a host that would stand by adds a robot to the run", async () => {
+test("with --add-robot, a host that would stand by adds a robot until it is stopped", async () => {
   const { store, startHost, on: robotsOn } = await startRun("--hosted", "1", "--robots", "1");
-  await eventually(async () => (await store.roster()).size === 1);
-  startHost("extra", 4, {}, "--add-robot");
+  await eventually(async () => (await store.redis.exists(store.keys.winner)) === 1);
+  const extra = startHost("extra", 4, {}, "--add-robot");
   await eventually(async () => (await robotsOn("extra")).length > 0);
   expect(await robotsOn("extra")).toEqual(["r2"]);
   expect((await store.rosterEntry(r1))?.generation).toBe(1);
+  extra.process.kill("SIGTERM");
+  await extra.finished;
+  expect(await store.slots()).toEqual([r1]);
+  expect((await readRunIndex(store)).slots).toEqual(["r1", "r2"]);
+});
+
+test("a stopped host with --add-robot leaves the initial robots and the winner to others", async () => {
+  const { run, store } = await makeRun({ robots: 1, config: { quietMs: 3_600_000 } });
+  for (const robot of [r2, r3])
+    await store.addRobot(robot, { host: "", pid: 0, generation: 0, state: "restarting" });
+  await store.redis.set(store.keys.winner, JSON.stringify({ claimant: r3, boot: 1, digest: "" }));
+  const host = startHearsay([
+    "host",
+    run,
+    "--add-robot",
+    "--redis",
+    redisUrl(),
+    "--runs-dir",
+    tempDirectory(),
+  ]);
+  await eventually(() => host.stderr().match(/robot-joined/g)?.length === 3);
+  host.process.kill("SIGTERM");
+  await host.finished;
+  expect([...(await store.roster()).keys()].sort()).toEqual([r1, r3]);
 });
 
 test.runIf(IS_LONG)("hosts that wait for a run start with equal shares", async () => {
@@ -217,40 +241,10 @@ test.runIf(IS_LONG)(
   },
 );
 
-/** Runs `host --stop-redis` on a server that holds other data. */
-async function runOn(settings: readonly string[]) {
-  const { port, redis } = await startNode("standalone", {}, settings);
-  await redis.set("customer", "data");
-  redis.disconnect();
-  const args = ["--redis", `redis://127.0.0.1:${port}`, "--runs-dir", tempDirectory()];
-  const env = { HEARSAY_ROBOTS: "1" };
-  const host = startHearsay(["host", freshRun(), "--stop-redis", ...args], { env });
-  return { redis, ...(await host.finished) };
-}
-
-test.runIf(IS_LONG)("--stop-redis stops only a server that is marked as disposable", async () => {
-  const [shared, disposable] = await Promise.all([
-    runOn([]),
-    runOn(["dbfilename hearsay-disposable.rdb"]),
-  ]);
-  expect(shared.stderr).toContain("Redis stays up");
-  await shared.redis.connect();
-  expect(await shared.redis.get("customer")).toBe("data");
-  await expect(disposable.redis.connect()).rejects.toThrow("Connection is closed");
-  expect([shared.code, disposable.code]).toEqual([0, 0]);
-});
-
-test.runIf(IS_LONG)("--stop-redis works after the coordinating host has died", async () => {
-  const { port, redis } = await startNode("standalone", {}, ["dbfilename hearsay-disposable.rdb"]);
+test.runIf(IS_LONG)("one host reports the outcome if the coordinating host has died", async () => {
   const run = freshRun();
-  const { keys } = new RunStore(redis, run);
-  const args = [
-    "--stop-redis",
-    "--redis",
-    `redis://127.0.0.1:${port}`,
-    "--runs-dir",
-    tempDirectory(),
-  ];
+  const { redis, keys } = await openStore(run);
+  const args = ["--coordinate", "--redis", redisUrl(), "--runs-dir", tempDirectory()];
   const env = { HEARSAY_ROBOTS: "3", HEARSAY_QUIET_PERIOD: "5s" };
   const hosts = [1, 2, 3].map(() => startHearsay(["host", run, ...args], { env }));
   await eventually(() => hosts.every(({ stderr }) => stderr().includes("host-started")));
@@ -258,10 +252,8 @@ test.runIf(IS_LONG)("--stop-redis works after the coordinating host has died", a
     const holder = await redis.get(keys.lease(robotId(lease)));
     process.kill(Number(holder!.split("/")[1]), "SIGKILL");
   }
-  redis.disconnect();
   const stderr = (await Promise.all(hosts.map((host) => host.finished)))
     .map((done) => done.stderr)
     .join("");
   expect(stderr.match(/the coordinator of run \S+ died.* r\d won/g)).toHaveLength(1);
-  await expect(redis.connect()).rejects.toThrow("Connection is closed");
 });

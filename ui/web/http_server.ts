@@ -52,8 +52,10 @@ export async function servePages(
     server.listen(port, host, resolve);
   });
   const { port: bound } = server.address() as AddressInfo;
+  // Some browsers refuse to open 0.0.0.0.
+  const name = host === "0.0.0.0" ? "127.0.0.1" : host;
   return {
-    url: `http://${host.includes(":") ? `[${host}]` : host}:${bound}/`,
+    url: `http://${name.includes(":") ? `[${name}]` : name}:${bound}/`,
     close: () =>
       new Promise((resolve) => {
         server.close(() => resolve());

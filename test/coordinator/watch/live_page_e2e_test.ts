@@ -140,7 +140,7 @@ it("disconnects while the tab is hidden, and shows an error if the server reject
   const browser = await startChromium();
   try {
     const { page } = await openWatched(browser);
-    await page.goto(server.url.replace("0.0.0.0", "127.0.0.1"));
+    await page.goto(server.url);
     await eventually(() => feed.listeners === 1);
     const setHidden = (hidden: boolean): Promise<unknown> =>
       page.evaluate(

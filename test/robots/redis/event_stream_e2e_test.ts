@@ -161,3 +161,36 @@ test("stores the exact bytes of a quarantined message", async () => {
   ]);
   expect(Uint8Array.from(fields[7]!)).toEqual(evidence);
 });
+
+test("describes each event in its text field", async () => {
+  const { redis, keys } = await fixture();
+  const robot = "r1";
+  const table: [HearsayEvent, string][] = [
+    [{ kind: "sent", robot, count: 3, peers: ["r2", "r4"] }, "r1 sent 3 messages to r2, r4"],
+    [{ kind: "lost", robot, peers: [], reason: "10% loss" }, "r1 lost 1 message: 10% loss"],
+    [{ kind: "received", robot, peers: ["r2"] }, "r1 received 1 message from r2"],
+    [{ kind: "rejected", robot, peers: ["r2"] }, "r1 could not deliver 1 message to r2"],
+    [
+      { kind: "merged", robot, count: 2, peers: ["r2"], known: 4, total: 8 },
+      "r1 learned 2 words from r2 (has 4 of 8 words)",
+    ],
+    [{ kind: "started", robot, total: 8 }, "r1 started (has 0 of 8 words)"],
+    [{ kind: "ticked", robot, count: 2 }, "r1 ran 2 gossip rounds"],
+    [{ kind: "winner", robot, host: "box" }, "r1 won"],
+    [{ kind: "written", robot, file: { path: "/x" } }, "r1 wrote /x"],
+    [{ kind: "hindered", robot: "", host: "box", reason: "why" }, "host box reports: why"],
+    [{ kind: "stuck", robot: "", reason: "why" }, "the run cannot finish: why"],
+    [{ kind: "stuck", robot: "" }, "the run can finish again"],
+    [{ kind: "died", robot, reason: "x".repeat(291) }, `r1 died: ${"x".repeat(291)}`],
+    [{ kind: "died", robot, reason: "x".repeat(292) }, `r1 died: ${"x".repeat(291)}...`],
+  ];
+  await appendEvents(
+    redis,
+    keys,
+    table.map(([event]) => event),
+  );
+  const rows = await redis.xrange(keys.events, "-", "+");
+  expect(rows.map(([, fields]) => fields[fields.indexOf("text") + 1])).toEqual(
+    table.map(([, text]) => text),
+  );
+});
