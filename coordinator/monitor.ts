@@ -24,6 +24,9 @@ import { explainTimeout, STOP_REASON } from "./observe/run_result.ts";
 import { RunTally } from "./observe/run_tally.ts";
 import { RejectionDetector } from "./rejection_detector.ts";
 import type { RunContext } from "./setup.ts";
+import { outlastOutage } from "../robots/redis/errors.ts";
+import type { StoredWin } from "../robots/redis/run_store.ts";
+import { applyWin, restoreClaim, restoreOutcome } from "./reconcile_winner.ts";
 
 const POLL_MS = 100;
 
@@ -36,6 +39,12 @@ const RENEW_EXPIRY_MS = 60_000;
 /** How long to wait for the robots' final events after the run ends. */
 const DRAIN_TIMEOUT_MS = 3000;
 
+/**
+ * How long a winner that has written its file may make no progress before the coordinator ends the
+ * run for it. It exceeds the time for which a winner keeps the run open after a failover.
+ */
+const SILENT_WINNER_MS = 15_000;
+
 /** Records how a run ends. It starts out empty and is updated during monitoring and teardown. */
 export interface Termination {
   /** Why the run is ending early. Setting it makes {@linkcode RunMonitor.waitForEnd} return. */
@@ -44,11 +53,30 @@ export interface Termination {
   timeout?: { readonly redisProblem: string | undefined } | undefined;
   /** Whether the run ended early because nothing could make it finish. */
   isHopeless?: boolean;
+  /** Whether to stop waiting for Redis, because the user wants to leave or waiting has failed. */
+  skipsWaits?: boolean;
   /**
    * The run's final state. If Redis loses its data, this state is written back so that a finished
    * run does not appear to be running again.
    */
   state?: RunState | undefined;
+}
+
+/** Performs an idempotent step of the teardown. It outlasts a stall, unless an earlier step could not. */
+export async function whileEnding<T>(
+  { watcher }: RunContext,
+  termination: Termination,
+  step: () => Promise<T>,
+): Promise<T> {
+  try {
+    return await outlastOutage(step, {
+      isCanceled: () => termination.skipsWaits === true,
+      onWait: (message) => watcher.note(message),
+    });
+  } catch (error) {
+    termination.skipsWaits = true;
+    throw error;
+  }
 }
 
 interface PollResult {
@@ -72,6 +100,10 @@ export class RunMonitor {
   /** The obstacle that the event stream holds, or `undefined` if Redis may have lost it. */
   #reportedObstacle: string | undefined = "";
   #endedAtMs = Infinity;
+  /** The win that was read together with the state. The events about it may never arrive. */
+  #win: StoredWin | undefined;
+  /** The number of pieces that the winner has uploaded, and since when. */
+  #upload: { readonly pieces: number; readonly sinceMs: number } | undefined;
   #isPaused: boolean;
 
   constructor(
@@ -102,7 +134,10 @@ export class RunMonitor {
     const { config, redisUrl, store } = this.#context;
     const termination = this.#termination;
     const interrupt = (reason: string): void => void (termination.interruption ??= reason);
-    const rejections = new RejectionDetector(redisUrl, store.run, interrupt);
+    const rejections = new RejectionDetector(redisUrl, store.run, (reason) => {
+      termination.skipsWaits = true;
+      interrupt(reason);
+    });
     let renewAtMs = monotonicNowMs() + RENEW_EXPIRY_MS;
     let checkAtMs = 0;
     while (termination.interruption === undefined) {
@@ -123,20 +158,28 @@ export class RunMonitor {
         checkAtMs = monotonicNowMs() + SUPERVISION_MS;
         // The next poll reports whether Redis is unavailable.
         await this.#checkSupervision().catch(() => {});
+        await this.#checkWinner().catch(() => {});
       }
       const deadlineMs = this.#isPaused ? Infinity : this.#context.startedAtMs + config.timeoutMs;
       if (monotonicNowMs() >= deadlineMs && termination.interruption === undefined) {
         const outage = redisUnavailable ? "Redis is not responding" : undefined;
         termination.timeout = { redisProblem: rejections.reason ?? outage };
+        // Redis is worth waiting for only if it may be hiding a win.
+        termination.skipsWaits ||= redisUnavailable && this.tally.complete === 0;
         this.#updateTimeoutReason();
       }
     }
-    return (this.#endedAtMs = monotonicNowMs());
+    this.#endedAtMs = monotonicNowMs();
+    if (termination.state === undefined) {
+      await whileEnding(this.#context, termination, () => this.#endForWinner()).catch(() => {});
+    }
+    return this.#endedAtMs;
   }
 
   /**
    * Reads the robots' final events. The wait for remote robots is bounded, because a killed robot
-   * never reports that it stopped.
+   * never reports that it stopped. A run whose file turns out to be written counts as won, whatever
+   * else has ended it.
    *
    * @param hostClosed Resolves once the local robots have flushed their events and exited.
    * @param isHostedHere Checks whether a robot's latest process was started by this coordinator.
@@ -149,11 +192,21 @@ export class RunMonitor {
     const hasRemoteRobots = (): boolean =>
       [...this.tally.robots].some(([robot, { stopped }]) => !stopped && !isHostedHere(robot));
     await hostClosed;
+    const describe = (): Promise<unknown> => this.#context.store.describe();
+    await whileEnding(this.#context, this.#termination, describe).catch(() => {});
     do {
       const { eventCount } = await this.#poll();
       if (eventCount === 0 && !hasRemoteRobots()) break;
     } while (monotonicNowMs() < deadlineMs);
     await this.#reportFinalDeaths(isHostedHere).catch(() => {});
+    applyWin(this.tally, this.#win);
+    if (this.tally.written !== undefined) {
+      Object.assign(this.#termination, {
+        state: "won",
+        interruption: undefined,
+        timeout: undefined,
+      });
+    }
     this.#updateTimeoutReason();
   }
 
@@ -168,6 +221,22 @@ export class RunMonitor {
     }
     if (!isFatal || this.#termination.interruption !== undefined) return;
     Object.assign(this.#termination, { interruption: reason, isHopeless: true });
+  }
+
+  /** Ends the run if the winner has written its file, and has since died or frozen. */
+  async #checkWinner(): Promise<void> {
+    if (this.tally.written === undefined) return;
+    const pieces = await this.#context.store.resultPieces.count();
+    if (pieces !== this.#upload?.pieces) this.#upload = { pieces, sinceMs: monotonicNowMs() };
+    if (monotonicNowMs() - this.#upload.sinceMs >= SILENT_WINNER_MS) await this.#endForWinner();
+  }
+
+  /** Marks the run as won if the holder of the winner key has written its file. */
+  async #endForWinner(): Promise<void> {
+    const { store } = this.#context;
+    if (await store.isReplaced()) return;
+    const written = await restoreClaim(store, this.tally);
+    if (written !== undefined) await restoreOutcome(store, written);
   }
 
   async #readSupervision(): Promise<SupervisionState> {
@@ -241,10 +310,13 @@ export class RunMonitor {
         this.#context.startedAtMs = description.startedAtMs;
       }
       state = description?.state;
+      this.#win ??= description?.win;
       if (!hasEnded(state) && store.hasLostData(description?.epoch)) await this.#restore();
       this.#updateView(state, events);
       return { state, eventCount: events.length, redisUnavailable: false };
     } catch {
+      // The winner cannot make progress while Redis is unavailable.
+      this.#upload = undefined;
       this.#updateView(undefined, []);
       await sleep(POLL_MS);
       return { state, eventCount: events.length, redisUnavailable: true };

@@ -8,7 +8,7 @@ import { robotId } from "../lib/ids.ts";
 import { monotonicNowMs } from "../lib/platform/clock.ts";
 import { retryFor } from "../lib/platform/deadline.ts";
 import { FAILOVER_GRACE_MS } from "../robots/redis/replication.ts";
-import type { RunStore } from "../robots/redis/run_store.ts";
+import type { RunStore, StoredWin } from "../robots/redis/run_store.ts";
 import { claimWinner, readWinner } from "../robots/redis/winner_key.ts";
 import type { RunTally, WrittenFile } from "./observe/run_tally.ts";
 
@@ -47,25 +47,30 @@ export async function restoreClaim(
 /** Ends the run on behalf of the robot that wrote the file. */
 export async function restoreOutcome(store: RunStore, written: WrittenFile): Promise<void> {
   const { robot, path, bytes, sha256 } = written;
-  await store.end("won", { winner: robot, file: path, bytes, sha256 });
+  const fields = { winner: robot, file: path, bytes, sha256 };
+  if (!(await store.end("won", fields)).changed) await store.correctOutcome(fields);
+}
+
+/** Adds the win in the run's hash to `tally`, unless the events have already reported it. */
+export function applyWin(tally: RunTally, win: StoredWin | undefined): void {
+  if (win === undefined || win.robot === tally.written?.robot) return;
+  const atMs = monotonicNowMs();
+  tally.apply({ kind: "winner", robot: win.robot, atMs });
+  tally.apply({ kind: "written", ...win, atMs });
 }
 
 async function reconcile(store: RunStore, tally: RunTally): Promise<void> {
-  const [fields, claim] = await Promise.all([
-    store.runFields(),
+  const [run, claim, isReplaced] = await Promise.all([
+    store.describe(),
     readWinner(store.redis, store.keys),
+    store.isReplaced(),
   ]);
-  const { state, winner, file, bytes, sha256 = "" } = fields;
-  // Do not re-create the keys of a run that has been cleaned.
-  if (state === undefined) return;
-  const atMs = monotonicNowMs();
-  if (claim !== undefined) tally.apply({ kind: "winner", robot: claim.claimant, atMs });
-  if (winner !== undefined && file !== undefined && winner !== tally.written?.robot) {
-    const stored = { path: file, bytes: Number(bytes), sha256 };
-    tally.apply({ kind: "winner", robot: winner, atMs });
-    tally.apply({ kind: "written", robot: winner, atMs, file: stored });
-  }
-  if (claim !== undefined && winner !== undefined) return;
+  // Do not re-create the keys of a run that has been cleaned, or touch those of a newer run.
+  if (run === undefined || isReplaced) return;
+  if (claim !== undefined)
+    tally.apply({ kind: "winner", robot: claim.claimant, atMs: monotonicNowMs() });
+  applyWin(tally, run.win);
+  if (claim !== undefined && run.win !== undefined) return;
   const written = await restoreClaim(store, tally);
   if (written !== undefined) await restoreOutcome(store, written);
 }

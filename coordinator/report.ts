@@ -90,17 +90,17 @@ export class RunReport {
     });
   }
 
-  #command({ file }: RunResult): string {
+  #command({ copy }: RunResult): string {
     const { config, hidesSecret, command = `hearsay run --seed ${config.seed}` } = this.#options;
     // Have the command read the secret from the run's output file, so that the report does not
     // reveal the secret.
     return hidesSecret
-      ? `${command} --secret-file ${shellQuote(file ?? SECRET_PLACEHOLDER)}`
+      ? `${command} --secret-file ${shellQuote(copy ?? SECRET_PLACEHOLDER)}`
       : command;
   }
 
   /** Lists the caveats to show next to the command that reproduces the run. */
-  #reproductionCaveats({ file, restarts }: RunResult): string[] {
+  #reproductionCaveats({ copy, restarts }: RunResult): string[] {
     const { hidesSecret, killEveryMs, faults, hasKeptFaults } = this.#options;
     const hasKills =
       killEveryMs !== undefined || faults.rules.some(({ kind }) => familyOf(kind) === "process");
@@ -115,7 +115,7 @@ export class RunReport {
             `During the run, ${interventions.join(" and ")}. The command below does not reproduce these events.`,
           ]
         : []),
-      ...(hidesSecret && file === null
+      ...(hidesSecret && copy === null
         ? [`To reproduce the run, first write the secret to ${SECRET_PLACEHOLDER}.`]
         : []),
     ];

@@ -52,6 +52,7 @@ export class Run {
   /** Ends the run early. Only the first reason is kept. */
   interrupt(reason: string): void {
     this.#termination.interruption ??= reason;
+    this.#termination.skipsWaits = true;
   }
 
   /** Creates the run in Redis and on disk; see {@linkcode setUpRun}. */
@@ -82,7 +83,7 @@ export class Run {
       host?.hasStarted(groupOf(config, robot), monitor.tally.processOf(robot)?.generation) ?? false;
     try {
       failovers.start();
-      await host?.start();
+      await host?.start(() => termination.skipsWaits === true);
       await enqueueStartJobs(context);
       nemeses.start();
 
@@ -97,7 +98,7 @@ export class Run {
       }
       const { interruption } = termination;
       report.start(context.startedAtMs);
-      return await writeResults(context, report, isHostedHere, {
+      return await writeResults(context, termination, report, isHostedHere, {
         tally: monitor.tally,
         endedAtMs,
         deletedClaims: nemeses.deletedClaims,
@@ -111,7 +112,7 @@ export class Run {
       failovers.stop();
       await nemeses.stop();
       await host?.close();
-      await closeRun(context);
+      await closeRun(context, termination);
     }
   }
 }

@@ -158,10 +158,10 @@ function hashTagsOf({ redis, run }: RunStore): number[] | undefined {
 
 /** Creates the host for this machine's robots. Returns `undefined` with `--hosted 0`. */
 export function createHost({ options, redisUrl, logger, logFile }: RunContext): Host | undefined {
-  const { run, hostName: name, hosted: capacity, dir, out, logLevel } = options;
+  const { run, hostName: name, hosted: capacity, dir, logLevel } = options;
   if (capacity === 0) return undefined;
   const stderr = logFile?.fd ?? "inherit";
-  return new Host({ redisUrl, run, name, capacity, dir, out, logger, logLevel, stderr });
+  return new Host({ redisUrl, run, name, capacity, dir, logger, logLevel, stderr });
 }
 
 /** Creates the external fault injectors without starting them. */
@@ -209,6 +209,7 @@ export function runSettings(context: RunContext): Record<string, unknown> {
   // Record the Redis URL so that other CLI commands can find the run without `--redis`.
   return {
     run,
+    id: context.store.id,
     seed,
     startedAt,
     config,

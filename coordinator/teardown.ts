@@ -3,15 +3,13 @@
  *
  * @module
  */
-import { readFile } from "node:fs/promises";
 import { pollUntil, withDeadline } from "../lib/platform/deadline.ts";
 import { close } from "../robots/redis/connect.ts";
 import { expireRunKeys } from "../robots/redis/run_keyspace.ts";
 import type { RunStore } from "../robots/redis/run_store.ts";
-import { sha256 } from "../lib/storage/write_atomically.ts";
-import type { Termination } from "./monitor.ts";
+import { collectResult } from "./collect_result.ts";
+import { type Termination, whileEnding } from "./monitor.ts";
 import { problemsOf, resultOf, type RunEnding } from "./observe/run_result.ts";
-import type { RunTally } from "./observe/run_tally.ts";
 import type { RunOutcome } from "./observe/run_view.ts";
 import type { RunReport } from "./report.ts";
 import { type RunContext, runSettings } from "./setup.ts";
@@ -39,16 +37,19 @@ export async function storeInterruption(store: RunStore, termination: Terminatio
   }
 }
 
-/** Verifies the winner's file, and writes run.json and report.html. */
+/** Collects the winner's file, and writes run.json and report.html. */
 export async function writeResults(
   context: RunContext,
+  termination: Termination,
   report: RunReport,
   isHostedHere: (robot: string) => boolean,
   observed: Pick<RunEnding, "tally" | "endedAtMs" | "interruption" | "deletedClaims">,
 ): Promise<RunOutcome> {
   const { options, config, startedAtMs, rules, directory } = context;
   const { tally } = observed;
-  const fileSha256 = await hashWinnerFile(tally, isHostedHere);
+  const { written } = tally;
+  const isWinnerHere = written !== undefined && isHostedHere(written.robot);
+  const collected = written && (await collectResult(context, termination, written, isWinnerHere));
   const ending: RunEnding = {
     ...observed,
     run: options.run,
@@ -57,33 +58,35 @@ export async function writeResults(
     secret: config.secret,
     startedAtMs,
     expectsStop: options.control === true,
-    ...(fileSha256 !== undefined && { fileSha256 }),
-    ...(options.out !== undefined && { out: options.out }),
+    collected,
+    isWinnerHere,
   };
   const result = resultOf(ending);
   const problems = problemsOf(ending);
   const fired = Object.fromEntries(rules.map((rule) => [rule, tally.fired.get(rule) ?? 0]));
   const neverFired = rules.filter((rule) => !tally.fired.has(rule));
-  await directory.record({ ...runSettings(context), result, problems, fired, neverFired });
-  await directory.report(await report.page(result, problems));
+  const warnings = [...tally.warnings.keys(), ...(collected?.warnings ?? [])];
+  const warn = (error: Error): void =>
+    void warnings.push(`cannot write to ${directory.path}: ${error.message}`);
+  await directory
+    .record({ ...runSettings(context), result, problems, fired, neverFired })
+    .catch(warn);
+  await directory.report(await report.page(result, problems)).catch(warn);
   const hasRemoteRobots = [...tally.robots].some(
     ([robot, { generation }]) => generation > 0 && !isHostedHere(robot),
   );
-  const isFileRemote = tally.written !== undefined && fileSha256 === undefined;
-  const warnings = [...tally.warnings.keys()];
   return {
     result,
     problems,
     warnings,
     hasRemoteRobots,
-    isFileRemote,
     directory: directory.path,
     neverFired,
   };
 }
 
 /** Renews the expiry of the run's keys, and closes its files, view and Redis connections. */
-export async function closeRun(context: RunContext): Promise<void> {
+export async function closeRun(context: RunContext, termination: Termination): Promise<void> {
   const { directory, watcher, store, blocking, logFile, logger } = context;
   if (context.options.expectedHosts) {
     // Outlast the hosts. Otherwise, the next Compose command could find their containers still
@@ -92,6 +95,9 @@ export async function closeRun(context: RunContext): Promise<void> {
     await pollUntil(HOSTS_EXIT_TIMEOUT_MS, countHosts, (hosts) => hosts === 0);
   }
   try {
+    await whileEnding(context, termination, async () => {
+      if (!(await store.isReplaced())) await store.redis.unlink(store.keys.result);
+    });
     await withDeadline(expireRunKeys(store), EXPIRE_TIMEOUT_MS, "setting the expiry of the keys");
   } catch (error) {
     logger.warn({ event: "key-expiry-failed", error: String(error) });
@@ -100,21 +106,4 @@ export async function closeRun(context: RunContext): Promise<void> {
   watcher.close();
   await Promise.all([close(store.redis), close(blocking)]);
   logFile?.close();
-}
-
-/**
- * Returns the SHA-256 of the winner's file. If the file cannot be read, returns "missing" when the
- * winner ran on the coordinator's host and `undefined` otherwise.
- */
-async function hashWinnerFile(
-  tally: RunTally,
-  isHostedHere: (robot: string) => boolean,
-): Promise<string | undefined> {
-  const { written } = tally;
-  if (written === undefined) return undefined;
-  try {
-    return sha256(await readFile(written.path));
-  } catch {
-    return isHostedHere(written.robot) ? "missing" : undefined;
-  }
 }

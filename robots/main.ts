@@ -42,7 +42,7 @@ async function main(): Promise<number> {
       whenReady(commands, READY_TIMEOUT_MS),
       whenReady(blocking, READY_TIMEOUT_MS),
     ]);
-    const options = { group: robot, generation, host, dir, out: settings.out, blocking, logger };
+    const options = { group: robot, generation, host, dir, blocking, logger };
     const group = await retryFor(READY_TIMEOUT_MS, () => {
       // Do not wait for shares that fault injection has deleted since this process was spawned.
       const deleted = backlog.filter((message) => "forget" in message && message.forget);

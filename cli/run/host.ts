@@ -14,7 +14,7 @@ import type { RobotId } from "../../lib/ids.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { type Logger, type LogLevel, makeLogger } from "../../lib/platform/logger.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import type { RunName } from "../../robots/redis/keys.ts";
+import { COORDINATOR, type RunName } from "../../robots/redis/keys.ts";
 import { groupOf } from "../../robots/redis/robot_groups.ts";
 import { hasEnded } from "../../robots/redis/run_config.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
@@ -22,7 +22,6 @@ import { booleanFromEnv, hostNameOption, logLevelOption } from "../shared/shared
 import { onSignals } from "../shared/signals.ts";
 import { durationOption, integerInRange, robotId } from "../shared/values.ts";
 import { checkMachine, ROBOTS_MAX } from "./group_options.ts";
-import { COORDINATOR } from "./name_lease.ts";
 import { commandOnRun, type OpenRun, type RunFlags, unknownRun, withStore } from "./open_run.ts";
 import { RETRY_DELAY_MS, RetryUntil } from "./retry_until.ts";
 import { STANDBY_DELAY_MS, StandbyCoordinator } from "./standby_coordinator.ts";

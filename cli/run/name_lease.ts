@@ -6,22 +6,15 @@
  */
 import { ownCommand } from "../../lib/platform/own_command.ts";
 import type { RedisClient } from "../../robots/redis/client.ts";
-import { robotId } from "../../lib/ids.ts";
 import { explainIfSlow, pollUntil } from "../../lib/platform/deadline.ts";
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
-import type { RunName } from "../../robots/redis/keys.ts";
+import { COORDINATOR, type RunName } from "../../robots/redis/keys.ts";
 import { LEASE_MS, Leases, RENEW_MS } from "../../coordinator/host/leases.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { endRun } from "./stop.ts";
 import { describeHolders, waitForLeases } from "./wait_for_leases.ts";
 import { type OutageOptions, outlastOutage } from "../../robots/redis/errors.ts";
-
-/**
- * Name of the coordinator's lease. Leases are keyed by robot name, so the coordinator uses a
- * placeholder.
- */
-export const COORDINATOR = robotId("coordinator");
 
 /** How long to wait for the lease of a dead coordinator to expire. */
 const EXPIRY_WAIT_MS = 2 * LEASE_MS;

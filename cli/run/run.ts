@@ -374,11 +374,6 @@ async function resolveOptions(flags: Flags & { readonly again: boolean }): Promi
       `cannot schedule gossip every ${formatDuration(gossipMs)} with BullMQ: set --gossip-interval to at least ${durationArgument(BULLMQ_PERIOD_MS_MIN)} or use --ticks timer`,
     );
   }
-  if (flags.out !== undefined && hosted === 0) {
-    throwUsageError(
-      "cannot use --out with --hosted 0: the winning robot would run on another host and write the secret to that host's --runs-dir",
-    );
-  }
   checkMachine({ ...flags, robots: hosted });
   const faults = expandRanges(await plannedFaults(flags));
   if (hosted > 0 && !canPauseProcesses()) refuseProcessPauses(faults, flags, flags.hostName);

@@ -156,6 +156,10 @@ function winnerText({ winner, file, host }: RunStatus): string {
   const { claimant, generation, digest } = winner;
   const where = host === null ? "" : ` on host ${printable(host)}`;
   const written =
-    file === null ? "has not written its file yet" : `wrote ${printable(file)}${where}`;
+    file === null
+      ? "has not written its file yet"
+      : file === ""
+        ? "passed its result to the coordinator"
+        : `wrote ${printable(file)}${where}`;
   return `${claimant} (generation ${generation}), sha256 ${digest}, ${written}`;
 }

@@ -23,7 +23,7 @@ import {
 import { groupNames } from "../../robots/redis/robot_groups.ts";
 import type { Claim } from "../../robots/secret/winner_protocol.ts";
 import { readWinner } from "../../robots/redis/winner_key.ts";
-import { COORDINATOR } from "./name_lease.ts";
+import { COORDINATOR } from "../../robots/redis/keys.ts";
 import type { OpenRun } from "./open_run.ts";
 import { sortRobots } from "../../coordinator/host/robot_order.ts";
 import { scanEntries } from "../../robots/redis/scan_stream.ts";

@@ -43,6 +43,7 @@ import { groupCount, groupIndex, groupOf, membersOf } from "../../robots/redis/r
 import { CANNOT_START } from "../observe/run_tally.ts";
 import { formatDuration } from "../../lib/format.ts";
 import { outlastOutage } from "../../robots/redis/errors.ts";
+import { findWriteProblem, resultDirectory } from "../../robots/redis/result_directory.ts";
 
 /**
  * Maximum size of the shares that a host caches for one process. A cached share crosses the host's
@@ -88,8 +89,6 @@ export interface HostOptions {
   readonly onJoined?: (robot: RobotId, generation: number) => void;
   /** Results directory. */
   readonly dir: string;
-  /** Absolute path of an additional output file, written if a robot on this host wins. */
-  readonly out?: string | undefined;
   readonly logger: Logger;
   readonly logLevel: LogLevel;
   /** File descriptor for the robots' logs. @default "inherit" */
@@ -131,6 +130,7 @@ export class Host {
   /** The host number whose queue `#ticks` uses. */
   #ticksNumber = 0;
   #keeper: LeaseKeeper | undefined;
+  #isStartCanceled: (() => boolean) | undefined;
   #closed: Promise<void> | undefined;
 
   /**
@@ -163,8 +163,14 @@ export class Host {
     return generation !== undefined && this.#lastChildren.get(group)?.generation === generation;
   }
 
-  /** Joins the run. @throws Error if Redis is unavailable or the run does not exist. */
-  async start(): Promise<void> {
+  /**
+   * Joins the run.
+   *
+   * @param isCanceled Ends a wait for an unavailable Redis.
+   * @throws Error if Redis stays unavailable or the run does not exist.
+   */
+  async start(isCanceled?: () => boolean): Promise<void> {
+    this.#isStartCanceled = isCanceled;
     const { redisUrl, logger, pinned } = this.#options;
     await prepareRobotProgram();
     await this.#retry(() => whenReady(this.#redis));
@@ -177,6 +183,7 @@ export class Host {
       if (plan !== undefined) refuseProcessPauses(plan, description.config, this.#options.name);
     }
     this.#run = { ...description, state: "running" };
+    await this.#checkDirectory();
     this.#barrier = new CompletionBarrier(this.#store, description.config);
     if (pinned !== undefined) await this.#retry(() => this.#pin(this.#pinnedRobot ?? pinned.robot));
     const bull = { prefix: this.#store.keys.bull, redisUrl, logger };
@@ -266,10 +273,21 @@ export class Host {
     }
   }
 
+  /** Warns of an unusable results directory. The host still joins: the run may need its robots. */
+  async #checkDirectory(): Promise<void> {
+    const { dir, run, logger } = this.#options;
+    const { directory, secret } = this.#run.config;
+    const problem = await findWriteProblem(resultDirectory(dir, run, directory), secret.bytes);
+    if (problem === undefined) return;
+    const warning = `cannot write results to ${dir}: ${problem}; check --runs-dir`;
+    logger.warn({ event: "directory-unusable", warning });
+    await this.#report("", 0, "hindered", `warning: ${warning}`).catch(() => {});
+  }
+
   /** Repeats a startup step while Redis is unavailable. */
   #retry<T>(step: () => Promise<T>): Promise<T> {
     return outlastOutage(step, {
-      isCanceled: () => this.#closed !== undefined,
+      isCanceled: () => this.#closed !== undefined || this.#isStartCanceled?.() === true,
       onWait: (reason) => this.#options.logger.warn({ event: "host-waiting", reason }),
     });
   }
@@ -416,7 +434,7 @@ export class Host {
   }
 
   async #spawn(record: HostedRobot<RobotChild>): Promise<void> {
-    const { redisUrl, run, name, dir, out, logLevel, logger, stderr = "inherit" } = this.#options;
+    const { redisUrl, run, name, dir, logLevel, logger, stderr = "inherit" } = this.#options;
     const { robot } = record;
     const lastGeneration = (await this.#store.rosterEntry(robot))?.generation ?? 0;
     const members = membersOf(robot);
@@ -437,7 +455,6 @@ export class Host {
       shareCount,
       host: name,
       dir,
-      out,
       logLevel,
     };
     const child = new RobotChild(settings, {

@@ -83,6 +83,9 @@ export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs
     headline(outcome, glyphs),
     field("winner", result.winner ?? "none"),
     field("file", describeFile(outcome)),
+    ...(result.copy !== null && result.copy !== result.file
+      ? [field("copy", displayPath(result.copy))]
+      : []),
     field("sha256", result.sha256 ?? "none"),
     field("time", `${formatDuration(result.elapsedMs)} (${formatDuration(wallMs)} total)`),
     field(
@@ -103,14 +106,11 @@ export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs
 /** Returns the command that copies the results out of a Compose project's volume, if there is one. */
 export function copyLines(outcome: RunOutcome, project: string | undefined): TerminalLine[] {
   if (project === undefined) return [];
-  const { directory, isFileRemote, result } = outcome;
+  const { directory } = outcome;
   const option = project === "hearsay" ? "" : ` -p ${project}`;
-  const heading = isFileRemote
-    ? `Copy the report here, and the secret on the machine of ${result.host}:`
-    : "Copy the results:";
   return [
     [],
-    [span(`   ${plainText(heading)}`, "dim")],
+    [span("   Copy the results:", "dim")],
     [span(`   docker compose${option} cp robot:${shellQuote(directory)} .`)],
   ];
 }
@@ -126,7 +126,8 @@ function headline({ result, problems }: RunOutcome, glyphs: Glyphs): TerminalLin
   if (problems.length > 0) {
     return [span(` ${glyphs.bad} the run failed`, "red")];
   }
-  if (result.file === null) return [span(` ${glyphs.good} the run was stopped`, "green")];
+  if ((result.file ?? result.copy) === null)
+    return [span(` ${glyphs.good} the run was stopped`, "green")];
   return [
     span(` ${glyphs.good} ${plainText(result.winner ?? "")} reconstructed the secret`, "green"),
   ];

@@ -83,7 +83,8 @@ export class PlainView implements RunWatcher {
     else if (kind === "hindered") this.#line(view, `${robot} ${event.reason}`);
     else if (kind === "stuck")
       this.#line(view, event.reason ? describeObstacle(event.reason) : "the run can continue");
-    else if (kind === "written") this.#line(view, `${robot} wrote ${event.file?.path}`);
+    else if (kind === "written" && event.file?.path)
+      this.#line(view, `${robot} wrote ${event.file?.path}`);
     else if (kind === "died" && view.tally.isDown(robot)) this.#line(view, `${robot} is down`);
     else if (kind === "restarted")
       this.#line(view, `${robot} was restarted (generation ${event.generation})`);

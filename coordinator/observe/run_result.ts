@@ -24,9 +24,12 @@ export interface RunResult {
   /** The robots, or groups, that had died and were not running again when the run ended. */
   readonly down: readonly string[];
   readonly winner: string | null;
-  /** Name of the host that has `file`. */
+  /** Name of the winner's host. */
   readonly host: string | null;
+  /** The result on the winner's host, or null if the winner could not write it there. */
   readonly file: string | null;
+  /** The verified result on the coordinator's machine: `--out`, or else in the results directory. */
+  readonly copy: string | null;
   readonly bytes: number | null;
   readonly sha256: string | null;
   readonly elapsedMs: number;
@@ -40,6 +43,14 @@ export interface RunResult {
   readonly violations: number;
   readonly quarantined: number;
   readonly claims: number;
+}
+
+/** The outcome of bringing the winner's file to the coordinator. */
+export interface CollectedResult {
+  /** Path of the verified file on this machine. */
+  readonly copy?: string | undefined;
+  readonly problems: readonly string[];
+  readonly warnings: readonly string[];
 }
 
 export interface RunEnding {
@@ -56,15 +67,15 @@ export interface RunEnding {
   readonly expectsStop?: boolean;
   /** Number of times fault injection deleted the winner key. @default 0 */
   readonly deletedClaims?: number;
-  /** The `--out` path. The file is written only if the winning robot runs on this machine. */
-  readonly out?: string;
-  /** SHA-256 of the result file, or `undefined` if the file is on another machine. */
-  readonly fileSha256?: string;
+  readonly collected?: CollectedResult | undefined;
+  /** Whether the coordinator hosted the winner. @default false */
+  readonly isWinnerHere?: boolean;
 }
 
 export function resultOf(ending: RunEnding): RunResult {
   const { run, seed, robots, tally, startedAtMs, endedAtMs } = ending;
   const { written, convergedAtMs } = tally;
+  const copy = ending.collected?.copy ?? null;
   return {
     run,
     seed,
@@ -74,9 +85,10 @@ export function resultOf(ending: RunEnding): RunResult {
     down: tally.down,
     winner: tally.winner ?? null,
     host: written?.host || null,
-    file: written?.path ?? null,
+    file: ending.isWinnerHere ? copy : written?.path || null,
+    copy,
     bytes: written?.bytes ?? null,
-    sha256: ending.fileSha256 ?? written?.sha256 ?? null,
+    sha256: written?.sha256 ?? null,
     elapsedMs: Math.round(endedAtMs - startedAtMs),
     convergedMs: convergedAtMs === undefined ? null : Math.round(convergedAtMs - startedAtMs),
     messages: { ...tally.messages },
@@ -114,7 +126,7 @@ export function explainTimeout(tally: RunTally, timeoutMs: number): string {
 
 /** Lists the problems of a finished run, most important first. An empty list means success. */
 export function problemsOf(ending: RunEnding): string[] {
-  const { tally, secret, interruption, fileSha256 } = ending;
+  const { tally, secret, interruption, collected } = ending;
   const problems: string[] = [];
   const isExpected = ending.expectsStop === true && interruption === STOP_REASON;
   if (interruption !== undefined && !isExpected) problems.push(interruption);
@@ -122,18 +134,10 @@ export function problemsOf(ending: RunEnding): string[] {
   const { written } = tally;
   if (written === undefined) {
     if (interruption === undefined) problems.push("no robot wrote the file");
-  } else {
-    const found = fileSha256 ?? written.sha256;
-    if (found !== secret.sha256) {
-      problems.push(`${written.path} has sha256 ${found}, expected ${secret.sha256}`);
-    }
-    if (ending.out !== undefined && ending.out !== written.path) {
-      const host = written.host || "elsewhere";
-      problems.push(
-        `${ending.out} was not written because the winner is not hosted by this process; the result is in ${written.path} on host ${host}`,
-      );
-    }
+  } else if (written.sha256 !== secret.sha256) {
+    problems.push(`${written.path} has sha256 ${written.sha256}, expected ${secret.sha256}`);
   }
+  problems.push(...(collected?.problems ?? []));
   if (tally.violations > 0) {
     const last = tally.violationReasons.at(-1);
     problems.push(`${tally.violations} invariant violation(s), most recently: ${last}`);

@@ -57,8 +57,6 @@ export interface RunOutcome {
   readonly directory: string;
   /** Whether any robot ran on a host other than the coordinator's. */
   readonly hasRemoteRobots: boolean;
-  /** Whether the winner wrote its file where the coordinator cannot read it. @default false */
-  readonly isFileRemote?: boolean;
   /** Descriptions of the fault rules that never fired. */
   readonly neverFired: readonly string[];
   /** Warnings that robots and hosts reported. */

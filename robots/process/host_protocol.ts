@@ -28,8 +28,6 @@ export interface ChildSettings {
   readonly shareCount: number;
   readonly host: string;
   readonly dir: string;
-  /** Absolute path of an additional output file, written if this robot wins. */
-  readonly out?: string | undefined;
   readonly logLevel: LogLevel;
 }
 

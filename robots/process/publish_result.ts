@@ -1,8 +1,8 @@
 /**
  * Publishes the secret once a robot has reconstructed it. The robot tries to set the winner key in
- * Redis and, if it succeeds, writes the result file and ends the run. Every step is idempotent, so
- * a winner that crashes partway through can finish after it restarts, and the steps can be
- * repeated after a Redis failover.
+ * Redis and, if it succeeds, writes the result file, passes it to the coordinator and ends the run.
+ * Every step is idempotent, so a winner that crashes partway through can finish after it restarts,
+ * and the steps can be repeated after a Redis failover.
  *
  * @module
  */
@@ -10,17 +10,30 @@ import { join } from "node:path";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
 import { Replication } from "../redis/replication.ts";
-import { resultDirectory } from "../redis/result_directory.ts";
+import {
+  findWriteProblem,
+  isCoordinatorDirectory,
+  RESULT_FILE,
+  resultDirectory,
+} from "../redis/result_directory.ts";
 import { type Claim, type ClaimOutcome, PublishingSteps } from "../secret/winner_protocol.ts";
 import { claimWinner } from "../redis/winner_key.ts";
 import { ClaimGuard, type GuardedClaim } from "./claim_guard.ts";
 import type { InstanceContext } from "./context.ts";
 import { sha256, writeAtomically } from "../../lib/storage/write_atomically.ts";
+import { outlastOutage } from "../redis/errors.ts";
+import { COORDINATOR } from "../redis/keys.ts";
 
 const RETRY_MS = 200;
 
-/** Attempts to write the file (one minute) before the robot is restarted, possibly elsewhere. */
-const WRITE_ATTEMPTS_MAX = 300;
+/** Attempts to write the file (5 s) before the robot turns to the coordinator. */
+const WRITE_ATTEMPTS_MAX = 25;
+
+/** Series of such attempts (over a minute) before the robot is restarted, possibly elsewhere. */
+const WRITE_ROUNDS_MAX = 12;
+
+/** How long the coordinator may be without its lease. It renews the lease twice per second. */
+const COORDINATOR_WAIT_MS = 1500;
 
 /**
  * If less than this remains until the run's timeout, the winner shortens its wait for other writers
@@ -55,11 +68,6 @@ export interface PublishingFaults {
 
 export interface ResultPublisherOptions extends InstanceContext {
   readonly dir: string;
-  /**
-   * Path of an additional output file. The path never comes from Redis, because an untrusted path
-   * could be used to overwrite any file.
-   */
-  readonly out?: string | undefined;
   readonly read: () => Uint8Array;
   /** Called if the result does not match the secret's digest. The instance must exit. */
   readonly onDigestMismatch: (reason: string) => void;
@@ -74,6 +82,7 @@ export interface ResultPublisherOptions extends InstanceContext {
 
 export class ResultPublisher {
   readonly #options: ResultPublisherOptions;
+  readonly #directory: string;
   #work: Promise<void> | undefined;
   #closed = false;
   readonly #steps = new PublishingSteps();
@@ -88,6 +97,7 @@ export class ResultPublisher {
 
   constructor(options: ResultPublisherOptions) {
     this.#options = options;
+    this.#directory = resultDirectory(options.dir, options.store.run, options.run.config.directory);
     this.#guard = new ClaimGuard(new Replication(options.store));
   }
 
@@ -124,6 +134,12 @@ export class ResultPublisher {
       );
       return;
     }
+    // Give robots that can write the file a head start.
+    const checkDirectory = async (): Promise<void> => {
+      const problem = await findWriteProblem(this.#directory, secret.length);
+      if (problem !== undefined) throw new Error(problem);
+    };
+    await this.#retry(`write to ${this.#directory}`, checkDirectory, WRITE_ATTEMPTS_MAX);
     while (!this.#closed) {
       await this.#publishOnPrimary(secret, claim);
       if (!(await this.#guard.waitForFailover())) return;
@@ -188,35 +204,87 @@ export class ResultPublisher {
   }
 
   /**
-   * Writes the result file unless another robot has become the winner in the meantime. Returns
-   * whether the file was written.
+   * Writes the result file and passes it to the coordinator, unless another robot has become the
+   * winner in the meantime. Returns whether the result is ready to be announced.
    */
   async #write(secret: Uint8Array, digest: string): Promise<boolean> {
-    const { store, run, robot, dir, out, onFailure, reporter, logger } = this.#options;
-    const own = join(resultDirectory(dir, store.run, run.config.directory), "secret.txt");
-    const path = out ?? own;
-    for (const file of new Set([own, path])) {
-      const attempt = (): Promise<boolean> => {
-        const faults = this.#options.faults?.();
-        faults?.openFile();
-        const holdsClaim = (): boolean => this.#steps.holds;
-        const halfway = faults && ((): Promise<void> => faults.halfWritten());
-        return writeAtomically(file, secret, robot, holdsClaim, halfway);
-      };
-      const written = await this.#retry(`write ${file}`, attempt, WRITE_ATTEMPTS_MAX);
-      if (written === undefined) {
-        if (!this.#closed) onFailure(`${robot} won but cannot write ${file}`);
-        return false;
-      }
-      if (!written) break;
-    }
+    const { store, reporter, logger } = this.#options;
+    const path = await this.#save(secret);
+    if (path === undefined) return false;
     this.#steps.wrote();
     // Redis lost the winner key during the write, and another robot has since claimed it.
     if (this.#steps.step !== "announce") return false;
     this.#written = { path, bytes: secret.length, sha256: digest };
     reporter.record("written", { alone: true, fields: { file: this.#written } });
     logger.info({ event: "written", path, bytes: secret.length });
+    if (path !== "" && !(await isCoordinatorDirectory(this.#directory, store.id)))
+      await this.#upload(secret);
     return true;
+  }
+
+  /**
+   * Returns the path of the written file, an empty string if the coordinator must write it instead,
+   * or `undefined` if neither is possible.
+   */
+  async #save(secret: Uint8Array): Promise<string | undefined> {
+    const { robot, onFailure } = this.#options;
+    const path = join(this.#directory, RESULT_FILE);
+    let hasReachedDisk = false;
+    const attempt = (): Promise<boolean> => {
+      const faults = this.#options.faults?.();
+      hasReachedDisk = false;
+      faults?.openFile();
+      hasReachedDisk = true;
+      const halfway = faults && ((): Promise<void> => faults.halfWritten());
+      return writeAtomically(path, secret, robot, () => this.#steps.holds, halfway);
+    };
+    for (let round = 0; round < WRITE_ROUNDS_MAX; round++) {
+      if ((await this.#retry(`write ${path}`, attempt, WRITE_ATTEMPTS_MAX)) !== undefined)
+        return path;
+      if (this.#closed) return undefined;
+      const reason = this.#lastRetryReason;
+      // An injected write error tests the retries, as in the simulator, so it is not bypassed.
+      if (!hasReachedDisk || !(await this.#upload(secret))) continue;
+      this.#reportRetry(`warning: ${reason}; the coordinator writes the result instead`);
+      return "";
+    }
+    onFailure(`${robot} won but cannot write ${path}`);
+    return undefined;
+  }
+
+  /** Stores the result in Redis if a coordinator is there to fetch it. Returns whether it did. */
+  async #upload(secret: Uint8Array): Promise<boolean> {
+    const { redis, keys, resultPieces } = this.#options.store;
+    const isCanceled = (): boolean => this.#closed;
+    const attempt = <T>(step: () => Promise<T>): Promise<T> => outlastOutage(step, { isCanceled });
+    const isLeased = async (): Promise<boolean> =>
+      (await redis.exists(keys.lease(COORDINATOR))) === 1;
+    // Count polls instead of time, because a stall of Redis expires the lease of a live coordinator.
+    const hasCoordinator = async (): Promise<boolean> => {
+      for (let ms = 0; ms < COORDINATOR_WAIT_MS && !this.#closed; ms += RETRY_MS) {
+        if (await attempt(isLeased)) return true;
+        await sleep(RETRY_MS);
+      }
+      return false;
+    };
+    try {
+      if (!(await hasCoordinator())) return false;
+      const onProgress = (progress: string): void =>
+        this.#reportRetry(`is uploading the result: ${progress}`);
+      await resultPieces.write(new Map([[RESULT_FILE, secret]]), {
+        attempt,
+        isCanceled,
+        onProgress,
+      });
+      if (await hasCoordinator()) return true;
+      // After a shutdown, the next generation resumes the upload.
+      if (this.#closed) return false;
+    } catch (error) {
+      this.#reportRetry(`warning: cannot upload the result: ${(error as Error).message}`);
+    }
+    // The pieces may be what has filled the memory of Redis, which could then not end the run.
+    await redis.unlink(keys.result).catch(() => {});
+    return false;
   }
 
   async #announce(): Promise<void> {
@@ -254,7 +322,7 @@ export class ResultPublisher {
     return undefined;
   }
 
-  /** Reports why a step is being retried, skipping consecutive duplicates. */
+  /** Reports why a step is not done yet, skipping consecutive duplicates. */
   #reportRetry(reason: string): void {
     if (reason === this.#lastRetryReason) return;
     this.#lastRetryReason = reason;

@@ -49,8 +49,6 @@ export interface RobotGroupOptions {
   readonly host: string;
   /** Results directory. The winner writes `<dir>/<run>/secret.txt`. */
   readonly dir: string;
-  /** Absolute path of an extra output file to write if one of these robots wins. */
-  readonly out?: string | undefined;
   readonly blocking: RedisClient;
   readonly logger: Logger;
 }
@@ -81,7 +79,7 @@ export class RobotGroup {
   readonly ended: Promise<GroupEnd> = this.#end.promise;
 
   private constructor(
-    { host, dir, out, blocking }: RobotGroupOptions,
+    { host, dir, blocking }: RobotGroupOptions,
     context: GroupContext,
     stored: StoredMembers,
     activePlan: ActivePlan,
@@ -96,7 +94,6 @@ export class RobotGroup {
     this.#network.setPlan(activePlan.plan);
     this.#claimant = new GroupClaimant(context, {
       dir,
-      out,
       onFailure: (reason) => fail(new Error(reason)),
     });
     this.#members = new GroupMembers({

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { type RobotId, robotName } from "../../lib/ids.ts";
+import { type RobotId, robotId, robotName } from "../../lib/ids.ts";
 import { type GroupLayout, groupIndex } from "./robot_groups.ts";
 import type { RunConfig } from "./run_config.ts";
 
@@ -28,6 +28,18 @@ export const KEY_PERMISSIONS = { own: "~hearsay:*", bullmq: "~{hearsay:*" } as c
  * process is killed, and the coordinator renews it. One day leaves time for `status` and `inspect`.
  */
 export const KEY_TTL_MS = 86_400_000;
+
+/**
+ * Time to live of the uploaded result, which a transfer renews. It outlasts a stall of Redis, and
+ * removes the secret if the coordinator dies before it can.
+ */
+export const RESULT_TTL_MS = 60_000;
+
+/**
+ * Name of the coordinator's lease. Leases are keyed by robot name, so the coordinator uses a
+ * placeholder.
+ */
+export const COORDINATOR = robotId("coordinator");
 
 /** Name of the BullMQ queue of start jobs. */
 export const START_QUEUE = "supervision";
@@ -59,6 +71,8 @@ export interface RunKeys {
    * secret.proto). A robot reloads its share on every restart.
    */
   readonly shares: string;
+  /** Redis hash through which a winner on another machine passes its file to the coordinator. */
+  readonly result: string;
   /** Redis hash that maps each robot to its start count. */
   readonly generations: string;
   /** Redis hash that holds the active fault plan in the fields `version` and `plan` (JSON). */
@@ -116,6 +130,7 @@ export function runKeys(run: RunName, { isCluster } = { isCluster: false }): Run
     roster: controlKey("roster"),
     hosts: controlKey("hosts"),
     shares: controlKey("shares"),
+    result: controlKey("result"),
     generations: controlKey("boots"),
     faults: controlKey("faults"),
     winner: controlKey("winner"),
@@ -159,6 +174,7 @@ export function controlKeys(keys: RunKeys): string[] {
     control,
     complete,
     queues,
+    keys.result,
   ];
 }
 

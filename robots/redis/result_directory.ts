@@ -1,9 +1,10 @@
 /**
- * Resolves a run's results directory from the directory name stored in Redis.
+ * Resolves a run's results directory from the directory name stored in Redis, and examines it.
  *
  * @module
  */
-import { resolve } from "node:path";
+import { access, constants, readFile, stat, statfs } from "node:fs/promises";
+import { dirname, join, resolve } from "node:path";
 import type { RunName } from "./keys.ts";
 
 /** Matches a single path segment, which prevents path traversal. */
@@ -16,4 +17,44 @@ const PLAIN_NAME = /^[A-Za-z0-9][\w.-]*$/;
  */
 export function resultDirectory(dir: string, run: RunName, directory: string = run): string {
   return resolve(dir, PLAIN_NAME.test(directory) ? directory : run);
+}
+
+/** Name of the file that holds the reconstructed secret. */
+export const RESULT_FILE = "secret.txt";
+
+/** Checks whether `directory` is the coordinator's own, which a shared volume can make it. */
+export async function isCoordinatorDirectory(
+  directory: string,
+  runId: string | undefined,
+): Promise<boolean> {
+  try {
+    const record = JSON.parse(await readFile(join(directory, "run.json"), "utf8")) as {
+      id?: string;
+    };
+    return record.id === runId;
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * Returns why a result of `bytes` bytes could not be written to `directory`, or `undefined` if no
+ * reason is apparent. The directory need not exist, and nothing is created.
+ */
+export async function findWriteProblem(
+  directory: string,
+  bytes: number,
+): Promise<string | undefined> {
+  try {
+    if (!(await stat(directory)).isDirectory()) return `${directory} is not a directory`;
+    await access(directory, constants.W_OK | constants.X_OK);
+    const space = await statfs(directory).catch(() => undefined);
+    // Some network file systems report a size of zero.
+    return space?.blocks && space.bavail * space.bsize < bytes ? "the disk is full" : undefined;
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    const parent = dirname(directory);
+    const isMissing = (code === "ENOENT" || code === "ENOTDIR") && parent !== directory;
+    return isMissing ? findWriteProblem(parent, bytes) : message;
+  }
 }

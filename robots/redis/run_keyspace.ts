@@ -61,7 +61,8 @@ export async function expireRunKeys(
   const { redis, keys } = store;
   const { lasting } = await listDataKeys(store, await readRunIndex(store));
   if (await store.isReplaced()) return;
-  await execEach(redis, [...controlKeys(keys), ...lasting], (pipeline, key) =>
+  const control = controlKeys(keys).filter((key) => key !== keys.result);
+  await execEach(redis, [...control, ...lasting], (pipeline, key) =>
     pipeline.pexpire(key, KEY_TTL_MS),
   );
 }

@@ -27,6 +27,7 @@ import {
   controlKeys,
   KEY_TTL_MS,
   type KeyPlacement,
+  RESULT_TTL_MS,
   type RunKeys,
   runKeys,
   type RunName,
@@ -56,6 +57,13 @@ if state == 'won' or state == 'stopped' or state == 'failed' then return state e
 redis.call('HSET', KEYS[1], 'state', unpack(ARGV, 2))
 ${EXPIRE_FIRST_KEY}
 return ''`;
+
+/** Replaces the outcome of a run that was ended while its winner was writing the file. */
+const CORRECT_OUTCOME_SCRIPT = `
+local id, winner = unpack(redis.call('HMGET', KEYS[1], 'id', 'winner'))
+if id ~= ARGV[1] or winner then return end
+redis.call('HDEL', KEYS[1], 'reason')
+redis.call('HSET', KEYS[1], 'state', 'won', unpack(ARGV, 2))`;
 
 /**
  * Deletes the control keys and leaves only the ID ARGV[2], provided that the stored ID is still
@@ -128,6 +136,12 @@ interface StoredFaults {
   readonly plan: FaultPlan | undefined;
 }
 
+export interface StoredWin {
+  readonly robot: string;
+  /** The path is empty if the winner could not write, and left that to the coordinator. */
+  readonly file: { readonly path: string; readonly bytes: number; readonly sha256: string };
+}
+
 export interface RunDescription {
   readonly config: RunConfig;
   readonly state: RunState;
@@ -138,6 +152,8 @@ export interface RunDescription {
   startedAtMs: number;
   /** Whether the run is waiting for {@linkcode RunStore.unpause}. @default false */
   readonly isPaused?: boolean;
+  /** The winner and its file, once the run is won. */
+  readonly win?: StoredWin;
   /**
    * Random ID that changes whenever the run is restored after data loss; see
    * {@linkcode PolledRunState}.
@@ -159,6 +175,8 @@ export class RunStore {
   readonly redis: RedisClient;
   /** The robots' initial shares of the secret. */
   readonly sharePieces: PieceStore<RobotId>;
+  /** The winner's file on its way to the coordinator. */
+  readonly resultPieces: PieceStore<string>;
   #id: string | undefined;
   /** The identity that a call of `create` has sent without receiving a reply. */
   #unconfirmed: { readonly id: string; readonly epoch: string } | undefined;
@@ -187,6 +205,7 @@ export class RunStore {
     this.run = run;
     this.keys = runKeys(run, redis);
     this.sharePieces = this.#pieceStore(this.keys.shares, KEY_TTL_MS);
+    this.resultPieces = this.#pieceStore(this.keys.result, RESULT_TTL_MS);
   }
 
   /** The run's ID, once it is known. It distinguishes runs with the same name. */
@@ -256,9 +275,13 @@ export class RunStore {
     const fields = ["config", "state", "startedAtMs", "epoch", "id", "unpausedAtMs"] as const;
     const sentAtMs = monotonicNowMs();
     const [time, values] = await this.#read((steps) =>
-      steps.time().hmget(this.keys.run, ...fields),
+      steps.time().hmget(this.keys.run, ...fields, "winner", "file", "bytes", "sha256"),
     );
-    const [config, state, openedAtMs, epoch, id, unpausedAtMs] = values as (string | null)[];
+    const [config, state, openedAtMs, epoch, id, unpausedAtMs, ...outcome] = values as (
+      | string
+      | null
+    )[];
+    const [robot, path, bytes, sha256] = outcome;
     if (!config) return undefined;
     this.#epoch ??= epoch ?? undefined;
     const offsetMs = redisOffsetMs(time as string[], sentAtMs);
@@ -272,6 +295,11 @@ export class RunStore {
       state: this.#stateOf(state, id) ?? "running",
       startedAtMs: startedAtMs ? Number(startedAtMs) + offsetMs : 0,
       ...(this.isPaused && { isPaused: true }),
+      ...(robot &&
+        sha256 &&
+        id === this.#id && {
+          win: { robot, file: { path: path ?? "", bytes: Number(bytes), sha256 } },
+        }),
       epoch: epoch ?? undefined,
     };
   }
@@ -351,6 +379,12 @@ export class RunStore {
     const args = [this.#id ?? "", state, ...flat];
     const [before] = await this.#read((steps) => steps.eval(END_SCRIPT, 1, this.keys.run, ...args));
     return before === "" ? { changed: true, state } : { changed: false, state: before as RunState };
+  }
+
+  /** Marks the run as won even if it has been stopped or has failed. A stored winner remains. */
+  async correctOutcome(fields: Record<string, string | number>): Promise<void> {
+    const args = [this.#id ?? "", ...Object.entries(fields).flat()];
+    await this.redis.eval(CORRECT_OUTCOME_SCRIPT, 1, this.keys.run, ...args);
   }
 
   /** Checks whether a newer run has taken over the name. */

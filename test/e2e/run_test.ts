@@ -143,8 +143,8 @@ describe("hearsay run", () => {
     await unblock();
     const done = await running.finished;
     const { winner, file } = resultOf(done);
-    expect({ code: done.code, file }).toEqual({ code: 1, file: null });
-    const cause = `${winner} won but cannot write ${out}: EISDIR`;
+    expect({ code: done.code, file }).toEqual({ code: 1, file: join(dir, run, "secret.txt") });
+    const cause = `${winner} won, but the coordinator cannot write ${out}: EISDIR`;
     expect(done.stderr.trim().split("\n").at(-1)).toContain(cause);
     expect(JSON.parse(await readFile(record, "utf8")).problems).toEqual([
       expect.stringContaining(cause),

@@ -18,6 +18,7 @@ const RESULT: RunResult = {
   host: "yonder",
   winner: "r7",
   file: join(DIRECTORY, "secret.txt"),
+  copy: null,
   bytes: 1448,
   sha256: "ab".repeat(32),
   elapsedMs: 2345,
@@ -102,12 +103,12 @@ test("prints the host and the full path of the file when robots ran on other hos
   );
 });
 
-test("in Compose, names the project and the machine on which to copy the results", () => {
+test("in Compose, names the project from which to copy the results", () => {
   const flags = { problems: [], neverFired: [], warnings: [], hasRemoteRobots: true };
-  const outcome = { ...flags, result: RESULT, directory: "/data/demo", isFileRemote: true };
+  const outcome = { ...flags, result: RESULT, directory: "/data/demo" };
   expect(copyLines(outcome, undefined)).toEqual([]);
   expect(copyLines(outcome, "other").flatMap((line) => line.map(({ text }) => text))).toEqual([
-    "   Copy the report here, and the secret on the machine of yonder:",
+    "   Copy the results:",
     "   docker compose -p other cp robot:/data/demo .",
   ]);
 });

@@ -40,7 +40,6 @@ function ending(events: readonly HearsayEvent[], rest: Partial<RunEnding> = {}):
 
 test("reports no problems when there is one winner and its file is correct", () => {
   expect(problemsOf(ending([claim, written]))).toEqual([]);
-  expect(problemsOf(ending([claim, written], { fileSha256: SHA }))).toEqual([]);
 });
 
 test("reports the winner, the output file and the timings", () => {
@@ -91,17 +90,11 @@ test("sets the winner fields to null when no robot won", () => {
 
 test("returns exactly the documented fields", () => {
   const names =
-    "run seed robots robotsStarted robotsComplete down winner host file bytes sha256 elapsedMs convergedMs messages payloadMessages ticks restarts violations quarantined claims";
+    "run seed robots robotsStarted robotsComplete down winner host file copy bytes sha256 elapsedMs convergedMs messages payloadMessages ticks restarts violations quarantined claims";
   expect(Object.keys(resultOf(ending([]))).sort()).toEqual(names.split(" ").sort());
   expect(Object.keys(resultOf(ending([])).messages).sort()).toEqual(
     ["sent", "delivered", "lost", "duplicated", "delayed", "corrupted", "rejected"].sort(),
   );
-});
-
-test("prefers the local file's digest over the winner's reported digest", () => {
-  const wrong = ending([claim, written], { fileSha256: OTHER_SHA });
-  expect(resultOf(wrong).sha256).toBe(OTHER_SHA);
-  expect(problemsOf(wrong)).toEqual([`${FILE.path} has sha256 ${OTHER_SHA}, expected ${SHA}`]);
 });
 
 test.each<[string, RunEnding, RegExp]>([
