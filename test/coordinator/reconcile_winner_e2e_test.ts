@@ -1,11 +1,12 @@
 /** Tests that the result, the winner key and the run's hash agree after Redis loses one of them. */
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 
 import { RunTally } from "../../coordinator/observe/run_tally.ts";
 import { reconcileWinner } from "../../coordinator/reconcile_winner.ts";
 import { robotId } from "../../lib/ids.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { claimWinner, readWinner } from "../../robots/redis/winner_key.ts";
+import { r1, r2 } from "../cli/fixture.ts";
 import { freshRun, openRedis } from "../support/redis.ts";
 import { RUN_CONFIG } from "../support/run_config.ts";
 
@@ -49,4 +50,40 @@ test("writes nothing if the run has been cleaned", async () => {
   await store.redis.del(store.keys.run);
   await reconcileWinner(store, tally, true);
   expect(await store.redis.exists(store.keys.run, store.keys.winner)).toBe(0);
+});
+
+test("writes nothing into a newer run with the same name", async () => {
+  const { store, tally } = await lostWin();
+  const next = new RunStore(store.redis, store.run);
+  await next.supersede();
+  await next.create(RUN_CONFIG);
+  await reconcileWinner(store, tally, true);
+  await store.correctOutcome({ winner: "r1" });
+  expect(await readWinner(store.redis, store.keys)).toBeUndefined();
+  expect((await next.poll()).state).toBe("dealing");
+});
+
+test.each([
+  [r1, "won"],
+  [r2, "failed"],
+])("if %s holds the key, a failed run that r1 wrote is %s", async (claimant, state) => {
+  const { store, tally } = await lostWin();
+  await claimWinner(store.redis, store.keys, { claimant, generation: 1, digest: "ab" });
+  await store.end("failed", { reason: "timed out" });
+  await reconcileWinner(store, tally, false);
+  const fields = await store.runFields();
+  expect([fields["state"], "reason" in fields]).toEqual([state, state === "failed"]);
+});
+
+test("restores only the key if Redis has the outcome, and retries during a failover", async () => {
+  const { store, tally } = await lostWin();
+  tally.apply({ kind: "started", robot: "r1", generation: 3 });
+  await store.end("won", { winner: "r1", file: "/stored", bytes: 9, sha256: "ab" });
+  vi.spyOn(store, "describe").mockRejectedValueOnce(new Error("Connection is closed."));
+  await reconcileWinner(store, tally, true);
+  expect(await readWinner(store.redis, store.keys)).toMatchObject({
+    claimant: "r1",
+    generation: 3,
+  });
+  expect(await store.runFields()).toMatchObject({ file: "/stored" });
 });

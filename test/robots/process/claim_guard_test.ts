@@ -1,6 +1,7 @@
 /** Tests claim confirmation and failover detection in virtual time. */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 
+import { monotonicNowMs } from "../../../lib/platform/clock.ts";
 import { ClaimGuard } from "../../../robots/process/claim_guard.ts";
 import { FAILOVER_GRACE_MS, type ReplicationState } from "../../../robots/redis/replication.ts";
 
@@ -73,4 +74,28 @@ test.each(["first", "second"])("checks once more when closed (primary: %s)", asy
   guard.close();
   await vi.runAllTimersAsync();
   expect(await waiting).toBe(id === "second");
+});
+
+test("waits for every replica after a win, and for none after a loss", async () => {
+  const { guard, waitForReplicas } = setUp({ replicas: 3 });
+  expect(await guard.claim(async () => "lost")).toEqual({ outcome: "lost", holdMs: 0 });
+  await guard.claim(win);
+  expect(waitForReplicas.mock.calls).toEqual([[3]]);
+});
+
+test.each<[string, number, (guard: ClaimGuard) => Promise<unknown>]>([
+  ["yielding", FAILOVER_GRACE_MS, (guard) => guard.yieldToWinner()],
+  [
+    "yielding when closed",
+    0,
+    (guard) => Promise.resolve(guard.close()).then(() => guard.yieldToWinner()),
+  ],
+  ["waiting until a time", 1000, (guard) => guard.waitForFailover(monotonicNowMs() + 1000)],
+])("%s takes %i ms, even if Redis is unavailable", async (_name, durationMs, wait) => {
+  const { guard, state } = setUp();
+  await guard.claim(win);
+  state.mockRejectedValue(new Error("connection refused"));
+  const startMs = performance.now();
+  await Promise.all([wait(guard), vi.runAllTimersAsync()]);
+  expect(performance.now() - startMs).toBe(durationMs);
 });

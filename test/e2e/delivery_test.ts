@@ -1,0 +1,174 @@
+/** Tests with real processes that the result arrives despite slow links, bad disks and stalls. */
+import { randomBytes } from "node:crypto";
+import { once } from "node:events";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { type AddressInfo, connect, createServer } from "node:net";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+
+import { sleep } from "../../lib/platform/deadline.ts";
+import { openStore, r1 } from "../cli/fixture.ts";
+import { eventually } from "../support/eventually.ts";
+import { resultOf, startHearsay, tempDirectory } from "../support/hearsay.ts";
+import { freshRun, redisUrl } from "../support/redis.ts";
+import { cases, IS_LONG } from "../support/runs.ts";
+import { slowLink } from "../../tools/slow_link.ts";
+
+/** Starts a run of one robot. With `hostUrl`, a second machine hosts it. */
+async function start({
+  url = redisUrl(),
+  hostUrl = "",
+  bytes = 100_000,
+  hostDir = tempDirectory(),
+  name = freshRun(),
+}) {
+  const [dir, secret] = [tempDirectory(), randomBytes(bytes)];
+  const [input, out] = [join(dir, "in"), join(dir, "out")];
+  writeFileSync(input, secret);
+  const store = await openStore(name);
+  const job = `run --run ${name} --robots 1 --hosted ${hostUrl ? 0 : 1} --quiet-period 0 --json`;
+  const run = startHearsay([
+    ...job.split(" "),
+    "--secret-file",
+    input,
+    "--out",
+    out,
+    "--runs-dir",
+    dir,
+    "--redis",
+    url,
+  ]);
+  if (hostUrl) await eventually(async () => (await store.describe()) !== undefined);
+  const host = hostUrl
+    ? startHearsay(["host", name, "--runs-dir", hostDir, "--redis", hostUrl])
+    : undefined;
+  async function delivered() {
+    const done = await run.finished;
+    expect(done.code, done.stderr).toBe(0);
+    for (const path of [out, join(dir, name, "secret.txt")])
+      expect(readFileSync(path).equals(secret)).toBe(true);
+    expect(await store.redis.exists(store.keys.result)).toBe(0);
+    return { ...resultOf(done), stderr: done.stderr };
+  }
+  return { store, run, host, delivered };
+}
+
+/**
+ * Opens a proxy that holds all traffic for `stallMs` once `trigger` passes it. As with a frozen
+ * server, the held commands are executed afterward, even if their client has given up.
+ */
+async function stallAt(trigger: string, stallMs: number, dropsEvents = false) {
+  const url = new URL(redisUrl());
+  const target = { host: url.hostname, port: Number(url.port), noDelay: true };
+  let stall: Promise<void> | undefined;
+  const watch = (data: Buffer) => {
+    if (data.includes(trigger)) stall ??= sleep(stallMs);
+  };
+  const server = createServer({ noDelay: true }, (client) => {
+    const redis = connect(target);
+    for (const socket of [client, redis]) socket.on("error", () => {});
+    client.on("data", (data: Buffer) => {
+      watch(data);
+      if (dropsEvents && /xread[^]*:events/i.test(data.toString())) client.destroy();
+      else void Promise.resolve(stall).then(() => redis.write(data));
+    });
+    client.on("close", () => void Promise.resolve(stall).then(() => redis.resume().end()));
+    redis.on("data", watch).pipe(client);
+  });
+  onTestFinished(() => void server.close());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  url.port = String((server.address() as AddressInfo).port);
+  return { url: url.href, hasStalled: () => stall !== undefined };
+}
+
+test("delivers --out after a win on another host", async () => {
+  const hostDir = tempDirectory();
+  const { delivered } = await start({ hostUrl: redisUrl(), hostDir });
+  expect((await delivered()).file).toContain(hostDir);
+});
+
+test.each(cases(["at the write"], ["from the start"]))(
+  "delivers if the winner's directory is unusable %s",
+  async (when) => {
+    const [hostDir, name] = [tempDirectory(), freshRun()];
+    if (when === "from the start") writeFileSync(join(hostDir, name), "");
+    else mkdirSync(join(hostDir, name, "secret.txt"), { recursive: true });
+    const { file, stderr } = await (
+      await start({ hostUrl: redisUrl(), hostDir, name })
+    ).delivered();
+    expect(file).toBeNull();
+    expect(stderr).toContain("the coordinator writes the result instead");
+    expect(stderr).not.toContain("did not arrive");
+    expect(stderr.includes("check --runs-dir")).toBe(when === "from the start");
+  },
+);
+
+test("a share that takes longer than any command may crosses the link once in each direction", async () => {
+  using link = await slowLink(redisUrl(), 20);
+  const { restarts, stderr } = await (await start({ url: link.url, bytes: 9e6 })).delivered();
+  expect(restarts).toBe(0);
+  expect(stderr).toMatch(/storing the shares in Redis: \d+% of 9\.\d+ MB/);
+  expect(Math.max(link.bytes.up, link.bytes.down)).toBeLessThan(12e6);
+});
+
+test.runIf(IS_LONG).each(["robot", "host", "coordinator"])(
+  "leaves no secret in Redis if the %s dies during the upload",
+  async (victim) => {
+    using link = await slowLink(redisUrl(), 5);
+    const { store, run, host, delivered } = await start({ hostUrl: link.url, bytes: 4e6 });
+    await eventually(async () => (await store.resultPieces.count()) > 200);
+    const robot = await store.rosterEntry(r1);
+    process.kill({ robot, host, coordinator: run }[victim]!.pid, "SIGKILL");
+    await (victim === "coordinator" ? host!.finished : delivered());
+    expect((await store.poll()).state).toBe("won");
+    expect(await store.redis.exists(store.keys.result, store.keys.shares)).toBe(0);
+  },
+);
+
+const WON = "\r\nwon\r\n";
+
+test("reports a win if no event arrives and Redis stalls after the outcome was read", async () => {
+  const { url, hasStalled } = await stallAt(WON, 3000, true);
+  await (await start({ url, hostUrl: redisUrl() })).delivered();
+  expect(hasStalled()).toBe(true);
+});
+
+const RUN_PHASES = [
+  "",
+  "MULTI",
+  "{coordinator}",
+  "hearsay-watch",
+  "dealing",
+  "r1/9",
+  "hearsay-host",
+  "hearsay-bullmq",
+  "hearsay-r1",
+  "claimant",
+  WON,
+];
+const HOST_PHASES = [
+  "",
+  "hearsay-cli",
+  "MULTI",
+  "hearsay-host",
+  ":boots",
+  "r1/9",
+  "secret.txt/9",
+  WON,
+];
+
+test.each(
+  cases<[string, number, string]>(
+    [["run", 3000, "dealing"]],
+    [
+      ...RUN_PHASES.map((trigger): [string, number, string] => ["run", 20_000, trigger]),
+      ...HOST_PHASES.map((trigger): [string, number, string] => ["host", 20_000, trigger]),
+    ],
+  ),
+)("%s survives a stall of %i ms at the first %j", async (command, stallMs, trigger) => {
+  const { url, hasStalled } = await stallAt(trigger, stallMs);
+  const { host, delivered } = await start(command === "run" ? { url } : { hostUrl: url });
+  await delivered();
+  expect((await host?.finished)?.code ?? 0, host?.stderr()).toBe(0);
+  expect(hasStalled()).toBe(true);
+});
