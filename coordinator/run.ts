@@ -6,7 +6,6 @@
  * @module
  */
 import { groupOf } from "../robots/redis/robot_groups.ts";
-import type { HearsayEvent } from "../lib/events.ts";
 import type { FaultPlan } from "../lib/faults/plan.ts";
 import { FailoverWatcher } from "./failover_watcher.ts";
 import { RunMonitor, type Termination } from "./monitor.ts";
@@ -73,7 +72,7 @@ export class Run {
     this.#report = report;
     const monitor: RunMonitor = new RunMonitor(context, termination, (event) => {
       nemeses.onEvent(event);
-      directory.log(options.showSecret ? event : withoutWords(event));
+      directory.log(event);
       if (!monitor.isPaused) report.start(context.startedAtMs);
       report.onEvent(event);
     });
@@ -115,10 +114,4 @@ export class Run {
       await closeRun(context, termination);
     }
   }
-}
-
-/** Removes the two conflicting words from the report of an invariant violation. */
-function withoutWords(event: HearsayEvent): HearsayEvent {
-  if (!event.violation) return event;
-  return { ...event, violation: { ...event.violation, knownValue: null, givenValue: null } };
 }

@@ -22,6 +22,7 @@ import { RunStore } from "../robots/redis/run_store.ts";
 import { toStoredRunConfig } from "../robots/redis/stored_json.ts";
 import { redactRedisUrl } from "../robots/redis/url.ts";
 import { INITIAL_START, StartQueue } from "./bullmq/start_queue.ts";
+import { eraseSecret, eraseWarning } from "./erase_secret.ts";
 import { Host } from "./host/host.ts";
 import { Nemeses } from "./nemesis/nemesis.ts";
 import { LogFile } from "./observe/log_file.ts";
@@ -141,7 +142,12 @@ export async function setUpRun(
   } catch (error) {
     // Hosts may be waiting for the shares. Without an ID, the name belongs to another run.
     if (store.id !== undefined)
-      await store.end("failed", { reason: String(error) }).catch(() => {});
+      await store
+        .end("failed", { reason: String(error) })
+        .then(() => eraseSecret(store))
+        .catch((cause: unknown) => {
+          if (settings.isSecretHidden) watcher.note(eraseWarning(run, cause));
+        });
     await directory.discard();
     await Promise.all([close(commands), close(blocking)]);
     watcher.close();

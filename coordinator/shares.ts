@@ -78,6 +78,7 @@ export function createRunConfig(options: RunOptions, wordCount: number): RunConf
     directory,
     waitForAll: options.waitForAll,
     startsPaused: options.startsPaused,
+    isSecretHidden: !options.showSecret,
     secret: { wordCount, bytes: secret.length, sha256: sha256(secret) },
   };
 }

@@ -8,6 +8,7 @@ import { close } from "../robots/redis/connect.ts";
 import { expireRunKeys } from "../robots/redis/run_keyspace.ts";
 import type { RunStore } from "../robots/redis/run_store.ts";
 import { collectResult } from "./collect_result.ts";
+import { eraseSecret, eraseWarning } from "./erase_secret.ts";
 import { type Termination, whileEnding } from "./monitor.ts";
 import { problemsOf, resultOf, type RunEnding } from "./observe/run_result.ts";
 import type { RunOutcome } from "./observe/run_view.ts";
@@ -85,9 +86,9 @@ export async function writeResults(
   };
 }
 
-/** Renews the expiry of the run's keys, and closes its files, view and Redis connections. */
+/** Erases a hidden secret, renews the keys' expiry, and closes the files, view and connections. */
 export async function closeRun(context: RunContext, termination: Termination): Promise<void> {
-  const { directory, watcher, store, blocking, logFile, logger } = context;
+  const { config, directory, watcher, store, blocking, logFile, logger } = context;
   if (context.options.expectedHosts) {
     // Outlast the hosts. Otherwise, the next Compose command could find their containers still
     // running and not start them again.
@@ -97,6 +98,17 @@ export async function closeRun(context: RunContext, termination: Termination): P
   try {
     await whileEnding(context, termination, async () => {
       if (!(await store.isReplaced())) await store.redis.unlink(store.keys.result);
+      if (!config.isSecretHidden) return;
+      // Redis may have been unavailable when the run ended.
+      const { state, interruption: reason } = termination;
+      await store.end(
+        state === "won" || state === "stopped" ? state : "failed",
+        reason ? { reason } : {},
+      );
+      await eraseSecret(store);
+    }).catch((error: unknown) => {
+      if (config.isSecretHidden) watcher.note(eraseWarning(store.run, error));
+      throw error;
     });
     await withDeadline(expireRunKeys(store), EXPIRE_TIMEOUT_MS, "setting the expiry of the keys");
   } catch (error) {

@@ -5,6 +5,9 @@
  * @module
  */
 import { type Command, Option } from "commander";
+import { eraseSecret, eraseWarning } from "../../coordinator/erase_secret.ts";
+import { outlastOutage } from "../../robots/redis/errors.ts";
+import { printNotice } from "../../ui/terminal/wrap.ts";
 import { Host, type HostOptions } from "../../coordinator/host/host.ts";
 import { Leases } from "../../coordinator/host/leases.ts";
 import { checkRobotOrGroup } from "../../coordinator/nemesis/change_faults.ts";
@@ -194,19 +197,27 @@ class HostSession {
       (reason, isLong) =>
         logger[isLong ? "warn" : "info"]({ event: `${this.#role}-waiting`, reason }),
     );
-    const host = await this.#retry.untilDone(() =>
+    const joined = await this.#retry.untilDone(() =>
       withStore(run, flags, async (store, redis) => {
         for (const warning of redis.warnings) logger.warn({ event: "redis-warning", warning });
         const open = await this.#findRun(store, redis);
         if (open === undefined) return undefined;
         this.#standby?.yieldTo(await coordinatorOf(store));
-        return this.#join(open);
+        return { config: open.description.config, host: await this.#join(open) };
       }),
     );
-    if (host === undefined) return false;
+    if (joined === undefined) return false;
+    const { config, host } = joined;
     logger.info({ event: "host-started" });
     const failure = await host.ended;
     await host.close();
+    if (config.isSecretHidden) {
+      const patience = { isCanceled: () => this.#retry.isStopped, onWait: printNotice };
+      const erase = (store: RunStore): Promise<void> => eraseSecret(store, patience);
+      await outlastOutage(() => withStore(run, flags, erase), patience).catch((error: unknown) =>
+        printNotice(eraseWarning(run, error)),
+      );
+    }
     if (failure !== undefined) throw new UserError(failure);
     const standby = this.#standby;
     if (standby === undefined || this.#retry.isStopped) return this.#repeats;

@@ -74,8 +74,8 @@ Examples:
   hearsay inspect demo --stream events --count 100000 --json |
     jq -c 'select(.event.kind == "lost")'
 
-Robots trim their inboxes as they read, so inboxes are usually empty. --follow
-captures most messages.`,
+An inbox keeps its latest messages. A group's inbox keeps only unread ones, so
+use --follow there. The words of a hidden secret are never printed.`,
     )
     .action(perform);
 }
@@ -91,7 +91,7 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
     const after = new Map<string, string>();
     const sources = await sourcesOf(open, flags);
     for (const { key } of sources) after.set(key, await newestId(open.store.redis, key));
-    await printNewestEntries(open, sources, flags);
+    await printNewestEntries(open, sources, after, flags);
     if (flags.follow) await follow(open, after, flags);
   });
 }
@@ -111,26 +111,33 @@ async function sourcesOf({ store, description }: OpenRun, flags: Flags): Promise
   if (isSelected("quarantine")) sources.push({ key: keys.quarantine, record: quarantineRecord });
   if (isSelected("inbox")) {
     const codec = secretCodec(description.config.secret.wordCount);
+    // Another run with this name may have a hidden secret even if this one does not.
+    const isHidden = (entry: StreamEntry): boolean =>
+      description.config.isSecretHidden === true || !entry.isOfRun(store.id);
     for (const robot of flags.robot === undefined
       ? await store.slots()
       : [groupOf(description.config, flags.robot)]) {
-      const record = (entry: StreamEntry): StreamRecord => inboxRecord(robot, entry, codec);
+      const record = (entry: StreamEntry): StreamRecord =>
+        inboxRecord(robot, entry, codec, isHidden(entry));
       sources.push({ key: keys.inbox(robot, description.config), record });
     }
   }
   return sources;
 }
 
-/** Prints the newest entries of all streams in chronological order. */
+/** Prints the newest entries of all streams in order, except those that `--follow` will print. */
 async function printNewestEntries(
   open: OpenRun,
   sources: readonly Source[],
+  lastIds: ReadonlyMap<string, string>,
   flags: Flags,
 ): Promise<void> {
   if (flags.count === 0) return;
   const records: StreamRecord[] = [];
   for (const { key, record } of sources) {
-    const matches = (entry: StreamEntry): boolean => matchesFilter(open, record(entry), flags);
+    const matches = (entry: StreamEntry): boolean =>
+      (!flags.follow || compareIds(entry.id, lastIds.get(key)!) <= 0) &&
+      matchesFilter(open, record(entry), flags);
     const entries = await newestEntries(open.store.redis, key, flags.count, matches);
     records.push(...entries.map(record));
   }

@@ -18,6 +18,9 @@ import { entryTimeMs } from "../../robots/redis/redis_clock.ts";
 
 type SecretCodec = ReplicaCodec<SecretSummary, SecretUpdate>;
 
+/** A word of the secret. A hidden one has only its index. */
+type PlainWord = { index: number } | ({ index: number } & ReturnType<typeof textOrHex>);
+
 export type StreamRecord = ReturnType<
   typeof eventRecord | typeof quarantineRecord | typeof inboxRecord
 >;
@@ -42,8 +45,16 @@ export function quarantineRecord(entry: StreamEntry) {
 /**
  * Decodes an inbox entry. The `from`, `text`, `kinds` and `ids` fields are set by the sender and are not
  * validated.
+ *
+ * @param isHidden Whether to leave out the words, and raw bytes that may contain some.
  */
-export function inboxRecord(robot: string, entry: StreamEntry, codec: SecretCodec) {
+export function inboxRecord(
+  robot: string,
+  entry: StreamEntry,
+  codec: SecretCodec,
+  isHidden: boolean,
+) {
+  const messages = entry.isDetached ? [] : messagesOf(entry, codec);
   return {
     ...headOf("inbox", entry, robot),
     from: textOf(entry, "from"),
@@ -52,7 +63,7 @@ export function inboxRecord(robot: string, entry: StreamEntry, codec: SecretCode
     kinds: textOf(entry, "kinds"),
     ids: textOf(entry, "ids"),
     bodyBytes: entry.bodyBytes,
-    messages: entry.isDetached ? [] : messagesOf(entry, codec),
+    messages: isHidden ? messages.map(withoutWords) : messages,
   };
 }
 
@@ -85,9 +96,15 @@ function plainMessage(bytes: Uint8Array, codec: SecretCodec) {
       summary: { wordCount: summary.size, count: summary.count, known: [...summary.values()] },
     }),
     ...(update !== undefined && {
-      update: update.map(({ index, value }) => ({ index, ...textOrHex(value) })),
+      update: update.map(({ index, value }): PlainWord => ({ index, ...textOrHex(value) })),
     }),
   };
+}
+
+function withoutWords(message: PlainMessage): PlainMessage {
+  if (message.problem !== undefined) return { ...message, evidence: "" };
+  const update = message.update?.map(({ index }) => ({ index }));
+  return { ...message, ...(update && { update }) };
 }
 
 /** Converts an event to a JSON-compatible object, omitting fields that are zero or empty. */

@@ -24,7 +24,8 @@ export function describeRecord(record: StreamRecord): string[] {
   }
   if (record.stream === "quarantine") {
     const evidence = Buffer.from(record.evidence, "base64");
-    const details = `entry ${id}, source ${printable(record.source)}, ${evidence.length} bytes`;
+    const size = evidence.length === 0 ? "" : `, ${evidence.length} bytes`;
+    const details = `entry ${id}, source ${printable(record.source)}${size}`;
     return [`${head}  ${printable(record.reason)}  (${details})`, ...dump(record.evidence)];
   }
   const { from, to, text, kinds, ids, messages } = record;
@@ -51,7 +52,11 @@ function describeMessage(message: PlainMessage): string[] {
     lines.push(`  summary  ${summary.count} of ${summary.wordCount} words known${known}`);
   }
   if (update !== undefined) {
-    const words = update.slice(0, WORDS_MAX).map((word) => `${word.index} ${showValue(word)}`);
+    const words = update
+      .slice(0, WORDS_MAX)
+      .map(
+        (word) => `${word.index} ${"text" in word || "hex" in word ? showValue(word) : "(hidden)"}`,
+      );
     if (update.length > WORDS_MAX) words.push(`… ${update.length - WORDS_MAX} more`);
     lines.push(`  update   ${pluralize(update.length, "word")}: ${words.join(", ")}`);
   }
@@ -67,7 +72,11 @@ function describeEvent(event: PlainEvent): string {
   if (total) parts.push(`known ${known ?? 0} of ${total}`);
   if (violation) {
     const { what, index, knownValue, givenValue, messageId } = violation;
-    const values = `known ${showValue(knownValue)} given ${showValue(givenValue)}`;
+    // No word is empty, so the robot has left this one out.
+    const isHidden = "text" in knownValue && knownValue.text === "";
+    const values = isHidden
+      ? "(hidden)"
+      : `known ${showValue(knownValue)} given ${showValue(givenValue)}`;
     parts.push(`${printable(what ?? "")}: word ${index ?? 0} ${values} by ${messageId}`);
   }
   if (file)

@@ -4,6 +4,7 @@
  * @module
  */
 import type { Command } from "commander";
+import { eraseSecret } from "../../coordinator/erase_secret.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { groupSize } from "../../robots/redis/robot_groups.ts";
@@ -43,7 +44,8 @@ Examples:
   hearsay stop demo
   hearsay stop demo --redis redis://10.0.0.5
 
-The run's keys expire after 24 hours. 'hearsay clean' deletes them sooner.`,
+A hidden secret is erased from Redis. The run's other data expires after
+24 hours, and 'hearsay clean' deletes it sooner.`,
     )
     .action(perform);
 }
@@ -84,8 +86,9 @@ function countRobots(leases: ReadonlyMap<RobotId, string>): number {
   return leases.keys().reduce((sum, group) => sum + groupSize(group), 0);
 }
 
-/** Stops an active run. If the run had already ended, returns its final state. */
+/** Stops a run and erases a hidden secret. If the run had already ended, returns its final state. */
 export async function endRun(store: RunStore, reason: string): Promise<RunState | undefined> {
   const { changed, state } = await store.end("stopped", { reason });
+  await eraseSecret(store);
   return changed ? undefined : state;
 }

@@ -99,8 +99,9 @@ class PendingEntry {
     const [count, body, labels] = [this.count, this.#body.finish(true), this.#labels];
     if (labels.length === 0) return { count, to: `r${this.#recipients.join(" r")}`, body };
     const kinds = labels.map(({ kind }) => kind).filter((kind, i, all) => kind !== all[i - 1]);
+    const text = [...new Set(labels.map((label) => label.text))].join("; ");
     const ids = labels.map(({ id }) => id).join(" ");
-    return { count, text: labels.at(-1)!.text, kinds: kinds.join(" "), ids, body };
+    return { count, text, kinds: kinds.join(" "), ids, body };
   }
 }
 

@@ -1,5 +1,6 @@
 /**
- * Reports messages that a robot rejected and stores them in the quarantine stream.
+ * Reports messages that a robot rejected and stores them in the quarantine stream. If the secret is
+ * hidden, their contents are left out, because even a corrupted message has most of its words.
  *
  * @module
  */
@@ -16,8 +17,9 @@ export class Quarantine {
   }
 
   /** Adds a message to the quarantine stream. Only logs a warning if Redis is unavailable. */
-  async add(evidence: Uint8Array, reason: string, source: MessageSource): Promise<void> {
-    const { robot, store, reporter, logger } = this.#context;
+  async add(bytes: Uint8Array, reason: string, source: MessageSource): Promise<void> {
+    const { robot, run, store, reporter, logger } = this.#context;
+    const evidence = run.config.isSecretHidden ? new Uint8Array() : bytes;
     reporter.record("quarantined", { reason });
     logger.debug({ event: "quarantined", reason, source });
     try {
@@ -28,14 +30,15 @@ export class Quarantine {
   }
 
   reportViolation(violation: InvariantViolation): void {
-    const { reporter, logger } = this.#context;
+    const { run, reporter, logger } = this.#context;
     const { what, index, knownValue, givenValue, messageId } = violation.evidence;
+    const words = run.config.isSecretHidden ? {} : { knownValue, givenValue };
     logger.error({ event: "invariant-violated", what, index, messageId });
     reporter.record("invariant-violated", {
       alone: true,
       messageId,
       reason: violation.message,
-      fields: { violation: { what, index, knownValue, givenValue, messageId } },
+      fields: { violation: { what, index, ...words, messageId } },
     });
   }
 

@@ -140,7 +140,8 @@ export class RobotGroup {
         reporter.send().catch(() => {});
       },
     });
-    if (shares.size < shareCount) {
+    // The shares of a run that has ended may have been erased. The first poll then stops the group.
+    if (shares.size < shareCount && !hasEnded((await store.poll()).state)) {
       throw new Error(`cannot find robot ${group}'s share of the secret in Redis`);
     }
     const context = { store, run, group, generation, reporter, logger };

@@ -113,6 +113,34 @@ if ttl ~= '0' and not stored[4] then
 end
 return id`;
 
+/**
+ * Erases all bodies, and makes the inbox refuse further messages of the run ARGV[1]. If ARGV[3] is 1,
+ * the readable fields stay. The stream is rebuilt, because XDEL and XTRIM may only mark an entry as
+ * deleted, in which case its bytes still end up in snapshots.
+ */
+export const ERASE_INBOX_SCRIPT = `
+local inbox, state, run, ttl = KEYS[1], KEYS[2], ARGV[1], ARGV[2]
+local stored = redis.call('HMGET', state, 'erased', 'cursor', 'historyEntries')
+if stored[1] == run then return end
+local entries = ARGV[3] == '1' and redis.call('XRANGE', inbox, '-', '+') or {}
+local isReadable = { from = true, text = true, kinds = true, ids = true, run = true }
+redis.call('UNLINK', inbox, state)
+for _, entry in ipairs(entries) do
+  local fields, kept = entry[2], { 'bodyBytes', 0 }
+  for i = 1, #fields, 2 do
+    local name, value = fields[i], fields[i + 1]
+    if name == 'body' then kept[#kept] = #value end
+    if name == 'bodyBytes' then kept[#kept] = value end
+    if isReadable[name] then
+      table.insert(kept, #kept - 1, name)
+      table.insert(kept, #kept - 1, value)
+    end
+  end
+  redis.call('XADD', inbox, entry[1], unpack(kept))
+end
+redis.call('HSET', state, 'erased', run, 'cursor', stored[2] or '0-0', 'historyEntries', stored[3] or 0)
+for _, key in ipairs(KEYS) do redis.call('PEXPIRE', key, ttl) end`;
+
 /** Returns the number of unread entries. */
 export const COUNT_UNREAD_SCRIPT = `
 return math.max(0, redis.call('XLEN', KEYS[1]) - (redis.call('HGET', KEYS[2], 'historyEntries') or 0))`;

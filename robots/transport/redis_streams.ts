@@ -49,7 +49,7 @@ export const INBOX_ENTRIES_MAX_DEFAULT = 1024;
  */
 const GROUPED_READ_ENTRIES_MAX = 64;
 
-/** The same limit for an inbox with a history, whose entries have at most about 2 KiB each. */
+/** The same limit for an inbox with a history, whose entries hold at most 1 KiB of messages. */
 const HISTORY_READ_ENTRIES_MAX = 128;
 
 /** Estimated encoding overhead per stream entry. */

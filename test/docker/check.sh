@@ -172,7 +172,7 @@ robots_only() {
   sleep 20
   docker unpause hearsay-coordinator-1
   finish
-  if compose logs robot | grep "run demo"; then fail "there were two coordinators"; fi
+  if compose logs robot | grep "run demo, seed"; then fail "there were two coordinators"; fi
 }
 
 page() {

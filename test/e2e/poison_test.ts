@@ -13,6 +13,7 @@ import { robotId } from "../../lib/ids.ts";
 import { encodeMessage } from "../../robots/engine/envelope.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import { secretCodec } from "../../robots/secret/codec.ts";
+import { output } from "../cli/fixture.ts";
 import { blockWinnerKey } from "../support/blocked_run.ts";
 import { eventually } from "../support/eventually.ts";
 import { tempDirectory, onSharedRedis, resultOf, startHearsay } from "../support/hearsay.ts";
@@ -22,11 +23,11 @@ import { freshRun, openRedis } from "../support/redis.ts";
 const victim = robotId("r1");
 
 /** Starts a three-robot run that cannot end before `unblock` is called, and waits until it has converged. */
-async function startRun() {
+async function startRun(...more: string[]) {
   const run = freshRun();
   const directory = tempDirectory();
   const args = ["--robots", "3", "--quiet-period", "300ms", "--json", "--log-level", "info"];
-  args.push("--secret", DEFAULT_SECRET);
+  args.push("--secret", DEFAULT_SECRET, ...more);
   const unblock = await blockWinnerKey(run);
   const running = startHearsay(["run", ...onSharedRedis(run, directory), ...args]);
   const redis = await openRedis();
@@ -49,7 +50,7 @@ async function readQuarantine(redis: RedisClient, key: string): Promise<Record<s
 }
 
 test("a run quarantines garbage in an inbox, ignores an invalid fault plan and completes", async () => {
-  const { running, redis, store, unblock } = await startRun();
+  const { running, redis, store, unblock } = await startRun("--show-secret");
   const inbox = store.keys.inbox(victim);
   const { Batch } = wire.v1;
   const tooMany = Batch.encode({
@@ -119,13 +120,15 @@ test("a robot quarantines a conflicting forged update and restarts once", async 
     violation: {
       what: "a word must never change",
       index: known.index,
-      // The words of the user's own secret must not be written to the event log.
-      knownValue: null,
-      givenValue: null,
       messageId: "mallory-1-1",
     },
   });
+  // The words of the user's own secret must reach neither Redis nor the event log.
+  expect(String(await redis.xrange(store.keys.events, "-", "+"))).not.toContain("forged");
+  expect(await output("inspect", run, "--stream", "events", "--count", "100000")).toContain(
+    "(hidden) by mallory-1-1",
+  );
   const [evidence] = await readQuarantine(redis, store.keys.quarantine);
-  expect(evidence).toMatchObject({ robot: victim });
+  expect(evidence).toMatchObject({ robot: victim, body: "" });
   expect(evidence!["reason"]).toMatch(/a word must never change.*mallory-1-1/);
 });

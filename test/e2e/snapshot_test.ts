@@ -5,6 +5,7 @@ import { expect, test } from "vitest";
 import { robotId } from "../../lib/ids.ts";
 import { whenReady } from "../../robots/redis/connect.ts";
 import { runKeys } from "../../robots/redis/keys.ts";
+import { inboxSizes } from "../../coordinator/observe/backlogs.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
@@ -88,7 +89,7 @@ test("ignores the words, events, robots and winner of an earlier run", async () 
   // No host has room for r3, so its start job stays queued. Words pile up in the inbox of r1.
   const { pid } = (await store.rosterEntry(R1))!;
   process.kill(pid, "SIGSTOP");
-  await eventually(async () => (await redis.xlen(keys.inbox(R1))) > 2).finally(() =>
+  await eventually(async () => (await inboxSizes(store, [R1])).get(R1)! > 2).finally(() =>
     process.kill(pid, "SIGKILL"),
   );
   await redis.set(keys.winner, JSON.stringify({ claimant: "r3", boot: 1, digest: "old" }));

@@ -83,6 +83,18 @@ describe("inboxes", () => {
     expect(stdout).toMatch(/invalid message: missing body field\n +00000000 .*\|color=red\|/);
   });
 
+  test("prints neither words nor raw bytes of a hidden secret, or of another run's", async () => {
+    const { run, store } = await makeRun({ config: { isSecretHidden: true } });
+    await addToInbox(store, r1, [message(r2, words.slice(2))]);
+    await store.redis.xadd(store.keys.inbox(r1), "*", "body", "seven");
+    const text = await output("inspect", run);
+    expect(text).toContain("2 words: 2 (hidden), 6 (hidden)");
+    expect(text + (await output("inspect", run, "--json"))).not.toMatch(/seven|c2V2/);
+    const shown = await makeRun();
+    await shown.store.redis.xadd(shown.store.keys.inbox(r1), "*", "run", "other", "body", "seven");
+    expect(await output("inspect", shown.run)).not.toContain("seven");
+  });
+
   test("prints why a message is invalid", async () => {
     const { run, store } = await makeRun();
     const other = { ...message(r2, words.slice(0, 1)), from: "a b" as RobotId };
@@ -227,7 +239,14 @@ test("--follow streams entries from existing and newly joined robots until Ctrl-
   await addToInbox(store, r7, [message(r1, words)]);
   await store.setRoster(r7, { host: "box", pid: 1, generation: 1, state: "running" });
   await eventually(() => following.stdout().includes("r7  from r1"));
-  expect(following.stdout().match(/from r2/g)).toHaveLength(1);
+  await appendEvents(store.redis, store.keys, [{ kind: "ticked", robot: "r2", count: 42 }]);
+  await eventually(() => following.stdout().includes("count 42"));
+  expect(following.stdout().match(/from r\d|count \d+/g)).toEqual([
+    "from r2",
+    "count 41",
+    "from r1",
+    "count 42",
+  ]);
   following.process.kill("SIGINT");
   expect(await following.finished).toMatchObject({ code: 0, stderr: "" });
 });
