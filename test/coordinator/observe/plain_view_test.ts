@@ -3,7 +3,7 @@ import { Writable } from "node:stream";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { PlainView } from "../../../coordinator/observe/plain_view.ts";
 import type { HearsayEvent } from "../../../lib/events.ts";
-import { STARTED_AT_MS, viewOf } from "./views.ts";
+import { STARTED_AT_MS, viewOf, type ViewOptions } from "./views.ts";
 
 beforeEach(() => {
   vi.useFakeTimers({ now: STARTED_AT_MS });
@@ -55,4 +55,20 @@ test("prints no line for routine events such as sent messages", () => {
   const { view, lines } = setUp();
   view.update(viewOf({ known: [1] }), [{ kind: "sent", robot: "r1", count: 5 }]);
   expect(lines()).toHaveLength(1);
+});
+
+test.for<[ViewOptions, string]>([
+  [{ known: [19, 2] }, "52% of words known"],
+  [{ known: [20], state: undefined }, "waiting for Redis"],
+  [{ known: [20], state: "stopped" }, "100% of words known"],
+  [{ known: [20], events: [{ kind: "winner", robot: "r1" }] }, "waiting for r1 to write the file"],
+  [{ known: [20], events: [{ kind: "written", robot: "r1" }] }, "100% of words known"],
+  [
+    { known: [20], events: [{ kind: "hindered", robot: "r1", generation: 1, reason: "outage" }] },
+    "waiting for a claim to succeed",
+  ],
+])("ends the progress line with what the run waits for (%#)", ([options, ending]) => {
+  const { view, lines } = setUp();
+  view.update(viewOf(options), []);
+  expect(lines()[0]!.split("; ").at(-1)).toBe(ending);
 });
