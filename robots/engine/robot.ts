@@ -39,6 +39,8 @@ export const EXCHANGES: readonly Exchange[] = ["push-pull", "pull", "push"];
 
 /** Limits the data that a robot requests and sends. All times are in milliseconds. */
 export interface FlowControl<Summary, Update> {
+  /** Records the start of a round, or returns `false` if the robot must skip it. */
+  startRound(nowMs: number): boolean;
   /**
    * Returns the request to send in the message `seq`, or `undefined` to request nothing.
    *
@@ -203,6 +205,7 @@ export class Robot<Summary, Update> {
       effects.event(QUIESCENT);
       effects.done();
     }
+    if (this.#flowControl?.startRound(nowMs) === false) return;
     const peers = this.#roster.size - (this.#position < 0 ? 0 : 1);
     if (this.#fanout === 1 && peers > 0)
       this.#beginExchange(randomBelow(random, peers), nowMs, effects);

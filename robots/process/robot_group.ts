@@ -154,7 +154,12 @@ export class RobotGroup {
     const { run, reporter, logger } = this.#context;
     const { ticks, gossipMs } = run.config;
     const reportMs = Math.max(REPORT_MS, groupSize(this.#context.group) / ROBOTS_PER_REPORT_MS);
-    const report = (): void => void reporter.send().catch(() => {});
+    let reportedAtMs = -Infinity;
+    const report = (): void => {
+      if (monotonicNowMs() - reportedAtMs < (this.#network.windows?.spacingMs ?? 0)) return;
+      reportedAtMs = monotonicNowMs();
+      reporter.send().catch(() => {});
+    };
     this.#members.start();
     if (!this.#isPaused) this.#members.unpause();
     // Report a late start now, because the process may be killed while its robots wait.

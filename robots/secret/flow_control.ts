@@ -39,6 +39,13 @@ const GROWTH_FRACTION_MIN = 1 / 16;
 /** The lowest delay is forgotten after two such periods, because routes and clocks change. */
 const BASE_DELAY_PERIOD_MS = 30_000;
 
+/** Weight of each new sample in the average queuing delay. */
+const DELAY_SAMPLE_WEIGHT = 1 / 4;
+
+/** Minimum time between rounds, as a multiple of the queuing delay, and its upper limit. */
+const SPACING_FACTOR = 3;
+const SPACING_MS_MAX = 1500;
+
 /** Round-trip time that is assumed until the first answer arrives. */
 const ROUND_TRIP_MS_INITIAL = 100;
 
@@ -72,6 +79,7 @@ export function needsFlowControl(secret: SecretSize): boolean {
 export class CongestionWindow {
   readonly #robots: number;
   #bytes = WINDOW_BYTES_INITIAL;
+  #queuingMs = 0;
   #periodEndMs = -Infinity;
   #lowestDelayMs = Infinity;
   #previousLowestDelayMs = Infinity;
@@ -83,6 +91,11 @@ export class CongestionWindow {
   get bytes(): number {
     const bytesMax = Math.min(WINDOW_BYTES_MAX, GROUP_WINDOW_BYTES_MAX / this.#robots);
     return Math.max(WINDOW_BYTES_MIN, Math.min(this.#bytes, bytesMax));
+  }
+
+  /** The moving average of the queuing delay. */
+  get queuingMs(): number {
+    return this.#queuingMs;
   }
 
   /**
@@ -100,6 +113,7 @@ export class CongestionWindow {
     }
     this.#lowestDelayMs = Math.min(this.#lowestDelayMs, delayMs);
     const queuingMs = delayMs - Math.min(this.#lowestDelayMs, this.#previousLowestDelayMs);
+    this.#queuingMs += DELAY_SAMPLE_WEIGHT * (queuingMs - this.#queuingMs);
     const gainMax = bytes < this.bytes * GROWTH_FRACTION_MIN ? 0 : 1;
     const gain = Math.min(gainMax, TARGET_DELAY_MS / queuingMs - 1);
     this.#bytes = this.bytes + (gain * bytes) / this.#robots;
@@ -126,6 +140,15 @@ export class LinkWindows {
     this.download = new CongestionWindow(robots);
   }
 
+  /**
+   * Minimum time between gossip rounds, and between event reports. At their usual rate, summaries
+   * and events alone would fill a slow link.
+   */
+  get spacingMs(): number {
+    const queuingMs = Math.max(this.upload.queuingMs, this.download.queuingMs);
+    return Math.min(SPACING_FACTOR * queuingMs, SPACING_MS_MAX);
+  }
+
   /** The unused part of the upload window, which is negative if it has been exceeded. */
   get uploadBytesFree(): number {
     return this.upload.bytes * this.#robots - this.uploadingBytes;
@@ -149,12 +172,20 @@ export class SecretFlowControl implements FlowControl<SecretSummary, SecretUpdat
   readonly #requests = new Map<number, SentRequest>();
   readonly #roundTripsMs: number[] = [];
   #lastMessageMs = -Infinity;
+  #lastRoundMs = -Infinity;
 
   constructor(replica: SecretReplica, secret: SecretSize, link: LinkWindows, random: Random) {
     this.#replica = replica;
     this.#link = link;
     this.#random = random;
     this.#wordBytes = encodedBytesOf(secret) / secret.wordCount;
+  }
+
+  startRound(nowMs: number): boolean {
+    // The difference is negative if the clock was set back.
+    if (Math.abs(nowMs - this.#lastRoundMs) < this.#link.spacingMs) return false;
+    this.#lastRoundMs = nowMs;
+    return true;
   }
 
   request(seq: number, nowMs: number, remote?: SecretSummary): UpdateRequest | undefined {

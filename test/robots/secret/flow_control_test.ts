@@ -105,6 +105,17 @@ describe("CongestionWindow", () => {
   });
 });
 
+test.for([
+  { direction: "upload", queuingMs: 400, spacingMs: 300 },
+  { direction: "download", queuingMs: 9000, spacingMs: 1500 },
+] as const)("spaces rounds by $spacingMs ms after a slow $direction", (row) => {
+  const { flowControl, link, step } = peer(() => true);
+  for (const delayMs of [0, row.queuingMs]) link[row.direction].record(0, delayMs, 0);
+  expect([step(), step()]).toEqual([expect.anything(), undefined]);
+  const timesMs = [row.spacingMs - 1, row.spacingMs, row.spacingMs + 1, -5000];
+  expect(timesMs.map((nowMs) => flowControl.startRound(nowMs))).toEqual([false, true, false, true]);
+});
+
 describe("requests", () => {
   test("fill the window with different stripes, and an answer makes room for one more", () => {
     const { flowControl } = peer((index) => index < WORDS / 2);
