@@ -8,6 +8,7 @@ import { monotonicNowMs } from "../lib/platform/clock.ts";
 import { sleep } from "../lib/platform/deadline.ts";
 import { appendEvents, EventReader } from "../robots/redis/event_stream.ts";
 import { hasEnded, type RunState } from "../robots/redis/run_config.ts";
+import { isTransferProgress } from "../robots/redis/piece_store.ts";
 import { queueKeys } from "../robots/redis/keys.ts";
 import { expireRunKeys } from "../robots/redis/run_keyspace.ts";
 import { readWinner } from "../robots/redis/winner_key.ts";
@@ -100,6 +101,8 @@ export class RunMonitor {
   /** The obstacle that the event stream holds, or `undefined` if Redis may have lost it. */
   #reportedObstacle: string | undefined = "";
   #endedAtMs = Infinity;
+  /** When a part of the secret last reached a robot or Redis. */
+  #progressAtMs = -Infinity;
   /** The win that was read together with the state. The events about it may never arrive. */
   #win: StoredWin | undefined;
   /** The number of pieces that the winner has uploaded, and since when. */
@@ -131,7 +134,7 @@ export class RunMonitor {
 
   /** Polls until the run ends, times out or is interrupted, and returns the end time. */
   async waitForEnd(): Promise<number> {
-    const { config, redisUrl, store } = this.#context;
+    const { redisUrl, store } = this.#context;
     const termination = this.#termination;
     const interrupt = (reason: string): void => void (termination.interruption ??= reason);
     const rejections = new RejectionDetector(redisUrl, store.run, (reason) => {
@@ -160,7 +163,7 @@ export class RunMonitor {
         await this.#checkSupervision().catch(() => {});
         await this.#checkWinner().catch(() => {});
       }
-      const deadlineMs = this.#isPaused ? Infinity : this.#context.startedAtMs + config.timeoutMs;
+      const deadlineMs = this.#isPaused ? Infinity : this.#context.startedAtMs + this.#timeoutMs();
       if (monotonicNowMs() >= deadlineMs && termination.interruption === undefined) {
         const outage = redisUnavailable ? "Redis is not responding" : undefined;
         termination.timeout = { redisProblem: rejections.reason ?? outage };
@@ -208,6 +211,13 @@ export class RunMonitor {
       });
     }
     this.#updateTimeoutReason();
+  }
+
+  /** Returns the time after the start at which the run ends unless it makes more progress. */
+  #timeoutMs(): number {
+    const { config, options, startedAtMs } = this.#context;
+    const activeMs = Math.max(0, this.#progressAtMs - startedAtMs);
+    return Math.min(config.timeoutMs, activeMs + (options.idleTimeoutMs ?? Infinity));
   }
 
   /** Reports robots that have disappeared, and why the run cannot finish. Ends a hopeless run. */
@@ -302,6 +312,8 @@ export class RunMonitor {
       for (const event of events) {
         this.tally.apply(event);
         this.#onEvent(event);
+        const isProgress = event.kind === "merged" || isTransferProgress(event.reason ?? "");
+        if (isProgress && this.#endedAtMs === Infinity) this.#progressAtMs = monotonicNowMs();
       }
       void this.#backlogs?.refresh(new Set([...slots, ...this.tally.robots.keys()]));
       const description = await store.describe();
@@ -366,8 +378,7 @@ export class RunMonitor {
   #updateTimeoutReason(): void {
     const { timeout } = this.#termination;
     if (timeout === undefined) return;
-    const { config } = this.#context;
     const cause = timeout.redisProblem === undefined ? "" : `; ${timeout.redisProblem}`;
-    this.#termination.interruption = `${explainTimeout(this.tally, config.timeoutMs)}${cause}`;
+    this.#termination.interruption = `${explainTimeout(this.tally, this.#timeoutMs())}${cause}`;
   }
 }

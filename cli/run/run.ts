@@ -17,7 +17,7 @@ import {
   repeatDirectoryName,
 } from "../../coordinator/run_directory.ts";
 import { prepareRobotProgram } from "../../coordinator/host/robot_program.ts";
-import { defaultTimeoutMs } from "../../coordinator/policy/machine_fit.ts";
+import { defaultTimeouts } from "../../coordinator/policy/machine_fit.ts";
 import { DEFAULT_SECRET, type RunOptions } from "../../coordinator/options.ts";
 import { BULLMQ_PERIOD_MS_MIN } from "../../coordinator/bullmq/ticks.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
@@ -155,7 +155,7 @@ export function runCommand(): Command {
       durationOption(
         "--timeout",
         "timeoutMs",
-        "time limit of the run (default: 1m, more for a large or slow run, 24h with --control)",
+        "time limit of the run (default: 1m, more for a large or slow run and while a large secret keeps arriving, 24h with --control)",
       ),
     )
     .option(
@@ -390,7 +390,9 @@ async function resolveOptions(flags: Flags & { readonly again: boolean }): Promi
       flags.showSecret === true ||
       booleanFromEnv("HEARSAY_SHOW_SECRET"),
     copies,
-    timeoutMs: flags.timeoutMs ?? defaultTimeoutMs(flags),
+    ...(flags.timeoutMs === undefined
+      ? defaultTimeouts(flags, secret.length)
+      : { timeoutMs: flags.timeoutMs }),
     hosted,
     directory: flags.again ? repeatDirectoryName(run) : undefined,
     seed: flags.seed ?? randomBytes(4).toString("hex"),

@@ -54,10 +54,27 @@ const TIMEOUT_MS_PER_PROCESS = 2000;
 /** Gossip rounds allowed. Even 100,000 robots need fewer than 20. */
 const TIMEOUT_ROUNDS = 100;
 
-/** Returns a time limit that a healthy run of this size stays well within. */
-export function defaultTimeoutMs(
+/** The slowest transfer that is allowed for: 0.2 Mbit/s for all robots, and 8 KiB per round. */
+const TRANSFER_BYTES_PER_MS = 25;
+const TRANSFER_BYTES_PER_ROUND = 8192;
+
+/** Upper limit of the time for the transfer: a day. */
+const TRANSFER_MINUTES_MAX = 24 * 60;
+
+/**
+ * Returns time limits that a healthy run of this size stays well within. The bandwidth is unknown,
+ * so a large secret gets a generous `timeoutMs`, and `idleTimeoutMs` ends a run without progress.
+ */
+export function defaultTimeouts(
   run: GroupLayout & Pick<RunConfig, "gossipMs" | "quietMs">,
-): number {
+  secretBytes: number,
+): { timeoutMs: number; idleTimeoutMs: number } {
   const workMs = run.robots * TIMEOUT_MS_PER_ROBOT + groupCount(run) * TIMEOUT_MS_PER_PROCESS;
-  return Math.max(TIMEOUT_MS_MIN, workMs + TIMEOUT_ROUNDS * run.gossipMs + run.quietMs);
+  const idleTimeoutMs = Math.max(
+    TIMEOUT_MS_MIN,
+    workMs + TIMEOUT_ROUNDS * run.gossipMs + run.quietMs,
+  );
+  const msPerByte = run.robots / TRANSFER_BYTES_PER_MS + run.gossipMs / TRANSFER_BYTES_PER_ROUND;
+  const minutes = Math.min(Math.round((secretBytes * msPerByte) / 60_000), TRANSFER_MINUTES_MAX);
+  return { timeoutMs: idleTimeoutMs + minutes * 60_000, idleTimeoutMs };
 }

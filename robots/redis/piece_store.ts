@@ -166,6 +166,11 @@ export class PieceStore<Name extends string> {
   }
 }
 
+/** Checks whether a message ends with a text from {@linkcode PieceTransferOptions.onProgress}. */
+export function isTransferProgress(message: string): boolean {
+  return /% of [\d,.]+ MB$/.test(message);
+}
+
 /** Splits hash fields into lists that are short enough for one command. */
 export function* fieldBatches<Field>(fields: readonly Field[]): Generator<Field[]> {
   for (let at = 0; at < fields.length; at += FIELDS_MAX) yield fields.slice(at, at + FIELDS_MAX);

@@ -222,6 +222,23 @@ describe("the monitor", () => {
     expect(await t.state()).toBe("failed");
   });
 
+  test("extends the default timeout while the secret moves, and only then", async () => {
+    const t = await prepared({ idleTimeoutMs: 120_000 });
+    const outcome = t.perform();
+    for (const event of [
+      { kind: "hindered", reason: "is loading its share: 40% of 1.5 MB" },
+      { kind: "merged" },
+      { kind: "stopped" },
+    ] as const) {
+      t.skip(90_000);
+      await t.report(event);
+      await t.polled();
+    }
+    expect(await t.state()).toBe("running");
+    t.skip(30_000);
+    expect((await outcome).problems).toEqual([expect.stringMatching(/ 5 min/)]);
+  });
+
   test("starts the clock of a paused run when it is unpaused", async () => {
     const t = await prepared({ startsPaused: true });
     void t.perform();

@@ -14,19 +14,20 @@ import { freshRun, redisUrl } from "../support/redis.ts";
 import { cases, IS_LONG } from "../support/runs.ts";
 import { slowLink } from "../../tools/slow_link.ts";
 
-/** Starts a run of one robot. With `hostUrl`, a second machine hosts it. */
+/** Starts a run, by default of one robot. With `hostUrl`, a second machine hosts the robots. */
 async function start({
   url = redisUrl(),
   hostUrl = "",
   bytes = 100_000,
   hostDir = tempDirectory(),
   name = freshRun(),
+  robots = "--robots 1",
 }) {
   const [dir, secret] = [tempDirectory(), randomBytes(bytes)];
   const [input, out] = [join(dir, "in"), join(dir, "out")];
   writeFileSync(input, secret);
   const store = await openStore(name);
-  const job = `run --run ${name} --robots 1 --hosted ${hostUrl ? 0 : 1} --quiet-period 0 --json`;
+  const job = `run --run ${name} ${robots} --hosted ${hostUrl ? 0 : 1} --quiet-period 0 --json`;
   const run = startHearsay([
     ...job.split(" "),
     "--secret-file",
@@ -100,6 +101,18 @@ test.each(cases(["at the write"], ["from the start"]))(
     expect(stderr).toContain("the coordinator writes the result instead");
     expect(stderr).not.toContain("did not arrive");
     expect(stderr.includes("check --runs-dir")).toBe(when === "from the start");
+  },
+);
+
+test.each(cases([1], [2]))(
+  "four robots in groups of %i exchange 1 MB at 5 Mbit/s without repeating themselves",
+  async (size) => {
+    using link = await slowLink(redisUrl(), 5);
+    const robots = `--robots 4 --robots-per-process ${size} --copies 1 --wait-for-all`;
+    const { delivered } = await start({ hostUrl: link.url, bytes: 1e6, robots });
+    expect(await delivered()).toMatchObject({ robotsComplete: 4, restarts: 0 });
+    // Each robot needs the file once. The rest allows for duplicates and for polling.
+    expect(link.bytes.down).toBeLessThan(2 * 4e6);
   },
 );
 
