@@ -82,7 +82,7 @@ async function trackedInbox({
       ),
     texts: async () => (await redis.xrange(inbox, "-", "+")).map(([, fields]) => Number(fields[3])),
     /** Starts a reader, which stops after `limit` messages. */
-    read(limit = Infinity) {
+    read: (limit = Infinity) => {
       const { transport, blocking } = open();
       const received: (number | string)[] = [];
       void transport.start({

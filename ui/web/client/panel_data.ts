@@ -25,7 +25,7 @@ export interface KnownWordsRecord {
 
 /** A snapshot of a run's streams, queues and winner key. */
 export interface RedisState {
-  /** Number of entries in the longest inboxes, in the order of their robots. */
+  /** Number of unread entries in the longest inboxes, in the order of their robots. */
   readonly inboxes: readonly (readonly [name: string, entries: number])[];
   readonly inboxCount: number;
   readonly inboxEntries: number;

@@ -104,7 +104,7 @@ export function showRedisState(state: RedisState): void {
   const longest = inboxes.length < inboxCount ? ` The ${inboxes.length} longest are listed.` : "";
   setText(
     "#inbox-total",
-    `Unread entries in ${pluralize(inboxCount, "stream")}: ${formatThousands(inboxEntries)}. Robots remove entries as soon as they have read them.${longest}`,
+    `Unread entries in ${pluralize(inboxCount, "stream")}: ${formatThousands(inboxEntries)}.${longest}`,
   );
   find("#inboxes").replaceChildren(
     ...inboxes.map(([name, entries]) => {
