@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 
+import { Host } from "../../coordinator/host/host.ts";
 import { STOP_REASON } from "../../coordinator/observe/run_result.ts";
 import type { RunView } from "../../coordinator/observe/run_view.ts";
 import type { RunOptions } from "../../coordinator/options.ts";
@@ -165,6 +166,31 @@ describe("setup", () => {
     await expect(t.prepare(() => Promise.reject(new Error(cause)))).rejects.toThrow("is in use");
     expect([await t.state(), existsSync(t.local())]).toEqual([state, false]);
     expect(t.watcher.close).toHaveBeenCalledOnce();
+  });
+
+  test("a host waits for the shares for as long as pieces keep arriving", async () => {
+    const { store, skip, local } = await setUp();
+    await store.create(RUN_CONFIG);
+    const polls = vi.spyOn(RunStore.prototype, "describe");
+    const host = new Host({
+      redisUrl: redisUrl(),
+      run: store.run,
+      name: "a",
+      capacity: 1,
+      dir: local(),
+      logger: makeLogger("error", {}),
+      logLevel: "error",
+    });
+    onTestFinished(() => host.close());
+    const failure = host.start().catch(String);
+    for (const piece of [1, 2, 3]) {
+      await store.redis.hset(store.keys.shares, `r1/${piece}`, "");
+      polls.mockClear();
+      await eventually(() => polls.mock.calls.length >= 2);
+      skip(40_000);
+    }
+    skip(30_000);
+    expect(await failure).toContain("timed out waiting");
   });
 
   test("does not reopen a run that was stopped meanwhile", async () => {

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 
 import { sleep } from "../../lib/platform/deadline.ts";
-import { openStore, r1 } from "../cli/fixture.ts";
+import { makeRun, openStore, r1 } from "../cli/fixture.ts";
 import { eventually } from "../support/eventually.ts";
 import { resultOf, startHearsay, tempDirectory } from "../support/hearsay.ts";
 import { freshRun, redisUrl } from "../support/redis.ts";
@@ -137,6 +137,26 @@ test.runIf(IS_LONG).each(["robot", "host", "coordinator"])(
     expect(await store.redis.exists(store.keys.result, store.keys.shares)).toBe(0);
   },
 );
+
+test("a robot that started without its share loads it once it has been restored", async () => {
+  const { run, store } = await makeRun({ robots: 1 });
+  const shares = await store.shares([r1]);
+  await store.redis.del(store.keys.shares);
+  const host = startHearsay([
+    "host",
+    run,
+    "--runs-dir",
+    tempDirectory(),
+    "--redis",
+    redisUrl(),
+    "--log-level",
+    "info",
+  ]);
+  await eventually(() => host.stderr().includes("robot-joined"));
+  await store.storeShares(shares);
+  await host.finished;
+  expect((await store.poll()).state).toBe("won");
+});
 
 const WON = "\r\nwon\r\n";
 
