@@ -113,7 +113,7 @@ export class Prober {
     let isStalled = false;
     const timer = setTimeout(() => {
       // The kernel accepts connections for a frozen server, but not for a wrong address.
-      isStalled = redis.stream?.connecting === false;
+      isStalled = redis.stream !== undefined && !redis.stream.connecting;
       reject(new Error(`no response within ${formatDuration(this.#timeoutMs)}`));
     }, this.#timeoutMs);
     try {

@@ -200,7 +200,7 @@ async function transfer<Name>(
   let latencyMs = BATCH_DELAY_MS;
   let reportedAtMs = monotonicNowMs();
 
-  async function step(): Promise<boolean> {
+  async function moveBatch(): Promise<boolean> {
     let bytes = 0;
     const batch: ValuePiece<Name>[] = [];
     for (const piece of pieces.slice(next, next + FIELDS_MAX)) {
@@ -227,7 +227,7 @@ async function transfer<Name>(
       const fraction = Math.floor((100 * doneBytes) / totalBytes) / 100;
       onProgress?.(`${percent(fraction)} of ${formatThousands(totalBytes / 1e6, 2)} MB`);
     }
-    if (isCanceled?.() || !(await attempt(step))) return false;
+    if (isCanceled?.() || !(await attempt(moveBatch))) return false;
   }
   return true;
 }

@@ -107,6 +107,9 @@ function fail(): never {
   throw new Error("injected");
 }
 
+const failTwice = () =>
+  vi.fn<() => void>().mockImplementationOnce(fail).mockImplementationOnce(fail);
+
 describe("a publisher", () => {
   test.each([false, true])(
     "writes, uploads, reports and ends the run (resumed: %s)",
@@ -187,8 +190,6 @@ describe("a publisher", () => {
 
   test("retries each step, and reports each reason once", async () => {
     const t = await setUp();
-    const failTwice = () =>
-      vi.fn<() => void>().mockImplementationOnce(fail).mockImplementationOnce(fail);
     const loseReply = failTwice();
     t.publish({
       claim: (send) => send().finally(loseReply),

@@ -25,10 +25,10 @@ test.each([
   [new UserError("connection timed out"), false, 0, "connection timed out"],
   [new Error("OOM not allowed"), false, 0, "cannot use Redis: out of memory (maxmemory)"],
   [new RangeError("too long"), false, 0, "too long"],
-])("gives up on %s (canceled: %s) after %i ms", async (error, isCanceled, waitMs, message) => {
+])("gives up on %s (canceled: %s) after %i ms", async (cause, isCanceled, waitMs, message) => {
   const startMs = performance.now();
   const onWait = vi.fn<() => void>();
-  const failure = outlastOutage(() => Promise.reject(error), {
+  const failure = outlastOutage(() => Promise.reject(cause), {
     isCanceled: () => isCanceled,
     onWait,
   }).catch((thrown: Error) => thrown.message);
