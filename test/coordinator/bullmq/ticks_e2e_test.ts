@@ -219,3 +219,36 @@ test("close() does not hang while Redis is down", async () => {
   await ticks.close();
   expect(performance.now() - beforeMs).toBeLessThan(BOUNDED_MS);
 });
+
+test.for([
+  { state: "scheduled", repairsAtMs: [2400, 3200, 4600], timerTicks: 26, warningCount: 1 },
+  { state: "unscheduled", repairsAtMs: [1000, 1800, 3200], timerTicks: 26, warningCount: 1 },
+  { state: "unreachable", repairsAtMs: [1000, 1800, 3200], timerTicks: 0, warningCount: 0 },
+  { state: "paused", repairsAtMs: [], timerTicks: 0, warningCount: 1 },
+])(
+  "the watchdog handles five seconds without a job from a queue that is $state",
+  async ({ state, ...expected }) => {
+    vi.useFakeTimers({ toFake: ["setInterval", "clearInterval", "performance"] });
+    onTestFinished(() => void vi.useRealTimers());
+    // The watchdog runs in virtual time, so it must not wait for real replies.
+    const scheduledAtMs: number[] = [];
+    vi.spyOn(Queue.prototype, "removeJobScheduler").mockResolvedValue(true);
+    vi.spyOn(Queue.prototype, "upsertJobScheduler").mockImplementation(async () => {
+      scheduledAtMs.push(performance.now());
+      throw new Error("no job is scheduled");
+    });
+    vi.spyOn(Queue.prototype, "getJobSchedulersCount").mockResolvedValue(
+      Number(state === "scheduled"),
+    );
+    const isPaused = vi.spyOn(Queue.prototype, "isPaused").mockResolvedValue(state === "paused");
+    if (state === "unreachable") isPaused.mockRejectedValue(new Error("down"));
+    const { dueTimes, warnings } = await fixture(100);
+    // The watchdog counts from its first check, at 200 ms.
+    await vi.advanceTimersByTimeAsync(5000);
+    expect({
+      repairsAtMs: scheduledAtMs.slice(1),
+      timerTicks: dueTimes.length,
+      warningCount: warnings.length,
+    }).toEqual(expected);
+  },
+);

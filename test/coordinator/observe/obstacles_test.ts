@@ -206,3 +206,16 @@ test("names the error of a robot that cannot start, until it does", () => {
   tally.apply(ticked("r3", 1));
   expect(explainTimeout(tally, 5)).not.toContain("oops");
 });
+
+test("reports no stall while the robots keep learning words", () => {
+  const config = { ...RUN_CONFIG, robots: 1 };
+  const tally = new RunTally(groupNames(config), config);
+  const detector = new ObstacleDetector({ run: "demo", config, tally, shares: new Map() });
+  const isStalled = [3, 4, 4, 5].map((known, i) => {
+    tally.apply(ticked("r1", known));
+    return (
+      detector.diagnose({ unattended: [], failed: [], plan: NO_FAULTS }, i * 60_000) !== undefined
+    );
+  });
+  expect(isStalled).toEqual([false, false, true, false]);
+});
