@@ -147,7 +147,8 @@ test.runIf(IS_LONG)(
     const env = { HEARSAY_REDIS: "redis://127.0.0.1:1", HEARSAY_LOG_LEVEL: "warn" };
     const host = startHearsay(["host", "demo", "--repeat"], { env });
     const run = startHearsay(["run", "--again", "--json"], { env });
-    await eventually(() => /host-waiting.*cannot reach Redis/.test(host.stderr()));
+    await eventually(() => host.stderr().includes("host-waiting"));
+    expect(host.stderr()).toContain("cannot reach Redis");
     await eventually(() => run.stderr().includes("retrying: cannot reach Redis"));
   },
 );

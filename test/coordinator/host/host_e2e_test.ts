@@ -91,6 +91,7 @@ test("reports an error that precedes the spawn, and starts the robot once it is 
   await waitForWarning(testRun, "r1 cannot start on host here: RangeError: too many");
   failure.mockRestore();
   await eventually(async () => (await command("status", testRun.run)).stderr === "");
+  expect((await testRun.store.rosterEntry(r1))?.generation).toBe(1);
 });
 
 test("reports a failure to spawn, and gives up when the restarts are used up", async () => {

@@ -96,18 +96,18 @@ test.for([
 ])(
   "uses a host where starts fail only as a last resort: %j",
   ({ provenCapacity, otherCapacity, expected }) => {
-    const hosts = [
+    const loads = [
       { id: "a", capacity: 6, provenCapacity },
       { id: "b", capacity: otherCapacity },
     ];
-    expect([...fairShares(hosts, 6).values()]).toEqual(expected);
+    expect([...fairShares(loads, 6).values()]).toEqual(expected);
   },
 );
 
 test("gives the remainder to the host with the lowest number", () => {
-  const hosts = [
+  const loads = [
     { id: "a", number: 2, capacity: 9 },
     { id: "b", number: 1, capacity: 9 },
   ];
-  expect(Object.fromEntries(fairShares(hosts, 3))).toEqual({ a: 1, b: 2 });
+  expect(Object.fromEntries(fairShares(loads, 3))).toEqual({ a: 1, b: 2 });
 });
