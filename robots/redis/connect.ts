@@ -6,7 +6,7 @@
 import type { ConnectionOptions } from "node:tls";
 import {
   Cluster,
-  type Command,
+  Command,
   Redis,
   type RedisOptions,
   type SentinelAddress,
@@ -128,7 +128,7 @@ function extendTimeoutsOnProgress(redis: Redis): void {
     if (nowMs - extendedAtMs < EXTEND_INTERVAL_MS) return;
     extendedAtMs = nowMs;
     for (const { command } of redis.commandQueue.toArray()) {
-      (command as Command).extendTimeout(redis.options.commandTimeout!);
+      if (command instanceof Command) command.extendTimeout(redis.options.commandTimeout!);
     }
   };
   redis.on("connect", () => redis.stream.on("data", extend));

@@ -17,10 +17,11 @@ test.each([
   expect(machineFit({ robots, robotsPerProcess: size }, MACHINE)).toEqual({ kind: "fits" });
 });
 
+const defaultTimeoutMs = (settings: Parameters<typeof defaultTimeouts>[0]) =>
+  defaultTimeouts(settings, 1).timeoutMs;
+
 test("the default timeout is a minute unless the run is large or slow", () => {
   const run = { robots: 10, gossipMs: 100, quietMs: 1000 };
-  const defaultTimeoutMs = (settings: Parameters<typeof defaultTimeouts>[0]) =>
-    defaultTimeouts(settings, 1).timeoutMs;
   expect(defaultTimeoutMs(run)).toBe(60_000);
   expect(defaultTimeoutMs({ ...run, robots: 100_000, robotsPerProcess: 10_000 })).toBe(531_000);
   expect(defaultTimeoutMs({ ...run, quietMs: 120_000 })).toBeGreaterThan(130_000);
