@@ -1,0 +1,191 @@
+/** Tests in virtual time how the robots of one process are started, ticked, killed and restarted. */
+import { expect, test, vi } from "vitest";
+
+import type { Rule } from "../../../lib/faults/plan.ts";
+import { robotId } from "../../../lib/ids.ts";
+import { GroupMembers } from "../../../robots/process/group_members.ts";
+import type { RobotInstance } from "../../../robots/process/robot_instance.ts";
+import { NumberedRoster } from "../../../robots/redis/robot_names.ts";
+import { r3 } from "../../cli/fixture.ts";
+import { advance } from "../../support/virtual_time.ts";
+import { ALL_WORDS, interceptNetwork, makeProcess } from "./fixture.ts";
+
+const r4 = robotId("r4");
+const LATE: Rule = { kind: "late-start", delayMs: 1000, robots: [r3] };
+
+async function setUp({
+  group = "r3-r4",
+  generation = 1,
+  rules = [] as Rule[],
+  isPaused = false,
+} = {}) {
+  const parts = await makeProcess(group, { robotsPerProcess: 2 }, generation);
+  const { store } = parts;
+  const { sent, deliver } = interceptNetwork();
+  const options = {
+    ...parts,
+    faults: await parts.faultsOf(...rules),
+    shares: await store.shares([r3, r4]),
+    restarts: new Map(),
+    onDone() {},
+    onPanic() {},
+    onKilled: vi.fn<(instance: RobotInstance) => void>(),
+  };
+  const members = new GroupMembers(options);
+  members.setPeers(new NumberedRoster(4));
+  members.start();
+  if (!isPaused) members.unpause();
+  return {
+    ...options,
+    members,
+    sent,
+    deliver,
+    /** Runs a round after `elapsedMs`, waits for its restarts and returns the robots that sent. */
+    async tick(elapsedMs = 0) {
+      vi.advanceTimersByTime(elapsedMs);
+      sent.length = 0;
+      await members.tick();
+      await advance(store.redis);
+      return sent.map(({ from }) => from);
+    },
+  };
+}
+
+test("ticks only between unpause() and close()", async () => {
+  const { members, tick, deliver, count } = await setUp({ isPaused: true });
+  expect(await tick()).toEqual([]);
+  members.unpause();
+  expect(await tick()).toEqual([r3, r4]);
+  members.close();
+  expect(await tick()).toEqual([]);
+  deliver(r3, ALL_WORDS);
+  expect(count("received")).toBe(0);
+  // The last report of a process is made after its robots are closed.
+  expect(members.progress()).toMatchObject({ known: 2, robotsStarted: 2 });
+});
+
+test("skips the ticks that arrive in the same turn of the event loop", async () => {
+  const { members, sent } = await setUp();
+  for (let i = 0; i < 10; i++) await Promise.race([members.tick(), Promise.resolve()]);
+  expect(sent).toHaveLength(2);
+});
+
+test("holds a round during congestion, and abandons it when closed", async () => {
+  const { members, network, sent } = await setUp();
+  vi.spyOn(network, "isCongested", "get").mockReturnValue(true);
+  const round = members.tick();
+  members.close();
+  await vi.advanceTimersByTimeAsync(10);
+  await round;
+  expect(sent).toEqual([]);
+});
+
+test.each([
+  ["r3-r4", ["r3", "r4"]],
+  ["guest", ["guest"]],
+])("%s accepts messages and commands only for %j", async (group, own) => {
+  const { members, deliver, onKilled } = await setUp({ group });
+  const names = ["r2", "r3", "r4", "r5", "guest", "other"];
+  expect(names.filter((name) => deliver(name, []))).toEqual(own);
+  for (const name of names) members.execute({ command: "kill", robot: robotId(name) });
+  expect(onKilled.mock.calls.map(([{ id }]) => id)).toEqual(own);
+});
+
+test("leaves the words of a killed robot out of the progress", async () => {
+  const { members, deliver } = await setUp();
+  expect(members.progress().robotsComplete).toBe(0);
+  deliver(r3, ALL_WORDS);
+  expect(members.progress()).toEqual({ known: 5, total: 8, robotsStarted: 2, robotsComplete: 1 });
+  expect(members.knowledge()).toMatchObject({ robot: r3, known: { count: 8 } });
+  members.execute({ command: "kill", robot: r3 });
+  expect(members.progress()).toEqual({ known: 1, total: 8, robotsStarted: 2, robotsComplete: 0 });
+  expect(members.knowledge()?.robot).toBe(r4);
+  members.execute({ command: "kill", robot: r4 });
+  expect(members.knowledge()).toBeUndefined();
+});
+
+test.each([
+  [0, 100],
+  [500, 500],
+])(
+  "restarts a robot that is killed for %i ms from its share after %i ms",
+  async (forMs, downMs) => {
+    const { members, tick, deliver, events, onKilled } = await setUp({ generation: 5 });
+    deliver(r4, ALL_WORDS);
+    members.execute({ command: "kill", robot: r4, forMs, reason: "a rule" });
+    expect(await tick(downMs - 1)).toEqual([r3]);
+    expect(deliver(r4, [])).toBe(false);
+    await tick(1);
+    members.kill(onKilled.mock.lastCall![0], "a late panic of the previous generation");
+    expect(await tick()).toEqual([r3, r4]);
+    expect(members.progress()).toMatchObject({ known: 2, robotsStarted: 2 });
+    expect(events("faulted")).toMatchObject([{ reason: "a rule" }]);
+    expect(events("died")).toMatchObject([{ robot: r4, generation: 5, reason: "killed" }]);
+    expect(events("restarted")).toMatchObject([{ robot: r4, generation: 6 }]);
+  },
+);
+
+test("resumes a paused robot without restarting it, and a killed robot early", async () => {
+  const { members, tick, events } = await setUp();
+  members.execute({ command: "pause", robot: r3, forMs: 9000 });
+  members.execute({ command: "kill", robot: r4, forMs: 9000 });
+  expect(await tick()).toEqual([]);
+  for (const robot of [r3, r4]) members.execute({ command: "resume", robot });
+  await tick();
+  expect(await tick()).toEqual([r3, r4]);
+  expect(events("restarted")).toMatchObject([{ robot: r4 }]);
+});
+
+test("retries a failed restart, one attempt at a time, until it is closed", async () => {
+  const { members, store, tick, events } = await setUp();
+  const reply = Promise.withResolvers<number>();
+  const attempt = vi.spyOn(store, "nextGeneration");
+  attempt.mockRejectedValueOnce(new Error("timed out")).mockReturnValue(reply.promise);
+  members.execute({ command: "kill", robot: r3 });
+  for (let i = 0; i < 3; i++) await tick(100);
+  members.close();
+  reply.resolve(1);
+  for (let i = 0; i < 2; i++) await tick();
+  expect(attempt).toHaveBeenCalledTimes(2);
+  expect(events("restarted")).toEqual([]);
+});
+
+test("restarts without a forgotten share, and fetches it if Redis has it", async () => {
+  const { members, tick, shares } = await setUp();
+  members.execute({ command: "kill", robot: r3, forget: true });
+  await tick(100);
+  expect(members.knowledge()?.known.count).toBe(0);
+  await members.fetchMissingShares();
+  expect(members.knowledge()?.known.count).toBe(2);
+  expect(shares.has(r3)).toBe(true);
+});
+
+test("counts a late start from the end of the pause", async () => {
+  const { members, tick, deliver } = await setUp({ rules: [LATE], isPaused: true });
+  await tick(5000);
+  members.unpause();
+  expect(await tick()).toEqual([r4]);
+  expect([deliver(r3, []), members.progress().robotsStarted]).toEqual([false, 1]);
+  expect(await tick(1000)).toEqual([r3, r4]);
+});
+
+test("does not delay the robots of a restarted process", async () => {
+  const { tick } = await setUp({ rules: [LATE], generation: 2 });
+  expect(await tick()).toEqual([r3, r4]);
+});
+
+test("close() cancels a late start", async () => {
+  const { members } = await setUp({ rules: [LATE] });
+  const timers = vi.getTimerCount();
+  members.close();
+  expect(vi.getTimerCount()).toBe(timers - 1);
+});
+
+test("a new plan ends a late start, and applies to running and restarted robots", async () => {
+  const { members, tick, faultsOf } = await setUp({ rules: [LATE] });
+  members.setFaults(await faultsOf({ kind: "tick-loss", rate: 1, robots: [r4] }));
+  expect(await tick()).toEqual([r3]);
+  members.execute({ command: "kill", robot: r4 });
+  await tick(100);
+  expect(await tick()).toEqual([r3]);
+});
