@@ -1,5 +1,5 @@
 /**
- * Tests which commands FaultNemesis issues for a fault plan.
+ * Tests in virtual time which commands FaultNemesis issues for a fault plan.
  *
  * @module
  */
@@ -12,12 +12,15 @@ import { makeLogger } from "../../../lib/platform/logger.ts";
 import { describeRule } from "../../../lib/faults/describe.ts";
 import type { Rule } from "../../../lib/faults/plan.ts";
 import { monotonicNowMs } from "../../../lib/platform/clock.ts";
-import { sleep } from "../../../lib/platform/deadline.ts";
-import { eventually } from "../../support/eventually.ts";
+import { schedulesOf } from "../../../lib/faults/process_schedule.ts";
+import { advance, useVirtualTime } from "../../support/virtual_time.ts";
 import { makeRun } from "../../cli/fixture.ts";
 
 const R1 = robotId("r1");
 const R2 = robotId("r2");
+/** A robot that runs on another host. */
+const REMOTE = robotId("remote");
+const TICK_MS = 50;
 const ENTRY = { host: "h", pid: 1, generation: 1, state: "running" } as const;
 
 /** Starts a fault injector for a run with two running robots and records its commands. */
@@ -28,12 +31,13 @@ async function fixture(...rules: Rule[]) {
   const { config } = (await store.describe())!;
   const commands: ControlCommand[] = [];
   const deletedShares: RobotId[] = [];
+  useVirtualTime();
   const startedAtMs = monotonicNowMs();
   const nemesis = new FaultNemesis({
     store,
     config,
     elapsedMs: () => monotonicNowMs() - startedAtMs,
-    executeLocally: (command) => commands.push(command) > 0,
+    executeLocally: (command) => command.robot !== REMOTE && commands.push(command) > 0,
     onShareDeleted: (robot) => void deletedShares.push(robot),
     logger: makeLogger("silent"),
   });
@@ -41,14 +45,23 @@ async function fixture(...rules: Rule[]) {
   await control.read();
   onTestFinished(() => nemesis.stop());
   nemesis.start();
-  return { nemesis, store, commands, deletedShares, control };
+  const runFor = async (durationMs: number): Promise<void> => {
+    for (let ms = 0; ms < durationMs; ms += TICK_MS) await advance(store.redis, TICK_MS);
+  };
+  const runUntil = async (check: () => boolean | Promise<boolean>): Promise<void> => {
+    while (!(await check())) {
+      expect(monotonicNowMs() - startedAtMs, String(check)).toBeLessThan(30_000);
+      await runFor(TICK_MS);
+    }
+  };
+  return { nemesis, store, commands, deletedShares, control, runFor, runUntil };
 }
 
 test("includes the description of the triggering rule in kill and pause commands", async () => {
   const crash: Rule = { kind: "crash", everyMs: 100, downMs: 70, robots: [R1] };
   const pause: Rule = { kind: "pause", everyMs: 100, forMs: 30, robots: [R2] };
-  const { commands } = await fixture({ kind: "loss", rate: 1 }, crash, pause);
-  await eventually(() => new Set(commands.map(({ command }) => command)).size === 2);
+  const { commands, runUntil } = await fixture({ kind: "loss", rate: 1 }, crash, pause);
+  await runUntil(() => new Set(commands.map(({ command }) => command)).size === 2);
   const kill = commands.find(({ command }) => command === "kill");
   const stop = commands.find(({ command }) => command === "pause");
   expect(kill).toEqual({ command: "kill", robot: R1, forMs: 70, reason: describeRule(crash) });
@@ -56,11 +69,11 @@ test("includes the description of the triggering rule in kill and pause commands
 });
 
 test("a power-cut rule kills all running robots and skips those that are already down", async () => {
-  const { commands, store } = await fixture();
+  const { commands, store, runUntil } = await fixture();
   await store.setRoster(R2, { ...ENTRY, state: "restarting" });
   await store.addRobot(robotId("zoe"), ENTRY);
   await store.setFaults({ rules: [{ kind: "power-cut", everyMs: 300, downMs: 9 }] });
-  await eventually(() => commands.length >= 2);
+  await runUntil(() => commands.length >= 2);
   // The robot that joined after the run started is killed too.
   expect(commands.slice(0, 2).map(({ robot }) => robot)).toEqual([R1, "zoe"]);
 });
@@ -70,43 +83,55 @@ test("never pauses an already paused robot, and resumes robots when the fault pl
   const crash: Rule = { kind: "crash", everyMs: 300, downMs: 60_000, robots: [R2] };
   // Each rule fires about once a minute, so use 200 rules to get several pauses within a few
   // seconds.
-  const { commands, store } = await fixture(crash, ...Array.from({ length: 200 }, () => pause));
-  await eventually(() => commands.filter(({ command }) => command === "kill").length >= 3);
-  await eventually(() => commands.some(({ command }) => command === "pause"));
+  const { commands, store, runFor, runUntil } = await fixture(
+    crash,
+    ...Array.from({ length: 200 }, () => pause),
+  );
+  await runUntil(() => commands.filter(({ command }) => command === "kill").length >= 3);
+  await runUntil(() => commands.some(({ command }) => command === "pause"));
   expect(commands.filter(({ command }) => command === "pause")).toHaveLength(1);
   await store.setFaults({ rules: [] });
-  await eventually(() => commands.filter(({ command }) => command === "resume").length === 2);
+  await runUntil(() => commands.filter(({ command }) => command === "resume").length === 2);
   // Both the paused and the killed robot are resumed.
   expect(commands.slice(-2).map(({ robot }) => robot)).toEqual([R1, R2]);
-});
-
-test("deletes a robot's share of the secret only if other copies exist", async () => {
-  const rule: Rule = { kind: "crash-amnesia", everyMs: 100, downMs: 5, robots: [R1] };
-  const { commands, store, deletedShares, control } = await fixture(rule);
-  // Wait for the rule to fire at least twice. The robot's share of the secret must not be deleted,
-  // because no other robot has its words.
-  await sleep(300);
-  expect(await store.redis.hlen(store.keys.shares)).toBe(2);
-  const share = (await store.shares([R1])).get(R1)!;
-  await store.redis.hset(store.keys.shares, "r3", Buffer.from(share));
-  await eventually(() => deletedShares.length > 0);
-  expect(deletedShares[0]).toBe(R1);
-  await eventually(async () => (await store.shares([R1])).get(R1) === undefined);
-  let received: ControlCommand[] = [];
-  await eventually(async () => (received = await control.read()).length > 0);
-  const reason = describeRule(rule);
-  expect(received[0]).toEqual({ command: "kill", robot: R1, forMs: 5, forget: true, reason });
+  commands.length = 0;
+  await store.setFaults({ rules: [] });
+  await runFor(300);
   expect(commands).toEqual([]);
 });
 
+test("deletes a robot's share of the secret only if other copies exist", async () => {
+  const rule: Rule = { kind: "crash-amnesia", everyMs: 100, downMs: 5000, robots: [R1] };
+  const { commands, store, deletedShares, control, runFor, runUntil } = await fixture(rule);
+  // Wait for the rule to fire at least twice. The robot's share of the secret must not be deleted,
+  // because no other robot has its words.
+  await runFor(300);
+  expect(await store.redis.hlen(store.keys.shares)).toBe(2);
+  const share = (await store.shares([R1])).get(R1)!;
+  await store.redis.hset(store.keys.shares, "r3", Buffer.from(share));
+  await runUntil(() => deletedShares.length > 0);
+  expect(deletedShares[0]).toBe(R1);
+  await runUntil(async () => (await store.shares([R1])).get(R1) === undefined);
+  let received: ControlCommand[] = [];
+  await runUntil(async () => (received = await control.read()).length > 0);
+  const reason = describeRule(rule);
+  expect(received[0]).toEqual({ command: "kill", robot: R1, forMs: 5000, forget: true, reason });
+  await store.setFaults({ rules: [] });
+  await runFor(300);
+  expect(commands).toEqual([{ command: "resume", robot: R1 }]);
+});
+
 test("a store-amnesia rule simulates Redis data loss only after a robot has won", async () => {
-  const { store, nemesis } = await fixture({ kind: "store-amnesia", everyMs: 100 });
+  const { store, nemesis, runFor, runUntil } = await fixture({
+    kind: "store-amnesia",
+    everyMs: 100,
+  });
   const { epoch } = (await store.describe())!;
-  await sleep(300);
+  await runFor(300);
   expect(nemesis.deletedClaims).toBe(0);
   expect((await store.describe())!.epoch).toBe(epoch);
   await claimWinner(store.redis, store.keys, { claimant: R1, generation: 1, digest: "d" });
-  await eventually(() => nemesis.deletedClaims === 1);
+  await runUntil(() => nemesis.deletedClaims === 1);
   expect(await store.redis.exists(store.keys.winner)).toBe(0);
   expect((await store.describe())!.epoch).toBeUndefined();
   // Expect one `planned` event and one `faulted` event.
@@ -115,26 +140,78 @@ test("a store-amnesia rule simulates Redis data loss only after a robot has won"
 
 test("a crash-loop rule kills a robot after each restart, up to the configured number of times", async () => {
   const rule: Rule = { kind: "crash-loop", times: 2, downMs: 40, robots: [R1] };
-  const { commands, nemesis, store } = await fixture(rule);
-  await eventually(() => commands.length === 1);
+  const { commands, nemesis, store, runFor, runUntil } = await fixture(rule);
+  await runUntil(() => commands.length === 1);
   for (const generation of [2, 3, 4]) {
     await store.setRoster(R1, { ...ENTRY, generation });
     // A duplicate event must not count as another start.
     for (let i = 0; i < 2; i++) nemesis.onEvent({ kind: "started", robot: R1, generation });
     nemesis.onEvent({ kind: "started", robot: R2, generation });
-    if (generation < 4) await eventually(() => commands.length >= generation);
+    if (generation < 4) await runUntil(() => commands.length >= generation);
     // A crash loop always kills a robot within this time.
-    await sleep(200);
+    await runFor(200);
     expect(commands).toHaveLength(Math.min(generation, 3));
   }
   expect(new Set(commands.map(({ robot }) => robot))).toEqual(new Set([R1]));
 });
 
 test("issues no commands after stop()", async () => {
-  const { nemesis, commands } = await fixture({ kind: "crash", everyMs: 20, downMs: 1 });
-  await eventually(() => commands.length > 0);
+  const { nemesis, commands, runFor, runUntil } = await fixture({
+    kind: "crash",
+    everyMs: 20,
+    downMs: 1,
+  });
+  await runUntil(() => commands.length > 0);
   await nemesis.stop();
   const before = commands.length;
-  await sleep(150);
+  await runFor(150);
   expect(commands).toHaveLength(before);
+});
+
+test("injects each scheduled fault once, and keeps its plan if the next is invalid", async () => {
+  const rule: Rule = { kind: "crash", everyMs: 200, downMs: 5000 };
+  const { store, commands, runFor } = await fixture(rule);
+  await runFor(1000);
+  await store.redis.hset(store.keys.faults, { version: "edited", plan: "{" });
+  await runFor(1000);
+  const { schedule } = schedulesOf({ rules: [rule] }, "test", [R1, R2])[0]!;
+  const due = [...schedule.between(0, 2000)];
+  expect(commands).toMatchObject(
+    due.map(({ robot }) => ({ command: "kill", robot: [R1, R2][robot] })),
+  );
+});
+
+test("sends the commands for a robot on another host through Redis", async () => {
+  const { store, control, runFor } = await fixture({
+    kind: "crash",
+    everyMs: 100,
+    downMs: 5,
+    robots: [REMOTE],
+  });
+  await store.addRobot(REMOTE, ENTRY);
+  await runFor(500);
+  expect((await control.read())[0]).toMatchObject({ command: "kill", robot: REMOTE });
+});
+
+test.each([
+  ["nothing changes", 1],
+  ["the robot restarts", 0],
+  ["the robot is down", 0],
+  ["the plan changes", 0],
+])("if %s after a start, a crash loop follows with %i kills", async (change, kills) => {
+  const rule: Rule = { kind: "crash-loop", times: 1, downMs: 4000, robots: [R1] };
+  const { nemesis, store, commands, runFor, runUntil } = await fixture(
+    { kind: "loss", rate: 1 },
+    rule,
+  );
+  await runUntil(() => commands.length === 1);
+  commands.length = 0;
+  nemesis.onEvent({ kind: "started", robot: R1, generation: 2 });
+  nemesis.onEvent({ kind: "ticked", robot: R1, generation: 3 });
+  if (change === "the robot restarts")
+    nemesis.onEvent({ kind: "started", robot: R1, generation: 3 });
+  if (change === "the robot is down") await store.setRoster(R1, { ...ENTRY, state: "restarting" });
+  if (change === "the plan changes") await store.setFaults({ rules: [] });
+  await runFor(4000);
+  expect(commands.filter(({ reason }) => reason === describeRule(rule))).toHaveLength(kills);
 });

@@ -9,6 +9,7 @@ import { runKeys } from "../../../robots/redis/keys.ts";
 import { membersOf } from "../../../robots/redis/robot_groups.ts";
 import { newestEntries } from "../../../robots/redis/scan_stream.ts";
 import { EventReporter } from "../../../robots/process/event_reporter.ts";
+import { Bitset } from "../../../robots/secret/bitset.ts";
 import { robotId } from "../../../lib/ids.ts";
 import { freshRun, openRedis, redisUrl, startRedis } from "../../support/redis.ts";
 
@@ -62,5 +63,36 @@ test("bounds the batch of a large group, keeps its counts exact and names the wi
   expect(events.slice(-2)).toMatchObject([
     { kind: "died", robot: group, count: 4900 },
     { kind: "winner", robot: "r9", generation: 3 },
+  ]);
+});
+
+test("a group reports each count once, and before its stop", async () => {
+  const { reporter } = await fixture(redisUrl(), robotId("r1-r2"));
+  reporter.counter("sent").add(2, true);
+  reporter.counter("sent").add(3);
+  reporter.record("stopped");
+  const events = reporter.drain();
+  expect(events).toMatchObject([{ kind: "sent", count: 5, payloads: 2 }, { kind: "stopped" }]);
+  expect(events[1]).not.toHaveProperty("payloads");
+  expect(reporter.drain()).toEqual([]);
+});
+
+test("a group names crashed robots again in the next batch", async () => {
+  const { reporter } = await fixture(redisUrl(), robotId("r1-r2"));
+  const robot = reporter.forRobot(robotId("r2"), 1);
+  for (let batch = 0; batch < 2; batch++) {
+    for (let i = 0; i < 100; i++) robot.record("died", { alone: true });
+    expect(reporter.drain()).toHaveLength(100);
+  }
+});
+
+test("a single robot adds its knowledge to the last progress event of a batch", async () => {
+  const { reporter } = await fixture();
+  const known = new Bitset(8);
+  known.add(1);
+  reporter.trackKnowledge(() => ({ robot: robotId("r1"), known }));
+  for (const kind of ["started", "ticked", "ticked", "sent"] as const) reporter.record(kind);
+  expect(reporter.drain().filter((event) => event.knownWords)).toMatchObject([
+    { kind: "ticked", count: 2, known: 1, total: 8, knownWords: { robot: "r1", count: 1 } },
   ]);
 });

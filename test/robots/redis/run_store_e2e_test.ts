@@ -5,8 +5,10 @@
  */
 import { primaryOf } from "../../../robots/redis/client.ts";
 import { slotNames } from "../../../robots/redis/robot_names.ts";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { close } from "../../../robots/redis/connect.ts";
+import { eventOf } from "../../../robots/redis/event_stream.ts";
+import { newestEntries } from "../../../robots/redis/scan_stream.ts";
 import { RunStore } from "../../../robots/redis/run_store.ts";
 import type { RosterEntry } from "../../../robots/redis/run_config.ts";
 import { robotId } from "../../../lib/ids.ts";
@@ -14,6 +16,7 @@ import type { FaultPlan } from "../../../lib/faults/plan.ts";
 import { monotonicNowMs } from "../../../lib/platform/clock.ts";
 import { freshRun, openRedis, startRedis } from "../../support/redis.ts";
 import { RUN_CONFIG } from "../../support/run_config.ts";
+import { advance, useVirtualTime } from "../../support/virtual_time.ts";
 
 const [R1, R2] = [robotId("r1"), robotId("r2")];
 
@@ -358,4 +361,144 @@ async function bytesPerPoll(robots: number): Promise<number> {
 
 test("poll() reads about as many bytes in a run of 1,000 robots as in a run of 10", async () => {
   expect(await bytesPerPoll(1000)).toBeLessThan(2 * (await bytesPerPoll(10)));
+});
+
+test("create() recognizes its own run after a lost reply, but not after a success", async () => {
+  const store = await freshStore();
+  const send = store.redis.eval.bind(store.redis);
+  vi.spyOn(store.redis, "eval").mockImplementationOnce(async (...args) => {
+    await send(...args);
+    throw new Error("timed out");
+  });
+  await expect(store.create(RUN_CONFIG)).rejects.toThrow("timed out");
+  expect([await store.create(RUN_CONFIG), await store.create(RUN_CONFIG)]).toEqual([true, false]);
+  expect((await store.runFields())["id"]).toBe(store.id);
+});
+
+test.each(["poll", "describe"] as const)(
+  "%s() sees the end of a pause, which survives data loss",
+  async (read) => {
+    const creator = await freshStore();
+    expect(creator.isPaused).toBe(false);
+    await creator.create({ ...RUN_CONFIG, startsPaused: true });
+    const store = new RunStore(creator.redis, creator.run);
+    const run = (await store.describe())!;
+    expect([creator.isPaused, run.isPaused, store.hasLostData(run.epoch)]).toEqual([
+      true,
+      true,
+      false,
+    ]);
+    await creator.unpause();
+    await store[read]();
+    expect(store.isPaused).toBe(false);
+    await loseData(store);
+    await store.restore(run, new Map());
+    expect(await creator.describe()).not.toHaveProperty("isPaused");
+  },
+);
+
+test("converts start times between the clocks of Redis and of this machine", async () => {
+  const store = await freshStore();
+  useVirtualTime();
+  vi.advanceTimersByTime(3_600_000);
+  await store.create(RUN_CONFIG);
+  const startedAtMs = await store.open();
+  const run = (await store.describe())!;
+  await loseData(store);
+  await store.restore(run, new Map());
+  const restored = (await store.describe())!;
+  await store.unpause();
+  for (const each of [run, restored, (await store.describe())!]) {
+    expect(Math.abs(each.startedAtMs - startedAtMs)).toBeLessThan(60_000);
+  }
+});
+
+test("describeOpen() waits up to 30 s for the secret to be distributed", async () => {
+  const store = await freshStore();
+  useVirtualTime();
+  const run = { config: RUN_CONFIG, state: "dealing", startedAtMs: 0 } as const;
+  const describe = vi.spyOn(store, "describe").mockResolvedValue(run);
+  const onError = vi.fn<(error: Error) => void>();
+  store.describeOpen().catch(onError);
+  await vi.advanceTimersByTimeAsync(29_000);
+  expect(onError).not.toHaveBeenCalled();
+  await vi.advanceTimersByTimeAsync(1000);
+  expect(onError.mock.lastCall?.[0].message).toContain("timed out waiting for run");
+  describe.mockResolvedValue({ ...run, state: "running" });
+  expect(await store.describeOpen()).toMatchObject({ state: "running" });
+});
+
+test("correctOutcome() turns a stop into a win, which only that run's stores see", async () => {
+  const store = await freshStore();
+  await store.create(RUN_CONFIG);
+  await store.end("stopped");
+  for (const winner of [R1, R2])
+    await store.correctOutcome({ winner, file: "/x", bytes: 3, sha256: "ab" });
+  const win = { robot: R1, file: { path: "/x", bytes: 3, sha256: "ab" } };
+  expect(await store.describe()).toMatchObject({ state: "won", win });
+  expect(await new RunStore(store.redis, store.run, "other").describe()).not.toHaveProperty("win");
+});
+
+test("restore() brings back the run's ID and its index of queues", async () => {
+  const store = await freshStore();
+  const { redis, keys } = store;
+  await store.create(RUN_CONFIG);
+  await store.registerQueue("bull", "ticks");
+  const run = (await store.describe())!;
+  expect(await redis.del(keys.run, keys.queues)).toBe(2);
+  await store.restore(run, new Map());
+  expect(await redis.hget(keys.run, "id")).toBe(store.id);
+  expect(await redis.smembers(keys.queues)).toEqual(["bull:ticks"]);
+  expect(await redis.pttl(keys.queues)).toBeGreaterThan(0);
+});
+
+test("restore() waits 500 ms for the shares, and is due again if their upload fails", async () => {
+  const store = await freshStore();
+  await store.create(RUN_CONFIG);
+  const run = (await store.describe())!;
+  useVirtualTime();
+  const upload = Promise.withResolvers<void>();
+  vi.spyOn(store, "storeShares").mockReturnValue(upload.promise);
+  const onRestored = vi.fn<() => void>();
+  void store.restore(run, new Map()).then(onRestored);
+  await advance(store.redis);
+  expect(onRestored).not.toHaveBeenCalled();
+  await advance(store.redis, 500);
+  expect(onRestored).toHaveBeenCalled();
+  upload.reject(new Error("timed out"));
+  await advance(store.redis);
+  expect(store.hasLostData(run.epoch)).toBe(true);
+});
+
+test("restore() replaces an older fault plan that another process restores at the same time", async () => {
+  const stale = await freshStore();
+  await stale.create(RUN_CONFIG);
+  await stale.setFaults({ rules: [] });
+  const current = new RunStore(stale.redis, stale.run);
+  const run = (await current.describe())!;
+  await current.setFaults(LOSSY);
+  await loseData(stale);
+  await Promise.all([stale, current].map((store) => store.restore(run, new Map())));
+  expect((await stale.faults()).plan).toEqual(LOSSY);
+});
+
+test("announces a fault plan, and rereads neither it nor the groups while they are unchanged", async () => {
+  const store = await freshStore();
+  await store.setFaults(LOSSY);
+  const [entry] = await newestEntries(store.redis, store.keys.events, 1);
+  expect(eventOf(entry!)).toMatchObject({ kind: "planned", reason: JSON.stringify(LOSSY) });
+  expect((await store.faults()).plan).toBe(LOSSY);
+  const slots = vi.spyOn(store, "slots");
+  for (let i = 0; i < 2; i++) await store.poll();
+  expect(slots).toHaveBeenCalledOnce();
+});
+
+test("supersede() deletes the inboxes and leases of the previous run", async () => {
+  const store = await freshStore();
+  const { redis, keys } = store;
+  await store.create(RUN_CONFIG);
+  await redis.xadd(keys.inbox(R1), "*", "body", "");
+  await redis.set(keys.lease(R1), "host");
+  await new RunStore(redis, store.run).supersede();
+  expect(await redis.exists(keys.inbox(R1), keys.lease(R1))).toBe(0);
 });

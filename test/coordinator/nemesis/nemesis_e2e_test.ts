@@ -1,0 +1,63 @@
+/** Tests in virtual time when random kills happen and how they reach their victims. */
+import { expect, test, vi } from "vitest";
+
+import { ControlReader } from "../../../coordinator/host/control.ts";
+import type { Host } from "../../../coordinator/host/host.ts";
+import { Nemeses, type NemesesOptions } from "../../../coordinator/nemesis/nemesis.ts";
+import { FaultNemesis } from "../../../coordinator/nemesis/planned_faults.ts";
+import { makeLogger } from "../../../lib/platform/logger.ts";
+import { makeRun, r1 } from "../../cli/fixture.ts";
+import { RUN_CONFIG } from "../../support/run_config.ts";
+import { advance, useVirtualTime } from "../../support/virtual_time.ts";
+
+const KILL = { command: "kill", robot: r1 };
+
+async function setUp(options: Partial<NemesesOptions> = {}, startsPaused = false) {
+  const { store } = await makeRun({ config: { startsPaused } });
+  await store.setRoster(r1, { host: "h", pid: 1, generation: 1, state: "running" });
+  const control = new ControlReader(store.redis, store.keys);
+  await control.read();
+  useVirtualTime();
+  const nemeses = new Nemeses({
+    store,
+    config: RUN_CONFIG,
+    host: undefined,
+    killEveryMs: 100,
+    slots: [r1],
+    elapsedMs: () => 0,
+    onShareDeleted() {},
+    logger: makeLogger("silent"),
+    ...options,
+  });
+  nemeses.start();
+  return { nemeses, nextCommands: () => advance(store.redis, 100).then(() => control.read()) };
+}
+
+test("kills through Redis, except while too many are down or after the result is written", async () => {
+  const { nemeses, nextCommands } = await setUp();
+  const onEvent = vi.spyOn(FaultNemesis.prototype, "onEvent");
+  for (const kind of ["started", "died", "ticked", "written"] as const) {
+    nemeses.onEvent({ kind, robot: r1 });
+    expect(await nextCommands(), kind).toEqual(kind === "died" || kind === "written" ? [] : [KILL]);
+  }
+  expect(onEvent).toHaveBeenCalledTimes(4);
+});
+
+test("kills a local robot directly, and cancels both timers on stop()", async () => {
+  const execute = vi.fn<Host["execute"]>(() => true);
+  const { nemeses, nextCommands } = await setUp({
+    host: { robots: [r1], execute } as unknown as Host,
+  });
+  expect([await nextCommands(), execute.mock.calls]).toEqual([[], [[KILL]]]);
+  const timers = vi.getTimerCount();
+  await nemeses.stop();
+  expect(vi.getTimerCount()).toBe(timers - 2);
+});
+
+test.each([
+  ["without an interval", { killEveryMs: undefined }, false],
+  ["in a paused run", {}, true],
+])("kills no robot %s", async (_, options, startsPaused) => {
+  const { nextCommands } = await setUp(options, startsPaused);
+  expect(await nextCommands()).toEqual([]);
+});
