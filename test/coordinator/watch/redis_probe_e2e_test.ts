@@ -30,7 +30,7 @@ async function setUp(shape: RunShape = {}) {
     connection,
     onTicksPaused,
     listeners: vi.spyOn(feed, "listeners", "get").mockReturnValue(1),
-    async addHost(number: number) {
+    addHost: async (number: number) => {
       const { name, prefix } = store.keys.tickQueue(number, config);
       await store.redis.hset(
         store.keys.hosts,
@@ -41,7 +41,7 @@ async function setUp(shape: RunShape = {}) {
       await queue.upsertJobScheduler("tick", { every: 60_000 });
       return queue;
     },
-    async snapshot() {
+    snapshot: async () => {
       const { promise, resolve } = Promise.withResolvers<unknown>();
       vi.spyOn(feed, "broadcast").mockImplementation((_, state) => resolve(state));
       await advance(store.redis, POLL_MS);

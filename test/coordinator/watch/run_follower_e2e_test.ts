@@ -40,7 +40,7 @@ async function setUp(config: Partial<RunConfig> = {}) {
     wait,
     check: vi.spyOn(Liveness.prototype, "check").mockResolvedValue([]),
     published: (name: string) => calls.filter(([each]) => each === name).map(([, value]) => value),
-    async follow(directory?: string) {
+    follow: async (directory?: string) => {
       const follower = new RunFollower({ store, feed, reader, directory, redisUrl: redisUrl() });
       await advance(store.redis);
       return follower;

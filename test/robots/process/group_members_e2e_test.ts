@@ -41,7 +41,7 @@ async function setUp({
     sent,
     deliver,
     /** Runs a round after `elapsedMs`, waits for its restarts and returns the robots that sent. */
-    async tick(elapsedMs = 0) {
+    tick: async (elapsedMs = 0) => {
       vi.advanceTimersByTime(elapsedMs);
       sent.length = 0;
       await members.tick();

@@ -32,16 +32,16 @@ async function setUp(group = "r1", config: Partial<RunConfig> = {}) {
     ...parts,
     append,
     sizeOf: (sent: RobotMessage) => encodeMessage(sent, network.codec).length,
-    send(position: number, sent: RobotMessage = SUMMARY, times = 1) {
+    send: (position: number, sent: RobotMessage = SUMMARY, times = 1) => {
       for (let i = 0; i < times; i++) network.send(robotName(position), position, sent, 2);
     },
     /** Advances the time and returns the entries that were appended meanwhile. */
-    entriesAfter(elapsedMs: number) {
+    entriesAfter: (elapsedMs: number) => {
       append.mockClear();
       vi.advanceTimersByTime(elapsedMs);
       return append.mock.calls.flatMap(([inbox, all]) => all.map((entry) => ({ inbox, ...entry })));
     },
-    async acknowledge() {
+    acknowledge: async () => {
       reply.resolve();
       await vi.advanceTimersByTimeAsync(0);
     },

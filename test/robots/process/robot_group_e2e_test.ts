@@ -37,17 +37,17 @@ async function setUp(name = "r1", config: Partial<RunConfig> = {}) {
     logs,
     ends,
     load,
-    async start() {
+    start: async () => {
       const group = await load();
       void group.ended.then((end) => ends.push(end));
       await group.start();
       await advance(redis);
       return group;
     },
-    async poll(times = 1) {
+    poll: async (times = 1) => {
       for (let i = 0; i < times; i++) await advance(redis, POLL_MS);
     },
-    async reported(kind: EventKind) {
+    reported: async (kind: EventKind) => {
       const entries = await newestEntries(redis, keys.events, 100);
       return entries.map((entry) => eventOf(entry)!).filter((event) => event.kind === kind);
     },
