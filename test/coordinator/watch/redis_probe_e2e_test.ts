@@ -89,7 +89,7 @@ test("lists the six newest restart jobs with their outcomes", async () => {
   for (let i = 0; i < 7; i++) await queue.add("start", { robot: r1, reason: "died" });
   const worker = new Worker(START_QUEUE, null, options);
   await worker.waitUntilReady();
-  const take = async () => (await worker.getNextJob("token", { block: false }))!;
+  const take = () => worker.getNextJob("token", { block: false });
   for (let i = 0; i < 2; i++) await (await take()).moveToCompleted(null, "token", false);
   await (await take()).moveToFailed(new Error("no host"), "token");
   await worker.close();

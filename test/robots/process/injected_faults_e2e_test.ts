@@ -16,6 +16,7 @@ import type { Rule } from "../../../lib/faults/plan.ts";
 import { monotonicNowMs } from "../../../lib/platform/clock.ts";
 import { eventually } from "../../support/eventually.ts";
 import { freshRun, openRedis } from "../../support/redis.ts";
+import { useVirtualTime } from "../../support/virtual_time.ts";
 
 const [R1, R2] = ["r1", "r2"].map(robotId) as [
   ReturnType<typeof robotId>,
@@ -171,4 +172,39 @@ test("delays startup only for the targeted robots", async () => {
   const { make, fired } = await fixture({ kind: "late-start", delayMs: 300, robots: ["r2"] });
   expect([make().lateStartMs(), make({ robot: R2 }).lateStartMs()]).toEqual([0, 300]);
   expect(fired).toEqual([1]);
+});
+
+test("only one of two robots crashes if both reach the last allowed crash at once", async () => {
+  const { make } = await fixture({ kind: "crash-at-write", times: 1 });
+  const killed = mockKill();
+  let survivors = 0;
+  for (const robot of [R1, R2])
+    void make({ robot })
+      .halfWritten()
+      .then(() => (survivors += 1));
+  await eventually(() => killed.length + survivors >= 2);
+  expect([killed.length, survivors]).toEqual([1, 1]);
+});
+
+test("decides anew for each tick and generation", async () => {
+  const { make } = await fixture({ kind: "tick-loss", rate: 0.5 });
+  const [first, second] = [1, 2].map((generation) => {
+    const faults = make({ generation });
+    const passed: number[] = [];
+    for (let i = 0; i < 40; i++) faults.tick(() => passed.push(i));
+    expect(Math.abs(passed.length - 20)).toBeLessThan(15);
+    return passed;
+  });
+  expect(first).not.toEqual(second);
+});
+
+test("delays at most 1,000 ticks at a time", async () => {
+  const faults = (await fixture({ kind: "tick-jitter", jitterMs: 20 })).make({ startedAtMs: 0 });
+  useVirtualTime();
+  let ticks = 0;
+  for (const expected of [1000, 2000]) {
+    for (let i = 0; i < 1100; i++) faults.tick(() => (ticks += 1));
+    vi.advanceTimersByTime(20);
+    expect(ticks).toBe(expected);
+  }
 });

@@ -20,6 +20,7 @@ import { BOUNDED_MS, eventually } from "../../support/eventually.ts";
 import { freshRun, redisUrl, startRedis } from "../../support/redis.ts";
 import { slowLink } from "../../../tools/slow_link.ts";
 import { startNode } from "../../support/redis_node.ts";
+import { useVirtualTime } from "../../support/virtual_time.ts";
 
 const READY_MS = 2 * BOUNDED_MS;
 
@@ -356,5 +357,54 @@ describe("rediss://", () => {
     );
     const half = { HEARSAY_REDIS_CERT: import.meta.filename };
     expect(() => connect("rediss://127.0.0.1:1", { env: half })).toThrow("HEARSAY_REDIS_KEY");
+  });
+});
+
+describe("recovery", () => {
+  it("backs off from 25 ms to 250 ms, less up to half as jitter", async () => {
+    const { options } = (await open(redisUrl())) as Redis;
+    vi.spyOn(Math, "random").mockReturnValue(0.5);
+    expect([1, 4, 100].map((attempt) => options.retryStrategy!(attempt))).toEqual([
+      18.75, 75, 187.5,
+    ]);
+  });
+
+  it.each([
+    ["commands", true, 2000, 5000],
+    ["blocking", true, 3000, 5000],
+    ["bullmq", 2, undefined, 15_000],
+  ] as const)(
+    "a %s client leaves a demoted or silent server",
+    async (role, action, commandMs, socketMs) => {
+      const { options } = (await open(redisUrl(), { role })) as Redis;
+      // For ioredis, 2 means that the command is sent again after reconnecting.
+      expect(options.reconnectOnError!(new Error("READONLY replica"))).toBe(action);
+      expect(options.reconnectOnError!(new Error("WRONGTYPE"))).toBe(false);
+      expect([options.commandTimeout, options.socketTimeout]).toEqual([commandMs, socketMs]);
+    },
+  );
+
+  it("whenReady() and close() leave no listeners or timers", async () => {
+    useVirtualTime();
+    const redis = connect(redisUrl());
+    const listeners = () => ["error", "ready", "end"].map((name) => redis.listenerCount(name));
+    const before = listeners();
+    await whenReady(redis);
+    expect(listeners()).toEqual(before);
+    await close(redis);
+    await close(redis);
+    await expect(whenReady(redis)).rejects.toThrow("not ready");
+    expect([listeners(), vi.getTimerCount()]).toEqual([before, 0]);
+  });
+
+  it("INFO hides the eviction policy and a missing permission, but no other error", async () => {
+    const redis = await open((await startRedis()).url, { commandTimeoutMs: BOUNDED_MS });
+    expect(await redis.info("memory")).not.toMatch(/maxmemory_policy|redis_version/);
+    await redis.acl("SETUSER", "default", "-info");
+    expect(await redis.info()).toBe("redis_version:6.2.0\r\n");
+    await close(redis);
+    const callback = vi.fn<() => void>();
+    await expect(redis.info(callback)).rejects.toThrow("Connection is closed");
+    expect(callback).toHaveBeenCalledExactlyOnceWith(expect.any(Error));
   });
 });

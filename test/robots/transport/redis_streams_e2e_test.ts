@@ -5,6 +5,7 @@ import { hearsay } from "../../../proto/gen/hearsay.js";
 import { robotId } from "../../../lib/ids.ts";
 import { inboxSizes } from "../../../coordinator/observe/backlogs.ts";
 import { RunStore } from "../../../robots/redis/run_store.ts";
+import { FieldWriter } from "../../../robots/transport/field_writer.ts";
 import { withInboxScripts } from "../../../robots/transport/inbox_scripts.ts";
 import { connect } from "../../../robots/redis/connect.ts";
 import { RedisStreamsTransport } from "../../../robots/transport/redis_streams.ts";
@@ -211,4 +212,62 @@ test("keeps no entry of another run, and recounts a history that was trimmed by 
   await eventually(async () => (await redis.hget(state, "cursor")) !== cursor);
   await send([5]);
   expect(await unread()).toBe(1);
+});
+
+/** Starts a transport on an inbox that already has the given entries, and records what it reports. */
+async function readInbox(grouped: boolean, entries: Record<string, string | Buffer>[]) {
+  const [commands, blocking, inbox] = [await openRedis(), await openRedis(), freshRun()];
+  await Promise.all(
+    entries.map((entry) => commands.xadd(inbox, "*", ...Object.entries(entry).flat())),
+  );
+  const transport = new RedisStreamsTransport({
+    self: robotId("r1"),
+    commands,
+    blocking,
+    grouped,
+    inboxKey: () => inbox,
+  });
+  onTestFinished(() => transport.close());
+  const reports: unknown[] = [];
+  await transport.start({
+    message: (_bytes, _source, to) => void reports.push({ to, isBehind: transport.isBehind }),
+    malformed: (evidence, reason) => void reports.push({ reason, bytes: evidence.length }),
+    lost() {},
+  });
+  await eventually(() => reports.length >= entries.length);
+  return reports;
+}
+
+function batchOf(count: number, bytes = 1): Buffer {
+  const envelopes = Array.from({ length: count }, () => new Uint8Array(bytes));
+  return Buffer.from(hearsay.v1.Batch.encode({ envelopes }).finish());
+}
+
+test.each<[string, boolean, Record<string, string | Buffer>, number]>([
+  ["has no body field", false, { from: "r2" }, "from=r2".length],
+  ["is not a protobuf batch", false, { body: Buffer.of(255) }, 1],
+  ["is not a protobuf batch", false, { body: batchOf(1, 300_000) }, 4096],
+  ["must have 1 to 64 messages, got 0", false, { body: "" }, 0],
+  ["must have 1 to 64 messages, got 65", false, { body: batchOf(65) }, 195],
+  ["must have 1 to 256 messages, got 257", true, { body: batchOf(257) }, 771],
+  ["must name one recipient per message", true, { to: "r1", body: batchOf(2) }, 6],
+])("reports that an entry %s", async (problem, grouped, entry, bytes) => {
+  expect(await readInbox(grouped, [entry])).toEqual([{ reason: `inbox entry ${problem}`, bytes }]);
+});
+
+test.each([
+  [true, { to: "r2", isBehind: true }],
+  [false, { isBehind: false }],
+])("64 entries fill one read only in a group's inbox (grouped: %s)", async (grouped, first) => {
+  const entries = Array.from({ length: 64 }, () => ({ to: "r2", body: batchOf(1) }));
+  expect((await readInbox(grouped, entries))[0]).toEqual(first);
+});
+
+test("writes the same fields however far off the expected size is", () => {
+  for (let expected = 0; expected < 30; expected++) {
+    const writer = new FieldWriter(expected);
+    writer.text("é");
+    writer.bytes(Uint8Array.of(7, 8, 9));
+    expect([...writer.finish()]).toEqual([0, 0, 0, 2, 0xc3, 0xa9, 0, 0, 0, 3, 7, 8, 9]);
+  }
 });

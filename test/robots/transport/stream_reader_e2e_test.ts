@@ -5,13 +5,14 @@
  * @module
  */
 import type { RedisClient } from "../../../robots/redis/client.ts";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
 import { runKeys } from "../../../robots/redis/keys.ts";
 import { robotId } from "../../../lib/ids.ts";
 import { StreamReader } from "../../../robots/transport/stream_reader.ts";
 import { BOUNDED_MS, eventually } from "../../support/eventually.ts";
 import { freshRun, redisUrl, startRedis } from "../../support/redis.ts";
+import { advance, useVirtualTime } from "../../support/virtual_time.ts";
 
 interface ReceivedEntry {
   readonly id: string;
@@ -235,4 +236,46 @@ test("trims an entry whose stream ID has the maximum sequence number", async () 
   await eventually(() => entries.length === 1);
   await eventually(async () => (await admin.xlen(key)) === 0);
   expect(entries).toHaveLength(1);
+});
+
+test("close() acknowledges the delivered entries before it returns", async () => {
+  const { reader, commands, key, add } = await fixture();
+  await add(1);
+  await new Promise((resolve) => reader.start(() => resolve(reader.close())));
+  expect(await commands.xlen(key)).toBe(0);
+});
+
+test("acknowledges an entry whose handler throws, so that it is not redelivered", async () => {
+  const { commands, blocking, key, add } = await fixture();
+  const reader = new StreamReader({ commands, blocking, inbox: [1, [key], "", 0, 0] });
+  await add(1);
+  const closed = new Promise((resolve) => {
+    reader.start(() => {
+      resolve(reader.close());
+      throw new Error("poison");
+    });
+  });
+  await expect(closed).rejects.toThrow("poison");
+  expect(await commands.xlen(key)).toBe(0);
+});
+
+test("pauses after a failed read, and reconnects if a read is stuck for 3 s", async () => {
+  const { reader, blocking, start } = await fixture();
+  useVirtualTime();
+  const read = vi.spyOn(blocking, "xreadBuffer").mockReturnValue(new Promise(() => {}));
+  read.mockRejectedValueOnce(new Error("timed out"));
+  const disconnect = vi.spyOn(blocking, "disconnect").mockReturnValueOnce();
+  const acknowledge = vi.spyOn(reader, "acknowledge");
+  start();
+  const reads: number[] = [];
+  for (const elapsedMs of [0, 50, 2999]) {
+    await advance(blocking, elapsedMs);
+    reads.push(read.mock.calls.length);
+  }
+  const early = disconnect.mock.calls.length;
+  await advance(blocking, 1);
+  await Promise.all([reader.close(), vi.advanceTimersByTimeAsync(50)]);
+  expect([reads, early, disconnect.mock.calls[0]]).toEqual([[1, 2, 2], 0, [true]]);
+  // The position is read again after a failure, because Redis may have lost entries.
+  expect(acknowledge).toHaveBeenCalledTimes(2);
 });
