@@ -329,7 +329,7 @@ export class RunMonitor {
     } catch {
       // The winner cannot make progress while Redis is unavailable.
       this.#upload = undefined;
-      this.#updateView(undefined, []);
+      this.#updateView(undefined, events);
       await sleep(POLL_MS);
       return { state, eventCount: events.length, redisUnavailable: true };
     }
