@@ -21,7 +21,6 @@ import { COLUMNS_DEFAULT, columnsOf, wrapLine } from "../../ui/terminal/wrap.ts"
 /** Interval between frames. Ten frames per second is smooth enough and cheap to render. */
 const FRAME_MS = 100;
 
-/** Width to assume if the terminal does not report its size. */
 /** Height to assume if the terminal does not report its size. */
 const ROWS_DEFAULT = 24;
 

@@ -1,9 +1,9 @@
-/** Tests that the report warns when its diagrams show sampled messages. */
+/** Tests the verdict, remarks and reproduction command of a run's report. */
 import { expect, it } from "vitest";
 
-import { resultOf } from "../../coordinator/observe/run_result.ts";
+import { resultOf, type RunResult } from "../../coordinator/observe/run_result.ts";
 import { RunTally } from "../../coordinator/observe/run_tally.ts";
-import { RunReport } from "../../coordinator/report.ts";
+import { RunReport, type RunReportOptions } from "../../coordinator/report.ts";
 import { robotId } from "../../lib/ids.ts";
 import { EventBuffer } from "../../lib/events.ts";
 import { RUN_CONFIG } from "../support/run_config.ts";
@@ -41,4 +41,53 @@ it.each([
   });
   const text = `The diagrams omit some of the ${count} messages`;
   expect((await report.page(result, [])).includes(text)).toBe(hasNote);
+});
+
+const OPTIONS: RunReportOptions = {
+  config: RUN_CONFIG,
+  names: ["r1", "r2"],
+  faults: { rules: [] },
+  killEveryMs: undefined,
+};
+
+/** Renders the report of a run that r1 has won, and returns the markup above the player. */
+async function render(
+  options: Partial<RunReportOptions>,
+  fields: Partial<RunResult>,
+  problems: string[] = [],
+): Promise<string> {
+  const report = new RunReport({ ...OPTIONS, ...options });
+  const tally = new RunTally(OPTIONS.names);
+  const result = resultOf({ ...RUN_CONFIG, run: "x", tally, startedAtMs: 0, endedAtMs: 1 });
+  expect(() => report.page(result, [])).toThrow("call start() first");
+  report.start(0);
+  const page = await report.page({ ...result, winner: "r1", ...fields }, problems);
+  return /<h1 class.*?<\/pre>/s.exec(page)![0];
+}
+
+it("gives the verdict", async () => {
+  expect(await render({}, {})).toMatch(/class="">r1 won<.*<dd>never</s);
+  expect(await render({}, {}, ["oops"])).toContain('"failed">r1 won, but the run failed<');
+  expect(await render({}, { winner: null })).toContain(">No winner<");
+});
+
+it.each<[Partial<RunReportOptions>, Partial<RunResult>, string[]]>([
+  [{}, {}, []],
+  [{}, { restarts: 1 }, ["robots were killed or crashed"]],
+  [{ killEveryMs: 5 }, { restarts: 1 }, []],
+  [{ faults: { rules: [{ kind: "loss", rate: 1 }] } }, { restarts: 1 }, ["robots were killed"]],
+  [{ hasKeptFaults: true }, {}, ["the fault plan was changed"]],
+  [{ hidesSecret: true }, {}, ["first write the secret to secret.txt"]],
+  [{ hidesSecret: true }, { copy: "/a" }, []],
+])("says what the command does not reproduce for %j and %j", async (options, fields, texts) => {
+  const remarks = (await render(options, fields)).match(/<p>.*?<\/p>/g) ?? [];
+  expect(remarks).toEqual(texts.map((text) => expect.stringContaining(text)));
+});
+
+it("keeps the events from before the start", () => {
+  const report = new RunReport(OPTIONS);
+  const plan = { rules: [{ kind: "loss", rate: 1 }] };
+  report.onEvent({ kind: "planned", robot: "", reason: JSON.stringify(plan) });
+  report.start(0);
+  expect(report.lastPlan).toEqual(plan);
 });

@@ -6,7 +6,7 @@
 import { once } from "node:events";
 import { type AddressInfo, createConnection, createServer } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Queue } from "bullmq";
+import { type Job, Queue, Worker } from "bullmq";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { close, connect } from "../../../robots/redis/connect.ts";
 import { runKeys } from "../../../robots/redis/keys.ts";
@@ -252,3 +252,67 @@ test.for([
     }).toEqual(expected);
   },
 );
+
+/** Starts ticks of 100 ms in virtual time. The test, instead of Redis, delivers the jobs. */
+async function manualJobs() {
+  vi.useFakeTimers({ toFake: ["setInterval", "clearInterval", "performance"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const run = vi.spyOn(Worker.prototype, "run").mockResolvedValue();
+  const remove = vi.spyOn(Queue.prototype, "removeJobScheduler").mockResolvedValue(true);
+  const upsert = vi.spyOn(Queue.prototype, "upsertJobScheduler").mockResolvedValue({} as Job);
+  vi.spyOn(Queue.prototype, "getJobSchedulersCount").mockResolvedValue(0);
+  const isPaused = vi.spyOn(Queue.prototype, "isPaused").mockResolvedValue(false);
+  const started = await fixture(100);
+  const worker = run.mock.contexts[0] as { processFn(job: object): Promise<void> };
+  /** Delivers a job, and returns the number of ticks until `forMs` later. */
+  const deliver = async (dueAtMs: number, forMs: number) => {
+    const before = started.dueTimes.length;
+    await worker.processFn({ timestamp: dueAtMs - 30, opts: { delay: 30 } });
+    await vi.advanceTimersByTimeAsync(forMs);
+    return started.dueTimes.length - before;
+  };
+  return { ...started, worker, deliver, remove, upsert, isPaused };
+}
+
+test("catches up on a bounded number of rounds, until the next job or close()", async () => {
+  const { deliver, dueTimes, ticks } = await manualJobs();
+  expect([await deliver(1000, 500), await deliver(1100, 500)]).toEqual([1, 1]);
+  expect(dueTimes).toEqual([1000, 1100]);
+  expect(await deliver(1400, 500)).toBe(3);
+  expect(await deliver(9000, 1000)).toBe(7);
+  expect([await deliver(9500, 100), await deliver(9600, 500)]).toEqual([2, 1]);
+  await deliver(20_000, 0);
+  await ticks.close();
+  expect(await deliver(20_100, 5000)).toBe(0);
+});
+
+test("handles a second interruption like the first", async () => {
+  const { deliver, warnings, upsert, isPaused } = await manualJobs();
+  await deliver(0, 400);
+  for (const dueAtMs of [100, 10_000]) {
+    upsert.mockClear();
+    expect(await deliver(dueAtMs, 5000)).toBe(29);
+    expect(upsert).toHaveBeenCalledTimes(3);
+  }
+  isPaused.mockResolvedValue(true);
+  for (const dueAtMs of [20_000, 30_000]) expect(await deliver(dueAtMs, 3000)).toBe(1);
+  expect(warnings.join().match(/stuck|paused/g)).toEqual(["stuck", "stuck", "paused", "paused"]);
+});
+
+test("probes once at a time, and allows for the round trip before it repairs", async () => {
+  const { deliver, worker, upsert, remove, isPaused } = await manualJobs();
+  const closeWorker = vi.spyOn(Worker.prototype, "close");
+  const reply = Promise.withResolvers<boolean>();
+  isPaused.mockReturnValue(reply.promise);
+  await deliver(0, 400);
+  await deliver(100, 1200);
+  expect(isPaused).toHaveBeenCalledTimes(1);
+  reply.resolve(false);
+  // The reply took 400 ms, so the job is late after 100 + 600 + 3 * 400 ms.
+  await vi.advanceTimersByTimeAsync(600);
+  expect(upsert).toHaveBeenCalledTimes(1);
+  await vi.advanceTimersByTimeAsync(200);
+  expect([upsert.mock.calls.length, remove.mock.calls.length]).toEqual([2, 2]);
+  expect(closeWorker.mock.contexts).toContain(worker);
+  expect(upsert.mock.lastCall![2]?.opts).toEqual({ removeOnComplete: true, removeOnFail: true });
+});

@@ -4,7 +4,7 @@ import { frame, type FrameOptions } from "../../../coordinator/observe/frame.ts"
 import { ASCII, UNICODE } from "../../../ui/terminal/glyphs.ts";
 import { lineWidth } from "../../../ui/terminal/line.ts";
 import type { RunView } from "../../../coordinator/observe/run_view.ts";
-import { STARTED_AT_MS, viewOf } from "./views.ts";
+import { STARTED_AT_MS, styledTexts, viewOf } from "./views.ts";
 
 const OPTIONS: FrameOptions = {
   columns: 79,
@@ -174,5 +174,96 @@ describe("frame() at different terminal sizes", () => {
       expect(drawn.length).toBeLessThanOrEqual(lines);
       expect(drawn[0]).toContain("demo");
     }
+  });
+});
+
+describe("colors", () => {
+  const textsIn = (style: string, view: RunView) => styledTexts(frame(view, OPTIONS), style);
+
+  test("highlights the counters that are not zero", () => {
+    expect(textsIn("yellow", BUSY).slice(-5)).toEqual([
+      "♛ winner",
+      "2",
+      "234 lost",
+      "×234",
+      "2 restarts",
+    ]);
+    expect(textsIn("dim", BUSY)).toContain("delay all messages by 5 ms");
+    expect(textsIn("red", BUSY)).toEqual([]);
+  });
+
+  test("shows problems in red", () => {
+    const events = [
+      { kind: "quarantined", robot: "r1" },
+      { kind: "winner", robot: "r1" },
+      { kind: "winner", robot: "r2" },
+    ] as const;
+    expect(textsIn("red", viewOf({ known: [1, 1], events, state: undefined }))).toEqual([
+      "Redis unavailable",
+      "1 quarantined",
+      "2 robots claimed to be the winner",
+    ]);
+  });
+});
+
+describe("limited space", () => {
+  const known = Array.from({ length: 30 }, () => 20);
+
+  test.for([
+    [9, 2, 1],
+    [14, 6, 2],
+    [19, 9, 4],
+    [30, 14, 6],
+  ] as const)(
+    "divides %i lines among %i robots and %i lines of words",
+    ([lines, robots, words]) => {
+      const drawn = draw(viewOf({ known, total: 500 }), { lines });
+      const count = (start: RegExp) => drawn.filter((line) => start.test(line)).length;
+      expect([count(/^ r\d/), count(/^ ░/)]).toEqual([robots, words]);
+    },
+  );
+
+  test.for([
+    ["ticked", false],
+    ["quarantined", true],
+    ["invariant-violated", true],
+    ["winner", true],
+  ] as const)("keeps the health line after two %s events: %s", ([kind, isKept]) => {
+    const events = ["r1", "r2"].map((robot) => ({ kind, robot }));
+    expect(draw(viewOf({ known, events }), { lines: 12 }).join().includes("health")).toBe(isKept);
+  });
+
+  test("repeats the page's address or the last note only if the frame fills the screen", () => {
+    const view = viewOf({ known });
+    expect(draw(view, { lastNote: "note", lines: 60 })[2]).toBe(" waiting for 1 s of quiet");
+    expect(draw(view, { lastNote: "note" })[2]).toBe(" note");
+    expect(draw({ ...view, pageUrl: "http://a/" })[2]).toBe(" live at http://a/");
+  });
+
+  test("wraps notices and counters instead of cutting them", () => {
+    const lines = draw(BUSY, { columns: 34 });
+    expect(lines).toContain(" waiting for 1 of 3 robots to");
+    expect(lines).toContain("            1,000 delivered");
+  });
+
+  test("fits the sparkline and the host column exactly", () => {
+    const view = viewOf({
+      known: [1, 20],
+      hosts: ["a", "b".repeat(21)],
+      events: [{ kind: "winner", robot: "r2" }],
+    });
+    const lines = draw(view, { trail: Array.from({ length: 99 }, () => 1) });
+    for (const ending of [`${"b".repeat(19)}…  ♛ winner`, "know every word"])
+      expect(lines.find((line) => line.endsWith(ending))).toHaveLength(79);
+  });
+
+  test("adds up the faults that it omits", () => {
+    const events = [1, 2, 3, 4, 5].map((count) => ({
+      kind: "lost" as const,
+      robot: "r1",
+      count,
+      reason: `rule ${count}`,
+    }));
+    expect(draw(viewOf({ known: [1], events })).join()).toContain("2 more rules, fired 9 times");
   });
 });

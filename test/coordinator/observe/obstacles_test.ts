@@ -41,7 +41,7 @@ function diagnose(
   const tally = new RunTally(groupNames(config), config);
   const detector = new ObstacleDetector({ run: "demo", config, tally, shares });
   for (const event of [ticked("r3", 3), GONE]) tally.apply(event);
-  const [, obstacle] = [0, elapsedMs].map((nowMs) => {
+  const [, obstacle] = [1000, 1000 + elapsedMs].map((nowMs) => {
     for (const [i, words] of known.entries())
       tally.apply({ ...ticked(`r${i + 1}`, words), atMs: nowMs });
     for (const event of events) tally.apply(event);

@@ -12,7 +12,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-function setUp() {
+function setUp(printsSecret?: boolean) {
   let written = "";
   const out = new Writable({
     write(chunk, _, done) {
@@ -21,7 +21,7 @@ function setUp() {
     },
   });
   const lines = (): string[] => written.split("\n").slice(0, -1);
-  return { view: new PlainView(out), lines };
+  return { view: new PlainView(out, printsSecret), lines };
 }
 
 test("prints progress once per second", () => {
@@ -41,6 +41,9 @@ test("prints progress once per second", () => {
 test.each<[HearsayEvent, string]>([
   [{ kind: "converged", robot: "r1" }, "r1 knows every word"],
   [{ kind: "winner", robot: "r1" }, "r1 is the winner"],
+  [{ kind: "hindered", robot: "r1", reason: "warning: slow" }, "warning: r1: slow"],
+  [{ kind: "stuck", robot: "", reason: "split" }, "cannot finish: split"],
+  [{ kind: "stuck", robot: "" }, "the run can continue"],
   [{ kind: "hindered", robot: "r1", reason: "cannot write /a: full" }, "r1 cannot write /a: full"],
   [{ kind: "written", robot: "r1", file: { path: "/a/b" } }, "r1 wrote /a/b"],
   [{ kind: "restarted", robot: "r1", generation: 2 }, "r1 was restarted (generation 2)"],
@@ -53,7 +56,12 @@ test.each<[HearsayEvent, string]>([
 
 test("prints no line for routine events such as sent messages", () => {
   const { view, lines } = setUp();
-  view.update(viewOf({ known: [1] }), [{ kind: "sent", robot: "r1", count: 5 }]);
+  view.update(viewOf({ known: [1] }), [
+    { kind: "sent", robot: "r1", count: 5 },
+    { kind: "converged", robot: "r1-r5" },
+    { kind: "written", robot: "r1" },
+    { kind: "died", robot: "r1" },
+  ]);
   expect(lines()).toHaveLength(1);
 });
 
@@ -72,3 +80,42 @@ test.for<[ViewOptions, string]>([
   view.update(viewOf(options), []);
   expect(lines()[0]!.split("; ").at(-1)).toBe(ending);
 });
+
+test.for([
+  [["r1"], "r1 is down"],
+  [["r1", "r2"], "r1, r2 are down"],
+] as const)("reports the deaths of %j", ([robots, summary]) => {
+  const { view, lines } = setUp();
+  const events = robots.map((robot): HearsayEvent => ({ kind: "died", robot, generation: 1 }));
+  view.update(viewOf({ known: [1, 1], events }), events);
+  expect(lines()[0]).toBe("   0.0 s  r1 is down");
+  expect(lines().at(-1)).toContain(`; ${summary};`);
+});
+
+test("says once that the run is paused", () => {
+  const { view, lines } = setUp();
+  for (let i = 0; i < 2; i++) view.update({ ...viewOf({ known: [1] }), isPaused: true }, []);
+  expect(lines()).toEqual([expect.stringContaining("0.0 s  paused: ")]);
+});
+
+test.for([
+  [undefined, {}, ["", " secret     r1 knows 2 of 2 words", " one two"]],
+  [false, {}, []],
+  [true, { state: "failed" }, []],
+  [true, { preview: undefined }, []],
+] as const)(
+  "prints only the visible secret of a won run (%s, %j)",
+  ([printsSecret, fields, expected]) => {
+    const { view, lines } = setUp(printsSecret);
+    const run = viewOf({
+      known: [2],
+      total: 2,
+      state: "won",
+      events: [{ kind: "winner", robot: "r1" }],
+    });
+    view.update({ ...run, preview: ["one ", "two"], ...fields }, []);
+    view.close();
+    view.close();
+    expect(lines().slice(1)).toEqual(expected);
+  },
+);

@@ -1,6 +1,6 @@
 /** Tests how RunTally aggregates events. */
 import { describe, expect, test } from "vitest";
-import { HOST_GONE, RunTally } from "../../../coordinator/observe/run_tally.ts";
+import { HOST_GONE, type RobotTally, RunTally } from "../../../coordinator/observe/run_tally.ts";
 import type { HearsayEvent } from "../../../lib/events.ts";
 import { merged } from "./views.ts";
 
@@ -184,4 +184,134 @@ test("lists the robots that are down inside a live group", () => {
   tally.apply({ kind: "restarted", robot: "r1-r3", generation: 2 });
   tally.apply({ kind: "started", robot: "r1-r3", generation: 2, known: 0, total: 3 });
   expect(tally.down).toEqual([]);
+});
+
+describe("RunTally, event by event", () => {
+  const GROUP = "r1-r3";
+  const PROGRESS = { known: 4, total: 8, robotsStarted: 3 };
+  const event = (kind: HearsayEvent["kind"], fields: Partial<HearsayEvent> = {}): HearsayEvent => ({
+    kind,
+    robot: GROUP,
+    generation: 1,
+    ...fields,
+  });
+  const warning = (text: string, fields = {}) =>
+    event("hindered", { reason: `warning: ${text}`, ...fields });
+  const member = { robot: "r2" };
+  const second = { generation: 2 };
+  const progress = event("merged", PROGRESS);
+  const blocked = event("hindered", { reason: "full" });
+  const gone = event("died", { reason: HOST_GONE });
+  const stuck = event("stuck", { robot: "", reason: "split" });
+
+  function groupTallyOf(events: HearsayEvent[]): RunTally {
+    const tally = new RunTally([GROUP], { robots: 3, robotsPerProcess: 3 });
+    for (const each of events) tally.apply(each);
+    return tally;
+  }
+
+  test.for<[string, HearsayEvent[], Partial<RunTally>]>([
+    ["payloads", [event("sent", { payloads: 2 })], { payloadMessages: 2 }],
+    ["quarantined messages", [event("quarantined", { count: 2 })], { quarantined: 2 }],
+    ["repeated events once", [1, 2, 2, 1].map((seq) => event("ticked", { seq })), { ticks: 2 }],
+    ["an obstacle", [stuck], { obstacle: "split", robots: new Map() }],
+    ["the end of an obstacle", [stuck, { ...stuck, reason: "" }], { obstacle: undefined }],
+    ["the restart of a member", [event("restarted", { ...member, ...second })], { restarts: 1 }],
+    [
+      "restarts inside a restarted process",
+      [event("restarted", { ...second, seq: 1, count: 2 })],
+      { restarts: 3 },
+    ],
+    ["a restart in the first generation", [event("restarted")], { restarts: 1 }],
+    [
+      "the first claimant",
+      [event("winner", member), event("winner", { robot: "r3" })],
+      { winner: "r2", claims: 2 },
+    ],
+    [
+      "the time of the first file",
+      [5, 6].map((atMs) => event("written", { ...member, atMs })),
+      { winner: "r2", writtenAtMs: 5, writers: new Set(["r2"]) },
+    ],
+    [
+      "violations without a reason",
+      [event("invariant-violated", { violation: { what: "word" } }), event("invariant-violated")],
+      { violationReasons: ["word", "unknown"] },
+    ],
+    [
+      "a start error",
+      [warning("cannot start: no"), warning("other")],
+      { startErrors: new Map([[GROUP, "r1-r3 cannot start: no"]]) },
+    ],
+    [
+      "the end of a start error",
+      [warning("cannot start: no"), progress],
+      { startErrors: new Map() },
+    ],
+    [
+      "a member as down while its group reports",
+      [event("died", member), progress],
+      { down: ["r2"] },
+    ],
+    [
+      "no member of a complete group as down",
+      [event("died", member), { ...progress, robotsComplete: 3 }],
+      { down: [] },
+    ],
+    ["a death that is presumed, then reported", [gone, event("died"), progress], { down: [GROUP] }],
+    ["a death that is reported, then presumed", [event("died"), gone, progress], { down: [GROUP] }],
+    ["a presumed death until there is progress", [gone, event("ticked")], { down: [GROUP] }],
+    [
+      "the most robots that have started",
+      [progress, { ...progress, robotsStarted: 1 }],
+      { started: 3, missing: 0, knownWords: 12 },
+    ],
+  ])("records %s", ([, events, expected]) => {
+    expect(groupTallyOf(events)).toMatchObject(expected);
+  });
+
+  test.for<[string, HearsayEvent[], Partial<RobotTally>]>([
+    [
+      "a report",
+      [event("merged", { lamport: 4, atMs: 5, knownWords: {} }), event("died", { atMs: 6 })],
+      { lamport: 4, reportedAtMs: 5, knownWords: {} },
+    ],
+    ["a stop", [event("stopped")], { stopped: true }],
+    ["the stop of a member", [event("stopped", { ...member, generation: 0 })], { stopped: false }],
+    [
+      "the stop of its predecessor",
+      [event("started", second), event("stopped")],
+      { stopped: false },
+    ],
+    ["a member is blocked", [{ ...blocked, ...member, ...second }], { blockedReason: "full" }],
+    ["a delayed start", [blocked, event("started")], { blockedReason: "" }],
+    ["the start of a member", [blocked, event("started", member)], { blockedReason: "full" }],
+  ])("describes a process after %s", ([, events, expected]) => {
+    expect(groupTallyOf(events).processOf("r1")).toMatchObject(expected);
+  });
+
+  test.for([
+    ["", "a"],
+    ["b", "b"],
+  ] as const)("locates a file reported from host %j on host %j", ([host, expected]) => {
+    const tally = groupTallyOf([
+      event("started", { host: "a" }),
+      event("written", { ...member, host }),
+    ]);
+    expect(tally.written?.host).toBe(expected);
+  });
+
+  test("keeps the 20 most recently reported warnings, with their sources", () => {
+    const { warnings } = groupTallyOf([
+      ...Array.from({ length: 20 }, (_, i) => warning(String(i))),
+      warning("0", { atMs: 5 }),
+      warning("slow", { robot: "", host: "a" }),
+      warning("late", { robot: "" }),
+    ]);
+    expect([...warnings].slice(17)).toEqual([
+      ["r1-r3: 0", 5],
+      ["host a: slow", 0],
+      ["late", 0],
+    ]);
+  });
 });

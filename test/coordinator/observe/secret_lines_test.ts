@@ -12,7 +12,7 @@ import type { HearsayEvent } from "../../../lib/events.ts";
 import { splitChunks, splitWords } from "../../../robots/secret/split.ts";
 import { UNICODE } from "../../../ui/terminal/glyphs.ts";
 import { lineWidth, renderLine } from "../../../ui/terminal/line.ts";
-import { merged, STARTED_AT_MS, viewOf } from "./views.ts";
+import { merged, STARTED_AT_MS, styledTexts, viewOf } from "./views.ts";
 
 const SPACE = { columns: 79, lines: 7, glyphs: UNICODE };
 const WON: HearsayEvent = { kind: "winner", robot: "r2" };
@@ -79,4 +79,30 @@ test("fits ten robots and the whole sample text into a terminal of 80 by 24", ()
   const lines = frame(view, options).map((line) => renderLine(line, false));
   expect(lines.filter((line) => /^ r\d/.test(line))).toHaveLength(10);
   expect(lines.at(-1)).toContain("to reconstruct the secret.");
+});
+
+test.for([
+  [8, 4, [" one two", " three ", " four"]],
+  [7, 5, [" one ", " two ", " three ", " four"]],
+  [5, 5, [" one ", " two ", " thr…", " four"]],
+  [14, 2, [" one  … 3 more"]],
+] as const)("wraps the words to %i columns and %i lines", ([columns, lines, expected]) => {
+  const view = viewWith("one two three four", [WON]);
+  const drawn = secretLines(view, new WordRevealer().next(view, true), {
+    ...SPACE,
+    columns,
+    lines,
+  });
+  expect(drawn.slice(1).map((line) => renderLine(line, false))).toEqual(expected);
+});
+
+test("highlights each new word, and the heading once the secret is complete", () => {
+  const view = viewWith("one two", [WON]);
+  const revealer = new WordRevealer();
+  const frames = [1, 2].map(() => secretLines(view, revealer.next(view), SPACE));
+  expect(frames.map((lines) => styledTexts(lines, "cyan"))).toEqual([["one"], ["two"]]);
+  expect(frames.map((lines) => styledTexts(lines, "green"))).toEqual([
+    [],
+    ["r2 knows 2 of 2 words"],
+  ]);
 });

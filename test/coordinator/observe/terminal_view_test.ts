@@ -106,3 +106,27 @@ test("adapts to a terminal resize", () => {
   expect(screen.lines.filter(Boolean).length).toBeLessThanOrEqual(11);
   view.close();
 });
+
+test.for([
+  [false, "███"],
+  [true, "█"],
+] as const)("extends the sparkline unless the run is paused (%s)", ([isPaused, sparkline]) => {
+  const { view, screen } = setUp();
+  view.update({ ...viewOf({ known: [20] }), isPaused });
+  vi.advanceTimersByTime(250);
+  expect(screen.lines.join()).toContain(`knowledge  ${sparkline}  1 of`);
+  view.close();
+});
+
+test("reveals the rest of the secret in its last frame, which then stays", () => {
+  const { view, screen } = setUp(100);
+  expect(view).toMatchObject({ wantsBacklogs: true, ownsTerminal: true });
+  view.update(viewOf({ known: [20], events: [{ kind: "winner", robot: "r1" }] }));
+  expect(screen.lines[0]).toHaveLength(98);
+  expect(screen.lines.join()).toContain("r1 knows 2 of 20");
+  view.close();
+  view.note("later");
+  view.close();
+  expect(screen.lines.join()).toContain("r1 knows 20 of 20");
+  expect(screen.lines.findLast(Boolean)).toBe("later");
+});

@@ -8,6 +8,7 @@ import { isRunName } from "../../../robots/redis/keys.ts";
 import type { RunView } from "../../../coordinator/observe/run_view.ts";
 import { robotId } from "../../../lib/ids.ts";
 import type { HearsayEvent } from "../../../lib/events.ts";
+import type { TerminalLine } from "../../../ui/terminal/line.ts";
 import { RUN_CONFIG } from "../../support/run_config.ts";
 
 /** Start time of the fixture runs, in milliseconds since the Unix epoch. */
@@ -82,4 +83,9 @@ export function merged(
     atMs: STARTED_AT_MS,
     ...fields,
   };
+}
+
+/** Lists the texts that have `style`, without their padding. */
+export function styledTexts(lines: readonly TerminalLine[], style: string): string[] {
+  return lines.flat().flatMap((span) => (span.style === style && span.text.trim()) || []);
 }
