@@ -4,15 +4,18 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { Prober } from "../../coordinator/redis_server/probe.ts";
 import { RejectionDetector } from "../../coordinator/rejection_detector.ts";
 import { ReadOnlyReplicaError, RedisRejectedError } from "../../robots/redis/errors.ts";
+import { freshRun } from "../support/redis.ts";
 import { merged, viewOf } from "./observe/views.ts";
 
 function setUp(error = new RedisRejectedError("full")) {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const probe = vi.spyOn(Prober.prototype, "visitPrimaries").mockRejectedValue(error);
-  const { run, tally } = viewOf({ known: [1] });
+  const { tally } = viewOf({ known: [1] });
   const rejections: string[] = [];
-  const detector = new RejectionDetector("redis://a", run, (reason) => rejections.push(reason));
+  const detector = new RejectionDetector("redis://a", freshRun(), (reason) =>
+    rejections.push(reason),
+  );
   /** Lets the robot tick, and checks the run, every 100 ms. */
   const runFor = async (durationMs: number) => {
     for (let ms = 0; ms < durationMs; ms += 100) {

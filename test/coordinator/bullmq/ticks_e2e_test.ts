@@ -6,7 +6,7 @@
 import { once } from "node:events";
 import { type AddressInfo, createConnection, createServer } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Job, Queue, Worker } from "bullmq";
+import { Queue, Worker } from "bullmq";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { close, connect } from "../../../robots/redis/connect.ts";
 import { runKeys } from "../../../robots/redis/keys.ts";
@@ -259,7 +259,9 @@ async function manualJobs() {
   onTestFinished(() => void vi.useRealTimers());
   const run = vi.spyOn(Worker.prototype, "run").mockResolvedValue();
   const remove = vi.spyOn(Queue.prototype, "removeJobScheduler").mockResolvedValue(true);
-  const upsert = vi.spyOn(Queue.prototype, "upsertJobScheduler").mockResolvedValue({} as Job);
+  const upsert = vi
+    .spyOn(Queue.prototype, "upsertJobScheduler")
+    .mockRejectedValue(new Error("no job"));
   vi.spyOn(Queue.prototype, "getJobSchedulersCount").mockResolvedValue(0);
   const isPaused = vi.spyOn(Queue.prototype, "isPaused").mockResolvedValue(false);
   const started = await fixture(100);

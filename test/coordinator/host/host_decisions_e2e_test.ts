@@ -42,6 +42,7 @@ async function setUp(options: Partial<HostOptions> = {}, config: Partial<RunConf
   const processes = fakeProcesses();
   shortenInterval(RENEW_MS / 2);
   vi.spyOn(HostLiveness.prototype, "isAlive").mockReturnValue(true);
+  vi.spyOn(FreezeDetector.prototype, "check").mockReturnValue(false);
   const build = vi.spyOn(RobotBundle.prototype, "build").mockResolvedValue();
   const backoff = vi.spyOn(RestartPolicy.prototype, "recordCrash").mockReturnValue(0);
   const heartbeats = vi.spyOn(HostRegistry.prototype, "announce");
@@ -63,7 +64,9 @@ async function setUp(options: Partial<HostOptions> = {}, config: Partial<RunConf
   const reaches = (state: string, generation: number, robot = r1) =>
     eventually(async () => {
       const entry = await store.rosterEntry(robot);
-      return entry?.state === state && entry.generation === generation;
+      if (entry?.state !== state || entry.generation !== generation) return false;
+      // Until the start job has completed, BullMQ would discard the next one as a duplicate.
+      return (await redis.llen(`${keys.startQueue}:active`)) === 0;
     });
   /** Advances the clock, and waits until the host has completed a poll at the new time. */
   const poll = async (afterMs = 0) => {
@@ -292,7 +295,7 @@ describe("starting robots", () => {
   test("relays ticks, and changes queues when another host takes its number", async () => {
     const { host, start, processes, addHost, poll, redis, keys, logged, events } = await setUp(
       {},
-      { ticks: "bullmq" },
+      { ticks: "bullmq", timeoutMs: LONG_MS },
     );
     const close = vi.spyOn(Ticks.prototype, "close");
     await start(r1);

@@ -177,9 +177,9 @@ describe("frame() at different terminal sizes", () => {
   });
 });
 
-describe("colors", () => {
-  const textsIn = (style: string, view: RunView) => styledTexts(frame(view, OPTIONS), style);
+const textsIn = (style: string, view: RunView) => styledTexts(frame(view, OPTIONS), style);
 
+describe("colors", () => {
   test("highlights the counters that are not zero", () => {
     expect(textsIn("yellow", BUSY).slice(-5)).toEqual([
       "♛ winner",

@@ -1,5 +1,6 @@
 /** Tests how a machine without a running Redis gets one. Scripts on PATH imitate its tools. */
 import { execFile, execFileSync, spawn, spawnSync } from "node:child_process";
+import { createHash } from "node:crypto";
 import { once } from "node:events";
 import {
   cpSync,
@@ -206,6 +207,24 @@ describe("the order of sources", () => {
     expect(hasOldRedisPackage("ID=ubuntu\nUBUNTU_CODENAME=noble\n")).toBe(false);
   });
 
+  it.each([
+    ['echo "E: cannot $5"; exit 1', "failed: E: cannot update"],
+    ['[ "$5" = update ]', "failed: exit code 1"],
+    ['[ -s "$2" ] && [ -d "$(dirname "$2")/lists/partial" ]', "downloaded nothing"],
+  ])("reports the first failure of apt (%#)", async (script, reason) => {
+    const machine = new Machine({ "apt-get": script, "dpkg-deb": "" });
+    expect(await machine.failure()).toContain(`apt: apt-get ${reason}`);
+  });
+
+  it("reports the output of a container that cannot start", async () => {
+    const machine = new Machine({ docker: 'echo no space; [ "$1" = ps ] || [ "$1" = pull ]' });
+    expect(await machine.failure()).toContain("private Redis server: no space");
+    expect(machine.lines.slice(0, 2)).toEqual([
+      "Starting Redis with docker…",
+      `Downloading ${REDIS_IMAGE}…`,
+    ]);
+  });
+
   it("gives up on a silent tool, but not on a slow one", async () => {
     const slow = `for i in $(seq 25); do echo .; sleep 0.1; done; ${conda()}`;
     const machine = new Machine({ mamba: HANG, conda: slow }, { HEARSAY_DOWNLOAD_TIMEOUT: "2s" });
@@ -265,6 +284,31 @@ describe("the order of sources", () => {
 });
 
 describe("the source release", () => {
+  it("unpacks, builds and installs an archive that has the expected hash", async () => {
+    const [cwd, name] = [tempDirectory(), `valkey-${VALKEY.version}`];
+    writeScript(join(cwd, name, "src/source"), realServer());
+    execFileSync("tar", ["-czf", "archive", name], { cwd });
+    const archive = readFileSync(join(cwd, "archive"));
+    const sha256 = createHash("sha256").update(archive).digest("hex");
+    vi.spyOn(VALKEY as { sha256: string }, "sha256", "get").mockReturnValue(sha256);
+    const mirror = await listen(createServer((_, reply) => reply.end(archive)));
+    const make = '[ "$3$CFLAGS" = CC=cc ] && cp source valkey-server && touch valkey-cli';
+    const machine = new Machine(
+      { cc: "", tar: 'exec tar "$@"', make },
+      { HEARSAY_REDIS_MIRROR: `http://${mirror}`, CFLAGS: "-bad" },
+    );
+    await machine.find();
+    expect(readdirSync(join(machine.cacheDir, "redis/bin")).sort()).toEqual([
+      "valkey-cli",
+      "valkey-server",
+    ]);
+    expect(machine.lines).toContain("Compiling Valkey, which is needed only once…");
+  });
+
+  it("needs a compiler", async () => {
+    expect(await new Machine({ make: "" }).failure()).toContain("make: no C compiler found");
+  });
+
   it.each<[string, RequestListener, string]>([
     ["corrupt", (_, reply) => reply.end("other"), WRONG_HASH],
     ["missing", (_, reply) => reply.writeHead(404).end(), "HTTP status 404"],
