@@ -325,3 +325,20 @@ describe("Robot.receive", () => {
     );
   });
 });
+
+test.each([0, 1, 2])(
+  "behaves the same after it is suspended and resumed following %i ticks",
+  (ticks) => {
+    const original = robot({ id: B, items: [1], total: 1, generation: 3, nowMs: 1000 });
+    runReceive(original, { ...update(), from: A, lamport: 40 }, 1000);
+    const timesMs = [1000, 1000 + QUIET_MS, 2000];
+    for (const nowMs of timesMs.splice(0, ticks)) runTick(original, nowMs, ALWAYS_FIRST);
+    const memory = new Float64Array(12);
+    original.suspend(memory, 4);
+    const resumed = robot({ items: [1], total: 1 });
+    resumed.resume(1, memory, 4);
+    for (const nowMs of timesMs) {
+      expect(runTick(resumed, nowMs, ALWAYS_FIRST)).toEqual(runTick(original, nowMs, ALWAYS_FIRST));
+    }
+  },
+);

@@ -83,3 +83,13 @@ test("discards both queued and new inputs after close()", () => {
   vi.advanceTimersByTime(100);
   expect(state.handled).toEqual([]);
 });
+
+test("tells the caller whether an input was accepted", () => {
+  const { state, inputs } = fixture(0, 1);
+  const offer = () => inputs.enqueue(() => {});
+  expect(offer()).toBe(true);
+  state.slowMs = 10;
+  expect([offer(), offer()]).toEqual([true, false]);
+  inputs.close();
+  expect(offer()).toBe(false);
+});

@@ -194,3 +194,15 @@ test("describes each event in its text field", async () => {
     table.map(([, text]) => text),
   );
 });
+
+test("resynchronize() misses no events whose IDs are below those that were lost", async () => {
+  const { redis, keys, reader } = await fixture();
+  await appendEvents(redis, keys, sent(1, 2));
+  const replicated = await redis.dumpBuffer(keys.events);
+  await redis.xadd(keys.events, `${Date.now() + 3_600_000}-0`, "garbage", "not replicated");
+  await reader.read(1);
+  await redis.restore(keys.events, 0, replicated, "REPLACE");
+  await reader.resynchronize();
+  await appendEvents(redis, keys, sent(3, 1));
+  expect(countsOf(await reader.read(1))).toEqual([3]);
+});

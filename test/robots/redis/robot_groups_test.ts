@@ -6,6 +6,7 @@
 import { expect, test } from "vitest";
 import {
   groupAt,
+  groupIndex,
   groupNames,
   groupOf,
   groupSize,
@@ -46,4 +47,10 @@ test("NumberedRoster behaves like the list of its robots", () => {
   for (const name of [...names, ...["r", "r0", "r01", "r14", "r1x", "r1-r2", "s1"].map(robotId)]) {
     expect(numbered.positionOf(name), name).toBe(listed.positionOf(name));
   }
+});
+
+test("finds the index of a group from its name or a member's, and from no other name", () => {
+  const layout = { robots: 4, robotsPerProcess: 2 };
+  const names = ["r4", "r3-r4", "r5", "guest", "s3"];
+  expect(names.map((name) => groupIndex(layout, name))).toEqual([1, 1, 2, -1, -1]);
 });

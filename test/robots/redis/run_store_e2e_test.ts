@@ -478,7 +478,11 @@ test("restore() replaces an older fault plan that another process restores at th
   const run = (await current.describe())!;
   await current.setFaults(LOSSY);
   await loseData(stale);
-  await Promise.all([stale, current].map((store) => store.restore(run, new Map())));
+  vi.spyOn(current.redis, "eval").mockImplementationOnce(async (...args) => {
+    await stale.restore(run, new Map());
+    return current.redis.eval(...args);
+  });
+  await current.restore(run, new Map());
   expect((await stale.faults()).plan).toEqual(LOSSY);
 });
 

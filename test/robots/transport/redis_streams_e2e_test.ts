@@ -271,3 +271,21 @@ test("writes the same fields however far off the expected size is", () => {
     expect([...writer.finish()]).toEqual([0, 0, 0, 2, 0xc3, 0xa9, 0, 0, 0, 3, 7, 8, 9]);
   }
 });
+
+test("tells the sender how many messages were lost, and why", async () => {
+  const { redis, open, send } = await trackedInbox({ inboxEntriesMax: 1 });
+  const { transport } = open();
+  const losses: unknown[] = [];
+  await transport.start({
+    message() {},
+    malformed() {},
+    lost: (...loss) => void losses.push(loss),
+  });
+  await send([1, 2, 3], 1, transport);
+  redis.disconnect();
+  await send([4], 1, transport);
+  expect(losses).toEqual([
+    ["r1", 2, "inbox-full"],
+    ["r1", 1, "unreachable"],
+  ]);
+});
