@@ -8,7 +8,12 @@ import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { resultDirectory } from "../../robots/redis/result_directory.ts";
-import { checkOutput, recordedRun, RunDirectory } from "../../coordinator/run_directory.ts";
+import {
+  checkOutput,
+  newestRun,
+  recordedRun,
+  RunDirectory,
+} from "../../coordinator/run_directory.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { tempDirectory } from "../support/hearsay.ts";
 
@@ -194,3 +199,31 @@ test("checkOutput() requires a file path in an existing directory", async () => 
     /^cannot write .*old\.txt[/\\]x: /,
   );
 });
+
+test("discard() keeps a directory that belongs to an earlier run", async () => {
+  const dir = tempDirectory();
+  await mkdir(join(dir, RUN));
+  await new RunDirectory(dir, RUN).discard();
+  expect(await readdir(dir)).toEqual([RUN]);
+});
+
+test("newestRun() returns the valid run that started last", async () => {
+  const dir = tempDirectory();
+  for (const [run, startedAt] of Object.entries({ a: "1", b: "3", c: "2", "no name": "4" })) {
+    const record = { run, startedAt, redis: "redis://a", redisDirectory: "/private" };
+    await mkdir(join(dir, run));
+    await writeFile(join(dir, run, "run.json"), JSON.stringify(record));
+  }
+  expect(await newestRun(dir)).toMatchObject({ run: "b", redisDirectory: "/private" });
+});
+
+test.skipIf(process.platform === "win32")(
+  "checkOutput() refuses a device, and a file as the parent",
+  async () => {
+    expect(await errorMessage(checkOutput("/dev/null"))).toContain("not a regular file");
+    const { filename } = import.meta;
+    expect(await errorMessage(checkOutput(join(filename, "x")))).toContain(
+      `${filename} is not a directory`,
+    );
+  },
+);

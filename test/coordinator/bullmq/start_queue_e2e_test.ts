@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { Worker } from "bullmq";
 import { Redis } from "ioredis";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { runKeys } from "../../../robots/redis/keys.ts";
@@ -15,7 +16,7 @@ import {
 import { type RobotId, robotId } from "../../../lib/ids.ts";
 import { makeLogger } from "../../../lib/platform/logger.ts";
 import { BOUNDED_MS, eventually } from "../../support/eventually.ts";
-import { freshRun, redisUrl, startRedis } from "../../support/redis.ts";
+import { freshRun, openRedis, redisUrl, startRedis } from "../../support/redis.ts";
 
 const [R1, R2, LAST] = ["r1", "r2", "last"].map(robotId) as [RobotId, RobotId, RobotId];
 
@@ -180,4 +181,30 @@ test("keeps the limit on its events after Redis loses its data", async () => {
   const [meta] = await redis.keys("*:meta");
   expect(await redis.hget(meta!, "opts.maxLenEvents")).toBe("1000");
   expect(await redis.pttl(meta!)).toBeGreaterThan(0);
+});
+
+test("ensureFirst() moves a waiting job to the front", async () => {
+  const { queue, host } = fixture();
+  await queue.ensure(requests(R1, R2, LAST));
+  await queue.ensureFirst({ robot: R2, reason: "test" });
+  const { requested } = host();
+  await eventually(() => requested.length > 0);
+  expect(requested[0]).toBe(R2);
+});
+
+test("a full worker returns the job and pauses for a while, and cannot be woken once closed", async () => {
+  const { url } = await startRedis();
+  const { queue, host } = fixture(url);
+  const pause = vi.spyOn(Worker.prototype, "pause");
+  const resume = vi.spyOn(Worker.prototype, "resume");
+  const { worker } = host(() => "full");
+  await queue.ensure(requests(R1));
+  await eventually(() => resume.mock.calls.length > 0);
+  expect(pause).toHaveBeenCalledWith(true);
+  await Promise.all([worker.close(), queue.close()]);
+  resume.mockClear();
+  worker.wake();
+  expect(resume).not.toHaveBeenCalled();
+  const redis = await openRedis(url);
+  await eventually(async () => !String(await redis.client("LIST")).includes("hearsay-bullmq"));
 });

@@ -1,10 +1,12 @@
 /** Tests the summary printed at the end of a run. */
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { ASCII, UNICODE } from "../../../ui/terminal/glyphs.ts";
-import { copyLines, outcomeLines } from "../../../coordinator/observe/outcome.ts";
+import { copyLines, outcomeLines, printOutcome } from "../../../coordinator/observe/outcome.ts";
 import type { RunOutcome } from "../../../coordinator/observe/run_view.ts";
 import type { RunResult } from "../../../coordinator/observe/run_result.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
 
 const DIRECTORY = join(process.cwd(), "runs", "demo");
 
@@ -112,3 +114,27 @@ test("in Compose, names the project from which to copy the results", () => {
     "   docker compose -p other cp robot:/data/demo .",
   ]);
 });
+
+test("mentions a copy only if it is another file, and a stop only if there is no file", () => {
+  expect(draw({ result: { ...RESULT, copy: "/out" } })).toContain("   copy       /out");
+  expect(draw({ result: { ...RESULT, copy: RESULT.file } })).toEqual(draw({}));
+  expect(draw({ result: { ...RESULT, file: null } })).toContain(" ✓ the run was stopped");
+});
+
+test.for([
+  [30, [], false],
+  [40, [], true],
+  [30, ["no winner"], true],
+] as const)(
+  "points to a log of level %i after the problems %j: %s",
+  ([level, problems, isShown]) => {
+    const directory = tempDirectory();
+    writeFileSync(join(directory, "log.jsonl"), JSON.stringify({ level }));
+    const stdout = vi.spyOn(process.stdout, "write").mockReturnValue(true);
+    const stderr = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+    const flags = { neverFired: [], warnings: [], hasRemoteRobots: false };
+    printOutcome({ ...flags, result: RESULT, directory, problems }, { json: true, wallMs: 1 });
+    expect(stdout).toHaveBeenCalledWith(`${JSON.stringify(RESULT)}\n`);
+    expect(stderr.mock.calls.join().includes("the log is in")).toBe(isShown);
+  },
+);
