@@ -162,6 +162,14 @@ describe("joining a run", () => {
     await expect(host.start(() => true)).rejects.toThrow("Redis is not responding");
   });
 
+  test("refuses a plan with pauses on Windows", async () => {
+    const { host, store } = await setUp();
+    await store.setFaults({ rules: [{ kind: "pause", everyMs: 1000, forMs: 100 }] });
+    vi.spyOn(process, "platform", "get").mockReturnValue("win32");
+    onTestFinished(() => void vi.restoreAllMocks());
+    await expect(host.start()).rejects.toThrow("cannot inject pauses");
+  });
+
   test("warns of a results directory that it cannot write", async () => {
     const dir = join(tempDirectory(), "file");
     writeFileSync(dir, "");
