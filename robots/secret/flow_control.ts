@@ -39,6 +39,12 @@ const GROWTH_FRACTION_MIN = 1 / 16;
 /** The lowest delay is forgotten after two such periods, because routes and clocks change. */
 const BASE_DELAY_PERIOD_MS = 30_000;
 
+/**
+ * Extra round trips that a download can take on an idle link: an entry waits for the previous read,
+ * and its body is fetched separately.
+ */
+const READ_ROUND_TRIPS = 3;
+
 /** Weight of each new sample in the average queuing delay. */
 const DELAY_SAMPLE_WEIGHT = 1 / 4;
 
@@ -78,14 +84,23 @@ export function needsFlowControl(secret: SecretSize): boolean {
 /** The number of bytes that each robot of a process may have in transit in one direction. */
 export class CongestionWindow {
   readonly #robots: number;
+  readonly #allowanceMs: () => number;
   #bytes = WINDOW_BYTES_INITIAL;
   #queuingMs = 0;
   #periodEndMs = -Infinity;
   #lowestDelayMs = Infinity;
   #previousLowestDelayMs = Infinity;
 
-  constructor(robots: number) {
+  /** @param allowanceMs Returns the delay above the lowest one that is not due to queuing. */
+  constructor(robots: number, allowanceMs: () => number = () => 0) {
     this.#robots = robots;
+    this.#allowanceMs = allowanceMs;
+  }
+
+  /** The lowest recent delay, or 0 before the first transfer. */
+  get baseDelayMs(): number {
+    const lowestMs = Math.min(this.#lowestDelayMs, this.#previousLowestDelayMs);
+    return lowestMs === Infinity ? 0 : lowestMs;
   }
 
   get bytes(): number {
@@ -112,7 +127,7 @@ export class CongestionWindow {
       this.#lowestDelayMs = Infinity;
     }
     this.#lowestDelayMs = Math.min(this.#lowestDelayMs, delayMs);
-    const queuingMs = delayMs - Math.min(this.#lowestDelayMs, this.#previousLowestDelayMs);
+    const queuingMs = Math.max(0, delayMs - this.baseDelayMs - this.#allowanceMs());
     this.#queuingMs += DELAY_SAMPLE_WEIGHT * (queuingMs - this.#queuingMs);
     const gainMax = bytes < this.bytes * GROWTH_FRACTION_MIN ? 0 : 1;
     const gain = Math.min(gainMax, TARGET_DELAY_MS / queuingMs - 1);
@@ -137,7 +152,7 @@ export class LinkWindows {
   constructor(robots: number) {
     this.#robots = robots;
     this.upload = new CongestionWindow(robots);
-    this.download = new CongestionWindow(robots);
+    this.download = new CongestionWindow(robots, () => READ_ROUND_TRIPS * this.upload.baseDelayMs);
   }
 
   /**

@@ -116,6 +116,16 @@ test.for([
   expect(timesMs.map((nowMs) => flowControl.startRound(nowMs))).toEqual([false, true, false, true]);
 });
 
+test("does not mistake the round trips of a read for congestion", () => {
+  const { upload, download } = new LinkWindows(1);
+  upload.record(0, 150, 0);
+  download.record(0, 75, 0);
+  download.record(20 * KIB, 75 + 450, 1);
+  expect([download.bytes, download.queuingMs]).toEqual([40 * KIB, 0]);
+  download.record(40 * KIB, 75 + 450 + 400, 2);
+  expect(download.bytes).toBe(20 * KIB);
+});
+
 describe("requests", () => {
   test("fill the window with different stripes, and an answer makes room for one more", () => {
     const { flowControl } = peer((index) => index < WORDS / 2);
