@@ -5,7 +5,7 @@
  */
 import { join } from "node:path";
 import { Command, CommanderError } from "commander";
-import { rejectionReason } from "../robots/redis/errors.ts";
+import { outageReason, rejectionReason } from "../robots/redis/errors.ts";
 import { PACKAGE_ROOT, RUNS_FROM_SOURCE } from "../lib/platform/paths.ts";
 import { UserError } from "../lib/platform/user_error.ts";
 import { VERSION } from "../lib/platform/version.ts";
@@ -192,7 +192,7 @@ function reportError(error: unknown, commandName: string): number {
   const refusal = rejectionReason(error);
   const message =
     refusal === undefined
-      ? `unexpected error: ${text}`
+      ? (outageReason(error) ?? `unexpected error: ${text}`)
       : `cannot use this Redis server: ${refusal}`;
   printNotice(printable(message));
   if (process.env["HEARSAY_DEBUG"]) console.error(error);

@@ -8,7 +8,7 @@
  */
 import { sleep } from "../lib/platform/deadline.ts";
 import { ownCommand } from "../lib/platform/own_command.ts";
-import { OUTAGE_MS_MAX, type OutageOptions } from "../robots/redis/errors.ts";
+import { explainError, OUTAGE_MS_MAX, type OutageOptions } from "../robots/redis/errors.ts";
 import { COORDINATOR, KEY_TTL_MS } from "../robots/redis/keys.ts";
 import { execEach } from "../robots/redis/pipeline.ts";
 import { hasEnded } from "../robots/redis/run_config.ts";
@@ -61,7 +61,7 @@ export async function eraseSecret(store: RunStore, patience?: OutageOptions): Pr
 
 /** Tells the user what to do after {@linkcode eraseSecret} has failed. */
 export function eraseWarning(run: string, error: unknown): string {
-  return `warning: the secret may still be in Redis (${(error as Error).message}); erase it with '${ownCommand()} stop ${run}'`;
+  return `warning: the secret may still be in Redis (${explainError(error)}); erase it with '${ownCommand()} stop ${run}'`;
 }
 
 /**

@@ -5,6 +5,7 @@
  *
  * @module
  */
+import { explainError } from "../robots/redis/errors.ts";
 import { groupOf } from "../robots/redis/robot_groups.ts";
 import type { FaultPlan } from "../lib/faults/plan.ts";
 import { FailoverWatcher } from "./failover_watcher.ts";
@@ -105,7 +106,7 @@ export class Run {
       });
     } catch (error) {
       // Stop the robots: the run must not continue without its coordinator.
-      await store.end("failed", { reason: String(error) }).catch(() => {});
+      await store.end("failed", { reason: explainError(error) }).catch(() => {});
       throw error;
     } finally {
       failovers.stop();

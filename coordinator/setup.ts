@@ -31,7 +31,7 @@ import type { RunWatcher } from "./observe/run_view.ts";
 import type { RunOptions } from "./options.ts";
 import { RunDirectory } from "./run_directory.ts";
 import { createRunConfig, createShares, splitSecret } from "./shares.ts";
-import { outlastOutage } from "../robots/redis/errors.ts";
+import { explainError, outlastOutage } from "../robots/redis/errors.ts";
 
 /** How long to wait for the expected hosts. Containers can be slow to start on a busy machine. */
 const HOSTS_TIMEOUT_MS = 30_000;
@@ -143,7 +143,7 @@ export async function setUpRun(
     // Hosts may be waiting for the shares. Without an ID, the name belongs to another run.
     if (store.id !== undefined)
       await store
-        .end("failed", { reason: String(error) })
+        .end("failed", { reason: explainError(error) })
         .then(() => eraseSecret(store))
         .catch((cause: unknown) => {
           if (settings.isSecretHidden) watcher.note(eraseWarning(run, cause));

@@ -6,7 +6,7 @@
  */
 import { type Command, Option } from "commander";
 import { eraseSecret, eraseWarning } from "../../coordinator/erase_secret.ts";
-import { outlastOutage } from "../../robots/redis/errors.ts";
+import { explainError, outlastOutage } from "../../robots/redis/errors.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 import { Host, type HostOptions } from "../../coordinator/host/host.ts";
 import { Leases } from "../../coordinator/host/leases.ts";
@@ -179,8 +179,7 @@ class HostSession {
       this.#logger.info({ event: `${this.#role}-ended` });
     } catch (error) {
       if (!(error instanceof UserError)) {
-        const reason = error instanceof Error ? error.message : String(error);
-        throw new UserError(`${this.#role} failed in run ${this.#run}: ${reason}`);
+        throw new UserError(`${this.#role} failed in run ${this.#run}: ${explainError(error)}`);
       }
       throw error;
     } finally {

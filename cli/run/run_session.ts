@@ -17,6 +17,7 @@ import { makeLogger } from "../../lib/platform/logger.ts";
 import { onSignals, signalExitCode } from "../shared/signals.ts";
 import { DAY_MS } from "../shared/values.ts";
 import { NameLease } from "./name_lease.ts";
+import { explainError } from "../../robots/redis/errors.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 
@@ -150,7 +151,7 @@ export class RunSession {
     } catch (error) {
       // A paused run can be started only on the page. Otherwise, the page is optional.
       if (control) throw error;
-      return watcher.note(`warning: ${(error as Error).message}`);
+      return watcher.note(`warning: ${explainError(error)}`);
     }
     const { url, viewers } = this.#page;
     if (control || !process.stdout.isTTY) return watcher.note(`live at ${url}`);

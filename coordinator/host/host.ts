@@ -42,7 +42,7 @@ import { readWinner } from "../../robots/redis/winner_key.ts";
 import { groupCount, groupIndex, groupOf, membersOf } from "../../robots/redis/robot_groups.ts";
 import { CANNOT_START } from "../observe/run_tally.ts";
 import { formatDuration } from "../../lib/format.ts";
-import { outlastOutage } from "../../robots/redis/errors.ts";
+import { explainError, outlastOutage } from "../../robots/redis/errors.ts";
 import { findWriteProblem, resultDirectory } from "../../robots/redis/result_directory.ts";
 
 /**
@@ -426,7 +426,7 @@ export class Host {
       return "started";
     } catch (error) {
       if (record.state === "loading")
-        await this.#spawnFailed(record, summarizeError(String(error)));
+        await this.#spawnFailed(record, summarizeError(explainError(error)));
       throw error;
     } finally {
       this.#robots.notStarted(record);

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { explainError } from "../../robots/redis/errors.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { Logger } from "../../lib/platform/logger.ts";
@@ -79,7 +80,7 @@ export class LeaseKeeper {
     } catch (error) {
       logger.debug({ event: "poll-failed", error: String(error) });
       if (++this.#failures === FAILURES_BEFORE_WARNING)
-        logger.warn({ event: "waiting-for-redis", error: String(error) });
+        logger.warn({ event: "waiting-for-redis", error: explainError(error) });
     } finally {
       this.#polling = false;
       if (this.#options.store.isPaused) this.#joinedMs = monotonicNowMs();

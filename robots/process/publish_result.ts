@@ -21,7 +21,7 @@ import { claimWinner } from "../redis/winner_key.ts";
 import { ClaimGuard, type GuardedClaim } from "./claim_guard.ts";
 import type { InstanceContext } from "./context.ts";
 import { sha256, writeAtomically } from "../../lib/storage/write_atomically.ts";
-import { outlastOutage } from "../redis/errors.ts";
+import { explainError, outlastOutage } from "../redis/errors.ts";
 import { COORDINATOR } from "../redis/keys.ts";
 
 const RETRY_MS = 200;
@@ -313,7 +313,7 @@ export class ResultPublisher {
       try {
         return await attempt();
       } catch (error) {
-        const reason = `cannot ${step}: ${error instanceof Error ? error.message : String(error)}`;
+        const reason = `cannot ${step}: ${explainError(error)}`;
         logger.warn({ event: "publish-retry", reason, tries });
         this.#reportRetry(reason);
         await sleep(RETRY_MS);

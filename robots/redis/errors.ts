@@ -36,6 +36,10 @@ const OUTAGE_RETRY_MS = 100;
 const OUTAGE =
   /timed out|timeout|not ready|not connected|isn't (writeable|ready)|max retries|Connection is closed|Command aborted|slots cache|startup nodes|redirections|sentinels are unreachable|\bE(CONN|PIPE|TIMEDOUT|HOSTUNREACH|NETUNREACH)|^(LOADING|BUSY|CLUSTERDOWN|TRYAGAIN|MOVED|ASK) /i;
 
+/** The errors with which ioredis reports a lost or silent connection in terms of its own internals. */
+const CLIENT_OUTAGE =
+  /enableOfflineQueue|maxRetriesPerRequest|^(Command (timed out|aborted)|Socket timeout|Connection is closed\.|Failed to refresh slots cache|None of startup nodes|Too many Cluster redirections|All sentinels are unreachable)/;
+
 /**
  * Patterns that match Redis error replies, each with an explanation for the user. The replies are
  * safe to display, because they never contain a password.
@@ -97,6 +101,17 @@ export function rejectionReason(error: unknown): string | undefined {
   return REJECTIONS.find(([pattern]) => pattern.test(line))?.[1];
 }
 
+/** Returns a message for the user if `error` is how ioredis reports an outage, or else `undefined`. */
+export function outageReason(error: unknown): string | undefined {
+  const isMatch = error instanceof Error && CLIENT_OUTAGE.test(error.message);
+  return isMatch ? "Redis is not responding" : undefined;
+}
+
+/** Returns the text to show to the user for an error that may come from a Redis command. */
+export function explainError(error: unknown): string {
+  return outageReason(error) ?? (error instanceof Error ? error.message : String(error));
+}
+
 /** Checks whether a command was unknown to the server or denied by its ACL. */
 export function isForbidden(error: unknown): error is Error {
   return error instanceof Error && /^NOPERM|unknown command/i.test(error.message);
@@ -143,7 +158,7 @@ export async function outlastOutage<T>(
       }
       if (isCanceled?.() || performance.now() >= (endMs ?? Infinity)) {
         const prefix = error instanceof UserError ? "" : "Redis is not responding: ";
-        throw new UserError(prefix + error.message);
+        throw new UserError(outageReason(error) ?? prefix + error.message);
       }
       if (endMs === undefined)
         onWait?.(`Redis is not responding; waiting up to ${OUTAGE_MS_MAX / 1000} s`);

@@ -1,7 +1,7 @@
 /** Tests how a failure to connect is explained. */
 import { once } from "node:events";
-import { type AddressInfo, createServer, type Socket } from "node:net";
-import { expect, onTestFinished, test } from "vitest";
+import { type AddressInfo, createServer, Socket } from "node:net";
+import { expect, onTestFinished, test, vi } from "vitest";
 
 import { explainFailure, RedisRejectedError } from "../../../robots/redis/errors.ts";
 
@@ -42,14 +42,22 @@ test.each([
   );
 });
 
-test.each<[string, (socket: Socket) => void, string]>([
-  ["states its reason", (socket) => socket.end("-ERR max number of clients"), "has been reached"],
-  ["answers a PING", (socket) => socket.on("data", () => socket.end("+PONG")), LIMIT_HINT],
-  ["stays silent", (socket) => socket.unref(), "use rediss://"],
-])("after a closed connection, probes a server that %s", async (_, serve, reason) => {
+test.each<[string, (socket: Socket) => void, number, string]>([
+  ["states its reason", (socket) => socket.end("-ERR max number of clients"), 0, "has been reached"],
+  ["answers a PING", (socket) => socket.on("data", () => socket.end("+PONG")), 1, LIMIT_HINT],
+  ["stays silent", (socket) => socket.unref(), 2, "use rediss://"],
+])("after a closed connection, probes a server that %s", async (_, serve, timeouts, reason) => {
   const server = createServer({ allowHalfOpen: true }, serve).listen(0, "127.0.0.1");
   onTestFinished(() => void server.close());
   await once(server, "listening");
   const { port } = server.address() as AddressInfo;
-  expect((await explain("", "Connection is closed.", false, port)).message).toContain(reason);
+  // The test emits the timeouts, because a real one could precede the reply on a busy machine.
+  const timer = vi.spyOn(Socket.prototype, "setTimeout").mockReturnThis();
+  onTestFinished(() => timer.mockRestore());
+  const failure = explain("", "Connection is closed.", false, port);
+  expect(timer).toHaveBeenCalledExactlyOnceWith(500);
+  const probe = timer.mock.contexts[0] as Socket;
+  await once(probe, "connect");
+  for (let i = 0; i < timeouts; i++) probe.emit("timeout");
+  expect((await failure).message).toContain(reason);
 });

@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 
 import { UserError } from "../../../lib/platform/user_error.ts";
-import { OUTAGE_MS_MAX, outlastOutage, RedisStalledError } from "../../../robots/redis/errors.ts";
+import { explainError, OUTAGE_MS_MAX, outlastOutage, RedisStalledError } from "../../../robots/redis/errors.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -12,9 +12,9 @@ test.each([
     new Error("Command timed out"),
     false,
     OUTAGE_MS_MAX,
-    "Redis is not responding: Command timed out",
+    "Redis is not responding",
   ],
-  [new Error("Command timed out"), true, 0, "Redis is not responding: Command timed out"],
+  [new Error("Command timed out"), true, 0, "Redis is not responding"],
   [
     new Error("READONLY replica"),
     false,
@@ -35,4 +35,24 @@ test.each([
   await vi.runAllTimersAsync();
   expect([await failure, performance.now() - startMs]).toEqual([message, waitMs]);
   expect(onWait).toHaveBeenCalledTimes(Math.sign(waitMs));
+});
+
+test.each([
+  "Stream isn't writeable and enableOfflineQueue options is false",
+  'Reached the max retries per request limit (which is 0). Refer to "maxRetriesPerRequest" option',
+  "Command timed out",
+  "Command aborted due to connection close",
+  "Socket timeout. Expecting data, but didn't receive any in 5000ms.",
+  "Connection is closed.",
+  "Failed to refresh slots cache.",
+  "None of startup nodes is available",
+  "Too many Cluster redirections. Last error: Error: Connection is closed.",
+  "All sentinels are unreachable. Retrying from scratch after 10ms.",
+])("explains the ioredis error %j as an outage", (message) => {
+  expect(explainError(new Error(message))).toBe("Redis is not responding");
+});
+
+test("does not attribute other errors to Redis", () => {
+  const message = "ETIMEDOUT: connection timed out, open '/mnt/secret.txt'";
+  expect([new Error(message), message].map(explainError)).toEqual([message, message]);
 });
