@@ -72,7 +72,11 @@ export async function writeResults(
   await directory
     .record({ ...runSettings(context), result, problems, fired, neverFired })
     .catch(warn);
-  await directory.report(await report.page(result, problems)).catch(warn);
+  let isReportMissing = false;
+  await directory.report(await report.page(result, problems)).catch((error: Error) => {
+    isReportMissing = true;
+    warn(error);
+  });
   const hasRemoteRobots = [...tally.robots].some(
     ([robot, { generation }]) => generation > 0 && !isHostedHere(robot),
   );
@@ -81,6 +85,7 @@ export async function writeResults(
     problems,
     warnings,
     hasRemoteRobots,
+    isReportMissing,
     directory: directory.path,
     neverFired,
   };

@@ -33,11 +33,14 @@ export function describePause({ isPaused, state, pageUrl }: RunView): string | u
 /** Says what a run is waiting for other than gossip, or returns `undefined` if there is nothing. */
 export function describeNextStep({ state, tally, config }: RunView): string | undefined {
   if (state === undefined) return "waiting for Redis";
-  if (state !== "running" || tally.written !== undefined) return undefined;
+  if (state !== "running") return undefined;
+  if (tally.written !== undefined) return `waiting for ${tally.winner} to deliver the result`;
   if (tally.winner !== undefined) return `waiting for ${tally.winner} to write the file`;
   if (tally.complete < (config.waitForAll ? config.robots : 1)) return undefined;
-  const isBlocked = tally.robots.values().some(({ blockedReason }) => blockedReason !== "");
-  if (isBlocked) return "waiting for a claim to succeed";
+  const isBlockedAt = (step: string): boolean =>
+    tally.robots.values().some(({ blockedReason }) => blockedReason.startsWith(`cannot ${step}`));
+  if (isBlockedAt("claim")) return "waiting for a claim to succeed";
+  if (isBlockedAt("write")) return "waiting for a writable directory";
   return `waiting for ${formatDuration(config.quietMs)} of quiet`;
 }
 

@@ -89,7 +89,7 @@ export function frame(view: RunView, options: FrameOptions): TerminalLine[] {
   tableLines += reserve(Math.min(rows.length + 1, TABLE_LINES_PREFERRED) - tableLines);
   secretLineCount += reserve(secretHeight - secretLineCount);
   const messages = fit(messageLines(view, columns, glyphs));
-  const settings = fit([settingsLine(view, glyphs)]);
+  const settings = fit([settingsLine(view, columns, glyphs)]);
   const health = problems ?? fit(allHealth);
   const faults = fit(faultLines(view, glyphs));
   const gap = fit([[]]);
@@ -132,15 +132,16 @@ function titleLine(
   return justify(left, right, options.columns);
 }
 
-function settingsLine({ config }: RunView, { separator }: Glyphs): TerminalLine {
-  const { robots, exchange, gossipMs, fanout, copies, quietMs, secret } = config;
+/** Renders as many of the settings as fit on one line. */
+function settingsLine({ config }: RunView, columns: number, { separator }: Glyphs): TerminalLine {
+  const { robots, exchange, gossipMs, fanout, copies, quietMs } = config;
   const parts = [
     pluralize(robots, "robot"),
     `${exchange} with ${pluralize(fanout, "peer")} every ${formatDuration(gossipMs)}`,
-    `${pluralize(secret.wordCount, "word")} assigned ${copies === 1 ? "once" : `${copies} times`}`,
     `quiet ${formatDuration(quietMs)}`,
-  ];
-  return [span(` ${parts.join(separator)}`, "dim")];
+    `${copies} ${copies === 1 ? "copy" : "copies"} per word`,
+  ].map((part) => span(part, "dim"));
+  return [span(" "), ...wrapItems(parts, columns - 1, separator)[0]!];
 }
 
 /** Renders what the run is waiting for, and the latest warning. */

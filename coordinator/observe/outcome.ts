@@ -55,7 +55,7 @@ export function printOutcome(outcome: RunOutcome, { json, wallMs }: OutcomeOptio
 }
 
 export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs): TerminalLine[] {
-  const { result, directory } = outcome;
+  const { result, directory, isReportMissing } = outcome;
   const { messages, convergedMs } = result;
   const list = (name: string, parts: readonly string[]): TerminalLine[] =>
     wrapItems(
@@ -99,7 +99,7 @@ export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs
     ...list("faults", faults.length > 0 ? faults : ["none"]),
     ...list("robots", robots),
     ...list("health", health),
-    field("report", displayPath(join(directory, "report.html"))),
+    field("report", isReportMissing ? "none" : displayPath(join(directory, "report.html"))),
   ];
 }
 

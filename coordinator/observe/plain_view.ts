@@ -13,6 +13,7 @@ import {
   formatRobotCount,
 } from "./progress_text.ts";
 import { groupSize } from "../../robots/redis/robot_groups.ts";
+import { hasEnded } from "../../robots/redis/run_config.ts";
 import type { RunView, RunWatcher } from "./run_view.ts";
 import { ASCII } from "../../ui/terminal/glyphs.ts";
 import { renderLine } from "../../ui/terminal/line.ts";
@@ -54,14 +55,7 @@ export class PlainView implements RunWatcher {
     const nowMs = monotonicNowMs();
     if (nowMs - this.#lastMs < PROGRESS_MS) return;
     this.#lastMs = nowMs;
-    const { tally } = view;
-    const parts = [
-      `${formatRobotCount(tally.complete, tally)} know every word`,
-      describeDown(tally),
-      describeWaiting(tally),
-      describeNextStep(view) ?? `${Math.floor(100 * knownFraction(view))}% of words known`,
-    ];
-    this.#line(view, parts.filter(Boolean).join("; "));
+    this.#line(view, describeProgress(view));
   }
 
   close(): void {
@@ -95,4 +89,18 @@ export class PlainView implements RunWatcher {
     const seconds = (isPaused ? 0 : (monotonicNowMs() - startedAtMs) / 1000).toFixed(1);
     printText(`${seconds.padStart(6)} s  ${plainText(text)}\n`, this.#out);
   }
+}
+
+function describeProgress(view: RunView): string {
+  const { tally, state } = view;
+  const nextStep = hasEnded(state) ? "waiting for the robots to exit" : describeNextStep(view);
+  // A count of zero is uninformative while robots start, and misleading once the file is written.
+  const showsCount = tally.complete > 0 || (tally.missing === 0 && tally.written === undefined);
+  const parts = [
+    showsCount && `${formatRobotCount(tally.complete, tally)} know every word`,
+    describeDown(tally),
+    describeWaiting(tally),
+    nextStep ?? `${Math.floor(100 * knownFraction(view))}% of words known`,
+  ];
+  return parts.filter(Boolean).join("; ");
 }

@@ -55,6 +55,8 @@ export interface RunOutcome {
   /** Reasons why the run failed; empty on success. */
   readonly problems: readonly string[];
   readonly directory: string;
+  /** Whether report.html could not be written to `directory`. @default false */
+  readonly isReportMissing?: boolean;
   /** Whether any robot ran on a host other than the coordinator's. */
   readonly hasRemoteRobots: boolean;
   /** Descriptions of the fault rules that never fired. */

@@ -129,7 +129,8 @@ export class PieceStore<Name extends string> {
       const missing = entries.flatMap(([name, { length }], i) =>
         measured[i]! < 0 ? piecesOf(name, length).slice(-1 - measured[i]!) : [],
       );
-      if (missing.length === 0 || !(await transfer(missing, send, options))) return;
+      const totalBytes = entries.reduce((sum, [, { length }]) => sum + length, 0);
+      if (missing.length === 0 || !(await transfer(missing, totalBytes, send, options))) return;
     }
   }
 
@@ -148,7 +149,8 @@ export class PieceStore<Name extends string> {
       return values.size > 0;
     };
     const pieces = sizes.flatMap(([name, bytes]) => piecesOf(name, bytes));
-    return (await transfer(pieces, receive, options)) ? values : new Map();
+    const totalBytes = sizes.reduce((sum, [, bytes]) => sum + bytes, 0);
+    return (await transfer(pieces, totalBytes, receive, options)) ? values : new Map();
   }
 
   async #measure(
@@ -188,14 +190,17 @@ function piecesOf<Name extends string>(name: Name, bytes: number): ValuePiece<Na
 /**
  * Moves one batch of pieces at a time. As in LEDBAT (RFC 6817), the window follows the delay that
  * the transfer adds to the shortest round trip. Returns `false` if `move` does, or if canceled.
+ *
+ * @param totalBytes Size of the whole values, including the pieces that were moved earlier.
  */
 async function transfer<Name>(
   pieces: readonly ValuePiece<Name>[],
+  totalBytes: number,
   move: (batch: readonly ValuePiece<Name>[]) => Promise<boolean>,
   { attempt = (step) => step(), isCanceled, onProgress }: PieceTransferOptions = {},
 ): Promise<boolean> {
-  const totalBytes = pieces.reduce((sum, { start, end }) => sum + end - start, 0);
-  let [next, doneBytes, windowBytes] = [0, 0, PIECE_BYTES];
+  const missingBytes = pieces.reduce((sum, { start, end }) => sum + end - start, 0);
+  let [next, doneBytes, windowBytes] = [0, totalBytes - missingBytes, PIECE_BYTES];
   // The first batches may queue behind other traffic, so a long round trip is not taken as latency.
   let latencyMs = BATCH_DELAY_MS;
   let reportedAtMs = monotonicNowMs();

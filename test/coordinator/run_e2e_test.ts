@@ -387,6 +387,7 @@ describe("teardown", () => {
     expect(await t.perform()).toMatchObject({
       problems: [],
       warnings: [],
+      isReportMissing: path === "report.html",
       [list]: [expect.stringContaining("cannot write")],
     });
   });

@@ -41,7 +41,7 @@ describe("frame", () => {
   test("renders all sections for a small run", () => {
     expect(draw(BUSY)).toEqual([
       " hearsay  demo · seed 5eed                                      running  2.3 s",
-      " 3 robots · push-pull with 1 peer every 100 ms · 20 words assigned 2 times · q…",
+      " 3 robots · push-pull with 1 peer every 100 ms · quiet 1 s · 2 copies per word",
       " waiting for 1 of 3 robots to start",
       " robot knows                                   words  inbox  restarts",
       " r1    █████████████████████████████████ 100%  20/20      0         0  ♛ winner",
@@ -56,6 +56,11 @@ describe("frame", () => {
       " secret     no robot is running · hidden (see --show-secret)",
       " ░░".repeat(20),
     ]);
+  });
+
+  test("omits a setting that does not fit instead of cutting it", () => {
+    expect(draw(BUSY, { columns: 78 })[1]).toMatch(/ per word$/);
+    expect(draw(BUSY, { columns: 77 })[1]).toMatch(/ quiet 1 s$/);
   });
 
   test("marks a killed robot as down until its next generation reports progress", () => {

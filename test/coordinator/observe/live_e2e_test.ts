@@ -44,6 +44,7 @@ const LINES = [
   /^ hearsay {2}.* {2}\d+\.\d s$/,
   /^ \d+ robots? · push-pull /,
   /^ waiting for \d+ of \d+ robots to start$/,
+  /^ waiting for (500 ms of quiet|r\d to (write the file|deliver the result))$/,
   /^ robot knows +words +inbox +restarts$/,
   /^ r\d+ +[▏▎▍▌▋▊▉█]*░* +\d+% +\d+\/\d+ +\d* +\d+( {2}(✓|♛ winner|✗ down|starting))?$/,
   /^ knowledge {2}[▁▂▃▄▅▆▇█]+ {2}\d+ of \d+ robots know every word(, all after [\d.]+ m?s)?$/,

@@ -138,3 +138,7 @@ test.for([
     expect(stderr.mock.calls.join().includes("the log is in")).toBe(isShown);
   },
 );
+
+test("does not list a report that could not be written", () => {
+  expect(draw({ isReportMissing: true }).at(-1)).toBe("   report     none");
+});

@@ -66,15 +66,28 @@ test("prints no line for routine events such as sent messages", () => {
 });
 
 test.for<[ViewOptions, string]>([
+  [{ known: [undefined, 2] }, "waiting for 1 of 2 robots to start; 5% of words known"],
+  [{ known: [0, 2] }, "0 of 2 robots know every word; 5% of words known"],
+  [{ known: [0], events: [{ kind: "written", robot: "r1" }] }, "waiting for r1 to deliver the result"],
+])("prints a count of zero only while all robots gossip (%#)", ([options, line]) => {
+  const { view, lines } = setUp();
+  view.update(viewOf(options), []);
+  expect(lines()).toEqual([`   0.0 s  ${line}`]);
+});
+
+function hindered(reason: string): ViewOptions {
+  return { known: [20], events: [{ kind: "hindered", robot: "r1", generation: 1, reason }] };
+}
+
+test.for<[ViewOptions, string]>([
   [{ known: [19, 2] }, "52% of words known"],
   [{ known: [20], state: undefined }, "waiting for Redis"],
-  [{ known: [20], state: "stopped" }, "100% of words known"],
+  [{ known: [20], state: "stopped" }, "waiting for the robots to exit"],
   [{ known: [20], events: [{ kind: "winner", robot: "r1" }] }, "waiting for r1 to write the file"],
-  [{ known: [20], events: [{ kind: "written", robot: "r1" }] }, "100% of words known"],
-  [
-    { known: [20], events: [{ kind: "hindered", robot: "r1", generation: 1, reason: "outage" }] },
-    "waiting for a claim to succeed",
-  ],
+  [{ known: [20], events: [{ kind: "written", robot: "r1" }] }, "waiting for r1 to deliver the result"],
+  [hindered("cannot claim: outage"), "waiting for a claim to succeed"],
+  [hindered("cannot write to /a: full"), "waiting for a writable directory"],
+  [hindered("is loading its share: 5% of 8 MB"), "waiting for 1 s of quiet"],
 ])("ends the progress line with what the run waits for (%#)", ([options, ending]) => {
   const { view, lines } = setUp();
   view.update(viewOf(options), []);

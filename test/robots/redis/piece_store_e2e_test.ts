@@ -109,6 +109,19 @@ test.each([
   },
 );
 
+test("reports the progress of a resumed upload and of a download against the whole size", async () => {
+  const store = await createStore();
+  await store.storeShares(SHARES);
+  await store.redis.hdel(store.keys.shares, "r1/40");
+  vi.useFakeTimers({ toFake: ["performance"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const onProgress = vi.fn<(text: string) => void>();
+  const slow = () => ({ ...before(2, () => vi.advanceTimersByTime(4000)), onProgress });
+  await store.storeShares(SHARES, slow());
+  await store.shares([r1], slow());
+  expect(onProgress.mock.calls).toEqual([["81% of 0.2 MB"], ["1% of 0.2 MB"]]);
+});
+
 test("restore() returns before a long upload ends, and is due again if that fails", async () => {
   using link = await slowLink(redisUrl(), 0.8);
   const store = await createStore(link.url);
