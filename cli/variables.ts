@@ -46,7 +46,8 @@ export function describeUnknownVariables(
       return `ignoring ${variable} (did you mean ${PREFIX}ROBOTS?)`;
     if (SETTINGS.includes(name)) return [];
     const flag = `--${name.toLowerCase().replaceAll("_", "-")}`;
-    const intended = flags.includes(flag) ? flag : suggest(name);
+    const isFlagOnly = flags.includes(flag) && !SETTINGS.includes(name.toUpperCase());
+    const intended = isFlagOnly ? flag : suggest(name);
     return `ignoring unknown variable ${variable}${intended ? ` (did you mean ${intended}?)` : ""}`;
   });
 }

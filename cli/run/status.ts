@@ -100,7 +100,14 @@ function coordinatorText({ coordinator }: RunStatus, stream: Output): string {
   return styled("red", "dead or not responding; without it, there is no summary or report", stream);
 }
 
-function warningsOf({ run, unattended, obstacle }: RunStatus): string[] {
+function warningsOf({ run, state, coordinator, unattended, obstacle }: RunStatus): string[] {
+  // No robot can start until the coordinator has stored the shares, so more hosts would not help.
+  if (state === "dealing") {
+    if (coordinator !== null) return [];
+    return [
+      `the run cannot start without its coordinator: end it with \`${ownCommand()} stop ${run}\`, which also erases a hidden secret`,
+    ];
+  }
   if (obstacle !== null) return [describeObstacle(printable(obstacle), "the run ")];
   if (unattended.length === 0) return [];
   const names = formatList(unattended);
@@ -135,6 +142,7 @@ function stateText({ state, isPaused, startedAtMs, reason }: RunStatus): string 
   if (state === "dealing") return "distributing shares";
   if (isPaused) return "paused until you press Start on its page";
   const since = `started ${formatDuration(monotonicNowMs() - startedAtMs)} ago`;
+  if (reason?.startsWith(`${state} `)) return `${printable(reason)}, ${since}`;
   return `${state}${reason === null ? "" : ` (${printable(reason)})`}, ${since}`;
 }
 
@@ -151,13 +159,14 @@ function configText({ config, robotsStarted, robotsComplete }: RunStatus): strin
   ].join(", ");
 }
 
-function winnerText({ winner, file, host }: RunStatus): string {
-  if (winner === null) return "none yet";
+function winnerText({ state, winner, file, host }: RunStatus): string {
+  if (winner === null) return hasEnded(state) ? "none" : "none yet";
   const { claimant, generation, digest } = winner;
   const where = host === null ? "" : ` on host ${printable(host)}`;
+  const unwritten = hasEnded(state) ? "did not write its file" : "has not written its file yet";
   const written =
     file === null
-      ? "has not written its file yet"
+      ? unwritten
       : file === ""
         ? "passed its result to the coordinator"
         : `wrote ${printable(file)}${where}`;

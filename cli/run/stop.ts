@@ -59,6 +59,8 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
     process.stdout.write(`${JSON.stringify({ ...result, left: Object.fromEntries(left) })}\n`);
   } else if (hasEnded(before)) {
     process.stdout.write(`run ${run} has already ended: ${before}\n`);
+  } else if (robots === 0) {
+    process.stdout.write(`stopped ${run}: no robots were running\n`);
   } else {
     const ended = robots - countRobots(left);
     process.stdout.write(

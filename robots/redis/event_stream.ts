@@ -25,7 +25,7 @@ const EVIDENCE_BYTES_MAX = 4096;
 
 const QUARANTINE_MAX = 10_000;
 
-/** Maximum length of an event's `text`. A longer reason, such as a fault plan, is whole in `body`. */
+/** Maximum length of an event's `text`. The `body` field always has the full reason. */
 const TEXT_LENGTH_MAX = 300;
 
 /**
@@ -158,11 +158,22 @@ export function eventOf({ id, body }: StreamEntry, offsetMs = 0): HearsayEvent |
 
 /** Describes an event to people who read the stream. The text has no words of the secret. */
 function eventText(event: HearsayEvent): string {
-  const { robot, host, reason, known, total } = event;
-  const subject = robot || (host ? `host ${host}` : "the run");
+  const { known, total } = event;
   const progress = total ? ` (has ${known ?? 0} of ${total} words)` : "";
-  const text = `${subject} ${predicateOf(event)}${reason ? `: ${reason}` : ""}${progress}`;
+  const text = `${sentenceOf(event)}${progress}`;
   return text.length > TEXT_LENGTH_MAX ? `${text.slice(0, TEXT_LENGTH_MAX)}...` : text;
+}
+
+function sentenceOf(event: HearsayEvent): string {
+  const { kind, robot, host, reason } = event;
+  const subject = robot || (host ? `host ${host}` : "the run");
+  // The reason of this event is the plan as JSON, which is meant for programs.
+  if (kind === "planned") return `${subject} has a new fault plan`;
+  if (kind === "hindered" && reason) {
+    const warning = /^warning: (.*)/s.exec(reason)?.[1];
+    return warning === undefined ? `${subject} ${reason}` : `warning: ${subject}: ${warning}`;
+  }
+  return `${subject} ${predicateOf(event)}${reason ? `: ${reason}` : ""}`;
 }
 
 function predicateOf({ kind, count, peers, reason, file }: HearsayEvent): string {
@@ -194,14 +205,10 @@ function predicateOf({ kind, count, peers, reason, file }: HearsayEvent): string
       return "won";
     case "written":
       return `wrote ${file?.path || "the result"}`;
-    case "hindered":
-      return "reports";
     case "invariant-violated":
       return "found an invariant violation";
     case "faulted":
       return "was hit by a fault";
-    case "planned":
-      return "has a new fault plan";
     case "stuck":
       return reason ? "cannot finish" : "can finish again";
     default:

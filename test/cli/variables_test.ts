@@ -17,7 +17,7 @@ test.for([
   ["HEARSAY_ROBOT", "HEARSAY_ROBOTS"],
   ["HEARSAY_CONTROL", "--control"],
 ] as const)("for %s, suggests %s", ([name, intended]) => {
-  expect(describeUnknownVariables({ [name]: "5" }, ["--robots", "--control"])).toEqual([
+  expect(describeUnknownVariables({ [name]: "5" }, ["--robots", "--loss", "--control"])).toEqual([
     expect.stringContaining(`${name} (did you mean ${intended}?)`),
   ]);
 });

@@ -4,6 +4,7 @@ import { describe, expect, test } from "vitest";
 
 import type { RunStatus } from "../../../cli/run/status_snapshot.ts";
 import { appendEvents, quarantine } from "../../../robots/redis/event_stream.ts";
+import { COORDINATOR } from "../../../robots/redis/keys.ts";
 import { claimWinner } from "../../../robots/redis/winner_key.ts";
 import type { HearsayEvent } from "../../../lib/events.ts";
 import { tempDirectory, hearsay } from "../../support/hearsay.ts";
@@ -84,6 +85,14 @@ test("warns about robots that are not running, unless they are being restarted",
   );
 });
 
+test("advises stop only if the coordinator is gone before it has stored the shares", async () => {
+  const { run, store } = await makeRun();
+  await store.redis.hset(store.keys.run, "state", "dealing");
+  expect((await command("status", run)).stderr).toContain(`end it with \`hearsay stop ${run}\``);
+  await store.redis.set(store.keys.lease(COORDINATOR), "box/1");
+  expect((await command("status", run)).stderr).toBe("");
+});
+
 test("prints the results directory when a finished run's Redis server is unreachable", async () => {
   const dir = tempDirectory();
   await mkdir(join(dir, "gone"));
@@ -143,6 +152,16 @@ describe("status of a finished run", () => {
     expect(stdout).toContain("winner      r3 (generation 2), sha256 abc, wrote /tmp/secret.txt");
     expect(stdout).toMatch(/r2 .* stopped /);
     expect(stdout).not.toContain("coordinator");
+  });
+
+  test("describes a stopped run as final", async () => {
+    const { run, store } = await makeRun();
+    expect(await output("stop", run)).toBe(`stopped ${run}: no robots were running\n`);
+    const stdout = await output("status", run);
+    expect(stdout).toContain(`${run}, stopped by hearsay stop, started `);
+    expect(stdout).toContain("winner      none\n");
+    await claimWinner(store.redis, store.keys, { claimant: r1, generation: 1, digest: "abc" });
+    expect(await output("status", run)).toContain("did not write its file\n");
   });
 
   test("prints the failure reason", async () => {
