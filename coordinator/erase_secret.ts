@@ -30,8 +30,8 @@ if redis.call('HGET', KEYS[1], 'id') == ARGV[1] then redis.call(ARGV[2], KEYS[2]
  * Deletes the shares, the bodies of all messages, and a result that no coordinator will fetch. Does
  * nothing unless the run has ended and its secret is hidden. Idempotent.
  *
- * @param patience If given, a silent coordinator has as long to come back for the result as it would
- *   itself wait for Redis. Otherwise, it has the duration of its lease.
+ * @param patience If given, waits up to {@linkcode OUTAGE_MS_MAX} for an unresponsive coordinator
+ *   before deleting the result. By default, waits for the duration of a lease.
  * @throws Error if Redis is unavailable.
  */
 export async function eraseSecret(store: RunStore, patience?: OutageOptions): Promise<void> {
@@ -65,8 +65,9 @@ export function eraseWarning(run: string, error: unknown): string {
 }
 
 /**
- * Checks whether Redis has a result whose coordinator has died. The lease alone does not tell: it
- * outlives a dead coordinator, and a stall of Redis expires that of a live one. A renewal does.
+ * Checks whether Redis has a result whose coordinator has died. Only a renewal of the lease proves
+ * that the coordinator is alive: the lease remains for a while after a crash, and it can expire
+ * while Redis is stalled.
  */
 async function isResultAbandoned(
   { redis, keys }: RunStore,
@@ -74,7 +75,7 @@ async function isResultAbandoned(
 ): Promise<boolean> {
   const waitMs = patience ? OUTAGE_MS_MAX : LEASE_MS;
   let previousTtlMs = Infinity;
-  // Count polls instead of time, so that a stall of Redis is not held against the coordinator.
+  // Count polls instead of time, so that a Redis stall does not make the coordinator look dead.
   for (let ms = 0; ms < waitMs; ms += LEASE_POLL_MS) {
     const ttlMs = await redis.pttl(keys.lease(COORDINATOR));
     if (ttlMs > previousTtlMs || (await redis.exists(keys.result)) === 0) return false;

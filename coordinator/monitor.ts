@@ -63,7 +63,10 @@ export interface Termination {
   state?: RunState | undefined;
 }
 
-/** Performs an idempotent step of the teardown. It outlasts a stall, unless an earlier step could not. */
+/**
+ * Performs an idempotent step of the teardown. Retries it while Redis is unavailable, unless
+ * `termination.skipsWaits` is set.
+ */
 export async function whileEnding<T>(
   { watcher }: RunContext,
   termination: Termination,

@@ -72,7 +72,7 @@ function describeEvent(event: PlainEvent): string {
   if (total) parts.push(`known ${known ?? 0} of ${total}`);
   if (violation) {
     const { what, index, knownValue, givenValue, messageId } = violation;
-    // No word is empty, so the robot has left this one out.
+    // Words are never empty, so an empty value means that the robot has hidden it.
     const isHidden = "text" in knownValue && knownValue.text === "";
     const values = isHidden
       ? "(hidden)"

@@ -125,7 +125,7 @@ async function readSnapshot(store: RunStore, robot: RobotId): Promise<RobotSnaps
 }
 
 /**
- * Returns whether a host has recorded an exit since `before`. An expired lease is no evidence,
+ * Returns whether a host has recorded an exit since `before`. An expired lease does not prove it,
  * because a robot keeps running while its host is frozen.
  */
 function hasExited(before: RobotSnapshot, { entry }: RobotSnapshot): boolean {

@@ -13,7 +13,7 @@ import { outlastOutage } from "../../robots/redis/errors.ts";
  */
 export const RETRY_DELAY_MS = 500;
 
-/** How long a wait is normal when processes start together, or hosts elect a coordinator. */
+/** Longest expected wait while processes start together or hosts elect a coordinator. */
 const LONG_WAIT_MS = 10_000;
 
 export class RetryUntil {
@@ -65,7 +65,8 @@ export class RetryUntil {
 
   /**
    * Calls `attempt` repeatedly until it succeeds. Returns `undefined` if the loop is stopped first.
-   * If the deadline passes, throws the most recent error. A stall of Redis is outlasted even then.
+   * If the deadline passes, throws the most recent error. The wait for a stalled Redis may continue
+   * past the deadline.
    */
   async untilDone<T>(attempt: () => Promise<T>): Promise<T | undefined> {
     while (!this.#isStopped) {

@@ -21,7 +21,7 @@ export const FROZEN_MS = 10_000;
 /** The unit of CPU times in /proc (USER_HZ). */
 const CLOCK_TICK_MS = 10;
 
-/** The load per core that is assumed at least. The average lags, and Windows always reports 0. */
+/** Minimum assumed load per core, because the load average lags and is always 0 on Windows. */
 const LOAD_PER_CORE_MIN = 2;
 
 /** The scheduler's view of a process on Linux, or else the load of the whole machine. */

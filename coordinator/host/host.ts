@@ -51,7 +51,7 @@ import { findWriteProblem, resultDirectory } from "../../robots/redis/result_dir
  */
 const CACHED_SHARE_BYTES_MAX = 32 * 1024;
 
-/** How long the distribution of the secret may stand still. It can wait for hosts first. */
+/** How long the distribution of the shares may make no progress, including its wait for hosts. */
 const OPEN_TIMEOUT_MS = 60_000;
 
 /**
@@ -368,8 +368,9 @@ export class Host {
   }
 
   /**
-   * Lets an active run shrink as it grew. It still needs its initial robots, which have the shares,
-   * and its winner, so other hosts take those over.
+   * Removes this host's robots from the roster if they were added after the run started. The
+   * initial robots, which have the shares, and the winner remain, so that other hosts take them
+   * over.
    */
   async #removeAddedRobots(own: readonly RobotId[]): Promise<void> {
     if (own.length === 0 || hasEnded((await this.#store.poll()).state)) return;

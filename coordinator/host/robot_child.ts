@@ -32,7 +32,7 @@ const OUTPUT_TIMEOUT_MS = 500;
 export interface RobotChildOptions {
   /** File descriptor for the robot's logs. */
   readonly logFd: number;
-  /** Called once the process has loaded the run and started its robots, which may be never. */
+  /** Called when the process has loaded the run and started its robots. */
   readonly onJoined: () => void;
   /** Called repeatedly while an error keeps a live process from starting its robots. */
   readonly onStartError: (error: string) => void;

@@ -19,7 +19,9 @@ const DESTRUCTIVE_KINDS = new Set(["loss", "saturate", "corrupt", "truncate", "g
 /** Fields that limit a rule to some of the robots or messages. */
 const FILTERS = ["from", "to", "robots", "carrying"];
 
-/** Returns a sentence that says why no robot can win, or is likely to. Returns `undefined` if one is. */
+/**
+ * Explains why a win is impossible or unlikely, or returns `undefined` if the settings allow one.
+ */
 export function explainInfeasibility(
   config: RunConfig,
   { rules }: FaultPlan,

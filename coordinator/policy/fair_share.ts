@@ -13,7 +13,7 @@ export interface HostLoad {
   /** Maximum number of robots that the host can run. */
   readonly capacity: number;
   /**
-   * Set on a host where robots have failed to start, to the number that run there nonetheless. The
+   * Number of robots running on the host. Present only if others have failed to start there. The
    * host receives more only if no other host has room.
    */
   readonly provenCapacity?: number | undefined;

@@ -21,7 +21,7 @@ export const STOP_TIMEOUT_MS = 2500;
 /**
  * State of a robot on this host.
  * - `starting`: this host is acquiring the lease.
- * - `loading`: this host holds the lease and is preparing the process, which a slow link prolongs.
+ * - `loading`: this host holds the lease and is preparing the process. This can take a while.
  * - `leaving`: asked to exit so that it can move to another host.
  * - `superseded`: another host holds the lease, so the local process's exit is ignored.
  * - `restarting`: waiting for a restart while this host keeps the lease.

@@ -54,7 +54,7 @@ const TIMEOUT_MS_PER_PROCESS = 2000;
 /** Gossip rounds allowed. Even 100,000 robots need fewer than 20. */
 const TIMEOUT_ROUNDS = 100;
 
-/** The slowest transfer that is allowed for: 0.2 Mbit/s for all robots, and 8 KiB per round. */
+/** Slowest rates that the timeout covers: 0.2 Mbit/s for all robots, and 8 KiB per round. */
 const TRANSFER_BYTES_PER_MS = 25;
 const TRANSFER_BYTES_PER_ROUND = 8192;
 

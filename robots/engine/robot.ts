@@ -211,7 +211,8 @@ export class Robot<Summary, Update> {
       this.#beginExchange(randomBelow(random, peers), nowMs, effects);
     else {
       const sample = samplePeers(peers, this.#fanout, random);
-      // Flow control may allow a request only to the first peer, and some are never sampled first.
+      // Flow control may allow a request only to the first peer. Shuffle the sample, because
+      // `samplePeers` never puts some of the peers first.
       for (const peer of this.#flowControl ? shuffle(sample, random) : sample) {
         this.#beginExchange(peer, nowMs, effects);
       }

@@ -67,7 +67,7 @@ export type ChildCommand =
   | { readonly command: "tick" }
   | { readonly command: "stop" };
 
-/** A message from a robot process to its host. Any of them shows that the process is not frozen. */
+/** A message from a robot process to its host. Every message also counts as a heartbeat. */
 export type ChildMessage =
   /** The process has started its robots. */
   | { readonly kind: "joined" }

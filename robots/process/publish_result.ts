@@ -282,7 +282,7 @@ export class ResultPublisher {
     } catch (error) {
       this.#reportRetry(`warning: cannot upload the result: ${(error as Error).message}`);
     }
-    // The pieces may be what has filled the memory of Redis, which could then not end the run.
+    // Delete the pieces. If they have filled Redis, it would refuse the write that ends the run.
     await redis.unlink(keys.result).catch(() => {});
     return false;
   }

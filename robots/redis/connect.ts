@@ -119,7 +119,7 @@ export function connect(url: string, options: RedisConnectOptions = {}): RedisCl
 
 /**
  * Restarts the timeouts of the pending commands whenever data arrives. On a slow link, a large reply
- * would otherwise fail itself and every command behind it, and their retries would add to the load.
+ * would otherwise make its command and all later ones time out, and retries would add to the load.
  */
 function extendTimeoutsOnProgress(redis: Redis): void {
   let extendedAtMs = 0;

@@ -30,8 +30,8 @@ export const KEY_PERMISSIONS = { own: "~hearsay:*", bullmq: "~{hearsay:*" } as c
 export const KEY_TTL_MS = 86_400_000;
 
 /**
- * Time to live of the uploaded result, which a transfer renews. It outlasts a stall of Redis, and
- * removes the secret if the coordinator dies before it can.
+ * Time to live of the uploaded result, which a transfer renews. It is long enough to survive a
+ * Redis stall, and ensures that the result is deleted even if the coordinator dies.
  */
 export const RESULT_TTL_MS = 60_000;
 

@@ -22,7 +22,7 @@ export function resultDirectory(dir: string, run: RunName, directory: string = r
 /** Name of the file that holds the reconstructed secret. */
 export const RESULT_FILE = "secret.txt";
 
-/** Checks whether `directory` is the coordinator's own, which a shared volume can make it. */
+/** Checks whether `directory` is the coordinator's results directory, as on a shared volume. */
 export async function isCoordinatorDirectory(
   directory: string,
   runId: string | undefined,

@@ -36,7 +36,7 @@ export interface RunConfig {
   readonly directory?: string | undefined;
   /** On a cluster, the hash tags that spread inboxes and tick queues over the shards. */
   readonly hashTags?: readonly number[] | undefined;
-  /** Whether no command may print the secret, and it is erased after the run. @default false */
+  /** Whether the secret is omitted from all output and erased after the run. @default false */
   readonly isSecretHidden?: boolean | undefined;
   readonly secret: SecretManifest;
 }

@@ -360,7 +360,7 @@ export class RunStore {
     this.#connection = connection;
     this.#epoch = epoch ?? undefined;
     this.#restoringShares ??= this.storeShares(shares)
-      // Without an epoch that matches, the caller's next poll restores again.
+      // After a failure, the epoch does not match, so the caller's next poll repeats the restore.
       .catch(() => void (this.#epoch = ""))
       .finally(() => (this.#restoringShares = undefined));
     await withDeadline(this.#restoringShares, RESTORE_SHARES_WAIT_MS, "restoring").catch(() => {});

@@ -234,7 +234,7 @@ export class SecretFlowControl implements FlowControl<SecretSummary, SecretUpdat
     const request = this.#requests.get(replyTo);
     if (request === undefined) return;
     this.#requests.delete(replyTo);
-    // One answer can only double the timeout, because a pause or a clock jump may have delayed it.
+    // One answer at most doubles the timeout, because a pause or a clock jump may have delayed it.
     this.#roundTripsMs.push(Math.min(nowMs - request.sentAtMs, this.#timeoutMs(nowMs)));
     if (this.#roundTripsMs.length > ROUND_TRIP_SAMPLES) this.#roundTripsMs.shift();
   }
@@ -255,7 +255,7 @@ export class SecretFlowControl implements FlowControl<SecretSummary, SecretUpdat
   }
 
   #timeoutMs(nowMs: number): number {
-    // While nothing arrives, the answers may be waiting in the inbox, and more would not help.
+    // On a stalled link, the answers may be waiting in the inbox, so new requests would not help.
     if (nowMs - this.#lastMessageMs > SILENCE_MS) return TIMEOUT_MS_MAX;
     // The upper quartile ignores the few late answers of a peer that was paused.
     const sorted = this.#roundTripsMs.toSorted((a, b) => a - b);

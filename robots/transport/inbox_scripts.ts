@@ -1,6 +1,6 @@
 /**
- * The Lua scripts that maintain an inbox. KEYS[1] is the stream. KEYS[2], which a plain inbox does
- * without, is its delivery state, a hash with these fields:
+ * The Lua scripts that maintain an inbox. KEYS[1] is the stream. The optional KEYS[2] is its
+ * delivery state, a hash with these fields:
  *
  * - `unreadBytes`: the total size of the unread bodies.
  * - `cursor`: the ID of the last entry that was read. The entries up to it are the history.

@@ -240,7 +240,7 @@ export class RedisStreamsTransport implements Transport {
         this.#delivery?.unreadBytesMax ?? 0,
       )
       .catch(() => undefined);
-    // The run has ended, so nobody is waiting for these messages.
+    // The inbox was erased when the run ended, so these messages do not count as dropped.
     if (accepted === -1) return;
     let dropped = 0;
     for (const { count } of entries.slice(accepted)) dropped += count;

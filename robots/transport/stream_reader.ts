@@ -129,7 +129,7 @@ export class StreamReader {
     return entries;
   }
 
-  /** Removes as many entries from `waiting` as one read can fetch the detached bodies of. */
+  /** Removes the next batch from `waiting`, limited by the total size of its detached bodies. */
   async #takeWithBodies(waiting: StreamEntry[]): Promise<StreamEntry[]> {
     const [, [, stateKey]] = this.#inbox;
     if (stateKey === undefined) return waiting.splice(0);

@@ -211,7 +211,7 @@ describe("a publisher", () => {
     expect([(await t.store.runFields())["file"], await t.uploaded()]).toEqual(["", SECRET]);
   });
 
-  test.each(["injected", "real"])("gives up if nobody can write (%s errors)", async (kind) => {
+  test.each(["injected", "real"])("gives up if no process can write (%s errors)", async (kind) => {
     const t = await setUp();
     if (kind === "real") await t.store.redis.del(t.store.keys.lease(COORDINATOR));
     writeFileSync(dirname(t.path), "");

@@ -141,7 +141,7 @@ describe("requests", () => {
     expect(flowControl.request(5, 1)).toBeDefined();
   });
 
-  test("name only stripes in which the peer has a word that nobody was asked for", () => {
+  test("name only stripes in which the peer has a word that has not been requested", () => {
     const { flowControl } = peer((index) => index === 0);
     const { summary } = peer((index) => [0, 33, 63].includes(index));
     expect(flowControl.request(1, 0, summary)?.stripes).toBe(0x8000_0002);

@@ -189,7 +189,7 @@ test.each([0, 1e5])(
 
 test("continues after its stream is deleted, although the new IDs are lower", async () => {
   const { send, read, drained, redis, inbox, state } = await trackedInbox();
-  await redis.xadd(inbox, "99999999999999-0", "from", "nobody");
+  await redis.xadd(inbox, "99999999999999-0", "from", "unknown");
   const { received } = read();
   await drained();
   expect(await redis.pttl(state)).toBeGreaterThan(0);
