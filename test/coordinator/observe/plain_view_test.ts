@@ -68,7 +68,10 @@ test("prints no line for routine events such as sent messages", () => {
 test.for<[ViewOptions, string]>([
   [{ known: [undefined, 2] }, "waiting for 1 of 2 robots to start; 5% of words known"],
   [{ known: [0, 2] }, "0 of 2 robots know every word; 5% of words known"],
-  [{ known: [0], events: [{ kind: "written", robot: "r1" }] }, "waiting for r1 to deliver the result"],
+  [
+    { known: [0], events: [{ kind: "written", robot: "r1" }] },
+    "waiting for r1 to deliver the result",
+  ],
 ])("prints a count of zero only while all robots gossip (%#)", ([options, line]) => {
   const { view, lines } = setUp();
   view.update(viewOf(options), []);
@@ -84,7 +87,10 @@ test.for<[ViewOptions, string]>([
   [{ known: [20], state: undefined }, "waiting for Redis"],
   [{ known: [20], state: "stopped" }, "waiting for the robots to exit"],
   [{ known: [20], events: [{ kind: "winner", robot: "r1" }] }, "waiting for r1 to write the file"],
-  [{ known: [20], events: [{ kind: "written", robot: "r1" }] }, "waiting for r1 to deliver the result"],
+  [
+    { known: [20], events: [{ kind: "written", robot: "r1" }] },
+    "waiting for r1 to deliver the result",
+  ],
   [hindered("cannot claim: outage"), "waiting for a claim to succeed"],
   [hindered("cannot write to /a: full"), "waiting for a writable directory"],
   [hindered("is loading its share: 5% of 8 MB"), "waiting for 1 s of quiet"],

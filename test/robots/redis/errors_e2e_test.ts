@@ -43,7 +43,12 @@ test.each([
 });
 
 test.each<[string, (socket: Socket) => void, number, string]>([
-  ["states its reason", (socket) => socket.end("-ERR max number of clients"), 0, "has been reached"],
+  [
+    "states its reason",
+    (socket) => socket.end("-ERR max number of clients"),
+    0,
+    "has been reached",
+  ],
   ["answers a PING", (socket) => socket.on("data", () => socket.end("+PONG")), 1, LIMIT_HINT],
   ["stays silent", (socket) => socket.unref(), 2, "use rediss://"],
 ])("after a closed connection, probes a server that %s", async (_, serve, timeouts, reason) => {

@@ -2,18 +2,18 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 
 import { UserError } from "../../../lib/platform/user_error.ts";
-import { explainError, OUTAGE_MS_MAX, outlastOutage, RedisStalledError } from "../../../robots/redis/errors.ts";
+import {
+  explainError,
+  OUTAGE_MS_MAX,
+  outlastOutage,
+  RedisStalledError,
+} from "../../../robots/redis/errors.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 test.each([
-  [
-    new Error("Command timed out"),
-    false,
-    OUTAGE_MS_MAX,
-    "Redis is not responding",
-  ],
+  [new Error("Command timed out"), false, OUTAGE_MS_MAX, "Redis is not responding"],
   [new Error("Command timed out"), true, 0, "Redis is not responding"],
   [
     new Error("READONLY replica"),
