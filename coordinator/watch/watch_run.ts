@@ -9,6 +9,7 @@ import { UserError } from "../../lib/platform/user_error.ts";
 import { executePageCommand } from "../nemesis/page_commands.ts";
 import { RunTally } from "../observe/run_tally.ts";
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
+import { outageReason } from "../../robots/redis/errors.ts";
 import { EventReader } from "../../robots/redis/event_stream.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
@@ -68,8 +69,11 @@ export async function watchRun({
     let follower: RunFollower | undefined;
     const execute = async (command: unknown): Promise<void> => {
       const { success, data } = sessionCommandSchema.safeParse(command);
-      if (success && onSessionCommand !== undefined) onSessionCommand(data.kind);
-      else await executePageCommand(store, command);
+      if (success && onSessionCommand !== undefined) return onSessionCommand(data.kind);
+      await executePageCommand(store, command).catch((error: unknown) => {
+        const outage = outageReason(error);
+        throw outage === undefined ? error : new Error(outage);
+      });
     };
     const server = await serveRun({
       live: {

@@ -1,7 +1,8 @@
 /** Tests the live page's server over HTTP: its controls, the change of runs and the shutdown. */
-import { expect, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 
 import { type SessionCommand, watchRun } from "../../../coordinator/watch/watch_run.ts";
+import { RunStore } from "../../../robots/redis/run_store.ts";
 import { LiveFeed } from "../../../ui/web/live_feed.ts";
 import { makeRun, openStore } from "../../cli/fixture.ts";
 import { eventually } from "../../support/eventually.ts";
@@ -71,4 +72,17 @@ test("leaves no connection open after closing, or if the run does not exist", as
   await (await watchRun(options)).close();
   const redis = await openRedis(url);
   await eventually(async () => !String(await redis.client("LIST")).includes("hearsay-page"));
+});
+
+test("tells the viewer when a command fails because of an outage", async () => {
+  const { run } = await makeRun();
+  const server = await watchRun({ ...OPTIONS, run, redisUrl: redisUrl() });
+  onTestFinished(() => server.close());
+  vi.spyOn(RunStore.prototype, "setFaults").mockRejectedValueOnce(new Error("Command timed out"));
+  const response = await fetch(new URL("commands", server.url), {
+    method: "POST",
+    headers: { "content-type": "application/json" },
+    body: JSON.stringify({ kind: "cut" }),
+  });
+  expect([response.status, await response.text()]).toEqual([500, "Redis is not responding"]);
 });
