@@ -43,7 +43,11 @@ import { groupCount, groupIndex, groupOf, membersOf } from "../../robots/redis/r
 import { CANNOT_START } from "../observe/run_tally.ts";
 import { formatDuration } from "../../lib/format.ts";
 import { explainError, outlastOutage } from "../../robots/redis/errors.ts";
-import { findWriteProblem, resultDirectory } from "../../robots/redis/result_directory.ts";
+import {
+  findWriteProblem,
+  resultDirectory,
+  waitForDisk,
+} from "../../robots/redis/result_directory.ts";
 
 /**
  * Maximum size of the shares that a host caches for one process. A cached share crosses the host's
@@ -65,6 +69,12 @@ const SURPLUS_MS = LEASE_MS + RENEW_MS;
  * robots to other hosts. A single failure may be due to a reconnect or a stray signal.
  */
 const FAILED_STARTS_MAX = 2;
+
+/**
+ * Number of times that a running robot may crash or freeze here before the host leaves it to other
+ * hosts. The cause may be this machine, for example if it has too little memory.
+ */
+const CRASHES_MAX = 3;
 
 export interface HostOptions {
   readonly redisUrl: string;
@@ -111,6 +121,8 @@ export class Host {
   readonly #lastChildren = new Map<RobotId, RobotChild>();
   /** The number of each robot's failed starts since it last joined the run. */
   readonly #failedStarts = new Map<RobotId, number>();
+  /** The number of each robot's crashes and freezes on this host after it had joined the run. */
+  readonly #crashes = new Map<RobotId, number>();
   /** The start error that was last reported for each robot, so that retries do not repeat it. */
   readonly #startErrors = new Map<RobotId, string>();
   readonly #robots: HostedRobots<RobotChild>;
@@ -183,7 +195,7 @@ export class Host {
       if (plan !== undefined) refuseProcessPauses(plan, description.config, this.#options.name);
     }
     this.#run = { ...description, state: "running" };
-    await this.#checkDirectory();
+    void this.#checkDirectory();
     this.#barrier = new CompletionBarrier(this.#store, description.config);
     if (pinned !== undefined) await this.#retry(() => this.#pin(this.#pinnedRobot ?? pinned.robot));
     const bull = { prefix: this.#store.keys.bull, redisUrl, logger };
@@ -277,7 +289,8 @@ export class Host {
   async #checkDirectory(): Promise<void> {
     const { dir, run, logger } = this.#options;
     const { directory, secret } = this.#run.config;
-    const problem = await findWriteProblem(resultDirectory(dir, run, directory), secret.bytes);
+    const check = findWriteProblem(resultDirectory(dir, run, directory), secret.bytes);
+    const problem = await waitForDisk(check).catch((error: Error) => error.message);
     if (problem === undefined) return;
     const warning = `cannot write results to ${dir}: ${problem}; check --runs-dir`;
     logger.warn({ event: "directory-unusable", warning });
@@ -492,8 +505,8 @@ export class Host {
     if (exit.code === EXIT_STOPPED && record.state === "running") this.#robots.end();
     if (exit.code === EXIT_SUPERSEDED) this.#onLeaseLost(record.robot);
     const cause = describeExit(exit);
-    const hasFailedToStart =
-      !child.hasJoined && record.state === "running" && (exit.wasFrozen || !child.isKilled);
+    const hasCrashed = record.state === "running" && (exit.wasFrozen || !child.isKilled);
+    const hasFailedToStart = hasCrashed && !child.hasJoined;
     this.#startReasons.set(
       record.robot,
       record.state === "leaving" ? "moved to balance the hosts" : cause,
@@ -501,6 +514,8 @@ export class Host {
     const next = this.#robots.exited(record, hasFailedToStart ? 0 : exit.uptimeMs);
     if (next === undefined) return;
     if (hasFailedToStart) this.#countFailedStart(record.robot, cause);
+    else if (hasCrashed)
+      this.#crashes.set(record.robot, (this.#crashes.get(record.robot) ?? 0) + 1);
     if (exit.wasFrozen) {
       const warning = "warning: its process was frozen, so its host killed it";
       this.#report(record.robot, child.generation, "hindered", warning).catch(() => {});
@@ -594,12 +609,21 @@ export class Host {
     this.#options.logger.info({ event: `${command.command}-executed`, robot: command.robot });
   }
 
+  /** Returns the number of healthy robots on this host, if others have failed here repeatedly. */
+  #provenCapacity(): number | undefined {
+    const keepsCrashing = (robot: RobotId): boolean =>
+      (this.#crashes.get(robot) ?? 0) >= CRASHES_MAX;
+    const isFailing =
+      this.#failedStarts.values().some((count) => count >= FAILED_STARTS_MAX) ||
+      this.#crashes.keys().some(keepsCrashing);
+    if (!isFailing || this.#pinnedRobot !== undefined) return undefined;
+    return this.#robots.children.filter((child) => child.hasJoined && !keepsCrashing(child.robot))
+      .length;
+  }
+
   /** Computes how many robots this host should run and moves any surplus to other hosts. */
   async #balance(slots: readonly RobotId[]): Promise<void> {
-    const isFailing = this.#failedStarts.values().some((count) => count >= FAILED_STARTS_MAX);
-    const joined = this.#robots.children.filter((child) => child.hasJoined).length;
-    const proven = isFailing && this.#pinnedRobot === undefined ? joined : undefined;
-    this.#hosts = await this.#registry!.announce(monotonicNowMs(), proven);
+    this.#hosts = await this.#registry!.announce(monotonicNowMs(), this.#provenCapacity());
     // Whatever kept this host from renewing its leases may have affected the others too.
     if (monotonicNowMs() - this.#balancedAtMs > LEASE_MS) this.#robots.awaitRecovery(LEASE_MS);
     this.#balancedAtMs = monotonicNowMs();

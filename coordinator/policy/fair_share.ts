@@ -13,8 +13,8 @@ export interface HostLoad {
   /** Maximum number of robots that the host can run. */
   readonly capacity: number;
   /**
-   * Number of robots running on the host. Present only if others have failed to start there. The
-   * host receives more only if no other host has room.
+   * Number of healthy robots on the host. Present only if others keep crashing or fail to start
+   * there. The host receives more only if no other host has room.
    */
   readonly provenCapacity?: number | undefined;
 }
@@ -38,16 +38,17 @@ export function fairShares(hosts: readonly HostLoad[], robots: number): Map<stri
   return shares;
 }
 
-/** Adds `robots` to the shares of `hosts`, and returns the number for which there is no room. */
+/** Adds `robots` to the smallest shares, and returns the number for which there is no room. */
 function fill(shares: Map<string, number>, hosts: readonly HostLoad[], robots: number): number {
   let rest = robots;
   for (;;) {
     const open = hosts.filter(({ id, capacity }) => shares.get(id)! < capacity);
     if (rest === 0 || open.length === 0) return rest;
     const each = Math.max(1, Math.floor(rest / open.length));
+    const level = Math.min(...open.map(({ id }) => shares.get(id)!)) + each;
     for (const { id, capacity } of open) {
       const share = shares.get(id)!;
-      const more = Math.min(each, capacity - share, rest);
+      const more = Math.max(0, Math.min(level - share, capacity - share, rest));
       shares.set(id, share + more);
       rest -= more;
     }

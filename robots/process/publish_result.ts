@@ -11,10 +11,12 @@ import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
 import { Replication } from "../redis/replication.ts";
 import {
+  DiskStalledError,
   findWriteProblem,
   isCoordinatorDirectory,
   RESULT_FILE,
   resultDirectory,
+  waitForDisk,
 } from "../redis/result_directory.ts";
 import { type Claim, type ClaimOutcome, PublishingSteps } from "../secret/winner_protocol.ts";
 import { claimWinner } from "../redis/winner_key.ts";
@@ -136,7 +138,7 @@ export class ResultPublisher {
     }
     // Give robots that can write the file a head start.
     const checkDirectory = async (): Promise<void> => {
-      const problem = await findWriteProblem(this.#directory, secret.length);
+      const problem = await waitForDisk(findWriteProblem(this.#directory, secret.length));
       if (problem !== undefined) throw new Error(problem);
     };
     await this.#retry(`write to ${this.#directory}`, checkDirectory, WRITE_ATTEMPTS_MAX);
@@ -230,7 +232,7 @@ export class ResultPublisher {
     const { robot, onFailure } = this.#options;
     const path = join(this.#directory, RESULT_FILE);
     let hasReachedDisk = false;
-    const attempt = (): Promise<boolean> => {
+    const write = (): Promise<boolean> => {
       const faults = this.#options.faults?.();
       hasReachedDisk = false;
       faults?.openFile();
@@ -238,6 +240,10 @@ export class ResultPublisher {
       const halfway = faults && ((): Promise<void> => faults.halfWritten());
       return writeAtomically(path, secret, robot, () => this.#steps.holds, halfway);
     };
+    // A second write would disturb one that is only slow, so later attempts wait for the first.
+    let pending: Promise<boolean> | undefined;
+    const attempt = (): Promise<boolean> =>
+      waitForDisk((pending ??= write().finally(() => (pending = undefined))));
     for (let round = 0; round < WRITE_ROUNDS_MAX; round++) {
       if ((await this.#retry(`write ${path}`, attempt, WRITE_ATTEMPTS_MAX)) !== undefined)
         return path;
@@ -300,8 +306,8 @@ export class ResultPublisher {
   }
 
   /**
-   * Retries a step until it succeeds. Returns `undefined` if attempts run out or the publisher is
-   * closed, which happens at the latest when the run times out.
+   * Retries a step until it succeeds. Returns `undefined` if attempts run out, the disk hangs or the
+   * publisher is closed, which happens at the latest when the run times out.
    */
   async #retry<T>(
     step: string,
@@ -316,6 +322,7 @@ export class ResultPublisher {
         const reason = `cannot ${step}: ${explainError(error)}`;
         logger.warn({ event: "publish-retry", reason, tries });
         this.#reportRetry(reason);
+        if (error instanceof DiskStalledError) break;
         await sleep(RETRY_MS);
       }
     }

@@ -22,16 +22,38 @@ export function resultDirectory(dir: string, run: RunName, directory: string = r
 /** Name of the file that holds the reconstructed secret. */
 export const RESULT_FILE = "secret.txt";
 
+/** How long a file operation may take. A USB stick writes the largest secret in this time. */
+const DISK_TIMEOUT_SECONDS = 10;
+
+/** Thrown when a file operation hangs, as it does on a network drive whose server is gone. */
+export class DiskStalledError extends Error {}
+
+/**
+ * Settles with the result of a file operation.
+ *
+ * @throws DiskStalledError if it takes too long. It cannot be canceled and may still complete.
+ */
+export function waitForDisk<T>(operation: Promise<T>): Promise<T> {
+  return new Promise((fulfill, reject) => {
+    // Count timer ticks instead of time, so that a pause of this process is not blamed on the disk.
+    let seconds = 0;
+    const timer = setInterval(() => {
+      if (++seconds < DISK_TIMEOUT_SECONDS) return;
+      clearInterval(timer);
+      reject(new DiskStalledError(`the disk has not responded for ${seconds} s`));
+    }, 1000);
+    operation.then(fulfill, reject).finally(() => clearInterval(timer));
+  });
+}
+
 /** Checks whether `directory` is the coordinator's results directory, as on a shared volume. */
 export async function isCoordinatorDirectory(
   directory: string,
   runId: string | undefined,
 ): Promise<boolean> {
   try {
-    const record = JSON.parse(await readFile(join(directory, "run.json"), "utf8")) as {
-      id?: string;
-    };
-    return record.id === runId;
+    const json = await waitForDisk(readFile(join(directory, "run.json"), "utf8"));
+    return (JSON.parse(json) as { id?: string }).id === runId;
   } catch {
     return false;
   }

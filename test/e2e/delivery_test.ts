@@ -1,4 +1,5 @@
 /** Tests with real processes that the result arrives despite slow links, bad disks and stalls. */
+import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -103,6 +104,18 @@ test.each(cases(["at the write"], ["from the start"]))(
     expect(stderr.includes("check --runs-dir")).toBe(when === "from the start");
   },
 );
+
+// Opening a named pipe that has no writer blocks, as opening a file on a lost network drive does.
+test.skipIf(process.platform === "win32")("delivers if the winner's disk hangs", async () => {
+  const [hostDir, name] = [tempDirectory(), freshRun()];
+  mkdirSync(join(hostDir, name));
+  execFileSync("mkfifo", ["-m", "600", join(hostDir, name, "secret.txt")]);
+  const { host, delivered } = await start({ hostUrl: redisUrl(), hostDir, name });
+  const { stderr } = await delivered();
+  expect(stderr).toContain("the disk has not responded for 10 s");
+  expect(stderr).not.toContain("did not arrive");
+  expect((await host!.finished).code).toBe(0);
+});
 
 test.each(cases([1], [2]))(
   "four robots in groups of %i exchange 1 MB at 5 Mbit/s without repeating themselves",

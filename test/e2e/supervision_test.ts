@@ -118,6 +118,17 @@ test("reports why robots cannot start on a remote host, and moves them to anothe
   expect((await finish()).host).toBe("intact");
 });
 
+test("moves a winner that keeps dying on one host to another", async () => {
+  const { printed, startHost, finish } = await startRun(["--robots", "1", "--hosted", "0"]);
+  const diesAtWrite = inRobots(`const files = require("node:fs/promises");
+    files.rename = () => process.kill(process.pid, "SIGKILL");
+    require("node:module").syncBuiltinESMExports();`);
+  startHost("broken", diesAtWrite);
+  await printed("r1 was restarted");
+  startHost("intact");
+  expect(await finish()).toMatchObject({ host: "intact", claims: 1 });
+});
+
 test.runIf(IS_LONG)("fails with the error of a robot that never starts", async () => {
   const { coordinator } = await startRun(
     ["--robots", "1"],

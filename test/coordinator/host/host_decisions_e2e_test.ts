@@ -412,6 +412,22 @@ describe("exits", () => {
     expect(await crash()).toEqual([2, 0]);
   });
 
+  test("offers no capacity for a robot that has crashed three times, not counting kills", async () => {
+    const { host, start, processes, reaches, poll, heartbeats } = await setUp({}, { robots: 2 });
+    await start(r2, r1);
+    for (const child of processes) child.report({ kind: "joined" });
+    const offers = [];
+    for (const generation of [2, 3, 4, 5]) {
+      if (generation === 2) host.execute({ command: "kill", robot: r1 });
+      else processes.at(-1)!.exit(3);
+      await reaches("running", generation);
+      processes.at(-1)!.report({ kind: "joined" });
+      await poll();
+      offers.push(heartbeats.mock.lastCall![1]);
+    }
+    expect(offers).toEqual([undefined, undefined, undefined, 1]);
+  });
+
   test("reports a frozen process and withdraws its progress", async () => {
     const { start, backoff, reaches, events, redis, keys, advance } = await setUp(
       {},

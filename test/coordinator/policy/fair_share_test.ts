@@ -104,6 +104,14 @@ test.for([
   },
 );
 
+test("keeps the shares even if robots crash on every host", () => {
+  const loads = [
+    { id: "a", capacity: 10, provenCapacity: 5 },
+    { id: "b", capacity: 10, provenCapacity: 1 },
+  ];
+  expect([...fairShares(loads, 10).values()]).toEqual([5, 5]);
+});
+
 test("gives the remainder to the host with the lowest number", () => {
   const loads = [
     { id: "a", number: 2, capacity: 9 },
