@@ -105,7 +105,11 @@ export class RunMonitor {
   #reportedObstacle: string | undefined = "";
   #endedAtMs = Infinity;
   /** When a part of the secret last reached a robot or Redis. */
+  #activityAtMs = -Infinity;
+  /** When a robot last got further than ever before. Regaining words after a crash does not count. */
   #progressAtMs = -Infinity;
+  /** The most words that each robot has known, and the stages that its transfers have reached. */
+  readonly #highWaterMarks = new Map<string, number>();
   /** The win that was read together with the state. The events about it may never arrive. */
   #win: StoredWin | undefined;
   /** The number of pieces that the winner has uploaded, and since when. */
@@ -170,8 +174,9 @@ export class RunMonitor {
       if (monotonicNowMs() >= deadlineMs && termination.interruption === undefined) {
         const outage = redisUnavailable ? "Redis is not responding" : undefined;
         termination.timeout = { redisProblem: rejections.reason ?? outage };
-        // Redis is worth waiting for only if it may be hiding a win.
-        termination.skipsWaits ||= redisUnavailable && this.tally.complete === 0;
+        // Redis is worth waiting for only if it may hold a win, or a secret that must be erased.
+        const isNeeded = this.tally.complete > 0 || this.#context.config.isSecretHidden === true;
+        termination.skipsWaits ||= redisUnavailable && !isNeeded;
         this.#updateTimeoutReason();
       }
     }
@@ -219,8 +224,23 @@ export class RunMonitor {
   /** Returns the time after the start at which the run ends unless it makes more progress. */
   #timeoutMs(): number {
     const { config, options, startedAtMs } = this.#context;
-    const activeMs = Math.max(0, this.#progressAtMs - startedAtMs);
-    return Math.min(config.timeoutMs, activeMs + (options.idleTimeoutMs ?? Infinity));
+    const { idleTimeoutMs } = options;
+    if (idleTimeoutMs === undefined) return config.timeoutMs;
+    const idleAfter = (atMs: number): number => Math.max(0, atMs - startedAtMs) + idleTimeoutMs;
+    // Robots that keep crashing could repeat their work forever, so activity alone has a limit.
+    const activityLimitMs = Math.min(config.timeoutMs, idleAfter(this.#activityAtMs));
+    return Math.max(activityLimitMs, idleAfter(this.#progressAtMs));
+  }
+
+  #trackProgress(event: HearsayEvent): void {
+    const [reason, known] = [event.reason ?? "", event.known ?? 0];
+    if (this.#endedAtMs !== Infinity || (event.kind !== "merged" && !isTransferProgress(reason)))
+      return;
+    this.#activityAtMs = monotonicNowMs();
+    const key = `${event.robot} ${reason}`;
+    if (known <= (this.#highWaterMarks.get(key) ?? -1)) return;
+    this.#highWaterMarks.set(key, known);
+    this.#progressAtMs = this.#activityAtMs;
   }
 
   /** Reports robots that have disappeared, and why the run cannot finish. Ends a hopeless run. */
@@ -315,8 +335,7 @@ export class RunMonitor {
       for (const event of events) {
         this.tally.apply(event);
         this.#onEvent(event);
-        const isProgress = event.kind === "merged" || isTransferProgress(event.reason ?? "");
-        if (isProgress && this.#endedAtMs === Infinity) this.#progressAtMs = monotonicNowMs();
+        this.#trackProgress(event);
       }
       void this.#backlogs?.refresh(new Set([...slots, ...this.tally.robots.keys()]));
       const description = await store.describe();

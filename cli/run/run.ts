@@ -155,7 +155,7 @@ export function runCommand(): Command {
       durationOption(
         "--timeout",
         "timeoutMs",
-        "time limit of the run (default: 1m, more for a large or slow run and while a large secret keeps arriving, 24h with --control)",
+        "time limit of the run (default: 1m without progress, more for a large or slow run, 24h with --control)",
       ),
     )
     .option(

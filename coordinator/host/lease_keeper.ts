@@ -9,6 +9,7 @@ import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { Logger } from "../../lib/platform/logger.ts";
 import { type ControlCommand, ControlReader } from "./control.ts";
 import { type Leases, RENEW_MS } from "./leases.ts";
+import { COORDINATOR } from "../../robots/redis/keys.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 
 /** How often leases are renewed and commands are read. */
@@ -32,7 +33,7 @@ export interface LeaseKeeperOptions {
   readonly execute: (command: ControlCommand) => unknown;
   /** Called when another process has taken a robot's lease. The local instance must exit. */
   readonly onLeaseLost: (robot: RobotId) => unknown;
-  /** Called on every poll once the run has exceeded its timeout and the grace period. */
+  /** Called on every poll once a run without a coordinator has exceeded its timeout. */
   readonly onOverdue: () => void;
   /** The work to do on each poll. @default {@linkcode LeaseKeeper.refresh} */
   readonly poll?: () => Promise<void>;
@@ -41,8 +42,8 @@ export interface LeaseKeeperOptions {
 export class LeaseKeeper {
   readonly #options: LeaseKeeperOptions;
   readonly #control: ControlReader;
-  // When this process joined the run or last saw it paused. Used for the run timeout, because the
-  // recorded start time may come from another machine's clock.
+  // When this process joined the run or last saw it paused or extended. Used for the run timeout,
+  // because the recorded start time may come from another machine's clock.
   #joinedMs = monotonicNowMs();
   #timer: NodeJS.Timeout | undefined;
   #polling = false;
@@ -72,9 +73,13 @@ export class LeaseKeeper {
   async #poll(): Promise<void> {
     if (this.#polling) return;
     this.#polling = true;
-    const { timeoutMs, logger, onOverdue, poll = () => this.refresh() } = this.#options;
+    const { store, timeoutMs, logger, onOverdue, poll = () => this.refresh() } = this.#options;
     try {
       await poll();
+      // A coordinator lets a run exceed the default timeout for as long as it makes progress.
+      const isLate = monotonicNowMs() > this.#joinedMs + timeoutMs;
+      if (isLate && (await store.redis.exists(store.keys.lease(COORDINATOR))) === 1)
+        this.#joinedMs = monotonicNowMs();
       if (this.#failures >= FAILURES_BEFORE_WARNING) logger.warn({ event: "redis-recovered" });
       this.#failures = 0;
     } catch (error) {
@@ -83,7 +88,7 @@ export class LeaseKeeper {
         logger.warn({ event: "waiting-for-redis", error: explainError(error) });
     } finally {
       this.#polling = false;
-      if (this.#options.store.isPaused) this.#joinedMs = monotonicNowMs();
+      if (store.isPaused) this.#joinedMs = monotonicNowMs();
       if (monotonicNowMs() > this.#joinedMs + timeoutMs + GRACE_MS) onOverdue();
     }
   }

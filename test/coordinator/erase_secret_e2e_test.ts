@@ -13,7 +13,7 @@ import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
 import { eventually } from "../support/eventually.ts";
 import { hearsay, resultOf, startHearsay, tempDirectory } from "../support/hearsay.ts";
 import { freshRun, openRedis, startRedis } from "../support/redis.ts";
-import { cases } from "../support/runs.ts";
+import { cases, IS_LONG } from "../support/runs.ts";
 
 /** A word of every secret in this file. */
 const WORD = "seven";
@@ -150,6 +150,18 @@ test.each(cases<NodeJS.Signals>(["SIGKILL"], ["SIGINT"]))(
     await store.redis.del(store.keys.lease(COORDINATOR));
     await unblockClaims(url, store.run);
     expect(await host.finished).toMatchObject({ code: 0 });
+    expect(await keysWithWord(store)).toEqual([]);
+  },
+);
+
+test.runIf(IS_LONG)(
+  "the secret is erased although the run times out while Redis stalls",
+  async () => {
+    const { store, args } = await realRun();
+    const coordinator = startHearsay([...args, "--loss", "1", "--timeout", "8s"]);
+    await eventually(() => coordinator.stderr().includes("50% of words known"));
+    await store.redis.client("PAUSE", 22_000);
+    expect((await coordinator.finished).stderr).not.toContain("may still be in Redis");
     expect(await keysWithWord(store)).toEqual([]);
   },
 );

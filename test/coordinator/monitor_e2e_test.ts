@@ -28,6 +28,12 @@ const WRITTEN: HearsayEvent = {
   file: { path: "/a", bytes: 9, sha256: "ab" },
 };
 
+const upload = (percent: number): HearsayEvent => ({
+  kind: "hindered",
+  robot: r1,
+  reason: `is uploading the result: ${percent}% of 16 MB`,
+});
+
 /** Starts to monitor a run of two robots and eight words, which times out after a minute. */
 async function setUp(settings: Partial<RunConfig> = {}, idleTimeoutMs?: number) {
   const advance = stopClock();
@@ -220,13 +226,30 @@ describe("the timeout", () => {
     expect(termination.interruption).toContain("no winner within 1");
   });
 
+  test.for<[string, number | undefined, (step: number) => HearsayEvent, boolean]>([
+    ["is exceeded while robots learn words", 30_000, (step) => merged(r1, step, 8), false],
+    ["is exceeded while an upload advances", 30_000, upload, false],
+    ["ends a run that only regains words", 30_000, () => merged(r1, 1, 8), true],
+    ["ends a run that repeats an upload", 30_000, () => upload(1), true],
+    ["is final if the user has set it", undefined, (step) => merged(r1, step, 8), true],
+  ])("%s", async ([, idleTimeoutMs, event, hasTimedOut]) => {
+    const { poll, termination } = await setUp({}, idleTimeoutMs);
+    for (const step of [1, 2, 3]) await poll(18_000, event(step));
+    expect(termination).toEqual({});
+    await poll(18_000, event(4));
+    expect(termination.timeout !== undefined).toBe(hasTimedOut);
+    await poll(31_000);
+    expect(termination.timeout).toBeDefined();
+  });
+
   test.for([
-    [7, true],
-    [8, false],
+    [7, false, true],
+    [7, true, false],
+    [8, false, false],
   ] as const)(
-    "in an outage, with %i words known, sets skipsWaits to %s",
-    async ([known, skipsWaits]) => {
-      const { poll, termination, failRedis } = await setUp();
+    "in an outage, with %i words known (hidden: %s), sets skipsWaits to %s",
+    async ([known, isSecretHidden, skipsWaits]) => {
+      const { poll, termination, failRedis } = await setUp({ isSecretHidden });
       failRedis();
       await poll(0, merged(r1, known, 8));
       await poll(61_000);

@@ -7,6 +7,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { LeaseKeeper } from "../../../coordinator/host/lease_keeper.ts";
 import { sendControl } from "../../../coordinator/host/control.ts";
 import { LEASE_MS } from "../../../coordinator/host/leases.ts";
+import { COORDINATOR } from "../../../robots/redis/keys.ts";
 import type { RobotId } from "../../../lib/ids.ts";
 import { makeLogger } from "../../../lib/platform/logger.ts";
 import { eventually } from "../../support/eventually.ts";
@@ -72,6 +73,7 @@ async function pollInVirtualTime(poll: () => Promise<void>) {
     {},
     { write: (line) => void logged.push(JSON.parse(line).event) },
   );
+  const hasLease = vi.spyOn(store.redis, "exists").mockResolvedValue(0);
   vi.useFakeTimers();
   const [onOverdue, unused] = [vi.fn<() => void>(), () => []];
   const handlers = { poll, onOverdue, robots: unused, execute: unused, onLeaseLost: unused };
@@ -84,7 +86,7 @@ async function pollInVirtualTime(poll: () => Promise<void>) {
     ...handlers,
   }).start();
   onTestFinished(() => void vi.useRealTimers());
-  return { store, logged, onOverdue };
+  return { store, logged, onOverdue, hasLease };
 }
 
 test("allows ten seconds beyond the timeout, not counting the time that the run is paused", async () => {
@@ -95,6 +97,17 @@ test("allows ten seconds beyond the timeout, not counting the time that the run 
   await vi.advanceTimersByTimeAsync(11_000);
   expect(onOverdue).not.toHaveBeenCalled();
   await vi.advanceTimersByTimeAsync(250);
+  expect(onOverdue).toHaveBeenCalled();
+});
+
+test("leaves the timeout to a live coordinator", async () => {
+  const { store, onOverdue, hasLease } = await pollInVirtualTime(async () => {});
+  hasLease.mockResolvedValue(1);
+  await vi.advanceTimersByTimeAsync(60_000);
+  expect(onOverdue).not.toHaveBeenCalled();
+  expect(hasLease).toHaveBeenCalledWith(store.keys.lease(COORDINATOR));
+  hasLease.mockResolvedValue(0);
+  await vi.advanceTimersByTimeAsync(11_250);
   expect(onOverdue).toHaveBeenCalled();
 });
 
