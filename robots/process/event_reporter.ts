@@ -92,6 +92,7 @@ export class EventReporter extends EventBuffer {
   #knowledge: (() => RobotKnowledge | undefined) | undefined;
   #crashEvents = 0;
   #sending: Promise<void> = Promise.resolve();
+  #isSendQueued = false;
 
   constructor(
     store: Pick<RunStore, "redis" | "keys" | "id">,
@@ -180,6 +181,9 @@ export class EventReporter extends EventBuffer {
    * unavailable.
    */
   send(): Promise<void> {
+    // Callers share the next send. Otherwise, periodic reports would pile up on a slow link.
+    if (this.#isSendQueued) return this.#sending;
+    this.#isSendQueued = true;
     this.#sending = this.#sending.catch(() => {}).then(() => this.#send());
     return this.#sending;
   }
@@ -194,6 +198,7 @@ export class EventReporter extends EventBuffer {
   }
 
   async #send(): Promise<void> {
+    this.#isSendQueued = false;
     const events = this.drain();
     try {
       await appendEvents(this.#store.redis, this.#store.keys, events, this.#store.id);

@@ -201,8 +201,7 @@ async function transfer<Name>(
 ): Promise<boolean> {
   const missingBytes = pieces.reduce((sum, { start, end }) => sum + end - start, 0);
   let [next, doneBytes, windowBytes] = [0, totalBytes - missingBytes, PIECE_BYTES];
-  // The first batches may queue behind other traffic, so a long round trip is not taken as latency.
-  let latencyMs = BATCH_DELAY_MS;
+  let latencyMs = Infinity;
   let reportedAtMs = monotonicNowMs();
 
   async function moveBatch(): Promise<boolean> {
@@ -219,7 +218,9 @@ async function transfer<Name>(
     const proceeds = await move(batch);
     const elapsedMs = monotonicNowMs() - sentAtMs;
     latencyMs = Math.min(latencyMs, elapsedMs);
-    const growth = Math.min(2, (latencyMs + BATCH_DELAY_MS) / elapsedMs);
+    // A long round trip may already include the queue of other transfers, so less is added to it.
+    const delayMs = latencyMs > BATCH_DELAY_MS ? BATCH_DELAY_MS / 2 : BATCH_DELAY_MS;
+    const growth = elapsedMs - latencyMs < delayMs / 2 ? 2 : (latencyMs + delayMs) / elapsedMs;
     windowBytes = Math.max(PIECE_BYTES, bytes * growth);
     next += batch.length;
     doneBytes += bytes;

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { eventOf } from "../../../robots/redis/event_stream.ts";
 import { runKeys } from "../../../robots/redis/keys.ts";
 import { membersOf } from "../../../robots/redis/robot_groups.ts";
@@ -34,6 +34,20 @@ test("timestamps events with the real time", async () => {
     { kind: "faulted", count: 3, reason: "stop r1" },
   ]);
   for (const { atMs } of events) expect(atMs).toBeGreaterThanOrEqual(beforeMs);
+});
+
+test("serves all calls that wait for a slow send with one more send", async () => {
+  const { reporter, redis, keys } = await fixture();
+  const drain = vi.spyOn(reporter, "drain");
+  const sends = [];
+  for (let i = 0; i < 20; i++) {
+    reporter.record("faulted", { reason: `fault ${i}` });
+    sends.push(reporter.send());
+    // This lets the first send begin, but its reply cannot arrive yet.
+    await Promise.resolve();
+  }
+  await sends.at(-1);
+  expect([drain.mock.calls.length, await redis.xlen(keys.events)]).toEqual([2, 20]);
 });
 
 test("preserves buffered events and their order after a failed send", async () => {

@@ -12,3 +12,12 @@ test("pauses during congestion and continues with the next robot", async () => {
   await round;
   expect(ticked).toEqual([1, 2, 3]);
 });
+
+test("lets the event loop run during a large round", async () => {
+  let ticks = 0;
+  const robots = Array.from({ length: 600 }, () => ({ tick: () => void ticks++ }));
+  const round = tickRound(robots, () => false);
+  expect(ticks).toBe(256);
+  await round;
+  expect(ticks).toBe(600);
+});

@@ -87,17 +87,19 @@ test.each(["won", "stopped", "failed", "replaced", "canceled", "forgotten"] as c
 );
 
 test.each([
-  [1, [1, 2, 4, 8, 16, 20], []],
-  [1000, Array<number>(51).fill(1), ["5% of 0.2 MB", "11% of 0.2 MB"]],
+  [1, 0, [1, 2, 4, 8, 16, 20], []],
+  [1000, 0, [1, 2, 4, 8, 16, 20], ["13% of 0.2 MB"]],
+  [0, 25, [1, 2, 4, 8, 9, 9, 9, 9], []],
+  [500, 25, [1, 2, 4, 5, 5, 5, 5, 5, 5, 5, 5, 4], ["43% of 0.2 MB", "93% of 0.2 MB"]],
 ])(
-  "adapts its batches and reports progress at %i ms per round trip",
-  async (tripMs, batches, notes) => {
+  "adapts its batches and reports progress at %i ms per round trip and %i ms per piece",
+  async (tripMs, pieceMs, batches, notes) => {
     const store = await createStore();
     vi.useFakeTimers({ toFake: ["performance"] });
     onTestFinished(() => void vi.useRealTimers());
     const send = store.redis.eval.bind(store.redis);
     const spy = vi.spyOn(store.redis, "eval").mockImplementation((...args) => {
-      vi.advanceTimersByTime(tripMs);
+      vi.advanceTimersByTime(tripMs + pieceMs * args.filter((arg) => Buffer.isBuffer(arg)).length);
       return send(...args);
     });
     const progress: string[] = [];
