@@ -19,7 +19,9 @@ import {
 import { redactRedisUrl, withPassword } from "../../robots/redis/url.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { recordedRun } from "../../coordinator/run_directory.ts";
+import { waitForDisk } from "../../robots/redis/result_directory.ts";
+import { printNotice } from "../../ui/terminal/wrap.ts";
+import { type RecordedRun, recordedRun } from "../../coordinator/run_directory.ts";
 import { hostName, RenamedOption } from "./values.ts";
 import { durationArgument } from "../../lib/format.ts";
 
@@ -92,7 +94,7 @@ export async function redisOfRun(
   options: { redis?: string | undefined; dir: string },
 ): Promise<FoundRedis> {
   const configuredUrl = options.redis ?? process.env["REDIS_URL"];
-  const recorded = await recordedRun(options.dir, run);
+  const recorded = await recordedRunUnlessStalled(options.dir, run);
   const url = configuredUrl ?? recorded?.redis ?? LOCAL_URL;
   const directory = redactRedisUrl(url) === recorded?.redis ? recorded.redisDirectory : undefined;
   const password = directory === undefined ? undefined : await readPrivatePassword(directory);
@@ -112,6 +114,24 @@ export async function redisOfRun(
     throw new UserError(
       `run ${run} has ended and its Redis server is no longer reachable; ${results}`,
     );
+  }
+}
+
+/** Directories with a read that hangs. Each further read would block another of Node's I/O threads. */
+const stalledDirectories = new Set<string>();
+
+/** Finds the record of a run. If the disk hangs, warns once and continues without the record. */
+async function recordedRunUnlessStalled(
+  dir: string,
+  run: RunName,
+): Promise<RecordedRun | undefined> {
+  if (stalledDirectories.has(dir)) return undefined;
+  try {
+    return await waitForDisk(recordedRun(dir, run).finally(() => stalledDirectories.delete(dir)));
+  } catch (error) {
+    stalledDirectories.add(dir);
+    printNotice(`warning: cannot read ${dir}: ${(error as Error).message}; check --runs-dir`);
+    return undefined;
   }
 }
 
