@@ -11,6 +11,7 @@ import { hasEnded, type RunState } from "../robots/redis/run_config.ts";
 import { isTransferProgress } from "../robots/redis/piece_store.ts";
 import { queueKeys } from "../robots/redis/keys.ts";
 import { expireRunKeys } from "../robots/redis/run_keyspace.ts";
+import { PAGE_ENTRIES } from "../robots/redis/scan_stream.ts";
 import { readWinner } from "../robots/redis/winner_key.ts";
 import type { RobotId } from "../lib/ids.ts";
 import type { HearsayEvent } from "../lib/events.ts";
@@ -45,6 +46,12 @@ const DRAIN_TIMEOUT_MS = 3000;
  * run for it. It exceeds the time for which a winner keeps the run open after a failover.
  */
 const SILENT_WINNER_MS = 15_000;
+
+/**
+ * How long the monitor must have kept up with the events before it may conclude that a run is idle.
+ * Robots that were suspended or cut off together with it resume within this time.
+ */
+const CATCH_UP_MS = 10_000;
 
 /** Records how a run ends. It starts out empty and is updated during monitoring and teardown. */
 export interface Termination {
@@ -110,6 +117,12 @@ export class RunMonitor {
   #progressAtMs = -Infinity;
   /** The most words that each robot has known, and the stages that its transfers have reached. */
   readonly #highWaterMarks = new Map<string, number>();
+  /** The number of pieces of shares in Redis at the latest check. */
+  #sharePieces = Infinity;
+  /** When the monitor was last suspended, cut off from Redis or behind the event stream. */
+  #behindAtMs = -Infinity;
+  /** When the monitor noticed that the default timeout had passed. */
+  #overdueSinceMs: number | undefined;
   /** The win that was read together with the state. The events about it may never arrive. */
   #win: StoredWin | undefined;
   /** The number of pieces that the winner has uploaded, and since when. */
@@ -151,7 +164,8 @@ export class RunMonitor {
     let renewAtMs = monotonicNowMs() + RENEW_EXPIRY_MS;
     let checkAtMs = 0;
     while (termination.interruption === undefined) {
-      if (monotonicNowMs() >= renewAtMs) {
+      const polledAtMs = monotonicNowMs();
+      if (polledAtMs >= renewAtMs) {
         renewAtMs = monotonicNowMs() + RENEW_EXPIRY_MS;
         // If Redis is unavailable, there are many more attempts before a key expires.
         expireRunKeys(store).catch(() => {});
@@ -170,8 +184,9 @@ export class RunMonitor {
         await this.#checkSupervision().catch(() => {});
         await this.#checkWinner().catch(() => {});
       }
-      const deadlineMs = this.#isPaused ? Infinity : this.#context.startedAtMs + this.#timeoutMs();
-      if (monotonicNowMs() >= deadlineMs && termination.interruption === undefined) {
+      const nowMs = monotonicNowMs();
+      if (redisUnavailable || nowMs - polledAtMs >= CATCH_UP_MS) this.#behindAtMs = nowMs;
+      if (this.#hasTimedOut(nowMs) && termination.interruption === undefined) {
         const outage = redisUnavailable ? "Redis is not responding" : undefined;
         termination.timeout = { redisProblem: rejections.reason ?? outage };
         // Redis is worth waiting for only if it may hold a win, or a secret that must be erased.
@@ -221,10 +236,22 @@ export class RunMonitor {
     this.#updateTimeoutReason();
   }
 
+  #hasTimedOut(nowMs: number): boolean {
+    const { config, startedAtMs } = this.#context;
+    if (this.#isPaused || nowMs < startedAtMs + this.#timeoutMs()) {
+      this.#overdueSinceMs = undefined;
+      return false;
+    }
+    if (config.idleTimeoutMs === undefined || nowMs - this.#behindAtMs >= CATCH_UP_MS) return true;
+    // Unread events may show progress. The wait for them is bounded, because Redis may be gone.
+    this.#overdueSinceMs ??= nowMs;
+    return nowMs - this.#overdueSinceMs >= config.idleTimeoutMs;
+  }
+
   /** Returns the time after the start at which the run ends unless it makes more progress. */
   #timeoutMs(): number {
-    const { config, options, startedAtMs } = this.#context;
-    const { idleTimeoutMs } = options;
+    const { config, startedAtMs } = this.#context;
+    const { idleTimeoutMs } = config;
     if (idleTimeoutMs === undefined) return config.timeoutMs;
     const idleAfter = (atMs: number): number => Math.max(0, atMs - startedAtMs) + idleTimeoutMs;
     // Robots that keep crashing could repeat their work forever, so activity alone has a limit.
@@ -236,10 +263,13 @@ export class RunMonitor {
     const [reason, known] = [event.reason ?? "", event.known ?? 0];
     if (this.#endedAtMs !== Infinity || (event.kind !== "merged" && !isTransferProgress(reason)))
       return;
+    this.#recordActivity(`${event.robot} ${reason}`, known);
+  }
+
+  #recordActivity(key: string, level: number): void {
     this.#activityAtMs = monotonicNowMs();
-    const key = `${event.robot} ${reason}`;
-    if (known <= (this.#highWaterMarks.get(key) ?? -1)) return;
-    this.#highWaterMarks.set(key, known);
+    if (level <= (this.#highWaterMarks.get(key) ?? -1)) return;
+    this.#highWaterMarks.set(key, level);
     this.#progressAtMs = this.#activityAtMs;
   }
 
@@ -247,6 +277,10 @@ export class RunMonitor {
   async #checkSupervision(): Promise<void> {
     await this.#publish(await this.#liveness.check());
     const supervision = await this.#readSupervision();
+    // After data loss, any process may restore shares, so only Redis knows how far they have come.
+    const { sharePieces } = supervision;
+    if (sharePieces > this.#sharePieces) this.#recordActivity("shares", sharePieces);
+    this.#sharePieces = sharePieces;
     const { reason = "", isFatal } = this.#obstacles.diagnose(supervision, monotonicNowMs()) ?? {};
     if (reason !== this.#reportedObstacle && (reason !== "" || this.tally.obstacle !== undefined)) {
       await this.#publish([{ kind: "stuck", robot: "", reason, atMs: monotonicNowMs() }]);
@@ -272,16 +306,17 @@ export class RunMonitor {
     if (written !== undefined) await restoreOutcome(store, written);
   }
 
-  async #readSupervision(): Promise<SupervisionState> {
+  async #readSupervision(): Promise<Required<SupervisionState>> {
     const { store } = this.#context;
     const { unheld, heldCount } = this.#liveness;
-    const [hosts, roster, claim, paused, { plan = NO_FAULTS }] = await Promise.all([
+    const [hosts, roster, claim, paused, { plan = NO_FAULTS }, sharePieces] = await Promise.all([
       store.redis.hgetall(store.keys.hosts),
       unheld.length > 0 ? store.roster() : undefined,
       // A robot can die between setting the winner key and reporting it.
       unheld.length > 0 ? readWinner(store.redis, store.keys) : undefined,
       unheld.length > 0 ? store.redis.hget(queueKeys(store.keys.startQueue).meta, "paused") : null,
       store.faults(),
+      store.sharePieces.count(),
     ]);
     let capacity = 0;
     for (const [id, json] of Object.entries(hosts)) {
@@ -300,6 +335,7 @@ export class RunMonitor {
       plan,
       isQueuePaused,
       claimant: claim?.claimant,
+      sharePieces,
     };
   }
 
@@ -329,7 +365,9 @@ export class RunMonitor {
     const { store, slots } = this.#context;
     // Ignore a failure to read events. The run's state is polled over a separate connection, which
     // may still work.
-    const events = await this.#reader.read(POLL_MS).catch(() => sleep(POLL_MS).then(() => []));
+    const page = await this.#reader.read(POLL_MS).catch(() => sleep(POLL_MS));
+    if (page === undefined || page.length >= PAGE_ENTRIES) this.#behindAtMs = monotonicNowMs();
+    const events = page ?? [];
     let state: RunState | undefined;
     try {
       for (const event of events) {

@@ -17,11 +17,6 @@ export interface RunOptions extends Omit<RunConfig, "version" | "secret" | "copi
   /** Fault rules from the flags, followed by those from the plan file. */
   readonly faults: FaultPlan;
   readonly killEveryMs: number | undefined;
-  /**
-   * Time without progress after which the run ends. If it is set, `timeoutMs` limits only a run
-   * that repeats its work or has lost its coordinator. @default none
-   */
-  readonly idleTimeoutMs?: number;
   readonly hosted: number;
   /** Directory of the private Redis server, if the run has one. */
   readonly redisDirectory?: string | undefined;

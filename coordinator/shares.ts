@@ -71,6 +71,7 @@ export function createRunConfig(options: RunOptions, wordCount: number): RunConf
     gossipMs,
     quietMs,
     timeoutMs,
+    idleTimeoutMs: options.idleTimeoutMs,
     inboxMax,
     exchange,
     fanout,

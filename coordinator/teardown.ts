@@ -87,6 +87,7 @@ export async function writeResults(
     hasRemoteRobots,
     isReportMissing,
     directory: directory.path,
+    processFaults: [...tally.fired].filter(([rule]) => tally.processFaults.has(rule)),
     neverFired,
   };
 }

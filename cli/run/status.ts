@@ -153,7 +153,9 @@ function configText({ config, robotsStarted, robotsComplete }: RunStatus): strin
     `${pluralize(secret.wordCount, "word")} (${pluralize(secret.bytes, "byte")}), each given to ${pluralize(config.copies, "robot")}`,
     `${config.exchange} with fanout ${config.fanout} every ${formatDuration(config.gossipMs)} (${config.ticks})`,
     `quiet ${formatDuration(config.quietMs)}`,
-    `timeout ${formatDuration(config.timeoutMs)}`,
+    config.idleTimeoutMs === undefined
+      ? `timeout ${formatDuration(config.timeoutMs)}`
+      : `timeout ${formatDuration(config.idleTimeoutMs)} without progress`,
     `inbox ${formatThousands(config.inboxMax)}`,
     `seed ${printable(config.seed)}`,
   ].join(", ");

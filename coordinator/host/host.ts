@@ -40,7 +40,7 @@ import { TickRelay } from "./tick_relay.ts";
 import { Ticks } from "../bullmq/ticks.ts";
 import { readWinner } from "../../robots/redis/winner_key.ts";
 import { groupCount, groupIndex, groupOf, membersOf } from "../../robots/redis/robot_groups.ts";
-import { CANNOT_START } from "../observe/run_tally.ts";
+import { CANNOT_START, MOVED } from "../observe/run_tally.ts";
 import { formatDuration } from "../../lib/format.ts";
 import { explainError, outlastOutage } from "../../robots/redis/errors.ts";
 import {
@@ -507,10 +507,7 @@ export class Host {
     const cause = describeExit(exit);
     const hasCrashed = record.state === "running" && (exit.wasFrozen || !child.isKilled);
     const hasFailedToStart = hasCrashed && !child.hasJoined;
-    this.#startReasons.set(
-      record.robot,
-      record.state === "leaving" ? "moved to balance the hosts" : cause,
-    );
+    this.#startReasons.set(record.robot, record.state === "leaving" ? MOVED : cause);
     const next = this.#robots.exited(record, hasFailedToStart ? 0 : exit.uptimeMs);
     if (next === undefined) return;
     if (hasFailedToStart) this.#countFailedStart(record.robot, cause);
@@ -532,9 +529,9 @@ export class Host {
     };
     if (next !== "failed")
       this.#options.logger.info({ event: "robot-ended", ...logFields, delayMs: next });
-    void this.#report(record.robot, child.generation, "died", signal ?? `exit code ${code}`).catch(
-      () => {},
-    );
+    const isMoving = this.#startReasons.get(record.robot) === MOVED;
+    const reason = isMoving ? MOVED : (signal ?? `exit code ${code}`);
+    void this.#report(record.robot, child.generation, "died", reason).catch(() => {});
     if (next === "failed") return this.#giveUp(child, cause);
     // If Redis is unavailable, a host will restart the robot once its lease expires.
     await this.#updateRoster(child, "restarting").catch(() => {});

@@ -8,10 +8,11 @@ import { type FaultPlan, isPartitionRule } from "../../lib/faults/plan.ts";
 import { formatList, pluralize } from "../../lib/format.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import { ownCommand } from "../../lib/platform/own_command.ts";
-import { groupNames, groupOf, groupSize } from "../../robots/redis/robot_groups.ts";
+import { pieceCount } from "../../robots/redis/piece_store.ts";
+import { groupNames, groupOf } from "../../robots/redis/robot_groups.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import { secretCodec } from "../../robots/secret/codec.ts";
-import { NO_PROGRESS } from "./progress_text.ts";
+import { describeLoading, isPlural, NO_PROGRESS } from "./progress_text.ts";
 import type { RunTally } from "./run_tally.ts";
 
 /** How long the best robot must have learned nothing before the missing words are counted. */
@@ -23,6 +24,10 @@ const SETTLED_MS = 1000;
  */
 const STALL_MS = 5000;
 const STALL_ROUNDS = 20;
+
+/** Large words extend `STALL_MS` by the time that they need at 0.2 Mbit/s, up to a maximum. */
+const SLOW_LINK_BYTES_PER_SECOND = 25_000;
+const STALL_MS_MAX = 30_000;
 
 export interface Obstacle {
   /** A sentence for the user. */
@@ -42,6 +47,8 @@ export interface SupervisionState {
   readonly isQueuePaused?: boolean;
   /** The robot that the winner key names. It is needed only if a process is missing. */
   readonly claimant?: RobotId | undefined;
+  /** The number of pieces of shares that Redis has. @default all */
+  readonly sharePieces?: number;
 }
 
 interface DiagnosedRun {
@@ -55,23 +62,30 @@ interface DiagnosedRun {
 export class ObstacleDetector {
   readonly #run: DiagnosedRun;
   readonly #initialSlots: ReadonlySet<RobotId>;
+  readonly #stallMs: number;
   /** The most words that any process knows, and since when. */
   #best = { known: -1, sinceMs: 0 };
-  /** The state of the tally when the sum of known words or the fault plan last changed. */
-  #progress = { knownWords: -1, rules: "", sinceMs: 0, ticks: 0 };
+  /** The state of the tally when the sum of known words or the causes of a stall last changed. */
+  #progress = { knownWords: -1, causes: "", sinceMs: 0, ticks: 0 };
   /** Cache for `#findExclusiveWords`, which decodes every share. */
   readonly #exclusiveWords = new Map<string, number[]>();
 
   constructor(run: DiagnosedRun) {
     this.#run = run;
     this.#initialSlots = new Set(groupNames(run.config));
+    // All processes may be receiving a word over the same link.
+    const { bytes, wordCount } = run.config.secret;
+    const inFlightBytes = (this.#initialSlots.size * bytes) / Math.max(1, wordCount);
+    const transferMs = 1000 * Math.floor(inFlightBytes / SLOW_LINK_BYTES_PER_SECOND);
+    this.#stallMs = Math.min(STALL_MS + transferMs, STALL_MS_MAX);
   }
 
   /** Returns what keeps the run from finishing, if anything. Call it about once per second. */
   diagnose(supervision: SupervisionState, nowMs: number): Obstacle | undefined {
     const { unattended, failed, plan, claimant } = supervision;
     const { config, tally } = this.#run;
-    const isStalled = this.#trackProgress(plan, nowMs);
+    const restore = this.#describeRestore(supervision);
+    const isStalled = this.#trackProgress(plan, restore !== undefined, nowMs);
     const silent = isStalled ? this.#findSilent(nowMs) : [];
     const winner = claimant ?? tally.winner;
     if (winner !== undefined) return this.#diagnoseWinner(winner, supervision, silent);
@@ -92,10 +106,20 @@ export class ObstacleDetector {
     if (effect) return this.#waitForHost(absent, effect, supervision);
     const isBlocked = config.waitForAll ? tally.complete < config.robots : tally.complete === 0;
     if (!isStalled || !isBlocked || tally.missing > 0) return undefined;
+    const transfer = restore ?? describeLoading(tally);
+    if (transfer !== undefined) return { reason: `${NO_PROGRESS}${transfer}`, isFatal: false };
     const faults = plan.rules.map(describeRule).join("; ") || "none";
     const cause = silent.length > 0 ? `${describeSilence(silent)}; ` : "";
     const reason = `${NO_PROGRESS}the robots have stopped learning words (${cause}faults: ${faults})`;
     return { reason, isFatal: false };
+  }
+
+  #describeRestore({ sharePieces = Infinity }: SupervisionState): string | undefined {
+    const total = this.#run.shares
+      .values()
+      .reduce((sum, { length }) => sum + pieceCount(length), 0);
+    if (sharePieces >= total) return undefined;
+    return `Redis lost the shares; ${Math.floor((100 * sharePieces) / total)}% restored so far`;
   }
 
   /** Only the robot that holds the winner key may write the file and end the run. */
@@ -146,17 +170,17 @@ export class ObstacleDetector {
   }
 
   /** Returns whether gossip has stalled. */
-  #trackProgress(plan: FaultPlan, nowMs: number): boolean {
+  #trackProgress(plan: FaultPlan, isRestoring: boolean, nowMs: number): boolean {
     const { robots, knownWords, ticks, started } = this.#run.tally;
     const known = robots.values().reduce((most, robot) => Math.max(most, robot.known), 0);
     if (known !== this.#best.known) this.#best = { known, sinceMs: nowMs };
-    // A stall under the previous faults says nothing about the current ones.
-    const rules = JSON.stringify(plan.rules);
-    if (knownWords !== this.#progress.knownWords || rules !== this.#progress.rules) {
-      this.#progress = { knownWords, rules, sinceMs: nowMs, ticks };
+    // A stall under earlier faults, or during a restore, says nothing about the current faults.
+    const causes = JSON.stringify([plan.rules, isRestoring]);
+    if (knownWords !== this.#progress.knownWords || causes !== this.#progress.causes) {
+      this.#progress = { knownWords, causes, sinceMs: nowMs, ticks };
     }
     const rounds = (ticks - this.#progress.ticks) / started;
-    return nowMs - this.#progress.sinceMs >= STALL_MS && rounds >= STALL_ROUNDS;
+    return nowMs - this.#progress.sinceMs >= this.#stallMs && rounds >= STALL_ROUNDS;
   }
 
   /** Says why the run needs `slots`, or returns `undefined` if it can finish without them. */
@@ -221,8 +245,4 @@ function describeFailure(slots: readonly RobotId[]): string {
 
 function describeSilence(slots: readonly RobotId[]): string {
   return `${formatList(slots)} ${isPlural(slots) ? "have" : "has"} stopped reporting`;
-}
-
-function isPlural(slots: readonly RobotId[]): boolean {
-  return slots.length > 1 || groupSize(slots[0]!) > 1;
 }

@@ -55,7 +55,7 @@ export function printOutcome(outcome: RunOutcome, { json, wallMs }: OutcomeOptio
 }
 
 export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs): TerminalLine[] {
-  const { result, directory, isReportMissing } = outcome;
+  const { result, directory, isReportMissing, processFaults = [] } = outcome;
   const { messages, convergedMs } = result;
   const list = (name: string, parts: readonly string[]): TerminalLine[] =>
     wrapItems(
@@ -67,6 +67,8 @@ export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs
   const faults = Object.entries(others)
     .filter(([, count]) => count > 0)
     .map(([kind, count]) => `${formatThousands(count)} ${kind}`);
+  for (const [rule, count] of processFaults)
+    faults.push(`${glyphs.times}${formatThousands(count)} ${rule}`);
   const robots = [
     `${formatThousands(result.robots)} configured`,
     `${formatThousands(result.robotsStarted)} started`,

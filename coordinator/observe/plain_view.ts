@@ -17,7 +17,7 @@ import { hasEnded } from "../../robots/redis/run_config.ts";
 import type { RunView, RunWatcher } from "./run_view.ts";
 import { ASCII } from "../../ui/terminal/glyphs.ts";
 import { renderLine } from "../../ui/terminal/line.ts";
-import { warningOf } from "./run_tally.ts";
+import { MOVED, warningOf } from "./run_tally.ts";
 import { secretLines, WordRevealer } from "./secret_lines.ts";
 import { plainText } from "../../ui/terminal/text.ts";
 import { printText } from "../../ui/terminal/wrap.ts";
@@ -79,6 +79,8 @@ export class PlainView implements RunWatcher {
       this.#line(view, event.reason ? describeObstacle(event.reason) : "the run can continue");
     else if (kind === "written" && event.file?.path)
       this.#line(view, `${robot} wrote ${event.file?.path}`);
+    else if (kind === "died" && event.reason === MOVED)
+      this.#line(view, `${robot} is moving to another host`);
     else if (kind === "died" && view.tally.isDown(robot)) this.#line(view, `${robot} is down`);
     else if (kind === "restarted")
       this.#line(view, `${robot} was restarted (generation ${event.generation})`);

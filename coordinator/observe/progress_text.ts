@@ -32,7 +32,20 @@ export function describeWaiting(tally: RunTally): string | undefined {
 }
 
 /** Names the robots that are down, or returns `undefined` if there are none. */
-export function describeDown({ down }: RunTally): string | undefined {
+export function describeDown(tally: RunTally): string | undefined {
+  const down = tally.down.filter((slot) => !tally.isLoading(slot));
   if (down.length === 0) return undefined;
-  return `${formatList(down)} ${down.length > 1 || groupSize(down[0]!) > 1 ? "are" : "is"} down`;
+  return `${formatList(down)} ${isPlural(down) ? "are" : "is"} down`;
+}
+
+/** Names the robots that are downloading their shares, or returns `undefined` if there are none. */
+export function describeLoading(tally: RunTally): string | undefined {
+  const slots = [...tally.robots.keys()].filter((slot) => tally.isLoading(slot));
+  if (slots.length === 0) return undefined;
+  return `${formatList(slots)} ${isPlural(slots) ? "are loading their shares" : "is loading its share"}`;
+}
+
+/** Checks whether a nonempty list of robots or groups stands for more than one robot. */
+export function isPlural(slots: readonly string[]): boolean {
+  return slots.length > 1 || groupSize(slots[0]!) > 1;
 }

@@ -49,7 +49,7 @@ export function robotRows({ tally, slots, config, backlogs }: RunView): RobotRow
       restarts: robot?.restarts ?? 0,
       host: plainText(robot?.host ?? ""),
       started: robot !== undefined,
-      down: tally.isDown(name),
+      down: tally.isDown(name) && !tally.isLoading(name),
       winner: winner === name,
     };
   });

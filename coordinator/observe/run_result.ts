@@ -6,7 +6,7 @@
 import { describeDown, formatRobotCount } from "./progress_text.ts";
 import type { MessageCounts, RunTally } from "./run_tally.ts";
 import type { SecretManifest } from "../../robots/redis/run_config.ts";
-import { formatDuration } from "../../lib/format.ts";
+import { formatDuration, pluralize } from "../../lib/format.ts";
 
 /** The interruption that is recorded when the user stops a run. */
 export const STOP_REASON = "stopped before any robot won";
@@ -119,7 +119,11 @@ export function explainTimeout(tally: RunTally, timeoutMs: number): string {
   if (startError !== undefined) return `${knew}; ${startError}`;
   // The run has ended, so it is no longer waiting for anything.
   const cause = tally.obstacle?.replace(/; waiting for .*/, "") ?? describeDown(tally);
-  const progress = cause === undefined ? knew : `${knew}; ${cause}`;
+  const restarts =
+    tally.obstacle === undefined &&
+    tally.restarts > 0 &&
+    `robots lost their words in ${pluralize(tally.restarts, "restart")}`;
+  const progress = [knew, restarts, cause].filter(Boolean).join("; ");
   if (tally.missing === 0) return progress;
   return `${progress}; ${formatRobotCount(tally.missing, tally)} never started (add robots with 'hearsay host' or 'hearsay robot', or lower --robots)`;
 }

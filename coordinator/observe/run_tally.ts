@@ -79,6 +79,9 @@ export function warningOf({ kind, reason, robot, host }: HearsayEvent): string |
  */
 export const HOST_GONE = "its host is gone";
 
+/** Reason of a `died` event for a process that its host has stopped so that another host runs it. */
+export const MOVED = "moved to balance the hosts";
+
 /** Begins the warning with which a host reports a robot that fails to start. */
 export const CANNOT_START = "cannot start";
 
@@ -96,6 +99,8 @@ export class RunTally {
   readonly robots = new Map<string, RobotTally>();
   /** Maps each fault rule's description to the number of times the rule fired. */
   readonly fired = new Map<string, number>();
+  /** The keys of `fired` whose faults do not appear in `messages`, such as crashes. */
+  readonly processFaults = new Set<string>();
   readonly violationReasons: string[] = [];
   /** Maps each warning to the time of its latest report. The most recent warning is last. */
   readonly warnings = new Map<string, number>();
@@ -182,6 +187,11 @@ export class RunTally {
     return this.#deadGenerations.has(slot);
   }
 
+  /** Returns whether a process is in the middle of a long download of its shares. */
+  isLoading(slot: string): boolean {
+    return this.robots.get(slot)?.blockedReason.startsWith("is loading its share") === true;
+  }
+
   apply(event: HearsayEvent): void {
     const warning = warningOf(event);
     if (warning?.startsWith(`${event.robot}: ${CANNOT_START}`))
@@ -222,6 +232,7 @@ export class RunTally {
         this.ticks += count;
         break;
       case "faulted":
+        if (event.reason) this.processFaults.add(event.reason);
         this.#fire(event, count);
         break;
       case "restarted":
@@ -325,6 +336,10 @@ export class RunTally {
     if (event.lamport) robot.lamport = event.lamport;
     if (event.knownWords) robot.knownWords = event.knownWords;
     const progress = progressOf(event);
+    // No event marks the end of a download that began after the start.
+    const hasLoaded = progress && (progress.known > robot.known || progress.complete > 0);
+    if ((hasLoaded || event.kind === "died") && this.isLoading(event.robot))
+      robot.blockedReason = "";
     if (progress)
       Object.assign(robot, progress, { started: Math.max(robot.started, progress.started) });
     if (progress) this.startErrors.delete(event.robot);

@@ -59,6 +59,8 @@ export interface RunOutcome {
   readonly isReportMissing?: boolean;
   /** Whether any robot ran on a host other than the coordinator's. */
   readonly hasRemoteRobots: boolean;
+  /** Description and count of each fault that fired and is not in `result.messages`. @default none */
+  readonly processFaults?: readonly (readonly [rule: string, count: number])[];
   /** Descriptions of the fault rules that never fired. */
   readonly neverFired: readonly string[];
   /** Warnings that robots and hosts reported. */

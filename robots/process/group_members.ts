@@ -175,7 +175,7 @@ export class GroupMembers {
   async fetchMissingShares(): Promise<void> {
     const { context, shares } = this.#options;
     const missing = membersOf(context.group).filter((robot) => !shares.has(robot));
-    for (const [robot, share] of await context.store.shares(missing, { attempt: outlastOutage })) {
+    for (const [robot, share] of await loadShares(context, missing)) {
       this.#find(robot)?.addShare(share);
       shares.set(robot, share);
     }
@@ -230,4 +230,22 @@ export class GroupMembers {
     instance.context.reporter.record("restarted", { alone: true });
     instance.start();
   }
+}
+
+/** Downloads the shares of `robots`. A long download reports progress, which keeps the run open. */
+export function loadShares(
+  context: Pick<GroupMembersOptions["context"], "store" | "reporter" | "group" | "generation">,
+  robots: readonly RobotId[],
+): Promise<Map<RobotId, Uint8Array>> {
+  const { store, reporter, group, generation } = context;
+  return store.shares(robots, {
+    attempt: outlastOutage,
+    onProgress: (progress) => {
+      reporter.forRobot(group, generation).record("hindered", {
+        alone: true,
+        fields: { reason: `is loading its share: ${progress}` },
+      });
+      reporter.send().catch(() => {});
+    },
+  });
 }

@@ -16,10 +16,9 @@ import { type ActivePlan, activatePlan } from "./active_fault_plan.ts";
 import type { GroupContext } from "./context.ts";
 import { EventReporter } from "./event_reporter.ts";
 import { GroupClaimant } from "./group_claimant.ts";
-import { GroupMembers, type GroupMembersOptions } from "./group_members.ts";
+import { GroupMembers, type GroupMembersOptions, loadShares } from "./group_members.ts";
 import { GroupNetwork } from "./group_network.ts";
 import type { ControlCommand } from "./host_protocol.ts";
-import { outlastOutage } from "../redis/errors.ts";
 
 /** Polling interval for the run state, peer list and fault plan. */
 const POLL_MS = 250;
@@ -130,16 +129,7 @@ export class RobotGroup {
     ]);
     if (run === undefined) throw new Error(`run ${store.run} not found`);
     const reporter = new EventReporter(store, group, generation, host);
-    const shares = await store.shares(members, {
-      attempt: outlastOutage,
-      onProgress: (progress) => {
-        reporter.forRobot(group, generation).record("hindered", {
-          alone: true,
-          fields: { reason: `is loading its share: ${progress}` },
-        });
-        reporter.send().catch(() => {});
-      },
-    });
+    const shares = await loadShares({ store, reporter, group, generation }, members);
     // The shares of a run that has ended may have been erased. The first poll then stops the group.
     if (shares.size < shareCount && !hasEnded((await store.poll()).state)) {
       throw new Error(`cannot find robot ${group}'s share of the secret in Redis`);

@@ -178,8 +178,13 @@ export function* fieldBatches<Field>(fields: readonly Field[]): Generator<Field[
   for (let at = 0; at < fields.length; at += FIELDS_MAX) yield fields.slice(at, at + FIELDS_MAX);
 }
 
+/** Returns the number of pieces in which a value of this size is stored. */
+export function pieceCount(bytes: number): number {
+  return Math.floor(bytes / PIECE_BYTES) + 1;
+}
+
 function piecesOf<Name extends string>(name: Name, bytes: number): ValuePiece<Name>[] {
-  return Array.from({ length: Math.floor(bytes / PIECE_BYTES) + 1 }, (_, i) => ({
+  return Array.from({ length: pieceCount(bytes) }, (_, i) => ({
     name,
     field: i === 0 ? name : `${name}/${i}`,
     start: i * PIECE_BYTES,

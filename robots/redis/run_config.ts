@@ -28,6 +28,11 @@ export interface RunConfig {
   readonly gossipMs: number;
   readonly quietMs: number;
   readonly timeoutMs: number;
+  /**
+   * Time without progress after which the run ends. If it is set, `timeoutMs` limits only a run
+   * that repeats its work or has lost its coordinator. @default none
+   */
+  readonly idleTimeoutMs?: number | undefined;
   readonly inboxMax: number;
   readonly exchange: Exchange;
   readonly fanout: number;

@@ -7,7 +7,7 @@ import type { RedisClient } from "./client.ts";
 import { StreamEntry } from "../transport/stream_entry.ts";
 
 /** Number of stream entries to fetch per request. A full page is a few hundred kilobytes. */
-const PAGE_ENTRIES = 1000;
+export const PAGE_ENTRIES = 1000;
 
 type Rows = [Buffer, Buffer[]][];
 

@@ -37,7 +37,7 @@ const upload = (percent: number): HearsayEvent => ({
 /** Starts to monitor a run of two robots and eight words, which times out after a minute. */
 async function setUp(settings: Partial<RunConfig> = {}, idleTimeoutMs?: number) {
   const advance = stopClock();
-  const { store } = await makeRun({ config: settings });
+  const { store } = await makeRun({ config: { ...settings, idleTimeoutMs } });
   const { redis, keys } = store;
   const pending: HearsayEvent[] = [];
   const read = vi
@@ -53,7 +53,6 @@ async function setUp(settings: Partial<RunConfig> = {}, idleTimeoutMs?: number) 
     slots: [r1, r2],
     shares: await store.shares([r1, r2]),
     preview: ["one"],
-    options: { idleTimeoutMs },
     watcher: { update, note: () => {}, wantsBacklogs: true },
     startedAtMs: monotonicNowMs(),
   } as unknown as RunContext;
@@ -236,11 +235,50 @@ describe("the timeout", () => {
     const { poll, termination } = await setUp({}, idleTimeoutMs);
     for (const step of [1, 2, 3]) await poll(18_000, event(step));
     expect(termination).toEqual({});
-    await poll(18_000, event(4));
+    await poll(9000, event(4));
+    await poll(9000);
     expect(termination.timeout !== undefined).toBe(hasTimedOut);
-    await poll(31_000);
+    for (const ms of [9000, 9000, 4000]) await poll(ms);
     expect(termination.timeout).toBeDefined();
   });
+
+  test("is exceeded while any process restores shares", async () => {
+    const { poll, termination, redis, keys } = await setUp({ timeoutMs: 10_000 }, 10_000);
+    for (const piece of [1, 2, 3]) {
+      await redis.hset(keys.shares, `r1/${piece}`, "");
+      await poll(8000);
+    }
+    await poll(8000);
+    expect(termination).toEqual({});
+    await poll(3000);
+    expect(termination.timeout).toBeDefined();
+  });
+
+  test("leaves a coordinator 10 s to catch up after each suspension", async () => {
+    const { poll, termination } = await setUp({}, 60_000);
+    await poll(600_000);
+    await poll(9000, merged(r1, 1, 8));
+    await poll(600_000);
+    await poll(9000);
+    expect(termination).toEqual({});
+    await poll(2000);
+    expect(termination.timeout).toBeDefined();
+  });
+
+  test.for(["an outage", "failed reads", "a backlog"])(
+    "is at most doubled by %s",
+    async (cause) => {
+      const { poll, termination, read, failRedis } = await setUp({}, 15_000);
+      const page = Array.from({ length: 1000 }, (): HearsayEvent => ({ kind: "sent", robot: r1 }));
+      if (cause === "an outage") failRedis();
+      else if (cause === "failed reads") read.mockRejectedValue(new Error("down"));
+      else read.mockResolvedValue(page);
+      for (const ms of [8000, 8000, 7000, 7000]) await poll(ms);
+      expect(termination).toEqual({});
+      await poll(2000);
+      expect(termination.timeout).toBeDefined();
+    },
+  );
 
   test.for([
     [7, false, true],

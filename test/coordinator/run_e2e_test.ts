@@ -261,7 +261,11 @@ describe("the monitor", () => {
       await t.polled();
     }
     expect(await t.state()).toBe("running");
-    t.skip(30_000);
+    // A longer step would look like a suspension of the coordinator.
+    for (let step = 0; step < 5; step++) {
+      await t.polled();
+      t.skip(step < 4 ? 5000 : 9000);
+    }
     expect((await outcome).problems).toEqual([expect.stringMatching(/ 5 min/)]);
   });
 

@@ -178,3 +178,11 @@ test("escapes terminal control sequences", async () => {
   expect(stdout).toContain(String.raw`\u{1b}[2Jbox`);
   expect(stdout).not.toContain("\u001b");
 });
+
+test.for([
+  [undefined, "24 min"],
+  [60_000, "1 min without progress"],
+] as const)("shows the timeout that applies (idle: %s)", async ([idleTimeoutMs, text]) => {
+  const { run } = await makeRun({ config: { timeoutMs: 1_440_000, idleTimeoutMs } });
+  expect((await command("status", run)).stdout).toContain(`, timeout ${text}, `);
+});

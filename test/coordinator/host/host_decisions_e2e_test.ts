@@ -286,7 +286,7 @@ describe("starting robots", () => {
   });
 
   test("hands its newest robot to a host that joins", async () => {
-    const { host, start, addHost, jobs, logged, redis, keys, poll } = await setUp(
+    const { host, start, addHost, jobs, logged, redis, keys, poll, events } = await setUp(
       {},
       { robots: 2 },
     );
@@ -295,6 +295,7 @@ describe("starting robots", () => {
     await eventually(() => jobs().length > 0);
     await poll();
     expect(jobs()).toEqual(["r2: moved to balance the hosts"]);
+    expect(await events()).toEqual(["r2 died: moved to balance the hosts"]);
     expect(host.robots).toEqual([r1]);
     expect(await redis.get(keys.lease(r2))).toBeNull();
     expect(logged("robot-leaving")).toMatchObject([{ robot: r2, share: 1 }]);

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 
 import { ObstacleDetector, type SupervisionState } from "../../../coordinator/observe/obstacles.ts";
-import { describeObstacle } from "../../../coordinator/observe/progress_text.ts";
+import { describeDown, describeObstacle } from "../../../coordinator/observe/progress_text.ts";
 import { explainTimeout } from "../../../coordinator/observe/run_result.ts";
 import { HOST_GONE, RunTally } from "../../../coordinator/observe/run_tally.ts";
 import { createShares } from "../../../coordinator/shares.ts";
@@ -218,4 +218,61 @@ test("reports no stall while the robots keep learning words", () => {
     );
   });
   expect(isStalled).toEqual([false, false, true, false]);
+});
+
+const LOADING: HearsayEvent = {
+  kind: "hindered",
+  robot: "r3",
+  generation: 2,
+  reason: "is loading its share: 5% of 2 MB",
+};
+
+test("does not blame the faults while shares are being restored or loaded", () => {
+  expect(diagnose([6, 6], { sharePieces: 2 })?.reason).toBe(
+    "no progress: Redis lost the shares; 66% restored so far",
+  );
+  expect(diagnose([6, 6], { sharePieces: 3 }, {}, [LOADING])?.reason).toBe(
+    "no progress: r3 is loading its share",
+  );
+});
+
+test.for<[HearsayEvent, boolean, string?]>([
+  [ticked("r3", 0), true],
+  [{ kind: "restarted", robot: "r3" }, true],
+  [ticked("r3", 3), false],
+  [GONE, false, "r3 is down"],
+])("tells a robot that loads its share from one that is down (%#)", ([next, isLoading, down]) => {
+  const tally = new RunTally(["r3"]);
+  for (const event of [GONE, LOADING, { ...next, generation: 2 }]) tally.apply(event);
+  expect([tally.isLoading("r3"), describeDown(tally)]).toEqual([isLoading, down]);
+});
+
+test.for([
+  [65_536, 12_000],
+  [1_000_000, 30_000],
+] as const)("gives words of %i bytes %i ms to arrive", ([wordBytes, stallMs]) => {
+  const secret = { ...RUN_CONFIG.secret, wordCount: 9, bytes: 9 * wordBytes };
+  expect(diagnose([6, 6], {}, { secret }, [], stallMs - 1)).toBeUndefined();
+  expect(diagnose([6, 6], {}, { secret }, [], stallMs)).toBeDefined();
+});
+
+test("the timeout message counts the restarts, unless there is an obstacle", () => {
+  const tally = new RunTally(["r3"]);
+  tally.apply({ ...ticked("r3", 9), generation: 2 });
+  expect(explainTimeout(tally, 5)).toMatch(/word; robots lost their words in 1 restart$/);
+  tally.apply({ kind: "stuck", robot: "", reason: "a cause" });
+  expect(explainTimeout(tally, 5)).toMatch(/word; a cause$/);
+});
+
+test("does not blame the faults for a stall right after a restore", () => {
+  const config = { ...RUN_CONFIG, robots: 1 };
+  const tally = new RunTally(groupNames(config), config);
+  const shares = new Map([[robotId("r1"), Uint8Array.of(1)]]);
+  const detector = new ObstacleDetector({ run: "demo", config, tally, shares });
+  const isStalled = [0, 0, 1, 1].map((sharePieces, i) => {
+    tally.apply(ticked("r1", 3));
+    const supervision = { unattended: [], failed: [], plan: NO_FAULTS, sharePieces };
+    return detector.diagnose(supervision, i * 60_000) !== undefined;
+  });
+  expect(isStalled).toEqual([false, true, false, true]);
 });

@@ -74,6 +74,12 @@ test("formats the summary of a successful run", () => {
   ]);
 });
 
+test("lists the faults that hit processes", () => {
+  expect(draw({ processFaults: [["crash", 5]] })).toContain(
+    "   faults     234 lost · 1 duplicated · 2 delayed · ×5 crash",
+  );
+});
+
 test("wraps the counts of a large run at 80 columns", () => {
   const counts = { robots: 100_000, robotsStarted: 100_000, robotsComplete: 100_000 };
   for (const line of draw({ result: { ...RESULT, ...counts } }))

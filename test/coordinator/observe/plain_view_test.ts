@@ -46,6 +46,10 @@ test.each<[HearsayEvent, string]>([
   [{ kind: "stuck", robot: "" }, "the run can continue"],
   [{ kind: "hindered", robot: "r1", reason: "cannot write /a: full" }, "r1 cannot write /a: full"],
   [{ kind: "written", robot: "r1", file: { path: "/a/b" } }, "r1 wrote /a/b"],
+  [
+    { kind: "died", robot: "r1", reason: "moved to balance the hosts" },
+    "r1 is moving to another host",
+  ],
   [{ kind: "restarted", robot: "r1", generation: 2 }, "r1 was restarted (generation 2)"],
   [{ kind: "invariant-violated", robot: "r1", reason: "other\u001b[2J word" }, "r1: other word"],
 ])("prints a line for the event %j", (event, line) => {

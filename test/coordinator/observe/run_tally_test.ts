@@ -315,3 +315,10 @@ describe("RunTally, event by event", () => {
     ]);
   });
 });
+
+test("tells the faults of processes from those of messages", () => {
+  const tally = new RunTally(["r1"]);
+  tally.apply({ kind: "lost", robot: "r1", reason: "drop" });
+  tally.apply({ kind: "faulted", robot: "r1", reason: "crash" });
+  expect([...tally.processFaults]).toEqual(["crash"]);
+});

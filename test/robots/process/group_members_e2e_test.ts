@@ -160,6 +160,17 @@ test("restarts without a forgotten share, and fetches it if Redis has it", async
   expect(shares.has(r3)).toBe(true);
 });
 
+test("reports the progress of fetching a restored share", async () => {
+  const { members, store, events, context } = await setUp();
+  vi.spyOn(context.reporter, "send").mockResolvedValue();
+  vi.spyOn(store, "shares").mockImplementation(async (_, options) => {
+    options?.onProgress?.("5% of 2 MB");
+    return new Map();
+  });
+  await members.fetchMissingShares();
+  expect(events("hindered")).toMatchObject([{ reason: "is loading its share: 5% of 2 MB" }]);
+});
+
 test("counts a late start from the end of the pause", async () => {
   const { members, tick, deliver } = await setUp({ rules: [LATE], isPaused: true });
   await tick(5000);
