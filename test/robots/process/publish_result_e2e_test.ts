@@ -248,6 +248,18 @@ describe("a publisher", () => {
     ]);
   });
 
+  test("does not end the run if another robot takes the key after the write", async () => {
+    const t = await setUp();
+    const checkReachable = vi.fn<() => void>(fail);
+    const publisher = t.publish({ checkReachable });
+    await eventually(() => checkReachable.mock.calls.length > 0);
+    await t.giveKeyTo(r2);
+    await publisher.reassert();
+    checkReachable.mockReturnValue();
+    await t.rested();
+    expect(await t.state()).toBe("running");
+  });
+
   test("restores its claim and the outcome after data loss", async () => {
     const t = await setUp();
     const publisher = t.publish();
