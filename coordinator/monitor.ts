@@ -410,6 +410,7 @@ export class RunMonitor {
     );
     await store.restore({ config, state, startedAtMs }, shares, async () => {
       await store.restoreGenerations(generations);
+      await restoreClaim(store, this.tally);
       if (preview !== undefined) await store.setPreview(preview);
     });
   }

@@ -1,8 +1,8 @@
 /**
  * Protects a claim of the winner key against a Redis failover: confirms the claim with the replicas
  * and detects when the primary that decided it has been replaced. On a server without replicas, it
- * adds one INFO command next to the claim and never waits. See docs/robots/redis.md for the
- * guarantees.
+ * adds one INFO command next to the claim and waits only after possible data loss. See
+ * docs/robots/redis.md for the guarantees.
  *
  * @module
  */
@@ -20,6 +20,9 @@ import type { ClaimOutcome } from "../secret/winner_protocol.ts";
 /** Interval between checks of the replication ID. It also bounds the delay of a shutdown. */
 const POLL_MS = 250;
 
+/** Limit on consecutive grace periods, so that a robot that keeps reconnecting can still win. */
+const YIELD_MS_MAX = 3 * FAILOVER_GRACE_MS;
+
 export interface GuardedClaim {
   readonly outcome: ClaimOutcome;
   /** How long the winner must keep the run open after writing, so that a double write is seen. */
@@ -35,6 +38,7 @@ export class ClaimGuard {
   readonly #replication: ReplicationSource;
   /** The primary that decided the latest claim. */
   #primary: ReplicationState | undefined;
+  #yieldingSinceMs: number | undefined;
   #closed = false;
 
   constructor(replication: ReplicationSource) {
@@ -93,6 +97,22 @@ export class ClaimGuard {
   async yieldToWinner(): Promise<void> {
     const untilMs = monotonicNowMs() + FAILOVER_GRACE_MS;
     while (!this.#closed && monotonicNowMs() < untilMs) await sleep(POLL_MS);
+  }
+
+  /**
+   * Checks whether a robot without the claim must still wait for a possible winner to restore the
+   * key on a server without replicas.
+   *
+   * @param sinceLossMs Time since Redis may last have lost data.
+   * @param leftMs Time until the run's timeout. It is negative if the run has been extended.
+   * @throws Error if Redis is unavailable.
+   */
+  async mustYield(sinceLossMs: number, leftMs: number): Promise<boolean> {
+    // Leave at least half of the remaining time for publishing.
+    if (sinceLossMs >= FAILOVER_GRACE_MS || (leftMs > 0 && sinceLossMs >= leftMs)) return false;
+    if ((await this.#replication.state()).isReplicated) return false;
+    this.#yieldingSinceMs ??= monotonicNowMs();
+    return monotonicNowMs() - this.#yieldingSinceMs < YIELD_MS_MAX;
   }
 
   /** Ends all waits. */

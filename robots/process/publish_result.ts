@@ -153,7 +153,7 @@ export class ResultPublisher {
 
   /** Claims the winner key on the current primary and performs the steps that remain. */
   async #publishOnPrimary(secret: Uint8Array, claim: Claim): Promise<void> {
-    const { run, reporter } = this.#options;
+    const { reporter } = this.#options;
     const result = await this.#retry("claim", () =>
       this.#guard.claim(() => this.#sendClaim(claim)),
     );
@@ -166,14 +166,18 @@ export class ResultPublisher {
       // crashed before reporting it.
       this.#reportWin(claim, result);
       if (!(await this.#write(secret, claim.digest))) return;
-      const nowMs = monotonicNowMs();
-      const leftMs = run.startedAtMs + run.config.timeoutMs - nowMs;
-      this.#announceAtMs = nowMs + result.holdMs * Math.min(1, leftMs / TIME_LEFT_MS_MIN);
+      const holdMs = result.holdMs * Math.min(1, this.#timeLeftMs() / TIME_LEFT_MS_MIN);
+      this.#announceAtMs = monotonicNowMs() + holdMs;
     }
     // Send the buffered events first, because observers stop reading events once the run has ended.
     await this.#retry("report", () => reporter.send());
     if (await this.#guard.waitForFailover(this.#announceAtMs)) return;
     await this.#retry("announce", () => this.#announce());
+  }
+
+  #timeLeftMs(): number {
+    const { run } = this.#options;
+    return run.startedAtMs + run.config.timeoutMs - monotonicNowMs();
   }
 
   #reportWin({ digest }: Claim, { outcome, warning }: GuardedClaim): void {
@@ -198,8 +202,14 @@ export class ResultPublisher {
   async #sendClaim(claim: Claim): Promise<ClaimOutcome> {
     const { store, faults } = this.#options;
     const send = async (): Promise<ClaimOutcome> => {
+      const [isReplaced, sinceLossMs] = await Promise.all([
+        store.isReplaced(),
+        store.sinceDataLossMs(),
+      ]);
       // The winner key of another run with the same name must not decide this claim.
-      if (await store.isReplaced()) throw new Error("a newer run has taken over the name");
+      if (isReplaced) throw new Error("a newer run has taken over the name");
+      if (!this.#steps.holds && (await this.#guard.mustYield(sinceLossMs, this.#timeLeftMs())))
+        throw new Error("Redis may have lost the winner key; waiting for a winner to restore it");
       return claimWinner(store.redis, store.keys, claim);
     };
     return faults?.()?.claim(send) ?? send();

@@ -188,6 +188,7 @@ export class RunStore {
   #epoch: string | undefined;
   /** The connection over which this store last knew that Redis had its data. */
   #connection: unknown;
+  #restoredAtMs = -Infinity;
   /** The newest fault plan that this store has seen. Data loss cannot bring back an older one. */
   #faults: StoredFaults = { version: undefined, plan: NO_FAULTS };
   readonly #queues = new Set<string>();
@@ -327,6 +328,12 @@ export class RunStore {
     return epoch === undefined || epoch !== this.#epoch || connection !== this.#connection;
   }
 
+  /** Returns the time since this store last restored the run: 0 if that is due, Infinity if never. */
+  async sinceDataLossMs(): Promise<number> {
+    const epoch = await this.redis.hget(this.keys.run, "epoch");
+    return this.hasLostData(epoch ?? undefined) ? 0 : monotonicNowMs() - this.#restoredAtMs;
+  }
+
   /**
    * Restores missing or outdated data without overwriting newer values. Returns the current epoch,
    * which another process may have created. Does nothing if a newer run has taken over the name.
@@ -357,6 +364,7 @@ export class RunStore {
     pipeline.hget(this.keys.run, "epoch");
     const epoch = (await execAll(pipeline)).at(-1) as string | null;
     await restoreMore();
+    this.#restoredAtMs = monotonicNowMs();
     this.#connection = connection;
     this.#epoch = epoch ?? undefined;
     this.#restoringShares ??= this.storeShares(shares)

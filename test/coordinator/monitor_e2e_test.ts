@@ -124,6 +124,14 @@ describe("polling", () => {
     }
   });
 
+  test("restores the claim of a robot that has written its file after data loss", async () => {
+    const { poll, redis, keys } = await setUp();
+    await poll(0, WRITTEN);
+    await redis.del(keys.run, keys.winner);
+    await poll();
+    expect(await redis.get(keys.winner)).toContain('"r1"');
+  });
+
   test("restores the run, its generations and its obstacle after data loss", async () => {
     const { poll, store, redis, keys, diagnose, published } = await setUp();
     diagnose.mockReturnValue({ reason: "blocked", isFatal: false });

@@ -28,6 +28,30 @@ test("neither waits nor polls on a server without replicas, even after a restart
   expect(waitForReplicas).not.toHaveBeenCalled();
 });
 
+test.each([
+  [false, 4999, 60_000, true],
+  [false, 5000, 60_000, false],
+  [false, 999, 1000, true],
+  [false, 1000, 1000, false],
+  [false, 4999, -1, true],
+  [true, 0, 60_000, false],
+])(
+  "replicated: %s, %i ms after data loss with %i ms left, yields: %s",
+  async (isReplicated, sinceLossMs, leftMs, expected) => {
+    expect(await setUp({ isReplicated }).guard.mustYield(sinceLossMs, leftMs)).toBe(expected);
+  },
+);
+
+test("stops yielding after 15 s of repeated data loss", async () => {
+  const { guard } = setUp({ isReplicated: false });
+  const decisions = [];
+  for (const ms of [0, 14_999, 2]) {
+    vi.advanceTimersByTime(ms);
+    decisions.push(await guard.mustYield(0, 60_000));
+  }
+  expect(decisions).toEqual([true, true, false]);
+});
+
 test("needs no grace period if every replica confirms the claim", async () => {
   expect(await setUp({ replicas: 2 }, 2).guard.claim(win)).toEqual({ outcome: "won", holdMs: 0 });
 });

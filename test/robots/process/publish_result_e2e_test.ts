@@ -19,6 +19,7 @@ import type { RunConfig } from "../../../robots/redis/run_config.ts";
 import { RunStore } from "../../../robots/redis/run_store.ts";
 import { claimWinner, readWinner } from "../../../robots/redis/winner_key.ts";
 import { makeRun, r1, r2, r3, SECRET } from "../../cli/fixture.ts";
+import { stopClock } from "../../coordinator/fakes.ts";
 import { eventually } from "../../support/eventually.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 
@@ -258,6 +259,36 @@ describe("a publisher", () => {
     checkReachable.mockReturnValue();
     await t.rested();
     expect(await t.state()).toBe("running");
+  });
+
+  test.each([
+    ["data loss", r2],
+    ["data loss", r1],
+    ["a reconnect", r2],
+  ])("after %s, delays its first claim, and %s gets the key", async (cause, winner) => {
+    const t = await setUp({ timeoutMs: 60_000 });
+    const { redis, keys } = t.store;
+    const advance = stopClock();
+    t.store.hasLostData(t.context.run.epoch);
+    if (cause === "data loss") await redis.del(keys.run);
+    else {
+      redis.disconnect(true);
+      await new Promise((resolve) => redis.once("ready", resolve));
+    }
+    const claim = vi.fn<PublishingFaults["claim"]>((send) => send());
+    const expectToYield = async () => {
+      claim.mockClear();
+      await eventually(() => claim.mock.calls.length > 2 || existsSync(t.path));
+      expect(await t.claimant()).toBeUndefined();
+    };
+    t.publish({ claim });
+    await expectToYield();
+    await t.store.restore(t.context.run, new Map());
+    await expectToYield();
+    if (winner === r2) await t.giveKeyTo(r2);
+    advance(5001);
+    await t.rested();
+    expect([await t.claimant(), existsSync(t.path)]).toEqual([winner, winner === r1]);
   });
 
   test("restores its claim and the outcome after data loss", async () => {
