@@ -19,6 +19,7 @@ import {
   EXIT_STOPPED,
   EXIT_TERMINATED,
   HEARTBEAT_MS,
+  INJECTED_CRASH,
   LOG_FD,
   SETTINGS_VARIABLE,
 } from "./process/host_protocol.ts";
@@ -51,6 +52,7 @@ async function main(): Promise<number> {
       return RobotGroup.load({
         ...options,
         shareCount,
+        onInjectedCrash: () => send({ kind: "failed", error: INJECTED_CRASH }),
         store: new RunStore(commands, run, settings.runId),
       }).catch((error: unknown) => {
         // These errors come from the program or its input, so another attempt would not help.

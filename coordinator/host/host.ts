@@ -13,6 +13,7 @@ import type { Logger, LogLevel } from "../../lib/platform/logger.ts";
 import { explainIfSlow, pollUntil, sleep } from "../../lib/platform/deadline.ts";
 import { canPauseProcesses } from "../../lib/platform/signal_process.ts";
 import { cannotPauseMessage, refuseProcessPauses } from "./pause.ts";
+import { ownCommand } from "../../lib/platform/own_command.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import { fairShares } from "../policy/fair_share.ts";
@@ -28,7 +29,12 @@ import { type RunDescription, RunStore } from "../../robots/redis/run_store.ts";
 import { LeaseKeeper } from "./lease_keeper.ts";
 import { type ChildExit, describeExit, RobotChild, summarizeError } from "./robot_child.ts";
 import { prepareRobotProgram } from "./robot_program.ts";
-import { EXIT_SUPERSEDED, EXIT_STOPPED } from "../../robots/process/host_protocol.ts";
+import {
+  EXIT_PANIC,
+  EXIT_SUPERSEDED,
+  EXIT_STOPPED,
+  INJECTED_CRASH,
+} from "../../robots/process/host_protocol.ts";
 import { hasEnded, type RosterEntry } from "../../robots/redis/run_config.ts";
 import {
   INITIAL_START,
@@ -40,7 +46,7 @@ import { TickRelay } from "./tick_relay.ts";
 import { Ticks } from "../bullmq/ticks.ts";
 import { readWinner } from "../../robots/redis/winner_key.ts";
 import { groupCount, groupIndex, groupOf, membersOf } from "../../robots/redis/robot_groups.ts";
-import { CANNOT_START, MOVED } from "../observe/run_tally.ts";
+import { CANNOT_START, KEEPS_CRASHING, MOVED } from "../observe/run_tally.ts";
 import { formatDuration } from "../../lib/format.ts";
 import { explainError, outlastOutage } from "../../robots/redis/errors.ts";
 import {
@@ -125,6 +131,10 @@ export class Host {
   readonly #crashes = new Map<RobotId, number>();
   /** The start error that was last reported for each robot, so that retries do not repeat it. */
   readonly #startErrors = new Map<RobotId, string>();
+  /** Repeated failures since the last heartbeat, which shows whether their robots can move. */
+  readonly #newFailures = new Map<RobotId, string>();
+  /** The warning that was last reported for each robot that keeps crashing. */
+  readonly #crashWarnings = new Map<RobotId, string>();
   readonly #robots: HostedRobots<RobotChild>;
   readonly #relay = new TickRelay<RobotChild>((child) => child.tick());
   readonly #ended = Promise.withResolvers<string | undefined>();
@@ -511,8 +521,7 @@ export class Host {
     const next = this.#robots.exited(record, hasFailedToStart ? 0 : exit.uptimeMs);
     if (next === undefined) return;
     if (hasFailedToStart) this.#countFailedStart(record.robot, cause);
-    else if (hasCrashed)
-      this.#crashes.set(record.robot, (this.#crashes.get(record.robot) ?? 0) + 1);
+    else if (hasCrashed) this.#countCrash(record.robot, exit);
     if (exit.wasFrozen) {
       const warning = "warning: its process was frozen, so its host killed it";
       this.#report(record.robot, child.generation, "hindered", warning).catch(() => {});
@@ -549,7 +558,43 @@ export class Host {
   #countFailedStart(robot: RobotId, error: string): void {
     const count = (this.#failedStarts.get(robot) ?? 0) + 1;
     this.#failedStarts.set(robot, count);
-    if (count >= FAILED_STARTS_MAX) this.#reportStartError(robot, error);
+    if (count < FAILED_STARTS_MAX) return;
+    this.#reportStartError(robot, error);
+    this.#newFailures.set(robot, `${CANNOT_START} on host ${this.#options.name}: ${error}`);
+  }
+
+  #countCrash(robot: RobotId, exit: ChildExit): void {
+    // These crashes would happen on any machine.
+    if (exit.error === INJECTED_CRASH || exit.code === EXIT_PANIC) return;
+    const count = (this.#crashes.get(robot) ?? 0) + 1;
+    this.#crashes.set(robot, count);
+    if (count < CRASHES_MAX) return;
+    const problem = `${KEEPS_CRASHING} on host ${this.#options.name}: ${describeExit(exit)}`;
+    this.#newFailures.set(robot, problem);
+  }
+
+  /**
+   * Warns of robots that keep crashing, and gives up a failing pinned robot if it can move.
+   *
+   * @param unpinned Number of robots that no host is pinned to.
+   */
+  async #handleFailures(failures: ReadonlyMap<RobotId, string>, unpinned: number): Promise<void> {
+    const { run, logger } = this.#options;
+    const room = this.#hosts.reduce((sum, host) => sum + (host.provenCapacity ?? host.capacity), 0);
+    const canMove = room >= unpinned + (this.#pinnedRobot === undefined ? 0 : 1);
+    for (const [robot, problem] of failures) {
+      const remedy = `no healthy host has room, so run '${ownCommand()} host ${run}' on another machine`;
+      const warning = canMove ? problem : `${problem}; ${remedy}`;
+      if (problem.startsWith(KEEPS_CRASHING) && this.#crashWarnings.get(robot) !== warning) {
+        logger.warn({ event: "robot-keeps-crashing", robot, warning });
+        await this.#report(robot, 0, "hindered", `warning: ${warning}`);
+        this.#crashWarnings.set(robot, warning);
+      }
+      this.#newFailures.delete(robot);
+      if (!canMove || robot !== this.#pinnedRobot) continue;
+      this.#robots.end();
+      this.#failIfPinned(`${problem}; another host takes it over`);
+    }
   }
 
   #reportStartError(robot: RobotId, error: string): void {
@@ -620,16 +665,20 @@ export class Host {
 
   /** Computes how many robots this host should run and moves any surplus to other hosts. */
   async #balance(slots: readonly RobotId[]): Promise<void> {
+    // A failure during the heartbeat is not reflected in its result, so it waits for the next one.
+    const failures = new Map(this.#newFailures);
     this.#hosts = await this.#registry!.announce(monotonicNowMs(), this.#provenCapacity());
     // Whatever kept this host from renewing its leases may have affected the others too.
     if (monotonicNowMs() - this.#balancedAtMs > LEASE_MS) this.#robots.awaitRecovery(LEASE_MS);
     this.#balancedAtMs = monotonicNowMs();
     this.#followTickQueue(this.#registry!.number);
     const pinned = new Set(this.#hosts.map(({ robot }) => robot));
-    const shares = fairShares(this.#hosts, slots.filter((slot) => !pinned.has(slot)).length);
+    const unpinned = slots.filter((slot) => !pinned.has(slot)).length;
+    const shares = fairShares(this.#hosts, unpinned);
     const share = this.#pinnedRobot === undefined ? (shares.get(this.#id) ?? 0) : 1;
     const robot = this.#robots.balance(share);
     if (robot) this.#options.logger.info({ event: "robot-leaving", robot, share });
+    await this.#handleFailures(failures, unpinned);
     if (!this.#options.addsRobot) return;
     this.#surplusSinceMs = share > 0 ? undefined : (this.#surplusSinceMs ?? monotonicNowMs());
     if (monotonicNowMs() - (this.#surplusSinceMs ?? Infinity) < SURPLUS_MS) return;

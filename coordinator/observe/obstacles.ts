@@ -99,7 +99,9 @@ export class ObstacleDetector {
       const isSettled = isStalled && absent.length === 0 && !plan.rules.some(isPartitionRule);
       const isLastChance = lost.length === this.#initialSlots.size;
       const isFatal = config.waitForAll || isLastChance || (isSettled && this.#othersAgree(lost));
-      const errors = lost.flatMap((slot) => tally.startErrors.get(slot) ?? []).slice(0, 1);
+      const errors = lost
+        .flatMap((slot) => tally.startErrors.get(slot) ?? tally.crashErrors.get(slot)?.text ?? [])
+        .slice(0, 1);
       return { reason: [describeFailure(lost), lostEffect, ...errors].join("; "), isFatal };
     }
     const effect = absent.length > 0 && this.#effectOfAbsence([...absent, ...lost], nowMs);
@@ -135,8 +137,10 @@ export class ObstacleDetector {
     if (plan.rules.some(({ kind }) => kind === "store-amnesia")) return undefined;
     const slot = groupOf(config, winner);
     const effect = `${winner} has won but has not written the file`;
-    if (claimant !== undefined && failed.includes(slot))
-      return { reason: `${describeFailure([slot])}; ${effect}`, isFatal: true };
+    if (claimant !== undefined && failed.includes(slot)) {
+      const cause = tally.crashErrors.get(slot)?.text ?? [];
+      return { reason: [describeFailure([slot]), effect, cause].flat().join("; "), isFatal: true };
+    }
     if (claimant !== undefined && unattended.includes(slot))
       return this.#waitForHost([slot], effect, supervision);
     if (!silent.includes(slot)) return undefined;

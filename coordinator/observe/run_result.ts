@@ -106,6 +106,11 @@ export function resultOf(ending: RunEnding): RunResult {
  * reason that the robot reported.
  */
 export function explainTimeout(tally: RunTally, timeoutMs: number): string {
+  const crashes = [...tally.crashErrors.values()].slice(-1).map(({ text }) => text);
+  return [describeTimeout(tally, timeoutMs), ...crashes].join("; ");
+}
+
+function describeTimeout(tally: RunTally, timeoutMs: number): string {
   const prefix = `timed out after ${formatDuration(timeoutMs)}`;
   if (tally.winner !== undefined) {
     const reason = tally.processOf(tally.winner)?.blockedReason || "did not finish";

@@ -85,6 +85,9 @@ export const MOVED = "moved to balance the hosts";
 /** Begins the warning with which a host reports a robot that fails to start. */
 export const CANNOT_START = "cannot start";
 
+/** Begins the warning with which a host reports a robot that has crashed there repeatedly. */
+export const KEEPS_CRASHING = "keeps crashing";
+
 export class RunTally {
   readonly messages: MessageCounts = {
     sent: 0,
@@ -106,6 +109,8 @@ export class RunTally {
   readonly warnings = new Map<string, number>();
   /** Maps each process that currently fails to start to a sentence with its error. */
   readonly startErrors = new Map<string, string>();
+  /** Maps each process that keeps crashing on its current host to a sentence with the cause. */
+  readonly crashErrors = new Map<string, { host: HearsayEvent["host"]; text: string }>();
   payloadMessages = 0;
   ticks = 0;
   restarts = 0;
@@ -196,6 +201,10 @@ export class RunTally {
     const warning = warningOf(event);
     if (warning?.startsWith(`${event.robot}: ${CANNOT_START}`))
       this.startErrors.set(event.robot, warning.replace(":", ""));
+    if (warning?.startsWith(`${event.robot}: ${KEEPS_CRASHING}`))
+      this.crashErrors.set(event.robot, { host: event.host, text: warning.replace(":", "") });
+    if (event.kind === "restarted" && event.host !== this.crashErrors.get(event.robot)?.host)
+      this.crashErrors.delete(event.robot);
     if (warning !== undefined) return this.#recordWarning(warning, event.atMs ?? 0);
     if (event.kind === "stuck") this.obstacle = event.reason || undefined;
     // Plan changes and the warnings of hosts concern no robot.

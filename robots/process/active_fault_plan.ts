@@ -21,7 +21,7 @@ export interface ActivePlan {
 export async function activatePlan(
   version: string | undefined,
   plan: FaultPlan = NO_FAULTS,
-  { group, run, store, reporter }: GroupContext,
+  { group, run, store, reporter, onInjectedCrash }: GroupContext,
 ): Promise<ActivePlan> {
   if (!plan.rules.some((rule) => isProcessRule(rule) || isStoreRule(rule))) {
     return { version, plan, faults: undefined };
@@ -42,7 +42,10 @@ export async function activatePlan(
     fired: (rule, count) => {
       reporter.record("faulted", { count, reason: describeRule(plan.rules[rule]!) });
     },
-    report: () => reporter.send(),
+    report: () => {
+      onInjectedCrash?.();
+      return reporter.send();
+    },
   });
   return { version, plan, faults };
 }

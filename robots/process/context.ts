@@ -17,6 +17,8 @@ export interface GroupContext {
   readonly generation: number;
   readonly reporter: EventReporter;
   readonly logger: Logger;
+  /** Tells the host that the fault plan is about to crash this process. */
+  readonly onInjectedCrash?: (() => void) | undefined;
 }
 
 /** The context of one generation of one robot. */

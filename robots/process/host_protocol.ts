@@ -76,6 +76,9 @@ export type ChildMessage =
   /** The process is about to exit because of `error`. */
   | { readonly kind: "failed"; readonly error: string };
 
+/** The error of a process that kills itself because the fault plan says so. */
+export const INJECTED_CRASH = "killed by an injected fault";
+
 /** Interval between heartbeats. */
 export const HEARTBEAT_MS = 1000;
 

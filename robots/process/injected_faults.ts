@@ -44,7 +44,7 @@ export interface GroupFaultsOptions {
   readonly redis: RedisClient;
   readonly keys: RunKeys;
   readonly fired: (rule: number, count: number) => void;
-  /** Flushes buffered events. Rejects if Redis is unavailable. */
+  /** Announces an injected crash and flushes buffered events. Rejects if Redis is unavailable. */
   readonly report: () => Promise<void>;
 }
 

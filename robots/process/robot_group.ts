@@ -38,7 +38,7 @@ export type GroupEnd =
   /** The transport failed permanently, or Redis stayed unreachable past the run's timeout. */
   | { readonly kind: "failed"; readonly error: unknown };
 
-export interface RobotGroupOptions {
+export interface RobotGroupOptions extends Pick<GroupContext, "onInjectedCrash"> {
   /** The run's store, with a command connection dedicated to this process. */
   readonly store: RunStore;
   readonly group: RobotId;
@@ -119,7 +119,7 @@ export class RobotGroup {
    * @throws Error if the run does not exist or its data cannot be read.
    */
   static async load(options: RobotGroupOptions): Promise<RobotGroup> {
-    const { store, group, generation, shareCount = 0, host, logger } = options;
+    const { store, group, generation, shareCount = 0, host, logger, onInjectedCrash } = options;
     const members = membersOf(group);
     const [run, sharePieces, restarts, faults] = await Promise.all([
       store.describeOpen(),
@@ -134,7 +134,7 @@ export class RobotGroup {
     if (shares.size < shareCount && !hasEnded((await store.poll()).state)) {
       throw new Error(`cannot find robot ${group}'s share of the secret in Redis`);
     }
-    const context = { store, run, group, generation, reporter, logger };
+    const context = { store, run, group, generation, reporter, logger, onInjectedCrash };
     const activePlan = await activatePlan(faults.version, faults.plan, context);
     return new RobotGroup(options, context, { shares, sharePieces, restarts }, activePlan);
   }

@@ -32,8 +32,8 @@ async function startRun(args: readonly string[], env = {}, url = redisUrl()) {
     store,
     coordinator,
     printed: (text: string) => eventually(() => coordinator.stderr().includes(text)),
-    startHost: (name: string, hostEnv = {}) =>
-      startHearsay(["host", run, "--wait", "5m", "--host-name", name, ...shared], { env: hostEnv }),
+    startHost: (name: string, hostEnv = {}, role = "host") =>
+      startHearsay([role, run, "--wait", "5m", "--host-name", name, ...shared], { env: hostEnv }),
     finish: async () => {
       await unblockClaims(url, run);
       const done = await coordinator.finished;
@@ -118,15 +118,24 @@ test("reports why robots cannot start on a remote host, and moves them to anothe
   expect((await finish()).host).toBe("intact");
 });
 
-test("moves a winner that keeps dying on one host to another", async () => {
+test.each(["host", "robot"])("moves a winner that keeps dying under `%s`", async (role) => {
   const { printed, startHost, finish } = await startRun(["--robots", "1", "--hosted", "0"]);
   const diesAtWrite = inRobots(`const files = require("node:fs/promises");
     files.rename = () => process.kill(process.pid, "SIGKILL");
     require("node:module").syncBuiltinESMExports();`);
-  startHost("broken", diesAtWrite);
-  await printed("r1 was restarted");
+  const broken = startHost("broken", diesAtWrite, role);
+  await printed("r1: keeps crashing on host broken");
   startHost("intact");
   expect(await finish()).toMatchObject({ host: "intact", claims: 1 });
+  expect((await broken.finished).code).toBe(role === "robot" ? 1 : 0);
+});
+
+test("does not blame a host for the crashes of a fault plan", async () => {
+  const faults = JSON.stringify({ rules: [{ kind: "crash-at-write", times: 3 }] });
+  const { coordinator } = await startRun(["--robots", "1", "--faults", faults]);
+  const done = await coordinator.finished;
+  expect(resultOf(done)).toMatchObject({ restarts: 3, claims: 1 });
+  expect(done.stderr).not.toContain("keeps crashing");
 });
 
 test.runIf(IS_LONG)("fails with the error of a robot that never starts", async () => {

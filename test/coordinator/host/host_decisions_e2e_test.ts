@@ -22,7 +22,12 @@ import { TickRelay } from "../../../coordinator/host/tick_relay.ts";
 import { HostLiveness } from "../../../coordinator/policy/host_liveness.ts";
 import { RestartPolicy } from "../../../coordinator/policy/restart_policy.ts";
 import { type RobotId, robotId } from "../../../lib/ids.ts";
-import { EXIT_STOPPED, EXIT_SUPERSEDED } from "../../../robots/process/host_protocol.ts";
+import {
+  EXIT_PANIC,
+  EXIT_STOPPED,
+  EXIT_SUPERSEDED,
+  INJECTED_CRASH,
+} from "../../../robots/process/host_protocol.ts";
 import type { RosterEntry, RunConfig } from "../../../robots/redis/run_config.ts";
 import { RunStore } from "../../../robots/redis/run_store.ts";
 import { claimWinner } from "../../../robots/redis/winner_key.ts";
@@ -381,6 +386,27 @@ describe("commands", () => {
   });
 });
 
+/** Starts r1 of two robots next to another host, and returns a function that crashes r1. */
+async function setUpCrashes(options: Partial<HostOptions>, other: object) {
+  const t = await setUp(options, { robots: 2 });
+  await t.addHost(other);
+  await t.start(r1);
+  const ended = vi.fn<(failure: string | undefined) => void>();
+  void t.host.ended.then(ended);
+  const crash = async (times: number, { joins = true, error = "no memory", code = 3 } = {}) => {
+    for (let i = 0; i < times; i++) {
+      const [child, generation] = [t.processes.at(-1)!, t.processes.length];
+      if (joins) child.report({ kind: "joined" });
+      child.report({ kind: "failed", error });
+      child.exit(code);
+      await t.poll();
+      if (ended.mock.calls.length === 0) await t.reaches("running", generation + 1);
+    }
+  };
+  const warnings = async () => (await t.events()).filter((text) => text!.includes("warning"));
+  return { ...t, ended, crash, warnings };
+}
+
 describe("exits", () => {
   test("restarts a crashed robot with a new generation, even if Redis has lost it", async () => {
     const { start, processes, reaches, events, jobs, logged, redis, keys } = await setUp();
@@ -428,6 +454,45 @@ describe("exits", () => {
     }
     expect(offers).toEqual([undefined, undefined, undefined, 1]);
   });
+
+  test.each([
+    ["keeps crashing", 3, true],
+    ["cannot start", 2, false],
+  ])("gives up a pinned robot that %s if another host has room", async (problem, times, joins) => {
+    const { host, crash, ended, redis, keys, warnings } = await setUpCrashes(PINNED, {
+      capacity: 2,
+    });
+    await crash(times - 1, { joins });
+    expect(ended).not.toHaveBeenCalled();
+    await crash(1, { joins });
+    expect(ended.mock.lastCall?.[0]).toContain(`${problem} on host here: no memory; another host`);
+    expect(await warnings()).toEqual([expect.stringMatching(/on host here: no memory$/)]);
+    await host.close();
+    expect(await redis.exists(keys.lease(r1))).toBe(0);
+  });
+
+  test.each([
+    [PINNED, { capacity: 1 }],
+    [PINNED, { capacity: 0, robot: r2 }],
+    [PINNED, { capacity: 9, provenCapacity: 1 }],
+    [{ capacity: 1 }, { capacity: 1 }],
+  ])("keeps a crashing robot and asks for a host, as %j next to %j", async (options, other) => {
+    const { crash, ended, warnings } = await setUpCrashes(options, other);
+    await crash(4);
+    expect(ended).not.toHaveBeenCalled();
+    expect(await warnings()).toEqual([
+      expect.stringMatching(/keeps crashing on host here: no memory; no healthy host has room/),
+    ]);
+  });
+
+  test.each([{ error: INJECTED_CRASH }, { code: EXIT_PANIC }])(
+    "does not blame the machine for %j",
+    async (exit) => {
+      const { crash, ended, warnings } = await setUpCrashes(PINNED, { capacity: 2 });
+      await crash(3, exit);
+      expect([ended.mock.calls, await warnings()]).toEqual([[], []]);
+    },
+  );
 
   test("reports a frozen process and withdraws its progress", async () => {
     const { start, backoff, reaches, events, redis, keys, advance } = await setUp(

@@ -122,6 +122,13 @@ test.each<[string, RunEnding, RegExp]>([
   expect(problemsOf(run)).toEqual([expect.stringMatching(problem)]);
 });
 
+const crashing: HearsayEvent = {
+  kind: "hindered",
+  robot: "r2",
+  host: "mars",
+  reason: "warning: keeps crashing on host mars: frozen",
+};
+
 test.each<[string, readonly HearsayEvent[], RegExp]>([
   [
     "no robot started",
@@ -134,6 +141,17 @@ test.each<[string, readonly HearsayEvent[], RegExp]>([
     [{ ...unwritable, reason: "cannot claim: no Redis" }, claim],
     /: r2 won but did not finish$/,
   ],
+  [
+    "the winner kept crashing",
+    [claim, crashing, { kind: "restarted", robot: "r2", host: "mars" }],
+    /: r2 won but did not finish; r2 keeps crashing on host mars: frozen$/,
+  ],
+  [
+    "the winner had left the host on which it crashed",
+    [claim, crashing, { kind: "restarted", robot: "r2", host: "venus" }],
+    /: r2 won but did not finish$/,
+  ],
+  ["a robot kept crashing", [crashing], /; r2 keeps crashing on host mars: frozen$/],
   ["no robot could claim", [unclaimable], /: r1 cannot claim: got "junk"$/],
   [
     "the winner and another robot were both blocked",
