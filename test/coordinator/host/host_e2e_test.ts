@@ -88,7 +88,7 @@ test("reports an error that precedes the spawn, and starts the robot once it is 
     .spyOn(RunStore.prototype, "nextGeneration")
     .mockRejectedValue(new RangeError("too many"));
   await startHost(testRun);
-  await waitForWarning(testRun, "r1 cannot start on host here: RangeError: too many");
+  await waitForWarning(testRun, "r1 cannot start on host here: too many");
   failure.mockRestore();
   await eventually(async () => (await command("status", testRun.run)).stderr === "");
   expect((await testRun.store.rosterEntry(r1))?.generation).toBe(1);
