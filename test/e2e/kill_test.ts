@@ -52,10 +52,15 @@ test.runIf(IS_LONG)(
       "--json",
     ];
     const done = await hearsay(["run", ...onSharedRedis(freshRun(), tempDirectory()), ...args]);
+    const hopeless =
+      "warning: no robot can win: --quiet-period 5s is not shorter than --timeout 1s";
     expect(done.stderr.match(/warning: .*/g)).toEqual([
       expect.stringMatching(
         /--kill-every 250ms, the 2 robots have an average uptime of 500 ms.*at least 500ms$/,
       ),
+      // A run prints its own warnings when they occur, and again at the end.
+      hopeless,
+      hopeless,
     ]);
     expect(resultOf(done).winner).toBeNull();
   },
