@@ -1,25 +1,71 @@
 /**
- * The size limits of `run` and `host`.
+ * Fits the robots of `run` and `host` to this machine.
  *
  * @module
  */
 import { availableParallelism, totalmem } from "node:os";
-import { machineFit } from "../../coordinator/policy/machine_fit.ts";
+import { getHeapStatistics } from "node:v8";
+import type { RunOptions } from "../../coordinator/options.ts";
+import {
+  chooseGroupSize,
+  machineFit,
+  type MachineResources,
+  type RobotLoad,
+} from "../../coordinator/policy/machine_fit.ts";
+import { formatThousands } from "../../lib/format.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import type { GroupLayout } from "../../robots/redis/robot_groups.ts";
+import { groupCount, type GroupLayout } from "../../robots/redis/robot_groups.ts";
+import { splitWords } from "../../robots/secret/split.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 
-/** Maximum number of robots in a run. Some fault rules make every process list them all. */
-export const ROBOTS_MAX = 100_000;
+/** Maximum number of robots in a run. One coordinator reads the events of all their processes. */
+export const ROBOTS_MAX = 10_000_000;
+
+/** Returns this machine's resources. Robot processes inherit the limits of this process. */
+export function thisMachine(): MachineResources {
+  return {
+    memoryBytes: Math.min(totalmem(), process.constrainedMemory() || Infinity),
+    heapBytes: getHeapStatistics().heap_size_limit,
+    cores: availableParallelism(),
+  };
+}
 
 /**
- * Checks that this machine can host the robots, and prints a warning if they will be slow.
+ * Returns the groups of a new run, and chooses their size unless the user has.
  *
+ * @throws UserError (exit code 2) if this machine's part does not fit into memory.
+ */
+export function chooseLayout(
+  options: GroupLayout & Pick<RunOptions, "hosted" | "expectedHosts" | "secret" | "chunkBytes">,
+): GroupLayout {
+  const { robots, hosted, secret, chunkBytes } = options;
+  const bytes = secret.length;
+  const wordCount = chunkBytes ? Math.ceil(bytes / chunkBytes) : splitWords(secret).length;
+  const load = { robots, secret: { bytes, wordCount } };
+  const size = options.robotsPerProcess ?? chooseGroupSize(load, options, thisMachine());
+  checkMachine({ ...load, robotsPerProcess: size }, hosted);
+  return size === 1 ? { robots } : { robots, robotsPerProcess: size };
+}
+
+/** Describes the groups that {@linkcode chooseLayout} has chosen. */
+export function describeLayout(run: GroupLayout & Pick<RunOptions, "hosted">): string {
+  const { robots, robotsPerProcess = 1, hosted } = run;
+  const count = groupCount(run);
+  const processes = count === 1 ? "one process" : `${formatThousands(count)} processes`;
+  const here =
+    hosted > 0 && hosted < robots ? `, up to ${groupCount({ ...run, robots: hosted })} here` : "";
+  return `grouping ${formatThousands(robots)} robots into ${processes}${here} (--robots-per-process ${robotsPerProcess})`;
+}
+
+/**
+ * Checks that this machine can host a part of a run, and prints a warning if it will be slow.
+ *
+ * @param hosted Number of robots, which is rounded up to whole groups.
  * @throws UserError (exit code 2) if their processes do not fit into memory.
  */
-export function checkMachine(hosted: GroupLayout): void {
-  const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity);
-  const fit = machineFit(hosted, { memoryBytes, cores: availableParallelism() });
+export function checkMachine(run: RobotLoad, hosted: number): void {
+  const rounded = groupCount({ ...run, robots: hosted }) * (run.robotsPerProcess ?? 1);
+  const fit = machineFit({ ...run, robots: Math.min(rounded, run.robots) }, thisMachine());
   if (fit.kind === "out-of-memory") throw new UserError(`cannot start: ${fit.problem}`, 2);
   if (fit.kind === "slow") printNotice(`warning: ${fit.problem}`);
 }

@@ -11,6 +11,7 @@ import { printNotice } from "../../ui/terminal/wrap.ts";
 import { Host, type HostOptions } from "../../coordinator/host/host.ts";
 import { Leases } from "../../coordinator/host/leases.ts";
 import { checkRobotOrGroup } from "../../coordinator/nemesis/change_faults.ts";
+import { defaultHosted, HOST_PROCESSES_DEFAULT } from "../../coordinator/policy/machine_fit.ts";
 import { checkRequirements, CONNECTIONS } from "../../coordinator/redis_server/requirements.ts";
 import type { FoundRedis } from "../../coordinator/redis_server/find.ts";
 import type { RobotId } from "../../lib/ids.ts";
@@ -24,12 +25,10 @@ import { RunStore } from "../../robots/redis/run_store.ts";
 import { booleanFromEnv, hostNameOption, logLevelOption } from "../shared/shared_options.ts";
 import { onSignals } from "../shared/signals.ts";
 import { durationOption, integerInRange, robotId } from "../shared/values.ts";
-import { checkMachine, ROBOTS_MAX } from "./group_options.ts";
+import { checkMachine, ROBOTS_MAX, thisMachine } from "./group_options.ts";
 import { commandOnRun, type OpenRun, type RunFlags, unknownRun, withStore } from "./open_run.ts";
 import { RETRY_DELAY_MS, RetryUntil } from "./retry_until.ts";
 import { STANDBY_DELAY_MS, StandbyCoordinator } from "./standby_coordinator.ts";
-
-const PROCESSES_DEFAULT = 10;
 
 const EXIT_CODES = `Exit codes: 0 the run ended or the command was stopped; 1 failure; 2 unusable
 arguments.`;
@@ -53,7 +52,7 @@ export function hostCommand(): Command {
   ).addOption(
     new Option(
       "--hosted <n>",
-      `maximum number of robots on this machine (default: enough for ${PROCESSES_DEFAULT} processes)`,
+      `maximum number of robots on this machine, rounded up to whole processes (default: as many as fit, but at most ${HOST_PROCESSES_DEFAULT} with a process each)`,
     )
       .argParser(integerInRange(1, ROBOTS_MAX))
       .env("HEARSAY_HOSTED"),
@@ -116,7 +115,7 @@ Run as the robot named r3:
 
 The command takes over a robot that is not running, along with its part of the
 secret. If all robots are running, it joins as a new robot without words. If the
-run has --robots-per-process, the command runs a whole group of robots.
+run's robots share processes, the command runs a whole group of robots.
 ${EXIT_CODES}`,
   );
 }
@@ -295,14 +294,14 @@ class HostSession {
     description: { config },
   }: OpenRun): Promise<Pick<HostOptions, "capacity" | "pinned" | "addsRobot" | "settleMs">> {
     const flags = this.#flags;
-    const { robotsPerProcess = 1 } = config;
     if (this.#role === "robot") {
       const { robot } = flags;
       if (robot !== undefined) await checkRobotOrGroup(store, robot, `cannot run ${robot}`);
+      checkMachine(config, 1);
       return { capacity: 0, pinned: { robot: robot && groupOf(config, robot) } };
     }
-    const { hosted: robots = PROCESSES_DEFAULT * robotsPerProcess, addRobot = false } = flags;
-    checkMachine({ robots: Math.min(robots, config.robots), robotsPerProcess });
+    const { hosted: robots = defaultHosted(config, thisMachine()), addRobot = false } = flags;
+    checkMachine(config, robots);
     // Other waiting hosts notice the run up to one polling interval later than this one.
     return { capacity: robots, addsRobot: addRobot, settleMs: 2 * RETRY_DELAY_MS };
   }

@@ -52,7 +52,7 @@ import {
 import { DAY_MS, durationOption, runName, integerInRange } from "../shared/values.ts";
 import { RunSession } from "./run_session.ts";
 import { RetryUntil } from "./retry_until.ts";
-import { checkMachine, ROBOTS_MAX } from "./group_options.ts";
+import { chooseLayout, describeLayout, ROBOTS_MAX } from "./group_options.ts";
 import { durationArgument, formatDuration } from "../../lib/format.ts";
 import { ROBOTS_PER_PROCESS_MAX } from "../../robots/redis/robot_groups.ts";
 import type { ListenOptions } from "../../ui/web/http_server.ts";
@@ -180,12 +180,12 @@ export function runCommand(): Command {
     .optionsGroup("Processes and machines:")
     .option(
       "--robots-per-process <n>",
-      "number of robots in each process (default: 1)",
+      "number of robots in each process (default: 1 if that fits, otherwise chosen automatically)",
       integerInRange(1, ROBOTS_PER_PROCESS_MAX),
     )
     .option(
       "--hosted <n>",
-      "maximum number of robots on this machine (default: all)",
+      "maximum number of robots on this machine, rounded up to whole processes (default: all)",
       integerInRange(0, ROBOTS_MAX),
     )
     .option(
@@ -210,7 +210,7 @@ Examples:
   hearsay run --control
   hearsay run --robots 20 --loss 0.3 --kill-every 200ms
   hearsay run --secret-file picture.png --chunk-bytes 4096 --out copy.png
-  hearsay run --robots 10000 --robots-per-process 5000
+  hearsay run --robots 10000 --wait-for-all
 
 Coordinate robots that other machines host:
   hearsay run --redis redis://10.0.0.5 --hosted 0
@@ -240,14 +240,11 @@ async function perform(flags: Flags, command: Command): Promise<void> {
   const again = flags.again === true || booleanFromEnv("HEARSAY_AGAIN");
   const robots = await countRobots(flags, command);
   const checked = await resolveOptions({ ...flags, robots, again });
-  const expectedHosts =
-    flags.discover !== undefined && checked.hosted === 0 ? await discoverHosts(flags.discover) : 0;
   const logsToStderr = command.getOptionValueSource("logLevel") !== "default";
   const options = {
     ...checked,
     ...reproductionOptions(command, checked),
     logsToStderr,
-    expectedHosts,
   };
   const json = flags.json === true || booleanFromEnv("HEARSAY_JSON");
   const live = flags.live && !booleanFromEnv("HEARSAY_NO_LIVE");
@@ -281,6 +278,8 @@ async function perform(flags: Flags, command: Command): Promise<void> {
       createWatcher,
       announce: (watcher) => {
         watcher.note(`run ${options.run}, seed ${options.seed}, ${redis.source}`);
+        if (options.robotsPerProcess !== flags.robotsPerProcess)
+          watcher.note(describeLayout(options));
         if (redis.access?.cliCommand)
           watcher.note(`inspect Redis with: ${redis.access.cliCommand}`);
         for (const warning of redis.warnings) watcher.note(`warning: ${warning}`);
@@ -317,7 +316,7 @@ async function countRobots(
  */
 function reproductionOptions(
   command: Command,
-  { seed, robots }: RunOptions,
+  { seed, robots, robotsPerProcess }: RunOptions,
 ): Pick<RunOptions, "command" | "hidesSecret"> {
   const hidesSecret = command.getOptionValueSource("secret") !== undefined;
   const hidden = { secret: undefined, redis: undefined };
@@ -326,6 +325,8 @@ function reproductionOptions(
     command.getOptionValue("discover") === undefined
       ? {}
       : { discover: undefined, robots: String(robots) };
+  // Another machine might choose other groups.
+  const chosen = { robotsPerProcess: robotsPerProcess?.toString(), seed };
   const display = {
     watch: undefined,
     bind: undefined,
@@ -339,7 +340,7 @@ function reproductionOptions(
     showSecret: undefined,
   };
   return {
-    command: commandLine(command, { ...hidden, ...identity, ...discovered, ...display, seed }),
+    command: commandLine(command, { ...hidden, ...identity, ...discovered, ...display, ...chosen }),
     hidesSecret,
   };
 }
@@ -374,14 +375,19 @@ async function resolveOptions(flags: Flags & { readonly again: boolean }): Promi
       `cannot schedule gossip every ${formatDuration(gossipMs)} with BullMQ: set --gossip-interval to at least ${durationArgument(BULLMQ_PERIOD_MS_MIN)} or use --ticks timer`,
     );
   }
-  checkMachine({ ...flags, robots: hosted });
+  const secret = await readSecret(flags);
+  const chunkBytes = flags.chunkBytes ?? defaultChunkBytes(secret.length);
+  const expectedHosts =
+    flags.discover !== undefined && hosted === 0 ? await discoverHosts(flags.discover) : 0;
+  const layout = chooseLayout({ ...flags, hosted, expectedHosts, secret, chunkBytes });
   const faults = expandRanges(await plannedFaults(flags));
-  if (hosted > 0 && !canPauseProcesses()) refuseProcessPauses(faults, flags, flags.hostName);
+  if (hosted > 0 && !canPauseProcesses()) refuseProcessPauses(faults, layout, flags.hostName);
   const run =
     flags.run ?? (`run-${currentTimestamp()}-${randomBytes(2).toString("hex")}` as RunName);
-  const secret = await readSecret(flags);
   return {
     ...flags,
+    ...layout,
+    expectedHosts,
     run,
     waitForAll: flags.waitForAll === true || booleanFromEnv("HEARSAY_WAIT_FOR_ALL"),
     startsPaused: flags.control,
@@ -391,13 +397,13 @@ async function resolveOptions(flags: Flags & { readonly again: boolean }): Promi
       booleanFromEnv("HEARSAY_SHOW_SECRET"),
     copies,
     ...(flags.timeoutMs === undefined
-      ? defaultTimeouts(flags, secret.length)
+      ? defaultTimeouts({ ...flags, ...layout }, secret.length)
       : { timeoutMs: flags.timeoutMs }),
     hosted,
     directory: flags.again ? repeatDirectoryName(run) : undefined,
     seed: flags.seed ?? randomBytes(4).toString("hex"),
     secret,
-    chunkBytes: flags.chunkBytes ?? defaultChunkBytes(secret.length),
+    chunkBytes,
     faults,
     redisUrl: flags.redis,
     out: flags.out === undefined ? undefined : resolve(flags.out),

@@ -16,6 +16,9 @@ import { RobotBundle } from "./robot_bundle.ts";
  */
 const ROBOTS_PER_SEMI_SPACE_MB = 2500;
 
+/** Limit on the semi-space. The messages in flight do not grow with the group beyond this size. */
+const SEMI_SPACE_MB_MAX = 64;
+
 /**
  * V8 lets a busy heap grow to four times its live size between collections, which would double the
  * memory of a large group.
@@ -39,7 +42,7 @@ export async function prepareRobotProgram(): Promise<void> {
 
 /** Returns the arguments and environment for `process.execPath`. */
 export function robotProgram(robots = 1): { args: string[]; env: Record<string, string> } {
-  const semiSpaceMb = Math.ceil(robots / ROBOTS_PER_SEMI_SPACE_MB);
+  const semiSpaceMb = Math.min(Math.ceil(robots / ROBOTS_PER_SEMI_SPACE_MB), SEMI_SPACE_MB_MAX);
   return {
     args: [
       // With a small semi-space, Yarn Plug'n'Play takes twice as long to load the program.

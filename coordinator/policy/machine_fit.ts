@@ -1,48 +1,146 @@
 /**
- * Estimates whether a machine can run the requested robot processes, and how long they may need.
+ * Estimates what robot processes need: how to group the robots, how many of them a machine can
+ * host, and how long they may take.
  *
  * @module
  */
-import {
-  groupCount,
-  type GroupLayout,
-  ROBOTS_PER_PROCESS_MAX,
-} from "../../robots/redis/robot_groups.ts";
+import { groupCount, type GroupLayout } from "../../robots/redis/robot_groups.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
-import { formatGigabytes, formatThousands } from "../../lib/format.ts";
+import { formatGigabytes, formatThousands, pluralize } from "../../lib/format.ts";
 
 /** Measured private memory of a process with one robot and a small secret. */
 const PROCESS_BYTES = 35e6;
 
+/** Measured memory for each robot of a group, including its messages and uncollected garbage. */
+const ROBOT_BYTES = 3500;
+
+/** The part of the memory that robots use by default. The host and Redis need the rest. */
+const MEMORY_FRACTION = 0.75;
+
 /** Number of processes that saturate one core at the default gossip rate. */
 const PROCESSES_PER_CORE = 50;
 
+/** Number of processes that a host runs by default if each has one robot. */
+export const HOST_PROCESSES_DEFAULT = 10;
+
+/** Number of robots that get a process each on unknown machines: as many as two cores can run. */
+const REMOTE_PROCESSES_MAX = 2 * PROCESSES_PER_CORE;
+
+/** Preferred number of groups. It divides evenly among 2, 3, 4 or 6 hosts or Cluster shards. */
+const GROUPS_PREFERRED = 12;
+
+/** Group size from which the fixed cost of a process is small, so that groups may share a core. */
+const EFFICIENT_GROUP_SIZE = 10_000;
+
+/** Largest default group. It restarts within seconds. */
+const LOCAL_GROUP_SIZE_MAX = 100_000;
+
+/** Largest default group for unknown machines. It fits into a container with 256 MB. */
+const REMOTE_GROUP_SIZE_MAX = 25_000;
+
 export interface MachineResources {
+  /** Physical memory, or the container's limit if that is lower. */
   readonly memoryBytes: number;
+  /** V8's heap limit for each process. */
+  readonly heapBytes: number;
   readonly cores: number;
+}
+
+/** The settings that determine how much memory robots need. */
+export interface RobotLoad extends GroupLayout {
+  readonly secret: Pick<RunConfig["secret"], "bytes" | "wordCount">;
 }
 
 export type MachineFit =
   | { readonly kind: "fits" }
   | { readonly kind: "slow" | "out-of-memory"; readonly problem: string };
 
+/**
+ * Chooses the number of robots per process, which is 1 wherever that fits. If no size fits,
+ * {@linkcode machineFit} rejects the result.
+ *
+ * @param placement The number of robots on this machine, and of other hosts that are known to exist.
+ */
+export function chooseGroupSize(
+  { robots, secret }: RobotLoad,
+  { hosted, expectedHosts = 0 }: { readonly hosted: number; readonly expectedHosts?: number },
+  machine: MachineResources,
+): number {
+  const fitsHere = (robotsPerProcess: number): boolean =>
+    Math.ceil(hosted / robotsPerProcess) <=
+    processesMax({ robots, robotsPerProcess, secret }, machine);
+  const remoteMax = Math.max(REMOTE_PROCESSES_MAX, expectedHosts * HOST_PROCESSES_DEFAULT);
+  if (fitsHere(1) && robots - hosted <= remoteMax) return 1;
+
+  const isLocal = hosted === robots;
+  const sizeMax = Math.min(
+    isLocal ? LOCAL_GROUP_SIZE_MAX : REMOTE_GROUP_SIZE_MAX,
+    hosted > 0 ? heapRobotsMax(secret, machine) : Infinity,
+  );
+  const groupsMin = Math.ceil(robots / sizeMax);
+  const preferred = isLocal
+    ? Math.max(machine.cores, Math.min(GROUPS_PREFERRED, Math.floor(robots / EFFICIENT_GROUP_SIZE)))
+    : Math.max(GROUPS_PREFERRED, expectedHosts);
+  let groups = Math.max(groupsMin, preferred);
+  // Fewer processes need less memory.
+  while (isLocal && groups > groupsMin && !fitsHere(Math.ceil(robots / groups))) groups -= 1;
+  return Math.ceil(robots / groups);
+}
+
+/** Returns the number of robots that a host accepts by default: at least one process's worth. */
+export function defaultHosted(run: RobotLoad, machine: MachineResources): number {
+  const { robotsPerProcess = 1 } = run;
+  const wanted = robotsPerProcess === 1 ? HOST_PROCESSES_DEFAULT : Infinity;
+  return robotsPerProcess * Math.max(1, Math.min(wanted, processesMax(run, machine)));
+}
+
 /** Checks the robots that one machine is to host. A problem names the option that solves it. */
-export function machineFit(
-  hosted: GroupLayout,
-  { memoryBytes, cores }: MachineResources,
-): MachineFit {
+export function machineFit(hosted: RobotLoad, machine: MachineResources): MachineFit {
+  const { robots, robotsPerProcess = 1, secret } = hosted;
+  const { memoryBytes, heapBytes, cores } = machine;
   const processes = groupCount(hosted);
-  const size = Math.min(Math.ceil(hosted.robots / cores), ROBOTS_PER_PROCESS_MAX);
+  const size = chooseGroupSize(hosted, { hosted: robots }, machine);
   const advice = `start the run with --robots-per-process ${size}`;
-  if (processes * PROCESS_BYTES > memoryBytes) {
-    const problem = `${formatThousands(processes)} robot processes need about ${formatGigabytes(processes * PROCESS_BYTES)} of memory, but this machine has ${formatGigabytes(memoryBytes)}; ${advice}`;
+  if (memoryBytesOf(hosted) > memoryBytes) {
+    const need = `about ${formatGigabytes(memoryBytesOf(hosted))} of memory, but this machine has ${formatGigabytes(memoryBytes)}`;
+    const problem =
+      memoryBytesOf({ ...hosted, robotsPerProcess: size }) <= memoryBytes
+        ? `${formatThousands(processes)} robot processes need ${need}; ${advice}`
+        : `hosting ${pluralize(robots, "robot")} needs ${need}; ${processes > 1 ? "lower --hosted, and host the others on more machines" : "add memory, or start the run with fewer robots per process"}`;
     return { kind: "out-of-memory", problem };
   }
-  if (processes > cores * PROCESSES_PER_CORE) {
+  const largest = Math.min(robots, robotsPerProcess);
+  if (largest > heapRobotsMax(secret, machine)) {
+    const problem = `a process with ${formatThousands(largest)} robots may exceed Node's heap limit of ${formatGigabytes(heapBytes)}; ${advice}`;
+    return { kind: "out-of-memory", problem };
+  }
+  if (processes > cores * PROCESSES_PER_CORE && size > robotsPerProcess) {
     const problem = `${formatThousands(processes)} robot processes will overload this machine, whose CPU can run about ${cores * PROCESSES_PER_CORE}; ${advice}`;
     return { kind: "slow", problem };
   }
   return { kind: "fits" };
+}
+
+/** Returns how many of a run's processes a machine can run with room to spare. */
+function processesMax(run: RobotLoad, { memoryBytes, cores }: MachineResources): number {
+  const processBytes = memoryBytesOf({ ...run, robots: run.robotsPerProcess ?? 1 });
+  const fitting = Math.floor((MEMORY_FRACTION * memoryBytes) / processBytes);
+  return Math.min(fitting, cores * PROCESSES_PER_CORE);
+}
+
+function heapRobotsMax(secret: RobotLoad["secret"], { heapBytes }: MachineResources): number {
+  return Math.floor(heapBytes / robotBytesOf(secret));
+}
+
+/** A process stores each word once, however many of its robots know it. */
+function memoryBytesOf(load: RobotLoad): number {
+  const { robots, secret } = load;
+  return groupCount(load) * (PROCESS_BYTES + secret.bytes) + robots * robotBytesOf(secret);
+}
+
+/** A robot has one bit per word in its replica, and another in its summary. */
+function robotBytesOf({ wordCount }: RobotLoad["secret"]): number {
+  return ROBOT_BYTES + (2 * wordCount) / 8;
 }
 
 const TIMEOUT_MS_MIN = 60_000;
@@ -51,7 +149,7 @@ const TIMEOUT_MS_MIN = 60_000;
 const TIMEOUT_MS_PER_ROBOT = 5;
 const TIMEOUT_MS_PER_PROCESS = 2000;
 
-/** Gossip rounds allowed. Even 100,000 robots need fewer than 20. */
+/** Gossip rounds allowed. Even a million robots need fewer than 30. */
 const TIMEOUT_ROUNDS = 100;
 
 /** Slowest rates that the timeout covers: 0.2 Mbit/s for all robots, and 8 KiB per round. */

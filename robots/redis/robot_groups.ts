@@ -7,8 +7,8 @@
 import { type RobotId, robotName } from "../../lib/ids.ts";
 import type { RunConfig } from "./run_config.ts";
 
-/** Maximum group size. A group runs on one core, so a larger one would skip most of its ticks. */
-export const ROBOTS_PER_PROCESS_MAX = 10_000;
+/** Maximum group size. A larger group would approach V8's default heap limit of 4 GB. */
+export const ROBOTS_PER_PROCESS_MAX = 1_000_000;
 
 /** The settings that determine the groups. Every process derives the same groups from them. */
 export type GroupLayout = Pick<RunConfig, "robots" | "robotsPerProcess">;

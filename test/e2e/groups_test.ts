@@ -140,7 +140,13 @@ test.runIf(IS_LONG)(
 );
 
 test("refuses to start more processes than fit the machine and names the option", async () => {
-  const { code, stderr } = await startHearsay(["run", "--robots", "100000"]).finished;
+  const { code, stderr } = await startHearsay([
+    "run",
+    "--robots",
+    "100000",
+    "--robots-per-process",
+    "1",
+  ]).finished;
   expect(code).toBe(2);
   expect(stderr).toMatch(/100,000 robot processes need .* --robots-per-process \d+/);
 });

@@ -36,7 +36,7 @@ describe("usage errors exit with code 2", () => {
       ["watch", "--runs-dir", "/no/such/dir"],
       /no runs found in \/no\/such\/dir/,
     ],
-    ["zero robots", ["run", "--robots", "0"], /--robots.*integer from 1 to 100000/],
+    ["zero robots", ["run", "--robots", "0"], /--robots.*integer from 1 to 10000000/],
     ["a fractional robot count", ["run", "--robots", "2.5"], /--robots.*'2\.5'/],
     ["an empty secret", ["run", "--secret", ""], /1 to \d+ bytes, got 0/],
     ["a missing file", ["run", "--secret-file", "/no/such/file"], /\/no\/such\/file.*no such file/],

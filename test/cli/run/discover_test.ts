@@ -6,6 +6,6 @@ import { ROBOTS_MAX } from "../../../cli/run/group_options.ts";
 test("rejects more robots than a run can have", async () => {
   expect(await discoverRobots("127.0.0.1", ROBOTS_MAX)).toBe(ROBOTS_MAX);
   await expect(discoverRobots("127.0.0.1", ROBOTS_MAX + 1)).rejects.toThrow(
-    "at most 100000 robots",
+    "at most 10000000 robots",
   );
 });
