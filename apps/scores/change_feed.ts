@@ -31,6 +31,7 @@ export class ChangeFeed {
   /** The rest of the batch that each subscriber is receiving, in reverse order. */
   readonly #batches = new WeakMap<Subscriber, string[]>();
   #isSending = false;
+  #isClosed = false;
 
   /**
    * @param generation Id that is unique across nodes and restarts. Event sequence numbers are valid
@@ -64,11 +65,20 @@ export class ChangeFeed {
    */
   serve(response: ServerResponse, lastId: string | undefined): void {
     const subscriber = this.#feed.subscribe(response, lastId);
+    // A browser reconnects after an empty stream, but gives up after an error status.
+    if (this.#isClosed) return this.close();
     // A resuming client may have no pending events, so send an SSE comment to flush the response
     // headers.
     if (subscriber.next >= 0) response.write(HEARTBEAT);
     response.on("drain", () => setImmediate(() => this.#send(subscriber)));
     this.#send(subscriber);
+  }
+
+  /** Ends all current and future streams, so that their clients reconnect to another node. */
+  close(): void {
+    this.#isClosed = true;
+    for (const { response } of this.#feed.subscribers) response.end();
+    this.#feed.subscribers.clear();
   }
 
   #send(subscriber: Subscriber): void {

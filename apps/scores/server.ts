@@ -7,7 +7,7 @@ import { createHash, randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { createServer as createSecureServer } from "node:https";
-import { type AddressInfo, isIPv6, type Socket } from "node:net";
+import { type AddressInfo, isIPv6 } from "node:net";
 import { hostname } from "node:os";
 import { rootCertificates } from "node:tls";
 import { getRequestListener } from "@hono/node-server";
@@ -19,6 +19,7 @@ import { followReachableHost, isWildcard } from "../../lib/platform/reachable_ho
 import { listenExitCode, UserError } from "../../lib/platform/user_error.ts";
 import { connectHostOf, CONTENT_TYPE, urlOf } from "../../mesh/transport/http/http_transport.ts";
 import type { Transport } from "../../lib/transport/transport.ts";
+import { Connections } from "./connections.ts";
 import { handleCors } from "./cors.ts";
 import { ProbingHttpTransport } from "./readiness.ts";
 import { ScoresService, type ScoresServiceOptions } from "./service.ts";
@@ -58,7 +59,7 @@ const NAME_CHARACTERS_MAX = 55;
 
 /**
  * Shutdown timeout for replicating pending writes. It fits within Docker's 10-second stop grace
- * period.
+ * period, unless clients were slow to leave, in which case replication has had that time as well.
  */
 const DRAIN_TIMEOUT_MS = 7000;
 
@@ -69,8 +70,7 @@ export class ScoresServer {
   readonly #currentUrl: () => string;
   readonly #options: ScoresOptions;
   readonly #server: Server;
-  /** Open connections. `closeAllConnections()` would miss those in a TLS handshake. */
-  readonly #sockets = new Set<Socket>();
+  readonly #connections: Connections;
   #listener: Listener = respondUnavailable;
   #parts!: { readonly mesh: Mesh; readonly service: ScoresService };
   /** Resolves when the node has started, or has restarted after a name conflict. */
@@ -85,10 +85,7 @@ export class ScoresServer {
     this.#currentUrl = currentUrl;
     this.#options = options;
     this.#server = server;
-    server.on("connection", (socket) => {
-      this.#sockets.add(socket);
-      socket.once("close", () => this.#sockets.delete(socket));
-    });
+    this.#connections = new Connections(server);
     server.on("request", (request, response) => {
       if (!handleCors(options.cors ?? [], request, response)) this.#listener(request, response);
     });
@@ -182,6 +179,16 @@ export class ScoresServer {
     return this.#parts.service.fetch(request);
   }
 
+  /**
+   * Fails the health check, and keeps serving for a few seconds at most, until the clients have
+   * closed their connections. Call it before {@linkcode close} if other nodes take the clients over.
+   */
+  async drainClients(): Promise<void> {
+    await this.#started;
+    this.#parts.service.leave();
+    await this.#connections.drainClients();
+  }
+
   async close(): Promise<void> {
     await this.#started;
     const { mesh, service } = this.#parts;
@@ -207,7 +214,7 @@ export class ScoresServer {
 
   async #stopListening(): Promise<void> {
     const closed = once(this.#server.close(), "close");
-    for (const socket of this.#sockets) socket.destroy();
+    this.#connections.destroyAll();
     await closed;
   }
 }

@@ -41,6 +41,7 @@ export class ScoresService {
   readonly #jsonPeers: readonly JsonPeer[];
   readonly #state: NodeState;
   readonly #guard: WriteGuard;
+  readonly #feed: ChangeFeed;
 
   /** @param address Advertised mesh address of this node, from which peers inherit a scheme and path. */
   constructor(mesh: Mesh, address: string, options: ScoresServiceOptions) {
@@ -64,6 +65,7 @@ export class ScoresService {
     metadata.onChange(({ key }) => feed.add(key));
     const state = new NodeState(mesh, board, options.warn);
     this.#state = state;
+    this.#feed = feed;
     this.#guard = new WriteGuard(options);
     const seeds = peers.map((peer) => urlOf(peer, address)).filter((url) => url !== address);
     waitUntilReady(mesh, seeds).then(
@@ -93,6 +95,12 @@ export class ScoresService {
         );
     const jsonPeers = gossipDisabledReason === undefined ? seeds : [];
     this.#jsonPeers = jsonPeers.map((url) => new JsonPeer(url, board, isMember));
+  }
+
+  /** Fails the health check and ends the event streams, but still serves all other requests. */
+  leave(): void {
+    this.#state.leave();
+    this.#feed.close();
   }
 
   /** Rejects further writes and stops JSON gossip. */

@@ -147,8 +147,8 @@ async function runServer(flags: Flags): Promise<void> {
   const { bind, tokenFile, tlsCert, tlsKey, ...others } = flags;
   if ((tlsCert === undefined) !== (tlsKey === undefined))
     throw new UserError("cannot serve HTTPS: both --tls-cert and --tls-key are required", 2);
-  const interrupted = Promise.withResolvers<void>();
-  const removeHandlers = onSignals(() => interrupted.resolve());
+  const interrupted = Promise.withResolvers<NodeJS.Signals>();
+  const removeHandlers = onSignals(interrupted.resolve);
   try {
     const server = await ScoresServer.open({
       ...others,
@@ -163,7 +163,9 @@ async function runServer(flags: Flags): Promise<void> {
     });
     warnIfExposed(flags);
     process.stdout.write(`${server.mesh.id} listening on ${server.url}\n`);
-    await interrupted.promise.finally(() => server.close());
+    // A user who presses Ctrl-C does not want to wait for the connections of an open browser.
+    if ((await interrupted.promise) === "SIGTERM") await server.drainClients();
+    await server.close();
   } finally {
     removeHandlers();
   }
