@@ -48,6 +48,10 @@ const PRODUCTS: Readonly<Record<string, Readonly<Record<string, CommandEntry>>>>
     ],
     robot: ["Add one robot to a run", async () => (await import("./run/host.ts")).robotCommand()],
     stop: ["Stop a run on all machines", async () => (await import("./run/stop.ts")).stopCommand()],
+    export: [
+      "Fetch the results of a run from Redis",
+      async () => (await import("./run/export.ts")).exportCommand(),
+    ],
     clean: [
       "Delete the keys of a run from Redis",
       async () => (await import("./run/clean.ts")).cleanCommand(),

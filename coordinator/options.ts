@@ -24,6 +24,8 @@ export interface RunOptions extends Omit<RunConfig, "version" | "secret" | "copi
   readonly expectedHosts?: number;
   readonly redisUrl: string | undefined;
   readonly out: string | undefined;
+  /** Whether to keep the result files in Redis for `hearsay export`. */
+  readonly keepResults?: boolean;
   readonly dir: string;
   readonly hostName: string;
   readonly logLevel: LogLevel;

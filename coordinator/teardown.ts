@@ -5,10 +5,12 @@
  */
 import { pollUntil, withDeadline } from "../lib/platform/deadline.ts";
 import { close } from "../robots/redis/connect.ts";
+import { explainError } from "../robots/redis/errors.ts";
 import { expireRunKeys } from "../robots/redis/run_keyspace.ts";
 import type { RunStore } from "../robots/redis/run_store.ts";
 import { collectResult } from "./collect_result.ts";
 import { eraseSecret, eraseWarning } from "./erase_secret.ts";
+import { keepResults } from "./kept_results.ts";
 import { type Termination, whileEnding } from "./monitor.ts";
 import { problemsOf, resultOf, type RunEnding } from "./observe/run_result.ts";
 import type { RunOutcome } from "./observe/run_view.ts";
@@ -77,6 +79,14 @@ export async function writeResults(
     isReportMissing = true;
     warn(error);
   });
+  if (options.keepResults) {
+    await keepResults(context.store, directory.path, result.copy, {
+      attempt: (step) => whileEnding(context, termination, step),
+      onProgress: (progress) => context.watcher.note(`storing the results in Redis: ${progress}`),
+    }).catch((error: unknown) => {
+      problems.push(`cannot keep the results in Redis: ${explainError(error)}`);
+    });
+  }
   const hasRemoteRobots = [...tally.robots].some(
     ([robot, { generation }]) => generation > 0 && !isHostedHere(robot),
   );

@@ -9,7 +9,7 @@ import { eraseSecret, eraseWarning } from "../../coordinator/erase_secret.ts";
 import { explainError, outlastOutage } from "../../robots/redis/errors.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 import { Host, type HostOptions } from "../../coordinator/host/host.ts";
-import { Leases } from "../../coordinator/host/leases.ts";
+import { LEASE_MS, Leases } from "../../coordinator/host/leases.ts";
 import { checkRobotOrGroup } from "../../coordinator/nemesis/change_faults.ts";
 import { defaultHosted, HOST_PROCESSES_DEFAULT } from "../../coordinator/policy/machine_fit.ts";
 import { checkRequirements, CONNECTIONS } from "../../coordinator/redis_server/requirements.ts";
@@ -24,8 +24,9 @@ import { hasEnded } from "../../robots/redis/run_config.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { booleanFromEnv, hostNameOption, logLevelOption } from "../shared/shared_options.ts";
 import { onSignals } from "../shared/signals.ts";
-import { durationOption, integerInRange, robotId } from "../shared/values.ts";
+import { type Address, durationOption, integerInRange, robotId } from "../shared/values.ts";
 import { checkMachine, ROBOTS_MAX, thisMachine } from "./group_options.ts";
+import { healthBindOption, serveHealth } from "./health.ts";
 import { commandOnRun, type OpenRun, type RunFlags, unknownRun, withStore } from "./open_run.ts";
 import { RETRY_DELAY_MS, RetryUntil } from "./retry_until.ts";
 import { STANDBY_DELAY_MS, StandbyCoordinator } from "./standby_coordinator.ts";
@@ -42,6 +43,7 @@ interface Flags extends RunFlags {
   readonly hostName: string;
   readonly waitMs: number;
   readonly repeat?: boolean;
+  readonly healthBind?: Address;
   readonly logLevel: LogLevel;
 }
 
@@ -134,6 +136,7 @@ function withSharedOptions(command: Command, role: "host" | "robot"): Command {
     )
     .option("--repeat", "when the run ends, wait for the next one with this name, and join it")
     .addOption(hostNameOption())
+    .addOption(healthBindOption())
     .addOption(logLevelOption())
     .action((run: RunName, flags: Flags) => new HostSession(role, run, flags).perform());
 }
@@ -150,6 +153,8 @@ class HostSession {
   #host: Host | undefined;
   /** When this process began to wait. A run that started earlier and has ended is not its run. */
   #waitingSinceMs = performance.timeOrigin;
+  /** When Redis last answered that there is no run to join. */
+  #idleAtMs = -Infinity;
   /** IDs of the runs that have ended. A Redis snapshot can make such a run look active again. */
   readonly #endedRuns = new Set<string | undefined>();
 
@@ -165,7 +170,13 @@ class HostSession {
     if (flags.coordinate) this.#standby = new StandbyCoordinator(flags);
   }
 
+  /** Whether the host is in contact with Redis, and has joined the run if there is one. */
+  get #isReady(): boolean {
+    return this.#host?.isAvailable === true || monotonicNowMs() - this.#idleAtMs < LEASE_MS;
+  }
+
   async perform(): Promise<void> {
+    await serveHealth(this.#flags.healthBind, () => this.#isReady);
     const removeHandlers = onSignals(() => {
       this.#retry.stop();
       this.#standby?.stop();
@@ -248,6 +259,7 @@ class HostSession {
         const wasMissed = !this.#repeats && description.startedAtMs > this.#waitingSinceMs;
         if (wasMissed || this.#retry.isExpired) return undefined;
       }
+      this.#idleAtMs = monotonicNowMs();
       if ((await this.#standby?.poll(store, redis.url)) === false) return undefined;
       await this.#retry.pause(
         description

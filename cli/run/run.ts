@@ -34,6 +34,7 @@ import {
 } from "../shared/fault_flags.ts";
 import { defaultChunkBytes } from "../../coordinator/shares.ts";
 import { discoverHosts, discoverRobots } from "./discover.ts";
+import { healthBindOption, serveHealth } from "./health.ts";
 import { readInput } from "../shared/read_input.ts";
 import { listenOptionsOf, type PageFlags, withPageOptions } from "../shared/serve.ts";
 import {
@@ -49,7 +50,7 @@ import {
   redisOption,
   booleanFromEnv,
 } from "../shared/shared_options.ts";
-import { DAY_MS, durationOption, runName, integerInRange } from "../shared/values.ts";
+import { type Address, DAY_MS, durationOption, runName, integerInRange } from "../shared/values.ts";
 import { RunSession } from "./run_session.ts";
 import { RetryUntil } from "./retry_until.ts";
 import { chooseLayout, describeLayout, ROBOTS_MAX } from "./group_options.ts";
@@ -84,6 +85,8 @@ interface Flags
   readonly discover?: string;
   readonly redis?: string;
   readonly downloadRedis?: boolean;
+  readonly waitMs?: number;
+  readonly healthBind?: Address;
   readonly again?: boolean;
   readonly watch?: boolean;
   readonly json?: boolean;
@@ -195,8 +198,21 @@ export function runCommand(): Command {
     .addOption(hostNameOption())
     .addOption(redisOption())
     .option("--download-redis", "download Redis if no server is found (always on in a clone)")
+    .addOption(
+      durationOption(
+        "--wait",
+        "waitMs",
+        "how long to retry at startup if Redis is unreachable (default: 0, or 30s with --again)",
+        { minMs: 0 },
+      ),
+    )
+    .addOption(healthBindOption())
     .optionsGroup("Output:")
     .option("--out <file>", "also write the reconstructed secret to this file")
+    .option(
+      "--keep-results",
+      "keep the secret and the report in Redis for a day, for 'hearsay export'",
+    )
     .addOption(runsDirOption())
     .addOption(jsonOption())
     .option("--no-live", "print plain log lines instead of a live display")
@@ -215,8 +231,8 @@ Examples:
 Coordinate robots that other machines host:
   hearsay run --redis redis://10.0.0.5 --hosted 0
 
-The variable HEARSAY_SOME_NAME sets --some-name, except for --watch, --control
-and --bind.
+The variable HEARSAY_SOME_NAME sets --some-name, except for --watch, --control,
+--bind and --health-bind.
 Exit codes: 0 one robot wrote the correct secret, or you ended a run with
 --control; 1 failure; 2 unusable arguments or input; 130 interrupted.`,
     )
@@ -229,7 +245,8 @@ class RunCommand extends Command {
     const variable = `HEARSAY_${option.name().replaceAll("-", "_").toUpperCase()}`;
     // Bind the environment variable before adding the option, because Commander ignores bindings
     // made later.
-    if (option.required && !PAGE_ADDRESS.has(option.name())) option.env(variable);
+    const isAddress = PAGE_ADDRESS.has(option.name()) || option.name() === "health-bind";
+    if (option.required && !isAddress) option.env(variable);
     return super.addOption(option);
   }
 }
@@ -253,12 +270,14 @@ async function perform(flags: Flags, command: Command): Promise<void> {
   if (options.out !== undefined) await checkOutput(options.out);
   // The bundler works in other threads while Redis starts. The host waits for it to finish.
   if (options.hosted > 0) void prepareRobotProgram();
+  let isReady = false;
+  await serveHealth(flags.healthBind, () => isReady);
   const allowDownload =
     flags.downloadRedis === true || booleanFromEnv("HEARSAY_DOWNLOAD_REDIS") || RUNS_FROM_SOURCE;
   const note = (line: string): void => startupWatcher.note(line);
   // With --again, retry until Redis is ready. Docker Compose uses this flag, and it starts Redis at
   // the same time as this command.
-  const retry = new RetryUntil(again ? REDIS_STARTUP_TIMEOUT_MS : 0, (reason) =>
+  const retry = new RetryUntil(flags.waitMs ?? (again ? REDIS_STARTUP_TIMEOUT_MS : 0), (reason) =>
     startupWatcher.note(`retrying: ${reason}`),
   );
   const redis = await retry.untilDone(() =>
@@ -266,6 +285,10 @@ async function perform(flags: Flags, command: Command): Promise<void> {
   );
   if (redis === undefined) return;
   try {
+    if (options.keepResults && redis.private)
+      throwUsageError(
+        "cannot use --keep-results with a Redis that stops with the run: pass --redis",
+      );
     await outlastOutage(() => checkRequirements(redis.url, runRequirements(options)), {
       onWait: note,
     });
@@ -280,6 +303,7 @@ async function perform(flags: Flags, command: Command): Promise<void> {
         watcher.note(`run ${options.run}, seed ${options.seed}, ${redis.source}`);
         if (options.robotsPerProcess !== flags.robotsPerProcess)
           watcher.note(describeLayout(options));
+        isReady = true;
         if (redis.access?.cliCommand)
           watcher.note(`inspect Redis with: ${redis.access.cliCommand}`);
         for (const warning of redis.warnings) watcher.note(`warning: ${warning}`);
@@ -321,6 +345,7 @@ function reproductionOptions(
   const hidesSecret = command.getOptionValueSource("secret") !== undefined;
   const hidden = { secret: undefined, redis: undefined };
   const identity = { run: undefined, again: undefined };
+  const platform = { waitMs: undefined, healthBind: undefined, keepResults: undefined };
   const discovered =
     command.getOptionValue("discover") === undefined
       ? {}
@@ -340,7 +365,14 @@ function reproductionOptions(
     showSecret: undefined,
   };
   return {
-    command: commandLine(command, { ...hidden, ...identity, ...discovered, ...display, ...chosen }),
+    command: commandLine(command, {
+      ...hidden,
+      ...identity,
+      ...platform,
+      ...discovered,
+      ...display,
+      ...chosen,
+    }),
     hidesSecret,
   };
 }
@@ -390,6 +422,7 @@ async function resolveOptions(flags: Flags & { readonly again: boolean }): Promi
     expectedHosts,
     run,
     waitForAll: flags.waitForAll === true || booleanFromEnv("HEARSAY_WAIT_FOR_ALL"),
+    keepResults: flags.keepResults === true || booleanFromEnv("HEARSAY_KEEP_RESULTS"),
     startsPaused: flags.control,
     showSecret:
       (flags.secret ?? flags.secretFile) === undefined ||

@@ -180,6 +180,12 @@ export class Host {
     return this.#robots.children.flatMap(({ robot }) => membersOf(robot));
   }
 
+  /** Whether this host takes start jobs, and its latest heartbeat is recent. */
+  get isAvailable(): boolean {
+    const isOpen = this.#worker !== undefined && this.#closed === undefined;
+    return isOpen && monotonicNowMs() - this.#balancedAtMs < LEASE_MS;
+  }
+
   /** Checks whether the latest process that this host started for `group` has this generation. */
   hasStarted(group: RobotId, generation: number | undefined): boolean {
     return generation !== undefined && this.#lastChildren.get(group)?.generation === generation;

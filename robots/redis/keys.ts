@@ -73,6 +73,8 @@ export interface RunKeys {
   readonly shares: string;
   /** Redis hash through which a winner on another machine passes its file to the coordinator. */
   readonly result: string;
+  /** Redis hash with the result files of a run that has `--keep-results`. */
+  readonly files: string;
   /** Redis hash that maps each robot to its start count. */
   readonly generations: string;
   /** Redis hash that holds the active fault plan in the fields `version` and `plan` (JSON). */
@@ -131,6 +133,7 @@ export function runKeys(run: RunName, { isCluster } = { isCluster: false }): Run
     hosts: controlKey("hosts"),
     shares: controlKey("shares"),
     result: controlKey("result"),
+    files: controlKey("files"),
     generations: controlKey("boots"),
     faults: controlKey("faults"),
     winner: controlKey("winner"),
@@ -175,6 +178,7 @@ export function controlKeys(keys: RunKeys): string[] {
     complete,
     queues,
     keys.result,
+    keys.files,
   ];
 }
 

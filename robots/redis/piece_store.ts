@@ -44,12 +44,12 @@ for i, name in ipairs(ARGV) do
 end
 return sizes`;
 
-/** Stores pieces, unless the run with the ID ARGV[1] has ended or been replaced. */
+/** Stores pieces, unless the run with the ID ARGV[1] has been replaced or, if ARGV[3] is 0, has ended. */
 const WRITE_SCRIPT = `
 local state, id = unpack(redis.call('HMGET', KEYS[2], 'state', 'id'))
 if id and ARGV[1] ~= '' and id ~= ARGV[1] then return 0 end
-if state == 'won' or state == 'stopped' or state == 'failed' then return 0 end
-redis.call('HSET', KEYS[1], unpack(ARGV, 3))
+if ARGV[3] == '0' and (state == 'won' or state == 'stopped' or state == 'failed') then return 0 end
+redis.call('HSET', KEYS[1], unpack(ARGV, 4))
 redis.call('PEXPIRE', KEYS[1], ARGV[2])
 return 1`;
 
@@ -84,13 +84,24 @@ export class PieceStore<Name extends string> {
   readonly #key: string;
   readonly #ttlMs: number;
   readonly #read: GuardedRead;
+  readonly #outlivesRun: boolean;
 
-  /** @param ttlMs Time after the latest write at which the hash expires. */
-  constructor(run: OwningRun, key: string, ttlMs: number, read: GuardedRead) {
+  /**
+   * @param ttlMs Time after the latest write at which the hash expires.
+   * @param options With `outlivesRun`, uploads are also accepted after the run has ended.
+   */
+  constructor(
+    run: OwningRun,
+    key: string,
+    ttlMs: number,
+    read: GuardedRead,
+    { outlivesRun = false } = {},
+  ) {
     this.#run = run;
     this.#key = key;
     this.#ttlMs = ttlMs;
     this.#read = read;
+    this.#outlivesRun = outlivesRun;
   }
 
   /** Returns the number of stored pieces, which shows other processes that an upload advances. */
@@ -119,7 +130,7 @@ export class PieceStore<Name extends string> {
         return value ? [field, Buffer.from(value.subarray(start, end))] : [];
       });
       if (fields.length === 0) return true;
-      const args = [this.#key, keys.run, id, this.#ttlMs, ...fields];
+      const args = [this.#key, keys.run, id, this.#ttlMs, Number(this.#outlivesRun), ...fields];
       return (await redis.eval(WRITE_SCRIPT, 2, ...args)) === 1;
     };
     // Measure again after each pass, because Redis may have lost the earlier pieces.

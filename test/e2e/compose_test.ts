@@ -121,6 +121,9 @@ describe("docker-compose.yml", () => {
       "host",
       "allowed-hosts",
       "download-redis",
+      "wait",
+      "health-bind",
+      "keep-results",
     ];
     const settings = runCommand()
       .options.map((option) => option.long!.slice(2))

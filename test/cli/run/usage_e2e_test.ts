@@ -7,7 +7,7 @@ import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { freshRun } from "../../support/redis.ts";
 import { command, makeRun } from "../fixture.ts";
 
-const COMMANDS_REQUIRING_RUN = ["robot", "status", "inspect", "faults", "stop", "clean"];
+const COMMANDS_REQUIRING_RUN = ["robot", "status", "inspect", "faults", "stop", "export", "clean"];
 
 beforeAll(() => {
   delete process.env["HEARSAY_ROBOT"];
