@@ -19,6 +19,17 @@ spec:
   selector: { app: scores }
   ports: [{ name: http, port: 80, targetPort: 8081 }]
 ---
+# Drains evict one replica at a time.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: scores
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels: { app: scores }
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -33,8 +44,23 @@ spec:
     metadata:
       labels: { app: scores }
     spec:
-      # The image's node user.
-      securityContext: { runAsUser: 1000, fsGroup: 1000 }
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      # Keeps hearsay from being PID 1, which ignores SIGTERM until it has installed a handler.
+      shareProcessNamespace: true
+      securityContext:
+        runAsNonRoot: true
+        # The image's node user.
+        runAsUser: 1000
+        runAsGroup: 1000
+        fsGroup: 1000
+        seccompProfile: { type: RuntimeDefault }
+      topologySpreadConstraints:
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: { app: scores }
       containers:
         - name: scores
           image: registry.example.com/hearsay:0.1.0
@@ -47,11 +73,35 @@ spec:
             - { name: HEARSAY_ID, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
             - { name: HEARSAY_ADVERTISE, value: "$(POD_IP):8081" }
+            - { name: NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
+            # The short DNS names of the pods and services. Names that end in .svc or .local are
+            # always accepted. Add the name of your ingress here.
+            - name: HEARSAY_ALLOWED_HOSTS
+              value: .scores-peers,.scores-peers.$(NAMESPACE),scores.$(NAMESPACE),.$(NAMESPACE).pod
+          resources:
+            requests: { cpu: 100m, memory: 256Mi }
+            limits: { memory: 2Gi }
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          # Unlike /health, /metrics succeeds during the initial sync, once the journal is loaded.
+          startupProbe:
+            httpGet: { path: /metrics, port: 8081 }
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 300
+          livenessProbe:
+            httpGet: { path: /metrics, port: 8081 }
+            timeoutSeconds: 5
+            failureThreshold: 6
           readinessProbe:
             httpGet: { path: /health, port: 8081 }
             periodSeconds: 2
+            timeoutSeconds: 5
           lifecycle:
-            # Keep serving until the pod has been removed from the client service.
+            # New connections arrive until every node has removed the pod from the client service.
+            # After that, SIGTERM makes the server ask its connected clients to reconnect.
             preStop: { exec: { command: [sleep, "5"] } }
           volumeMounts:
             - { name: data, mountPath: /data }

@@ -1,0 +1,19 @@
+# Runs the robots in the current namespace: kubectl apply -k kubernetes
+# See docs/robots/kubernetes.md.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+
+resources:
+  - redis.yml
+  - hosts.yml
+  - coordinator.yml
+
+# To use your own Redis, remove redis.yml above, uncomment the next line, and write redis.env.
+# secretGenerator: [{ name: hearsay-redis, envs: [redis.env] }]
+
+images:
+  # To pull the image from a registry, set newName, for example to registry.example.com/hearsay.
+  - { name: hearsay, newName: hearsay, newTag: 0.1.0 }
+
+configMapGenerator:
+  - { name: hearsay-settings, envs: [settings.env] }

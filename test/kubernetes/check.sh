@@ -1,0 +1,345 @@
+#!/usr/bin/env bash
+# Tests the manifests on the cluster of the current kubectl context, in a new namespace that it
+# deletes afterward. Runs the sections named as arguments, by default all:
+#
+#   IMAGE=registry.example.com/hearsay:0.1.0 test/kubernetes/check.sh disruptions scores
+#
+# The cluster must be able to run IMAGE, by default the one in kubernetes/kustomization.yml.
+# `disruptions` briefly cordons two nodes, one at a time, and evicts only its own pods.
+# `scores` needs a default storage class.
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+
+SECTIONS=(basics disruptions groups own_redis scores)
+IMAGE=${IMAGE:-$(sed -n 's/.*newName: \(.*\), newTag: \(.*\) }/\1:\2/p' kubernetes/kustomization.yml)}
+# Guards against hangs only. Pulling an image can take minutes.
+TIMEOUT_SECONDS=600
+# Contains every character that is special in a URL, a shell or redis.conf.
+PASSWORD=$'Zx9%41k @:/#?"\'$HOME\\'
+# Makes every claim of the winner key fail, so that a run lasts until its faults are cleared.
+HOLD='HEARSAY_FAULTS={"rules":[{"kind":"store-outage","everyMs":100,"forMs":100}]}'
+JOB=job/hearsay-coordinator
+HOSTS=deployment/hearsay-host
+
+# The context is fixed, in case the user switches it in another terminal.
+kubectl() { command kubectl --context "$context" --namespace "$namespace" "$@"; }
+hearsay() { kubectl exec $HOSTS -- hearsay "$@"; }
+redis() { kubectl exec deployment/hearsay-redis -c redis -- redis-cli "$@"; }
+step() { echo "== [$SECONDS s] $*"; }
+fail() {
+  echo "FAILED: $*" >&2
+  exit 1
+}
+eventually() { # Retries a command until it succeeds.
+  local end=$((SECONDS + TIMEOUT_SECONDS))
+  until "$@" >/dev/null 2>&1; do
+    [ $SECONDS -lt $end ] || fail "timed out: $*"
+    sleep 2
+  done
+}
+expect() { [ "$2" = "$3" ] || fail "$1: expected $3, got $2"; }
+prints() { [[ $("${@:2}" 2>&1) =~ $1 ]]; } # Matches a command's output with a regular expression.
+count() { awk 'NF { n++ } END { print n + 0 }'; }
+pods() { kubectl get pods -l "app=$1" -o "jsonpath={range .items[*]}{$2}{'\n'}{end}" "${@:3}"; }
+coordinator() { pods hearsay-coordinator "$1" --field-selector status.phase=Running; }
+roll_out() { kubectl rollout status "$1" --timeout ${TIMEOUT_SECONDS}s >/dev/null; }
+edit() { sed "${@:2}" "$1" >"$1.new" && mv "$1.new" "$1"; } # `sed -i` is not portable.
+
+configure() { # Copies the manifests. The arguments replace or add settings.
+  local setting
+  rm -rf "$manifests"
+  cp -R kubernetes "$manifests"
+  edit "$manifests/kustomization.yml" "s|newName: .* }|newName: \"${IMAGE%:*}\", newTag: \"${IMAGE##*:}\" }|"
+  for setting in "$@"; do
+    edit "$manifests/settings.env" "/^${setting%%=*}=/d"
+    echo "$setting" >>"$manifests/settings.env"
+  done
+}
+# Pod Security only warns about a workload, and rejects its pods later.
+apply() { kubectl apply -k "$manifests" --warnings-as-errors >/dev/null; }
+run_again() {
+  kubectl delete $JOB --cascade=foreground
+  configure "$@"
+  apply
+}
+remove() {
+  kubectl delete -k "$manifests" --cascade=foreground >/dev/null
+  kubectl delete secret hearsay-input --ignore-not-found
+}
+job_conditions() { kubectl get $JOB -o 'jsonpath={.status.conditions[*].type}'; }
+await_job() { # Expects the Job to end as Complete or as Failed.
+  eventually prints 'Complete|Failed' job_conditions
+  prints "$1" job_conditions || fail "the Job is not $1"
+}
+fetch() {
+  rm -rf "$scratch"/demo-*
+  hearsay export demo | tar -xvf - -C "$scratch"
+  results=$(echo "$scratch"/demo-*)
+  grep -q '</html>' "$results/report.html" || fail "the report is incomplete"
+}
+expect_default_secret() {
+  await_job Complete
+  fetch
+  grep -q "gossip is enough to reconstruct" "$results/secret.txt" || fail "wrong secret"
+}
+identity() { echo "$(redis hget hearsay:demo:run id) $(redis hget hearsay:demo:run config | sed 's/.*"seed":"\([^"]*\)".*/\1/')"; }
+count_starts() { redis hvals hearsay:demo:boots | awk '{ n += $1 } END { print n }'; }
+is_balanced() { # Checks that all robot processes run, spread evenly over exactly $1 host pods.
+  local roster loads
+  roster=$(redis hvals hearsay:demo:roster)
+  loads=$(sed 's/.*"host":"\([^"]*\)".*/\1/' <<<"$roster" | sort | uniq -c)
+  ! grep -qv '"state":"running"' <<<"$roster" &&
+    [ "$(count <<<"$loads")" = "$1" ] &&
+    [ "$(awk '{ print $2 }' <<<"$loads")" = "$(pods hearsay-host .metadata.name | sort)" ] &&
+    sort -n <<<"$loads" | awk 'NR == 1 { least = $1 } $1 > least + 1 { exit 1 }'
+}
+scale() {
+  step "scale to $1 hosts"
+  kubectl scale $HOSTS --replicas "$1"
+  eventually is_balanced "$1"
+}
+is_replaced() { # Checks that a coordinator other than pod $1 holds the run and is ready.
+  local pod
+  pod=$(coordinator .metadata.name)
+  [ "$pod" != "$1" ] && prints "^$pod/" redis get 'hearsay:demo:lease:{coordinator}' &&
+    prints true coordinator '.status.containerStatuses[0].ready'
+}
+cordon() {
+  expect "$1 is already cordoned" "$(kubectl get node "$1" -o 'jsonpath={.spec.unschedulable}')" ""
+  cordoned=$1
+  kubectl cordon "$1"
+}
+uncordon() {
+  [ -z "$cordoned" ] || kubectl uncordon "$cordoned"
+  cordoned=
+}
+
+section_basics() {
+  local password run
+  step "one apply runs the job"
+  configure
+  apply
+  expect_default_secret
+  kubectl logs $JOB
+
+  step "Redis requires a password that no log or command line shows"
+  password=$(kubectl exec $HOSTS -- printenv HEARSAY_REDIS_PASSWORD)
+  prints NOAUTH kubectl exec deployment/hearsay-redis -c redis -- env -u REDISCLI_AUTH redis-cli ping ||
+    fail "Redis has no password"
+  kubectl logs -l app --all-containers --tail=-1 >"$scratch/visible"
+  kubectl get pods -o yaml >>"$scratch/visible"
+  if grep -rqF "$password" "$scratch/visible" "$results"; then fail "the password is visible"; fi
+
+  step "a second apply changes nothing"
+  run=$(identity)
+  kubectl scale $HOSTS --replicas 2
+  apply
+  expect replicas "$(kubectl get $HOSTS -o 'jsonpath={.spec.replicas}')" 2
+  expect "run ID and seed" "$(identity)" "$run"
+
+  step "an invalid setting is not retried"
+  run_again HEARSAY_LOSS=2
+  await_job Failed
+  expect "exit codes" "$(pods hearsay-coordinator '..state.terminated.exitCode')" 2
+
+  step "a failed run is not retried, and has a report"
+  run_again HEARSAY_LOSS=1 HEARSAY_TIMEOUT=5s
+  await_job Failed
+  expect "exit codes" "$(pods hearsay-coordinator '..state.terminated.exitCode')" 1
+  fetch
+  [ ! -e "$results/secret.txt" ] || fail "the secret of the earlier run was exported"
+
+  step "without Redis, hosts are not ready but stay alive, and the run continues afterward"
+  run_again "$HOLD"
+  eventually prints running redis hget hearsay:demo:run state
+  eventually is_balanced 2
+  kubectl scale deployment/hearsay-redis --replicas 0
+  kubectl wait pods -l app=hearsay-host --for condition=Ready=false --timeout ${TIMEOUT_SECONDS}s
+  kubectl scale deployment/hearsay-redis --replicas 1
+  roll_out $HOSTS
+  eventually prints '^1$' redis exists hearsay:demo:faults
+  hearsay faults demo clear
+  expect_default_secret
+  expect "host restarts" "$(pods hearsay-host ..restartCount | sort -u)" 0
+  remove
+}
+
+section_disruptions() {
+  local run pod redis_node other_nodes starts
+  step "start a run with a binary secret"
+  head -c 300000 /dev/urandom >"$scratch/input"
+  kubectl create secret generic hearsay-input --from-file "secret=$scratch/input"
+  configure "$HOLD" HEARSAY_SECRET_FILE=/input/secret
+  apply
+  scale 3
+  run=$(identity)
+  scale 6
+  redis_node=$(pods hearsay-redis .spec.nodeName)
+  other_nodes=$(pods hearsay-host .spec.nodeName | grep -vxF "$redis_node" || true)
+  scale 2
+
+  step "delete the coordinator's pod"
+  # Keep the replacement away from Redis, so that the drain evicts it too.
+  [ -z "$other_nodes" ] || cordon "$redis_node"
+  pod=$(coordinator .metadata.name)
+  kubectl delete pod "$pod"
+  eventually is_replaced "$pod"
+  uncordon
+  expect "run ID and seed" "$(identity)" "$run"
+
+  if [ -n "$other_nodes" ]; then
+    step "drain the coordinator's node"
+    pod=$(coordinator .metadata.name)
+    cordon "$(coordinator .spec.nodeName)"
+    # A drain covers all namespaces, so select the pods by a label that no others have.
+    kubectl label pods --all "check=$namespace" >/dev/null
+    kubectl drain "$cordoned" --pod-selector "check=$namespace" --delete-emptydir-data --timeout ${TIMEOUT_SECONDS}s
+    eventually is_replaced "$pod"
+    eventually is_balanced 2
+    uncordon
+  else
+    skipped=", except for the drain, which needs a second node"
+  fi
+
+  step "restart all hosts"
+  starts=$(count_starts)
+  kubectl rollout restart $HOSTS
+  roll_out $HOSTS
+  eventually is_balanced 2
+  starts=$(($(count_starts) - starts))
+  echo "10 robots moved $starts times"
+  [ $starts -lt 20 ] || fail "every robot moved twice"
+
+  step "let a robot win"
+  hearsay faults demo clear
+  await_job Complete
+  kubectl logs $JOB
+  fetch
+  cmp "$scratch/input" "$results/secret.txt"
+  expect "run ID and seed" "$(sed -En 's/^  "(id|seed)": "(.*)",/\2/p' "$results/run.json" | xargs)" "$run"
+  expect "failures that count toward backoffLimit" "$(kubectl get $JOB -o 'jsonpath={.status.failed}')" ""
+  echo "the file is identical, and the run kept its ID and seed: $run"
+  remove
+}
+
+section_groups() {
+  step "new hosts take over groups of 100,000 robots"
+  configure "$HOLD" HEARSAY_ROBOTS=100000 HEARSAY_WAIT_FOR_ALL=1
+  apply
+  scale 1
+  scale 3
+  hearsay faults demo clear
+  expect_default_secret
+  kubectl logs $JOB
+  grep -q '"robotsComplete": 100000' "$results/run.json" || fail "not all robots are complete"
+  expect "host restarts" "$(pods hearsay-host ..restartCount | sort -u)" 0
+  remove
+}
+
+section_own_redis() {
+  local nodes
+  step "start a Redis Cluster of three shards"
+  configure
+  printf 'HEARSAY_REDIS=redis://own-redis?cluster\nHEARSAY_REDIS_PASSWORD=%s\n' "$PASSWORD" >"$manifests/redis.env"
+  kubectl create secret generic own-redis --from-env-file "$manifests/redis.env" --save-config
+  sed -e 's/hearsay-redis/own-redis/g' -e "s|image: hearsay|image: $IMAGE|" \
+    -e 's/save ""/cluster-enabled yes/' kubernetes/redis.yml >"$scratch/cluster.yml"
+  kubectl apply --server-side --field-manager check -f "$scratch/cluster.yml" >/dev/null
+  kubectl scale deployment/own-redis --replicas 3
+  roll_out deployment/own-redis
+  nodes=$(pods own-redis .status.podIP | sed 's/$/:6379/')
+  kubectl exec deployment/own-redis -c redis -- redis-cli --cluster create $nodes --cluster-yes >/dev/null
+
+  step "run the job on it"
+  edit "$manifests/kustomization.yml" -e '/- redis.yml/d' -e 's/^# secretGenerator/secretGenerator/'
+  apply
+  expect_default_secret
+  kubectl logs $JOB
+  remove
+  kubectl delete -f "$scratch/cluster.yml" >/dev/null
+}
+
+section_scores() {
+  step "start three scores replicas and a client"
+  mkdir -p "$scratch/secrets"
+  head -c 32 /dev/urandom | base64 >"$scratch/secrets/key"
+  head -c 32 /dev/urandom | base64 >"$scratch/secrets/token"
+  kubectl create secret generic scores --from-file "$scratch/secrets"
+  sed "s|image: .*|image: $IMAGE|" docs/examples/deployment/kubernetes.yml >"$scratch/scores.yml"
+  kubectl apply -f "$scratch/scores.yml" --warnings-as-errors >/dev/null
+  roll_out statefulset/scores
+  kubectl logs -l app=scores --prefix
+  kubectl create configmap scores-client --from-file test/kubernetes/scores_client.ts
+  kubectl create -f - <<END
+apiVersion: v1
+kind: Pod
+metadata: { name: client, labels: { app: client } }
+spec:
+  restartPolicy: Never
+  securityContext: { runAsNonRoot: true, runAsUser: 1000, seccompProfile: { type: RuntimeDefault } }
+  containers:
+    - name: client
+      image: $IMAGE
+      command: [node, /client/scores_client.ts, $namespace]
+      env: [{ name: TOKEN, valueFrom: { secretKeyRef: { name: scores, key: token } } }]
+      securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
+      volumeMounts: [{ name: client, mountPath: /client }]
+  volumes: [{ name: client, configMap: { name: scores-client } }]
+END
+  eventually prints writing kubectl logs client
+
+  step "restart all replicas under keep-alive traffic"
+  kubectl rollout restart statefulset/scores
+  roll_out statefulset/scores
+  kubectl exec client -- sh -c 'kill 1'
+  eventually prints 'Succeeded|Failed' pods client .status.phase
+  kubectl logs -l app=scores --prefix
+  kubectl logs client
+  expect client "$(pods client .status.phase)" Succeeded
+  kubectl delete -f "$scratch/scores.yml" >/dev/null
+}
+
+clean_up() {
+  local code=$?
+  set +e
+  # A second Ctrl-C or a closed pipe must not leave a node cordoned.
+  trap '' INT TERM HUP PIPE
+  uncordon
+  if [ $code != 0 ] && [ $code -lt 128 ]; then
+    kubectl get pods -o wide
+    kubectl get events --field-selector type=Warning | tail -n 20
+    kubectl logs -l app --all-containers --prefix --tail 20 --ignore-errors
+  fi >&2
+  rm -rf "$scratch"
+  kubectl delete namespace "$namespace" --timeout 2m
+}
+
+[ $# -gt 0 ] || set -- "${SECTIONS[@]}"
+for section in "$@"; do
+  if ! declare -F "section_$section" >/dev/null; then
+    echo "unknown section $section; choose from: ${SECTIONS[*]}" >&2
+    exit 2
+  fi
+done
+if [[ ${IMAGE##*/} != *:* ]]; then
+  echo "IMAGE must have a tag, got $IMAGE" >&2
+  exit 2
+fi
+
+context=$(command kubectl config current-context)
+namespace=hearsay-check-$$-$RANDOM
+# A kubectl from a snap or in a container cannot read the system's temporary directory.
+scratch=.cache/$namespace
+manifests=$scratch/kubernetes
+cordoned=
+skipped=
+step "testing $IMAGE in context $context"
+kubectl create namespace "$namespace"
+trap clean_up EXIT
+trap 'exit 129' HUP
+trap 'exit 130' INT
+trap 'exit 143' TERM
+mkdir -p "$scratch"
+kubectl label namespace "$namespace" pod-security.kubernetes.io/{enforce,warn}=restricted
+for section in "$@"; do "section_$section"; done
+step "passed: $*$skipped"
