@@ -140,7 +140,7 @@ export class ScaleRun {
     });
   }
 
-  readonly #terminate = (): void => void this.#coordinator.kill("SIGTERM");
+  readonly #terminate = (): void => void this.#coordinator.kill("SIGINT");
 
   async #stop(): Promise<void> {
     this.#terminate();

@@ -68,6 +68,7 @@ export {
   type Replica,
   type ReplicaCodec,
 } from "../robots/engine/replica.ts";
+export type { PeerRange } from "../robots/engine/peer_blocks.ts";
 export { type Effects, type Exchange, Robot, type RobotEvent } from "../robots/engine/robot.ts";
 export { Roster } from "../robots/engine/roster.ts";
 export { SYNC_CODEC, StateReplica } from "./gossip/state_replica.ts";

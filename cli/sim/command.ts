@@ -59,6 +59,11 @@ export function simCommand(environment: SimEnvironment = {}): Command {
       }),
     )
     .option("--fanout <n>", "number of peers contacted per round", integerInRange(1, 100), fanout)
+    .option(
+      "--robots-per-process <n>",
+      "pick peers as robots do in groups of this size (default: 1)",
+      count,
+    )
     .addOption(exchangeOption(exchange))
     .addOption(
       new Option("--strategy <name>", "how robots find missing words, instead of comparing bitsets")

@@ -43,6 +43,7 @@ export interface SimFlags
     > {
   readonly strategy?: StrategyName;
   readonly copies?: number;
+  readonly robotsPerProcess?: number;
   readonly seeds?: number | SeedRange;
   readonly durationMs?: number;
   readonly jobs?: number;
@@ -84,6 +85,7 @@ const SECRET_ONLY_FLAGS = new Set([
   "exchange",
   "strategy",
   "fanout",
+  "robotsPerProcess",
   "quietMs",
   "heal",
 ]);
@@ -268,6 +270,7 @@ function scenarioOf(flags: SimFlags, plan: FaultPlan): Scenario {
     exchange,
     ...(flags.strategy !== undefined && { strategy: flags.strategy }),
     fanout,
+    ...(flags.robotsPerProcess !== undefined && { robotsPerProcess: flags.robotsPerProcess }),
     gossipMs,
     quietMs,
     plan,

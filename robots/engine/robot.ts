@@ -24,6 +24,7 @@
 import type { RobotId } from "../../lib/ids.ts";
 import { afterReceiving, LAMPORT_START, tickLamport } from "./lamport.ts";
 import type { Draft, GossipMessage, UpdateRequest } from "./message.ts";
+import type { PeerRange } from "./peer_blocks.ts";
 import { samplePeers } from "../../lib/peer_sampling.ts";
 import { Quiescence } from "./quiescence.ts";
 import { type Random, randomBelow, shuffle } from "../../lib/random.ts";
@@ -197,8 +198,9 @@ export class Robot<Summary, Update> {
    * @param nowMs Current time in milliseconds.
    * @param random Generator used to select peers.
    * @param effects Receives the outgoing messages and events.
+   * @param range The part of the peer list to choose from. Defaults to the whole list.
    */
-  tick(nowMs: number, random: Random, effects: Effects<Summary, Update>): void {
+  tick(nowMs: number, random: Random, effects: Effects<Summary, Update>, range?: PeerRange): void {
     this.#checkConvergence(effects);
     if (this.#converged && !this.#done && this.#quiescence.reached(nowMs)) {
       this.#done = true;
@@ -206,15 +208,16 @@ export class Robot<Summary, Update> {
       effects.done();
     }
     if (this.#flowControl?.startRound(nowMs) === false) return;
-    const peers = this.#roster.size - (this.#position < 0 ? 0 : 1);
+    const first = this.#peersBefore(range?.first ?? 0);
+    const peers = this.#peersBefore(range ? range.first + range.size : this.#roster.size) - first;
     if (this.#fanout === 1 && peers > 0)
-      this.#beginExchange(randomBelow(random, peers), nowMs, effects);
+      this.#beginExchange(first + randomBelow(random, peers), nowMs, effects);
     else {
       const sample = samplePeers(peers, this.#fanout, random);
       // Flow control may allow a request only to the first peer. Shuffle the sample, because
       // `samplePeers` never puts some of the peers first.
       for (const peer of this.#flowControl ? shuffle(sample, random) : sample) {
-        this.#beginExchange(peer, nowMs, effects);
+        this.#beginExchange(first + peer, nowMs, effects);
       }
     }
   }
@@ -251,6 +254,11 @@ export class Robot<Summary, Update> {
     }
     if (message.summary !== undefined) this.#respond(message, nowMs, effects, sender);
     return refusal;
+  }
+
+  /** Returns the number of other robots that precede `position` in the peer list. */
+  #peersBefore(position: number): number {
+    return this.#position >= 0 && this.#position < position ? position - 1 : position;
   }
 
   /** Starts a gossip exchange. `peer` is an index into the peer list, not counting this robot. */

@@ -10,6 +10,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import type { RobotId } from "../../lib/ids.ts";
 import { seededRandom } from "../../lib/random.ts";
 import type { MessageSource } from "../../lib/transport/transport.ts";
+import { PeerBlocks } from "../engine/peer_blocks.ts";
 import { Roster } from "../engine/roster.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { membersOf } from "../redis/robot_groups.ts";
@@ -39,6 +40,7 @@ export interface GroupMembersOptions extends Pick<
 export class GroupMembers {
   readonly #options: GroupMembersOptions;
   readonly #services: RobotServices;
+  readonly #blocks: PeerBlocks;
   /** The latest instance of each robot, in the order of their names. */
   readonly #instances: RobotInstance[];
   readonly #firstNumber: number;
@@ -60,6 +62,7 @@ export class GroupMembers {
     const { group, generation, run, reporter } = context;
     const deliver = this.#deliver.bind(this);
     this.#options = options;
+    this.#blocks = new PeerBlocks(run.config);
     this.#services = {
       context,
       network,
@@ -130,7 +133,10 @@ export class GroupMembers {
     if (this.#isPaused) return;
     this.#ticking = true;
     const { network } = this.#options;
-    await tickRound(this.#instances, () => !this.#closed && network.isCongested);
+    const draw = this.#services.random();
+    const tick = (member: number): void =>
+      this.#instances[member]!.tick(this.#blocks.rangeOf(member, draw, this.#peers.size));
+    await tickRound(this.#instances.length, tick, () => !this.#closed && network.isCongested);
     // Skip the ticks that piled up while the process was busy. They arrive in the same turn.
     await nextTurn();
     this.#ticking = false;

@@ -46,13 +46,7 @@ const HELD_MESSAGES_PER_ROBOT = 64;
  * Resolution of the timing wheel if robots are grouped. A message waits up to this much longer than
  * its delay, so that it can share a stream entry and a Redis command with others.
  */
-const SLOT_MS_MIN = 5;
-
-/**
- * A larger run has longer slots, because each batch is divided among more groups. At 100,000 robots,
- * a slot lasts 100 ms, which is still a small part of the time that a round takes.
- */
-const ROBOTS_PER_SLOT_MS = 1000;
+const GROUPED_SLOT_MS = 10;
 
 /** In a larger group, so few messages use a tracked link that looking for one is a waste of time. */
 const TRACKED_GROUP_SIZE_MAX = 1000;
@@ -155,8 +149,7 @@ export class GroupNetwork {
     this.windows = needsFlowControl(config.secret) ? new LinkWindows(groupSize(group)) : undefined;
     this.#context = context;
     this.#groupSize = config.robotsPerProcess ?? 1;
-    this.#slotMs =
-      this.#groupSize === 1 ? 1 : Math.max(SLOT_MS_MIN, config.robots / ROBOTS_PER_SLOT_MS);
+    this.#slotMs = this.#groupSize === 1 ? 1 : GROUPED_SLOT_MS;
     this.#heldMessagesMax = Math.max(HELD_MESSAGES_MAX, HELD_MESSAGES_PER_ROBOT * groupSize(group));
     this.#sent = reporter.counter("sent");
     this.#streams = new RedisStreamsTransport({

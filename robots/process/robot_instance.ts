@@ -11,6 +11,7 @@ import type { Random } from "../../lib/random.ts";
 import type { MessageSource } from "../../lib/transport/transport.ts";
 import { decodeMessage } from "../engine/envelope.ts";
 import { type Draft, emptyDraft } from "../engine/message.ts";
+import type { PeerRange } from "../engine/peer_blocks.ts";
 import { InvariantViolation } from "../engine/replica.ts";
 import { type Effects, Robot, type RobotEvent } from "../engine/robot.ts";
 import type { Roster } from "../engine/roster.ts";
@@ -150,12 +151,12 @@ export class RobotInstance implements Effects<SecretSummary, SecretUpdate> {
     this.#services.onStart();
   }
 
-  /** Runs one gossip round. */
-  tick(): void {
+  /** Runs one gossip round with peers from `range`, by default from the whole roster. */
+  tick(range?: PeerRange): void {
     if (!this.#started || this.#closed) return;
-    if (this.#faults !== undefined) this.#faults.tick(() => this.#enqueueTick());
-    else if (this.#inputs !== undefined) this.#enqueueTick();
-    else this.#handleTick();
+    if (this.#faults !== undefined) this.#faults.tick(() => this.#enqueueTick(range));
+    else if (this.#inputs !== undefined) this.#enqueueTick(range);
+    else this.#handleTick(range);
   }
 
   /** Handles an encoded message from the inbox entry `source`. */
@@ -214,10 +215,10 @@ export class RobotInstance implements Effects<SecretSummary, SecretUpdate> {
     return this.#faults?.now() ?? monotonicNowMs();
   }
 
-  #handleTick(): void {
+  #handleTick(range: PeerRange | undefined): void {
     if (this.#closed) return;
     this.#services.ticked.add(1);
-    this.#robot.tick(this.#nowMs(), this.#services.random, this);
+    this.#robot.tick(this.#nowMs(), this.#services.random, this, range);
   }
 
   #handle(bytes: Uint8Array, source: MessageSource): void {
@@ -251,12 +252,12 @@ export class RobotInstance implements Effects<SecretSummary, SecretUpdate> {
   }
 
   /** Queues a tick unless the previous one is still waiting to be processed. */
-  #enqueueTick(): void {
+  #enqueueTick(range: PeerRange | undefined): void {
     if (this.#tickPending) return;
     this.#tickPending = true;
     const isAccepted = this.#enqueue(() => {
       this.#tickPending = false;
-      this.#handleTick();
+      this.#handleTick(range);
     });
     if (!isAccepted) this.#tickPending = false;
   }

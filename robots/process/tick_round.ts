@@ -19,13 +19,13 @@ const CONGESTION_POLL_MS = 10;
  * so all robots slow down equally.
  */
 export async function tickRound(
-  robots: Iterable<{ tick(): void }>,
+  robots: number,
+  tick: (member: number) => void,
   isCongested: () => boolean,
 ): Promise<void> {
-  let ticks = 0;
-  for (const robot of robots) {
+  for (let member = 0; member < robots; member++) {
     while (isCongested()) await sleep(CONGESTION_POLL_MS);
-    robot.tick();
-    if (++ticks % TICKS_PER_TURN === 0) await nextTurn();
+    tick(member);
+    if ((member + 1) % TICKS_PER_TURN === 0) await nextTurn();
   }
 }

@@ -92,6 +92,7 @@ export const scenarioSchema = z
         })
         .exactOptional(),
       fanout: integer(1, COUNT_MAX),
+      robotsPerProcess: integer(1, ROBOTS_MAX).exactOptional(),
       gossipMs: timeMs(1),
       quietMs: timeMs(0),
       inboxMax: integer(1, COUNT_MAX),

@@ -5,6 +5,7 @@
  */
 import type { RobotId } from "../../../lib/ids.ts";
 import type { GossipMessage } from "../../../robots/engine/message.ts";
+import type { PeerRange } from "../../../robots/engine/peer_blocks.ts";
 import type { Random } from "../../../lib/random.ts";
 import type { Effects } from "../../../robots/engine/robot.ts";
 import type { RobotView } from "../invariants/checker.ts";
@@ -15,7 +16,7 @@ import type { MessageContent } from "./step.ts";
  * interface.
  */
 export interface Actor<Summary, Update> {
-  tick(nowMs: number, random: Random, effects: Effects<Summary, Update>): void;
+  tick(nowMs: number, random: Random, effects: Effects<Summary, Update>, range?: PeerRange): void;
   receive(
     message: GossipMessage<Summary, Update>,
     nowMs: number,

@@ -69,6 +69,13 @@ export interface Scenario {
   readonly transfer?: FileTransfer;
   /** Number of peers contacted per tick. Applies only to the `secret` system. @default 1 */
   readonly fanout: number;
+  /**
+   * Size of the groups whose robots pick their peers in blocks, as those of one process do in a
+   * real run. Faults still hit each robot separately. Applies only to the `secret` system.
+   *
+   * @default 1
+   */
+  readonly robotsPerProcess?: number;
   /** Interval between a node's ticks, in milliseconds. @default 100 */
   readonly gossipMs: number;
   /**

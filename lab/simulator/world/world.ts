@@ -6,6 +6,7 @@
  */
 import { type Draft, emptyDraft, type GossipMessage } from "../../../robots/engine/message.ts";
 import { KeyedRandom } from "../../../lib/random.ts";
+import { PeerBlocks, type PeerRange } from "../../../robots/engine/peer_blocks.ts";
 import { InvariantViolation } from "../../../robots/engine/replica.ts";
 import type { Effects, RobotEvent } from "../../../robots/engine/robot.ts";
 import type { RobotId } from "../../../lib/ids.ts";
@@ -34,6 +35,9 @@ export const LARGE_CLUSTER_ROBOTS = 1000;
  */
 const TICK_PHASE_KEY = -1;
 
+/** Key of the random number that the robots of a group share in each round. */
+const GROUP_DRAW_KEY = -2;
+
 export class World<Summary, Update> implements Effects<Summary, Update> {
   readonly draft: Draft<Summary, Update> = emptyDraft();
   readonly medium: Medium<Summary, Update>;
@@ -46,6 +50,7 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
   readonly #delivery: InboxDelivery;
   readonly #publishing: Publishing;
   readonly #peers: KeyedRandom;
+  readonly #blocks: PeerBlocks;
   readonly #incoming: Draft<Summary, Update> = emptyDraft();
   /** Tick count of each robot, across restarts. */
   readonly #ticks: Int32Array;
@@ -74,6 +79,7 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
     this.#healed = this.#healUs === 0;
     this.#neverHeals = scenario.heal === false && !this.#healed;
     this.#peers = new KeyedRandom(`${scenario.seed}:peers`);
+    this.#blocks = new PeerBlocks(scenario);
     this.#ticks = new Int32Array(this.#robots);
     this.#skipped = new Set((scenario.skippedTicks ?? []).map(tickKey));
     this.#complete = new Uint8Array(this.#robots);
@@ -304,10 +310,19 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
     const { population, faults, observer } = this.#options;
     this.#acting = robot;
     observer.ticking(robot);
+    const range = this.#peerRange(robot);
     this.#peers.select(population.keys[robot]!, tick, copy);
     const nowMs = faults.clockMs(robot, this.#nowUs);
-    population.robot(robot)!.tick(nowMs, this.#peers.next, this);
+    population.robot(robot)!.tick(nowMs, this.#peers.next, this, range);
     observer.ticked(robot);
+  }
+
+  #peerRange(robot: number): PeerRange | undefined {
+    const { robotsPerProcess } = this.#options.scenario;
+    if (robotsPerProcess === undefined) return undefined;
+    const round = Math.floor(this.#nowUs / this.#gossipUs);
+    this.#peers.select(Math.floor(robot / robotsPerProcess), round, GROUP_DRAW_KEY);
+    return this.#blocks.rangeOf(robot % robotsPerProcess, this.#peers.next(), this.#robots);
   }
 
   #receive(slot: number): void {

@@ -56,6 +56,20 @@ describe.each(NAMES.map((_, position) => position))(
       );
     });
 
+    test.each([1, 2])(
+      "with a fanout of %i, picks from all of a range and nothing else",
+      (fanout) => {
+        const robot = robotOf(self, fanout);
+        robot.setPeers(new Roster(NAMES));
+        const random = seededRandom(self);
+        const effects = effectsOf<ReadonlySet<number>, readonly number[]>((performed) => {
+          for (let i = 0; i < 50; i++) robot.tick(0, random, performed, { first: 1, size: 3 });
+        });
+        const inRange = NAMES.slice(1, 4).filter((name) => name !== self);
+        expect(new Set(receivers(effects))).toEqual(new Set(inRange));
+      },
+    );
+
     test("selects each peer with equal probability", () => {
       const robot = robotOf(self);
       robot.setPeers(new Roster(NAMES));

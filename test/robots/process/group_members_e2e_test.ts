@@ -15,11 +15,12 @@ const LATE: Rule = { kind: "late-start", delayMs: 1000, robots: [r3] };
 
 async function setUp({
   group = "r3-r4",
+  robotsPerProcess = 2,
   generation = 1,
   rules = [] as Rule[],
   isPaused = false,
 } = {}) {
-  const parts = await makeProcess(group, { robotsPerProcess: 2 }, generation);
+  const parts = await makeProcess(group, { robotsPerProcess }, generation);
   const { store } = parts;
   const { sent, deliver } = interceptNetwork();
   const options = {
@@ -63,6 +64,22 @@ test("ticks only between unpause() and close()", async () => {
   // The last report of a process is made after its robots are closed.
   expect(members.progress()).toMatchObject({ known: 2, robotsStarted: 2 });
 });
+
+test.each<[Rule[]]>([[[]], [[{ ...LATE, robots: [robotId("r99")] }]]])(
+  "a round reaches two of ten groups, and later rounds reach the others, with the rules %j",
+  async (rules) => {
+    const { members, tick, sent } = await setUp({ group: "r1-r20", robotsPerProcess: 20, rules });
+    members.setPeers(new NumberedRoster(200));
+    const reached = new Set<number>();
+    for (let round = 0; round < 50; round++) {
+      await tick();
+      const groups = new Set(sent.map(({ to }) => Math.ceil(Number(to.slice(1)) / 20)));
+      expect(groups.size).toBe(2);
+      for (const group of groups) reached.add(group);
+    }
+    expect(reached.size).toBe(10);
+  },
+);
 
 test("skips the ticks that arrive in the same turn of the event loop", async () => {
   const { members, sent } = await setUp();

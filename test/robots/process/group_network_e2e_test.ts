@@ -92,8 +92,8 @@ describe("batching", () => {
 
   test.each([
     ["r1", {}, 12],
-    ["r1-r2", PAIRS, 15],
-    ["r1-r2", { ...PAIRS, robots: 100_000 }, 100],
+    ["r1-r2", PAIRS, 20],
+    ["r1-r2", { ...PAIRS, robots: 1_000_000 }, 20],
   ])("%s %j rounds a delay of 12 ms up to %i ms", async (group, config, dueMs) => {
     const { network, send, entriesAfter } = await setUp(group, config);
     network.setPlan({ rules: [{ kind: "delay", delayMs: 12 }] });
@@ -107,7 +107,7 @@ describe("batching", () => {
     const { send, entriesAfter } = await setUp("r1-r2", PAIRS);
     vi.advanceTimersByTime(1);
     send(1);
-    expect(entriesAfter(4)).toHaveLength(1);
+    expect(entriesAfter(9)).toHaveLength(1);
     send(1);
     expect(entriesAfter(1)).toHaveLength(1);
   });

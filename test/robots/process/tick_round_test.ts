@@ -4,19 +4,19 @@ import { tickRound } from "../../../robots/process/tick_round.ts";
 
 test("pauses during congestion and continues with the next robot", async () => {
   const ticked: number[] = [];
-  const robots = [1, 2, 3].map((id) => ({ tick: () => void ticked.push(id) }));
+  const tick = (member: number): void => void ticked.push(member);
   let capacity = 2;
-  const round = tickRound(robots, () => ticked.length >= capacity);
-  expect(ticked).toEqual([1, 2]);
+  const round = tickRound(3, tick, () => ticked.length >= capacity);
+  expect(ticked).toEqual([0, 1]);
   capacity = 3;
   await round;
-  expect(ticked).toEqual([1, 2, 3]);
+  expect(ticked).toEqual([0, 1, 2]);
 });
 
 test("lets the event loop run during a large round", async () => {
   let ticks = 0;
-  const robots = Array.from({ length: 600 }, () => ({ tick: () => void ticks++ }));
-  const round = tickRound(robots, () => false);
+  const tick = (): void => void ticks++;
+  const round = tickRound(600, tick, () => false);
   expect(ticks).toBe(256);
   await round;
   expect(ticks).toBe(600);

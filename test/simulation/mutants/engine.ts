@@ -52,8 +52,8 @@ export const ROBOT: readonly Mutant[] = inFile("robots/engine/robot.ts", [
   },
   {
     name: "robot-done-is-silent",
-    find: "    const peers = this.#roster.size",
-    replace: "    if (this.#done) return;\n    const peers = this.#roster.size",
+    find: "    const first = this.#peersBefore",
+    replace: "    if (this.#done) return;\n    const first = this.#peersBefore",
     description: "stops gossiping once done, so peers may never converge",
   },
   {
