@@ -42,6 +42,21 @@ export function robotName(index: number): RobotId {
   return `r${index + 1}` as RobotId;
 }
 
+const LETTER_R = "r".charCodeAt(0);
+const DIGIT_0 = "0".charCodeAt(0);
+
+/** Returns 7 for `r7`, and 0 for any name of another form, such as `r07`. */
+export function numberOf(name: string): number {
+  if (name.charCodeAt(0) !== LETTER_R || name.charCodeAt(1) === DIGIT_0) return 0;
+  let number = 0;
+  for (let i = 1; i < name.length; i++) {
+    const digit = name.charCodeAt(i) - DIGIT_0;
+    if (digit < 0 || digit > 9) return 0;
+    number = 10 * number + digit;
+  }
+  return number;
+}
+
 /** The fields that uniquely identify a message. */
 export interface Origin {
   /** The sending robot. */

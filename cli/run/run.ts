@@ -25,7 +25,7 @@ import type { RunWatcher } from "../../coordinator/observe/run_view.ts";
 import { makeWatcher } from "../../coordinator/observe/watcher.ts";
 import { refuseProcessPauses } from "../../coordinator/host/pause.ts";
 import { canPauseProcesses } from "../../lib/platform/signal_process.ts";
-import { expandRanges } from "../../coordinator/nemesis/change_faults.ts";
+import { checkPlan } from "../../coordinator/nemesis/change_faults.ts";
 import {
   type FaultFlags,
   faultOption,
@@ -412,7 +412,7 @@ async function resolveOptions(flags: Flags & { readonly again: boolean }): Promi
   const expectedHosts =
     flags.discover !== undefined && hosted === 0 ? await discoverHosts(flags.discover) : 0;
   const layout = chooseLayout({ ...flags, hosted, expectedHosts, secret, chunkBytes });
-  const faults = expandRanges(await plannedFaults(flags));
+  const faults = checkPlan(await plannedFaults(flags), "cannot use this fault plan");
   if (hosted > 0 && !canPauseProcesses()) refuseProcessPauses(faults, layout, flags.hostName);
   const run =
     flags.run ?? (`run-${currentTimestamp()}-${randomBytes(2).toString("hex")}` as RunName);

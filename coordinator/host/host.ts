@@ -175,9 +175,9 @@ export class Host {
     });
   }
 
-  /** The robots currently running on this host. */
+  /** The robots or groups currently running on this host. */
   get robots(): RobotId[] {
-    return this.#robots.children.flatMap(({ robot }) => membersOf(robot));
+    return this.#robots.children.map(({ robot }) => robot);
   }
 
   /** Whether this host takes start jobs, and its latest heartbeat is recent. */

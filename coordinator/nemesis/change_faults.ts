@@ -12,8 +12,9 @@ import type { RegisteredHost } from "../host/host_registry.ts";
 import { refuseProcessPauses } from "../host/pause.ts";
 import { sortRobots } from "../host/robot_order.ts";
 import { hasEnded, type RunConfig } from "../../robots/redis/run_config.ts";
-import { groupSize, membersOf } from "../../robots/redis/robot_groups.ts";
+import { groupSize } from "../../robots/redis/robot_groups.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
+import { RobotRanges } from "../../lib/robot_list.ts";
 
 const NAMES_MAX = 20;
 
@@ -36,7 +37,7 @@ export async function changeFaults(
       `cannot change the fault plan of run ${store.run}: the run is not active (state: ${description?.state ?? "gone"})`,
     );
   }
-  const plan = expandRanges(change(current, description.config));
+  const plan = checkPlan(change(current, description.config), "cannot use this fault plan");
   await checkRobots(store, robotsInPlan(plan), "cannot use this fault plan");
   for (const heartbeat of await store.redis.hvals(store.keys.hosts)) {
     const { name, canPause = true } = JSON.parse(heartbeat) as RegisteredHost;
@@ -44,26 +45,6 @@ export async function changeFaults(
   }
   await store.setFaults(plan);
   return plan;
-}
-
-/**
- * Replaces each group name or other range in a plan, such as `r1-r10`, with its robots.
- *
- * @throws UserError (exit code 2) if the resulting plan is invalid.
- */
-export function expandRanges(plan: FaultPlan): FaultPlan {
-  const rules = plan.rules.map((rule) => ({
-    ...rule,
-    ...("from" in rule && rule.from && { from: expandNames(rule.from) }),
-    ...("to" in rule && rule.to && { to: expandNames(rule.to) }),
-    ...("robots" in rule && rule.robots && { robots: expandNames(rule.robots) }),
-    ...("groups" in rule && { groups: rule.groups.map(expandNames) }),
-  }));
-  return checkPlan({ ...plan, rules }, "cannot use this fault plan");
-}
-
-function expandNames(names: readonly string[]): RobotId[] {
-  return names.flatMap((name) => membersOf(name as RobotId));
 }
 
 /** Removes the `partition` and `cut` rules from a plan and keeps the others. */
@@ -83,7 +64,7 @@ export function checkPlan(content: unknown, action: string): FaultPlan {
 }
 
 /**
- * Checks that all of `robots` belong to the run.
+ * Checks that all of `robots`, which may include ranges, belong to the run.
  *
  * @param action Prefix of the error message, such as `cannot kill`.
  * @throws UserError listing the valid robot names.
@@ -93,9 +74,9 @@ async function checkRobots(
   robots: readonly string[],
   action: string,
 ): Promise<RobotId[]> {
-  const members = sortRobots(await store.robots());
-  const known = new Set<string>(members);
-  const unknown = robots.find((robot) => !known.has(robot));
+  const members = sortRobots(await store.slots());
+  const known = new RobotRanges(members);
+  const unknown = robots.map((name) => known.findMissing(name)).find(Boolean);
   if (unknown === undefined) return robots as RobotId[];
   const names = formatList(members, NAMES_MAX) || "none";
   throw new UserError(`${action}: run ${store.run} has no robot ${unknown} (robots: ${names})`, 2);
@@ -109,7 +90,7 @@ export async function checkRobotOrGroup(
 ): Promise<RobotId> {
   const slots = await store.slots();
   if (slots.includes(name as RobotId)) return name as RobotId;
-  if (groupSize(name) > 1) {
+  if (new RobotRanges([name]).length > 1) {
     const groups = sortRobots(slots.filter((slot) => groupSize(slot) > 1));
     const names = formatList(groups, NAMES_MAX) || "none";
     throw new UserError(`${action}: run ${store.run} has no group ${name} (groups: ${names})`, 2);

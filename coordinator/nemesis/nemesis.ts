@@ -10,7 +10,6 @@ import { FaultNemesis, type FaultNemesisOptions } from "./planned_faults.ts";
 import type { Host } from "../host/host.ts";
 import { DisruptionBudget, startRandomKills } from "./random_kills.ts";
 import { type ControlCommand, sendControl } from "../host/control.ts";
-import { membersOf } from "../../robots/redis/robot_groups.ts";
 
 export interface NemesesOptions extends Omit<FaultNemesisOptions, "executeLocally"> {
   /** The host in this process, if any. Commands for its robots bypass Redis. */
@@ -48,7 +47,7 @@ export class Nemeses {
       everyMs,
       budget: this.#budget,
       random: seededRandom(`${config.seed}:nemesis`),
-      victims: async () => host?.robots ?? [...(await store.roster()).keys()].flatMap(membersOf),
+      victims: async () => host?.robots ?? [...(await store.roster()).keys()],
       kill: async (robot) => {
         if (store.isPaused) return;
         const command = { command: "kill", robot } as const;

@@ -13,6 +13,8 @@ import { sortRobots } from "../host/robot_order.ts";
 import { sendControl } from "../host/control.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import { changeFaults, checkRobotOrGroup, withoutPartitions } from "./change_faults.ts";
+import { rangeName } from "../../lib/robot_list.ts";
+import { groupSize } from "../../robots/redis/robot_groups.ts";
 
 /** Automatic restart delay for a robot killed from the web page. */
 const DOWN_MS = 30_000;
@@ -57,12 +59,18 @@ export async function executePageCommand(store: RunStore, input: unknown): Promi
         : ({ command: "resume" } as const);
     return sendControl(store.redis, store.keys, { ...control, robot });
   }
-  const robots = sortRobots(await store.robots());
+  const slots = sortRobots(await store.slots());
   await changeFaults(store, (plan) => {
     if (request.kind === "heal") return withoutPartitions(plan);
     if (request.kind === "network") return withNetwork(plan, request);
-    return withPartition(plan, robots.slice(0, robots.length >> 1));
+    return withPartition(plan, firstHalf(slots));
   });
+}
+
+/** Returns half of the circles on the page or, if one group has all robots, half of that group. */
+function firstHalf(slots: readonly string[]): readonly string[] {
+  const half = slots.length === 1 ? groupSize(slots[0]!) >> 1 : 0;
+  return half > 0 ? [rangeName(1, half)] : slots.slice(0, slots.length >> 1);
 }
 
 /** Separates `side` from the other robots. Idempotent, because several viewers may request it. */

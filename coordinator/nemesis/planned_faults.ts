@@ -7,7 +7,7 @@
 import { isRobotId, type RobotId } from "../../lib/ids.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
 import { LifecycleFaults } from "../../lib/faults/lifecycle_faults.ts";
-import { type FaultPlan, isProcessRule, isStoreRule, NO_FAULTS } from "../../lib/faults/plan.ts";
+import { type FaultPlan, NO_FAULTS, type RuleOf } from "../../lib/faults/plan.ts";
 import {
   type ProcessFault,
   type RuleSchedule,
@@ -17,14 +17,14 @@ import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import type { Logger } from "../../lib/platform/logger.ts";
 import { isShareRedundant } from "../policy/share_redundancy.ts";
-import { slotNames, robotsInOrder } from "../../robots/redis/robot_names.ts";
 import { type ControlCommand, sendControl } from "../host/control.ts";
 import { appendEvents } from "../../robots/redis/event_stream.ts";
 import { execAll } from "../../robots/redis/pipeline.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import { readWinner } from "../../robots/redis/winner_key.ts";
-import { groupOf, membersOf } from "../../robots/redis/robot_groups.ts";
+import { groupOf } from "../../robots/redis/robot_groups.ts";
+import { overlapOf, RobotRanges } from "../../lib/robot_list.ts";
 
 const TICK_MS = 50;
 
@@ -60,7 +60,8 @@ export class FaultNemesis {
   readonly #options: FaultNemesisOptions;
   #version: string | undefined;
   #plan: FaultPlan = NO_FAULTS;
-  #robots: readonly RobotId[] = [];
+  #slots: readonly RobotId[] = [];
+  #robots = new RobotRanges([]);
   #schedules: readonly RuleSchedule[] = [];
   #loops: LifecycleFaults | undefined;
   /** Index of the crash-loop rule that fired most recently. */
@@ -106,10 +107,10 @@ export class FaultNemesis {
     if (generation <= (this.#generations.get(robot) ?? 0)) return;
     this.#generations.set(robot, generation);
     if (this.#loops === undefined) return;
-    const members = new Set(membersOf(robot));
     const isCurrent = (): boolean => this.#generations.get(robot) === generation;
-    for (const [slot, member] of this.#robots.entries()) {
-      if (members.has(member)) this.#scheduleCrash(slot, member, isCurrent);
+    for (const slot of this.#loops.crashLoopVictims) {
+      const member = this.#robots.at(slot)!;
+      if (overlapOf(member, robot)) this.#scheduleCrash(slot, member, isCurrent);
     }
   }
 
@@ -139,7 +140,7 @@ export class FaultNemesis {
     // A fault that cannot be injected is not retried, since more faults are scheduled anyway.
     this.#processedUntilMs = untilMs;
     for (const ruleSchedule of this.#schedules) {
-      for (const fault of ruleSchedule.schedule.between(fromMs, untilMs)) {
+      for (const fault of ruleSchedule.schedule.between(fromMs, untilMs, 1)) {
         await this.#inject(ruleSchedule, fault);
       }
     }
@@ -161,9 +162,8 @@ export class FaultNemesis {
 
   async #activate(plan: FaultPlan): Promise<void> {
     const { store, config } = this.#options;
-    // Listing every robot is costly in a large run, and message rules are not applied here.
-    const isNeeded = plan.rules.some((rule) => isProcessRule(rule) || isStoreRule(rule));
-    this.#robots = isNeeded ? robotsInOrder(slotNames(config.robots), await store.robots()) : [];
+    this.#slots = await store.slots();
+    this.#robots = new RobotRanges(this.#slots);
     this.#plan = plan;
     this.#schedules = schedulesOf(plan, config.seed, this.#robots);
     this.#loops = undefined;
@@ -189,7 +189,8 @@ export class FaultNemesis {
   async #inject({ rule }: RuleSchedule, { robot: slot, forMs }: ProcessFault): Promise<void> {
     const reason = describeRule(rule);
     if (rule.kind === "store-amnesia") return this.#deleteWinnerKey(reason);
-    const robot = this.#robots[slot];
+    if (rule.kind === "power-cut") return this.#cutPower(rule, reason);
+    const robot = this.#robots.at(slot);
     if (robot === undefined || !(await this.#isAlive(robot))) return;
     const untilMs = this.#options.elapsedMs() + forMs;
     if (rule.kind === "pause") {
@@ -199,6 +200,15 @@ export class FaultNemesis {
     }
     if (rule.kind === "crash-amnesia") return this.#deleteShare(robot, forMs, reason);
     await this.#kill({ command: "kill", robot, forMs, reason });
+  }
+
+  /** Sends one command per range and process. A range that covers a group kills its process. */
+  async #cutPower({ robots, downMs: forMs }: RuleOf<"power-cut">, reason: string): Promise<void> {
+    for (const slot of this.#slots) {
+      const victims = robots?.flatMap((name) => overlapOf(name, slot) ?? []) ?? [slot];
+      if (victims.length === 0 || !(await this.#isAlive(slot))) continue;
+      for (const robot of victims) await this.#kill({ command: "kill", robot, forMs, reason });
+    }
   }
 
   async #crash({ robot, isCurrent, downMs: forMs, reason }: ScheduledCrash): Promise<void> {

@@ -6,12 +6,14 @@
 import { type Random, randomBelow } from "../../lib/random.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
+import { RobotRanges } from "../../lib/robot_list.ts";
 
 export interface RandomKillOptions {
   readonly everyMs: number;
   readonly random: Random;
   /** Kills are skipped while this budget is exhausted. */
   readonly budget?: DisruptionBudget;
+  /** Lists the robots, or the groups of robots, from which to choose one robot. */
   readonly victims: () => readonly RobotId[] | Promise<readonly RobotId[]>;
   readonly kill: (robot: RobotId) => void | Promise<void>;
 }
@@ -51,9 +53,9 @@ export function startRandomKills({
 }: RandomKillOptions): () => void {
   let stopped = false;
   const killOne = async (): Promise<void> => {
-    const candidates = await victims();
+    const candidates = new RobotRanges(await victims());
     if (stopped || budget?.isExhausted) return;
-    const victim = candidates[randomBelow(random, candidates.length)];
+    const victim = candidates.at(randomBelow(random, candidates.length));
     if (victim !== undefined) await kill(victim);
   };
   const timer = setInterval(() => void killOne().catch(() => {}), everyMs);

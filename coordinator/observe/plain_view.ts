@@ -21,6 +21,8 @@ import { MOVED, warningOf } from "./run_tally.ts";
 import { secretLines, WordRevealer } from "./secret_lines.ts";
 import { plainText } from "../../ui/terminal/text.ts";
 import { printText } from "../../ui/terminal/wrap.ts";
+import { countsMemberRestarts } from "../../ui/recording/event_progress.ts";
+import { pluralize } from "../../lib/format.ts";
 
 const PROGRESS_MS = 1000;
 
@@ -82,6 +84,8 @@ export class PlainView implements RunWatcher {
     else if (kind === "died" && event.reason === MOVED)
       this.#line(view, `${robot} is moving to another host`);
     else if (kind === "died" && view.tally.isDown(robot)) this.#line(view, `${robot} is down`);
+    else if (countsMemberRestarts(event))
+      this.#line(view, `${robot} restarted ${pluralize(event.count ?? 1, "more robot")}`);
     else if (kind === "restarted")
       this.#line(view, `${robot} was restarted (generation ${event.generation})`);
     else if (kind === "invariant-violated") this.#line(view, `${robot}: ${event.reason}`);

@@ -17,7 +17,8 @@ import {
   type RuleOf,
   type Scope,
 } from "./plan.ts";
-import { type PartitionRoster, RandomPartition, indexRobots } from "./shapes.ts";
+import { type PartitionRoster, RandomPartition } from "./shapes.ts";
+import { RobotRanges } from "../robot_list.ts";
 
 /** Decides whether to drop a message. Used by rules that do not have a fixed drop rate. */
 interface Dropper {
@@ -63,8 +64,8 @@ export class CompiledRule {
   readonly isStateful: boolean;
   /** Whether the rule has no sender, receiver or payload filter. */
   readonly isUnfiltered: boolean;
-  readonly #from: ReadonlySet<string> | undefined;
-  readonly #to: ReadonlySet<string> | undefined;
+  readonly #from: RobotRanges | undefined;
+  readonly #to: RobotRanges | undefined;
   readonly #carriesUpdate: boolean | undefined;
 
   constructor(index: number, ruleKey: number, rule: MessageRule | PartitionRule, action: Action) {
@@ -79,8 +80,8 @@ export class CompiledRule {
     this.delayer = action.delayer;
     this.change = action.change;
     this.isStateful = action.isStateful ?? false;
-    this.#from = from && new Set(from);
-    this.#to = to && new Set(to);
+    this.#from = from && new RobotRanges(from);
+    this.#to = to && new RobotRanges(to);
     this.#carriesUpdate = carrying && carrying === "update";
     this.isUnfiltered = from === undefined && to === undefined && carrying === undefined;
   }
@@ -161,15 +162,16 @@ function partitionDropper(
       // Always drop. The rule's `from` and `to` filters have already been applied.
       return { drops: () => true };
     case "deaf": {
-      const deaf = new Set(rule.robots);
+      const deaf = new RobotRanges(rule.robots);
       return { drops: ({ to }) => deaf.has(to) };
     }
     case "mute": {
-      const mute = new Set(rule.robots);
+      const mute = new RobotRanges(rule.robots);
       return { drops: ({ from }) => mute.has(from) };
     }
     default: {
-      const among = rule.robots === undefined ? roster : { indexes: indexRobots(rule.robots) };
+      const among =
+        rule.robots === undefined ? roster : { robots: new RobotRanges(new Set(rule.robots)) };
       const shape = new RandomPartition(rule, ruleKey, sharedDraws, among);
       return { drops: ({ from, to, sinceStartMs }) => shape.separates(from, to, sinceStartMs) };
     }
@@ -181,15 +183,13 @@ function partitionDropper(
  * one additional group.
  */
 class Groups {
-  readonly #groups = new Map<string, number>();
+  readonly #groups: readonly RobotRanges[];
 
   constructor({ groups }: RuleOf<"partition">) {
-    for (const [number, group] of groups.entries()) {
-      for (const robot of group) this.#groups.set(robot, number);
-    }
+    this.#groups = groups.map((group) => new RobotRanges(group));
   }
 
   drops({ from, to }: MessageContext): boolean {
-    return this.#groups.get(from) !== this.#groups.get(to);
+    return this.#groups.some((group) => group.has(from) !== group.has(to));
   }
 }

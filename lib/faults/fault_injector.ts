@@ -75,7 +75,7 @@ export class FaultInjector {
     this.#fired[rule]! += count;
   };
 
-  /** Sets the ordered list of robots. Random partitions are recomputed if the list changed. */
+  /** Sets the ordered list of robots and ranges. Random partitions are recomputed if it changed. */
   setRobots(robots: readonly string[]): void {
     this.#roster.setRobots(robots);
   }

@@ -9,6 +9,7 @@ import { type RobotRule, robotRulesOf } from "./robot_rules.ts";
 import type { RecordFiring } from "./outcome.ts";
 import { appliesAt, type FaultPlan, type RuleOf } from "./plan.ts";
 import { Schedule } from "./process_schedule.ts";
+import type { RobotList } from "../robot_list.ts";
 
 /**
  * The clocks of all robots in a run, addressed by robot index.
@@ -35,12 +36,7 @@ export class FaultyClocks {
    * @param seed Seed to use if the plan has none. Must be the same for all readers of a clock.
    * @param robots All robots in the run, in order.
    */
-  constructor(
-    plan: FaultPlan,
-    seed: string,
-    robots: readonly string[],
-    recordFiring: RecordFiring,
-  ) {
+  constructor(plan: FaultPlan, seed: string, robots: RobotList, recordFiring: RecordFiring) {
     const draws = new KeyedRandom(plan.seed ?? seed);
     const episodes = (
       robotRule: RobotRule<RuleOf<"clock-jump" | "clock-freeze">>,
@@ -136,7 +132,7 @@ class ClockFaultTimes {
   constructor(
     { rule, index, ruleKey }: RobotRule<RuleOf<"clock-jump" | "clock-freeze">>,
     draws: KeyedRandom,
-    robots: readonly string[],
+    robots: RobotList,
   ) {
     this.rule = rule;
     this.index = index;

@@ -5,6 +5,7 @@
  */
 import type { Victims } from "./rule_fields.ts";
 import { percent } from "../format.ts";
+import { parseRange, rangeName } from "../robot_list.ts";
 
 /** Minimum number of consecutive robots that are abbreviated as a range. */
 const RANGE_LENGTH_MIN = 10;
@@ -28,15 +29,19 @@ export function duration(timeMs: number, moreMs = 0): string {
 
 /** Formats robot names as a comma-separated list. Long consecutive runs become `r1-r1000`. */
 export function list(robots: readonly string[]): string {
-  const runs: string[][] = [];
-  let successor: string | undefined;
-  robots.forEach((robot) => {
-    if (robot === successor) runs.at(-1)!.push(robot);
-    else runs.push([robot]);
-    successor = /^r[1-9]\d*$/.test(robot) ? `r${Number(robot.slice(1)) + 1}` : undefined;
-  });
+  const runs: { names: string[]; first: number; last: number }[] = [];
+  for (const name of robots) {
+    const { first = NaN, last = NaN } = parseRange(name) ?? {};
+    const run = runs.at(-1);
+    if (run?.last === first - 1) {
+      run.names.push(name);
+      run.last = last;
+    } else runs.push({ names: [name], first, last });
+  }
   return runs
-    .flatMap((run) => (run.length < RANGE_LENGTH_MIN ? run : `${run[0]}-${run.at(-1)}`))
+    .flatMap(({ names, first, last }) =>
+      last - first + 1 >= RANGE_LENGTH_MIN ? rangeName(first, last) : names,
+    )
     .join(", ");
 }
 

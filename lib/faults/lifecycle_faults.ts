@@ -9,6 +9,7 @@ import { type RobotRule, robotRulesOf } from "./robot_rules.ts";
 import type { RecordFiring } from "./outcome.ts";
 import type { FaultPlan, RuleOf } from "./plan.ts";
 import { Schedule, type ProcessFault } from "./process_schedule.ts";
+import type { RobotList } from "../robot_list.ts";
 
 /** A pending crash. */
 export interface PendingCrash {
@@ -52,7 +53,7 @@ export class LifecycleFaults {
   constructor(
     plan: FaultPlan,
     seed: string,
-    robots: readonly string[],
+    robots: RobotList,
     recordFiring: RecordFiring,
     priorCrashes: readonly number[] = [],
   ) {
@@ -76,9 +77,19 @@ export class LifecycleFaults {
     this.#crashCounts = plan.rules.map((_, index) => priorCrashes[index] ?? 0);
   }
 
+  /** The robots that the crash-loop rules have chosen. */
+  get crashLoopVictims(): Set<number> {
+    return new Set(this.#loops.flatMap(({ first }) => first?.robot ?? []));
+  }
+
   /** Returns the delay before the first start of `robot`. Call once per robot. */
   lateStartMs(robot: number): number {
     return this.#sumMs(this.#late, (robotRule) => robotRule.applies(robot, 0));
+  }
+
+  /** Returns whether a `slow` rule targets `robot` at any time. */
+  canBeSlow(robot: number): boolean {
+    return this.#slow.some((robotRule) => robotRule.targets(robot));
   }
 
   /** Returns the processing delay for a tick or message that reaches `robot` now. */

@@ -15,17 +15,18 @@ import { DELAY_MS_MAX, type RuleOf } from "./plan.ts";
 class Links<T> {
   readonly #make: () => T;
   readonly #links = new Map<number, Map<number, T>>();
+  readonly #untracked = new Map<number, T>();
 
   constructor(make: () => T) {
     this.#make = make;
   }
 
   of({ fromKey, toKey, isUntracked }: MessageContext): T {
-    const key = isUntracked ? 0 : toKey;
-    let receivers = this.#links.get(fromKey);
-    if (receivers === undefined) this.#links.set(fromKey, (receivers = new Map()));
-    let state = receivers.get(key);
-    if (state === undefined) receivers.set(key, (state = this.#make()));
+    const key = isUntracked ? fromKey : toKey;
+    let states = isUntracked ? this.#untracked : this.#links.get(fromKey);
+    if (states === undefined) this.#links.set(fromKey, (states = new Map()));
+    let state = states.get(key);
+    if (state === undefined) states.set(key, (state = this.#make()));
     return state;
   }
 }

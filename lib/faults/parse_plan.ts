@@ -21,6 +21,7 @@ import {
   RULES_MAX,
 } from "./plan.ts";
 import type { Field, RuleFields, NumberField } from "./rule_fields.ts";
+import { hasOverlap, RobotRanges } from "../robot_list.ts";
 
 /** Maximum length of a value quoted in an error, to keep the message on one line. */
 const QUOTE_CHARS_MAX = 60;
@@ -144,7 +145,7 @@ function parseRobots(path: string, value: unknown, distinctMin?: number): string
   const robots = Array.isArray(value) ? parseItems(path, value, parseRobot) : [];
   if (distinctMin === undefined) {
     if (robots.length === 0) fail(path, "an array of at least one robot", value);
-  } else if (robots.length < distinctMin || hasDuplicates(robots)) {
+  } else if (new RobotRanges(robots).length < distinctMin || hasOverlap(robots)) {
     fail(path, `an array of at least ${distinctMin} distinct robots`, value);
   }
   return robots;
@@ -158,7 +159,7 @@ function parseRobot(path: string, value: unknown): string {
 function parseGroups(path: string, value: unknown): string[][] {
   const groups = Array.isArray(value) ? parseItems(path, value, parseRobots) : [];
   if (groups.length === 0) fail(path, "an array of at least one group of robots", value);
-  if (hasDuplicates(groups.flat())) fail(path, "disjoint groups", value);
+  if (hasOverlap(groups.flat())) fail(path, "disjoint groups", value);
   return groups;
 }
 
@@ -169,10 +170,6 @@ function parseItems<T>(
 ): T[] {
   // Spreading turns the holes of a sparse array into `undefined`, which `map` would skip.
   return [...items].map((item, index) => parse(`${path}[${index}]`, item));
-}
-
-function hasDuplicates(names: readonly string[]): boolean {
-  return new Set(names).size < names.length;
 }
 
 function checkFieldNames(path: string, input: object, allowed: readonly string[]): void {

@@ -18,6 +18,7 @@ import {
 } from "./rule_fields.ts";
 import { pluralize } from "../format.ts";
 import { targets, duration, list, fraction } from "./format.ts";
+import { RobotRanges } from "../robot_list.ts";
 
 /** Time from a crash to the restart. */
 const downMs = delayMs;
@@ -161,7 +162,7 @@ export const PROCESS_RULES = {
 
 function describeTarget({ robots }: Victims): string {
   if (robots === undefined) return "a robot";
-  return robots.length === 1 ? robots[0]! : `one of ${list(robots)}`;
+  return new RobotRanges(robots).length === 1 ? robots[0]! : `one of ${list(robots)}`;
 }
 
 function describePeriod(rule: { readonly everyMs: number }): string {

@@ -8,6 +8,7 @@ import { InvalidValueError } from "../errors.ts";
 import { KeyedRandom, randomBelow } from "../random.ts";
 import { ruleKeys } from "./draws.ts";
 import { EVERY_MS_MIN, type FaultPlan, type Rule, type RuleOf } from "./plan.ts";
+import { type RobotList, RobotRanges } from "../robot_list.ts";
 
 const SCHEDULED_KINDS = [
   "crash",
@@ -68,7 +69,7 @@ export class Schedule {
    * @param draws Must have the same seed in all processes.
    * @param robots All robots in the run, in order.
    */
-  constructor(rule: ScheduledRule, ruleKey: number, draws: KeyedRandom, robots: readonly string[]) {
+  constructor(rule: ScheduledRule, ruleKey: number, draws: KeyedRandom, robots: RobotList) {
     this.#rule = rule;
     this.#ruleKey = ruleKey;
     this.#draws = draws;
@@ -80,9 +81,10 @@ export class Schedule {
    * Returns the faults in `[fromMs, untilMs)` in time order. A power cut yields one fault per
    * robot.
    *
+   * @param victimsMax Limit on the faults of each power cut, for a caller that needs only its time.
    * @throws InvalidValueError if neither `untilMs` nor the rule's end time is finite.
    */
-  between(fromMs: number, untilMs: number): ProcessFault[] {
+  between(fromMs: number, untilMs: number, victimsMax = Infinity): ProcessFault[] {
     const { afterMs = 0, untilMs: endMs = Infinity } = this.#rule;
     const stopMs = Math.min(untilMs, endMs);
     if (stopMs === Infinity) {
@@ -97,12 +99,12 @@ export class Schedule {
     for (let n = first; n < endsAt && afterMs + n * everyMs < stopMs; n++) {
       this.#draws.select(this.#ruleKey, n);
       const atMs = afterMs + (n + this.#draws.next()) * everyMs;
-      if (atMs >= fromMs && atMs < stopMs) this.#addFaults(atMs, found);
+      if (atMs >= fromMs && atMs < stopMs) this.#addFaults(atMs, victimsMax, found);
     }
     return found;
   }
 
-  #addFaults(atMs: number, found: ProcessFault[]): void {
+  #addFaults(atMs: number, victimsMax: number, found: ProcessFault[]): void {
     const forMs = durationOf(this.#rule);
     if (this.#rule.kind === "store-amnesia") {
       found.push({ atMs, robot: NO_ROBOT, forMs });
@@ -112,7 +114,7 @@ export class Schedule {
     if (count === 0) return;
     const drawn = randomBelow(this.#draws.next, count);
     const all = this.#rule.kind === "power-cut";
-    for (let i = all ? 0 : drawn; i < (all ? count : drawn + 1); i++) {
+    for (let i = all ? 0 : drawn; i < (all ? Math.min(count, victimsMax) : drawn + 1); i++) {
       found.push({ atMs, robot: this.#victims?.[i] ?? i, forMs });
     }
   }
@@ -132,7 +134,7 @@ export interface RuleSchedule {
 export function schedulesOf(
   { rules, seed: planSeed }: FaultPlan,
   seed: string,
-  robots: readonly string[],
+  robots: RobotList,
 ): RuleSchedule[] {
   if (!rules.some(isScheduledRule)) return [];
   const keys = ruleKeys(rules);
@@ -154,7 +156,13 @@ function durationOf(rule: ScheduledRule): number {
 }
 
 /** Returns the indexes of the robots that a rule lists, ignoring unknown names. */
-function victimsOf(rule: ScheduledRule, robots: readonly string[]): number[] | undefined {
+function victimsOf(rule: ScheduledRule, robots: RobotList): number[] | undefined {
   if (!("robots" in rule) || rule.robots === undefined) return undefined;
-  return rule.robots.map((name) => robots.indexOf(name)).filter((index) => index >= 0);
+  const indexes = rule.robots.flatMap((name) => {
+    const members = new RobotRanges([name]);
+    // A range may reach far beyond the last robot.
+    const length = Math.min(members.length, robots.length);
+    return Array.from({ length }, (_, i) => robots.indexOf(members.at(i)!));
+  });
+  return indexes.filter((index) => index >= 0);
 }

@@ -5,6 +5,7 @@
  */
 import { ruleKeys } from "./draws.ts";
 import { appliesAt, type FaultPlan, type Rule, type RuleKind, type Victims } from "./plan.ts";
+import { type RobotList, RobotRanges } from "../robot_list.ts";
 
 /** A rule, together with its index in the fault plan and the robots that it targets. */
 export class RobotRule<R extends Victims> {
@@ -12,18 +13,20 @@ export class RobotRule<R extends Victims> {
   readonly index: number;
   /** Hash that identifies the rule, used to derive its random numbers. */
   readonly ruleKey: number;
-  readonly #robots: ReadonlySet<number> | undefined;
+  readonly #robots: RobotList;
+  readonly #targets: RobotRanges | undefined;
 
-  constructor(rule: R, index: number, ruleKey: number, robots: readonly string[]) {
+  constructor(rule: R, index: number, ruleKey: number, robots: RobotList) {
     this.rule = rule;
     this.index = index;
     this.ruleKey = ruleKey;
-    this.#robots = rule.robots && new Set(rule.robots.map((name) => robots.indexOf(name)));
+    this.#robots = robots;
+    this.#targets = rule.robots && new RobotRanges(rule.robots);
   }
 
   /** Returns whether the rule targets `robot`, ignoring the time window. */
   targets(robot: number): boolean {
-    return this.#robots === undefined || this.#robots.has(robot);
+    return this.#targets === undefined || this.#targets.has(this.#robots.at(robot) ?? "");
   }
 
   /** Returns whether the rule applies to `robot` at the given time. */
@@ -38,7 +41,7 @@ type TargetedRule<K extends RuleKind> = Extract<Rule, { readonly kind: K } & Vic
 /** Returns the plan's rules of the given kinds, in order. */
 export function robotRulesOf<K extends RuleKind>(
   { rules }: FaultPlan,
-  robots: readonly string[],
+  robots: RobotList,
   ...kinds: K[]
 ): RobotRule<TargetedRule<K>>[] {
   const selected: readonly RuleKind[] = kinds;

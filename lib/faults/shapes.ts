@@ -4,8 +4,18 @@
  *
  * @module
  */
-import { type KeyedRandom, shuffle } from "../random.ts";
+import { type KeyedRandom, randomBelow, shuffle } from "../random.ts";
 import type { ShapeRule } from "./plan.ts";
+import { RobotRanges } from "../robot_list.ts";
+
+/**
+ * Largest number of robots whose shuffled order is stored. Every process shuffles in every period,
+ * which would leave a larger run no time to gossip, so its positions are computed one at a time.
+ */
+const SHUFFLED_ROBOTS_MAX = 10_000;
+
+/** Number of rounds that make a Feistel network a pseudorandom permutation (Luby and Rackoff). */
+const FEISTEL_ROUNDS = 4;
 
 /** A partition topology. `third` isolates just under a third of the robots, leaving a majority. */
 export type Shape = ShapeRule["kind"] | "third";
@@ -45,42 +55,34 @@ function receivesInRing(receiver: number, sender: number, size: number): boolean
   return distance <= reach || (majority % 2 === 0 && distance === Math.floor(size / 2));
 }
 
-/** Map from robot name to index. */
-export type RobotIndexes = ReadonlyMap<string, number>;
-
 /** The robots to partition. Membership may change over time. */
 export interface PartitionRoster {
-  readonly indexes: RobotIndexes;
-}
-
-/** Maps each distinct robot name to its index. */
-export function indexRobots(robots: readonly string[]): RobotIndexes {
-  return new Map([...new Set(robots)].map((robot, index) => [robot, index]));
+  readonly robots: RobotRanges;
 }
 
 /**
- * The list of all robots in a run. The map from name to index is built only when a partition rule
+ * The list of all robots in a run. Its index is built only when a partition rule
  * needs it.
  */
 export class RunRoster implements PartitionRoster {
   #robots: readonly string[];
-  #indexes: RobotIndexes | undefined;
+  #ranges: RobotRanges | undefined;
 
   constructor(robots: readonly string[]) {
     this.#robots = [...robots];
   }
 
-  get indexes(): RobotIndexes {
-    return (this.#indexes ??= indexRobots(this.#robots));
+  get robots(): RobotRanges {
+    return (this.#ranges ??= new RobotRanges(new Set(this.#robots)));
   }
 
-  /** Replaces the list of robots. The cached indexes are discarded only if the list has changed. */
+  /** Replaces the list of robots. The index is discarded only if the list has changed. */
   setRobots(robots: readonly string[]): void {
     const current = this.#robots;
     if (robots.length === current.length && robots.every((robot, i) => robot === current[i]))
       return;
     this.#robots = [...robots];
-    this.#indexes = undefined;
+    this.#ranges = undefined;
   }
 }
 
@@ -108,18 +110,47 @@ export class RandomPartition {
     if (this.#rule.kind === "flapping") {
       if (sinceStartMs - period * this.#rule.everyMs >= this.#rule.forMs) return false;
     }
-    const { indexes } = this.#roster;
-    const sender = indexes.get(from);
-    const receiver = indexes.get(to);
-    if (sender === undefined || receiver === undefined) return false;
-    const { size } = indexes;
+    const { robots } = this.#roster;
+    const sender = robots.indexOf(from);
+    const receiver = robots.indexOf(to);
+    if (sender < 0 || receiver < 0) return false;
+    const size = robots.length;
+    return isSeparated(
+      this.#rule.kind,
+      this.#positionOf(sender, size, period),
+      this.#positionOf(receiver, size, period),
+      size,
+    );
+  }
+
+  #positionOf(robot: number, size: number, period: number): number {
+    if (size > SHUFFLED_ROBOTS_MAX) return this.#permute(robot, size, period);
     if (period !== this.#period || size !== this.#positions.length) {
       this.#period = period;
       this.#draws.select(this.#ruleKey, period);
       this.#positions = new Int32Array(size);
-      const order = shuffle([...indexes.values()], this.#draws.next);
+      const order = shuffle([...this.#positions.keys()], this.#draws.next);
       for (const [position, index] of order.entries()) this.#positions[index] = position;
     }
-    return isSeparated(this.#rule.kind, this.#positions[sender]!, this.#positions[receiver]!, size);
+    return this.#positions[robot]!;
+  }
+
+  /**
+   * Applies a random permutation of `[0, size)`. A Feistel network permutes the cells of a square,
+   * and is repeated if the result is too large; see Black and Rogaway, "Ciphers with Arbitrary Finite
+   * Domains" (2002).
+   */
+  #permute(index: number, size: number, period: number): number {
+    const side = Math.ceil(Math.sqrt(size));
+    let row = Math.floor(index / side);
+    let column = index % side;
+    for (let round = 0; round < FEISTEL_ROUNDS; round++) {
+      this.#draws.select(this.#ruleKey, period, round, column);
+      const shifted = (row + randomBelow(this.#draws.next, side)) % side;
+      row = column;
+      column = shifted;
+    }
+    const position = row * side + column;
+    return position < size ? position : this.#permute(position, size, period);
   }
 }

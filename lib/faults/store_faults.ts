@@ -8,6 +8,7 @@ import { hash32, KeyedRandom } from "../random.ts";
 import { type RobotRule, robotRulesOf } from "./robot_rules.ts";
 import type { RecordFiring } from "./outcome.ts";
 import type { FaultPlan, RuleOf } from "./plan.ts";
+import type { RobotList } from "../robot_list.ts";
 
 /**
  * Faults injected when a robot tries to set the winner key. They affect only the response; the
@@ -32,19 +33,14 @@ export class StoreFaults {
   readonly #outages: readonly RobotRule<RuleOf<"store-outage">>[];
   readonly #writeErrors: readonly RobotRule<RuleOf<"write-error">>[];
   readonly #draws: KeyedRandom;
-  readonly #keys: readonly number[];
+  readonly #robots: RobotList;
   readonly #recordFiring: RecordFiring;
 
   /**
    * @param seed Seed to use if the plan has none. Must be the same in all processes.
    * @param robots All robots in the run, in order.
    */
-  constructor(
-    plan: FaultPlan,
-    seed: string,
-    robots: readonly string[],
-    recordFiring: RecordFiring,
-  ) {
+  constructor(plan: FaultPlan, seed: string, robots: RobotList, recordFiring: RecordFiring) {
     this.#replyLosses = robotRulesOf(plan, robots, "claim-reply-loss");
     this.#delays = robotRulesOf(plan, robots, "claim-delay");
     this.#outages = robotRulesOf(plan, robots, "store-outage");
@@ -52,7 +48,7 @@ export class StoreFaults {
     const rules = [this.#replyLosses, this.#delays, this.#outages, this.#writeErrors];
     this.idle = rules.every(({ length }) => length === 0);
     this.#draws = new KeyedRandom(plan.seed ?? seed);
-    this.#keys = this.idle ? [] : robots.map((robot) => hash32(robot));
+    this.#robots = robots;
     this.#recordFiring = recordFiring;
   }
 
@@ -111,7 +107,7 @@ export class StoreFaults {
   ): boolean {
     const hit = rules.find((robotRule) => {
       if (!robotRule.applies(robot, sinceStartMs)) return false;
-      this.#draws.select(robotRule.ruleKey, this.#keys[robot], attempt);
+      this.#draws.select(robotRule.ruleKey, hash32(this.#robots.at(robot) ?? ""), attempt);
       return this.#draws.next() < robotRule.rule.rate;
     });
     if (hit !== undefined) this.#recordFiring(hit.index);

@@ -7,6 +7,7 @@ import { hash32, KeyedRandom } from "../random.ts";
 import { type RobotRule, robotRulesOf } from "./robot_rules.ts";
 import type { RecordFiring } from "./outcome.ts";
 import type { FaultPlan, RuleOf } from "./plan.ts";
+import type { RobotList } from "../robot_list.ts";
 
 /** The faults applied to one tick. */
 export interface TickOutcome {
@@ -29,25 +30,20 @@ export class TickFaults {
   readonly #bursts: readonly RobotRule<RuleOf<"tick-burst">>[];
   readonly #jitters: readonly RobotRule<RuleOf<"tick-jitter">>[];
   readonly #draws: KeyedRandom;
-  readonly #keys: readonly number[];
+  readonly #robots: RobotList;
   readonly #recordFiring: RecordFiring;
 
   /**
    * @param seed Seed to use if the plan has none.
    * @param robots All robots in the run, in order.
    */
-  constructor(
-    plan: FaultPlan,
-    seed: string,
-    robots: readonly string[],
-    recordFiring: RecordFiring,
-  ) {
+  constructor(plan: FaultPlan, seed: string, robots: RobotList, recordFiring: RecordFiring) {
     this.#losses = robotRulesOf(plan, robots, "tick-loss");
     this.#bursts = robotRulesOf(plan, robots, "tick-burst");
     this.#jitters = robotRulesOf(plan, robots, "tick-jitter");
     this.idle = this.#losses.length + this.#bursts.length + this.#jitters.length === 0;
     this.#draws = new KeyedRandom(plan.seed ?? seed);
-    this.#keys = this.idle ? [] : robots.map((robot) => hash32(robot));
+    this.#robots = robots;
     this.#recordFiring = recordFiring;
   }
 
@@ -84,7 +80,7 @@ export class TickFaults {
   }
 
   #draw(ruleKey: number, robot: number, tick: number): number {
-    this.#draws.select(ruleKey, this.#keys[robot], tick);
+    this.#draws.select(ruleKey, hash32(this.#robots.at(robot) ?? ""), tick);
     return this.#draws.next();
   }
 }

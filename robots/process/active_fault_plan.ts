@@ -7,8 +7,8 @@ import { describeRule } from "../../lib/faults/describe.ts";
 import { type FaultPlan, isProcessRule, isStoreRule, NO_FAULTS } from "../../lib/faults/plan.ts";
 import type { GroupContext } from "./context.ts";
 import type { GroupFaults } from "./injected_faults.ts";
-import { membersOf } from "../redis/robot_groups.ts";
-import { robotsInOrder, slotNames } from "../redis/robot_names.ts";
+import { groupNames } from "../redis/robot_groups.ts";
+import { RobotRanges } from "../../lib/robot_list.ts";
 
 export interface ActivePlan {
   readonly version: string | undefined;
@@ -33,7 +33,7 @@ export async function activatePlan(
     plan,
     version,
     seed: run.config.seed,
-    robots: robotsInOrder(slotNames(run.config.robots), membersOf(group)),
+    robots: new RobotRanges(new Set([...groupNames(run.config), group])),
     get startedAtMs() {
       return run.startedAtMs;
     },

@@ -36,7 +36,7 @@ const PROGRESS_KINDS = new Set<EventKind>([
 /** Events that are rare, unless a forged word crashes many robots at once. */
 const CRASH_KINDS = new Set<EventKind>(["invariant-violated", "died", "restarted"]);
 
-/** Maximum number of crash events per batch that name their robot. The rest are only counted. */
+/** Maximum number of crash events per batch that name their robot. */
 const CRASH_EVENTS_MAX = 100;
 
 export interface GroupProgress {
@@ -131,8 +131,10 @@ export class EventReporter extends EventBuffer {
     return {
       record: (kind, occurrence) => {
         if (!occurrence?.alone || PROGRESS_KINDS.has(kind)) return this.record(kind, occurrence);
-        if (CRASH_KINDS.has(kind) && ++this.#crashEvents > CRASH_EVENTS_MAX)
-          return this.record(kind);
+        if (CRASH_KINDS.has(kind) && ++this.#crashEvents > CRASH_EVENTS_MAX) {
+          // A `died` event with the name of the group would mean that its process has died.
+          return kind === "died" ? undefined : this.record(kind);
+        }
         const fields = { ...occurrence.fields, robot, generation };
         this.add(kind, monotonicNowMs(), { ...occurrence, fields });
       },

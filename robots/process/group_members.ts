@@ -7,14 +7,13 @@
  * @module
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
-import type { RobotId } from "../../lib/ids.ts";
+import { numberOf, type RobotId } from "../../lib/ids.ts";
 import { seededRandom } from "../../lib/random.ts";
 import type { MessageSource } from "../../lib/transport/transport.ts";
 import { PeerBlocks } from "../engine/peer_blocks.ts";
 import { Roster } from "../engine/roster.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { membersOf } from "../redis/robot_groups.ts";
-import { numberOf } from "../redis/robot_names.ts";
 import type { GroupProgress, RobotKnowledge } from "./event_reporter.ts";
 import type { ControlCommand } from "./host_protocol.ts";
 import type { GroupFaults } from "./injected_faults.ts";
@@ -24,6 +23,9 @@ import { outlastOutage } from "../redis/errors.ts";
 
 /** Minimum downtime of a killed robot, which limits the rate of a crash loop. */
 const DOWN_MS_MIN = 100;
+
+/** Limit on concurrent restarts. Each waits for Redis, and a power cut can cause very many. */
+const RESTARTS_MAX = 1000;
 
 export interface GroupMembersOptions extends Pick<
   RobotServices,
@@ -124,13 +126,15 @@ export class GroupMembers {
     this.#lateStartsMs.clear();
   }
 
-  /** Restarts the robots that are due and ticks all robots, unless a tick is still in progress. */
+  /** Restarts the robots that are due. Also ticks all robots, unless a round is still in progress. */
   async tick(): Promise<void> {
-    if (this.#ticking || this.#closed) return;
+    if (this.#closed) return;
+    const nowMs = monotonicNowMs();
     for (const [robot, untilMs] of this.#downUntilMs) {
-      if (untilMs <= monotonicNowMs()) void this.#restart(robot);
+      if (this.#restarting.size >= RESTARTS_MAX) break;
+      if (untilMs <= nowMs) void this.#restart(robot);
     }
-    if (this.#isPaused) return;
+    if (this.#isPaused || this.#ticking) return;
     this.#ticking = true;
     const { network } = this.#options;
     const draw = this.#services.random();
@@ -156,8 +160,12 @@ export class GroupMembers {
     }
   }
 
-  /** Kills, pauses or resumes one robot. */
-  execute({ command, robot, forMs = 0, forget, reason }: ControlCommand): void {
+  /** Kills, pauses or resumes a robot or a range of robots. */
+  execute(command: ControlCommand): void {
+    for (const robot of membersOf(command.robot)) this.#executeOn(robot, command);
+  }
+
+  #executeOn(robot: RobotId, { command, forMs = 0, forget, reason }: ControlCommand): void {
     if (forget) this.#options.shares.delete(robot);
     if (command === "resume" && this.#downUntilMs.has(robot)) this.#downUntilMs.set(robot, 0);
     const instance = this.#find(robot);

@@ -9,12 +9,12 @@
  * @module
  */
 import { hearsay } from "../../proto/gen/hearsay.js";
-import { messageId, type RobotId } from "../../lib/ids.ts";
+import { messageId, numberOf, type RobotId } from "../../lib/ids.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
 import { faultOf } from "../../lib/faults/fault.ts";
 import { FaultInjector } from "../../lib/faults/fault_injector.ts";
 import { HELD_BYTES_MAX, HELD_MESSAGES_MAX, LINKS_MAX } from "../../lib/faults/faulty_transport.ts";
-import { type FaultPlan, isPartitionRule, NO_FAULTS } from "../../lib/faults/plan.ts";
+import { type FaultPlan, NO_FAULTS } from "../../lib/faults/plan.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { MessageLabel, MessageSource } from "../../lib/transport/transport.ts";
 import { encodeMessage, kindOf } from "../engine/envelope.ts";
@@ -23,7 +23,7 @@ import type { ReplicaCodec } from "../engine/replica.ts";
 import type { RedisClient } from "../redis/client.ts";
 import { KEY_TTL_MS } from "../redis/keys.ts";
 import { groupAt, groupOf, groupSize } from "../redis/robot_groups.ts";
-import { NumberedRoster, numberOf } from "../redis/robot_names.ts";
+import { NumberedRoster } from "../redis/robot_names.ts";
 import { cachingSecretCodec, secretCodec } from "../secret/codec.ts";
 import { type CongestionWindow, LinkWindows, needsFlowControl } from "../secret/flow_control.ts";
 import type { SecretSummary, SecretUpdate } from "../secret/secret_replica.ts";
@@ -237,8 +237,7 @@ export class GroupNetwork {
   /** Sets the list of all robots, among which random partitions are chosen. */
   setPeers(peers: NumberedRoster): void {
     this.#peers = peers;
-    // Only partitions need the name of every robot, which is costly in a large run.
-    if (this.#injector.plan.rules.some(isPartitionRule)) this.#injector.setRobots(peers.toArray());
+    this.#injector.setRobots(peers.ranges);
   }
 
   /** Drops the delayed messages, waits for those in transit and stops reading the inbox. */

@@ -32,7 +32,7 @@ export interface ChildSettings {
 }
 
 /**
- * A command for one robot or group.
+ * A command for one robot, one group, or a range of robots within a group.
  *
  * `kill` sends SIGKILL, and the supervisor later restarts the robot. `pause` sends SIGSTOP, and the
  * robot stays paused until it is resumed or `forMs` elapses. `resume` sends SIGCONT to a paused

@@ -7,7 +7,6 @@
  */
 import type { RedisClient } from "../redis/client.ts";
 import type { RobotId } from "../../lib/ids.ts";
-import { Roster } from "../engine/roster.ts";
 import { FaultyClocks } from "../../lib/faults/faulty_clocks.ts";
 import { LifecycleFaults } from "../../lib/faults/lifecycle_faults.ts";
 import type { FaultPlan } from "../../lib/faults/plan.ts";
@@ -18,6 +17,7 @@ import { sleep } from "../../lib/platform/deadline.ts";
 import type { ClaimOutcome } from "../secret/winner_protocol.ts";
 import type { RunKeys } from "../redis/keys.ts";
 import type { PublishingFaults } from "./publish_result.ts";
+import type { RobotList } from "../../lib/robot_list.ts";
 
 /**
  * Number of sequence numbers reserved per robot start. Each fault injection decision uses one
@@ -38,7 +38,7 @@ export interface GroupFaultsOptions {
   /** The run's seed, so that all robots make the same random choices. */
   readonly seed: string;
   /** The initial robots, followed by those of this process if it joined later. */
-  readonly robots: readonly RobotId[];
+  readonly robots: RobotList;
   /** Start time of the run; see `RunDescription`. */
   readonly startedAtMs: number;
   readonly redis: RedisClient;
@@ -55,7 +55,6 @@ export class GroupFaults {
   readonly ticks: TickFaults;
   readonly lifecycle: LifecycleFaults;
   readonly store: StoreFaults;
-  readonly #roster: Roster;
 
   constructor(options: GroupFaultsOptions) {
     const { plan, seed, robots, fired } = options;
@@ -65,11 +64,10 @@ export class GroupFaults {
     this.ticks = new TickFaults(plan, seed, robots, onFired);
     this.lifecycle = new LifecycleFaults(plan, seed, robots, onFired);
     this.store = new StoreFaults(plan, seed, robots, onFired);
-    this.#roster = new Roster(robots);
   }
 
   forRobot(robot: RobotId, generation: number): RobotFaults {
-    return new RobotFaults(this, this.#roster.positionOf(robot), generation);
+    return new RobotFaults(this, this.options.robots.indexOf(robot), generation);
   }
 }
 
@@ -77,7 +75,8 @@ export class GroupFaults {
 export class RobotFaults implements PublishingFaults {
   readonly #group: GroupFaults;
   readonly #self: number;
-  readonly #delayedTicks = new Set<NodeJS.Timeout>();
+  /** Created on first use, because an empty set for each robot adds up in a large group. */
+  #delayedTicks: Set<NodeJS.Timeout> | undefined;
   #sequence: number;
 
   /** @param self The robot's index in the list of all robots. */
@@ -98,6 +97,11 @@ export class RobotFaults implements PublishingFaults {
   /** Records the late-start fault and returns the startup delay in milliseconds. */
   lateStartMs(): number {
     return this.#group.lifecycle.lateStartMs(this.#self);
+  }
+
+  /** Whether a rule may delay the inputs of this robot. */
+  get canBeSlow(): boolean {
+    return this.#group.lifecycle.canBeSlow(this.#self);
   }
 
   /** Returns the processing delay for the current input, in milliseconds, and records the fault. */
@@ -122,8 +126,8 @@ export class RobotFaults implements PublishingFaults {
 
   /** Cancels all delayed ticks. */
   close(): void {
-    for (const timer of this.#delayedTicks) clearTimeout(timer);
-    this.#delayedTicks.clear();
+    for (const timer of this.#delayedTicks ?? []) clearTimeout(timer);
+    this.#delayedTicks = undefined;
   }
 
   checkReachable(): void {
@@ -201,12 +205,13 @@ export class RobotFaults implements PublishingFaults {
   }
 
   #tickLater(perform: () => void, delayMs: number): void {
-    if (this.#delayedTicks.size >= DELAYED_TICKS_MAX) return;
+    const timers = (this.#delayedTicks ??= new Set());
+    if (timers.size >= DELAYED_TICKS_MAX) return;
     const timer = setTimeout(() => {
-      this.#delayedTicks.delete(timer);
+      timers.delete(timer);
       perform();
     }, delayMs);
-    this.#delayedTicks.add(timer);
+    timers.add(timer);
   }
 
   #sinceStartMs(): number {

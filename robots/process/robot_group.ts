@@ -232,8 +232,8 @@ export class RobotGroup {
 
   #setSlots(slots: readonly RobotId[]): void {
     const { config } = this.#context.run;
-    const joined = slots.slice(groupCount(config)).flatMap(membersOf);
-    const peers = new NumberedRoster(config.robots, joined.sort());
+    const joined = slots.slice(groupCount(config));
+    const peers = new NumberedRoster(config.robots, joined);
     this.#slots = slots;
     this.#members.setPeers(peers);
     this.#network.setPeers(peers);

@@ -1,6 +1,6 @@
 /**
  * One generation of one robot: its replica of the secret, its gossip engine and its faults. A
- * process may run 10,000 instances, so each holds only its own state and no closures.
+ * process may run 100,000 instances, so each holds only its own state and no closures.
  *
  * @module
  */
@@ -248,7 +248,10 @@ export class RobotInstance implements Effects<SecretSummary, SecretUpdate> {
   }
 
   #enqueue(handle: () => void): boolean {
-    return (this.#inputs ??= this.#createInputs()).enqueue(handle);
+    if (this.#faults?.canBeSlow) this.#inputs ??= this.#createInputs();
+    if (this.#inputs !== undefined) return this.#inputs.enqueue(handle);
+    handle();
+    return true;
   }
 
   /** Queues a tick unless the previous one is still waiting to be processed. */

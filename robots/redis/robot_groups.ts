@@ -6,6 +6,7 @@
  */
 import { type RobotId, robotName } from "../../lib/ids.ts";
 import type { RunConfig } from "./run_config.ts";
+import { overlapOf, parseRange, rangeName } from "../../lib/robot_list.ts";
 
 /** Maximum group size. A larger group would approach V8's default heap limit of 4 GB. */
 export const ROBOTS_PER_PROCESS_MAX = 1_000_000;
@@ -14,7 +15,6 @@ export const ROBOTS_PER_PROCESS_MAX = 1_000_000;
 export type GroupLayout = Pick<RunConfig, "robots" | "robotsPerProcess">;
 
 const ROBOT_NAME = /^r[1-9]\d{0,8}$/;
-const GROUP_NAME = /^r([1-9]\d{0,8})-r([1-9]\d{0,8})$/;
 
 /** Returns the number of processes needed to run `robots`. */
 export function groupCount({ robots, robotsPerProcess = 1 }: GroupLayout): number {
@@ -32,7 +32,7 @@ export function groupAt(layout: GroupLayout, index: number): RobotId {
   const joined = index - groupCount(layout);
   const first = joined < 0 ? index * size : robots + joined * size;
   const last = Math.min(first + size, joined < 0 ? robots : Infinity) - 1;
-  return first === last ? robotName(first) : (`${robotName(first)}-${robotName(last)}` as RobotId);
+  return rangeName(first + 1, last + 1);
 }
 
 /**
@@ -41,22 +41,25 @@ export function groupAt(layout: GroupLayout, index: number): RobotId {
  */
 export function groupIndex(layout: GroupLayout, name: string): number {
   const { robots, robotsPerProcess: size = 1 } = layout;
-  if (!ROBOT_NAME.test(name) && !GROUP_NAME.test(name)) return -1;
-  const index = Number.parseInt(name.slice(1), 10) - 1;
+  const range = parseRange(name);
+  if (range === undefined) return -1;
+  const index = range.first - 1;
   if (index < robots) return Math.floor(index / size);
   return groupCount(layout) + Math.floor((index - robots) / size);
 }
 
-/** Returns the group of a robot. Any other name, including a group's, is returned unchanged. */
+/** Returns the group that contains a robot or a whole range. Any other name is returned unchanged. */
 export function groupOf(layout: GroupLayout, name: string): RobotId {
-  return ROBOT_NAME.test(name) ? groupAt(layout, groupIndex(layout, name)) : (name as RobotId);
+  if (ROBOT_NAME.test(name)) return groupAt(layout, groupIndex(layout, name));
+  const group = groupSize(name) > 1 && groupAt(layout, groupIndex(layout, name));
+  return group && overlapOf(group, name) === name ? group : (name as RobotId);
 }
 
 /** Returns the number of robots in a group. */
 export function groupSize(group: string): number {
-  const [, first, last] = GROUP_NAME.exec(group) ?? [];
-  const size = Number(last) - Number(first) + 1;
-  return size > 1 && size <= ROBOTS_PER_PROCESS_MAX ? size : 1;
+  const { first = 0, last = 0 } = parseRange(group) ?? {};
+  const size = last - first + 1;
+  return size <= ROBOTS_PER_PROCESS_MAX ? size : 1;
 }
 
 /** Lists the robots of a group in order. */

@@ -33,7 +33,7 @@ import {
   type RunName,
 } from "./keys.ts";
 import { fetchRedisOffsetMs, redisOffsetMs } from "./redis_clock.ts";
-import { groupNames, membersOf } from "./robot_groups.ts";
+import { groupNames } from "./robot_groups.ts";
 import { readRunIndex, removeDataKeys, removeLeases } from "./run_keyspace.ts";
 import { fieldBatches, PieceStore, type PieceTransferOptions } from "./piece_store.ts";
 
@@ -440,11 +440,6 @@ export class RunStore {
       this.#read((steps) => steps.hkeys(this.keys.roster)),
     ]);
     return [...new Set([...groupNames(layout), ...(seen as string[]).filter(isRobotId).sort()])];
-  }
-
-  /** Lists the robots of all groups. */
-  async robots(): Promise<RobotId[]> {
-    return (await this.slots()).flatMap(membersOf);
   }
 
   /** Returns how the robots are grouped and placed on shards. A run that does not exist has no robots. */

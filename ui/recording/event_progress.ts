@@ -25,3 +25,8 @@ export function progressOf(event: HearsayEvent): RecordedProgress | undefined {
     ? { known, total, started: 1, complete: Number(known === total) }
     : { known, total, started: robotsStarted ?? 0, complete: robotsComplete ?? 0 };
 }
+
+/** Checks whether a group reports restarts of its robots, as opposed to a host that restarts it. */
+export function countsMemberRestarts({ kind, robot, seq }: HearsayEvent): boolean {
+  return kind === "restarted" && Boolean(seq) && groupSize(robot) > 1;
+}

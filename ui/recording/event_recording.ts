@@ -8,7 +8,7 @@ import type { HearsayEvent } from "../../lib/events.ts";
 import { BlockWriter } from "../web/block_writer.ts";
 import type { Condition } from "../web/client/robots.ts";
 import type { RunBlock, RunMetadata } from "../web/client/run.ts";
-import { progressOf } from "./event_progress.ts";
+import { countsMemberRestarts, progressOf } from "./event_progress.ts";
 import { PlanHistory } from "./plan_history.ts";
 
 /** Type of the messages that carry words of the secret. */
@@ -140,6 +140,7 @@ export class EventRecording {
     const node = layout === undefined ? event.robot : groupOf(layout, event.robot);
     // Of the events about one member, only a win changes how its group is displayed.
     if (node !== event.robot && kind !== "written") return;
+    if (countsMemberRestarts(event)) return;
     if (kind === "sent") {
       const atMs = (event.atMs ?? 0) - (event.passages?.[0]?.agoMs ?? BATCH_MS);
       this.#firstSentAtMs = Math.min(this.#firstSentAtMs, atMs);

@@ -4,13 +4,12 @@
  *
  * @module
  */
-import { robotName } from "../../lib/ids.ts";
+import { slotNames } from "../../robots/redis/robot_names.ts";
 import type { Exchange } from "../../robots/engine/robot.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
 import { type FaultPlan, isPartitionRule, type Rule } from "../../lib/faults/plan.ts";
 import { type EventRecording, PAYLOAD } from "./event_recording.ts";
 import type { PartitionInterval } from "./plan_history.ts";
-import { groupOf } from "../../robots/redis/robot_groups.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import type { FaultMetadata, RunMetadata } from "../web/client/run.ts";
 import {
@@ -20,6 +19,7 @@ import {
   expectedShares,
   lossyProbabilities,
 } from "./expected_spread.ts";
+import { overlapOf } from "../../lib/robot_list.ts";
 
 /** Settings of a real or simulated run. The simulator's `Scenario` satisfies this interface. */
 export interface RunParameters {
@@ -45,7 +45,7 @@ const ASSUMED_LATENCY = { latencyMs: 1, latencyJitterMs: 9 };
 /** Builds the metadata of a real (not simulated) run. */
 export function buildRealRunMetadata(
   config: RunConfig,
-  { plans, gossipStartMs, firstMessageMs }: EventRecording,
+  { names, plans, gossipStartMs, firstMessageMs }: EventRecording,
   endMs: number,
 ): RunMetadata {
   const { robots, copies, exchange, fanout, gossipMs, secret } = config;
@@ -56,10 +56,10 @@ export function buildRealRunMetadata(
     parameters,
     endMs,
     Math.max(gossipStartMs, firstMessageMs ?? 0),
+    names,
   );
-  const nodesOf = (side: readonly string[]): string[] => [
-    ...new Set(side.map((robot) => groupOf(config, robot))),
-  ];
+  const nodesOf = (side: readonly string[]): string[] =>
+    names.filter((node) => side.some((name) => overlapOf(name, node)));
   const faults = plans.partitions.map((partition) => {
     const fault = partitionMetadata(partition, endMs);
     return fault.groups === undefined ? fault : { ...fault, groups: fault.groups.map(nodesOf) };
@@ -72,19 +72,20 @@ export function buildRealRunMetadata(
  *
  * @param endMs Duration of the run.
  * @param gossipStartMs Time at which the robots started gossiping.
+ * @param nodes Names of the robots or groups to draw. By default, each robot is drawn.
  */
 export function buildRunMetadata(
   parameters: RunParameters,
   endMs: number,
   gossipStartMs = 0,
+  nodes: readonly string[] = slotNames(parameters.robots),
 ): RunMetadata {
-  const { system, robots, words, strategy, gossipMs, plan, faultsMs } = parameters;
+  const { system, words, strategy, gossipMs, plan, faultsMs } = parameters;
   const periods = Math.min(EXPECTED_PERIODS_MAX, Math.ceil(endMs / gossipMs));
   const shares = expectedShares(expectationOf(parameters), periods);
-  const names = Array.from({ length: robots }, (_, robot) => robotName(robot));
   return {
     endS: endMs / 1000,
-    nodes: names,
+    nodes,
     services: [],
     faults: plan.rules.filter(isPartitionRule).map((rule) => {
       const { afterMs = 0, untilMs = faultsMs } = rule;

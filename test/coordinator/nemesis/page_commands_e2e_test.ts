@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { ControlReader } from "../../../coordinator/host/control.ts";
 import { executePageCommand } from "../../../coordinator/nemesis/page_commands.ts";
-import { makeRun, r1, r2, r3 } from "../../cli/fixture.ts";
+import { makeRun, r1, r3 } from "../../cli/fixture.ts";
 
 test("a repeated cut adds one partition and keeps the other rules", async () => {
   const { store } = await makeRun({ robots: 4, config: { robotsPerProcess: 2 } });
@@ -11,7 +11,7 @@ test("a repeated cut adds one partition and keeps the other rules", async () => 
   await executePageCommand(store, { kind: "cut" });
   await executePageCommand(store, { kind: "cut" });
   const { plan } = await store.faults();
-  expect(plan?.rules).toEqual([planned, { kind: "partition", groups: [[r1, r2]] }]);
+  expect(plan?.rules).toEqual([planned, { kind: "partition", groups: [["r1-r2"]] }]);
 });
 
 test("healing removes a cut and keeps the network faults", async () => {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { FaultNemesis } from "../../../coordinator/nemesis/planned_faults.ts";
 import { type ControlCommand, ControlReader } from "../../../coordinator/host/control.ts";
 import { claimWinner } from "../../../robots/redis/winner_key.ts";
@@ -214,4 +214,15 @@ test.each([
   if (change === "the plan changes") await store.setFaults({ rules: [] });
   await runFor(4000);
   expect(commands.filter(({ reason }) => reason === describeRule(rule))).toHaveLength(kills);
+});
+
+test("a power cut sends one command to each process that it affects", async () => {
+  const { commands, store, runFor } = await fixture();
+  const groups = ["r1-r500000", "r500001-r1000000"].map(robotId);
+  vi.spyOn(store, "slots").mockResolvedValue(groups);
+  for (const group of groups) await store.setRoster(group, ENTRY);
+  const once = { everyMs: 100, untilMs: 100, downMs: 9 };
+  await store.setFaults({ rules: [{ kind: "power-cut", ...once, robots: ["r1-r600000"] }] });
+  await runFor(500);
+  expect(commands.map(({ robot }) => robot)).toEqual(["r1-r500000", "r500001-r600000"]);
 });

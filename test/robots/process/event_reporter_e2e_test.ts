@@ -72,10 +72,10 @@ test("bounds the batch of a large group, keeps its counts exact and names the wi
   }
   reporter.forRobot(robotId("r9"), 3).record("winner", { alone: true });
   const events = reporter.drain();
-  expect(events).toHaveLength(103);
+  expect(events).toHaveLength(102);
   expect(events[0]).toMatchObject({ kind: "started", robot: group, count: 5000, ...progress });
   expect(events.slice(-2)).toMatchObject([
-    { kind: "died", robot: group, count: 4900 },
+    { kind: "died", robot: "r100" },
     { kind: "winner", robot: "r9", generation: 3 },
   ]);
 });

@@ -217,3 +217,17 @@ test("a new plan ends a late start, and applies to running and restarted robots"
   await tick(100);
   expect(await tick()).toEqual([r3]);
 });
+
+test("kills a range, and restarts 1,000 robots at a time even during a long round", async () => {
+  const { members, network, store, onKilled, tick } = await setUp({ group: "r1-r1200" });
+  vi.spyOn(network, "isCongested", "get").mockReturnValue(true);
+  const restart = vi.spyOn(store, "nextGeneration").mockResolvedValue(1);
+  void members.tick();
+  members.execute({ command: "kill", robot: robotId("r101-r1200") });
+  expect(onKilled).toHaveBeenCalledTimes(1100);
+  await tick(100);
+  expect(restart).toHaveBeenCalledTimes(1000);
+  await tick();
+  expect(restart).toHaveBeenCalledTimes(1100);
+  members.close();
+});

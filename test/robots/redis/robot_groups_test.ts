@@ -40,11 +40,12 @@ test.each(["guest", "r5-r2", "r1-r999999999"])("treats %s as a single robot", (n
 });
 
 test("NumberedRoster behaves like the list of its robots", () => {
-  const joined = ["guest", "r13"].map(robotId);
-  const names = [...slotNames(12), ...joined];
+  const joined = ["guest", "r13-r14"].map(robotId);
+  const names = [...slotNames(12), ...joined.flatMap(membersOf)];
   const [numbered, listed] = [new NumberedRoster(12, joined), new Roster(names)];
-  expect(numbered.toArray()).toEqual(names);
-  for (const name of [...names, ...["r", "r0", "r01", "r14", "r1x", "r1-r2", "s1"].map(robotId)]) {
+  expect(Array.from({ length: numbered.size }, (_, i) => numbered.at(i))).toEqual(names);
+  expect(numbered.ranges).toEqual(["r1-r12", ...joined]);
+  for (const name of [...names, ...["r", "r0", "r01", "r15", "r1x", "r1-r2", "s1"].map(robotId)]) {
     expect(numbered.positionOf(name), name).toBe(listed.positionOf(name));
   }
 });
@@ -53,4 +54,9 @@ test("finds the index of a group from its name or a member's, and from no other 
   const layout = { robots: 4, robotsPerProcess: 2 };
   const names = ["r4", "r3-r4", "r5", "guest", "s3"];
   expect(names.map((name) => groupIndex(layout, name))).toEqual([1, 1, 2, -1, -1]);
+});
+
+test("finds the group of a range only if it contains the whole range", () => {
+  const layout = { robots: 8, robotsPerProcess: 4 };
+  expect(["r6-r8", "r4-r5"].map((name) => groupOf(layout, name))).toEqual(["r5-r8", "r4-r5"]);
 });
