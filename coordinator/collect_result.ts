@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { sha256, writeAtomically } from "../lib/storage/write_atomically.ts";
 import { RESULT_TTL_MS } from "../robots/redis/keys.ts";
 import { RESULT_FILE } from "../robots/redis/result_directory.ts";
-import { type Termination, whileEnding } from "./monitor.ts";
+import { type Termination, throwIfLeaving, whileEnding } from "./termination.ts";
 import type { CollectedResult } from "./observe/run_result.ts";
 import type { WrittenFile } from "./observe/run_tally.ts";
 import type { RunContext } from "./setup.ts";
@@ -42,6 +42,7 @@ export async function collectResult(
     inPlace ??
     verified(await readIfSized(written.path, secret.bytes)) ??
     verified(await download(context, termination));
+  throwIfLeaving(context.store, termination);
   if (bytes === undefined) {
     if (isHostedHere && written.path === own) {
       return { problems: [`${own} is missing or does not have sha256 ${secret.sha256}`], warnings };

@@ -9,7 +9,7 @@
 import { sleep } from "../lib/platform/deadline.ts";
 import { ownCommand } from "../lib/platform/own_command.ts";
 import { explainError, OUTAGE_MS_MAX, type OutageOptions } from "../robots/redis/errors.ts";
-import { COORDINATOR, KEY_TTL_MS } from "../robots/redis/keys.ts";
+import { COORDINATOR, KEY_TTL_MS, RESULT_TTL_MS } from "../robots/redis/keys.ts";
 import { execEach } from "../robots/redis/pipeline.ts";
 import { hasEnded } from "../robots/redis/run_config.ts";
 import { readRunIndex } from "../robots/redis/run_keyspace.ts";
@@ -31,7 +31,8 @@ if redis.call('HGET', KEYS[1], 'id') == ARGV[1] then redis.call(ARGV[2], KEYS[2]
  * nothing unless the run has ended and its secret is hidden. Idempotent.
  *
  * @param patience If given, waits up to {@linkcode OUTAGE_MS_MAX} for an unresponsive coordinator
- *   before deleting the result. By default, waits for the duration of a lease.
+ *   before deleting the result, or lets the result expire if a replacement may fetch it. By default,
+ *   waits for the duration of a lease.
  * @throws Error if Redis is unavailable.
  */
 export async function eraseSecret(store: RunStore, patience?: OutageOptions): Promise<void> {
@@ -55,8 +56,29 @@ export async function eraseSecret(store: RunStore, patience?: OutageOptions): Pr
     });
   }
   await ifCurrent("HSET", keys.run, "erased", "1");
+  if (run.state === "won" && patience && run.config.outlivesCoordinator) return;
   if (run.state !== "won" || (await isResultAbandoned(store, patience)))
     await ifCurrent("UNLINK", keys.result);
+}
+
+/**
+ * Makes a hidden secret expire after the run's timeout. Call it when leaving a run that has no
+ * coordinator, because no process may be left to erase it. A replacement renews the expiry.
+ *
+ * @throws Error if Redis is unavailable.
+ */
+export async function expireSecret(store: RunStore): Promise<void> {
+  const run = await store.describe();
+  if (!run?.config.isSecretHidden || (await store.isReplaced())) return;
+  const { redis, keys } = store;
+  if (await redis.hexists(keys.run, "erased")) return;
+  const { placement, slots } = await readRunIndex(store);
+  const messages = slots.flatMap((slot) => [
+    keys.inbox(slot, placement),
+    keys.delivery(slot, placement),
+  ]);
+  const ttlMs = Math.min(Math.max(Math.ceil(run.config.timeoutMs), RESULT_TTL_MS), KEY_TTL_MS);
+  await execEach(redis, [keys.shares, ...messages], (steps, key) => steps.pexpire(key, ttlMs));
 }
 
 /** Tells the user what to do after {@linkcode eraseSecret} has failed. */
@@ -79,7 +101,7 @@ async function isResultAbandoned(
   for (let ms = 0; ms < waitMs; ms += LEASE_POLL_MS) {
     const ttlMs = await redis.pttl(keys.lease(COORDINATOR));
     if (ttlMs > previousTtlMs || (await redis.exists(keys.result)) === 0) return false;
-    // The result expires by itself within a minute.
+    // The result expires by itself.
     if (patience?.isCanceled?.()) return false;
     if (ms === LEASE_MS)
       patience?.onWait?.(

@@ -26,7 +26,7 @@ import { explainTimeout, STOP_REASON } from "./observe/run_result.ts";
 import { RunTally } from "./observe/run_tally.ts";
 import { RejectionDetector } from "./rejection_detector.ts";
 import type { RunContext } from "./setup.ts";
-import { outlastOutage } from "../robots/redis/errors.ts";
+import { type Termination, whileEnding } from "./termination.ts";
 import type { StoredWin } from "../robots/redis/run_store.ts";
 import { applyWin, restoreClaim, restoreOutcome } from "./reconcile_winner.ts";
 
@@ -52,43 +52,6 @@ const SILENT_WINNER_MS = 15_000;
  * Robots that were suspended or cut off together with it resume within this time.
  */
 const CATCH_UP_MS = 10_000;
-
-/** Records how a run ends. It starts out empty and is updated during monitoring and teardown. */
-export interface Termination {
-  /** Why the run is ending early. Setting it makes {@linkcode RunMonitor.waitForEnd} return. */
-  interruption?: string | undefined;
-  /** Present only if the run ended early because it timed out. */
-  timeout?: { readonly redisProblem: string | undefined } | undefined;
-  /** Whether the run ended early because nothing could make it finish. */
-  isHopeless?: boolean;
-  /** Whether to stop waiting for Redis, because the user wants to leave or waiting has failed. */
-  skipsWaits?: boolean;
-  /**
-   * The run's final state. If Redis loses its data, this state is written back so that a finished
-   * run does not appear to be running again.
-   */
-  state?: RunState | undefined;
-}
-
-/**
- * Performs an idempotent step of the teardown. Retries it while Redis is unavailable, unless
- * `termination.skipsWaits` is set.
- */
-export async function whileEnding<T>(
-  { watcher }: RunContext,
-  termination: Termination,
-  step: () => Promise<T>,
-): Promise<T> {
-  try {
-    return await outlastOutage(step, {
-      isCanceled: () => termination.skipsWaits === true,
-      onWait: (message) => watcher.note(message),
-    });
-  } catch (error) {
-    termination.skipsWaits = true;
-    throw error;
-  }
-}
 
 interface PollResult {
   /** The run's state, or `undefined` if Redis is unavailable or has lost the run's data. */
@@ -152,6 +115,27 @@ export class RunMonitor {
     return this.#isPaused;
   }
 
+  /**
+   * Reads the events from before this coordinator attached, without displaying them. Returns whether
+   * Redis still had all of them.
+   */
+  async replay(): Promise<boolean> {
+    let first: HearsayEvent | undefined;
+    const untilMs = monotonicNowMs();
+    while (this.#termination.interruption === undefined) {
+      const events = await whileEnding(this.#context, this.#termination, () =>
+        this.#reader.read(1),
+      );
+      for (const event of events) this.#apply(event);
+      first ??= events[0];
+      if ((events.at(-1)?.atMs ?? Infinity) >= untilMs) break;
+    }
+    this.#progressAtMs = monotonicNowMs();
+    this.#reportedObstacle = undefined;
+    // The first event of every run announces its fault plan.
+    return first?.kind === "planned";
+  }
+
   /** Polls until the run ends, times out or is interrupted, and returns the end time. */
   async waitForEnd(): Promise<number> {
     const { redisUrl, store } = this.#context;
@@ -196,7 +180,7 @@ export class RunMonitor {
       }
     }
     this.#endedAtMs = monotonicNowMs();
-    if (termination.state === undefined) {
+    if (termination.state === undefined && !termination.isDetaching) {
       await whileEnding(this.#context, termination, () => this.#endForWinner()).catch(() => {});
     }
     return this.#endedAtMs;
@@ -259,7 +243,9 @@ export class RunMonitor {
     return Math.max(activityLimitMs, idleAfter(this.#progressAtMs));
   }
 
-  #trackProgress(event: HearsayEvent): void {
+  #apply(event: HearsayEvent): void {
+    this.tally.apply(event);
+    this.#onEvent(event);
     const [reason, known] = [event.reason ?? "", event.known ?? 0];
     if (this.#endedAtMs !== Infinity || (event.kind !== "merged" && !isTransferProgress(reason)))
       return;
@@ -370,11 +356,7 @@ export class RunMonitor {
     const events = page ?? [];
     let state: RunState | undefined;
     try {
-      for (const event of events) {
-        this.tally.apply(event);
-        this.#onEvent(event);
-        this.#trackProgress(event);
-      }
+      for (const event of events) this.#apply(event);
       void this.#backlogs?.refresh(new Set([...slots, ...this.tally.robots.keys()]));
       const description = await store.describe();
       if (this.#isPaused && description !== undefined && !description.isPaused) {

@@ -12,11 +12,10 @@ export interface RunOptions extends Omit<RunConfig, "version" | "secret" | "copi
   readonly run: RunName;
   readonly copies: number;
   readonly secret: Uint8Array;
-  /** If set, the secret is split into chunks of this many bytes instead of into words. */
-  readonly chunkBytes: number | undefined;
+  /** Settings that the user left open. A replacement coordinator takes them from the run. */
+  readonly automatic?: readonly (keyof RunConfig)[];
   /** Fault rules from the flags, followed by those from the plan file. */
   readonly faults: FaultPlan;
-  readonly killEveryMs: number | undefined;
   readonly hosted: number;
   /** Directory of the private Redis server, if the run has one. */
   readonly redisDirectory?: string | undefined;

@@ -28,6 +28,8 @@ export interface RunReportOptions extends Pick<
 }
 
 export class RunReport {
+  /** Additional sentences to show below the verdict. */
+  readonly remarks: string[] = [];
   readonly #options: RunReportOptions;
   #recording: EventRecording | undefined;
   /** Events from before the start time was known, that is, while the run was paused. */
@@ -72,6 +74,7 @@ export class RunReport {
           : `${winner} won${problems.length > 0 ? ", but the run failed" : ""}`,
       remarks: [
         ...problems,
+        ...this.remarks,
         ...(!isGrouped && messageCount < messages.sent ? [samplingNote] : []),
         ...this.#reproductionCaveats(result),
       ],

@@ -7,9 +7,12 @@
  */
 import { explainError } from "../robots/redis/errors.ts";
 import { groupOf } from "../robots/redis/robot_groups.ts";
+import { hasEnded } from "../robots/redis/run_config.ts";
+import { expireRunKeys } from "../robots/redis/run_keyspace.ts";
 import type { FaultPlan } from "../lib/faults/plan.ts";
 import { FailoverWatcher } from "./failover_watcher.ts";
-import { RunMonitor, type Termination } from "./monitor.ts";
+import { RunMonitor } from "./monitor.ts";
+import type { Nemeses } from "./nemesis/nemesis.ts";
 import type { RunOutcome } from "./observe/run_view.ts";
 import { explainInfeasibility } from "./observe/feasibility.ts";
 import { reconcileWinner } from "./reconcile_winner.ts";
@@ -23,6 +26,10 @@ import {
   setUpRun,
 } from "./setup.ts";
 import { closeRun, storeInterruption, writeResults } from "./teardown.ts";
+import { isLeaving, type Termination, throwIfLeaving, whileEnding } from "./termination.ts";
+
+const EVENTS_MISSING =
+  "Redis no longer had the earliest events when this coordinator attached, so the counts, the time to converge and the report cover only the later part of the run";
 
 /**
  * Executes the phases of one run in order. Call {@linkcode Run.prepare}, then
@@ -55,13 +62,22 @@ export class Run {
     this.#termination.skipsWaits = true;
   }
 
-  /** Creates the run in Redis and on disk; see {@linkcode setUpRun}. */
-  async prepare(beforeStart: (directory: string) => Promise<string | undefined>): Promise<void> {
-    const isInterrupted = (): boolean => this.#termination.interruption !== undefined;
-    this.#context = await setUpRun(this.#inputs, beforeStart, isInterrupted);
+  /** Stops coordinating, and leaves the run to a replacement. The current phase then throws. */
+  detach(): void {
+    this.#termination.isDetaching = true;
+    this.interrupt("the coordinator is detaching");
   }
 
-  /** Starts the robots, waits for the run to end, writes the results and releases all resources. */
+  /** Creates the run in Redis and on disk; see {@linkcode setUpRun}. */
+  async prepare(beforeStart: (directory: string) => Promise<string | undefined>): Promise<void> {
+    this.#context = await setUpRun(this.#inputs, beforeStart, this.#termination);
+  }
+
+  /**
+   * Starts the robots, waits for the run to end, writes the results and releases all resources.
+   *
+   * @throws UserError if the run is left to another coordinator.
+   */
   async perform(): Promise<RunOutcome> {
     const context = this.#context;
     if (context === undefined) throw new Error("cannot start the run: call prepare() first");
@@ -71,7 +87,9 @@ export class Run {
     const nemeses = createNemeses(context, host);
     const report = new RunReport({ ...options, config, names: slots });
     this.#report = report;
+    let lastEventAtMs = context.startedAtMs;
     const monitor: RunMonitor = new RunMonitor(context, termination, (event) => {
+      lastEventAtMs = Math.max(lastEventAtMs, event.atMs ?? 0);
       nemeses.onEvent(event);
       directory.log(event);
       if (!monitor.isPaused) report.start(context.startedAtMs);
@@ -82,17 +100,23 @@ export class Run {
     const isHostedHere = (robot: string): boolean =>
       host?.hasStarted(groupOf(config, robot), monitor.tally.processOf(robot)?.generation) ?? false;
     try {
+      if (context.isResumed) await this.#resume(context, monitor, nemeses, report);
       failovers.start();
       await host?.start(() => termination.skipsWaits === true);
-      await enqueueStartJobs(context);
-      nemeses.start();
+      // In a resumed run, the hosts enqueue jobs for the robots that have no process.
+      if (!context.isResumed) await enqueueStartJobs(context);
+      const hadEnded = hasEnded(context.unfinished?.state);
+      if (!hadEnded) nemeses.start();
 
-      const endedAtMs = await monitor.waitForEnd();
+      const noticedAtMs = await monitor.waitForEnd();
+      const endedAtMs = hadEnded ? (monitor.tally.writtenAtMs ?? lastEventAtMs) : noticedAtMs;
 
       failovers.stop();
       await nemeses.stop();
+      throwIfLeaving(store, termination);
       await storeInterruption(store, termination);
       await monitor.drainEvents(host?.close(), isHostedHere);
+      throwIfLeaving(store, termination);
       if (termination.state === "won") {
         await reconcileWinner(store, monitor.tally, failovers.isReplicated);
       }
@@ -106,13 +130,38 @@ export class Run {
       });
     } catch (error) {
       // Stop the robots: the run must not continue without its coordinator.
-      await store.end("failed", { reason: explainError(error) }).catch(() => {});
+      if (!isLeaving(store, termination))
+        await store.end("failed", { reason: explainError(error) }).catch(() => {});
       throw error;
     } finally {
       failovers.stop();
       await nemeses.stop();
       await host?.close();
-      await closeRun(context, termination);
+      if (!(await closeRun(context, termination))) throwIfLeaving(store, termination);
     }
+  }
+
+  /** Rebuilds what the previous coordinator knew from the run's events. */
+  async #resume(
+    context: RunContext,
+    monitor: RunMonitor,
+    nemeses: Nemeses,
+    report: RunReport,
+  ): Promise<void> {
+    const { store, shares, preview } = context;
+    const attempt = <T>(step: () => Promise<T>): Promise<T> =>
+      whileEnding(context, this.#termination, step);
+    await attempt(() => expireRunKeys(store));
+    await attempt(() => nemeses.resume(store.term));
+    if (!(await monitor.replay())) {
+      monitor.tally.apply({ kind: "hindered", robot: "", reason: `warning: ${EVENTS_MISSING}` });
+      report.remarks.push(`${EVENTS_MISSING}.`);
+    }
+    // Redis may have lost data that only a coordinator can restore.
+    await store.storeShares(shares, {
+      attempt,
+      isCanceled: () => this.#termination.skipsWaits === true,
+    });
+    if (preview !== undefined) await attempt(() => store.setPreview(preview));
   }
 }

@@ -5,7 +5,17 @@
  * @module
  */
 import { createWriteStream, type WriteStream } from "node:fs";
-import { access, constants, mkdir, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
+import {
+  access,
+  constants,
+  mkdir,
+  readdir,
+  readFile,
+  rename,
+  rm,
+  stat,
+  writeFile,
+} from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { makeDirectories } from "../lib/platform/make_directories.ts";
 import { removeTemporaryFiles } from "../lib/storage/write_atomically.ts";
@@ -44,6 +54,29 @@ export class RunDirectory {
       }
       throw notWritable(this.path, error);
     }
+    this.#openEventLog();
+  }
+
+  /**
+   * Opens the directory for a replacement coordinator, and creates it if necessary. An existing event
+   * log is renamed, because it may have events that Redis has trimmed, and may still be open.
+   *
+   * @throws UserError if it is not writable.
+   */
+  async reopen(): Promise<void> {
+    try {
+      makeDirectories(this.path);
+      await access(this.path, constants.W_OK);
+      const earlier = join(this.path, `events-${currentTimestamp()}.jsonl`);
+      if ((await readdir(this.path)).includes("events.jsonl"))
+        await rename(join(this.path, "events.jsonl"), earlier);
+    } catch (error) {
+      throw notWritable(this.path, error);
+    }
+    this.#openEventLog();
+  }
+
+  #openEventLog(): void {
     this.#events = createWriteStream(join(this.path, "events.jsonl"), OWNER_ONLY);
     // Failing to write the event log must not end the run. Only the winner's file is essential.
     this.#events.on("error", () => {});
@@ -79,6 +112,13 @@ export class RunDirectory {
    * have stopped.
    */
   async close(): Promise<void> {
+    if (this.#events === undefined) return;
+    await this.closeEventLog();
+    await removeTemporaryFiles(join(this.path, "secret.txt")).catch(() => {});
+  }
+
+  /** Closes only the event log, which is safe while robots are running. */
+  async closeEventLog(): Promise<void> {
     const events = this.#events;
     this.#events = undefined;
     if (events === undefined) return;
@@ -86,7 +126,6 @@ export class RunDirectory {
       events.end(() => done());
       events.once("error", () => done());
     });
-    await removeTemporaryFiles(join(this.path, "secret.txt")).catch(() => {});
   }
 }
 

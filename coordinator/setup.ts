@@ -18,12 +18,14 @@ import { UserError } from "../lib/platform/user_error.ts";
 import { close, connect, whenReady } from "../robots/redis/connect.ts";
 import { groupNames } from "../robots/redis/robot_groups.ts";
 import type { RunConfig } from "../robots/redis/run_config.ts";
-import { RunStore } from "../robots/redis/run_store.ts";
+import type { RunStore } from "../robots/redis/run_store.ts";
 import { toStoredRunConfig } from "../robots/redis/stored_json.ts";
 import { redactRedisUrl } from "../robots/redis/url.ts";
+import { CoordinatorStore, type UnfinishedRun } from "./attach.ts";
 import { INITIAL_START, StartQueue } from "./bullmq/start_queue.ts";
-import { eraseSecret, eraseWarning } from "./erase_secret.ts";
+import { eraseSecret, eraseWarning, expireSecret } from "./erase_secret.ts";
 import { Host } from "./host/host.ts";
+import { isLeaving, type Termination, throwIfLeaving } from "./termination.ts";
 import { Nemeses } from "./nemesis/nemesis.ts";
 import { LogFile } from "./observe/log_file.ts";
 import { previewSecret } from "./observe/secret_lines.ts";
@@ -42,6 +44,8 @@ export interface RunInputs {
   readonly redisUrl: string;
   readonly watcher: RunWatcher;
   readonly logger: Logger;
+  /** The run to attach to, whose settings `options` must match. By default, a run is created. */
+  readonly unfinished?: UnfinishedRun | undefined;
 }
 
 /** The data and open resources of a run that has been set up. */
@@ -61,7 +65,9 @@ export interface RunContext extends RunInputs {
   readonly rules: readonly string[];
   /** Start time on the `monotonicNowMs` clock. The monitor moves it when a paused run starts. */
   startedAtMs: number;
-  readonly store: RunStore;
+  /** Whether an earlier coordinator started the run. @default false */
+  readonly isResumed?: boolean;
+  readonly store: CoordinatorStore;
   /** Dedicated connection for blocking reads of the event stream. */
   readonly blocking: RedisClient;
   readonly directory: RunDirectory;
@@ -70,18 +76,20 @@ export interface RunContext extends RunInputs {
 }
 
 /**
- * Reserves the run name and stores the shares, after which robots can join.
+ * Reserves the run name and stores the shares, after which robots can join. When attaching to a run,
+ * performs only the steps that the previous coordinator has not completed.
  *
  * @param beforeStart Called with the results directory once the name is reserved. The run's clock
  *   starts after it resolves to the address of the run's page, if any.
- * @throws UserError if the run cannot start. The results directory is removed in that case.
+ * @throws UserError if the run cannot start. A new run and its directory are then discarded.
  */
 export async function setUpRun(
   inputs: RunInputs,
   beforeStart: (directory: string) => Promise<string | undefined>,
-  isInterrupted: () => boolean,
+  termination: Termination,
 ): Promise<RunContext> {
-  const { options, redisUrl, watcher } = inputs;
+  const { options, redisUrl, watcher, unfinished } = inputs;
+  const isInterrupted = (): boolean => termination.interruption !== undefined;
   const { run, hostName: host, logLevel, faults } = options;
   const words = splitSecret(options);
   const settings = createRunConfig(options, words.length);
@@ -90,15 +98,37 @@ export async function setUpRun(
   const directory = new RunDirectory(options.dir, run, options.directory);
   const commands = connect(redisUrl, { role: "commands", name: "hearsay-run" });
   const blocking = connect(redisUrl, { role: "blocking", name: "hearsay-watch" });
-  const store = new RunStore(commands, run);
+  const store = new CoordinatorStore(commands, run, unfinished?.id);
   const onWait = (message: string): void => watcher.note(message);
   const attempt = <T>(step: () => Promise<T>): Promise<T> =>
     outlastOutage(step, { isCanceled: isInterrupted, onWait });
+  const distribute = async (config: RunConfig): Promise<number> => {
+    await waitForHosts(store, inputs, isInterrupted);
+    await attempt(async () => {
+      if (await store.isReplaced()) return;
+      if (!unfinished || (await store.faults()).version === undefined)
+        await store.setFaults(faults);
+    });
+    await store.storeShares(shares, {
+      attempt,
+      isCanceled: isInterrupted,
+      onProgress: (progress) => watcher.note(`storing the shares in Redis: ${progress}`),
+    });
+    if (preview !== undefined) await attempt(() => store.setPreview(preview));
+    return attempt(async () => {
+      // Redis may have restarted without its data since the run was created.
+      if ((await store.describe()) === undefined)
+        await store.restore({ config, state: "dealing", startedAtMs: 0 }, shares);
+      throwIfLeaving(store, termination);
+      return store.open();
+    });
+  };
   try {
-    await directory.create();
+    await (unfinished ? directory.reopen() : directory.create());
     await attempt(() => Promise.all([whenReady(commands), whenReady(blocking)]));
-    const config = { ...settings, hashTags: hashTagsOf(store) };
-    if (!(await attempt(() => store.create(config)))) {
+    const config = unfinished?.config ?? { ...settings, hashTags: hashTagsOf(store) };
+    if (unfinished) await attempt(() => store.takeOver());
+    else if (!(await attempt(() => store.create(config)))) {
       throw new UserError(
         `cannot start: the run name is in use (${run} exists in Redis); pass --again to replace the existing run, remove it with '${ownCommand()} clean ${run}', or choose another name with --run`,
       );
@@ -108,20 +138,9 @@ export async function setUpRun(
         ? new LogFile(join(directory.path, "log.jsonl"), logLevel, { run, host })
         : undefined;
     const pageUrl = await beforeStart(directory.path);
-    await waitForHosts(store, inputs, isInterrupted);
-    await attempt(() => store.setFaults(faults));
-    await store.storeShares(shares, {
-      attempt,
-      isCanceled: isInterrupted,
-      onProgress: (progress) => watcher.note(`storing the shares in Redis: ${progress}`),
-    });
-    if (preview !== undefined) await attempt(() => store.setPreview(preview));
-    const startedAtMs = await attempt(async () => {
-      // Redis may have restarted without its data since the run was created.
-      if ((await store.describe()) === undefined)
-        await store.restore({ config, state: "dealing", startedAtMs: 0 }, shares);
-      return store.open();
-    });
+    const found = unfinished && ((await attempt(() => store.describe())) ?? unfinished);
+    const isResumed = found !== undefined && found.state !== "dealing";
+    const startedAtMs = isResumed ? found.startedAtMs : await distribute(config);
     const context: RunContext = {
       ...inputs,
       logger: logFile?.logger ?? inputs.logger,
@@ -132,6 +151,7 @@ export async function setUpRun(
       pageUrl,
       rules: faults.rules.map(describeRule),
       startedAtMs,
+      isResumed,
       store,
       blocking,
       directory,
@@ -140,15 +160,19 @@ export async function setUpRun(
     await directory.record(runSettings(context));
     return context;
   } catch (error) {
-    // Hosts may be waiting for the shares. Without an ID, the name belongs to another run.
-    if (store.id !== undefined)
+    // Without an ID, the name belongs to another run.
+    const isLeft = store.id !== undefined && (unfinished || isLeaving(store, termination));
+    if (isLeft) await expireSecret(store).catch(() => {});
+    // Hosts may be waiting for the shares.
+    else if (store.id !== undefined)
       await store
         .end("failed", { reason: explainError(error) })
         .then(() => eraseSecret(store))
+        .then(() => store.finish())
         .catch((cause: unknown) => {
           if (settings.isSecretHidden) watcher.note(eraseWarning(run, cause));
         });
-    await directory.discard();
+    await (isLeft ? directory.closeEventLog() : directory.discard());
     await Promise.all([close(commands), close(blocking)]);
     watcher.close();
     throw error;
@@ -208,9 +232,8 @@ export async function enqueueStartJobs({
  * the run.
  */
 export function runSettings(context: RunContext): Record<string, unknown> {
-  const { run, seed, faults, chunkBytes, killEveryMs, hosted, out, redisDirectory } =
-    context.options;
-  const config = { ...toStoredRunConfig(context.config), chunkBytes, killEveryMs, hosted, out };
+  const { run, seed, faults, hosted, out, redisDirectory } = context.options;
+  const config = { ...toStoredRunConfig(context.config), hosted, out };
   const startedAt = new Date(context.startedAtMs).toISOString();
   // Record the Redis URL so that other CLI commands can find the run without `--redis`.
   return {

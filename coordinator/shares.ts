@@ -80,6 +80,10 @@ export function createRunConfig(options: RunOptions, wordCount: number): RunConf
     waitForAll: options.waitForAll,
     startsPaused: options.startsPaused,
     isSecretHidden: !options.showSecret,
+    outlivesCoordinator: options.outlivesCoordinator,
+    chunkBytes: options.chunkBytes,
+    killEveryMs: options.killEveryMs,
+    faultsSha256: sha256(Buffer.from(JSON.stringify(options.faults))),
     secret: { wordCount, bytes: secret.length, sha256: sha256(secret) },
   };
 }

@@ -9,9 +9,9 @@ import { explainError } from "../robots/redis/errors.ts";
 import { expireRunKeys } from "../robots/redis/run_keyspace.ts";
 import type { RunStore } from "../robots/redis/run_store.ts";
 import { collectResult } from "./collect_result.ts";
-import { eraseSecret, eraseWarning } from "./erase_secret.ts";
+import { eraseSecret, eraseWarning, expireSecret } from "./erase_secret.ts";
 import { keepResults } from "./kept_results.ts";
-import { type Termination, whileEnding } from "./monitor.ts";
+import { isLeaving, type Termination, whileEnding } from "./termination.ts";
 import { problemsOf, resultOf, type RunEnding } from "./observe/run_result.ts";
 import type { RunOutcome } from "./observe/run_view.ts";
 import type { RunReport } from "./report.ts";
@@ -29,7 +29,12 @@ const HOSTS_EXIT_TIMEOUT_MS = 3000;
  */
 export async function storeInterruption(store: RunStore, termination: Termination): Promise<void> {
   const { interruption: reason, timeout, isHopeless } = termination;
-  if (reason === undefined) return;
+  if (reason === undefined) {
+    // Hosts fail a run that has been without a coordinator for too long.
+    if (termination.state === "failed")
+      termination.interruption = (await store.runFields().catch(() => undefined))?.["reason"];
+    return;
+  }
   termination.state = timeout === undefined && !isHopeless ? "stopped" : "failed";
   try {
     const { state } = await store.end(termination.state, { reason });
@@ -102,9 +107,30 @@ export async function writeResults(
   };
 }
 
-/** Erases a hidden secret, renews the keys' expiry, and closes the files, view and connections. */
-export async function closeRun(context: RunContext, termination: Termination): Promise<void> {
+/**
+ * Cleans up the run, unless it is left to another coordinator, and closes the files, view and
+ * connections. Returns whether the run is finished.
+ */
+export async function closeRun(context: RunContext, termination: Termination): Promise<boolean> {
   const { config, directory, watcher, store, blocking, logFile, logger } = context;
+  if (!isLeaving(store, termination)) await cleanUp(context, termination);
+  // This is decided last, because a coordinator that is being evicted may lose its files.
+  const isFinished = !isLeaving(store, termination);
+  const lastStep = (): Promise<void> => (isFinished ? store.finish() : expireSecret(store));
+  await whileEnding(context, termination, lastStep).catch((error: unknown) => {
+    logger.warn({ event: "run-close-failed", error: String(error) });
+    if (config.isSecretHidden && !isFinished) watcher.note(eraseWarning(store.run, error));
+  });
+  await (isFinished ? directory.close() : directory.closeEventLog());
+  watcher.close();
+  await Promise.all([close(store.redis), close(blocking)]);
+  logFile?.close();
+  return isFinished;
+}
+
+/** Erases a hidden secret and renews the keys' expiry. */
+async function cleanUp(context: RunContext, termination: Termination): Promise<void> {
+  const { config, watcher, store, logger } = context;
   if (context.options.expectedHosts) {
     // Outlast the hosts. Otherwise, the next Compose command could find their containers still
     // running and not start them again.
@@ -113,7 +139,6 @@ export async function closeRun(context: RunContext, termination: Termination): P
   }
   try {
     await whileEnding(context, termination, async () => {
-      if (!(await store.isReplaced())) await store.redis.unlink(store.keys.result);
       if (!config.isSecretHidden) return;
       // Redis may have been unavailable when the run ended.
       const { state, interruption: reason } = termination;
@@ -121,7 +146,8 @@ export async function closeRun(context: RunContext, termination: Termination): P
         state === "won" || state === "stopped" ? state : "failed",
         reason ? { reason } : {},
       );
-      await eraseSecret(store);
+      // The uploaded result stays until the run is marked as finished.
+      await eraseSecret(store, { isCanceled: () => true });
     }).catch((error: unknown) => {
       if (config.isSecretHidden) watcher.note(eraseWarning(store.run, error));
       throw error;
@@ -130,8 +156,4 @@ export async function closeRun(context: RunContext, termination: Termination): P
   } catch (error) {
     logger.warn({ event: "key-expiry-failed", error: String(error) });
   }
-  await directory.close();
-  watcher.close();
-  await Promise.all([close(store.redis), close(blocking)]);
-  logFile?.close();
 }

@@ -5,7 +5,7 @@
  * @module
  */
 import { type Command, Option } from "commander";
-import { eraseSecret, eraseWarning } from "../../coordinator/erase_secret.ts";
+import { eraseSecret, eraseWarning, expireSecret } from "../../coordinator/erase_secret.ts";
 import { explainError, outlastOutage } from "../../robots/redis/errors.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 import { Host, type HostOptions } from "../../coordinator/host/host.ts";
@@ -29,6 +29,7 @@ import { checkMachine, ROBOTS_MAX, thisMachine } from "./group_options.ts";
 import { healthBindOption, serveHealth } from "./health.ts";
 import { commandOnRun, type OpenRun, type RunFlags, unknownRun, withStore } from "./open_run.ts";
 import { RETRY_DELAY_MS, RetryUntil } from "./retry_until.ts";
+import { endRun } from "./stop.ts";
 import { STANDBY_DELAY_MS, StandbyCoordinator } from "./standby_coordinator.ts";
 
 const EXIT_CODES = `Exit codes: 0 the run ended or the command was stopped; 1 failure; 2 unusable
@@ -212,17 +213,20 @@ class HostSession {
         const open = await this.#findRun(store, redis);
         if (open === undefined) return undefined;
         this.#standby?.yieldTo(await coordinatorOf(store));
-        return { config: open.description.config, host: await this.#join(open) };
+        return { id: open.store.id, config: open.description.config, host: await this.#join(open) };
       }),
     );
     if (joined === undefined) return false;
-    const { config, host } = joined;
+    const { id, config, host } = joined;
     logger.info({ event: "host-started" });
     const failure = await host.ended;
     await host.close();
     if (config.isSecretHidden) {
       const patience = { isCanceled: () => this.#retry.isStopped, onWait: printNotice };
-      const erase = (store: RunStore): Promise<void> => eraseSecret(store, patience);
+      const erase = async (store: RunStore): Promise<void> => {
+        await eraseSecret(store, patience);
+        if ((await coordinatorOf(store)) === undefined) await expireSecret(store);
+      };
       await outlastOutage(() => withStore(run, flags, erase), patience).catch((error: unknown) =>
         printNotice(eraseWarning(run, error)),
       );
@@ -230,7 +234,7 @@ class HostSession {
     if (failure !== undefined) throw new UserError(failure);
     const standby = this.#standby;
     if (standby === undefined || this.#retry.isStopped) return this.#repeats;
-    const isRunFollowing = withStore(run, flags, (store) => standby.isRunFollowing(store));
+    const isRunFollowing = withStore(run, flags, (store) => standby.isRunFollowing(store, id));
     if (!(await isRunFollowing.catch(() => false))) return false;
     this.#standby = new StandbyCoordinator(flags);
     return true;
@@ -250,22 +254,24 @@ class HostSession {
       // and that run may since have been replaced.
       const store = new RunStore(client, run);
       const description = await store.describe();
+      let reason = "the run has ended; waiting for the next one";
       if (description === undefined) {
+        reason = unknownRun(run, redis).message;
         if (this.#retry.isExpired) throw unknownRun(run, redis);
       } else if (!hasEnded(description.state) && !this.#endedRuns.has(store.id)) {
-        return { store, description, redis };
+        if (!this.#standby || (await coordinatorOf(store))) return { store, description, redis };
+        reason = "the run has no coordinator";
       } else {
+        // Keep the next coordinator from attaching to a run that a snapshot has brought back.
+        if (!hasEnded(description.state))
+          await endRun(store, "it had ended before Redis restarted");
         this.#endedRuns.add(store.id);
         const wasMissed = !this.#repeats && description.startedAtMs > this.#waitingSinceMs;
         if (wasMissed || this.#retry.isExpired) return undefined;
       }
       this.#idleAtMs = monotonicNowMs();
       if ((await this.#standby?.poll(store, redis.url)) === false) return undefined;
-      await this.#retry.pause(
-        description
-          ? "the run has ended; waiting for the next one"
-          : unknownRun(run, redis).message,
-      );
+      await this.#retry.pause(reason);
     }
     return undefined;
   }

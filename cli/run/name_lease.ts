@@ -1,6 +1,6 @@
 /**
  * Reserves a run's name with a lease held by its coordinator. The name cannot be reused until the
- * lease is released or expires.
+ * lease is released or expires. Its next holder attaches to the run that has the name, or replaces it.
  *
  * @module
  */
@@ -8,10 +8,16 @@ import { ownCommand } from "../../lib/platform/own_command.ts";
 import type { RedisClient } from "../../robots/redis/client.ts";
 import { explainIfSlow, pollUntil } from "../../lib/platform/deadline.ts";
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
-import { COORDINATOR, type RunName } from "../../robots/redis/keys.ts";
+import { COORDINATOR } from "../../robots/redis/keys.ts";
 import { LEASE_MS, Leases, RENEW_MS } from "../../coordinator/host/leases.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
+import {
+  conflictingSettings,
+  findUnfinishedRun,
+  type UnfinishedRun,
+} from "../../coordinator/attach.ts";
+import type { RunOptions } from "../../coordinator/options.ts";
 import { endRun } from "./stop.ts";
 import { describeHolders, waitForLeases } from "./wait_for_leases.ts";
 import { type OutageOptions, outlastOutage } from "../../robots/redis/errors.ts";
@@ -19,11 +25,14 @@ import { type OutageOptions, outlastOutage } from "../../robots/redis/errors.ts"
 /** How long to wait for the lease of a dead coordinator to expire. */
 const EXPIRY_WAIT_MS = 2 * LEASE_MS;
 
+/** The reason that is stored in an unfinished run when `--again` replaces it. */
+export const REPLACED_REASON = "the coordinator died and a new run reused the name";
+
 export interface NameLeaseOptions extends OutageOptions {
   readonly redisUrl: string;
-  readonly run: RunName;
+  readonly settings: RunOptions;
   readonly holder: string;
-  /** Whether to replace an earlier run with the same name. */
+  /** Whether to replace an earlier run with the same name, unless it can be continued. */
   readonly again: boolean;
 }
 
@@ -32,38 +41,39 @@ export class NameLease {
   readonly #store: RunStore;
   readonly #leases: Leases;
   readonly #holder: string;
+  #unfinished: UnfinishedRun | undefined;
   #renewal: NodeJS.Timeout | undefined;
 
-  private constructor({ redisUrl, run, holder }: NameLeaseOptions) {
+  private constructor({ redisUrl, settings, holder }: NameLeaseOptions) {
     this.#client = connect(redisUrl, { role: "commands", name: "hearsay-name" });
-    this.#store = new RunStore(this.#client, run);
+    this.#store = new RunStore(this.#client, settings.run);
     this.#leases = new Leases(this.#client, this.#store.keys);
     this.#holder = holder;
   }
 
   /**
    * Acquires the lease. If `options.again` is set, also deletes the previous run with the same
-   * name.
+   * name, unless it is unfinished and has the same settings.
    *
-   * @throws UserError if another process holds the lease.
+   * @throws UserError if another process holds the lease, or if an unfinished run with other
+   *   settings may not be replaced.
    */
   static async acquire(options: NameLeaseOptions): Promise<NameLease> {
     const lease = new NameLease(options);
     try {
       await outlastOutage(() => whenReady(lease.#client), options);
-      const { run, again, onWait } = options;
-      const takeName = async (): Promise<void> => {
-        await outlastOutage(() => lease.#acquire(again ? EXPIRY_WAIT_MS : 0), options);
-        if (again) await outlastOutage(() => lease.#removePreviousRun(), options);
-      };
-      await explainIfSlow(takeName(), () => {
-        if (again) onWait?.(`waiting for the previous run named ${run} to stop`);
-      });
+      await outlastOutage(() => lease.#acquire(options), options);
+      await outlastOutage(() => lease.#handlePreviousRun(options), options);
       return lease;
     } catch (error) {
       await lease.release();
       throw error;
     }
+  }
+
+  /** The run to attach to, if there is one. */
+  get unfinished(): UnfinishedRun | undefined {
+    return this.#unfinished;
   }
 
   async release(): Promise<void> {
@@ -73,11 +83,19 @@ export class NameLease {
     await close(this.#client);
   }
 
-  async #acquire(timeoutMs: number): Promise<void> {
+  async #acquire({ settings, again, isCanceled, onWait }: NameLeaseOptions): Promise<void> {
+    const { run } = settings;
+    const previous = await findUnfinishedRun(this.#store);
+    const canAttach = previous && conflictingSettings(settings, previous.config).length === 0;
+    const timeoutMs = again || canAttach ? EXPIRY_WAIT_MS : 0;
     const take = (): Promise<boolean> => this.#leases.acquire(COORDINATOR, this.#holder);
-    if (!(await pollUntil(timeoutMs, take, (isTaken) => isTaken))) {
+    const taking = pollUntil(timeoutMs, take, (isTaken) => isTaken || isCanceled?.() === true);
+    const isAcquired = await explainIfSlow(taking, () => {
+      if (timeoutMs > 0) onWait?.(`waiting for the previous coordinator of ${run} to stop`);
+    });
+    if (isCanceled?.()) throw new UserError(`did not start or attach to run ${run}`);
+    if (!isAcquired) {
       const holders = await this.#leases.holders([COORDINATOR]);
-      const { run } = this.#store;
       throw new UserError(
         `cannot start: the run name is in use (${run} is coordinated by ${holders.get(COORDINATOR)}); choose another name with --run, or stop the existing run with '${ownCommand()} stop ${run}'`,
       );
@@ -88,6 +106,25 @@ export class NameLease {
     this.#renewal = setInterval(renew, RENEW_MS);
   }
 
+  async #handlePreviousRun({ settings, again, onWait }: NameLeaseOptions): Promise<void> {
+    const { run } = settings;
+    const previous = await findUnfinishedRun(this.#store);
+    if (previous !== undefined) {
+      const conflicts = conflictingSettings(settings, previous.config).join(", ");
+      if (conflicts === "") return void (this.#unfinished = previous);
+      if (!again) {
+        throw new UserError(
+          `cannot start: the run name is in use (${run} is unfinished and differs in ${conflicts}); repeat its settings to attach to it, pass --again to end and replace it, or choose another name with --run`,
+        );
+      }
+      onWait?.(`replacing the unfinished run ${run}, which differs in ${conflicts}`);
+    }
+    if (!again) return;
+    await explainIfSlow(this.#removePreviousRun(), () =>
+      onWait?.(`waiting for the previous run named ${run} to stop`),
+    );
+  }
+
   /**
    * Deletes the previous run. Its robots are stopped first, so that their writes do not leak into
    * the new run.
@@ -95,7 +132,7 @@ export class NameLease {
   async #removePreviousRun(): Promise<void> {
     const { run } = this.#store;
     if ((await this.#store.describe()) === undefined) return this.#store.supersede();
-    await endRun(this.#store, "the coordinator died and a new run reused the name");
+    await endRun(this.#store, REPLACED_REASON);
     const left = await waitForLeases(this.#store);
     if (left.size > 0) {
       throw new UserError(

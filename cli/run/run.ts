@@ -122,7 +122,10 @@ export function runCommand(): Command {
       ).implies({ watch: true, quietMs: DAY_MS, timeoutMs: DAY_MS }),
     )
     .option("--run <name>", "name of the run (default: from the current time)", runName)
-    .option("--again", "reuse the name: replace a finished run that has it")
+    .option(
+      "--again",
+      "reuse the name: replace a run that is finished, or that has other settings and no coordinator",
+    )
     .option("--seed <text>", "random seed for the shares, peers and faults (default: random)")
     .optionsGroup("Secret:")
     .addOption(
@@ -231,10 +234,14 @@ Examples:
 Coordinate robots that other machines host:
   hearsay run --redis redis://10.0.0.5 --hosted 0
 
+Ctrl-C ends a run. After SIGTERM or a crash, the robots of a run with --run and
+--hosted continue on the other machines, and the same command attaches to it.
+
 The variable HEARSAY_SOME_NAME sets --some-name, except for --watch, --control,
 --bind and --health-bind.
 Exit codes: 0 one robot wrote the correct secret, or you ended a run with
---control; 1 failure; 2 unusable arguments or input; 130 interrupted.`,
+--control; 1 failure; 2 unusable arguments or input; 130 interrupted;
+143 terminated.`,
     )
     .action(perform);
 }
@@ -260,7 +267,7 @@ async function perform(flags: Flags, command: Command): Promise<void> {
   const logsToStderr = command.getOptionValueSource("logLevel") !== "default";
   const options = {
     ...checked,
-    ...reproductionOptions(command, checked),
+    automatic: automaticSettings(command),
     logsToStderr,
   };
   const json = flags.json === true || booleanFromEnv("HEARSAY_JSON");
@@ -292,17 +299,23 @@ async function perform(flags: Flags, command: Command): Promise<void> {
     await outlastOutage(() => checkRequirements(redis.url, runRequirements(options)), {
       onWait: note,
     });
+    // A replacement needs the run's name and its Redis, and only robots elsewhere can carry on.
+    const outlivesCoordinator =
+      flags.run !== undefined && !redis.private && options.hosted < robots && !flags.control;
     const session = new RunSession({
-      options: { ...options, redisDirectory: redis.access?.directory },
+      options: { ...options, outlivesCoordinator, redisDirectory: redis.access?.directory },
       redisUrl: redis.url,
       again,
       json,
       listen,
       createWatcher,
-      announce: (watcher) => {
-        watcher.note(`run ${options.run}, seed ${options.seed}, ${redis.source}`);
-        if (options.robotsPerProcess !== flags.robotsPerProcess)
-          watcher.note(describeLayout(options));
+      reproduce: (settings) => reproductionOptions(command, settings),
+      announce: (watcher, settings, isAttached) => {
+        watcher.note(
+          `${isAttached ? "attached to " : ""}run ${settings.run}, seed ${settings.seed}, ${redis.source}`,
+        );
+        if (settings.robotsPerProcess !== flags.robotsPerProcess)
+          watcher.note(describeLayout(settings));
         isReady = true;
         if (redis.access?.cliCommand)
           watcher.note(`inspect Redis with: ${redis.access.cliCommand}`);
@@ -332,6 +345,15 @@ async function countRobots(
 ): Promise<number> {
   if (discover === undefined || command.getOptionValueSource("robots") !== "default") return robots;
   return discoverRobots(discover, robotsPerProcess);
+}
+
+/** Lists the settings that the same command line may choose differently the next time. */
+function automaticSettings(command: Command): NonNullable<RunOptions["automatic"]> {
+  const isDefault = (name: string): boolean =>
+    (command.getOptionValueSource(name) ?? "default") === "default";
+  const isDiscovered = !isDefault("discover") && isDefault("robots");
+  const discovered = isDiscovered ? (["robots", "copies"] as const) : [];
+  return (["seed", "robotsPerProcess", ...discovered] as const).filter(isDefault);
 }
 
 /**

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { adoptSettings } from "../../coordinator/attach.ts";
 import { newHolder } from "../../coordinator/host/leases.ts";
 import { printOutcome } from "../../coordinator/observe/outcome.ts";
 import { STOP_REASON } from "../../coordinator/observe/run_result.ts";
@@ -34,7 +35,9 @@ export interface RunSessionInputs {
   readonly listen: ListenOptions | undefined;
   readonly createWatcher: () => RunWatcher;
   /** Prints the introductory notes of a run once its name is reserved. */
-  readonly announce: (watcher: RunWatcher) => void;
+  readonly announce: (watcher: RunWatcher, options: RunOptions, isAttached: boolean) => void;
+  /** Builds the command line that reproduces a run, once its settings are final. */
+  readonly reproduce: (options: RunOptions) => Pick<RunOptions, "command" | "hidesSecret">;
 }
 
 export class RunSession {
@@ -76,7 +79,7 @@ export class RunSession {
       }
       return this.#abortCode ?? (isSuccess ? 0 : 1);
     } catch (error) {
-      // A signal cancels the wait for an unavailable Redis, which then fails.
+      // A signal detaches the coordinator or cancels a wait, and the error says which.
       if (this.#signal === undefined || !(error instanceof UserError)) throw error;
       printNotice(`interrupted by ${this.#signal}: ${error.message}`);
       return signalExitCode(this.#signal);
@@ -86,25 +89,29 @@ export class RunSession {
     }
   }
 
-  async #performRun(options: RunOptions, again: boolean, startedAtMs: number): Promise<boolean> {
-    const { redisUrl, json, createWatcher, announce } = this.#inputs;
+  async #performRun(settings: RunOptions, again: boolean, startedAtMs: number): Promise<boolean> {
+    const { redisUrl, json, createWatcher, announce, reproduce } = this.#inputs;
     const watcher = createWatcher();
-    const logger = makeLogger(options.logLevel, { run: options.run, host: options.hostName });
-    const run = new Run({ options, redisUrl, watcher, logger });
-    this.#run = run;
-    const isEndless = options.control === true && options.quietMs >= DAY_MS;
-    const holder = newHolder(options.hostName);
+    const logger = makeLogger(settings.logLevel, { run: settings.run, host: settings.hostName });
+    const isEndless = settings.control === true && settings.quietMs >= DAY_MS;
+    const holder = newHolder(settings.hostName);
     const name = await NameLease.acquire({
       redisUrl,
-      run: options.run,
+      settings,
       holder,
       again,
       isCanceled: () => this.#isInterrupted,
       onWait: (message) => watcher.note(message),
     });
     try {
+      const { unfinished } = name;
+      const adopted = unfinished ? adoptSettings(settings, unfinished.config) : settings;
+      const options = { ...adopted, ...reproduce(adopted) };
+      const run = new Run({ options, redisUrl, watcher, logger, unfinished });
+      this.#run = run;
+      if (this.#signal !== undefined) this.#onSignal(this.#signal);
       await run.prepare(async (directory) => {
-        announce(watcher);
+        announce(watcher, options, unfinished !== undefined);
         if (this.#page === undefined) await this.#openPage(directory, watcher);
         else {
           this.#page.follow(directory);
@@ -180,7 +187,9 @@ export class RunSession {
 
   #onSignal(signal: NodeJS.Signals): void {
     this.#signal = signal;
-    this.#run?.interrupt(this.#inputs.options.control ? STOP_REASON : `interrupted by ${signal}`);
+    const { outlivesCoordinator, control } = this.#inputs.options;
+    if (signal === "SIGTERM" && outlivesCoordinator) this.#run?.detach();
+    else this.#run?.interrupt(control ? STOP_REASON : `interrupted by ${signal}`);
     this.#wakeup.resolve();
   }
 }

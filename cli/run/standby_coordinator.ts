@@ -15,6 +15,7 @@ import { close, connect } from "../../robots/redis/connect.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import { readWinner } from "../../robots/redis/winner_key.ts";
 import { discoverHosts } from "./discover.ts";
+import { REPLACED_REASON } from "./name_lease.ts";
 import { COORDINATOR } from "../../robots/redis/keys.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 
@@ -23,9 +24,6 @@ import { printNotice } from "../../ui/terminal/wrap.ts";
  * last host, and both take about equally long to load, even on a busy machine.
  */
 export const STANDBY_DELAY_MS = 5000;
-
-/** How long a terminated coordinator has to come back. Containers start slowly on a busy machine. */
-const RESTART_TIMEOUT_MS = 20_000;
 
 /** Name of the lease that each arriving host overwrites. The election starts when it expires. */
 const ARRIVAL = robotId("host-arrival");
@@ -74,7 +72,7 @@ export class StandbyCoordinator {
   }
 
   /**
-   * Takes part in the election. Call it repeatedly while the run is not active.
+   * Takes part in the election. Call it repeatedly while the run has no coordinator.
    *
    * @returns `false` if the regular or elected coordinator has exited without starting a run.
    */
@@ -111,11 +109,11 @@ export class StandbyCoordinator {
     this.#exited = undefined;
   }
 
-  /** Interrupts the coordinator, if this host started one. */
+  /** Ends the run, if this host started its coordinator. Compose turns Ctrl-C into SIGTERM. */
   stop(): void {
     this.#isStopped = true;
     // On Windows, any signal would kill the coordinator, which gets Ctrl-C from the console anyway.
-    if (process.platform !== "win32") this.#child?.kill("SIGTERM");
+    if (process.platform !== "win32") this.#child?.kill("SIGINT");
   }
 
   /** Waits until the coordinator, if this host started one, has printed its summary and exited. */
@@ -130,23 +128,21 @@ export class StandbyCoordinator {
 
   /**
    * Finds out, after the run, whether another one follows that needs this host. A new coordinator
-   * ends the run of a dead one. SIGTERM ends a run too, but may only mean that the coordinator's
-   * container is being restarted, or removed by scaling down.
+   * with other settings replaces the run. An elected host ends the run when it stops, but its
+   * container may only have been removed by scaling down.
+   *
+   * @param runId ID of the run that this host joined.
    */
-  async isRunFollowing(store: RunStore): Promise<boolean> {
+  async isRunFollowing(store: RunStore, runId: string | undefined): Promise<boolean> {
     const leases = new Leases(store.redis, store.keys);
-    const wasTerminated = (await store.runFields())["reason"] === "interrupted by SIGTERM";
-    const wasElected = this.#joined?.startsWith(LABEL_PREFIX) === true;
-    const waitMs = wasTerminated && !wasElected ? RESTART_TIMEOUT_MS : 0;
-    if (waitMs > 0) printNotice(`waiting up to ${waitMs / 1000} s for the coordinator to restart`);
-    const endMs = performance.now() + waitMs;
     while (!this.#isStopped) {
       const holders = await leases.holders([COORDINATOR, STANDBY]);
-      const [coordinator, standby] = [holders.get(COORDINATOR), holders.get(STANDBY)];
-      if (coordinator !== undefined && coordinator !== this.#joined) return true;
-      if (!wasElected && performance.now() >= endMs) return false;
-      if (wasElected && coordinator === undefined && (standby ?? EXITED) === EXITED) {
-        if (wasTerminated) return true;
+      const { id = runId, reason, reported } = await store.runFields();
+      if (id !== runId || reason === REPLACED_REASON) return true;
+      if (!this.#joined?.startsWith(LABEL_PREFIX)) return false;
+      if (holders.get(COORDINATOR) === undefined && (holders.get(STANDBY) ?? EXITED) === EXITED) {
+        if (reason === "interrupted by SIGINT") return true;
+        if (reported) return false;
         // The lease has expired if the elected host died. Only one of the others reports that.
         const key = store.keys.lease(STANDBY);
         if (await store.redis.set(key, EXITED, "PX", STANDBY_DELAY_MS, "NX"))

@@ -97,7 +97,7 @@ function describeStatus(status: RunStatus, stream: Output): string[] {
 
 function coordinatorText({ coordinator }: RunStatus, stream: Output): string {
   if (coordinator !== null) return printable(coordinator);
-  return styled("red", "dead or not responding; without it, there is no summary or report", stream);
+  return styled("red", "absent or not responding; repeat its command to attach a new one", stream);
 }
 
 function warningsOf({ run, state, coordinator, unattended, obstacle }: RunStatus): string[] {
@@ -105,7 +105,7 @@ function warningsOf({ run, state, coordinator, unattended, obstacle }: RunStatus
   if (state === "dealing") {
     if (coordinator !== null) return [];
     return [
-      `the run cannot start without its coordinator: end it with \`${ownCommand()} stop ${run}\`, which also erases a hidden secret`,
+      `the run cannot start without its coordinator: repeat its command, or end the run with \`${ownCommand()} stop ${run}\`, which also erases a hidden secret`,
     ];
   }
   if (obstacle !== null) return [describeObstacle(printable(obstacle), "the run ")];

@@ -23,6 +23,8 @@ export class Nemeses {
   readonly #options: NemesesOptions;
   readonly #faults: FaultNemesis;
   readonly #budget: DisruptionBudget;
+  #seedSuffix = "";
+  #isWritten = false;
   #stopKilling: (() => void) | undefined;
 
   constructor(options: NemesesOptions) {
@@ -39,17 +41,28 @@ export class Nemeses {
     return this.#faults.deletedClaims;
   }
 
+  /**
+   * Prepares to continue the faults of an earlier coordinator. Pass the run's past events to
+   * {@linkcode onEvent} afterward, and then call {@linkcode start}.
+   *
+   * @param term Distinguishes the coordinators, so that each picks its own sequence of victims.
+   */
+  async resume(term: number): Promise<void> {
+    this.#seedSuffix = `:${term}`;
+    await this.#faults.resume();
+  }
+
   start(): void {
     const { killEveryMs: everyMs, host, store, config } = this.#options;
     this.#faults.start();
-    if (everyMs === undefined) return;
+    if (everyMs === undefined || this.#isWritten) return;
     this.#stopKilling = startRandomKills({
       everyMs,
       budget: this.#budget,
-      random: seededRandom(`${config.seed}:nemesis`),
+      random: seededRandom(`${config.seed}:nemesis${this.#seedSuffix}`),
       victims: async () => host?.robots ?? [...(await store.roster()).keys()],
       kill: async (robot) => {
-        if (store.isPaused) return;
+        if (store.isPaused || (await store.isReplaced())) return;
         const command = { command: "kill", robot } as const;
         if (!this.#executeLocally(command)) await sendControl(store.redis, store.keys, command);
       },
@@ -59,7 +72,8 @@ export class Nemeses {
   /** Passes an event to the fault injector. Call this for every event of the run. */
   onEvent(event: HearsayEvent): void {
     // After a failover, the winner must stay up for several seconds before it can end the run.
-    if (event.kind === "written") this.#stopKilling?.();
+    this.#isWritten ||= event.kind === "written";
+    if (this.#isWritten) this.#stopKilling?.();
     this.#budget.onEvent(event);
     this.#faults.onEvent(event);
   }

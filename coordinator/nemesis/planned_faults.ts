@@ -6,6 +6,7 @@
  */
 import { isRobotId, type RobotId } from "../../lib/ids.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
+import { decodePlan } from "../../lib/faults/parse_plan.ts";
 import { LifecycleFaults } from "../../lib/faults/lifecycle_faults.ts";
 import { type FaultPlan, NO_FAULTS, type RuleOf } from "../../lib/faults/plan.ts";
 import {
@@ -74,6 +75,8 @@ export class FaultNemesis {
   readonly #generations = new Map<string, number>();
   /** All faults scheduled up to this time have been processed. */
   #processedUntilMs = 0;
+  /** While past events are replayed, maps descriptions to the rules of all plans so far. */
+  #pastRules: Map<string, FaultPlan["rules"][number]> | undefined;
   #ticks = 0;
   #deletedClaims = 0;
   #timer: NodeJS.Timeout | undefined;
@@ -88,7 +91,16 @@ export class FaultNemesis {
     return this.#deletedClaims;
   }
 
+  /** Treats the events until {@linkcode start} as history, and skips the faults due until then. */
+  async resume(): Promise<void> {
+    this.#version = undefined;
+    await this.#pollPlan();
+    this.#pastRules = new Map(this.#plan.rules.map((rule) => [describeRule(rule), rule]));
+  }
+
   start(): void {
+    if (this.#pastRules !== undefined) this.#processedUntilMs = this.#options.elapsedMs();
+    this.#pastRules = undefined;
     this.#timer = setInterval(() => this.#tick(), TICK_MS);
   }
 
@@ -99,7 +111,11 @@ export class FaultNemesis {
   }
 
   /** Schedules the next crash when a robot in a crash loop starts. */
-  onEvent({ kind, robot, generation }: HearsayEvent): void {
+  onEvent(event: HearsayEvent): void {
+    const { kind, robot, generation } = event;
+    const ageMs = this.#pastRules && event.atMs ? monotonicNowMs() - event.atMs : 0;
+    const sinceMs = this.#options.elapsedMs() - ageMs;
+    this.#replay(event, sinceMs);
     if (!generation || !isRobotId(robot)) return;
     // A robot that shares its process is named only when it restarts alone.
     const isGroup = groupOf(this.#options.config, robot) === robot;
@@ -110,12 +126,26 @@ export class FaultNemesis {
     const isCurrent = (): boolean => this.#generations.get(robot) === generation;
     for (const slot of this.#loops.crashLoopVictims) {
       const member = this.#robots.at(slot)!;
-      if (overlapOf(member, robot)) this.#scheduleCrash(slot, member, isCurrent);
+      if (overlapOf(member, robot)) this.#scheduleCrash(slot, member, sinceMs, isCurrent);
     }
   }
 
-  #scheduleCrash(slot: number, robot: RobotId, isCurrent: () => boolean): void {
-    const sinceMs = this.#options.elapsedMs();
+  /** Records the lasting effects of a fault that an earlier coordinator injected. */
+  #replay({ kind, robot, reason }: HearsayEvent, sinceMs: number): void {
+    if (this.#pastRules === undefined || !reason) return;
+    if (kind === "planned") {
+      for (const rule of decodePlan(reason)?.rules ?? [])
+        this.#pastRules.set(describeRule(rule), rule);
+    }
+    const rule = this.#pastRules.get(reason);
+    if (kind !== "faulted" || rule === undefined || !isRobotId(robot)) return;
+    if (rule.kind === "store-amnesia") this.#deletedClaims += 1;
+    if (rule.kind === "crash-amnesia") this.#options.onShareDeleted(robot);
+    if (rule.kind === "pause") this.#pausedUntilMs.set(robot, sinceMs + rule.forMs);
+    else if ("downMs" in rule) this.#downUntilMs.set(robot, sinceMs + rule.downMs);
+  }
+
+  #scheduleCrash(slot: number, robot: RobotId, sinceMs: number, isCurrent: () => boolean): void {
     const crash = this.#loops?.crashAfterStart(slot, sinceMs);
     if (crash === undefined) return;
     const { afterMs, downMs } = crash;
@@ -156,7 +186,7 @@ export class FaultNemesis {
     const isFirst = this.#version === undefined;
     this.#version = version;
     if (plan === undefined) return;
-    if (!isFirst) await this.#resumeRobots();
+    if (!isFirst && !(await store.isReplaced())) await this.#resumeRobots();
     await this.#activate(plan);
   }
 
@@ -187,6 +217,8 @@ export class FaultNemesis {
   }
 
   async #inject({ rule }: RuleSchedule, { robot: slot, forMs }: ProcessFault): Promise<void> {
+    // After a freeze, another coordinator may have injected this fault already.
+    if (await this.#options.store.isReplaced()) return;
     const reason = describeRule(rule);
     if (rule.kind === "store-amnesia") return this.#deleteWinnerKey(reason);
     if (rule.kind === "power-cut") return this.#cutPower(rule, reason);
@@ -213,6 +245,7 @@ export class FaultNemesis {
 
   async #crash({ robot, isCurrent, downMs: forMs, reason }: ScheduledCrash): Promise<void> {
     if (!isCurrent() || !(await this.#isAlive(robot))) return;
+    if (await this.#options.store.isReplaced()) return;
     await this.#kill({ command: "kill", robot, forMs, reason });
   }
 

@@ -220,7 +220,7 @@ export class ResultPublisher {
    * winner in the meantime. Returns whether the result is ready to be announced.
    */
   async #write(secret: Uint8Array, digest: string): Promise<boolean> {
-    const { store, reporter, logger } = this.#options;
+    const { store, run, reporter, logger } = this.#options;
     const path = await this.#save(secret);
     if (path === undefined) return false;
     this.#steps.wrote();
@@ -229,7 +229,12 @@ export class ResultPublisher {
     this.#written = { path, bytes: secret.length, sha256: digest };
     reporter.record("written", { alone: true, fields: { file: this.#written } });
     logger.info({ event: "written", path, bytes: secret.length });
-    if (path !== "" && !(await isCoordinatorDirectory(this.#directory, store.id)))
+    if (path === "") return true;
+    // A replacement coordinator may not have the directory of the current one.
+    if (
+      run.config.outlivesCoordinator ||
+      !(await isCoordinatorDirectory(this.#directory, store.id))
+    )
       await this.#upload(secret);
     return true;
   }
@@ -268,7 +273,7 @@ export class ResultPublisher {
     return undefined;
   }
 
-  /** Stores the result in Redis if a coordinator is there to fetch it. Returns whether it did. */
+  /** Stores the result in Redis if a coordinator is expected to fetch it. Returns whether it did. */
   async #upload(secret: Uint8Array): Promise<boolean> {
     const { redis, keys, resultPieces } = this.#options.store;
     const isCanceled = (): boolean => this.#closed;
@@ -277,6 +282,7 @@ export class ResultPublisher {
       (await redis.exists(keys.lease(COORDINATOR))) === 1;
     // Count polls instead of time, because a stall of Redis expires the lease of a live coordinator.
     const hasCoordinator = async (): Promise<boolean> => {
+      if (this.#options.run.config.outlivesCoordinator) return !this.#closed;
       for (let ms = 0; ms < COORDINATOR_WAIT_MS && !this.#closed; ms += RETRY_MS) {
         if (await attempt(isLeased)) return true;
         await sleep(RETRY_MS);

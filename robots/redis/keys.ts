@@ -30,10 +30,11 @@ export const KEY_PERMISSIONS = { own: "~hearsay:*", bullmq: "~{hearsay:*" } as c
 export const KEY_TTL_MS = 86_400_000;
 
 /**
- * Time to live of the uploaded result, which a transfer renews. It is long enough to survive a
- * Redis stall, and ensures that the result is deleted even if the coordinator dies.
+ * Time to live of the uploaded result, which a transfer renews. It ensures that the result is
+ * deleted even if no coordinator fetches it. Kubernetes takes up to six minutes to replace the pods
+ * of a lost node.
  */
-export const RESULT_TTL_MS = 60_000;
+export const RESULT_TTL_MS = 600_000;
 
 /**
  * Name of the coordinator's lease. Leases are keyed by robot name, so the coordinator uses a

@@ -85,7 +85,7 @@ export class Replication {
   async setInitialId(id: string): Promise<void> {
     const { redis, keys } = this.#store;
     await execAll(
-      redis.pipeline().hset(keys.run, "replicationId", id).pexpire(keys.run, KEY_TTL_MS),
+      redis.pipeline().hsetnx(keys.run, "replicationId", id).pexpire(keys.run, KEY_TTL_MS),
     );
   }
 }

@@ -43,6 +43,14 @@ export interface RunConfig {
   readonly hashTags?: readonly number[] | undefined;
   /** Whether the secret is omitted from all output and erased after the run. @default false */
   readonly isSecretHidden?: boolean | undefined;
+  /** Whether a terminated coordinator leaves the run to a replacement. @default false */
+  readonly outlivesCoordinator?: boolean | undefined;
+  /** If set, the secret is split into chunks of this many bytes instead of into words. */
+  readonly chunkBytes?: number | undefined;
+  /** Interval between random kills. @default none */
+  readonly killEveryMs?: number | undefined;
+  /** Digest of the initial fault plan, with which a replacement coordinator compares its own. */
+  readonly faultsSha256?: string | undefined;
   readonly secret: SecretManifest;
 }
 

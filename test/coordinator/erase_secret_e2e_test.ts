@@ -5,7 +5,8 @@ import { eraseSecret } from "../../coordinator/erase_secret.ts";
 import { inboxSizes } from "../../coordinator/observe/backlogs.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import { connect } from "../../robots/redis/connect.ts";
-import { COORDINATOR } from "../../robots/redis/keys.ts";
+import { endRun } from "../../cli/run/stop.ts";
+import { COORDINATOR, RESULT_TTL_MS } from "../../robots/redis/keys.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { RedisStreamsTransport } from "../../robots/transport/redis_streams.ts";
 import { makeRun, openStore, output, r1, type RunShape } from "../cli/fixture.ts";
@@ -150,6 +151,12 @@ test.each(cases<NodeJS.Signals>(["SIGKILL"], ["SIGINT"]))(
     await store.redis.del(store.keys.lease(COORDINATOR));
     await unblockClaims(url, store.run);
     expect(await host.finished).toMatchObject({ code: 0 });
+    // The result waits for a replacement coordinator until it expires or the user stops the run.
+    expect(await keysWithWord(store)).toEqual(signal === "SIGKILL" ? ["result"] : []);
+    expect(await store.redis.pttl(store.keys.result)).toSatisfy(
+      (ms: number) => ms !== -1 && ms <= RESULT_TTL_MS,
+    );
+    await endRun(store, "stopped");
     expect(await keysWithWord(store)).toEqual([]);
   },
 );

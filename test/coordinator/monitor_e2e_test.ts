@@ -5,7 +5,8 @@
  */
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 
-import { RunMonitor, type Termination, whileEnding } from "../../coordinator/monitor.ts";
+import { RunMonitor } from "../../coordinator/monitor.ts";
+import { type Termination, whileEnding } from "../../coordinator/termination.ts";
 import { ObstacleDetector } from "../../coordinator/observe/obstacles.ts";
 import { STOP_REASON } from "../../coordinator/observe/run_result.ts";
 import type { RunWatcher } from "../../coordinator/observe/run_view.ts";

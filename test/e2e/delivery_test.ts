@@ -7,6 +7,7 @@ import { type AddressInfo, connect, createServer } from "node:net";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 
+import { endRun } from "../../cli/run/stop.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
 import { makeRun, openStore, r1 } from "../cli/fixture.ts";
 import { eventually } from "../support/eventually.ts";
@@ -147,6 +148,8 @@ test.runIf(IS_LONG).each(["robot", "host", "coordinator"])(
     process.kill({ robot, host, coordinator: run }[victim]!.pid, "SIGKILL");
     await (victim === "coordinator" ? host!.finished : delivered());
     expect((await store.poll()).state).toBe("won");
+    // Without a coordinator, the result waits for a replacement until it expires.
+    if (victim === "coordinator") await endRun(store, "stopped");
     expect(await store.redis.exists(store.keys.result, store.keys.shares)).toBe(0);
   },
 );

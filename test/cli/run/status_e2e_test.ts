@@ -62,7 +62,7 @@ test("prints the run's configuration and faults, then a status row for each robo
   expect(config).toMatch(
     /3 robots \(1 started, 0 complete\), 8 words \(39 bytes\), each given to 1 robot, push-pull with fanout 1 every 50 ms/,
   );
-  expect(coordinator).toMatch(/^coordinator dead or not responding;/);
+  expect(coordinator).toMatch(/^coordinator absent or not responding;/);
   expect(winner).toBe("winner      none yet");
   expect(faults).toBe("faults      drop 25% of messages");
   expect(quarantined).toBe("quarantine  1 message");
