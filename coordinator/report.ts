@@ -110,7 +110,7 @@ export class RunReport {
     const hasChanged = hasKeptFaults || this.#recording?.plans.hasChanged;
     const interventions = [
       ...(hasChanged ? ["the fault plan was changed"] : []),
-      ...(restarts > 0 && !hasKills ? ["robots were killed or crashed"] : []),
+      ...(restarts > 0 && !hasKills ? ["robots crashed or were killed or moved"] : []),
     ];
     return [
       ...(interventions.length > 0

@@ -18,6 +18,11 @@ import { UserError } from "../../lib/platform/user_error.ts";
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import { fairShares } from "../policy/fair_share.ts";
 import { type HostedRobot, HostedRobots, STOP_TIMEOUT_MS } from "../policy/hosted_robots.ts";
+import {
+  type RepeatedFailure,
+  type RobotFailureKind,
+  RobotFailures,
+} from "../policy/robot_failures.ts";
 import type { ControlCommand } from "./control.ts";
 import { CompletionBarrier } from "../../robots/redis/completion_barrier.ts";
 import { appendEvents } from "../../robots/redis/event_stream.ts";
@@ -42,11 +47,10 @@ import {
   StartQueue,
   StartWorker,
 } from "../bullmq/start_queue.ts";
-import { TickRelay } from "./tick_relay.ts";
-import { Ticks } from "../bullmq/ticks.ts";
+import { HostTicks } from "./tick_relay.ts";
 import { readWinner } from "../../robots/redis/winner_key.ts";
 import { groupCount, groupIndex, groupOf, membersOf } from "../../robots/redis/robot_groups.ts";
-import { CANNOT_START, KEEPS_CRASHING, MOVED } from "../observe/run_tally.ts";
+import { CANNOT_START, HOST_STOPPED, KEEPS_CRASHING, MOVED } from "../observe/run_tally.ts";
 import { formatDuration } from "../../lib/format.ts";
 import { explainError, outlastOutage } from "../../robots/redis/errors.ts";
 import {
@@ -69,18 +73,6 @@ const OPEN_TIMEOUT_MS = 60_000;
  * replacement of a dead host that is still registered.
  */
 const SURPLUS_MS = LEASE_MS + RENEW_MS;
-
-/**
- * Number of consecutive failed starts of a robot after which the host reports the error and leaves
- * robots to other hosts. A single failure may be due to a reconnect or a stray signal.
- */
-const FAILED_STARTS_MAX = 2;
-
-/**
- * Number of times that a running robot may crash or freeze here before the host leaves it to other
- * hosts. The cause may be this machine, for example if it has too little memory.
- */
-const CRASHES_MAX = 3;
 
 export interface HostOptions {
   readonly redisUrl: string;
@@ -125,18 +117,8 @@ export class Host {
   readonly #startReasons = new Map<RobotId, string>();
   /** The latest process that this host started for each robot, even if it has exited. */
   readonly #lastChildren = new Map<RobotId, RobotChild>();
-  /** The number of each robot's failed starts since it last joined the run. */
-  readonly #failedStarts = new Map<RobotId, number>();
-  /** The number of each robot's crashes and freezes on this host after it had joined the run. */
-  readonly #crashes = new Map<RobotId, number>();
-  /** The start error that was last reported for each robot, so that retries do not repeat it. */
-  readonly #startErrors = new Map<RobotId, string>();
-  /** Repeated failures since the last heartbeat, which shows whether their robots can move. */
-  readonly #newFailures = new Map<RobotId, string>();
-  /** The warning that was last reported for each robot that keeps crashing. */
-  readonly #crashWarnings = new Map<RobotId, string>();
+  readonly #failures = new RobotFailures();
   readonly #robots: HostedRobots<RobotChild>;
-  readonly #relay = new TickRelay<RobotChild>((child) => child.tick());
   readonly #ended = Promise.withResolvers<string | undefined>();
   #run!: RunDescription;
   #barrier!: CompletionBarrier;
@@ -148,9 +130,7 @@ export class Host {
   #balancedAtMs = Infinity;
   #queue: StartQueue | undefined;
   #worker: StartWorker | undefined;
-  #ticks: Ticks | undefined;
-  /** The host number whose queue `#ticks` uses. */
-  #ticksNumber = 0;
+  #ticks: HostTicks | undefined;
   #keeper: LeaseKeeper | undefined;
   #isStartCanceled: (() => boolean) | undefined;
   #closed: Promise<void> | undefined;
@@ -186,6 +166,10 @@ export class Host {
     return isOpen && monotonicNowMs() - this.#balancedAtMs < LEASE_MS;
   }
 
+  get #held(): RobotId[] {
+    return this.#pinnedRobot === undefined ? this.#robots.held : [this.#pinnedRobot];
+  }
+
   /** Checks whether the latest process that this host started for `group` has this generation. */
   hasStarted(group: RobotId, generation: number | undefined): boolean {
     return generation !== undefined && this.#lastChildren.get(group)?.generation === generation;
@@ -215,14 +199,23 @@ export class Host {
     this.#barrier = new CompletionBarrier(this.#store, description.config);
     if (pinned !== undefined) await this.#retry(() => this.#pin(this.#pinnedRobot ?? pinned.robot));
     const bull = { prefix: this.#store.keys.bull, redisUrl, logger };
+    if (this.#closed) return;
     this.#queue = new StartQueue(bull);
+    this.#ticks = new HostTicks({
+      ...bull,
+      store: this.#store,
+      config: description.config,
+      robots: () => this.#robots.children,
+      onWarning: (warning) => this.#warn("ticks-warning", warning),
+    });
     const keeper = new LeaseKeeper({
       store: this.#store,
       leases: this.#leases,
       holder: this.#id,
       timeoutMs: description.config.timeoutMs,
+      isExtensible: description.config.idleTimeoutMs !== undefined,
       logger,
-      robots: () => (this.#pinnedRobot === undefined ? this.#robots.held : [this.#pinnedRobot]),
+      robots: () => this.#held,
       execute: (command) => this.#onCommand(command),
       onLeaseLost: (robot) => {
         logger.warn({ event: "lease-lost", robot });
@@ -234,7 +227,7 @@ export class Host {
     this.#keeper = keeper;
     await this.#retry(() => keeper.refresh());
     await this.#retry(async () => this.#balance((await this.#store.poll()).slots));
-    keeper.start();
+    if (this.#closed === undefined) keeper.start();
     await this.#waitForOtherHosts();
     if (this.#closed) return;
     this.#worker = new StartWorker(bull, (robot) => this.#handleStartRequest(robot));
@@ -255,8 +248,7 @@ export class Host {
     }
     // A plan with pauses is refused earlier, unless it was activated while this host was joining.
     if (command === "pause" && !canPauseProcesses()) {
-      const warning = `warning: ${cannotPauseMessage(this.#options.name)}`;
-      this.#report("", 0, "hindered", warning).catch(() => {});
+      this.#warn("pause-unsupported", cannotPauseMessage(this.#options.name));
       return true;
     }
     if (command === "pause") child.pause(forMs);
@@ -271,7 +263,7 @@ export class Host {
     return true;
   }
 
-  /** Stops the robots, releases their leases and closes all connections. Idempotent. */
+  /** Stops the robots, hands them to the other hosts and closes all connections. Idempotent. */
   close(): Promise<void> {
     return (this.#closed ??= this.#shutDown());
   }
@@ -303,14 +295,21 @@ export class Host {
 
   /** Warns of an unusable results directory. The host still joins: the run may need its robots. */
   async #checkDirectory(): Promise<void> {
-    const { dir, run, logger } = this.#options;
+    const { dir, run } = this.#options;
     const { directory, secret } = this.#run.config;
     const check = findWriteProblem(resultDirectory(dir, run, directory), secret.bytes);
     const problem = await waitForDisk(check).catch((error: Error) => error.message);
     if (problem === undefined) return;
-    const warning = `cannot write results to ${dir}: ${problem}; check --runs-dir`;
-    logger.warn({ event: "directory-unusable", warning });
-    await this.#report("", 0, "hindered", `warning: ${warning}`).catch(() => {});
+    this.#warn(
+      "directory-unusable",
+      `cannot write results to ${dir}: ${problem}; check --runs-dir`,
+    );
+  }
+
+  /** Logs a warning about this host, and reports it to the run's observers. */
+  #warn(event: string, warning: string): void {
+    this.#options.logger.warn({ event, warning });
+    this.#report("", 0, "hindered", `warning: ${warning}`).catch(() => {});
   }
 
   /** Repeats a startup step while Redis is unavailable. */
@@ -341,75 +340,60 @@ export class Host {
     if (leftMs > 0) await pollUntil(leftMs, async () => this.#robots.spareCapacity <= 1, Boolean);
   }
 
-  /** Starts the ticks, or moves them to another queue if this host's number has changed. */
-  #followTickQueue(hostNumber: number): void {
-    const { config } = this.#run;
-    if (config.ticks !== "bullmq" || hostNumber === this.#ticksNumber || this.#closed) return;
-    this.#ticksNumber = hostNumber;
-    void this.#ticks?.close();
-    const { redisUrl, logger } = this.#options;
-    const { prefix, name: queue } = this.#store.keys.tickQueue(hostNumber, config);
-    // If Redis is unavailable, the store registers the queue when it restores the run.
-    this.#store.registerQueue(prefix, queue).catch(() => {});
-    const everyMs = config.gossipMs;
-    const onTick = (dueAtMs: number): void =>
-      this.#relay.spread(this.#robots.children, dueAtMs, everyMs);
-    const onWarning = (warning: string): void => {
-      logger.warn({ event: "ticks-warning", warning });
-      this.#report("", 0, "hindered", `warning: ${warning}`).catch(() => {});
-    };
-    this.#ticks = new Ticks({ prefix, redisUrl, logger, queue, everyMs, onTick, onWarning });
-    // Do not await this call, because BullMQ blocks during a Redis outage. If it fails, the
-    // watchdog restarts the ticks.
-    this.#ticks.start().catch(() => {});
-  }
-
   async #shutDown(): Promise<void> {
     this.#keeper?.close();
-    this.#relay.close();
+    // A robot that has noticed the end of the run and exited still has its lease.
+    const held = [...new Set([...this.#held, ...this.#lastChildren.keys()])];
     this.#robots.end();
-    const { children } = this.#robots;
-    for (const child of children) child.stop();
-    const all = Promise.all(children.map((child) => child.exited));
-    await Promise.race([all, sleep(STOP_TIMEOUT_MS)]);
-    for (const child of children) child.kill();
-    await all;
-    await Promise.all([this.#worker?.close(), this.#queue?.close(), this.#ticks?.close()]);
-    await this.#deregister().catch(() => {});
+    const isActive = this.#withdraw().catch(() => false);
+    const handovers = held.map((robot) => this.#handOver(robot, isActive));
+    // If Redis is unavailable, the other hosts take over once the leases have expired.
+    await Promise.allSettled([isActive, ...handovers, this.#ticks?.close()]);
+    await Promise.allSettled([this.#queue?.close(), this.#registry?.deregister()]);
     await close(this.#redis);
     this.#ended.resolve(undefined);
   }
 
-  /**
-   * Deregisters this host and releases its leases, so that other hosts can take over its robots
-   * immediately.
-   */
-  async #deregister(): Promise<void> {
-    const robots = new Set(this.#lastChildren.keys());
-    if (this.#pinnedRobot !== undefined) robots.add(this.#pinnedRobot);
-    const holders = await this.#leases.holders([...robots]);
-    const own = [...robots].filter((robot) => holders.get(robot) === this.#id);
-    const children = own.flatMap((robot) => this.#lastChildren.get(robot) ?? []);
-    await Promise.all(children.map((child) => this.#updateRoster(child, "stopped")));
-    if (this.#options.addsRobot) await this.#removeAddedRobots(own);
-    await Promise.all(own.map((robot) => this.#leases.release(robot, this.#id)));
-    await this.#registry?.deregister();
+  /** Stops taking jobs, and gives this host's share to the others. Returns whether the run goes on. */
+  async #withdraw(): Promise<boolean> {
+    if (this.#queue === undefined) return false;
+    // BullMQ would discard a robot's next job as a duplicate while this host has one active.
+    const [{ state }] = await Promise.all([this.#store.poll(), this.#worker?.close()]);
+    if (hasEnded(state)) return false;
+    await this.#registry!.deregister();
+    // A process that is still loading has nothing to report, and would not react until it is done.
+    for (const child of this.#robots.children) if (!child.hasJoined) child.kill();
+    return true;
+  }
+
+  /** Stops a robot, releases its lease and, if the run goes on, enqueues its next start. */
+  async #handOver(robot: RobotId, isRunActive: Promise<boolean>): Promise<void> {
+    const { name, logger } = this.#options;
+    const { child } = this.#robots.recordOf(robot);
+    child?.stop();
+    const cancelKill = after(STOP_TIMEOUT_MS, () => child?.kill());
+    const [isActive] = await Promise.all([isRunActive, child?.exited]).finally(cancelKill);
+    if ((await this.#leases.holders([robot])).get(robot) !== this.#id) return;
+    const last = this.#lastChildren.get(robot);
+    if (last !== undefined) await this.#updateRoster(last, "stopped");
+    const isNeeded = isActive && !(await this.#removeIfAdded(robot));
+    if (isNeeded) await this.#barrier.withdraw(robot);
+    if (isNeeded && child) await this.#report(robot, child.generation, "died", HOST_STOPPED);
+    await this.#leases.release(robot, this.#id);
+    if (!isNeeded) return;
+    await this.#queue!.ensure([{ robot, reason: `host ${name} left` }]);
+    logger.info({ event: "robot-handed-over", robot });
   }
 
   /**
-   * Removes this host's robots from the roster if they were added after the run started. The
-   * initial robots, which have the shares, and the winner remain, so that other hosts take them
-   * over.
+   * With `addsRobot`, removes a robot that was added after the run started, and returns whether it
+   * did. The initial robots, which have the shares, and the winner remain.
    */
-  async #removeAddedRobots(own: readonly RobotId[]): Promise<void> {
-    if (own.length === 0 || hasEnded((await this.#store.poll()).state)) return;
-    const { config } = this.#run;
-    const { keys } = this.#store;
+  async #removeIfAdded(robot: RobotId): Promise<boolean> {
+    const [{ config }, { keys }] = [this.#run, this.#store];
+    if (!this.#options.addsRobot || groupIndex(config, robot) < groupCount(config)) return false;
     const winner = groupOf(config, (await readWinner(this.#redis, keys))?.claimant ?? "");
-    const added = own.filter(
-      (robot) => groupIndex(config, robot) >= groupCount(config) && robot !== winner,
-    );
-    if (added.length > 0) await this.#redis.hdel(keys.roster, ...added);
+    return robot !== winner && (await this.#redis.hdel(keys.roster, robot)) === 1;
   }
 
   /** Marks a run that has overrun its timeout as failed, since its coordinator has probably died. */
@@ -440,17 +424,21 @@ export class Host {
 
   /** Handles a queued request to start a robot. */
   async #handleStartRequest(robot: RobotId): Promise<StartOutcome> {
+    // The job may come from a host that has just left, which raises this host's share.
+    if (this.#robots.spareCapacity <= 0) await this.#balance((await this.#store.poll()).slots);
     const isPinnedElsewhere = this.#hosts.some((host) => host.robot === robot);
     if (isPinnedElsewhere && robot !== this.#pinnedRobot) return "full";
     // After Redis has restarted from a snapshot, a job can name a robot of an earlier run.
     const isKnown = robot === this.#pinnedRobot || this.#lastChildren.has(robot);
     if (!isKnown && !(await this.#store.poll()).slots.includes(robot)) return "ended";
-    if (this.#pinnedRobot !== undefined && robot !== this.#pinnedRobot) return "full";
+    if (this.#closed || robot !== (this.#pinnedRobot ?? robot)) return "full";
     const decision = this.#robots.request(robot);
     if (decision !== "start") return decision;
     const record = this.#robots.recordOf(robot);
     try {
       if (!(await this.#leases.acquire(robot, this.#id))) return "running";
+      if (this.#robots.isOver)
+        return await this.#leases.release(robot, this.#id).then(() => "full");
       this.#robots.leaseAcquired(record);
       await this.#spawn(record);
       return "started";
@@ -490,8 +478,7 @@ export class Host {
     const child = new RobotChild(settings, {
       logFd: stderr === "inherit" ? 2 : stderr,
       onJoined: () => {
-        this.#failedStarts.delete(robot);
-        this.#startErrors.delete(robot);
+        this.#failures.joined(robot);
         this.#options.onJoined?.(robot, generation);
       },
       onStartError: (error) => this.#reportStartError(robot, error),
@@ -526,8 +513,10 @@ export class Host {
     this.#startReasons.set(record.robot, record.state === "leaving" ? MOVED : cause);
     const next = this.#robots.exited(record, hasFailedToStart ? 0 : exit.uptimeMs);
     if (next === undefined) return;
+    // These crashes would happen on any machine.
+    const isInevitable = exit.error === INJECTED_CRASH || exit.code === EXIT_PANIC;
     if (hasFailedToStart) this.#countFailedStart(record.robot, cause);
-    else if (hasCrashed) this.#countCrash(record.robot, exit);
+    else if (hasCrashed && !isInevitable) this.#failures.record(record.robot, "crash", cause);
     if (exit.wasFrozen) {
       const warning = "warning: its process was frozen, so its host killed it";
       this.#report(record.robot, child.generation, "hindered", warning).catch(() => {});
@@ -562,21 +551,7 @@ export class Host {
   }
 
   #countFailedStart(robot: RobotId, error: string): void {
-    const count = (this.#failedStarts.get(robot) ?? 0) + 1;
-    this.#failedStarts.set(robot, count);
-    if (count < FAILED_STARTS_MAX) return;
-    this.#reportStartError(robot, error);
-    this.#newFailures.set(robot, `${CANNOT_START} on host ${this.#options.name}: ${error}`);
-  }
-
-  #countCrash(robot: RobotId, exit: ChildExit): void {
-    // These crashes would happen on any machine.
-    if (exit.error === INJECTED_CRASH || exit.code === EXIT_PANIC) return;
-    const count = (this.#crashes.get(robot) ?? 0) + 1;
-    this.#crashes.set(robot, count);
-    if (count < CRASHES_MAX) return;
-    const problem = `${KEEPS_CRASHING} on host ${this.#options.name}: ${describeExit(exit)}`;
-    this.#newFailures.set(robot, problem);
+    if (this.#failures.record(robot, "start", error)) this.#reportStartError(robot, error);
   }
 
   /**
@@ -584,19 +559,17 @@ export class Host {
    *
    * @param unpinned Number of robots that no host is pinned to.
    */
-  async #handleFailures(failures: ReadonlyMap<RobotId, string>, unpinned: number): Promise<void> {
-    const { run, logger } = this.#options;
+  #handleFailures(failures: readonly RepeatedFailure[], unpinned: number): void {
+    const { run, name, logger } = this.#options;
     const room = this.#hosts.reduce((sum, host) => sum + (host.provenCapacity ?? host.capacity), 0);
     const canMove = room >= unpinned + (this.#pinnedRobot === undefined ? 0 : 1);
-    for (const [robot, problem] of failures) {
+    for (const { robot, kind, cause } of failures) {
+      const problem = `${kind === "crash" ? KEEPS_CRASHING : CANNOT_START} on host ${name}: ${cause}`;
       const remedy = `no healthy host has room, so run '${ownCommand()} host ${run}' on another machine`;
       const warning = canMove ? problem : `${problem}; ${remedy}`;
-      if (problem.startsWith(KEEPS_CRASHING) && this.#crashWarnings.get(robot) !== warning) {
+      if (kind === "crash" && this.#warnOnce(robot, kind, warning))
         logger.warn({ event: "robot-keeps-crashing", robot, warning });
-        await this.#report(robot, 0, "hindered", `warning: ${warning}`);
-        this.#crashWarnings.set(robot, warning);
-      }
-      this.#newFailures.delete(robot);
+      this.#failures.acknowledge(robot);
       if (!canMove || robot !== this.#pinnedRobot) continue;
       this.#robots.end();
       this.#failIfPinned(`${problem}; another host takes it over`);
@@ -604,14 +577,18 @@ export class Host {
   }
 
   #reportStartError(robot: RobotId, error: string): void {
-    if (this.#startErrors.get(robot) === error) return;
-    this.#startErrors.set(robot, error);
-    this.#options.logger.error({ event: "robot-cannot-start", robot, error });
-    const warning = `${CANNOT_START} on host ${this.#options.name}: ${error}`;
+    if (this.#warnOnce(robot, "start", `${CANNOT_START} on host ${this.#options.name}: ${error}`))
+      this.#options.logger.error({ event: "robot-cannot-start", robot, error });
+  }
+
+  /** Reports a warning unless it repeats the previous one. Returns whether it is new. */
+  #warnOnce(robot: RobotId, kind: RobotFailureKind, warning: string): boolean {
+    if (!this.#failures.setWarning(robot, kind, warning)) return false;
     // If Redis is unavailable, the next failure is reported instead.
     this.#report(robot, 0, "hindered", `warning: ${warning}`).catch(() =>
-      this.#startErrors.delete(robot),
+      this.#failures.setWarning(robot, kind, undefined),
     );
+    return true;
   }
 
   /** Marks a robot as failed, after which no host restarts it. */
@@ -657,38 +634,31 @@ export class Host {
     this.#options.logger.info({ event: `${command.command}-executed`, robot: command.robot });
   }
 
-  /** Returns the number of healthy robots on this host, if others have failed here repeatedly. */
-  #provenCapacity(): number | undefined {
-    const keepsCrashing = (robot: RobotId): boolean =>
-      (this.#crashes.get(robot) ?? 0) >= CRASHES_MAX;
-    const isFailing =
-      this.#failedStarts.values().some((count) => count >= FAILED_STARTS_MAX) ||
-      this.#crashes.keys().some(keepsCrashing);
-    if (!isFailing || this.#pinnedRobot !== undefined) return undefined;
-    return this.#robots.children.filter((child) => child.hasJoined && !keepsCrashing(child.robot))
-      .length;
-  }
-
   /** Computes how many robots this host should run and moves any surplus to other hosts. */
   async #balance(slots: readonly RobotId[]): Promise<void> {
+    // A late heartbeat would register a host that is leaving.
+    if (this.#closed) return;
     // A failure during the heartbeat is not reflected in its result, so it waits for the next one.
-    const failures = new Map(this.#newFailures);
-    this.#hosts = await this.#registry!.announce(monotonicNowMs(), this.#provenCapacity());
+    const failures = this.#failures.pending;
+    const running = this.#robots.children.flatMap((child) => (child.hasJoined ? child.robot : []));
+    const proven = this.#pinnedRobot ? undefined : this.#failures.provenCapacity(running);
+    this.#hosts = await this.#registry!.announce(monotonicNowMs(), proven);
+    if (this.#robots.isOver) return;
     // Whatever kept this host from renewing its leases may have affected the others too.
     if (monotonicNowMs() - this.#balancedAtMs > LEASE_MS) this.#robots.awaitRecovery(LEASE_MS);
     this.#balancedAtMs = monotonicNowMs();
-    this.#followTickQueue(this.#registry!.number);
+    this.#ticks?.follow(this.#registry!.number);
     const pinned = new Set(this.#hosts.map(({ robot }) => robot));
     const unpinned = slots.filter((slot) => !pinned.has(slot)).length;
     const shares = fairShares(this.#hosts, unpinned);
     const share = this.#pinnedRobot === undefined ? (shares.get(this.#id) ?? 0) : 1;
     const robot = this.#robots.balance(share);
     if (robot) this.#options.logger.info({ event: "robot-leaving", robot, share });
-    await this.#handleFailures(failures, unpinned);
+    this.#handleFailures(failures, unpinned);
     if (!this.#options.addsRobot) return;
     this.#surplusSinceMs = share > 0 ? undefined : (this.#surplusSinceMs ?? monotonicNowMs());
     if (monotonicNowMs() - (this.#surplusSinceMs ?? Infinity) < SURPLUS_MS) return;
-    // Surplus hosts take turns, because a new robot goes to the one with the lowest number.
+    // Surplus hosts take turns, because a new robot goes to the one that arrived first.
     const next = this.#hosts.find(
       ({ id, capacity, provenCapacity = capacity }) => provenCapacity > 0 && shares.get(id) === 0,
     );

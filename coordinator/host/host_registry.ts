@@ -12,15 +12,22 @@ import { LEASE_MS } from "./leases.ts";
 
 /**
  * Stores a heartbeat and returns all hosts. The caller keeps its number unless it has none yet, or
- * another host took the number while the caller was considered dead.
+ * another host took the number while the caller was considered dead. Numbers name the tick queues
+ * and are reused, so the order of arrival is recorded separately.
  */
 const ANNOUNCE_SCRIPT = `
 local own = cjson.decode(ARGV[2])
 local hosts = redis.call('HGETALL', KEYS[1])
 local taken = { [0] = true }
+local latest = 0
 for i = 1, #hosts, 2 do
-  if hosts[i] ~= ARGV[1] then taken[cjson.decode(hosts[i + 1]).number or 0] = true end
+  if hosts[i] ~= ARGV[1] then
+    local other = cjson.decode(hosts[i + 1])
+    taken[other.number or 0] = true
+    latest = math.max(latest, other.arrival or 0)
+  end
 end
+own.arrival = own.arrival or latest + 1
 if taken[own.number] then own.number = 0 end
 while taken[own.number] do own.number = own.number + 1 end
 redis.call('HSET', KEYS[1], ARGV[1], cjson.encode(own))
@@ -46,6 +53,7 @@ export class HostRegistry {
   readonly #hosts = new HostLiveness(LEASE_MS);
   #beat = 0;
   #number = 0;
+  #arrival: number | undefined;
 
   constructor(redis: RedisClient, keys: RunKeys, self: Omit<RegisteredHost, "number">) {
     this.#redis = redis;
@@ -63,7 +71,7 @@ export class HostRegistry {
     this.#self = { ...this.#self, robot };
   }
 
-  /** Sends a heartbeat and returns all live hosts, including this one, ordered by number. */
+  /** Sends a heartbeat and returns all live hosts, including this one, in order of arrival. */
   async announce(nowMs: number, provenCapacity?: number): Promise<RegisteredHost[]> {
     this.#beat += 1;
     const { id: ownId, ...self } = this.#self;
@@ -71,6 +79,7 @@ export class HostRegistry {
       ...self,
       provenCapacity,
       number: this.#number,
+      arrival: this.#arrival,
       beat: this.#beat,
     });
     const reply = await this.#redis.eval(ANNOUNCE_SCRIPT, 1, this.#keys.hosts, ownId, heartbeat);
@@ -80,14 +89,14 @@ export class HostRegistry {
     for (let i = 0; i < fields.length; i += 2) {
       const id = fields[i]!;
       const { beat, ...host } = JSON.parse(fields[i + 1]!) as RegisteredHost & { beat: number };
-      if (id === ownId) this.#number = host.number;
+      if (id === ownId) [this.#number, this.#arrival] = [host.number, host.arrival];
       if (this.#hosts.isAlive(id, beat, nowMs)) alive.push({ ...host, id });
       else dead.push(id);
     }
     // Remove the hosts that appear to be dead. If one was only slow, its next heartbeat registers
     // it again.
     if (dead.length > 0) await this.#redis.hdel(this.#keys.hosts, ...dead);
-    return alive.sort((a, b) => a.number - b.number);
+    return alive.sort((a, b) => (a.arrival ?? 0) - (b.arrival ?? 0));
   }
 
   async deregister(): Promise<void> {

@@ -21,12 +21,17 @@ const GRACE_MS = 10_000;
 /** Number of consecutive failed polls that are worth a warning. A reconnect causes fewer. */
 const FAILURES_BEFORE_WARNING = 4;
 
+/** Number of polls after which a coordinator is absent. A live one renews an expired lease sooner. */
+const ABSENT_POLLS = 8;
+
 export interface LeaseKeeperOptions {
   readonly store: RunStore;
   readonly leases: Leases;
   readonly holder: string;
   /** The run's timeout in milliseconds. */
   readonly timeoutMs: number;
+  /** Whether a coordinator extends the timeout while the run makes progress. @default false */
+  readonly isExtensible?: boolean;
   readonly logger: Logger;
   /** Returns the robots whose leases should be renewed. */
   readonly robots: () => readonly RobotId[];
@@ -48,6 +53,7 @@ export class LeaseKeeper {
   #timer: NodeJS.Timeout | undefined;
   #polling = false;
   #failures = 0;
+  #pollsWithoutCoordinator = 0;
 
   constructor(options: LeaseKeeperOptions) {
     this.#options = options;
@@ -70,16 +76,27 @@ export class LeaseKeeper {
     for (const robot of await leases.renew(held)) await onLeaseLost(robot);
   }
 
+  /** Leaves the timeout to a live coordinator, and logs when there is none. */
+  async #checkCoordinator(): Promise<void> {
+    const { store, timeoutMs, isExtensible, logger } = this.#options;
+    const leftMs = this.#joinedMs + timeoutMs - monotonicNowMs();
+    if ((await store.redis.exists(store.keys.lease(COORDINATOR))) === 1) {
+      if (isExtensible || leftMs < 0) this.#joinedMs = monotonicNowMs();
+      if (this.#pollsWithoutCoordinator >= ABSENT_POLLS)
+        logger.warn({ event: "coordinator-present" });
+      this.#pollsWithoutCoordinator = 0;
+    } else if (++this.#pollsWithoutCoordinator === ABSENT_POLLS) {
+      logger.warn({ event: "coordinator-absent", runFailsInMs: Math.round(leftMs + GRACE_MS) });
+    }
+  }
+
   async #poll(): Promise<void> {
     if (this.#polling) return;
     this.#polling = true;
     const { store, timeoutMs, logger, onOverdue, poll = () => this.refresh() } = this.#options;
     try {
       await poll();
-      // A coordinator lets a run exceed the default timeout for as long as it makes progress.
-      const isLate = monotonicNowMs() > this.#joinedMs + timeoutMs;
-      if (isLate && (await store.redis.exists(store.keys.lease(COORDINATOR))) === 1)
-        this.#joinedMs = monotonicNowMs();
+      await this.#checkCoordinator();
       if (this.#failures >= FAILURES_BEFORE_WARNING) logger.warn({ event: "redis-recovered" });
       this.#failures = 0;
     } catch (error) {

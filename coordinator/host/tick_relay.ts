@@ -4,9 +4,57 @@
  *
  * @module
  */
+import type { Logger } from "../../lib/platform/logger.ts";
+import type { RunConfig } from "../../robots/redis/run_config.ts";
+import type { RunStore } from "../../robots/redis/run_store.ts";
+import { Ticks } from "../bullmq/ticks.ts";
+import type { RobotChild } from "./robot_child.ts";
 
 /** How late a tick can arrive without delaying any robot. */
 export const SLACK_MS = 15;
+
+export interface HostTicksOptions {
+  readonly store: RunStore;
+  readonly config: RunConfig;
+  readonly redisUrl: string;
+  readonly logger: Logger;
+  readonly robots: () => readonly RobotChild[];
+  readonly onWarning: (warning: string) => void;
+}
+
+/** Passes the ticks of a host's BullMQ queue to its robots, unless they use their own timers. */
+export class HostTicks {
+  readonly #options: HostTicksOptions;
+  readonly #relay = new TickRelay<RobotChild>((child) => child.tick());
+  #ticks: Ticks | undefined;
+  #hostNumber = 0;
+
+  constructor(options: HostTicksOptions) {
+    this.#options = options;
+  }
+
+  /** Starts the ticks, or moves them to another queue if the host's number has changed. */
+  follow(hostNumber: number): void {
+    const { store, config, redisUrl, logger, robots, onWarning } = this.#options;
+    if (config.ticks !== "bullmq" || hostNumber === this.#hostNumber) return;
+    this.#hostNumber = hostNumber;
+    void this.#ticks?.close();
+    const { prefix, name: queue } = store.keys.tickQueue(hostNumber, config);
+    // If Redis is unavailable, the store registers the queue when it restores the run.
+    store.registerQueue(prefix, queue).catch(() => {});
+    const everyMs = config.gossipMs;
+    const onTick = (dueAtMs: number): void => this.#relay.spread(robots(), dueAtMs, everyMs);
+    this.#ticks = new Ticks({ prefix, redisUrl, logger, queue, everyMs, onTick, onWarning });
+    // Do not await this call, because BullMQ blocks during a Redis outage. If it fails, the
+    // watchdog restarts the ticks.
+    this.#ticks.start().catch(() => {});
+  }
+
+  async close(): Promise<void> {
+    this.#relay.close();
+    await this.#ticks?.close();
+  }
+}
 
 export class TickRelay<Robot> {
   readonly #tick: (robot: Robot) => void;

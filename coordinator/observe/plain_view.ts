@@ -17,7 +17,7 @@ import { hasEnded } from "../../robots/redis/run_config.ts";
 import type { RunView, RunWatcher } from "./run_view.ts";
 import { ASCII } from "../../ui/terminal/glyphs.ts";
 import { renderLine } from "../../ui/terminal/line.ts";
-import { MOVED, warningOf } from "./run_tally.ts";
+import { HOST_STOPPED, MOVED, warningOf } from "./run_tally.ts";
 import { secretLines, WordRevealer } from "./secret_lines.ts";
 import { plainText } from "../../ui/terminal/text.ts";
 import { printText } from "../../ui/terminal/wrap.ts";
@@ -83,6 +83,8 @@ export class PlainView implements RunWatcher {
       this.#line(view, `${robot} wrote ${event.file?.path}`);
     else if (kind === "died" && event.reason === MOVED)
       this.#line(view, `${robot} is moving to another host`);
+    else if (kind === "died" && event.reason === HOST_STOPPED)
+      this.#line(view, `${robot} is leaving host ${event.host}, which was stopped`);
     else if (kind === "died" && view.tally.isDown(robot)) this.#line(view, `${robot} is down`);
     else if (countsMemberRestarts(event))
       this.#line(view, `${robot} restarted ${pluralize(event.count ?? 1, "more robot")}`);

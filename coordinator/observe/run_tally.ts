@@ -82,6 +82,9 @@ export const HOST_GONE = "its host is gone";
 /** Reason of a `died` event for a process that its host has stopped so that another host runs it. */
 export const MOVED = "moved to balance the hosts";
 
+/** Reason of a `died` event for a process that a stopping host has left to the other hosts. */
+export const HOST_STOPPED = "its host was stopped";
+
 /** Begins the warning with which a host reports a robot that fails to start. */
 export const CANNOT_START = "cannot start";
 

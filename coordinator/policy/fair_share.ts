@@ -8,8 +8,11 @@
 export interface HostLoad {
   /** Unique ID of the host process. */
   readonly id: string;
-  /** Hosts with lower numbers receive the remainder, so a new host displaces no robot. @default 0 */
-  readonly number?: number;
+  /**
+   * Position in the order of arrival. Earlier hosts receive the remainder, so robots move only to a
+   * host that joins and from one that leaves. @default 0
+   */
+  readonly arrival?: number;
   /** Maximum number of robots that the host can run. */
   readonly capacity: number;
   /**
@@ -27,7 +30,7 @@ export interface HostLoad {
  */
 export function fairShares(hosts: readonly HostLoad[], robots: number): Map<string, number> {
   const sorted = [...hosts].sort(
-    (a, b) => (a.number ?? 0) - (b.number ?? 0) || (a.id < b.id ? -1 : 1),
+    (a, b) => (a.arrival ?? 0) - (b.arrival ?? 0) || (a.id < b.id ? -1 : 1),
   );
   const shares = new Map(sorted.map(({ id }) => [id, 0]));
   const preferred = sorted.map(({ id, capacity, provenCapacity = capacity }) => ({

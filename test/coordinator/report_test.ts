@@ -73,7 +73,7 @@ it("gives the verdict", async () => {
 
 it.each<[Partial<RunReportOptions>, Partial<RunResult>, string[]]>([
   [{}, {}, []],
-  [{}, { restarts: 1 }, ["robots were killed or crashed"]],
+  [{}, { restarts: 1 }, ["robots crashed or were killed or moved"]],
   [{ killEveryMs: 5 }, { restarts: 1 }, []],
   [{ faults: { rules: [{ kind: "loss", rate: 1 }] } }, { restarts: 1 }, ["robots were killed"]],
   [{ hasKeptFaults: true }, {}, ["the fault plan was changed"]],

@@ -87,7 +87,7 @@ it("the web page can partition the network, kill and restart robots, and set the
     expect(run.stderr()).not.toContain('{"level"');
     const report = readFileSync(join(dir, "control/report.html"), "utf8");
     expect(report).toContain(
-      "During the run, the fault plan was changed and robots were killed or crashed",
+      "During the run, the fault plan was changed and robots crashed or were killed or moved",
     );
     expect(report).toContain("first write the secret to secret.txt");
   } finally {

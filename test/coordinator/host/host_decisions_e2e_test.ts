@@ -582,6 +582,63 @@ describe("exits", () => {
   });
 });
 
+describe("a host that stops during the run", () => {
+  test("hands over each robot without waiting for a frozen one or a backoff", async () => {
+    const t = await setUp({}, { robots: 3, waitForAll: true });
+    t.backoff.mockReturnValue(LONG_MS);
+    await t.start(r1, r2, r3);
+    for (const child of t.processes) child.report({ kind: "joined" });
+    const frozen = t.processes[1]!;
+    frozen.ignoresStop = true;
+    vi.spyOn(frozen, "kill").mockReturnValue();
+    t.processes[2]!.exit(3);
+    await t.reaches("restarting", 1, r3);
+    await t.redis.hset(t.keys.complete, r1, 1);
+    const closed = t.host.close();
+    await eventually(() => t.jobs().length === 2);
+    const registered = await t.redis.exists(t.keys.hosts, t.keys.lease(r1), t.keys.lease(r3));
+    const jobs = t.jobs().sort();
+    frozen.exit(null, "SIGKILL");
+    await closed;
+    expect([registered, jobs]).toEqual([0, ["r1: host here left", "r3: host here left"]]);
+    expect(await t.redis.llen(`${t.keys.startQueue}:wait`)).toBe(3);
+    expect(await t.redis.hget(t.keys.complete, r1)).toBe("0");
+    expect(t.backoff).toHaveBeenCalledOnce();
+  });
+
+  test("hands over a robot that it was about to spawn", async () => {
+    const { host, start, request, redis, keys, processes } = await setUp();
+    vi.spyOn(RunStore.prototype, "nextGeneration").mockImplementation(async () => {
+      void host.close();
+      return 1;
+    });
+    await start();
+    await request(r1);
+    await host.ended;
+    expect([processes, await redis.get(keys.lease(r1))]).toEqual([[], null]);
+    expect(await redis.llen(`${keys.startQueue}:wait`)).toBe(1);
+  });
+
+  test("enqueues nothing if the run has just ended", async () => {
+    const { host, start, store, jobs } = await setUp();
+    await start(r1);
+    await store.end("won");
+    await host.close();
+    expect(jobs()).toEqual([]);
+  });
+
+  test("has its robot accepted by a full host before that host's next poll", async () => {
+    const { host, start, addHost, redis, keys, request, reaches } = await setUp();
+    vi.spyOn(LeaseKeeper.prototype, "start").mockReturnValue();
+    await addHost({ capacity: 1 });
+    await start();
+    await redis.hdel(keys.hosts, "there/1");
+    await request(r1);
+    await reaches("running", 1);
+    expect(host.robots).toEqual([r1]);
+  });
+});
+
 describe("a pinned host", () => {
   test("refuses a robot that another process runs", async () => {
     const { host, redis, keys } = await setUp(PINNED);

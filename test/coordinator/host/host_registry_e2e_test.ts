@@ -27,13 +27,13 @@ async function liveHosts(registry: HostRegistry, nowMs: number): Promise<string[
   return (await registry.announce(nowMs)).map(({ id }) => id).sort();
 }
 
-test("announce() returns all registered hosts, ordered by number", async () => {
+test("announce() returns all registered hosts in order of arrival", async () => {
   const { registries } = await fixture("z", "a");
-  const first = { id: "z", name: "clone", number: 1, capacity: 10 };
+  const first = { id: "z", name: "clone", number: 1, arrival: 1, capacity: 10 };
   expect(await registries[0]!.announce(0)).toEqual([first]);
   expect(await registries[1]!.announce(0)).toEqual([
     first,
-    { id: "a", name: "clone", number: 2, capacity: 20 },
+    { id: "a", name: "clone", number: 2, arrival: 2, capacity: 20 },
   ]);
 });
 
@@ -46,6 +46,8 @@ test("a new host takes the lowest free number, and an evicted host that returns 
   await c.announce(0);
   await a.announce(0);
   expect(registries.map(({ number }) => number)).toEqual([3, 2, 1]);
+  // The low number of c does not give it a claim to the robots of the others.
+  expect((await c.announce(0)).map(({ id }) => id)).toEqual(["a", "b", "c"]);
 });
 
 test("evicts a host on heartbeat timeout and readmits it on recovery", async () => {

@@ -65,7 +65,7 @@ test("reports a run timeout even while Redis is unavailable", async () => {
 });
 
 /** Starts a keeper in virtual time, with a timeout of one second. */
-async function pollInVirtualTime(poll: () => Promise<void>) {
+async function pollInVirtualTime(poll: () => Promise<void>, isExtensible = false) {
   const { store, leases } = await makeRun();
   const logged: string[] = [];
   const logger = makeLogger(
@@ -83,6 +83,7 @@ async function pollInVirtualTime(poll: () => Promise<void>) {
     logger,
     holder: "here/1",
     timeoutMs: 1000,
+    isExtensible,
     ...handlers,
   }).start();
   onTestFinished(() => void vi.useRealTimers());
@@ -111,9 +112,24 @@ test("leaves the timeout to a live coordinator", async () => {
   expect(onOverdue).toHaveBeenCalled();
 });
 
+test("gives a replacement coordinator the whole default timeout, and logs the gap", async () => {
+  const { onOverdue, hasLease, logged } = await pollInVirtualTime(async () => {}, true);
+  hasLease.mockResolvedValue(1);
+  await vi.advanceTimersByTimeAsync(1000);
+  hasLease.mockResolvedValue(0);
+  await vi.advanceTimersByTimeAsync(1750);
+  expect(logged).toEqual([]);
+  await vi.advanceTimersByTimeAsync(9250);
+  hasLease.mockResolvedValue(1);
+  await vi.advanceTimersByTimeAsync(1000);
+  expect(onOverdue).not.toHaveBeenCalled();
+  expect(logged).toEqual(["coordinator-absent", "coordinator-present"]);
+});
+
 test("logs the start and the end of an outage once, and never overlaps polls", async () => {
   const poll = vi.fn<() => Promise<void>>().mockRejectedValue(new Error("down"));
-  const { logged } = await pollInVirtualTime(poll);
+  const { logged, hasLease } = await pollInVirtualTime(poll);
+  hasLease.mockResolvedValue(1);
   await vi.advanceTimersByTimeAsync(750);
   expect(logged).toEqual([]);
   await vi.advanceTimersByTimeAsync(2000);

@@ -112,10 +112,10 @@ test("keeps the shares even if robots crash on every host", () => {
   expect([...fairShares(loads, 10).values()]).toEqual([5, 5]);
 });
 
-test("gives the remainder to the host with the lowest number", () => {
+test("gives the remainder to the host that arrived first", () => {
   const loads = [
-    { id: "a", number: 2, capacity: 9 },
-    { id: "b", number: 1, capacity: 9 },
+    { id: "a", arrival: 2, capacity: 9 },
+    { id: "b", arrival: 1, capacity: 9 },
   ];
   expect(Object.fromEntries(fairShares(loads, 3))).toEqual({ a: 1, b: 2 });
 });

@@ -1,0 +1,86 @@
+/**
+ * Tracks the failures of the robots on one host, and decides when the machine may be to blame and
+ * which of them to report. A group of robots in one process counts as one robot here.
+ *
+ * @module
+ */
+import type { RobotId } from "../../lib/ids.ts";
+
+/**
+ * Number of consecutive failed starts of a robot after which the host reports the error and leaves
+ * robots to other hosts. A single failure may be due to a reconnect or a stray signal.
+ */
+const FAILED_STARTS_MAX = 2;
+
+/**
+ * Number of times that a running robot may crash or freeze here before the host leaves it to other
+ * hosts. The cause may be this machine, for example if it has too little memory.
+ */
+const CRASHES_MAX = 3;
+
+/** Whether a process failed before it had joined the run, or afterward. */
+export type RobotFailureKind = "start" | "crash";
+
+export interface RepeatedFailure {
+  readonly robot: RobotId;
+  readonly kind: RobotFailureKind;
+  readonly cause: string;
+}
+
+interface FailureHistory {
+  readonly counts: Record<RobotFailureKind, number>;
+  /** The warning that was last reported, so that retries do not repeat it. */
+  readonly warnings: Partial<Record<RobotFailureKind, string | undefined>>;
+  pending?: RepeatedFailure | undefined;
+}
+
+export class RobotFailures {
+  readonly #histories = new Map<RobotId, FailureHistory>();
+
+  /** The latest repeated failure of each robot, until it is acknowledged. */
+  get pending(): RepeatedFailure[] {
+    return [...this.#histories.values()].flatMap(({ pending }) => pending ?? []);
+  }
+
+  /** Counts a failure, and returns whether the robot has now failed repeatedly. */
+  record(robot: RobotId, kind: RobotFailureKind, cause: string): boolean {
+    const history = this.#historyOf(robot);
+    const isRepeated =
+      ++history.counts[kind] >= (kind === "start" ? FAILED_STARTS_MAX : CRASHES_MAX);
+    if (isRepeated) history.pending = { robot, kind, cause };
+    return isRepeated;
+  }
+
+  acknowledge(robot: RobotId): void {
+    this.#historyOf(robot).pending = undefined;
+  }
+
+  /** Forgets the failed starts of a robot that has joined the run. Its crashes still count. */
+  joined(robot: RobotId): void {
+    this.#historyOf(robot).counts.start = 0;
+    this.setWarning(robot, "start", undefined);
+  }
+
+  /** Records the latest warning about a robot, and returns whether it differs from the one before. */
+  setWarning(robot: RobotId, kind: RobotFailureKind, warning: string | undefined): boolean {
+    const { warnings } = this.#historyOf(robot);
+    const isNew = warnings[kind] !== warning;
+    warnings[kind] = warning;
+    return isNew;
+  }
+
+  /** Returns the number of healthy robots among `running`, if any robot has failed repeatedly. */
+  provenCapacity(running: readonly RobotId[]): number | undefined {
+    const isFailing = this.#histories
+      .values()
+      .some(({ counts }) => counts.start >= FAILED_STARTS_MAX || counts.crash >= CRASHES_MAX);
+    if (!isFailing) return undefined;
+    return running.filter((robot) => this.#historyOf(robot).counts.crash < CRASHES_MAX).length;
+  }
+
+  #historyOf(robot: RobotId): FailureHistory {
+    const history = this.#histories.get(robot) ?? { counts: { start: 0, crash: 0 }, warnings: {} };
+    this.#histories.set(robot, history);
+    return history;
+  }
+}
