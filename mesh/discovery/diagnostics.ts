@@ -60,6 +60,8 @@ export class Diagnostics {
   readonly #loggedAtMs = new Map<string, number>();
   #rejections = { endMs: -Infinity, messages: new Set<string>() };
   #hasHadPeers = false;
+  /** The address of each member that has neither left nor failed. */
+  readonly #liveAddresses = new Map<string, string>();
 
   constructor(node: string, platform: Platform, logger: MeshLogger | undefined) {
     this.#node = node;
@@ -95,6 +97,8 @@ export class Diagnostics {
 
   onMemberChange(kind: MemberEventKind, { id, address }: Member): void {
     this.#hasHadPeers = true;
+    if (kind === "left" || kind === "failed") this.#liveAddresses.delete(id);
+    else this.#liveAddresses.set(id, address);
     const level = kind === "failed" ? "warn" : "info";
     this.#log(level, "member_changed", { kind, member: id, address }, `member ${id} ${kind}`);
   }
@@ -109,7 +113,13 @@ export class Diagnostics {
   readonly onSendError = (error: unknown): void => {
     const lastMessage = error instanceof Error ? error.message : String(error);
     this.sendErrors = { count: this.sendErrors.count + 1, lastMessage };
-    if (this.#isDue("send_failed"))
+    // HTTP requests also fail while a seed is starting and after a member has left. The logs of
+    // seeds and members cover those cases.
+    const isRoutine =
+      error instanceof Error &&
+      "url" in error &&
+      !this.#liveAddresses.values().some((address) => address === error.url);
+    if (!isRoutine && this.#isDue("send_failed"))
       this.#log("warn", "send_failed", this.sendErrors, `cannot send to a peer: ${lastMessage}`);
   };
 

@@ -7,15 +7,23 @@ import { expect, onTestFinished, test } from "vitest";
 
 import { eventually } from "../support/eventually.ts";
 import { freePorts } from "../support/free_ports.ts";
+import { IS_LONG } from "../support/runs.ts";
 import { startScores } from "../support/scores_nodes.ts";
 
 test("after SIGTERM, serves every open connection once more, and hands the writes over", async () => {
   const [oldPort = 0, newPort = 0] = await freePorts(2);
-  const old = await startScores(["--bind", `127.0.0.1:${oldPort}`]);
+  const old = await startScores([
+    "--bind",
+    `127.0.0.1:${oldPort}`,
+    "--peers",
+    `127.0.0.1:${newPort}`,
+  ]);
   await startScores(["--bind", `127.0.0.1:${newPort}`, "--peers", `127.0.0.1:${oldPort}`]);
   const read = async (port: number, path: string): Promise<string> =>
     (await fetch(`http://127.0.0.1:${port}${path}`)).text();
   await eventually(async () => (await read(oldPort, "/health")).includes("alive"));
+
+  expect(old.stderr()).not.toContain("cannot send to a peer");
 
   // Like a Kubernetes service, this sends only new connections to the current port.
   let port = oldPort;
@@ -52,4 +60,15 @@ test("after SIGTERM, serves every open connection once more, and hands the write
   for (const client of clients) expect(await write(client)).toEqual([newPort, 200, "keep-alive"]);
   expect(await old.finished).toMatchObject({ code: 0 });
   expect(Object.keys(JSON.parse(await read(newPort, "/state"))).sort()).toEqual(players);
+});
+
+test.runIf(IS_LONG)("warns about a peer that stops without leaving", async () => {
+  const [first = "", second = ""] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
+  const survivor = await startScores(["--bind", first]);
+  const victim = await startScores(["--bind", second, "--peers", first]);
+  await eventually(async () =>
+    (await (await fetch(`http://${first}/health`)).text()).includes("alive"),
+  );
+  victim.process.kill("SIGKILL");
+  await eventually(() => survivor.stderr().includes("cannot send to a peer"));
 });

@@ -194,7 +194,7 @@ export class PostMedium implements DatagramMedium {
     }
     const { reason, detail } = result.cause;
     if (reason === "http" && this.isOpen)
-      this.#onSendError(new Error(`POST ${address}: ${detail}`));
+      this.#onSendError(Object.assign(new Error(`POST ${address}: ${detail}`), { url: address }));
     if (result.kind === "foreign") {
       this.#backoffs.set(address, {
         pauseMs: Math.min(BACKOFF_MS_MAX, 2 * pauseMs),
