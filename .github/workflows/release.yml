@@ -1,4 +1,5 @@
-# Publishes both packages when a tag such as v0.1.0 is pushed. See "Releasing" in CONTRIBUTING.md.
+# Builds the container image and publishes both packages when a tag such as v0.1.0 is pushed.
+# See "Releasing" in CONTRIBUTING.md.
 name: release
 
 on:
@@ -40,9 +41,27 @@ jobs:
           name: packages
           path: ${{ runner.temp }}/packages
 
+  image:
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - name: Build the image and check its version
+        run: |
+          version=${GITHUB_REF_NAME#v}
+          docker build --tag "hearsay:$version" .
+          docker run --rm --read-only "hearsay:$version" --version | grep -Fx "$version"
+          docker save --output "$RUNNER_TEMP/hearsay-$version.tar" "hearsay:$version"
+      - uses: actions/upload-artifact@v5
+        with:
+          name: image
+          path: ${{ runner.temp }}/hearsay-*.tar
+
   # A separate job, so that no dependency runs with the permission to publish.
   publish:
-    needs: build
+    needs: [build, image]
     runs-on: ubuntu-latest
     timeout-minutes: 10
     environment: npm
