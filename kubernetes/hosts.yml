@@ -42,10 +42,10 @@ spec:
                 secretKeyRef: { name: hearsay-redis, key: HEARSAY_REDIS }
           envFrom:
             - secretRef: { name: hearsay-redis }
-          # The request covers ten processes of one robot. The guide has the sizes for large runs.
+          # A host accepts as many robots as fit into its memory limit, so it requests all of it.
           resources:
-            requests: { cpu: 100m, memory: 512Mi }
-            limits: { memory: 2Gi }
+            requests: { cpu: 100m, memory: 1Gi }
+            limits: { memory: 1Gi }
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

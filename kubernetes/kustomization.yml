@@ -17,3 +17,7 @@ images:
 
 configMapGenerator:
   - { name: hearsay-settings, envs: [settings.env] }
+
+# The label also finds the generated objects of earlier runs, which have other names.
+generatorOptions:
+  labels: { app: hearsay }

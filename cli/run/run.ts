@@ -6,6 +6,7 @@
 import { randomBytes } from "node:crypto";
 import { resolve } from "node:path";
 import { Command, Option } from "commander";
+import { ownCommand } from "../../lib/platform/own_command.ts";
 import { RUNS_FROM_SOURCE } from "../../lib/platform/paths.ts";
 import { CHUNK_BYTES_MAX, SECRET_BYTES_MAX } from "../../robots/secret/split.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
@@ -317,6 +318,10 @@ async function perform(flags: Flags, command: Command): Promise<void> {
         if (settings.robotsPerProcess !== flags.robotsPerProcess)
           watcher.note(describeLayout(settings));
         isReady = true;
+        if (options.keepResults)
+          watcher.note(
+            `after the run, fetch the results with: ${ownCommand()} export ${options.run} | tar -xvf -`,
+          );
         if (redis.access?.cliCommand)
           watcher.note(`inspect Redis with: ${redis.access.cliCommand}`);
         for (const warning of redis.warnings) watcher.note(`warning: ${warning}`);

@@ -6,7 +6,7 @@
 #
 # The cluster must be able to run IMAGE, by default the one in kubernetes/kustomization.yml.
 # `disruptions` briefly cordons two nodes, one at a time, and evicts only its own pods.
-# `scores` needs a default storage class.
+# It requests 7 GiB of memory. `scores` needs a default storage class.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
@@ -65,9 +65,11 @@ run_again() {
 remove() {
   kubectl delete -k "$manifests" --cascade=foreground >/dev/null
   kubectl delete secret hearsay-input --ignore-not-found
+  kubectl delete configmap,secret -l app=hearsay >/dev/null
 }
 job_conditions() { kubectl get $JOB -o 'jsonpath={.status.conditions[*].type}'; }
 await_job() { # Expects the Job to end as Complete or as Failed.
+  kubectl wait $JOB --for 'jsonpath={.status.conditions[0].status}=True' --timeout ${TIMEOUT_SECONDS}s
   eventually prints 'Complete|Failed' job_conditions
   prints "$1" job_conditions || fail "the Job is not $1"
 }
@@ -120,7 +122,7 @@ section_basics() {
   configure
   apply
   expect_default_secret
-  kubectl logs $JOB
+  kubectl logs $JOB --tail 30
 
   step "Redis requires a password that no log or command line shows"
   password=$(kubectl exec $HOSTS -- printenv HEARSAY_REDIS_PASSWORD)
@@ -213,7 +215,7 @@ section_disruptions() {
   step "let a robot win"
   hearsay faults demo clear
   await_job Complete
-  kubectl logs $JOB
+  kubectl logs $JOB --tail 30
   fetch
   cmp "$scratch/input" "$results/secret.txt"
   expect "run ID and seed" "$(sed -En 's/^  "(id|seed)": "(.*)",/\2/p' "$results/run.json" | xargs)" "$run"
@@ -230,7 +232,7 @@ section_groups() {
   scale 3
   hearsay faults demo clear
   expect_default_secret
-  kubectl logs $JOB
+  kubectl logs $JOB --tail 30
   grep -q '"robotsComplete": 100000' "$results/run.json" || fail "not all robots are complete"
   expect "host restarts" "$(pods hearsay-host ..restartCount | sort -u)" 0
   remove
@@ -241,12 +243,13 @@ section_own_redis() {
   step "start a Redis Cluster of three shards"
   configure
   printf 'HEARSAY_REDIS=redis://own-redis?cluster\nHEARSAY_REDIS_PASSWORD=%s\n' "$PASSWORD" >"$manifests/redis.env"
-  kubectl create secret generic own-redis --from-env-file "$manifests/redis.env" --save-config
+  kubectl create secret generic own-redis --from-env-file "$manifests/redis.env"
   sed -e 's/hearsay-redis/own-redis/g' -e "s|image: hearsay|image: $IMAGE|" \
     -e 's/save ""/cluster-enabled yes/' kubernetes/redis.yml >"$scratch/cluster.yml"
-  kubectl apply --server-side --field-manager check -f "$scratch/cluster.yml" >/dev/null
+  kubectl apply --server-side -f "$scratch/cluster.yml" >/dev/null
   kubectl scale deployment/own-redis --replicas 3
   roll_out deployment/own-redis
+  expect password "$(kubectl exec deployment/own-redis -c redis -- printenv REDISCLI_AUTH)" "$PASSWORD"
   nodes=$(pods own-redis .status.podIP | sed 's/$/:6379/')
   kubectl exec deployment/own-redis -c redis -- redis-cli --cluster create $nodes --cluster-yes >/dev/null
 
@@ -254,7 +257,7 @@ section_own_redis() {
   edit "$manifests/kustomization.yml" -e '/- redis.yml/d' -e 's/^# secretGenerator/secretGenerator/'
   apply
   expect_default_secret
-  kubectl logs $JOB
+  kubectl logs $JOB --tail 30
   remove
   kubectl delete -f "$scratch/cluster.yml" >/dev/null
 }
@@ -311,7 +314,7 @@ clean_up() {
     kubectl logs -l app --all-containers --prefix --tail 20 --ignore-errors
   fi >&2
   rm -rf "$scratch"
-  kubectl delete namespace "$namespace" --timeout 2m
+  command kubectl --context "$context" delete namespace "$namespace" --timeout 2m
 }
 
 [ $# -gt 0 ] || set -- "${SECTIONS[@]}"
