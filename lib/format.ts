@@ -60,6 +60,12 @@ export function percent(fraction: number): string {
   return `${Number((100 * fraction).toPrecision(4))}%`;
 }
 
+/** Formats progress so that only none is `0%` and only all is `100%`: `0.0042%`, `99%`. */
+export function progressPercent(fraction: number): string {
+  if (fraction >= 0.01) return `${Math.floor(100 * fraction)}%`;
+  return `${formatThousands(Number((100 * Math.max(0, fraction)).toPrecision(2)), 8)}%`;
+}
+
 /** Formats a duration exactly, as it is typed on the command line: `500ms`, `1.5s`, `2m`, `1h`. */
 export function durationArgument(ms: number): string {
   if (ms === 0) return "0";

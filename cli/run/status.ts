@@ -5,7 +5,13 @@
  */
 import { ownCommand } from "../../lib/platform/own_command.ts";
 import type { Command } from "commander";
-import { formatList, formatThousands, pluralize, formatDuration } from "../../lib/format.ts";
+import {
+  formatList,
+  formatThousands,
+  pluralize,
+  formatDuration,
+  progressPercent,
+} from "../../lib/format.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { hasEnded } from "../../robots/redis/run_config.ts";
 import { describeObstacle } from "../../coordinator/observe/progress_text.ts";
@@ -87,6 +93,7 @@ function describeStatus(status: RunStatus, stream: Output): string[] {
     `run         ${styled("bold", status.run, stream)}, ${stateText(status)}`,
     ...(ended ? [] : [`coordinator ${coordinatorText(status, stream)}`]),
     `config      ${configText(status)}`,
+    `progress    ${progressPercent(status.knownFraction)} of words known`,
     `winner      ${winnerText(status)}`,
     `faults      ${status.faults.length > 0 ? status.faults.join("; ") : "none"}`,
     `quarantine  ${pluralize(status.quarantined, "message")}`,

@@ -27,6 +27,7 @@ import { COORDINATOR } from "../../robots/redis/keys.ts";
 import type { OpenRun } from "./open_run.ts";
 import { sortRobots } from "../../coordinator/host/robot_order.ts";
 import { scanEntries } from "../../robots/redis/scan_stream.ts";
+import { knownFraction } from "../../coordinator/observe/footer.ts";
 
 /** Status of one robot, or of a group that shares a process. Unknown or missing values are `null`. */
 export interface RobotStatus {
@@ -68,6 +69,8 @@ export interface RunStatus {
   readonly robotsStarted: number;
   /** Number of robots that know the whole secret, according to the retained events. */
   readonly robotsComplete: number;
+  /** Mean fraction of the secret that a robot knows, from 0 to 1. */
+  readonly knownFraction: number;
   /** Robots that should be running but currently have no process. */
   readonly unattended: readonly RobotId[];
   /** Why the run cannot finish at the moment, according to its coordinator. */
@@ -116,6 +119,7 @@ export async function takeSnapshot({ store, description }: OpenRun): Promise<Run
     robots,
     robotsStarted: replay.tally.started,
     robotsComplete: replay.tally.complete,
+    knownFraction: knownFraction({ tally: replay.tally, config }),
     unattended: hasEnded(state) ? [] : findUnattendedRobots(robots),
     obstacle: hasEnded(state) || coordinator === null ? null : (replay.tally.obstacle ?? null),
     winner: winner ?? null,

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { pluralize, formatThousands, formatDuration } from "../../lib/format.ts";
+import { pluralize, formatThousands, formatDuration, progressPercent } from "../../lib/format.ts";
 import type { RunView } from "./run_view.ts";
 import { type Glyphs, sparkline } from "../../ui/terminal/glyphs.ts";
 import { type TerminalLine, type TextSpan, span, wrapItems } from "../../ui/terminal/line.ts";
@@ -19,8 +19,13 @@ const SPARKLINE_COLUMNS_MAX = 40;
 const FAULT_LINES_MAX = 4;
 
 /** Returns the average fraction of the secret known per robot, from 0 to 1. */
-export function knownFraction({ tally, config }: RunView): number {
+export function knownFraction({ tally, config }: Pick<RunView, "tally" | "config">): number {
   return tally.knownWords / Math.max(1, tally.expected * config.secret.wordCount);
+}
+
+/** Describes {@linkcode knownFraction}: `12% of words known`. */
+export function describeKnown(view: RunView): string {
+  return `${progressPercent(knownFraction(view))} of words known`;
 }
 
 /** Tells the user how to start a paused run, or returns `undefined` if it is not paused. */
@@ -63,7 +68,11 @@ export function convergenceLine(
     convergedAtMs === undefined || !all
       ? ""
       : `, all after ${formatDuration(convergedAtMs - startedAtMs)}`;
-  const text = `  ${formatRobotCount(tally.complete, tally)} know every word${since}`;
+  // In a large run, the rows and the count of complete robots stay at zero for many rounds.
+  const isEarly = tally.complete === 0 && (view.config.robotsPerProcess ?? 1) > 1;
+  const text = isEarly
+    ? `  ${describeKnown(view)}`
+    : `  ${formatRobotCount(tally.complete, tally)} know every word${since}`;
   const available = Math.max(SPARKLINE_COLUMNS_MIN, columns - LABEL_COLUMNS - text.length);
   return [
     label("knowledge"),

@@ -5,7 +5,7 @@
  */
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
-import { describeNextStep, describePause, knownFraction } from "./footer.ts";
+import { describeKnown, describeNextStep, describePause } from "./footer.ts";
 import {
   describeDown,
   describeObstacle,
@@ -33,7 +33,9 @@ export class PlainView implements RunWatcher {
   readonly #printsSecret: boolean;
   #view: RunView | undefined;
   #lastMs = 0;
-  #lastPause: string | undefined;
+  /** The latest progress line and the latest line of any kind, without their times. */
+  #lastStatus: string | undefined;
+  #lastLine: string | undefined;
 
   /** @param printsSecret Whether to print the winner's secret at the end, unless it is hidden. */
   constructor(out: NodeJS.WritableStream, printsSecret = true) {
@@ -42,22 +44,19 @@ export class PlainView implements RunWatcher {
   }
 
   note(line: string): void {
-    printText(`${plainText(line)}\n`, this.#out);
+    this.#printIfChanged("", line);
   }
 
   update(view: RunView, events: readonly HearsayEvent[]): void {
     this.#view = view;
     for (const event of events) this.#print(view, event);
     const pause = describePause(view);
-    if (pause !== undefined) {
-      if (pause !== this.#lastPause) this.#line(view, pause);
-      this.#lastPause = pause;
-      return;
-    }
     const nowMs = monotonicNowMs();
-    if (nowMs - this.#lastMs < PROGRESS_MS) return;
+    if (pause === undefined && nowMs - this.#lastMs < PROGRESS_MS) return;
     this.#lastMs = nowMs;
-    this.#line(view, describeProgress(view));
+    const status = pause ?? describeProgress(view);
+    if (status !== this.#lastStatus) this.#line(view, status);
+    this.#lastStatus = status;
   }
 
   close(): void {
@@ -65,7 +64,8 @@ export class PlainView implements RunWatcher {
     this.#view = undefined;
     if (!this.#printsSecret || view?.preview === undefined || view.state !== "won") return;
     const lines = secretLines(view, new WordRevealer().next(view, true), SECRET_SPACE);
-    for (const line of [[], ...lines]) this.note(renderLine(line, false).trimEnd());
+    for (const line of [[], ...lines])
+      printText(`${plainText(renderLine(line, false).trimEnd())}\n`, this.#out);
   }
 
   #print(view: RunView, event: HearsayEvent): void {
@@ -95,7 +95,12 @@ export class PlainView implements RunWatcher {
 
   #line({ startedAtMs, isPaused }: RunView, text: string): void {
     const seconds = (isPaused ? 0 : (monotonicNowMs() - startedAtMs) / 1000).toFixed(1);
-    printText(`${seconds.padStart(6)} s  ${plainText(text)}\n`, this.#out);
+    this.#printIfChanged(`${seconds.padStart(6)} s  `, text);
+  }
+
+  #printIfChanged(time: string, text: string): void {
+    if (text !== this.#lastLine) printText(`${time}${plainText(text)}\n`, this.#out);
+    this.#lastLine = text;
   }
 }
 
@@ -108,7 +113,7 @@ function describeProgress(view: RunView): string {
     showsCount && `${formatRobotCount(tally.complete, tally)} know every word`,
     describeDown(tally),
     describeWaiting(tally),
-    nextStep ?? `${Math.floor(100 * knownFraction(view))}% of words known`,
+    nextStep ?? describeKnown(view),
   ];
   return parts.filter(Boolean).join("; ");
 }

@@ -29,7 +29,7 @@ export interface TableSpace {
   readonly glyphs: Glyphs;
 }
 
-const NAME_COLUMNS_MAX = 16;
+const NAME_COLUMNS_MAX = "r9900001-r10000000".length;
 const HOST_COLUMNS_MAX = 20;
 const BAR_COLUMNS_MIN = 8;
 const BAR_COLUMNS_MAX = 40;

@@ -31,6 +31,8 @@ export interface RobotTally {
   generation: number;
   /** Number of words known. For a group, the mean over its robots. */
   known: number;
+  /** Sum of the words that the process's robots know. */
+  knownSum: number;
   total: number;
   /** Positions of the words that one robot of the current generation knows. */
   knownWords?: HearsayEvent["knownWords"];
@@ -315,6 +317,7 @@ export class RunTally {
   #addProcess(slot: string): RobotTally {
     const counters = {
       known: 0,
+      knownSum: 0,
       total: 0,
       started: 0,
       complete: 0,
@@ -337,6 +340,7 @@ export class RunTally {
       Object.assign(robot, {
         generation,
         known: 0,
+        knownSum: 0,
         knownWords: undefined,
         complete: 0,
         stopped: false,
@@ -360,7 +364,7 @@ export class RunTally {
       this.#deadGenerations.delete(event.robot);
     // The last events of a process can arrive after its host has reported the death.
     if (this.#deadGenerations.get(event.robot) === generation)
-      Object.assign(robot, { known: 0, complete: 0 });
+      Object.assign(robot, { known: 0, knownSum: 0, complete: 0 });
     else if (progress) this.#deadGenerations.delete(event.robot);
     this.#addToTotals(event.robot, robot, 1);
   }
@@ -382,10 +386,10 @@ export class RunTally {
   }
 
   /** Adds a process's progress to the totals, or subtracts it if `sign` is -1. */
-  #addToTotals(slot: string, { known, started, complete }: RobotTally, sign: 1 | -1): void {
+  #addToTotals(slot: string, { knownSum, started, complete }: RobotTally, sign: 1 | -1): void {
     this.started += sign * started;
     this.complete += sign * complete;
-    this.knownWords += sign * known * started;
+    this.knownWords += sign * knownSum;
     if (!this.#initialSlots.has(slot)) return;
     this.missing -= sign * started;
     this.#incomplete -= sign * complete;

@@ -32,6 +32,7 @@ export namespace hearsay {
             robotsStarted: number;
             robotsComplete: number;
             knownWords?: (hearsay.v1.KnownWords.$Properties|null);
+            knownSum: number;
             static encode(m: hearsay.v1.Event.$Properties, w?: $protobuf.Writer): $protobuf.Writer;
             static decode(r: ($protobuf.Reader|Uint8Array), l?: number): hearsay.v1.Event & hearsay.v1.Event.$Shape;
         }
@@ -60,6 +61,7 @@ export namespace hearsay {
                 robotsStarted?: (number|null);
                 robotsComplete?: (number|null);
                 knownWords?: (hearsay.v1.KnownWords.$Properties|null);
+                knownSum?: (number|null);
                 $unknowns?: Uint8Array[];
             }
             type $Shape = hearsay.v1.Event.$Properties;

@@ -53,6 +53,7 @@ export const hearsay = $root.hearsay = (() => {
              * @property {number|null} [robotsStarted] Event robotsStarted
              * @property {number|null} [robotsComplete] Event robotsComplete
              * @property {hearsay.v1.KnownWords.$Properties|null} [knownWords] Event knownWords
+             * @property {number|null} [knownSum] Event knownSum
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -265,6 +266,14 @@ export const hearsay = $root.hearsay = (() => {
             Event.prototype.knownWords = null;
 
             /**
+             * Event knownSum.
+             * @member {number} knownSum
+             * @memberof hearsay.v1.Event
+             * @instance
+             */
+            Event.prototype.knownSum = 0;
+
+            /**
              * Encodes the specified Event message. Does not implicitly {@link hearsay.v1.Event.verify|verify} messages.
              * @function encode
              * @memberof hearsay.v1.Event
@@ -332,6 +341,8 @@ export const hearsay = $root.hearsay = (() => {
                     w.uint32(/* id 22, wireType 0 =*/176).uint32(m.robotsComplete);
                 if (m.knownWords != null && $Object.hasOwnProperty.call(m, "knownWords"))
                     $root.hearsay.v1.KnownWords.encode(m.knownWords, w.uint32(/* id 23, wireType 2 =*/186).fork(), q + 1).ldelim();
+                if (m.knownSum != null && $Object.hasOwnProperty.call(m, "knownSum") && !$Object.is(m.knownSum, 0))
+                    w.uint32(/* id 24, wireType 1 =*/193).double(m.knownSum);
                 if (m.$unknowns != null && $Object.hasOwnProperty.call(m, "$unknowns"))
                     for (var i = 0; i < m.$unknowns.length; ++i)
                         w.raw(m.$unknowns[i]);
@@ -559,6 +570,15 @@ export const hearsay = $root.hearsay = (() => {
                             if (u !== 2)
                                 break;
                             m.knownWords = $root.hearsay.v1.KnownWords.decode(r, r.size(), $undefined, q + 1, m.knownWords);
+                            continue;
+                        }
+                    case 24: {
+                            if (u !== 1)
+                                break;
+                            if (!$Object.is(v = r.double(), 0))
+                                m.knownSum = v;
+                            else
+                                delete m.knownSum;
                             continue;
                         }
                     }

@@ -43,6 +43,8 @@ export interface GroupProgress {
   /** Mean number of words that the robots know, rounded down, out of `total`. */
   readonly known: number;
   readonly total: number;
+  /** Sum of the words that the robots know. */
+  readonly knownSum: number;
   readonly robotsStarted: number;
   readonly robotsComplete: number;
 }

@@ -50,6 +50,8 @@ export class GroupMembers {
   readonly #downUntilMs = new Map<RobotId, number>();
   readonly #restarting = new Set<RobotId>();
   readonly #startTimers: NodeJS.Timeout[] = [];
+  /** Running totals of the robots that are not down, so that a poll visits none of them. */
+  readonly #totals = { knownSum: 0, started: 0, complete: 0 };
   #peers = new Roster([]);
   #faults: GroupFaults | undefined;
   /** Robots with a delayed start, and the delay. It runs only once the run is no longer paused. */
@@ -72,8 +74,16 @@ export class GroupMembers {
       wordPool: [],
       ticked: reporter.counter("ticked"),
       received: reporter.counter("received"),
-      // Messages wait in the inbox until the first robot starts.
-      onStart: () => network.start(deliver),
+      onStart: (instance) => {
+        this.#totals.started += 1;
+        if (instance.isComplete) this.#totals.complete += 1;
+        // Messages wait in the inbox until the first robot starts.
+        network.start(deliver);
+      },
+      onLearned: (instance, words) => {
+        this.#totals.knownSum += words;
+        if (instance.isComplete) this.#totals.complete += 1;
+      },
       onDone,
       onPanic,
     };
@@ -84,17 +94,10 @@ export class GroupMembers {
 
   progress(): GroupProgress {
     const total = this.#options.context.run.config.secret.wordCount;
-    let words = 0;
-    let robotsStarted = this.#downUntilMs.size;
-    let robotsComplete = 0;
-    for (const { replica, hasStarted, isClosed, id } of this.#instances) {
-      if (isClosed && this.#downUntilMs.has(id)) continue;
-      words += replica.known.count;
-      if (hasStarted) robotsStarted += 1;
-      if (hasStarted && replica.known.count === total) robotsComplete += 1;
-    }
-    const known = Math.floor(words / this.#instances.length);
-    return { known, total, robotsStarted, robotsComplete };
+    const { knownSum, started, complete: robotsComplete } = this.#totals;
+    const known = Math.floor(knownSum / this.#instances.length);
+    const robotsStarted = started + this.#downUntilMs.size;
+    return { known, total, knownSum, robotsStarted, robotsComplete };
   }
 
   /** Returns the knowledge of the first running robot, which represents the group. */
@@ -180,6 +183,9 @@ export class GroupMembers {
   kill(instance: RobotInstance, reason: string, downMs = 0): void {
     if (this.#find(instance.id) !== instance) return;
     this.#downUntilMs.set(instance.id, monotonicNowMs() + Math.max(downMs, DOWN_MS_MIN));
+    this.#totals.knownSum -= instance.replica.known.count;
+    if (instance.hasStarted) this.#totals.started -= 1;
+    if (instance.isComplete) this.#totals.complete -= 1;
     instance.close();
     instance.context.reporter.record("died", { alone: true, reason });
     this.#options.onKilled(instance);

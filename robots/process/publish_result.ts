@@ -336,7 +336,7 @@ export class ResultPublisher {
         return await attempt();
       } catch (error) {
         const reason = `cannot ${step}: ${explainError(error)}`;
-        logger.warn({ event: "publish-retry", reason, tries });
+        if (reason !== this.#lastRetryReason) logger.warn({ event: "publish-retry", reason });
         this.#reportRetry(reason);
         if (error instanceof DiskStalledError) break;
         await sleep(RETRY_MS);

@@ -25,8 +25,9 @@ const POLL_MS = 250;
 
 const REPORT_MS = 200;
 
-/** A larger group reports less often, because summing up its progress visits every robot. */
+/** A larger group reports less often, because its rounds take longer, but at least once a second. */
 const ROBOTS_PER_REPORT_MS = 20;
+const REPORT_MS_MAX = 1000;
 
 export type GroupEnd =
   /** The run ended or the process was asked to stop. */
@@ -156,7 +157,7 @@ export class RobotGroup {
     report();
     await this.#poll();
     this.#timers.push(setInterval(() => void this.#poll(), POLL_MS));
-    this.#timers.push(setInterval(report, reportMs));
+    this.#timers.push(setInterval(report, Math.min(reportMs, REPORT_MS_MAX)));
     if (ticks === "timer") this.#timers.push(setInterval(() => this.tick(), gossipMs));
     logger.debug({ event: "robot-started", ...this.#members.progress() });
   }

@@ -46,7 +46,9 @@ export interface RobotServices {
   readonly ticked: EventCounter;
   readonly received: EventCounter;
   /** Called when the robot starts. */
-  readonly onStart: () => void;
+  readonly onStart: (instance: RobotInstance) => void;
+  /** Called after the robot has merged new words. */
+  readonly onLearned: (instance: RobotInstance, words: number) => void;
   /** Called once the robot may claim the winner key. */
   readonly onDone: (instance: RobotInstance) => void;
   /** Called after an invariant violation has been reported. The robot must be restarted. */
@@ -112,6 +114,12 @@ export class RobotInstance implements Effects<SecretSummary, SecretUpdate> {
     return this.#started;
   }
 
+  /** Whether the robot has started and knows the whole secret. */
+  get isComplete(): boolean {
+    const { count, size } = this.replica.known;
+    return this.#started && count === size;
+  }
+
   get isClosed(): boolean {
     return this.#closed;
   }
@@ -128,7 +136,12 @@ export class RobotInstance implements Effects<SecretSummary, SecretUpdate> {
         `cannot decode robot ${this.id}'s share of the secret: the data in Redis is invalid`,
       );
     }
-    this.replica.merge(words, { from: this.id, generation: this.generation, seq: 0 });
+    const outcome = this.replica.merge(words, {
+      from: this.id,
+      generation: this.generation,
+      seq: 0,
+    });
+    if (outcome.kind === "applied") this.#services.onLearned(this, outcome.items);
   }
 
   setPeers(peers: Roster): void {
@@ -148,7 +161,7 @@ export class RobotInstance implements Effects<SecretSummary, SecretUpdate> {
     this.#started = true;
     const { known, total = 0 } = this.replica.progress();
     this.#services.context.reporter.record("started", { alone: true, fields: { known, total } });
-    this.#services.onStart();
+    this.#services.onStart(this);
   }
 
   /** Runs one gossip round with peers from `range`, by default from the whole roster. */
@@ -175,8 +188,9 @@ export class RobotInstance implements Effects<SecretSummary, SecretUpdate> {
     const { reporter } = this.#services.context;
     const { known, total = 0 } = this.replica.progress();
     const fields = { known, total, lamport: this.#robot.lamport };
-    if (event.kind !== "merged") reporter.record(event.kind, { alone: true, fields });
-    else reporter.record("merged", { count: event.items, peer: event.peer, fields });
+    if (event.kind !== "merged") return reporter.record(event.kind, { alone: true, fields });
+    this.#services.onLearned(this, event.items);
+    reporter.record("merged", { count: event.items, peer: event.peer, fields });
   }
 
   /** Called by the gossip engine. */

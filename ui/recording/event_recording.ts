@@ -161,6 +161,8 @@ export class EventRecording {
       robot,
       ...(condition !== undefined && { condition }),
       ...progress,
+      // In a large group, the rounded mean stays 0 for half of the run.
+      ...(event.knownSum && { known: event.knownSum / groupSize(node) }),
     });
   }
 

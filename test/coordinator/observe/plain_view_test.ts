@@ -24,18 +24,26 @@ function setUp(printsSecret?: boolean) {
   return { view: new PlainView(out, printsSecret), lines };
 }
 
-test("prints progress once per second", () => {
+test("prints progress at most once per second, and only if it has changed", () => {
   const { view, lines } = setUp();
-  const run = viewOf({ known: [20, 1] });
-  for (let i = 0; i < 25; i += 1) {
-    view.update(run, []);
+  for (let i = 0; i < 35; i += 1) {
+    view.update(viewOf({ known: [Math.min(i, 10)] }), []);
+    if (i > 10) view.note("waiting for Redis");
     vi.advanceTimersByTime(100);
   }
   expect(lines()).toEqual([
-    "   0.0 s  1 of 2 robots know every word; waiting for 1 s of quiet",
-    "   1.0 s  1 of 2 robots know every word; waiting for 1 s of quiet",
-    "   2.0 s  1 of 2 robots know every word; waiting for 1 s of quiet",
+    "   0.0 s  0 of 1 robots know every word; 0% of words known",
+    "   1.0 s  0 of 1 robots know every word; 50% of words known",
+    "waiting for Redis",
   ]);
+});
+
+test("shows the first words that a large group learns", () => {
+  const { view, lines } = setUp();
+  const group = { robot: "r1-r1000000", robotsStarted: 1e6, total: 20 };
+  const events: HearsayEvent[] = [{ kind: "merged", ...group, known: 0, knownSum: 42 }];
+  view.update(viewOf({ known: [], events }), []);
+  expect(lines()[0]).toMatch(/; 0.00021% of words known$/);
 });
 
 test.each<[HearsayEvent, string]>([
@@ -51,6 +59,7 @@ test.each<[HearsayEvent, string]>([
     "r1 is moving to another host",
   ],
   [{ kind: "restarted", robot: "r1", generation: 2 }, "r1 was restarted (generation 2)"],
+  [{ kind: "restarted", robot: "r1-r9", seq: 1, count: 2 }, "r1-r9 restarted 2 more robots"],
   [{ kind: "invariant-violated", robot: "r1", reason: "other\u001b[2J word" }, "r1: other word"],
 ])("prints a line for the event %j", (event, line) => {
   const { view, lines } = setUp();

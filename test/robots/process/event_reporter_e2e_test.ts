@@ -64,7 +64,7 @@ test("preserves buffered events and their order after a failed send", async () =
 test("bounds the batch of a large group, keeps its counts exact and names the winner", async () => {
   const group = robotId("r1-r5000");
   const { reporter } = await fixture(redisUrl(), group);
-  const progress = { known: 1, total: 3, robotsStarted: 5000, robotsComplete: 7 };
+  const progress = { known: 1, knownSum: 5014, total: 3, robotsStarted: 5000, robotsComplete: 7 };
   reporter.trackProgress(() => progress);
   for (const robot of membersOf(group)) {
     reporter.forRobot(robot, 2).record("started", { alone: true });

@@ -112,10 +112,22 @@ test("leaves the words of a killed robot out of the progress", async () => {
   const { members, deliver } = await setUp();
   expect(members.progress().robotsComplete).toBe(0);
   deliver(r3, ALL_WORDS);
-  expect(members.progress()).toEqual({ known: 5, total: 8, robotsStarted: 2, robotsComplete: 1 });
+  expect(members.progress()).toEqual({
+    known: 5,
+    knownSum: 10,
+    total: 8,
+    robotsStarted: 2,
+    robotsComplete: 1,
+  });
   expect(members.knowledge()).toMatchObject({ robot: r3, known: { count: 8 } });
   members.execute({ command: "kill", robot: r3 });
-  expect(members.progress()).toEqual({ known: 1, total: 8, robotsStarted: 2, robotsComplete: 0 });
+  expect(members.progress()).toEqual({
+    known: 1,
+    knownSum: 2,
+    total: 8,
+    robotsStarted: 2,
+    robotsComplete: 0,
+  });
   expect(members.knowledge()?.robot).toBe(r4);
   members.execute({ command: "kill", robot: r4 });
   expect(members.knowledge()).toBeUndefined();

@@ -29,6 +29,7 @@ async function setUp(config: Partial<RunConfig> = {}) {
     ticked: context.reporter.counter("ticked"),
     received: context.reporter.counter("received"),
     onStart: vi.fn<RobotServices["onStart"]>(),
+    onLearned() {},
     onDone: vi.fn<RobotServices["onDone"]>(),
     onPanic: vi.fn<RobotServices["onPanic"]>(),
   };

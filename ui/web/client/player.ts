@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { formatThousands } from "../../../lib/format.ts";
+import { formatThousands, progressPercent } from "../../../lib/format.ts";
 import { element, find } from "./dom.ts";
 import { summarizeDelivery } from "./message_search.ts";
 import { Playhead } from "./playhead.ts";
@@ -256,6 +256,9 @@ export class RunPlayer {
     );
     const remarks = [
       !(this.hidesFuture && atS < convergedAtS(run)) && remark,
+      population > count &&
+        counted === 0 &&
+        `${progressPercent(run.robots.shareAt(atS))} of words known`,
       every > 1 && `1 in ${every} messages drawn`,
       this.isStale && "when last reported",
     ].filter(Boolean);

@@ -95,7 +95,7 @@ export class Robots {
     const { atS: times, conditions, known } = this.#changes[robot]!;
     const last = countUntil(times, atS) - 1;
     if (last < 0) return NOT_STARTED;
-    return { condition: CONDITIONS[conditions[last]!]!, known: known[last]! };
+    return { condition: CONDITIONS[conditions[last]!]!, known: Math.floor(known[last]!) };
   }
 
   shareAt(atS: number): number {
