@@ -6,7 +6,7 @@
 import type { RobotId } from "../lib/ids.ts";
 import { seededRandom } from "../lib/random.ts";
 import { encodeUpdate } from "../robots/secret/codec.ts";
-import { distributeShares } from "../robots/secret/distribute.ts";
+import { assignWords } from "../robots/secret/distribute.ts";
 import { splitChunks, splitWords, WORDS_MAX } from "../robots/secret/split.ts";
 import { robotName } from "../lib/ids.ts";
 import type { RunConfig } from "../robots/redis/run_config.ts";
@@ -38,13 +38,14 @@ export function createShares(
   words: readonly Uint8Array[],
   { robots, copies, seed }: RunConfig,
 ): Map<RobotId, Uint8Array> {
-  const assignments = distributeShares(words.length, robots, copies, seededRandom(`${seed}:deal`));
+  const assignments = assignWords(words.length, robots, copies, seededRandom(`${seed}:deal`));
   return new Map(
-    assignments.flatMap((indexes, i) => {
-      if (indexes.length === 0) return [];
-      const share = indexes.map((index) => ({ index, value: words[index]! }));
-      return [[robotName(i), encodeUpdate(share)] as const];
-    }),
+    [...assignments]
+      .sort(([a], [b]) => a - b)
+      .map(([i, indexes]) => {
+        const share = indexes.map((index) => ({ index, value: words[index]! }));
+        return [robotName(i), encodeUpdate(share)];
+      }),
   );
 }
 

@@ -13,10 +13,13 @@ import { availableParallelism, loadavg } from "node:os";
 import { HEARTBEAT_MS } from "../../robots/process/host_protocol.ts";
 
 /**
- * How long a process may block its event loop. The longest regular steps, such as creating 10,000
+ * How long a process may block its event loop. The longest regular steps, such as creating 100,000
  * robots or hashing 64 MiB, need about a tenth of this.
  */
 export const FROZEN_MS = 10_000;
+
+/** A group of more robots than this may block its event loop for proportionally longer. */
+const ROBOTS_PER_FROZEN_PERIOD = 100_000;
 
 /** The unit of CPU times in /proc (USER_HZ). */
 const CLOCK_TICK_MS = 10;
@@ -31,12 +34,17 @@ export type ProcessActivity =
 
 export class FreezeDetector {
   readonly #readActivity: () => ProcessActivity;
+  readonly #frozenMs: number;
   /** The silence counted so far, or `undefined` if there was a reset since the previous check. */
   #silentMs: number | undefined;
   #cpuMs: number | undefined;
 
-  /** @param readActivity Called only while the process is silent. */
-  constructor(readActivity: () => ProcessActivity) {
+  /**
+   * @param readActivity Called only while the process is silent.
+   * @param robots Number of robots in the process.
+   */
+  constructor(readActivity: () => ProcessActivity, robots = 1) {
+    this.#frozenMs = FROZEN_MS * Math.max(1, robots / ROBOTS_PER_FROZEN_PERIOD);
     this.#readActivity = readActivity;
   }
 
@@ -48,7 +56,7 @@ export class FreezeDetector {
   /** Returns whether the process is frozen. Call it every `HEARTBEAT_MS`; late calls are harmless. */
   check(): boolean {
     this.#silentMs = this.#silentMs === undefined ? 0 : this.#silentMs + this.#usableMs();
-    return this.#silentMs >= FROZEN_MS;
+    return this.#silentMs >= this.#frozenMs;
   }
 
   /** Estimates how much of the latest interval the process could have used. */

@@ -58,7 +58,7 @@ export class RobotChild {
   readonly exited: Promise<ChildExit>;
   readonly #process: ChildProcess;
   readonly #options: RobotChildOptions;
-  readonly #freeze = new FreezeDetector(() => activityOf(this.pid));
+  readonly #freeze: FreezeDetector;
   #hasJoined = false;
   #wasFrozen = false;
   #startErrors = 0;
@@ -72,6 +72,7 @@ export class RobotChild {
     this.#options = options;
     this.robot = settings.robot;
     this.generation = settings.generation;
+    this.#freeze = new FreezeDetector(() => activityOf(this.pid), groupSize(settings.robot));
     const spawnedAtMs = monotonicNowMs();
     const { args, env } = robotProgram(groupSize(settings.robot));
     // Node parses these certificates at startup, which can take a tenth of a robot's processor time.

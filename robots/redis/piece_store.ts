@@ -111,8 +111,9 @@ export class PieceStore<Name extends string> {
 
   /** Returns the size in bytes of each of the values that Redis has in full. */
   async sizes(names: readonly Name[], options?: PieceTransferOptions): Promise<Map<Name, number>> {
-    const measured = await this.#measure(names, options);
-    return new Map(names.flatMap((name, i) => (measured[i]! < 0 ? [] : [[name, measured[i]!]])));
+    const stored = await narrowFields(this.#run.redis, this.#key, names, options);
+    const measured = await this.#measure(stored, options);
+    return new Map(stored.flatMap((name, i) => (measured[i]! < 0 ? [] : [[name, measured[i]!]])));
   }
 
   /**
@@ -182,6 +183,22 @@ export class PieceStore<Name extends string> {
 /** Checks whether a message ends with a text from {@linkcode PieceTransferOptions.onProgress}. */
 export function isTransferProgress(message: string): boolean {
   return /% of [\d,.]+ MB$/.test(message);
+}
+
+/**
+ * Removes the fields that a hash lacks, if that is cheaper than asking for each. Few robots of a large
+ * group have a share or a restart count. A large hash is not listed, because that would block Redis.
+ */
+export async function narrowFields<Field extends string>(
+  redis: RedisClient,
+  key: string,
+  fields: readonly Field[],
+  { attempt = (step) => step() }: PieceTransferOptions = {},
+): Promise<readonly Field[]> {
+  if (fields.length <= FIELDS_MAX || (await attempt(() => redis.hlen(key))) > FIELDS_MAX)
+    return fields;
+  const stored = new Set(await attempt(() => redis.hkeys(key)));
+  return fields.filter((field) => stored.has(field));
 }
 
 /** Splits hash fields into lists that are short enough for one command. */

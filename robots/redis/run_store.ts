@@ -35,7 +35,12 @@ import {
 import { fetchRedisOffsetMs, redisOffsetMs } from "./redis_clock.ts";
 import { groupNames } from "./robot_groups.ts";
 import { readRunIndex, removeDataKeys, removeLeases } from "./run_keyspace.ts";
-import { fieldBatches, PieceStore, type PieceTransferOptions } from "./piece_store.ts";
+import {
+  fieldBatches,
+  narrowFields,
+  PieceStore,
+  type PieceTransferOptions,
+} from "./piece_store.ts";
 
 const EXPIRE_FIRST_KEY = `redis.call('PEXPIRE', KEYS[1], ${KEY_TTL_MS})`;
 
@@ -641,7 +646,8 @@ export class RunStore {
     return primaryOf(this.redis, this.keys.run).stream;
   }
 
-  async #readFields(key: string, robots: readonly RobotId[]): Promise<Map<RobotId, Buffer>> {
+  async #readFields(key: string, names: readonly RobotId[]): Promise<Map<RobotId, Buffer>> {
+    const robots = await narrowFields(this.redis, key, names);
     const values: (Buffer | null)[] = [];
     for (const batch of fieldBatches(robots)) {
       const [reply] = await this.#read((steps) => steps.hmgetBuffer(key, ...batch));

@@ -10,26 +10,39 @@ import { type Random, randomBelow, shuffle } from "../../lib/random.ts";
  * assigned round-robin, and any further copies go to random robots.
  *
  * @param copies Number of robots that receive each word, from 1 to `robots`.
- * @returns Each robot's word indexes, in ascending order.
+ * @returns The word indexes, in ascending order, by the index of each robot that has any.
  */
-export function distributeShares(
+export function assignWords(
   wordCount: number,
   robots: number,
   copies: number,
   random: Random,
-): number[][] {
-  const shares: number[][] = Array.from({ length: robots }, () => []);
+): Map<number, number[]> {
+  const shares = new Map<number, number[]>();
   const order = shuffle(
     Array.from({ length: wordCount }, (_, index) => index),
     random,
   );
   for (const [turn, index] of order.entries()) {
     const first = turn % robots;
-    shares[first]!.push(index);
-    for (const robot of sampleExcept(robots, first, copies - 1, random)) shares[robot]!.push(index);
+    for (const robot of [first, ...sampleExcept(robots, first, copies - 1, random)]) {
+      if (!shares.has(robot)) shares.set(robot, []);
+      shares.get(robot)!.push(index);
+    }
   }
-  for (const share of shares) share.sort((a, b) => a - b);
+  for (const share of shares.values()) share.sort((a, b) => a - b);
   return shares;
+}
+
+/** Like {@linkcode assignWords}, but returns a share, which may be empty, for every robot. */
+export function distributeShares(
+  wordCount: number,
+  robots: number,
+  copies: number,
+  random: Random,
+): number[][] {
+  const shares = assignWords(wordCount, robots, copies, random);
+  return Array.from({ length: robots }, (_, robot) => shares.get(robot) ?? []);
 }
 
 /** Samples `count` distinct integers from [0, `bound`), excluding `except`. */

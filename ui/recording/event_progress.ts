@@ -26,7 +26,7 @@ export function progressOf(event: HearsayEvent): RecordedProgress | undefined {
   if (groupSize(robot) === 1)
     return { known, knownSum: known, total, started: 1, complete: Number(known === total) };
   const started = robotsStarted ?? 0;
-  const knownSum = event.knownSum || known * started;
+  const knownSum = event.knownSum || known * groupSize(robot);
   return { known, knownSum, total, started, complete: robotsComplete ?? 0 };
 }
 

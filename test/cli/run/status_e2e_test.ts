@@ -55,7 +55,7 @@ test("prints the run's configuration and faults, then a status row for each robo
   const { run } = await makeBusyRun();
   const { stdout, code } = await command("status", run);
   expect(code).toBe(0);
-  const [head, coordinator, config, winner, faults, quarantined, , ...table] = stdout
+  const [head, coordinator, config, progress, winner, faults, quarantined, , ...table] = stdout
     .trimEnd()
     .split("\n");
   expect(head).toMatch(new RegExp(`^run +${run}, running, started [\\d. mins]+ ago$`));
@@ -63,6 +63,7 @@ test("prints the run's configuration and faults, then a status row for each robo
     /3 robots \(1 started, 0 complete\), 8 words \(39 bytes\), each given to 1 robot, push-pull with fanout 1 every 50 ms/,
   );
   expect(coordinator).toMatch(/^coordinator absent or not responding;/);
+  expect(progress).toBe("progress    20% of words known");
   expect(winner).toBe("winner      none yet");
   expect(faults).toBe("faults      drop 25% of messages");
   expect(quarantined).toBe("quarantine  1 message");

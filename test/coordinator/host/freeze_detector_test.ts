@@ -38,3 +38,11 @@ test.runIf(process.platform === "linux")("reads the state and CPU time of a proc
 test("falls back to the machine's load if /proc has no such process", () => {
   expect(activityOf(0)).toEqual({ loadPerCore: expect.any(Number) });
 });
+
+test.each([
+  [100_000, 10],
+  [500_000, 50],
+])("a group of %i robots may be silent for %i s", (robots, seconds) => {
+  const detector = new FreezeDetector(() => ({ state: "S", cpuMs: 0 }), robots);
+  expect(Array.from({ length: 60 }, () => detector.check()).indexOf(true)).toBe(seconds);
+});

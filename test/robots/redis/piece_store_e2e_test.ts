@@ -136,15 +136,23 @@ test("restore() returns before a long upload ends, and is due again if that fail
   await eventually(() => hasShare(direct));
 });
 
-test("reads the fields of more robots than a function call has room for", async () => {
-  const store = await createStore();
-  const robots = Array.from({ length: 150_000 }, (_, i) => robotName(i));
-  const last = robots.at(-1)!;
-  await store.storeShares(new Map([[last, Buffer.of(1)]]));
-  await store.nextGeneration(last, 4);
-  expect([...(await store.shares(robots)).keys()]).toEqual([last]);
-  expect([...(await store.lastGenerations(robots))]).toEqual([[last, 5]]);
-});
+test.each([0, 1000])(
+  "reads the fields of a large group from hashes with %i others",
+  async (others) => {
+    const store = await createStore();
+    const robots = Array.from({ length: 150_000 }, (_, i) => robotName(i));
+    const last = robots.at(-1)!;
+    await store.storeShares(new Map([[last, Buffer.of(1)]]));
+    await store.nextGeneration(last, 4);
+    const filler = Array.from({ length: others }, (_, i) => [`other${i}`, "1"]).flat();
+    for (const key of others > 0 ? [store.keys.shares, store.keys.generations] : [])
+      await store.redis.hset(key, ...filler);
+    const batches = vi.spyOn(store.redis, "pipeline");
+    expect([...(await store.shares(robots)).keys()]).toEqual([last]);
+    expect([...(await store.lastGenerations(robots))]).toEqual([[last, 5]]);
+    expect(batches).toHaveBeenCalledTimes(others > 0 ? 301 : 3);
+  },
+);
 
 test("an uploaded result keeps its short expiry", async () => {
   const store = await createStore();
