@@ -59,15 +59,21 @@ export interface UnfinishedRun extends RunDescription {
   readonly id: string;
 }
 
-/** Returns the stored run, unless the user has stopped it or a coordinator has reported its outcome. */
+/** Checks in a run's hash that the user has not stopped it, nor a coordinator reported its outcome. */
+export function needsCoordinator({ state, reported }: Record<string, string>): boolean {
+  return state !== "stopped" && reported === undefined;
+}
+
+/** Returns the stored run if it {@linkcode needsCoordinator}. */
 export async function findUnfinishedRun({
   redis,
   run: name,
 }: RunStore): Promise<UnfinishedRun | undefined> {
   // A store is bound to the first run that it reads, and the name may have been reused since.
   const store = new RunStore(redis, name);
-  const [run, { id, reported }] = await Promise.all([store.describe(), store.runFields()]);
-  return run && id && run.state !== "stopped" && !reported ? { ...run, id } : undefined;
+  const [run, fields] = await Promise.all([store.describe(), store.runFields()]);
+  const { id } = store;
+  return run && id && needsCoordinator(fields) ? { ...run, id } : undefined;
 }
 
 /** Replaces the settings that were chosen automatically with those of the run. */

@@ -26,6 +26,11 @@ const LEASE_POLL_MS = 100;
 const IF_CURRENT_SCRIPT = `
 if redis.call('HGET', KEYS[1], 'id') == ARGV[1] then redis.call(ARGV[2], KEYS[2], unpack(ARGV, 3)) end`;
 
+/** Equivalent to `PEXPIRE key ttl LT`, which Redis 6.2 lacks. */
+const SHORTEN_TTL_SCRIPT = `
+local ttl = redis.call('PTTL', KEYS[1])
+if ttl == -1 or ttl > tonumber(ARGV[1]) then redis.call('PEXPIRE', KEYS[1], ARGV[1]) end`;
+
 /**
  * Deletes the shares, the bodies of all messages, and a result that no coordinator will fetch. Does
  * nothing unless the run has ended and its secret is hidden. Idempotent.
@@ -78,7 +83,9 @@ export async function expireSecret(store: RunStore): Promise<void> {
     keys.delivery(slot, placement),
   ]);
   const ttlMs = Math.min(Math.max(Math.ceil(run.config.timeoutMs), RESULT_TTL_MS), KEY_TTL_MS);
-  await execEach(redis, [keys.shares, ...messages], (steps, key) => steps.pexpire(key, ttlMs));
+  await execEach(redis, [keys.shares, ...messages], (steps, key) =>
+    steps.eval(SHORTEN_TTL_SCRIPT, 1, key, ttlMs),
+  );
 }
 
 /** Tells the user what to do after {@linkcode eraseSecret} has failed. */

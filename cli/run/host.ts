@@ -225,7 +225,7 @@ class HostSession {
       const patience = { isCanceled: () => this.#retry.isStopped, onWait: printNotice };
       const erase = async (store: RunStore): Promise<void> => {
         await eraseSecret(store, patience);
-        if ((await coordinatorOf(store)) === undefined) await expireSecret(store);
+        await expireIfUnattended(store);
       };
       await outlastOutage(() => withStore(run, flags, erase), patience).catch((error: unknown) =>
         printNotice(eraseWarning(run, error)),
@@ -302,6 +302,8 @@ class HostSession {
       return host;
     } catch (error) {
       await host.close();
+      // The coordinator may have died while it was distributing the secret.
+      await expireIfUnattended(open.store).catch(() => {});
       throw error;
     }
   }
@@ -323,6 +325,10 @@ class HostSession {
     // Other waiting hosts notice the run up to one polling interval later than this one.
     return { capacity: robots, addsRobot: addRobot, settleMs: 2 * RETRY_DELAY_MS };
   }
+}
+
+async function expireIfUnattended(store: RunStore): Promise<void> {
+  if ((await coordinatorOf(store)) === undefined) await expireSecret(store);
 }
 
 async function coordinatorOf({ redis, keys }: RunStore): Promise<string | undefined> {

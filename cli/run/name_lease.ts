@@ -34,6 +34,8 @@ export interface NameLeaseOptions extends OutageOptions {
   readonly holder: string;
   /** Whether to replace an earlier run with the same name, unless it can be continued. */
   readonly again: boolean;
+  /** How long to wait for the previous coordinator, if longer than its lease lasts. @default 0 */
+  readonly waitMs?: number | undefined;
 }
 
 export class NameLease {
@@ -83,11 +85,17 @@ export class NameLease {
     await close(this.#client);
   }
 
-  async #acquire({ settings, again, isCanceled, onWait }: NameLeaseOptions): Promise<void> {
+  async #acquire({
+    settings,
+    again,
+    waitMs = 0,
+    isCanceled,
+    onWait,
+  }: NameLeaseOptions): Promise<void> {
     const { run } = settings;
     const previous = await findUnfinishedRun(this.#store);
     const canAttach = previous && conflictingSettings(settings, previous.config).length === 0;
-    const timeoutMs = again || canAttach ? EXPIRY_WAIT_MS : 0;
+    const timeoutMs = again || canAttach ? Math.max(waitMs, EXPIRY_WAIT_MS) : 0;
     const take = (): Promise<boolean> => this.#leases.acquire(COORDINATOR, this.#holder);
     const taking = pollUntil(timeoutMs, take, (isTaken) => isTaken || isCanceled?.() === true);
     const isAcquired = await explainIfSlow(taking, () => {

@@ -206,7 +206,7 @@ export function runCommand(): Command {
       durationOption(
         "--wait",
         "waitMs",
-        "how long to retry at startup if Redis is unreachable (default: 0, or 30s with --again)",
+        "how long to retry at startup if Redis is unreachable (default: 0, or 30s with --again) or the previous coordinator still runs (at least 6s)",
         { minMs: 0 },
       ),
     )
@@ -307,6 +307,7 @@ async function perform(flags: Flags, command: Command): Promise<void> {
       options: { ...options, outlivesCoordinator, redisDirectory: redis.access?.directory },
       redisUrl: redis.url,
       again,
+      waitMs: flags.waitMs,
       json,
       listen,
       createWatcher,

@@ -30,6 +30,8 @@ export interface RunSessionInputs {
   readonly redisUrl: string;
   /** Whether the first run replaces an earlier run with the same name. */
   readonly again: boolean;
+  /** How long to wait for the previous coordinator of the run, if the user has chosen a time. */
+  readonly waitMs: number | undefined;
   readonly json: boolean;
   /** Address of the web page, or `undefined` to serve none. */
   readonly listen: ListenOptions | undefined;
@@ -100,6 +102,7 @@ export class RunSession {
       settings,
       holder,
       again,
+      waitMs: this.#inputs.waitMs,
       isCanceled: () => this.#isInterrupted,
       onWait: (message) => watcher.note(message),
     });

@@ -91,7 +91,7 @@ function describeStatus(status: RunStatus, stream: Output): string[] {
   const rows = status.robots.map((robot) => row(robot, ended));
   return [
     `run         ${styled("bold", status.run, stream)}, ${stateText(status)}`,
-    ...(ended ? [] : [`coordinator ${coordinatorText(status, stream)}`]),
+    ...(status.needsCoordinator ? [`coordinator ${coordinatorText(status, stream)}`] : []),
     `config      ${configText(status)}`,
     `progress    ${progressPercent(status.knownFraction)} of words known`,
     `winner      ${winnerText(status)}`,

@@ -6,6 +6,7 @@
 import type { RobotId } from "../../lib/ids.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
+import { needsCoordinator } from "../../coordinator/attach.ts";
 import { inboxSizes } from "../../coordinator/observe/backlogs.ts";
 import { findVanished } from "../../coordinator/observe/liveness.ts";
 import { RunTally } from "../../coordinator/observe/run_tally.ts";
@@ -62,6 +63,8 @@ export interface RunStatus {
   readonly reason: string | null;
   /** Holder of the coordinator's lease, or `null` if the coordinator has exited or is frozen. */
   readonly coordinator: string | null;
+  /** Whether the run is active, or no coordinator has reported its outcome yet. */
+  readonly needsCoordinator: boolean;
   /** A sentence for each robot process that fails to start. */
   readonly startErrors: readonly string[];
   readonly robots: readonly RobotStatus[];
@@ -115,6 +118,7 @@ export async function takeSnapshot({ store, description }: OpenRun): Promise<Run
     config,
     reason: fields["reason"] ?? null,
     coordinator,
+    needsCoordinator: needsCoordinator(fields),
     startErrors: [...replay.tally.startErrors.values()],
     robots,
     robotsStarted: replay.tally.started,

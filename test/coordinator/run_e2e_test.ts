@@ -1,13 +1,16 @@
 /** Tests the coordinator's setup, monitor and teardown in process. The test plays the robots. */
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 
+import { conflictingSettings, findUnfinishedRun } from "../../coordinator/attach.ts";
 import { Host } from "../../coordinator/host/host.ts";
 import { STOP_REASON } from "../../coordinator/observe/run_result.ts";
 import type { RunView } from "../../coordinator/observe/run_view.ts";
 import type { RunOptions } from "../../coordinator/options.ts";
 import { Run } from "../../coordinator/run.ts";
+import { RunDirectory } from "../../coordinator/run_directory.ts";
+import { createRunConfig } from "../../coordinator/shares.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
@@ -30,7 +33,7 @@ const STALE = SECRET.toUpperCase();
 afterEach(() => void vi.restoreAllMocks());
 
 async function setUp(overrides: Partial<RunOptions> = {}) {
-  const [name, dir, secret] = [freshRun(), tempDirectory(), Buffer.from(SECRET)];
+  const [name, dir, secret] = [overrides.run ?? freshRun(), tempDirectory(), Buffer.from(SECRET)];
   const out = join(dir, "out.txt");
   const options: RunOptions = {
     ...RUN_CONFIG,
@@ -55,8 +58,9 @@ async function setUp(overrides: Partial<RunOptions> = {}) {
     update: (view: RunView) => void views.push(view),
     close: vi.fn<() => void>(),
   };
-  const run = new Run({ options, redisUrl: redisUrl(), watcher, logger: makeLogger("error", {}) });
   const store = await openStore(name);
+  const [unfinished, logger] = [await findUnfinishedRun(store), makeLogger("error", {})];
+  const run = new Run({ options, redisUrl: redisUrl(), watcher, logger, unfinished });
   const { redis, keys } = store;
   const file = { path: join(dir, "remote.txt"), bytes: secret.length, sha256: sha256(secret) };
   const report = (...events: Omit<HearsayEvent, "robot">[]) =>
@@ -72,7 +76,7 @@ async function setUp(overrides: Partial<RunOptions> = {}) {
       })),
       store.id,
     );
-  const now = performance.now.bind(performance);
+  const now = Performance.prototype.now.bind(performance);
   let skippedMs = 0;
   vi.spyOn(performance, "now").mockImplementation(() => now() + skippedMs);
   /** Waits until the monitor has acted on everything that happened before. */
@@ -82,6 +86,7 @@ async function setUp(overrides: Partial<RunOptions> = {}) {
   };
   return {
     run,
+    options,
     store,
     notes,
     views,
@@ -448,5 +453,110 @@ describe("teardown", () => {
     await t.polled();
     await t.report({ kind: "sent", count: 7 }, { kind: "stopped" });
     expect((await outcome).result.messages.sent).toBe(7);
+  });
+});
+
+describe("a replacement coordinator", () => {
+  const HIDDEN = { showSecret: false, outlivesCoordinator: true };
+  const DETACHED = "continues without a coordinator";
+
+  async function detached() {
+    const first = await prepared(HIDDEN);
+    first.run.detach();
+    await expect(first.perform()).rejects.toThrow(DETACHED);
+    return { ...first, same: { ...HIDDEN, run: first.store.run } };
+  }
+
+  test("completes an interrupted setup", async () => {
+    const first = await setUp(HIDDEN);
+    await expect(first.prepare(async () => first.run.detach())).rejects.toThrow(DETACHED);
+    expect(await first.state()).toBe("dealing");
+    void (await prepared({ ...HIDDEN, run: first.store.run })).perform();
+    expect(await first.state()).toBe("running");
+    expect((await first.store.shares([r1, r2])).size).toBe(2);
+  });
+
+  test("keeps the faults and the deadline, and restores the shares and their expiry", async () => {
+    const { store, same } = await detached();
+    const { redis, keys } = store;
+    expect(await redis.pttl(keys.shares)).toBeLessThanOrEqual(TIMEOUT_MS);
+    await store.setFaults({ rules: [] });
+    await redis.hdel(keys.shares, r1);
+    await redis.hincrbyfloat(keys.run, "startedAtMs", -TIMEOUT_MS / 2);
+    const second = await prepared(same);
+    const outcome = second.perform();
+    await second.polled();
+    expect((await store.faults()).plan).toEqual({ rules: [] });
+    expect((await store.shares([r1, r2])).size).toBe(2);
+    expect(await redis.pttl(keys.shares)).toBeGreaterThan(TIMEOUT_MS);
+    second.skip(TIMEOUT_MS / 2);
+    expect((await outcome).problems[0]).toContain("no winner within");
+  });
+
+  test.each([false, true])(
+    "reports a failure from its absence (events trimmed: %s)",
+    async (isTrimmed) => {
+      const { store, same, report } = await detached();
+      await report(...Array.from({ length: 2500 }, () => ({ kind: "sent" as const, count: 1 })), {
+        kind: "stopped",
+      });
+      if (isTrimmed) await store.redis.xtrim(store.keys.events, "MAXLEN", 101);
+      await store.end("failed", { reason: "overdue" });
+      const second = await prepared(same);
+      const { result, problems, warnings } = await second.perform();
+      expect([result.messages.sent, problems]).toEqual([isTrimmed ? 100 : 2500, ["overdue"]]);
+      expect(warnings.join().includes("earliest events")).toBe(isTrimmed);
+      expect(await findUnfinishedRun(store)).toBeUndefined();
+    },
+  );
+
+  test("collects the result again if its predecessor was terminated while writing it", async () => {
+    const first = await prepared(HIDDEN);
+    for (const step of [first.claim, first.write, first.upload, first.announce]) await step();
+    vi.spyOn(RunDirectory.prototype, "report").mockImplementationOnce(async () =>
+      first.run.detach(),
+    );
+    await expect(first.perform()).rejects.toThrow(DETACHED);
+    const second = await prepared({ ...HIDDEN, run: first.store.run });
+    expect(await second.perform()).toMatchObject({ problems: [], warnings: [] });
+    expect(read(second.out)).toBe(SECRET);
+  });
+
+  test("is not disturbed by its predecessor, even after Redis has lost the term", async () => {
+    const first = await prepared(HIDDEN);
+    const { redis, keys, run } = first.store;
+    const second = await prepared({ ...HIDDEN, run, dir: first.local("..") });
+    void second.perform();
+    await redis.hdel(keys.run, "term");
+    await second.polled();
+    first.run.interrupt("interrupted by SIGINT");
+    await expect(first.perform()).rejects.toThrow("another coordinator took over");
+    expect(await findUnfinishedRun(first.store)).toMatchObject({ state: "running" });
+    expect(await redis.pttl(keys.shares)).toBeGreaterThan(TIMEOUT_MS);
+    expect(readdirSync(first.local()).filter((name) => name.startsWith("events"))).toHaveLength(2);
+  });
+
+  test("leaves the run going if it cannot start, and ignores a run that was stopped", async () => {
+    const { store, same, state } = await detached();
+    const second = await setUp(same);
+    await expect(second.prepare(() => Promise.reject(new Error("busy")))).rejects.toThrow("busy");
+    expect(await state()).toBe("running");
+    await store.end("stopped");
+    expect(await findUnfinishedRun(store)).toBeUndefined();
+  });
+
+  test.each<[Partial<RunOptions>, string[]]>([
+    [{ hosted: 1, directory: "other", timeoutMs: 5, idleTimeoutMs: 5 }, []],
+    [{ seed: "new", robotsPerProcess: 2, automatic: ["seed", "robotsPerProcess"] }, []],
+    [{ seed: "new", robotsPerProcess: 2 }, ["--seed", "--robots-per-process"]],
+    [{ timeoutMs: 5, idleTimeoutMs: undefined }, ["--timeout"]],
+    [
+      { faults: { rules: [] }, killEveryMs: 9, chunkBytes: 2 },
+      ["--chunk-bytes", "--kill-every", "the faults"],
+    ],
+  ])("with %j conflicts in %j", async (changes, conflicts) => {
+    const { options } = await setUp({ idleTimeoutMs: TIMEOUT_MS });
+    const config = createRunConfig(options, WORDS.length);
+    expect(conflictingSettings({ ...options, ...changes }, config)).toEqual(conflicts);
   });
 });

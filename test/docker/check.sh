@@ -33,7 +33,7 @@ eventually() { # Retries a command until it succeeds.
 hearsay() { compose exec -T robot hearsay "$@"; }
 redis() { compose exec -T redis redis-cli "$@"; }
 has_started() { [ "$(redis hlen hearsay:demo:roster)" = "$1" ]; }
-is_replaced() { [ "$(redis hget hearsay:demo:run id)" != "$1" ]; }
+has_attached() { [ "$(redis hget hearsay:demo:run term)" = 2 ]; }
 start_jobs() { # Prints the data of the completed start jobs.
   redis eval "local jobs = redis.call('ZRANGE', KEYS[1] .. 'completed', 0, -1)
     for i, id in ipairs(jobs) do jobs[i] = redis.call('HGET', KEYS[1] .. id, 'data') end
@@ -137,11 +137,12 @@ supervision() {
   compose up --detach --scale robot=2 robot
   eventually has_started 2
 
-  step "a restarted coordinator starts a new run with the same containers"
+  step "a restarted coordinator continues the run with the same containers"
   local id
   id=$(redis hget hearsay:demo:run id)
   compose restart coordinator
-  eventually is_replaced "$id"
+  eventually has_attached
+  [ "$(redis hget hearsay:demo:run id)" = "$id" ] || fail "the run started over"
   eventually has_started 2
 }
 

@@ -281,6 +281,27 @@ test("the robot and page services stay for the run of a restarted coordinator", 
   expect(await page.finished).toMatchObject({ code: 0 });
 });
 
+test.runIf(IS_LONG).for(["coordinator", "robot"] as const)(
+  "a %s service continues the run of a stopped coordinator, and then all services exit",
+  async (service) => {
+    const { redis, start } = await createProject({
+      HEARSAY_ROBOTS: "1",
+      HEARSAY_LOG_LEVEL: "info",
+    });
+    const first = await startCoordinator(start);
+    await redis.redis.set("hearsay:demo:winner", "junk");
+    const robot = start("robot");
+    await eventually(() => robot.stderr().includes("robot-joined"));
+    first.process.kill("SIGTERM");
+    await first.finished;
+    const second = start(service);
+    await eventually(() => (second.stdout() + second.stderr()).includes("attached to run demo"));
+    await redis.redis.del("hearsay:demo:winner");
+    expect(await finishAll([second, robot])).toMatchObject([{ code: 0 }, { code: 0 }]);
+    expect(second.stdout()).toContain("reconstructed the secret");
+  },
+);
+
 test.runIf(IS_LONG)(
   "the other robot services start over if the coordinating one is removed",
   async () => {

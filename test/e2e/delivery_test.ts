@@ -154,6 +154,19 @@ test.runIf(IS_LONG).each(["robot", "host", "coordinator"])(
   },
 );
 
+test.runIf(IS_LONG)(
+  "another host completes the upload of a winner whose host is stopped",
+  async () => {
+    using link = await slowLink(redisUrl(), 5);
+    const { store, host, delivered } = await start({ hostUrl: link.url, bytes: 4e6 });
+    await eventually(async () => (await store.rosterEntry(r1)) !== undefined);
+    startHearsay(["host", store.run, "--runs-dir", tempDirectory(), "--redis", redisUrl()]);
+    await eventually(async () => (await store.resultPieces.count()) > 200);
+    host!.process.kill("SIGTERM");
+    expect(await delivered()).toMatchObject({ claims: 1, restarts: 1 });
+  },
+);
+
 test("a robot that started without its share loads it once it has been restored", async () => {
   const { run, store } = await makeRun({ robots: 1 });
   const shares = await store.shares([r1]);

@@ -89,7 +89,9 @@ test("warns about robots that are not running, unless they are being restarted",
 test("advises stop only if the coordinator is gone before it has stored the shares", async () => {
   const { run, store } = await makeRun();
   await store.redis.hset(store.keys.run, "state", "dealing");
-  expect((await command("status", run)).stderr).toContain(`end it with \`hearsay stop ${run}\``);
+  expect((await command("status", run)).stderr).toContain(
+    `end the run with \`hearsay stop ${run}\``,
+  );
   await store.redis.set(store.keys.lease(COORDINATOR), "box/1");
   expect((await command("status", run)).stderr).toBe("");
 });
@@ -152,7 +154,9 @@ describe("status of a finished run", () => {
     const stdout = await output("status", run);
     expect(stdout).toContain("winner      r3 (generation 2), sha256 abc, wrote /tmp/secret.txt");
     expect(stdout).toMatch(/r2 .* stopped /);
-    expect(stdout).not.toContain("coordinator");
+    expect(stdout).toContain("coordinator absent");
+    await store.redis.hset(store.keys.run, "reported", 1);
+    expect((await command("status", run)).stdout).not.toContain("coordinator");
   });
 
   test("describes a stopped run as final", async () => {

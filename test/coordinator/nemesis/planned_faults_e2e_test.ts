@@ -226,3 +226,34 @@ test("a power cut sends one command to each process that it affects", async () =
   await runFor(500);
   expect(commands.map(({ robot }) => robot)).toEqual(["r1-r500000", "r500001-r600000"]);
 });
+
+test("a resumed nemesis repeats no fault, and knows the effects of the earlier ones", async () => {
+  const crash: Rule = { kind: "crash", everyMs: 100, untilMs: 2000, downMs: 60_000, robots: [R2] };
+  const loop: Rule = { kind: "crash-loop", times: 1, downMs: 40, robots: [R1] };
+  const earlier: Rule[] = [
+    { kind: "crash-amnesia", everyMs: 100, downMs: 0 },
+    { kind: "store-amnesia", everyMs: 100 },
+  ];
+  const { nemesis, store, commands, deletedShares, runFor } = await fixture(crash, loop);
+  await nemesis.stop();
+  await advance(store.redis, 30_000);
+  await nemesis.resume();
+  nemesis.onEvent({ kind: "planned", robot: "", reason: JSON.stringify({ rules: earlier }) });
+  for (const rule of [...earlier, crash])
+    nemesis.onEvent({ kind: "faulted", robot: R2, reason: describeRule(rule) });
+  for (const generation of [2, 3]) nemesis.onEvent({ kind: "started", robot: R1, generation });
+  nemesis.start();
+  nemesis.onEvent({ kind: "started", robot: R1, generation: 4 });
+  await runFor(300);
+  expect([commands, deletedShares, nemesis.deletedClaims]).toEqual([[], [R2], 1]);
+  await store.setFaults({ rules: [] });
+  await runFor(300);
+  expect(commands).toEqual([{ command: "resume", robot: R2 }]);
+});
+
+test("injects nothing once its coordinator has been replaced", async () => {
+  const { store, commands, runFor } = await fixture({ kind: "crash", everyMs: 100, downMs: 1 });
+  vi.spyOn(store, "isReplaced").mockResolvedValue(true);
+  await runFor(500);
+  expect(commands).toEqual([]);
+});
