@@ -18,3 +18,8 @@ export class InvalidValueError extends RangeError {
   /** Stable identifier of this error. */
   readonly code = "ERR_INVALID_VALUE";
 }
+
+/** Checks whether an error comes from the program or its input, so that a retry would not help. */
+export function isProgramError(error: unknown): error is Error {
+  return error instanceof TypeError || error instanceof RangeError;
+}

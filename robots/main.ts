@@ -23,6 +23,7 @@ import {
   LOG_FD,
   SETTINGS_VARIABLE,
 } from "./process/host_protocol.ts";
+import { isProgramError } from "../lib/errors.ts";
 
 /** How long to wait for Redis at startup, so that the robot survives a short outage. */
 const READY_TIMEOUT_MS = 30_000;
@@ -55,8 +56,7 @@ async function main(): Promise<number> {
         onInjectedCrash: () => send({ kind: "failed", error: INJECTED_CRASH }),
         store: new RunStore(commands, run, settings.runId),
       }).catch((error: unknown) => {
-        // These errors come from the program or its input, so another attempt would not help.
-        if (error instanceof TypeError || error instanceof RangeError) return error;
+        if (isProgramError(error)) return error;
         onError(error);
         throw error;
       });

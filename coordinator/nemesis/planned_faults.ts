@@ -26,6 +26,7 @@ import type { RunConfig } from "../../robots/redis/run_config.ts";
 import { readWinner } from "../../robots/redis/winner_key.ts";
 import { groupOf } from "../../robots/redis/robot_groups.ts";
 import { overlapOf, RobotRanges } from "../../lib/robot_list.ts";
+import { isProgramError } from "../../lib/errors.ts";
 
 const TICK_MS = 50;
 
@@ -77,6 +78,7 @@ export class FaultNemesis {
   #processedUntilMs = 0;
   /** While past events are replayed, maps descriptions to the rules of all plans so far. */
   #pastRules: Map<string, FaultPlan["rules"][number]> | undefined;
+  #lastError: string | undefined;
   #ticks = 0;
   #deletedClaims = 0;
   #timer: NodeJS.Timeout | undefined;
@@ -156,7 +158,11 @@ export class FaultNemesis {
   #tick(): void {
     this.#pendingTick ??= this.#injectDueFaults()
       .catch((error: unknown) => {
-        this.#options.logger.debug({ event: "nemesis-failed", error: String(error) });
+        // The monitor reports an outage of Redis, which causes all other errors.
+        const level =
+          isProgramError(error) && String(error) !== this.#lastError ? "error" : "debug";
+        this.#lastError = String(error);
+        this.#options.logger[level]({ event: "nemesis-failed", error: this.#lastError });
       })
       .finally(() => {
         this.#pendingTick = undefined;

@@ -19,6 +19,7 @@ import { GroupClaimant } from "./group_claimant.ts";
 import { GroupMembers, type GroupMembersOptions, loadShares } from "./group_members.ts";
 import { GroupNetwork } from "./group_network.ts";
 import type { ControlCommand } from "./host_protocol.ts";
+import { isProgramError } from "../../lib/errors.ts";
 
 /** Polling interval for the run state, peer list and fault plan. */
 const POLL_MS = 250;
@@ -71,6 +72,7 @@ export class RobotGroup {
   #activePlan: ActivePlan;
   #slots: readonly RobotId[] | undefined;
   #polling = false;
+  #pollError: string | undefined;
   #isFetchingShares = false;
   #isPaused: boolean;
   #lastContactMs = monotonicNowMs();
@@ -193,6 +195,12 @@ export class RobotGroup {
     try {
       await this.#synchronize();
     } catch (error) {
+      // The monitor reports an outage of Redis, which causes all other errors.
+      if (isProgramError(error) && error.message !== this.#pollError) {
+        this.#pollError = error.message;
+        const reason = `warning: cannot follow the run: ${error.message}`;
+        this.#context.reporter.record("hindered", { reason });
+      }
       const silentMs = monotonicNowMs() - this.#lastContactMs;
       if (silentMs > this.#context.run.config.timeoutMs)
         this.#end.resolve({ kind: "failed", error });

@@ -123,6 +123,14 @@ describe("reporting", () => {
 });
 
 describe("following the run", () => {
+  test("warns once of a programming error in its polls", async () => {
+    const { store, start, poll, reported } = await setUp();
+    await start();
+    vi.spyOn(store, "poll").mockRejectedValue(new RangeError("Maximum call stack size exceeded"));
+    await poll(4);
+    expect(await reported("hindered")).toMatchObject([{ reason: expect.stringMatching(/stack/) }]);
+  });
+
   test.each([
     ["timer", 1],
     ["bullmq", 0],
