@@ -42,6 +42,9 @@ const SECRET_SYSTEM = "secret";
 /** Real runs have no latency setting, so their progress prediction assumes 1 to 10 ms. */
 const ASSUMED_LATENCY = { latencyMs: 1, latencyJitterMs: 9 };
 
+/** Approximate number of ticks that one process can run per millisecond; see docs/results/scale.md. */
+const TICKS_PER_MS_MAX = 100;
+
 /** Builds the metadata of a real (not simulated) run. */
 export function buildRealRunMetadata(
   config: RunConfig,
@@ -52,7 +55,7 @@ export function buildRealRunMetadata(
   const words = secret.wordCount;
   const shared = { robots, words, copies, exchange, fanout, gossipMs, faultsMs: endMs };
   const parameters = { system: SECRET_SYSTEM, ...ASSUMED_LATENCY, ...shared, plan: plans.first };
-  const metadata = buildRunMetadata(
+  const { roundS: _, ...metadata } = buildRunMetadata(
     parameters,
     endMs,
     Math.max(gossipStartMs, firstMessageMs ?? 0),
@@ -64,7 +67,10 @@ export function buildRealRunMetadata(
     const fault = partitionMetadata(partition, endMs);
     return fault.groups === undefined ? fault : { ...fault, groups: fault.groups.map(nodesOf) };
   });
-  return { ...metadata, faults, firstMessageS: (firstMessageMs ?? 0) / 1000 };
+  // A group that cannot keep up skips ticks. Neither rounds nor progress then follow from the time.
+  const keepsUp = Math.min(robots, config.robotsPerProcess ?? 1) < TICKS_PER_MS_MAX * gossipMs;
+  const pace = keepsUp ? { roundS: gossipMs / 1000 } : { gossip: { words, payload: PAYLOAD } };
+  return { ...metadata, ...pace, faults, firstMessageS: (firstMessageMs ?? 0) / 1000 };
 }
 
 /**

@@ -9,6 +9,9 @@ import { robotId } from "../../../lib/ids.ts";
 import { describeRule } from "../../../lib/faults/describe.ts";
 import type { Rule } from "../../../lib/faults/plan.ts";
 import { EventBuffer, type HearsayEvent } from "../../../lib/events.ts";
+import { buildRealRunMetadata } from "../../../ui/recording/run_metadata.ts";
+import { groupNames } from "../../../robots/redis/robot_groups.ts";
+import { RUN_CONFIG } from "../../support/run_config.ts";
 
 const METADATA = { endS: 10, nodes: ["r1", "r2"], services: [], faults: [] };
 const [R1, R2] = METADATA.nodes.map(robotId) as [
@@ -116,4 +119,18 @@ describe("EventRecording: groups", () => {
     expect(run.robots.completeAt(1)).toBe(30);
     expect(run.robots.shareAt(1)).toBe(0.4);
   });
+});
+
+it.each([
+  [9999, true],
+  [10_000, false],
+])("with groups of %i, the page has rounds and a prediction: %s", (robotsPerProcess, hasPace) => {
+  const layout = { ...RUN_CONFIG, robots: 30_000, robotsPerProcess, gossipMs: 100 };
+  const names = groupNames(layout);
+  const grouped = new EventRecording({ startedAtMs: 0, names, layout });
+  const plan = { rules: [{ kind: "partition", groups: [["r1-r15000"]] }] };
+  grouped.apply({ kind: "planned", robot: "", reason: JSON.stringify(plan) });
+  const { nodes, faults, roundS, gossip } = buildRealRunMetadata(layout, grouped, 1000);
+  expect([nodes, faults[0]!.groups]).toEqual([names, [names.slice(0, 2)]]);
+  expect([roundS !== undefined, gossip!.expected !== undefined]).toEqual([hasPace, hasPace]);
 });

@@ -166,6 +166,8 @@ function drawNames(
 ): void {
   const fontScale = metadata.groupSizes === undefined ? 0.62 : 0.4;
   context.font = `600 ${Math.round(layout.radius * fontScale)}px system-ui, sans-serif`;
+  // Light text is unreadable outside its circle, so the long name of a large group is condensed.
+  const widthMax = metadata.groupSizes && 1.7 * layout.radius;
   context.textAlign = "center";
   context.textBaseline = "middle";
   for (const [robot, state] of states.entries()) {
@@ -177,7 +179,7 @@ function drawNames(
     const lines = metadata.groupSizes === undefined ? [name] : name.split(/(?<=-)/);
     for (const [i, line] of lines.entries()) {
       const offset = (i - (lines.length - 1) / 2) * layout.radius * fontScale * 1.2;
-      context.fillText(line, layout.x[robot]!, layout.y[robot]! + offset + 1);
+      context.fillText(line, layout.x[robot]!, layout.y[robot]! + offset + 1, widthMax);
     }
   }
   context.textAlign = "start";
