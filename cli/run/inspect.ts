@@ -75,7 +75,9 @@ Examples:
     jq -c 'select(.event.kind == "lost")'
 
 An inbox keeps its latest messages. A group's inbox keeps only unread ones, so
-use --follow there. The words of a hidden secret are never printed.`,
+use --follow there. Only the first messages of each of its batches are shown,
+unless you use --json or select a recipient with --robot.
+The words of a hidden secret are never printed.`,
     )
     .action(perform);
 }
@@ -172,6 +174,6 @@ function matchesFilter({ description }: OpenRun, record: StreamRecord, { robot }
 }
 
 function printRecord(record: StreamRecord, flags: Flags): void {
-  const lines = flags.json ? [JSON.stringify(record)] : describeRecord(record);
+  const lines = flags.json ? [JSON.stringify(record)] : describeRecord(record, flags.robot);
   process.stdout.write(`${lines.join("\n")}\n`);
 }

@@ -9,14 +9,19 @@ import type { PlainEvent, PlainMessage, StreamRecord } from "./inspect_records.t
 
 const WORDS_MAX = 12;
 
+/** Maximum number of valid messages to show from an entry of a group, which can have hundreds. */
+const GROUP_MESSAGES_MAX = 2;
+
 /** Maximum number of bytes to show from an invalid message. This is four lines of a hex dump. */
 const HEX_DUMP_BYTES_MAX = 64;
 
 /**
  * Formats a stream record as lines of text. The first line contains the time, the stream name and
  * the robot name.
+ *
+ * @param robot The recipient whose messages to show from an entry of a group.
  */
-export function describeRecord(record: StreamRecord): string[] {
+export function describeRecord(record: StreamRecord, robot = ""): string[] {
   const { id, stream } = record;
   const head = `${formatTime(record.atMs)}  ${stream.padEnd(10)}  ${printable(record.robot)}`;
   if (record.stream === "events") {
@@ -29,11 +34,22 @@ export function describeRecord(record: StreamRecord): string[] {
     return [`${head}  ${printable(record.reason)}  (${details})`, ...dump(record.evidence)];
   }
   const { from, to, text, kinds, ids, messages } = record;
-  const fields = to === undefined ? { from, ...(text && { text }), kinds, ids } : { from, to };
+  const recipients = to?.split(" ");
+  const isSelected = recipients?.includes(robot)
+    ? (i: number) => recipients[i] === robot
+    : (i: number) => recipients === undefined || i < GROUP_MESSAGES_MAX;
+  const shown = messages.filter(({ problem }, i) => problem !== undefined || isSelected(i));
+  const names = recipients?.filter((_, i) => isSelected(i)) ?? [];
+  const omitted = (recipients?.length ?? 0) - names.length;
+  const more = omitted > 0 ? ` and ${omitted} more` : "";
+  const fields =
+    to === undefined
+      ? { from, ...(text && { text }), kinds, ids }
+      : { from, to: names.join(" ") + more };
   const details = Object.entries(fields).map(
     ([name, value]) => `${name} ${printable(value) || "-"}`,
   );
-  const lines = messages.flatMap(describeMessage).map((line) => `    ${line}`);
+  const lines = shown.flatMap(describeMessage).map((line) => `    ${line}`);
   return [`${head}  ${details.join("  ")}  (entry ${id})`, ...lines];
 }
 

@@ -17,12 +17,15 @@ import { checkRobotOrGroup } from "../../coordinator/nemesis/change_faults.ts";
 import { commandOnRun, type OpenRun, type RunFlags, waitingFor, withRun } from "./open_run.ts";
 import { jsonOption } from "../shared/shared_options.ts";
 import { robotId } from "../shared/values.ts";
-import { groupOf } from "../../robots/redis/robot_groups.ts";
+import { groupOf, groupSize } from "../../robots/redis/robot_groups.ts";
 import { formatDuration } from "../../lib/format.ts";
 import { printText } from "../../ui/terminal/wrap.ts";
 
 /** How long the host has to confirm the exit. A host that is slower loses its leases. */
 const KILL_TIMEOUT_MS = LEASE_MS + 1000;
+
+/** Further time for each robot of a group, whose process may still be creating them on a busy core. */
+const KILL_TIMEOUT_MS_PER_ROBOT = 0.5;
 
 /** How long to wait for the restart: the longest backoff, and time for any host to take the job. */
 const RESTART_TIMEOUT_MS = BACKOFF_MS_MAX + 2 * KILL_TIMEOUT_MS;
@@ -92,7 +95,9 @@ async function kill(
   const poll = (): Promise<RobotSnapshot> => readSnapshot(store, robot);
   // The kill of a robot that shares its process shows only when a tick restarts the robot.
   const { config } = description;
-  const timeoutMs = KILL_TIMEOUT_MS + (groupOf(config, robot) === robot ? 0 : config.gossipMs);
+  const group = groupOf(config, robot);
+  const memberMs = config.gossipMs + KILL_TIMEOUT_MS_PER_ROBOT * groupSize(group);
+  const timeoutMs = KILL_TIMEOUT_MS + (group === robot ? 0 : memberMs);
   const exit = pollUntil(timeoutMs, poll, (now) => hasExited(before, now) || now.hasRunEnded);
   const after = await waitingFor(`${robot} to exit`, exit);
   if (!hasExited(before, after)) {

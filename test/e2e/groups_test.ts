@@ -19,6 +19,7 @@ import { eventually } from "../support/eventually.ts";
 import { onSharedRedis, resultOf, startHearsay, tempDirectory } from "../support/hearsay.ts";
 import { freshRun, openRedis, redisUrl, startRedis } from "../support/redis.ts";
 import { IS_LONG } from "../support/runs.ts";
+import type { RunStatus } from "../../cli/run/status_snapshot.ts";
 
 const FIRST = robotId("r1-r10");
 const SECOND = robotId("r11-r20");
@@ -166,4 +167,24 @@ test("a process reads far less than the names of all robots when it joins a larg
   const [, bytes] = /total_net_output_bytes:(\d+)/.exec(await redis.info("stats"))!;
   // Downloading all 100,000 robot names just once would take about 1.2 MB.
   expect(Number(bytes)).toBeLessThan(600_000);
+});
+
+test("groups a million robots, and controls the one group that it hosts", async () => {
+  const { url } = await startRedis();
+  const target = ["big", "--redis", url, "--runs-dir", tempDirectory()];
+  const flags = "--robots 1000000 --hosted 1 --gossip-interval 1s --json".split(" ");
+  const run = startHearsay(["run", ...flags, "--run", ...target]);
+  const output = async (command: string, ...args: string[]) => {
+    const { stdout, stderr } = await startHearsay([command, ...target, ...args]).finished;
+    return stdout + stderr;
+  };
+  await eventually(() => run.stderr().includes("waiting for 975,000 of 1,000,000 robots"));
+  expect(run.stderr()).toContain("into 40 processes, up to 1 here (--robots-per-process 25000)");
+  const { robots } = JSON.parse(await output("status", "--json")) as RunStatus;
+  const [, last] = robots.find(({ state }) => state === "running")!.robot.split("-");
+  expect(await output("kill", last!)).toContain("restarted in process");
+  expect(await output("faults", "partition", "r2-r500000", "--json")).toContain('[["r2-r500000"]]');
+  expect(await output("faults", "partition", "r1-r2000000")).toContain("no robot r1000001");
+  await output("stop");
+  expect(resultOf(await run.finished)).toMatchObject({ robots: 1e6, robotsStarted: 25_000 });
 });

@@ -6,6 +6,9 @@ import { eventually } from "../../support/eventually.ts";
 import { tempDirectory, startHearsay } from "../../support/hearsay.ts";
 import { redisUrl } from "../../support/redis.ts";
 import { command, makeRun, message, output, addToInbox, r1, r2, WORDS } from "../fixture.ts";
+import { encodeMessage } from "../../../robots/engine/envelope.ts";
+import { secretCodec } from "../../../robots/secret/codec.ts";
+import { hearsay as wire } from "../../../proto/gen/hearsay.js";
 
 const words = [0, 1, 2, 6].map((index) => ({ index, value: WORDS[index]! }));
 
@@ -122,6 +125,22 @@ describe("events", () => {
     const { stdout, stderr } = await command("inspect", run, "--robot", "r4", "--json");
     expect(stderr).toContain("including the events of group r3-r4");
     expect(records(stdout).map(({ robot }) => robot)).toEqual(["r3-r4", "r4"]);
+  });
+
+  test("abbreviates a batch for a group, but shows the selected recipient", async () => {
+    const { run, store } = await makeRun({ robots: 4, config: { robotsPerProcess: 4 } });
+    const envelopes = [1, 2, 3, 4].map((seq) =>
+      encodeMessage({ ...message(r1, words), seq }, secretCodec(8)),
+    );
+    const body = Buffer.from(wire.v1.Batch.encode({ envelopes }).finish());
+    const inbox = store.keys.inbox("r1-r4" as RobotId, await store.layout());
+    await store.redis.xadd(inbox, "*", "from", "r1-r4", "to", "r1 r2 r3 r4", "body", body);
+    const shown = async (...flags: string[]) =>
+      (await command("inspect", run, "--stream", "inbox", ...flags)).stdout.match(
+        /to r.* more|seq \d/g,
+      );
+    expect(await shown()).toEqual(["to r1 r2 and 2 more", "seq 1", "seq 2"]);
+    expect(await shown("--robot", "r4")).toEqual(["to r4 and 3 more", "seq 4"]);
   });
 
   test("prints the name and value of each non-empty event field", async () => {
