@@ -13,6 +13,8 @@ import { parse, parseAllDocuments } from "yaml";
 
 import { scoresCommand } from "../../cli/scores/command.ts";
 import { describeUnknownVariables } from "../../cli/variables.ts";
+import { DEFAULT_SECRET } from "../../coordinator/options.ts";
+import { chooseGroupSize, defaultHosted } from "../../coordinator/policy/machine_fit.ts";
 import { HostCheck } from "../../lib/platform/host_check.ts";
 import { PACKAGE_ROOT } from "../../lib/platform/paths.ts";
 import { VERSION } from "../../lib/platform/version.ts";
@@ -76,6 +78,23 @@ describe("the manifests", () => {
     expect(kustomization.images).toMatchObject([{ name: "hearsay", newTag: VERSION }]);
     expect(containerOf("scores").image.split(":")[1]).toBe(VERSION);
     expect(read("docker-compose.yml")).toContain(`image: ${containerOf("hearsay-redis").image}\n`);
+  });
+
+  it.each([
+    [10, 1],
+    [100, 10],
+    [101, 1],
+    [100_000, 1],
+    [1_000_000, 7],
+  ])("fit %i robots on %i hosts, as the guide says", (robots, hosts) => {
+    const size = { memory: "1Gi" };
+    expect(containerOf("hearsay-host")).toMatchObject({
+      resources: { requests: size, limits: size },
+    });
+    const pod = { memoryBytes: 2 ** 30, heapBytes: 2 ** 29, cores: 2 };
+    const run = { robots, secret: { bytes: DEFAULT_SECRET.length, wordCount: 79 } };
+    const robotsPerProcess = chooseGroupSize(run, { hosted: 0 }, pod);
+    expect(Math.ceil(robots / defaultHosted({ ...run, robotsPerProcess }, pod))).toBe(hosts);
   });
 
   it("start scores with valid options, and allow its DNS names but no others", () => {

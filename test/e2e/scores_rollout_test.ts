@@ -10,6 +10,9 @@ import { freePorts } from "../support/free_ports.ts";
 import { IS_LONG } from "../support/runs.ts";
 import { startScores } from "../support/scores_nodes.ts";
 
+const read = async (port: number, path: string): Promise<string> =>
+  (await fetch(`http://127.0.0.1:${port}${path}`)).text();
+
 test("after SIGTERM, serves every open connection once more, and hands the writes over", async () => {
   const [oldPort = 0, newPort = 0] = await freePorts(2);
   const old = await startScores([
@@ -19,8 +22,6 @@ test("after SIGTERM, serves every open connection once more, and hands the write
     `127.0.0.1:${newPort}`,
   ]);
   await startScores(["--bind", `127.0.0.1:${newPort}`, "--peers", `127.0.0.1:${oldPort}`]);
-  const read = async (port: number, path: string): Promise<string> =>
-    (await fetch(`http://127.0.0.1:${port}${path}`)).text();
   await eventually(async () => (await read(oldPort, "/health")).includes("alive"));
 
   expect(old.stderr()).not.toContain("cannot send to a peer");
@@ -70,5 +71,6 @@ test.runIf(IS_LONG)("warns about a peer that stops without leaving", async () =>
     (await (await fetch(`http://${first}/health`)).text()).includes("alive"),
   );
   victim.process.kill("SIGKILL");
-  await eventually(() => survivor.stderr().includes("cannot send to a peer"));
+  await eventually(() => survivor.stderr().includes("cannot send"));
+  expect(survivor.stderr()).toContain(`cannot send to a peer: POST http://${second}/`);
 });
