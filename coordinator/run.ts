@@ -47,7 +47,7 @@ export class Run {
 
   /** The fault plan that was last active. */
   get faults(): FaultPlan {
-    return this.#report?.lastPlan ?? this.#inputs.options.faults;
+    return this.#report?.lastPlan ?? this.#context?.inheritedFaults ?? this.#inputs.options.faults;
   }
 
   /** Why no robot can win with the run's settings and latest faults, if that is the case. */

@@ -11,6 +11,7 @@ import { ownerOf, type RedisClient } from "../robots/redis/client.ts";
 import { chooseHashTags } from "../robots/redis/keys.ts";
 import type { RobotId } from "../lib/ids.ts";
 import { describeRule } from "../lib/faults/describe.ts";
+import type { FaultPlan } from "../lib/faults/plan.ts";
 import { monotonicNowMs } from "../lib/platform/clock.ts";
 import { explainIfSlow, pollUntil } from "../lib/platform/deadline.ts";
 import type { Logger } from "../lib/platform/logger.ts";
@@ -67,6 +68,8 @@ export interface RunContext extends RunInputs {
   startedAtMs: number;
   /** Whether an earlier coordinator started the run. @default false */
   readonly isResumed?: boolean;
+  /** The fault plan that was active when this coordinator attached. */
+  readonly inheritedFaults?: FaultPlan | undefined;
   readonly store: CoordinatorStore;
   /** Dedicated connection for blocking reads of the event stream. */
   readonly blocking: RedisClient;
@@ -152,6 +155,7 @@ export async function setUpRun(
       rules: faults.rules.map(describeRule),
       startedAtMs,
       isResumed,
+      inheritedFaults: unfinished && (await attempt(() => store.faults())).plan,
       store,
       blocking,
       directory,

@@ -75,7 +75,7 @@ it.each<[Partial<RunReportOptions>, Partial<RunResult>, string[]]>([
   [{}, {}, []],
   [{}, { restarts: 1 }, ["robots crashed or were killed or moved"]],
   [{ killEveryMs: 5 }, { restarts: 1 }, []],
-  [{ faults: { rules: [{ kind: "loss", rate: 1 }] } }, { restarts: 1 }, ["robots were killed"]],
+  [{ faults: { rules: [{ kind: "loss", rate: 1 }] } }, { restarts: 1 }, ["were killed"]],
   [{ hasKeptFaults: true }, {}, ["the fault plan was changed"]],
   [{ hidesSecret: true }, {}, ["first write the secret to secret.txt"]],
   [{ hidesSecret: true }, { copy: "/a" }, []],

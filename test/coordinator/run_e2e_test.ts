@@ -484,6 +484,7 @@ describe("a replacement coordinator", () => {
     await redis.hdel(keys.shares, r1);
     await redis.hincrbyfloat(keys.run, "startedAtMs", -TIMEOUT_MS / 2);
     const second = await prepared(same);
+    expect(second.run.faults).toEqual({ rules: [] });
     const outcome = second.perform();
     await second.polled();
     expect((await store.faults()).plan).toEqual({ rules: [] });

@@ -158,7 +158,7 @@ test("names a mistyped variable, a quiet period beyond the timeout and a dead co
     eventually(async () => text.test((await command("status", run)).stdout));
   await shows(new RegExp(`^coordinator .*/${coordinator.pid}/`, "m"));
   coordinator.process.kill("SIGKILL");
-  await shows(/^coordinator dead/m);
+  await shows(/^coordinator absent/m);
 });
 
 test.runIf(IS_LONG)(
