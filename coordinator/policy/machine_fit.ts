@@ -78,12 +78,12 @@ export function chooseGroupSize(
     hosted > 0 ? heapRobotsMax(secret, machine) : Infinity,
   );
   const groupsMin = Math.ceil(robots / sizeMax);
-  const preferred = isLocal
-    ? Math.max(machine.cores, Math.min(GROUPS_PREFERRED, Math.floor(robots / EFFICIENT_GROUP_SIZE)))
-    : Math.max(GROUPS_PREFERRED, expectedHosts);
-  let groups = Math.max(groupsMin, preferred);
+  if (!isLocal) return Math.ceil(robots / Math.max(groupsMin, GROUPS_PREFERRED, expectedHosts));
+
+  const efficient = Math.min(GROUPS_PREFERRED, Math.floor(robots / EFFICIENT_GROUP_SIZE));
+  let groups = Math.max(groupsMin, machine.cores, efficient);
   // Fewer processes need less memory.
-  while (isLocal && groups > groupsMin && !fitsHere(Math.ceil(robots / groups))) groups -= 1;
+  while (groups > groupsMin && !fitsHere(Math.ceil(robots / groups))) groups -= 1;
   return Math.ceil(robots / groups);
 }
 
