@@ -98,7 +98,10 @@ test("exits cleanly and releases its lease on SIGTERM", async () => {
   expect((await robot.finished).code).toBe(0);
   expect((await leases.holders([r1])).get(r1)).toBeUndefined();
   expect(await rosterOf(store, r1)).toMatchObject({ state: "stopped", generation: 1 });
-  expect((await eventsOf(store)).at(-1)).toMatchObject({ kind: "stopped", robot: "r1" });
+  expect((await eventsOf(store)).slice(-2)).toMatchObject([
+    { kind: "stopped", robot: "r1" },
+    { kind: "died", robot: "r1", reason: "its host was stopped" },
+  ]);
 });
 
 test("a new process inherits a killed robot's name and share of the secret", async () => {

@@ -590,6 +590,7 @@ describe("a host that stops during the run", () => {
     for (const child of t.processes) child.report({ kind: "joined" });
     const frozen = t.processes[1]!;
     frozen.ignoresStop = true;
+    onTestFinished(() => frozen.exit(0));
     vi.spyOn(frozen, "kill").mockReturnValue();
     t.processes[2]!.exit(3);
     await t.reaches("restarting", 1, r3);
