@@ -44,6 +44,7 @@ const FILES = [
 /** Guides and examples that build a Docker image or a tarball, and so need a clone. */
 const CLONE_ONLY_FILES = [
   "docs/robots/docker.md",
+  "docs/robots/kubernetes.md",
   "docs/mesh/three_servers.md",
   "docs/examples/{deployment,three_servers}/*",
 ];
