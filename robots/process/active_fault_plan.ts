@@ -29,6 +29,7 @@ export async function activatePlan(
   // Load the injector lazily to speed up startup: a hundred robots may start together, and few
   // plans need it.
   const { GroupFaults } = await import("./injected_faults.ts");
+  const reasons = plan.rules.map(describeRule);
   const faults = new GroupFaults({
     plan,
     version,
@@ -40,7 +41,7 @@ export async function activatePlan(
     redis: store.redis,
     keys: store.keys,
     fired: (rule, count) => {
-      reporter.record("faulted", { count, reason: describeRule(plan.rules[rule]!) });
+      reporter.record("faulted", { count, reason: reasons[rule] });
     },
     report: () => {
       onInjectedCrash?.();

@@ -118,6 +118,7 @@ export class GroupNetwork {
   readonly codec: ReplicaCodec<SecretSummary, SecretUpdate>;
   /** The state of the link to Redis, or `undefined` if the secret needs no flow control. */
   readonly windows: LinkWindows | undefined;
+  readonly quarantine: Quarantine;
   readonly #context: GroupContext;
   readonly #streams: RedisStreamsTransport;
   readonly #groupSize: number;
@@ -147,6 +148,7 @@ export class GroupNetwork {
     const { config } = context.run;
     this.codec = (groupSize(group) > 1 ? cachingSecretCodec : secretCodec)(config.secret.wordCount);
     this.windows = needsFlowControl(config.secret) ? new LinkWindows(groupSize(group)) : undefined;
+    this.quarantine = new Quarantine({ ...context, robot: group });
     this.#context = context;
     this.#groupSize = config.robotsPerProcess ?? 1;
     this.#slotMs = this.#groupSize === 1 ? 1 : GROUPED_SLOT_MS;
@@ -179,7 +181,6 @@ export class GroupNetwork {
     if (this.#started) return;
     this.#started = true;
     const { group, reporter } = this.#context;
-    const quarantine = new Quarantine({ ...this.#context, robot: group });
     const undelivered = reporter.counter("lost", "robot is down");
     void this.#streams.start({
       message: (bytes, source, to = group) => {
@@ -187,7 +188,7 @@ export class GroupNetwork {
         if (this.windows) recordTransfer(this.windows.download, bytes.length, parseInt(source, 10));
         if (!this.#closed && !deliver(to, bytes, source)) undelivered.add(1);
       },
-      malformed: (evidence, reason, source) => void quarantine.add(evidence, reason, source),
+      malformed: (evidence, reason, source) => void this.quarantine.add(evidence, reason, source),
       lost: (peer, count, reason) =>
         reporter.record(reason === "inbox-full" ? "rejected" : "lost", { count, peer, reason }),
     });

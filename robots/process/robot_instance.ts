@@ -239,12 +239,12 @@ export class RobotInstance implements Effects<SecretSummary, SecretUpdate> {
     if (this.#closed) return;
     const { network, received } = this.#services;
     const decoded = decodeMessage(bytes, network.codec);
-    if (!decoded.ok) return void new Quarantine(this.context).add(bytes, decoded.problem, source);
+    if (!decoded.ok) return void network.quarantine.add(bytes, decoded.problem, source, this.id);
     const { message } = decoded;
     received.add(1, message.update !== undefined, message, message.from);
     try {
       const refusal = this.#robot.receive(message, this.#nowMs(), this);
-      if (refusal !== undefined) void new Quarantine(this.context).add(bytes, refusal, source);
+      if (refusal !== undefined) void network.quarantine.add(bytes, refusal, source, this.id);
     } catch (error) {
       if (!(error instanceof InvariantViolation)) throw error;
       void this.#panic(error, bytes, source);
