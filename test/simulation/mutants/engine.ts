@@ -40,8 +40,8 @@ export const ROBOT: readonly Mutant[] = inFile("robots/engine/robot.ts", [
   },
   {
     name: "robot-complete-at-startup",
-    find: "effects: Effects<Summary, Update>): void {\n    this.#checkConvergence(effects);",
-    replace: "effects: Effects<Summary, Update>): void {",
+    find: "range?: PeerRange): void {\n    this.#checkConvergence(effects);",
+    replace: "range?: PeerRange): void {",
     description: "a robot that starts with every word never detects completion",
   },
   {
@@ -76,8 +76,8 @@ export const ROBOT: readonly Mutant[] = inFile("robots/engine/robot.ts", [
   },
   {
     name: "robot-counts-itself",
-    find: "this.#roster.size - (this.#position < 0 ? 0 : 1)",
-    replace: "this.#roster.size",
+    find: "? position - 1 : position",
+    replace: "? position : position",
     description: "off by one: can select a peer past the end of the roster",
   },
   {
