@@ -82,8 +82,8 @@ export const ROBOT: readonly Mutant[] = inFile("robots/engine/robot.ts", [
   },
   {
     name: "robot-never-asks-last",
-    find: "this.#roster.size - (this.#position < 0 ? 0 : 1)",
-    replace: "this.#roster.size - 2",
+    find: "this.#roster.size) - first",
+    replace: "this.#roster.size) - first - 1",
     description: "off by one: never selects the last peer",
   },
   {
