@@ -22,8 +22,8 @@ export const RUN_MUTANTS: readonly Mutant[] = [
     },
     {
       name: "distribute-omits-first-copy",
-      find: "    shares[first]!.push(index);\n",
-      replace: "",
+      find: "[first, ...sampleExcept",
+      replace: "[...sampleExcept",
       description: "does not assign the first copy of each word",
     },
     {
