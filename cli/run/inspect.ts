@@ -74,7 +74,7 @@ Examples:
   hearsay inspect demo --stream events --count 100000 --json |
     jq -c 'select(.event.kind == "lost")'
 
-An inbox keeps its latest messages. A group's inbox keeps only unread ones, so
+An inbox keeps its latest messages. A group's inbox keeps no history, so
 use --follow there. Only the first messages of each of its batches are shown,
 unless you use --json or select a recipient with --robot.
 The words of a hidden secret are never printed.`,

@@ -129,7 +129,7 @@ export class GroupMembers {
     this.#lateStartsMs.clear();
   }
 
-  /** Restarts the robots that are due. Also ticks all robots, unless a round is still in progress. */
+  /** Restarts the robots that are due. Also ticks all robots, unless the process is overloaded. */
   async tick(): Promise<void> {
     if (this.#closed) return;
     const nowMs = monotonicNowMs();
@@ -137,9 +137,9 @@ export class GroupMembers {
       if (this.#restarting.size >= RESTARTS_MAX) break;
       if (untilMs <= nowMs) void this.#restart(robot);
     }
-    if (this.#isPaused || this.#ticking) return;
-    this.#ticking = true;
     const { network } = this.#options;
+    if (this.#isPaused || this.#ticking || !network.startRound()) return;
+    this.#ticking = true;
     const draw = this.#services.random();
     const tick = (member: number): void =>
       this.#instances[member]!.tick(this.#blocks.rangeOf(member, draw, this.#peers.size));

@@ -48,8 +48,11 @@ const HELD_MESSAGES_PER_ROBOT = 64;
  */
 const GROUPED_SLOT_MS = 10;
 
-/** In a larger group, so few messages use a tracked link that looking for one is a waste of time. */
-const TRACKED_GROUP_SIZE_MAX = 1000;
+/**
+ * A process whose robots have more links than this tracks none of them. So few of its messages would
+ * use a tracked link that looking for one would be a waste of time.
+ */
+const TRACKING_LINKS_MAX = 1_000_000;
 
 /** Unacknowledged bytes above which the robots stop ticking, which leaves room for their replies. */
 const SENDING_BYTES_MAX = 2 * 1024 * 1024;
@@ -120,6 +123,7 @@ export class GroupNetwork {
   readonly windows: LinkWindows | undefined;
   readonly quarantine: Quarantine;
   readonly #context: GroupContext;
+  readonly #link: LinkWindows;
   readonly #streams: RedisStreamsTransport;
   readonly #groupSize: number;
   /** The names of the initial groups by index, filled in on first use. */
@@ -139,6 +143,7 @@ export class GroupNetwork {
   #injector = new FaultInjector(NO_FAULTS, "");
   /** The counter of each message rule of the active fault plan, created when it first fires. */
   #firings: (EventCounter | undefined)[] = [];
+  #lastRoundMs = -Infinity;
   #started = false;
   #closed = false;
 
@@ -147,7 +152,8 @@ export class GroupNetwork {
     const { store, group, reporter } = context;
     const { config } = context.run;
     this.codec = (groupSize(group) > 1 ? cachingSecretCodec : secretCodec)(config.secret.wordCount);
-    this.windows = needsFlowControl(config.secret) ? new LinkWindows(groupSize(group)) : undefined;
+    this.#link = new LinkWindows(groupSize(group));
+    this.windows = needsFlowControl(config.secret) ? this.#link : undefined;
     this.quarantine = new Quarantine({ ...context, robot: group });
     this.#context = context;
     this.#groupSize = config.robotsPerProcess ?? 1;
@@ -176,16 +182,33 @@ export class GroupNetwork {
     return this.#sendingBytes > SENDING_BYTES_MAX || this.#streams.isBehind;
   }
 
+  /**
+   * Returns whether a round may start now. While a group's messages wait for a busy CPU or a slow
+   * link, more rounds would only repeat the requests that are still unanswered.
+   */
+  startRound(): boolean {
+    // With flow control, each robot spaces its own rounds.
+    if (this.#groupSize === 1 || this.windows) return true;
+    if (monotonicNowMs() - this.#lastRoundMs < this.#link.spacingMs) return false;
+    this.#lastRoundMs = monotonicNowMs();
+    return true;
+  }
+
   /** Starts reading the inbox. Idempotent. */
   start(deliver: Deliver): void {
     if (this.#started) return;
     this.#started = true;
     const { group, reporter } = this.#context;
     const undelivered = reporter.counter("lost", "robot is down");
+    let lastSource: MessageSource | undefined;
     void this.#streams.start({
       message: (bytes, source, to = group) => {
-        // The ID of a stream entry starts with the time at which Redis stored it.
-        if (this.windows) recordTransfer(this.windows.download, bytes.length, parseInt(source, 10));
+        // Without flow control, only the delay matters, which is the same for a whole entry.
+        if (this.windows || source !== lastSource) {
+          // The ID of a stream entry starts with the time at which Redis stored it.
+          recordTransfer(this.#link.download, bytes.length, parseInt(source, 10));
+          lastSource = source;
+        }
         if (!this.#closed && !deliver(to, bytes, source)) undelivered.add(1);
       },
       malformed: (evidence, reason, source) => void this.quarantine.add(evidence, reason, source),
@@ -228,8 +251,8 @@ export class GroupNetwork {
   /** Applies a fault plan to further messages. Other components apply its process and store rules. */
   setPlan(plan: FaultPlan): void {
     const { run, generation } = this.#context;
-    const { seed } = run.config;
-    const linksMax = this.#groupSize > TRACKED_GROUP_SIZE_MAX ? 0 : LINKS_MAX;
+    const { seed, robots } = run.config;
+    const linksMax = this.#groupSize * robots > TRACKING_LINKS_MAX ? 0 : LINKS_MAX;
     this.#injector = new FaultInjector(plan, `${seed}:${generation}`, [], seed, linksMax);
     this.#firings = [];
     this.setPeers(this.#peers);
@@ -287,7 +310,7 @@ export class GroupNetwork {
     this.#heldBytes += length;
     const index = Math.ceil(dueMs / this.#slotMs);
     const slot = this.#wheel.get(index) ?? this.#addSlot(index);
-    if (slot.isImminent) this.#addUploading(length);
+    if (slot.isImminent) this.#link.uploadingBytes += length;
     let entries = slot.entries.get(group);
     if (entries === undefined) slot.entries.set(group, (entries = []));
     const countMax = label === undefined ? GROUPED_ENTRY_MESSAGES_MAX : ENTRY_MESSAGES_MAX;
@@ -311,22 +334,18 @@ export class GroupNetwork {
     return slot;
   }
 
-  #addUploading(bytes: number): void {
-    if (this.windows) this.windows.uploadingBytes += bytes;
-  }
-
   #append(group: RobotId, entries: readonly PendingEntry[], wasImminent: boolean): void {
     const count = entries.reduce((sum, entry) => sum + entry.count, 0);
     const bytes = entries.reduce((sum, entry) => sum + entry.bytes, 0);
     const startMs = monotonicNowMs();
     this.#sendingBytes += bytes;
-    if (!wasImminent) this.#addUploading(bytes);
+    if (!wasImminent) this.#link.uploadingBytes += bytes;
     const finished = entries.map((entry) => entry.finish());
     const sending = this.#streams.append(group, finished).finally(() => {
       this.#sending.delete(sending);
       this.#sendingBytes -= bytes;
-      this.#addUploading(-bytes);
-      if (this.windows) recordTransfer(this.windows.upload, bytes, startMs);
+      this.#link.uploadingBytes -= bytes;
+      recordTransfer(this.#link.upload, bytes, startMs);
       this.#heldBytes -= bytes;
       this.#heldMessages -= count;
     });

@@ -52,6 +52,12 @@ const GROUPED_READ_ENTRIES_MAX = 64;
 /** The same limit for an inbox with a history, whose entries hold at most 1 KiB of messages. */
 const HISTORY_READ_ENTRIES_MAX = 128;
 
+/**
+ * Part of a group's inbox that entries may still occupy after they are read: at most 16 entries. An
+ * acknowledgment takes as many Redis commands as a delivery, so a group does not send one per read.
+ */
+const GROUPED_UNACKNOWLEDGED_FRACTION = 1 / 64;
+
 /** Estimated encoding overhead per stream entry. */
 const ENTRY_OVERHEAD_BYTES = 128;
 /** Maximum number of bytes to keep from a malformed entry for debugging. */
@@ -176,7 +182,12 @@ export class RedisStreamsTransport implements Transport {
       inbox: this.#inboxOf(options.self),
       timeoutMs: options.readTimeoutMs,
       ...(options.delivery?.historyBytesMax && { entriesMax: HISTORY_READ_ENTRIES_MAX }),
-      ...(this.#grouped && { entriesMax: GROUPED_READ_ENTRIES_MAX }),
+      ...(this.#grouped && {
+        entriesMax: GROUPED_READ_ENTRIES_MAX,
+        unacknowledgedEntriesMax:
+          Math.min(this.#inboxEntriesMax, INBOX_ENTRIES_MAX_DEFAULT) *
+          GROUPED_UNACKNOWLEDGED_FRACTION,
+      }),
     });
   }
 

@@ -37,6 +37,8 @@ export interface StreamReaderOptions {
   readonly inbox: InboxArguments;
   /** Maximum number of entries per read. @default 512 */
   readonly entriesMax?: number;
+  /** Number of delivered entries that may wait for one shared acknowledgment. @default 0 */
+  readonly unacknowledgedEntriesMax?: number;
   /** Time after which a read triggers a reconnect, or `Infinity`. @default 3000 */
   readonly timeoutMs?: number | undefined;
 }
@@ -46,11 +48,13 @@ export class StreamReader {
   readonly #blocking: InboxClient;
   readonly #inbox: InboxArguments;
   readonly #entriesMax: number;
+  readonly #unacknowledgedEntriesMax: number;
   readonly #timeoutMs: number;
   #isBehind = false;
   #lastId = STREAM_START_ID;
   /** Whether to ask Redis where the unread entries begin, because it may have lost data. */
   #needsCursor = true;
+  #unacknowledgedEntries = 0;
   #unacknowledgedBytes = 0;
   #closed = false;
   #acknowledging: NodeJS.Immediate | undefined;
@@ -61,6 +65,7 @@ export class StreamReader {
     this.#blocking = withInboxScripts(options.blocking);
     this.#inbox = options.inbox;
     this.#entriesMax = options.entriesMax ?? READ_ENTRIES_MAX_DEFAULT;
+    this.#unacknowledgedEntriesMax = options.unacknowledgedEntriesMax ?? 0;
     this.#timeoutMs = options.timeoutMs ?? READ_TIMEOUT_MS_DEFAULT;
   }
 
@@ -82,7 +87,7 @@ export class StreamReader {
     clearImmediate(this.#acknowledging);
     this.#acknowledging = undefined;
     const bytes = this.#unacknowledgedBytes;
-    this.#unacknowledgedBytes = 0;
+    this.#unacknowledgedEntries = this.#unacknowledgedBytes = 0;
     return redis.hearsayAcknowledge(...this.#inbox, this.#lastId, bytes);
   }
 
@@ -90,7 +95,7 @@ export class StreamReader {
     this.#closed = true;
     this.#blocking.disconnect();
     await this.#loop;
-    if (this.#acknowledging !== undefined) this.#acknowledgeInBackground();
+    if (this.#unacknowledgedEntries > 0) this.#acknowledgeInBackground();
   }
 
   async #run(onEntry: (entry: StreamEntry) => void): Promise<void> {
@@ -152,6 +157,7 @@ export class StreamReader {
       for (const entry of entries) {
         if (this.#closed) break;
         this.#lastId = entry.id;
+        this.#unacknowledgedEntries += 1;
         this.#unacknowledgedBytes += entry.bodyBytes;
         onEntry(entry);
       }
@@ -160,6 +166,8 @@ export class StreamReader {
       this.#acknowledgeInBackground();
       throw error;
     }
+    // If no more entries arrive, the reader acknowledges these after its next empty read.
+    if (this.#unacknowledgedEntries <= this.#unacknowledgedEntriesMax) return;
     // Let the replies to these entries go out first.
     this.#acknowledging ??= setImmediate(() => this.#acknowledgeInBackground());
   }

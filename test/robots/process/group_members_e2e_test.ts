@@ -87,6 +87,13 @@ test("skips the ticks that arrive in the same turn of the event loop", async () 
   expect(sent).toHaveLength(2);
 });
 
+test("skips a round that the network does not allow yet", async () => {
+  const { network, tick } = await setUp();
+  vi.spyOn(network, "startRound").mockReturnValueOnce(false);
+  expect(await tick()).toEqual([]);
+  expect(await tick()).toEqual([r3, r4]);
+});
+
 test("holds a round during congestion, and abandons it when closed", async () => {
   const { members, network, sent } = await setUp();
   vi.spyOn(network, "isCongested", "get").mockReturnValue(true);

@@ -1,4 +1,5 @@
 /** Tests in virtual time how a process batches, delays, bounds and measures its messages. */
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { describe, expect, test, vi } from "vitest";
 
 import { describeRule } from "../../../lib/faults/describe.ts";
@@ -12,6 +13,7 @@ import type { Deliver, RobotMessage } from "../../../robots/process/group_networ
 import { NumberedRoster } from "../../../robots/redis/robot_names.ts";
 import type { RunConfig } from "../../../robots/redis/run_config.ts";
 import { RedisStreamsTransport } from "../../../robots/transport/redis_streams.ts";
+import { StreamReader } from "../../../robots/transport/stream_reader.ts";
 import { message, r1, r2 } from "../../cli/fixture.ts";
 import { eventually } from "../../support/eventually.ts";
 import { advance } from "../../support/virtual_time.ts";
@@ -209,7 +211,60 @@ describe("limits", () => {
   });
 });
 
+describe("spacing of rounds", () => {
+  test.each([
+    ["a group whose messages queue", "r1-r2", PAIRS, [0, 400], 4],
+    ["a group with a constant latency", "r1-r2", PAIRS, [400, 400], 12],
+    ["a group whose queue has drained", "r1-r2", PAIRS, [0, 400, 0, 0, 0, 0], 12],
+    ["a group with flow control", "r1-r2", { ...PAIRS, secret: LARGE_SECRET }, [0, 400], 12],
+    ["an ungrouped robot", "r1", {}, [0, 400], 12],
+  ])("%s starts rounds according to the delays", async (_, group, config, delaysMs, rounds) => {
+    const { network } = await setUp(group, config);
+    const start = vi.spyOn(RedisStreamsTransport.prototype, "start").mockResolvedValue();
+    network.start(() => true);
+    for (const [i, delayMs] of delaysMs.entries()) {
+      start.mock.lastCall![0].message(new Uint8Array(9), `${monotonicNowMs() - delayMs}-${i}`);
+    }
+    const ticks = Array.from({ length: 12 }, () => {
+      vi.advanceTimersByTime(100);
+      return network.startRound();
+    });
+    expect(ticks.filter(Boolean)).toHaveLength(rounds);
+  });
+});
+
 describe("receiving", () => {
+  test.each([
+    [1024, 2],
+    [2, 34],
+  ])(
+    "a group with an inbox of %i acknowledges 34 reads at most %i times",
+    async (inboxMax, count) => {
+      const { network, store, context, send, append } = await setUp("r1-r2", {
+        ...PAIRS,
+        inboxMax,
+      });
+      append.mockRestore();
+      // An idle reader also acknowledges, but on its own client, which it passes as an argument.
+      const acknowledge = vi.spyOn(StreamReader.prototype, "acknowledge");
+      let arrival = Promise.withResolvers<void>();
+      network.start(() => (arrival.resolve(), true));
+      for (let i = 0; i < 35; i++) {
+        if (i === 34)
+          expect(acknowledge.mock.calls.filter(([client]) => !client).length).toBeLessThanOrEqual(
+            count,
+          );
+        arrival = Promise.withResolvers();
+        send(0);
+        await advance(store.redis, 10);
+        await arrival.promise;
+        await nextTurn();
+      }
+      await network.close();
+      expect(await store.redis.xlen(store.keys.inbox(context.group))).toBe(0);
+    },
+  );
+
   test("measures downloads, and reports whatever does not reach a robot", async () => {
     const { network, events } = await setUp("r1", { secret: LARGE_SECRET });
     const start = vi.spyOn(RedisStreamsTransport.prototype, "start").mockResolvedValue();
