@@ -29,6 +29,13 @@ const STALL_ROUNDS = 20;
 const SLOW_LINK_BYTES_PER_SECOND = 25_000;
 const STALL_MS_MAX = 30_000;
 
+/**
+ * Restarts hold up `--wait-for-all` if nearly all robots have the secret, and the restarts since then
+ * exceed the remaining robots several times over.
+ */
+const NEARLY_ALL_FRACTION = 0.99;
+const RESTARTS_PER_STRAGGLER_MAX = 3;
+
 export interface Obstacle {
   /** A sentence for the user. */
   readonly reason: string;
@@ -67,6 +74,8 @@ export class ObstacleDetector {
   #best = { known: -1, sinceMs: 0 };
   /** The state of the tally when the sum of known words or the causes of a stall last changed. */
   #progress = { knownWords: -1, causes: "", sinceMs: 0, ticks: 0 };
+  /** The period in which nearly all robots, but never all, have had the whole secret. */
+  #nearlyAll: { sinceMs: number; restarts: number } | undefined;
   /** Cache for `#findExclusiveWords`, which decodes every share. */
   readonly #exclusiveWords = new Map<string, number[]>();
 
@@ -106,6 +115,11 @@ export class ObstacleDetector {
     }
     const effect = absent.length > 0 && this.#effectOfAbsence([...absent, ...lost], nowMs);
     if (effect) return this.#waitForHost(absent, effect, supervision);
+    if (this.#isHeldUpByRestarts(nowMs)) {
+      const reason =
+        "robots die faster than they recover, but --wait-for-all needs all of them at once";
+      return { reason, isFatal: false };
+    }
     const isBlocked = config.waitForAll ? tally.complete < config.robots : tally.complete === 0;
     if (!isStalled || !isBlocked || tally.missing > 0) return undefined;
     const transfer = restore ?? describeLoading(tally);
@@ -114,6 +128,24 @@ export class ObstacleDetector {
     const cause = silent.length > 0 ? `${describeSilence(silent)}; ` : "";
     const reason = `${NO_PROGRESS}the robots have stopped learning words (${cause}faults: ${faults})`;
     return { reason, isFatal: false };
+  }
+
+  #isHeldUpByRestarts(nowMs: number): boolean {
+    const { config, tally } = this.#run;
+    const stragglers = config.robots - tally.complete;
+    if (
+      !config.waitForAll ||
+      stragglers <= 0 ||
+      tally.complete < NEARLY_ALL_FRACTION * config.robots
+    ) {
+      this.#nearlyAll = undefined;
+      return false;
+    }
+    const period = (this.#nearlyAll ??= { sinceMs: nowMs, restarts: tally.restarts });
+    const restarts = tally.restarts - period.restarts;
+    return (
+      nowMs - period.sinceMs >= STALL_MS_MAX && restarts > RESTARTS_PER_STRAGGLER_MAX * stragglers
+    );
   }
 
   #describeRestore({ sharePieces = Infinity }: SupervisionState): string | undefined {

@@ -276,3 +276,25 @@ test("does not blame the faults for a stall right after a restore", () => {
   });
   expect(isStalled).toEqual([false, true, false, true]);
 });
+
+test.for([
+  { isHeldUp: true },
+  { isHeldUp: false, restarts: 15 },
+  { isHeldUp: false, robotsComplete: 1000 },
+  { isHeldUp: false, robotsComplete: 900, restarts: 1000 },
+  { isHeldUp: false, elapsedMs: 10_000 },
+  { isHeldUp: false, waitForAll: false },
+])("says when restarts hold up --wait-for-all: %j", (situation) => {
+  const { restarts = 16, robotsComplete = 995, elapsedMs = 30_000, waitForAll = true } = situation;
+  const config = { ...RUN_CONFIG, robots: 1000, robotsPerProcess: 1000, waitForAll };
+  const tally = new RunTally(groupNames(config), config);
+  const detector = new ObstacleDetector({ run: "demo", config, tally, shares: new Map() });
+  const supervision = { unattended: [], failed: [], plan: NO_FAULTS };
+  tally.apply({ ...ticked("r1-r1000", 8), robotsStarted: 1000, robotsComplete });
+  detector.diagnose(supervision, 0);
+  for (let i = 1; i <= restarts; i++)
+    tally.apply({ kind: "restarted", robot: `r${i}`, generation: 2 });
+  expect(detector.diagnose(supervision, elapsedMs)?.reason.includes("die faster") ?? false).toBe(
+    situation.isHeldUp,
+  );
+});
