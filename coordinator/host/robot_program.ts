@@ -16,7 +16,7 @@ import { RobotBundle } from "./robot_bundle.ts";
  */
 const ROBOTS_PER_SEMI_SPACE_MB = 2500;
 
-/** Limit on the semi-space. The messages in flight do not grow with the group beyond this size. */
+/** Largest semi-space. It holds the messages in flight, which backpressure limits in any group. */
 const SEMI_SPACE_MB_MAX = 64;
 
 /**

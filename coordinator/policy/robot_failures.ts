@@ -37,7 +37,7 @@ interface FailureHistory {
 export class RobotFailures {
   readonly #histories = new Map<RobotId, FailureHistory>();
 
-  /** The latest repeated failure of each robot, until it is acknowledged. */
+  /** The repeated failures that the host has not handled yet, at most one per robot. */
   get pending(): RepeatedFailure[] {
     return [...this.#histories.values()].flatMap(({ pending }) => pending ?? []);
   }
@@ -51,6 +51,7 @@ export class RobotFailures {
     return isRepeated;
   }
 
+  /** Removes a failure from {@linkcode pending}. */
   acknowledge(robot: RobotId): void {
     this.#historyOf(robot).pending = undefined;
   }
