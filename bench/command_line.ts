@@ -20,7 +20,9 @@ import { transfer } from "./mesh/transfer.ts";
 import { writes } from "./mesh/writes.ts";
 import { rateLimit } from "./rate_limit.ts";
 import { reconcile } from "./reconcile.ts";
-import { scale } from "./scale.ts";
+import { scaleRuns } from "./scale.ts";
+import { scaleProcesses, scaleRounds } from "./scale_groups.ts";
+import { scaleMillion } from "./scale_million.ts";
 import { scores } from "./scores.ts";
 import { sessions } from "./sessions.ts";
 import { simulatedHttp } from "./simulated_http.ts";
@@ -34,7 +36,10 @@ export const BENCHMARKS: readonly Benchmark[] = [
   hop,
   start,
   fileTransfer,
-  scale,
+  scaleRuns,
+  scaleMillion,
+  scaleProcesses,
+  scaleRounds,
   writes,
   nodes,
   loss,
@@ -65,7 +70,7 @@ Benchmarks:
 ${BENCHMARKS.map(helpLine).join("\n")}
 
 Options:
-  --all    run every benchmark, which takes about 40 minutes
+  --all    run every benchmark, which takes about an hour
   --quick  smoke test: use small sizes and record nothing
   --json   print one JSON object with every row instead of tables
   --help   show this help

@@ -19,8 +19,8 @@ const ROOT = join(import.meta.dirname, "..");
 
 const NAMES = BENCHMARKS.map(({ name }) => name);
 
-/** Timeout for one benchmark. The longest takes five to eight minutes. */
-const BENCHMARK_TIMEOUT_MS = 600_000;
+/** Timeout for one benchmark. The longest runs a million robots twice, in about ten minutes. */
+const BENCHMARK_TIMEOUT_MS = 1_500_000;
 
 interface Result extends Measurement {
   readonly name: string;

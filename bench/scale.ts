@@ -38,8 +38,8 @@ const QUICK_PLAN: typeof FULL_PLAN = {
 /** Number of robot processes, unless a measurement varies it. */
 const PROCESSES = 2;
 
-export const scale: Benchmark = {
-  name: "scale",
+export const scaleRuns: Benchmark = {
+  name: "scale:runs",
   description: "cost of real runs with up to 100,000 robots",
   page: "scale.md",
   async run(context) {
@@ -89,7 +89,7 @@ async function measure({ quick, progress }: BenchContext): Promise<ScaleResults>
 }
 
 /** Returns the CPU time of a run per robot. */
-const cpuUs = (run: RunCost): number => (1000 * run.cpuMs) / run.robots;
+export const cpuUs = (run: RunCost): number => (1000 * run.cpuMs) / run.robots;
 
 function largeRunRows({ largeRuns: { oneGroup, tenGroups, sharded } }: ScaleResults): Row[] {
   const meanBytes = sharded.trafficBytes / sharded.shards;

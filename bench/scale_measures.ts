@@ -12,16 +12,20 @@ import { type Layout, ScaleRun } from "./scale_run.ts";
 /** A process's peak memory is unavailable after it exits, so it is sampled this often. */
 const MEMORY_SAMPLE_MS = 50;
 
-/** Time after convergence for the last updates to drain and the JIT compiler to settle. */
-const WARM_UP_MS = 2000;
+/** Time between convergence and a measurement of ticks, in multiples of the measurement's length. */
+const WARM_UP_WINDOWS = 0.25;
+const WARM_UP_WINDOWS_PER_PROCESS = 0.08;
 
 /** Probes per heap measurement. Their median smooths out the messages in flight. */
 const HEAP_PROBES = 5;
 
 /** Totals of one run from launch to exit, including the coordinator and Redis. */
-export interface RunCost extends Layout {
+export interface RunCost extends Required<Layout> {
   readonly elapsedMs: number;
   readonly cpuMs: number;
+  readonly redisCpuMs: number;
+  /** Mean number of ticks per robot. */
+  readonly rounds: number;
   /** Sum of the peak resident set sizes of all processes. */
   readonly memoryBytes: number;
   readonly trafficBytes: number;
@@ -31,7 +35,7 @@ export interface RunCost extends Layout {
 }
 
 /** Costs per robot tick after convergence. */
-export interface TickCost extends Layout {
+export interface TickCost extends Required<Layout> {
   /** Achieved ticks per robot and second. */
   readonly rateHz: number;
   readonly robotCpuUs: number;
@@ -39,6 +43,9 @@ export interface TickCost extends Layout {
   /** CPU time of the robots, Redis and the coordinator. */
   readonly totalCpuUs: number;
   readonly trafficBytes: number;
+  /** Redis commands, including those inside scripts. */
+  readonly commands: number;
+  readonly messages: number;
 }
 
 export interface HeapSample {
@@ -58,15 +65,18 @@ export interface ScaleResults {
 }
 
 export function measureRun(layout: Layout): Promise<RunCost> {
-  return ScaleRun.use({ ...layout, isEndless: false }, async (run) => {
+  return ScaleRun.use({ ...layout, mode: "complete" }, async (run) => {
     const runCpuMs = (): number => exitedChildrenCpuMs() + sum(run.shards.pids.map(cpuMs));
     const before = { atMs: monotonicNowMs(), runCpuMs: runCpuMs(), machineCpuMs: machineCpuMs() };
-    const pids = [run.coordinatorPid, ...run.shards.pids, ...(await run.robotPids())];
+    const robotPids = await run.robotPids();
+    const pids = [run.coordinatorPid, ...run.shards.pids, ...robotPids];
     let peaks = pids.map(peakRssBytes);
     const sampler = setInterval(() => {
       peaks = pids.map((pid, i) => peakRssBytes(pid) || peaks[i]!);
     }, MEMORY_SAMPLE_MS);
-    const { robotsComplete, restarts } = await run.result().finally(() => clearInterval(sampler));
+    const { robotsComplete, restarts, ticks } = await run
+      .result()
+      .finally(() => clearInterval(sampler));
     if (restarts > 0) throw new Error(`cannot measure memory: ${restarts} processes restarted`);
     if (robotsComplete !== layout.robots)
       throw new Error(`only ${robotsComplete} of ${layout.robots} robots completed`);
@@ -75,7 +85,10 @@ export function measureRun(layout: Layout): Promise<RunCost> {
     return {
       ...layout,
       elapsedMs: monotonicNowMs() - before.atMs,
+      processes: robotPids.length,
       cpuMs: usedCpuMs,
+      redisCpuMs: sum(run.shards.pids.map(cpuMs)),
+      rounds: ticks / layout.robots,
       memoryBytes: sum(peaks),
       trafficBytes: sum(shardBytes),
       busiestShardBytes: Math.max(...shardBytes),
@@ -84,38 +97,51 @@ export function measureRun(layout: Layout): Promise<RunCost> {
   });
 }
 
-export function measureTicks(layout: Layout, windowMs: number): Promise<TickCost> {
-  return ScaleRun.use({ ...layout, isEndless: true }, async (run) => {
+export function measureTicks(layout: Required<Layout>, windowMs: number): Promise<TickCost> {
+  return ScaleRun.use({ ...layout, mode: "endless" }, async (run) => {
     const robotPids = await run.robotPids();
     const readCounters = async () => ({
       trafficBytes: sum(await run.shards.trafficBytes()),
+      commands: await run.shards.commands(),
       atMs: monotonicNowMs(),
       robotCpuUs: cpuUs(robotPids),
       redisCpuUs: cpuUs(run.shards.pids),
       totalCpuUs: cpuUs([...robotPids, ...run.shards.pids, run.coordinatorPid]),
     });
     await run.converged();
-    await sleep(WARM_UP_MS);
+    // Every process compiles its own hot code, so more processes take longer to reach a steady state.
+    await sleep(windowMs * (WARM_UP_WINDOWS + WARM_UP_WINDOWS_PER_PROCESS * layout.processes));
     const before = await readCounters();
     await sleep(windowMs);
     const after = await readCounters();
     // Read the events after the window, so that reading them does not count as traffic.
-    const ticks = await run.ticksBetween(before.atMs, after.atMs);
-    const perTick = (name: keyof typeof before): number => (after[name] - before[name]) / ticks;
+    const { ticked, sent } = await run.countBetween(before.atMs, after.atMs);
+    const perTick = (name: keyof typeof before): number => (after[name] - before[name]) / ticked;
     return {
       ...layout,
-      rateHz: (1000 * ticks) / (after.atMs - before.atMs) / layout.robots,
+      rateHz: (1000 * ticked) / (after.atMs - before.atMs) / layout.robots,
       robotCpuUs: perTick("robotCpuUs"),
       redisCpuUs: perTick("redisCpuUs"),
       totalCpuUs: perTick("totalCpuUs"),
       trafficBytes: perTick("trafficBytes"),
+      commands: perTick("commands"),
+      messages: sent / ticked,
     };
+  });
+}
+
+/** Returns the mean ticks per robot until all have the secret, if all start at the same time. */
+export function measureRounds(layout: Layout): Promise<number> {
+  return ScaleRun.use({ ...layout, mode: "paused" }, async (run) => {
+    await run.loaded();
+    await run.unpause();
+    return run.converged();
   });
 }
 
 /** Samples the heap at each of `timesMs` after launch, but not before convergence. */
 export function measureHeap(layout: Layout, timesMs: readonly number[]): Promise<HeapSample[]> {
-  return ScaleRun.use({ ...layout, isEndless: true }, async (run) => {
+  return ScaleRun.use({ ...layout, mode: "endless" }, async (run) => {
     const startedMs = monotonicNowMs();
     await run.converged();
     const samples: HeapSample[] = [];

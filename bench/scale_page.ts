@@ -41,9 +41,6 @@ const TABLE_METRICS: readonly Metric[] = [
   },
 ];
 
-/** The estimate is for this many robots at the default gossip rate. */
-const ESTIMATE = { robots: 1e6, ticksPerSecond: 1e7 };
-
 export function scalePage(results: ScaleResults): Omit<Measurement, "rows"> {
   const files = Object.entries(CHARTS);
   const images = files.map(([file, metrics]) => `![${chartTitle(metrics)}](${file})`);
@@ -56,7 +53,6 @@ export function scalePage(results: ScaleResults): Omit<Measurement, "rows"> {
       large: runTable(Object.values(results.largeRuns)),
       ticks: tickTable(Object.values(results.ticks)),
       heap: heapTable(results),
-      estimate: estimateTable(results),
     },
   };
 }
@@ -89,7 +85,7 @@ function chartTitle(metrics: readonly Metric[]): string {
   return `${metrics.map(({ title }) => title).join(" and ")} by number of robots and shards`;
 }
 
-function runTable(runs: readonly RunCost[]): string {
+export function runTable(runs: readonly RunCost[]): string {
   return numberTable(
     [
       "Robots",
@@ -130,32 +126,10 @@ function heapTable({ heap }: ScaleResults): string {
   );
 }
 
-function estimateTable({ ticks: { largest, manyProcesses }, heap }: ScaleResults): string {
-  const costs = [largest, manyProcesses];
-  const perSecond = (field: keyof TickCost, unit: string, divisor: number, totalUnit: string) =>
-    costs.map(({ [field]: cost }) => {
-      const total = figure((cost * ESTIMATE.ticksPerSecond) / divisor, 2);
-      return `${figure(cost)} ${unit} × 10⁷/s ≈ ${total} ${totalUnit}`;
-    });
-  const { bytesPerRobot } = heap.at(-1)!;
-  const heapGb = figure((bytesPerRobot * ESTIMATE.robots) / 1e9, 2);
-  return markdownTable(
-    [
-      "Estimate",
-      ...costs.map(
-        ({ robots, processes }) => `From ${figure(robots)} robots in ${processes} processes`,
-      ),
-    ],
-    [
-      ["Robot CPU", ...perSecond("robotCpuUs", "µs", 1e6, "cores")],
-      ["Redis CPU", ...perSecond("redisCpuUs", "µs", 1e6, "saturated shards")],
-      ["Redis traffic", ...perSecond("trafficBytes", "bytes", 1e9, "GB/s")],
-      ["Live heap", `${figure(bytesPerRobot / 1000)} kB × 10⁶ ≈ ${heapGb} GB`, "–"],
-    ],
-  );
-}
-
-function numberTable(header: readonly string[], rows: readonly (readonly number[])[]): string {
+export function numberTable(
+  header: readonly string[],
+  rows: readonly (readonly number[])[],
+): string {
   return markdownTable(
     header,
     rows.map((row) => row.map((value) => figure(value))),

@@ -51,6 +51,12 @@ export class RedisShards {
     });
   }
 
+  /** Returns the number of commands that all servers have run, including those inside scripts. */
+  async commands(): Promise<number> {
+    const stats = await Promise.all(this.#shards.map(({ redis }) => redis.info("stats")));
+    return sum(stats.map((text) => Number(/^total_commands_processed:(\d+)/m.exec(text)![1])));
+  }
+
   async stop(): Promise<void> {
     for (const { redis, server } of this.#shards) {
       redis.disconnect();

@@ -9,9 +9,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import type { RunResult } from "../coordinator/observe/run_result.ts";
+import type { HearsayEvent } from "../lib/events.ts";
 import { close, connect, whenReady } from "../robots/redis/connect.ts";
 import { EventReader } from "../robots/redis/event_stream.ts";
 import type { RunName } from "../robots/redis/keys.ts";
+import { groupCount } from "../robots/redis/robot_groups.ts";
 import { RunStore } from "../robots/redis/run_store.ts";
 import { sum } from "../tools/statistics.ts";
 import { waitFor } from "./poll.ts";
@@ -21,21 +23,27 @@ const CLI = join(import.meta.dirname, "../bin/hearsay.mjs");
 const HEAP_PROBE = new URL("scale_heap_probe.mjs", import.meta.url).href;
 const RUN = "scale" as RunName;
 
-/** Longer than any measurement. */
-const RUN_TIMEOUT_MS = 600_000;
+const MODE_FLAGS = {
+  /** The run ends when every robot has the secret. */
+  complete: ["--seed=1", "--wait-for-all"],
+  /** The robots keep gossiping after convergence instead of electing a winner. */
+  endless: ["--seed=1", "--timeout=1h", "--quiet-period=1h"],
+  /** The robots wait for {@linkcode ScaleRun.unpause}. Each run has another seed. */
+  paused: ["--control", "--bind=127.0.0.1:0"],
+};
 
 /** A run that emits no event for this long has stalled. */
 const EVENT_TIMEOUT_MS = 1000;
 
 export interface Layout {
   readonly robots: number;
-  readonly processes: number;
+  /** @default as many as `hearsay run` chooses */
+  readonly processes?: number;
   readonly shards: number;
 }
 
 export interface RunOptions extends Layout {
-  /** Whether the robots keep gossiping after convergence instead of electing a winner. */
-  readonly isEndless: boolean;
+  readonly mode: keyof typeof MODE_FLAGS;
 }
 
 export class ScaleRun {
@@ -89,33 +97,37 @@ export class ScaleRun {
   /** Waits until all robot processes have started and returns their PIDs. */
   robotPids(): Promise<number[]> {
     return this.#waitFor("the robots to start", async () => {
+      const run = await this.#store.describe();
       const pids = [...(await this.#store.roster()).values()].map(({ pid }) => pid).filter(Boolean);
-      return pids.length === this.#options.processes && pids;
+      return run !== undefined && pids.length === groupCount(run.config) && pids;
     });
   }
 
-  /** Waits until every robot knows the whole secret. */
-  async converged(): Promise<void> {
-    const reader = new EventReader(this.#store.redis, this.#store.keys);
-    const complete = new Set<string>();
-    await this.#waitFor("convergence", async () => {
-      for (const { robot, known, total } of await reader.read(EVENT_TIMEOUT_MS)) {
-        if (total && known === total) complete.add(robot);
-      }
-      return complete.size === this.#options.processes;
-    });
+  /** Waits until every process has loaded its robots. */
+  async loaded(): Promise<void> {
+    await this.#ticksUntilAll("the robots to load", ({ kind }) => kind === "started");
   }
 
-  /** Counts the robot ticks that were reported between two past times of the monotonic clock. */
-  async ticksBetween(fromMs: number, toMs: number): Promise<number> {
+  unpause(): Promise<void> {
+    return this.#store.unpause();
+  }
+
+  /** Waits until every robot knows the whole secret. Returns the mean ticks per robot until then. */
+  async converged(): Promise<number> {
+    const isComplete = ({ known, total }: HearsayEvent): boolean => !!total && known === total;
+    return (await this.#ticksUntilAll("convergence", isComplete)) / this.#options.robots;
+  }
+
+  /** Counts what the robots reported between two past times of the monotonic clock. */
+  async countBetween(fromMs: number, toMs: number): Promise<Record<"ticked" | "sent", number>> {
     const reader = new EventReader(this.#store.redis, this.#store.keys);
-    let ticks = 0;
+    const counts = { ticked: 0, sent: 0 };
     for (;;) {
       const events = await reader.read(EVENT_TIMEOUT_MS);
       const earlier = events.filter(({ atMs }) => atMs! < toMs);
-      if (earlier.length === 0) return ticks;
+      if (earlier.length === 0) return counts;
       for (const { kind, atMs, count } of earlier) {
-        if (kind === "ticked" && atMs! >= fromMs) ticks += count ?? 1;
+        if ((kind === "ticked" || kind === "sent") && atMs! >= fromMs) counts[kind] += count ?? 1;
       }
     }
   }
@@ -129,6 +141,24 @@ export class ScaleRun {
       return waitFor("the heap probe", async () => Number(await readFile(file, "utf8")));
     });
     return sum(await Promise.all(sizes));
+  }
+
+  /** Waits for a matching event from every process, and counts the ticks up to the last one. */
+  async #ticksUntilAll(
+    condition: string,
+    matches: (event: HearsayEvent) => boolean,
+  ): Promise<number> {
+    const { length: processes } = await this.robotPids();
+    const reader = new EventReader(this.#store.redis, this.#store.keys);
+    const matched = new Set<string>();
+    let ticks = 0;
+    await this.#waitFor(condition, async () =>
+      (await reader.read(EVENT_TIMEOUT_MS)).some((event) => {
+        if (event.kind === "ticked") ticks += event.count ?? 1;
+        return matches(event) && matched.add(event.robot).size === processes;
+      }),
+    );
+    return ticks;
   }
 
   /** Polls Redis, and fails with the run's log if the run fails first. */
@@ -150,20 +180,10 @@ export class ScaleRun {
   }
 }
 
-function runArguments({ robots, processes, isEndless }: RunOptions): string[] {
-  const settings = {
-    run: RUN,
-    seed: 1,
-    robots,
-    "robots-per-process": robots / processes,
-    timeout: `${RUN_TIMEOUT_MS}ms`,
-    "log-level": "error",
-  };
-  const flags = Object.entries(settings).map(([name, value]) => `--${name}=${value}`);
+function runArguments({ robots, processes, mode }: RunOptions): string[] {
   return [
-    "run",
-    "--json",
-    ...flags,
-    isEndless ? `--quiet-period=${RUN_TIMEOUT_MS}ms` : "--wait-for-all",
+    ...["run", "--json", "--log-level=error", `--run=${RUN}`, `--robots=${robots}`],
+    ...(processes === undefined ? [] : [`--robots-per-process=${robots / processes}`]),
+    ...MODE_FLAGS[mode],
   ];
 }

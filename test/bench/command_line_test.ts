@@ -14,8 +14,8 @@ it("runs only the headline benchmarks without arguments, which have at most 25 r
 });
 
 it("selects benchmarks by name, by group or with --all", () => {
-  expect(selected("checkers", "scale")).toEqual([
-    "scale",
+  expect(selected("checkers", "scale:runs")).toEqual([
+    "scale:runs",
     "checkers:register",
     "checkers:transactions",
     "checkers:public",

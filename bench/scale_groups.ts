@@ -1,0 +1,141 @@
+/**
+ * Measures what it costs to divide the same robots among more processes: CPU time and Redis
+ * commands in real runs, and rounds to converge in the simulator.
+ *
+ * @module
+ */
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { DEFAULT_SCENARIO, type Scenario } from "../lab/simulator/world/scenario.ts";
+import { simulate } from "../lab/simulator/world/simulate.ts";
+import type { Rule } from "../lib/faults/plan.ts";
+import { median, sum } from "../tools/statistics.ts";
+import { atMost, type Benchmark, type Row } from "./benchmark.ts";
+import { figure } from "./report.ts";
+import { interleave } from "./rounds.ts";
+import { measureRounds, measureTicks, type TickCost } from "./scale_measures.ts";
+import { numberTable } from "./scale_page.ts";
+
+const FULL_PLAN = { robots: 20_000, processes: 40, windowMs: 8000, runs: 3, seeds: 10 };
+const QUICK_PLAN = { robots: 1000, processes: 4, windowMs: 1000, runs: 1, seeds: 1 };
+
+/** Commands per second that carry no message: 4 polls of 5 commands, and 5 reports of about 7. */
+const FIXED_COMMANDS_HZ = 55;
+
+/** Duration of a simulated partition, which is long enough for each side to share what it has. */
+const PARTITION_MS = 1500;
+
+export const scaleProcesses: Benchmark = {
+  name: "scale:processes",
+  description: "cost of 20,000 robots in 2 and in 40 processes",
+  page: "scale.md",
+  async run({ quick, progress }) {
+    const { robots, processes, windowMs, runs } = quick ? QUICK_PLAN : FULL_PLAN;
+    const layout = (count: number) => ({ robots, processes: count, shards: 1 });
+    progress("ticks");
+    const few = await measureTicks(layout(2), windowMs);
+    const many = await measureTicks(layout(processes), windowMs);
+    progress("rounds to converge");
+    const rounds = await interleave(
+      runs,
+      { few: () => measureRounds(layout(2)), many: () => measureRounds(layout(processes)) },
+      { skipWarmUp: true },
+    );
+    const row = (label: string, unit: string, of: (cost: TickCost) => number): Row => ({
+      label,
+      ours: `${figure(of(many))}${unit}, ${processes} processes`,
+      baseline: `${figure(of(few))}${unit}, 2 processes`,
+      value: of(many) / of(few),
+      target: atMost(2),
+    });
+    const line = (cost: TickCost, samples: readonly number[]): number[] => [
+      cost.robots,
+      cost.processes,
+      cost.rateHz,
+      cost.totalCpuUs,
+      cost.commands / cost.messages,
+      median(samples),
+    ];
+    return {
+      rows: [
+        row("total CPU per tick, nothing subtracted", " us", (cost) => cost.totalCpuUs),
+        row(
+          `Redis commands per message, less ${FIXED_COMMANDS_HZ}/s per process`,
+          "",
+          (cost) => (cost.commands - FIXED_COMMANDS_HZ / processRateHz(cost)) / cost.messages,
+        ),
+      ],
+      sections: {
+        ticks: numberTable(
+          [
+            "Robots",
+            "Processes",
+            "Ticks per robot and second",
+            "Total CPU per tick (µs)",
+            "Redis commands per message",
+            "Rounds to converge",
+          ],
+          [line(few, rounds.few), line(many, rounds.many)],
+        ),
+      },
+    };
+  },
+};
+
+export const scaleRounds: Benchmark = {
+  name: "scale:rounds",
+  description: "simulated rounds of groups under loss and partitions",
+  page: "scale.md",
+  async run({ quick, progress }) {
+    const { robots, processes, seeds } = quick ? QUICK_PLAN : FULL_PLAN;
+    const size = robots / processes;
+    const rows: Row[] = [];
+    for (const [name, faults] of Object.entries(faultScenarios(robots, size))) {
+      progress(name);
+      const scenario = { ...DEFAULT_SCENARIO, robots, ...faults };
+      const uniform = await meanRounds(scenario, seeds);
+      const grouped = await meanRounds({ ...scenario, robotsPerProcess: size }, seeds);
+      rows.push({
+        label: `rounds, ${figure(robots)} robots, ${name}`,
+        ours: `${figure(grouped)}, ${processes} groups`,
+        baseline: `${figure(uniform)}, ungrouped`,
+        value: grouped / uniform,
+        target: atMost(1.15),
+      });
+    }
+    return { rows };
+  },
+};
+
+/** Returns the ticks per process and second. */
+function processRateHz({ rateHz, robots, processes }: TickCost): number {
+  return (rateHz * robots) / processes;
+}
+
+function faultScenarios(robots: number, groupSize: number): Record<string, Partial<Scenario>> {
+  const loss = (rate: number) => ({ plan: { rules: [{ kind: "loss", rate } as const] } });
+  const partition = (rule: Rule) => ({ plan: { rules: [rule] }, faultsMs: PARTITION_MS });
+  const cutOff = (count: number) =>
+    partition({ kind: "partition", groups: [[`r1-r${count}`], [`r${count + 1}-r${robots}`]] });
+  return {
+    "10% loss": loss(0.1),
+    "50% loss": loss(0.5),
+    "partition into random halves": partition({ kind: "halves" }),
+    "half of the groups cut off": cutOff(robots / 2),
+    "one group cut off": cutOff(groupSize),
+  };
+}
+
+async function meanRounds(scenario: Scenario, seeds: number): Promise<number> {
+  const samples: number[] = [];
+  for (let seed = 1; seed <= seeds; seed++) {
+    const { rounds } = simulate(
+      { ...scenario, seed: String(seed) },
+      { checked: false, untilConverged: true },
+    );
+    if (rounds === undefined) throw new Error(`robots did not converge with seed ${seed}`);
+    samples.push(rounds);
+    // Let Ctrl-C through.
+    await nextTurn();
+  }
+  return sum(samples) / seeds;
+}
