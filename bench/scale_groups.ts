@@ -18,9 +18,6 @@ import { numberTable } from "./scale_page.ts";
 const FULL_PLAN = { robots: 20_000, processes: 40, windowMs: 8000, runs: 3, seeds: 10 };
 const QUICK_PLAN = { robots: 1000, processes: 4, windowMs: 1000, runs: 1, seeds: 1 };
 
-/** Commands per second that carry no message: 4 polls of 5 commands, and 5 reports of about 7. */
-const FIXED_COMMANDS_HZ = 55;
-
 /** Duration of a simulated partition, which is long enough for each side to share what it has. */
 const PARTITION_MS = 1500;
 
@@ -31,6 +28,12 @@ export const scaleProcesses: Benchmark = {
   async run({ quick, progress }) {
     const { robots, processes, windowMs, runs } = quick ? QUICK_PLAN : FULL_PLAN;
     const layout = (count: number) => ({ robots, processes: count, shards: 1 });
+    progress("idle processes");
+    const idle = await measureTicks(
+      { ...layout(processes), robots: 2 * processes },
+      windowMs,
+      "idle",
+    );
     progress("ticks");
     const few = await measureTicks(layout(2), windowMs);
     const many = await measureTicks(layout(processes), windowMs);
@@ -40,13 +43,6 @@ export const scaleProcesses: Benchmark = {
       { few: () => measureRounds(layout(2)), many: () => measureRounds(layout(processes)) },
       { skipWarmUp: true },
     );
-    const row = (label: string, unit: string, of: (cost: TickCost) => number): Row => ({
-      label,
-      ours: `${figure(of(many))}${unit}, ${processes} processes`,
-      baseline: `${figure(of(few))}${unit}, 2 processes`,
-      value: of(many) / of(few),
-      target: atMost(2),
-    });
     const line = (cost: TickCost, samples: readonly number[]): number[] => [
       cost.robots,
       cost.processes,
@@ -56,14 +52,7 @@ export const scaleProcesses: Benchmark = {
       median(samples),
     ];
     return {
-      rows: [
-        row("total CPU per tick, nothing subtracted", " us", (cost) => cost.totalCpuUs),
-        row(
-          `Redis commands per message, less ${FIXED_COMMANDS_HZ}/s per process`,
-          "",
-          (cost) => (cost.commands - FIXED_COMMANDS_HZ / processRateHz(cost)) / cost.messages,
-        ),
-      ],
+      rows: costRows(idle, few, many),
       sections: {
         ticks: numberTable(
           [
@@ -105,6 +94,38 @@ export const scaleRounds: Benchmark = {
     return { rows };
   },
 };
+
+/** Compares each cost as it is, and after subtracting what an idle process costs. */
+function costRows(idle: TickCost, few: TickCost, many: TickCost): Row[] {
+  const row = (label: string, unit: string, of: (cost: TickCost) => number) => ({
+    label,
+    ours: `${figure(of(many))}${unit}, ${many.processes} processes`,
+    baseline: `${figure(of(few))}${unit}, ${few.processes} processes`,
+    value: of(many) / of(few),
+  });
+  const idleCpuUs = idle.totalCpuUs * processRateHz(idle);
+  const idleCommands = idle.commands * processRateHz(idle);
+  const netCpuUs = (cost: TickCost): number => cost.totalCpuUs - idleCpuUs / processRateHz(cost);
+  const netCommands = (cost: TickCost): number =>
+    (cost.commands - idleCommands / processRateHz(cost)) / cost.messages;
+  const target = atMost(2);
+  return [
+    row("CPU per tick", " us", (cost) => cost.totalCpuUs),
+    {
+      ...row(`CPU per tick, less ${figure(idleCpuUs / 1000)} ms/s per process`, " us", netCpuUs),
+      target,
+    },
+    row("Redis commands per message", "", (cost) => cost.commands / cost.messages),
+    {
+      ...row(
+        `Redis commands per message, less ${figure(idleCommands)}/s per process`,
+        "",
+        netCommands,
+      ),
+      target,
+    },
+  ];
+}
 
 /** Returns the ticks per process and second. */
 function processRateHz({ rateHz, robots, processes }: TickCost): number {

@@ -28,6 +28,8 @@ const MODE_FLAGS = {
   complete: ["--seed=1", "--wait-for-all"],
   /** The robots keep gossiping after convergence instead of electing a winner. */
   endless: ["--seed=1", "--timeout=1h", "--quiet-period=1h"],
+  /** Every message is dropped, which leaves only polling, reports and supervision. */
+  idle: ["--seed=1", "--timeout=1h", "--loss=1"],
   /** The robots wait for {@linkcode ScaleRun.unpause}. Each run has another seed. */
   paused: ["--control", "--bind=127.0.0.1:0"],
 };
