@@ -7,11 +7,15 @@ import { sum } from "../../tools/statistics.ts";
 
 const SEEDS = 20;
 
-function roundsBySeed(settings: Partial<Scenario>): number[] {
-  return Array.from({ length: SEEDS }, (_, seed) => {
+function totalsOf(settings: Partial<Scenario>): { rounds: number; events: number } {
+  const runs = Array.from({ length: SEEDS }, (_, seed) => {
     const scenario = { ...DEFAULT_SCENARIO, robots: 1000, seed: String(seed), ...settings };
-    return simulate(scenario, { checked: false, untilConverged: true }).rounds ?? NaN;
+    return simulate(scenario, { checked: false, untilConverged: true });
   });
+  return {
+    rounds: sum(runs.map(({ rounds }) => rounds ?? NaN)),
+    events: sum(runs.map(({ events }) => events)),
+  };
 }
 
 test.for<Rule>([
@@ -22,7 +26,7 @@ test.for<Rule>([
   { kind: "partition", groups: [["r1-r25"], ["r26-r1000"]], untilMs: 1000 },
 ])("40 groups need about as many rounds as ungrouped robots with %j", (rule) => {
   const plan = { rules: [rule] };
-  const [grouped, uniform] = [roundsBySeed({ plan, robotsPerProcess: 25 }), roundsBySeed({ plan })];
-  expect(grouped).not.toEqual(uniform);
-  expect(sum(grouped) / sum(uniform)).toBeLessThan(1.15);
+  const [grouped, uniform] = [totalsOf({ plan, robotsPerProcess: 25 }), totalsOf({ plan })];
+  expect(grouped.events).not.toBe(uniform.events);
+  expect(grouped.rounds / uniform.rounds).toBeLessThan(1.15);
 });
