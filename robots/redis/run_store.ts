@@ -95,6 +95,11 @@ if tonumber(redis.call('HGET', KEYS[1], ARGV[1]) or 0) < tonumber(ARGV[2]) then
 end
 ${EXPIRE_FIRST_KEY}`;
 
+/** Sets a roster entry unless the stored generation, its `boot` field, is above ARGV[3]. */
+const SET_ROSTER_SCRIPT = `
+local stored = string.match(redis.call('HGET', KEYS[1], ARGV[1]) or '', '"boot":(%d+)')
+if tonumber(stored or 0) <= tonumber(ARGV[3]) then redis.call('HSET', KEYS[1], ARGV[1], ARGV[2]) end`;
+
 /** Stores a fault plan if the stored version is still ARGV[1]. */
 const REPLACE_PLAN_SCRIPT = `
 if (redis.call('HGET', KEYS[1], 'version') or '') ~= ARGV[1] then return 0 end
@@ -463,9 +468,13 @@ export class RunStore {
     return json && decodeRosterEntry(json.toString());
   }
 
+  /**
+   * Stores a robot's entry, unless the roster has one of a later generation. A slow host may report
+   * its process only after another host has taken the robot over.
+   */
   async setRoster(robot: RobotId, entry: RosterEntry): Promise<void> {
     await this.#write(this.keys.roster, (steps, key) =>
-      steps.hset(key, robot, encodeRosterEntry(entry)),
+      steps.eval(SET_ROSTER_SCRIPT, 1, key, robot, encodeRosterEntry(entry), entry.generation),
     );
   }
 

@@ -506,3 +506,14 @@ test("supersede() deletes the inboxes and leases of the previous run", async () 
   await new RunStore(redis, store.run).supersede();
   expect(await redis.exists(keys.inbox(R1), keys.lease(R1))).toBe(0);
 });
+
+test("a slow host cannot overwrite the roster entry of a later generation", async () => {
+  const store = await freshStore();
+  const successor = { ...RUNNING, host: "successor", generation: 10 };
+  await store.redis.hset(store.keys.roster, R1, "edited by hand");
+  await store.setRoster(R1, successor);
+  await store.setRoster(R1, { ...RUNNING, generation: 9 });
+  expect(await store.rosterEntry(R1)).toEqual(successor);
+  await store.setRoster(R1, { ...successor, state: "stopped" });
+  expect(await store.rosterEntry(R1)).toMatchObject({ state: "stopped" });
+});
