@@ -456,13 +456,14 @@ export class Host {
     const { robot } = record;
     const lastGeneration = (await this.#store.rosterEntry(robot))?.generation ?? 0;
     const members = membersOf(robot);
-    const [generation] = await Promise.all([
-      this.#store.nextGeneration(robot, Math.max(record.generation, lastGeneration)),
-      this.#cacheShares(members),
-      this.#barrier.withdraw(robot),
-    ]);
+    const isCanceled = (): boolean => this.#robots.isOver || record.state === "superseded";
+    record.generation = Math.max(record.generation, lastGeneration);
+    await Promise.all([this.#cacheShares(members), this.#barrier.withdraw(robot)]);
+    if (isCanceled()) return;
+    // This step comes last, so that a retry of the others does not look like a restart.
+    const generation = await this.#store.nextGeneration(robot, record.generation);
     record.generation = generation;
-    if (this.#robots.isOver || record.state === "superseded") return;
+    if (isCanceled()) return;
     const shareCount = members.filter((member) => this.#shares.has(member)).length;
     const settings = {
       redisUrl,

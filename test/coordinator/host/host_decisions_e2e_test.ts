@@ -523,6 +523,16 @@ describe("exits", () => {
     expect((await store.describe())?.state).toBe(state);
   });
 
+  test("uses up no generation for an attempt that fails while loading the shares", async () => {
+    const { start, backoff, request, store } = await setUp();
+    backoff.mockReturnValue(0);
+    await start();
+    vi.spyOn(RunStore.prototype, "shares").mockRejectedValueOnce(new Error("Command timed out"));
+    await request(r1);
+    await eventually(async () => (await store.rosterEntry(r1))?.state === "running");
+    expect(await store.lastGeneration(r1)).toBe(1);
+  });
+
   test("gives up on a robot that it cannot spawn, and continues with the others", async () => {
     const { host, start, backoff, request, reaches, logged, jobs, redis, keys } = await setUp(
       {},
