@@ -89,7 +89,10 @@ export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs
       ? [field("copy", displayPath(result.copy))]
       : []),
     field("sha256", result.sha256 ?? "none"),
-    field("time", `${formatDuration(result.elapsedMs)} (${formatDuration(wallMs)} total)`),
+    field(
+      "time",
+      `${formatDuration(result.elapsedMs)} (${formatDuration(wallMs)} ${wallMs < result.elapsedMs ? "with this coordinator" : "total"})`,
+    ),
     field(
       "converged",
       convergedMs === null ? NEVER_CONVERGED : `after ${formatDuration(convergedMs)}`,

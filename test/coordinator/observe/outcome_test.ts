@@ -74,6 +74,12 @@ test("formats the summary of a successful run", () => {
   ]);
 });
 
+test("does not call the time of a coordinator that attached late the total", () => {
+  expect(draw({ result: { ...RESULT, elapsedMs: 34_000 } })).toContain(
+    "   time       34 s (3 s with this coordinator)",
+  );
+});
+
 test("lists the faults that hit processes", () => {
   expect(draw({ processFaults: [["crash", 5]] })).toContain(
     "   faults     234 lost · 1 duplicated · 2 delayed · ×5 crash",
