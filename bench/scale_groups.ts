@@ -43,14 +43,6 @@ export const scaleProcesses: Benchmark = {
       { few: () => measureRounds(layout(2)), many: () => measureRounds(layout(processes)) },
       { skipWarmUp: true },
     );
-    const line = (cost: TickCost, samples: readonly number[]): number[] => [
-      cost.robots,
-      cost.processes,
-      cost.rateHz,
-      cost.totalCpuUs,
-      cost.commands / cost.messages,
-      median(samples),
-    ];
     return {
       rows: costRows(idle, few, many),
       sections: {
@@ -63,7 +55,7 @@ export const scaleProcesses: Benchmark = {
             "Redis commands per message",
             "Rounds to converge",
           ],
-          [line(few, rounds.few), line(many, rounds.many)],
+          [tableRow(few, rounds.few), tableRow(many, rounds.many)],
         ),
       },
     };
@@ -94,6 +86,11 @@ export const scaleRounds: Benchmark = {
     return { rows };
   },
 };
+
+function tableRow(cost: TickCost, rounds: readonly number[]): number[] {
+  const { robots, processes, rateHz, totalCpuUs, commands, messages } = cost;
+  return [robots, processes, rateHz, totalCpuUs, commands / messages, median(rounds)];
+}
 
 /** Compares each cost as it is, and after subtracting what an idle process costs. */
 function costRows(idle: TickCost, few: TickCost, many: TickCost): Row[] {
@@ -133,8 +130,6 @@ function processRateHz({ rateHz, robots, processes }: TickCost): number {
 }
 
 function faultScenarios(robots: number, groupSize: number): Record<string, Partial<Scenario>> {
-  const loss = (rate: number) => ({ plan: { rules: [{ kind: "loss", rate } as const] } });
-  const partition = (rule: Rule) => ({ plan: { rules: [rule] }, faultsMs: PARTITION_MS });
   const cutOff = (count: number) =>
     partition({ kind: "partition", groups: [[`r1-r${count}`], [`r${count + 1}-r${robots}`]] });
   return {
@@ -144,6 +139,14 @@ function faultScenarios(robots: number, groupSize: number): Record<string, Parti
     "half of the groups cut off": cutOff(robots / 2),
     "one group cut off": cutOff(groupSize),
   };
+}
+
+function loss(rate: number): Partial<Scenario> {
+  return { plan: { rules: [{ kind: "loss", rate }] } };
+}
+
+function partition(rule: Rule): Partial<Scenario> {
+  return { plan: { rules: [rule] }, faultsMs: PARTITION_MS };
 }
 
 async function meanRounds(scenario: Scenario, seeds: number): Promise<number> {

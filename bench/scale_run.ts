@@ -116,7 +116,6 @@ export class ScaleRun {
 
   /** Waits until every robot knows the whole secret. Returns the mean ticks per robot until then. */
   async converged(): Promise<number> {
-    const isComplete = ({ known, total }: HearsayEvent): boolean => !!total && known === total;
     return (await this.#ticksUntilAll("convergence", isComplete)) / this.#options.robots;
   }
 
@@ -182,9 +181,17 @@ export class ScaleRun {
   }
 }
 
+function isComplete({ known, total }: HearsayEvent): boolean {
+  return Boolean(total) && known === total;
+}
+
 function runArguments({ robots, processes, mode }: RunOptions): string[] {
   return [
-    ...["run", "--json", "--log-level=error", `--run=${RUN}`, `--robots=${robots}`],
+    "run",
+    "--json",
+    "--log-level=error",
+    `--run=${RUN}`,
+    `--robots=${robots}`,
     ...(processes === undefined ? [] : [`--robots-per-process=${robots / processes}`]),
     ...MODE_FLAGS[mode],
   ];
