@@ -70,6 +70,11 @@ export class RunMonitor {
   readonly #backlogs: Backlogs | undefined;
   readonly #liveness: Liveness;
   readonly #hosts = new HostLiveness(LEASE_MS);
+  /**
+   * The clock for host heartbeats, which advances only with each check. A stall of this process also
+   * stalls its own host, which would look dead on a real clock.
+   */
+  #supervisedMs = 0;
   readonly #obstacles: ObstacleDetector;
   /** The obstacle that the event stream holds, or `undefined` if Redis may have lost it. */
   #reportedObstacle: string | undefined = "";
@@ -304,10 +309,11 @@ export class RunMonitor {
       store.faults(),
       store.sharePieces.count(),
     ]);
+    this.#supervisedMs += SUPERVISION_MS;
     let capacity = 0;
     for (const [id, json] of Object.entries(hosts)) {
       const host = JSON.parse(json) as RegisteredHost & { beat: number };
-      if (!this.#hosts.isAlive(id, host.beat, monotonicNowMs())) continue;
+      if (!this.#hosts.isAlive(id, host.beat, this.#supervisedMs)) continue;
       // A host that is pinned to a robot has room for that one only.
       capacity += host.robot === undefined ? host.capacity : 1;
     }

@@ -190,7 +190,10 @@ describe("supervision", () => {
         failed: [],
         isQueuePaused: false,
       });
-      await poll(4000);
+      // A stall of the coordinator says nothing about the host.
+      await poll(9000);
+      expect(diagnose.mock.lastCall![0].unattended).toEqual(unattended);
+      for (let i = 0; i < 5; i++) await poll(600);
       expect(diagnose.mock.lastCall![0].unattended).toEqual([r1, r2]);
     },
   );
