@@ -517,7 +517,8 @@ export class Host {
     // These crashes would happen on any machine.
     const isInevitable = exit.error === INJECTED_CRASH || exit.code === EXIT_PANIC;
     if (hasFailedToStart) this.#countFailedStart(record.robot, cause);
-    else if (hasCrashed && !isInevitable) this.#failures.record(record.robot, "crash", cause);
+    else if (hasCrashed && !isInevitable)
+      this.#failures.record(record.robot, "crash", cause, monotonicNowMs());
     if (exit.wasFrozen) {
       const warning = "warning: its process was frozen, so its host killed it";
       this.#report(record.robot, child.generation, "hindered", warning).catch(() => {});
@@ -552,7 +553,8 @@ export class Host {
   }
 
   #countFailedStart(robot: RobotId, error: string): void {
-    if (this.#failures.record(robot, "start", error)) this.#reportStartError(robot, error);
+    if (this.#failures.record(robot, "start", error, monotonicNowMs()))
+      this.#reportStartError(robot, error);
   }
 
   /**
@@ -639,6 +641,7 @@ export class Host {
   async #balance(slots: readonly RobotId[]): Promise<void> {
     // A late heartbeat would register a host that is leaving.
     if (this.#closed) return;
+    this.#failures.expire(monotonicNowMs());
     // A failure during the heartbeat is not reflected in its result, so it waits for the next one.
     const failures = this.#failures.pending;
     const running = this.#robots.children.flatMap((child) => (child.hasJoined ? child.robot : []));

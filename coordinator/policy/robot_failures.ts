@@ -5,6 +5,7 @@
  * @module
  */
 import type { RobotId } from "../../lib/ids.ts";
+import { NOT_RESPONDING } from "../../robots/redis/errors.ts";
 
 /**
  * Number of consecutive failed starts of a robot after which the host reports the error and leaves
@@ -17,6 +18,13 @@ const FAILED_STARTS_MAX = 2;
  * hosts. The cause may be this machine, for example if it has too little memory.
  */
 const CRASHES_MAX = 3;
+
+/**
+ * Time after which a host accepts robots again if their starts failed because Redis did not respond.
+ * A host without robots could never show that its link has recovered. Each attempt takes a robot
+ * from a healthy host, so attempts must be rare.
+ */
+const OUTAGE_RETRY_MS = 30_000;
 
 /** Whether a process failed before it had joined the run, or afterward. */
 export type RobotFailureKind = "start" | "crash";
@@ -31,6 +39,8 @@ interface FailureHistory {
   readonly counts: Record<RobotFailureKind, number>;
   /** The warning that was last reported, so that retries do not repeat it. */
   readonly warnings: Partial<Record<RobotFailureKind, string | undefined>>;
+  /** The time at which the failed starts are forgotten, if an outage caused the latest one. */
+  retryAtMs?: number | undefined;
   pending?: RepeatedFailure | undefined;
 }
 
@@ -43,8 +53,10 @@ export class RobotFailures {
   }
 
   /** Counts a failure, and returns whether the robot has now failed repeatedly. */
-  record(robot: RobotId, kind: RobotFailureKind, cause: string): boolean {
+  record(robot: RobotId, kind: RobotFailureKind, cause: string, nowMs: number): boolean {
     const history = this.#historyOf(robot);
+    if (kind === "start")
+      history.retryAtMs = cause.includes(NOT_RESPONDING) ? nowMs + OUTAGE_RETRY_MS : undefined;
     const isRepeated =
       ++history.counts[kind] >= (kind === "start" ? FAILED_STARTS_MAX : CRASHES_MAX);
     if (isRepeated) history.pending = { robot, kind, cause };
@@ -60,6 +72,13 @@ export class RobotFailures {
   joined(robot: RobotId): void {
     this.#historyOf(robot).counts.start = 0;
     this.setWarning(robot, "start", undefined);
+  }
+
+  /** Forgets the failed starts that were due to an outage some time ago. */
+  expire(nowMs: number): void {
+    for (const { counts, retryAtMs = Infinity } of this.#histories.values()) {
+      if (nowMs >= retryAtMs) counts.start = 0;
+    }
   }
 
   /** Records the latest warning about a robot, and returns whether it differs from the one before. */

@@ -101,10 +101,12 @@ export function rejectionReason(error: unknown): string | undefined {
   return REJECTIONS.find(([pattern]) => pattern.test(line))?.[1];
 }
 
+export const NOT_RESPONDING = "Redis is not responding";
+
 /** Returns a message for the user if `error` is how ioredis reports an outage, or else `undefined`. */
 export function outageReason(error: unknown): string | undefined {
   const isMatch = error instanceof Error && CLIENT_OUTAGE.test(error.message);
-  return isMatch ? "Redis is not responding" : undefined;
+  return isMatch ? NOT_RESPONDING : undefined;
 }
 
 /** Returns the text to show to the user for an error that may come from a Redis command. */

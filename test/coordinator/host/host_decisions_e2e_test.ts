@@ -533,6 +533,28 @@ describe("exits", () => {
     expect(await store.lastGeneration(r1)).toBe(1);
   });
 
+  test.for([
+    ["Command timed out", undefined],
+    ["no memory", 0],
+  ] as const)(
+    "some time after two starts failed with %j, its proven capacity is %j",
+    async ([error, capacity]) => {
+      const { start, backoff, request, poll, heartbeats } = await setUp();
+      backoff.mockReturnValueOnce(0).mockReturnValue(LONG_MS);
+      await start();
+      vi.spyOn(RunStore.prototype, "shares").mockRejectedValue(new Error(error));
+      await request(r1);
+      await eventually(async () => {
+        await request(r1);
+        return heartbeats.mock.lastCall![1] === 0;
+      });
+      await poll(10_000);
+      expect(heartbeats.mock.lastCall![1]).toBe(0);
+      await poll(21_000);
+      expect(heartbeats.mock.lastCall![1]).toBe(capacity);
+    },
+  );
+
   test("gives up on a robot that it cannot spawn, and continues with the others", async () => {
     const { host, start, backoff, request, reaches, logged, jobs, redis, keys } = await setUp(
       {},

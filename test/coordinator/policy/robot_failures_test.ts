@@ -13,10 +13,10 @@ test.for([
   "a %s failure counts as repeated from occurrence %i on",
   ([kind, times, capacity, capacityAfterJoin]) => {
     const failures = new RobotFailures();
-    for (let i = 1; i < times; i++) expect(failures.record(r1, kind, "early")).toBe(false);
-    expect(failures.record(r2, kind, "other")).toBe(false);
+    for (let i = 1; i < times; i++) expect(failures.record(r1, kind, "early", 0)).toBe(false);
+    expect(failures.record(r2, kind, "other", 0)).toBe(false);
     expect([failures.pending, failures.provenCapacity([r1, r2])]).toEqual([[], undefined]);
-    expect(failures.record(r1, kind, "late")).toBe(true);
+    expect(failures.record(r1, kind, "late", 0)).toBe(true);
     expect(failures.pending).toEqual([{ robot: r1, kind, cause: "late" }]);
     failures.acknowledge(r1);
     expect([failures.pending, failures.provenCapacity([r1, r2])]).toEqual([[], capacity]);
