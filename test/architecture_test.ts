@@ -48,9 +48,11 @@ describe("project architecture", () => {
   });
 
   it("has a row in the table for every directory that the package is built from", () => {
-    const config = readFileSync(join(ROOT, "tsconfig.package.json"), "utf8");
+    const config = readFileSync(join(ROOT, "tools/tsconfig.package.json"), "utf8");
     const built = JSON.parse(/"include": (\[.*?\])/s.exec(config)![1]!) as string[];
-    expect(SOURCES.toSorted()).toEqual([...built, "proto"].sort());
+    expect(SOURCES.toSorted()).toEqual(
+      [...built.map((path) => path.replace("../", "")), "proto"].sort(),
+    );
   });
 
   it("has every directory and layer that the table names", () => {

@@ -85,7 +85,7 @@ describe.each(pages)("%s", (page) => {
   });
 
   it("every environment variable mentioned in the docs is used by the code or a Compose file", () => {
-    const compose = read("docker-compose.yml") + read("docker-compose.remote.yml");
+    const compose = read("docker-compose.yml") + read("deploy/compose.remote.yml");
     const named = new Set(text.match(/\bHEARSAY_[A-Z_]*[A-Z]\b/g));
     const unknown = [...named].filter((name) => {
       if (sources.includes(name) || compose.includes(name)) return false;

@@ -34,7 +34,7 @@ jobs:
           BASE_PATH: ${{ steps.pages.outputs.base_path }}
       - uses: actions/upload-pages-artifact@v4
         with:
-          path: site/.vitepress/dist
+          path: tools/site/.vitepress/dist
 
   deploy:
     needs: build

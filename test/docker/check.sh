@@ -209,7 +209,7 @@ scale() {
 }
 
 cluster() {
-  export COMPOSE_FILE=docker-compose.yml:docker-compose.cluster.yml HEARSAY_REDIS_PASSWORD=$PASSWORD
+  export COMPOSE_FILE=docker-compose.yml:deploy/compose.cluster.yml HEARSAY_REDIS_PASSWORD=$PASSWORD
   win "up with the cluster override" --scale robot=3
   redis cluster info >"$log"
   grep -q cluster_size:3 "$log" || fail "the cluster does not have three primaries"
@@ -221,7 +221,7 @@ two_machines() {
   # A second project stands in for the second machine. It reaches Redis through the published port.
   HEARSAY_REDIS_BIND=$(docker network inspect bridge --format '{{(index .IPAM.Config 0).Gateway}}')
   export HEARSAY_REDIS_BIND
-  local remote=(-f docker-compose.yml -f docker-compose.remote.yml)
+  local remote=(-f docker-compose.yml -f deploy/compose.remote.yml)
   if compose "${remote[@]}" config >"$log" 2>&1; then fail "Redis was published without a password"; fi
   grep -q HEARSAY_REDIS_PASSWORD "$log" || fail "the error does not name the missing variable"
 

@@ -39,10 +39,10 @@ interface Pod {
 }
 
 const read = (path: string): string => readFileSync(join(PACKAGE_ROOT, path), "utf8");
-const kustomization = parse(read("kubernetes/kustomization.yml"));
-const settings = parseEnv(read("kubernetes/settings.env")) as Record<string, string>;
+const kustomization = parse(read("deploy/kubernetes/kustomization.yml"));
+const settings = parseEnv(read("deploy/kubernetes/settings.env")) as Record<string, string>;
 const workloads = (kustomization.resources as string[])
-  .map((file) => `kubernetes/${file}`)
+  .map((file) => `deploy/kubernetes/${file}`)
   .concat("docs/examples/deployment/kubernetes.yml")
   .flatMap((path) => parseAllDocuments(read(path)).map((document) => document.toJS()))
   .filter(({ spec }) => spec?.template !== undefined);

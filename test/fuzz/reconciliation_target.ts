@@ -64,7 +64,7 @@ export const reconciliation: Target = async (sim, mutator) => {
       try {
         mutator.pick(victims).write(1);
       } catch (error) {
-        // A peer can use up the sequence numbers or totals of these types; see SECURITY.md.
+        // A peer can use up the sequence numbers or totals of these types; see docs/SECURITY.md.
         if (!(error instanceof InvalidValueError)) throw error;
       }
     },

@@ -4,14 +4,14 @@
 #
 #   IMAGE=registry.example.com/hearsay:0.1.0 test/kubernetes/check.sh disruptions scores
 #
-# The cluster must be able to run IMAGE, by default the one in kubernetes/kustomization.yml.
+# The cluster must be able to run IMAGE, by default the one in deploy/kubernetes/kustomization.yml.
 # `disruptions` briefly cordons two nodes, one at a time, and evicts only its own pods.
 # It requests 7 GiB of memory. `scores` needs a default storage class.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
 SECTIONS=(basics disruptions groups own_redis scores)
-IMAGE=${IMAGE:-$(sed -n 's/.*newName: \(.*\), newTag: \(.*\) }/\1:\2/p' kubernetes/kustomization.yml)}
+IMAGE=${IMAGE:-$(sed -n 's/.*newName: \(.*\), newTag: \(.*\) }/\1:\2/p' deploy/kubernetes/kustomization.yml)}
 # Guards against hangs only. Pulling an image can take minutes.
 TIMEOUT_SECONDS=600
 # Contains every character that is special in a URL, a shell or redis.conf.
@@ -48,7 +48,7 @@ edit() { sed "${@:2}" "$1" >"$1.new" && mv "$1.new" "$1"; } # `sed -i` is not po
 configure() { # Copies the manifests. The arguments replace or add settings.
   local setting
   rm -rf "$manifests"
-  cp -R kubernetes "$manifests"
+  cp -R deploy/kubernetes "$manifests"
   edit "$manifests/kustomization.yml" "s|newName: .* }|newName: \"${IMAGE%:*}\", newTag: \"${IMAGE##*:}\" }|"
   for setting in "$@"; do
     edit "$manifests/settings.env" "/^${setting%%=*}=/d"
@@ -245,7 +245,7 @@ section_own_redis() {
   printf 'HEARSAY_REDIS=redis://own-redis?cluster\nHEARSAY_REDIS_PASSWORD=%s\n' "$PASSWORD" >"$manifests/redis.env"
   kubectl create secret generic own-redis --from-env-file "$manifests/redis.env"
   sed -e 's/hearsay-redis/own-redis/g' -e "s|image: hearsay|image: $IMAGE|" \
-    -e 's/save ""/cluster-enabled yes/' kubernetes/redis.yml >"$scratch/cluster.yml"
+    -e 's/save ""/cluster-enabled yes/' deploy/kubernetes/redis.yml >"$scratch/cluster.yml"
   kubectl apply --server-side -f "$scratch/cluster.yml" >/dev/null
   kubectl scale deployment/own-redis --replicas 3
   roll_out deployment/own-redis

@@ -1,6 +1,6 @@
 /**
- * Serves or builds the documentation site. VitePress reads site/content/, which this script fills
- * with the project's Markdown, the playground, and references generated from `--help` and the
+ * Serves or builds the documentation site. VitePress reads tools/site/content/, which this script
+ * fills with the project's Markdown, the playground, and references generated from `--help` and the
  * docstrings.
  *
  * @module
@@ -31,7 +31,7 @@ interface SidebarItem {
 }
 
 const PORT_DEFAULT = 5173;
-const SITE = join(ROOT, "site");
+const SITE = join(ROOT, "tools/site");
 const CONTENT = join(SITE, "content");
 const INDEX = "docs/README.md";
 const PLAYGROUND = "docs/playground.html";
@@ -41,7 +41,7 @@ const PUBLISHED = new Set([...PAGES, ...PICTURES, PLAYGROUND]);
 
 const flags = new Command("npm run docs --")
   .description("Serve the documentation site on this machine.")
-  .option("--build", "write the site to site/.vitepress/dist instead")
+  .option("--build", "write the site to tools/site/.vitepress/dist instead")
   .option("--base <path>", "path under which the site is hosted", "/")
   .option(
     "--bind <address>",

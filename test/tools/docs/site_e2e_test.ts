@@ -23,7 +23,7 @@ import { freePorts } from "../../support/free_ports.ts";
 import { IS_LONG } from "../../support/runs.ts";
 
 const SCRIPT = join(ROOT, "tools/docs/site.ts");
-const OUTPUT = join(ROOT, "site/.vitepress/dist");
+const OUTPUT = join(ROOT, "tools/site/.vitepress/dist");
 /** GitHub Pages hosts a repository's site under its name. */
 const BASE = "/project/";
 const PAGES = [

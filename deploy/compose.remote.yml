@@ -1,7 +1,7 @@
 # Publishes Redis to other machines, and refuses to do so without a password.
 #
 #   export HEARSAY_REDIS_BIND=10.0.0.5 HEARSAY_REDIS_PASSWORD=whisper
-#   docker compose -f docker-compose.yml -f docker-compose.remote.yml up
+#   docker compose -f docker-compose.yml -f deploy/compose.remote.yml up
 services:
   redis:
     ports: !override

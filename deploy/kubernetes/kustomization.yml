@@ -1,4 +1,4 @@
-# Runs the robots in the current namespace: kubectl apply -k kubernetes
+# Runs the robots in the current namespace: kubectl apply -k deploy/kubernetes
 # See docs/robots/kubernetes.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
