@@ -1,5 +1,5 @@
 /**
- * Bundles the modules behind `hearsay/mesh` into a few chunks, because Node takes longer to locate
+ * Bundles the modules of the mesh into a few chunks, because Node takes longer to locate
  * and link that many small files than to run them.
  *
  * Each bundled module is replaced by a file that re-exports from its chunk. The rest of the package
@@ -33,16 +33,16 @@ const INPUT_OPTIONS: InputOptions = {
  * so that stack traces are readable.
  */
 export async function bundleMesh(outRoot: string): Promise<void> {
-  const [mesh, main, node] = await Promise.all([
-    modulesOf("./mesh"),
+  const [mesh, crdt, node] = await Promise.all([
     modulesOf("."),
+    modulesOf("./crdt"),
     modulesOf("./node"),
   ]);
-  // A module goes into the first chunk that matches, so `hearsay` and `hearsay/node` load no more
-  // code than they import.
+  // A module goes into the first chunk that matches, so `hearsay/crdt` and `hearsay/node` load no
+  // more code than they import.
   const groups = [
-    { name: "common", test: (path: string) => main.has(path) && node.has(path) },
-    { name: "main", test: (path: string) => main.has(path) },
+    { name: "common", test: (path: string) => crdt.has(path) && node.has(path) },
+    { name: "crdt", test: (path: string) => crdt.has(path) },
     { name: "node", test: (path: string) => node.has(path) },
     { name: "mesh" },
   ];
@@ -69,7 +69,7 @@ export async function bundleMesh(outRoot: string): Promise<void> {
  * @param compiledRoot The directory that contains the compiler's declaration files.
  */
 export async function bundleMeshAlone(compiledRoot: string, dir: string): Promise<void> {
-  const input = sourceOf("./mesh");
+  const input = sourceOf(".");
   await build({ ...INPUT_OPTIONS, input, output: { dir, comments: false } });
   await build({
     input: join(compiledRoot, outputName(input).replace(/js$/, "d.ts")),

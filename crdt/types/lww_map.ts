@@ -16,7 +16,7 @@ const PRESENT = 1;
 
 /**
  * A last-writer-wins map from strings to bytes. Deletions leave permanent tombstones, so the state
- * never shrinks. Use `hearsay/mesh` if you need to detect concurrent writes or reclaim space.
+ * never shrinks. Use the mesh if you need to detect concurrent writes or reclaim space.
  *
  * @example
  * ```ts

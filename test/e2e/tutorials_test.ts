@@ -206,7 +206,7 @@ test("the mesh tutorial's value survives a restart of each process", async () =>
 test("the three-server tutorial's program shares a session and shuts down cleanly", async () => {
   const page = readFileSync(join(ROOT, "docs/mesh/three_servers.md"), "utf8");
   const code = blocksOf(page, ["js"])[0]!
-    .replace('"hearsay-mesh"', '"hearsay/mesh"')
+    .replace('"hearsay-mesh"', '"hearsay"')
     .replaceAll('"hearsay-mesh/', '"hearsay/')
     .replace("listen(PORT)", 'listen(PORT, "127.0.0.1")');
   // A mesh listens for TCP too, so it cannot share a port number with the web server.

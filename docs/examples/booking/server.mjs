@@ -1,7 +1,7 @@
 // One of three servers that sell seats, and share the bookings through the mesh.
 import { createServer } from "node:http";
 import { hostname } from "node:os";
-import { Mesh } from "hearsay/mesh";
+import { Mesh } from "hearsay";
 
 const servers = ["a", "b", "c"];
 const peers = servers.map((name) => `${name}:7946`);

@@ -32,7 +32,7 @@ const PAGES = [
   "docs/mesh/tutorial.html",
   "docs/mesh/guarantees.html",
   "commands.html",
-  "api/hearsay/mesh.html",
+  "api/hearsay.html",
   "404.html",
 ];
 
@@ -127,9 +127,9 @@ describe.runIf(IS_LONG)("the documentation site", () => {
     const { page } = await openWatched(browser);
     await page.goto(home, { waitUntil: "networkidle" });
     await page.getByRole("link", { name: "Reference", exact: true }).first().click();
-    await page.locator(".VPSidebar").getByRole("link", { name: "hearsay/mesh" }).click();
-    await page.locator("h1", { hasText: "hearsay/mesh" }).waitFor();
-    expect(page.url()).toBe(`${home}api/hearsay/mesh.html`);
+    await page.locator(".VPSidebar").getByRole("link", { name: "hearsay", exact: true }).click();
+    await page.locator("h3#mesh").waitFor();
+    expect(page.url()).toBe(`${home}api/hearsay.html`);
   });
 
   it.each([768, 960])("fits the navigation bar into %i pixels", async (width) => {
