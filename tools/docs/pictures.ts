@@ -16,6 +16,7 @@ import { eventually } from "../../test/support/eventually.ts";
 import { startChromium } from "../chromium.ts";
 import { captureChat, captureRun, captureStatusPages } from "./live_pictures.ts";
 import { captureMesh } from "./mesh_picture.ts";
+import { buildPlayground } from "./playground.ts";
 import { captureScores } from "./scores_picture.ts";
 
 interface Picture {
@@ -31,24 +32,25 @@ const WIDTH = 1200;
 const DOCS = join(import.meta.dirname, "../../docs");
 const IMAGES = join(DOCS, "images");
 const HEARSAY = join(import.meta.dirname, "../../bin/hearsay.mjs");
-const PLAYGROUND = pathToFileURL(join(DOCS, "playground.html")).href;
 
 const directory = mkdtempSync(join(tmpdir(), "hearsay-pictures-"));
 const browser = await startChromium();
 try {
+  const playground = pathToFileURL(join(directory, "playground.html"));
+  writeFileSync(playground, await buildPlayground());
   const report = join(directory, "report.html");
   const flags = ["--words", "16", "--loss", "0.2", "--delay", "10ms", "--seed", "4"];
   execFileSync(process.execPath, [HEARSAY, "sim", ...flags, "--report", report]);
   const pictures: readonly Picture[] = [
     {
       file: "playground.png",
-      url: `${PLAYGROUND}#lesson=4&robots=20&words=20&seed=4&cut=0-1000`,
+      url: `${playground.href}#lesson=4&robots=20&words=20&seed=4&cut=0-1000`,
       round: 5,
       height: 850,
     },
     {
       file: "thousand.jpg",
-      url: `${PLAYGROUND}#robots=1000&seed=1`,
+      url: `${playground.href}#robots=1000&seed=1`,
       round: 7,
       height: 1080,
       isDark: true,

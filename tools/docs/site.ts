@@ -29,6 +29,7 @@ import {
   withPublicImports,
 } from "../entries.ts";
 import { REPOSITORY_URL, withoutDeadLinks } from "../links.ts";
+import { buildPlayground, PLAYGROUND } from "./playground.ts";
 
 /** An entry of VitePress' sidebar. */
 interface SidebarItem {
@@ -41,10 +42,13 @@ const PORT_DEFAULT = 5173;
 const SITE = join(ROOT, "tools/site");
 const CONTENT = join(SITE, "content");
 const INDEX = "docs/README.md";
-const PLAYGROUND = "docs/playground.html";
-const PAGES = findFiles(["*.md", "bench/README.md", "docs/**/*.md"]);
+/** The page that says how to open the playground. On the site, the playground takes its place. */
+const PLAYGROUND_GUIDE = "docs/playground.md";
+const PAGES = findFiles(["*.md", "bench/README.md", "docs/**/*.md"]).filter(
+  (page) => page !== PLAYGROUND_GUIDE,
+);
 const PICTURES = findFiles("docs/**/*.{svg,png,jpg}");
-const PUBLISHED = new Set([...PAGES, ...PICTURES, PLAYGROUND]);
+const PUBLISHED = new Set([...PAGES, ...PICTURES, PLAYGROUND_GUIDE]);
 
 const flags = new Command("npm run docs --")
   .description("Serve the documentation site on this machine.")
@@ -64,7 +68,8 @@ rmSync(CONTENT, { recursive: true, force: true });
 for (const page of PAGES) copyPage(page);
 for (const picture of PICTURES) cpSync(join(ROOT, picture), join(CONTENT, picture));
 // VitePress copies public/ as it is. The playground's header links back to the site.
-write(`public/${PLAYGROUND}`, read(PLAYGROUND).replace(/(id="docs-link"\s+href=")[^"]*/, "$1./"));
+const playground = await buildPlayground();
+write(`public/${PLAYGROUND}`, playground.replace(/(id="docs-link"\s+href=")[^"]*/, "$1./"));
 cpSync(join(ROOT, "docs/images/favicon.svg"), join(CONTENT, "public/favicon.svg"));
 write("commands.md", commandReference());
 const reference = [{ text: "Commands", link: "/commands.md" }, ...writeApiReference()];

@@ -1,8 +1,10 @@
 /**
- * Tests docs/playground.html by opening the file in a real browser. The page's run must match the
+ * Tests the playground by opening its file in a real browser. The page's run must match the
  * run from the `hearsay sim` command that it displays.
  */
 import { execFile } from "node:child_process";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
@@ -10,13 +12,13 @@ import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 
 import { openWatched, startChromium, type WatchedPage } from "../../../../tools/chromium.ts";
+import { buildPlayground } from "../../../../tools/docs/playground.ts";
 import { MANIFEST } from "../../../../tools/entries.ts";
 import { expectAccessible, expectFitsWithWideFont } from "../../../support/accessibility.ts";
 import { eventually } from "../../../support/eventually.ts";
 import { cases, IS_LONG } from "../../../support/runs.ts";
 
 const ROOT = join(import.meta.dirname, "../../../..");
-const PAGE = pathToFileURL(join(ROOT, "docs/playground.html")).href;
 
 /** Page script that lists the essential elements that are off screen or covered. */
 const FIND_OBSCURED = `[...document.querySelectorAll("#step-title, #step-next, #play, #secret-words, #rings canvas, .faults button:not([hidden])")]
@@ -35,8 +37,14 @@ interface SimReport {
 }
 
 let browser: Browser;
+let pageUrl: string;
 beforeAll(async () => {
+  const directory = mkdtempSync(join(tmpdir(), "hearsay-playground-"));
+  const file = join(directory, "playground.html");
+  writeFileSync(file, await buildPlayground());
+  pageUrl = pathToFileURL(file).href;
   browser = await startChromium();
+  return () => rmSync(directory, { recursive: true });
 });
 // A page that is left open keeps playing, which slows down the remaining tests.
 afterEach(() => Promise.all(browser.contexts().map((context) => context.close())));
@@ -44,7 +52,7 @@ afterAll(() => browser.close());
 
 async function open(settings: string): Promise<WatchedPage> {
   const watched = await openWatched(browser);
-  await watched.page.goto(`${PAGE}#${settings}`);
+  await watched.page.goto(`${pageUrl}#${settings}`);
   await eventually(async () => /\w{16}/.test((await watched.page.textContent("#trace")) ?? ""));
   return watched;
 }
@@ -199,7 +207,7 @@ describe("playground", () => {
     "each lesson step waits, withholds its result, adds controls and fits a screen $width pixels wide",
     async (viewport) => {
       const { page, errors } = await openWatched(browser, { viewport });
-      await page.goto(PAGE);
+      await page.goto(pageUrl);
       let trace: string | null = "";
       for (const controls of [1, 2, 3, 5, 6, 7]) {
         const previous = trace;
@@ -228,7 +236,7 @@ describe("playground", () => {
 
   it("each lesson step ends with its result within ten seconds, and shows only what it has explained", async () => {
     const { page, errors } = await openWatched(browser, { viewport: { width: 1366, height: 768 } });
-    await page.goto(PAGE);
+    await page.goto(pageUrl);
     const steps = [
       { rounds: 4, keys: 2, r1: "is up" },
       { rounds: 13, keys: 0, r1: "is up" },
@@ -298,7 +306,7 @@ describe("playground", () => {
     "shows 'Simulating…' during a large run and cancels the run when the URL changes",
     async () => {
       const { page, errors } = await openWatched(browser);
-      await page.goto(`${PAGE}#robots=1000&words=100&finding=all&loss=50`);
+      await page.goto(`${pageUrl}#robots=1000&words=100&finding=all&loss=50`);
       await eventually(async () => (await page.textContent("#status")) === "Simulating…");
       expect(await page.textContent("#trace")).toBe("");
       await page.evaluate(`location.hash = "robots=7"`);
