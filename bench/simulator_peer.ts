@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { DEFAULT_SCENARIO, type Scenario } from "../lab/simulator/world/scenario.ts";
-import { simulate } from "../lab/simulator/world/simulate.ts";
+import { DEFAULT_SCENARIO, type Scenario } from "../lab/simulator/robots/scenario.ts";
+import { simulate } from "../lab/simulator/robots/simulate.ts";
 import { serve } from "./peer.ts";
 import { BaselineSimulator } from "./simulator_ceiling.ts";
 

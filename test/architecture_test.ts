@@ -90,7 +90,7 @@ describe("import rules", () => {
     ["apps/chat", "apps/chat/core"],
     ["apps/chat", "lab/workbench"],
     ["lab/workbench", "lab/simulator"],
-    ["lab/simulator/world", "lab/simulator/invariants"],
+    ["lab/simulator/robots", "lab/simulator/invariants"],
     ["lab/workbench", "coordinator"],
     ["coordinator", "ui"],
     ["ui", "robots/process"],

@@ -8,7 +8,7 @@ import {
   type DeploymentOptions,
   isDatagramRule,
 } from "../../lab/simulator/deployment/deployment_scenario.ts";
-import type { Scenario } from "../../lab/simulator/world/scenario.ts";
+import type { Scenario } from "../../lab/simulator/robots/scenario.ts";
 import { isClockRule, isOutageRule, robotsInPlan } from "../../lib/faults/plan.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
 import { UserError } from "../../lib/platform/user_error.ts";

@@ -20,8 +20,8 @@ import {
 } from "../../lab/simulator/experiment/sim_thread.ts";
 import { pluralize } from "../../lib/format.ts";
 import type { ProgressView } from "../../ui/terminal/progress.ts";
-import { nodesWithStep } from "../../lab/simulator/world/deployment.ts";
-import type { Scenario } from "../../lab/simulator/world/scenario.ts";
+import { nodesWithStep } from "../../lab/simulator/robots/deployment.ts";
+import type { Scenario } from "../../lab/simulator/robots/scenario.ts";
 import { relativeSystemPath, SECRET } from "./system.ts";
 
 const SHRINK_TIMEOUT_MS = 60_000;

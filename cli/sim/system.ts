@@ -4,7 +4,7 @@
  * @module
  */
 import { relative, resolve, sep } from "node:path";
-import { DEFAULT_SCENARIO } from "../../lab/simulator/world/scenario.ts";
+import { DEFAULT_SCENARIO } from "../../lab/simulator/robots/scenario.ts";
 
 export const SECRET = DEFAULT_SCENARIO.system;
 

@@ -9,7 +9,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { loadProgram } from "../../lab/node/load_program.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { runDeterministicallyAsync } from "../../lab/simulator/world/forbid_nondeterminism.ts";
+import { runDeterministicallyAsync } from "../../lab/simulator/core/forbid_nondeterminism.ts";
 import { fileSink } from "../../lab/workbench/record/message_log.ts";
 import { testInRealTime } from "../../lab/workbench/run/real_time.ts";
 import {

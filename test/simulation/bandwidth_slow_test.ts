@@ -9,9 +9,9 @@ import {
   DEFAULT_SCENARIO,
   type FileTransfer,
   type Scenario,
-} from "../../lab/simulator/world/scenario.ts";
-import { simulate } from "../../lab/simulator/world/simulate.ts";
-import { swarmScenario } from "../../lab/simulator/world/swarm.ts";
+} from "../../lab/simulator/robots/scenario.ts";
+import { simulate } from "../../lab/simulator/robots/simulate.ts";
+import { swarmScenario } from "../../lab/simulator/robots/swarm.ts";
 import { COMMAND_TIMEOUT_MS } from "../../robots/redis/connect.ts";
 import { runs } from "../support/runs.ts";
 

@@ -10,8 +10,8 @@ import { promisify } from "node:util";
 import { beforeAll, describe, expect, test } from "vitest";
 
 import { sweep } from "../../lab/simulator/experiment/sweep.ts";
-import { DEFAULT_SCENARIO } from "../../lab/simulator/world/scenario.ts";
-import { simulate } from "../../lab/simulator/world/simulate.ts";
+import { DEFAULT_SCENARIO } from "../../lab/simulator/robots/scenario.ts";
+import { simulate } from "../../lab/simulator/robots/simulate.ts";
 import { firstDifference, recordRun } from "./first_difference.ts";
 import { hashesOf } from "./hashes.ts";
 import { scenarioOfSeed } from "./series.ts";

@@ -4,10 +4,10 @@
  * @module
  */
 import type { FaultPlan } from "../../lib/faults/plan.ts";
-import type { SimulationOutcome } from "../../lab/simulator/world/outcome.ts";
-import type { Scenario } from "../../lab/simulator/world/scenario.ts";
-import { simulate } from "../../lab/simulator/world/simulate.ts";
-import type { SimulationStep } from "../../lab/simulator/world/step.ts";
+import type { SimulationOutcome } from "../../lab/simulator/core/outcome.ts";
+import type { Scenario } from "../../lab/simulator/robots/scenario.ts";
+import { simulate } from "../../lab/simulator/robots/simulate.ts";
+import type { SimulationStep } from "../../lab/simulator/core/step.ts";
 import { narrate } from "../../lab/simulator/experiment/narrate.ts";
 import type { Simulate } from "../../lab/simulator/experiment/trial.ts";
 

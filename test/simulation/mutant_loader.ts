@@ -57,7 +57,7 @@ export class MutantLoader {
    * @param name Must be unique in this thread, because modules are cached by URL.
    */
   async load(name: string, edits: readonly Edit[]): Promise<Simulate> {
-    const file = "lab/simulator/world/simulate.ts";
+    const file = "lab/simulator/robots/simulate.ts";
     return (await this.import<{ simulate: Simulate }>(file, name, edits)).simulate;
   }
 

@@ -5,8 +5,8 @@
  *
  * @module
  */
-import { DEFAULT_SCENARIO, type Scenario } from "../../lab/simulator/world/scenario.ts";
-import { type Adjustable, swarmScenario } from "../../lab/simulator/world/swarm.ts";
+import { DEFAULT_SCENARIO, type Scenario } from "../../lab/simulator/robots/scenario.ts";
+import { type Adjustable, swarmScenario } from "../../lab/simulator/robots/swarm.ts";
 
 interface Base {
   readonly robots: number;

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { DEFAULT_SCENARIO } from "../../lab/simulator/world/scenario.ts";
-import { simulate } from "../../lab/simulator/world/simulate.ts";
+import { DEFAULT_SCENARIO } from "../../lab/simulator/robots/scenario.ts";
+import { simulate } from "../../lab/simulator/robots/simulate.ts";
 import type { Exchange } from "../../robots/engine/robot.ts";
 import { median } from "../statistics.ts";
 import type { FaultPlan } from "../../lib/faults/plan.ts";

@@ -11,8 +11,8 @@ import {
   type NodePlan,
   PROCEDURE_NAMES,
   type ProcedureName,
-} from "../world/deployment.ts";
-import type { SwarmRandom } from "../world/swarm_random.ts";
+} from "../robots/deployment.ts";
+import type { SwarmRandom } from "../faults/swarm_random.ts";
 
 /** Ways to choose the seeds of `node`. `members` is in order of creation and includes the node. */
 const SEED_POLICIES: readonly ((

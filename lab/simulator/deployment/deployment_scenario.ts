@@ -13,10 +13,10 @@ import {
   RULE_KINDS,
   type RuleFamily,
 } from "../../../lib/faults/plan.ts";
-import type { Deployment } from "../world/deployment.ts";
-import { DEFAULT_SCENARIO, type Scenario } from "../world/scenario.ts";
-import { SwarmRandom } from "../world/swarm_random.ts";
-import { drawRule, withRandomWindow } from "../world/swarm_rules.ts";
+import type { Deployment } from "../robots/deployment.ts";
+import { DEFAULT_SCENARIO, type Scenario } from "../robots/scenario.ts";
+import { SwarmRandom } from "../faults/swarm_random.ts";
+import { drawRule, withRandomWindow } from "../faults/swarm_rules.ts";
 import { DeploymentBuilder } from "./deployment_builder.ts";
 import { alternateHalves, clockJump, INCIDENTS } from "./incidents.ts";
 

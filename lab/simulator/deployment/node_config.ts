@@ -6,7 +6,7 @@
 import { robotName } from "../../../lib/ids.ts";
 import { KEY_BYTES } from "../../../mesh/transport/datagrams/seal.ts";
 import type { SimulatedCluster } from "../cluster/simulated_cluster.ts";
-import type { Deployment } from "../world/deployment.ts";
+import type { Deployment } from "../robots/deployment.ts";
 import type { NodeConfig } from "./deployed_node.ts";
 
 export const PORT = 7946;

@@ -10,7 +10,7 @@ import type { VersionVector } from "../../../lib/version_vector.ts";
 import type { Mesh } from "../../../mesh/mod.ts";
 import { decodeControl, HELLO, RESET } from "../../../mesh/transport/datagrams/control.ts";
 import { KEY_BYTES } from "../../../mesh/transport/datagrams/seal.ts";
-import type { ProcedureName } from "../world/deployment.ts";
+import type { ProcedureName } from "../robots/deployment.ts";
 import type { DeployedNode, NodeConfig } from "./deployed_node.ts";
 import { DATA_DIRECTORY, PORT } from "./node_config.ts";
 import { addressOf, type Operator, SERVICE_PEERS } from "./operator.ts";

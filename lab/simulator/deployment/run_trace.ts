@@ -6,8 +6,8 @@
 import { hash32 } from "../../../lib/random.ts";
 import type { MessageOutcome } from "../../../lib/faults/outcome.ts";
 import type { Datagram, NetworkObserver } from "../cluster/simulated_network.ts";
-import type { MessageStep, Recorder, SimulationStep } from "../world/step.ts";
-import { TraceHash } from "../world/trace_hash.ts";
+import type { MessageStep, Recorder, SimulationStep } from "../core/step.ts";
+import { TraceHash } from "../core/trace_hash.ts";
 import type { LifecycleEvent } from "./workload.ts";
 import { robotName } from "../../../lib/ids.ts";
 

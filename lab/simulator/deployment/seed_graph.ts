@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type Deployment, survivorsOf } from "../world/deployment.ts";
+import { type Deployment, survivorsOf } from "../robots/deployment.ts";
 
 /** Adds the fewest seeds that connect all survivors. A seed connects nodes in both directions. */
 export function connectSurvivors(deployment: Deployment): Deployment {

@@ -18,18 +18,18 @@ import {
   needsEncryption,
   nodesWithStep,
   survivorsOf,
-} from "../world/deployment.ts";
-import { describeException, NO_EXCEPTION } from "../world/exceptions.ts";
-import { liftGuards, runDeterministicallyAsync } from "../world/forbid_nondeterminism.ts";
-import type { SimulationOutcome } from "../world/outcome.ts";
-import type { Scenario } from "../world/scenario.ts";
-import type { SimulateOptions } from "../world/simulate.ts";
-import { WorldFaults } from "../world/world_faults.ts";
+} from "../robots/deployment.ts";
+import { describeException, NO_EXCEPTION } from "../core/exceptions.ts";
+import { liftGuards, runDeterministicallyAsync } from "../core/forbid_nondeterminism.ts";
+import type { SimulationOutcome } from "../core/outcome.ts";
+import type { Scenario } from "../robots/scenario.ts";
+import type { SimulateOptions } from "../robots/simulate.ts";
+import { ScenarioFaults } from "../faults/scenario_faults.ts";
 import { DeployedNode, type NodeConfig } from "./deployed_node.ts";
 import { LARGE_CLUSTER_NODES } from "./deployment_scenario.ts";
 import { nodeConfig } from "./node_config.ts";
 import { Operator } from "./operator.ts";
-import { PlannedFaults } from "./planned_faults.ts";
+import { PlannedFaults } from "../faults/planned_faults.ts";
 import { PROCEDURES } from "./procedures.ts";
 import { RunTrace } from "./run_trace.ts";
 import { connectSurvivors } from "./seed_graph.ts";
@@ -94,7 +94,7 @@ class DeploymentRun<App> {
     this.#scenario = scenario;
     this.#deployment = connectSurvivors(deployment);
     this.#cluster = new SimulatedCluster({ seed, latencyMs, latencyJitterMs, timeLimitMs });
-    const faults = new WorldFaults(scenario, { ids });
+    const faults = new ScenarioFaults(scenario, { ids });
     this.#injector = faults.injector;
     this.#trace = new RunTrace(this.#cluster.nowMs, recorder);
     for (const index of ids.keys())

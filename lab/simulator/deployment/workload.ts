@@ -10,7 +10,7 @@ import type { VersionVector } from "../../../lib/version_vector.ts";
 import type { Mesh } from "../../../mesh/mod.ts";
 import type { SimulatedCluster } from "../cluster/simulated_cluster.ts";
 import type { SimulatedProcess } from "../cluster/simulated_process.ts";
-import type { Deployment } from "../world/deployment.ts";
+import type { Deployment } from "../robots/deployment.ts";
 
 /** Name of the counter that the runner increments for each call of `operate`. */
 export const OPERATIONS_COUNTER = "client operations";

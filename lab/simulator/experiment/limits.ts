@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { WHEEL_US_MAX } from "../world/timing_wheel.ts";
-import type { Scenario } from "../world/scenario.ts";
+import { WHEEL_US_MAX } from "../robots/timing_wheel.ts";
+import type { Scenario } from "../robots/scenario.ts";
 
 /** Maximum number of robots per simulation. Memory usually runs out first. */
 export const ROBOTS_MAX = 10_000_000;

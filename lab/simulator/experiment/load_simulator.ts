@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { simulate } from "../world/simulate.ts";
+import { simulate } from "../robots/simulate.ts";
 import type { SimulateAsync } from "./trial.ts";
 
 /**

@@ -10,8 +10,8 @@ import { formatThousands, pluralize } from "../../../lib/format.ts";
 import { VERSION } from "../../../lib/platform/version.ts";
 import { COLUMNS_DEFAULT, wrapLine } from "../../../ui/terminal/wrap.ts";
 import type { Violation } from "../invariants/checker.ts";
-import type { SimulationOutcome } from "../world/outcome.ts";
-import { DEFAULT_SCENARIO, type Scenario } from "../world/scenario.ts";
+import type { SimulationOutcome } from "../core/outcome.ts";
+import { DEFAULT_SCENARIO, type Scenario } from "../robots/scenario.ts";
 import type { ScenarioReplay } from "./scenario_replay.ts";
 import type { Tally } from "./tally.ts";
 

@@ -11,8 +11,8 @@ import type { Condition } from "../../../ui/web/client/robots.ts";
 import type { RunBlock } from "../../../ui/web/client/run.ts";
 import { PAYLOAD } from "../../../ui/recording/event_recording.ts";
 import { ranges } from "../../../ui/terminal/printable.ts";
-import type { Scenario } from "../world/scenario.ts";
-import type { MessageStep, MessageRoute, SimulationStep } from "../world/step.ts";
+import type { Scenario } from "../robots/scenario.ts";
+import type { MessageStep, MessageRoute, SimulationStep } from "../core/step.ts";
 
 export class RunRecording {
   readonly #scenario: Scenario;

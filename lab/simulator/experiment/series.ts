@@ -4,8 +4,8 @@
  * @module
  */
 import { type DeploymentOptions, deploymentScenario } from "../deployment/deployment_scenario.ts";
-import type { Scenario } from "../world/scenario.ts";
-import { type Adjustable, swarmScenario } from "../world/swarm.ts";
+import type { Scenario } from "../robots/scenario.ts";
+import { type Adjustable, swarmScenario } from "../robots/swarm.ts";
 
 /** A set of runs that differ only in their seed and the values derived from it. */
 export interface Series {

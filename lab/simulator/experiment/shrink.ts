@@ -7,8 +7,8 @@
  */
 import type { Rule } from "../../../lib/faults/plan.ts";
 import type { Violation } from "../invariants/checker.ts";
-import type { SimulationOutcome } from "../world/outcome.ts";
-import { DEFAULT_SCENARIO, type Scenario, type SkippedTick } from "../world/scenario.ts";
+import type { SimulationOutcome } from "../core/outcome.ts";
+import { DEFAULT_SCENARIO, type Scenario, type SkippedTick } from "../robots/scenario.ts";
 import { firstThatFails, minimize, smallerNumbers, type Trials } from "./delta_debugging.ts";
 import { DETERMINISTIC } from "./program_report.ts";
 import { type Shrunk, searchSmaller, type ShrinkOptions } from "./shrinking.ts";

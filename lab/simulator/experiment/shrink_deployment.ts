@@ -9,8 +9,8 @@ import {
   type DeploymentStep,
   nodesWithStep,
   survivorsOf,
-} from "../world/deployment.ts";
-import type { Scenario } from "../world/scenario.ts";
+} from "../robots/deployment.ts";
+import type { Scenario } from "../robots/scenario.ts";
 import { minimize, type Trials } from "./delta_debugging.ts";
 import { simplerRules } from "./shrink_rules.ts";
 

@@ -6,7 +6,7 @@
 import type { Rule } from "../../../lib/faults/plan.ts";
 import { tryParsePlan } from "../../../lib/faults/parse_plan.ts";
 import { robotName } from "../../../lib/ids.ts";
-import type { Scenario } from "../world/scenario.ts";
+import type { Scenario } from "../robots/scenario.ts";
 import { firstThatFails, type Trials } from "./delta_debugging.ts";
 
 /** A rule of any kind, viewed as a plain record. */

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { SimulationOutcome } from "../world/outcome.ts";
-import type { Scenario } from "../world/scenario.ts";
+import type { SimulationOutcome } from "../core/outcome.ts";
+import type { Scenario } from "../robots/scenario.ts";
 import type { Series } from "./series.ts";
 import type { TallyData } from "./tally.ts";
 

@@ -4,10 +4,10 @@
  *
  * @module
  */
-import { describeException, NO_EXCEPTION } from "../world/exceptions.ts";
-import type { SimulationOutcome } from "../world/outcome.ts";
-import type { Scenario } from "../world/scenario.ts";
-import type { SimulateOptions } from "../world/simulate.ts";
+import { describeException, NO_EXCEPTION } from "../core/exceptions.ts";
+import type { SimulationOutcome } from "../core/outcome.ts";
+import type { Scenario } from "../robots/scenario.ts";
+import type { SimulateOptions } from "../robots/simulate.ts";
 
 /** A simulator: `simulate`, or a variant such as one with an injected bug. */
 export type Simulate = (scenario: Scenario, options?: SimulateOptions) => SimulationOutcome;

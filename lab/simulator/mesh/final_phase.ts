@@ -8,7 +8,7 @@
 import { shuffle } from "../../../lib/random.ts";
 import { MergeRuleConflictError } from "../../../mesh/mod.ts";
 import type { NodeGeneration, WorkloadContext } from "../deployment/workload.ts";
-import { nodesWithStep } from "../world/deployment.ts";
+import { nodesWithStep } from "../robots/deployment.ts";
 import { checkInvalidCalls } from "./api_checks.ts";
 import { HOT_KEYS, type MeshClient } from "./client.ts";
 import { ONLY_KEY } from "./collections.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { SimulationStep } from "../world/step.ts";
+import type { SimulationStep } from "../core/step.ts";
 import { DEFAULT_SETTINGS, type ManualFault, type Settings } from "./settings.ts";
 
 /** The ID of a form control. */

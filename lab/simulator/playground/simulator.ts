@@ -6,12 +6,12 @@
  */
 import { robotName } from "../../../lib/ids.ts";
 import type { KnownWordsRecord } from "../../../ui/web/client/panel_data.ts";
-import type { Recorder, SimulationStep } from "../world/step.ts";
+import type { Recorder, SimulationStep } from "../core/step.ts";
 import { buildRunMetadata } from "../../../ui/recording/run_metadata.ts";
 import { RunRecording } from "../experiment/run_recording.ts";
-import type { SimulationOutcome } from "../world/outcome.ts";
-import type { Scenario } from "../world/scenario.ts";
-import { simulate } from "../world/simulate.ts";
+import type { SimulationOutcome } from "../core/outcome.ts";
+import type { Scenario } from "../robots/scenario.ts";
+import { simulate } from "../robots/simulate.ts";
 import type { RunBlock, RunMetadata } from "../../../ui/web/client/run.ts";
 
 export interface PlaygroundRequest {

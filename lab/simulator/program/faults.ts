@@ -23,11 +23,11 @@ import { formatDuration } from "../../../lib/format.ts";
 import { checkOptions } from "../../../lib/options.ts";
 import { KeyedRandom, seededRandom } from "../../../lib/random.ts";
 import type { SimulatedHost } from "../cluster/simulated_host.ts";
-import { type FaultTarget, PlannedFaults } from "../deployment/planned_faults.ts";
-import type { InjectedFaults } from "../world/outcome.ts";
-import { SwarmRandom } from "../world/swarm_random.ts";
-import { drawRule, withRandomWindow } from "../world/swarm_rules.ts";
-import { WorldFaults } from "../world/world_faults.ts";
+import { type FaultTarget, PlannedFaults } from "../faults/planned_faults.ts";
+import type { InjectedFaults } from "../core/outcome.ts";
+import { SwarmRandom } from "../faults/swarm_random.ts";
+import { drawRule, withRandomWindow } from "../faults/swarm_rules.ts";
+import { ScenarioFaults } from "../faults/scenario_faults.ts";
 import type { ProgramContext } from "./runtime/context.ts";
 
 /** Options of `injectFaults`. */
@@ -96,7 +96,7 @@ export class SeededFaults {
   /** Names of the affected hosts. */
   readonly #names: readonly string[];
   readonly #options: InjectFaultsOptions;
-  readonly #faults: WorldFaults;
+  readonly #faults: ScenarioFaults;
   #firstFiredMs: number | undefined;
   #hadWork = false;
   /** Whether a packet was sent that a network fault could have hit. */
@@ -147,7 +147,7 @@ export class SeededFaults {
     const own = plan
       ? { ...plan, rules: plan.rules.map((rule) => this.#aim(rule)) }
       : this.#draw(run.seed);
-    this.#faults = new WorldFaults(
+    this.#faults = new ScenarioFaults(
       { plan: replacement ?? own, seed: run.seed, faultsMs: durationMs },
       { ids: this.#names },
     );

@@ -23,7 +23,7 @@ import { parseSeeds } from "../experiment/seeds.ts";
 import { shrink } from "../experiment/shrink.ts";
 import { driveAsync } from "../experiment/shrinking.ts";
 import { Tally } from "../experiment/tally.ts";
-import type { Scenario } from "../world/scenario.ts";
+import type { Scenario } from "../robots/scenario.ts";
 import { type CheckedRun, CheckedRunner, isTestFunction } from "./checked_runner.ts";
 import { withRuntime } from "./runtime/mod.ts";
 import type { SimulationTest } from "./simulation.ts";

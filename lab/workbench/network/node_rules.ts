@@ -4,7 +4,7 @@
  * @module
  */
 import { type FaultPlan, isMessageRule, isStoreRule, type Rule } from "../../../lib/faults/plan.ts";
-import { WorldFaults } from "../../simulator/world/world_faults.ts";
+import { ScenarioFaults } from "../../simulator/faults/scenario_faults.ts";
 import type { TestPlan } from "../plan.ts";
 
 /**
@@ -16,11 +16,11 @@ export function faultsOf({
   nodes: ids,
   seed,
   timeLimitMs: faultsMs,
-}: Pick<TestPlan, "faults" | "nodes" | "seed" | "timeLimitMs">): WorldFaults {
+}: Pick<TestPlan, "faults" | "nodes" | "seed" | "timeLimitMs">): ScenarioFaults {
   const rules = faults.rules.map((rule) =>
     isMessageRule(rule) ? rule : { ...rule, untilMs: Math.min(rule.untilMs ?? Infinity, faultsMs) },
   );
-  return new WorldFaults({ plan: { ...faults, rules }, seed, faultsMs }, { ids });
+  return new ScenarioFaults({ plan: { ...faults, rules }, seed, faultsMs }, { ids });
 }
 
 /**

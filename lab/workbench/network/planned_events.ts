@@ -7,7 +7,7 @@
 import { describeRule } from "../../../lib/faults/describe.ts";
 import type { LifecycleFaults } from "../../../lib/faults/lifecycle_faults.ts";
 import { isPartitionRule } from "../../../lib/faults/plan.ts";
-import type { RuleFault, WorldFaults } from "../../simulator/world/world_faults.ts";
+import type { RuleFault, ScenarioFaults } from "../../simulator/faults/scenario_faults.ts";
 import { NS_PER_MS } from "../../clock/clock.ts";
 import type { TestPlan } from "../plan.ts";
 import { type FaultEvent, nodeStep } from "./fault_schedule.ts";
@@ -18,7 +18,7 @@ type Planned = Pick<TestPlan, "nodes" | "faults" | "timeLimitMs">;
  * Returns the plan's fault events, unsorted. Partition events are used only for reporting, because
  * the fault injector enforces partition rules itself.
  */
-export function plannedEvents(plan: Planned, faults: WorldFaults): FaultEvent[] {
+export function plannedEvents(plan: Planned, faults: ScenarioFaults): FaultEvent[] {
   const events = [...partitions(plan), ...processFaults(plan, faults)];
   return events.filter(({ atNs }) => atNs <= ns(plan.timeLimitMs));
 }
@@ -38,7 +38,7 @@ function partitions({ faults: { rules }, timeLimitMs }: Planned): FaultEvent[] {
 
 function processFaults(
   { nodes }: Planned,
-  { scheduled: planned, lifecycle }: WorldFaults,
+  { scheduled: planned, lifecycle }: ScenarioFaults,
 ): FaultEvent[] {
   const all = planned.flatMap((fault) => expandCrashLoop(fault, lifecycle));
   // Skip a fault if its target is already down or paused.

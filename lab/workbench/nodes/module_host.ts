@@ -12,7 +12,7 @@ import type { Message } from "../../node/message.ts";
 import type { NodeProgram } from "../../node/node.ts";
 import { type Clock, NS_PER_MS } from "../../clock/clock.ts";
 import type { Envelope } from "../network/envelope.ts";
-import { currentRun } from "../../simulator/world/forbid_nondeterminism.ts";
+import { currentRun } from "../../simulator/core/forbid_nondeterminism.ts";
 import type { NodeHost, HostEvents, HostFactory } from "./node_host.ts";
 
 /** Number of log lines retained for crash reports. */

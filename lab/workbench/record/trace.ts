@@ -5,7 +5,7 @@
  */
 import { hash32 } from "../../../lib/random.ts";
 import { stringifyJson } from "../../../lib/json.ts";
-import { TraceHash } from "../../simulator/world/trace_hash.ts";
+import { TraceHash } from "../../simulator/core/trace_hash.ts";
 import type { Envelope, NetworkJournal, EnvelopeLossReason } from "../network/envelope.ts";
 
 const SENT = 1;

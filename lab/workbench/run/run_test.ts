@@ -11,7 +11,7 @@ import type { NetworkJournal } from "../network/envelope.ts";
 import {
   allowNondeterminism,
   runDeterministicallyAsync,
-} from "../../simulator/world/forbid_nondeterminism.ts";
+} from "../../simulator/core/forbid_nondeterminism.ts";
 import type { HostFactory } from "../nodes/node_host.ts";
 import { checkRun } from "../report/verdict.ts";
 import { combineJournals } from "../record/journals.ts";

@@ -3,8 +3,8 @@ import { describe, expect, test } from "vitest";
 
 import { replayText } from "../../../lab/simulator/experiment/replay_file.ts";
 import { SCENARIO_REPLAY } from "../../../lab/simulator/experiment/scenario_replay.ts";
-import { DEFAULT_SCENARIO, type Scenario } from "../../../lab/simulator/world/scenario.ts";
-import { simulate } from "../../../lab/simulator/world/simulate.ts";
+import { DEFAULT_SCENARIO, type Scenario } from "../../../lab/simulator/robots/scenario.ts";
+import { simulate } from "../../../lab/simulator/robots/simulate.ts";
 import { writeTempFile, sim } from "./fixture.ts";
 
 describe("--replay", () => {

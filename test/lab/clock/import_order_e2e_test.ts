@@ -7,7 +7,7 @@ const LAB = new URL("../../../lab/", import.meta.url).href;
 
 // The program needs its own process, because this one may already have loaded the clock.
 const PROGRAM = `
-  const { runDeterministicallyAsync } = await import("${LAB}simulator/world/forbid_nondeterminism.ts");
+  const { runDeterministicallyAsync } = await import("${LAB}simulator/core/forbid_nondeterminism.ts");
   await runDeterministicallyAsync(async () => {});
   const { testNode } = await import("${LAB}testing/mod.ts");
   const echo = (node) => node.on("echo", ({ body }) => ({ type: "echo_ok", echo: body.echo }));

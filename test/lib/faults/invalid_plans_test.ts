@@ -8,8 +8,8 @@ import { type FaultPlan, FaultyTransport, MemoryNetwork, robotId } from "../../.
 import { deploymentScenario } from "../../../lab/simulator/deployment/deployment_scenario.ts";
 import { simulateDeployment } from "../../../lab/simulator/deployment/simulate_deployment.ts";
 import { simulate as simulateProgram } from "../../../lab/simulator/mod.ts";
-import { DEFAULT_SCENARIO } from "../../../lab/simulator/world/scenario.ts";
-import { simulate } from "../../../lab/simulator/world/simulate.ts";
+import { DEFAULT_SCENARIO } from "../../../lab/simulator/robots/scenario.ts";
+import { simulate } from "../../../lab/simulator/robots/simulate.ts";
 import { testNode } from "../../../lab/testing/mod.ts";
 import { InvalidValueError, Mesh, MeshObserver } from "../../../mesh/mod.ts";
 import { tempDirectory } from "../../support/hearsay.ts";

@@ -107,7 +107,7 @@ export const RUN_MUTANTS: readonly Mutant[] = [
     ],
     { setup: "conflict" },
   ),
-  ...inFile("lab/simulator/world/secret/population.ts", [
+  ...inFile("lab/simulator/robots/secret/population.ts", [
     {
       name: "generation-always-one",
       find: "const generation = (this.generations[index]! += 1);",
@@ -134,7 +134,7 @@ export const RUN_MUTANTS: readonly Mutant[] = [
       description: "the only copy of a word may be deleted",
     },
   ]),
-  ...inFile("lab/simulator/world/secret/result_publishing.ts", [
+  ...inFile("lab/simulator/robots/secret/result_publishing.ts", [
     {
       name: "store-overwrites-claim",
       find: "      if (this.#storedClaim === undefined) {\n        this.#storedClaim = attempt.claim;",
@@ -162,7 +162,7 @@ export const RUN_MUTANTS: readonly Mutant[] = [
       description: "stale publishing state blocks the next generation",
     },
   ]),
-  ...inFile("lab/simulator/world/inbox_delivery.ts", [
+  ...inFile("lab/simulator/robots/inbox_delivery.ts", [
     {
       name: "inbox-one-more",
       find: "if (backlog >= this.#inboxMax) {",
@@ -182,7 +182,7 @@ export const RUN_MUTANTS: readonly Mutant[] = [
       description: "never drains an inbox backlog",
     },
   ]),
-  ...inFile("lab/simulator/world/processes.ts", [
+  ...inFile("lab/simulator/robots/processes.ts", [
     {
       name: "crash-not-restarted",
       find: "      if (!this.isAlive(robot)) this.begin(robot, nowUs);\n",

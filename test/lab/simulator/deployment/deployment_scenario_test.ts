@@ -9,7 +9,7 @@ import {
   PROCEDURE_NAMES,
   SIMPLE_STEP_KINDS,
   survivorsOf,
-} from "../../../../lab/simulator/world/deployment.ts";
+} from "../../../../lab/simulator/robots/deployment.ts";
 
 const SCENARIOS = Array.from({ length: 500 }, (_, seed) => deploymentScenario(String(seed)));
 const DEPLOYMENTS = SCENARIOS.map(({ deployment }) => deployment!);

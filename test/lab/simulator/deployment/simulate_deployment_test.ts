@@ -6,8 +6,8 @@ import type { DeploymentWorkload } from "../../../../lab/simulator/deployment/wo
 import type {
   DeploymentAction,
   SIMPLE_STEP_KINDS,
-} from "../../../../lab/simulator/world/deployment.ts";
-import { DEFAULT_SCENARIO } from "../../../../lab/simulator/world/scenario.ts";
+} from "../../../../lab/simulator/robots/deployment.ts";
+import { DEFAULT_SCENARIO } from "../../../../lab/simulator/robots/scenario.ts";
 import { Mesh, StorageCorruptError } from "../../../../mesh/mod.ts";
 
 type Action = DeploymentAction | (typeof SIMPLE_STEP_KINDS)[number];

@@ -5,9 +5,9 @@
  */
 import { threadId } from "node:worker_threads";
 
-import type { SimulationOutcome } from "../../../../lab/simulator/world/outcome.ts";
-import type { Scenario } from "../../../../lab/simulator/world/scenario.ts";
-import type { SimulateOptions } from "../../../../lab/simulator/world/simulate.ts";
+import type { SimulationOutcome } from "../../../../lab/simulator/core/outcome.ts";
+import type { Scenario } from "../../../../lab/simulator/robots/scenario.ts";
+import type { SimulateOptions } from "../../../../lab/simulator/robots/simulate.ts";
 import { hash32 } from "../../../../lib/random.ts";
 
 export const FAKE_SIMULATOR = new URL("fake_simulator.ts", import.meta.url);

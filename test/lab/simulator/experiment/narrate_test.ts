@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 
 import { narrate } from "../../../../lab/simulator/experiment/narrate.ts";
-import type { SimulationStep } from "../../../../lab/simulator/world/step.ts";
+import type { SimulationStep } from "../../../../lab/simulator/core/step.ts";
 import type { FaultPlan } from "../../../../lib/faults/plan.ts";
 
 // The trace omits the time window of the rule.

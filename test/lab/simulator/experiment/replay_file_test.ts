@@ -8,8 +8,8 @@ import {
   writeReplay,
 } from "../../../../lab/simulator/experiment/replay_file.ts";
 import { SCENARIO_REPLAY } from "../../../../lab/simulator/experiment/scenario_replay.ts";
-import { DEFAULT_SCENARIO, type Scenario } from "../../../../lab/simulator/world/scenario.ts";
-import { swarmScenario } from "../../../../lab/simulator/world/swarm.ts";
+import { DEFAULT_SCENARIO, type Scenario } from "../../../../lab/simulator/robots/scenario.ts";
+import { swarmScenario } from "../../../../lab/simulator/robots/swarm.ts";
 import { VERSION } from "../../../../lib/platform/version.ts";
 import { tempDirectory } from "../../../support/hearsay.ts";
 

@@ -4,10 +4,10 @@ import { describe, expect, test } from "vitest";
 import { shrink } from "../../../../lab/simulator/experiment/shrink.ts";
 import { driveAsync } from "../../../../lab/simulator/experiment/shrinking.ts";
 import { type Simulate, trialAsync } from "../../../../lab/simulator/experiment/trial.ts";
-import { NO_EXCEPTION } from "../../../../lab/simulator/world/exceptions.ts";
+import { NO_EXCEPTION } from "../../../../lab/simulator/core/exceptions.ts";
 import type { Violation } from "../../../../lab/simulator/invariants/checker.ts";
-import type { SimulationOutcome } from "../../../../lab/simulator/world/outcome.ts";
-import { DEFAULT_SCENARIO, type Scenario } from "../../../../lab/simulator/world/scenario.ts";
+import type { SimulationOutcome } from "../../../../lab/simulator/core/outcome.ts";
+import { DEFAULT_SCENARIO, type Scenario } from "../../../../lab/simulator/robots/scenario.ts";
 import { simulate } from "./fake_simulator.ts";
 
 const SCENARIO: Scenario = { ...DEFAULT_SCENARIO, faultsMs: 1000, convergenceRoundsMax: 50 };

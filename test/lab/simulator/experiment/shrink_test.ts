@@ -11,8 +11,8 @@ import {
 import type { ShrinkOptions } from "../../../../lab/simulator/experiment/shrinking.ts";
 import { scenarioSchema } from "../../../../lab/simulator/experiment/scenario_schema.ts";
 import type { Violation } from "../../../../lab/simulator/invariants/checker.ts";
-import { DEFAULT_SCENARIO, type Scenario } from "../../../../lab/simulator/world/scenario.ts";
-import { swarmScenario } from "../../../../lab/simulator/world/swarm.ts";
+import { DEFAULT_SCENARIO, type Scenario } from "../../../../lab/simulator/robots/scenario.ts";
+import { swarmScenario } from "../../../../lab/simulator/robots/swarm.ts";
 import type { Rule } from "../../../../lib/faults/plan.ts";
 import { simulate } from "./fake_simulator.ts";
 import { driveSync } from "../../../support/drive_sync.ts";

@@ -8,9 +8,9 @@ import { expect, test } from "vitest";
 import type { Series } from "../../../../lab/simulator/experiment/series.ts";
 import { sweep, type SweepOptions } from "../../../../lab/simulator/experiment/sweep.ts";
 import { Tally } from "../../../../lab/simulator/experiment/tally.ts";
-import { NO_EXCEPTION } from "../../../../lab/simulator/world/exceptions.ts";
-import { DEFAULT_SCENARIO } from "../../../../lab/simulator/world/scenario.ts";
-import { swarmScenario } from "../../../../lab/simulator/world/swarm.ts";
+import { NO_EXCEPTION } from "../../../../lab/simulator/core/exceptions.ts";
+import { DEFAULT_SCENARIO } from "../../../../lab/simulator/robots/scenario.ts";
+import { swarmScenario } from "../../../../lab/simulator/robots/swarm.ts";
 import { FAKE_SIMULATOR, type Script, script, simulate } from "./fake_simulator.ts";
 
 function series(content: Script = {}): Series {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 
 import { Tally, VIOLATIONS_KEPT_MAX } from "../../../../lab/simulator/experiment/tally.ts";
-import { DEFAULT_SCENARIO, type Scenario } from "../../../../lab/simulator/world/scenario.ts";
+import { DEFAULT_SCENARIO, type Scenario } from "../../../../lab/simulator/robots/scenario.ts";
 import { simulate } from "./fake_simulator.ts";
 
 function scenarioOf(seed: number, plan: Scenario["plan"] = { rules: [] }): Scenario {

@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 
 import { deploymentScenario } from "../../../../lab/simulator/deployment/deployment_scenario.ts";
 import { simulate } from "../../../../lab/simulator/mesh/mesh_system.ts";
-import { PROCEDURE_NAMES } from "../../../../lab/simulator/world/deployment.ts";
+import { PROCEDURE_NAMES } from "../../../../lab/simulator/robots/deployment.ts";
 import { IS_LONG, runs, seeds } from "../../../support/runs.ts";
 
 const NODES_MAX = runs(4, 8);

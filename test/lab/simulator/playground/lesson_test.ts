@@ -9,8 +9,8 @@ import {
   type Settings,
   variantsOf,
 } from "../../../../lab/simulator/playground/settings.ts";
-import type { SimulationOutcome } from "../../../../lab/simulator/world/outcome.ts";
-import { simulate } from "../../../../lab/simulator/world/simulate.ts";
+import type { SimulationOutcome } from "../../../../lab/simulator/core/outcome.ts";
+import { simulate } from "../../../../lab/simulator/robots/simulate.ts";
 import { type Knowledge, Robots } from "../../../../ui/web/client/robots.ts";
 
 interface Played extends SimulationOutcome {

@@ -4,7 +4,7 @@
  */
 import { expect, test } from "vitest";
 
-import type { Scenario } from "../../../../../lab/simulator/world/scenario.ts";
+import type { Scenario } from "../../../../../lab/simulator/robots/scenario.ts";
 import type { Rule } from "../../../../../lib/faults/plan.ts";
 import { runScenario, type Recording, stepsOf } from "../steps.ts";
 

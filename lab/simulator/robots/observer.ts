@@ -9,10 +9,10 @@ import type { SecretSummary, SecretUpdate } from "../../../robots/secret/secret_
 import type { ClaimResult, RobotView, Violation } from "../invariants/checker.ts";
 import type { CheckerSet } from "../invariants/checker_set.ts";
 import { type MessageId, messageId } from "../../../lib/ids.ts";
-import type { KnownWords, MessageStep, Recorder, SimulationStep } from "./step.ts";
+import type { KnownWords, MessageStep, Recorder, SimulationStep } from "../core/step.ts";
 import type { Population } from "./population.ts";
-import { TraceHash } from "./trace_hash.ts";
-import type { WorldFaults } from "./world_faults.ts";
+import { TraceHash } from "../core/trace_hash.ts";
+import type { ScenarioFaults } from "../faults/scenario_faults.ts";
 
 /** Numeric tag of each step kind in the trace hash. */
 const TAG = {
@@ -45,7 +45,7 @@ type Untimed = SimulationStep extends infer S
 
 export interface SimulationObserverOptions<Summary, Update> {
   readonly population: Population<Summary, Update>;
-  readonly faults: WorldFaults;
+  readonly faults: ScenarioFaults;
   readonly checkerSet: CheckerSet<GossipMessage<Summary, Update>> | undefined;
   readonly recorder: Recorder | undefined;
 }

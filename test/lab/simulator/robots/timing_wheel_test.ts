@@ -7,7 +7,7 @@ import {
   EventBatch,
   TimingWheel,
   WHEEL_US_MAX,
-} from "../../../../lab/simulator/world/timing_wheel.ts";
+} from "../../../../lab/simulator/robots/timing_wheel.ts";
 
 /** Time span covered by the timing wheel's fine-grained level. */
 const WINDOW_US = 65_536;

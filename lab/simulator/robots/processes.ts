@@ -10,7 +10,7 @@ import { EVENT, LOOKAHEAD_US } from "./events.ts";
 import type { UntypedPopulation } from "./population.ts";
 import type { TimingWheel } from "./timing_wheel.ts";
 import type { SimulationObserver } from "./observer.ts";
-import type { RuleFault, WorldFaults } from "./world_faults.ts";
+import type { RuleFault, ScenarioFaults } from "../faults/scenario_faults.ts";
 
 const DOWN = 0;
 const UP = 1;
@@ -24,7 +24,7 @@ export interface SimulatedProcessesOptions {
     "started" | "ended" | "forgot" | "paused" | "resumed"
   >;
   readonly draws: KeyedRandom;
-  readonly faults: WorldFaults;
+  readonly faults: ScenarioFaults;
   /** Called when a robot starts, to schedule its ticks and drain its inbox. */
   readonly onStart: (robot: number, nowUs: number) => void;
   readonly onResume: (robot: number, nowUs: number) => void;

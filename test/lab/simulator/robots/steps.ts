@@ -3,11 +3,11 @@
  *
  * @module
  */
-import type { SimulationOutcome } from "../../../../lab/simulator/world/outcome.ts";
-import { DEFAULT_SCENARIO, type Scenario } from "../../../../lab/simulator/world/scenario.ts";
-import { simulate } from "../../../../lab/simulator/world/simulate.ts";
-import type { SimulationStep } from "../../../../lab/simulator/world/step.ts";
-import { roundsAllowed } from "../../../../lab/simulator/world/swarm.ts";
+import type { SimulationOutcome } from "../../../../lab/simulator/core/outcome.ts";
+import { DEFAULT_SCENARIO, type Scenario } from "../../../../lab/simulator/robots/scenario.ts";
+import { simulate } from "../../../../lab/simulator/robots/simulate.ts";
+import type { SimulationStep } from "../../../../lab/simulator/core/step.ts";
+import { roundsAllowed } from "../../../../lab/simulator/robots/swarm.ts";
 import type { Rule } from "../../../../lib/faults/plan.ts";
 
 export type StepOf<Kind extends SimulationStep["kind"]> = Extract<

@@ -17,7 +17,7 @@ import type { SecretReplica, Word } from "../../../../robots/secret/secret_repli
 import type { RobotView } from "../../invariants/checker.ts";
 import type { Population } from "../population.ts";
 import type { Scenario } from "../scenario.ts";
-import type { MessageContent } from "../step.ts";
+import type { MessageContent } from "../../core/step.ts";
 import { SecretPopulation } from "./population.ts";
 
 /** Stores words in a G-Set and mirrors them to the `SecretReplica` that checkers inspect. */

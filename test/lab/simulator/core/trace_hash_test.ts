@@ -2,7 +2,7 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
-import { TraceHash } from "../../../../lab/simulator/world/trace_hash.ts";
+import { TraceHash } from "../../../../lab/simulator/core/trace_hash.ts";
 
 type Triple = readonly [number, number, number];
 

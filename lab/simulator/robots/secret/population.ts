@@ -18,7 +18,7 @@ import type {
 } from "../../../../robots/secret/secret_replica.ts";
 import type { GossipMessage } from "../../../../robots/engine/message.ts";
 import type { Population } from "../population.ts";
-import type { SecretContent } from "../step.ts";
+import type { SecretContent } from "../../core/step.ts";
 import { type RobotStates, SharedState, PerRobotState, type SecretRobot } from "./robot_states.ts";
 import type { Scenario } from "../scenario.ts";
 

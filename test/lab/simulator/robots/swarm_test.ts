@@ -11,12 +11,12 @@ import {
   convergenceRounds,
   DEFAULT_SCENARIO,
   type Scenario,
-} from "../../../../lab/simulator/world/scenario.ts";
+} from "../../../../lab/simulator/robots/scenario.ts";
 import {
   type Adjustable,
   roundsAllowed,
   swarmScenario,
-} from "../../../../lab/simulator/world/swarm.ts";
+} from "../../../../lab/simulator/robots/swarm.ts";
 import { hash32 } from "../../../../lib/random.ts";
 import { parsePlan } from "../../../../lib/faults/parse_plan.ts";
 import { RULE_KINDS, robotsInPlan } from "../../../../lib/faults/plan.ts";

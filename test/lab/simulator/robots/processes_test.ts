@@ -1,7 +1,7 @@
 /** Tests the effect of each process fault, and that all robots recover when faults end. */
 import { describe, expect, test } from "vitest";
 
-import type { Scenario } from "../../../../lab/simulator/world/scenario.ts";
+import type { Scenario } from "../../../../lab/simulator/robots/scenario.ts";
 import type { Rule } from "../../../../lib/faults/plan.ts";
 import { runScenario, type Recording, stepsOf } from "./steps.ts";
 

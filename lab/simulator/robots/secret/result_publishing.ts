@@ -16,7 +16,7 @@ import { EVENT } from "../events.ts";
 import type { SecretPopulation } from "./population.ts";
 import type { TimingWheel } from "../timing_wheel.ts";
 import type { SimulationObserver } from "../observer.ts";
-import type { WorldFaults } from "../world_faults.ts";
+import type { ScenarioFaults } from "../../faults/scenario_faults.ts";
 
 /** One-way network latency between a robot and the simulated store. */
 const STORE_LATENCY_US = 500;
@@ -60,7 +60,7 @@ interface Attempt {
 export interface ResultPublishingOptions {
   readonly population: SecretPopulation;
   readonly wheel: TimingWheel;
-  readonly faults: WorldFaults;
+  readonly faults: ScenarioFaults;
   readonly observer: Pick<SimulationObserver, "storeForgot" | "claimed" | "wrote">;
   /** Crashes a robot. */
   readonly crash: (robot: number, reason: string) => void;

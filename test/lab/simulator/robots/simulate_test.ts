@@ -4,11 +4,11 @@
  */
 import { describe, expect, test } from "vitest";
 
-import { DEFAULT_SCENARIO } from "../../../../lab/simulator/world/scenario.ts";
-import { simulate } from "../../../../lab/simulator/world/simulate.ts";
-import type { SimulationStep } from "../../../../lab/simulator/world/step.ts";
-import { swarmScenario } from "../../../../lab/simulator/world/swarm.ts";
-import { TimingWheel } from "../../../../lab/simulator/world/timing_wheel.ts";
+import { DEFAULT_SCENARIO } from "../../../../lab/simulator/robots/scenario.ts";
+import { simulate } from "../../../../lab/simulator/robots/simulate.ts";
+import type { SimulationStep } from "../../../../lab/simulator/core/step.ts";
+import { swarmScenario } from "../../../../lab/simulator/robots/swarm.ts";
+import { TimingWheel } from "../../../../lab/simulator/robots/timing_wheel.ts";
 import { RULE_KINDS } from "../../../../lib/faults/plan.ts";
 import { runScenario, scenarioWith, stepsOf } from "./steps.ts";
 import { STRATEGY_NAMES } from "../../../../crdt/reconcile/strategy.ts";

@@ -6,7 +6,7 @@
  */
 import { isClockRule } from "../../../lib/faults/plan.ts";
 import type { SimulatedCluster } from "../cluster/simulated_cluster.ts";
-import type { RuleFault, WorldFaults } from "../world/world_faults.ts";
+import type { RuleFault, ScenarioFaults } from "./scenario_faults.ts";
 
 /** The supervisor of a host's process. */
 export interface FaultTarget {
@@ -34,12 +34,12 @@ const CLOCK_STEP_MS = 100;
 
 export class PlannedFaults {
   readonly #cluster: SimulatedCluster;
-  readonly #faults: WorldFaults;
+  readonly #faults: ScenarioFaults;
   readonly #nodes: readonly FaultTarget[];
   /** The time from which the rules count. */
   readonly #startMs: number;
 
-  constructor(cluster: SimulatedCluster, faults: WorldFaults, nodes: readonly FaultTarget[]) {
+  constructor(cluster: SimulatedCluster, faults: ScenarioFaults, nodes: readonly FaultTarget[]) {
     this.#cluster = cluster;
     this.#faults = faults;
     this.#nodes = nodes;

@@ -2,8 +2,8 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
-import { InFlight } from "../../../../lab/simulator/world/in_flight.ts";
-import { Inboxes } from "../../../../lab/simulator/world/inboxes.ts";
+import { InFlight } from "../../../../lab/simulator/robots/in_flight.ts";
+import { Inboxes } from "../../../../lab/simulator/robots/inboxes.ts";
 import { Bitset } from "../../../../robots/secret/bitset.ts";
 import { robotId } from "../../../../lib/ids.ts";
 import { emptyDraft, type GossipMessage } from "../../../../robots/engine/message.ts";

@@ -9,7 +9,7 @@ import { type ProcessFault, schedulesOf } from "../../../lib/faults/process_sche
 import { StoreFaults } from "../../../lib/faults/store_faults.ts";
 import { TickFaults } from "../../../lib/faults/tick_faults.ts";
 import { FaultInjector } from "../../../lib/faults/fault_injector.ts";
-import type { Scenario } from "./scenario.ts";
+import type { FaultPlan } from "../../../lib/faults/plan.ts";
 
 /** A fault event and the index of the rule that caused it. */
 export interface RuleFault extends ProcessFault {
@@ -17,7 +17,7 @@ export interface RuleFault extends ProcessFault {
   readonly kind: string;
 }
 
-export class WorldFaults {
+export class ScenarioFaults {
   readonly injector: FaultInjector;
   readonly ticks: TickFaults;
   readonly lifecycle: LifecycleFaults;
@@ -28,7 +28,7 @@ export class WorldFaults {
   #healed = false;
 
   constructor(
-    { plan, seed, faultsMs }: Pick<Scenario, "plan" | "seed" | "faultsMs">,
+    { plan, seed, faultsMs }: { plan: FaultPlan; seed: string; faultsMs: number },
     { ids }: { readonly ids: readonly string[] },
   ) {
     this.injector = new FaultInjector(plan, seed, ids);

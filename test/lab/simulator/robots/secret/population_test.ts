@@ -6,8 +6,8 @@ import { expect, test } from "vitest";
 import {
   SecretPopulation,
   secretWords,
-} from "../../../../../lab/simulator/world/secret/population.ts";
-import { DEFAULT_SCENARIO, type Scenario } from "../../../../../lab/simulator/world/scenario.ts";
+} from "../../../../../lab/simulator/robots/secret/population.ts";
+import { DEFAULT_SCENARIO, type Scenario } from "../../../../../lab/simulator/robots/scenario.ts";
 
 function population(overrides: Partial<Scenario> = {}): SecretPopulation {
   return new SecretPopulation({ ...DEFAULT_SCENARIO, robots: 4, words: 10, ...overrides });

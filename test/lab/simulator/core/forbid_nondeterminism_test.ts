@@ -10,7 +10,7 @@ import { describe, expect, it } from "vitest";
 import {
   allowNondeterminism,
   runDeterministicallyAsync,
-} from "../../../../lab/simulator/world/forbid_nondeterminism.ts";
+} from "../../../../lab/simulator/core/forbid_nondeterminism.ts";
 
 /** Forbidden calls, with the API name expected in the error. */
 const FORBIDDEN: readonly (readonly [name: string, use: () => unknown])[] = [
