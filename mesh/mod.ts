@@ -4,19 +4,15 @@
  *
  * @module
  */
-export { Mesh } from "./mesh.ts";
+export { Mesh } from "./node/mesh.ts";
 export type {
   MeshEvents,
   MeshPeer,
   MeshStatus,
   PeerEvent,
   ProbePayloadEvent,
-} from "./mesh_status.ts";
-export {
-  type HearsayEvent,
-  MeshObserver,
-  type MeshObserverOptions,
-} from "./monitoring/mesh_observer.ts";
+} from "./node/mesh_status.ts";
+export { type HearsayEvent, MeshObserver, type MeshObserverOptions } from "./node/mesh_observer.ts";
 export type {
   AppendOptions,
   LogEntriesOptions,
@@ -35,10 +31,16 @@ export type {
 export type { MeshSet } from "./collections/mesh_set.ts";
 export type { Backlog } from "./replication/backpressure.ts";
 export type { StorageStatus } from "./replication/mesh_replica.ts";
-export type { DrainResult } from "./handoff.ts";
+export type { DrainResult } from "./replication/handoff.ts";
 export type { ReplicatedResult } from "./replication/confirmations.ts";
-export type { WaitOptions } from "./pending_operations.ts";
-export type { ClusterSecret, Keyring, MeshTransport, RetryOptions } from "./mesh_transport.ts";
+export type { WaitOptions } from "./node/pending_operations.ts";
+export type {
+  ClusterSecret,
+  Keyring,
+  MeshLogger,
+  MeshTransport,
+  RetryOptions,
+} from "./transport/mesh_transport.ts";
 export type { MemberEventKind } from "./membership/membership.ts";
 export type {
   AddOptions,
@@ -47,16 +49,16 @@ export type {
   MergeRule,
   MeshCounter,
 } from "./collections/merged_map.ts";
-export type { DroppedRecipient, MeshMessage, SendResult } from "./messenger.ts";
-export type { MeshOptions } from "./mesh_options.ts";
+export type { DroppedRecipient, MeshMessage, SendResult } from "./messaging/messenger.ts";
+export type { MeshOptions } from "./node/mesh_options.ts";
 export { formatMeshMetrics, type MeshMetrics } from "./monitoring/metrics.ts";
 export type { NodeSample } from "./monitoring/node_sample.ts";
 export type { Member, MemberStatus } from "./membership/member.ts";
-export type { InputOf, Json, JsonInput, Value, MeshInput } from "./values.ts";
-export { valueSizeBytes } from "./values.ts";
+export type { InputOf, Json, JsonInput, Value, MeshInput } from "./base/values.ts";
+export { valueSizeBytes } from "./base/values.ts";
 export { DEFAULT_CLUSTER } from "./transport/datagrams/handshake_options.ts";
 export type { Platform } from "../lib/platform/platform.ts";
-export type { MeshLogger, SendErrors } from "./discovery/diagnostics.ts";
+export type { SendErrors } from "./discovery/diagnostics.ts";
 export type { SeedError, SeedStatus } from "./discovery/seed_status.ts";
 export {
   JoinError,
@@ -64,7 +66,7 @@ export {
   MeshClosedError,
   NameConflictError,
   NoPeerError,
-} from "./errors.ts";
+} from "./base/errors.ts";
 export { InvalidTypeError, InvalidValueError } from "../lib/errors.ts";
 export {
   StorageCorruptError,

@@ -64,6 +64,12 @@ describe("project architecture", () => {
     expect(named.filter((path) => globSync(path, { cwd: ROOT }).length === 0)).toEqual([]);
   });
 
+  it("gives every file of the mesh a layer", () => {
+    const { layers } = RULES.find(({ directory }) => directory === "mesh")!;
+    const paths = [...files.keys()].filter((path) => path.startsWith("mesh/"));
+    expect(paths.filter((path) => !layers.includes(path.split("/")[1]!))).toEqual([]);
+  });
+
   it("has no rule violations", () => {
     expect(violationsOf(files)).toEqual([]);
   });

@@ -5,8 +5,8 @@
  */
 import { createInterface, type Interface } from "node:readline";
 import { Command, Option } from "commander";
-import { Mesh } from "../../mesh/mesh.ts";
-import type { MeshOptions } from "../../mesh/mesh_options.ts";
+import { Mesh } from "../../mesh/node/mesh.ts";
+import type { MeshOptions } from "../../mesh/node/mesh_options.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { printable, printableJson } from "../../ui/terminal/printable.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";

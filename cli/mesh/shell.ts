@@ -4,7 +4,7 @@
  * @module
  */
 import type { Mesh, MeshPeer, SeedStatus } from "../../mesh/mod.ts";
-import type { Json, Value } from "../../mesh/values.ts";
+import type { Json, Value } from "../../mesh/base/values.ts";
 import { parseJson } from "../../lib/json.ts";
 import { pluralize, formatList, quote } from "../../lib/format.ts";
 import { UserError } from "../../lib/platform/user_error.ts";

@@ -7,9 +7,9 @@
  * @module
  */
 import type { Entry } from "../dots/delta.ts";
-import type { Emitter } from "../listeners.ts";
-import type { MeshStore, StoredChange } from "../mesh_store.ts";
-import { canonicalJson, decodeValue, type JsonInput } from "../values.ts";
+import type { Emitter } from "../base/listeners.ts";
+import type { MeshStore, StoredChange } from "./mesh_store.ts";
+import { canonicalJson, decodeValue, type JsonInput } from "../base/values.ts";
 import type { Merge, MergedValues } from "./merged_map.ts";
 import { type Change, kindOf } from "./mesh_map.ts";
 import type { OpenCollection } from "./open_collection.ts";

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { checkListener, type Emitter } from "../listeners.ts";
-import { checkOptionTypes, checkString, type JsonInput, rejectOptions } from "../values.ts";
+import { checkListener, type Emitter } from "../base/listeners.ts";
+import { checkOptionTypes, checkString, type JsonInput, rejectOptions } from "../base/values.ts";
 import type { Change, EntriesOptions } from "./mesh_map.ts";
 
 /** A function that merges two values. It must be commutative, associative and idempotent. */

@@ -14,8 +14,8 @@
 import { quote } from "../../lib/format.ts";
 import { InvalidValueError } from "../../lib/errors.ts";
 import { FUTURE_MS_MAX } from "../../lib/hybrid_logical_clock.ts";
-import type { Emitter } from "../listeners.ts";
-import type { MeshStore } from "../mesh_store.ts";
+import type { Emitter } from "../base/listeners.ts";
+import type { MeshStore } from "./mesh_store.ts";
 import {
   checkFinite,
   checkOptionTypes,
@@ -24,7 +24,7 @@ import {
   type MeshInput,
   rejectOptions,
   type Value,
-} from "../values.ts";
+} from "../base/values.ts";
 import { ArrivalOrder } from "./arrival_order.ts";
 import type { OpenCollection } from "./open_collection.ts";
 

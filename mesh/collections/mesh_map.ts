@@ -5,8 +5,8 @@
  * @module
  */
 import { InvalidValueError } from "../../lib/errors.ts";
-import type { Emitter } from "../listeners.ts";
-import type { MeshStore, StoredChange } from "../mesh_store.ts";
+import type { Emitter } from "../base/listeners.ts";
+import type { MeshStore, StoredChange } from "./mesh_store.ts";
 import {
   checkFinite,
   checkOptionTypes,
@@ -16,7 +16,7 @@ import {
   type MeshInput,
   rejectOptions,
   type Value,
-} from "../values.ts";
+} from "../base/values.ts";
 import type { OpenCollection } from "./open_collection.ts";
 
 /** A local or remote change to a key. */

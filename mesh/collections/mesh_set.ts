@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { Emitter } from "../listeners.ts";
-import type { MeshStore } from "../mesh_store.ts";
+import type { Emitter } from "../base/listeners.ts";
+import type { MeshStore } from "./mesh_store.ts";
 import {
   canonicalJson,
   decodeValue,
@@ -12,7 +12,7 @@ import {
   type JsonInput,
   type InputOf,
   rejectOptions,
-} from "../values.ts";
+} from "../base/values.ts";
 import type { OpenCollection } from "./open_collection.ts";
 
 /**

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { Emitter } from "../listeners.ts";
-import type { MeshStore, Watcher } from "../mesh_store.ts";
+import { Emitter } from "../base/listeners.ts";
+import type { MeshStore, Watcher } from "./mesh_store.ts";
 
 export class OpenCollection {
   readonly store: MeshStore;

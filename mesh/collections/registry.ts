@@ -10,8 +10,8 @@
 import { quote } from "../../lib/format.ts";
 import { InvalidValueError } from "../../lib/errors.ts";
 import { ChurnMap } from "../dots/churn_map.ts";
-import { MergeRuleConflictError } from "../errors.ts";
-import type { MeshStore, Watcher } from "../mesh_store.ts";
+import { MergeRuleConflictError } from "../base/errors.ts";
+import type { MeshStore, Watcher } from "./mesh_store.ts";
 import {
   checkFinite,
   copyJson,
@@ -19,7 +19,7 @@ import {
   KIND,
   type MeshInput,
   prefixOf,
-} from "../values.ts";
+} from "../base/values.ts";
 import { LatticeValues } from "./lattice_values.ts";
 import { MergedMap, type MergeRule, MeshCounter } from "./merged_map.ts";
 import { MeshLog } from "./mesh_log.ts";

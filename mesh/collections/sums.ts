@@ -18,10 +18,10 @@ import {
   NO_CONTRIBUTION,
   reset,
 } from "../dots/contribution.ts";
-import type { Emitter } from "../listeners.ts";
-import type { MeshStore, StoredChange } from "../mesh_store.ts";
+import type { Emitter } from "../base/listeners.ts";
+import type { MeshStore, StoredChange } from "./mesh_store.ts";
 import { SortedKeys } from "../../lib/sorted_keys.ts";
-import { checkFinite, decodeValue, SEPARATOR } from "../values.ts";
+import { checkFinite, decodeValue, SEPARATOR } from "../base/values.ts";
 import type { MergedValues } from "./merged_map.ts";
 import { type Change, kindOf } from "./mesh_map.ts";
 import type { OpenCollection } from "./open_collection.ts";

@@ -8,7 +8,11 @@
  */
 import type { Environment } from "../../lib/environment.ts";
 import { isLive, type Member } from "../membership/member.ts";
-import { type MeshPeerInfo, type MeshTransport, tryAdvertisedAddress } from "../mesh_transport.ts";
+import {
+  type MeshPeerInfo,
+  type MeshTransport,
+  tryAdvertisedAddress,
+} from "../transport/mesh_transport.ts";
 
 /** Enough attempts to rule out packet loss, while still reporting within five seconds. */
 const ATTEMPTS_MAX = 12;

@@ -6,22 +6,10 @@
  */
 import type { Platform } from "../../lib/platform/platform.ts";
 import type { Rejection } from "../transport/datagrams/rejection.ts";
-import { JoinError } from "../errors.ts";
+import type { MeshLogger } from "../transport/mesh_transport.ts";
+import { JoinError } from "../base/errors.ts";
 import type { Member, MemberEventKind } from "../membership/member.ts";
 import { describeFailure, rejectionError, type SeedError, type SeedStatus } from "./seed_status.ts";
-
-/**
- * A structured logger, such as a pino logger or `console`. The fields always include a constant
- * `event` name and the local `node` ID.
- */
-export interface MeshLogger {
-  /** Logs normal operation, such as a member joining. */
-  info(fields: object, message: string): void;
-  /** Logs a failed member, seed or handshake, or a jump of the wall clock. */
-  warn(fields: object, message: string): void;
-  /** Logs a disk error, name conflict or merge rule conflict. */
-  error(fields: object, message: string): void;
-}
 
 /** Failures to hand data to the network. The mesh treats them as packet loss. */
 export interface SendErrors {

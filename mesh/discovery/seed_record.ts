@@ -6,7 +6,7 @@
 import type { Cancel, Environment } from "../../lib/environment.ts";
 import type { AddressRecord } from "../transport/datagrams/address_records.ts";
 import { isLive, type Member } from "../membership/member.ts";
-import type { MeshTransport } from "../mesh_transport.ts";
+import type { MeshTransport } from "../transport/mesh_transport.ts";
 import { type SeedError, timeoutError } from "./seed_status.ts";
 
 /**

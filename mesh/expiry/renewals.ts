@@ -17,7 +17,7 @@
  */
 import type { Entry, Expiry } from "../dots/delta.ts";
 import type { DotStore } from "../dots/dot_store.ts";
-import { KIND, SEPARATOR } from "../values.ts";
+import { KIND, SEPARATOR } from "../base/values.ts";
 
 /** The key of a renewal is this prefix, followed by the target's sequence number and writer. */
 const PREFIX = `r${SEPARATOR}`;

@@ -11,7 +11,7 @@
  */
 import { randomBelow } from "../../lib/random.ts";
 import type { Environment } from "../../lib/environment.ts";
-import { TokenBucket } from "../token_bucket.ts";
+import { TokenBucket } from "../base/token_bucket.ts";
 import { Disseminator } from "./disseminator.ts";
 import {
   compareMembers,

@@ -13,7 +13,7 @@ import type { MeshMetrics } from "./metrics.ts";
 import { groupVersions } from "./node_sample.ts";
 import type { MeshReplica } from "../replication/mesh_replica.ts";
 import { encodeReport } from "./report.ts";
-import { labelOf } from "../values.ts";
+import { labelOf } from "../base/values.ts";
 
 /** A subscription expires unless it is renewed within this time. */
 export const OBSERVER_LEASE_MS = 15_000;

@@ -14,7 +14,7 @@ import type { VersionVector } from "../../lib/version_vector.ts";
 import type { Cancel, Environment } from "../../lib/environment.ts";
 import type { Journal } from "../../lib/storage/journal_contract.ts";
 import type { Membership } from "../membership/membership.ts";
-import type { Observers } from "../monitoring/observers.ts";
+import type { Origin } from "../../lib/ids.ts";
 import type { Seeds } from "../discovery/seeds.ts";
 import { AntiEntropy } from "./anti_entropy.ts";
 import { type Backlog, Backpressure, HIGH_WATER_MARK_BYTES } from "./backpressure.ts";
@@ -62,7 +62,11 @@ export interface ReplicatorOptions {
   readonly journal: Journal | undefined;
   readonly membership: Membership;
   readonly seeds: Seeds;
-  readonly observers: Observers;
+  /** Is told about every replication message, for monitoring. */
+  readonly observers: {
+    sent(message: Origin, to: string, carriesData: boolean): void;
+    received(message: Origin, carriesData: boolean): void;
+  };
   readonly lag: LagMeter;
   readonly fanout: number;
   readonly syncIntervalMs: number;

@@ -7,7 +7,7 @@ import { createServer, type IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
 import { buffer } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
-import { Mesh } from "../../mesh/mesh.ts";
+import { Mesh } from "../../mesh/node/mesh.ts";
 import { REFUSAL_HEADER } from "../../mesh/transport/http/admission.ts";
 import { unpack } from "../../mesh/transport/http/body.ts";
 import { tryUrlOf } from "../../mesh/transport/http/gossip_url.ts";

@@ -7,11 +7,15 @@ import { expect } from "vitest";
 import type { Entry } from "../../mesh/dots/delta.ts";
 import { ByteReader } from "../../lib/bytes.ts";
 import { stringifyJson } from "../../lib/json.ts";
-import { APPLICATION, withType } from "../../mesh/message.ts";
-import { decodeMessageFrame, encodeMessage, encodeMessageFrame } from "../../mesh/messenger.ts";
-import { MeshObserver } from "../../mesh/monitoring/mesh_observer.ts";
+import { APPLICATION, withType } from "../../mesh/node/message.ts";
+import {
+  decodeMessageFrame,
+  encodeMessage,
+  encodeMessageFrame,
+} from "../../mesh/messaging/messenger.ts";
+import { MeshObserver } from "../../mesh/node/mesh_observer.ts";
 import { Mesh } from "../../mesh/mod.ts";
-import { collectionOf } from "../../mesh/values.ts";
+import { collectionOf } from "../../mesh/base/values.ts";
 import { openUdpTransport } from "../../mesh/transport/udp/udp_transport.ts";
 import type { MeshSimulation } from "../support/simulated_mesh.ts";
 import type { Episode, Target } from "./episode.ts";

@@ -15,7 +15,7 @@ import {
   REPLICATION,
   REPORT,
   withType,
-} from "../../mesh/message.ts";
+} from "../../mesh/node/message.ts";
 import { decodeFrame, encodeFrame } from "../../mesh/replication/frame.ts";
 import { decodeReport } from "../../mesh/monitoring/report.ts";
 import { MESSAGE_BYTES_MAX, type Transport } from "../../lib/transport/transport.ts";

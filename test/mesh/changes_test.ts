@@ -1,7 +1,7 @@
 /** Tests the change queue behind `Mesh.changes()`. */
 import { expect, test, vi } from "vitest";
 
-import { ChangeQueue } from "../../mesh/changes.ts";
+import { ChangeQueue } from "../../mesh/collections/changes.ts";
 
 test("resolves pending next() calls in order until return() is called", async () => {
   const queue = new ChangeQueue<{ readonly key: string }>(() => {});

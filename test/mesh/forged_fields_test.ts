@@ -10,7 +10,7 @@ import {
   encodeMembership,
   PING,
 } from "../../mesh/membership/membership_message.ts";
-import { MEMBERSHIP, REPLICATION, withType } from "../../mesh/message.ts";
+import { MEMBERSHIP, REPLICATION, withType } from "../../mesh/node/message.ts";
 import { encodeProbePayload } from "../../mesh/membership/probe_payload.ts";
 import { encodeFrame } from "../../mesh/replication/frame.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";

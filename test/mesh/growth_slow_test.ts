@@ -6,7 +6,7 @@ import { DotStore } from "../../mesh/dots/dot_store.ts";
 import { seededRandom } from "../../lib/random.ts";
 import type { Mesh } from "../../mesh/mod.ts";
 import { encodeRecords } from "../../mesh/replication/replica_journal.ts";
-import { KIND, prefixOf } from "../../mesh/values.ts";
+import { KIND, prefixOf } from "../../mesh/base/values.ts";
 import { openJournal } from "../../lib/storage/journal.ts";
 import { cases, runs } from "../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";

@@ -7,7 +7,7 @@ import { expect, test, vi } from "vitest";
 import { robotId } from "../../lib/ids.ts";
 import { randomBelow, seededRandom } from "../../lib/random.ts";
 import { encodeMembership, PING } from "../../mesh/membership/membership_message.ts";
-import { MEMBERSHIP, withType } from "../../mesh/message.ts";
+import { MEMBERSHIP, withType } from "../../mesh/node/message.ts";
 import type { Mesh } from "../../mesh/mod.ts";
 import { heapBytes, mutateDatagram } from "../support/hostile.ts";
 import { runs } from "../support/runs.ts";

@@ -6,13 +6,13 @@ import { FaultInjector } from "../../lib/faults/fault_injector.ts";
 import { robotId } from "../../lib/ids.ts";
 import { seededRandom } from "../../lib/random.ts";
 import type { TransportHandlers } from "../../lib/transport/transport.ts";
-import { APPLICATION, withType } from "../../mesh/message.ts";
+import { APPLICATION, withType } from "../../mesh/node/message.ts";
 import {
   decodeMessageFrame,
   encodeMessage,
   encodeMessageFrame,
   type MessageFrame,
-} from "../../mesh/messenger.ts";
+} from "../../mesh/messaging/messenger.ts";
 import {
   InvalidTypeError,
   InvalidValueError,

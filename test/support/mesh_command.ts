@@ -7,7 +7,7 @@ import { createInterface } from "node:readline";
 import { expect, vi } from "vitest";
 
 import type { MeshPeer, MeshStatus } from "../../mesh/mod.ts";
-import type { Json } from "../../mesh/values.ts";
+import type { Json } from "../../mesh/base/values.ts";
 import { startHearsay } from "./hearsay.ts";
 
 /** A generous timeout, so that only a real failure exceeds it. */

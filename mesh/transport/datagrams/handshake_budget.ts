@@ -7,7 +7,7 @@
  * @module
  */
 import type { Cancel, Environment } from "../../../lib/environment.ts";
-import { TokenBucket } from "../../token_bucket.ts";
+import { TokenBucket } from "../../base/token_bucket.ts";
 
 /** Number of unanswered HELLO datagrams that may be sent in a burst. */
 const BURST_MAX = 16;

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 
 import { SCORE_RULES } from "../../../apps/scores/core/shared_scores.ts";
 import { ScoresService, type ScoresServiceOptions } from "../../../apps/scores/service.ts";
-import type { Mesh } from "../../../mesh/mesh.ts";
+import type { Mesh } from "../../../mesh/node/mesh.ts";
 import { ScoresClient } from "../../support/scores_client.ts";
 import { simulateMesh } from "../../support/simulated_mesh.ts";
 

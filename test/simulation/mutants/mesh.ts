@@ -104,14 +104,14 @@ const REGRESSIONS: readonly Mutant[] = [
   },
   {
     name: "written-bytes-shared",
-    file: "mesh/values.ts",
+    file: "mesh/base/values.ts",
     find: "? new Uint8Array(value)",
     replace: "? value.slice()",
     description: "copies a value with `slice`, which shares the memory of a Buffer",
   },
   {
     name: "returned-bytes-shared",
-    file: "mesh/values.ts",
+    file: "mesh/base/values.ts",
     find: "return new Uint8Array(value);",
     replace: "return value;",
     description: "returns the stored bytes without copying them",
@@ -157,7 +157,7 @@ const BROKEN_GUARANTEES: readonly Mutant[] = [
   },
   {
     name: "listeners-reentered",
-    file: "mesh/listeners.ts",
+    file: "mesh/base/listeners.ts",
     find: "add(deliver: () => void): void {",
     replace: "add(deliver: () => void): void { return deliver();",
     description: "delivers a listener's write before the change that caused it",
@@ -200,7 +200,7 @@ const BROKEN_GUARANTEES: readonly Mutant[] = [
   },
   {
     name: "reconnects-to-any-node",
-    file: "mesh/mesh_core.ts",
+    file: "mesh/node/mesh_core.ts",
     find: "this.#transport.reconnect!(id as RobotId, at)",
     replace: "this.#transport.connect!(at)",
     description: "adopts any node that responds at a dead member's address",
@@ -221,7 +221,7 @@ const BROKEN_GUARANTEES: readonly Mutant[] = [
   },
   {
     name: "clock-never-recovers",
-    file: "mesh/mesh_clock.ts",
+    file: "mesh/membership/mesh_clock.ts",
     find: "if (!isSkewed(majorityMs)) return;",
     replace: "return;",
     description: "keeps a wrong mesh time although most clocks disagree with it",
@@ -286,14 +286,14 @@ const EXPIRY_BUGS: readonly Mutant[] = [
   },
   {
     name: "restart-forgets-deadlines",
-    file: "mesh/mesh_store.ts",
+    file: "mesh/collections/mesh_store.ts",
     find: "keysWhere(hasExpiry)",
     replace: "keysWhere(() => false)",
     description: "does not expire the entries that it loads from disk",
   },
   {
     name: "expiry-revives-old-value",
-    file: "mesh/mesh_store.ts",
+    file: "mesh/collections/mesh_store.ts",
     find: "encodeValue(value), options)",
     replace:
       "encodeValue(value), { replaces: (old) => !options?.expiry || hasExpiry(old), ...options })",
@@ -373,7 +373,7 @@ const RENEWAL_BUGS: readonly Mutant[] = [
   },
   {
     name: "cut-off-node-evicts",
-    file: "mesh/isolation_detector.ts",
+    file: "mesh/expiry/isolation_detector.ts",
     find: "mayMissRenewals(): boolean {",
     replace: "mayMissRenewals(): boolean { return false;",
     description: "a node that returns from a partition ends the keys that its peers have renewed",
@@ -391,14 +391,14 @@ const RENEWAL_BUGS: readonly Mutant[] = [
 const MESSAGE_BUGS: readonly Mutant[] = [
   {
     name: "message-for-earlier-generation",
-    file: "mesh/messenger.ts",
+    file: "mesh/messaging/messenger.ts",
     find: "frame?.toGeneration !== self.generation ||",
     replace: "frame === undefined ||",
     description: "a restarted node accepts the messages that were sent to its previous process",
   },
   {
     name: "message-overtakes",
-    file: "mesh/messenger.ts",
+    file: "mesh/messaging/messenger.ts",
     find: "    inbox.early.set(offset, { frame, dueAtMs });",
     replace: `    if (flags === (FIRST | LAST) && offset > inbox.offset) {
       this.#deliver(inbox, frame, frame.content);
@@ -409,14 +409,14 @@ const MESSAGE_BUGS: readonly Mutant[] = [
   },
   {
     name: "message-gap-not-awaited",
-    file: "mesh/messenger.ts",
+    file: "mesh/messaging/messenger.ts",
     find: "const RETRANSMISSION_TIMEOUT_MS = 5000;",
     replace: "const RETRANSMISSION_TIMEOUT_MS = 0;",
     description: "drops a message because a later one has overtaken it",
   },
   {
     name: "message-value-shared",
-    file: "mesh/messenger.ts",
+    file: "mesh/messaging/messenger.ts",
     find: "const value = decodeValue(encoded);",
     replace: `if (emitter.last?.[0] !== encoded) emitter.last = [encoded, decodeValue(encoded)];
       const value = emitter.last[1];`,

@@ -10,7 +10,7 @@
 import assert, { AssertionError } from "node:assert";
 
 import type { Delta } from "../../../../mesh/dots/delta.ts";
-import { MeshStore } from "../../../../mesh/mesh_store.ts";
+import { MeshStore } from "../../../../mesh/collections/mesh_store.ts";
 import { MeshReplica } from "../../../../mesh/replication/mesh_replica.ts";
 import { Replica } from "./replica.ts";
 import type { SearchResult } from "./search.ts";

@@ -7,8 +7,8 @@
  *
  * @module
  */
-import { HOLD_MS_MAX } from "./expiry/expiry_index.ts";
-import { isLive, type Member } from "./membership/member.ts";
+import { HOLD_MS_MAX } from "./expiry_index.ts";
+import { isLive, type Member } from "../membership/member.ts";
 
 /** Time that a node gets to notice and pull the changes that it has missed. */
 const CATCH_UP_MS = 10_000;

@@ -16,23 +16,29 @@
  *
  * @module
  */
-import { ByteReader, ByteWriter } from "../lib/bytes.ts";
-import { checksumOf } from "../lib/checksum.ts";
-import type { Cancel, Environment } from "../lib/environment.ts";
-import { InvalidValueError } from "../lib/errors.ts";
-import { generationName } from "../lib/generation_name.ts";
-import type { EntryValue } from "./dots/delta.ts";
-import { checkListener, Emitter, type EventQueue } from "./listeners.ts";
+import { ByteReader, ByteWriter } from "../../lib/bytes.ts";
+import { checksumOf } from "../../lib/checksum.ts";
+import type { Cancel, Environment } from "../../lib/environment.ts";
+import { InvalidValueError } from "../../lib/errors.ts";
+import { generationName } from "../../lib/generation_name.ts";
+import type { EntryValue } from "../dots/delta.ts";
+import { checkListener, Emitter, type EventQueue } from "../base/listeners.ts";
 import {
   isLive,
   type Member,
   type MemberEventKind,
   readMember,
   writeMember,
-} from "./membership/member.ts";
-import type { Membership } from "./membership/membership.ts";
-import { TimerGroup } from "../lib/timer_group.ts";
-import { checkString, decodeValue, encodeValue, type MeshInput, type Value } from "./values.ts";
+} from "../membership/member.ts";
+import type { Membership } from "../membership/membership.ts";
+import { TimerGroup } from "../../lib/timer_group.ts";
+import {
+  checkString,
+  decodeValue,
+  encodeValue,
+  type MeshInput,
+  type Value,
+} from "../base/values.ts";
 
 /** Maximum size of a message's value. Socket.IO's packets have up to 1 MB by default. */
 const VALUE_BYTES_MAX = 4 * 1024 * 1024;

@@ -4,19 +4,19 @@
  *
  * @module
  */
-import { ChurnMap } from "./dots/churn_map.ts";
-import type { Delta, Entry, Expiry } from "./dots/delta.ts";
-import { KeyTable } from "./dots/key_table.ts";
-import { removalOf } from "./dots/writer_entries.ts";
-import type { Environment } from "../lib/environment.ts";
-import { MeshClosedError } from "./errors.ts";
-import { ExpiryIndex, hasExpiry, withoutHidden } from "./expiry/expiry_index.ts";
-import { ExpirySweeper } from "./expiry/expiry_sweeper.ts";
-import { isRenewable, isRenewalKey, Renewals } from "./expiry/renewals.ts";
-import { expiryAfter } from "./expiry/ttl.ts";
-import { EventQueue } from "./listeners.ts";
-import type { MeshReplica, ReplicaWriteOptions } from "./replication/mesh_replica.ts";
-import { SortedKeys } from "../lib/sorted_keys.ts";
+import { ChurnMap } from "../dots/churn_map.ts";
+import type { Delta, Entry, Expiry } from "../dots/delta.ts";
+import { KeyTable } from "../dots/key_table.ts";
+import { removalOf } from "../dots/writer_entries.ts";
+import type { Environment } from "../../lib/environment.ts";
+import { MeshClosedError } from "../base/errors.ts";
+import { ExpiryIndex, hasExpiry, withoutHidden } from "../expiry/expiry_index.ts";
+import { ExpirySweeper } from "../expiry/expiry_sweeper.ts";
+import { isRenewable, isRenewalKey, Renewals } from "../expiry/renewals.ts";
+import { expiryAfter } from "../expiry/ttl.ts";
+import { EventQueue } from "../base/listeners.ts";
+import type { MeshReplica, ReplicaWriteOptions } from "../replication/mesh_replica.ts";
+import { SortedKeys } from "../../lib/sorted_keys.ts";
 import {
   checkKey,
   collectionOf,
@@ -25,7 +25,7 @@ import {
   KIND,
   type MeshInput,
   type Value,
-} from "./values.ts";
+} from "../base/values.ts";
 
 /**
  * Average interval between cleanups of renewals whose value is gone. The interval varies, so that

@@ -4,10 +4,10 @@
  *
  * @module
  */
-import type { Cancel } from "../lib/environment.ts";
-import { InvalidTypeError } from "../lib/errors.ts";
-import { MeshClosedError } from "./errors.ts";
-import { checkOptionTypes, describeType } from "./values.ts";
+import type { Cancel } from "../../lib/environment.ts";
+import { InvalidTypeError } from "../../lib/errors.ts";
+import { MeshClosedError } from "../base/errors.ts";
+import { checkOptionTypes, describeType } from "../base/values.ts";
 
 /** Options for the waiting methods of `Mesh`, such as `joined()` and `flush()`. */
 export interface WaitOptions {

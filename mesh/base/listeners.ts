@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { InvalidTypeError } from "../lib/errors.ts";
+import { InvalidTypeError } from "../../lib/errors.ts";
 import { describeType } from "./values.ts";
 
 /**

@@ -3,15 +3,15 @@
  *
  * @module
  */
-import { InvalidTypeError, InvalidValueError } from "../lib/errors.ts";
-import { parsePlan } from "../lib/faults/parse_plan.ts";
-import { checkTransportRules } from "../lib/faults/transport_rules.ts";
-import { quote } from "../lib/format.ts";
-import { isRobotId } from "../lib/ids.ts";
-import { NODE_PLATFORM } from "../lib/platform/platform.ts";
-import type { MembershipOptions } from "./membership/membership_options.ts";
-import type { MeshTransport, UdpOptions } from "./mesh_transport.ts";
-import { checkArray, checkOptionTypes, checkString, describeType } from "./values.ts";
+import { InvalidTypeError, InvalidValueError } from "../../lib/errors.ts";
+import { parsePlan } from "../../lib/faults/parse_plan.ts";
+import { checkTransportRules } from "../../lib/faults/transport_rules.ts";
+import { quote } from "../../lib/format.ts";
+import { isRobotId } from "../../lib/ids.ts";
+import { NODE_PLATFORM } from "../../lib/platform/platform.ts";
+import type { MembershipOptions } from "../membership/membership_options.ts";
+import type { MeshTransport, UdpOptions } from "../transport/mesh_transport.ts";
+import { checkArray, checkOptionTypes, checkString, describeType } from "../base/values.ts";
 
 /** Options for `Mesh.open()`. */
 export interface MeshOptions extends UdpOptions, MembershipOptions {

@@ -4,11 +4,11 @@
  *
  * @module
  */
-import type { Cancel, Environment } from "../lib/environment.ts";
-import { NoPeerError } from "./errors.ts";
-import { isStaying } from "./membership/member.ts";
-import type { Membership } from "./membership/membership.ts";
-import type { Replicator } from "./replication/replicator.ts";
+import type { Cancel, Environment } from "../../lib/environment.ts";
+import { NoPeerError } from "../base/errors.ts";
+import { isStaying } from "../membership/member.ts";
+import type { Membership } from "../membership/membership.ts";
+import type { Replicator } from "./replicator.ts";
 
 /** How long `flush()` waits for a peer to appear before it warns or fails. */
 const NO_PEER_MS = 5000;

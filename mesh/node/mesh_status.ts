@@ -3,14 +3,14 @@
  *
  * @module
  */
-import type { Change } from "./collections/mesh_map.ts";
-import type { SendErrors } from "./discovery/diagnostics.ts";
-import type { SeedStatus } from "./discovery/seed_status.ts";
-import type { NameConflictError } from "./errors.ts";
-import type { MemberStatus } from "./membership/member.ts";
-import type { MemberEventKind } from "./membership/membership.ts";
-import type { Backlog } from "./replication/backpressure.ts";
-import type { StorageStatus } from "./replication/mesh_replica.ts";
+import type { Change } from "../collections/mesh_map.ts";
+import type { SendErrors } from "../discovery/diagnostics.ts";
+import type { SeedStatus } from "../discovery/seed_status.ts";
+import type { NameConflictError } from "../base/errors.ts";
+import type { MemberStatus } from "../membership/member.ts";
+import type { MemberEventKind } from "../membership/membership.ts";
+import type { Backlog } from "../replication/backpressure.ts";
+import type { StorageStatus } from "../replication/mesh_replica.ts";
 
 /** Another member of the mesh, as seen by this node. */
 export interface MeshPeer {

@@ -4,11 +4,11 @@
  *
  * @module
  */
-import { ByteReader } from "../lib/bytes.ts";
-import { isRobotId } from "../lib/ids.ts";
-import { decodeMembership, SYNC } from "./membership/membership_message.ts";
-import { decodeFrame } from "./replication/frame.ts";
-import { PROTOCOL_VERSION } from "./transport/datagrams/control.ts";
+import { ByteReader } from "../../lib/bytes.ts";
+import { isRobotId } from "../../lib/ids.ts";
+import { decodeMembership, SYNC } from "../membership/membership_message.ts";
+import { decodeFrame } from "../replication/frame.ts";
+import { PROTOCOL_VERSION } from "../transport/datagrams/control.ts";
 
 /** Number of type bytes per protocol version. */
 const TYPE_COUNT = 8;

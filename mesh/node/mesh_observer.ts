@@ -11,18 +11,18 @@ import { Diagnostics } from "../discovery/diagnostics.ts";
 import type { SeedStatus } from "../discovery/seed_status.ts";
 import { SEED_TIMEOUT_MS_DEFAULT, Seeds } from "../discovery/seeds.ts";
 import { compareMembers, eventOf, isLive, type Member } from "../membership/member.ts";
-import { checkOptions, CONNECTION_OPTIONS } from "../mesh_options.ts";
-import { OBSERVE, REPORT } from "../message.ts";
+import { checkOptions, CONNECTION_OPTIONS } from "./mesh_options.ts";
+import { OBSERVE, REPORT } from "./message.ts";
 import {
   type MeshTransport,
   openUdp,
   type UdpOptions,
   tryAdvertisedAddress,
-} from "../mesh_transport.ts";
-import type { NodeSample } from "./node_sample.ts";
-import { OBSERVER_LEASE_MS } from "./observers.ts";
+} from "../transport/mesh_transport.ts";
+import type { NodeSample } from "../monitoring/node_sample.ts";
+import { OBSERVER_LEASE_MS } from "../monitoring/observers.ts";
 import { TimerGroup } from "../../lib/timer_group.ts";
-import { decodeReport } from "./report.ts";
+import { decodeReport } from "../monitoring/report.ts";
 
 export type { HearsayEvent } from "../../lib/events.ts";
 
@@ -53,7 +53,7 @@ export interface MeshObserverOptions extends Omit<UdpOptions, "id" | "tcp"> {
  *
  * @example
  * ```ts
- * import { Mesh } from "../mesh.ts";
+ * import { Mesh } from "./mesh.ts";
  * import { MeshObserver } from "./mesh_observer.ts";
  * const mesh = await Mesh.open({ id: "a" });
  * const observer = await MeshObserver.open({

@@ -8,11 +8,11 @@
  *
  * @module
  */
-import { InvalidTypeError, InvalidValueError } from "../lib/errors.ts";
-import { utf8 } from "../lib/bytes.ts";
-import type { EntryValue } from "./dots/delta.ts";
-import { isObject, type Json, parseJson, stringifyJson } from "../lib/json.ts";
-import { checkOptionNames } from "../lib/options.ts";
+import { InvalidTypeError, InvalidValueError } from "../../lib/errors.ts";
+import { utf8 } from "../../lib/bytes.ts";
+import type { EntryValue } from "../dots/delta.ts";
+import { isObject, type Json, parseJson, stringifyJson } from "../../lib/json.ts";
+import { checkOptionNames } from "../../lib/options.ts";
 
 export type { Json };
 

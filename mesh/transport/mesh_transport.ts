@@ -1,25 +1,38 @@
 /**
- * The transport interface of a mesh, and its default UDP transport.
+ * The transport interface of a mesh, its default UDP transport, and the connection options that
+ * members and observers share.
  *
  * @module
  */
-import { InvalidValueError } from "../lib/errors.ts";
-import { quote } from "../lib/format.ts";
-import { type RobotId, robotId } from "../lib/ids.ts";
-import { FaultyTransport } from "../lib/faults/faulty_transport.ts";
-import type { FaultPlan } from "../lib/faults/plan.ts";
-import { NODE_PLATFORM, type Platform } from "../lib/platform/platform.ts";
-import type { AddressRecord } from "./transport/datagrams/address_records.ts";
-import type { ClusterSecret, Keyring } from "./transport/datagrams/keyring.ts";
-import type { RetryOptions } from "./transport/datagrams/round_trip.ts";
-import type { Rejection } from "./transport/datagrams/rejection.ts";
-import type { TransportStats } from "./transport/datagrams/stats.ts";
-import type { Transport } from "../lib/transport/transport.ts";
-import { openUdpTransport } from "./transport/udp/udp_transport.ts";
-import type { MeshLogger } from "./discovery/diagnostics.ts";
+import { InvalidValueError } from "../../lib/errors.ts";
+import { quote } from "../../lib/format.ts";
+import { type RobotId, robotId } from "../../lib/ids.ts";
+import { FaultyTransport } from "../../lib/faults/faulty_transport.ts";
+import type { FaultPlan } from "../../lib/faults/plan.ts";
+import { NODE_PLATFORM, type Platform } from "../../lib/platform/platform.ts";
+import type { AddressRecord } from "./datagrams/address_records.ts";
+import type { ClusterSecret, Keyring } from "./datagrams/keyring.ts";
+import type { RetryOptions } from "./datagrams/round_trip.ts";
+import type { Rejection } from "./datagrams/rejection.ts";
+import type { TransportStats } from "./datagrams/stats.ts";
+import type { Transport } from "../../lib/transport/transport.ts";
+import { openUdpTransport } from "./udp/udp_transport.ts";
 
-export type { ClusterSecret, Keyring } from "./transport/datagrams/keyring.ts";
-export type { RetryOptions } from "./transport/datagrams/round_trip.ts";
+export type { ClusterSecret, Keyring } from "./datagrams/keyring.ts";
+export type { RetryOptions } from "./datagrams/round_trip.ts";
+
+/**
+ * A structured logger, such as a pino logger or `console`. The fields always include a constant
+ * `event` name and the local `node` ID.
+ */
+export interface MeshLogger {
+  /** Logs normal operation, such as a member joining. */
+  info(fields: object, message: string): void;
+  /** Logs a failed member, seed or handshake, or a jump of the wall clock. */
+  warn(fields: object, message: string): void;
+  /** Logs a disk error, name conflict or merge rule conflict. */
+  error(fields: object, message: string): void;
+}
 
 /** Identity of a peer that completed a handshake. */
 export interface MeshPeerInfo {
