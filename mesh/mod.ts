@@ -49,7 +49,8 @@ export type {
   MergeRule,
   MeshCounter,
 } from "./collections/merged_map.ts";
-export type { DroppedRecipient, MeshMessage, SendResult } from "./messaging/messenger.ts";
+export type { MeshMessage } from "./messaging/messenger.ts";
+export type { DroppedRecipient, SendResult } from "./messaging/sender.ts";
 export type { MeshOptions } from "./node/mesh_options.ts";
 export { formatMeshMetrics, type MeshMetrics } from "./monitoring/metrics.ts";
 export type { NodeSample } from "./monitoring/node_sample.ts";

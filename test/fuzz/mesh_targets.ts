@@ -12,7 +12,7 @@ import {
   decodeMessageFrame,
   encodeMessage,
   encodeMessageFrame,
-} from "../../mesh/messaging/messenger.ts";
+} from "../../mesh/messaging/frame.ts";
 import { MeshObserver } from "../../mesh/node/mesh_observer.ts";
 import { Mesh } from "../../mesh/mod.ts";
 import { collectionOf } from "../../mesh/base/values.ts";

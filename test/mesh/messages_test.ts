@@ -12,7 +12,7 @@ import {
   encodeMessage,
   encodeMessageFrame,
   type MessageFrame,
-} from "../../mesh/messaging/messenger.ts";
+} from "../../mesh/messaging/frame.ts";
 import {
   InvalidTypeError,
   InvalidValueError,

@@ -18,7 +18,7 @@ import { MemberTable } from "../../mesh/membership/member_table.ts";
 import * as membership from "../../mesh/membership/membership_message.ts";
 import { encodeProbePayload } from "../../mesh/membership/probe_payload.ts";
 import * as messages from "../../mesh/node/message.ts";
-import { encodeMessage, encodeMessageFrame } from "../../mesh/messaging/messenger.ts";
+import { encodeMessage, encodeMessageFrame } from "../../mesh/messaging/frame.ts";
 import { Mesh, type MeshTransport } from "../../mesh/mod.ts";
 import { MeshObserver } from "../../mesh/node/mesh_observer.ts";
 import { encodeReport } from "../../mesh/monitoring/report.ts";

@@ -398,7 +398,7 @@ const MESSAGE_BUGS: readonly Mutant[] = [
   },
   {
     name: "message-overtakes",
-    file: "mesh/messaging/messenger.ts",
+    file: "mesh/messaging/receiver.ts",
     find: "    inbox.early.set(offset, { frame, dueAtMs });",
     replace: `    if (flags === (FIRST | LAST) && offset > inbox.offset) {
       this.#deliver(inbox, frame, frame.content);
@@ -409,7 +409,7 @@ const MESSAGE_BUGS: readonly Mutant[] = [
   },
   {
     name: "message-gap-not-awaited",
-    file: "mesh/messaging/messenger.ts",
+    file: "mesh/messaging/receiver.ts",
     find: "const RETRANSMISSION_TIMEOUT_MS = 5000;",
     replace: "const RETRANSMISSION_TIMEOUT_MS = 0;",
     description: "drops a message because a later one has overtaken it",
