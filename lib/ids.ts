@@ -1,5 +1,5 @@
 /**
- * Robot and message identifiers.
+ * Node, robot and message identifiers.
  *
  * @module
  */
@@ -8,33 +8,47 @@ import { InvalidValueError } from "./errors.ts";
 declare const brand: unique symbol;
 
 /**
- * A robot's name, which is unique within a run. It has 1 to 64 characters (letters, digits, `_`,
+ * The name by which a transport addresses a node. It has 1 to 64 characters (letters, digits, `_`,
  * `.` or `-`) and does not start with `-`.
  */
-export type RobotId = string & { readonly [brand]: "RobotId" };
+export type NodeId = string & { readonly [brand]: "NodeId" };
+
+/** A robot's name, which is unique within a run. Robots are the nodes of the main job. */
+export type RobotId = NodeId;
 
 /**
- * A message ID of the form `robot-generation-seq`. The generation keeps IDs unique across restarts.
+ * A message ID of the form `node-generation-seq`. The generation keeps IDs unique across restarts.
  */
 export type MessageId = string & { readonly [brand]: "MessageId" };
 
-const ROBOT_ID = /^[A-Za-z0-9_.][A-Za-z0-9_.-]{0,63}$/;
+const NODE_ID = /^[A-Za-z0-9_.][A-Za-z0-9_.-]{0,63}$/;
 
-/** Returns whether `text` is a valid robot ID. */
-export function isRobotId(text: string): text is RobotId {
-  return ROBOT_ID.test(text);
+const NODE_ID_RULE =
+  'must be 1 to 64 characters (letters, digits, "_", "." or "-") and must not start with "-"';
+
+/** Returns whether `text` is a valid node ID or robot name. */
+export function isNodeId(text: string): text is NodeId {
+  return NODE_ID.test(text);
+}
+
+/**
+ * Validates `text` and returns it as a {@linkcode NodeId}.
+ *
+ * @throws InvalidValueError if `text` is not a valid node ID.
+ */
+export function nodeId(text: string): NodeId {
+  if (isNodeId(text)) return text;
+  throw new InvalidValueError(`node ID ${NODE_ID_RULE}, got ${JSON.stringify(text)}`);
 }
 
 /**
  * Validates `text` and returns it as a {@linkcode RobotId}.
  *
- * @throws InvalidValueError if `text` is not a valid robot ID.
+ * @throws InvalidValueError if `text` is not a valid robot name.
  */
 export function robotId(text: string): RobotId {
-  if (isRobotId(text)) return text;
-  throw new InvalidValueError(
-    `robot name must be 1 to 64 characters (letters, digits, "_", "." or "-") and must not start with "-", got ${JSON.stringify(text)}`,
-  );
+  if (isNodeId(text)) return text;
+  throw new InvalidValueError(`robot name ${NODE_ID_RULE}, got ${JSON.stringify(text)}`);
 }
 
 /** Returns the default name for a zero-based index: r1, r2, and so on. */
@@ -59,15 +73,15 @@ export function numberOf(name: string): number {
 
 /** The fields that uniquely identify a message. */
 export interface Origin {
-  /** The sending robot. */
-  readonly from: RobotId;
+  /** The sending node. */
+  readonly from: NodeId;
   /** The sender's generation, which changes on every restart. */
   readonly generation: number;
   /** Message sequence number. Resets to 1 when the sender restarts. */
   readonly seq: number;
 }
 
-/** Formats a message's origin as `robot-generation-seq`. */
+/** Formats a message's origin as `node-generation-seq`. */
 export function messageId({ from, generation, seq }: Origin): MessageId {
   return `${from}-${generation}-${seq}` as MessageId;
 }

@@ -12,7 +12,11 @@ export type {
   PeerEvent,
   ProbePayloadEvent,
 } from "./node/mesh_status.ts";
-export { type HearsayEvent, MeshObserver, type MeshObserverOptions } from "./node/mesh_observer.ts";
+export {
+  type ObservedEvent,
+  MeshObserver,
+  type MeshObserverOptions,
+} from "./node/mesh_observer.ts";
 export type {
   AppendOptions,
   LogEntriesOptions,

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type RobotId, robotId } from "../../lib/ids.ts";
+import { type NodeId, nodeId } from "../../lib/ids.ts";
 import { FaultyTransport } from "../../lib/faults/faulty_transport.ts";
 import { RedisStreamsTransport } from "../../robots/transport/redis_streams.ts";
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
@@ -23,7 +23,7 @@ const LEASE_MS = 30_000;
  */
 export function overRedis(url: string, chat: RunName): OpenTransport {
   return async (id, generation) => {
-    const self = robotId(id);
+    const self = nodeId(id);
     const keys = runKeys(chat);
     const commands = connect(url, { name: `hearsay-chat-${id}` });
     const blocking = connect(url, { role: "blocking", name: `hearsay-chat-${id}` });
@@ -39,7 +39,7 @@ export function overRedis(url: string, chat: RunName): OpenTransport {
     const sinceMs = (await redisMs()) - LEASE_MS;
     const expired = roster.filter(([, atMs]) => Number(atMs) < sinceMs).map(([name]) => name);
     if (expired.length > 0) await commands.hdel(keys.roster, ...expired);
-    const inboxKey = (robot: RobotId): string => keys.inbox(robot);
+    const inboxKey = (node: NodeId): string => keys.inbox(node);
     const inner = new RedisStreamsTransport({ self, commands, blocking, inboxKey });
     const faults = new FaultyTransport({ inner, seed: generation });
     return {

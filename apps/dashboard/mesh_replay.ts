@@ -5,7 +5,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
-import type { HearsayEvent } from "../../lib/events.ts";
+import type { ObservedEvent } from "../../mesh/mod.ts";
 import type { LiveFeed } from "../../ui/web/live_feed.ts";
 import type { FaultMetadata } from "../../ui/web/client/run.ts";
 import { LiveRun } from "../../coordinator/watch/live_run.ts";
@@ -35,13 +35,13 @@ export class MeshReplay {
     });
   }
 
-  onEvent(event: HearsayEvent): void {
+  onEvent(event: ObservedEvent): void {
     // The sides of a partition declare each other failed, which would show every node as down.
     if (event.kind === "failed" || event.kind === "returned") return;
     const nowMs = monotonicNowMs();
-    const atMs = event.atMs ?? nowMs;
+    const { atMs } = event;
     this.#offsetMs = Math.min(this.#offsetMs, nowMs - atMs);
-    this.#live.onEvent({ ...event, atMs: atMs + this.#offsetMs });
+    this.#live.onEvent({ ...event, robot: event.node, atMs: atMs + this.#offsetMs });
   }
 
   /** Shows a node as down when it stops reporting, and as up when it resumes. Records partitions. */

@@ -6,7 +6,7 @@
 import { isIPv6 } from "node:net";
 import { InvalidArgumentError, Option } from "commander";
 import { durationArgument, parseDuration } from "../../lib/format.ts";
-import { isRobotId, type RobotId } from "../../lib/ids.ts";
+import { isNodeId, type RobotId } from "../../lib/ids.ts";
 import { isRunName, type RunName } from "../../robots/redis/keys.ts";
 
 const DECIMAL = /^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i;
@@ -157,7 +157,7 @@ export function hostName(text: string): string {
 }
 
 export function robotId(text: string): RobotId {
-  if (isRobotId(text)) return text;
+  if (isNodeId(text)) return text;
   throw new InvalidArgumentError(
     'A robot name must be 1 to 64 characters long and contain only letters, digits, "_", "." or "-".',
   );

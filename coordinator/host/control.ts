@@ -5,7 +5,7 @@
  * @module
  */
 import type { RedisClient } from "../../robots/redis/client.ts";
-import { isRobotId } from "../../lib/ids.ts";
+import { isNodeId } from "../../lib/ids.ts";
 import { DELAY_MS_MAX } from "../../lib/faults/plan.ts";
 import { KEY_TTL_MS, type RunKeys } from "../../robots/redis/keys.ts";
 import { execAll } from "../../robots/redis/pipeline.ts";
@@ -65,7 +65,7 @@ function parseCommand(fields: readonly string[]): ControlCommand | undefined {
   const command = values.get("command");
   const robot = values.get("robot") ?? "";
   if (command !== "kill" && command !== "pause" && command !== "resume") return undefined;
-  if (!isRobotId(robot)) return undefined;
+  if (!isNodeId(robot)) return undefined;
   const forMs = Number(values.get("forMs"));
   const reason = values.get("reason");
   return {

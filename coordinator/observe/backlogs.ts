@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { isRobotId, type RobotId } from "../../lib/ids.ts";
+import { isNodeId, type RobotId } from "../../lib/ids.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import { execEach } from "../../robots/redis/pipeline.ts";
 import { COUNT_UNREAD_SCRIPT } from "../../robots/transport/inbox_scripts.ts";
@@ -43,7 +43,7 @@ export class Backlogs {
     this.#refreshing = true;
     this.#refreshedAtMs = nowMs;
     try {
-      this.#sizes = await inboxSizes(this.#store, [...robots].filter(isRobotId));
+      this.#sizes = await inboxSizes(this.#store, [...robots].filter(isNodeId));
     } catch {
       // Keep the stale counts while Redis is unavailable.
     } finally {

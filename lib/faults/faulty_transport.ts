@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { RobotId } from "../ids.ts";
+import type { NodeId } from "../ids.ts";
 import type { Environment } from "../environment.ts";
 import { checkOptionNames } from "../options.ts";
 import { REAL_TIME } from "../platform/clock.ts";
@@ -101,7 +101,7 @@ const OPTION_NAMES = Object.keys({
 /** A transport that drops, duplicates, delays and corrupts messages according to a fault plan. */
 export class FaultyTransport implements Transport {
   /** The local robot's ID. */
-  readonly self: RobotId;
+  readonly self: NodeId;
   readonly #inner: Transport;
   readonly #seed: string;
   readonly #sharedSeed: string;
@@ -182,7 +182,7 @@ export class FaultyTransport implements Transport {
    * @throws TransportClosedError (as a rejection) after {@linkcode close}.
    * @throws InvalidValueError (as a rejection) if the message exceeds `MESSAGE_BYTES_MAX`.
    */
-  send(to: RobotId, bytes: Uint8Array, options?: SendOptions): Promise<void> {
+  send(to: NodeId, bytes: Uint8Array, options?: SendOptions): Promise<void> {
     if (this.#injector.idle) return this.#inner.send(to, bytes, options);
     // Validate first, so that an invalid send fails even if the plan would drop the message.
     if (this.#closed) return Promise.reject(new TransportClosedError(this.self));
@@ -227,7 +227,7 @@ export class FaultyTransport implements Transport {
   }
 
   #deliver(
-    to: RobotId,
+    to: NodeId,
     copies: readonly Copy[],
     original: Uint8Array,
     options: SendOptions | undefined,
@@ -242,7 +242,7 @@ export class FaultyTransport implements Transport {
     return sent.length === 0 ? Promise.resolve() : Promise.all(sent).then(ignore);
   }
 
-  #hold(to: RobotId, bytes: Uint8Array, delayMs: number, options: SendOptions | undefined): void {
+  #hold(to: NodeId, bytes: Uint8Array, delayMs: number, options: SendOptions | undefined): void {
     const full = this.#heldBytes + bytes.length > HELD_BYTES_MAX;
     if (full || this.#cancels.size >= HELD_MESSAGES_MAX) {
       this.#handlers?.lost(to, 1, "outbox-full");
@@ -261,7 +261,7 @@ export class FaultyTransport implements Transport {
     this.#heldBytes += bytes.length;
   }
 
-  #report(to: RobotId, count: number, rule: number, label: MessageLabel | undefined): void {
+  #report(to: NodeId, count: number, rule: number, label: MessageLabel | undefined): void {
     if (this.#onFault === undefined) return;
     const kind = faultOf(this.#injector.plan.rules[rule]!);
     this.#onFault({ kind, to, count, rule, ...(label && { label }) });

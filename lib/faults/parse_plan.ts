@@ -9,7 +9,7 @@
  */
 import { InvalidValueError } from "../errors.ts";
 import { quote } from "../format.ts";
-import { isRobotId } from "../ids.ts";
+import { isNodeId } from "../ids.ts";
 import { isObject } from "../json.ts";
 import { nearest } from "./nearest.ts";
 import {
@@ -152,7 +152,7 @@ function parseRobots(path: string, value: unknown, distinctMin?: number): string
 }
 
 function parseRobot(path: string, value: unknown): string {
-  if (typeof value === "string" && isRobotId(value)) return value;
+  if (typeof value === "string" && isNodeId(value)) return value;
   return fail(path, 'a robot name (1 to 64 letters, digits, "_", "." or "-")', value);
 }
 

@@ -1,10 +1,10 @@
 /**
  * An in-process network for tests, single-process clusters and benchmark baselines. Messages are
- * copied, as on a real network. Inboxes survive robot restarts, as Redis streams do.
+ * copied, as on a real network. Inboxes survive node restarts, as Redis streams do.
  *
  * @module
  */
-import { type RobotId, robotId } from "../ids.ts";
+import { type NodeId, nodeId } from "../ids.ts";
 import {
   MESSAGE_BYTES_MAX,
   messageTooLargeError,
@@ -23,7 +23,7 @@ export interface MemoryNetworkOptions {
   /** Inbox capacity in messages. Messages sent to a full inbox are dropped. @default 1024 */
   readonly inboxMax?: number;
   /**
-   * Schedules `deliver` asynchronously. Avoid microtasks: two robots replying to each other would
+   * Schedules `deliver` asynchronously. Avoid microtasks: two nodes replying to each other would
    * starve timers and I/O.
    *
    * @default setImmediate
@@ -41,13 +41,13 @@ interface Reader {
   readonly handlers: TransportHandlers;
 }
 
-/** An in-process network that routes messages by robot ID. */
+/** An in-process network that routes messages by node ID. */
 export class MemoryNetwork {
-  readonly #inboxes = new Map<RobotId, Inbox>();
+  readonly #inboxes = new Map<NodeId, Inbox>();
   readonly #inboxMax: number;
   readonly #schedule: (deliver: () => void) => void;
 
-  /** Creates an empty network. Add robots with {@linkcode transport}. */
+  /** Creates an empty network. Add nodes with {@linkcode transport}. */
   constructor(options: MemoryNetworkOptions = {}) {
     rejectKeys(options, "MemoryNetwork", "its messages never leave the process");
     this.#inboxMax = options.inboxMax ?? INBOX_MAX_DEFAULT;
@@ -58,21 +58,21 @@ export class MemoryNetwork {
    * Creates a transport for `self`. Its inbox remains after the transport closes, so a new
    * transport with the same ID receives the messages sent in between.
    *
-   * @throws InvalidValueError if `self` is not a valid robot ID.
+   * @throws InvalidValueError if `self` is not a valid node ID.
    */
   transport(self: string): Transport {
-    const id = robotId(self);
+    const id = nodeId(self);
     if (!this.#inboxes.has(id)) this.#inboxes.set(id, new Inbox(this.#inboxMax, this.#schedule));
     return new MemoryTransport(id, this.#inboxes);
   }
 
-  /** Returns the number of undelivered messages for `robot`. */
-  backlog(robot: RobotId): number {
-    return this.#inboxes.get(robot)?.backlog ?? 0;
+  /** Returns the number of undelivered messages for `node`. */
+  backlog(node: NodeId): number {
+    return this.#inboxes.get(node)?.backlog ?? 0;
   }
 }
 
-/** A robot's message queue, which exists whether or not the robot is running. */
+/** A node's message queue, which exists whether or not the node is running. */
 class Inbox {
   readonly #capacity: number;
   readonly #schedule: (deliver: () => void) => void;
@@ -125,7 +125,7 @@ class Inbox {
 
   /**
    * Delivers the messages queued so far. Messages that arrive in the meantime wait for the next
-   * event loop turn, so that other robots are not starved.
+   * event loop turn, so that other nodes are not starved.
    */
   #deliver(): void {
     const reader = this.#reader;
@@ -143,12 +143,12 @@ class Inbox {
 }
 
 class MemoryTransport implements Transport {
-  readonly self: RobotId;
-  readonly #inboxes: ReadonlyMap<RobotId, Inbox>;
+  readonly self: NodeId;
+  readonly #inboxes: ReadonlyMap<NodeId, Inbox>;
   #reader: Reader | undefined;
   #closed = false;
 
-  constructor(self: RobotId, inboxes: ReadonlyMap<RobotId, Inbox>) {
+  constructor(self: NodeId, inboxes: ReadonlyMap<NodeId, Inbox>) {
     this.self = self;
     this.#inboxes = inboxes;
   }
@@ -160,7 +160,7 @@ class MemoryTransport implements Transport {
     return Promise.resolve();
   }
 
-  send(to: RobotId, bytes: Uint8Array): Promise<void> {
+  send(to: NodeId, bytes: Uint8Array): Promise<void> {
     if (this.#closed) return Promise.reject(new TransportClosedError(this.self));
     if (bytes.length > MESSAGE_BYTES_MAX) return Promise.reject(messageTooLargeError(bytes.length));
     const inbox = this.#inboxes.get(to);

@@ -4,7 +4,7 @@
  * @module
  */
 import { InvalidValueError } from "../errors.ts";
-import type { RobotId } from "../ids.ts";
+import type { NodeId } from "../ids.ts";
 
 /**
  * Maximum message size for all transports (128 KiB). Bounds the cost of decoding a malicious
@@ -14,7 +14,7 @@ export const MESSAGE_BYTES_MAX = 128 * 1024;
 
 /** Human-readable message metadata. Transports may display it but must not depend on it. */
 export interface MessageLabel {
-  /** Message ID in the form `robot-generation-seq`. */
+  /** Message ID in the form `node-generation-seq`. */
   readonly id: string;
   /** Content of the message: `summary`, `update` or `summary+update`. */
   readonly kind: string;
@@ -67,25 +67,25 @@ export interface TransportHandlers {
   /**
    * Called for each received message. The bytes may have been corrupted in transit.
    *
-   * @param to The recipient, if several robots share the transport.
+   * @param to The recipient, if several nodes share the transport.
    */
-  message(bytes: Uint8Array, source: MessageSource, to?: RobotId): void;
+  message(bytes: Uint8Array, source: MessageSource, to?: NodeId): void;
   /** Called for input that is not a valid message. The transport has already discarded it. */
   malformed(evidence: Uint8Array, reason: string, source: MessageSource): void;
   /**
-   * Called when the transport detects that messages sent to a robot were lost. Most losses go
+   * Called when the transport detects that messages sent to a node were lost. Most losses go
    * undetected.
    */
-  lost(to: RobotId, count: number, reason: LossReason): void;
+  lost(to: NodeId, count: number, reason: LossReason): void;
 }
 
 /**
- * Best-effort message delivery between robots. A transport may drop, duplicate, delay or reorder
+ * Best-effort message delivery between nodes. A transport may drop, duplicate, delay or reorder
  * messages without raising an error. Messages are always bytes, even in memory.
  */
 export interface Transport {
-  /** The local robot ID. */
-  readonly self: RobotId;
+  /** The local node ID. */
+  readonly self: NodeId;
   /** Starts delivering messages to `handlers`. Call it once, before the first `send`. */
   start(handlers: TransportHandlers): Promise<void>;
   /**
@@ -95,7 +95,7 @@ export interface Transport {
    * @throws InvalidValueError if the message exceeds {@linkcode MESSAGE_BYTES_MAX}.
    * @throws TransportClosedError after {@linkcode close}.
    */
-  send(to: RobotId, bytes: Uint8Array, options?: SendOptions): Promise<void>;
+  send(to: NodeId, bytes: Uint8Array, options?: SendOptions): Promise<void>;
   /** Ensures that the message identified by `source` is never redelivered, even after a restart. */
   discard(source: MessageSource): Promise<void>;
   /** Stops delivery and releases all resources. Idempotent. */
@@ -108,8 +108,8 @@ export class TransportClosedError extends Error {
   /** Stable identifier of this error. */
   readonly code = "ERR_TRANSPORT_CLOSED";
 
-  /** @param self ID of the robot that owns the transport. */
-  constructor(self: RobotId) {
+  /** @param self ID of the node that owns the transport. */
+  constructor(self: NodeId) {
     super(`cannot send from ${self}: the transport is closed`);
   }
 }

@@ -10,7 +10,7 @@
  * @module
  */
 import type { ByteReader, ByteWriter } from "../../lib/bytes.ts";
-import { isRobotId } from "../../lib/ids.ts";
+import { isNodeId } from "../../lib/ids.ts";
 import { samplePeers } from "../../lib/peer_sampling.ts";
 import type { Random } from "../../lib/random.ts";
 
@@ -116,7 +116,7 @@ export function readMember(reader: ByteReader): Member {
   const address = reader.text();
   const dataTag = reader.number();
   const accuser = status === "suspect" ? reader.text() : "";
-  const hasValidIds = isRobotId(id) && (accuser === "" || isRobotId(accuser));
+  const hasValidIds = isNodeId(id) && (accuser === "" || isNodeId(accuser));
   if (!hasValidIds || status === undefined || address.length > ADDRESS_LENGTH_MAX) reader.fail();
   const member = {
     id,

@@ -5,7 +5,7 @@
  * @module
  */
 import { ByteReader } from "../../lib/bytes.ts";
-import { isRobotId, messageId, type Origin, type RobotId } from "../../lib/ids.ts";
+import { isNodeId, messageId, type Origin, type NodeId } from "../../lib/ids.ts";
 import { EventBuffer, type EventKind, type Occurrence } from "../../lib/events.ts";
 import type { Member } from "../membership/member.ts";
 import type { MemberEventKind } from "../membership/membership.ts";
@@ -33,7 +33,7 @@ const LABEL_LENGTH_MAX = 64;
 
 /** The interface to the member being observed. */
 export interface ObservedMember {
-  readonly self: Pick<Origin, "generation"> & { readonly id: RobotId };
+  readonly self: Pick<Origin, "generation"> & { readonly id: NodeId };
   /** Returns the time on the mesh's shared clock. */
   readonly nowMs: () => number;
   readonly after: (delayMs: number, action: () => void) => void;
@@ -78,7 +78,7 @@ export class Observers {
     const { nowMs, members, onSubscribe, send } = this.#observed;
     const reader = new ByteReader(request);
     const id = reader.text();
-    if (!reader.end || !isRobotId(id)) return;
+    if (!reader.end || !isNodeId(id)) return;
     onSubscribe(id);
     const isNew = !this.ids.includes(id);
     // Respond even if no subscription is free, because `hearsay mesh members` needs only this list.
@@ -92,7 +92,7 @@ export class Observers {
   /** @param payload Whether the message carries data, rather than a request or a digest. */
   sent(message: Origin, to: string, payload: boolean): void {
     if (this.#expiresAtMs.size > 0)
-      this.#add("sent", { messageId: messageId(message), payload, peer: to as RobotId });
+      this.#add("sent", { messageId: messageId(message), payload, peer: to as NodeId });
   }
 
   received(message: Origin, payload: boolean): void {
@@ -103,7 +103,7 @@ export class Observers {
   /** Records that the node `origin`, which may be this one, has changed some keys. */
   changed(changes: readonly { readonly key: string }[], origin: string): void {
     if (this.#expiresAtMs.size === 0) return;
-    const peer = origin === this.#observed.self.id ? undefined : (origin as RobotId);
+    const peer = origin === this.#observed.self.id ? undefined : (origin as NodeId);
     const kind = peer === undefined ? "wrote" : "merged";
     const reported = changes.slice(0, REPORTED_KEYS_MAX);
     for (const { key } of reported) {
@@ -116,7 +116,7 @@ export class Observers {
   memberChanged(kind: MemberEventKind, { id }: Member): void {
     if (this.#expiresAtMs.size === 0) return;
     this.#membersChanged = true;
-    this.#add(kind, { peer: id as RobotId });
+    this.#add(kind, { peer: id as NodeId });
   }
 
   #add(kind: EventKind, occurrence: Occurrence, atMs: number = this.#observed.nowMs()): void {

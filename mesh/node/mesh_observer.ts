@@ -4,9 +4,9 @@
  * @module
  */
 import { ByteWriter } from "../../lib/bytes.ts";
-import type { RobotId } from "../../lib/ids.ts";
+import type { NodeId } from "../../lib/ids.ts";
 import { NODE_PLATFORM } from "../../lib/platform/platform.ts";
-import type { HearsayEvent } from "../../lib/events.ts";
+import type { EventKind, HearsayEvent } from "../../lib/events.ts";
 import { Diagnostics } from "../discovery/diagnostics.ts";
 import type { SeedStatus } from "../discovery/seed_status.ts";
 import { SEED_TIMEOUT_MS_DEFAULT, Seeds } from "../discovery/seeds.ts";
@@ -24,7 +24,45 @@ import { OBSERVER_LEASE_MS } from "../monitoring/observers.ts";
 import { TimerGroup } from "../../lib/timer_group.ts";
 import { decodeReport } from "../monitoring/report.ts";
 
-export type { HearsayEvent } from "../../lib/events.ts";
+/**
+ * Something that happened on a member. Occurrences of the same kind that are close in time are
+ * combined into one event, whose lists hold up to 16 samples each.
+ */
+export interface ObservedEvent {
+  /**
+   * `started` once when the observer subscribes, `sent` and `received` for replication messages,
+   * `wrote` for the member's own changes, and `merged` for those of its peers. `joined`, `left`,
+   * `failed` and `returned` describe the members in `peers`.
+   */
+  kind: EventKind;
+  /** ID of the member that reports the event. */
+  node: string;
+  /** A number that changes each time the member restarts. */
+  generation: number;
+  /** Number of the event within the generation, starting at 1. */
+  seq: number;
+  /** Mesh time of the latest occurrence, in milliseconds since the Unix epoch. */
+  atMs: number;
+  /** Number of occurrences. */
+  count: number;
+  /** IDs of the other members involved. */
+  peers: string[];
+  /** The keys that were changed. */
+  keys: string[];
+  /** IDs of the messages that were sent or received. */
+  messageIds: string[];
+  /**
+   * For each message ID: its time before `atMs`, the position of its peer in `peers` (from 1, or 0
+   * if it is not listed), and whether it carried data.
+   */
+  passages: { agoMs: number; peer: number; hasUpdate: boolean }[];
+  /** Number of the messages that carried data. */
+  payloads: number;
+  /** Number of entries that the member holds, in `started`, `wrote` and `merged` events. */
+  known?: number;
+  /** Digest of the member's data, in the same events. Members with equal data have equal digests. */
+  state?: string;
+}
 
 /** Options for {@linkcode MeshObserver.open}. */
 export interface MeshObserverOptions extends Omit<UdpOptions, "id" | "tcp"> {
@@ -38,7 +76,7 @@ export interface MeshObserverOptions extends Omit<UdpOptions, "id" | "tcp"> {
    * Called for every message, write and membership change that a member reports. Each member's
    * events are delivered in order. `atMs` is measured on the mesh's shared clock.
    */
-  readonly event?: (event: HearsayEvent) => void;
+  readonly event?: (event: ObservedEvent) => void;
   /** Called once per second for each reachable member, with its metrics. */
   readonly sample?: (sample: NodeSample) => void;
   /**
@@ -58,10 +96,10 @@ export interface MeshObserverOptions extends Omit<UdpOptions, "id" | "tcp"> {
  * const mesh = await Mesh.open({ id: "a" });
  * const observer = await MeshObserver.open({
  *   peers: [mesh.status().address],
- *   event: async ({ kind, robot, keys }) => {
+ *   event: async ({ kind, node, keys }) => {
  *     if (kind === "started") mesh.set("message", "hello");
  *     if (kind !== "wrote") return;
- *     console.log(robot, kind, keys); // a wrote [ 'message' ]
+ *     console.log(node, kind, keys); // a wrote [ 'message' ]
  *     await Promise.all([observer.close(), mesh.close()]);
  *   },
  * });
@@ -168,7 +206,7 @@ export class MeshObserver implements AsyncDisposable {
   #subscribe(id: string): void {
     const request = new ByteWriter().fixed(OBSERVE, 1).text(this.id).finish();
     // Ignore send errors, because the transport may already be closed.
-    this.#transport.send(id as RobotId, request).catch(() => {});
+    this.#transport.send(id as NodeId, request).catch(() => {});
   }
 
   #receive(bytes: Uint8Array): void {
@@ -181,7 +219,7 @@ export class MeshObserver implements AsyncDisposable {
       this.#forgetReapedMembers();
       this.#listeners.memberList?.(reporter.id, report.members);
     }
-    for (const event of report.events) this.#listeners.event?.(event);
+    for (const event of report.events) this.#listeners.event?.(toObservedEvent(event));
     if (report.sample !== undefined) this.#listeners.sample?.(report.sample);
   }
 
@@ -191,7 +229,7 @@ export class MeshObserver implements AsyncDisposable {
       if (this.#nowMs() - listedAtMs <= OBSERVER_LEASE_MS) continue;
       this.#listedAtMs.delete(id);
       this.#members.delete(id);
-      this.#transport.removePeer?.(id as RobotId);
+      this.#transport.removePeer?.(id as NodeId);
     }
   }
 
@@ -204,7 +242,29 @@ export class MeshObserver implements AsyncDisposable {
     const kind = eventOf(known, member);
     if (kind !== undefined) this.#diagnostics.onMemberChange(kind, member);
     if (known?.generation === generation) return;
-    tryAdvertisedAddress(address, (at) => this.#transport.setAddress?.(id as RobotId, at));
+    tryAdvertisedAddress(address, (at) => this.#transport.setAddress?.(id as NodeId, at));
     this.#subscribe(id);
   }
+}
+
+/** Selects the mesh's fields from the wire format, which it shares with the main job. */
+function toObservedEvent(event: HearsayEvent): ObservedEvent {
+  return {
+    kind: event.kind,
+    node: event.robot,
+    generation: event.generation ?? 0,
+    seq: event.seq ?? 0,
+    atMs: event.atMs ?? 0,
+    count: event.count ?? 0,
+    peers: event.peers ?? [],
+    keys: event.keys ?? [],
+    messageIds: event.messageIds ?? [],
+    passages: (event.passages ?? []).map(({ agoMs, peer, hasUpdate }) => ({
+      agoMs: agoMs ?? 0,
+      peer: peer ?? 0,
+      hasUpdate: hasUpdate ?? false,
+    })),
+    payloads: event.payloads ?? 0,
+    ...(event.state && { known: event.known ?? 0, state: event.state }),
+  };
 }

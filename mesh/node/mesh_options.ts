@@ -7,7 +7,7 @@ import { InvalidTypeError, InvalidValueError } from "../../lib/errors.ts";
 import { parsePlan } from "../../lib/faults/parse_plan.ts";
 import { checkTransportRules } from "../../lib/faults/transport_rules.ts";
 import { quote } from "../../lib/format.ts";
-import { isRobotId } from "../../lib/ids.ts";
+import { isNodeId } from "../../lib/ids.ts";
 import { NODE_PLATFORM } from "../../lib/platform/platform.ts";
 import type { MembershipOptions } from "../membership/membership_options.ts";
 import type { MeshTransport, UdpOptions } from "../transport/mesh_transport.ts";
@@ -173,7 +173,7 @@ export function chooseId({ id, transport, platform = NODE_PLATFORM }: MeshOption
 }
 
 function checkId(id: string): void {
-  if (!isRobotId(checkString("id", id)))
+  if (!isNodeId(checkString("id", id)))
     throwInvalid(
       `id must be 1 to 64 characters long and contain only letters, digits, "_", "." or "-"`,
       id,

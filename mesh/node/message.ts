@@ -5,7 +5,7 @@
  * @module
  */
 import { ByteReader } from "../../lib/bytes.ts";
-import { isRobotId } from "../../lib/ids.ts";
+import { isNodeId } from "../../lib/ids.ts";
 import { decodeMembership, SYNC } from "../membership/membership_message.ts";
 import { decodeFrame } from "../replication/frame.ts";
 import { PROTOCOL_VERSION } from "../transport/datagrams/control.ts";
@@ -38,7 +38,7 @@ export function decodeOtherVersion(message: Uint8Array): OtherVersionMessage | u
   const reader = new ByteReader(message);
   const [type, kind, from] = [reader.fixed(1), reader.number(), reader.text()];
   if (type === MEMBERSHIP || type % TYPE_COUNT !== MEMBERSHIP % TYPE_COUNT) return undefined;
-  if (!reader.ok || !isRobotId(from)) return undefined;
+  if (!reader.ok || !isNodeId(from)) return undefined;
   // Messages had no version before version 3.
   return { version: Math.floor(type / TYPE_COUNT) || 2, from, expectsReply: kind === SYNC };
 }

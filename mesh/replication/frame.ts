@@ -9,7 +9,7 @@
  * @module
  */
 import { ByteReader, ByteWriter } from "../../lib/bytes.ts";
-import { isRobotId, type Origin } from "../../lib/ids.ts";
+import { isNodeId, type Origin } from "../../lib/ids.ts";
 import { checksumOf } from "../../lib/checksum.ts";
 
 const JOIN_PHASES = ["discovering", "syncing", "joined"] as const;
@@ -108,7 +108,7 @@ export function decodeFrame(bytes: Uint8Array): Frame | undefined {
   const [generation, seq, index] = [reader.fixed(), reader.number(), reader.number()];
   const header = readHeader(reader);
   const [page, checksum] = [reader.bytes(), reader.fixed()];
-  if (!reader.end || type === undefined || header === undefined || !isRobotId(from))
+  if (!reader.end || type === undefined || header === undefined || !isNodeId(from))
     return undefined;
   if (checksum !== checksumOf(bytes, bytes.length - CHECKSUM_BYTES)) return undefined;
   return { type, from, generation, seq, index, header, page };
@@ -129,7 +129,7 @@ function readHeader(reader: ByteReader): Header | undefined {
   const kind = HEADER_KINDS[reader.number()];
   if (kind === "push") {
     const root = reader.text();
-    return isRobotId(root) ? { kind, root } : undefined;
+    return isNodeId(root) ? { kind, root } : undefined;
   }
   if (kind === "digest" || kind === "digestReply") return { kind, digest: reader.number() };
   if (kind === "checkpoint" || kind === "checkpointReply") return { kind, offset: reader.number() };

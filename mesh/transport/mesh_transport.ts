@@ -6,7 +6,7 @@
  */
 import { InvalidValueError } from "../../lib/errors.ts";
 import { quote } from "../../lib/format.ts";
-import { type RobotId, robotId } from "../../lib/ids.ts";
+import { type NodeId, nodeId } from "../../lib/ids.ts";
 import { FaultyTransport } from "../../lib/faults/faulty_transport.ts";
 import type { FaultPlan } from "../../lib/faults/plan.ts";
 import { NODE_PLATFORM, type Platform } from "../../lib/platform/platform.ts";
@@ -37,7 +37,7 @@ export interface MeshLogger {
 /** Identity of a peer that completed a handshake. */
 export interface MeshPeerInfo {
   /** The peer's node ID. */
-  readonly id: RobotId;
+  readonly id: NodeId;
   /** The address the peer responded from. */
   readonly address: string;
   /**
@@ -91,13 +91,13 @@ export interface MeshTransport extends Transport {
   /** Sets the listener for send errors that `send()` does not report by rejecting. */
   onSendError?(listener: (error: Error) => void): void;
   /** Makes one handshake attempt that succeeds only if node `id` is at `address`. */
-  reconnect?(id: RobotId, address: string, onConnected?: () => void): void;
+  reconnect?(id: NodeId, address: string, onConnected?: () => void): void;
   /** Returns the traffic counters, for metrics. */
   stats?(): TransportStats;
   /** Releases all resources held for a reaped member. The member may connect again later. */
-  removePeer?(id: RobotId): void;
+  removePeer?(id: NodeId): void;
   /** Records a member's address, as learned through gossip. */
-  setAddress?(id: RobotId, address: string): void;
+  setAddress?(id: NodeId, address: string): void;
   /** Adds a listener that is called when a peer connects, restarts or changes address. */
   onPeer?(listener: (peer: MeshPeerInfo) => void): void;
 }
@@ -192,7 +192,7 @@ export function openUdp(
   const { advertise, cluster, tcp = true, platform = NODE_PLATFORM } = options;
   return openUdpTransport({
     ...parseBind(bind),
-    self: robotId(id),
+    self: nodeId(id),
     generation,
     keys,
     insecure,

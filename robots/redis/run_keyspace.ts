@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { isRobotId, type RobotId } from "../../lib/ids.ts";
+import { isNodeId, type RobotId } from "../../lib/ids.ts";
 import type { RedisClient } from "./client.ts";
 import { controlKeys, KEY_TTL_MS, type KeyPlacement, queueKeys, type RunKeys } from "./keys.ts";
 import { execAll, execEach } from "./pipeline.ts";
@@ -44,7 +44,7 @@ export async function readRunIndex({ redis, keys }: Keyspace): Promise<RunIndex>
   const placement = config === null ? { robots: 0 } : decodeRunConfig(config);
   const seen = names
     .flat()
-    .filter(isRobotId)
+    .filter(isNodeId)
     .map((name) => groupOf(placement, name));
   return {
     placement,

@@ -6,7 +6,7 @@
  *
  * @module
  */
-import { isRobotId } from "../../lib/ids.ts";
+import { isNodeId } from "../../lib/ids.ts";
 import type { Claim } from "../secret/winner_protocol.ts";
 import type { RosterEntry, RunConfig } from "./run_config.ts";
 
@@ -44,7 +44,7 @@ export function encodeClaim({ claimant, generation, digest }: Claim): string {
 export function decodeClaim(json: string): Claim | undefined {
   try {
     const { claimant, boot, digest } = JSON.parse(json) as Record<string, unknown>;
-    if (typeof claimant !== "string" || !isRobotId(claimant)) return undefined;
+    if (typeof claimant !== "string" || !isNodeId(claimant)) return undefined;
     if (typeof boot !== "number" || typeof digest !== "string") return undefined;
     return { claimant, generation: boot, digest };
   } catch {

@@ -44,7 +44,7 @@ export function meshConformance(open: () => Promise<Harness>): void {
     const observer = await MeshObserver.open({
       transport: await harness.transport(robotId("page")),
       peers: [mesh.status().address || mesh.id],
-      event: ({ robot, kind }) => void seen.add(`${robot} ${kind}`),
+      event: ({ node, kind }) => void seen.add(`${node} ${kind}`),
     });
     opened.push(observer);
     return seen;

@@ -5,14 +5,14 @@
  */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { isRobotId, messageId, robotId } from "../../lib/ids.ts";
+import { isNodeId, messageId, robotId } from "../../lib/ids.ts";
 
 const LONGEST_NAME = "x".repeat(64);
 
 test.each(["r1", "R_2.local", "web-1", "0", "_", ".", LONGEST_NAME])(
   "accepts the robot ID %s",
   (name) => {
-    expect(isRobotId(name)).toBe(true);
+    expect(isNodeId(name)).toBe(true);
     expect(robotId(name)).toBe(name);
   },
 );
@@ -20,7 +20,7 @@ test.each(["r1", "R_2.local", "web-1", "0", "_", ".", LONGEST_NAME])(
 test.each(["", "-1", "r 1", "r1\n", "é", "r{1}", "r:1", `${LONGEST_NAME}x`])(
   "rejects the robot ID %j",
   (name) => {
-    expect(isRobotId(name)).toBe(false);
+    expect(isNodeId(name)).toBe(false);
     expect(() => robotId(name)).toThrow(
       `robot name must be 1 to 64 characters (letters, digits, "_", "." or "-") and must not start with "-", got ${JSON.stringify(name)}`,
     );

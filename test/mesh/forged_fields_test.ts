@@ -1,7 +1,7 @@
 /** Regression tests for extreme fields from an authenticated peer. test/fuzz searches for more. */
 import { expect, test } from "vitest";
 import { encodeDelta, type Entry, type Expiry } from "../../mesh/dots/delta.ts";
-import { robotId } from "../../lib/ids.ts";
+import { nodeId } from "../../lib/ids.ts";
 import { InvalidValueError } from "../../lib/errors.ts";
 import type { Member } from "../../mesh/membership/member.ts";
 import {
@@ -36,7 +36,7 @@ async function openVictim(sim: MeshSimulation) {
     lost() {},
   });
   const send = async (type: number, body: Uint8Array): Promise<void> => {
-    await transport.send(robotId("a"), withType(type, body));
+    await transport.send(nodeId("a"), withType(type, body));
     await sim.sleep(10);
   };
   /** Returns the record that the victim last sent about itself. */

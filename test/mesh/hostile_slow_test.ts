@@ -4,7 +4,7 @@
  */
 import { expect, test, vi } from "vitest";
 
-import { robotId } from "../../lib/ids.ts";
+import { nodeId } from "../../lib/ids.ts";
 import { randomBelow, seededRandom } from "../../lib/random.ts";
 import { encodeMembership, PING } from "../../mesh/membership/membership_message.ts";
 import { MEMBERSHIP, withType } from "../../mesh/node/message.ts";
@@ -47,7 +47,7 @@ async function flood(
   const attacker = network.transport("attacker");
   const before = heapBytes();
   for (let i = 0; i < MESSAGE_COUNT; i++) {
-    await attacker.send(robotId("b"), forge(i, recorded));
+    await attacker.send(nodeId("b"), forge(i, recorded));
     if (i % 100 === 99) await sim.sleep(10);
   }
   expect(heapBytes() - before).toBeLessThan(HEAP_GROWTH_BYTES_MAX);

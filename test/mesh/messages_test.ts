@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import { describe, expect, test } from "vitest";
 
 import { FaultInjector } from "../../lib/faults/fault_injector.ts";
-import { robotId } from "../../lib/ids.ts";
+import { nodeId } from "../../lib/ids.ts";
 import { seededRandom } from "../../lib/random.ts";
 import type { TransportHandlers } from "../../lib/transport/transport.ts";
 import { APPLICATION, withType } from "../../mesh/node/message.ts";
@@ -365,7 +365,7 @@ class ScriptedNetwork {
 
   async open(id: string, peers: readonly string[]): Promise<Mesh> {
     const transport: MeshTransport = {
-      self: robotId(id),
+      self: nodeId(id),
       start: async (handlers) => void this.#handlers.set(id, handlers),
       send: async (to, bytes) => {
         const isFrame = bytes[0] === APPLICATION;

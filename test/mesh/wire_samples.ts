@@ -9,7 +9,7 @@ import { join } from "node:path";
 
 import { ByteWriter } from "../../lib/bytes.ts";
 import { checksumOf } from "../../lib/checksum.ts";
-import { robotId } from "../../lib/ids.ts";
+import { nodeId } from "../../lib/ids.ts";
 import type { Platform } from "../../lib/platform/platform.ts";
 import { CausalContext } from "../../mesh/dots/causal_context.ts";
 import { DeltaDecoder, encodeDelta, type Entry } from "../../mesh/dots/delta.ts";
@@ -45,7 +45,7 @@ export const FIXTURE_PATH = join(
 const CODES = { ...messages, ...membership, ...control, ...segment };
 const BODY = Uint8Array.of(1, 2, 3);
 const KEY = new Uint8Array(32).fill(7);
-const ORIGIN = { from: robotId("a"), generation: 300, seq: 301 };
+const ORIGIN = { from: nodeId("a"), generation: 300, seq: 301 };
 const STATUS = { hasData: true, roster: 302 };
 
 /** A header of each kind. The type makes a new kind a compile error until it is added here. */
@@ -229,7 +229,7 @@ function hashSamples(): Samples {
 async function observerSamples(sim: MeshSimulation): Promise<Samples> {
   const requests: string[] = [];
   const transport: MeshTransport = {
-    self: robotId("a"),
+    self: nodeId("a"),
     async start() {},
     send: async (_, bytes) => void requests.push(hex(bytes)),
     async discard() {},
@@ -283,7 +283,7 @@ async function sessionSamples(sim: MeshSimulation): Promise<Samples> {
     });
     const open = async (name: string, byte: number) => {
       const transport = await openUdpTransport({
-        self: robotId(name),
+        self: nodeId(name),
         generation: `${name}.1`,
         host: sim.host(name).ip,
         port: 7946,
@@ -312,7 +312,7 @@ async function collectionSamples(sim: MeshSimulation): Promise<Samples> {
   const decoder = new DeltaDecoder();
   const hello = { kind: membership.SYNC, sender: MEMBER, seq: 0, target: "", payload: BODY };
   const transport: MeshTransport = {
-    self: robotId("a"),
+    self: nodeId("a"),
     start: async (handlers) =>
       handlers.message(
         messages.withType(messages.MEMBERSHIP, membership.encodeMembership(hello, [])),

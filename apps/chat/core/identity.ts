@@ -6,7 +6,7 @@
  */
 import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from "node:crypto";
 import { nodeOf } from "../../../lib/generation_name.ts";
-import { isRobotId } from "../../../lib/ids.ts";
+import { isNodeId } from "../../../lib/ids.ts";
 import { NODE_PLATFORM } from "../../../lib/platform/platform.ts";
 import { type ChatEvent, signedText } from "./event.ts";
 
@@ -31,13 +31,13 @@ export class Identity {
     const identity = new Identity(createPrivateKey({ key, format: "der", type: "pkcs8" }));
     // One key in 64 starts with "-", which is not allowed in an id. Generate another key in that
     // case.
-    return isRobotId(identity.id) ? identity : Identity.create(randomBytes);
+    return isNodeId(identity.id) ? identity : Identity.create(randomBytes);
   }
 
   /** Restores an identity from its {@linkcode pem}. @throws Error if the key is invalid. */
   static from(pem: string): Identity {
     const identity = new Identity(createPrivateKey(pem));
-    if (identity.#key.asymmetricKeyType === "ed25519" && isRobotId(identity.id)) return identity;
+    if (identity.#key.asymmetricKeyType === "ed25519" && isNodeId(identity.id)) return identity;
     throw new Error("expected an Ed25519 key whose public key is a valid node ID");
   }
 

@@ -9,7 +9,7 @@
  * @module
  */
 import { InvalidValueError } from "../../../lib/errors.ts";
-import { isRobotId, type RobotId, robotId } from "../../../lib/ids.ts";
+import { isNodeId, type RobotId, robotId } from "../../../lib/ids.ts";
 import { stringifyJson } from "../../../lib/json.ts";
 import type { Message } from "../../../lab/node/message.ts";
 import type { Node } from "../../../lab/node/node.ts";
@@ -39,7 +39,7 @@ export class RobotNames {
    *   Otherwise, the robots are named `node.0`, `node.1` and so on.
    */
   constructor(nodes: readonly string[]) {
-    const areValidRobotIds = nodes.every(isRobotId);
+    const areValidRobotIds = nodes.every(isNodeId);
     for (const [position, node] of [...nodes].sort().entries()) {
       const robot = robotId(areValidRobotIds ? node : `node.${position}`);
       this.#robots.set(node, robot);

@@ -5,7 +5,7 @@
  * @module
  */
 import { generationName } from "../../../lib/generation_name.ts";
-import { type RobotId, robotId } from "../../../lib/ids.ts";
+import { type NodeId, nodeId } from "../../../lib/ids.ts";
 import { newGeneration } from "../../../lib/generation.ts";
 import { InvalidValueError } from "../../../lib/errors.ts";
 import { NODE_PLATFORM, type Platform } from "../../../lib/platform/platform.ts";
@@ -65,9 +65,9 @@ export interface DatagramMedium extends Transport {
   /** Sets the listener for datagrams that could not be sent. */
   onSendError?(listener: (error: Error) => void): void;
   /** Sets the address to which datagrams for `id` are sent. */
-  route(id: RobotId, address: string): void;
+  route(id: NodeId, address: string): void;
   /** Releases the route to `id` and any other resources held for it. */
-  removeRoute(id: RobotId): void;
+  removeRoute(id: NodeId): void;
   /**
    * Calls `use` with the canonical form of `address`, either immediately or after a successful DNS
    * lookup.
@@ -123,7 +123,7 @@ const SENT = Promise.resolve();
  */
 export class DatagramTransport implements Transport {
   /** The local node ID. */
-  readonly self: RobotId;
+  readonly self: NodeId;
   /** Identifier of this node instance. It changes on every restart. */
   readonly generation: string;
   /** Encryption keys, which can be rotated at any time. */
@@ -184,7 +184,7 @@ export class DatagramTransport implements Transport {
       transmit: (datagram, address, to) => {
         if (to !== undefined) carrier.route(to, address);
         this.#traffic.sentBytes += datagram.length;
-        void this.#medium.send(to ?? (address as RobotId), datagram);
+        void this.#medium.send(to ?? (address as NodeId), datagram);
       },
       streams: carrier.streams && {
         connect: (address) => carrier.streams!.connect(address),
@@ -244,7 +244,7 @@ export class DatagramTransport implements Transport {
    * @throws InvalidValueError if the message exceeds 128 KiB.
    * @throws TransportClosedError if the transport is closed.
    */
-  send(to: RobotId, bytes: Uint8Array, options?: SendOptions): Promise<void> {
+  send(to: NodeId, bytes: Uint8Array, options?: SendOptions): Promise<void> {
     if (this.#closing) return Promise.reject(new TransportClosedError(this.self));
     if (bytes.length > MESSAGE_BYTES_MAX) return Promise.reject(messageTooLargeError(bytes.length));
     return this.#endpoint.send(to, bytes, options) ?? SENT;
@@ -300,7 +300,7 @@ export class DatagramTransport implements Transport {
    * @throws InvalidValueError if the ID or address is malformed.
    */
   reconnect(id: string, address: string, onConnected?: () => void): void {
-    const peer = robotId(id);
+    const peer = nodeId(id);
     this.#resolve(address, (resolved) => this.#endpoint.reconnect(peer, resolved, onConnected));
   }
 
@@ -311,7 +311,7 @@ export class DatagramTransport implements Transport {
    * @throws InvalidValueError if the ID is malformed.
    */
   removePeer(id: string): void {
-    const peer = robotId(id);
+    const peer = nodeId(id);
     this.#endpoint.removePeer(peer);
     this.#carrier.removeRoute(peer);
   }
@@ -322,7 +322,7 @@ export class DatagramTransport implements Transport {
    * @throws InvalidValueError if the ID or address is malformed.
    */
   setAddress(id: string, address: string): void {
-    const peer = robotId(id);
+    const peer = nodeId(id);
     this.#resolve(address, (resolved) => this.#endpoint.setAddress(peer, resolved));
   }
 

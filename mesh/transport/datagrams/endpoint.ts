@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { RobotId } from "../../../lib/ids.ts";
+import type { NodeId } from "../../../lib/ids.ts";
 import type { TcpSocket } from "../../../lib/platform/tcp_port.ts";
 import type { SendOptions, TransportHandlers } from "../../../lib/transport/transport.ts";
 import { Compressor } from "./compressor.ts";
@@ -40,7 +40,7 @@ const RESET_INTERVAL_MS = 250;
 /** Identity of a peer that completed a handshake. */
 export interface PeerInfo {
   /** The peer's node ID. */
-  readonly id: RobotId;
+  readonly id: NodeId;
   /** Name that changes each time the peer restarts. */
   readonly generation: string;
   /** The address the peer responded from. */
@@ -56,7 +56,7 @@ export interface EndpointOptions extends HandshakeOptions {
 }
 
 interface Peer {
-  readonly id: RobotId;
+  readonly id: NodeId;
   readonly link: Link;
   readonly route: PeerRoute;
   readonly stream: StreamSender | undefined;
@@ -80,7 +80,7 @@ export class Endpoint {
   readonly #receiver: StreamReceiver | undefined;
   readonly #stalled = new StalledLinks();
   readonly #compressor = new Compressor();
-  readonly #peers = new Map<RobotId, Peer>();
+  readonly #peers = new Map<NodeId, Peer>();
   /**
    * Initial sequence number for new links. It is raised when a peer is removed, so that a later
    * link to that peer does not reuse sequence numbers.
@@ -113,7 +113,7 @@ export class Endpoint {
    *
    * @returns A promise to await before sending more, or `undefined` if there is no backpressure.
    */
-  send(to: RobotId, message: Uint8Array, options: SendOptions = {}): Promise<void> | undefined {
+  send(to: NodeId, message: Uint8Array, options: SendOptions = {}): Promise<void> | undefined {
     const { unreliable = false, bulk = false } = options;
     const { self, environment, handlers } = this.#options;
     const peer = this.#peers.get(to);
@@ -138,18 +138,18 @@ export class Endpoint {
   }
 
   /** Finds out which node is at `address`; see {@linkcode Initiator.dial}. */
-  connect(address: string, onConnected?: (id: RobotId) => void, attemptsMax?: number): void {
+  connect(address: string, onConnected?: (id: NodeId) => void, attemptsMax?: number): void {
     this.#initiator.dial(address, onConnected, attemptsMax);
   }
 
   /** Makes one handshake attempt that succeeds only if node `id` is at `address`. */
-  reconnect(id: RobotId, address: string, onConnected?: () => void): void {
+  reconnect(id: NodeId, address: string, onConnected?: () => void): void {
     const listeners = onConnected === undefined ? [] : [onConnected];
     this.#initiator.connect({ addresses: () => [address], to: id, triesMax: 1, listeners });
   }
 
   /** Discards all state for a peer and reports its queued messages as lost. */
-  removePeer(id: RobotId): void {
+  removePeer(id: NodeId): void {
     this.#initiator.cancel(id);
     this.#layer.sessions.endWhere((session) => session.peer.id === id);
     this.#receiver?.closeOrphans();
@@ -168,7 +168,7 @@ export class Endpoint {
    * Records a peer's address as reported by other nodes. Starts a handshake if the address has
    * changed.
    */
-  setAddress(id: RobotId, address: string): void {
+  setAddress(id: NodeId, address: string): void {
     if (id === this.#options.self) return;
     const peer = this.#peer(id, address);
     const isNewAddress = !peer.route.knownAddresses.includes(address);
@@ -198,7 +198,7 @@ export class Endpoint {
   }
 
   /** The peers with which a TCP stream is open in either direction. */
-  get streamPeers(): RobotId[] {
+  get streamPeers(): NodeId[] {
     return [...this.#peers.values()]
       .filter(({ id, stream }) => stream?.isOpen || this.#receiver?.has(id))
       .map(({ id }) => id);
@@ -333,11 +333,11 @@ export class Endpoint {
     });
   }
 
-  #lost(to: RobotId, messages: number): void {
+  #lost(to: NodeId, messages: number): void {
     if (messages > 0) this.#options.handlers.lost(to, messages, "unreachable");
   }
 
-  #peer(id: RobotId, address: string): Peer {
+  #peer(id: NodeId, address: string): Peer {
     const known = this.#peers.get(id);
     if (known !== undefined) return known;
     if (this.#peers.size >= PEERS_MAX) this.#evictPeer();

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Environment } from "../../../lib/environment.ts";
-import type { RobotId } from "../../../lib/ids.ts";
+import type { NodeId } from "../../../lib/ids.ts";
 import type { RetryOptions } from "./round_trip.ts";
 import type { Keyring } from "./keyring.ts";
 import type { Rejection } from "./rejection.ts";
@@ -13,7 +13,7 @@ import type { Rejection } from "./rejection.ts";
 export const DEFAULT_CLUSTER = "hearsay";
 
 export interface HandshakeOptions {
-  readonly self: RobotId;
+  readonly self: NodeId;
   /** Identifier of this node instance. It changes on every restart. */
   readonly generation: string;
   /** Cluster name. @default DEFAULT_CLUSTER */
@@ -26,7 +26,7 @@ export interface HandshakeOptions {
   /** Returns cryptographically secure random bytes. */
   readonly randomBytes: (count: number) => Uint8Array;
   /** Sends a datagram. `to` is undefined unless the recipient is known to be that peer. */
-  readonly transmit: (datagram: Uint8Array, address: string, to: RobotId | undefined) => void;
+  readonly transmit: (datagram: Uint8Array, address: string, to: NodeId | undefined) => void;
   /** Called when either side refuses a handshake. */
   readonly onRejected?: (rejection: Rejection) => void;
 }

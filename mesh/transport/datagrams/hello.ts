@@ -5,7 +5,7 @@
  */
 import { crc32 } from "node:zlib";
 import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
-import { isRobotId, type RobotId } from "../../../lib/ids.ts";
+import { isNodeId, type NodeId } from "../../../lib/ids.ts";
 import { PROTOCOL_VERSION } from "./control.ts";
 import type { NoiseOptions } from "./noise.ts";
 import type { ClusterKey } from "./seal.ts";
@@ -36,7 +36,7 @@ export interface Hello {
 
 /** The encrypted payload of both Noise messages, which describes their sender. */
 export interface PeerIdentity {
-  readonly id: RobotId;
+  readonly id: NodeId;
   readonly generation: string;
   /** Session identifier that the recipient must include in each datagram. */
   readonly token: number;
@@ -69,7 +69,7 @@ export function encodeIdentity({ id, generation, token, to = "" }: PeerIdentity)
 export function decodeIdentity(payload: Uint8Array): PeerIdentity | undefined {
   const reader = new ByteReader(payload);
   const [id, generation, token, to] = [reader.text(), reader.text(), reader.fixed(), reader.text()];
-  if (!reader.end || !isRobotId(id)) return undefined;
+  if (!reader.end || !isNodeId(id)) return undefined;
   return { id, generation, token, to: to === "" ? undefined : to };
 }
 

@@ -7,7 +7,7 @@
  * @module
  */
 import { ByteWriter } from "../../../lib/bytes.ts";
-import type { RobotId } from "../../../lib/ids.ts";
+import type { NodeId } from "../../../lib/ids.ts";
 import { HandshakeAdmission } from "./admission.ts";
 import {
   type ControlDatagram,
@@ -43,7 +43,7 @@ const REPLIES_MAX = 1024;
 
 interface Reply {
   readonly datagram: Uint8Array;
-  readonly to: RobotId;
+  readonly to: NodeId;
   /** Local token of the session that the reply created. */
   readonly token: number;
 }
@@ -148,7 +148,7 @@ export class Responder {
   }
 
   /** Sends a response unless it is larger than the request, whose source address may be forged. */
-  #trySend({ bytes, source }: Request, response: Uint8Array, to?: RobotId): boolean {
+  #trySend({ bytes, source }: Request, response: Uint8Array, to?: NodeId): boolean {
     if (response.length > bytes.length + CHECKSUM_BYTES) return false;
     this.#options.transmit(response, source, to);
     return true;

@@ -4,20 +4,20 @@
  *
  * @module
  */
-import type { RobotId } from "../../../lib/ids.ts";
+import type { NodeId } from "../../../lib/ids.ts";
 
 /** Maximum number of routes, well above the number of peers that a node tracks. */
 const ROUTES_MAX = 10_000;
 
 export class Routes {
-  readonly #addresses = new Map<RobotId, string>();
+  readonly #addresses = new Map<NodeId, string>();
 
-  set(id: RobotId, address: string): void {
+  set(id: NodeId, address: string): void {
     if (this.#addresses.size >= ROUTES_MAX) this.#addresses.clear();
     this.#addresses.set(id, address);
   }
 
-  delete(id: RobotId): void {
+  delete(id: NodeId): void {
     this.#addresses.delete(id);
   }
 
@@ -25,7 +25,7 @@ export class Routes {
    * Returns the address of the given node. If no address is known, the argument is assumed to be an
    * address and is returned unchanged.
    */
-  of(to: RobotId): string {
+  of(to: NodeId): string {
     return this.#addresses.get(to) ?? to;
   }
 }

@@ -15,7 +15,7 @@
  *
  * @module
  */
-import type { RobotId } from "../../../lib/ids.ts";
+import type { NodeId } from "../../../lib/ids.ts";
 import type { Cancel, Environment } from "../../../lib/environment.ts";
 import type { TcpSocket } from "../../../lib/platform/tcp_port.ts";
 import { MESSAGE_BYTES_MAX } from "../../../lib/transport/transport.ts";
@@ -48,7 +48,7 @@ export interface StreamNetwork {
   /** Starts connecting to the TCP port with the number of a peer's UDP port. */
   connect(address: string): TcpSocket;
   /** Writes to a connection with peer `to`, subject to any injected faults. */
-  write(socket: TcpSocket, bytes: Uint8Array, to: RobotId): void;
+  write(socket: TcpSocket, bytes: Uint8Array, to: NodeId): void;
   onReceived(sizeBytes: number): void;
 }
 
@@ -67,7 +67,7 @@ export class Stream {
   readonly #socket: TcpSocket;
   readonly #events: StreamEvents;
   readonly #nonce = Buffer.alloc(NONCE_BYTES);
-  #keys: { readonly peer: RobotId; readonly seals: StreamSeals } | undefined;
+  #keys: { readonly peer: NodeId; readonly seals: StreamSeals } | undefined;
   #onPreamble: ((token: number, streamNumber: number) => void) | undefined;
   #chunks: Uint8Array[] = [];
   /** Number of bytes that must arrive before parsing can continue. */
@@ -182,7 +182,7 @@ export interface StreamReceiverOptions {
   readonly network: StreamNetwork;
   /** Returns the established session that has `token`, if there is one. */
   readonly sessionOf: (token: number) => Session | undefined;
-  readonly deliver: (message: Uint8Array, from: RobotId) => void;
+  readonly deliver: (message: Uint8Array, from: NodeId) => void;
 }
 
 interface IncomingStream {
@@ -198,13 +198,13 @@ interface IncomingStream {
 export class StreamReceiver {
   readonly #options: StreamReceiverOptions;
   readonly #unauthenticated = new Set<IncomingStream>();
-  readonly #byPeer = new Map<RobotId, IncomingStream>();
+  readonly #byPeer = new Map<NodeId, IncomingStream>();
 
   constructor(options: StreamReceiverOptions) {
     this.#options = options;
   }
 
-  has(peer: RobotId): boolean {
+  has(peer: NodeId): boolean {
     return this.#byPeer.has(peer);
   }
 

@@ -4,7 +4,7 @@
  * @module
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { robotId } from "../../../lib/ids.ts";
+import { nodeId } from "../../../lib/ids.ts";
 import { HostCheck } from "../../../lib/platform/host_check.ts";
 import {
   DatagramTransport,
@@ -137,7 +137,7 @@ export class HttpTransport extends DatagramTransport {
         if (this.#medium.isOpen) this.reportRejection(rejection);
       },
     });
-    const medium = new PostMedium(robotId(self), client, typeof address === "string");
+    const medium = new PostMedium(nodeId(self), client, typeof address === "string");
     super(medium, { ...options, retry: { timeoutMsMin: TIMEOUT_MS_MIN, ...retry } });
     this.#medium = medium;
     const names = allowedHosts ?? (this.keyring.first.isEncrypted ? ["*"] : []);

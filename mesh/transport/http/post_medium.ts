@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { RobotId } from "../../../lib/ids.ts";
+import type { NodeId } from "../../../lib/ids.ts";
 import { InvalidValueError } from "../../../lib/errors.ts";
 import { monotonicNowMs } from "../../../lib/platform/clock.ts";
 import { sleep } from "../../../lib/platform/deadline.ts";
@@ -36,7 +36,7 @@ const BACKOFF_MS_MAX = 4000;
 const SENT = Promise.resolve();
 
 export class PostMedium implements DatagramMedium {
-  readonly self: RobotId;
+  readonly self: NodeId;
   readonly #client: GossipClient;
   readonly #isAddressFixed: boolean;
   readonly #routes = new Routes();
@@ -55,7 +55,7 @@ export class PostMedium implements DatagramMedium {
    *   yet, so it does not rule out remote peers.
    * @throws InvalidValueError if the client advertises a wildcard address.
    */
-  constructor(self: RobotId, client: GossipClient, isAddressFixed = true) {
+  constructor(self: NodeId, client: GossipClient, isAddressFixed = true) {
     const host = connectHostOf(client.address);
     if (isWildcard(host))
       throw new InvalidValueError(
@@ -83,11 +83,11 @@ export class PostMedium implements DatagramMedium {
     return this.#handlers !== undefined;
   }
 
-  route(id: RobotId, address: string): void {
+  route(id: NodeId, address: string): void {
     this.#routes.set(id, address);
   }
 
-  removeRoute(id: RobotId): void {
+  removeRoute(id: NodeId): void {
     const address = this.#routes.of(id);
     this.#routes.delete(id);
     this.#outboxes.delete(address);
@@ -120,7 +120,7 @@ export class PostMedium implements DatagramMedium {
     return SENT;
   }
 
-  send(to: RobotId, datagram: Uint8Array): Promise<void> {
+  send(to: NodeId, datagram: Uint8Array): Promise<void> {
     const address = this.#routes.of(to);
     if (address !== this.#reply?.address) return this.#outboxOf(address).add(datagram, undefined);
     this.#reply.datagrams.push(datagram);

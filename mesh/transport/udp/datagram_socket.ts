@@ -5,7 +5,7 @@
  * @module
  */
 import { isIP } from "node:net";
-import type { RobotId } from "../../../lib/ids.ts";
+import type { NodeId } from "../../../lib/ids.ts";
 import { type AddressLocation, resolveRecords } from "../datagrams/address_records.ts";
 import type {
   DatagramMedium,
@@ -30,7 +30,7 @@ export interface BoundPort {
 }
 
 export class DatagramSocket implements DatagramMedium {
-  readonly self: RobotId;
+  readonly self: NodeId;
   readonly isLocal: boolean;
   readonly streams: StreamMedium | undefined;
   readonly streamError: Error | undefined;
@@ -43,7 +43,7 @@ export class DatagramSocket implements DatagramMedium {
   #isClosed = false;
 
   /** @param advertised A fixed address, or the socket itself in order to follow its address. */
-  constructor(self: RobotId, bound: BoundPort, advertised: HostPort, lookup: Platform["lookup"]) {
+  constructor(self: NodeId, bound: BoundPort, advertised: HostPort, lookup: Platform["lookup"]) {
     const { udp: socket, tcp, tcpError } = bound;
     this.self = self;
     this.streams = tcp && {
@@ -77,11 +77,11 @@ export class DatagramSocket implements DatagramMedium {
     this.#socket.onSendError?.(listener);
   }
 
-  route(id: RobotId, address: string): void {
+  route(id: NodeId, address: string): void {
     this.#routes.set(id, address);
   }
 
-  removeRoute(id: RobotId): void {
+  removeRoute(id: NodeId): void {
     this.#routes.delete(id);
   }
 
@@ -95,7 +95,7 @@ export class DatagramSocket implements DatagramMedium {
     return SENT;
   }
 
-  send(to: RobotId, datagram: Uint8Array, options?: MediumSendOptions): Promise<void> {
+  send(to: NodeId, datagram: Uint8Array, options?: MediumSendOptions): Promise<void> {
     if (options?.socket !== undefined) {
       // A fault may redirect the bytes to this node. They must then not reach the peer.
       if (to !== this.self) options.socket.write(datagram);

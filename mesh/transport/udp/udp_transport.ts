@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { robotId } from "../../../lib/ids.ts";
+import { nodeId } from "../../../lib/ids.ts";
 import { NODE_PLATFORM, type Platform } from "../../../lib/platform/platform.ts";
 import { isWildcard } from "../../../lib/platform/reachable_host.ts";
 import {
@@ -80,7 +80,7 @@ const BIND_ERROR_HINTS: Readonly<Record<string, string>> = {
  */
 export async function openUdpTransport(options: UdpTransportOptions): Promise<DatagramTransport> {
   const { self, host = "127.0.0.1", port = 0, advertise, platform = NODE_PLATFORM } = options;
-  const id = robotId(self);
+  const id = nodeId(self);
   const bound = await bindPort(platform, host, port, options.tcp ?? false);
   const socket = bound.udp;
   try {

@@ -1,18 +1,18 @@
 /** Tests that an observer receives every member's events without affecting the mesh. */
 import { expect, test } from "vitest";
 
-import { type HearsayEvent, MeshObserver, type MeshObserverOptions } from "../../../mesh/mod.ts";
+import { type ObservedEvent, MeshObserver, type MeshObserverOptions } from "../../../mesh/mod.ts";
 import { OBSERVER_LEASE_MS } from "../../../mesh/monitoring/observers.ts";
 import { type MeshSimulation, simulateMesh } from "../../support/simulated_mesh.ts";
 
 interface Watcher {
   readonly observer: MeshObserver;
-  readonly events: HearsayEvent[];
+  readonly events: ObservedEvent[];
   /**
-   * Returns whether `robot` reported an event of the given kind. `subject` optionally filters by
+   * Returns whether `node` reported an event of the given kind. `subject` optionally filters by
    * key or peer.
    */
-  readonly saw: (robot: string, kind: string, subject?: string) => boolean;
+  readonly saw: (node: string, kind: string, subject?: string) => boolean;
 }
 
 /** Opens an observer that connects through node `a`. */
@@ -20,8 +20,8 @@ async function watch(
   sim: MeshSimulation,
   options: Partial<MeshObserverOptions> = {},
 ): Promise<Watcher> {
-  const events: HearsayEvent[] = [];
-  const event = (each: HearsayEvent): void => void events.push(each);
+  const events: ObservedEvent[] = [];
+  const event = (each: ObservedEvent): void => void events.push(each);
   const observer = await MeshObserver.open({
     bind: sim.address("page"),
     peers: [sim.address("a")],
@@ -30,11 +30,11 @@ async function watch(
     event,
     ...options,
   });
-  const saw = (robot: string, kind: string, subject?: string): boolean =>
+  const saw = (node: string, kind: string, subject?: string): boolean =>
     events.some((each) => {
       const subjects = [...(each.keys ?? []), ...(each.peers ?? [])];
       return (
-        each.robot === robot &&
+        each.node === node &&
         each.kind === kind &&
         (subject === undefined || subjects.includes(subject))
       );
@@ -59,7 +59,7 @@ test("an observer receives events for the writes, messages, joins and failures o
     );
     const received = events.filter(({ kind }) => kind === "received");
     expect(received.some(({ messageIds }) => messageIds!.some((id) => sent.has(id)))).toBe(true);
-    const latest = (id: string) => events.findLast((each) => each.robot === id && each.state);
+    const latest = (id: string) => events.findLast((each) => each.node === id && each.state);
     await sim.until(() => latest("a")!.known === latest("b")!.known);
     const c = await sim.open("c", { keys, seeds: ["b"] });
     await sim.until(() => saw("a", "joined", "c") && saw("c", "started"));

@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from "vitest";
 
-import { isRobotId, type RobotId } from "../../../../lib/ids.ts";
+import { isNodeId, type RobotId } from "../../../../lib/ids.ts";
 import { ClusterClock } from "../../../../apps/glomers/gossip/cluster_clock.ts";
 import { NodeTransport, RobotNames } from "../../../../apps/glomers/gossip/node_transport.ts";
 import type { Message } from "../../../../lab/node/message.ts";
@@ -107,7 +107,7 @@ describe("RobotNames", () => {
     const others = new RobotNames(nodes.toReversed());
     for (const node of nodes) {
       const robot = names.robotOf(node)!;
-      expect(isRobotId(robot)).toBe(true);
+      expect(isNodeId(robot)).toBe(true);
       expect(names.nodeOf(robot)).toBe(node);
       expect(others.robotOf(node)).toBe(robot);
     }

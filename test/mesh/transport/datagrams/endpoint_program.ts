@@ -8,7 +8,7 @@ import { randomBytes } from "node:crypto";
 import { createSocket } from "node:dgram";
 import { lookup } from "node:dns/promises";
 import { hostname } from "node:os";
-import { robotId } from "../../../../lib/ids.ts";
+import { nodeId } from "../../../../lib/ids.ts";
 import { Endpoint } from "../../../../mesh/transport/datagrams/endpoint.ts";
 import { Keyring } from "../../../../mesh/transport/datagrams/keyring.ts";
 import { RETRY_DEFAULTS } from "../../../../mesh/transport/datagrams/round_trip.ts";
@@ -16,12 +16,12 @@ import { RETRY_DEFAULTS } from "../../../../mesh/transport/datagrams/round_trip.
 const PORT = 7000;
 const SEND_MS = 100;
 
-const [untilMs, ...peers] = process.argv.slice(2).map(robotId);
+const [untilMs, ...peers] = process.argv.slice(2).map(nodeId);
 const generation = String(Date.now());
 console.log("started");
 const socket = createSocket("udp4", (datagram, { address }) => endpoint.receive(datagram, address));
 const endpoint = new Endpoint({
-  self: robotId(hostname()),
+  self: nodeId(hostname()),
   generation,
   environment: {
     nowMs: () => performance.now(),

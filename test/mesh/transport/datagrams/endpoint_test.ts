@@ -5,7 +5,7 @@
 import { describe, expect, test } from "vitest";
 import { SwarmRandom } from "../../../../lab/simulator/faults/swarm_random.ts";
 import { drawRule } from "../../../../lab/simulator/faults/swarm_rules.ts";
-import type { RobotId } from "../../../../lib/ids.ts";
+import type { NodeId } from "../../../../lib/ids.ts";
 import { KeyedRandom, randomBelow, seededRandom } from "../../../../lib/random.ts";
 import { familyOf, type FaultPlan, RULE_KINDS } from "../../../../lib/faults/plan.ts";
 import { seeds } from "../../../support/runs.ts";
@@ -14,7 +14,7 @@ import { type UdpNode, type JoinOptions, UdpWorld } from "../../../support/udp_w
 const NAMES = ["r1", "r2", "r3"];
 
 /** ID and address of a node that never starts. */
-const ABSENT = "absent" as RobotId;
+const ABSENT = "absent" as NodeId;
 
 /** Approximate duration of the fault phase, during which messages are sent. */
 const FAULT_PHASE_MS = 3000;
@@ -159,8 +159,8 @@ describe("Link", () => {
   test("gives up on an unresponsive peer and reports the messages as lost", () => {
     const world = new UdpWorld("7");
     const a = world.join("a");
-    a.endpoint.setAddress("b" as RobotId, "b");
-    for (let i = 0; i < 1000; i++) void a.endpoint.send("b" as RobotId, payload(i, 1000));
+    a.endpoint.setAddress("b" as NodeId, "b");
+    for (let i = 0; i < 1000; i++) void a.endpoint.send("b" as NodeId, payload(i, 1000));
     world.timers.advance(60_000);
     expect(a.lost).toBe(1000);
     expect(world.datagrams).toBeLessThan(30);

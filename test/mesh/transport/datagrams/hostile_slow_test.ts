@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from "vitest";
 import { ByteWriter } from "../../../../lib/bytes.ts";
-import { robotId } from "../../../../lib/ids.ts";
+import { nodeId } from "../../../../lib/ids.ts";
 import { type Random, randomBelow, seededRandom } from "../../../../lib/random.ts";
 import { randomize } from "../../../../lib/faults/corruption.ts";
 import { REPLAY_WINDOW_SIZE } from "../../../../mesh/transport/datagrams/replay_window.ts";
@@ -91,7 +91,7 @@ describe("without encryption", () => {
     /** Starts a session with a random ID. */
     connect(): void {
       const random = this.#random;
-      const self = robotId(`x${randomBelow(random, 100_000)}`);
+      const self = nodeId(`x${randomBelow(random, 100_000)}`);
       const layer = new SessionLayer(
         {
           self,
@@ -144,7 +144,7 @@ describe("without encryption", () => {
     const attacker = new Attacker(world, victim, random);
     const before = heapBytes();
     // Almost fill the peer table without the cost of handshakes, so that the attacker overflows it.
-    for (let i = 0; i < 2000; i++) victim.endpoint.setAddress(robotId(`idle${i}`), "idle");
+    for (let i = 0; i < 2000; i++) victim.endpoint.setAddress(nodeId(`idle${i}`), "idle");
     for (let i = 0; i < DATAGRAM_COUNT; i++) {
       if (i % 100 === 0) attacker.connect();
       attacker.attack();

@@ -19,7 +19,7 @@ import { GossipClient } from "../../../../mesh/transport/http/gossip_client.ts";
 import { urlOf } from "../../../../mesh/transport/http/gossip_url.ts";
 import { Keyring } from "../../../../mesh/transport/datagrams/keyring.ts";
 import { PostMedium } from "../../../../mesh/transport/http/post_medium.ts";
-import { robotId } from "../../../../lib/ids.ts";
+import { nodeId } from "../../../../lib/ids.ts";
 import { NODE_PLATFORM } from "../../../../lib/platform/platform.ts";
 import { randomize } from "../../../../lib/faults/corruption.ts";
 import { createSelfSignedCertificate } from "../../../support/certificate.ts";
@@ -76,7 +76,7 @@ async function startPair(options: Partial<HttpTransportOptions> = {}, secure?: o
 
 function createMedium(): PostMedium {
   const options = { address: urlOf("127.0.0.1:9"), keys: () => new Keyring().all, onRejected() {} };
-  return new PostMedium(robotId("a"), new GossipClient(options));
+  return new PostMedium(nodeId("a"), new GossipClient(options));
 }
 
 /** Dials `address` until a failure other than a timeout is reported. */
@@ -129,8 +129,8 @@ test("backs off after HTTP 400 and resumes sending once a request arrives from t
   const address = urlOf(`127.0.0.1:${await listen(server)}`);
   const medium = createMedium();
   onTestFinished(() => medium.close());
-  medium.route(robotId("b"), address);
-  const send = (): Promise<void> => medium.send(robotId("b"), Uint8Array.of(1));
+  medium.route(nodeId("b"), address);
+  const send = (): Promise<void> => medium.send(nodeId("b"), Uint8Array.of(1));
   for (let i = 0; i < 100; i++) await send();
   expect(requests).toBeLessThan(10);
   const before = requests;
@@ -148,12 +148,12 @@ test("retries within seconds, however long a proxy has answered in place of the 
   const address = urlOf(`127.0.0.1:${await listen(server)}`);
   const medium = createMedium();
   onTestFinished(() => medium.close());
-  medium.route(robotId("b"), address);
+  medium.route(nodeId("b"), address);
   const realNow = performance.now.bind(performance);
   let skippedMs = 0;
   using _now = vi.spyOn(performance, "now").mockImplementation(() => realNow() + skippedMs);
   for (let attempt = 0; attempt < 12; attempt++) {
-    await medium.send(robotId("b"), Uint8Array.of(1));
+    await medium.send(nodeId("b"), Uint8Array.of(1));
     skippedMs += 5000;
   }
   expect(requests).toBeGreaterThan(8);
@@ -169,8 +169,8 @@ test("does not hang if a server responds with a protocol upgrade", async () => {
     }),
   );
   const medium = createMedium();
-  medium.route(robotId("b"), urlOf(`127.0.0.1:${await listen(server)}`));
-  await medium.send(robotId("b"), Uint8Array.of(1));
+  medium.route(nodeId("b"), urlOf(`127.0.0.1:${await listen(server)}`));
+  await medium.send(nodeId("b"), Uint8Array.of(1));
   await medium.close();
   expect(requests).toBe(1);
 });

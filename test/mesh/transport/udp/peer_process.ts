@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { robotId } from "../../../../lib/ids.ts";
+import { nodeId } from "../../../../lib/ids.ts";
 import { FaultyTransport } from "../../../../lib/faults/faulty_transport.ts";
 import { REAL_TIME } from "../../../../lib/platform/clock.ts";
 import { openUdpTransport, type PeerInfo } from "../../../../mesh/transport/udp/udp_transport.ts";
@@ -29,7 +29,7 @@ export type PeerReport =
 
 const { name, generation, port, key } = JSON.parse(process.argv[2]!) as PeerSettings;
 const transport = await openUdpTransport({
-  self: robotId(name),
+  self: nodeId(name),
   generation,
   port,
   keys: [keyOf(key)],
@@ -51,8 +51,7 @@ await transport.start({
 process.on("message", (command: PeerCommand) => {
   if (command.kind === "connect") transport.connect(command.address);
   else if (command.kind !== "send") transport.keyring[command.kind](keyOf(command.key));
-  else
-    for (const text of command.texts) void transport.send(robotId(command.to), Buffer.from(text));
+  else for (const text of command.texts) void transport.send(nodeId(command.to), Buffer.from(text));
 });
 process.on("disconnect", () => process.exit());
 report({ kind: "open", address: transport.address });

@@ -4,7 +4,7 @@ import { Socket } from "node:dgram";
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
-import { robotId } from "../../../../lib/ids.ts";
+import { nodeId } from "../../../../lib/ids.ts";
 import { NODE_PLATFORM } from "../../../../lib/platform/platform.ts";
 import {
   type DatagramTransport,
@@ -70,7 +70,7 @@ test.each([
   await eventually(() => a.peers.length === 1 && b.peers.length === 1);
   expect(a.peers).toEqual([{ id: "b", generation: "1", address: b.transport.address }]);
   expect(b.peers).toEqual([{ id: "a", generation: "1", address: a.transport.address }]);
-  await b.transport.send(robotId("a"), Buffer.from("hello"));
+  await b.transport.send(nodeId("a"), Buffer.from("hello"));
   await eventually(() => a.texts.length > 0);
   expect(a.texts).toEqual(["b: hello"]);
 });
@@ -84,8 +84,8 @@ test("connect() rejects an address without a port", async () => {
 
 test("delivers a message sent just before close()", async () => {
   const [a, b] = await Promise.all([open("a"), open("b")]);
-  a.transport.setAddress(robotId("b"), b.transport.address);
-  void a.transport.send(robotId("b"), Buffer.from("goodbye"));
+  a.transport.setAddress(nodeId("b"), b.transport.address);
+  void a.transport.send(nodeId("b"), Buffer.from("goodbye"));
   await a.transport.close();
   await eventually(() => b.texts.length > 0);
   expect(b.texts).toEqual(["a: goodbye"]);
