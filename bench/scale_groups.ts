@@ -5,7 +5,7 @@
  * @module
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { DEFAULT_SCENARIO, type Scenario } from "../lab/simulator/robots/scenario.ts";
+import { DEFAULT_SCENARIO, type RobotScenario } from "../lab/simulator/robots/scenario.ts";
 import { simulate } from "../lab/simulator/robots/simulate.ts";
 import type { Rule } from "../lib/faults/plan.ts";
 import { median, sum } from "../tools/statistics.ts";
@@ -129,7 +129,7 @@ function processRateHz({ rateHz, robots, processes }: TickCost): number {
   return (rateHz * robots) / processes;
 }
 
-function faultScenarios(robots: number, groupSize: number): Record<string, Partial<Scenario>> {
+function faultScenarios(robots: number, groupSize: number): Record<string, Partial<RobotScenario>> {
   const cutOff = (count: number) =>
     partition({ kind: "partition", groups: [[`r1-r${count}`], [`r${count + 1}-r${robots}`]] });
   return {
@@ -141,15 +141,15 @@ function faultScenarios(robots: number, groupSize: number): Record<string, Parti
   };
 }
 
-function loss(rate: number): Partial<Scenario> {
+function loss(rate: number): Partial<RobotScenario> {
   return { plan: { rules: [{ kind: "loss", rate }] } };
 }
 
-function partition(rule: Rule): Partial<Scenario> {
+function partition(rule: Rule): Partial<RobotScenario> {
   return { plan: { rules: [rule] }, faultsMs: PARTITION_MS };
 }
 
-async function meanRounds(scenario: Scenario, seeds: number): Promise<number> {
+async function meanRounds(scenario: RobotScenario, seeds: number): Promise<number> {
   const samples: number[] = [];
   for (let seed = 1; seed <= seeds; seed++) {
     const { rounds } = simulate(

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { DEFAULT_SCENARIO, type Scenario } from "../lab/simulator/robots/scenario.ts";
+import { DEFAULT_SCENARIO, type RobotScenario } from "../lab/simulator/robots/scenario.ts";
 import { simulate } from "../lab/simulator/robots/simulate.ts";
 import { serve } from "./peer.ts";
 import { BaselineSimulator } from "./simulator_ceiling.ts";
@@ -22,7 +22,7 @@ export interface SimulatorReply {
 }
 
 /** The scenario has 64 words, 10% message loss and 1 to 10 ms latency. */
-const SCENARIO: Scenario = {
+const SCENARIO: RobotScenario = {
   ...DEFAULT_SCENARIO,
   words: 64,
   copies: 1,

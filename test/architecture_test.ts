@@ -115,6 +115,9 @@ describe("import rules", () => {
     ["lab/simulator/invariants", "coordinator/policy"],
     ["mesh", "robots/engine"],
     ["robots", "mesh"],
+    ["lab", "mesh"],
+    ["lab/simulator", "mesh"],
+    ["lab/workbench", "mesh"],
     ["robots", "crdt/types"],
     ["mesh/dots", "lib/platform"],
   ])("forbids %s from importing %s", (from, to) => {

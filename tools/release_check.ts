@@ -18,6 +18,7 @@ import { signalProcess } from "../lib/platform/signal_process.ts";
 const ROOT = join(import.meta.dirname, "..");
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 const MINUTE_MS = 60_000;
+const SIMULATE = "test/simulation/main.ts";
 const VITEST = [process.execPath, "node_modules/vitest/vitest.mjs", "run"];
 
 /** More seeds than a simulation can use, so that only its time budget ends it. */
@@ -54,10 +55,10 @@ const STEPS: readonly Step[] = [
     run: () => execute(["test/docker/check.sh"]),
   },
   longTests("scale", "a mesh of 30 processes"),
-  simulationSweep("mesh", ["--system", "mesh", "--swarm"], 4 * MINUTE_MS),
-  simulationSweep("secret", ["--system", "secret", "--swarm"]),
-  simulationSweep("scores", ["test/apps/scores/simulation/cluster.ts"]),
-  simulationSweep("chat", ["--system", "chat", "--swarm"]),
+  simulationSweep("mesh", [SIMULATE, "mesh"], 4 * MINUTE_MS),
+  simulationSweep("secret", ["bin/hearsay.mjs", "sim", "--swarm", "--seeds", String(SEEDS_MAX)]),
+  simulationSweep("scores", [SIMULATE, "scores"]),
+  simulationSweep("chat", [SIMULATE, "chat"]),
   testSweep("fuzz", "mutated network input", "test/fuzz/"),
   testSweep("checkers", "the checkers against brute force", "brute_force"),
 ];
@@ -163,11 +164,11 @@ function longTests(name: keyof typeof LONG_TEST_STEPS, summary: string): Step {
   return { name, summary, run: () => execute([...VITEST, "--mode", "long", ...files()]) };
 }
 
-function simulationSweep(name: string, target: readonly string[], budgetMs = MINUTE_MS): Step {
+function simulationSweep(name: string, command: readonly string[], budgetMs = MINUTE_MS): Step {
   const run: Step["run"] = (firstSeed, durationMs) => {
-    const seeds = ["--seed", String(firstSeed), "--seeds", String(SEEDS_MAX)];
+    const seed = ["--seed", String(firstSeed)];
     const duration = ["--duration", durationArgument(durationMs)];
-    return execute([process.execPath, "bin/hearsay.mjs", "sim", ...target, ...seeds, ...duration]);
+    return execute([process.execPath, ...command, ...seed, ...duration]);
   };
   return { name: `sweep:${name}`, summary: `the ${name} simulation`, budgetMs, run };
 }

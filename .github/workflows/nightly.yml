@@ -60,4 +60,6 @@ jobs:
         run: |
           echo "git checkout $GITHUB_SHA"
           echo "gh run download $GITHUB_RUN_ID --name replay-$SYSTEM --dir runs"
-          for file in runs/sim-*.json; do echo "npx hearsay sim --replay $file"; done
+          command="npm run simulate -- $SYSTEM"
+          if [ "$SYSTEM" = secret ]; then command="npx hearsay sim"; fi
+          for file in runs/sim-*.json; do echo "$command --replay $file"; done

@@ -4,12 +4,12 @@
  * @module
  */
 import { createHash } from "node:crypto";
-import { dirname, join } from "node:path";
-import { replayText, writeReplay } from "../../lab/simulator/experiment/replay_file.ts";
-import { SCENARIO_REPLAY } from "../../lab/simulator/experiment/scenario_replay.ts";
+import { join } from "node:path";
+import type { Scenario } from "../../lab/simulator/core/scenario.ts";
+import { writeReplay } from "../../lab/simulator/experiment/replay_file.ts";
 import {
   shrink,
-  shrinkAttemptsMax,
+  type Shrinker,
   type ShrunkScenario,
 } from "../../lab/simulator/experiment/shrink.ts";
 import { driveAsync } from "../../lab/simulator/experiment/shrinking.ts";
@@ -18,15 +18,20 @@ import {
   type SimThreadOptions,
   WorkerExitError,
 } from "../../lab/simulator/experiment/sim_thread.ts";
-import { pluralize } from "../../lib/format.ts";
 import type { ProgressView } from "../../ui/terminal/progress.ts";
-import { nodesWithStep } from "../../lab/simulator/robots/deployment.ts";
-import type { Scenario } from "../../lab/simulator/robots/scenario.ts";
-import { relativeSystemPath, SECRET } from "./system.ts";
 
 const SHRINK_TIMEOUT_MS = 60_000;
 
-export interface FailureOptions extends SimThreadOptions {
+/** A simulator, and the way in which its failures are shrunk and saved. */
+export interface FailureTarget<S> extends SimThreadOptions {
+  readonly shrinker: Shrinker<S>;
+  /** Describes the size of a scenario, such as "3 robots, 1 rule". */
+  describeSize(scenario: S): string;
+  /** Returns the content of the replay file that will be written to `path`. */
+  replayText(failure: ShrunkScenario<S>, path: string): string;
+}
+
+export interface FailureOptions {
   readonly shrink: boolean;
   /** Path of the replay file. @default `runs/sim-<seed>.json` */
   readonly out?: string | undefined;
@@ -36,7 +41,7 @@ export interface FailureOptions extends SimThreadOptions {
 }
 
 /** A failure that was saved as a replay file. */
-export interface SavedFailure extends ShrunkScenario {
+export interface SavedFailure<S> extends ShrunkScenario<S> {
   readonly path: string;
 }
 
@@ -46,21 +51,23 @@ export interface SavedFailure extends ShrunkScenario {
  *
  * @throws UserError if the file cannot be written.
  */
-export async function saveFailure(
-  failing: Scenario,
-  { shrink: shouldShrink, out, signal, progress, ...options }: FailureOptions,
-): Promise<SavedFailure | undefined> {
+export async function saveFailure<S extends Scenario>(
+  target: FailureTarget<S>,
+  failing: S,
+  { shrink: shouldShrink, out, signal, progress }: FailureOptions,
+): Promise<SavedFailure<S> | undefined> {
   const startMs = performance.now();
   const elapsedMs = (): number => performance.now() - startMs;
-  const thread = new SimThread(options);
-  let best: ShrunkScenario | undefined;
-  const search = shrink(failing, {
-    attemptsMax: shouldShrink ? shrinkAttemptsMax(failing) : 0,
+  const thread = new SimThread(target);
+  const { shrinker } = target;
+  let best: ShrunkScenario<S> | undefined;
+  const search = shrink(shrinker, failing, {
+    attemptsMax: shouldShrink ? shrinker.attemptsMax : 0,
     shouldStop: () => signal.aborted || elapsedMs() > SHRINK_TIMEOUT_MS,
     onSmaller(smaller) {
       best = smaller;
-      const note = `shrunk to ${describeSize(best.scenario)}`;
-      const [done, total] = [best.attempts, shrinkAttemptsMax(failing)];
+      const note = `shrunk to ${target.describeSize(best.scenario)}`;
+      const [done, total] = [best.attempts, shrinker.attemptsMax];
       progress.show({ done, total, elapsedMs: elapsedMs(), noun: "attempt", note });
     },
   });
@@ -78,28 +85,8 @@ export async function saveFailure(
   }
   if (best === undefined) return undefined;
   const path = out ?? join("runs", `sim-${fileName(failing.seed)}.json`);
-  const system = relativeSystemPath(dirname(path), failing.system);
-  const { scenario, violation, trace } = best;
-  const node = scenario.program && process.version;
-  const replay = { node, scenario: { ...scenario, system }, violation, trace };
-  await writeReplay(path, replayText(SCENARIO_REPLAY, replay));
+  await writeReplay(path, target.replayText(best, path));
   return { ...best, path };
-}
-
-export function describeSize(scenario: Scenario): string {
-  const { system, robots, words, plan, skippedTicks = [], deployment, program } = scenario;
-  if (program !== undefined) return pluralize(plan.rules.length, "rule");
-  if (deployment !== undefined) {
-    const nodes = pluralize(nodesWithStep(deployment, "start").length, "node");
-    return `${nodes}, ${pluralize(deployment.steps.length, "step")}, ${pluralize(plan.rules.length, "rule")}`;
-  }
-  const parts = [
-    pluralize(robots, "robot"),
-    ...(system === SECRET ? [pluralize(words, "word")] : []),
-    pluralize(plan.rules.length, "rule"),
-  ];
-  if (skippedTicks.length > 0) parts.push(`${pluralize(skippedTicks.length, "tick")} skipped`);
-  return parts.join(", ");
 }
 
 function fileName(seed: string): string {

@@ -8,7 +8,7 @@ import type { Rule } from "../../lib/faults/plan.ts";
 import {
   DEFAULT_SCENARIO,
   type FileTransfer,
-  type Scenario,
+  type RobotScenario,
 } from "../../lab/simulator/robots/scenario.ts";
 import { simulate } from "../../lab/simulator/robots/simulate.ts";
 import { swarmScenario } from "../../lab/simulator/robots/swarm.ts";
@@ -18,7 +18,7 @@ import { runs } from "../support/runs.ts";
 const TRANSFER = { chunkBytes: 4096, mbitPerSec: 5, slowRobots: 10, hasFlowControl: true };
 
 /** Spreads 1 MB among ten robots. Bytes and time are relative to the least that is possible. */
-function spread(link: Partial<FileTransfer>, settings: Partial<Scenario> = {}) {
+function spread(link: Partial<FileTransfer>, settings: Partial<RobotScenario> = {}) {
   const transfer = { ...TRANSFER, ...link };
   const scenario = { ...DEFAULT_SCENARIO, words: 250, convergenceRoundsMax: 2000, ...settings };
   const outcome = simulate({ ...scenario, transfer }, { untilConverged: true, checked: false });
@@ -37,7 +37,7 @@ test("without flow control, the queue of a slow link grows and the robots do not
   expect(outcome.linkDelayMsMax).toBeGreaterThan(60_000);
 });
 
-test.for<[string, Partial<FileTransfer>, Partial<Scenario>]>([
+test.for<[string, Partial<FileTransfer>, Partial<RobotScenario>]>([
   ["5 Mbit/s", {}, {}],
   ["1 Mbit/s", { mbitPerSec: 1 }, {}],
   ["100 Mbit/s and 10 MB", { mbitPerSec: 100 }, { words: 2500 }],

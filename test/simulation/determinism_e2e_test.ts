@@ -9,6 +9,7 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { beforeAll, describe, expect, test } from "vitest";
 
+import type { RobotSeries } from "../../lab/simulator/experiment/series.ts";
 import { sweep } from "../../lab/simulator/experiment/sweep.ts";
 import { DEFAULT_SCENARIO } from "../../lab/simulator/robots/scenario.ts";
 import { simulate } from "../../lab/simulator/robots/simulate.ts";
@@ -99,7 +100,7 @@ describe("trace hash", () => {
   test(
     "a sweep's trace hash does not depend on the worker count",
     async () => {
-      const series = { base: DEFAULT_SCENARIO, swarm: { fixed: [] } };
+      const series: RobotSeries = { base: DEFAULT_SCENARIO, swarm: { fixed: [] } };
       const seeds = { first: 1, last: SEEDS };
       const one = await sweep({ series, seeds, jobs: 1 });
       const three = await sweep({ series, seeds, jobs: 3 });

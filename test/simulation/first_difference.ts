@@ -5,7 +5,7 @@
  */
 import type { FaultPlan } from "../../lib/faults/plan.ts";
 import type { SimulationOutcome } from "../../lab/simulator/core/outcome.ts";
-import type { Scenario } from "../../lab/simulator/robots/scenario.ts";
+import type { RobotScenario } from "../../lab/simulator/robots/scenario.ts";
 import { simulate } from "../../lab/simulator/robots/simulate.ts";
 import type { SimulationStep } from "../../lab/simulator/core/step.ts";
 import { narrate } from "../../lab/simulator/experiment/narrate.ts";
@@ -19,7 +19,7 @@ export interface RecordedRun {
 }
 
 /** Runs a scenario and records every step. */
-export function recordRun(scenario: Scenario, run: Simulate = simulate): RecordedRun {
+export function recordRun(scenario: RobotScenario, run: Simulate = simulate): RecordedRun {
   const steps: SimulationStep[] = [];
   const outcome = run(scenario, { recorder: (step) => steps.push(step) });
   return { plan: scenario.plan, steps, outcome };
@@ -30,8 +30,8 @@ export function recordRun(scenario: Scenario, run: Simulate = simulate): Recorde
  * identical. Each argument is either a recorded run or a scenario, which is simulated first.
  */
 export function firstDifference(
-  a: Scenario | RecordedRun,
-  b: Scenario | RecordedRun,
+  a: RobotScenario | RecordedRun,
+  b: RobotScenario | RecordedRun,
 ): string | undefined {
   const one = toRecordedRun(a);
   const other = toRecordedRun(b);
@@ -44,7 +44,7 @@ export function firstDifference(
   return outcomeDifference(one.outcome, other.outcome);
 }
 
-function toRecordedRun(run: Scenario | RecordedRun): RecordedRun {
+function toRecordedRun(run: RobotScenario | RecordedRun): RecordedRun {
   return "steps" in run ? run : recordRun(run);
 }
 

@@ -1,13 +1,13 @@
 /** Compares peer choice in blocks with uniform peer choice, under loss and partitions. */
 import { expect, test } from "vitest";
-import { DEFAULT_SCENARIO, type Scenario } from "../../lab/simulator/robots/scenario.ts";
+import { DEFAULT_SCENARIO, type RobotScenario } from "../../lab/simulator/robots/scenario.ts";
 import { simulate } from "../../lab/simulator/robots/simulate.ts";
 import type { Rule } from "../../lib/faults/plan.ts";
 import { sum } from "../../tools/statistics.ts";
 
 const SEEDS = 20;
 
-function totalsOf(settings: Partial<Scenario>): { rounds: number; events: number } {
+function totalsOf(settings: Partial<RobotScenario>): { rounds: number; events: number } {
   const runs = Array.from({ length: SEEDS }, (_, seed) => {
     const scenario = { ...DEFAULT_SCENARIO, robots: 1000, seed: String(seed), ...settings };
     return simulate(scenario, { checked: false, untilConverged: true });

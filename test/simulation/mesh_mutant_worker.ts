@@ -5,12 +5,12 @@
  */
 import { parentPort } from "node:worker_threads";
 
-import { deploymentScenario } from "../../lab/simulator/deployment/deployment_scenario.ts";
-import * as original from "../../lab/simulator/mesh/mesh_system.ts";
+import { deploymentScenario } from "./deployment/deployment_scenario.ts";
+import * as original from "./mesh/mesh_system.ts";
 import { MutantLoader } from "./mutant_loader.ts";
 import type { MutantResult, MutantTask } from "./mutant_runner.ts";
 
-const SYSTEM_FILE = "lab/simulator/mesh/mesh_system.ts";
+const SYSTEM_FILE = "test/simulation/mesh/mesh_system.ts";
 
 /** Initial cluster size. Larger clusters take much longer to simulate, and no mutant needs them. */
 const NODES = 3;

@@ -19,7 +19,16 @@ const QUERY = "?mutant=";
  * Directories reloaded for each mutant. Generated code is excluded because it is large and never
  * mutated.
  */
-const DIRECTORIES = ["robots/", "coordinator/", "lib/", "mesh/", "crdt/", "lab/", "apps/"];
+const DIRECTORIES = [
+  "robots/",
+  "coordinator/",
+  "lib/",
+  "mesh/",
+  "crdt/",
+  "lab/",
+  "apps/",
+  "test/simulation/",
+];
 
 export class MutantLoader {
   readonly #edits = new Map<string, readonly Edit[]>();

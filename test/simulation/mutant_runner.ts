@@ -7,6 +7,7 @@
 import { Worker } from "node:worker_threads";
 
 import type { ShrunkScenario } from "../../lab/simulator/experiment/shrink.ts";
+import type { RobotScenario } from "../../lab/simulator/robots/scenario.ts";
 import type { Edit, Mutant } from "./mutants/mutant.ts";
 
 /** A request to test one mutant. */
@@ -30,7 +31,7 @@ export interface MutantResult {
   /** Number of seeds run. */
   readonly seeds: number;
   readonly elapsedMs: number;
-  readonly shrunk?: ShrunkScenario;
+  readonly shrunk?: ShrunkScenario<RobotScenario>;
   /**
    * Number of events (such as ticks, deliveries and crashes) in the shrunk run. Steps caused
    * directly by an event, such as sending a message, are not counted.

@@ -5,10 +5,10 @@
  */
 import { parentPort } from "node:worker_threads";
 
-import { shrink } from "../../lab/simulator/experiment/shrink.ts";
+import { ROBOT_SHRINKER, shrink } from "../../lab/simulator/experiment/shrink.ts";
 import { driveAsync } from "../../lab/simulator/experiment/shrinking.ts";
 import { type Simulate, trialAsync } from "../../lab/simulator/experiment/trial.ts";
-import type { Scenario } from "../../lab/simulator/robots/scenario.ts";
+import type { RobotScenario } from "../../lab/simulator/robots/scenario.ts";
 import type { SimulationStep } from "../../lab/simulator/core/step.ts";
 import { TimingWheel } from "../../lab/simulator/robots/timing_wheel.ts";
 import type { MutantResult, MutantTask } from "./mutant_runner.ts";
@@ -70,12 +70,12 @@ function withSerialization(simulate: Simulate): Simulate {
 }
 
 async function shrinkFailure(
-  scenario: Scenario,
+  scenario: RobotScenario,
   run: Simulate,
   shrinkMs: number,
 ): Promise<Partial<MutantResult>> {
   const endMs = Date.now() + shrinkMs;
-  const candidates = shrink(scenario, { shouldStop: () => Date.now() >= endMs });
+  const candidates = shrink(ROBOT_SHRINKER, scenario, { shouldStop: () => Date.now() >= endMs });
   const result = (await driveAsync(candidates, (each) => trialAsync(each, run)))!;
   let events = 0;
   await trialAsync(result.scenario, run, { recorder: (step) => (events += isEvent(step) ? 1 : 0) });

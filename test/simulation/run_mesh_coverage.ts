@@ -63,9 +63,8 @@ console.log(`\nExcluded: ${EXCLUDED.join(", ")}`);
 
 async function simulateSeeds(): Promise<void> {
   // V8 instruments only the code that is loaded after coverage has started.
-  const { deploymentScenario } =
-    await import("../../lab/simulator/deployment/deployment_scenario.ts");
-  const { simulate } = await import("../../lab/simulator/mesh/mesh_system.ts");
+  const { deploymentScenario } = await import("./deployment/deployment_scenario.ts");
+  const { simulate } = await import("./mesh/mesh_system.ts");
   const options = values.robots === undefined ? {} : { nodes: Number(values.robots) };
   for (let seed = 1; seed <= Number(values.seeds); seed++) {
     const [violation] = (await simulate(deploymentScenario(String(seed), options))).violations;

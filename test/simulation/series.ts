@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { DEFAULT_SCENARIO, type Scenario } from "../../lab/simulator/robots/scenario.ts";
+import { DEFAULT_SCENARIO, type RobotScenario } from "../../lab/simulator/robots/scenario.ts";
 import { type Adjustable, swarmScenario } from "../../lab/simulator/robots/swarm.ts";
 
 interface Base {
@@ -37,7 +37,7 @@ const BASES: readonly Base[] = [
 ];
 
 /** Returns the scenario for a seed. Seeds start at 1. */
-export function scenarioOfSeed(seed: number): Scenario {
+export function scenarioOfSeed(seed: number): RobotScenario {
   const { robots, words, copies } = BASES[(seed - 1) % BASES.length]!;
   const fixed: readonly Adjustable[] = copies === undefined ? [] : ["copies"];
   const base = { ...DEFAULT_SCENARIO, robots, words, ...(copies !== undefined && { copies }) };

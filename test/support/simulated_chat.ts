@@ -4,7 +4,7 @@
  * @module
  */
 import { ChatNode } from "../../apps/chat/chat_node.ts";
-import { MaliciousMember } from "../../apps/chat/malicious_member.ts";
+import { MaliciousMember } from "../simulation/chat/malicious_member.ts";
 import { overUdp } from "../../apps/chat/transports.ts";
 import { SimulatedCluster } from "../../lab/simulator/cluster/simulated_cluster.ts";
 

@@ -4,7 +4,7 @@
  * @module
  */
 import { WHEEL_US_MAX } from "../robots/timing_wheel.ts";
-import type { Scenario } from "../robots/scenario.ts";
+import type { RobotScenario } from "../robots/scenario.ts";
 
 /** Maximum number of robots per simulation. Memory usually runs out first. */
 export const ROBOTS_MAX = 10_000_000;
@@ -25,11 +25,11 @@ const WORD_BYTES = 16;
 export const VIRTUAL_MS_MAX = Math.floor(WHEEL_US_MAX / 1000);
 
 /** Estimates the peak memory use of a simulation, in bytes. */
-export function bytesNeeded({ robots, words }: Pick<Scenario, "robots" | "words">): number {
+export function bytesNeeded({ robots, words }: Pick<RobotScenario, "robots" | "words">): number {
   return robots * (ROBOT_BYTES + words * WORD_BYTES);
 }
 
 /** Returns the latest virtual time at which a scenario can end, in milliseconds. */
-export function endMsMax({ faultsMs, gossipMs, convergenceRoundsMax }: Scenario): number {
+export function endMsMax({ faultsMs, gossipMs, convergenceRoundsMax }: RobotScenario): number {
   return faultsMs + gossipMs * convergenceRoundsMax;
 }

@@ -1,18 +1,30 @@
 /**
- * Loads the simulation function from a module. Used by both the main thread and the workers.
+ * Loads a simulator from a module. Used by both the main thread and the workers.
  *
  * @module
  */
-import { simulate } from "../robots/simulate.ts";
-import type { SimulateAsync } from "./trial.ts";
+import type { SimulationOutcome } from "../core/outcome.ts";
+import type { Scenario } from "../core/scenario.ts";
+import { simulate, type SimulateOptions } from "../robots/simulate.ts";
+import { scenarioOf, type Series } from "./series.ts";
+
+/** The exports of a simulator's module. Each simulator has its own type of scenario and series. */
+export interface Simulator {
+  /** Returns the scenario for a seed number. */
+  scenarioOf(this: void, series: Series, number: number): Scenario;
+  simulate(
+    this: void,
+    scenario: Scenario,
+    options?: SimulateOptions,
+  ): SimulationOutcome | Promise<SimulationOutcome>;
+}
 
 /**
- * Loads the simulator for a module.
+ * Loads a simulator.
  *
- * @param url A module that exports `simulate`, such as a deployment runner. `undefined` selects the
- *   built-in simulation of robots that gossip a secret.
+ * @param url The simulator's module. `undefined` selects the robots that gossip a secret.
  */
-export async function loadSimulator(url: string | undefined): Promise<SimulateAsync> {
-  if (url === undefined) return simulate;
-  return ((await import(url)) as { readonly simulate: SimulateAsync }).simulate;
+export async function loadSimulator(url: string | undefined): Promise<Simulator> {
+  if (url === undefined) return { scenarioOf, simulate };
+  return (await import(url)) as Simulator;
 }

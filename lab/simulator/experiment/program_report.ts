@@ -5,25 +5,32 @@
  * @module
  */
 import { describeRule } from "../../../lib/faults/describe.ts";
-import type { Rule } from "../../../lib/faults/plan.ts";
+import type { FaultPlan, Rule } from "../../../lib/faults/plan.ts";
 import { formatThousands, pluralize } from "../../../lib/format.ts";
 import { VERSION } from "../../../lib/platform/version.ts";
 import { COLUMNS_DEFAULT, wrapLine } from "../../../ui/terminal/wrap.ts";
+import { COMMON_DEFAULTS, type Scenario } from "../core/scenario.ts";
 import type { Violation } from "../invariants/checker.ts";
 import type { SimulationOutcome } from "../core/outcome.ts";
-import { DEFAULT_SCENARIO, type Scenario } from "../robots/scenario.ts";
 import type { ScenarioReplay } from "./scenario_replay.ts";
 import type { Tally } from "./tally.ts";
 
 /** Checker name of a seed whose runs differ. Such a failure can be neither shrunk nor replayed. */
 export const DETERMINISTIC = "deterministic";
 
-/** The default scenario of a test. Its system stands for a function that is passed to `simulate`. */
-export const PROGRAM_SCENARIO: Scenario = {
-  ...DEFAULT_SCENARIO,
-  system: "simulate()",
-  program: { hasPlan: false },
-};
+/** The input of one run of a test. The test itself starts the hosts and asks for faults. */
+export interface ProgramScenario extends Scenario {
+  readonly system: "program";
+  /** Rules that replace those of `injectFaults`, as they do in a saved failure. */
+  readonly plan?: FaultPlan | undefined;
+  /** Virtual time after which the run fails. @default ten minutes */
+  readonly timeLimitMs?: number | undefined;
+  /** Path of the test file, relative to the replay file. Only `hearsay sim` records it. */
+  readonly file?: string | undefined;
+}
+
+/** The default scenario of a test. */
+export const PROGRAM_SCENARIO: ProgramScenario = { system: "program", ...COMMON_DEFAULTS };
 
 /** Number of trace lines shown before the first fault, from that fault on, and at the end. */
 const EXCERPT = { before: 5, after: 9, end: 7 };

@@ -11,11 +11,11 @@ import type { Condition } from "../../../ui/web/client/robots.ts";
 import type { RunBlock } from "../../../ui/web/client/run.ts";
 import { PAYLOAD } from "../../../ui/recording/event_recording.ts";
 import { ranges } from "../../../ui/terminal/printable.ts";
-import type { Scenario } from "../robots/scenario.ts";
+import type { RobotScenario } from "../robots/scenario.ts";
 import type { MessageStep, MessageRoute, SimulationStep } from "../core/step.ts";
 
 export class RunRecording {
-  readonly #scenario: Scenario;
+  readonly #scenario: RobotScenario;
   readonly #emit: (block: RunBlock) => void;
   readonly #writer = new BlockWriter();
   readonly #conditions: Condition[];
@@ -26,7 +26,7 @@ export class RunRecording {
    *
    * @param emit Called with each completed block of events. {@linkcode end} flushes the last block.
    */
-  constructor(scenario: Scenario, emit: (block: RunBlock) => void) {
+  constructor(scenario: RobotScenario, emit: (block: RunBlock) => void) {
     this.#scenario = scenario;
     this.#emit = emit;
     this.#conditions = Array.from({ length: scenario.robots }, () => "down");
@@ -44,7 +44,6 @@ export class RunRecording {
         this.#change(atUs, step.robot, "up", step.knows?.length ?? 0);
         break;
       case "generation-ended":
-      case "stopped":
         this.#change(atUs, step.robot, "down", 0);
         break;
       case "learned":
@@ -90,8 +89,6 @@ export class RunRecording {
   }
 
   #change(atUs: number, robot: number, condition: Condition, known = this.#known[robot]!): void {
-    // The final checks of a deployment may start a node of their own, which is not on the ring.
-    if (robot >= this.#scenario.robots) return;
     this.#conditions[robot] = condition;
     this.#known[robot] = known;
     this.#writer.robot(atUs, robot, condition, known);

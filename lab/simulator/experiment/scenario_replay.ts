@@ -7,17 +7,26 @@ import { z } from "zod";
 import { replayFormat } from "./replay_file.ts";
 import { scenarioSchema } from "./scenario_schema.ts";
 
-export const SCENARIO_REPLAY = replayFormat("scenario", {
-  /** Version of Node.js, on which the trace of a program depends. */
-  node: z.string().optional(),
-  scenario: scenarioSchema,
-  violation: z.strictObject({
-    checker: z.string(),
-    atMs: z.number(),
-    robot: z.number(),
-    what: z.string(),
-    origin: z.string().exactOptional(),
-  }),
-});
+/** Returns the format of the replay files whose scenarios match the given schema. */
+export function scenarioReplayFormat<S>(scenario: z.ZodType<S>) {
+  return replayFormat("scenario", {
+    /** Version of Node.js, on which the trace of a program depends. */
+    node: z.string().optional(),
+    scenario,
+    violation: z.strictObject({
+      checker: z.string(),
+      atMs: z.number(),
+      robot: z.number(),
+      what: z.string(),
+      origin: z.string().exactOptional(),
+    }),
+  });
+}
 
-export type ScenarioReplay = z.infer<typeof SCENARIO_REPLAY.schema>;
+export const SCENARIO_REPLAY = scenarioReplayFormat(scenarioSchema);
+
+/** The content of a replay file with a scenario of type `S`. */
+export type ScenarioReplay<S = unknown> = Omit<
+  z.infer<typeof SCENARIO_REPLAY.schema>,
+  "scenario"
+> & { readonly scenario: S };

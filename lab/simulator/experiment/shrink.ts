@@ -1,35 +1,46 @@
 /**
- * Reduces a failing scenario to a minimal case by removing fault rules, robots, words and ticks and
- * by shortening the run. Each reduction is kept only if the same checker still reports a violation.
- * The search is deterministic.
+ * Reduces a failing scenario to a minimal case. Each reduction is kept only if the same checker
+ * still reports a violation. The search is deterministic.
  *
  * @module
  */
 import type { Rule } from "../../../lib/faults/plan.ts";
+import type { Scenario } from "../core/scenario.ts";
 import type { Violation } from "../invariants/checker.ts";
 import type { SimulationOutcome } from "../core/outcome.ts";
-import { DEFAULT_SCENARIO, type Scenario, type SkippedTick } from "../robots/scenario.ts";
+import { DEFAULT_SCENARIO, type RobotScenario, type SkippedTick } from "../robots/scenario.ts";
 import { firstThatFails, minimize, smallerNumbers, type Trials } from "./delta_debugging.ts";
-import { DETERMINISTIC } from "./program_report.ts";
+import { DETERMINISTIC, type ProgramScenario } from "./program_report.ts";
 import { type Shrunk, searchSmaller, type ShrinkOptions } from "./shrinking.ts";
-import { DeploymentTrials } from "./shrink_deployment.ts";
 import { simplerRules, withRobots, withSkippedTicks } from "./shrink_rules.ts";
 
 /** A failing scenario with its violation and trace hash. */
-interface FailingScenario {
-  readonly scenario: Scenario;
+interface FailingScenario<S> {
+  readonly scenario: S;
   readonly violation: Violation;
   readonly trace: string;
   readonly outcome: SimulationOutcome;
 }
 
-export type ShrunkScenario = Shrunk<FailingScenario>;
+export type ShrunkScenario<S> = Shrunk<FailingScenario<S>>;
+
+/** The rules for shrinking the scenarios of one simulator. */
+export interface Shrinker<S> {
+  /** Maximum number of candidates to run for one failure. */
+  readonly attemptsMax: number;
+  /** Returns the scenario from which the search starts. @default the failing scenario */
+  readonly prepare?: (scenario: S, outcome: SimulationOutcome) => S;
+  /** Generates candidates, given a getter for the smallest failure so far. */
+  readonly trials: (best: () => FailingScenario<S>) => Trials<S>;
+  /** Returns whether to keep a candidate that fails the same checker. @default always */
+  readonly accepts?: (candidate: FailingScenario<S>, original: FailingScenario<S>) => boolean;
+}
 
 /**
  * Maximum number of candidate scenarios to run while shrinking one failure. With ten robots, this
  * many runs take a few seconds.
  */
-const SHRINK_ATTEMPTS_MAX = 2000;
+export const SHRINK_ATTEMPTS_MAX = 2000;
 
 /** The same limit for the test of a program, whose runs can take a hundred times as long. */
 const PROGRAM_ATTEMPTS_MAX = 80;
@@ -68,100 +79,92 @@ const TICKS_MAX = 4000;
  *
  * @returns `undefined` if `scenario` does not fail, or not in the same way every time.
  */
-export function* shrink(
-  scenario: Scenario,
-  limits: Partial<ShrinkOptions<FailingScenario>> = {},
-): Generator<Scenario, ShrunkScenario | undefined, SimulationOutcome> {
+export function* shrink<S extends Scenario>(
+  { attemptsMax, prepare, trials, accepts = () => true }: Shrinker<S>,
+  scenario: S,
+  limits: Partial<ShrinkOptions<FailingScenario<S>>> = {},
+): Generator<S, ShrunkScenario<S> | undefined, SimulationOutcome> {
   const outcome = yield scenario;
   const [violation] = outcome.violations;
   if (violation === undefined || violation.checker === DETERMINISTIC) return undefined;
-  const { deployment, program } = scenario;
-  const mayEndEarly = (deployment ?? program) === undefined && endedEarly(scenario, outcome);
-  const search = searchSmaller(
-    {
-      scenario: withInjectedFaults(scenario, outcome),
-      violation,
-      trace: outcome.traceHash,
-      outcome,
-    },
-    (best) => {
-      if (program !== undefined) return programTrials(() => best().scenario);
-      if (deployment !== undefined) return new DeploymentTrials(() => best().scenario).all();
-      return new ScenarioTrials(best, mayEndEarly).all();
-    },
-    { attemptsMax: shrinkAttemptsMax(scenario), ...limits },
-  );
+  const original = {
+    scenario: prepare?.(scenario, outcome) ?? scenario,
+    violation,
+    trace: outcome.traceHash,
+    outcome,
+  };
+  const search = searchSmaller(original, trials, { attemptsMax, ...limits });
   let next = search.next();
   while (next.done !== true) {
-    const candidate = next.value;
-    const result = yield candidate;
-    const { violations, traceHash } = result;
-    const same = violations.find(
+    const result = yield next.value;
+    const same = result.violations.find(
       ({ checker, origin }) => checker === violation.checker && origin === violation.origin,
     );
-    const isSame = same !== undefined && (!mayEndEarly || endedEarly(candidate, result));
-    next = search.next(
-      isSame
-        ? { scenario: candidate, violation: same, trace: traceHash, outcome: result }
-        : undefined,
-    );
+    const failing = same && {
+      scenario: next.value,
+      violation: same,
+      trace: result.traceHash,
+      outcome: result,
+    };
+    next = search.next(failing && accepts(failing, original) ? failing : undefined);
   }
   return next.value;
 }
 
-/** Returns the maximum number of candidates to run while shrinking `scenario`. */
-export function shrinkAttemptsMax({ program }: Scenario): number {
-  return program === undefined ? SHRINK_ATTEMPTS_MAX : PROGRAM_ATTEMPTS_MAX;
-}
-
-/** Copies the faults that a program's test injected into its scenario, where they can be changed. */
-function withInjectedFaults(scenario: Scenario, { injected }: SimulationOutcome): Scenario {
-  if (injected === undefined) return scenario;
-  const program = { ...scenario.program, hasPlan: true };
-  return { ...scenario, plan: injected.plan, faultsMs: injected.durationMs, program };
-}
-
 /** Removes and simplifies the seeded faults of a program. Everything else is up to its test. */
-function* programTrials(best: () => Scenario): Trials<Scenario> {
-  const rulesOf = (): readonly Rule[] => best().plan.rules;
-  const withRules = (rules: readonly Rule[]): Scenario => ({
-    ...best(),
-    plan: { ...best().plan, rules },
-  });
-  yield* minimize(rulesOf(), (rules) => [withRules(rules)]);
-  // A rule without these fields would no longer name the hosts that matter.
-  yield* simplerRules(rulesOf, () => best().faultsMs, withRules, ["robots", "from", "to"]);
-  yield* minimize(rulesOf(), (rules) => [withRules(rules)]);
-}
+export const PROGRAM_SHRINKER: Shrinker<ProgramScenario> = {
+  attemptsMax: PROGRAM_ATTEMPTS_MAX,
+  // Copy the faults that the test injected into the scenario, where they can be changed.
+  prepare: (scenario, { injected }) =>
+    injected === undefined ? scenario : { ...scenario, plan: injected.plan },
+  *trials(best) {
+    const { injected } = best().outcome;
+    if (injected === undefined) return;
+    const rulesOf = (): readonly Rule[] => best().scenario.plan!.rules;
+    const withRules = (rules: readonly Rule[]): ProgramScenario => ({
+      ...best().scenario,
+      plan: { ...injected.plan, rules },
+    });
+    yield* minimize(rulesOf(), (rules) => [withRules(rules)]);
+    // A rule without these fields would no longer name the hosts that matter.
+    yield* simplerRules(rulesOf, () => injected.durationMs, withRules, ["robots", "from", "to"]);
+    yield* minimize(rulesOf(), (rules) => [withRules(rules)]);
+  },
+};
+
+/** Removes fault rules, robots, words and ticks, and shortens the run. */
+export const ROBOT_SHRINKER: Shrinker<RobotScenario> = {
+  attemptsMax: SHRINK_ATTEMPTS_MAX,
+  trials: (best) => new RobotTrials(best, endedEarly(best())).all(),
+  accepts: (candidate, original) => endedEarly(candidate) || !endedEarly(original),
+};
 
 /**
  * Returns whether a run ended before its convergence deadline. The shrinker must not shorten a run
  * that timed out, because even correct code fails to converge if it is given too little time.
  */
-function endedEarly(
-  { faultsMs, gossipMs, convergenceRoundsMax }: Scenario,
-  { virtualMs }: Pick<SimulationOutcome, "virtualMs">,
-): boolean {
-  return virtualMs < faultsMs + gossipMs * Math.max(1, convergenceRoundsMax);
+function endedEarly({ scenario, outcome }: FailingScenario<RobotScenario>): boolean {
+  const { faultsMs, gossipMs, convergenceRoundsMax } = scenario;
+  return outcome.virtualMs < faultsMs + gossipMs * Math.max(1, convergenceRoundsMax);
 }
 
-/** Generates smaller candidates for a failing scenario. */
-class ScenarioTrials {
-  readonly #failing: () => FailingScenario;
+/** Generates smaller candidates for a failing scenario of the robots. */
+class RobotTrials {
+  readonly #failing: () => FailingScenario<RobotScenario>;
   readonly #mayEndEarly: boolean;
   readonly #seed: string;
 
-  constructor(failing: () => FailingScenario, mayEndEarly: boolean) {
+  constructor(failing: () => FailingScenario<RobotScenario>, mayEndEarly: boolean) {
     this.#failing = failing;
     this.#mayEndEarly = mayEndEarly;
     this.#seed = this.#best.seed;
   }
 
-  get #best(): Scenario {
+  get #best(): RobotScenario {
     return this.#failing().scenario;
   }
 
-  *all(): Trials<Scenario> {
+  *all(): Trials<RobotScenario> {
     // First reduce the number of rules, robots and words, trying several seeds for each candidate.
     // Then keep the seed fixed and apply the finer reductions.
     yield* this.#untilStable(() => [this.#dropRules(EXTRA_SEEDS), this.#shrinkWorld(EXTRA_SEEDS)]);
@@ -175,7 +178,7 @@ class ScenarioTrials {
     ]);
   }
 
-  *#untilStable(steps: () => readonly Trials<Scenario>[]): Trials<Scenario> {
+  *#untilStable(steps: () => readonly Trials<RobotScenario>[]): Trials<RobotScenario> {
     for (let round = 0; round < PASSES_MAX; round++) {
       const before = this.#best;
       for (const step of steps()) yield* step;
@@ -183,12 +186,12 @@ class ScenarioTrials {
     }
   }
 
-  #withSeeds(candidate: Scenario, extraSeeds: number): Scenario[] {
+  #withSeeds(candidate: RobotScenario, extraSeeds: number): RobotScenario[] {
     const others = Array.from({ length: extraSeeds }, (_, i) => `${this.#seed}~${i + 1}`);
     return [candidate, ...others.map((seed) => ({ ...candidate, seed }))];
   }
 
-  *#dropRules(extraSeeds: number): Trials<Scenario> {
+  *#dropRules(extraSeeds: number): Trials<RobotScenario> {
     yield* minimize(this.#best.plan.rules, (rules) => {
       const candidate = this.#withRules(rules);
       // If no fault rules remain, first try removing the fault phase entirely.
@@ -197,11 +200,11 @@ class ScenarioTrials {
     });
   }
 
-  *#shrinkWorld(extraSeeds: number): Trials<Scenario> {
+  *#shrinkWorld(extraSeeds: number): Trials<RobotScenario> {
     const smaller = (
       name: "robots" | "words" | "copies" | "fanout",
-      change = (to: number): Scenario => ({ ...this.#best, [name]: to }),
-    ): Trials<Scenario, boolean> =>
+      change = (to: number): RobotScenario => ({ ...this.#best, [name]: to }),
+    ): Trials<RobotScenario, boolean> =>
       firstThatFails(
         smallerNumbers(this.#best[name], 1).flatMap((to) =>
           this.#withSeeds(change(to), extraSeeds),
@@ -214,14 +217,14 @@ class ScenarioTrials {
   }
 
   /** Tries the simplest value of each setting, and keeps that value if the scenario still fails. */
-  *#simplifySettings(): Trials<Scenario> {
+  *#simplifySettings(): Trials<RobotScenario> {
     for (const [name, simplest] of Object.entries(SIMPLEST_SETTINGS)) {
       if (this.#best[name as keyof typeof SIMPLEST_SETTINGS] !== simplest)
         yield { ...this.#best, [name]: simplest };
     }
   }
 
-  *#endEarlier(): Trials<Scenario> {
+  *#endEarlier(): Trials<RobotScenario> {
     if (this.#mayEndEarly) {
       const { faultsMs, gossipMs, convergenceRoundsMax } = this.#best;
       const endMs = Math.ceil(this.#failing().violation.atMs) + 1;
@@ -239,7 +242,7 @@ class ScenarioTrials {
     yield* firstThatFails(periods.map((count) => ({ ...this.#best, faultsMs: count * gossipMs })));
   }
 
-  #simplifyRules(): Trials<Scenario> {
+  #simplifyRules(): Trials<RobotScenario> {
     return simplerRules(
       () => this.#best.plan.rules,
       () => this.#best.faultsMs,
@@ -247,12 +250,12 @@ class ScenarioTrials {
     );
   }
 
-  #withRules(rules: readonly Rule[]): Scenario {
+  #withRules(rules: readonly Rule[]): RobotScenario {
     return { ...this.#best, plan: { ...this.#best.plan, rules } };
   }
 
   /** Removes ticks that are not needed to reproduce the failure. */
-  *#dropTicks(): Trials<Scenario> {
+  *#dropTicks(): Trials<RobotScenario> {
     const { robots, faultsMs, gossipMs, convergenceRoundsMax, skippedTicks = [] } = this.#best;
     const endMs = faultsMs + (this.#mayEndEarly ? convergenceRoundsMax * gossipMs : 0);
     const perRobot = Math.ceil(endMs / gossipMs);

@@ -6,7 +6,7 @@
 import type { Rule } from "../../../lib/faults/plan.ts";
 import { tryParsePlan } from "../../../lib/faults/parse_plan.ts";
 import { robotName } from "../../../lib/ids.ts";
-import type { Scenario } from "../robots/scenario.ts";
+import type { RobotScenario } from "../robots/scenario.ts";
 import { firstThatFails, type Trials } from "./delta_debugging.ts";
 
 /** A rule of any kind, viewed as a plain record. */
@@ -30,7 +30,7 @@ const WINDOW_MS_MIN = 10;
  * Reduces `scenario` to the given number of robots. Drops any rules and skipped ticks that apply
  * only to removed robots.
  */
-export function withRobots(scenario: Scenario, robots: number): Scenario {
+export function withRobots(scenario: RobotScenario, robots: number): RobotScenario {
   const names = new Set<string>(Array.from({ length: robots }, (_, index) => robotName(index)));
   const rules = scenario.plan.rules.flatMap((rule) =>
     restrictToRobots(rule, (name) => names.has(name)),
@@ -48,9 +48,9 @@ export function withRobots(scenario: Scenario, robots: number): Scenario {
 
 /** Returns a copy of `scenario` with its list of skipped ticks replaced. */
 export function withSkippedTicks(
-  scenario: Scenario,
-  skipped: NonNullable<Scenario["skippedTicks"]>,
-): Scenario {
+  scenario: RobotScenario,
+  skipped: NonNullable<RobotScenario["skippedTicks"]>,
+): RobotScenario {
   const { skippedTicks: _, ...rest } = scenario;
   return skipped.length > 0 ? { ...rest, skippedTicks: skipped } : rest;
 }

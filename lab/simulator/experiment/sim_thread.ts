@@ -9,7 +9,7 @@ import { type TaskResult, SIGNAL, type SimulationTask, type WorkerSettings } fro
 
 export interface SimThreadOptions {
   /**
-   * URL of the module to run. It must export a `simulate` function.
+   * URL of the module to run. It must export the functions of a `Simulator`.
    *
    * @default the built-in `secret` system
    */

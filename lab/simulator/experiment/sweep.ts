@@ -14,11 +14,6 @@ import { Tally, type TallyData } from "./tally.ts";
  */
 const CHUNK_SEEDS_MAX = 200;
 
-/**
- * Maximum chunk size, measured as seeds times robots. Larger scenarios get fewer seeds per chunk.
- */
-const CHUNK_ROBOTS_MAX = 10_000;
-
 /** Minimum number of seed chunks per worker. Smaller chunks balance the load between workers. */
 const CHUNKS_PER_JOB = 4;
 
@@ -33,6 +28,8 @@ export interface SweepOptions extends SimThreadOptions {
   readonly seeds: SeedRange;
   /** Maximum number of worker threads. */
   readonly jobs: number;
+  /** Maximum number of seeds that a worker gets at a time. Lower it for slow runs. @default 200 */
+  readonly chunkSeedsMax?: number;
   /** Real time after which no more seeds are assigned to workers. @default no limit */
   readonly durationMs?: number | undefined;
   /** Aborts the sweep. Results collected so far are returned. */
@@ -86,16 +83,15 @@ class Sweep {
   #stopping = false;
 
   constructor(options: SweepOptions) {
-    const { seeds, jobs, series } = options;
+    const { seeds, jobs, chunkSeedsMax = Infinity } = options;
     this.#options = options;
     this.#unassigned = seeds.first;
     this.#next = seeds.first;
     this.#chunkSeeds = Math.max(
       1,
       Math.min(
-        // A single deployment or program takes about as long as a whole chunk of other scenarios.
-        (series.deployment ?? series.base.program) === undefined ? CHUNK_SEEDS_MAX : 1,
-        Math.floor(CHUNK_ROBOTS_MAX / series.base.robots),
+        CHUNK_SEEDS_MAX,
+        chunkSeedsMax,
         Math.ceil(countSeeds(seeds) / (jobs * CHUNKS_PER_JOB)),
       ),
     );

@@ -4,7 +4,7 @@
  * @module
  */
 import type { SimulationOutcome } from "../core/outcome.ts";
-import type { Scenario } from "../robots/scenario.ts";
+import type { Scenario } from "../core/scenario.ts";
 import type { Series } from "./series.ts";
 import type { TallyData } from "./tally.ts";
 

@@ -6,24 +6,26 @@
  */
 import { describeException, NO_EXCEPTION } from "../core/exceptions.ts";
 import type { SimulationOutcome } from "../core/outcome.ts";
-import type { Scenario } from "../robots/scenario.ts";
+import type { Scenario } from "../core/scenario.ts";
+import type { RobotScenario } from "../robots/scenario.ts";
 import type { SimulateOptions } from "../robots/simulate.ts";
 
-/** A simulator: `simulate`, or a variant such as one with an injected bug. */
-export type Simulate = (scenario: Scenario, options?: SimulateOptions) => SimulationOutcome;
+/** The robots' simulator: `simulate`, or a variant such as one with an injected bug. */
+export type Simulate = (scenario: RobotScenario, options?: SimulateOptions) => SimulationOutcome;
 
 /** A simulator that may be asynchronous, because the code under test uses promises. */
-export type SimulateAsync = (
-  ...args: Parameters<Simulate>
+export type SimulateAsync<S extends Scenario> = (
+  scenario: S,
+  options?: SimulateOptions,
 ) => SimulationOutcome | Promise<SimulationOutcome>;
 
 /** Placeholder trace hash for a run that threw. */
 const NO_TRACE = "0".repeat(16);
 
 /** Runs `scenario`, converting any exception to a violation. */
-export async function trialAsync(
-  scenario: Scenario,
-  run: SimulateAsync,
+export async function trialAsync<S extends Scenario>(
+  scenario: S,
+  run: SimulateAsync<S>,
   options: SimulateOptions = {},
 ): Promise<SimulationOutcome> {
   try {
@@ -42,7 +44,7 @@ function exceptionOutcome(scenario: Scenario, error: unknown): SimulationOutcome
     messages: 0,
     payloads: 0,
     generations: 0,
-    fired: scenario.plan.rules.map(() => 0),
+    fired: scenario.plan?.rules.map(() => 0) ?? [],
     earlyDone: 0,
     done: 0,
     violations: [{ checker: NO_EXCEPTION, atMs: 0, robot: -1, what: describeException(error) }],

@@ -10,12 +10,12 @@ import type { Recorder, SimulationStep } from "../core/step.ts";
 import { buildRunMetadata } from "../../../ui/recording/run_metadata.ts";
 import { RunRecording } from "../experiment/run_recording.ts";
 import type { SimulationOutcome } from "../core/outcome.ts";
-import type { Scenario } from "../robots/scenario.ts";
+import type { RobotScenario } from "../robots/scenario.ts";
 import { simulate } from "../robots/simulate.ts";
 import type { RunBlock, RunMetadata } from "../../../ui/web/client/run.ts";
 
 export interface PlaygroundRequest {
-  readonly scenarios: readonly Scenario[];
+  readonly scenarios: readonly RobotScenario[];
   /** Kinds of steps to leave out of the recordings. */
   readonly hiddenKinds: readonly SimulationStep["kind"][];
 }
@@ -43,7 +43,7 @@ self.addEventListener("message", ({ data }: MessageEvent<PlaygroundRequest>) => 
  * @param wire Whether to encode messages to count their bytes, which is slower.
  */
 function recordRun(
-  scenario: Scenario,
+  scenario: RobotScenario,
   hiddenKinds: PlaygroundRequest["hiddenKinds"],
   wire: boolean,
 ): SimulatedRun {

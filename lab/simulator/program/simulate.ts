@@ -11,19 +11,19 @@ import { checkOptions, type OptionRule } from "../../../lib/options.ts";
 import { VIRTUAL_MS_MAX } from "../experiment/limits.ts";
 import {
   compareWithRecording,
-  DETERMINISTIC,
   describeHostRule,
+  DETERMINISTIC,
   failureParagraphs,
   PROGRAM_SCENARIO,
+  type ProgramScenario,
   traceLines,
   whyFaultsWereIdle,
 } from "../experiment/program_report.ts";
 import type { ScenarioReplay } from "../experiment/scenario_replay.ts";
 import { parseSeeds } from "../experiment/seeds.ts";
-import { shrink } from "../experiment/shrink.ts";
+import { PROGRAM_SHRINKER, shrink } from "../experiment/shrink.ts";
 import { driveAsync } from "../experiment/shrinking.ts";
 import { Tally } from "../experiment/tally.ts";
-import type { Scenario } from "../robots/scenario.ts";
 import { type CheckedRun, CheckedRunner, isTestFunction } from "./checked_runner.ts";
 import { withRuntime } from "./runtime/mod.ts";
 import type { SimulationTest } from "./simulation.ts";
@@ -132,12 +132,7 @@ export async function simulate<Result>(
     latencyJitterMs = PROGRAM_SCENARIO.latencyJitterMs,
   } = options;
   const recording = options.replay === undefined ? undefined : await readRecording(options.replay);
-  const base = {
-    ...PROGRAM_SCENARIO,
-    latencyMs,
-    latencyJitterMs,
-    program: { hasPlan: false, timeLimitMs },
-  };
+  const base = { ...PROGRAM_SCENARIO, latencyMs, latencyJitterMs, timeLimitMs };
   const runner = new CheckedRunner(test);
   const tally = new Tally();
   const runs: SimulationSummary<Result>["runs"][number][] = [];
@@ -177,17 +172,17 @@ async function reportFailure(
   failed: CheckedRun,
   runner: CheckedRunner,
   { shrink: shouldShrink = true, signal, out, replay }: SimulationOptions,
-  recording: ScenarioReplay | undefined,
+  recording: ScenarioReplay<ProgramScenario> | undefined,
 ): Promise<SimulationError> {
   const { checker, what } = failed.outcome.violations[0]!;
   if (checker === DETERMINISTIC)
     return new SimulationError("ERR_SIMULATION_NONDETERMINISTIC", what, failed);
   let [best, latest] = [failed, failed];
-  const search = shrink(failed.scenario, {
+  const search = shrink(PROGRAM_SHRINKER, failed.scenario, {
     shouldStop: () => !shouldShrink || recording !== undefined || signal?.aborted === true,
     onSmaller: () => void (best = latest),
   });
-  const run = async (candidate: Scenario) =>
+  const run = async (candidate: ProgramScenario) =>
     (latest = candidate === failed.scenario ? failed : await runner.run(candidate)).outcome;
   const { scenario, outcome, violation, trace, attempts } = (await driveAsync(search, run))!;
   const lines = failureParagraphs(scenario.seed, outcome, attempts).map((text) => `${text}\n`);
@@ -219,13 +214,14 @@ async function reportFailure(
   return new SimulationError("ERR_SIMULATION_FAILED", lines.join("\n"), best, path);
 }
 
-async function readRecording(path: string): Promise<ScenarioReplay> {
+async function readRecording(path: string): Promise<ScenarioReplay<ProgramScenario>> {
   const { parseReplay, SCENARIO_REPLAY } = await loadReplayFormat();
   const parsed = await readFile(path, "utf8").then(
     (text) => parseReplay(text, SCENARIO_REPLAY),
     (error: Error) => ({ ok: false, problem: error.message }) as const,
   );
-  if (parsed.ok && parsed.replay.scenario.program !== undefined) return parsed.replay;
+  if (parsed.ok && parsed.replay.scenario.system === "program")
+    return { ...parsed.replay, scenario: parsed.replay.scenario };
   const problem = parsed.ok ? "it replays a built-in system" : parsed.problem;
   throw new InvalidValueError(`cannot use the replay file ${path}: ${problem}`);
 }

@@ -7,6 +7,8 @@
 import { inspect } from "node:util";
 import { importDefault } from "../../../lib/platform/import_default.ts";
 import { UserError } from "../../../lib/platform/user_error.ts";
+import { PROGRAM_SCENARIO, type ProgramScenario } from "../experiment/program_report.ts";
+import { seedOf, type Series } from "../experiment/series.ts";
 import type { SimulateAsync } from "../experiment/trial.ts";
 import { CheckedRunner, isTestFunction } from "./checked_runner.ts";
 import { ON_SIMULATE } from "./simulate.ts";
@@ -15,7 +17,12 @@ import type { SimulationTest } from "./simulation.ts";
 const query = new URL(import.meta.url).searchParams;
 const runner = new CheckedRunner(await loadTest(query.get("path")!));
 
-export const simulate: SimulateAsync = async (scenario) => (await runner.run(scenario)).outcome;
+export function scenarioOf(series: Series, number: number): ProgramScenario {
+  return { ...PROGRAM_SCENARIO, seed: seedOf(series, number) };
+}
+
+export const simulate: SimulateAsync<ProgramScenario> = async (scenario) =>
+  (await runner.run(scenario)).outcome;
 
 async function loadTest(path: string): Promise<SimulationTest> {
   const expected = "its default export must be the test function, async (sim) => { … }";

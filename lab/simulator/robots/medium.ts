@@ -13,7 +13,7 @@ import { encodeMessage } from "../../../robots/engine/envelope.ts";
 import { EVENT, LOOKAHEAD_US } from "./events.ts";
 import { InFlight } from "./in_flight.ts";
 import type { Population } from "./population.ts";
-import type { Scenario } from "./scenario.ts";
+import type { RobotScenario } from "./scenario.ts";
 import type { SharedLink } from "./shared_link.ts";
 import { type TimingWheel, WHEEL_US_MAX } from "./timing_wheel.ts";
 import type { SimulationObserver } from "./observer.ts";
@@ -28,7 +28,7 @@ const MESSAGES_PER_GENERATION = 1 << 22;
 type MutableContext = { -readonly [K in keyof MessageContext]: MessageContext[K] };
 
 export interface MediumOptions<Summary, Update> {
-  readonly scenario: Scenario;
+  readonly scenario: RobotScenario;
   readonly population: Pick<Population<Summary, Update>, "ids" | "keys" | "carriesWords">;
   readonly codec: ReplicaCodec<Summary, Update>;
   readonly wheel: TimingWheel;

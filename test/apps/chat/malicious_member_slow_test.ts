@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 
 import type { ChatNode } from "../../../apps/chat/chat_node.ts";
 import { encodeEntry } from "../../../apps/chat/core/event_set.ts";
-import { ATTACKS } from "../../../apps/chat/malicious_member.ts";
+import { ATTACKS } from "../../simulation/chat/malicious_member.ts";
 import { messagesOf, simulateChat } from "../../support/simulated_chat.ts";
 
 function labelsAt(node: ChatNode, ids: readonly string[]): (string | undefined)[] {

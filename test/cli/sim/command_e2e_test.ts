@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 
 import { simCommand } from "../../../cli/sim/command.ts";
-import { checkSimulation, type SimFlags } from "../../../cli/sim/request.ts";
+import { checkRobotSweep, type SimFlags } from "../../../cli/sim/request.ts";
 import { parseReplay } from "../../../lab/simulator/experiment/replay_file.ts";
 import { SCENARIO_REPLAY } from "../../../lab/simulator/experiment/scenario_replay.ts";
 import { DEFAULT_SCENARIO } from "../../../lab/simulator/robots/scenario.ts";
@@ -219,7 +219,7 @@ describe("hearsay sim settings", () => {
   ] as const)(
     "given --jobs %i and %i bytes of memory, the thread count is %i",
     async ([jobs, memoryBytes, expected]) => {
-      const simulation = await checkSimulation(simCommand(), { ...FLAGS, jobs }, { memoryBytes });
+      const simulation = await checkRobotSweep(simCommand(), { ...FLAGS, jobs }, { memoryBytes });
       expect(simulation.jobs).toBe(expected);
     },
   );
@@ -227,7 +227,6 @@ describe("hearsay sim settings", () => {
 
 /** Flags as parsed by commander. */
 const FLAGS: SimFlags = {
-  system: "secret",
   robots: 100_000,
   words: 64,
   seed: "1",

@@ -6,7 +6,6 @@ import { cases } from "../../support/runs.ts";
 import { sim, writeTempFile } from "./fixture.ts";
 
 describe.each([
-  ["--system chat --robots 2 --fault-duration 1ms", "no client operation ran"],
   ["--no-heal --loss 1 --fault-duration 500ms", "1 run did not converge"],
   ["--robots 1 --loss 0.5", "a requested fault never fired: drop 50% of messages"],
 ])("%s", (flags, reason) => {

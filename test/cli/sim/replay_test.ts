@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 
 import { replayText } from "../../../lab/simulator/experiment/replay_file.ts";
 import { SCENARIO_REPLAY } from "../../../lab/simulator/experiment/scenario_replay.ts";
-import { DEFAULT_SCENARIO, type Scenario } from "../../../lab/simulator/robots/scenario.ts";
+import { DEFAULT_SCENARIO, type RobotScenario } from "../../../lab/simulator/robots/scenario.ts";
 import { simulate } from "../../../lab/simulator/robots/simulate.ts";
 import { writeTempFile, sim } from "./fixture.ts";
 
@@ -75,7 +75,7 @@ test.for([
 ] as const)(
   "rejects a replay file with invalid scenario settings: %j",
   async ([changed, problem]) => {
-    const scenario = { ...DEFAULT_SCENARIO, ...changed } as Scenario;
+    const scenario = { ...DEFAULT_SCENARIO, ...changed } as RobotScenario;
     const violation = { checker: "fake", atMs: 2, robot: 1, what: "bad" };
     const path = writeTempFile(
       replayText(SCENARIO_REPLAY, { scenario, violation, trace: "0123456789abcdef" }),

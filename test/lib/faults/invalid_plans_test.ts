@@ -5,8 +5,8 @@
  */
 import { describe, expect, test } from "vitest";
 import { type FaultPlan, FaultyTransport, MemoryNetwork, robotId } from "../../../crdt/mod.ts";
-import { deploymentScenario } from "../../../lab/simulator/deployment/deployment_scenario.ts";
-import { simulateDeployment } from "../../../lab/simulator/deployment/simulate_deployment.ts";
+import { deploymentScenario } from "../../simulation/deployment/deployment_scenario.ts";
+import { simulateDeployment } from "../../simulation/deployment/simulate_deployment.ts";
 import { simulate as simulateProgram } from "../../../lab/simulator/mod.ts";
 import { DEFAULT_SCENARIO } from "../../../lab/simulator/robots/scenario.ts";
 import { simulate } from "../../../lab/simulator/robots/simulate.ts";

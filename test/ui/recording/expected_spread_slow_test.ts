@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 
 import { EXPECTED_STEP, expectedShares } from "../../../ui/recording/expected_spread.ts";
 import { expectationOf } from "../../../ui/recording/run_metadata.ts";
-import { DEFAULT_SCENARIO, type Scenario } from "../../../lab/simulator/robots/scenario.ts";
+import { DEFAULT_SCENARIO, type RobotScenario } from "../../../lab/simulator/robots/scenario.ts";
 import { simulate } from "../../../lab/simulator/robots/simulate.ts";
 import type { Rule } from "../../../lib/faults/plan.ts";
 import { cases, seeds } from "../../support/runs.ts";
@@ -11,7 +11,7 @@ import { cases, seeds } from "../../support/runs.ts";
 const PERIODS = 20;
 
 /** Returns the mean fraction of words known after each gossip period. */
-function simulateMeanShares(scenario: Scenario, runs: readonly string[]): number[] {
+function simulateMeanShares(scenario: RobotScenario, runs: readonly string[]): number[] {
   const sums = Array.from({ length: PERIODS }, () => 0);
   for (const seed of runs) {
     const known = new Map<number, number>();
@@ -39,7 +39,7 @@ function simulateMeanShares(scenario: Scenario, runs: readonly string[]): number
 describe("asynchronous spread model", () => {
   const delay: Rule = { kind: "delay", delayMs: 20, jitterMs: 20 };
   it.each(
-    cases<[string, Partial<Scenario>]>(
+    cases<[string, Partial<RobotScenario>]>(
       [
         ["push-pull", {}],
         ["loss", { plan: { rules: [{ kind: "loss", rate: 0.3 }, delay] } }],

@@ -1,6 +1,4 @@
 /** Tests in a browser that pages stay readable and that their headlines match their details. */
-import { join } from "node:path";
-import { pathToFileURL } from "node:url";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from "vitest";
 
@@ -9,11 +7,9 @@ import type { ChatView, Presence, Row } from "../../../apps/chat/core/view.ts";
 import { serveStore } from "../../../lab/workbench/page/store_server.ts";
 import { openStore } from "../../../lab/workbench/store.ts";
 import { openWatched, startChromium } from "../../../tools/chromium.ts";
-import { sim } from "../../cli/sim/fixture.ts";
 import { expectAccessible, expectFitsWithWideFont } from "../../support/accessibility.ts";
 import { eventually } from "../../support/eventually.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
-import { IS_LONG } from "../../support/runs.ts";
 
 const LISTEN = { port: 0, host: "127.0.0.1" };
 const PHONE = { width: 375, height: 812 };
@@ -95,18 +91,5 @@ test("the chat observer fits 20 participants, keeps unchanged rows and names who
   await expectReadable();
   view = { ...view, participants: [], rows: [] };
   await waitForText(page, "#summary", "no participants yet");
-  expect(errors).toEqual([]);
-});
-
-test.runIf(IS_LONG)("the report of a simulated mesh has a working replay", async () => {
-  const file = join(tempDirectory(), "report.html");
-  await sim([..."--system mesh --robots 2 --fault-duration 3s --seed 1 --report".split(" "), file]);
-  const { page, errors } = await openWatched(browser);
-  await page.goto(pathToFileURL(file).href);
-  await eventually(async () => !(await page.textContent("#status"))!.includes("JavaScript"));
-  expect(await page.textContent("#status")).toBe("");
-  expect(await page.innerText("main")).toContain("The nodes converged");
-  await waitForText(page, "#rings", "are up");
-  expect(await page.textContent("#rings")).not.toMatch(/^0 of/);
   expect(errors).toEqual([]);
 });

@@ -54,18 +54,6 @@ describe("hearsay sim --report", () => {
     await eventually(async () => (await page.textContent("#window")) !== inView);
     expect(errors).toEqual([]);
   });
-
-  it("shows how many nodes are up when the simulated system has no secret", async () => {
-    const file = join(tempDirectory(), "run.html");
-    const system = ["--system", "chat", "--robots", "3", "--fault-duration", "1s"];
-    const { code } = await hearsay(["sim", ...system, "--report", file]);
-    expect(code).toBe(0);
-    const { page, errors } = await open(file);
-    // The ring also shows the nodes that the deployment adds to the first three.
-    await eventually(async () => (await page.textContent("#rings"))!.includes(" are up"));
-    expect(await page.textContent("#rings")).toMatch(/^([1-9]\d*) of \1 are up/);
-    expect(errors).toEqual([]);
-  });
 });
 
 describe("results.html", () => {

@@ -20,7 +20,7 @@ import type { GossipMessage } from "../../../../robots/engine/message.ts";
 import type { Population } from "../population.ts";
 import type { SecretContent } from "../../core/step.ts";
 import { type RobotStates, SharedState, PerRobotState, type SecretRobot } from "./robot_states.ts";
-import type { Scenario } from "../scenario.ts";
+import type { RobotScenario } from "../scenario.ts";
 
 /** Generates the words of the secret. All are distinct, so that a misplaced word is detected. */
 export function secretWords(count: number, bytesMin = 0): Uint8Array[] {
@@ -49,7 +49,7 @@ export class SecretPopulation implements Population<SecretSummary, SecretUpdate>
    * @param sharedState Whether to reuse one object for all robots. If true, only one robot can be
    *   accessed at a time.
    */
-  constructor(scenario: Scenario, sharedState = false) {
+  constructor(scenario: RobotScenario, sharedState = false) {
     const { robots, words, copies, seed, transfer } = scenario;
     this.ids = Array.from({ length: robots }, (_, i) => robotId(`r${i + 1}`));
     this.keys = Int32Array.from(this.ids, (id) => hash32(id));

@@ -16,7 +16,7 @@ import { STRATEGY_CODES, type StrategyName } from "../../../../crdt/reconcile/st
 import type { SecretReplica, Word } from "../../../../robots/secret/secret_replica.ts";
 import type { RobotView } from "../../invariants/checker.ts";
 import type { Population } from "../population.ts";
-import type { Scenario } from "../scenario.ts";
+import type { RobotScenario } from "../scenario.ts";
 import type { MessageContent } from "../../core/step.ts";
 import { SecretPopulation } from "./population.ts";
 
@@ -53,12 +53,12 @@ export class SyncedPopulation implements Population<undefined, Uint8Array> {
    * The wrapped `SecretPopulation`, which stores each robot's ID, initial words and known words.
    */
   readonly secret: SecretPopulation;
-  readonly #scenario: Scenario;
+  readonly #scenario: RobotScenario;
   readonly #strategy: StrategyName;
   readonly #words: ReadonlyMap<string, Word>;
   readonly #robots: (SyncedRobot | undefined)[] = [];
 
-  constructor(scenario: Scenario, strategy: StrategyName) {
+  constructor(scenario: RobotScenario, strategy: StrategyName) {
     this.secret = new SecretPopulation(scenario);
     this.#scenario = scenario;
     this.#strategy = strategy;

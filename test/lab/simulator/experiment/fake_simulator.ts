@@ -6,9 +6,11 @@
 import { threadId } from "node:worker_threads";
 
 import type { SimulationOutcome } from "../../../../lab/simulator/core/outcome.ts";
-import type { Scenario } from "../../../../lab/simulator/robots/scenario.ts";
+import type { RobotScenario } from "../../../../lab/simulator/robots/scenario.ts";
 import type { SimulateOptions } from "../../../../lab/simulator/robots/simulate.ts";
 import { hash32 } from "../../../../lib/random.ts";
+
+export { scenarioOf } from "../../../../lab/simulator/experiment/series.ts";
 
 export const FAKE_SIMULATOR = new URL("fake_simulator.ts", import.meta.url);
 
@@ -37,7 +39,10 @@ export function script(content: Script): string {
   return JSON.stringify(content);
 }
 
-export function simulate(scenario: Scenario, options: SimulateOptions = {}): SimulationOutcome {
+export function simulate(
+  scenario: RobotScenario,
+  options: SimulateOptions = {},
+): SimulationOutcome {
   const seed = Number.parseInt(scenario.seed, 10);
   const {
     failing = [],
@@ -72,6 +77,6 @@ export function simulate(scenario: Scenario, options: SimulateOptions = {}): Sim
   };
 }
 
-function scriptOf({ plan: { seed = "{}" } }: Scenario): Script {
+function scriptOf({ plan: { seed = "{}" } }: RobotScenario): Script {
   return seed.startsWith("{") ? (JSON.parse(seed) as Script) : {};
 }

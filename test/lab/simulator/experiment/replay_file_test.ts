@@ -2,13 +2,14 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 
+import { PROGRAM_SCENARIO } from "../../../../lab/simulator/experiment/program_report.ts";
 import {
   parseReplay as parse,
   replayText,
   writeReplay,
 } from "../../../../lab/simulator/experiment/replay_file.ts";
 import { SCENARIO_REPLAY } from "../../../../lab/simulator/experiment/scenario_replay.ts";
-import { DEFAULT_SCENARIO, type Scenario } from "../../../../lab/simulator/robots/scenario.ts";
+import { DEFAULT_SCENARIO, type RobotScenario } from "../../../../lab/simulator/robots/scenario.ts";
 import { swarmScenario } from "../../../../lab/simulator/robots/swarm.ts";
 import { VERSION } from "../../../../lib/platform/version.ts";
 import { tempDirectory } from "../../../support/hearsay.ts";
@@ -22,7 +23,7 @@ const SCENARIOS = [
   ...Array.from({ length: 50 }, (_, i) => swarmScenario(DEFAULT_SCENARIO, String(i))),
 ];
 
-function textOf(scenario: Scenario): string {
+function textOf(scenario: RobotScenario): string {
   return replayText(SCENARIO_REPLAY, { scenario, violation: VIOLATION, trace: TRACE });
 }
 
@@ -51,6 +52,20 @@ test("round-trips a failing scenario through a replay file", () => {
       replay: { scenario, violation: VIOLATION, trace: TRACE, hearsay: VERSION },
     });
   }
+});
+
+test.each([
+  ["simulate()", false, {}],
+  ["bank.sim.ts", true, { file: "bank.sim.ts", plan: { rules: [] } }],
+])("reads the earlier form of a program's scenario from %s", (system, hasPlan, expected) => {
+  const earlier = { ...DEFAULT_SCENARIO, system, seed: "7", program: { hasPlan, timeLimitMs: 5 } };
+  const parsed = parseReplay(withField("scenario", earlier));
+  expect(parsed.ok && parsed.replay.scenario).toEqual({
+    ...PROGRAM_SCENARIO,
+    seed: "7",
+    timeLimitMs: 5,
+    ...expected,
+  });
 });
 
 test("writes each skipped tick on its own line", () => {
@@ -85,6 +100,9 @@ test.for([
   ["scenario.robots", 0, "scenario.robots must be an integer from 1 to 10000000, got 0"],
   ["scenario.copies", 11, "scenario.copies must be at most the number of robots, got 11"],
   ["scenario.exchange", "pul", 'scenario.exchange must be one of push-pull, pull, push, got "pul"'],
+  ["scenario", 7, "scenario must be an object, got 7"],
+  ["scenario.system", "x", 'scenario.system must be secret or program, got "x"'],
+  ["scenario.system", "program", 'scenario must not have the field "robots"'],
   ["scenario.seed", 7, "scenario.seed must be a string, got 7"],
   ["scenario.latencyMs", 0, /^scenario.latencyMs must be a number from 0.001 to \d+, got 0$/],
   ["scenario.synchronous", "no", 'scenario.synchronous must be true or false, got "no"'],

@@ -3,13 +3,13 @@ import { expect, it } from "vitest";
 
 import { buildRunMetadata } from "../../../../ui/recording/run_metadata.ts";
 import { RunRecording } from "../../../../lab/simulator/experiment/run_recording.ts";
-import { DEFAULT_SCENARIO, type Scenario } from "../../../../lab/simulator/robots/scenario.ts";
+import { DEFAULT_SCENARIO, type RobotScenario } from "../../../../lab/simulator/robots/scenario.ts";
 import { simulate } from "../../../../lab/simulator/robots/simulate.ts";
 import type { SimulationStep } from "../../../../lab/simulator/core/step.ts";
 import { RunData } from "../../../../ui/web/client/run.ts";
 
 it("records the same message and outage counts as the simulator under mixed faults", () => {
-  const scenario: Scenario = {
+  const scenario: RobotScenario = {
     ...DEFAULT_SCENARIO,
     inboxMax: 1,
     faultsMs: 1500,

@@ -1,19 +1,19 @@
 /** Tests that shrinking a scenario preserves the original failure. */
 import { describe, expect, test } from "vitest";
 
-import { shrink } from "../../../../lab/simulator/experiment/shrink.ts";
+import { ROBOT_SHRINKER, shrink } from "../../../../lab/simulator/experiment/shrink.ts";
 import { driveAsync } from "../../../../lab/simulator/experiment/shrinking.ts";
 import { type Simulate, trialAsync } from "../../../../lab/simulator/experiment/trial.ts";
 import { NO_EXCEPTION } from "../../../../lab/simulator/core/exceptions.ts";
 import type { Violation } from "../../../../lab/simulator/invariants/checker.ts";
 import type { SimulationOutcome } from "../../../../lab/simulator/core/outcome.ts";
-import { DEFAULT_SCENARIO, type Scenario } from "../../../../lab/simulator/robots/scenario.ts";
+import { DEFAULT_SCENARIO, type RobotScenario } from "../../../../lab/simulator/robots/scenario.ts";
 import { simulate } from "./fake_simulator.ts";
 
-const SCENARIO: Scenario = { ...DEFAULT_SCENARIO, faultsMs: 1000, convergenceRoundsMax: 50 };
+const SCENARIO: RobotScenario = { ...DEFAULT_SCENARIO, faultsMs: 1000, convergenceRoundsMax: 50 };
 
 /** Returns the time at which a run that never converges is stopped. */
-function deadlineMs({ faultsMs, convergenceRoundsMax, gossipMs }: Scenario): number {
+function deadlineMs({ faultsMs, convergenceRoundsMax, gossipMs }: RobotScenario): number {
   return faultsMs + Math.max(1, convergenceRoundsMax) * gossipMs;
 }
 
@@ -22,7 +22,7 @@ function violations(...checkers: string[]): Violation[] {
 }
 
 function shrinkWith(run: Simulate) {
-  return driveAsync(shrink(SCENARIO), (scenario) => trialAsync(scenario, run));
+  return driveAsync(shrink(ROBOT_SHRINKER, SCENARIO), (scenario) => trialAsync(scenario, run));
 }
 
 /** Returns `run` unchanged. Exists only to infer the parameter types of an inline function. */
@@ -30,7 +30,10 @@ function simulator(run: Simulate): Simulate {
   return run;
 }
 
-function outcomeOf(scenario: Scenario, overrides: Partial<SimulationOutcome>): SimulationOutcome {
+function outcomeOf(
+  scenario: RobotScenario,
+  overrides: Partial<SimulationOutcome>,
+): SimulationOutcome {
   return { ...simulate(scenario), virtualMs: 700, violations: [], ...overrides };
 }
 

@@ -5,13 +5,14 @@
 import { describe, expect, test } from "vitest";
 
 import {
+  ROBOT_SHRINKER,
   shrink as shrinkScenario,
   type ShrunkScenario,
 } from "../../../../lab/simulator/experiment/shrink.ts";
 import type { ShrinkOptions } from "../../../../lab/simulator/experiment/shrinking.ts";
 import { scenarioSchema } from "../../../../lab/simulator/experiment/scenario_schema.ts";
 import type { Violation } from "../../../../lab/simulator/invariants/checker.ts";
-import { DEFAULT_SCENARIO, type Scenario } from "../../../../lab/simulator/robots/scenario.ts";
+import { DEFAULT_SCENARIO, type RobotScenario } from "../../../../lab/simulator/robots/scenario.ts";
 import { swarmScenario } from "../../../../lab/simulator/robots/swarm.ts";
 import type { Rule } from "../../../../lib/faults/plan.ts";
 import { simulate } from "./fake_simulator.ts";
@@ -27,7 +28,7 @@ const LOSS: Rule = {
 };
 const DUPLICATE: Rule = { kind: "duplicate", rate: 0.2, copies: 3, to: ["r9"] };
 
-const BIG: Scenario = {
+const BIG: RobotScenario = {
   ...DEFAULT_SCENARIO,
   seed: "7",
   copies: 3,
@@ -43,14 +44,14 @@ const BIG: Scenario = {
 };
 
 /** Returns a scenario's violation, or `undefined` if it passes. */
-type Fails = (scenario: Scenario) => Violation | undefined;
+type Fails = (scenario: RobotScenario) => Violation | undefined;
 
 function violation(atMs = 444.4): Violation {
   return { checker: "fake", atMs, robot: 0, what: "bad" };
 }
 
 /** Returns a check that reports a violation for every scenario that satisfies `condition`. */
-function failsWhen(condition: (scenario: Scenario) => boolean): Fails {
+function failsWhen(condition: (scenario: RobotScenario) => boolean): Fails {
   return (scenario) => (condition(scenario) ? violation() : undefined);
 }
 
@@ -58,23 +59,23 @@ function failsWhen(condition: (scenario: Scenario) => boolean): Fails {
 const failsLate: Fails = ({ faultsMs, convergenceRoundsMax, gossipMs }) =>
   faultsMs === 1000 && 1000 + convergenceRoundsMax * gossipMs > 1444 ? violation(1444) : undefined;
 
-interface Options extends Partial<ShrinkOptions<ShrunkScenario>> {
+interface Options extends Partial<ShrinkOptions<ShrunkScenario<RobotScenario>>> {
   readonly mayEndEarly?: boolean;
 }
 
 function shrink(
-  from: Scenario,
+  from: RobotScenario,
   fails: Fails,
   { mayEndEarly = false, ...limits }: Options = {},
-): ShrunkScenario | undefined {
-  return driveSync(shrinkScenario(from, limits), (scenario) => {
+): ShrunkScenario<RobotScenario> | undefined {
+  return driveSync(shrinkScenario(ROBOT_SHRINKER, from, limits), (scenario) => {
     const found = fails(scenario);
     const virtualMs = mayEndEarly ? -1 : Infinity;
     return { ...simulate(scenario), virtualMs, violations: found === undefined ? [] : [found] };
   });
 }
 
-function shrinkBig(fails: Fails, options: Options = {}, from = BIG): ShrunkScenario {
+function shrinkBig(fails: Fails, options: Options = {}, from = BIG): ShrunkScenario<RobotScenario> {
   return shrink(from, fails, options)!;
 }
 
@@ -159,7 +160,7 @@ describe("shrink", () => {
   });
 
   test("generates only candidates that satisfy the scenario schema", () => {
-    const bad: Scenario[] = [];
+    const bad: RobotScenario[] = [];
     for (let seed = 1; seed <= 20; seed++) {
       const from = swarmScenario(DEFAULT_SCENARIO, String(seed), ["copies"]);
       // An arbitrary but deterministic failure condition.
@@ -220,7 +221,7 @@ test("shrinks deterministically and never tries the same scenario twice", () => 
 });
 
 test("reports each reduction and, if stopped early, returns the smallest scenario found", () => {
-  const reductions: ShrunkScenario[] = [];
+  const reductions: ShrunkScenario<RobotScenario>[] = [];
   const result = shrinkBig(
     failsWhen(() => true),
     { shouldStop: () => reductions.length === 2, onSmaller: (smaller) => reductions.push(smaller) },

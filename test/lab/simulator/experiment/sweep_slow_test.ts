@@ -5,7 +5,7 @@
  */
 import { expect, test } from "vitest";
 
-import type { Series } from "../../../../lab/simulator/experiment/series.ts";
+import type { RobotSeries } from "../../../../lab/simulator/experiment/series.ts";
 import { sweep, type SweepOptions } from "../../../../lab/simulator/experiment/sweep.ts";
 import { Tally } from "../../../../lab/simulator/experiment/tally.ts";
 import { NO_EXCEPTION } from "../../../../lab/simulator/core/exceptions.ts";
@@ -13,13 +13,13 @@ import { DEFAULT_SCENARIO } from "../../../../lab/simulator/robots/scenario.ts";
 import { swarmScenario } from "../../../../lab/simulator/robots/swarm.ts";
 import { FAKE_SIMULATOR, type Script, script, simulate } from "./fake_simulator.ts";
 
-function series(content: Script = {}): Series {
+function series(content: Script = {}): RobotSeries {
   const plan = { seed: script(content), rules: [{ kind: "loss" as const, rate: 0.5 }] };
   return { base: { ...DEFAULT_SCENARIO, plan } };
 }
 
 function fakeSweep(
-  options: Pick<SweepOptions, "series" | "seeds" | "jobs"> & Partial<SweepOptions>,
+  options: { series: RobotSeries } & Pick<SweepOptions, "seeds" | "jobs"> & Partial<SweepOptions>,
 ) {
   return sweep({ simulator: FAKE_SIMULATOR, ...options });
 }

@@ -1,14 +1,14 @@
 import { describe, expect, test } from "vitest";
 
 import { Tally, VIOLATIONS_KEPT_MAX } from "../../../../lab/simulator/experiment/tally.ts";
-import { DEFAULT_SCENARIO, type Scenario } from "../../../../lab/simulator/robots/scenario.ts";
+import { DEFAULT_SCENARIO, type RobotScenario } from "../../../../lab/simulator/robots/scenario.ts";
 import { simulate } from "./fake_simulator.ts";
 
-function scenarioOf(seed: number, plan: Scenario["plan"] = { rules: [] }): Scenario {
+function scenarioOf(seed: number, plan: RobotScenario["plan"] = { rules: [] }): RobotScenario {
   return { ...DEFAULT_SCENARIO, seed: String(seed), plan };
 }
 
-function tallyOf(seeds: readonly number[], plan?: Scenario["plan"]): Tally {
+function tallyOf(seeds: readonly number[], plan?: RobotScenario["plan"]): Tally {
   const tally = new Tally();
   for (const seed of seeds) {
     const scenario = scenarioOf(seed, plan);
@@ -19,7 +19,7 @@ function tallyOf(seeds: readonly number[], plan?: Scenario["plan"]): Tally {
 
 const SEEDS = Array.from({ length: 250 }, (_, i) => i);
 
-const PLAN: Scenario["plan"] = {
+const PLAN: RobotScenario["plan"] = {
   seed: JSON.stringify({ failing: SEEDS.filter((seed) => seed % 5 === 0) }),
   rules: [
     { kind: "loss", rate: 0.5 },

@@ -1,12 +1,12 @@
 /** Tests the effect of each process fault, and that all robots recover when faults end. */
 import { describe, expect, test } from "vitest";
 
-import type { Scenario } from "../../../../lab/simulator/robots/scenario.ts";
+import type { RobotScenario } from "../../../../lab/simulator/robots/scenario.ts";
 import type { Rule } from "../../../../lib/faults/plan.ts";
 import { runScenario, type Recording, stepsOf } from "./steps.ts";
 
 /** Runs a scenario and asserts that it has no violations. */
-function runChecked(rules: readonly Rule[], overrides: Partial<Scenario> = {}): Recording {
+function runChecked(rules: readonly Rule[], overrides: Partial<RobotScenario> = {}): Recording {
   const run = runScenario(rules, overrides);
   expect(run.outcome.violations).toEqual([]);
   return run;

@@ -4,7 +4,7 @@
  * @module
  */
 import type { SimulationOutcome } from "../../../../lab/simulator/core/outcome.ts";
-import { DEFAULT_SCENARIO, type Scenario } from "../../../../lab/simulator/robots/scenario.ts";
+import { DEFAULT_SCENARIO, type RobotScenario } from "../../../../lab/simulator/robots/scenario.ts";
 import { simulate } from "../../../../lab/simulator/robots/simulate.ts";
 import type { SimulationStep } from "../../../../lab/simulator/core/step.ts";
 import { roundsAllowed } from "../../../../lab/simulator/robots/swarm.ts";
@@ -16,7 +16,7 @@ export type StepOf<Kind extends SimulationStep["kind"]> = Extract<
 >;
 
 export interface Recording {
-  readonly scenario: Scenario;
+  readonly scenario: RobotScenario;
   readonly steps: readonly SimulationStep[];
   readonly outcome: SimulationOutcome;
 }
@@ -25,7 +25,10 @@ export interface Recording {
  * Builds a scenario with three robots and six words. If any fault rules are given, they are active
  * for one second.
  */
-export function scenarioWith(rules: readonly Rule[], overrides: Partial<Scenario> = {}): Scenario {
+export function scenarioWith(
+  rules: readonly Rule[],
+  overrides: Partial<RobotScenario> = {},
+): RobotScenario {
   const scenario = {
     ...DEFAULT_SCENARIO,
     robots: 3,
@@ -41,7 +44,10 @@ export function scenarioWith(rules: readonly Rule[], overrides: Partial<Scenario
 }
 
 /** Runs a scenario and records every step. */
-export function runScenario(rules: readonly Rule[], overrides: Partial<Scenario> = {}): Recording {
+export function runScenario(
+  rules: readonly Rule[],
+  overrides: Partial<RobotScenario> = {},
+): Recording {
   const scenario = scenarioWith(rules, overrides);
   const steps: SimulationStep[] = [];
   const outcome = simulate(scenario, { recorder: (step) => steps.push(step) });

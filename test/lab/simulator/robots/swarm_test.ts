@@ -10,7 +10,7 @@ import { scenarioSchema } from "../../../../lab/simulator/experiment/scenario_sc
 import {
   convergenceRounds,
   DEFAULT_SCENARIO,
-  type Scenario,
+  type RobotScenario,
 } from "../../../../lab/simulator/robots/scenario.ts";
 import {
   type Adjustable,
@@ -25,14 +25,14 @@ function scenarios(
   count: number,
   base = DEFAULT_SCENARIO,
   fixed: readonly Adjustable[] = [],
-): Scenario[] {
+): RobotScenario[] {
   return Array.from({ length: count }, (_, i) => swarmScenario(base, String(i + 1), fixed));
 }
 
 const SCENARIOS = scenarios(500);
 
 /** Counts the scenarios in {@linkcode SCENARIOS} by the given property. */
-function histogram<T>(value: (scenario: Scenario) => T): Map<T, number> {
+function histogram<T>(value: (scenario: RobotScenario) => T): Map<T, number> {
   const counts = new Map<T, number>();
   for (const scenario of SCENARIOS)
     counts.set(value(scenario), (counts.get(value(scenario)) ?? 0) + 1);
@@ -107,7 +107,7 @@ describe("swarmScenario", () => {
   });
 
   test("does not randomize pinned settings", () => {
-    const base: Scenario = {
+    const base: RobotScenario = {
       ...DEFAULT_SCENARIO,
       exchange: "push",
       fanout: 5,
@@ -122,7 +122,7 @@ describe("swarmScenario", () => {
 
   test("appends generated rules to the base plan", () => {
     const given = { kind: "loss", rate: 0.5 } as const;
-    const base: Scenario = { ...DEFAULT_SCENARIO, plan: { seed: "s", rules: [given] } };
+    const base: RobotScenario = { ...DEFAULT_SCENARIO, plan: { seed: "s", rules: [given] } };
     for (const { plan } of scenarios(20, base)) {
       expect(plan.seed).toBe("s");
       expect(plan.rules[0]).toEqual(given);

@@ -7,9 +7,12 @@ import {
   SecretPopulation,
   secretWords,
 } from "../../../../../lab/simulator/robots/secret/population.ts";
-import { DEFAULT_SCENARIO, type Scenario } from "../../../../../lab/simulator/robots/scenario.ts";
+import {
+  DEFAULT_SCENARIO,
+  type RobotScenario,
+} from "../../../../../lab/simulator/robots/scenario.ts";
 
-function population(overrides: Partial<Scenario> = {}): SecretPopulation {
+function population(overrides: Partial<RobotScenario> = {}): SecretPopulation {
   return new SecretPopulation({ ...DEFAULT_SCENARIO, robots: 4, words: 10, ...overrides });
 }
 

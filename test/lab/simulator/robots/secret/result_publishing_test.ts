@@ -4,7 +4,7 @@
  */
 import { expect, test } from "vitest";
 
-import type { Scenario } from "../../../../../lab/simulator/robots/scenario.ts";
+import type { RobotScenario } from "../../../../../lab/simulator/robots/scenario.ts";
 import type { Rule } from "../../../../../lib/faults/plan.ts";
 import { runScenario, type Recording, stepsOf } from "../steps.ts";
 
@@ -12,7 +12,7 @@ import { runScenario, type Recording, stepsOf } from "../steps.ts";
  * Runs a scenario and asserts that no invariant is violated. Faults stay active long enough for the
  * robots to finish.
  */
-function runChecked(rules: readonly Rule[], overrides: Partial<Scenario> = {}): Recording {
+function runChecked(rules: readonly Rule[], overrides: Partial<RobotScenario> = {}): Recording {
   const run = runScenario(rules, {
     quietMs: 100,
     faultsMs: rules.length > 0 ? 3000 : 0,
