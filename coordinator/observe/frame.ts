@@ -47,8 +47,10 @@ const TABLE_LINES_MIN = 4;
 /** Height of the table for the default ten robots. More rows use only the space that is left. */
 const TABLE_LINES_PREFERRED = 11;
 
-/** Limits of the secret's height, including its heading. The sample text needs seven lines. */
+/** Terminal lines that the section showing the secret gets before the robot table may grow. */
 const SECRET_LINES_MIN = 3;
+
+/** Maximum height of that section, which is enough for its heading and the whole default secret. */
 const SECRET_LINES_MAX = 7;
 
 const NOTICE_LINES_MAX = 3;
