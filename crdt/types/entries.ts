@@ -9,7 +9,6 @@
  * @module
  */
 import { ByteReader, ByteWriter } from "../../lib/bytes.ts";
-import { entryId, hexOf } from "../../lib/entry_id.ts";
 
 /** Result of joining or checking an entry. Only `added` changes the state. */
 export type JoinOutcome =
@@ -122,26 +121,4 @@ export function joinAll(
   let added = false;
   for (const entry of entries) added = state.join(entry, nowMs) === "added" || added;
   return added ? "added" : "known";
-}
-
-/**
- * Returns the XOR of all entry hashes as 16 hex digits. Equal states have equal digests, and the
- * empty state has digest 0. The digest is not cryptographically secure.
- *
- * @example
- * ```ts
- * import { stateDigest } from "./entries.ts";
- * import { GSet } from "./g_set.ts";
- * console.log(stateDigest(new GSet())); // 0000000000000000
- * ```
- */
-export function stateDigest(state: Entries): string {
-  let high = 0;
-  let low = 0;
-  for (const key of state.keys()) {
-    const id = entryId(state.entry(key)!);
-    high ^= id.high;
-    low ^= id.low;
-  }
-  return hexOf({ high: high >>> 0, low: low >>> 0 });
 }

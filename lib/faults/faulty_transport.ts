@@ -70,8 +70,8 @@ export interface FaultyTransportOptions {
   /** Called synchronously from `send` for each fault. Must not throw or change the plan. */
   readonly onFault?: (fault: Fault) => void;
   /**
-   * Whether the caller labels its messages, as `Driver` does. Rules with a `carrying` filter are
-   * rejected otherwise.
+   * Whether the caller labels its messages, as `replicate` does. Rules with a `carrying` filter
+   * are rejected otherwise.
    *
    * @default false
    */

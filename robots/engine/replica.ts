@@ -85,7 +85,7 @@ export interface ViolationEvidence {
 }
 
 /**
- * Error that indicates corrupt state. It is the only error that `merge` throws. The driver saves
+ * Error that indicates corrupt state. It is the only error that `merge` throws. The process saves
  * the evidence and exits, and a supervisor restarts the robot.
  */
 export class InvariantViolation extends Error {

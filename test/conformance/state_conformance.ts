@@ -11,12 +11,11 @@ import { robotId } from "../../lib/ids.ts";
 import { seededRandom } from "../../lib/random.ts";
 import { Robot } from "../../robots/engine/robot.ts";
 import { Roster } from "../../robots/engine/roster.ts";
-import { SYNC_CODEC, StateReplica } from "../../crdt/gossip/state_replica.ts";
+import { StateReplica } from "../../crdt/gossip/state_replica.ts";
 import { FaultyTransport } from "../../lib/faults/faulty_transport.ts";
 import type { FaultPlan } from "../../lib/faults/plan.ts";
 import { STRATEGY_NAMES, type StrategyName } from "../../crdt/reconcile/strategy.ts";
-import { Driver } from "../../robots/engine/driver.ts";
-import { EventBuffer } from "../../lib/events.ts";
+import { Driver } from "../../crdt/gossip/driver.ts";
 import { eventually } from "../support/eventually.ts";
 import type { Harness } from "./harness.ts";
 
@@ -37,7 +36,7 @@ const FAULTS: FaultPlan = {
 
 export function stateConformance(open: () => Promise<Harness>): void {
   let harness: Harness;
-  let drivers: Driver<undefined, Uint8Array>[];
+  let drivers: Driver[];
   let rejections: string[];
 
   beforeEach(async () => {
@@ -66,7 +65,6 @@ export function stateConformance(open: () => Promise<Harness>): void {
     robot.setPeers(new Roster(ROBOTS.map(robotId)));
     const driver = new Driver({
       robot,
-      codec: SYNC_CODEC,
       transport: new FaultyTransport({
         inner: await harness.transport(id),
         plan,
@@ -75,12 +73,7 @@ export function stateConformance(open: () => Promise<Harness>): void {
       }),
       now: () => 10_000,
       random: seededRandom(name),
-      events: new EventBuffer(id, 1, "test"),
       quarantine: (_evidence, reason) => rejections.push(reason),
-      done: () => {},
-      panic: (violation) => {
-        throw violation;
-      },
       failed: (error) => {
         throw error;
       },

@@ -6,7 +6,7 @@
 import { expect, test } from "vitest";
 import { utf8 } from "../../lib/bytes.ts";
 import { entryId, hexOf, mix32 } from "../../lib/entry_id.ts";
-import { stateDigest } from "../../crdt/types/entries.ts";
+import { stateDigest } from "../support/crdt_laws.ts";
 import { GSet } from "../../crdt/types/g_set.ts";
 import { randomBelow, seededRandom } from "../../lib/random.ts";
 

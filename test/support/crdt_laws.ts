@@ -7,7 +7,8 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { equalBytes } from "../../lib/bytes.ts";
-import { type Entries, encodeState, joinState, stateDigest } from "../../crdt/types/entries.ts";
+import { type Entries, encodeState, joinState } from "../../crdt/types/entries.ts";
+import { entryId, hexOf } from "../../lib/entry_id.ts";
 import { type Random, randomBelow, seededRandom } from "../../lib/random.ts";
 import {
   Group,
@@ -370,4 +371,16 @@ function orders<T>(items: readonly T[]): T[][] {
   return items.flatMap((first, at) =>
     orders(items.toSpliced(at, 1)).map((others) => [first, ...others]),
   );
+}
+
+/** Returns the XOR of all entry IDs as 16 hex digits. Equal states have equal digests. */
+export function stateDigest(state: Entries): string {
+  let high = 0;
+  let low = 0;
+  for (const key of state.keys()) {
+    const id = entryId(state.entry(key)!);
+    high ^= id.high;
+    low ^= id.low;
+  }
+  return hexOf({ high: high >>> 0, low: low >>> 0 });
 }

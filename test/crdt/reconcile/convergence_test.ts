@@ -5,7 +5,8 @@
  * bounded number of rounds.
  */
 import { describe, expect, test } from "vitest";
-import { encodeState, stateDigest } from "../../../crdt/types/entries.ts";
+import { encodeState } from "../../../crdt/types/entries.ts";
+import { stateDigest } from "../../support/crdt_laws.ts";
 import { type Random, randomBelow, seededRandom, shuffle } from "../../../lib/random.ts";
 import { Reconcilable } from "../../../crdt/reconcile/reconcilable.ts";
 import { strategyOf } from "../../../crdt/reconcile/strategies.ts";

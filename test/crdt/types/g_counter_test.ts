@@ -6,11 +6,11 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ByteWriter } from "../../../lib/bytes.ts";
-import { encodeState, stateDigest } from "../../../crdt/types/entries.ts";
+import { encodeState } from "../../../crdt/types/entries.ts";
 import { GCounter } from "../../../crdt/types/g_counter.ts";
 import { InvalidValueError } from "../../../lib/errors.ts";
 import { fromHex, hex } from "../../support/crdt_histories.ts";
-import { testCrdtLaws } from "../../support/crdt_laws.ts";
+import { testCrdtLaws, stateDigest } from "../../support/crdt_laws.ts";
 import { testCounterSum } from "./counter_sum.ts";
 
 const MAX = Number.MAX_SAFE_INTEGER;

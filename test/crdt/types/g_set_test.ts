@@ -5,10 +5,10 @@
  */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { encodeState, joinState, stateDigest } from "../../../crdt/types/entries.ts";
+import { encodeState, joinState } from "../../../crdt/types/entries.ts";
 import { GSet } from "../../../crdt/types/g_set.ts";
 import { fromHex, hex } from "../../support/crdt_histories.ts";
-import { testCrdtLaws } from "../../support/crdt_laws.ts";
+import { testCrdtLaws, stateDigest } from "../../support/crdt_laws.ts";
 
 /** Generates short strings from a small alphabet that includes lone and paired surrogates. */
 const texts = fc.string({

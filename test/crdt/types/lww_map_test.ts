@@ -5,7 +5,7 @@
  */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { encodeState, joinState, stateDigest } from "../../../crdt/types/entries.ts";
+import { encodeState, joinState } from "../../../crdt/types/entries.ts";
 import {
   compareStamps,
   FUTURE_MS_MAX,
@@ -13,7 +13,7 @@ import {
 } from "../../../lib/hybrid_logical_clock.ts";
 import { LwwMap } from "../../../crdt/types/lww_map.ts";
 import { fromHex, hex } from "../../support/crdt_histories.ts";
-import { testCrdtLaws } from "../../support/crdt_laws.ts";
+import { testCrdtLaws, stateDigest } from "../../support/crdt_laws.ts";
 import { lwwEntry } from "../../support/lww_entry.ts";
 
 const entryOf = (stamp: HlcTimestamp, value?: readonly number[], presence?: number) =>

@@ -6,7 +6,7 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ByteWriter } from "../../../lib/bytes.ts";
-import { encodeState, joinState, stateDigest } from "../../../crdt/types/entries.ts";
+import { encodeState, joinState } from "../../../crdt/types/entries.ts";
 import {
   compareStamps,
   COUNTER_MAX,
@@ -17,7 +17,7 @@ import {
 } from "../../../lib/hybrid_logical_clock.ts";
 import { LwwRegister } from "../../../crdt/types/lww_register.ts";
 import { fromHex, hex } from "../../support/crdt_histories.ts";
-import { testCrdtLaws } from "../../support/crdt_laws.ts";
+import { testCrdtLaws, stateDigest } from "../../support/crdt_laws.ts";
 
 function entryOf(stamp: HlcTimestamp, ...value: number[]): Uint8Array {
   const writer = new ByteWriter().text("");

@@ -6,11 +6,11 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ByteWriter } from "../../../lib/bytes.ts";
-import { encodeState, joinState, stateDigest } from "../../../crdt/types/entries.ts";
+import { encodeState, joinState } from "../../../crdt/types/entries.ts";
 import { compareStamps, type HlcTimestamp } from "../../../lib/hybrid_logical_clock.ts";
 import { TxnRegister } from "../../../crdt/types/txn_register.ts";
 import { hex, shuffled } from "../../support/crdt_histories.ts";
-import { testCrdtLaws } from "../../support/crdt_laws.ts";
+import { testCrdtLaws, stateDigest } from "../../support/crdt_laws.ts";
 
 function writes(values: Record<string, number>): Map<string, Uint8Array> {
   return new Map(Object.entries(values).map(([key, value]) => [key, Uint8Array.of(value)]));

@@ -11,7 +11,7 @@ import { Identity, verifyEvent } from "../../../../apps/chat/core/identity.ts";
 import { encodeRecord } from "../../../../apps/chat/core/record.ts";
 import { Sha256RangeSession } from "../../../../apps/chat/replication/sha256_range_session.ts";
 import { entryId, hexOf } from "../../../../lib/entry_id.ts";
-import { stateDigest } from "../../../../crdt/types/entries.ts";
+import { stateDigest } from "../../../support/crdt_laws.ts";
 import { generationName } from "../../../../lib/generation_name.ts";
 import { Reconcilable } from "../../../../crdt/reconcile/reconcilable.ts";
 
