@@ -13,6 +13,8 @@ const ROOT = join(import.meta.dirname, "..");
 function project(): Files {
   const paths = globSync(`{${SOURCES.join()},tools,test,bench,bin,docs}/**/*.{ts,mjs,js}`, {
     cwd: ROOT,
+    // The site has dependencies and build output of its own.
+    exclude: ["tools/site/**"],
   });
   const files = paths.map((path) => [
     path.replaceAll(sep, "/"),
