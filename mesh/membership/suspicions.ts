@@ -1,17 +1,18 @@
 /**
- * Suspicion timers. The time a member has to refute a suspicion shrinks with each independent
- * confirmation (Dadgar, Phillips and Currey 2018, "Lifeguard: Local Health Awareness for More
- * Accurate Failure Detection").
+ * Collects the evidence against each suspect and runs its timer. `deadlineOf` in
+ * suspicion_deadline.ts decides when a suspect is dead.
  *
  * @module
  */
 import type { Cancel, Environment } from "../../lib/environment.ts";
-
-/** Number of confirmations needed to reduce the suspicion timeout to its minimum. */
-const CONFIRMATIONS = 3;
-
-/** Ratio of the maximum suspicion timeout to the minimum. */
-const MAX_TIMEOUT_MULTIPLIER = 6;
+import {
+  type ClusterHealth,
+  CONFIRMATIONS,
+  deadlineOf,
+  delayEndOf,
+  earliestDeadlineOf,
+  type Suspicion,
+} from "./suspicion_deadline.ts";
 
 /** Fraction of the minimum timeout within which gossip normally delivers a refutation. */
 const GOSSIP_FRACTION = 0.25;
@@ -19,20 +20,14 @@ const GOSSIP_FRACTION = 0.25;
 /** Fraction of the minimum timeout after which a suspect gets its last chance to refute. */
 const LAST_CHANCE_FRACTION = 0.5;
 
-/** How long confirmations are disregarded after a sign of overload. */
-const OVERLOAD_MEMORY_MS = 30_000;
-
-interface Suspicion {
+interface SuspicionTimer extends Suspicion {
   readonly id: string;
-  readonly sinceMs: number;
   readonly accusers: Set<string>;
   isReportedDead: boolean;
-  hadLastChance: boolean;
-  endMs: number;
-  /** End of the time that the member is given to refute after the timeout has been shortened. */
   graceEndMs: number;
-  /** Time until which long delays extend the suspicion, even beyond the maximum timeout. */
-  delayedUntilMs: number;
+  delayEndMs: number;
+  earliestDeadlineMs: number;
+  hadLastChance: boolean;
   cancel: Cancel;
 }
 
@@ -42,11 +37,10 @@ export class Suspicions {
   readonly #delayMsMax: number;
   readonly #aliveCount: () => number;
   readonly #expired: (id: string) => void;
-  readonly #suspicions = new Map<string, Suspicion>();
-  /** Number of members able to confirm a suspicion, capped at `CONFIRMATIONS`. */
+  readonly #suspicions = new Map<string, SuspicionTimer>();
   #confirmerCount = CONFIRMATIONS;
-  #overloadedUntilMs = -Infinity;
-  #busyMember = { id: "", untilMs: -Infinity };
+  #overloadSeenAtMs = -Infinity;
+  #busyMember = { id: "", seenAtMs: -Infinity };
 
   /**
    * @param minTimeoutMs Returns the minimum timeout for the current cluster size.
@@ -70,7 +64,9 @@ export class Suspicions {
 
   /** ID of the suspected member whose timeout expires first. */
   get next(): string | undefined {
-    const [first] = [...this.#suspicions].sort(([, a], [, b]) => a.endMs - b.endMs);
+    const [first] = [...this.#suspicions].sort(
+      ([, a], [, b]) => a.earliestDeadlineMs - b.earliestDeadlineMs,
+    );
     return first?.[0];
   }
 
@@ -81,7 +77,7 @@ export class Suspicions {
    */
   get overdue(): string[] {
     const [nowMs, minTimeoutMs] = [this.#environment.nowMs(), this.#minTimeoutMs()];
-    const isOverdue = ({ sinceMs, graceEndMs, hadLastChance }: Suspicion): boolean =>
+    const isOverdue = ({ sinceMs, graceEndMs, hadLastChance }: SuspicionTimer): boolean =>
       nowMs - sinceMs >= GOSSIP_FRACTION * minTimeoutMs &&
       (!hadLastChance || nowMs < Math.max(sinceMs + minTimeoutMs, graceEndMs));
     return [...this.#suspicions.values()].filter(isOverdue).map(({ id }) => id);
@@ -109,9 +105,9 @@ export class Suspicions {
       accusers: new Set(),
       isReportedDead: false,
       hadLastChance: false,
-      endMs: 0,
+      earliestDeadlineMs: 0,
       graceEndMs: 0,
-      delayedUntilMs: 0,
+      delayEndMs: 0,
       cancel: () => {},
     };
     suspicion.accusers.add(accuser);
@@ -125,25 +121,19 @@ export class Suspicions {
     return true;
   }
 
-  /**
-   * Records how late an ack, a refutation or a timer was. On an overloaded machine, most messages
-   * are prompt and a few take seconds. Confirmations then prove little, so suspicions run for the
-   * maximum timeout. A delay above the minimum timeout shows that a running member can stay silent
-   * for longer, so it raises that maximum in proportion, for as long as it is remembered.
-   */
+  /** Records how late an ack, a refutation or a timer was. A long delay is a sign of overload. */
   onDelay(delayMs: number): void {
     if (delayMs <= this.#delayMsMax) return;
-    this.#overloadedUntilMs = this.#environment.nowMs() + OVERLOAD_MEMORY_MS;
+    this.#overloadSeenAtMs = this.#environment.nowMs();
     for (const suspicion of this.#suspicions.values()) {
-      const latestMs = suspicion.sinceMs + MAX_TIMEOUT_MULTIPLIER * delayMs;
-      const untilMs = Math.min(latestMs, this.#overloadedUntilMs);
-      suspicion.delayedUntilMs = Math.max(suspicion.delayedUntilMs, untilMs);
+      const endMs = delayEndOf(suspicion.sinceMs, delayMs, this.#overloadSeenAtMs);
+      suspicion.delayEndMs = Math.max(suspicion.delayEndMs, endMs);
     }
   }
 
   /** Treats one member as overloaded, so that a suspicion of it runs for the maximum timeout. */
   expectDelays(id: string): void {
-    this.#busyMember = { id, untilMs: this.#environment.nowMs() + OVERLOAD_MEMORY_MS };
+    this.#busyMember = { id, seenAtMs: this.#environment.nowMs() };
   }
 
   /** Cancels a suspicion that the member has refuted. */
@@ -169,35 +159,9 @@ export class Suspicions {
   reschedule(): void {
     const graceEndMs = this.#environment.nowMs() + this.#minTimeoutMs();
     for (const suspicion of this.#suspicions.values()) {
-      suspicion.graceEndMs = Math.min(suspicion.endMs, graceEndMs);
+      suspicion.graceEndMs = Math.min(suspicion.earliestDeadlineMs, graceEndMs);
       this.#scheduleExpiry(suspicion);
     }
-  }
-
-  #scheduleExpiry(suspicion: Suspicion): void {
-    const { nowMs, after } = this.#environment;
-    suspicion.cancel();
-    suspicion.endMs = Math.max(
-      suspicion.sinceMs + this.#timeoutMs(suspicion),
-      suspicion.graceEndMs,
-    );
-    const waitMs = Math.max(0, suspicion.endMs - nowMs());
-    const dueAtMs = nowMs() + waitMs;
-    suspicion.cancel = after(waitMs, () => {
-      // After a pause, this timer may be the first to show that the node could not hear anyone.
-      this.onDelay(nowMs() - dueAtMs);
-      const latestMs = suspicion.sinceMs + MAX_TIMEOUT_MULTIPLIER * this.#minTimeoutMs();
-      const { id, untilMs } = this.#busyMember;
-      const busyUntilMs = id === suspicion.id ? untilMs : -Infinity;
-      const overloadEndMs = Math.min(latestMs, Math.max(this.#overloadedUntilMs, busyUntilMs));
-      const extendedMs = Math.max(overloadEndMs, suspicion.delayedUntilMs);
-      if (extendedMs > Math.max(suspicion.endMs, nowMs())) {
-        suspicion.graceEndMs = extendedMs;
-        return this.#scheduleExpiry(suspicion);
-      }
-      this.#suspicions.delete(suspicion.id);
-      this.#expired(suspicion.id);
-    });
   }
 
   /** Cancels a suspicion after the member has refuted it or been declared dead. */
@@ -210,12 +174,35 @@ export class Suspicions {
     for (const id of this.#suspicions.keys()) this.clear(id);
   }
 
-  #timeoutMs({ accusers, isReportedDead }: Suspicion): number {
-    const minTimeoutMs = this.#minTimeoutMs();
-    if (isReportedDead || this.#confirmerCount < 1) return minTimeoutMs;
-    const fraction = Math.log(accusers.size) / Math.log(this.#confirmerCount + 1);
-    return (
-      minTimeoutMs * Math.max(1, MAX_TIMEOUT_MULTIPLIER - (MAX_TIMEOUT_MULTIPLIER - 1) * fraction)
-    );
+  /**
+   * Sets the timer for the earliest deadline. Overload is considered only when the timer fires, so
+   * that a delay does not have to reset every timer.
+   */
+  #scheduleExpiry(suspicion: SuspicionTimer): void {
+    const { nowMs, after } = this.#environment;
+    suspicion.cancel();
+    suspicion.earliestDeadlineMs = earliestDeadlineOf(suspicion, this.#healthFor(suspicion.id));
+    const waitMs = Math.max(0, suspicion.earliestDeadlineMs - nowMs());
+    const dueAtMs = nowMs() + waitMs;
+    suspicion.cancel = after(waitMs, () => {
+      // After a pause, this timer may be the first to show that the node could not hear anyone.
+      this.onDelay(nowMs() - dueAtMs);
+      const deadlineMs = deadlineOf(suspicion, this.#healthFor(suspicion.id));
+      if (deadlineMs > Math.max(suspicion.earliestDeadlineMs, nowMs())) {
+        suspicion.graceEndMs = deadlineMs;
+        return this.#scheduleExpiry(suspicion);
+      }
+      this.#suspicions.delete(suspicion.id);
+      this.#expired(suspicion.id);
+    });
+  }
+
+  #healthFor(id: string): ClusterHealth {
+    const busyAtMs = id === this.#busyMember.id ? this.#busyMember.seenAtMs : -Infinity;
+    return {
+      minTimeoutMs: this.#minTimeoutMs(),
+      confirmerCount: this.#confirmerCount,
+      overloadSeenAtMs: Math.max(this.#overloadSeenAtMs, busyAtMs),
+    };
   }
 }

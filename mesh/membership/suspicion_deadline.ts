@@ -1,0 +1,105 @@
+/**
+ * Decides when a suspect is declared dead.
+ *
+ * A member becomes a suspect when it does not answer a probe. It refutes the suspicion by announcing
+ * that it is alive. If no refutation has arrived by {@linkcode deadlineOf}, this node declares it
+ * dead. With the default options in a mesh of 5 to 10 members, the deadline is:
+ *
+ * | situation                                       | time after the suspicion began |
+ * |-------------------------------------------------|--------------------------------|
+ * | one member suspects it                          | 24 s, the maximum timeout      |
+ * | two members suspect it                          | 14 s                           |
+ * | four members suspect it, or one says it is dead | 4 s, the minimum timeout       |
+ * | the same, but this node has just seen overload  | 24 s                           |
+ *
+ * The shrinking timeout is from Dadgar, Phillips and Currey 2018, "Lifeguard: Local Health
+ * Awareness for More Accurate Failure Detection". All times are on the local monotonic clock.
+ *
+ * @module
+ */
+
+/** Number of confirmations needed to reduce the suspicion timeout to its minimum. */
+export const CONFIRMATIONS = 3;
+
+/** Ratio of the maximum suspicion timeout to the minimum. */
+const MAX_TIMEOUT_MULTIPLIER = 6;
+
+/** How long a sign of overload affects deadlines. */
+const OVERLOAD_MEMORY_MS = 30_000;
+
+/** The evidence against one member. */
+export interface Suspicion {
+  /** Time at which this node learned of the suspicion. */
+  readonly sinceMs: number;
+  /** The members that suspect it. Each one after the first is a confirmation. */
+  readonly accusers: ReadonlySet<string>;
+  /** Whether a peer has already declared the member dead. */
+  readonly isReportedDead: boolean;
+  /**
+   * Time that has already been promised to the suspect, or 0. When the minimum timeout shrinks after
+   * an overload, the suspect is promised one minimum timeout from then, because the overload may
+   * have kept it from refuting. An extension that has begun is a promise too.
+   */
+  readonly graceEndMs: number;
+  /**
+   * The result of {@linkcode earliestDeadlineOf}. It is computed again when the fields above, the
+   * number of confirmers or the round-trip time change.
+   */
+  readonly earliestDeadlineMs: number;
+  /** The latest {@linkcode delayEndOf} of the delays seen during this suspicion, or 0. */
+  readonly delayEndMs: number;
+}
+
+/** This node's view of the conditions under which the suspect has to answer. */
+export interface ClusterHealth {
+  /**
+   * The minimum timeout: `peerTimeoutMs`, by default 4 s. It is multiplied by log10(n) in a mesh of
+   * n > 10 members, and by up to 16 while the round trips of probes are slow.
+   */
+  readonly minTimeoutMs: number;
+  /** Number of alive members besides the first accuser, capped at `CONFIRMATIONS`. */
+  readonly confirmerCount: number;
+  /**
+   * Time of the latest sign of overload, or `-Infinity`. A sign is an ack, a refutation or a local
+   * timer that took more than one probe interval (1 s). If the suspect is this node's first peer, a
+   * mesh that was slow to form is one too, because many nodes may be contacting that seed.
+   */
+  readonly overloadSeenAtMs: number;
+}
+
+/** Returns the time at which the suspect is declared dead, unless it refutes the suspicion first. */
+export function deadlineOf(suspicion: Suspicion, health: ClusterHealth): number {
+  // Under overload, many members miss the acks of a running peer, so confirmations prove little.
+  // The maximum timeout applies for as long as the overload is remembered.
+  const overloadEndMs = Math.min(
+    suspicion.sinceMs + MAX_TIMEOUT_MULTIPLIER * health.minTimeoutMs,
+    health.overloadSeenAtMs + OVERLOAD_MEMORY_MS,
+  );
+  return Math.max(suspicion.earliestDeadlineMs, overloadEndMs, suspicion.delayEndMs);
+}
+
+/** Returns the deadline that applies if there is no overload. */
+export function earliestDeadlineOf(suspicion: Suspicion, health: ClusterHealth): number {
+  return Math.max(suspicion.sinceMs + timeoutOf(suspicion, health), suspicion.graceEndMs);
+}
+
+/**
+ * Returns the time until which one long delay extends a suspicion, even beyond the maximum timeout.
+ * For example, if another member took 15 s to refute, or this node was paused for 15 s, a running
+ * member can be silent for that long. The suspect then gets six times the delay in all, but at most
+ * 30 s from `seenAtMs`.
+ */
+export function delayEndOf(sinceMs: number, delayMs: number, seenAtMs: number): number {
+  return Math.min(sinceMs + MAX_TIMEOUT_MULTIPLIER * delayMs, seenAtMs + OVERLOAD_MEMORY_MS);
+}
+
+/** Returns Lifeguard's timeout, which falls from the maximum to the minimum as members confirm. */
+function timeoutOf(
+  { accusers, isReportedDead }: Suspicion,
+  { minTimeoutMs, confirmerCount }: ClusterHealth,
+): number {
+  if (isReportedDead || confirmerCount < 1) return minTimeoutMs;
+  const confirmedFraction = Math.log(accusers.size) / Math.log(confirmerCount + 1);
+  const multiplier = MAX_TIMEOUT_MULTIPLIER - (MAX_TIMEOUT_MULTIPLIER - 1) * confirmedFraction;
+  return minTimeoutMs * Math.max(1, multiplier);
+}
