@@ -34,6 +34,7 @@ export type {
 } from "./collections/mesh_map.ts";
 export type { MeshSet } from "./collections/mesh_set.ts";
 export type { Backlog } from "./replication/backpressure.ts";
+export type { JoinState } from "./replication/join_state.ts";
 export type { StorageStatus } from "./replication/mesh_replica.ts";
 export type { DrainResult } from "./replication/handoff.ts";
 export type { ReplicatedResult } from "./replication/confirmations.ts";

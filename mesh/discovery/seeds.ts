@@ -69,6 +69,16 @@ export class Seeds {
     return this.#seeds.values().some(({ isPending }) => isPending);
   }
 
+  /** The addresses of those seeds. */
+  get pending(): string[] {
+    return [...this.#seeds].filter(([, seed]) => seed.isPending).map(([address]) => address);
+  }
+
+  /** Whether this node has no seeds or is one of them. */
+  get isSelfSeed(): boolean {
+    return this.#seeds.size === 0 || this.#records.some(({ isSelf }) => isSelf);
+  }
+
   /**
    * Why a seed has refused this node, if one has. The refusal still counts after the seed has gone
    * silent, because the seed may only be restarting.

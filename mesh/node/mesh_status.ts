@@ -10,6 +10,7 @@ import type { NameConflictError } from "../base/errors.ts";
 import type { MemberStatus } from "../membership/member.ts";
 import type { MemberEventKind } from "../membership/membership.ts";
 import type { Backlog } from "../replication/backpressure.ts";
+import type { JoinState } from "../replication/join_state.ts";
 import type { StorageStatus } from "../replication/mesh_replica.ts";
 
 /** Another member of the mesh, as seen by this node. */
@@ -44,9 +45,11 @@ export interface MeshStatus {
   readonly keyCount: number;
   /** Number of other members whose status is `alive` or `suspect`. */
   readonly alive: number;
+  /** Whether `joined()` has resolved, and if not, why it is waiting. */
+  readonly join: JoinState;
   /**
-   * Why `joined()` is waiting, if a seed has refused this node or one of its peers. The wording may
-   * change between releases.
+   * The message of `join` if a seed has refused this node or one of its peers, which an operator
+   * usually has to fix. The wording may change between releases.
    */
   readonly joinError?: string;
   /** Whether `drain()` has been called on this node. */

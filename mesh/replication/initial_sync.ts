@@ -1,23 +1,6 @@
 /**
- * Decides when a node has joined the mesh, which is when it has received the existing data.
- *
- * The node pulls from every seed that responds. A peer that has just started itself may not have
- * the data yet, so an empty reply from it does not show that the mesh is empty. Until the node has
- * synced with a peer that has joined and has data, it therefore also pulls from the other members,
- * and waits for the seeds that have not responded to time out.
- *
- * In a large mesh, pulling from every member would take quadratic work. Each member record has a
- * tag that describes the member's data, and the node skips the members that have none or the same
- * as it has already received. It cannot tell whether those are still waiting for a seed of their
- * own, so it waits for the seed timeout instead.
- *
- * A seed that refuses the node, for example because of a different key, probably holds the data.
- * The node then joins only through a peer that has itself joined, and so does every node that meets
- * it. Otherwise misconfigured nodes would form an empty mesh, and would appear ready to replace the
- * nodes that have the data.
- *
- * Each peer must also report its clock, because reads and writes with a TTL are wrong until the
- * node has adopted mesh time.
+ * Pulls from peers while a node starts, and records their replies. `joinState` in join_state.ts
+ * decides from these facts when the node has joined.
  *
  * @module
  */
@@ -26,21 +9,19 @@ import { isLive, JOINED_WITH_DATA, NO_DATA } from "../membership/member.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { Seeds } from "../discovery/seeds.ts";
 import type { JoinStatus } from "./frame.ts";
+import {
+  type JoinFacts,
+  type JoinState,
+  joinState,
+  type PeerProgress,
+  peersToPull,
+} from "./join_state.ts";
 import type { MeshReplica } from "./mesh_replica.ts";
 import type { Partners } from "./partners.ts";
 import type { SyncScheduler } from "./sync_scheduler.ts";
 
 /** Delay before pulling from the same peer again. */
 const RETRY_MS = 200;
-
-/** A live member that leaves this many pulls in a row unanswered is considered unreachable. */
-const UNANSWERED_MAX = 10;
-
-/** Number of members up to which pulling from each one is faster than the default seed timeout. */
-const SMALL_MESH_SIZE_MAX = 16;
-
-/** Number of peers that a node in a large mesh pulls from, whatever their tags are. */
-const UNCONDITIONAL_PEER_COUNT = 3;
 
 export interface InitialSyncOptions {
   readonly replica: MeshReplica;
@@ -56,19 +37,6 @@ export interface InitialSyncOptions {
   readonly onJoined: () => void;
   /** Called repeatedly while only {@linkcode InitialSync.refusal} prevents a new mesh. */
   readonly onRefused: (message: string) => void;
-}
-
-interface PeerProgress {
-  pulls: number;
-  unanswered: number;
-  /**
-   * The peer's join phase when this node finished syncing with it. It is absent while the peer's
-   * replies leave open whether the mesh has more data.
-   */
-  syncedPhase?: JoinStatus["phase"];
-  hasReportedClock?: boolean;
-  /** The peer's generation, if a download from it was interrupted. */
-  interruptedGeneration?: number | undefined;
 }
 
 export class InitialSync {
@@ -88,6 +56,14 @@ export class InitialSync {
   get phase(): JoinStatus["phase"] {
     if (this.#hasJoined) return "joined";
     return this.#options.seeds.isPending ? "discovering" : "syncing";
+  }
+
+  get state(): JoinState {
+    if (this.#hasJoined) return { state: "joined" };
+    const current = joinState(this.#facts);
+    if (current.state === "waiting") return current;
+    // The last obstacle has just gone, but `joined()` resolves only in the next update.
+    return { state: "waiting", reason: "syncing", message: "completing the initial sync" };
   }
 
   /** Describes the refusal that keeps this node from joining, if there is one. */
@@ -129,11 +105,10 @@ export class InitialSync {
   update(): void {
     if (this.#hasJoined) return;
     this.#updateRefusal();
-    const [next] = this.#remainingPeers();
-    // Wait for a transfer that is in progress, even if its sender is no longer a live member.
-    const isReceiving = !this.#hasSource && this.#options.isReceiving();
-    if (!isReceiving && this.#isComplete()) this.#complete();
-    else if (isReceiving || next !== undefined)
+    const facts = this.#facts;
+    if (joinState(facts).state === "joined") return this.#complete();
+    const [next] = peersToPull(facts);
+    if (next !== undefined || (facts.isReceiving && !facts.hasSource))
       this.#options.scheduler.schedule("join", {
         delayMs: next !== undefined && this.#progressOf(next).pulls === 0 ? 0 : RETRY_MS,
         choosePeer: () => this.#startPull(),
@@ -188,7 +163,7 @@ export class InitialSync {
   }
 
   #startPull(): string | undefined {
-    const [peer] = this.#hasJoined ? [] : this.#remainingPeers();
+    const [peer] = this.#hasJoined ? [] : peersToPull(this.#facts);
     if (peer === undefined) return undefined;
     this.#progressOf(peer).pulls += 1;
     this.#progressOf(peer).unanswered += 1;
@@ -196,81 +171,19 @@ export class InitialSync {
     return peer;
   }
 
-  /** Returns the peers that this node still has to pull from, in order of preference. */
-  #remainingPeers(): string[] {
-    if (this.#haveSeedsJoined) return [];
-    const { partners, seeds } = this.#options;
-    const peers = [...new Set([...seeds.liveIds, ...(this.#hasSource ? [] : partners.livePeers)])];
-    return (this.#isLargeMesh ? this.#selectByTag(peers) : peers)
-      .filter((id) => this.#completedPhaseOf(id) === undefined)
-      .sort((a, b) => this.#progressOf(a).pulls - this.#progressOf(b).pulls);
-  }
-
-  /** Returns the peers that may have data that this node lacks, and a few seeds or other peers. */
-  #selectByTag(peers: readonly string[]): string[] {
-    const { membership, seeds } = this.#options;
-    const tagOf = (id: string): number => membership.memberOf(id)?.dataTag ?? NO_DATA;
-    const completed = this.#progress.keys().filter((id) => this.#completedPhaseOf(id));
-    const received = new Set([NO_DATA, this.#dataTag, ...completed.map(tagOf)]);
-    const joined = peers.filter((id) => tagOf(id) === JOINED_WITH_DATA);
-    const restored = peers.filter((id) => !received.has(tagOf(id)));
-    const { liveIds } = seeds;
-    const unconditional = (liveIds.length > 0 ? liveIds : peers).slice(0, UNCONDITIONAL_PEER_COUNT);
-    return [...new Set([...joined, ...unconditional, ...restored])];
-  }
-
-  get #isLargeMesh(): boolean {
-    return this.#options.membership.size > SMALL_MESH_SIZE_MAX;
-  }
-
-  get #haveSeedsJoined(): boolean {
-    const { liveIds } = this.#options.seeds;
-    return liveIds.length > 0 && liveIds.every((id) => this.#completedPhaseOf(id) === "joined");
-  }
-
-  /** Returns a peer's `syncedPhase`, provided that it has also reported its clock. */
-  #completedPhaseOf(peer: string): JoinStatus["phase"] | undefined {
-    const { syncedPhase, hasReportedClock } = this.#progressOf(peer);
-    // After a refusal, keep pulling from the peers to find out when one of them has joined.
-    return hasReportedClock && this.#refusal === undefined ? syncedPhase : undefined;
-  }
-
-  #isComplete(): boolean {
-    if (this.#refusal !== undefined) return false;
-    const { seeds } = this.#options;
-    const isReachable = (id: string): boolean => this.#progressOf(id).unanswered <= UNANSWERED_MAX;
-    const awaitsSeeds = seeds.isPending && (!this.#hasSource || seeds.isInGracePeriod);
-    if (awaitsSeeds || this.#remainingPeers().some(isReachable)) return false;
-    // In a cold start, a node that first has to read its journal appears later than the empty ones.
-    const isColdStart = !this.#hasSource && !this.#haveSeedsJoined;
-    if (isColdStart && (this.#isLargeMesh ? !seeds.hasTimedOut : seeds.isInGracePeriod))
-      return false;
-    const lacksData = !this.#hasSource && this.#options.lacksData();
-    if (lacksData && this.#isCutOffFromData()) return false;
-    // If there are live peers, require a completed sync with at least one of them. Otherwise a node
-    // that receives no replies would conclude that the mesh is empty.
-    const isAlone = this.#options.membership.size === 1;
-    return (
-      (isAlone && seeds.canStartAlone) || this.#progress.values().some((each) => each.syncedPhase)
-    );
-  }
-
-  /**
-   * Returns whether the mesh is known to have data, and a member that may hold it could only be
-   * behind a link that is down. The node must not conclude in the meantime that the mesh is empty.
-   */
-  #isCutOffFromData(): boolean {
-    const { members, size } = this.#options.membership;
-    const wasInterrupted = this.#progress
-      .values()
-      .some((each) => each.interruptedGeneration !== undefined);
-    return members.some(({ id, generation, status, dataTag = NO_DATA }) => {
-      const { interruptedGeneration, syncedPhase } = this.#progressOf(id);
-      if (status === "left" || syncedPhase !== undefined) return false;
-      if (generation === interruptedGeneration) return true;
-      // The source of an interrupted download may have handed its data to any member and left.
-      return status === "dead" && (wasInterrupted || (size === 1 && dataTag !== NO_DATA));
-    });
+  get #facts(): JoinFacts {
+    const { membership, partners, seeds, isReceiving, lacksData } = this.#options;
+    return {
+      refusal: this.#refusal,
+      hasSource: this.#hasSource,
+      isReceiving: isReceiving(),
+      lacksData: lacksData(),
+      dataTag: this.#dataTag,
+      members: membership.members,
+      livePeers: partners.livePeers,
+      progress: this.#progress,
+      seeds,
+    };
   }
 
   #progressOf(peer: string): PeerProgress {
