@@ -10,7 +10,7 @@
  * @module
  */
 import { ByteReader, ByteWriter } from "../../lib/bytes.ts";
-import type { MeshTime } from "./mesh_clock.ts";
+import type { MeshTime } from "./clock_state.ts";
 
 export interface ProbePayload {
   readonly time: MeshTime;

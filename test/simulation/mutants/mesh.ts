@@ -221,9 +221,9 @@ const BROKEN_GUARANTEES: readonly Mutant[] = [
   },
   {
     name: "clock-never-recovers",
-    file: "mesh/membership/mesh_clock.ts",
-    find: "if (!isSkewed(majorityMs)) return;",
-    replace: "return;",
+    file: "mesh/membership/clock_state.ts",
+    find: "if (!isSkewed(majorityMs)) return next;",
+    replace: "return next;",
     description: "keeps a wrong mesh time although most clocks disagree with it",
   },
 ];
