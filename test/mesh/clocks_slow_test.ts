@@ -5,6 +5,7 @@ import { randomBelow, seededRandom } from "../../lib/random.ts";
 import type { Mesh } from "../../mesh/mod.ts";
 import { runs } from "../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
+import { createMemoryNetwork, openWithTransport } from "./membership/membership_helpers.ts";
 
 const HOUR_MS = 3_600_000;
 const IDS = ["a", "b", "c", "d", "e"];
@@ -221,4 +222,52 @@ test("reports that were delayed by a pause do not move mesh time", () =>
     await sim.sleep(2000);
     sim.process("a").resume();
     expect(await sampleErrorsMs(sim, nodes)).toEqual([0]);
+  }));
+
+test("a node that missed a correction does not undo it after the majority has left", () =>
+  simulateMesh(async (sim) => {
+    const [a, b] = await startMesh(sim, [-HOUR_MS, 0]);
+    sim.partition(["a"]);
+    const c = await sim.open("c", { seeds: ["b"] });
+    await sim.sleep(SETTLE_MS);
+    await c.close();
+    sim.heal();
+    await sim.sleep(SETTLE_MS);
+    expect(await sampleErrorsMs(sim, [a!, b!])).toEqual([0]);
+  }));
+
+test("an outvoted node whose clock jumps while it is alone learns the time from a new peer", () =>
+  simulateMesh(async (sim) => {
+    const [a, ...others] = await startMesh(sim, [HOUR_MS, 0, 0]);
+    for (const mesh of others) await mesh.close();
+    await sim.sleep(SETTLE_MS);
+    sim.host("a").clockSkewMs = 2 * HOUR_MS;
+    const d = await sim.open("d", { seeds: ["a"] });
+    await sim.sleep(SETTLE_MS);
+    expect(await sampleErrorsMs(sim, [a!, d])).toEqual([0]);
+  }));
+
+test("an outvoted clock does not lengthen a TTL after the majority has left", () =>
+  simulateMesh(async (sim) => {
+    const [a, , c] = await startMesh(sim, [0, 0, HOUR_MS]);
+    await a!.close();
+    await sim.sleep(SETTLE_MS);
+    c!.set("x", 1, { ttlMs: 100 });
+    await sim.sleep(200);
+    expect(c!.get("x")).toBeUndefined();
+  }));
+
+test("a node with a wrong clock has mesh time as soon as it has joined, even if probes are lost", () =>
+  simulateMesh(async (sim) => {
+    const network = createMemoryNetwork(sim);
+    const a = await openWithTransport(sim, { id: "a", transport: network.transport("a") });
+    await a.joined();
+    const transport = network.transport("b");
+    const send = transport.send.bind(transport);
+    transport.send = (to, bytes, options) =>
+      options?.unreliable ? Promise.resolve() : send(to, bytes, options);
+    sim.host("b").clockSkewMs = HOUR_MS;
+    const b = await openWithTransport(sim, { id: "b", peers: ["a"], transport });
+    await b.joined();
+    expect(b.nowMs()).toBeCloseTo(a.nowMs(), -2);
   }));

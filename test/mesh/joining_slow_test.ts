@@ -194,3 +194,48 @@ test.runIf(IS_LONG)("a newcomer does not start a timer for each member that it d
     expect(Math.max(...pendingTimers)).toBeLessThan(ids.length);
   }),
 );
+
+test("a node joins a running mesh at once even if the mesh is empty", () =>
+  simulateMesh(async (sim) => {
+    await (await sim.open("a")).joined();
+    const startMs = sim.nowMs();
+    await (await sim.open("b", { seeds: ["a"] })).joined();
+    expect(sim.nowMs() - startMs).toBeLessThan(100);
+  }));
+
+describe("when all nodes start together", () => {
+  test("a node waits for a member with data that only its seed knows so far", () =>
+    simulateMesh(
+      async (sim) => {
+        const old = await sim.open("d", { dir: DIR });
+        old.set("x", 1);
+        await old.close();
+        await sim.open("m", { seeds: ["m"] });
+        const mesh = await sim.open("n", { seeds: ["m"] });
+        await sim.sleep(200);
+        await sim.open("d", { dir: DIR, seeds: ["m"] });
+        await mesh.joined();
+        expect(mesh.get("x")).toBe(1);
+      },
+      { latencyMs: 150, seed: "1" },
+    ));
+
+  test("one broken link between two live members does not keep them from joining", () =>
+    simulateMesh(async (sim) => {
+      sim.drop(({ from, to }) => from !== "a" && to !== "a");
+      const nodes = await Promise.all(["a", "b", "c"].map((id) => sim.open(id, { seeds: ["a"] })));
+      const joined = Promise.all(nodes.map((mesh) => mesh.joined()));
+      expect(await isPendingAfter(sim, 30_000, joined)).toBe(false);
+    }));
+
+  test("30 distant nodes join at the seed timeout, without pulling from each other", () =>
+    simulateMesh(
+      async (sim) => {
+        const joins = Array.from({ length: 30 }, async (_, i) =>
+          (await sim.open(`n${i}`, { seeds: ["n0"] })).joined(),
+        );
+        expect(await durationMs(sim, Promise.all(joins))).toBeLessThan(6000);
+      },
+      { latencyMs: 100 },
+    ));
+});

@@ -126,3 +126,16 @@ test("two nodes that resume together do not outvote the clock of the third", () 
     for (const id of ["a", "b"]) sim.process(id).resume();
     await expectSteady(sim, nodes, true);
   }));
+
+test("a suspension counts even if the wall clock was set back just before it", () =>
+  simulateMesh(async (sim) => {
+    const [a] = await openWithKey(sim, 3);
+    sim.partition(["a"]);
+    await sim.sleep(10);
+    sim.host("a").clockSkewMs = -60 * MINUTE_MS;
+    await sim.sleep(1500);
+    sim.process("a").suspend();
+    await sim.sleep(10 * MINUTE_MS);
+    sim.process("a").resume();
+    expect(a!.get("old")).toBeUndefined();
+  }));

@@ -199,6 +199,36 @@ describe("a node that is its own seed and is cut off during its join", () => {
       { latencyMs: 25 },
     ));
 
+  test("joins without its peer if it has data on disk", () =>
+    simulateMesh(
+      async (sim) => {
+        const [source, old] = await sim.openAll(["source", "new"], { dir: DIR });
+        source.set("x", 1);
+        await sim.sleep(1000);
+        await old.close();
+        const restarted = await sim.open("new", { seeds: ["source", "new"], dir: DIR });
+        await new Promise((resolve) => void restarted.on("peer", resolve));
+        sim.cluster.after(120_000, sim.partition(["new"]));
+        expect(await durationMs(sim, restarted.joined())).toBeLessThan(60_000);
+      },
+      { latencyMs: 25 },
+    ));
+
+  test("does not join through another newcomer while its source is only suspected", () =>
+    simulateMesh(async (sim) => {
+      const source = await sim.open("source");
+      fill(source, 200, 5000);
+      await source.joined();
+      limitBandwidth(sim, "new", 100_000);
+      const options = { seeds: ["source", "new"], peerTimeoutMs: 120_000 };
+      const newcomer = await sim.open("new", options);
+      await sim.sleep(2000);
+      sim.cluster.after(90_000, sim.partition(["source"]));
+      await sim.open("other", options);
+      await newcomer.joined();
+      expect(newcomer.status().keyCount).toBe(200);
+    }));
+
   test("waits for the other members if its source leaves", () =>
     simulateMesh(async (sim) => {
       const [source] = await sim.openAll(["source", "other"]);
