@@ -6,6 +6,7 @@ import { Mesh, type MeshTransport } from "../../mesh/mod.ts";
 import { MemoryNetwork } from "../../lib/transport/memory_network.ts";
 import { seeds } from "../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
+import { createMemoryNetwork, openWithTransport } from "./membership/membership_helpers.ts";
 import {
   countBytes,
   DIR,
@@ -245,6 +246,30 @@ describe("a node that is its own seed and is cut off during its join", () => {
       expect(newcomer.status().keyCount).toBe(200);
     }));
 });
+
+test("late pages of an interrupted download do not restart it once another has replaced it", () =>
+  simulateMesh(async (sim) => {
+    const network = createMemoryNetwork(sim);
+    const transport = network.transport("slow");
+    const send = transport.send.bind(transport);
+    const heldPages: (() => Promise<void>)[] = [];
+    transport.send = async (to, bytes, options) => {
+      if (to === "new" && bytes.length > 10_000) heldPages.push(() => send(to, bytes, options));
+      else if (to !== "new" || heldPages.length === 0 || options?.bulk !== true)
+        await send(to, bytes, options);
+    };
+    const open = (id: string): Promise<Mesh> =>
+      openWithTransport(sim, { id, peers: ["slow"], transport: network.transport(id) });
+    fill(await openWithTransport(sim, { id: "slow", transport }), 200, 5000);
+    const newcomer = await open("new");
+    await sim.until(() => heldPages.length > 0);
+    await open("other");
+    await sim.until(() => newcomer.status().keyCount === 200, 60_000);
+    const heldCount = heldPages.length;
+    await heldPages[0]!();
+    await sim.sleep(5000);
+    expect(heldPages).toHaveLength(heldCount);
+  }));
 
 test("a commit that is too large to push still reaches every node", () =>
   simulateMesh(async (sim) => {

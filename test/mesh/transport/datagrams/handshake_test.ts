@@ -1,13 +1,22 @@
 /** Tests the UDP transport against misconfigured peers, attackers without the key, and NAT. */
 import { crc32 } from "node:zlib";
 import { describe, expect, test } from "vitest";
+import { nodeId } from "../../../../lib/ids.ts";
 import {
+  decodeControl,
   encodeControl,
   HELLO,
   HELLO_REPLY,
   REJECT,
   RESET,
 } from "../../../../mesh/transport/datagrams/control.ts";
+import {
+  decodeHello,
+  encodeIdentity,
+  noiseOptionsOf,
+} from "../../../../mesh/transport/datagrams/hello.ts";
+import { Keyring } from "../../../../mesh/transport/datagrams/keyring.ts";
+import { acceptNoise } from "../../../../mesh/transport/datagrams/noise.ts";
 import type { Rejection } from "../../../../mesh/transport/datagrams/rejection.ts";
 import { DATA, tokenOf } from "../../../../mesh/transport/datagrams/session.ts";
 import {
@@ -50,6 +59,29 @@ describe("refused handshakes", () => {
     }),
   );
 
+  test.each([
+    ["b", 1],
+    ["other", 0],
+  ])("a HELLO for b that a key holder answers as %s creates %i routes", (id, routeCount) =>
+    simulateMesh(async (sim) => {
+      const a = await open(sim, "a", { cluster: "test" });
+      const key = new Keyring([KEY]).first;
+      // An honest responder refuses a HELLO for another node, so this one is written by hand.
+      sim.drop(({ bytes }) => {
+        if (bytes[0] !== HELLO) return true;
+        const { token, body } = decodeControl(bytes)!;
+        const noise = acceptNoise(noiseOptionsOf(key, "test"), decodeHello(body)!.message)!;
+        const identity = encodeIdentity({ id: nodeId(id), generation: "1", token: 1 });
+        const { message } = noise.respond(OTHER_KEY, identity)!;
+        inject(sim, encodeControl(HELLO_REPLY, token, message, key), "b", "a");
+        return true;
+      });
+      a.transport.reconnect("b", sim.address("b"));
+      await sim.sleep(100);
+      expect(a.routes).toHaveLength(routeCount);
+    }),
+  );
+
   test("refuses a removed key that was listed twice", () =>
     simulateMesh(async (sim) => {
       const [a, b] = [await open(sim, "a"), await open(sim, "b", { keys: [OTHER_KEY, KEY, KEY] })];
@@ -85,6 +117,31 @@ describe("refused handshakes", () => {
       expect(a.transport.stats().sentBytes).toBe(0);
     }));
 });
+
+test("links that have recovered from an outage do not delay the next retransmission", () =>
+  simulateMesh(async (sim) => {
+    const a = await open(sim, "a");
+    const peers = await Promise.all(Array.from({ length: 30 }, (_, i) => open(sim, `n${i}`)));
+    for (const { transport } of peers) transport.connect(sim.address("a"), undefined, 1);
+    await sim.sleep(1000);
+    /** Returns how long it takes to deliver messages whose first transmission is lost. */
+    const sendWithLoss = async (recipients: readonly Node[]): Promise<number> => {
+      const startMs = sim.nowMs();
+      sim.cluster.after(
+        5,
+        sim.drop(() => true),
+      );
+      for (const { transport } of recipients)
+        void a.transport.send(transport.self, Uint8Array.of(1));
+      await sim.until(() => recipients.every(({ received }) => received.length > 0));
+      for (const { received } of recipients) received.length = 0;
+      return sim.nowMs() - startMs;
+    };
+    const normalMs = await sendWithLoss(peers.slice(0, 1));
+    await sendWithLoss(peers.slice(2));
+    await sim.sleep(200);
+    expect(await sendWithLoss(peers.slice(1, 2))).toBeLessThan(1.5 * normalMs);
+  }));
 
 describe("an attacker without the key", () => {
   test("cannot abort a handshake with a forged REJECT or reply", () =>
