@@ -5,7 +5,7 @@
  */
 
 /**
- * A row of the Guarantees table in docs/mesh/guarantees.md. The deployment runner adds `no_leak`:
+ * The name of a check in docs/mesh/guarantees.md. The deployment runner adds `no_leak`:
  * no timer or socket remains after `close()`.
  */
 export type Guarantee =
