@@ -135,8 +135,9 @@ function checkLinearizable(
 }
 
 /**
- * Pairs events, and replaces a status such as `"OK"` with the argument that it confirms. The status
- * of a failure, such as `:empty`, serves as its error.
+ * Pairs each invocation with its completion. Some histories complete a write with a status such as
+ * `"OK"`, but the models expect the written value, so it is copied from the invocation. If a failed
+ * operation has a status such as `:empty` and no error, the status becomes its error.
  */
 function agreeingOperations(history: readonly HistoryEvent[]): Operation[] {
   const operations = operationsOf(history);

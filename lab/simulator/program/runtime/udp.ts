@@ -174,7 +174,10 @@ class DatagramHandle extends SocketHandle {
       host.networkInterface.release(this.#local.port);
   }
 
-  /** The port is free after a power cut too. */
+  /**
+   * Frees the port however the process ended. The base class skips this after a power cut, so that
+   * TCP peers are not notified. UDP notifies no one, and the restarted program needs the port again.
+   */
   override release(): void {
     super.release(0);
   }
