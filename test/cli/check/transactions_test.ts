@@ -148,6 +148,12 @@ describe("input", () => {
     }
   });
 
+  it("accepts nil as the result of a read that was invoked with an empty list", async () => {
+    const history =
+      op("txn", "[[:r :x []]]", "[[:r :x nil]]") + txn("[:append :x 1]") + txn("[:r :x [1]]");
+    expect(await check("list-append", history)).toMatchObject({ code: 0, stderr: "" });
+  });
+
   it.each<[string, string, string]>([
     ["list-append", "must repeat the steps", op("txn", "[[:append :x 1]]", "[]")],
     ["list-append", "already written", txn("[:append :x 1]") + txn("[:append :x 1]")],

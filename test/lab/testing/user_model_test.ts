@@ -152,3 +152,12 @@ test("interrupts a model that never returns at the timeout", () => {
     anomalies: [{ anomaly: "timeout" }],
   });
 });
+
+test.each([0, 2 ** 31, Infinity])(
+  "rejects a timeout of %d ms, which no timer can measure",
+  (timeoutMs) => {
+    expect(() => checkHistory([], { model: "register", timeoutMs })).toThrow(
+      "the timeout must be positive and less than 24 days",
+    );
+  },
+);
