@@ -86,7 +86,8 @@ const HOST_RULES: Rule[] = [
 ];
 
 test.each(cases(["chat"], ["mesh"]))("%s runs crash, pause and clock rules", async (system) => {
-  const args = [system, "--nodes", "3", "--fault-duration", "4s", "--trace"];
+  // With this seed, every rule finds its target running at least once.
+  const args = [system, "--seed", "9", "--nodes", "3", "--fault-duration", "4s", "--trace"];
   const { code, stdout } = await simulate([...args, "--faults", planFile({ rules: HOST_RULES })]);
   for (const effect of [
     "loses its directory",

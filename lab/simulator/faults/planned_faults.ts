@@ -1,6 +1,7 @@
 /**
  * Applies the crash, pause and clock rules of a fault plan to simulated hosts. They come on top of
- * the steps of a deployment or test, which may have taken a rule's target down already.
+ * the steps of a deployment or test, which may have taken a rule's target down already. Such a
+ * fault is skipped, as it is in real runs and in the workbench.
  *
  * @module
  */
@@ -10,7 +11,6 @@ import type { RuleFault, ScenarioFaults } from "./scenario_faults.ts";
 
 /** The supervisor of a host's process. */
 export interface FaultTarget {
-  readonly host: { readonly name: string };
   /** Clock rules skip a host whose state is `"retired"`. */
   readonly state?: string;
   /** Number of starts so far. */
@@ -64,8 +64,8 @@ export class PlannedFaults {
   }
 
   #inject(fault: RuleFault): void {
-    const node = this.#targetOf(fault);
-    if (node === undefined) return;
+    const node = this.#nodes[fault.robot]!;
+    if (fault.kind === "pause" ? !node.isRunning : !node.hasProcess) return;
     this.#faults.recordFiring(fault.rule);
     if (fault.kind !== "pause") return this.#crash(node, fault);
     node.pause();
@@ -73,20 +73,6 @@ export class PlannedFaults {
     this.#after(fault.forMs, () => {
       if (node.generation === generation) node.resume();
     });
-  }
-
-  /** Returns the scheduled target or, if it is not running, the next node that the rule allows. */
-  #targetOf({ kind, robot, rule: index }: RuleFault): FaultTarget | undefined {
-    const rule = this.#faults.injector.plan.rules[index]!;
-    const names: readonly string[] | undefined = "robots" in rule ? rule.robots : undefined;
-    // A power cut is scheduled once for every node.
-    const others =
-      kind === "power-cut" ? [] : [...this.#nodes.slice(robot + 1), ...this.#nodes.slice(0, robot)];
-    return [this.#nodes[robot]!, ...others].find(
-      (node) =>
-        (names?.includes(node.host.name) ?? true) &&
-        (kind === "pause" ? node.isRunning : node.hasProcess),
-    );
   }
 
   #crash(node: FaultTarget, fault: RuleFault): void {

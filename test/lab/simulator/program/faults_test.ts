@@ -266,3 +266,18 @@ test("keeps the planned outage of a host whose write it interrupts", async () =>
   expect(Math.max(...outagesMs)).toBeGreaterThan(1200);
   expect(Math.max(...outagesMs)).toBeLessThan(2200);
 });
+
+test.each<Rule>([
+  { kind: "crash", everyMs: 200, downMs: 1 },
+  { kind: "pause", everyMs: 200, forMs: 1 },
+])("skips a $kind whose target is down, instead of moving it to another host", async (rule) => {
+  const firedWithout = async (...down: string[]): Promise<number> => {
+    const { faultsFired } = await simulate({ out: false }, async (sim) => {
+      await startHosts(sim);
+      for (const host of down) sim.crash(host);
+      await inject(sim, { ...rule, robots: ["a", "b"] } as Rule);
+    });
+    return faultsFired[rule.kind]!;
+  };
+  expect((await firedWithout("a")) + (await firedWithout("b"))).toBe(await firedWithout());
+});
