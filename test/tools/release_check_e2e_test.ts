@@ -24,6 +24,7 @@ function start(args: readonly string[], gate = "#!/bin/sh") {
     "bin/npm": '#!/bin/sh\necho "npm has PID $$"; exec sleep 600',
     "test/docker/check.sh": "#!/bin/sh",
     "bin/hearsay.mjs": PRINT_CALL,
+    "test/simulation/main.ts": PRINT_CALL,
     "node_modules/vitest/vitest.mjs": PRINT_CALL,
     "test/e2e/gate_only_test.ts": "",
     "test/e2e/failover_test.ts": LONG_TEST,
@@ -43,7 +44,7 @@ function start(args: readonly string[], gate = "#!/bin/sh") {
   return { child, finished, output: () => output };
 }
 
-const callOf = (output: string) => /^called: sim .* --duration .*/m.exec(output)![0];
+const callOf = (output: string) => /^called: .* --duration .*/m.exec(output)![0];
 
 describe.skipIf(process.platform === "win32")("the release check", () => {
   test("runs each file with long tests once, and continues after a failed step", async () => {
