@@ -19,7 +19,7 @@ const TARGET_PERCENT = 90;
 
 /** Maps each row of the report to the files that it covers. */
 const COMPONENTS = {
-  mesh: "mesh/{*.ts,{collections,discovery,expiry,membership,monitoring,replication}/*.ts}",
+  mesh: "mesh/{*.ts,{base,collections,discovery,expiry,membership,messaging,monitoring,node,replication}/*.ts}",
   "mesh/dots": "mesh/dots/*.ts",
   "lib/storage": "lib/storage/*.ts",
   "mesh/transport/{datagrams,udp}": "mesh/transport/{datagrams,udp}/*.ts",
