@@ -55,10 +55,10 @@ test("an observer receives events for the writes, messages, joins and failures o
     await sim.until(() => saw("a", "wrote", "message") && saw("b", "merged", "message"));
     await sim.until(() => saw("a", "merged", "votes"));
     const sent = new Set(
-      events.flatMap(({ kind, messageIds }) => (kind === "sent" ? messageIds! : [])),
+      events.flatMap(({ kind, messageIds }) => (kind === "sent" ? messageIds : [])),
     );
     const received = events.filter(({ kind }) => kind === "received");
-    expect(received.some(({ messageIds }) => messageIds!.some((id) => sent.has(id)))).toBe(true);
+    expect(received.some(({ messageIds }) => messageIds.some((id) => sent.has(id)))).toBe(true);
     const latest = (id: string) => events.findLast((each) => each.node === id && each.state);
     await sim.until(() => latest("a")!.known === latest("b")!.known);
     const c = await sim.open("c", { keys, seeds: ["b"] });

@@ -201,7 +201,7 @@ const BROKEN_GUARANTEES: readonly Mutant[] = [
   {
     name: "reconnects-to-any-node",
     file: "mesh/node/mesh_core.ts",
-    find: "this.#transport.reconnect!(id as RobotId, at)",
+    find: "this.#transport.reconnect!(id as NodeId, at)",
     replace: "this.#transport.connect!(at)",
     description: "adopts any node that responds at a dead member's address",
   },
