@@ -40,7 +40,8 @@ async function runConnection(
 ): Promise<void> {
   const { hostname, port } = new URL(url);
   const socket = connect(Number(port), hostname);
-  let [sent, answered] = [0, 0];
+  let sent = 0;
+  let answered = 0;
   const send = (): void => {
     let text = "";
     for (; sent < count && sent < answered + PIPELINE_DEPTH; sent++) text += requestOf(sent);

@@ -43,6 +43,7 @@ export const rateLimit: Benchmark = {
 
 function rowOf(label: string, admitted: readonly number[]): Row {
   const ratios = admitted.map((count) => count / LIMIT);
-  const [ours, baseline] = [`${median(admitted)} admitted`, `limit of ${LIMIT}`];
+  const ours = `${median(admitted)} admitted`;
+  const baseline = `limit of ${LIMIT}`;
   return { label, ours, baseline, value: median(ratios), range: range(ratios) };
 }

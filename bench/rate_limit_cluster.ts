@@ -57,7 +57,8 @@ export class RateLimitCluster {
   /** Sends requests round-robin until every server has refused one. Returns the number admitted. */
   async exhaust(client: string, concurrency: number): Promise<number> {
     const refusing = new Set<number>();
-    let [sent, admitted] = [0, 0];
+    let sent = 0;
+    let admitted = 0;
     const sendRequests = async (): Promise<void> => {
       while (refusing.size < SERVERS) {
         const server = sent++ % SERVERS;

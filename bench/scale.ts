@@ -133,7 +133,8 @@ function tickRows({ ticks: { oneProcess, processEach, smallest, largest } }: Sca
 }
 
 function heapRow({ heap, ticks }: ScaleResults): Row {
-  const [previous, last] = [heap.at(-2)!, heap.at(-1)!];
+  const previous = heap.at(-2)!;
+  const last = heap.at(-1)!;
   return {
     label: `heap per robot after ${Math.round(last.atMs / 1000)} s, ${figure(ticks.largest.robots)} robots`,
     ours: `${figure(last.bytesPerRobot / 1000)} kB`,

@@ -37,7 +37,8 @@ function openHono(): Promise<ScoresReply> {
   for (let i = 0; i < players; i++) scores.set(`player${i}`, i);
   const app = new Hono();
   app.get("/update", (c) => {
-    const [id = "", score = ""] = [c.req.query("playerId"), c.req.query("score")];
+    const id = c.req.query("playerId") ?? "";
+    const score = c.req.query("score") ?? "";
     scores.set(id, Number(score));
     return c.json({ [id]: { score: scores.get(id) } });
   });

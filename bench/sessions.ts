@@ -26,7 +26,8 @@ export const sessions: Benchmark = {
   description: "express-session on three servers, against connect-redis",
   async run({ redisUrl, quick, progress }) {
     const { races, logins, requests, rounds } = quick ? QUICK_PLAN : FULL_PLAN;
-    const [mesh, redis] = [new SessionCluster(), new SessionCluster({ redisUrl })];
+    const mesh = new SessionCluster();
+    const redis = new SessionCluster({ redisUrl });
     const lossy = new SessionCluster({ loss: 0.1 });
     const clusters = { mesh, "mesh at 10% loss": lossy, [BASELINE]: redis };
     try {
@@ -39,7 +40,8 @@ export const sessions: Benchmark = {
       progress("logins");
       const lossyMs = (await logIn(lossy, 2 * races)).latenciesMs;
       await lossy.stop();
-      const [ours, theirs] = [await logIn(mesh, logins), await logIn(redis, logins)];
+      const ours = await logIn(mesh, logins);
+      const theirs = await logIn(redis, logins);
       progress("reads");
       const readRow = async (label: string, path: string, target?: Target): Promise<Row> => {
         const rates = await interleave(rounds, {
@@ -93,7 +95,8 @@ async function logIn(
   cluster: SessionCluster,
   count: number,
 ): Promise<{ cookies: string[]; latenciesMs: number[] }> {
-  const [cookies, latenciesMs]: [string[], number[]] = [[], []];
+  const cookies: string[] = [];
+  const latenciesMs: number[] = [];
   for (let user = 0; user < count; user++) {
     const startMs = performance.now();
     const response = await fetch(`${cluster.urls[user % SERVERS]}/set-role/admin`);

@@ -30,7 +30,8 @@ export async function collectResult(
     config: { secret },
     directory,
   } = context;
-  const [problems, warnings]: [string[], string[]] = [[], []];
+  const problems: string[] = [];
+  const warnings: string[] = [];
   // `problemsOf` reports a winner with the wrong digest.
   if (written.sha256 !== secret.sha256) return { problems, warnings };
   const own = join(directory.path, RESULT_FILE);

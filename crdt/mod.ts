@@ -7,7 +7,8 @@
  * ```ts
  * import { GSet, MemoryNetwork, replicate } from "./mod.ts";
  * const network = new MemoryNetwork();
- * const [local, remote] = [new GSet(), new GSet()];
+ * const local = new GSet();
+ * const remote = new GSet();
  * const a = replicate(local, network.transport("a"), ["b"]);
  * const b = replicate(remote, network.transport("b"), ["a"], {
  *   async changed() {

@@ -131,7 +131,8 @@ function hasLongNumber(text: string): boolean {
   if (text.charCodeAt(0) === 0x22) return false;
   for (let at = UNSAFE_INTEGER_DIGITS - 1; at < text.length; at += UNSAFE_INTEGER_DIGITS) {
     if (!isDigit(text, at)) continue;
-    let [first, last] = [at, at];
+    let first = at;
+    let last = at;
     while (isDigit(text, first - 1)) first -= 1;
     while (isDigit(text, last + 1)) last += 1;
     if (last - first + 1 >= UNSAFE_INTEGER_DIGITS) return true;

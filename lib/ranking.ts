@@ -186,7 +186,8 @@ export class Ranking<T> {
 
 /** Returns the first index that satisfies the monotonic `predicate`, or `length` if none does. */
 function binarySearch(length: number, predicate: (index: number) => boolean): number {
-  let [from, to] = [0, length];
+  let from = 0;
+  let to = length;
   while (from < to) {
     const middle = (from + to) >>> 1;
     if (predicate(middle)) to = middle;

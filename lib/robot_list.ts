@@ -27,7 +27,8 @@ export function parseRange(name: string): RobotRange | undefined {
   const number = numberOf(name);
   if (number > 0) return Number.isSafeInteger(number) ? { first: number, last: number } : undefined;
   const match = RANGE.exec(name);
-  const [first, last] = [Number(match?.[1]), Number(match?.[2])];
+  const first = Number(match?.[1]);
+  const last = Number(match?.[2]);
   return first < last ? { first, last } : undefined;
 }
 
@@ -39,9 +40,11 @@ export function rangeName(first: number, last: number): RobotId {
 /** Returns the robot or range that two robots or ranges have in common, if any. */
 export function overlapOf(name: string, other: string): RobotId | undefined {
   if (name === other) return name as RobotId;
-  const [a, b] = [parseRange(name), parseRange(other)];
+  const a = parseRange(name);
+  const b = parseRange(other);
   if (a === undefined || b === undefined) return undefined;
-  const [first, last] = [Math.max(a.first, b.first), Math.min(a.last, b.last)];
+  const first = Math.max(a.first, b.first);
+  const last = Math.min(a.last, b.last);
   return first <= last ? rangeName(first, last) : undefined;
 }
 
@@ -64,7 +67,8 @@ export class RobotRanges implements RobotList<RobotId> {
   constructor(names: Iterable<string>) {
     for (const name of names) {
       const { first = 0, last = 0 } = parseRange(name) ?? {};
-      const [index, previous] = [this.length, this.#ranges.at(-1)];
+      const index = this.length;
+      const previous = this.#ranges.at(-1);
       if (first === last) {
         this.#names.set(index, name);
         this.#indexes.set(name, index);

@@ -26,7 +26,8 @@ function generate(directory: string): void {
  * does without `Long`, the 64-bit integer type of protobufjs.
  */
 function generateModule(directory: string, name: string, files: readonly string[]): void {
-  const [code, types] = [join(directory, `${name}.js`), join(directory, `${name}.d.ts`)];
+  const code = join(directory, `${name}.js`);
+  const types = join(directory, `${name}.d.ts`);
   const sources = files.map((file) => join("proto", `${file}.proto`));
   const omitted = ["create", "convert", "verify", "delimited", "typeurl", "service", "beautify"];
   // Modules with the same root would overwrite each other's messages.

@@ -104,7 +104,9 @@ function updateRow(target: HTMLTableRowElement, row: ChatRow, layout: Layout): v
 
 /** Follows the latest message, and pauses the table while the reader has scrolled up. */
 function followChat(): void {
-  const [transcript, latest, summary] = [find("#transcript"), find("#latest"), find("#summary")];
+  const transcript = find("#transcript");
+  const latest = find("#latest");
+  const summary = find("#summary");
   const timelines = new Timelines();
   let snapshot: ChatSnapshot | undefined;
   let isFollowing = true;

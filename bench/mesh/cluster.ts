@@ -157,7 +157,8 @@ export class Cluster {
 
   async measure(action: () => Promise<unknown>): Promise<Usage> {
     const cpuBeforeMs = sum(await this.callAll("cpuMs"));
-    const [startMs, bytesBefore] = [machineNowMs(), this.network.sentBytes()];
+    const startMs = machineNowMs();
+    const bytesBefore = this.network.sentBytes();
     await action();
     return {
       elapsedMs: machineNowMs() - startMs,

@@ -149,7 +149,8 @@ async function measureStep(cluster: Cluster, action: () => Promise<unknown>): Pr
 }
 
 function rowsOf(count: number, costsOf: (name: Contender) => Costs): Row[] {
-  const [mesh, yjs] = [costsOf("mesh"), costsOf("Yjs")];
+  const mesh = costsOf("mesh");
+  const yjs = costsOf("Yjs");
   const size = `${figure(count)} keys`;
   const joinCpu = (name: Contender): number => costsOf(name).join.cpuS;
   const heap = (name: Contender): number => costsOf(name).heapBytes / count;

@@ -21,7 +21,8 @@ export function compare(
   [name, baseline]: readonly [name: string, samples: Samples],
   target?: Target,
 ): Row {
-  const [ours, theirs] = [[mesh].flat(), [baseline].flat()];
+  const ours = [mesh].flat();
+  const theirs = [baseline].flat();
   const { value, range } = ratio(ours, theirs);
   return {
     label,

@@ -229,7 +229,8 @@ class Prompt {
     const [winner, ...others] = this.#mesh.map("").siblings(key);
     const lost = others.find(({ origin }) => origin === this.#mesh.id);
     if (winner === undefined || lost === undefined) return;
-    const [value, lostValue] = [formatValue(winner.value), formatValue(lost.value)];
+    const value = formatValue(winner.value);
+    const lostValue = formatValue(lost.value);
     if (value === lostValue) return;
     const { origin } = winner;
     this.#print([`conflict: ${formatKey(key)} = ${value} (${origin}) replaced your ${lostValue}`], {

@@ -67,7 +67,8 @@ export async function saveFailure<S extends Scenario>(
     onSmaller(smaller) {
       best = smaller;
       const note = `shrunk to ${target.describeSize(best.scenario)}`;
-      const [done, total] = [best.attempts, shrinker.attemptsMax];
+      const done = best.attempts;
+      const total = shrinker.attemptsMax;
       progress.show({ done, total, elapsedMs: elapsedMs(), noun: "attempt", note });
     },
   });

@@ -80,7 +80,8 @@ export function activityOf(pid: number): ProcessActivity {
     const stat = readFileSync(`/proc/${pid}/task/${pid}/stat`, "utf8");
     // The fields follow the command name, which may itself contain spaces and parentheses.
     const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
-    const [userTicks, systemTicks] = [Number(fields[11]), Number(fields[12])];
+    const userTicks = Number(fields[11]);
+    const systemTicks = Number(fields[12]);
     return { state: fields[0]!, cpuMs: (userTicks + systemTicks) * CLOCK_TICK_MS };
   } catch {
     return { loadPerCore: loadavg()[0]! / availableParallelism() };

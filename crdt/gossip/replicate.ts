@@ -32,7 +32,8 @@ export interface ReplicateOptions extends Omit<GossipOptions, "isPersistent"> {
  * import { MemoryNetwork } from "../../lib/transport/memory_network.ts";
  * import { replicate } from "./replicate.ts";
  * const network = new MemoryNetwork();
- * const [local, remote] = [new GSet(), new GSet()];
+ * const local = new GSet();
+ * const remote = new GSet();
  * const a = replicate(local, network.transport("a"), ["b"]);
  * const b = replicate(remote, network.transport("b"), ["a"], {
  *   async changed() {

@@ -123,7 +123,8 @@ export class EntryIndex implements EntryWatcher {
   changed(key: string, before: Uint8Array | undefined, after: Uint8Array | undefined): void {
     // Hash the old and new entries before notifying watchers. `before` and `after` are views of a
     // shared buffer, which is overwritten if a watcher reads an entry.
-    const [oldId, newId] = [before && entryId(before), after && entryId(after)];
+    const oldId = before && entryId(before);
+    const newId = after && entryId(after);
     if (oldId !== undefined) this.#remove(key, oldId);
     if (newId !== undefined) this.#insert(key, newId, after!.length);
   }

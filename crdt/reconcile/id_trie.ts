@@ -138,7 +138,9 @@ export class IdTrie implements SlotWatcher {
    */
   #sumBelow(id: EntryId): IdSum {
     const nodes = this.#nodes;
-    let [count, high, low] = [0, 0, 0];
+    let count = 0;
+    let high = 0;
+    let low = 0;
     const add = (node: number): void => {
       const at = node * NODE_SIZE;
       count += nodes[at + COUNT_OFFSET]!;

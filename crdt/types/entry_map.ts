@@ -136,7 +136,8 @@ export abstract class EntryMap<V> implements Entries {
     if (before !== undefined) this.#write(writer, key, before);
     const { length } = writer;
     if (after !== undefined) this.#write(writer, key, after);
-    const [oldBytes, newBytes] = [writer.view(0, length), writer.view(length)];
+    const oldBytes = writer.view(0, length);
+    const newBytes = writer.view(length);
     if (equalBytes(oldBytes, newBytes)) return;
     this.#watcher.changed(
       key,

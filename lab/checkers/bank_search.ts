@@ -53,7 +53,7 @@ export function searchBank(
   stepsMax: number = STEPS_MAX,
 ): { readonly valid: Verdict; readonly furthest: BankProgress } {
   // Enough indeterminate transfers explain almost anything, so first allow few between two reads.
-  for (let [indeterminateMax, steps] = [1, stepsMax]; ; indeterminateMax *= 2) {
+  for (let indeterminateMax = 1, steps = stepsMax; ; indeterminateMax *= 2) {
     const search = new BankSearch(operations, indeterminateMax, steps);
     const isFound = search.run();
     const { furthest, isExhaustive } = search;

@@ -284,7 +284,8 @@ function sumOf(counts: Counts): number {
 
 /** Returns the lowest and the highest sum of any selection of the adds. */
 function boundsOf(counts: Counts): [low: number, high: number] {
-  let [low, high] = [0, 0];
+  let low = 0;
+  let high = 0;
   for (const [delta, count] of counts) {
     if (delta < 0) low += delta * count;
     else high += delta * count;

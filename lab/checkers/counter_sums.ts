@@ -52,7 +52,8 @@ export class SubsetSums {
 
   /** Given an impossible counter value, returns the nearest possible values below and above it. */
   around(value: number): number[] {
-    const [floor, ceiling] = [Math.floor(value / this.#unit), Math.ceil(value / this.#unit)];
+    const floor = Math.floor(value / this.#unit);
+    const ceiling = Math.ceil(value / this.#unit);
     const at = this.#firstNotBelow(floor);
     const below = (this.ranges[at]?.[0] ?? Infinity) <= floor ? floor : this.ranges[at - 1]?.[1];
     const next = this.ranges[this.#firstNotBelow(ceiling)];
@@ -61,7 +62,8 @@ export class SubsetSums {
   }
 
   #firstNotBelow(value: number): number {
-    let [low, high] = [0, this.ranges.length];
+    let low = 0;
+    let high = this.ranges.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (this.ranges[middle]![1] < value) low = middle + 1;
@@ -79,7 +81,8 @@ export function greatestCommonDivisor(a: number, b: number): number {
 /** Merges two sorted range lists, coalescing overlapping and adjacent ranges. */
 function mergeRanges(left: readonly Range[], right: readonly Range[]): Range[] {
   const all: [number, number][] = [];
-  let [l, r] = [0, 0];
+  let l = 0;
+  let r = 0;
   while (l < left.length || r < right.length) {
     const fromLeft = r >= right.length || (l < left.length && left[l]![0] <= right[r]![0]);
     const [low, high] = fromLeft ? left[l++]! : right[r++]!;

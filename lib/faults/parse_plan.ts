@@ -90,7 +90,8 @@ function parseRule(path: string, input: unknown): Rule {
   checkFieldNames(path, input, ["kind", ...names]);
   const values: Record<string, unknown> = { kind };
   for (const name of names) {
-    const [field, value] = [fields[name]!, input[name]];
+    const field = fields[name]!;
+    const value = input[name];
     if (value !== undefined || !field.optional)
       values[name] = parseField(`${path}.${name}`, value, field);
   }

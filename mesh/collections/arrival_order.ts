@@ -43,7 +43,8 @@ export class ArrivalOrder {
       const id = this.#initialAt(index);
       if (!this.#removed.has(id)) return { id, position: index + 1 };
     }
-    let [low, high] = [0, this.#later.length];
+    let low = 0;
+    let high = this.#later.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (this.#later[middle]!.position > position) high = middle;

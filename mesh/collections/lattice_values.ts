@@ -57,7 +57,8 @@ export class LatticeValues<V extends JsonInput> implements MergedValues<V> {
         : siblings
             .filter(({ expiry, writer }) => expiry && writer === this.#store.writer)
             .slice(0, 1);
-    const [current, added] = [this.#mergeSiblings(replaced), this.#lattice.copy(value)];
+    const current = this.#mergeSiblings(replaced);
+    const added = this.#lattice.copy(value);
     // Serialize first, because the merge function may modify its arguments.
     const before = serialize(current);
     const merged = current === undefined ? added : this.#lattice.merge(current, added);

@@ -31,7 +31,8 @@ export class MeshSet<V extends JsonInput = Json> {
     this.#changes = collection.createEmitter();
     collection.watchers.push((changes) => {
       for (const { key, before, after, origin } of changes) {
-        const [wasPresent, isPresent] = [before.length > 0, after.length > 0];
+        const wasPresent = before.length > 0;
+        const isPresent = after.length > 0;
         const value = wasPresent === isPresent ? undefined : decodeValue(key);
         if (value !== undefined) this.#changes.emit(value as V, isPresent, origin);
       }

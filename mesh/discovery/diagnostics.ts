@@ -63,7 +63,8 @@ export class Diagnostics {
     const previous = this.#seedMessages;
     this.#seedMessages = new Map();
     for (const seed of seeds) {
-      const [before, message] = [previous.get(seed.address), describeSeed(seed)];
+      const before = previous.get(seed.address);
+      const message = describeSeed(seed);
       this.#seedMessages.set(seed.address, message ?? before);
       if (message !== undefined && message !== before) this.#reportSeed(seed, message);
     }

@@ -187,7 +187,9 @@ export class DeltaDecoder {
   add(page: Uint8Array): boolean {
     const reader = new ByteReader(page);
     while (reader.remaining > 0) {
-      const [writer, requires, seq] = [readName(reader), reader.number(), reader.number()];
+      const writer = readName(reader);
+      const requires = reader.number();
+      const seq = reader.number();
       const section = this.#sections.get(writer) ?? {
         writer,
         requires,

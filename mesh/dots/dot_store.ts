@@ -48,7 +48,8 @@ export interface WriteOptions {
  * @example
  * ```ts
  * import { DotStore } from "./dot_store.ts";
- * const [a, b] = [new DotStore("a1"), new DotStore("b1")];
+ * const a = new DotStore("a1");
+ * const b = new DotStore("b1");
  * a.set("x", "hello", { era: 0, wallMs: 1, counter: 0, node: "a" });
  * const write = a.commit();
  * b.merge(write);

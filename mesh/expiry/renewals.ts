@@ -122,7 +122,8 @@ export class Renewals {
   apply(): void {
     if (this.#changed.size === 0) return;
     for (const key of this.#changed) {
-      const [entries, target] = [this.#store.index.get(key), this.#targetOf(key)];
+      const entries = this.#store.index.get(key);
+      const target = this.#targetOf(key);
       if (target === undefined && entries.length > 0) {
         this.#orphans.set(key, 0);
         continue;

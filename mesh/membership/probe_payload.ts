@@ -32,7 +32,9 @@ export function encodeProbePayload({ time, digest, roster, attachment }: ProbePa
 /** Decodes a probe payload, or returns `undefined` if it is malformed. */
 export function decodeProbePayload(bytes: Uint8Array): ProbePayload | undefined {
   const reader = new ByteReader(bytes);
-  const [time, digest, roster] = [readTime(reader), reader.number(), reader.fixed()];
+  const time = readTime(reader);
+  const digest = reader.number();
+  const roster = reader.fixed();
   const attachment = reader.remaining > 0 ? reader.raw(reader.remaining) : undefined;
   const payload = { time, digest, roster, attachment };
   return reader.end ? payload : undefined;
@@ -47,7 +49,9 @@ function writeTime(writer: ByteWriter, time: MeshTime): void {
 }
 
 function readTime(reader: ByteReader): MeshTime {
-  const [nowMs, epochAndFlag, ageMs] = [reader.number(), reader.number(), reader.number()];
+  const nowMs = reader.number();
+  const epochAndFlag = reader.number();
+  const ageMs = reader.number();
   return {
     nowMs,
     epoch: Math.floor(epochAndFlag / 2),

@@ -76,7 +76,8 @@ export class Suspicions {
    * chance, so it is contacted before it can be declared dead.
    */
   get overdue(): string[] {
-    const [nowMs, minTimeoutMs] = [this.#environment.nowMs(), this.#minTimeoutMs()];
+    const nowMs = this.#environment.nowMs();
+    const minTimeoutMs = this.#minTimeoutMs();
     const isOverdue = ({ sinceMs, graceEndMs, hadLastChance }: SuspicionTimer): boolean =>
       nowMs - sinceMs >= GOSSIP_FRACTION * minTimeoutMs &&
       (!hadLastChance || nowMs < Math.max(sinceMs + minTimeoutMs, graceEndMs));

@@ -80,10 +80,15 @@ export function encodeMessageFrame(frame: MessageFrame): Uint8Array {
 /** Decodes a frame, or returns `undefined` if it is malformed or corrupted. */
 export function decodeMessageFrame(bytes: Uint8Array): MessageFrame | undefined {
   const reader = new ByteReader(bytes);
-  const [flags, sender] = [reader.number(), readMember(reader)];
-  const [toGeneration, toIncarnation] = [reader.number(), reader.number()];
-  const [start, offset, index] = [reader.number(), reader.number(), reader.number()];
-  const [content, checksum] = [reader.bytes(), reader.fixed()];
+  const flags = reader.number();
+  const sender = readMember(reader);
+  const toGeneration = reader.number();
+  const toIncarnation = reader.number();
+  const start = reader.number();
+  const offset = reader.number();
+  const index = reader.number();
+  const content = reader.bytes();
+  const checksum = reader.fixed();
   const isValid =
     reader.end &&
     flags <= ACK &&

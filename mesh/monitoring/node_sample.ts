@@ -82,11 +82,15 @@ export function writeSample(
 
 /** Decodes a sample. If it is invalid, `reader` is marked as failed. */
 export function readSample(reader: ByteReader): NodeSample {
-  const [id, digest, versions] = [reader.text(), reader.number(), readVersions(reader)];
+  const id = reader.text();
+  const digest = reader.number();
+  const versions = readVersions(reader);
   const members = countByStatus([]);
   for (const status of MEMBER_STATUSES) members[status] = reader.number();
-  const [keys, tombstones] = [reader.number(), reader.number()];
-  const [lagSumMs, lagCount] = [reader.number(), reader.number()];
+  const keys = reader.number();
+  const tombstones = reader.number();
+  const lagSumMs = reader.number();
+  const lagCount = reader.number();
   const peerBacklogBytes = reader.number();
   const counters: Partial<Record<ScalarMetric, number>> = {};
   for (const field of OPTIONAL_COUNTERS) {

@@ -36,7 +36,9 @@ export interface OtherVersionMessage {
 /** Recognizes a membership message of another protocol version. */
 export function decodeOtherVersion(message: Uint8Array): OtherVersionMessage | undefined {
   const reader = new ByteReader(message);
-  const [type, kind, from] = [reader.fixed(1), reader.number(), reader.text()];
+  const type = reader.fixed(1);
+  const kind = reader.number();
+  const from = reader.text();
   if (type === MEMBERSHIP || type % TYPE_COUNT !== MEMBERSHIP % TYPE_COUNT) return undefined;
   if (!reader.ok || !isNodeId(from)) return undefined;
   // Messages had no version before version 3.

@@ -105,9 +105,12 @@ export function decodeFrame(bytes: Uint8Array): Frame | undefined {
   const reader = new ByteReader(bytes);
   const type = FRAME_TYPES[reader.number()];
   const from = reader.text();
-  const [generation, seq, index] = [reader.fixed(), reader.number(), reader.number()];
+  const generation = reader.fixed();
+  const seq = reader.number();
+  const index = reader.number();
   const header = readHeader(reader);
-  const [page, checksum] = [reader.bytes(), reader.fixed()];
+  const page = reader.bytes();
+  const checksum = reader.fixed();
   if (!reader.end || type === undefined || header === undefined || !isNodeId(from))
     return undefined;
   if (checksum !== checksumOf(bytes, bytes.length - CHECKSUM_BYTES)) return undefined;
@@ -137,6 +140,7 @@ function readHeader(reader: ByteReader): Header | undefined {
   const requestId = reader.number();
   if (kind !== "pullReply") return kind && { kind, requestId };
   const phase = JOIN_PHASES[reader.number()];
-  const [hasData, roster] = [reader.number() === 1, reader.fixed()];
+  const hasData = reader.number() === 1;
+  const roster = reader.fixed();
   return phase && { kind, requestId, status: { phase, hasData, roster } };
 }

@@ -487,7 +487,8 @@ export class Replicator {
   }
 
   #dropTombstonesIfIdle(): void {
-    const [{ digest }, nowMs] = [this.#replica, this.#options.environment.nowMs()];
+    const { digest } = this.#replica;
+    const nowMs = this.#options.environment.nowMs();
     if (digest !== this.#unchanged.digest) this.#unchanged = { digest, sinceMs: nowMs };
     else if (nowMs - this.#unchanged.sinceMs > TOMBSTONE_IDLE_MS) this.#replica.dropTombstones();
   }

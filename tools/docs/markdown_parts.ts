@@ -23,7 +23,8 @@ function formatRow(cells: readonly string[]): string {
 export function replaceGeneratedSection(page: string, command: string, text: string): string {
   const begin = `<!-- begin: made by ${command} -->`;
   const end = `<!-- end: made by ${command} -->`;
-  const [from, to] = [page.indexOf(begin), page.indexOf(end)];
+  const from = page.indexOf(begin);
+  const to = page.indexOf(end);
   if (from < 0 || to < from) {
     throw new Error(`cannot update tables: missing marker "${begin}" or "${end}"`);
   }

@@ -71,7 +71,8 @@ await Promise.all([
 
 const snapshots: { rows: Cell[][]; atMs: number }[] = [];
 const captureTimer = setInterval(() => {
-  const [left, right] = [alice.readScreen(), bob.readScreen()];
+  const left = alice.readScreen();
+  const right = bob.readScreen();
   const rows = left.map((row, i) => [...row, SPACE, LINE, ...right[i]!]);
   const isSame = JSON.stringify(rows) === JSON.stringify(snapshots.at(-1)?.rows);
   if (!isSame) snapshots.push({ rows, atMs: performance.now() });

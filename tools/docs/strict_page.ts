@@ -83,7 +83,8 @@ function rowOf(file: string, title: string, check: Checker): string[] {
   const counts = new Map<string, number>();
   const strictOnly = new Set<string>();
   for (const { history } of cases) {
-    const [compat, strict] = [check(history, "compat"), check(history, "strict")];
+    const compat = check(history, "compat");
+    const strict = check(history, "strict");
     if (compat.valid === strict.valid) continue;
     const change = `${verdictOf(compat.valid)} → ${verdictOf(strict.valid)}`;
     counts.set(change, (counts.get(change) ?? 0) + 1);

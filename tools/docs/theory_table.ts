@@ -144,7 +144,8 @@ function wordsTable({ wordRobots }: Plan, results: TrialResults): string {
       const trial = { ...singleRumorTrial(timing, wordRobots, "push-pull", NO_LOSS), words };
       return results.get(trialKey(trial))!;
     };
-    const [synchronous, asynchronous] = [resultOf("synchronous"), resultOf("asynchronous")];
+    const synchronous = resultOf("synchronous");
+    const asynchronous = resultOf("asynchronous");
     return [
       String(words),
       String(synchronous.rounds),

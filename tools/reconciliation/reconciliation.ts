@@ -149,7 +149,8 @@ function reconcile(a: Reconcilable, b: Reconcilable, name: StrategyName): Traffi
 }
 
 function haveConverged(a: Reconcilable, b: Reconcilable): boolean {
-  const [left, right] = [a.index, b.index];
+  const left = a.index;
+  const right = b.index;
   return (
     left.count === right.count &&
     left.digest.high === right.digest.high &&

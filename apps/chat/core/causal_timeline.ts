@@ -20,7 +20,8 @@ export function compareEvents(a: ChatEvent, b: ChatEvent): number {
 /** Orders one author's events. If the author reused a sequence number, the content decides. */
 export function compareSeq(a: ChatEvent, b: ChatEvent): number {
   if (a === b || a.seq !== b.seq) return a.seq - b.seq;
-  const [first, second] = [signedText(a), signedText(b)];
+  const first = signedText(a);
+  const second = signedText(b);
   return first === second ? 0 : first < second ? -1 : 1;
 }
 
@@ -41,7 +42,8 @@ export function lowerBound(
 ): number {
   const last = events.at(-1);
   if (last === undefined || compare(last, event) < 0) return events.length;
-  let [low, high] = [0, events.length];
+  let low = 0;
+  let high = events.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (compare(events[middle]!, event) < 0) low = middle + 1;

@@ -53,7 +53,9 @@ export function decodeHoldings(bytes: Uint8Array): Holdings {
   const reader = new ByteReader(bytes);
   const holdings = new Map<number, Holding>();
   while (reader.remaining > 0) {
-    const [author, upTo, more] = [reader.fixed() | 0, reader.number(), reader.number()];
+    const author = reader.fixed() | 0;
+    const upTo = reader.number();
+    const more = reader.number();
     holdings.set(author, { upTo, last: upTo + more });
   }
   return reader.end ? holdings : new Map();

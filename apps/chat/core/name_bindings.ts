@@ -36,7 +36,8 @@ export class NameBindings {
   /** Records the name that an event claims, if any. */
   observe(event: ChatEvent): void {
     if (!("name" in event)) return;
-    const [skeleton, id] = [skeletonOf(event.name), nodeOf(event.author)];
+    const skeleton = skeletonOf(event.name);
+    const id = nodeOf(event.author);
     if (this.#owners.has(skeleton) || this.#contested.has(skeleton)) return;
     const candidate = this.#candidates.get(skeleton);
     if (candidate === undefined) {

@@ -209,7 +209,8 @@ function nameOf(block: number): string {
 }
 
 function settleRequests(requests: readonly Request[], { offsets, committed }: Outcome): void {
-  let [records, commits] = [0, 0];
+  let records = 0;
+  let commits = 0;
   for (const { record, settle } of requests)
     settle(record === undefined ? Number(committed[commits++]) : offsets[records++]!);
 }

@@ -87,7 +87,8 @@ export class KeyLogs {
 
 /** Returns the index of the first record at or above `offset`. */
 function lowerBound(log: readonly LogPosition[], offset: number): number {
-  let [low, high] = [0, log.length];
+  let low = 0;
+  let high = log.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (log[middle]![0] < offset) low = middle + 1;

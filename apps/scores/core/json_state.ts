@@ -91,7 +91,8 @@ export function* parseState(text: string): Generator<void, ParsedState | undefin
  */
 function sliceEnd(fields: string, start: number): number | undefined {
   if (fields.length - start <= SLICE_LENGTH) return fields.length;
-  let [depth, isInString] = [0, false];
+  let depth = 0;
+  let isInString = false;
   let end: number | undefined;
   for (let at = start; at <= start + SLICE_LENGTH; at++) {
     const character = fields[at];

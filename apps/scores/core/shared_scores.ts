@@ -127,7 +127,8 @@ function sums(mesh: Mesh): SharedScores {
   const map = mesh.map("sums", { merge: "sum" });
   const times = mesh.map<number>("times");
   const entry = (id: string): TimedScore | undefined => {
-    const [sum, atMs] = [map.get(id), times.get(id)];
+    const sum = map.get(id);
+    const atMs = times.get(id);
     if (sum === undefined) return undefined;
     // Forged contributions can add up to infinity, which JSON cannot represent.
     return { score: Number.isFinite(sum) ? sum : 0, atMs: isTimeField(atMs) ? atMs : 0, nanos: 0 };

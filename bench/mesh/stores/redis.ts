@@ -21,7 +21,8 @@ const BATCHES_IN_FLIGHT_MAX = 16;
 export const openRedis: OpenStore = async ({ seed }) => {
   const server = seed === undefined ? await startRedis() : undefined;
   const address = seed ?? server!.url;
-  const [client, subscriber] = [new Redis(address), new Redis(address)];
+  const client = new Redis(address);
+  const subscriber = new Redis(address);
   const mirror = new Map<string, unknown>();
   const inFlight: Promise<unknown>[] = [];
   let onChange: ((key: string) => void) | undefined;

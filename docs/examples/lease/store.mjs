@@ -1,7 +1,9 @@
 // Grants one-second leases on a counter. Each lease has a higher token than the one before.
 import { createServer } from "node:http";
 
-let [counter, token, expiresMs] = [0, 0, 0];
+let counter = 0;
+let token = 0;
+let expiresMs = 0;
 
 createServer((request, response) => {
   const { pathname, searchParams } = new URL(request.url, "http://store");

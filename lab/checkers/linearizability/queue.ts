@@ -33,7 +33,8 @@ export function fifoQueue(mode: CheckMode): StateModel<QueueState> {
     init: { items: [], head: 0, tail: 0 },
     identityOf: ({ items, head, tail }) => canonical(items.slice(head, tail)),
     describe({ items, head, tail }) {
-      const [gapStart, gapEnd] = [head + SHOWN_PER_END, tail - SHOWN_PER_END];
+      const gapStart = head + SHOWN_PER_END;
+      const gapEnd = tail - SHOWN_PER_END;
       if (gapEnd <= gapStart) return items.slice(head, tail);
       const gap = `… ${gapEnd - gapStart} more …`;
       return [...items.slice(head, gapStart), gap, ...items.slice(gapEnd, tail)];
@@ -100,7 +101,8 @@ function solve(operations: readonly Operation[]): Solution | undefined {
   const indeterminate = dequeues.filter(({ type }) => type === "info");
   const removals: Removal[] = [];
   const removed = new Set<Operation | undefined>();
-  let [oldest, unseenRemoved] = [0, 0];
+  let oldest = 0;
+  let unseenRemoved = 0;
 
   /** Removes an item, or observes an empty queue, if that is legal just after event `at`. */
   const tryRemove = (at: number, dequeue: Operation, enqueue: Operation | undefined): boolean => {
@@ -118,7 +120,8 @@ function solve(operations: readonly Operation[]): Solution | undefined {
     return !isInvented && tryRemove(at, dequeue, enqueue);
   };
   const tryIndeterminate = (at: number): void => {
-    const [dequeue, enqueue] = [indeterminate[unseenRemoved], unseen[unseenRemoved]];
+    const dequeue = indeterminate[unseenRemoved];
+    const enqueue = unseen[unseenRemoved];
     if (dequeue === undefined || enqueue === undefined || dequeue.invokedAt > at) return;
     if (tryRemove(at, dequeue, enqueue)) unseenRemoved += 1;
   };
@@ -164,7 +167,8 @@ function linearize(
   const queue = [...new Set([...removals.flatMap(({ enqueue }) => enqueue ?? []), ...completed])];
   const positions = new Map(queue.map((enqueue, position) => [enqueue, position]));
   const order: Operation[] = [];
-  let [placedCount, completedCount] = [0, 0];
+  let placedCount = 0;
+  let completedCount = 0;
   const place = (enqueue: Operation): void => {
     while (placedCount <= positions.get(enqueue)!) order.push(queue[placedCount++]!);
   };

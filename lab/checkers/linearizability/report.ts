@@ -177,7 +177,8 @@ export function reportOperation(operation: Operation): ReportedOperation {
 /** Describes an operation as `write 1`, `read 1`, `add 1 -> 3` or `cas [1,2] -> timeout`. */
 function describeOperation({ f, type, argument, value, error }: Operation): string {
   const format = f === "txn" ? formatSteps : formatValue;
-  const [input, output] = [toJson(argument), toJson(value)];
+  const input = toJson(argument);
+  const output = toJson(value);
   const call = input === null ? f : `${f} ${format(input)}`;
   if (type === "fail") return `${call} -> ${errorNameOf(error) ?? "failed"}`;
   if (type === "info") return call;

@@ -54,7 +54,8 @@ function entryWithLookahead(
     )
     .sort();
   const isPrefixOfResult = (text: string): boolean => {
-    let [low, high] = [0, results.length];
+    let low = 0;
+    let high = results.length;
     while (low < high) {
       const middle = (low + high) >> 1;
       if (results[middle]! < text) low = middle + 1;

@@ -22,7 +22,8 @@ export function findAborted(
 ): void {
   const writtenBy = version === NO_INDEX ? NO_INDEX : (writer[version] ?? NO_INDEX);
   if (writtenBy === NO_INDEX || outcome[writtenBy] !== FAIL) return;
-  const [key, value] = [keys[versions.keyOf[version]!]!, versions.values[version]!];
+  const key = keys[versions.keyOf[version]!]!;
+  const value = versions.values[version]!;
   findings.add("G1a", () => ({
     sentence: `T${reader} read ${formatValue(value)} from key ${formatValue(key)}, which T${writtenBy} wrote, but T${writtenBy} failed.`,
     transactions: [writtenBy, reader],
@@ -43,7 +44,8 @@ export function findIntermediate(
 ): void {
   const writtenBy = version === NO_INDEX ? NO_INDEX : (writer[version] ?? NO_INDEX);
   if (writtenBy === NO_INDEX || writtenBy === reader || overwritten[version] !== 1) return;
-  const [key, value] = [keys[versions.keyOf[version]!]!, versions.values[version]!];
+  const key = keys[versions.keyOf[version]!]!;
+  const value = versions.values[version]!;
   findings.add("G1b", () => ({
     sentence:
       `T${reader} read intermediate value ${formatValue(value)} of key ${formatValue(key)}, written by T${writtenBy}: ` +
@@ -81,7 +83,8 @@ export function findDuplicateWrites(
 ): boolean {
   const { writtenTwice, keys, versions, operations } = transactions;
   for (const [version, first, second] of writtenTwice) {
-    const [key, value] = [keys[versions.keyOf[version]!]!, versions.values[version]!];
+    const key = keys[versions.keyOf[version]!]!;
+    const value = versions.values[version]!;
     if (mode === "strict") {
       const reason = `${formatValue(value)} was already written to key ${formatValue(key)} at event ${operations[first]!.invokedAt}; each write of a key needs a unique value`;
       throw new InvalidHistoryError(operations[second]!.invokedAt, reason);

@@ -66,7 +66,8 @@ function explainStep(
   { wrote, find }: Explainer,
 ): CycleStep {
   const { operations } = transactions;
-  const [before, after] = [operations[from]!, operations[to]!];
+  const before = operations[from]!;
+  const after = operations[to]!;
   if (relationBit === PROCESS) {
     const sentence = `process ${before.process} executed T${from} before T${to}`;
     return { from, to, relation: "process", sentence };

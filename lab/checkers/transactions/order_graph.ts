@@ -108,7 +108,8 @@ export class OrderGraph<Label = never> {
    */
   reorder(from: number, to: number, budget: Budget): number[] {
     const { position } = this;
-    const [low, high] = [position[to]!, position[from]!];
+    const low = position[to]!;
+    const high = position[from]!;
     if (low > high) return [];
     const reach = (root: number, edges: OrderEdge<Label>[][], end: "from" | "to"): number[] => {
       const reached = new Set([root]);

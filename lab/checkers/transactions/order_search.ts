@@ -210,9 +210,11 @@ class OrderSearch {
    */
   #separate(pair: RunPair): boolean {
     const reversed = reverse(pair);
-    const [overlap, reversedOverlap] = [this.#overlap(pair), this.#overlap(reversed)];
+    const overlap = this.#overlap(pair);
+    const reversedOverlap = this.#overlap(reversed);
     if (overlap === 0 || reversedOverlap === 0) return true;
-    const [against, againstReversed] = [this.#refute(pair), this.#refute(reversed)];
+    const against = this.#refute(pair);
+    const againstReversed = this.#refute(reversed);
     if (against && againstReversed)
       return this.#backtrack(new Set([...against, ...againstReversed]));
     if (against) this.#choose(reversed, against);

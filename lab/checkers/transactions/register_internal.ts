@@ -35,7 +35,8 @@ export function checkRegisterInternal(
       const now = version[m]!;
       const isRead = writes[m] === 0;
       const report = (anomaly: string, verb: string, expected: number): void => {
-        const [value, expectedValue] = [versions.values[now]!, versions.values[expected]!];
+        const value = versions.values[now]!;
+        const expectedValue = versions.values[expected]!;
         findings.add(anomaly, () => ({
           sentence: `T${t} ${verb} ${formatValue(expectedValue)} ${verb === "read" ? "from" : "to"} key ${formatValue(keys[name]!)} and then read ${formatValue(value)}.`,
           transactions: [t],

@@ -106,7 +106,8 @@ function causalConstraints(
     const supersededAt = new Int32Array(visibleAt.length);
     for (let at = 0; at < visibleAt.length; at++) {
       const t = order[begin + at]!;
-      let [visible, superseded] = [0, 0];
+      let visible = 0;
+      let superseded = 0;
       for (const { from } of incoming[t]!) {
         if (position[from]! < begin) continue;
         visible |= visibleAt[position[from]! - begin]!;

@@ -44,7 +44,8 @@ export class EventLoop {
 
   /** Dispatches `callback` after a delay on the monotonic clock. */
   after(delayMs: number, callback: () => void): Cancel {
-    const [dueMs, sleptMs] = [this.nowMs() + delayMs, this.#sleptMs];
+    const dueMs = this.nowMs() + delayMs;
+    const sleptMs = this.#sleptMs;
     let isCanceled = false;
     const fire = (): void => {
       if (isCanceled) return;

@@ -110,7 +110,8 @@ export class SimulatedNetwork {
     const host = this.#hostsByIp.get(ip);
     if (host === undefined || content.length > source.host.datagramBytesMax) return;
     if (!source.host.isUp || !host.isUp) return;
-    const [from, to] = [source.host.name, host.name];
+    const from = source.host.name;
+    const to = host.name;
     const id = this.#nextId++;
     const bytes = this.#rewrite?.({ id, from, to, bytes: content }) ?? content;
     const datagram = { id, from, to, bytes };

@@ -52,7 +52,11 @@ interface Segment {
   readonly payload: Buffer;
 }
 
-const [SYN, DATA, FIN, ACK, RST] = [1, 2, 3, 4, 5];
+const SYN = 1;
+const DATA = 2;
+const FIN = 3;
+const ACK = 4;
+const RST = 5;
 const HEADER_FIELDS = ["kind", "fromId", "toId", "sequence", "ack", "windowEnd"] as const;
 const FIELD_BYTES = 6;
 const HEADER_BYTES = HEADER_FIELDS.length * FIELD_BYTES;
@@ -226,7 +230,8 @@ export class TcpConnection {
     const inbox = this.#inbox;
     if (inbox.bytes === 0) return this.#hasPeerFin ? "EOF" : (this.takeError() ?? "EOF");
     const { random } = this.#stack;
-    const [draw, size] = [random(), Math.min(bytesMax, inbox.bytes)];
+    const draw = random();
+    const size = Math.min(bytesMax, inbox.bytes);
     const short = draw < SHORT_READ_FRACTION ? 1 + randomBelow(random, size) : inbox.firstBytes;
     const bytes = inbox.take(draw < 2 * SHORT_READ_FRACTION ? Math.min(short, size) : size);
     const isWindowLow = this.#advertisedEnd - inbox.takenBytes < BUFFER_BYTES / 2;
@@ -350,7 +355,9 @@ export class TcpConnection {
 
   #transmit(kind: number, sequence = this.#nextSequence, payload = EMPTY): void {
     const windowEnd = (this.#advertisedEnd = this.#inbox.takenBytes + BUFFER_BYTES);
-    const [fromId, toId, ack] = [this.#id, this.#peerId, this.#expected];
+    const fromId = this.#id;
+    const toId = this.#peerId;
+    const ack = this.#expected;
     const segment = { kind, fromId, toId, sequence, ack, windowEnd, payload };
     this.#stack.send(segment, this.local.ip, this.remote.ip);
   }
@@ -388,7 +395,8 @@ class ByteQueue {
 
   take(bytesMax: number): Buffer {
     const size = Math.min(bytesMax, this.bytes);
-    let [count, excess] = [0, -size];
+    let count = 0;
+    let excess = -size;
     while (excess < 0) excess += this.#chunks[count++]!.length;
     const taken = this.#chunks.splice(0, count);
     if (excess > 0) this.#chunks.unshift(taken.at(-1)!.subarray(-excess));
@@ -414,7 +422,12 @@ function decode(datagram: Uint8Array, path: string): Segment | undefined {
   const end = bytes.length - 4;
   if (end < HEADER_BYTES || bytes.readInt32BE(end) !== checksum(bytes, end, path)) return undefined;
   const at = (index: number): number => bytes.readUIntBE(index * FIELD_BYTES, FIELD_BYTES);
-  const [kind, fromId, toId, sequence, ack, windowEnd] = [at(0), at(1), at(2), at(3), at(4), at(5)];
+  const kind = at(0);
+  const fromId = at(1);
+  const toId = at(2);
+  const sequence = at(3);
+  const ack = at(4);
+  const windowEnd = at(5);
   const payload = bytes.subarray(HEADER_BYTES, end);
   return { kind, fromId, toId, sequence, ack, windowEnd, payload };
 }

@@ -24,7 +24,8 @@ export const SEED_MAX = Number.MAX_SAFE_INTEGER;
  */
 export function parseSeeds(text: string): SeedRange | undefined {
   const [, from, to = from] = /^(\d{1,16})(?:\.\.(\d{1,16}))?$/.exec(text.trim()) ?? [];
-  const [first, last] = [Number(from), Number(to)];
+  const first = Number(from);
+  const last = Number(to);
   return first <= last && last <= SEED_MAX ? { first, last } : undefined;
 }
 

@@ -87,7 +87,8 @@ const PERIODS = [1 / 30, 1 / 12, 1 / 8, 1 / 6];
 const NOTE_INTERVAL_MS = 1000;
 
 /** A crash may come this early, within this many steps of synchronous writes, to interrupt one. */
-const [EARLY_MS_MAX, WRITE_STEPS_MAX] = [1000, 12];
+const EARLY_MS_MAX = 1000;
+const WRITE_STEPS_MAX = 12;
 
 /** The seeded faults of one run. */
 export class SeededFaults {
@@ -158,7 +159,8 @@ export class SeededFaults {
     readonly injected: InjectedFaults;
     readonly fired: readonly number[];
   } {
-    const [{ plan, fired }, { durationMs }] = [this.#faults.injector, this.#options];
+    const { plan, fired } = this.#faults.injector;
+    const { durationMs } = this.#options;
     const isRequested = this.#options.plan !== undefined;
     const needsTarget = this.#options.kinds?.some((kind) => familyOf(kind) !== "process") === true;
     const isIdle = (this.#run.workCount > 0 && !this.#hadWork) || (needsTarget && !this.#hadTarget);
@@ -170,7 +172,8 @@ export class SeededFaults {
 
   /** Injects the faults, and calls `onHealed` once every host that they took down is up again. */
   start(testHost: string, onHealed: () => void): void {
-    const [run, faults] = [this.#run, this.#faults];
+    const run = this.#run;
+    const faults = this.#faults;
     const { cluster, workCount } = run;
     const onFired = (): void => void (this.#firstFiredMs ??= cluster.nowMs());
     const targets = this.#names.map(

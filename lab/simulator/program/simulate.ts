@@ -177,7 +177,8 @@ async function reportFailure(
   const { checker, what } = failed.outcome.violations[0]!;
   if (checker === DETERMINISTIC)
     return new SimulationError("ERR_SIMULATION_NONDETERMINISTIC", what, failed);
-  let [best, latest] = [failed, failed];
+  let best = failed;
+  let latest = failed;
   const search = shrink(PROGRAM_SHRINKER, failed.scenario, {
     shouldStop: () => !shouldShrink || recording !== undefined || signal?.aborted === true,
     onSmaller: () => void (best = latest),

@@ -189,7 +189,8 @@ export class ProgramHost implements FaultableHost {
 
   /** Starts the program, and calls `onStarted` once its entry module has run or it has ended. */
   start(onStarted: () => void = () => {}): void {
-    const [url, { args = [], env = {} }] = [this.url!, this.#options];
+    const url = this.url!;
+    const { args = [], env = {} } = this.#options;
     if ((this.process as ProgramProcess | undefined) !== undefined) this.crash();
     const started = this.#spawn([process.execPath, fileURLToPath(url), ...args], env);
     started.note("starts");
@@ -261,7 +262,9 @@ export class ProgramHost implements FaultableHost {
   }
 
   #onExit(cause: ProgramExitCause): void {
-    const [run, { name }, exited] = [this.#run, this.machine, this.process];
+    const run = this.#run;
+    const { name } = this.machine;
+    const exited = this.process;
     if (run.isOver) return;
     for (const listener of this.#exitListeners.splice(0)) listener();
     if (cause === "power-cut" || (cause === "SIGKILL" && this.#isStopping)) return;
@@ -412,7 +415,8 @@ export class SimulatedHosts {
     this.#checkNew(name);
     checkValue("file", file, ["string|object", "a path or URL", isPath]);
     checkOptions(options, HOST_OPTIONS);
-    const [base, { env = {}, onOutput, readOnly = [] }] = [callerUrl(), options];
+    const base = callerUrl();
+    const { env = {}, onOutput, readOnly = [] } = options;
     if ("TZ" in env && env["TZ"] !== outside(() => process.env["TZ"]))
       throw new InvalidValueError(
         "hosts share the real time zone; set TZ for the real process too",
@@ -443,7 +447,8 @@ export class SimulatedHosts {
   }
 
   #injectFaults(options: InjectFaultsOptions): Promise<void> {
-    const [run, site] = [this.#run, new Error("call site")];
+    const run = this.#run;
+    const site = new Error("call site");
     return this.#wait("injectFaults had finished", (done) => {
       // Waiting a turn includes the clients that the caller starts right after this call.
       run.cluster.after(0, () => {
@@ -462,7 +467,8 @@ export class SimulatedHosts {
 
   /** Returns a promise that resolves in a turn of the calling process, once `done` is called. */
   #wait(text: string, start: (done: () => void) => void): Promise<void> {
-    const [caller, call] = [currentProcess()!, { text }];
+    const caller = currentProcess()!;
+    const call = { text };
     const { promise, resolve } = Promise.withResolvers<void>();
     start(() => {
       caller.after(0, () => {
@@ -483,7 +489,8 @@ export class SimulatedHosts {
     const sideOf = (name: string): number | undefined =>
       sides.get(name) ?? (groups.length === 1 && name !== TEST_HOST ? -1 : undefined);
     const cancel = this.#run.cluster.network.drop(({ from, to }) => {
-      const [source, target] = [sideOf(from), sideOf(to)];
+      const source = sideOf(from);
+      const target = sideOf(to);
       return source !== undefined && target !== undefined && source !== target;
     });
     const text = [...groups.map((group) => group.join(", ")), "the rest"]

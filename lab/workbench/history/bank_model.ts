@@ -146,16 +146,19 @@ function checkTransfers(
     if (f === "read")
       return [{ ...times, balances: accounts.map((account) => (value as Balances)[account]!) }];
     const transfer = argument as unknown as Transfer;
-    const [from, to] = [numberOf.get(keyOf(transfer.from)), numberOf.get(keyOf(transfer.to))];
+    const from = numberOf.get(keyOf(transfer.from));
+    const to = numberOf.get(keyOf(transfer.to));
     if (from === undefined || to === undefined || from === to) return [];
     return [{ ...times, from, to, amount: transfer.amount }];
   });
   const { valid, furthest } = searchBank(possible, hasTimeout ? Infinity : undefined);
   if (valid === true) return { valid, problems: [] };
   const { lastRead, reads, transfers } = furthest;
-  const [before, after] = [lastRead ?? reads[0]!, reads[0]!];
+  const before = lastRead ?? reads[0]!;
+  const after = reads[0]!;
   const changes = accounts.flatMap((account, at) => {
-    const [old, now] = [before.balances[at]!, after.balances[at]!];
+    const old = before.balances[at]!;
+    const now = after.balances[at]!;
     return old === now ? [] : [`account ${account} went from ${old} to ${now}`];
   });
   const where = `from the read at event ${before.invokedAt} to the read at event ${after.invokedAt} (${changes.join(", ") || "no balance changed"})`;

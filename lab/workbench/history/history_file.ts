@@ -177,7 +177,9 @@ class HistoryParser {
       throw new SyntaxError(`expected a process, a type, f and a value, got ${quote(text)}`);
     }
     const reader = new ValueReader(text, "edn");
-    const [process, type, f] = [reader.read(), reader.read(), reader.read()];
+    const process = reader.read();
+    const type = reader.read();
+    const f = reader.read();
     // Nemeses log arbitrary objects, which need not be readable.
     const value = process === "nemesis" ? null : reader.read();
     const error = text.slice(reader.at).trim();

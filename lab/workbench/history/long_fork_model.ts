@@ -89,7 +89,8 @@ function findForks(reads: readonly GroupRead[]): Anomaly[] {
     // Without a fork, each read in this order includes everything that the previous one saw.
     group.sort((a, b) => a.present.size - b.present.size);
     for (let at = 1; at < group.length; at++) {
-      const [a, b] = [group[at - 1]!, group[at]!];
+      const a = group[at - 1]!;
+      const b = group[at]!;
       const onlyA = [...a.present].find((key) => !b.present.has(key));
       if (onlyA === undefined) continue;
       const onlyB = [...b.present].find((key) => !a.present.has(key));

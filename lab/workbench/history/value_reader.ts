@@ -168,7 +168,8 @@ export class ValueReader {
     const text = this.#text;
     const start = this.at;
     // Most atoms are short natural numbers, which need no string.
-    let [end, value] = [start, 0];
+    let end = start;
+    let value = 0;
     for (; end < text.length && end < start + SAFE_DIGITS; end++) {
       const digit = text.charCodeAt(end) - ZERO;
       if (digit < 0 || digit > 9) break;

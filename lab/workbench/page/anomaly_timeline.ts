@@ -72,7 +72,8 @@ export function renderTimeline(bars: readonly TimelineBar[], initialState?: stri
   ];
   const heightPx = names.length * ROW_PX;
   const shapes = bars.map((bar) => {
-    const [from, to] = [starts.get(bar)!, ends.get(bar) ?? widthPx - 1];
+    const from = starts.get(bar)!;
+    const to = ends.get(bar) ?? widthPx - 1;
     const kind = `${bar.role} ${bar.completedAt === null ? "indeterminate" : ""}`;
     return renderBar(kind, from, to, rowOf(bar), labelOf(bar), formatOperation(bar));
   });

@@ -57,12 +57,14 @@ export function renderSequenceDiagram(
   let widthPx = xOf(columns.at(-1)!) + COLUMN_PX / 2;
   const rows = arrows.map((arrow, row) => {
     const { src, dest, atNs, body } = arrow.sent;
-    const [from, to] = [xOf(columnOf(src)), xOf(columnOf(dest))];
+    const from = xOf(columnOf(src));
+    const to = xOf(columnOf(dest));
     const y = (row + 1.7) * ROW_PX;
     const isDropped = arrow.end?.event === "lost";
     const back = from < to ? -8 : 8;
     const tip = isDropped ? "m-5 -5l10 10m0 -10l-10 10" : `m${back} -4l${-back} 4l${back} 4`;
-    const [label, labelX] = [labelOf(arrow), Math.min(from, to) + 10];
+    const label = labelOf(arrow);
+    const labelX = Math.min(from, to) + 10;
     widthPx = Math.max(widthPx, labelX + label.length * CHARACTER_PX);
     return html`<g class="${isDropped ? "dropped" : "delivered"}">
       <title>${src} to ${dest}: ${clipJson(body, 240)}</title>

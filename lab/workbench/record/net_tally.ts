@@ -39,7 +39,8 @@ export class NetTally implements NetworkJournal {
   }
 
   stats(): NetStats {
-    const [clients, servers] = [this.#clients, this.#servers];
+    const clients = this.#clients;
+    const servers = this.#servers;
     const all = {
       sent: clients.sent + servers.sent,
       received: clients.received + servers.received,

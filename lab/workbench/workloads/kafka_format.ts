@@ -25,7 +25,8 @@ export function formatFinding(
     return position === undefined ? "an unknown process" : formatProcessAt(history, position);
   };
   const message = `message ${quote(values[0])}`;
-  const [first, second] = [offsets[0] ?? "none", offsets[1] ?? "none"];
+  const first = offsets[0] ?? "none";
+  const second = offsets[1] ?? "none";
   const formatters: Readonly<Record<string, () => string>> = {
     "lost-write": () =>
       `${message} at offset ${first} was sent (${actor(0)}) but never polled, although polls reached offset ${second} (${actor(1)})`,

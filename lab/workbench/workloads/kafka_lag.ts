@@ -71,7 +71,8 @@ function watermarksOf(history: readonly HistoryEvent[]): ReadonlyMap<string, rea
 
 /** Returns when the log was first seen to extend past `offset`. */
 function passedNs(watermarks: readonly Watermark[], offset: JsonNumber): number {
-  let [low, high] = [0, watermarks.length];
+  let low = 0;
+  let high = watermarks.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (watermarks[middle]!.offset > offset) high = middle;

@@ -114,7 +114,8 @@ class RegisterClient implements Client {
       throw new RangeError(
         `the value of a ${f} operation must be a [key, value] pair, got ${stringifyJson(value)}`,
       );
-    const [key, argument] = [value[0]!, value[1]!];
+    const key = value[0]!;
+    const argument = value[1]!;
     switch (f) {
       case "read": {
         const { value: read } = validateResponse(yield { type: "read", key }, "read_ok", {

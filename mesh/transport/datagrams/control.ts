@@ -76,7 +76,9 @@ export function encodeControl(
 export function decodeControl(datagram: Uint8Array): ControlDatagram | undefined {
   if (datagram.length < HEAD_BYTES + CHECKSUM_BYTES) return undefined;
   const reader = new ByteReader(datagram);
-  const [kind, token, version] = [reader.fixed(1), reader.fixed(), reader.fixed(1)];
+  const kind = reader.fixed(1);
+  const token = reader.fixed();
+  const version = reader.fixed(1);
   const body = reader.raw(reader.remaining - CHECKSUM_BYTES);
   const bytes = datagram.subarray(0, -CHECKSUM_BYTES);
   return reader.fixed() === crc32(bytes) ? { kind, token, version, body, bytes } : undefined;

@@ -68,7 +68,10 @@ export function encodeIdentity({ id, generation, token, to = "" }: PeerIdentity)
 
 export function decodeIdentity(payload: Uint8Array): PeerIdentity | undefined {
   const reader = new ByteReader(payload);
-  const [id, generation, token, to] = [reader.text(), reader.text(), reader.fixed(), reader.text()];
+  const id = reader.text();
+  const generation = reader.text();
+  const token = reader.fixed();
+  const to = reader.text();
   if (!reader.end || !isNodeId(id)) return undefined;
   return { id, generation, token, to: to === "" ? undefined : to };
 }

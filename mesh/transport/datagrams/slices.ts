@@ -40,7 +40,9 @@ export class SliceAssembler {
   /** Adds the part of a slice that follows the kind byte. Returns the body once it is complete. */
   add(slice: Uint8Array): Uint8Array | undefined {
     const reader = new ByteReader(slice);
-    const [checksum, index, count] = [reader.fixed(), reader.number(), reader.number()];
+    const checksum = reader.fixed();
+    const index = reader.number();
+    const count = reader.number();
     if (index >= count || count > SLICES_MAX || reader.remaining > SLICE_BYTES_MAX)
       return undefined;
     const earlier = this.#incomplete.get(checksum) ?? [];

@@ -90,7 +90,8 @@ export function unreachableReason(
 function parseAdvertised(advertise: string, defaultPort: number): HostPort | undefined {
   if (isIP(advertise) !== 0) return { host: advertise, port: defaultPort };
   const [, bracketed, plain, digits] = ADVERTISE_PATTERN.exec(advertise) ?? [];
-  const [host, port] = [bracketed ?? plain, Number(digits ?? defaultPort)];
+  const host = bracketed ?? plain;
+  const port = Number(digits ?? defaultPort);
   return host !== undefined && port > 0 && port <= PORT_MAX ? { host, port } : undefined;
 }
 

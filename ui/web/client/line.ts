@@ -23,8 +23,10 @@ export function distanceTo({ x1, y1, x2, y2 }: Line, x: number, y: number): numb
  * `Infinity` if they do not cross.
  */
 export function shareBeforeRay({ x1, y1, x2, y2 }: Line, angle: number): number {
-  const [ux, uy] = [Math.cos(angle), Math.sin(angle)];
-  const [dx, dy] = [x2 - x1, y2 - y1];
+  const ux = Math.cos(angle);
+  const uy = Math.sin(angle);
+  const dx = x2 - x1;
+  const dy = y2 - y1;
   const share = (y1 * ux - x1 * uy) / (dx * uy - dy * ux);
   const alongRay = (x1 + share * dx) * ux + (y1 + share * dy) * uy;
   return share >= 0 && share <= 1 && alongRay > -1e-9 ? share : Infinity;

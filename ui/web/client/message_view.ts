@@ -57,7 +57,8 @@ export function showMessages(
     const { messages } = diagram;
     const { deliveries } = messages;
     find("#message").textContent = describeDelivery(messages, delivery);
-    const [fromS, toS] = [deliveries.fromS[delivery]!, deliveries.toS[delivery]!];
+    const fromS = deliveries.fromS[delivery]!;
+    const toS = deliveries.toS[delivery]!;
     if (toS < view.fromS || fromS > view.toS) view.center(fromS);
     diagram = { ...diagram, selected: delivery };
     redraw();

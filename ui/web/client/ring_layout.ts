@@ -76,7 +76,8 @@ export function separateGroups(
   for (const [robot, group] of groupOf.entries()) {
     const sum = sums.get(group) ?? { x: 0, y: 0, length: 0 };
     sums.set(group, sum);
-    const [x, y] = [layout.x[robot]!, layout.y[robot]!];
+    const x = layout.x[robot]!;
+    const y = layout.y[robot]!;
     sum.x += x;
     sum.y += y;
     sum.length += Math.hypot(x, y);

@@ -137,7 +137,8 @@ function lineBetween({ x, y, radius }: RingLayout, from: number, to: number, off
   const dx = x[to]! - x[from]!;
   const dy = y[to]! - y[from]!;
   const length = Math.max(1, Math.hypot(dx, dy));
-  const [ux, uy] = [dx / length, dy / length];
+  const ux = dx / length;
+  const uy = dy / length;
   const edge = Math.min(radius + 2, length / 2);
   return {
     x1: x[from]! + ux * edge - uy * offset,

@@ -49,7 +49,8 @@ export function patchAddresses(patches: Patches): void {
   patches.refuse(dns.promises, "dns.promises", refused, "use dns.promises.lookup");
   patches.route(os, "networkInterfaces", ({ host }) => {
     const entry = (address: string, netmask: string, bits: number): object => {
-      const [family, internal] = [`IPv${isIP(address)}`, address !== host.ip];
+      const family = `IPv${isIP(address)}`;
+      const internal = address !== host.ip;
       const mac = internal ? "00:00:00:00:00:00" : "02:00:00:00:00:01";
       return { address, netmask, family, mac, internal, cidr: `${address}/${bits}` };
     };

@@ -47,10 +47,8 @@ export function patchComputation(patches: Patches): void {
   patches.route(AbortSignal, "timeout", (_process, [delayMs]: [number], real) => {
     // Node.js throws its own error for anything but an unsigned 32-bit integer.
     if (delayMs !== delayMs >>> 0) return real(delayMs);
-    const [controller, message] = [
-      new AbortController(),
-      "The operation was aborted due to timeout",
-    ];
+    const controller = new AbortController();
+    const message = "The operation was aborted due to timeout";
     setTimeout(() => controller.abort(new DOMException(message, "TimeoutError")), delayMs).unref();
     return controller.signal;
   });

@@ -97,7 +97,8 @@ function loadUndici(): {
   exports: UndiciExports;
   dispatchers: Record<symbol, object>;
 } {
-  const [module, dispatchers] = [{ exports: {} as UndiciExports }, {}];
+  const module = { exports: {} as UndiciExports };
+  const dispatchers = {};
   let isLoaded = false;
   // While it loads, the copy must find no dispatcher, so that it creates one.
   const scope = new Proxy(dispatchers, {

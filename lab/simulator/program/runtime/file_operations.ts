@@ -476,7 +476,8 @@ function parseRange(view: ArrayBufferView, range: readonly unknown[]) {
   const named = typeof range[0] === "object" && (range[0] as Record<string, unknown> | null);
   const given = named ? [named["offset"], named["length"], named["position"]] : range;
   const offset = Number(given[0] ?? 0);
-  const [length, position] = [Number(given[1] ?? view.byteLength - offset), Number(given[2] ?? -1)];
+  const length = Number(given[1] ?? view.byteLength - offset);
+  const position = Number(given[2] ?? -1);
   if (!(offset >= 0 && length >= 0 && offset + length <= view.byteLength))
     throw invalidArgument("ERR_OUT_OF_RANGE", "length", length);
   const bytes = new Uint8Array(view.buffer, view.byteOffset + offset, length);

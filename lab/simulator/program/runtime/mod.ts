@@ -191,7 +191,8 @@ const PRIVATE_APIS: readonly PrivateApi[] = [
 ];
 
 /** Saved before it is patched, so that a probe can create a real resource. */
-const [RealMessageChannel, realStatSync] = [MessageChannel, fs.statSync];
+const RealMessageChannel = MessageChannel;
+const realStatSync = fs.statSync;
 
 /** Real resources that only compute, and neither wait nor reach outside the process. */
 const HARMLESS_RESOURCES = new Set([
@@ -226,7 +227,8 @@ export async function withRuntime<T>(work: () => Promise<T>): Promise<T> {
   if (caller?.run.isOver === false) throw caller.escape("simulations cannot be nested");
   if (INSTALLATION.getStore()?.isActive === true) return work();
   const result = queue.then(async () => {
-    const [installation, patches] = [{ isActive: true }, new Patches()];
+    const installation = { isActive: true };
+    const patches = new Patches();
     try {
       install(patches);
       await (selfTest ??= runSelfTest());

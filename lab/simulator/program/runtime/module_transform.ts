@@ -188,7 +188,8 @@ function nameOf(node: Identifier | Literal): string {
 
 /** Applies edits that do not overlap. Shorter text is padded, and line breaks are kept. */
 function applyEdits(source: string, edits: readonly Edit[]): string {
-  let [code, position] = ["", 0];
+  let code = "";
+  let position = 0;
   for (const [start, end, text] of edits.toSorted((a, b) => a[0] - b[0] || a[1] - b[1])) {
     const blank = source.slice(start, end).replaceAll(/./g, " ");
     code +=

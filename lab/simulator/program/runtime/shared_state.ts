@@ -22,7 +22,9 @@ import { lockOnlySqlite } from "./files.ts";
 /** Property descriptors by key, where `undefined` means that the property does not exist. */
 type Properties = Map<PropertyKey, PropertyDescriptor | undefined>;
 
-const [GLOBAL, PROCESS, CONSOLE] = [globalThis, process, console];
+const GLOBAL = globalThis;
+const PROCESS = process;
+const CONSOLE = console;
 
 /** Objects whose setters only store the value, so a view can store it instead. */
 const STORING_SETTERS = new Set<object>([GLOBAL, CONSOLE]);

@@ -63,7 +63,8 @@ type ListenArgs = [
 /** The size of libuv's read buffer. */
 const READ_BYTES_MAX = 65_536;
 /** Flags of `uv_tcp_bind`. */
-const [IPV6_ONLY, REUSE_PORT] = [1, 2];
+const IPV6_ONLY = 1;
+const REUSE_PORT = 2;
 /** Linux's default, which applies if the program gives no delay. */
 const SYSTEM_KEEP_ALIVE: RetryPolicy = { firstMs: 7_200_000, intervalMs: 75_000, retries: 9 };
 

@@ -56,7 +56,8 @@ function create(
   const rest = signal ? { ...(options as object), signal: undefined } : options;
   // The constructor always creates a native handle, which has no file descriptor yet.
   const socket = outside(() => real(rest, listener)) as dgram.Socket & { type: string };
-  const [state, native] = [stateOf(socket), stateOf(socket).handle!];
+  const state = stateOf(socket);
+  const native = stateOf(socket).handle!;
   const borrowed = { lookup: native.lookup, [symbolOf(native, "owner_symbol")]: socket };
   state.handle = Object.assign(new DatagramHandle(process, socket.type === "udp6"), borrowed);
   outside(() => native.close());
@@ -143,7 +144,8 @@ class DatagramHandle extends SocketHandle {
   }
 
   getsockname(out: object): number {
-    const [local, remote] = [this.#local, this.#remote];
+    const local = this.#local;
+    const remote = this.#remote;
     if (local === undefined) return errnoOf("EBADF");
     const ip = (remote && sourceOf(this.process, local.ip, remote.ip)) ?? local.shownIp;
     Object.assign(out, socketName(ip, local.port, this.#isIpv6));

@@ -103,7 +103,8 @@ export class SyncedPopulation implements Population<undefined, Uint8Array> {
   begin(index: number, nowUs: number, nowMs: number): void {
     this.secret.begin(index, nowUs, nowMs);
     const { fanout, quietMs } = this.#scenario;
-    const [id, generation] = [this.ids[index]!, this.generations[index]!];
+    const id = this.ids[index]!;
+    const generation = this.generations[index]!;
     const replica = new SyncedReplica(this.secret.replica(index), this.#words, this.#strategy);
     const robot = new Robot({ id, generation, replica, fanout, quietMs, nowMs });
     robot.setPeers(this.secret.roster);
