@@ -1,6 +1,10 @@
 /**
  * Connects the state machine in clock_state.ts to the clocks of this node's machine.
  *
+ * Reading the time changes nothing. A reading already accounts for a step of the wall clock, but
+ * only `update()` records the step. The node calls it on a timer, on every write, and for every
+ * membership or replication message.
+ *
  * @module
  */
 import {
@@ -18,6 +22,12 @@ import {
   timeOf,
   ttlStartOf,
 } from "./clock_state.ts";
+
+/**
+ * How often to call {@linkcode MeshClock.update}. A wall clock that is set forward by mistake hides
+ * keys with a TTL for at most this long, plus a round trip to a peer.
+ */
+export const CLOCK_UPDATE_INTERVAL_MS = 100;
 
 export interface MeshClockOptions {
   /** This node's ID. */
@@ -89,8 +99,7 @@ export class MeshClock {
 
   #query<T>(query: (state: ClockState, reading: ClockReading) => T): T {
     const reading = this.#read();
-    this.update(reading);
-    return query(this.#state, reading);
+    return query(followWallClock(detectJump(this.#state, reading), reading), reading);
   }
 
   #read(): ClockReading {

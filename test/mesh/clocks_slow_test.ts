@@ -14,6 +14,9 @@ const WRITE_COUNT = runs(30, 10_000);
 /** Time in which every node exchanges a probe with every other node. */
 const SETTLE_MS = 10_000;
 
+/** The documented time within which a node records a step of its wall clock. */
+const NOTICE_MS = 100;
+
 /** Starts one node for each wall clock offset, in order. */
 async function startMesh(
   sim: MeshSimulation,
@@ -74,10 +77,9 @@ describe.each(CLOCKS)("when the clock of %s is off by %i ms", (skewedId, aheadMs
           expect(nodes.map((mesh) => mesh.get("x"))).toEqual(IDS.map(() => [value, last.id]));
           if (value % 10 !== 0) continue;
           // Also make the clock jump while the node is running. A jump ahead counts as a suspension
-          // until a peer answers, which takes one round trip from the next reading of the clock.
+          // until a peer answers, which takes one round trip after the node has noticed it.
           sim.host(skewedId).clockSkewMs = value % 20 === 0 ? aheadMs : 0;
-          nodes[IDS.indexOf(skewedId)]!.nowMs();
-          await sim.sleep(100);
+          await sim.sleep(NOTICE_MS + 20);
         }
       },
       { timeLimitMs: 10 * HOUR_MS },
@@ -138,7 +140,7 @@ test("a node notices a suspension that follows the correction of its fast clock"
   simulateMesh(async (sim) => {
     const nodes = await startMesh(sim, [0, 0, HOUR_MS]);
     sim.host("c").clockSkewMs = 0;
-    nodes[2]!.nowMs();
+    await sim.sleep(NOTICE_MS);
     sim.process("c").suspend();
     await sim.sleep(60_000);
     sim.process("c").resume();
@@ -160,7 +162,7 @@ test("a node whose clock jumped keeps the majority's time while it is isolated",
 describe.each([-HOUR_MS, -5000, 5000, HOUR_MS])(
   "an isolated node, outvoted by %i ms,",
   (skewMs) => {
-    /** Isolates node c, and then applies each step and reads the clock. */
+    /** Isolates node c, and then applies each step and lets the node notice it. */
     async function isolate(sim: MeshSimulation, steps: readonly string[]): Promise<Mesh> {
       const mesh = (await startMesh(sim, [0, 0, skewMs]))[2]!;
       sim.partition(["c"]);
@@ -172,7 +174,7 @@ describe.each([-HOUR_MS, -5000, 5000, HOUR_MS])(
           await sim.sleep(60_000);
           sim.process("c").resume();
         }
-        mesh.nowMs();
+        await sim.sleep(NOTICE_MS);
       }
       return mesh;
     }

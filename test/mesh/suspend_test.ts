@@ -88,7 +88,7 @@ test("reports from before the suspension do not take the lost time back", () =>
   }));
 
 test.each(cases([2], [3, 5]))(
-  "a wall clock that is set ahead in a mesh of %i hides keys only there, for a round trip",
+  "a wall clock that is set ahead in a mesh of %i hides keys only there, for 100 ms and a round trip",
   (size) =>
     simulateMesh(async (sim) => {
       const [a, ...others] = await openWithKey(sim, size);
@@ -96,20 +96,45 @@ test.each(cases([2], [3, 5]))(
       for (const mesh of others) mesh.on("change", (change) => events.push(change));
       sim.host("a").clockSkewMs = 365 * 24 * 60 * MINUTE_MS;
       expect(a!.get("old")).toBeUndefined();
-      await sim.sleep(20);
+      await sim.sleep(120);
       await expectSteady(sim, [a!, ...others], true);
       expect(events).toEqual([]);
     }),
 );
 
+test.each([1, 3])(
+  "reading the time in a mesh of %i has no effect on what follows",
+  async (size) => {
+    const run = (isReading: boolean): Promise<unknown[]> =>
+      simulateMesh(async (sim) => {
+        const [a] = await openWithKey(sim, size);
+        const datagrams: unknown[] = [];
+        sim.drop(({ bytes }) => {
+          datagrams.push([sim.nowMs(), Buffer.from(bytes).toString("hex")]);
+          return false;
+        });
+        for (const skewMs of [MINUTE_MS, -MINUTE_MS, 0]) {
+          sim.host("a").clockSkewMs = skewMs;
+          if (!isReading) continue;
+          a!.nowMs();
+          a!.status();
+          a!.get("old");
+        }
+        await sim.open("late", { seeds: ["a"] });
+        await sim.sleep(3000);
+        return datagrams;
+      });
+    expect(await run(true)).toEqual(await run(false));
+  },
+);
+
 test("a suspension is logged once", () =>
   simulateMesh(async (sim) => {
     const { logger, linesOf } = recordingLogger();
-    const mesh = await sim.open("a", { logger });
+    await sim.open("a", { logger });
     sim.process("a").suspend();
     await sim.sleep(MINUTE_MS);
     sim.process("a").resume();
-    mesh.nowMs();
     await sim.sleep(5000);
     expect(linesOf("clock_jumped")).toMatchObject([
       { jumpMs: expect.closeTo(MINUTE_MS, -1) as number },
