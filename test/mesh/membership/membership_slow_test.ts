@@ -310,3 +310,40 @@ test("a seed that falls silent for 15 s while the mesh forms slowly is not decla
     },
     { latencyMs: 100 },
   ));
+
+test("late acks keep members from being declared dead as a link becomes congested", async () => {
+  for (let seed = 1; seed <= 12; seed++) {
+    await simulateMesh(
+      async (sim) => {
+        const logs = (await sim.openAll(["a", "b", "c"])).map(recordEvents);
+        await sim.sleep(2000);
+        const random = seededRandom(String(seed));
+        let load = 0;
+        const delayMs = (): number => (random() < 0.7 ? load * 10_000 * random() : 0);
+        sim.cluster.network.inject({
+          decide: () => ({
+            kind: "deliver",
+            firings: [],
+            copies:
+              random() < 0.5 * load
+                ? []
+                : [{ delayMs: delayMs(), bytes: undefined, toSender: false }],
+          }),
+        });
+        for (; load < 1; load += 0.25) await sim.sleep(3000);
+        await sim.sleep(60_000);
+        expect(logs.flat(), `seed ${seed}`).toEqual([]);
+      },
+      { seed: String(seed) },
+    );
+  }
+});
+
+test("a node that has just stalled expects its peer to stall too", () =>
+  simulateMesh(async (sim) => {
+    const [a] = await sim.openAll(["a", "b"]);
+    await sim.sleep(35_000);
+    const events = recordEvents(a);
+    await Promise.all([stall(sim, "a", 3000), stall(sim, "b", 15_000)]);
+    expect(events).toEqual([]);
+  }));
