@@ -152,7 +152,7 @@ export function detectJump(state: ClockState, reading: ClockReading): ClockState
   const showsMeshTime = !isSkewed(skewMs) || !isSkewed(skewMs - jumpOf(wall));
   if (isSkewed(baselineSkewMs) && showsMeshTime) baselineSkewMs = 0;
   const jumpMs = skewMs - baselineSkewMs;
-  if (jumpMs >= SKEW_THRESHOLD_MS && isSkewed(skewMs)) {
+  if (jumpMs >= SKEW_THRESHOLD_MS) {
     const noticedAtMs = wall.kind === "jumped" ? wall.noticedAtMs : reading.monotonicMs;
     return { ...state, wall: { kind: "jumped", baselineSkewMs, jumpMs, noticedAtMs } };
   }
