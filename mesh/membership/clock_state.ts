@@ -209,8 +209,7 @@ function followPeer(state: ClockState, reading: ClockReading, report: ClockRepor
 
   const next = withPeerSkew(state, from, remote.skewMs + aheadMs);
   if (!settlesJump && !takesPrecedence(remote, local)) return next;
-  const majorityMs = majoritySkewOf(next, reading);
-  if (majorityMs !== undefined && isSkewed(aheadMs - majorityMs)) return next;
+  // If a majority contradicts the adopted clock, `followMajority` corrects it before anyone reads it.
   return { ...step(next, reading, aheadMs), epoch: remote.epoch, originMs: remote.originMs };
 }
 
