@@ -35,17 +35,6 @@ export interface Suspicion {
   readonly accusers: ReadonlySet<string>;
   /** Whether a peer has already declared the member dead. */
   readonly isReportedDead: boolean;
-  /**
-   * Time that has already been promised to the suspect, or 0. When the minimum timeout shrinks after
-   * an overload, the suspect is promised one minimum timeout from then, because the overload may
-   * have kept it from refuting. An extension that has begun is a promise too.
-   */
-  readonly graceEndMs: number;
-  /**
-   * The result of {@linkcode earliestDeadlineOf}. It is computed again when the fields above, the
-   * number of confirmers or the round-trip time change.
-   */
-  readonly earliestDeadlineMs: number;
   /** The latest {@linkcode delayEndOf} of the delays seen during this suspicion, or 0. */
   readonly delayEndMs: number;
 }
@@ -69,18 +58,14 @@ export interface ClusterHealth {
 
 /** Returns the time at which the suspect is declared dead, unless it refutes the suspicion first. */
 export function deadlineOf(suspicion: Suspicion, health: ClusterHealth): number {
+  const timeoutEndMs = suspicion.sinceMs + timeoutOf(suspicion, health);
   // Under overload, many members miss the acks of a running peer, so confirmations prove little.
   // The maximum timeout applies for as long as the overload is remembered.
   const overloadEndMs = Math.min(
     suspicion.sinceMs + MAX_TIMEOUT_MULTIPLIER * health.minTimeoutMs,
     health.overloadSeenAtMs + OVERLOAD_MEMORY_MS,
   );
-  return Math.max(suspicion.earliestDeadlineMs, overloadEndMs, suspicion.delayEndMs);
-}
-
-/** Returns the deadline that applies if there is no overload. */
-export function earliestDeadlineOf(suspicion: Suspicion, health: ClusterHealth): number {
-  return Math.max(suspicion.sinceMs + timeoutOf(suspicion, health), suspicion.graceEndMs);
+  return Math.max(timeoutEndMs, overloadEndMs, suspicion.delayEndMs);
 }
 
 /**
@@ -94,7 +79,7 @@ export function delayEndOf(sinceMs: number, delayMs: number, seenAtMs: number): 
 }
 
 /** Returns Lifeguard's timeout, which falls from the maximum to the minimum as members confirm. */
-function timeoutOf(
+export function timeoutOf(
   { accusers, isReportedDead }: Suspicion,
   { minTimeoutMs, confirmerCount }: ClusterHealth,
 ): number {

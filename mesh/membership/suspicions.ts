@@ -10,8 +10,8 @@ import {
   CONFIRMATIONS,
   deadlineOf,
   delayEndOf,
-  earliestDeadlineOf,
   type Suspicion,
+  timeoutOf,
 } from "./suspicion_deadline.ts";
 
 /** Fraction of the minimum timeout within which gossip normally delivers a refutation. */
@@ -24,9 +24,11 @@ interface SuspicionTimer extends Suspicion {
   readonly id: string;
   readonly accusers: Set<string>;
   isReportedDead: boolean;
-  graceEndMs: number;
   delayEndMs: number;
-  earliestDeadlineMs: number;
+  /** Time at which the timer next checks the deadline. */
+  checkAtMs: number;
+  /** Whether the suspicion has outlasted its timeout because of overload. */
+  isExtended: boolean;
   hadLastChance: boolean;
   cancel: Cancel;
 }
@@ -64,23 +66,21 @@ export class Suspicions {
 
   /** ID of the suspected member whose timeout expires first. */
   get next(): string | undefined {
-    const [first] = [...this.#suspicions].sort(
-      ([, a], [, b]) => a.earliestDeadlineMs - b.earliestDeadlineMs,
-    );
+    const [first] = [...this.#suspicions].sort(([, a], [, b]) => a.checkAtMs - b.checkAtMs);
     return first?.[0];
   }
 
   /**
    * IDs of the suspects whose refutation should have arrived by gossip by now. The caller contacts
    * them directly. A suspect is listed until the minimum timeout has passed and it has had its last
-   * chance, so it is contacted before it can be declared dead.
+   * chance, so it is contacted before it can be declared dead. It is listed again during an extension.
    */
   get overdue(): string[] {
     const nowMs = this.#environment.nowMs();
     const minTimeoutMs = this.#minTimeoutMs();
-    const isOverdue = ({ sinceMs, graceEndMs, hadLastChance }: SuspicionTimer): boolean =>
+    const isOverdue = ({ sinceMs, isExtended, hadLastChance }: SuspicionTimer): boolean =>
       nowMs - sinceMs >= GOSSIP_FRACTION * minTimeoutMs &&
-      (!hadLastChance || nowMs < Math.max(sinceMs + minTimeoutMs, graceEndMs));
+      (!hadLastChance || isExtended || nowMs < sinceMs + minTimeoutMs);
     return [...this.#suspicions.values()].filter(isOverdue).map(({ id }) => id);
   }
 
@@ -106,8 +106,8 @@ export class Suspicions {
       accusers: new Set(),
       isReportedDead: false,
       hadLastChance: false,
-      earliestDeadlineMs: 0,
-      graceEndMs: 0,
+      checkAtMs: 0,
+      isExtended: false,
       delayEndMs: 0,
       cancel: () => {},
     };
@@ -154,15 +154,10 @@ export class Suspicions {
 
   /**
    * Recomputes every deadline. Call it when the minimum timeout changes. Otherwise, a suspicion
-   * that began during a brief overload would keep its long timeout for minutes afterward. Each
-   * suspect keeps one minimum timeout to refute, which the overload may have prevented so far.
+   * that began during a brief overload would keep its long timeout for minutes afterward.
    */
   reschedule(): void {
-    const graceEndMs = this.#environment.nowMs() + this.#minTimeoutMs();
-    for (const suspicion of this.#suspicions.values()) {
-      suspicion.graceEndMs = Math.min(suspicion.earliestDeadlineMs, graceEndMs);
-      this.#scheduleExpiry(suspicion);
-    }
+    for (const suspicion of this.#suspicions.values()) this.#scheduleExpiry(suspicion);
   }
 
   /** Cancels a suspicion after the member has refuted it or been declared dead. */
@@ -176,22 +171,27 @@ export class Suspicions {
   }
 
   /**
-   * Sets the timer for the earliest deadline. Overload is considered only when the timer fires, so
+   * Sets the timer for the end of the timeout. Overload is considered only when the timer fires, so
    * that a delay does not have to reset every timer.
    */
   #scheduleExpiry(suspicion: SuspicionTimer): void {
+    const timeoutMs = timeoutOf(suspicion, this.#healthFor(suspicion.id));
+    this.#checkAt(suspicion, suspicion.sinceMs + timeoutMs);
+  }
+
+  #checkAt(suspicion: SuspicionTimer, checkAtMs: number): void {
     const { nowMs, after } = this.#environment;
     suspicion.cancel();
-    suspicion.earliestDeadlineMs = earliestDeadlineOf(suspicion, this.#healthFor(suspicion.id));
-    const waitMs = Math.max(0, suspicion.earliestDeadlineMs - nowMs());
+    suspicion.checkAtMs = checkAtMs;
+    const waitMs = Math.max(0, checkAtMs - nowMs());
     const dueAtMs = nowMs() + waitMs;
     suspicion.cancel = after(waitMs, () => {
       // After a pause, this timer may be the first to show that the node could not hear anyone.
       this.onDelay(nowMs() - dueAtMs);
       const deadlineMs = deadlineOf(suspicion, this.#healthFor(suspicion.id));
-      if (deadlineMs > Math.max(suspicion.earliestDeadlineMs, nowMs())) {
-        suspicion.graceEndMs = deadlineMs;
-        return this.#scheduleExpiry(suspicion);
+      if (deadlineMs > Math.max(checkAtMs, nowMs())) {
+        suspicion.isExtended = true;
+        return this.#checkAt(suspicion, deadlineMs);
       }
       this.#suspicions.delete(suspicion.id);
       this.#expired(suspicion.id);

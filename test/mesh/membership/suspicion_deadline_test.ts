@@ -5,7 +5,6 @@ import {
   type ClusterHealth,
   deadlineOf,
   delayEndOf,
-  earliestDeadlineOf,
   type Suspicion,
 } from "../../../mesh/membership/suspicion_deadline.ts";
 
@@ -22,8 +21,6 @@ test.each<[string, number, Partial<Suspicion & ClusterHealth>]>([
   ["the only possible confirmation", 4000, { accusers: new Set("ab"), confirmerCount: 1 }],
   ["more accusers than are still alive", 4000, { ...CONFIRMED, confirmerCount: 1 }],
   ["the minimum timeout of 100 members", 8000, { ...CONFIRMED, minTimeoutMs: 8000 }],
-  ["time that was promised", 9000, { ...CONFIRMED, graceEndMs: 109_000 }],
-  ["a promise that ends before the timeout", 24_000, { graceEndMs: 109_000 }],
   ["current overload", 24_000, { ...CONFIRMED, overloadSeenAtMs: 102_000 }],
   ["overload 20 s earlier", 10_000, { ...CONFIRMED, overloadSeenAtMs: 80_000 }],
   ["overload 30 s earlier", 4000, { ...CONFIRMED, overloadSeenAtMs: 70_000 }],
@@ -36,11 +33,8 @@ test.each<[string, number, Partial<Suspicion & ClusterHealth>]>([
     sinceMs: SINCE_MS,
     accusers: new Set("a"),
     isReportedDead: false,
-    graceEndMs: 0,
-    earliestDeadlineMs: 0,
     delayEndMs: 0,
     ...changes,
   };
-  suspicion.earliestDeadlineMs = earliestDeadlineOf(suspicion, health);
   expect(Math.round(deadlineOf(suspicion, health)) - SINCE_MS).toBe(expectedMs);
 });
