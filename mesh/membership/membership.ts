@@ -340,7 +340,6 @@ export class Membership {
     if (status !== "dead" || !this.#table.isLive(id)) return this.#merge(report);
     if (compareMembers(report, this.#table.get(id)!) < 0) return;
     this.#merge({ ...report, status: "suspect", accuser: reporter });
-    this.#suspicions.onReportedDead(id);
   }
 
   /** Merges a member record into the member list. */

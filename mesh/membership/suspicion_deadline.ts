@@ -9,7 +9,7 @@
  * |-------------------------------------------------|--------------------------------|
  * | one member suspects it                          | 24 s, the maximum timeout      |
  * | two members suspect it                          | 14 s                           |
- * | four members suspect it, or one says it is dead | 4 s, the minimum timeout       |
+ * | four members suspect it                         | 4 s, the minimum timeout       |
  * | the same, but this node has just seen overload  | 24 s                           |
  *
  * The shrinking timeout is from Dadgar, Phillips and Currey 2018, "Lifeguard: Local Health
@@ -31,10 +31,8 @@ const OVERLOAD_MEMORY_MS = 30_000;
 export interface Suspicion {
   /** Time at which this node learned of the suspicion. */
   readonly sinceMs: number;
-  /** The members that suspect it. Each one after the first is a confirmation. */
+  /** The members that suspect it or have declared it dead. Each one after the first is a confirmation. */
   readonly accusers: ReadonlySet<string>;
-  /** Whether a peer has already declared the member dead. */
-  readonly isReportedDead: boolean;
   /** The latest {@linkcode delayEndOf} of the delays seen during this suspicion, or 0. */
   readonly delayEndMs: number;
 }
@@ -80,10 +78,10 @@ export function delayEndOf(sinceMs: number, delayMs: number, seenAtMs: number): 
 
 /** Returns Lifeguard's timeout, which falls from the maximum to the minimum as members confirm. */
 export function timeoutOf(
-  { accusers, isReportedDead }: Suspicion,
+  { accusers }: Suspicion,
   { minTimeoutMs, confirmerCount }: ClusterHealth,
 ): number {
-  if (isReportedDead || confirmerCount < 1) return minTimeoutMs;
+  if (confirmerCount < 1) return minTimeoutMs;
   const confirmedFraction = Math.log(accusers.size) / Math.log(confirmerCount + 1);
   const multiplier = MAX_TIMEOUT_MULTIPLIER - (MAX_TIMEOUT_MULTIPLIER - 1) * confirmedFraction;
   return minTimeoutMs * Math.max(1, multiplier);

@@ -23,7 +23,6 @@ const LAST_CHANCE_FRACTION = 0.5;
 interface SuspicionTimer extends Suspicion {
   readonly id: string;
   readonly accusers: Set<string>;
-  isReportedDead: boolean;
   delayEndMs: number;
   /** Time at which the timer next checks the deadline. */
   checkAtMs: number;
@@ -104,7 +103,6 @@ export class Suspicions {
       id,
       sinceMs: this.#environment.nowMs(),
       accusers: new Set(),
-      isReportedDead: false,
       hadLastChance: false,
       checkAtMs: 0,
       isExtended: false,
@@ -142,14 +140,6 @@ export class Suspicions {
     const suspicion = this.#suspicions.get(id);
     if (suspicion !== undefined) this.onDelay(this.#environment.nowMs() - suspicion.sinceMs);
     this.clear(id);
-  }
-
-  /** Reduces a suspect's timeout to the minimum, because a peer has declared it dead. */
-  onReportedDead(id: string): void {
-    const suspicion = this.#suspicions.get(id);
-    if (suspicion === undefined || suspicion.isReportedDead) return;
-    suspicion.isReportedDead = true;
-    this.#scheduleExpiry(suspicion);
   }
 
   /**

@@ -16,7 +16,6 @@ test.each<[string, number, Partial<Suspicion & ClusterHealth>]>([
   ["two accusers", 14_000, { accusers: new Set("ab") }],
   ["three accusers", 8150, { accusers: new Set("abc") }],
   ["four accusers", 4000, CONFIRMED],
-  ["a report that it is dead", 4000, { isReportedDead: true }],
   ["no member that could confirm", 4000, { confirmerCount: 0 }],
   ["the only possible confirmation", 4000, { accusers: new Set("ab"), confirmerCount: 1 }],
   ["more accusers than are still alive", 4000, { ...CONFIRMED, confirmerCount: 1 }],
@@ -32,7 +31,6 @@ test.each<[string, number, Partial<Suspicion & ClusterHealth>]>([
   const suspicion = {
     sinceMs: SINCE_MS,
     accusers: new Set("a"),
-    isReportedDead: false,
     delayEndMs: 0,
     ...changes,
   };
