@@ -69,7 +69,7 @@ export class Seeds {
     return this.#seeds.values().some(({ isPending }) => isPending);
   }
 
-  /** The addresses of those seeds. */
+  /** Addresses of the seeds that make {@linkcode isPending} true. */
   get pending(): string[] {
     return [...this.#seeds].filter(([, seed]) => seed.isPending).map(([address]) => address);
   }

@@ -2,15 +2,16 @@
  * Decides what time it is, as a state machine whose transitions are pure functions.
  *
  * All nodes share one clock, "mesh time", which starts from the first node's wall clock. Joining
- * nodes adopt it and advance it with their own monotonic clocks, so wall clocks need
- * not be synchronized. If the wall clocks of a majority of the live members agree with each other
- * but not with mesh time, mesh time steps forward or backward to their median.
+ * nodes adopt it and advance it with their own monotonic clocks, so wall clocks need not be
+ * synchronized. If the wall clocks of a majority of the live members agree with each other but not
+ * with mesh time, mesh time steps forward or backward to their median. A node without peers follows
+ * its own wall clock, unless the most recent majority disagreed with that clock (`isOutvoted`).
  *
  * The monotonic clock stops while a machine is suspended, so the wall clock appears to jump ahead
  * when it resumes. A node cannot tell that from a wall clock that was set forward by mistake. It
  * assumes a suspension and adds the jump to its own readings, because an expired key must not be
- * served, whereas hiding a key is reversible. The jump never moves a peer's clock, and is dropped
- * when a peer whose clock did not jump reports the time.
+ * served, whereas hiding a key is reversible. A node that has peers leaves the jump out of the time
+ * that it sends them. It probes a peer at once, and drops the jump if that peer's clock did not jump.
  *
  * | state    | event                                              | next state                  |
  * |----------|----------------------------------------------------|-----------------------------|
@@ -19,7 +20,7 @@
  * | `jumped` | a steady peer answers a probe sent after the jump  | `steady`, at its time       |
  * | either   | a steady peer has a clock that takes precedence    | `steady`, at its time       |
  * | either   | a majority of wall clocks disagrees with mesh time | `steady`, at their median   |
- * | either   | the node is alone, and was not outvoted before     | `steady`, at its wall clock |
+ * | either   | the node is alone, and `isOutvoted` is false       | `steady`, at its wall clock |
  *
  * A clock's *skew* is its wall time minus mesh time. Clocks agree if they differ by less than 1 s.
  *

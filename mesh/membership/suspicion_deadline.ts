@@ -10,7 +10,10 @@
  * | one member suspects it                          | 24 s, the maximum timeout      |
  * | two members suspect it                          | 14 s                           |
  * | four members suspect it                         | 4 s, the minimum timeout       |
- * | the same, but this node has just seen overload  | 24 s                           |
+ * | four suspect it, and overload is seen meanwhile | 24 s                           |
+ *
+ * A sign of overload postpones the deadline until 30 s after that sign, up to the maximum timeout.
+ * One long delay, such as a pause of this node, can postpone it further.
  *
  * The shrinking timeout is from Dadgar, Phillips and Currey 2018, "Lifeguard: Local Health
  * Awareness for More Accurate Failure Detection". All times are on the local monotonic clock.
@@ -33,8 +36,8 @@ export interface Suspicion {
   readonly sinceMs: number;
   /** The members that suspect it or have declared it dead. Each one after the first is a confirmation. */
   readonly accusers: ReadonlySet<string>;
-  /** The latest {@linkcode delayEndOf} of the delays seen during this suspicion, or 0. */
-  readonly delayEndMs: number;
+  /** The latest {@linkcode extendedDeadlineOf} of the delays seen during this suspicion, or 0. */
+  readonly extendedDeadlineMs: number;
 }
 
 /** This node's view of the conditions under which the suspect has to answer. */
@@ -44,12 +47,16 @@ export interface ClusterHealth {
    * n > 10 members, and by up to 16 while the round trips of probes are slow.
    */
   readonly minTimeoutMs: number;
-  /** Number of alive members besides the first accuser, capped at `CONFIRMATIONS`. */
+  /**
+   * Number of members that could confirm, up to `CONFIRMATIONS`. Suspects and the first accuser do
+   * not count, so it is 0 in a mesh of two, where the minimum timeout applies.
+   */
   readonly confirmerCount: number;
   /**
-   * Time of the latest sign of overload, or `-Infinity`. A sign is an ack, a refutation or a local
-   * timer that took more than one probe interval (1 s). If the suspect is this node's first peer, a
-   * mesh that was slow to form is one too, because many nodes may be contacting that seed.
+   * Time of the latest sign of overload, or `-Infinity`. A sign is an ack or a refutation that took
+   * more than one probe interval (1 s), or a timer that fired that much too late. If the mesh formed
+   * slowly, this node also treats its first peer as overloaded, because many nodes may be contacting
+   * that seed.
    */
   readonly overloadSeenAtMs: number;
 }
@@ -63,16 +70,16 @@ export function deadlineOf(suspicion: Suspicion, health: ClusterHealth): number 
     suspicion.sinceMs + MAX_TIMEOUT_MULTIPLIER * health.minTimeoutMs,
     health.overloadSeenAtMs + OVERLOAD_MEMORY_MS,
   );
-  return Math.max(timeoutEndMs, overloadEndMs, suspicion.delayEndMs);
+  return Math.max(timeoutEndMs, overloadEndMs, suspicion.extendedDeadlineMs);
 }
 
 /**
  * Returns the time until which one long delay extends a suspicion, even beyond the maximum timeout.
  * For example, if another member took 15 s to refute, or this node was paused for 15 s, a running
- * member can be silent for that long. The suspect then gets six times the delay in all, but at most
- * 30 s from `seenAtMs`.
+ * member can be silent for that long. The suspicion then lasts six times as long as the delay, but
+ * this extension ends at most 30 s after `seenAtMs`.
  */
-export function delayEndOf(sinceMs: number, delayMs: number, seenAtMs: number): number {
+export function extendedDeadlineOf(sinceMs: number, delayMs: number, seenAtMs: number): number {
   return Math.min(sinceMs + MAX_TIMEOUT_MULTIPLIER * delayMs, seenAtMs + OVERLOAD_MEMORY_MS);
 }
 

@@ -9,7 +9,7 @@ import {
   type ClusterHealth,
   CONFIRMATIONS,
   deadlineOf,
-  delayEndOf,
+  extendedDeadlineOf,
   type Suspicion,
   timeoutOf,
 } from "./suspicion_deadline.ts";
@@ -23,7 +23,7 @@ const LAST_CHANCE_FRACTION = 0.5;
 interface SuspicionTimer extends Suspicion {
   readonly id: string;
   readonly accusers: Set<string>;
-  delayEndMs: number;
+  extendedDeadlineMs: number;
   /** Time at which the timer next checks the deadline. */
   checkAtMs: number;
   /** Whether the suspicion has outlasted its timeout because of overload. */
@@ -106,7 +106,7 @@ export class Suspicions {
       hadLastChance: false,
       checkAtMs: 0,
       isExtended: false,
-      delayEndMs: 0,
+      extendedDeadlineMs: 0,
       cancel: () => {},
     };
     suspicion.accusers.add(accuser);
@@ -125,8 +125,8 @@ export class Suspicions {
     if (delayMs <= this.#delayMsMax) return;
     this.#overloadSeenAtMs = this.#environment.nowMs();
     for (const suspicion of this.#suspicions.values()) {
-      const endMs = delayEndOf(suspicion.sinceMs, delayMs, this.#overloadSeenAtMs);
-      suspicion.delayEndMs = Math.max(suspicion.delayEndMs, endMs);
+      const endMs = extendedDeadlineOf(suspicion.sinceMs, delayMs, this.#overloadSeenAtMs);
+      suspicion.extendedDeadlineMs = Math.max(suspicion.extendedDeadlineMs, endMs);
     }
   }
 

@@ -1,5 +1,5 @@
 /**
- * Pulls from peers while a node starts, and records their replies. `joinState` in join_state.ts
+ * Pulls from peers while a node starts, and records their replies. `joinStateOf` in join_state.ts
  * decides from these facts when the node has joined.
  *
  * @module
@@ -12,7 +12,7 @@ import type { JoinStatus } from "./frame.ts";
 import {
   type JoinFacts,
   type JoinState,
-  joinState,
+  joinStateOf,
   type PeerProgress,
   peersToPull,
 } from "./join_state.ts";
@@ -60,7 +60,7 @@ export class InitialSync {
 
   get state(): JoinState {
     if (this.#hasJoined) return { state: "joined" };
-    const current = joinState(this.#facts);
+    const current = joinStateOf(this.#facts);
     if (current.state === "waiting") return current;
     // The last obstacle has just gone, but `joined()` resolves only in the next update.
     return { state: "waiting", reason: "syncing", message: "completing the initial sync" };
@@ -106,7 +106,7 @@ export class InitialSync {
     if (this.#hasJoined) return;
     this.#updateRefusal();
     const facts = this.#facts;
-    if (joinState(facts).state === "joined") return this.#complete();
+    if (joinStateOf(facts).state === "joined") return this.#complete();
     const [next] = peersToPull(facts);
     if (next !== undefined || (facts.isReceiving && !facts.hasSource))
       this.#options.scheduler.schedule("join", {

@@ -82,7 +82,7 @@ export interface JoinFacts {
   readonly refusal: string | undefined;
   /** Whether this node has merged the reply of a source. */
   readonly hasSource: boolean;
-  /** Whether data has been only partly downloaded or merged. */
+  /** Whether a download or merge is in progress. An interrupted download does not count. */
   readonly isReceiving: boolean;
   /** Whether this node has no data, or has yet to complete an interrupted download. */
   readonly lacksData: boolean;
@@ -94,7 +94,10 @@ export interface JoinFacts {
   readonly livePeers: readonly string[];
   readonly progress: ReadonlyMap<string, Readonly<PeerProgress>>;
   readonly seeds: {
-    /** Addresses of the seeds that may be running, and have neither responded nor timed out. */
+    /**
+     * Addresses of the seeds that have neither responded nor timed out, including names that do not
+     * resolve. A seed is omitted if the transport knows that nothing listens there.
+     */
     readonly pending: readonly string[];
     /** IDs of the seeds that are live peers. */
     readonly liveIds: readonly string[];
@@ -109,7 +112,7 @@ export interface JoinFacts {
 }
 
 /** Returns the first reason to wait, or `joined` if there is none. */
-export function joinState(facts: JoinFacts): JoinState {
+export function joinStateOf(facts: JoinFacts): JoinState {
   const { refusal, hasSource, seeds, livePeers, progress } = facts;
 
   // The seed that refused probably holds the data. If misconfigured nodes formed an empty mesh, they
@@ -134,7 +137,7 @@ export function joinState(facts: JoinFacts): JoinState {
     return waiting("data-unreachable", `cannot reach ${listOf(holders)}, which may hold the data`);
 
   // Silence does not show that the mesh is empty. A node needs one conclusive reply, unless it is a
-  // seed and has been alone for the seed timeout.
+  // seed, has no live peer, and its seed timeout is over.
   if (!progress.values().some(({ syncedPhase }) => syncedPhase)) {
     if (livePeers.length > 0)
       return waiting("syncing", `no reply to sync requests from ${listOf(livePeers)}`);
@@ -148,7 +151,8 @@ export function joinState(facts: JoinFacts): JoinState {
   }
 
   // When all nodes start together, one that has to read its journal appears after the empty ones. A
-  // large mesh waits longer, because the members that were skipped may still expect a seed.
+  // node in a large mesh waits longer, because it does not ask every member whether that member is
+  // still waiting for a seed.
   const isEarly = isLargeMesh(facts) ? !seeds.hasTimedOut : seeds.isInGracePeriod;
   if (isEarly && !hasSource && !haveSeedsJoined(facts))
     return waiting("cold-start", "waiting for other starting nodes, which may have data on disk");
@@ -158,7 +162,8 @@ export function joinState(facts: JoinFacts): JoinState {
 
 /**
  * Returns the peers that this node still has to pull from, the least often tried first: the live
- * seeds and, without a source, all other live peers. Seeds that have all joined speak for the rest.
+ * seeds and, without a source, all other live peers. Returns none once this node has synced with
+ * every live seed and all of them have joined.
  */
 export function peersToPull(facts: JoinFacts): string[] {
   if (haveSeedsJoined(facts)) return [];
@@ -186,7 +191,10 @@ function selectByTag(facts: JoinFacts, peers: readonly string[]): string[] {
   return [...new Set([...sources, ...unconditional, ...restored])];
 }
 
-/** Returns the members that may hold the mesh's data behind a link that is down. */
+/**
+ * Returns the members that may hold the mesh's data behind a link that is down. A failed member stops
+ * counting when it is removed from the member list, by default after 10 minutes.
+ */
 function unreachableHolders({ members, livePeers, progress }: JoinFacts): string[] {
   const wasInterrupted = progress.values().some((each) => each.interruptedGeneration !== undefined);
   const holders = members.filter(({ id, generation, status, dataTag = NO_DATA }) => {

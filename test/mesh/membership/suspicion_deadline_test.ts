@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import {
   type ClusterHealth,
   deadlineOf,
-  delayEndOf,
+  extendedDeadlineOf,
   type Suspicion,
 } from "../../../mesh/membership/suspicion_deadline.ts";
 
@@ -23,15 +23,19 @@ test.each<[string, number, Partial<Suspicion & ClusterHealth>]>([
   ["current overload", 24_000, { ...CONFIRMED, overloadSeenAtMs: 102_000 }],
   ["overload 20 s earlier", 10_000, { ...CONFIRMED, overloadSeenAtMs: 80_000 }],
   ["overload 30 s earlier", 4000, { ...CONFIRMED, overloadSeenAtMs: 70_000 }],
-  ["a delay of 2 s", 24_000, { delayEndMs: delayEndOf(SINCE_MS, 2000, 110_000) }],
-  ["a delay of 5 s", 30_000, { delayEndMs: delayEndOf(SINCE_MS, 5000, 110_000) }],
-  ["a pause of 300 s", 330_000, { delayEndMs: delayEndOf(SINCE_MS, 300_000, 400_000) }],
+  ["a delay of 2 s", 24_000, { extendedDeadlineMs: extendedDeadlineOf(SINCE_MS, 2000, 110_000) }],
+  ["a delay of 5 s", 30_000, { extendedDeadlineMs: extendedDeadlineOf(SINCE_MS, 5000, 110_000) }],
+  [
+    "a pause of 300 s",
+    330_000,
+    { extendedDeadlineMs: extendedDeadlineOf(SINCE_MS, 300_000, 400_000) },
+  ],
 ])("with %s, the suspect is dead after %i ms", (_, expectedMs, changes) => {
   const health = { minTimeoutMs: 4000, confirmerCount: 3, overloadSeenAtMs: -Infinity, ...changes };
   const suspicion = {
     sinceMs: SINCE_MS,
     accusers: new Set("a"),
-    delayEndMs: 0,
+    extendedDeadlineMs: 0,
     ...changes,
   };
   expect(Math.round(deadlineOf(suspicion, health)) - SINCE_MS).toBe(expectedMs);

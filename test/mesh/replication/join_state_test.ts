@@ -5,7 +5,7 @@ import { JOINED_WITH_DATA, type Member } from "../../../mesh/membership/member.t
 import type { Mesh } from "../../../mesh/mod.ts";
 import {
   type JoinFacts,
-  joinState,
+  joinStateOf,
   type PeerProgress,
   peersToPull,
 } from "../../../mesh/replication/join_state.ts";
@@ -99,7 +99,7 @@ test.each<[string, string, Peer[], Changes]>([
   ["16 newcomers before the timeout", "cold-start", LARGE_MESH, {}],
   ["16 newcomers after the timeout", "joined", LARGE_MESH, { hasTimedOut: true }],
 ])("%s: %s", (_, expected, peers, changes) => {
-  const join = joinState(factsOf(peers, changes));
+  const join = joinStateOf(factsOf(peers, changes));
   expect(join.state === "joined" ? join.state : join.reason).toBe(expected);
 });
 
@@ -118,7 +118,7 @@ test.each<[string, string[], Peer[], Changes]>([
 });
 
 test("a message names at most three peers", () => {
-  expect(joinState(factsOf([{}, {}, {}, {}, {}]))).toMatchObject({
+  expect(joinStateOf(factsOf([{}, {}, {}, {}, {}]))).toMatchObject({
     message: "syncing with p0, p1, p2 and 2 more",
   });
 });
