@@ -36,6 +36,12 @@ export interface Suspicion {
   readonly sinceMs: number;
   /** The members that suspect it or have declared it dead. Each one after the first is a confirmation. */
   readonly accusers: ReadonlySet<string>;
+  /**
+   * Time that has already been promised to the suspect, or 0. When round trips recover and the
+   * minimum timeout shrinks, the suspect keeps one minimum timeout from then, because it may have
+   * been unable to refute so far. A postponed deadline is not taken back by later confirmations.
+   */
+  readonly graceEndMs: number;
   /** The latest {@linkcode extendedDeadlineOf} of the delays seen during this suspicion, or 0. */
   readonly extendedDeadlineMs: number;
 }
@@ -70,7 +76,7 @@ export function deadlineOf(suspicion: Suspicion, health: ClusterHealth): number 
     suspicion.sinceMs + MAX_TIMEOUT_MULTIPLIER * health.minTimeoutMs,
     health.overloadSeenAtMs + OVERLOAD_MEMORY_MS,
   );
-  return Math.max(timeoutEndMs, overloadEndMs, suspicion.extendedDeadlineMs);
+  return Math.max(timeoutEndMs, suspicion.graceEndMs, overloadEndMs, suspicion.extendedDeadlineMs);
 }
 
 /**

@@ -26,8 +26,7 @@ interface SuspicionTimer extends Suspicion {
   extendedDeadlineMs: number;
   /** Time at which the timer next checks the deadline. */
   checkAtMs: number;
-  /** Whether the suspicion has outlasted its timeout because of overload. */
-  isExtended: boolean;
+  graceEndMs: number;
   hadLastChance: boolean;
   cancel: Cancel;
 }
@@ -77,9 +76,9 @@ export class Suspicions {
   get overdue(): string[] {
     const nowMs = this.#environment.nowMs();
     const minTimeoutMs = this.#minTimeoutMs();
-    const isOverdue = ({ sinceMs, isExtended, hadLastChance }: SuspicionTimer): boolean =>
+    const isOverdue = ({ sinceMs, graceEndMs, hadLastChance }: SuspicionTimer): boolean =>
       nowMs - sinceMs >= GOSSIP_FRACTION * minTimeoutMs &&
-      (!hadLastChance || isExtended || nowMs < sinceMs + minTimeoutMs);
+      (!hadLastChance || nowMs < Math.max(sinceMs + minTimeoutMs, graceEndMs));
     return [...this.#suspicions.values()].filter(isOverdue).map(({ id }) => id);
   }
 
@@ -105,7 +104,7 @@ export class Suspicions {
       accusers: new Set(),
       hadLastChance: false,
       checkAtMs: 0,
-      isExtended: false,
+      graceEndMs: 0,
       extendedDeadlineMs: 0,
       cancel: () => {},
     };
@@ -147,7 +146,11 @@ export class Suspicions {
    * that began during a brief overload would keep its long timeout for minutes afterward.
    */
   reschedule(): void {
-    for (const suspicion of this.#suspicions.values()) this.#scheduleExpiry(suspicion);
+    const graceEndMs = this.#environment.nowMs() + this.#minTimeoutMs();
+    for (const suspicion of this.#suspicions.values()) {
+      suspicion.graceEndMs = Math.min(suspicion.checkAtMs, graceEndMs);
+      this.#scheduleExpiry(suspicion);
+    }
   }
 
   /** Cancels a suspicion after the member has refuted it or been declared dead. */
@@ -166,10 +169,7 @@ export class Suspicions {
    */
   #scheduleExpiry(suspicion: SuspicionTimer): void {
     const timeoutMs = timeoutOf(suspicion, this.#healthFor(suspicion.id));
-    this.#checkAt(suspicion, suspicion.sinceMs + timeoutMs);
-  }
-
-  #checkAt(suspicion: SuspicionTimer, checkAtMs: number): void {
+    const checkAtMs = Math.max(suspicion.sinceMs + timeoutMs, suspicion.graceEndMs);
     const { nowMs, after } = this.#environment;
     suspicion.cancel();
     suspicion.checkAtMs = checkAtMs;
@@ -180,8 +180,8 @@ export class Suspicions {
       this.onDelay(nowMs() - dueAtMs);
       const deadlineMs = deadlineOf(suspicion, this.#healthFor(suspicion.id));
       if (deadlineMs > Math.max(checkAtMs, nowMs())) {
-        suspicion.isExtended = true;
-        return this.#checkAt(suspicion, deadlineMs);
+        suspicion.graceEndMs = deadlineMs;
+        return this.#scheduleExpiry(suspicion);
       }
       this.#suspicions.delete(suspicion.id);
       this.#expired(suspicion.id);

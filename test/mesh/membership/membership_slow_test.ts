@@ -347,3 +347,24 @@ test("a node that has just stalled expects its peer to stall too", () =>
     await Promise.all([stall(sim, "a", 3000), stall(sim, "b", 15_000)]);
     expect(events).toEqual([]);
   }));
+
+test.each(["4", "6", "9"])(
+  "suspects get time to refute when a partition and a slowdown end together (seed %s)",
+  (seed) =>
+    simulateMesh(
+      async (sim) => {
+        const nodes = await sim.openAll(["n0", "n1", "n2", "n3", "n4"]);
+        await sim.sleep(35_000);
+        const copies = [{ delayMs: 3000, bytes: undefined, toSender: false }];
+        sim.cluster.network.inject({ decide: () => ({ kind: "deliver", firings: [], copies }) });
+        await sim.sleep(90_000);
+        const logs = nodes.map(recordEvents);
+        sim.partition(["n0"]);
+        await sim.sleep(60_000);
+        sim.heal();
+        await sim.sleep(10_000);
+        expect(logs.flat()).toEqual([]);
+      },
+      { seed },
+    ),
+);

@@ -20,6 +20,8 @@ test.each<[string, number, Partial<Suspicion & ClusterHealth>]>([
   ["the only possible confirmation", 4000, { accusers: new Set("ab"), confirmerCount: 1 }],
   ["more accusers than are still alive", 4000, { ...CONFIRMED, confirmerCount: 1 }],
   ["the minimum timeout of 100 members", 8000, { ...CONFIRMED, minTimeoutMs: 8000 }],
+  ["time that was promised", 9000, { ...CONFIRMED, graceEndMs: 109_000 }],
+  ["a promise that ends before the timeout", 24_000, { graceEndMs: 109_000 }],
   ["current overload", 24_000, { ...CONFIRMED, overloadSeenAtMs: 102_000 }],
   ["overload 20 s earlier", 10_000, { ...CONFIRMED, overloadSeenAtMs: 80_000 }],
   ["overload 30 s earlier", 4000, { ...CONFIRMED, overloadSeenAtMs: 70_000 }],
@@ -34,6 +36,7 @@ test.each<[string, number, Partial<Suspicion & ClusterHealth>]>([
   const health = { minTimeoutMs: 4000, confirmerCount: 3, overloadSeenAtMs: -Infinity, ...changes };
   const suspicion = {
     sinceMs: SINCE_MS,
+    graceEndMs: 0,
     accusers: new Set("a"),
     extendedDeadlineMs: 0,
     ...changes,
