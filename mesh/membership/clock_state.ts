@@ -153,7 +153,9 @@ export function detectJump(state: ClockState, reading: ClockReading): ClockState
   const showsMeshTime = !isSkewed(skewMs) || !isSkewed(skewMs - jumpOf(wall));
   if (isSkewed(baselineSkewMs) && showsMeshTime) baselineSkewMs = 0;
   const jumpMs = skewMs - baselineSkewMs;
-  if (jumpMs >= SKEW_THRESHOLD_MS) {
+  // A step that ends close to mesh time is not a jump. If it happened on every node, neither a steady
+  // peer nor a majority would ever end it.
+  if (jumpMs >= SKEW_THRESHOLD_MS && isSkewed(skewMs)) {
     const noticedAtMs = wall.kind === "jumped" ? wall.noticedAtMs : reading.monotonicMs;
     return { ...state, wall: { kind: "jumped", baselineSkewMs, jumpMs, noticedAtMs } };
   }

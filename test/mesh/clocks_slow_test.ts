@@ -273,3 +273,12 @@ test("a node with a wrong clock has mesh time as soon as it has joined, even if 
     await b.joined();
     expect(b.nowMs()).toBeCloseTo(a.nowMs(), -2);
   }));
+
+test("mesh time stays put if every wall clock steps from slightly slow to slightly fast", () =>
+  simulateMesh(async (sim) => {
+    const nodes = await startMesh(sim, [0, 0, 0]);
+    for (const skewMs of [-600, 600]) {
+      for (const { id } of nodes) sim.host(id).clockSkewMs = skewMs;
+      expect(await sampleErrorsMs(sim, nodes)).toEqual([0]);
+    }
+  }));
