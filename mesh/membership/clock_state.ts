@@ -91,6 +91,9 @@ const SKEW_THRESHOLD_MS = 1000;
 /** Latest time that peers can set, in the year 10889. It leaves room in dates and timestamps. */
 const TIME_MS_MAX = 2 ** 48;
 
+/** Highest epoch that fits in a report. Only a forged report can lead to it. */
+const EPOCH_MAX = 2 ** 52 - 1;
+
 /** Returns a new clock that shows the wall time. */
 export function startClock(monotonicMs: number, wallMs: number): ClockState {
   return {
@@ -223,7 +226,8 @@ function followMajority(state: ClockState, reading: ClockReading): ClockState {
   const next = { ...state, isOutvoted: isSkewed(skewMs - majorityMs) };
   if (!isSkewed(majorityMs)) return next;
   // The new epoch keeps peers that have not seen the majority yet from undoing the correction.
-  return { ...step(next, reading, Math.round(majorityMs)), epoch: state.epoch + 1 };
+  const epoch = Math.min(state.epoch + 1, EPOCH_MAX);
+  return { ...step(next, reading, Math.round(majorityMs)), epoch };
 }
 
 /** Returns the median skew, provided that a majority of the live members is close to it. */

@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 
 import type { MeshTime } from "../../../mesh/membership/clock_state.ts";
 import { MeshClock } from "../../../mesh/membership/mesh_clock.ts";
+import { decodeProbePayload, encodeProbePayload } from "../../../mesh/membership/probe_payload.ts";
 
 const ORIGIN_MS = 1_800_000_000_000;
 const AGE_MS = 100_000;
@@ -46,6 +47,7 @@ test.each<[string, "steady" | "jumped", number, Input[]]>([
   ["a younger clock", "steady", 0, [YOUNGER]],
   ["a younger clock that was corrected", "steady", 30, [{ ...YOUNGER, epoch: 1 }]],
   ["an older clock that the majority contradicts", "steady", 0, [{ from: "c" }, OLDER]],
+  ["the same with a forged epoch", "steady", 0, [{ from: "c" }, { ...OLDER, epoch: 2 ** 52 - 1 }]],
   ["one wall clock that disagrees", "steady", 0, [{ ...PING, skewMs: 60_000 }]],
   ["a majority that is ahead", "steady", 60, majorityAt(60_000)],
   ["a majority that is behind", "steady", -60, majorityAt(-60_000)],
@@ -74,6 +76,9 @@ test.each<[string, "steady" | "jumped", number, Input[]]>([
       clock.update();
     }
   }
-  expect(clock.time.hasJumped ? "jumped" : "steady").toBe(state);
+  const report = decodeProbePayload(
+    encodeProbePayload({ time: clock.time, digest: 0, roster: 0 }),
+  )!;
+  expect(report.time.hasJumped ? "jumped" : "steady").toBe(state);
   expect((clock.nowMs() - ORIGIN_MS - AGE_MS) / 1000).toBe(expectedS);
 });
