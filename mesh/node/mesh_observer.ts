@@ -6,11 +6,17 @@
 import { ByteWriter } from "../../lib/bytes.ts";
 import type { NodeId } from "../../lib/ids.ts";
 import { NODE_PLATFORM } from "../../lib/platform/platform.ts";
-import type { EventKind, HearsayEvent } from "../../lib/events.ts";
+import type { HearsayEvent } from "../../lib/events.ts";
 import { Diagnostics } from "../discovery/diagnostics.ts";
 import type { SeedStatus } from "../discovery/seed_status.ts";
 import { SEED_TIMEOUT_MS_DEFAULT, Seeds } from "../discovery/seeds.ts";
-import { compareMembers, eventOf, isLive, type Member } from "../membership/member.ts";
+import {
+  compareMembers,
+  eventOf,
+  isLive,
+  type Member,
+  type MemberEventKind,
+} from "../membership/member.ts";
 import { checkOptions, CONNECTION_OPTIONS } from "./mesh_options.ts";
 import { OBSERVE, REPORT } from "./message.ts";
 import {
@@ -34,7 +40,7 @@ export interface ObservedEvent {
    * `wrote` for the member's own changes, and `merged` for those of its peers. `joined`, `left`,
    * `failed` and `returned` describe the members in `peers`.
    */
-  kind: EventKind;
+  kind: "started" | "sent" | "received" | "wrote" | "merged" | MemberEventKind;
   /** ID of the member that reports the event. */
   node: string;
   /** A number that changes each time the member restarts. */
@@ -250,7 +256,7 @@ export class MeshObserver implements AsyncDisposable {
 /** Selects the mesh's fields from the wire format, which it shares with the main job. */
 function toObservedEvent(event: HearsayEvent): ObservedEvent {
   return {
-    kind: event.kind,
+    kind: event.kind as ObservedEvent["kind"],
     node: event.robot,
     generation: event.generation ?? 0,
     seq: event.seq ?? 0,
