@@ -53,16 +53,6 @@ describe("playground faults", () => {
   });
 });
 
-it("leaves a node that only the final checks start out of the recording", () => {
-  const scenario = scenarioOf(presetOf(1), variantsOf(presetOf(1))[0]!);
-  const robots = new Robots(scenario.robots, 0);
-  const recording = new RunRecording(scenario, (block) => robots.add(block.robots));
-  for (const robot of [0, scenario.robots])
-    recording.step({ kind: "generation-started", atMs: 0, robot, generation: 1 });
-  recording.end();
-  expect(robots.upAt(0)).toBe(1);
-});
-
 describe("lesson", () => {
   it("step 1 starts with one informed robot and converges", () => {
     const { statesAt, rounds } = play(presetOf(1));

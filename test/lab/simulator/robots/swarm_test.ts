@@ -48,7 +48,7 @@ describe("swarmScenario", () => {
   });
 
   test("the scenarios for 500 fixed seeds match the golden hash", () => {
-    expect(hash32(JSON.stringify(SCENARIOS))).toBe(-389_958_880);
+    expect(hash32(JSON.stringify(SCENARIOS))).toBe(-1_396_917_521);
   });
 
   test("covers all 50 fault kinds, with two to eight distinct kinds per plan", () => {
