@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { Argument, Command } from "commander";
 
 import { readPlan } from "../../cli/shared/fault_flags.ts";
@@ -130,6 +130,9 @@ async function runScores(command: Command, flags: Flags): Promise<number> {
         `cannot use ${flags.replay} with scores: it replays the ${scenario.system} simulation`,
         2,
       );
+    // Compare only the name, because the replay file may have come from another clone.
+    if (scenario.file !== undefined && basename(scenario.file) !== basename(SCORES_TEST))
+      throw new UserError(`cannot use ${flags.replay} with scores: it replays ${scenario.file}`, 2);
     return replayTest({ ...recording, scenario }, flags.replay, flags, SCORES_TEST);
   }
   const unused = findOptionUnusedByTest(command);
