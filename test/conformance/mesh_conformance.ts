@@ -52,7 +52,8 @@ export function meshConformance(open: () => Promise<Harness>): void {
 
   test("three members converge after one crashes and restarts", async () => {
     const a = await join("a");
-    const [b, c] = [await join("b", [a]), await join("c", [a])];
+    const b = await join("b", [a]);
+    const c = await join("c", [a]);
     const all = [a, b, c];
     const seen = await watch(a);
     await eventually(() => all.every((mesh) => mesh.status().alive === 2));

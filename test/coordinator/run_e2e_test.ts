@@ -33,7 +33,9 @@ const STALE = SECRET.toUpperCase();
 afterEach(() => void vi.restoreAllMocks());
 
 async function setUp(overrides: Partial<RunOptions> = {}) {
-  const [name, dir, secret] = [overrides.run ?? freshRun(), tempDirectory(), Buffer.from(SECRET)];
+  const name = overrides.run ?? freshRun();
+  const dir = tempDirectory();
+  const secret = Buffer.from(SECRET);
   const out = join(dir, "out.txt");
   const options: RunOptions = {
     ...RUN_CONFIG,
@@ -59,7 +61,8 @@ async function setUp(overrides: Partial<RunOptions> = {}) {
     close: vi.fn<() => void>(),
   };
   const store = await openStore(name);
-  const [unfinished, logger] = [await findUnfinishedRun(store), makeLogger("error", {})];
+  const unfinished = await findUnfinishedRun(store);
+  const logger = makeLogger("error", {});
   const run = new Run({ options, redisUrl: redisUrl(), watcher, logger, unfinished });
   const { redis, keys } = store;
   const file = { path: join(dir, "remote.txt"), bytes: secret.length, sha256: sha256(secret) };

@@ -35,7 +35,8 @@ async function setUp(flags: readonly string[] = ["--again"], url = redisUrl()) {
   const coordinate = (...more: string[]): Running =>
     start("run", "--run", run, "--json", ...SETTINGS, ...BLOCK_CLAIMS, ...flags, ...more);
   const startHost = (): Running => start("host", run, "--wait", "5m", "--log-level", "info");
-  const [first, host] = [coordinate(), startHost()];
+  const first = coordinate();
+  const host = startHost();
   await printed(first, "2 of 2 robots know every word");
   const { config } = (await store.describe())!;
   const { id, startedAtMs } = await store.runFields();

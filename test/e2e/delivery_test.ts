@@ -25,8 +25,10 @@ async function start({
   name = freshRun(),
   robots = "--robots 1",
 }) {
-  const [dir, secret] = [tempDirectory(), randomBytes(bytes)];
-  const [input, out] = [join(dir, "in"), join(dir, "out")];
+  const dir = tempDirectory();
+  const secret = randomBytes(bytes);
+  const input = join(dir, "in");
+  const out = join(dir, "out");
   writeFileSync(input, secret);
   const store = await openStore(name);
   const job = `run --run ${name} ${robots} --hosted ${hostUrl ? 0 : 1} --quiet-period 0 --json`;
@@ -93,7 +95,8 @@ test("delivers --out after a win on another host", async () => {
 test.each(cases(["at the write"], ["from the start"]))(
   "delivers if the winner's directory is unusable %s",
   async (when) => {
-    const [hostDir, name] = [tempDirectory(), freshRun()];
+    const hostDir = tempDirectory();
+    const name = freshRun();
     if (when === "from the start") writeFileSync(join(hostDir, name), "");
     else mkdirSync(join(hostDir, name, "secret.txt"), { recursive: true });
     const { file, stderr } = await (
@@ -108,7 +111,8 @@ test.each(cases(["at the write"], ["from the start"]))(
 
 // Opening a named pipe that has no writer blocks, as opening a file on a lost network drive does.
 test.skipIf(process.platform === "win32")("delivers if the winner's disk hangs", async () => {
-  const [hostDir, name] = [tempDirectory(), freshRun()];
+  const hostDir = tempDirectory();
+  const name = freshRun();
   mkdirSync(join(hostDir, name));
   execFileSync("mkfifo", ["-m", "600", join(hostDir, name, "secret.txt")]);
   const { host, delivered } = await start({ hostUrl: redisUrl(), hostDir, name });

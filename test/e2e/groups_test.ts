@@ -26,7 +26,8 @@ const SECOND = robotId("r11-r20");
 
 /** Starts a run of two groups that cannot end until `finish` is called. */
 async function startRun(...args: string[]) {
-  const [run, dir] = [freshRun(), tempDirectory()];
+  const run = freshRun();
+  const dir = tempDirectory();
   const flags =
     "--robots 20 --robots-per-process 10 --gossip-interval 30ms --quiet-period 0 --json".split(" ");
   const running = startHearsay([

@@ -33,7 +33,8 @@ const BLOCK_WRITES_PLAN: FaultPlan = { rules: [{ kind: "write-error", rate: 1 }]
  * Starts a run for hosts to join. Injected faults keep it from finishing until they are cleared.
  */
 async function startRun(...more: string[]) {
-  const [run, directory] = [freshRun(), tempDirectory()];
+  const run = freshRun();
+  const directory = tempDirectory();
   const plan = join(directory, "plan.json");
   await writeFile(plan, JSON.stringify(BLOCK_WRITES_PLAN));
   const args = ["--faults", plan, "--quiet-period", "300ms", "--json", ...more];
@@ -71,7 +72,8 @@ test("another host takes over a paused host's robots, and the old robot processe
     startHost,
     on: robotsOn,
   } = await startRun("--hosted", "0", "--robots", "4");
-  const [earth, mars] = [startHost("earth", 4), startHost("mars", 4)];
+  const earth = startHost("earth", 4);
+  const mars = startHost("mars", 4);
   await eventually(
     async () => (await robotsOn("earth")).length === 2 && (await robotsOn("mars")).length === 2,
   );

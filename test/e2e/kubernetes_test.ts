@@ -121,7 +121,8 @@ test("the pods' commands answer their probes, complete a run and export its resu
   // Redis refuses the pods until it gets their password.
   await redis.config("SET", "requirepass", "other");
   const env = { HEARSAY_REDIS: `redis://127.0.0.1:${port}`, HEARSAY_REDIS_PASSWORD: "a@b/#%41" };
-  const [secret, directory] = [randomBytes(10_001), tempDirectory()];
+  const secret = randomBytes(10_001);
+  const directory = tempDirectory();
   writeFileSync(join(directory, "input"), secret);
   const host = await startPod("hearsay-host", env);
   const coordinator = await startPod("hearsay-coordinator", {

@@ -28,7 +28,9 @@ describe.runIf(IS_LONG)("one host takes over from a partitioned and a killed hos
     skip(reason !== undefined, reason);
     const robots = PROCESSES * groupSize;
     const { store, coordinator, startHost } = await startRun(robots, groupSize);
-    const [earth, mars, venus] = [startHost("earth"), startHost("mars"), startHost("venus")];
+    const earth = startHost("earth");
+    const mars = startHost("mars");
+    const venus = startHost("venus");
     await expect
       .poll(() => processesByHost(store), POLLING)
       .toEqual({ earth: 2, mars: 2, venus: 2 });
@@ -57,7 +59,8 @@ describe.runIf(IS_LONG)("one host takes over from a partitioned and a killed hos
 
 /** Starts Redis and a coordinator without robots in a namespace to which the hosts are linked. */
 async function startRun(robots: number, groupSize: number) {
-  const [run, hub] = [freshRun(), new NetworkNamespace()];
+  const run = freshRun();
+  const hub = new NetworkNamespace();
   const store = new RunStore(await startRedisIn(hub), run);
   const location = ["--run", run, "--redis", "redis://127.0.0.1", "--runs-dir", tempDirectory()];
   const flags = `--robots ${robots} --robots-per-process ${groupSize} --hosted 0 --wait-for-all --json`;
@@ -67,7 +70,8 @@ async function startRun(robots: number, groupSize: number) {
   );
   await eventually(async () => (await store.describe())?.state === "running", BOUNDED_MS);
   const startHost = (name: string) => {
-    const [namespace, dir] = [new NetworkNamespace(), tempDirectory()];
+    const namespace = new NetworkNamespace();
+    const dir = tempDirectory();
     const url = `redis://${hub.link(namespace)}`;
     const args = ["--host-name", name, "--hosted", `${robots}`, "--redis", url, "--runs-dir", dir];
     startHearsay(["host", run, ...args], { launcher: namespace.launcher });
@@ -78,7 +82,8 @@ async function startRun(robots: number, groupSize: number) {
 
 /** Starts Redis and connects through a Unix socket, the only way in from outside the namespaces. */
 async function startRedisIn({ launcher: [path, ...args] }: NetworkNamespace): Promise<Redis> {
-  const [binary, dir] = [redisBinary(), tempDirectory()];
+  const binary = redisBinary();
+  const dir = tempDirectory();
   const socket = join(dir, "redis.sock");
   const settings = ["--unixsocket", socket, "--protected-mode", "no", "--save", "", "--dir", dir];
   await spawnGuarded({ ...binary, path: path! }, [...args, binary.path, ...settings], dir);

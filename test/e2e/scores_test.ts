@@ -47,7 +47,8 @@ test("matches the responses recorded from the reference server", async () => {
   const session = readFileSync(join(import.meta.dirname, "scores_session.txt"), "utf8");
   for (const step of session.split("$ ").slice(1)) {
     const end = step.indexOf("\n");
-    const [line, expected] = [withPorts(step.slice(0, end)), step.slice(end + 1)];
+    const line = withPorts(step.slice(0, end));
+    const expected = step.slice(end + 1);
     if (line.startsWith("gossiper")) {
       await startScores(line.split(" ").slice(1));
       continue;

@@ -14,7 +14,8 @@ import { freshRun, openRedis, startRedis } from "../support/redis.ts";
 import { startCluster } from "../support/redis_topologies.ts";
 import { IS_LONG } from "../support/runs.ts";
 
-const [OLD_SECRET, SECRET] = ["six words of the earlier run", "the secret has six other words"];
+const OLD_SECRET = "six words of the earlier run";
+const SECRET = "the secret has six other words";
 const R1 = robotId("r1");
 
 /** Starts a Redis server that can be restarted from the snapshot of its latest `SAVE`. */

@@ -71,7 +71,8 @@ test("--discover expects one process per address", async () => {
 });
 
 test("a secret above 64 KiB is split into chunks by default", async () => {
-  const [run, dir] = [freshRun(), tempDirectory()];
+  const run = freshRun();
+  const dir = tempDirectory();
   const args = ["--robots", "1", "--quiet-period", "0", "--secret", "a ".repeat(40_960)];
   expect(await hearsay(["run", ...onSharedRedis(run, dir), ...args])).toMatchObject({ code: 0 });
   const { config } = JSON.parse(await readFile(join(dir, run, "run.json"), "utf8"));

@@ -40,7 +40,8 @@ test.each([
 });
 
 test("--bin finds node.exe on PATH, and the node ends with the test", async () => {
-  const [cwd, tools] = [tempDirectory(), tempDirectory()];
+  const cwd = tempDirectory();
+  const tools = tempDirectory();
   if (!IS_WINDOWS) symlinkSync(process.execPath, join(tools, "node.exe"));
   writeFileSync(join(cwd, "echo.cjs"), STUBBORN_NODE);
   const args = [...ECHO, "--bin", "node", "--", join(cwd, "echo.cjs")];
@@ -114,7 +115,8 @@ test("a mesh compacts its journal and recovers from it", async () => {
 });
 
 function startRun(...faults: readonly string[]) {
-  const [run, cwd] = [freshRun(), tempDirectory()];
+  const run = freshRun();
+  const cwd = tempDirectory();
   startHearsay(["run", ...onSharedRedis(run, cwd), "--robots", "2", "--hosted", "0", ...faults]);
   return {
     run,

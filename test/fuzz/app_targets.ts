@@ -37,7 +37,8 @@ const SCORES_WRITES = [
 const SCORES_READS = ["/leaderboard", "/state", "/conflicts", "/health", "/players/ann"];
 
 export const scoresEntries: Target = async (sim, mutator) => {
-  const [tap, peer] = [new Wiretap(), await sim.open("peer")];
+  const tap = new Wiretap();
+  const peer = await sim.open("peer");
   for (const service of startScores(peer)) await useScores(service);
   peer
     .map("conflicts")

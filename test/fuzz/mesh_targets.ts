@@ -113,7 +113,8 @@ async function tappedOptions(sim: MeshSimulation, id: string, tap: Wiretap) {
 async function startMesh(
   sim: MeshSimulation,
 ): Promise<Omit<Episode, "attack"> & Record<"tap" | "observerTap", Wiretap>> {
-  const [tap, observerTap] = [new Wiretap(), new Wiretap()];
+  const tap = new Wiretap();
+  const observerTap = new Wiretap();
   const peer = await sim.open("peer", TIMEOUTS);
   peer.set("large", new Uint8Array(33_000));
   const victim = await openVictim(sim, tap);
@@ -156,12 +157,10 @@ function useCollections(mesh: Mesh): () => void {
     mesh.map("sum", { merge: "sum" }),
     mesh.map<number>("custom", { merge: (a, b) => (print(a) > print(b) ? a : b) }),
   ];
-  const [map, counter, set, log] = [
-    mesh.map(""),
-    mesh.counter("c"),
-    mesh.valueSet("s"),
-    mesh.log("l"),
-  ];
+  const map = mesh.map("");
+  const counter = mesh.counter("c");
+  const set = mesh.valueSet("s");
+  const log = mesh.log("l");
   for (const each of [...merged, map, counter, set]) each.onChange(print);
   log.onAppend(({ value }) => print(value));
   mesh.subscribe("topic", ({ value }) => print(value));

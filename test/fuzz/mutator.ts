@@ -126,7 +126,8 @@ export class Mutator {
   }
 
   #field({ kind }: Field, encoded: Uint8Array): Uint8Array {
-    const [reader, writer] = [new ByteReader(encoded), new ByteWriter()];
+    const reader = new ByteReader(encoded);
+    const writer = new ByteWriter();
     if (kind === "raw" || this.chance(0.03)) return this.bytes(encoded);
     if (kind === "fixed") writer.fixed(this.integer(reader.fixed(encoded.length)), encoded.length);
     else if (kind === "number") writer.number(this.integer(reader.number()));

@@ -79,7 +79,8 @@ function startPair(sim: MeshSimulation, strategy: StrategyName, create: CreateRe
   const every = (periodMs: number, action: () => void): (() => void) =>
     after(periodMs, () => [action(), every(periodMs, action)]);
   return robots.map((id) => {
-    const [transport, { state, write }] = [network.transport(id), create(id)];
+    const transport = network.transport(id);
+    const { state, write } = create(id);
     const samples: Sample[] = [];
     const start = transport.start.bind(transport);
     let deliver: TransportHandlers["message"];

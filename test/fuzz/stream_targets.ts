@@ -96,7 +96,8 @@ export const keyedStreams: Target = (sim, mutator) =>
     spy.mockImplementation(function (this: Seal, head, nonce, body) {
       if (head.length !== HEAD_BYTES || !isDue()) return seal.call(this, head, nonce, body);
       if (mutator.chance(0.2)) return seal.call(this, mutateWords(head, mutator), nonce, body);
-      const [newHead, content] = [Buffer.from(head), mutateContent(body, mutator)];
+      const newHead = Buffer.from(head);
+      const content = mutateContent(body, mutator);
       newHead.writeUInt32LE(content.length + this.trailerBytes);
       return seal.call(this, newHead, nonce, content);
     });
@@ -218,7 +219,8 @@ class Pair {
         connect: (...address) => tap(tcp.connect(...address)),
       };
     };
-    const [bind, platform] = [this.#sim.address(id), { ...process.platform, bindTcp }];
+    const bind = this.#sim.address(id);
+    const platform = { ...process.platform, bindTcp };
     const mesh = await Mesh.open({ id, bind, peers, keys: this.#keys, insecure: true, platform });
     await mesh.joined();
     return { mesh, process, accept };

@@ -44,7 +44,8 @@ export function datagrams(isEncrypted: boolean): Target {
     await sim.open("foreign", { keys, cluster: "other", seeds: ["victim"] });
     await sim.sleep(100);
     const receive = sim.host("victim").networkInterface.receiverAt(PORT)!;
-    const [kinds, sources] = [Object.values(byKind), [sim.host("peer").ip, "192.0.2.1", "::1"]];
+    const kinds = Object.values(byKind);
+    const sources = [sim.host("peer").ip, "192.0.2.1", "::1"];
     return {
       attack() {
         const bytes = mutator.message(mutator.pick(mutator.pick(kinds)));
@@ -82,7 +83,8 @@ export const handshakePayloads: Target = async (sim, mutator) => {
 
 /** Mutates decrypted segments, acknowledgments, slices and MTU probes in both directions. */
 export const segments: Target = async (sim, mutator) => {
-  const [victim, peer] = [await startUdp(sim, "victim"), await startUdp(sim, "peer")];
+  const victim = await startUdp(sim, "victim");
+  const peer = await startUdp(sim, "peer");
   const use = (): void => exchange(victim, peer);
   const receive = vi.spyOn(Link.prototype, "receive");
   for (const limit of [1200, 1200, 512]) {
@@ -139,7 +141,8 @@ export const httpRequests: Target = async (sim, mutator) => {
     });
     return transport;
   };
-  const [victim, peer] = [create("victim"), create("peer")];
+  const victim = create("victim");
+  const peer = create("peer");
   await Promise.all([victim.start(IGNORE), peer.start(IGNORE)]);
   exchange(victim, peer);
   await sim.sleep(100);

@@ -100,7 +100,8 @@ export class Wiretap {
     if (type === REPORT)
       return `report ${decodeReport(message.subarray(1))?.members.length === 0 ? "events" : "members"}`;
     if (type !== REPLICATION) return `application ${subtype}`;
-    const [frame, decoder] = [decodeFrame(message.subarray(1))!, new DeltaDecoder()];
+    const frame = decodeFrame(message.subarray(1))!;
+    const decoder = new DeltaDecoder();
     if (this.#injectedCount === 0 && decoder.add(frame.page))
       this.entries.push(...decoder.delta.flatMap(({ entries }) => entries));
     return `${frame.header.kind} ${frame.type}`;

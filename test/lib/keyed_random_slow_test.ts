@@ -104,7 +104,8 @@ test("returns different numbers when the seed or any part of the key changes", (
       fc.pre(key[position] !== other);
       const draws = new KeyedRandom(seed);
       const changed = key.with(position, other) as unknown as Key;
-      const [one, two] = [drawNumbers(draws, key, 2), drawNumbers(draws, changed, 2)];
+      const one = drawNumbers(draws, key, 2);
+      const two = drawNumbers(draws, changed, 2);
       expect(one).not.toEqual(two);
       expect(drawNumbers(new KeyedRandom(`${seed}.`), key, 2)).not.toEqual(one);
     }),

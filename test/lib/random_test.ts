@@ -12,7 +12,8 @@ const BINS = { length: 16 };
 test("produces the same numbers for the same seed, all in [0, 1)", () => {
   fc.assert(
     fc.property(fc.string(), (seed) => {
-      const [one, two] = [seededRandom(seed), seededRandom(seed)];
+      const one = seededRandom(seed);
+      const two = seededRandom(seed);
       for (let i = 0; i < 20; i++) {
         const number = one();
         expect(number).toBe(two());
@@ -48,7 +49,8 @@ test("similar seeds produce uncorrelated outputs", () => {
 
 test("distributes high and low bits uniformly over 16 bins", () => {
   const random = seededRandom("bins");
-  const [high, low] = [Array.from(BINS, () => 0), Array.from(BINS, () => 0)];
+  const high = Array.from(BINS, () => 0);
+  const low = Array.from(BINS, () => 0);
   const draws = 64_000;
   for (let i = 0; i < draws; i++) {
     const number = random();

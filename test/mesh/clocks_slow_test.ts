@@ -66,7 +66,8 @@ describe.each(CLOCKS)("when the clock of %s is off by %i ms", (skewedId, aheadMs
         const random = seededRandom("writes");
         const pick = (): Mesh => nodes[randomBelow(random, nodes.length)]!;
         for (let value = 0; value < WRITE_COUNT; value++) {
-          const [last, isPartitioned] = [pick(), random() < 0.2];
+          const last = pick();
+          const isPartitioned = random() < 0.2;
           if (isPartitioned) sim.partition([last.id]);
           for (const mesh of [pick(), last]) {
             mesh.set("x", [value, mesh.id]);

@@ -77,7 +77,8 @@ describe("a map", () => {
   test("reads the newest concurrent write, and keeps the other as a sibling until the next write", () =>
     simulateMesh(async (sim) => {
       const [a, b] = await sim.openAll(["a", "b"]);
-      const [local, remote] = [a.map("m"), b.map("m")];
+      const local = a.map("m");
+      const remote = b.map("m");
       await concurrently(
         sim,
         () => remote.set("x", 1),
@@ -112,7 +113,8 @@ describe("a map", () => {
 test("a set ignores the order of fields at any depth, but not the order of array items", () =>
   simulateMesh(async (sim) => {
     const [a, b] = await sim.openAll(["a", "b"]);
-    const [local, remote] = [a.valueSet("bans"), b.valueSet("bans")];
+    const local = a.valueSet("bans");
+    const remote = b.valueSet("bans");
     const reordered = { rooms: [{ floor: 2, id: 1 }, 3], user: 1 };
     await concurrently(
       sim,
@@ -145,7 +147,8 @@ describe.each(["earlier", "later"])("a concurrent delete that is %s", (order) =>
   test("does not remove a set value that was added again", () =>
     simulateMesh(async (sim) => {
       const [a, b] = await sim.openAll(["a", "b"]);
-      const [local, remote] = [a.valueSet("tags"), b.valueSet("tags")];
+      const local = a.valueSet("tags");
+      const remote = b.valueSet("tags");
       local.add("x");
       await race(
         sim,
@@ -163,7 +166,8 @@ describe.each(["earlier", "later"])("a concurrent delete that is %s", (order) =>
   ] as const)("turns a %s value of 1000 with an addition of %i into %s", (rule, added, expected) =>
     simulateMesh(async (sim) => {
       const [a, b] = await sim.openAll(["a", "b"]);
-      const [local, remote] = [MERGED_MAPS[rule](a), MERGED_MAPS[rule](b)];
+      const local = MERGED_MAPS[rule](a);
+      const remote = MERGED_MAPS[rule](b);
       remote.add("ann", 1000);
       await race(
         sim,
@@ -183,7 +187,8 @@ describe("a merged map", () => {
   ] as const)("with the %s rule merges 7, 3 and 9 into %i", (rule, expected) =>
     simulateMesh(async (sim) => {
       const [a, b] = await sim.openAll(["a", "b"]);
-      const [local, remote] = [MERGED_MAPS[rule](a), MERGED_MAPS[rule](b)];
+      const local = MERGED_MAPS[rule](a);
+      const remote = MERGED_MAPS[rule](b);
       remote.add("bob", 1);
       await concurrently(
         sim,
@@ -200,7 +205,8 @@ describe("a merged map", () => {
   test("subtracts a sum only once if two nodes delete it", () =>
     simulateMesh(async (sim) => {
       const [a, b] = await sim.openAll(["a", "b"]);
-      const [local, remote] = [MERGED_MAPS.sum(a), MERGED_MAPS.sum(b)];
+      const local = MERGED_MAPS.sum(a);
+      const remote = MERGED_MAPS.sum(b);
       const seen: unknown[] = [];
       local.onChange(({ value }) => seen.push(value));
       local.add("ann", 7);
@@ -284,7 +290,9 @@ test("every collection accepts an interface as its value type", () =>
     }
     const ann: User = { name: "Ann", roles: ["admin"] };
     const mesh = await sim.open("a");
-    const [map, set, log] = [mesh.map<User>("m"), mesh.valueSet<User>("s"), mesh.log<User>("l")];
+    const map = mesh.map<User>("m");
+    const set = mesh.valueSet<User>("s");
+    const log = mesh.log<User>("l");
     const merged = mesh.map("first", { merge: (a: User, b: User) => (a.name < b.name ? a : b) });
     mesh.set("ann", ann);
     mesh.map("untyped").set("ann", ann);

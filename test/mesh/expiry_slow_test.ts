@@ -189,7 +189,8 @@ describe("wrong clocks", () => {
     simulateMesh(async (sim) => {
       for (const host of ["a", "b"]) sim.host(host).clockSkewMs = DAY_MS;
       const [a, b] = await sim.openAll(["a", "b"], DURABLE);
-      const [onA, onB] = [a.map("m", { merge: "sum" }), b.map("m", { merge: "sum" })];
+      const onA = a.map("m", { merge: "sum" });
+      const onB = b.map("m", { merge: "sum" });
       onA.add("k", 5, { ttlMs: 60_000 });
       await sim.until(() => onB.has("k"));
       sim.partition(["a"]);
@@ -263,7 +264,8 @@ describe("merged maps", () => {
   test("a late reset of an expired contribution does not affect the next one", () =>
     simulateMesh(async (sim) => {
       const [a, b] = await sim.openAll(["a", "b"]);
-      const [onA, onB] = [a.map("m", { merge: "sum" }), b.map("m", { merge: "sum" })];
+      const onA = a.map("m", { merge: "sum" });
+      const onB = b.map("m", { merge: "sum" });
       for (let i = 0; i < 5; i++) onA.add("k", 1, { ttlMs: 1000 });
       await sim.sleep(900);
       sim.partition(["a"]);

@@ -137,7 +137,9 @@ test("collections skip values that are malformed, infinite or nested too deeply"
 test("extreme deadlines and retention times are tolerated in every collection", () =>
   simulateMesh(async (sim) => {
     const { mesh, push } = await openVictim(sim);
-    const [map, log, set] = [mesh.map(""), mesh.log("log"), mesh.valueSet("set")];
+    const map = mesh.map("");
+    const log = mesh.log("log");
+    const set = mesh.valueSet("set");
     for (const deadlineMs of [0, Number.MAX_SAFE_INTEGER]) {
       for (const retentionMs of [0, Number.MAX_SAFE_INTEGER]) {
         for (const prefix of ["m\0", "llog\0", "sset\0"])

@@ -140,7 +140,8 @@ function measureTraffic(
 }
 
 test("10,000 generations add no traffic to an idle mesh or a write, and little to a join", async () => {
-  const [few, many] = [await measureTraffic(1), await measureTraffic(10_000)];
+  const few = await measureTraffic(1);
+  const many = await measureTraffic(10_000);
   expect(many.idleBytes).toBeLessThan(1.2 * few.idleBytes);
   expect(many.writeBytes).toBeLessThan(1.2 * few.writeBytes);
   expect(many.joinBytes).toBeLessThan(10_000 * GENERATION_BYTES_MAX);

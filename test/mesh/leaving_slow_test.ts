@@ -65,7 +65,8 @@ describe.each(seeds(1, 10))("seed %s", (seed) => {
     simulateMesh(
       async (sim) => {
         const nodes = await openCluster(sim, runs(20, 60));
-        const [survivors, leaving] = [nodes.slice(-2), nodes.slice(0, -2)];
+        const survivors = nodes.slice(-2);
+        const leaving = nodes.slice(0, -2);
         const logs = survivors.map(recordEvents);
         await Promise.all(
           leaving.map((mesh) => (how === "only close" ? mesh.close() : shutDown(mesh))),

@@ -26,11 +26,9 @@ test.each(["a", "b"])(
 test("events stay in order across collections when their listeners write", () =>
   simulateMesh(async (sim) => {
     const mesh = await sim.open("a");
-    const [counter, set, log] = [
-      mesh.counter("c"),
-      mesh.valueSet<number>("s"),
-      mesh.log<number>("l"),
-    ];
+    const counter = mesh.counter("c");
+    const set = mesh.valueSet<number>("s");
+    const log = mesh.log<number>("l");
     counter.onChange((value) => set.add(value));
     set.onChange((value) => log.append(value));
     log.onAppend(({ value }) => value < 2 && counter.add());

@@ -116,7 +116,8 @@ test("nodes with a wrong or missing encryption key cannot join", async () => {
 });
 
 test("rotates the encryption key without disrupting the mesh", async () => {
-  const [old, next] = ["the old passphrase", "the new passphrase"];
+  const old = "the old passphrase";
+  const next = "the new passphrase";
   const nodes = await meshOf(["a", "b"], { keys: [old] });
   const [a, b] = nodes as [Mesh, Mesh];
   const left = vi.fn<(event: PeerEvent) => void>();

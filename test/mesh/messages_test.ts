@@ -1,6 +1,6 @@
 /** Tests `publish()`, `send()` and `subscribe()` in virtual time. */
 import { isDeepStrictEqual } from "node:util";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 
 import { FaultInjector } from "../../lib/faults/fault_injector.ts";
 import { nodeId } from "../../lib/ids.ts";
@@ -84,7 +84,8 @@ describe("the API", () => {
     simulateMesh(async (sim) => {
       const [a, b] = await sim.openAll(["a", "b"]);
       const received = [collect(a), collect(b)];
-      const [listener, long] = [() => {}, "x".repeat(1025)];
+      const listener = vi.fn<() => void>();
+      const long = "x".repeat(1025);
       const calls = [
         ["publish", [1, 1], InvalidTypeError, "topic must be a string, got a number"],
         ["publish", ["", 1], InvalidValueError, "topic must have 1 to 1024 characters, got 0"],
@@ -197,7 +198,8 @@ describe.each(SEEDS)("over UDP, seed %s", (seed) => {
   test.each(["a", "b"])("partition() on %s blocks messages, and nothing waits for them", (id) =>
     simulate(async (sim) => {
       const [a, b] = await sim.openAll(["a", "b"]);
-      const [received, blocker] = [collect(b), id === "a" ? a : b];
+      const received = collect(b);
+      const blocker = id === "a" ? a : b;
       a.publish("t", "before");
       await sim.sleep(50);
       a.publish("t", "queued");
@@ -224,7 +226,8 @@ describe.each(SEEDS)("over UDP, seed %s", (seed) => {
           return { kind: "deliver", firings: [], copies };
         },
       });
-      const [received, value] = [collect(b), noise(seed, MIB)];
+      const received = collect(b);
+      const value = noise(seed, MIB);
       for (let second = 0; second < 6; second++) {
         while (a.publish("t", value).queued > 0);
         a.set("key", second);
@@ -332,7 +335,8 @@ describe("over a transport that does not retransmit", () => {
         const frame = { ...valid, sender: { ...valid.sender, id }, ...fields };
         network.deliver("b", withType(APPLICATION, encodeMessageFrame(frame)));
       };
-      const [before, content] = [heapBytes(), new Uint8Array(31 * 1024)];
+      const before = heapBytes();
+      const content = new Uint8Array(31 * 1024);
       for (const i of range(1000)) {
         inject("endless", { flags: i === 0 ? 1 : 0, offset: i * 32 * 1024, content });
         inject("gaps", { offset: (i + 1) * MIB, content });
@@ -404,7 +408,8 @@ function timersAfterBurst(count: number, seed: string): Promise<number> {
     async (sim) => {
       const [a, b] = await sim.openAll(["a", "b"]);
       await sim.sleep(10_000);
-      const [received, trafficBytes] = [collect(b), countTraffic(sim)];
+      const received = collect(b);
+      const trafficBytes = countTraffic(sim);
       for (let i = 0; i < count; i++) a.publish("t", i);
       await sim.sleep(200);
       expect(received).toHaveLength(count);

@@ -14,7 +14,8 @@ const JUNK = [1, 300].flatMap((size) =>
 test("a stranger that relays the responses to its junk attracts no traffic", () =>
   simulateMesh(async (sim) => {
     const [a, b] = await sim.openAll(["a", "b"], { keys: [KEY] });
-    const [first, second] = [sim.host("a").ip, sim.host("b").ip];
+    const first = sim.host("a").ip;
+    const second = sim.host("b").ip;
     const socket = await sim.host("stranger").spawn().platform.bindUdp("0.0.0.0", PORT);
     socket.listen((bytes, ip) => socket.send(bytes, ip === first ? second : first, PORT));
     for (const ip of [first, second]) for (const bytes of JUNK) socket.send(bytes, ip, PORT);

@@ -48,7 +48,9 @@ test("small reads, writes and their events do not scan a collection", () =>
     const mesh = await sim.open("a");
     const changes = mesh.changes();
     fillCollections(mesh);
-    const [online, set, log] = [mesh.map("online"), mesh.valueSet("set"), mesh.log("log")];
+    const online = mesh.map("online");
+    const set = mesh.valueSet("set");
+    const log = mesh.log("log");
     const merged = (["max", "sum"] as const).map((merge) => mesh.map(merge, { merge }));
     const after = log.append("previous");
     expect(countVisits(() => [...mesh.entries()])).toBeGreaterThanOrEqual(2 * SIZE);

@@ -40,7 +40,9 @@ describe.each(cases<"close" | "kill" | "powerCut">(["powerCut"], ["close", "kill
       "a write that only one disk holds survives the restart order %s",
       (order) =>
         simulateMesh(async (sim) => {
-          const [a, b, c] = [await open(sim, "a"), await open(sim, "b"), await open(sim, "c")];
+          const a = await open(sim, "a");
+          const b = await open(sim, "b");
+          const c = await open(sim, "c");
           writeEverywhere(a, 1);
           await sim.sleep(2000);
           await stop(sim, b);

@@ -35,7 +35,8 @@ test(
     for (const { child } of nodes) child.send("write");
     await eventually(() => nodes.every(({ report }) => report.keyCount === NODE_COUNT));
     // The seed is among the nodes that leave. Each of them writes one more key first.
-    const [leaving, survivors] = [nodes.slice(0, -SURVIVOR_COUNT), nodes.slice(-SURVIVOR_COUNT)];
+    const leaving = nodes.slice(0, -SURVIVOR_COUNT);
+    const survivors = nodes.slice(-SURVIVOR_COUNT);
     for (const { child } of leaving) child.send("leave");
     for (const { exited } of leaving) expect((await exited)[0]).toBe(0);
     await eventually(() => survivors.every(({ report }) => report.alive === SURVIVOR_COUNT - 1));

@@ -27,7 +27,8 @@ describe.each(["joined", "flush", "drain"] as const)("%s()", (method) => {
   test("rejects with the reason when aborted, without affecting other calls", () =>
     simulateMesh(async (sim) => {
       const mesh = await openBlocked(sim);
-      const [controller, reason] = [new AbortController(), new Error("canceled")];
+      const controller = new AbortController();
+      const reason = new Error("canceled");
       const other = mesh[method]();
       sim.cluster.after(500, () => controller.abort(reason));
       await expect(mesh[method]({ signal: controller.signal })).rejects.toBe(reason);

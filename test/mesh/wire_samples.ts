@@ -294,7 +294,8 @@ async function sessionSamples(sim: MeshSimulation): Promise<Samples> {
       await transport.start({ message() {}, malformed() {}, lost() {} });
       return transport;
     };
-    const [a, b] = [await open("a", 1), await open("b", 2)];
+    const a = await open("a", 1);
+    const b = await open("b", 2);
     a.setAddress(b.self, b.address);
     await a.send(b.self, BODY);
     await sim.sleep(1000);

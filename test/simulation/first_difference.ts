@@ -37,7 +37,8 @@ export function firstDifference(
   const other = toRecordedRun(b);
   const length = Math.max(one.steps.length, other.steps.length);
   for (let i = 0; i < length; i++) {
-    const [step, otherStep] = [one.steps[i], other.steps[i]];
+    const step = one.steps[i];
+    const otherStep = other.steps[i];
     if (JSON.stringify(step) === JSON.stringify(otherStep)) continue;
     return `step ${i + 1} differs: ${formatStep(step, one.plan)} | ${formatStep(otherStep, other.plan)}`;
   }
@@ -57,7 +58,8 @@ function formatStep(step: SimulationStep | undefined, plan: FaultPlan): string {
 
 function outcomeDifference(a: SimulationOutcome, b: SimulationOutcome): string | undefined {
   for (const name of Object.keys(a) as (keyof SimulationOutcome)[]) {
-    const [one, other] = [JSON.stringify(a[name]), JSON.stringify(b[name])];
+    const one = JSON.stringify(a[name]);
+    const other = JSON.stringify(b[name]);
     if (one !== other) return `all steps are equal, but ${name} differs: ${one} | ${other}`;
   }
   return undefined;

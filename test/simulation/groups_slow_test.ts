@@ -26,7 +26,8 @@ test.for<Rule>([
   { kind: "partition", groups: [["r1-r25"], ["r26-r1000"]], untilMs: 1000 },
 ])("40 groups need about as many rounds as ungrouped robots with %j", (rule) => {
   const plan = { rules: [rule] };
-  const [grouped, uniform] = [totalsOf({ plan, robotsPerProcess: 25 }), totalsOf({ plan })];
+  const grouped = totalsOf({ plan, robotsPerProcess: 25 });
+  const uniform = totalsOf({ plan });
   expect(grouped.events).not.toBe(uniform.events);
   expect(grouped.rounds / uniform.rounds).toBeLessThan(1.15);
 });

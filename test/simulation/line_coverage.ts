@@ -29,7 +29,8 @@ export function lineCoverage(
   const innermostFirst = ranges.toSorted(
     (a, b) => b.startOffset - a.startOffset || a.endOffset - b.endOffset,
   );
-  const [executable, covered] = [new Set<number>(), new Set<number>()];
+  const executable = new Set<number>();
+  const covered = new Set<number>();
   for (const offset of statementOffsets(parseAst(source, { lang: "ts" }))) {
     const line = source.slice(0, offset).split("\n").length;
     const range = innermostFirst.find(

@@ -17,7 +17,8 @@ import { freshRun, redisUrl } from "../support/redis.ts";
 const SECRET = "every robot holds words that no other robot has";
 
 test("a killed robot is restarted, and exactly one robot wins and writes the secret to a file", async () => {
-  const [run, directory] = [freshRun(), tempDirectory()];
+  const run = freshRun();
+  const directory = tempDirectory();
   const redis = new Redis(redisUrl());
   onTestFinished(() => redis.disconnect());
 

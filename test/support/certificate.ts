@@ -20,7 +20,8 @@ export function createSelfSignedCertificate(
   readonly key: string;
 } {
   const directory = tempDirectory();
-  const [cert, key] = [join(directory, "cert.pem"), join(directory, "key.pem")];
+  const cert = join(directory, "cert.pem");
+  const key = join(directory, "key.pem");
   const subject = ["-subj", "/CN=localhost", "-addext", `subjectAltName=${name}`];
   const pair = ["req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "1"];
   try {

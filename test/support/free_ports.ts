@@ -12,7 +12,8 @@ import { createServer } from "node:net";
  * Range of ports to try. It is below the ephemeral range, so the OS never assigns these ports to
  * another test.
  */
-const [FIRST, END] = [10_000, 32_000];
+const FIRST = 10_000;
+const END = 32_000;
 
 /** Returns `count` loopback ports that are free for both TCP and UDP. */
 export async function freePorts(count: number): Promise<readonly number[]> {

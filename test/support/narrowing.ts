@@ -241,7 +241,8 @@ export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void
     test("converges when most entries are stale, even with a burst limit of 1", () => {
       // Most values in replica `a` are older than those in `b`, so sending them to `b` has no
       // effect.
-      const [a, b] = [new Highest(), new Highest()];
+      const a = new Highest();
+      const b = new Highest();
       const random = seededRandom("superseded");
       for (let i = 0; i < 600; i++) {
         a.raise(`${i}`, 1);

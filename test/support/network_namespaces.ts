@@ -45,7 +45,8 @@ export class NetworkNamespace {
 
   /** Connects `client` with a veth pair and returns the address at which it reaches this namespace. */
   link(client: NetworkNamespace): string {
-    const [device, subnet] = [`veth${this.#links}`, `10.0.${this.#links}`];
+    const device = `veth${this.#links}`;
+    const subnet = `10.0.${this.#links}`;
     this.#links += 1;
     ip(`-n ${this.name} link add ${device} type veth peer name ${device} netns ${client.name}`);
     for (const [i, { name }] of [this, client].entries()) {

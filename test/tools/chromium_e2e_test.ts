@@ -26,7 +26,8 @@ test.skipIf(process.platform !== "linux")(
     const variables = ["LD_LIBRARY_PATH", "FONTCONFIG_FILE"]
       .filter((name) => name in env)
       .map((name) => `${name}='${env[name]}'`);
-    const [bin, cache] = [tempDirectory(), tempDirectory()];
+    const bin = tempDirectory();
+    const cache = tempDirectory();
     writeScript(join(bin, "chromium-headless-shell"), '[ "$1" = --version ] && echo Chromium 1');
     writeScript(join(bin, "chromium"), `${variables.join(" ")} exec '${executablePath}' "$@"`);
 
@@ -40,7 +41,8 @@ test.skipIf(process.platform !== "linux")(
 test.runIf(IS_LONG && findOnPath("apt-get", process.env) !== undefined)(
   "unpacks a complete browser, and replaces one that lacks its data files",
   async () => {
-    const [bin, cache] = [tempDirectory(), tempDirectory()];
+    const bin = tempDirectory();
+    const cache = tempDirectory();
     for (const name of ["chromium-headless-shell", "chromium", "chromium-browser"])
       writeScript(join(bin, name), "exit 1");
     const path = `${bin}${delimiter}${process.env["PATH"]}`;

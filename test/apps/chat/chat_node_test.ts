@@ -18,7 +18,8 @@ it("orders a newcomer with a slow clock after the history, without waiting for u
 
 it("reports a disk failure once and persists the backlog when the disk recovers", () =>
   simulateChat(async (chat) => {
-    const [alice, host] = [await chat.join("alice"), chat.host("alice")];
+    const alice = await chat.join("alice");
+    const host = chat.host("alice");
     host.disk.capacityBytes = 0;
     await alice.execute({ kind: "say", text: "hello" });
     expect(alice.isPersisting).toBe(false);
@@ -34,7 +35,8 @@ it("reports a disk failure once and persists the backlog when the disk recovers"
 
 it("persists the backlog on close if the disk has just recovered", () =>
   simulateChat(async (chat) => {
-    const [alice, host] = [await chat.join("alice"), chat.host("alice")];
+    const alice = await chat.join("alice");
+    const host = chat.host("alice");
     host.disk.capacityBytes = 0;
     await alice.execute({ kind: "say", text: "hello" });
     host.disk.capacityBytes = Infinity;
@@ -65,7 +67,8 @@ it("rejects a corrupt private key and releases the directory", () =>
 
 it("resolves flush only once a peer has the message", () =>
   simulateChat(async (chat) => {
-    const [alice, bob] = [await chat.join("alice"), await chat.join("bob", ["alice"])];
+    const alice = await chat.join("alice");
+    const bob = await chat.join("bob", ["alice"]);
     alice.mesh.partition("all");
     await alice.execute({ kind: "say", text: "hello" });
     chat.after(2000, () => alice.mesh.partition([]));

@@ -17,7 +17,8 @@ function suffixed(id: string): string {
 
 it.each(ATTACKS)("delivers the same history to members and newcomers after attack %s", (attack) =>
   simulateChat(async (chat) => {
-    const [alice, bob] = [await chat.join("alice"), await chat.join("bob", ["alice"])];
+    const alice = await chat.join("alice");
+    const bob = await chat.join("bob", ["alice"]);
     const mallory = await chat.infiltrate("alice");
     // Bob receives the forgery before the genuine message.
     bob.mesh.partition([alice.mesh.id]);
@@ -38,7 +39,8 @@ it.each(ATTACKS)("delivers the same history to members and newcomers after attac
 
 it("keeps a known name across restarts, while a newcomer shows both claims with suffixes", () =>
   simulateChat(async (chat) => {
-    const [alice, bob] = [await chat.join("alice"), await chat.join("bob", ["alice"])];
+    const alice = await chat.join("alice");
+    const bob = await chat.join("bob", ["alice"]);
     const mallory = await chat.infiltrate("alice");
     mallory.attack("claimName", alice.chat.conversation.events[0]!);
     await chat.sleep(1000);

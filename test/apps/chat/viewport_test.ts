@@ -21,14 +21,16 @@ function scroll(viewport: Viewport, rows: readonly Row[], pages: number): string
 }
 
 it("pages through a row that is taller than the screen and stops at both ends", () => {
-  const [viewport, rows] = [new Viewport(), ["a", "bcdefg", "h"].map(rowOf)];
+  const viewport = new Viewport();
+  const rows = ["a", "bcdefg", "h"].map(rowOf);
   const screens = [0, -1, -1, -9, 1, 9].map((pages) => scroll(viewport, rows, pages));
   expect(screens).toEqual(["fgh", "def", "bcd", "abc", "cde", "fgh"]);
   expect(viewport.isScrolled).toBe(false);
 });
 
 it("keeps its position when rows arrive above and below", () => {
-  const [viewport, rows] = [new Viewport(), ["a", "b", "cd", "ef"].map(rowOf)];
+  const viewport = new Viewport();
+  const rows = ["a", "b", "cd", "ef"].map(rowOf);
   expect(scroll(viewport, rows, -1)).toBe("bcd");
   const grown = [rowOf("x"), ...rows, rowOf("y")];
   expect(scroll(viewport, grown, 0)).toBe("bcd");

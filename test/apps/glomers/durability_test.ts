@@ -144,20 +144,16 @@ describe("a node whose disk is full", () => {
 
   it("a hub whose disk is full does not acknowledge a batch", () => {
     const gather = { type: "gather", batches: [1], news: ["x"], again: true };
-    const [node, hub] = [
-      startOnDisk(broadcastHub, new FullDisk()),
-      startOnDisk(broadcastHub, new MemoryDisk()),
-    ];
+    const node = startOnDisk(broadcastHub, new FullDisk());
+    const hub = startOnDisk(broadcastHub, new MemoryDisk());
     for (const one of [node, hub]) one.receive(gather, "n2");
     expect([types(node), types(hub)]).toEqual([[], ["got"]]);
   });
 
   it("the hub does not broadcast elements that it failed to persist", async () => {
     const gather = { type: "gather", batches: [1], news: ["x"] };
-    const [node, hub] = [
-      startOnDisk(broadcastHub, new FullDisk()),
-      startOnDisk(broadcastHub, new MemoryDisk()),
-    ];
+    const node = startOnDisk(broadcastHub, new FullDisk());
+    const hub = startOnDisk(broadcastHub, new MemoryDisk());
     for (const one of [node, hub]) one.receive(gather, "n2");
     for (const one of [node, hub]) await one.advance(400);
     expect([types(node), types(hub)]).toEqual([[], ["scatter", "scatter"]]);

@@ -203,7 +203,8 @@ describe("transaction replication", () => {
 
 describe("txnNode", () => {
   it("orders writes correctly between nodes started hours apart", async () => {
-    const [early, late] = [startNode("n1", 8 * 3600_000), startNode("n2", 0)];
+    const early = startNode("n1", 8 * 3600_000);
+    const late = startNode("n2", 0);
     expect(transact(early, [["w", 1, "early"]])).toEqual([["w", 1, "early"]]);
     await exchange(early, late);
     expect(transact(late, [["r", 1, null]])).toEqual([["r", 1, "early"]]);
@@ -215,7 +216,8 @@ describe("txnNode", () => {
   });
 
   it("resolves concurrent writes using the shared cluster clock", async () => {
-    const [early, late] = [startNode("n1", 8 * 3600_000), startNode("n2", 0)];
+    const early = startNode("n1", 8 * 3600_000);
+    const late = startNode("n2", 0);
     await exchange(early, late);
     transact(early, [["w", 1, "early"]]);
     await late.advance(1000);
@@ -329,7 +331,9 @@ function syncAll(all: ReturnType<typeof createReplicas>): void {
   for (const [i, a] of all.entries()) {
     for (const b of all.slice(i + 1)) {
       a.gossip.syncNext(0);
-      let [to, from, waiting] = [b, a, a.gossip.begin(b.name, 0)];
+      let to = b;
+      let from = a;
+      let waiting = a.gossip.begin(b.name, 0);
       for (let turns = 0; turns < 20 && waiting.length > 0; turns++) {
         const replies: Uint8Array[] = [];
         for (const message of waiting) {

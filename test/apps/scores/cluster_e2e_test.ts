@@ -207,7 +207,8 @@ test.runIf(IS_LONG)(
   async ({ skip }) => {
     const missing = missingNamespaceSupport();
     skip(missing !== undefined, missing);
-    const [seed, late] = [new NetworkNamespace(), new NetworkNamespace()];
+    const seed = new NetworkNamespace();
+    const late = new NetworkNamespace();
     const wait = { timeout: 60_000, interval: 500 };
     const command = ["scores", "--bind", "0.0.0.0:8081"];
     startHearsay(command, { launcher: seed.launcher });

@@ -17,8 +17,10 @@ function serve(mesh: Mesh, options: Partial<ScoresServiceOptions> = {}): ScoresC
 test("prefers the later nanosecond timestamp to the later write, and leaves the clock alone", () =>
   simulateMesh(async (sim) => {
     const mesh = await sim.open("a");
-    const [a, b] = [serve(mesh), serve(await sim.open("b", { seeds: ["a"] }))];
-    const [startMs, futureNs] = [mesh.nowMs(), 8n * 10n ** 18n];
+    const a = serve(mesh);
+    const b = serve(await sim.open("b", { seeds: ["a"] }));
+    const startMs = mesh.nowMs();
+    const futureNs = 8n * 10n ** 18n;
     sim.partition(["a"], ["b"]);
     await a.gossip("eve", 1, futureNs + 1n);
     await sim.sleep(1000);

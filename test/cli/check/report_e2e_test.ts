@@ -85,7 +85,8 @@ it("the report of a lost value shows the dropped messages on its first screen", 
   }
   expect(await page.locator(".anomalies p").first().textContent()).not.toMatch(/\d s\b/);
   const link = page.locator("button[data-events]").first();
-  const [from, to] = [await link.getAttribute("data-from"), await link.getAttribute("data-to")];
+  const from = await link.getAttribute("data-from");
+  const to = await link.getAttribute("data-to");
   expect(Number(to) - Number(from)).toBeCloseTo(1);
   await expectAccessible(page);
   await expectFitsWithWideFont(page);

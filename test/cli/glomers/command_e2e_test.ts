@@ -106,10 +106,8 @@ describe("Matrix in virtual time", () => {
 
   it("produces the same results for the same seed", async () => {
     const flags = { seeds: 2, loss: 0.1 };
-    const [first, second] = [
-      await runChallenges([BROADCAST], flags),
-      await runChallenges([BROADCAST], flags),
-    ];
+    const first = await runChallenges([BROADCAST], flags);
+    const second = await runChallenges([BROADCAST], flags);
     expect(second.results).toEqual(first.results);
     expect(first.results[0]!.faults).toBe("drop 10% of messages");
   });

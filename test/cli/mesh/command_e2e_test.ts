@@ -191,7 +191,8 @@ test("prints a helpful message if the store is empty or no key file is configure
 
 test("the 'keys' command reloads the encryption key file while the node is running", async () => {
   const file = join(tempDirectory(), "keys");
-  const [old, next] = ["the old passphrase", "the new passphrase"];
+  const old = "the old passphrase";
+  const next = "the new passphrase";
   writeFileSync(file, `${old}\n`);
   const nodes = await startMesh(["a", "b"], "--key-file", file);
   for (const lines of [[old, next], [next, old], [next]]) {

@@ -13,7 +13,8 @@ async function createSampleKeys(
   inboxCount: number,
 ): Promise<string[]> {
   const keys = runKeys(run);
-  const [ticks, starts] = [`${keys.bull}:ticks-1`, keys.startQueue];
+  const ticks = `${keys.bull}:ticks-1`;
+  const starts = keys.startQueue;
   const robots = Array.from({ length: inboxCount }, (_, i) => `r${i}` as typeof r1);
   const hashes = [keys.run, `${ticks}:meta`, `${starts}:1`, ...robots.map((r) => keys.inbox(r))];
   const names = [...hashes, keys.roster, keys.queues, `${starts}:completed`];

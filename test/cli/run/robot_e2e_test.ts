@@ -181,7 +181,8 @@ test("a BullMQ job restarts a killed robot on its own host, ahead of jobs that n
   onTestFinished(() => queue.close());
   await queue.ensure((await store.slots()).map((robot) => ({ robot, reason: "initial start" })));
   const r8 = robotId("r8");
-  const [any, last] = [startRobot(run), startRobot(run, "--robot", r8, "--host-name", "last")];
+  const any = startRobot(run);
+  const last = startRobot(run, "--robot", r8, "--host-name", "last");
   await Promise.all([waitForStart(store, r1, any), waitForStart(store, r8, last)]);
   expect(await command("kill", run, r8)).toMatchObject({ code: 0, stderr: "" });
   await eventually(async () => (await startJobs(store)).length === 3);

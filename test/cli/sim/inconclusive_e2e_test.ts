@@ -49,7 +49,8 @@ describe("flags such as --loss", () => {
       ],
     ),
   )("%s %s slows convergence down", async (...flags) => {
-    const [plain, faulty] = [await report(), await report(...flags)];
+    const plain = await report();
+    const faulty = await report(...flags);
     expect(faulty.rounds.median).toBeGreaterThanOrEqual(2 * plain.rounds.median);
     expect(faulty.faultsEndMs).toBeNull();
   });

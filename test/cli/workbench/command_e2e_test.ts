@@ -180,10 +180,8 @@ describe("hearsay test --module", () => {
   });
 
   it("writes identical files for the same seed", async () => {
-    const [once, again] = [
-      await runTest(...LOSSY_BROADCAST, "--seed", "7", "--no-shrink"),
-      await runTest(...LOSSY_BROADCAST, "--seed", "7", "--no-shrink"),
-    ];
+    const once = await runTest(...LOSSY_BROADCAST, "--seed", "7", "--no-shrink");
+    const again = await runTest(...LOSSY_BROADCAST, "--seed", "7", "--no-shrink");
     for (const file of ["history.jsonl", "messages.jsonl", "results.json"]) {
       const [a, b] = [once, again].map(({ cwd }) =>
         readFileSync(join(cwd, "store/latest", file), "utf8"),

@@ -139,7 +139,8 @@ test("pausing the queue stops the ticks until it is resumed, and is reported onc
   await eventually(() => dueTimes.length > 0);
   await queue.pause();
   await eventually(() => warnings.some((warning) => warning.includes("ticks-test is paused")));
-  const [ticked, warned] = [dueTimes.length, warnings.length];
+  const ticked = dueTimes.length;
+  const warned = warnings.length;
   // This is long enough for the watchdog to consider a queue stuck.
   await sleep(2500);
   expect([dueTimes.length, warnings.length]).toEqual([ticked, warned]);

@@ -395,7 +395,8 @@ async function setUpCrashes(options: Partial<HostOptions>, other: object) {
   void t.host.ended.then(ended);
   const crash = async (times: number, { joins = true, error = "no memory", code = 3 } = {}) => {
     for (let i = 0; i < times; i++) {
-      const [child, generation] = [t.processes.at(-1)!, t.processes.length];
+      const child = t.processes.at(-1)!;
+      const generation = t.processes.length;
       if (joins) child.report({ kind: "joined" });
       child.report({ kind: "failed", error });
       child.exit(code);

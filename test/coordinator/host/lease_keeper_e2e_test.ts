@@ -75,7 +75,8 @@ async function pollInVirtualTime(poll: () => Promise<void>, isExtensible = false
   );
   const hasLease = vi.spyOn(store.redis, "exists").mockResolvedValue(0);
   vi.useFakeTimers();
-  const [onOverdue, unused] = [vi.fn<() => void>(), () => []];
+  const onOverdue = vi.fn<() => void>();
+  const unused = vi.fn<() => never[]>(() => []);
   const handlers = { poll, onOverdue, robots: unused, execute: unused, onLeaseLost: unused };
   new LeaseKeeper({
     store,

@@ -7,7 +7,8 @@ import { makeWatcher } from "../../../coordinator/observe/watcher.ts";
 
 function environment(isTTY: boolean, env: NodeJS.ProcessEnv = { TERM: "xterm" }) {
   const stream = (): PassThrough => Object.assign(new PassThrough(), { isTTY });
-  const [stdout, stderr] = [stream(), stream()];
+  const stdout = stream();
+  const stderr = stream();
   return { env, stdout, stderr };
 }
 

@@ -15,7 +15,9 @@ import {
 import { type RobotId, robotId } from "../../../lib/ids.ts";
 import { after } from "../../../lib/platform/clock.ts";
 
-const [r1, r2, r3] = [robotId("r1"), robotId("r2"), robotId("r3")];
+const r1 = robotId("r1");
+const r2 = robotId("r2");
+const r3 = robotId("r3");
 const FREE = new Map([[r3, undefined]]);
 
 beforeEach(() => void vi.useFakeTimers());
@@ -103,7 +105,8 @@ test("kills a robot, or cancels its restart, after losing its lease", () => {
 test("moves surplus robots one at a time, newest first, and kills one that does not exit", () => {
   const { robots, start, advance } = fixture(2);
   robots.recordOf(r2);
-  const [older, newer] = [start(r1), start(r2)];
+  const older = start(r1);
+  const newer = start(r2);
   expect([2, 0, 0].map((share) => robots.balance(share))).toEqual([undefined, r2, undefined]);
   expect(robots.spareCapacity).toBe(-2);
   expect([advance(STOP_TIMEOUT_MS - 1), advance(1)]).toEqual([["stop r2"], ["kill r2"]]);

@@ -4,7 +4,8 @@ import { expect, test } from "vitest";
 import { RobotFailures } from "../../../coordinator/policy/robot_failures.ts";
 import { robotId } from "../../../lib/ids.ts";
 
-const [r1, r2] = [robotId("r1"), robotId("r2")];
+const r1 = robotId("r1");
+const r2 = robotId("r2");
 
 test.for([
   ["start", 2, 2, undefined],

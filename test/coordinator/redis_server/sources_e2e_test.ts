@@ -67,7 +67,8 @@ class Machine {
     const sources = /^(apt-get|(micro)?mamba|conda|docker|podman|make|(redis|valkey)-.*)$/;
     const directories = process.env["PATH"]!.split(":").filter((each) => existsSync(each));
     for (const name of new Set(directories.flatMap((each) => readdirSync(each)))) {
-      const [target, link] = [findOnPath(name, process.env), join(machine.bin, name)];
+      const target = findOnPath(name, process.env);
+      const link = join(machine.bin, name);
       if (target && !existsSync(link) && (name === tool || !sources.test(name)))
         symlinkSync(target, link);
     }
@@ -285,7 +286,8 @@ describe("the order of sources", () => {
 
 describe("the source release", () => {
   it("unpacks, builds and installs an archive that has the expected hash", async () => {
-    const [cwd, name] = [tempDirectory(), `valkey-${VALKEY.version}`];
+    const cwd = tempDirectory();
+    const name = `valkey-${VALKEY.version}`;
     writeScript(join(cwd, name, "src/source"), realServer());
     execFileSync("tar", ["-czf", "archive", name], { cwd });
     const archive = readFileSync(join(cwd, "archive"));
@@ -399,7 +401,8 @@ describe("without any source", () => {
     // A copy of the project has an empty cache. Directories that do not locate it can be links.
     const copy = tempDirectory();
     for (const name of readdirSync(PACKAGE_ROOT).filter((each) => !each.startsWith("."))) {
-      const [from, to] = [join(PACKAGE_ROOT, name), join(copy, name)];
+      const from = join(PACKAGE_ROOT, name);
+      const to = join(copy, name);
       if (["test", "vitest.config.ts"].includes(name)) cpSync(from, to, { recursive: true });
       else symlinkSync(from, to);
     }

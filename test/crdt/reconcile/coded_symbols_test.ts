@@ -43,7 +43,8 @@ test("symbol i is the XOR of the IDs mapped to index i", () => {
   for (let i = 0; i < 200; i++) {
     const sum = [0, 0, 0] as [number, number, number];
     for (let slot = 0; slot < index.slotsEnd; slot++) {
-      const [idHigh, idLow] = [index.high[slot]!, index.low[slot]!];
+      const idHigh = index.high[slot]!;
+      const idLow = index.low[slot]!;
       if (!isMapped(idHigh, idLow, i)) continue;
       sum[0] ^= idHigh;
       sum[1] ^= idLow;

@@ -123,7 +123,8 @@ test("chooses an ID length that keeps the collision probability below 1/1000", (
 });
 
 test("sends about four bytes per ID to sync a 10,000-entry set", () => {
-  const [a, b] = [setOf(0, 10_000), setOf(0, 10_001)];
+  const a = setOf(0, 10_000);
+  const b = setOf(0, 10_001);
   const { bytes } = runExchange(...createSessionPair(digest, a, b, WIDE));
   expect(areEqual(a, b)).toBe(true);
   expect(bytes / 10_000).toBeLessThan(4.1);
@@ -131,7 +132,8 @@ test("sends about four bytes per ID to sync a 10,000-entry set", () => {
 
 test("converges when truncated IDs collide across replicas", () => {
   const [first, second] = findCollision();
-  const [a, b] = [new GSet(), new GSet()];
+  const a = new GSet();
+  const b = new GSet();
   a.add(first);
   b.add(second);
   const pair = [new Reconcilable(a), new Reconcilable(b)] as const;
@@ -142,7 +144,8 @@ test("converges when truncated IDs collide across replicas", () => {
 });
 
 test("converges when two entries on one replica have the same truncated ID", () => {
-  const [a, b] = [new GSet(), new GSet()];
+  const a = new GSet();
+  const b = new GSet();
   for (const element of findCollision()) b.add(element);
   const pair = [new Reconcilable(a), new Reconcilable(b)] as const;
   runExchange(...createSessionPair(digest, ...pair, WIDE));

@@ -38,7 +38,8 @@ test("detects equal states with one small message", () => {
 
 test("syncs both replicas in a single multi-batch exchange", () => {
   for (const limits of [WIDE, NARROW, { messageBytesMax: 512, burstMessagesMax: 2 }]) {
-    const [a, b] = [setOf(0, 2000), setOf(1000, 3000)];
+    const a = setOf(0, 2000);
+    const b = setOf(1000, 3000);
     const stats = runExchange(...createSessionPair(fullState, a, b, limits));
     expect(areEqual(a, b)).toBe(true);
     expect(a.index.count).toBe(3000);
@@ -50,13 +51,15 @@ test("syncs both replicas in a single multi-batch exchange", () => {
 });
 
 test("sends all entries to an empty replica", () => {
-  const [a, b] = [setOf(0, 0), setOf(0, 500)];
+  const a = setOf(0, 0);
+  const b = setOf(0, 500);
   runExchange(...createSessionPair(fullState, a, b, NARROW));
   expect(areEqual(a, b)).toBe(true);
 });
 
 test("converges when bursts are limited to one message and both replicas initiate exchanges", () => {
-  const [a, b] = [setOf(0, 100), setOf(50, 150)];
+  const a = setOf(0, 100);
+  const b = setOf(50, 150);
   const limits = { messageBytesMax: 512, burstMessagesMax: 1 };
   const [left, right] = createSessionPair(fullState, a, b, limits);
   for (let i = 0; i < 5; i++) {
@@ -98,7 +101,8 @@ test("duplicated messages do not cause exponential traffic", () => {
 
 test("an entry added after the first sync reaches the peer despite message loss", () => {
   const set = new GSet();
-  const [a, b] = [new Reconcilable(set), setOf(0, 400)];
+  const a = new Reconcilable(set);
+  const b = setOf(0, 400);
   const [left, right] = createSessionPair(fullState, a, b, NARROW);
   const random = seededRandom("moving");
   expect(syncUntilEqual([a, b], [left, right], { random, loss: 0.2 }, 40)).toBeGreaterThan(0);
@@ -111,7 +115,8 @@ test("still syncs the remaining entries when one entry is too large to send", ()
   // Use "!" so that the oversized entry sorts before all other entries.
   set.add("!".repeat(600));
   for (let i = 0; i < 100; i++) set.add(`${i}`);
-  const [a, b] = [new Reconcilable(set), setOf(0, 0)];
+  const a = new Reconcilable(set);
+  const b = setOf(0, 0);
   runExchange(...createSessionPair(fullState, a, b, NARROW));
   expect(b.index.count).toBe(100);
 });

@@ -37,7 +37,8 @@ const anyRange = fc.tuple(anyValue, fc.nat(64), anyValue).map(([from, bits, more
 
 /** Generates IDs within a range, biased toward its bounds. */
 function anyIdsOf(range: IdRange) {
-  const [from, to] = [valueOf(range.from), valueOf(range.to)];
+  const from = valueOf(range.from);
+  const to = valueOf(range.to);
   const anyInside = fc.oneof(
     fc.constantFrom(from, to - 1n),
     fc.bigInt({ min: from, max: to - 1n }),

@@ -161,7 +161,8 @@ describe("hashOf", () => {
 
   test("a range's hash differs from the XOR of its subrange hashes", () => {
     const part = { count: 1, high: 12345, low: 678 };
-    const [a, b] = [hashOf(part), hashOf({ count: 1, high: 99, low: 1 })];
+    const a = hashOf(part);
+    const b = hashOf({ count: 1, high: 99, low: 1 });
     const combined = hashOf({ count: 2, high: 12345 ^ 99, low: 678 ^ 1 });
     expect((a.high ^ b.high) >>> 0).not.toBe(combined.high);
     expect((a.low ^ b.low) >>> 0).not.toBe(combined.low);

@@ -65,8 +65,10 @@ test("sends one message per tree level, even when many subtrees differ", () => {
 test("sends an empty ID list to request an entire missing subtree", () => {
   const names = findNames(2000, () => true);
   const some = names.filter((name) => idOf(name).high >>> 28 !== 0xf);
-  const [a, b] = [stateOf(some), stateOf(names)];
-  const [one, other] = [merkle.createSession(a, NARROW), merkle.createSession(b, NARROW)];
+  const a = stateOf(some);
+  const b = stateOf(names);
+  const one = merkle.createSession(a, NARROW);
+  const other = merkle.createSession(b, NARROW);
   const [root] = one.begin(0);
   const hashesOfAll = repliesOf(other.receive(root!, 0))[0]!;
   const request = repliesOf(one.receive(hashesOfAll, 0));
@@ -83,7 +85,8 @@ test("sends an empty ID list to request an entire missing subtree", () => {
 test("subdivides a leaf bucket that holds more IDs than fit in one message", () => {
   // Simulate a malicious writer that fills one bucket with more IDs than a message can hold.
   const names = findNames(150, ({ high }) => high >>> 24 === 0xab);
-  const [a, b] = [stateOf(names.slice(0, 100)), stateOf(names.slice(50))];
+  const a = stateOf(names.slice(0, 100));
+  const b = stateOf(names.slice(50));
   const stats = runExchange(merkle.createSession(a, NARROW), merkle.createSession(b, NARROW));
   expect(stats.largestBytes).toBeLessThanOrEqual(NARROW.messageBytesMax);
   expect([a.index.count, b.index.count]).toEqual([150, 150]);

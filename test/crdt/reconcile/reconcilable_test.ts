@@ -46,7 +46,8 @@ test.each([
 });
 
 test("skips a conflicting entry and merges the rest", () => {
-  const [honest, faulty] = [new TxnRegister("b"), new TxnRegister("b")];
+  const honest = new TxnRegister("b");
+  const faulty = new TxnRegister("b");
   honest.commit(new Map([["x", ONE]]), 0);
   faulty.commit(new Map([["x", Uint8Array.of(2)]]), 0);
   faulty.commit(new Map([["y", Uint8Array.of(3)]]), 0);

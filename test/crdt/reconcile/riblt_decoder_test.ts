@@ -55,7 +55,8 @@ test("decodes the exact difference despite lost, duplicated and reordered symbol
   const anyPieces = fc.infiniteStream(fc.nat(399));
   fc.assert(
     fc.property(anySet, anySet, anyPieces, (a, b, pieces) => {
-      const [local, remote] = [stateOf(a), stateOf(b)];
+      const local = stateOf(a);
+      const remote = stateOf(b);
       const decoder = decoderOf(remote);
       let difference: Difference | undefined;
       for (let piece = 0; piece < 3000 && difference === undefined; piece++) {
@@ -90,7 +91,8 @@ test.each([
 });
 
 test("fails to decode with too few symbols and reports which symbols are missing", () => {
-  const [local, remote] = [stateOf([]), stateOf([1, 2, 3, 4, 5, 6, 7, 8])];
+  const local = stateOf([]);
+  const remote = stateOf([1, 2, 3, 4, 5, 6, 7, 8]);
   const decoder = decoderOf(remote);
   add(decoder, remote, 3, 5);
   add(decoder, remote, 8, 9);
@@ -106,7 +108,8 @@ test("fails to decode with too few symbols and reports which symbols are missing
 });
 
 test("rejects symbols that do not match the digest", () => {
-  const [remote, other] = [stateOf([1, 2]), stateOf([1, 3])];
+  const remote = stateOf([1, 2]);
+  const other = stateOf([1, 3]);
   expect(decoderOf(remote).read(readerOf(other, 0, 5), { from: 0, to: 5 })).toBe(false);
 });
 

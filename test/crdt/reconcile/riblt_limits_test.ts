@@ -36,10 +36,8 @@ test.each([1, 2, 3])("converges when burstMessagesMax is %i", (burstMax) => {
     Reconcilable,
     Reconcilable,
   ];
-  const [a, b] = [
-    trackBursts(riblt.createSession(states[0], limits)),
-    trackBursts(riblt.createSession(states[1], limits)),
-  ];
+  const a = trackBursts(riblt.createSession(states[0], limits));
+  const b = trackBursts(riblt.createSession(states[1], limits));
   for (let i = 0; i < 60; i++) runExchange(a, b);
   expect(states[0].index.count).toBe(500);
   expect(states[0].index.digest).toEqual(states[1].index.digest);

@@ -95,10 +95,8 @@ describe("riblt overhead", () => {
         // side.
         const half = seed % 2 === 0 ? differences / 2 : 0;
         const [a, b] = createPeerPair(2000, half, differences - half, LIMITS, `${seed}`);
-        const [sessionA, sessionB] = [
-          new CountingSession(a.session),
-          new CountingSession(b.session),
-        ];
+        const sessionA = new CountingSession(a.session);
+        const sessionB = new CountingSession(b.session);
         runExchange(sessionA, sessionB);
         expect(a.hasSameEntries(b)).toBe(true);
         costs.push(
@@ -118,7 +116,8 @@ describe("riblt overhead", () => {
 
   test("requests missing entries by four-byte ID and transfers each entry only once", () => {
     const [a, b] = createPeerPair(500, 40, 60);
-    const [sessionA, sessionB] = [new CountingSession(a.session), new CountingSession(b.session)];
+    const sessionA = new CountingSession(a.session);
+    const sessionB = new CountingSession(b.session);
     runExchange(sessionA, sessionB);
     expect(a.hasSameEntries(b)).toBe(true);
     expect(sessionA.bytes.get(REQUEST)).toBe(3 + 60 * 4);
@@ -153,7 +152,8 @@ describe("riblt limits", () => {
 
   test("transfers a large difference in batches without fetching the symbols again", () => {
     const [a, b] = createPeerPair(0, 0, 3000, SMALL_LIMITS);
-    const [sessionA, sessionB] = [new CountingSession(a.session), new CountingSession(b.session)];
+    const sessionA = new CountingSession(a.session);
+    const sessionB = new CountingSession(b.session);
     syncUntilEqual(a, b, () => runExchange(sessionA, sessionB), 50);
     expect(sessionB.bytes.get(SYMBOLS)).toBeLessThan(3000 * 1.8 * SYMBOL_BYTES);
     expect(sessionA.messages.get(OPEN)).toBeLessThanOrEqual(2);

@@ -117,7 +117,8 @@ test("join() returns 'known' for a superseded write even if its timestamp is far
 
 test("a local write overwrites a remote value that has the maximum allowed timestamp", () => {
   const register = new LwwRegister("a");
-  const [era, wallMs] = [100 + FUTURE_MS_MAX, WALL_MS_MAX];
+  const era = 100 + FUTURE_MS_MAX;
+  const wallMs = WALL_MS_MAX;
   const stamp = { era, wallMs, counter: COUNTER_MAX, node: "\uffff" };
   expect(register.join(entryOf(stamp, 1), 100)).toBe("added");
   register.set(Uint8Array.of(2), 100);

@@ -96,11 +96,9 @@ describe("correct nodes", () => {
   });
 
   it.each(CASES)("%s is deterministic for a given seed when run %s", async (file, _, plan) => {
-    const [first, again, other] = [
-      await trial(`correct/${file}`, { ...plan, seed: "1" }),
-      await trial(`correct/${file}`, { ...plan, seed: "1" }),
-      await trial(`correct/${file}`, { ...plan, seed: "2", checkMode: "compat" }),
-    ];
+    const first = await trial(`correct/${file}`, { ...plan, seed: "1" });
+    const again = await trial(`correct/${file}`, { ...plan, seed: "1" });
+    const other = await trial(`correct/${file}`, { ...plan, seed: "2", checkMode: "compat" });
     expect(again.trace).toBe(first.trace);
     expect(again.outcome.record.history).toEqual(first.outcome.record.history);
     expect(other.trace).not.toBe(first.trace);

@@ -58,7 +58,8 @@ describe("TickFaults", () => {
   test("tick-loss skips ticks at the configured rate, independently per robot", () => {
     const { faults, fired } = createFaults(TickFaults, { kind: "tick-loss", rate: 0.3 });
     const lost = (robot: number) => MANY.map((tick) => faults.decide(robot, tick, 0).ticks === 0);
-    const [first, second] = [lost(0), lost(1)];
+    const first = lost(0);
+    const second = lost(1);
     expectAbout30Percent(first.filter(Boolean).length);
     expect(first).not.toEqual(second);
     expect(lost(0)).toEqual(first);

@@ -80,7 +80,8 @@ test("saving during a request keeps a session that has been renewed past its sto
 
 test("saving an unchanged session, as `resave` does, does not undo a concurrent logout", async () => {
   const [a, b] = await openPair();
-  const [first, second] = [new MeshSessionStore(a), new MeshSessionStore(b)];
+  const first = new MeshSessionStore(a);
+  const second = new MeshSessionStore(b);
   await first.set("id", sessionOf({ ...inHours(1), expires: new Date(Date.now() + 60_000) }));
   await second.get("id");
   await Promise.all([first.destroy("id"), second.set("id", sessionOf(inHours(1)))]);

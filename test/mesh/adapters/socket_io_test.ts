@@ -69,7 +69,8 @@ test("fetchSockets() returns more sockets than fit in one message", () =>
 test("reports a request or reply that cannot be sent, and fails the request at once", () =>
   simulateMesh(async (sim) => {
     const meshes = await sim.openAll(["a", "b"]);
-    const [a, b] = [await serverOn(meshes[0]), await serverOn(meshes[1])];
+    const a = await serverOn(meshes[0]);
+    const b = await serverOn(meshes[1]);
     b.io.on("large", (ack: (text: string) => void) => ack("x".repeat(5e6)));
     await expect(a.io.serverSideEmitWithAck("large")).rejects.toThrow(/^b failed: cannot send/);
     await expect(a.io.serverSideEmitWithAck("name", 1n)).rejects.toThrow(/BigInt/);
@@ -86,7 +87,8 @@ test("reports a request or reply that cannot be sent, and fails the request at o
 test.each(["io", "mesh"])("closing %s first ends requests and removes the server", (first) =>
   simulateMesh(async (sim) => {
     const meshes = await sim.openAll(["a", "b"]);
-    const [a, b] = [await serverOn(meshes[0]), await serverOn(meshes[1])];
+    const a = await serverOn(meshes[0]);
+    const b = await serverOn(meshes[1]);
     const fromA = a.io.serverSideEmitWithAck("ignored");
     const fromB = b.io.serverSideEmitWithAck("ignored").catch(String);
     await (first === "io" ? b.io : meshes[1]).close();

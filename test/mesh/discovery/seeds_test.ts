@@ -87,7 +87,8 @@ test("a node with peers backs off its lookups, survives a DNS outage and follows
 
 test("join() merges two running meshes although one address is dead", () =>
   simulateMesh(async (sim) => {
-    const [a, b] = [await sim.open("a"), await sim.open("b")];
+    const a = await sim.open("a");
+    const b = await sim.open("b");
     b.set("key", 1);
     await a.joined();
     await a.join([sim.address("dead"), "b.test:7946"]);

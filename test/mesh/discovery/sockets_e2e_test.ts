@@ -85,7 +85,9 @@ test(
         peers: ["203.0.113.1:900"],
       });
     };
-    const [seed, a, b] = [start(0), start(1), start(2)];
+    const seed = start(0);
+    const a = start(1);
+    const b = start(2);
     await expect.poll(() => [a.keys.size, b.keys.size], WAIT).toEqual([3, 3]);
     seed.child.stdin.end();
     await once(seed.child, "exit");

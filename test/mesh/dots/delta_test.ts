@@ -73,7 +73,8 @@ describe("encodeDelta", () => {
     ["three-byte text", "€".repeat((100 * 1024) / 3)],
     ["page-filling text", "€".repeat(24_000)],
   ])("fits the largest key and a large %s value into a message", (_, value) => {
-    const [key, name] = ["€".repeat(8000), "n".repeat(256)];
+    const key = "€".repeat(8000);
+    const name = "n".repeat(256);
     for (const precedingBytes of [0, 4000, 16_000, 32_000]) {
       const entries = [
         entry(1, "k", "v".repeat(precedingBytes)),
@@ -131,7 +132,9 @@ describe("DeltaDecoder", () => {
     const page = pagesOf(SAMPLE)[0]!;
     const byte = fc.oneof(fc.nat(9), fc.nat(255));
     const property = fc.property(fc.nat(page.length - 1), byte, (offset, value) => {
-      const [decoder, a, b] = [new DeltaDecoder(), new Replica("first"), new Replica("second")];
+      const decoder = new DeltaDecoder();
+      const a = new Replica("first");
+      const b = new Replica("second");
       if (decoder.add(page.with(offset, value)) && a.canMerge(decoder.delta))
         a.merge(decoder.delta);
       b.merge(Replica.roundTrip(a.deltaSince(new Map())));

@@ -54,7 +54,8 @@ describe("DotStore", () => {
   });
 
   test("lists concurrent writes newest first", () => {
-    const [a, b] = [new DotStore("a"), new DotStore("b")];
+    const a = new DotStore("a");
+    const b = new DotStore("b");
     a.set("x", "new", { ...STAMP, wallMs: 2 });
     b.set("x", "old", STAMP);
     pull(a, b);
@@ -76,7 +77,8 @@ describe("DotStore", () => {
   });
 
   test("bounds its tombstones and still repairs a peer that missed the dropped ones", () => {
-    const [a, b] = [new DotStore("a"), new DotStore("b")];
+    const a = new DotStore("a");
+    const b = new DotStore("b");
     a.set("deleted", "", STAMP);
     pull(b, a);
     a.delete("deleted");
@@ -102,7 +104,8 @@ describe("DotStore", () => {
 
 describe("a paused merge", () => {
   test("shows exactly one value for each overwritten key", () => {
-    const [a, b] = [new DotStore("a"), new DotStore("b")];
+    const a = new DotStore("a");
+    const b = new DotStore("b");
     fill(a, "old");
     pull(b, a);
     fill(a, "new");
@@ -110,7 +113,9 @@ describe("a paused merge", () => {
   });
 
   test("converges with peers and the journal if writes and deletes are committed meanwhile", () => {
-    const [a, b, restarted] = [new Replica("a"), new Replica("b"), new Replica("c")];
+    const a = new Replica("a");
+    const b = new Replica("b");
+    const restarted = new Replica("c");
     fill(a, "old");
     for (const store of [b, restarted]) pull(store, a);
     fill(a, "new");
@@ -131,7 +136,9 @@ describe("a paused merge", () => {
   });
 
   test("keeps an increment made between the arrival of an older and a newer reset", () => {
-    const [a, b, c] = [new Replica("a"), new Replica("b"), new Replica("c")];
+    const a = new Replica("a");
+    const b = new Replica("b");
+    const c = new Replica("c");
     a.increment(100);
     pull(b, a);
     b.reset();

@@ -23,7 +23,8 @@ function encode(delta: Delta): Buffer {
 }
 
 function createPair(): [DotStore, DotStore] {
-  const [a, b] = [new DotStore("a"), new DotStore("b")];
+  const a = new DotStore("a");
+  const b = new DotStore("b");
   for (let i = 0; i < KEY_COUNT; i++) a.set(`k${i}`, "", STAMP);
   b.merge(a.commit());
   return [a, b];
@@ -32,7 +33,8 @@ function createPair(): [DotStore, DotStore] {
 /** Merges the deltas and returns the most range lookups and key changes between two pauses. */
 function longestStep(store: DotStore, deltas: readonly Delta[]): number {
   const lookups = vi.spyOn(WriterEntries.prototype, "within");
-  let [changeCount, longest] = [0, 0];
+  let changeCount = 0;
+  let longest = 0;
   store.index.onChange = () => void (changeCount += 1);
   const endStep = (): void => {
     longest = Math.max(longest, changeCount + lookups.mock.calls.length);
@@ -61,7 +63,8 @@ describe.each([
 });
 
 test("a series of small merges pauses only between them", () => {
-  const [a, b] = [new DotStore("a"), new DotStore("b")];
+  const a = new DotStore("a");
+  const b = new DotStore("b");
   const sizes: number[] = [];
   for (let i = 1; i <= 7000; i++) {
     a.set(`k${i}`, "", STAMP);

@@ -83,7 +83,8 @@ test.each([
       if (sim.nowMs() - openedAtMs > 250) await sim.sleep(30_000);
       await sim.sleep(2000 + 2000 * seededRandom(seed)());
       const dead = nodes.splice(0, deaths);
-      const [logs, startMs] = [nodes.map(recordEvents), sim.nowMs()];
+      const logs = nodes.map(recordEvents);
+      const startMs = sim.nowMs();
       for (const { id } of dead) sim.kill(id);
       await sim.until(() =>
         logs.every((log) => dead.every(({ id }) => log.includes(`${id} failed`))),

@@ -98,7 +98,8 @@ describe.each(EXCHANGES)("%s gossip", (exchange) => {
   test("identical inputs produce identical effects", () => {
     fc.assert(
       fc.property(anyNetwork, (network) => {
-        const [one, two] = [new World(network, exchange), new World(network, exchange)];
+        const one = new World(network, exchange);
+        const two = new World(network, exchange);
         for (let i = 0; i < 20; i++) {
           one.step();
           two.step();

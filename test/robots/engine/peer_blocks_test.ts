@@ -31,10 +31,8 @@ test.each([
 });
 
 test("robots that do not fill a group share a range with the last full group", () => {
-  const [low, high] = [
-    { first: 0, size: 4 },
-    { first: 4, size: 5 },
-  ];
+  const low = { first: 0, size: 4 };
+  const high = { first: 4, size: 5 };
   expect(rangesOf(9, 4, 0.9)).toEqual([high, high, low, low]);
 });
 

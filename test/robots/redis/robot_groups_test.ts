@@ -42,7 +42,8 @@ test.each(["guest", "r5-r2", "r1-r999999999"])("treats %s as a single robot", (n
 test("NumberedRoster behaves like the list of its robots", () => {
   const joined = ["guest", "r13-r14"].map(robotId);
   const names = [...slotNames(12), ...joined.flatMap(membersOf)];
-  const [numbered, listed] = [new NumberedRoster(12, joined), new Roster(names)];
+  const numbered = new NumberedRoster(12, joined);
+  const listed = new Roster(names);
   expect(Array.from({ length: numbered.size }, (_, i) => numbered.at(i))).toEqual(names);
   expect(numbered.ranges).toEqual(["r1-r12", ...joined]);
   for (const name of [...names, ...["r", "r0", "r01", "r15", "r1x", "r1-r2", "s1"].map(robotId)]) {

@@ -18,7 +18,8 @@ import { freshRun, openRedis, startRedis } from "../../support/redis.ts";
 import { RUN_CONFIG } from "../../support/run_config.ts";
 import { advance, useVirtualTime } from "../../support/virtual_time.ts";
 
-const [R1, R2] = [robotId("r1"), robotId("r2")];
+const R1 = robotId("r1");
+const R2 = robotId("r2");
 
 /**
  * Tolerance for timestamps, since each conversion to or from Redis time is only accurate to half a

@@ -37,7 +37,8 @@ test("selects missing items in order up to the byte limit, but always at least o
 });
 
 test("includes an item that exactly fills the byte budget", () => {
-  const [local, remote] = [bitset([1, 2, 3]), bitset([])];
+  const local = bitset([1, 2, 3]);
+  const remote = bitset([]);
   expect(pickMissing(local, remote, 20, () => 10)).toEqual([1, 2]);
   expect(pickMissing(local, remote, 19, () => 10)).toEqual([1]);
   expect(pickMissing(local, remote, 0, () => 10)).toEqual([1]);
@@ -46,7 +47,8 @@ test("includes an item that exactly fills the byte budget", () => {
 test("eventually selects every missing item under any byte budget", () => {
   fc.assert(
     fc.property(anyIndexes, anyIndexes, fc.nat(30), (local, remote, bytesMax) => {
-      const [a, b] = [bitset(local), bitset(remote)];
+      const a = bitset(local);
+      const b = bitset(remote);
       for (let round = 0; round < SIZE && a.exceeds(b); round++) {
         for (const index of pickMissing(a, b, bytesMax, () => 10)) b.add(index);
       }

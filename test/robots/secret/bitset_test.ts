@@ -64,7 +64,8 @@ test("computes the set difference between bitsets of any two sizes", () => {
   fc.assert(
     fc.property(anySizeAndIndexes, anySizeAndIndexes, ([size, local], [otherSize, remote]) => {
       const difference = ascending(local).filter((index) => !remote.includes(index));
-      const [a, b] = [bitset(size, local), bitset(otherSize, remote)];
+      const a = bitset(size, local);
+      const b = bitset(otherSize, remote);
       expect([...a.minus(b)]).toEqual(difference);
       expect(a.exceeds(b)).toBe(difference.length > 0);
     }),
@@ -79,7 +80,8 @@ describe("nextBeyond()", () => {
         size === 0 ? fc.constant([]) : fc.array(fc.nat(size - 1), { maxLength: 2 * size });
       fc.assert(
         fc.property(below, anySizeAndIndexes, (local, [otherSize, remote]) => {
-          const [a, b] = [bitset(size, local), bitset(otherSize, remote)];
+          const a = bitset(size, local);
+          const b = bitset(otherSize, remote);
           for (let from = 0; from < size + 40; from++) {
             expect(a.nextBeyond(b, from), `from ${from}`).toBe(
               referenceNextBeyond(local, remote, from),
@@ -98,7 +100,8 @@ describe("nextBeyond()", () => {
   test("iterating with nextBeyond() yields the same indexes as minus()", () => {
     fc.assert(
       fc.property(anySizeAndIndexes, anySizeAndIndexes, ([size, local], [otherSize, remote]) => {
-        const [a, b] = [bitset(size, local), bitset(otherSize, remote)];
+        const a = bitset(size, local);
+        const b = bitset(otherSize, remote);
         const steps: number[] = [];
         for (let i = a.nextBeyond(b, 0); i >= 0; i = a.nextBeyond(b, i + 1)) steps.push(i);
         expect(steps).toEqual([...a.minus(b)]);
@@ -178,8 +181,10 @@ describe("snapshot()", () => {
   test("a snapshot behaves like the original bitset when compared or encoded", () => {
     fc.assert(
       fc.property(anySizeAndIndexes, anySizeAndIndexes, ([size, local], [otherSize, remote]) => {
-        const [a, b] = [bitset(size, local), bitset(otherSize, remote)];
-        const [s, t] = [a.snapshot(), b.snapshot()];
+        const a = bitset(size, local);
+        const b = bitset(otherSize, remote);
+        const s = a.snapshot();
+        const t = b.snapshot();
         expect([...s.minus(t)]).toEqual([...a.minus(b)]);
         expect([s.exceeds(t), s.exceeds(b), a.exceeds(t)]).toEqual(Array(3).fill(a.exceeds(b)));
         expect([s.exceeds(a), a.exceeds(s)]).toEqual([false, false]);
@@ -264,7 +269,8 @@ describe("Bitset encoding", () => {
 test("resume() restores the bits saved by suspend() without modifying earlier snapshots", () => {
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 100 }), fc.array(fc.nat(99)), (size, indexes) => {
-      const [set, other] = [new Bitset(size), new Bitset(size)];
+      const set = new Bitset(size);
+      const other = new Bitset(size);
       for (const index of indexes) if (index < size) set.add(index);
       other.add(0);
       const before = other.snapshot();

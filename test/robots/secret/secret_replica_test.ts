@@ -192,7 +192,8 @@ test("copies received words out of the message buffer", () => {
 
 test("shares words between in-process replicas without copying", () => {
   const words = updateOf([1, 2]).map((each) => ({ ...each, value: new Uint8Array(each.value) }));
-  const [sender, receiver] = [replicaOf([]), replicaOf([])];
+  const sender = replicaOf([]);
+  const receiver = replicaOf([]);
   sender.merge(words, SOURCE);
   receiver.merge(sender.missing(receiver.summarize())!, SOURCE);
   const forwarded = receiver.missing(new Bitset(WORD_COUNT))!;
@@ -227,7 +228,8 @@ test("replicas that share storage behave like independent replicas", () => {
 
 test("replicas with shared storage store each word only once", () => {
   const common: (Word | undefined)[] = [];
-  const [a, b] = [new SecretReplica(ROBOT, 1, common), new SecretReplica(ROBOT, 1, common)];
+  const a = new SecretReplica(ROBOT, 1, common);
+  const b = new SecretReplica(ROBOT, 1, common);
   for (const replica of [a, b]) {
     const message = Buffer.from("..hello..");
     replica.merge([{ index: 0, value: message.subarray(2, 7) }], SOURCE);
@@ -269,7 +271,8 @@ test("word(i) returns the word at index i, or undefined if that word is missing"
 test("detects missing words of the secret and converges after a two-way exchange", () => {
   fc.assert(
     fc.property(indexes, indexes, (left, right) => {
-      const [a, b] = [replicaOf(left), replicaOf(right)];
+      const a = replicaOf(left);
+      const b = replicaOf(right);
       const missingIndexes = left.filter((index) => !right.includes(index)).sort((x, y) => x - y);
       const missing = a.missing(b.summarize());
       expect((missing ?? []).map(({ index }) => index)).toEqual(missingIndexes);
@@ -322,7 +325,8 @@ test("keeps an update of one-byte words within UPDATE_BYTES_MAX", () => {
 
 test("suspend() throws if shared storage holds a different value for a word", () => {
   const common: Word[] = [];
-  const [one, other] = [new SecretReplica(ROBOT, 2, common), new SecretReplica(ROBOT, 2, common)];
+  const one = new SecretReplica(ROBOT, 2, common);
+  const other = new SecretReplica(ROBOT, 2, common);
   one.merge([{ index: 0, value: Uint8Array.of(1) }], SOURCE);
   other.merge([{ index: 0, value: Uint8Array.of(2) }], SOURCE);
   const memory = new Int32Array(1);

@@ -157,7 +157,8 @@ class ChatWorkload implements DeploymentWorkload<ChatNode> {
   /** Executes a command and records the durability that its response promises. */
   async #execute(node: Participant, command: Command): Promise<void> {
     const { app, index } = node;
-    const [sent, content] = [this.#sent.get(app.chat.author)!, contentOf(command)];
+    const sent = this.#sent.get(app.chat.author)!;
+    const content = contentOf(command);
     const isValid = !INVALID_TEXTS.includes(content);
     if (isValid) sent.push(content);
     const earlier = eventKeysOf(app);
@@ -207,7 +208,8 @@ class ChatWorkload implements DeploymentWorkload<ChatNode> {
 }
 
 function randomCommand(random: Random): Command {
-  const [roll, number] = [random(), randomBelow(random, 1000)];
+  const roll = random();
+  const number = randomBelow(random, 1000);
   if (roll < 0.05) return { kind: "rename", name: `name ${number % 5}` };
   if (roll < 0.15) return { kind: "say", text: INVALID_TEXTS[number % INVALID_TEXTS.length]! };
   return { kind: "say", text: `message ${number}` };

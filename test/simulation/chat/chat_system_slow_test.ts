@@ -6,7 +6,8 @@ import { deploymentScenario } from "../deployment/deployment_scenario.ts";
 import { seeds } from "../../support/runs.ts";
 
 test("keeps its invariants under random faults", async () => {
-  let [acknowledged, required] = [0, 0];
+  let acknowledged = 0;
+  let required = 0;
   for (const seed of seeds(2, 500)) {
     const { violations, counters } = await simulate(
       deploymentScenario(seed, { nodes: 2 + (Number(seed) % 3) }),

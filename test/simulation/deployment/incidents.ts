@@ -148,7 +148,8 @@ function freeze(plan: DeploymentBuilder, atMs: number, kind: "pause" | "suspend"
 function flappingLink(plan: DeploymentBuilder, atMs: number): void {
   const { random } = plan;
   const node = random.pick(plan.members);
-  const [downMs, upMs] = [downtimeMs(plan), downtimeMs(plan)];
+  const downMs = downtimeMs(plan);
+  const upMs = downtimeMs(plan);
   for (let cycle = random.integer(1, 8); cycle >= 0; cycle--) {
     const downAtMs = atMs + cycle * (downMs + upMs);
     operateBefore(plan, downAtMs, node);

@@ -120,7 +120,8 @@ async function scaleIn<App>(operator: Operator<App>, joiningCount: number): Prom
   await operator.grow(operator.pick([3, 4, 6]));
   const { members } = operator;
   const stayingCount = Math.min(operator.pick([1, 1, 2, 3]), members.length - 2);
-  const [staying, leaving] = [members.slice(-stayingCount), members.slice(0, -stayingCount)];
+  const staying = members.slice(-stayingCount);
+  const leaving = members.slice(0, -stayingCount);
   const joining = Array.from({ length: joiningCount }, () =>
     operator.create({ peers: SERVICE_PEERS }),
   );

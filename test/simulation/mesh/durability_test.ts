@@ -7,7 +7,9 @@ import type { NodeChange } from "../deployment/workload.ts";
 import { DurabilityLedger } from "./durability.ts";
 import { vector } from "./fixtures.ts";
 
-const [DISK, OTHER_DISK, MEMORY] = [0, 1, 2];
+const DISK = 0;
+const OTHER_DISK = 1;
+const MEMORY = 2;
 const POWER_CUT: NodeChange = { kind: "exited", cause: "power-cut" };
 
 function promisedTo(...holders: number[]): DurabilityLedger {

@@ -118,12 +118,16 @@ export class ExpiryClient {
   }
 
   #touch(model: ExpiringKey, ttlMs: number): void {
-    const [{ key }, map, view] = [model, this.#client.mesh.map("expiring last"), this.#view()];
+    const { key } = model;
+    const map = this.#client.mesh.map("expiring last");
+    const view = this.#view();
     this.#client.transact("write", (transaction) => {
       this.#client.note(`touches expiring last/${key} with ttlMs ${ttlMs}`);
       model.touch(transaction, view, ttlMs);
-      const [existed, oldMs] = [map.has(key), map.ttlMs(key) ?? 0];
-      const [result, newMs] = [map.touch(key, { ttlMs }), map.ttlMs(key)];
+      const existed = map.has(key);
+      const oldMs = map.ttlMs(key) ?? 0;
+      const result = map.touch(key, { ttlMs });
+      const newMs = map.ttlMs(key);
       if (result === existed && (existed ? newMs! >= Math.max(oldMs, ttlMs) : newMs === undefined))
         return;
       const outcome = `returned ${result} and changed the TTL from ${oldMs} to ${newMs} ms`;
@@ -190,7 +194,8 @@ export class ExpiryClient {
 
   /** Returns the node's current view, and records whether its mesh time has stepped. */
   #view(): ExpiryView {
-    const [meshMs, trueMs] = [this.#client.mesh.nowMs(), this.#context.cluster.nowMs()];
+    const meshMs = this.#client.mesh.nowMs();
+    const trueMs = this.#context.cluster.nowMs();
     if (Math.abs(meshMs - trueMs - this.#offsetMs) > EPSILON_MS) this.allowCatchUp();
     this.#offsetMs = meshMs - trueMs;
     const view = { seen: this.#client.observe(), meshMs, trueMs };

@@ -122,7 +122,8 @@ export class FinalPhase {
     const seed = this.#survivors[0]!;
     const { keys, insecure } = seed.node.options;
     const index = deployment.nodes.length + position;
-    const [id, twin] = [`r${index + 1}`, `r${deployment.nodes.length + 2 - position}`];
+    const id = `r${index + 1}`;
+    const twin = `r${deployment.nodes.length + 2 - position}`;
     const addressOf = (name: string): string => `${cluster.host(name).ip}:5000`;
     const process = cluster.host(id).spawn();
     const peers = [addressOf(twin), seed.mesh.status().address];

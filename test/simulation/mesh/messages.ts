@@ -86,7 +86,8 @@ export class MessageOracle {
   /** Checks that connected nodes receive every message, even if the network loses datagrams. */
   async checkDelivery(clients: readonly MeshClient[]): Promise<void> {
     const { cluster, random } = this.#context;
-    const [sender, addressee] = [pick(clients, random), pick(clients, random)];
+    const sender = pick(clients, random);
+    const addressee = pick(clients, random);
     const firstSerial = this.#sent.length;
     const isLossy = random() < 0.5;
     const heal = cluster.network.drop(() => isLossy && random() < LOSS_RATE);

@@ -113,7 +113,8 @@ export class MeshOracle {
   /** Calls a waiting method and checks its outcome. Returns whether the call resolved. */
   async wait(client: MeshClient, method: WaitMethod, abortAfterMs?: number): Promise<boolean> {
     if (method === "replicated") return this.#waitForPeers(client, abortAfterMs);
-    const [target, peers] = [client.observe(), this.#trackPeers(client)];
+    const target = client.observe();
+    const peers = this.#trackPeers(client);
     // A peer that begins to leave later may have replied before it did.
     const leaving = new Set(peers().filter(({ mesh }) => mesh.status().isLeaving));
     const outcome = await this.#call({ client, method }, abortAfterMs);
@@ -130,7 +131,8 @@ export class MeshOracle {
 
   /** Closes a node. With a directory, a successful close promises as much as a flush. */
   async close(client: MeshClient): Promise<void> {
-    const [seen, { index }] = [client.observe(), client.node];
+    const seen = client.observe();
+    const { index } = client.node;
     try {
       await client.close();
       if (hasDir(client)) this.#ledger.promise(seen, [index]);
@@ -140,7 +142,8 @@ export class MeshOracle {
   }
 
   async #waitForPeers(client: MeshClient, abortAfterMs: number | undefined): Promise<boolean> {
-    const [target, peers] = [client.observe(), this.#trackPeers(client)];
+    const target = client.observe();
+    const peers = this.#trackPeers(client);
     const { livePeers } = client;
     const departed = new Set<string>();
     const stop = client.mesh.on("peer", ({ kind, id }) => {
@@ -249,7 +252,8 @@ export class MeshOracle {
 
   async #watchJoin(client: MeshClient, seeds: readonly number[]): Promise<void> {
     const { cluster } = this.#context;
-    const [startedAtMs, isNetworkHealthy] = [cluster.nowMs(), this.#hasHealed];
+    const startedAtMs = cluster.nowMs();
+    const isNetworkHealthy = this.#hasHealed;
     const peers = this.#trackPeers(client);
     const initial = new Map(peers().map((peer) => [peer, peer.observe()]));
     if (!(await this.wait(client, "joined"))) return;

@@ -37,7 +37,8 @@ export function checkPresence(
       fail("ephemeral_keys", `has a value of ${id} at hot/${key}, although ${id} is not alive`);
   }
   for (const { id, ephemeral } of owners) {
-    const [actual, expected] = [byOrigin.get(id)?.[0]?.value, ephemeral.get(key)];
+    const actual = byOrigin.get(id)?.[0]?.value;
+    const expected = ephemeral.get(key);
     if (actual !== expected)
       fail(
         "ephemeral_keys",

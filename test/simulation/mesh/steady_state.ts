@@ -74,8 +74,10 @@ export function checkClocks(client: MeshClient, all: readonly MeshClient[], fail
     );
   const reported = new Map([status, ...mesh.peers].map(({ id, clockSkewMs }) => [id, clockSkewMs]));
   for (const other of all) {
-    const [{ id }, skewMs] = [other, skewMsOf(other)];
-    const [actualMs, expectedMs] = [reported.get(id) ?? Infinity, skewMs - meshErrorMs];
+    const { id } = other;
+    const skewMs = skewMsOf(other);
+    const actualMs = reported.get(id) ?? Infinity;
+    const expectedMs = skewMs - meshErrorMs;
     if (Math.abs(actualMs - expectedMs) > SKEW_THRESHOLD_MS)
       fail(
         "clock_skew",

@@ -31,7 +31,8 @@ export class Mirror {
   check(fail: Fail): void {
     const current = new Map(this.#collection.entries());
     for (const key of new Set([...current.keys(), ...this.#values.keys()])) {
-      const [reported, actual] = [this.#values.get(key), current.get(key)];
+      const reported = this.#values.get(key);
+      const actual = current.get(key);
       if (reported !== actual)
         return fail(
           "listener_order",

@@ -109,7 +109,8 @@ class ScoresCluster {
 
   /** Cuts a node's power while it acknowledges writes, which seeded faults rarely do. */
   async cutPowerAfterWrite(): Promise<void> {
-    const [sim, node] = [this.#sim, this.#pick(this.#originals)];
+    const sim = this.#sim;
+    const node = this.#pick(this.#originals);
     const heal = sim.partition([node]);
     const writes = Array.from({ length: BURST_WRITES }, () =>
       tolerateOutage(() => this.#mark(node)),
@@ -123,12 +124,14 @@ class ScoresCluster {
 
   /** Replaces each node as docs/mesh/deployment.md says: its successor must be ready first. */
   async writeDuringReplacement(): Promise<void> {
-    const [sim, pauseMs] = [this.#sim, 400];
+    const sim = this.#sim;
+    const pauseMs = 400;
     // Nothing crashes from here on, so nodes without a disk must not lose scores either.
     const hasDisk = sim.random() < 0.5;
     await this.#writeDuring(pauseMs, async () => {
       for (const old of this.#originals) {
-        const [node, peers] = [`${old}2`, [...this.#members]];
+        const node = `${old}2`;
+        const peers = [...this.#members];
         const reads = await Promise.all(peers.map((peer) => this.#read(peer)));
         await this.#startNode(node, peers, hasDisk);
         const ready = await this.#read(node);
@@ -146,7 +149,8 @@ class ScoresCluster {
 
   /** Waits until all nodes agree, and checks the history so far. */
   async checkConvergence(): Promise<void> {
-    const [history, nodes] = [this.#history, [...this.#members]];
+    const history = this.#history;
+    const nodes = [...this.#members];
     // A later marker shows that each client's last operation has been replicated too.
     for (const node of nodes) await this.#until(`${node} accepts writes`, () => this.#mark(node));
     let views: { read: Read; conflicts: readonly Conflict[] }[] = [];
@@ -279,9 +283,11 @@ class ScoresCluster {
 
   /** Sends an operation, and records what its response shows. */
   async #execute(operation: Operation, before: Read): Promise<void> {
-    const [sim, history] = [this.#sim, this.#history];
+    const sim = this.#sim;
+    const history = this.#history;
     const { node, player, score } = operation;
-    const [client, current] = [clientOf(node), find(before, player)];
+    const client = clientOf(node);
+    const current = find(before, player);
     let response: Response;
     if (score === undefined) response = await client.delete(player);
     else if (current && history.rule !== "sum" && sim.random() < GOSSIP_PROBABILITY) {
@@ -321,7 +327,8 @@ class ScoresCluster {
   async #read(node: string): Promise<Read> {
     const sentMs = this.#sim.nowMs();
     const leaderboard = await clientOf(node).leaderboard();
-    const [generation, receivedMs] = [this.#generationOf(node), this.#sim.nowMs()];
+    const generation = this.#generationOf(node);
+    const receivedMs = this.#sim.nowMs();
     const read = { ...leaderboard, node, generation, sentMs, receivedMs };
     this.#history.reads.push(read);
     return read;

@@ -125,7 +125,8 @@ describe("Conversation with a malicious author", () => {
 
   it("ignores implausibly high sequence numbers when computing gaps and dependencies", () => {
     const sent: ChatEvent[] = [];
-    const [ann, bob] = [createParticipant("ann", sent), createParticipant("bob", sent)];
+    const ann = createParticipant("ann", sent);
+    const bob = createParticipant("bob", sent);
     ann.execute({ kind: "join", name: "ann" });
     const bogus = { ...MALLORY, kind: "message", text: "boo" } as const;
     const bogusEvents = [
@@ -185,7 +186,8 @@ describe("Conversation", () => {
 
   it("keeps a name reserved after its owner switches to another name", () => {
     const events: ChatEvent[] = [];
-    const [alice, other] = [createParticipant("k1", events), createParticipant("k2", events)];
+    const alice = createParticipant("k1", events);
+    const other = createParticipant("k2", events);
     alice.execute({ kind: "join", name: "alice" });
     other.execute({ kind: "join", name: "alice" });
     for (const name of ["bob", "Robert"]) alice.execute({ kind: "rename", name });

@@ -89,10 +89,8 @@ it.each<[string, Uint8Array]>([
 
 it("reconciles sets that an attacker has given the same size and XOR digest", () => {
   const events = [HELLO, ...cancelingEvents(HELLO)];
-  const [a, b] = [
-    setOf(events.slice(0, events.length / 2)),
-    setOf(events.slice(events.length / 2)),
-  ];
+  const a = setOf(events.slice(0, events.length / 2));
+  const b = setOf(events.slice(events.length / 2));
   expect([a.size, stateDigest(a)]).toEqual([b.size, stateDigest(b)]);
   const limits = { messageBytesMax: 32_768, burstMessagesMax: 16 };
   const sessions = [a, b].map((set) => new Sha256RangeSession(new Reconcilable(set), limits));

@@ -231,7 +231,8 @@ describe("hub broadcast", () => {
 
   it("produces the same trace for the same seed", async () => {
     const plan = { ...SMALL, ...BAD_LINKS, ...withFaults("kill", "partition") };
-    const [first, second] = [await runTrial(program, plan), await runTrial(program, plan)];
+    const first = await runTrial(program, plan);
+    const second = await runTrial(program, plan);
     expect(second.trace).toBe(first.trace);
   });
 });

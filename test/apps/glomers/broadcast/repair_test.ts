@@ -52,7 +52,8 @@ describe("Elements", () => {
   });
 
   it("computes an order-independent digest of the elements", () => {
-    const [a, b] = [side("a", [1, 2, 3]), side("b", [3, 1, 2])];
+    const a = side("a", [1, 2, 3]);
+    const b = side("b", [3, 1, 2]);
     expect(a.elements.digest).toBe(b.elements.digest);
     b.elements.add([4]);
     expect(a.elements.digest).not.toBe(b.elements.digest);
@@ -61,7 +62,8 @@ describe("Elements", () => {
 
 describe("Repairs", () => {
   it("exchanges missing elements and marks both peers as in sync", () => {
-    const [a, b] = [side("a", numbers(0, 900)), side("b", numbers(100, 1000))];
+    const a = side("a", numbers(0, 900));
+    const b = side("b", numbers(100, 1000));
     a.repairs.begin("b", 0, Infinity);
     a.repairs.sweep(0);
     exchange(a, b, 0);
@@ -75,7 +77,8 @@ describe("Repairs", () => {
   });
 
   it("sends the minimum number of messages when the replicas already match", () => {
-    const [a, b] = [side("a", numbers(0, 50)), side("b", numbers(0, 50))];
+    const a = side("a", numbers(0, 50));
+    const b = side("b", numbers(0, 50));
     a.repairs.sendDigest("b", 0);
     expect(exchange(a, b, 0)).toBe(1);
     expect([a.repairs.isInSync("b"), b.repairs.isInSync("a")]).toEqual([false, true]);
@@ -88,7 +91,8 @@ describe("Repairs", () => {
   it("converges when a third of the messages are dropped", () => {
     for (let seed = 1; seed <= 20; seed++) {
       const random = seededRandom(String(seed));
-      const [a, b] = [side("a", numbers(0, 300)), side("b", numbers(200, 500))];
+      const a = side("a", numbers(0, 300));
+      const b = side("b", numbers(200, 500));
       a.repairs.begin("b", 0, Infinity);
       let nowMs = 0;
       for (; !a.repairs.isInSync("b") && nowMs < 200_000; nowMs += 500) {
@@ -122,7 +126,8 @@ describe("Repairs", () => {
   });
 
   it("bases the retry delay on the measured round-trip time", () => {
-    const [a, b] = [side("a", numbers(0, 50)), side("b", numbers(20, 90))];
+    const a = side("a", numbers(0, 50));
+    const b = side("b", numbers(20, 90));
     a.repairs.begin("b", 0, Infinity);
     a.repairs.sweep(0);
     b.repairs.receive("a", a.sent.shift()!, 10);
@@ -142,7 +147,8 @@ describe("Repairs", () => {
   });
 
   it("sends the newest elements first when the set does not fit in one message", () => {
-    const [a, b] = [side("a", numbers(0, 200).map(long)), side("b", [])];
+    const a = side("a", numbers(0, 200).map(long));
+    const b = side("b", []);
     a.repairs.begin("b", 0, Infinity);
     a.repairs.sweep(0);
     b.repairs.receive("a", a.sent.shift()!, 10);

@@ -103,8 +103,10 @@ describe("push gossip", () => {
     ["only local entries if forwarding is off", false],
     ["local and remote entries if forwarding is on", true],
   ])("the push queue holds %s", (_, forwards) => {
-    const [a, b] = [new GSet(), new GSet()];
-    const [sender, receiver] = [new GossipReplica(a), new GossipReplica(b, { forwards })];
+    const a = new GSet();
+    const b = new GSet();
+    const sender = new GossipReplica(a);
+    const receiver = new GossipReplica(b, { forwards });
     a.add("x");
     sender.pushNext();
     for (const message of sender.begin(PEER, 0)) receiver.merge(message, FROM_PEER, 0);
@@ -118,7 +120,8 @@ describe("push gossip", () => {
     [1, 1],
     [2, 0],
   ])("with two peers and a fanout of %i, forwards an entry %i times", async (fanout, times) => {
-    const [sender, receiver] = [startSetNode({}, 0, "n2"), startSetNode({ fanout, pushMs: 20 })];
+    const sender = startSetNode({}, 0, "n2");
+    const receiver = startSetNode({ fanout, pushMs: 20 });
     await receiver.node.advance(100);
     receiver.node.bodies();
     sender.set.add("x");
@@ -190,7 +193,8 @@ describe("anti-entropy", () => {
         await a.node.advance(500);
         await b.node.advance(500);
         for (let turns = 0; turns < 20; turns++) {
-          const [fromA, fromB] = [a.node.bodies(), b.node.bodies()];
+          const fromA = a.node.bodies();
+          const fromB = b.node.bodies();
           for (const body of fromA) b.node.receive(body, "n1");
           for (const body of fromB) a.node.receive(body, "n2");
         }

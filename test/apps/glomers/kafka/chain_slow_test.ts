@@ -92,7 +92,9 @@ describe("ChainReplica", () => {
   });
 
   it("a lagging replica catches up by reading blocks in parallel", async () => {
-    let [reads, inFlight, inFlightMax] = [0, 0, 0];
+    let reads = 0;
+    let inFlight = 0;
+    let inFlightMax = 0;
     const store = createUnreliableStore(() => 1);
     const writer = createReplica(store, "n0");
     for (let n = 0; n < 500; n++) await writer.send("k", n);

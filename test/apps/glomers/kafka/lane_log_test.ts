@@ -129,7 +129,8 @@ describe("LaneLog", () => {
   });
 
   it("ignores duplicate entries and rejects a batch that would leave a gap in the log", () => {
-    const [from, to] = [new LaneLog(2, 0, false), new LaneLog(2, 1, false)];
+    const from = new LaneLog(2, 0, false);
+    const to = new LaneLog(2, 1, false);
     from.complete(false);
     for (let n = 0; n < 5; n++) from.send("a", n);
     expect(to.merge(0, from.batch(0, 2, 2))).toBe(false);
@@ -141,7 +142,8 @@ describe("LaneLog", () => {
   });
 
   it("does not advance the watermark past entries that were left out of a batch", () => {
-    const [from, to] = [new LaneLog(2, 0, false), new LaneLog(2, 1, false)];
+    const from = new LaneLog(2, 0, false);
+    const to = new LaneLog(2, 1, false);
     from.complete(false);
     to.complete(false);
     for (let n = 0; n < 5; n++) from.send("a", n);

@@ -166,7 +166,8 @@ describe("lin-kv on Raft", () => {
 
   it("produces the same trace for the same seed", async () => {
     const plan = { ...ALL_FAULTS, seed: "1" };
-    const [first, second] = [await runTrial(linKvRaft, plan), await runTrial(linKvRaft, plan)];
+    const first = await runTrial(linKvRaft, plan);
+    const second = await runTrial(linKvRaft, plan);
     expect(second.trace).toBe(first.trace);
   });
 

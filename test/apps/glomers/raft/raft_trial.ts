@@ -77,7 +77,8 @@ export function availabilityIn(
   toMs: number,
 ): { readonly share: number; readonly count: number } {
   const startedMs = new Map<ProcessId, number>();
-  let [count, served] = [0, 0];
+  let count = 0;
+  let served = 0;
   for (const { process: id, type, timeNs = 0, error } of outcome.record.history) {
     if (type === "invoke") {
       startedMs.set(id, timeNs / NS_PER_MS);

@@ -32,7 +32,8 @@ describe("Lists", () => {
   });
 
   it("a snapshot is unaffected by later appends", () => {
-    const [lists, others] = [new Lists(), new Lists()];
+    const lists = new Lists();
+    const others = new Lists();
     lists.apply([["append", 1, 5]]);
     const state = lists.snapshot();
     lists.apply([["append", 1, 6]]);

@@ -95,7 +95,8 @@ test("isSubset() compares sets of indeterminate operations by their count per ac
       const indeterminate = new IndeterminateOperations(operations);
       const usageOf = (kinds: readonly number[]) =>
         kinds.reduce((usage, kind) => indeterminate.use(usage, kind), NONE_USED);
-      const [a, b] = [usageOf(one), usageOf(other)];
+      const a = usageOf(one);
+      const b = usageOf(other);
       expect(usageOf(one.toReversed())).toBe(a);
       const within = [0, 1, 2, 3].every((kind) => countOf(one, kind) <= countOf(other, kind));
       expect(indeterminate.isSubset(a, b)).toBe(within);

@@ -34,11 +34,9 @@ export function randomTimings(random: Random, count: number): Timing[] {
 export function randomTransactions(random: Random, write: "w" | "append", count: number): Txn[] {
   const pick = <T>(items: readonly T[]): T => items[randomBelow(random, items.length)]!;
   const keys = ["x", "y", "z"].slice(0, pick([1, 2, 2, 2, 3]));
-  const [jitter, staleRate, corruptionRate] = [
-    pick([0, 3, 30]),
-    pick([0.1, 0.4, 0.8]),
-    pick([0, 0, 0, 0.15]),
-  ];
+  const jitter = pick([0, 3, 30]);
+  const staleRate = pick([0.1, 0.4, 0.8]);
+  const corruptionRate = pick([0, 0, 0, 0.15]);
   let value = 0;
   const planned = randomTimings(random, count)
     .map((timing) => ({
@@ -53,7 +51,8 @@ export function randomTransactions(random: Random, write: "w" | "append", count:
   return planned.map((txn, position) => {
     const drawSize = (): number =>
       random() < staleRate ? randomBelow(random, position + 1) : position;
-    const [snapshotSize, style] = [drawSize(), pick(["snapshot", "snapshot", "per key", "any"])];
+    const snapshotSize = drawSize();
+    const style = pick(["snapshot", "snapshot", "per key", "any"]);
     const sizes = new Map(
       keys.map((key) => [key, style === "per key" ? drawSize() : snapshotSize]),
     );

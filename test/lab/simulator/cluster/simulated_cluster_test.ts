@@ -105,11 +105,9 @@ describe("processes", () => {
 describe("network", () => {
   it("applies partitions and fault plans until it is healed", () =>
     simulate(async (cluster) => {
-      const [a, b, c] = [
-        await listen(cluster, "a"),
-        await listen(cluster, "b"),
-        await listen(cluster, "c"),
-      ];
+      const a = await listen(cluster, "a");
+      const b = await listen(cluster, "b");
+      const c = await listen(cluster, "c");
       cluster.network.partition(["a"]);
       cluster.network.inject(
         new FaultInjector({ rules: [{ kind: "duplicate", rate: 1, copies: 1 }] }, "1"),
@@ -167,7 +165,8 @@ describe("run", () => {
 
 it("does not tell its TCP peers when a host loses power", () =>
   simulate(async (cluster) => {
-    const [client, server] = [cluster.host("client"), cluster.host("server")];
+    const client = cluster.host("client");
+    const server = cluster.host("server");
     const events: string[] = [];
     const listening = await server.spawn().platform.bindTcp(server.ip, 80);
     listening.listen(() => events.push("accepted"));

@@ -11,7 +11,8 @@ import { seeds } from "../../../support/runs.ts";
 it.each(seeds(5, 300))(
   "delivers each stream once and intact despite every message fault, seed %s",
   async (seed) => {
-    const [cluster, random] = [new SimulatedCluster({ seed }), seededRandom(seed)];
+    const cluster = new SimulatedCluster({ seed });
+    const random = seededRandom(seed);
     const history: Uint8Array[] = [];
     cluster.network.inject({
       decide(_from, _to, _nowMs, given) {

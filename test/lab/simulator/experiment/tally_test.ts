@@ -61,7 +61,8 @@ describe("Tally.merge", () => {
     expect(tallyOf([1, 2, 4]).traceHash).not.toBe(hash);
     expect(tallyOf([1, 2]).traceHash).not.toBe(hash);
     const swapped = new Tally();
-    const [one, two] = [simulate(scenarioOf(1)), simulate(scenarioOf(2))];
+    const one = simulate(scenarioOf(1));
+    const two = simulate(scenarioOf(2));
     swapped.add(scenarioOf(1), two);
     swapped.add(scenarioOf(2), one);
     swapped.add(scenarioOf(3), simulate(scenarioOf(3)));

@@ -73,7 +73,8 @@ function stubChecker(...violations: Violation[]) {
 }
 
 test("returns violations in a stable chronological order", () => {
-  const [a, b] = [stubChecker(violation("a", 7)), stubChecker(violation("b", 3))];
+  const a = stubChecker(violation("a", 7));
+  const b = stubChecker(violation("b", 3));
   const checkers = new CheckerSet([a, b]);
   expect(checkers.violations.map(({ checker }) => checker)).toEqual(["b", "a"]);
   b.violations.push(violation("c", 9));

@@ -9,7 +9,8 @@ import { FakeRobot, violationMessages, messageFrom, truth } from "./fixtures.ts"
 
 function setup() {
   const checker = new LamportOrder(truth());
-  const [a, b] = [new FakeRobot(0), new FakeRobot(1)];
+  const a = new FakeRobot(0);
+  const b = new FakeRobot(1);
   checker.generationStarted(a);
   checker.generationStarted(b);
   const sends = (robot: FakeRobot, lamport: number) =>

@@ -100,8 +100,10 @@ function fail(): never {
 }
 
 describe("a test", () => {
-  const [savedStat, savedRandom] = [stat, Math.random];
-  const [savedRead, savedExec] = [readFileSync, execSync];
+  const savedStat = stat;
+  const savedRandom = Math.random;
+  const savedRead = readFileSync;
+  const savedExec = execSync;
 
   it.each<[string, SimulationTest, string]>([
     ["forgets to await a client", (sim) => void sim.client("a", () => sim.sleep(9)), "await it"],

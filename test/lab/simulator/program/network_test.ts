@@ -68,7 +68,8 @@ describe.each(seeds(1, 30))("with seed %s", (seed) => {
   it("a power cut is silent until the restart, and then resets old connections", async () => {
     const outcome = await connected(async (sim, socket) => {
       sim.powerCut("echo");
-      const [ended, fresh] = [endOf(socket), net.connect(7, "echo")];
+      const ended = endOf(socket);
+      const fresh = net.connect(7, "echo");
       socket.write("x");
       await sim.sleep(5000);
       const states = [socket.readyState, fresh.readyState];
@@ -107,7 +108,8 @@ describe.each(seeds(1, 30))("with seed %s", (seed) => {
 
   it("a partition drops datagrams but not loopback traffic, and a restart frees ports", async () => {
     const received = await connected(async (sim) => {
-      const [udp, texts] = [dgram.createSocket("udp4").bind(99), [] as string[]];
+      const udp = dgram.createSocket("udp4").bind(99);
+      const texts = [] as string[];
       udp.on("message", (bytes) => texts.push(String(bytes)));
       sim.partition(["test"], ["echo"]);
       udp.send("dropped", 7, "echo");
@@ -130,7 +132,8 @@ it("splits and coalesces reads depending on the seed", async () => {
     await sim.host("echo", ECHO);
     const all: string[] = [];
     for (let i = 0; i < 30; i++) {
-      const [socket, chunks] = [net.connect(7, "echo"), [] as string[]];
+      const socket = net.connect(7, "echo");
+      const chunks = [] as string[];
       await once(socket, "connect");
       socket.on("data", (chunk) => chunks.push(String(chunk))).write("ab");
       await once(socket.end("cd"), "close");
@@ -144,8 +147,10 @@ it("splits and coalesces reads depending on the seed", async () => {
 it("hides a loopback listener from other hosts, and maps IPv4 peers of an IPv6 one", async () => {
   const outcome = await passes(async (sim) => {
     await sim.host("echo", ECHO);
-    const [ipv4, ipv6] = [net.createServer(), net.createServer((socket) => socket.end())];
-    const [port4, port6] = [await listen(ipv4, "localhost"), await listen(ipv6, "::1")];
+    const ipv4 = net.createServer();
+    const ipv6 = net.createServer((socket) => socket.end());
+    const port4 = await listen(ipv4, "localhost");
+    const port6 = await listen(ipv6, "::1");
     return [
       await sim.client("other", () => endOf(net.connect(port4, "test"))),
       await endOf(net.connect(port6, "127.0.0.1")),
@@ -232,7 +237,8 @@ it("gives each process its own pools, and leaves the real ones empty", async () 
 
 it("closes a server's idle connections in an order that does not depend on memory", async () => {
   const order = await passes(async (sim) => {
-    const [server, closed] = [http.createServer((_, response) => response.end()), [] as number[]];
+    const server = http.createServer((_, response) => response.end());
+    const closed = [] as number[];
     let count = 0;
     server.listen(80).on("connection", (socket) => {
       const index = count++;

@@ -42,14 +42,16 @@ async function drawEverything(): Promise<unknown[]> {
 }
 
 it("derives every clock and random value from the seed", async () => {
-  const [first, again] = [await resultOf(drawEverything), await resultOf(drawEverything)];
+  const first = await resultOf(drawEverything);
+  const again = await resultOf(drawEverything);
   const other = await resultOf(drawEverything, 2);
   expect(again).toEqual(first);
   expect(other.filter((value, index) => value === first[index])).toEqual([]);
 });
 
 async function orderCallbacks(): Promise<unknown[]> {
-  const [order, storage] = [[] as unknown[], new AsyncLocalStorage<string>()];
+  const order = [] as unknown[];
+  const storage = new AsyncLocalStorage<string>();
   await sleep(1);
   storage.run("kept", () => setTimeout(() => order.push(storage.getStore()), 20));
   const immediate = setImmediate(() => order.push("immediate"));
@@ -130,12 +132,10 @@ it("reports what a logger writes to the console's stream, even without a newline
 });
 
 it("keeps common settings of a program away from the real process", async () => {
-  const [before, source] = [
-    [Error.stackTraceLimit, getDefaultResultOrder(), tmpdir()],
-    `Error.stackTraceLimit = 3;
+  const before = [Error.stackTraceLimit, getDefaultResultOrder(), tmpdir()];
+  const source = `Error.stackTraceLimit = 3;
     process.getBuiltinModule("dns").setDefaultResultOrder("ipv6first");
-    console.log(process.getBuiltinModule("os").tmpdir());`,
-  ];
+    console.log(process.getBuiltinModule("os").tmpdir());`;
   const output = await outputOf(source, (sim) => sim.sleep(100), { env: { TMPDIR: "/data" } });
   expect(output).toEqual(["0 /data"]);
   expect([Error.stackTraceLimit, getDefaultResultOrder(), tmpdir()]).toEqual(before);

@@ -89,11 +89,9 @@ describe("fault rule support", () => {
 
 it("produces the same trace for the same plan and seed", async () => {
   const rules = EXAMPLES.filter((rule) => !findUnsupportedRule({ rules: [rule] }, true));
-  const [once, again, other] = [
-    await run(rules),
-    await run(rules),
-    await run(rules, undefined, "2"),
-  ];
+  const once = await run(rules);
+  const again = await run(rules);
+  const other = await run(rules, undefined, "2");
   expect(again.trace).toBe(once.trace);
   expect(other.trace).not.toBe(once.trace);
 });

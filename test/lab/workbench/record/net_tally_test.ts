@@ -45,7 +45,8 @@ test("counts a node's message as server traffic even if src is set to a client I
 
 test("counts one send per message, even if the message is dropped or duplicated", () => {
   const tally = new NetTally();
-  const [lost, duplicated] = [envelope(0, "n0", "n1"), envelope(1, "n0", "n1")];
+  const lost = envelope(0, "n0", "n1");
+  const duplicated = envelope(1, "n0", "n1");
   tally.sent(lost);
   tally.lost(lost, 1, "cut");
   tally.sent(duplicated);

@@ -81,7 +81,8 @@ test("traces a value of any type, even if it is nested in a message or used as a
     messageEvents(1, "n0", "n1", 9, gossip([7])),
   ];
   expect(trace(texts, "7").legs).toEqual([]);
-  const [long, other] = [2n ** 60n, 2n ** 60n + 1n];
+  const long = 2n ** 60n;
+  const other = 2n ** 60n + 1n;
   const ids = [
     messageEvents(0, "c1", "n0", 1, broadcast(long)),
     messageEvents(1, "n0", "n1", 9, gossip([other])),

@@ -169,10 +169,8 @@ describe("failure report for a lost broadcast value", () => {
 test("labels transactions consistently in the diagram and the description", () => {
   const cycle =
     "T0 appended 1 (key 9), T1 appended 2 after it; T1 appended 3 (key 8), T0 appended 4 after it. So T0 precedes itself, a contradiction. [T0: process 0, events 0 to 2; T1: process 1, events 1 to 3]";
-  const [a, b] = [
-    operation(0, "txn", [0, 2], [["append", 9, 1]]),
-    operation(1, "txn", [1, 3], [["append", 8, 3]], [["append", 8, 3]], { type: "info" }),
-  ];
+  const a = operation(0, "txn", [0, 2], [["append", 9, 1]]);
+  const b = operation(1, "txn", [1, 3], [["append", 8, 3]], [["append", 8, 3]], { type: "info" });
   const workload = workloadOf({
     valid: false,
     problems: [{ anomaly: "G0", what: cycle, events: [2, 3] }],

@@ -325,11 +325,9 @@ describe("determinism", () => {
   } as const satisfies Partial<TestPlan>;
 
   it("produces the same trace for the same seed and a different one otherwise", async () => {
-    const [once, again, other] = [
-      await run(noisy, gossip),
-      await run(noisy, gossip),
-      await run({ ...noisy, seed: "2" }, gossip),
-    ];
+    const once = await run(noisy, gossip);
+    const again = await run(noisy, gossip);
+    const other = await run({ ...noisy, seed: "2" }, gossip);
     expect(again.trace).toBe(once.trace);
     expect(historyOf(again)).toEqual(historyOf(once));
     expect(other.trace).not.toBe(once.trace);

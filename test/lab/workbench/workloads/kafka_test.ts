@@ -35,7 +35,8 @@ describe.each(runsOf("kf-"))("$name", ({ run, expected }) => {
     expect(actual["error-types"]).toEqual(expected["error-types"]);
     expect(actual["bad-error-types"]).toEqual(expected["bad-error-types"]);
     for (const name of expected["error-types"] as string[]) {
-      const [reported, original] = [actual[name] as Results, expected[name] as Results];
+      const reported = actual[name] as Results;
+      const original = expected[name] as Results;
       expect(reported["count"]).toBe(original["count"]);
       expect(reported["unseen"]).toEqual(original["unseen"]);
     }

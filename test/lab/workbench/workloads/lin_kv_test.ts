@@ -46,7 +46,8 @@ describe("generator", () => {
   test("splits each key's threads evenly into readers and writers", () => {
     const invocations = generate(PLAN, 50);
     expect(invocations.map(keysOf)).toEqual([[0], [0], [0], [0], [1], [1], [1], [1]]);
-    const [reader, writer] = [["read"], ["cas", "write"]];
+    const reader = ["read"];
+    const writer = ["cas", "write"];
     const group = [reader, reader, writer, writer];
     expect(invocations.map(kindsOf)).toEqual([...group, ...group]);
     const writes = invocations.flat().filter(({ f }) => f === "write").length;

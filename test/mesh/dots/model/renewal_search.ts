@@ -38,7 +38,9 @@ export function searchRenewals(depth: number): SearchResult {
   const founder = new Process("founder", 0, [], [], []).perform(write);
   const processes = ["a", "b", "c"].map((writer) => founder.restoreAs(writer, 0));
   const initial: Cluster = { processes, past: [founder], lapsed: [], path: [] };
-  const [visited, checked, queue] = [new Set<string>(), new Set<string>(), [initial]];
+  const visited = new Set<string>();
+  const checked = new Set<string>();
+  const queue = [initial];
   for (const cluster of queue) {
     for (const next of successors(cluster)) {
       const current = `${next.processes.map(({ id }) => id).join()}/${next.lapsed.join()}`;
@@ -81,7 +83,8 @@ function* successors(cluster: Cluster): Generator<Cluster, void> {
     if (index > 0 && !path.some((step) => step.startsWith(`${"ABC"[index - 1]}:`))) return;
     for (const [action, next] of stepsOf(process, past, path.length + 1)) {
       if (next === process) continue;
-      const [step, sources] = [`${"ABC"[index]}: ${action}`, [...new Set([...past, next])]];
+      const step = `${"ABC"[index]}: ${action}`;
+      const sources = [...new Set([...past, next])];
       yield {
         processes: processes.with(index, next),
         past: sources,
@@ -216,7 +219,8 @@ class Process {
 
   receive(source: Process, how: "commit" | "reply" | "reply without tombstones"): Process {
     return this.#cached(`${how} ${source.id}`, () => {
-      const [sender, receiver] = [source.rebuild(), this.rebuild()];
+      const sender = source.rebuild();
+      const receiver = this.rebuild();
       if (how === "reply without tombstones") sender.replica.dropTombstones();
       const delta = how === "commit" ? source.#commit : sender.replyTo(receiver);
       if (!receiver.replica.canMerge(delta) || !receiver.replica.durable.isNew(delta)) return this;

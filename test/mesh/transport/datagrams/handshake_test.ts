@@ -50,7 +50,8 @@ describe("refused handshakes", () => {
     ["identity", {}, { self: "other" }],
   ])("both sides report a mismatch in %s (%#)", (reason, first, second) =>
     simulateMesh(async (sim) => {
-      const [a, b] = [await open(sim, "a", first), await open(sim, "b", second)];
+      const a = await open(sim, "a", first);
+      const b = await open(sim, "b", second);
       a.transport.reconnect("b", sim.address("b"));
       await sim.sleep(5000);
       expect(a.rejections).toEqual([{ address: sim.address("b"), reason }]);
@@ -84,7 +85,8 @@ describe("refused handshakes", () => {
 
   test("refuses a removed key that was listed twice", () =>
     simulateMesh(async (sim) => {
-      const [a, b] = [await open(sim, "a"), await open(sim, "b", { keys: [OTHER_KEY, KEY, KEY] })];
+      const a = await open(sim, "a");
+      const b = await open(sim, "b", { keys: [OTHER_KEY, KEY, KEY] });
       b.transport.keyring.remove(KEY);
       a.transport.reconnect("b", sim.address("b"));
       await sim.sleep(100);
@@ -94,7 +96,8 @@ describe("refused handshakes", () => {
 
   test("both sides report another protocol version", () =>
     simulateMesh(async (sim) => {
-      const [a, b] = [await open(sim, "a"), await open(sim, "b")];
+      const a = await open(sim, "a");
+      const b = await open(sim, "b");
       sim.drop(({ from, to, bytes }) => {
         const copy = Buffer.from(bytes).fill(9, 5, 6);
         copy.writeUInt32LE(crc32(copy.subarray(0, -4)), copy.length - 4);
@@ -195,7 +198,8 @@ describe("an attacker without the key", () => {
   test("cannot force many key exchanges or block a handshake by replaying HELLOs", () =>
     simulateMesh(async (sim) => {
       const hellos = record(sim, "absent");
-      const [a, b] = [await open(sim, "a"), await open(sim, "b")];
+      const a = await open(sim, "a");
+      const b = await open(sim, "b");
       for (let i = 0; i < 200; i++) a.transport.reconnect("b", sim.address("absent"));
       const responses = record(sim, "attacker");
       for (const hello of [...hellos, ...hellos]) inject(sim, hello, "attacker", "b");
@@ -235,7 +239,8 @@ describe("an attacker without the key", () => {
 
   test("cannot move a route with a datagram withheld since before the peer restarted", () =>
     simulateMesh(async (sim) => {
-      const [old, b] = [await open(sim, "old", { self: "a" }), await open(sim, "b")];
+      const old = await open(sim, "old", { self: "a" });
+      const b = await open(sim, "b");
       const withheld: Uint8Array[] = [];
       sim.drop(({ from, to, bytes }) => {
         if (to !== "attacker") return false;
@@ -329,7 +334,8 @@ async function openPair(
   sim: MeshSimulation,
   options?: Partial<UdpTransportOptions>,
 ): Promise<[Node, Node]> {
-  const [a, b] = [await open(sim, "a"), await open(sim, "b", options)];
+  const a = await open(sim, "a");
+  const b = await open(sim, "b", options);
   a.transport.connect(sim.address("b"), undefined, 1);
   await sim.sleep(100);
   return [a, b];
@@ -344,7 +350,8 @@ async function expectDelivery(sim: MeshSimulation, from: Node, to: Node): Promis
 
 /** Delivers a datagram with any source, faster than the network does. */
 function inject(sim: MeshSimulation, bytes: Uint8Array, from: string, to: string): void {
-  const [copy, { ip }] = [Buffer.from(bytes), sim.host(from)];
+  const copy = Buffer.from(bytes);
+  const { ip } = sim.host(from);
   sim.cluster.after(0.1, () => sim.host(to).networkInterface.receiverAt(PORT)?.(copy, ip, PORT));
 }
 

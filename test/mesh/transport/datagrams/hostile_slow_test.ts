@@ -57,7 +57,8 @@ function recordTraffic(world: UdpWorld): [UdpNode, UdpNode, Uint8Array[]] {
 test("rejects all forged, corrupted and replayed datagrams when encryption is enabled", () => {
   const world = new UdpWorld("7");
   const [a, b, recorded] = recordTraffic(world);
-  const [received, met] = [b.received.length, b.peers.length];
+  const received = b.received.length;
+  const met = b.peers.length;
   const random = seededRandom("hostile");
   const before = heapBytes();
   for (let i = 0; i < DATAGRAM_COUNT; i++) {

@@ -18,7 +18,8 @@ test("stats() counts bytes, retransmissions and rejected datagrams", () =>
       await transport.start({ message() {}, malformed() {}, lost() {} });
       return transport;
     };
-    const [a, b] = [await open("a"), await open("b")];
+    const a = await open("a");
+    const b = await open("b");
     a.connect(b.address);
     await sim.sleep(100);
     let droppedBytes = 0;

@@ -11,7 +11,8 @@ import { fill } from "../../scenarios.ts";
 import { noise } from "../../traffic_helpers.ts";
 
 const PORT = 7946;
-const [KEY, NEW_KEY] = [new Uint8Array(32).fill(7), new Uint8Array(32).fill(8)];
+const KEY = new Uint8Array(32).fill(7);
+const NEW_KEY = new Uint8Array(32).fill(8);
 
 /** A node's two ports. Anything more is a connection. */
 const IDLE_SOCKETS = 2;
@@ -64,7 +65,8 @@ async function openPair(sim: MeshSimulation, keys: Uint8Array[] = [KEY], hasTcpO
     });
     return Object.assign(transport, { process });
   };
-  const [a, b] = [await open("a"), await open("b")];
+  const a = await open("a");
+  const b = await open("b");
   a.setAddress(b.self, b.address);
   const message = Buffer.from(noise("message", 10_000));
   let sentCount = 0;
@@ -232,7 +234,8 @@ describe("falling back to UDP", () => {
       const { a, b, tap, received, losses, ...pair } = await openPair(sim);
       await pair.sendFor(1000);
       await sim.sleep(100);
-      const [heal, message] = [sim.partition(["a"]), Buffer.from(noise("large", 100_000))];
+      const heal = sim.partition(["a"]);
+      const message = Buffer.from(noise("large", 100_000));
       let count = received.length;
       while (losses.length === 0) {
         message.writeUInt32LE(count++);

@@ -96,7 +96,8 @@ function request(options: RequestInit, headers: Record<string, string> = {}): Re
 
 test("batches messages and reuses connections", async () => {
   const { a, b, servers } = await startPair();
-  let [requests, connections] = [0, 0];
+  let requests = 0;
+  let connections = 0;
   servers[1]!.on("request", () => (requests += 1)).on("connection", () => (connections += 1));
   await a.transport.send(b.transport.self, Buffer.from("hello"));
   await eventually(() => b.texts.length === 1);
@@ -199,7 +200,8 @@ test("delivers over HTTPS with a custom CA", async (context) => {
 test("handle() works as a Fetch API request handler", async () => {
   const server = createServer();
   const address = `127.0.0.1:${await listen(server)}`;
-  const [a, b] = [await open("a", `${address}/a`), await open("b", `${address}/b`)];
+  const a = await open("a", `${address}/a`);
+  const b = await open("b", `${address}/b`);
   server.on("request", async ({ url, method, headers }, response) => {
     const body = Readable.toWeb(response.req) as ReadableStream;
     const entries = Object.entries(headers) as [string, string][];

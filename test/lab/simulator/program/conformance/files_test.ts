@@ -78,7 +78,10 @@ for (const [form, call] of Object.entries(FORMS)) {
   });
 
   conforms(`errors have the system's codes and messages (${form})`, async (at) => {
-    const [file, full, none, deep] = [at("file"), at("full"), at("none"), at("none/a")];
+    const file = at("file");
+    const full = at("full");
+    const none = at("none");
+    const deep = at("none/a");
     fs.writeFileSync(file, "");
     fs.mkdirSync(at("full/a"), { recursive: true });
     const missing = "ENOENT: no such file or directory";
@@ -135,7 +138,8 @@ conforms("a descriptor keeps its position, its flags and its file", async (at) =
   assert.equal(buffer.toString(), ".\0!.");
   assert.equal(fs.readSync(fd, buffer), 0);
   fs.ftruncateSync(fd, 6);
-  const [appender, reader] = [fs.openSync(at("a"), "a"), fs.openSync(at("a"), "r")];
+  const appender = fs.openSync(at("a"), "a");
+  const reader = fs.openSync(at("a"), "r");
   fs.writeSync(appender, "?");
   assert.throws(() => fs.readSync(appender, buffer), { code: "EBADF" });
   assert.throws(() => fs.writeSync(reader, "x"), { code: "EBADF" });

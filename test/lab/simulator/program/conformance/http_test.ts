@@ -114,7 +114,8 @@ conforms("an unread response blocks the server, and then arrives in full", async
 
 conforms("a client's timeout closes the server's response", async (peers) => {
   const controller = new AbortController();
-  const [arrived, closed] = [Promise.withResolvers<void>(), Promise.withResolvers<boolean>()];
+  const arrived = Promise.withResolvers<void>();
+  const closed = Promise.withResolvers<boolean>();
   const handler: http.RequestListener = (_, response) => {
     response.on("close", () => closed.resolve(response.writableFinished));
     arrived.resolve();

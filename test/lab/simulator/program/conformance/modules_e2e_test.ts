@@ -148,7 +148,8 @@ it.for(Object.entries(PROGRAMS))("prints the same as Node.js for %s", async ([, 
   const { stdout } = await promisify(execFile)(process.execPath, [main], { env: {} });
   const simulate = () =>
     runProgram((sim) => sim.host("a", main).then(() => sim.sleep(100)), { seed: "1" });
-  const [cold, warm] = [await simulate(), await simulate()];
+  const cold = await simulate();
+  const warm = await simulate();
   expect(outputOf(cold)).toEqual(stdout.trimEnd().split("\n"));
   expect(warm).toEqual(cold);
 });

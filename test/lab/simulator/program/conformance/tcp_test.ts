@@ -137,7 +137,8 @@ conforms("writing after end or destroy fails", async (peers) => {
 
 conforms("a port without a listener refuses connections", async (peers) => {
   // Only the superuser can listen on this port, so no other test takes it.
-  const [address, port] = [peers.serverIp, 1];
+  const address = peers.serverIp;
+  const port = 1;
   await peers.client(async () => {
     const socket = net.connect(port, address);
     const [error, events] = await Promise.all([next(socket, "error"), record(socket)]);
@@ -149,7 +150,8 @@ conforms("a port without a listener refuses connections", async (peers) => {
 
 conforms("listen fails on a busy port and on a foreign address", async (peers) => {
   await peers.server(async () => {
-    const [first, address] = [net.createServer(), peers.serverIp];
+    const first = net.createServer();
+    const address = peers.serverIp;
     const port = await listen(first, address);
     assert.deepEqual(first.address(), { address, family: "IPv4", port });
     const busy = await next(net.createServer().listen(port, address), "error");

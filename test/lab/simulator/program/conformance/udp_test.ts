@@ -46,7 +46,8 @@ conforms("a connected socket receives only from its peer", async (peers) => {
 conforms("bind and send report the errors of the operating system", async (peers) => {
   await peers.server(async () => {
     const address = peers.serverIp;
-    const [first, second] = [dgram.createSocket("udp4"), dgram.createSocket("udp4")];
+    const first = dgram.createSocket("udp4");
+    const second = dgram.createSocket("udp4");
     assert.throws(() => first.address(), { code: "EBADF", syscall: "getsockname" });
     const { port } = (await bind(first, address)).address();
     await assert.rejects(bind(second, address, port), {
