@@ -13,7 +13,7 @@
  * | four suspect it, and overload is seen meanwhile | 24 s                           |
  *
  * A sign of overload postpones the deadline until 30 s after that sign, up to the maximum timeout.
- * One long delay, such as a pause of this node, can postpone it further.
+ * A delay above the minimum timeout, such as a pause of this node, can postpone it further.
  *
  * The shrinking timeout is from Dadgar, Phillips and Currey 2018, "Lifeguard: Local Health
  * Awareness for More Accurate Failure Detection". All times are on the local monotonic clock.
@@ -37,9 +37,9 @@ export interface Suspicion {
   /** The members that suspect it or have declared it dead. Each one after the first is a confirmation. */
   readonly accusers: ReadonlySet<string>;
   /**
-   * Time that has already been promised to the suspect, or 0. When round trips recover and the
-   * minimum timeout shrinks, the suspect keeps one minimum timeout from then, because it may have
-   * been unable to refute so far. A postponed deadline is not taken back by later confirmations.
+   * Earliest time at which the suspect may be declared dead, or 0. It is set when the deadline is
+   * postponed, so that later confirmations cannot undo that. When round trips recover and the minimum
+   * timeout shrinks, it gives the suspect up to one new minimum timeout in which to refute.
    */
   readonly graceEndMs: number;
   /** The latest {@linkcode extendedDeadlineOf} of the delays seen during this suspicion, or 0. */
