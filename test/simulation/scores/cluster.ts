@@ -212,7 +212,15 @@ class ScoresCluster {
     const heal = sim.partition([node], others);
     await sim.sleep(CUT_OFF_MS);
     const startMs = sim.nowMs();
-    await Promise.all([sim.stop(node), sim.sleep(sim.random() * CUT_OFF_MS).then(heal)]);
+    // The node first serves its remaining clients, and the partition must last into the handoff.
+    const refusesWrites = async (): Promise<boolean> =>
+      !(await tolerateOutage(() => this.#mark(node)));
+    const healDuringHandoff = async (): Promise<void> => {
+      await this.#until(`${node} refuses writes`, refusesWrites);
+      await sim.sleep(sim.random() * CUT_OFF_MS);
+      heal();
+    };
+    await Promise.all([sim.stop(node), healDuringHandoff()]);
     assert(sim.nowMs() - startMs < STOP_TIMEOUT_MS, `${node} took too long to stop`);
     this.#members.delete(node);
   }
