@@ -4,10 +4,14 @@
  * connect to it. The member cannot test this itself, because many NATs do not loop traffic back to
  * its sender.
  *
+ * If several live members advertise the same address, it also finds out which of them is there. The
+ * others have usually crashed and been restarted under new IDs.
+ *
  * @module
  */
 import type { Environment } from "../../lib/environment.ts";
-import { isLive, type Member } from "../membership/member.ts";
+import type { NodeId } from "../../lib/ids.ts";
+import { isLive, type Member, type MemberEventKind } from "../membership/member.ts";
 import {
   type MeshPeerInfo,
   type MeshTransport,
@@ -22,7 +26,10 @@ export interface AddressVerifierOptions {
   readonly transport: MeshTransport;
   readonly after: Environment["after"];
   readonly memberOf: (id: string) => Member | undefined;
-  readonly onUnreachable: (member: Member, source: string) => void;
+  readonly members: () => readonly Member[];
+  readonly onWrongAddress: (member: Member, source: string) => void;
+  /** Called for a member at whose address another member has completed a handshake. */
+  readonly onReplaced: (member: Member) => void;
 }
 
 interface Verification {
@@ -50,9 +57,25 @@ export class AddressVerifier {
     this.#schedule(verification);
   }
 
-  /** Discards the state of a member that has failed or left. */
-  onMemberChange(member: Member): void {
+  onMemberChange(kind: MemberEventKind, member: Member): void {
     if (!isLive(member)) this.#verifications.delete(member.id);
+    else if (kind === "joined" && member.address !== "") this.#findOwner(member.address, 0);
+  }
+
+  #findOwner(address: string, attempts: number): void {
+    const { transport, after, members, onReplaced } = this.#options;
+    const claimants = members().filter((each) => each.address === address && isLive(each));
+    if (claimants.length < 2 || attempts === ATTEMPTS_MAX) return;
+    const cancel = after(ATTEMPT_INTERVAL_MS, () => this.#findOwner(address, attempts + 1));
+    // The process that started last is the likely owner, and a handshake proves it.
+    const newest = claimants.reduce((a, b) => (b.generation > a.generation ? b : a));
+    const onConnected = (): void => {
+      cancel();
+      for (const each of claimants) if (each !== newest) onReplaced(each);
+    };
+    tryAdvertisedAddress(address, (at) =>
+      transport.reconnect?.(newest.id as NodeId, at, onConnected),
+    );
   }
 
   #schedule(verification: Verification): void {
@@ -63,14 +86,14 @@ export class AddressVerifier {
   }
 
   #attempt(verification: Verification): void {
-    const { transport, memberOf, onUnreachable } = this.#options;
+    const { transport, memberOf, onWrongAddress } = this.#options;
     const { id, address: source } = verification.peer;
     // The member record arrives after the handshake, and never if the peer is an observer.
     const member = memberOf(id);
     const isMember = member !== undefined && isLive(member);
     if (isMember && member.address === source) return;
     if (verification.attempts === ATTEMPTS_MAX) {
-      if (member?.status === "alive") onUnreachable(member, source);
+      if (member?.status === "alive") onWrongAddress(member, source);
       else this.#verifications.delete(id);
       return;
     }

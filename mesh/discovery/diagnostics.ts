@@ -93,9 +93,19 @@ export class Diagnostics {
   }
 
   /** Reports a member that sends from `source` but does not respond at its advertised address. */
-  onUnreachable({ id, address }: Member, source: string): void {
+  onWrongAddress({ id, address }: Member, source: string): void {
     const message = `cannot reach member ${id} at its advertised address ${address}, although it sends from ${source}; set \`advertise\` on ${id} to an address that all nodes can reach`;
     this.#log("warn", "member_unreachable", { member: id, address, source }, message);
+    this.#warnOnce(message);
+  }
+
+  /** Reports a live member that has stopped answering this node directly, or answers again. */
+  onReachabilityChange({ id, address }: Member, isReachable: boolean): void {
+    const fields = { kind: isReachable ? "reachable" : "unreachable", member: id, address };
+    if (isReachable)
+      return this.#log("info", "member_changed", fields, `member ${id} is reachable again`);
+    const message = `member ${id} is unreachable: it does not answer this node${address && ` at ${address}`}, so messages to it are dropped and replicated() does not wait for it; check the firewall and routes between the two`;
+    this.#log("warn", "member_changed", fields, message);
     this.#warnOnce(message);
   }
 
@@ -131,10 +141,11 @@ export class Diagnostics {
     this.#log("warn", "clock_jumped", { jumpMs }, message);
   }
 
-  /** Reports that the node cannot join because of a refusal. */
-  onRefused(message: string): void {
-    if (!this.#isDue("join_refused")) return;
-    this.#log("error", "join_refused", {}, message);
+  /** Reports that the node cannot join until another node starts or a setting is changed. */
+  onJoinBlocked(isRefused: boolean, message: string): void {
+    const event = isRefused ? "join_refused" : "join_blocked";
+    if (!this.#isDue(event)) return;
+    this.#log(isRefused ? "error" : "warn", event, {}, message);
     this.#warnOnce(message);
   }
 

@@ -15,6 +15,23 @@ import { type SeedError, timeoutError } from "./seed_status.ts";
  */
 export const FAILURE_DELAY_MS = 3500;
 
+/** Number of timers over which a timeout is spread; see {@linkcode afterRunning}. */
+const TIMEOUT_STEPS = 10;
+
+/**
+ * Calls `action` once the process has been running for `delayMs`. A plain timer would fire right
+ * after a pause, before the node has read any reply. A pause of any length counts as one short step.
+ */
+export function afterRunning({ after }: Environment, delayMs: number, action: () => void): Cancel {
+  let cancel: Cancel;
+  const step = (stepsLeft: number): void => {
+    if (stepsLeft === 0) action();
+    else cancel = after(delayMs / TIMEOUT_STEPS, () => step(stepsLeft - 1));
+  };
+  step(TIMEOUT_STEPS);
+  return () => cancel();
+}
+
 /** The dependencies that all seeds of a node share. */
 export interface SeedContext {
   readonly transport: MeshTransport;
@@ -26,13 +43,15 @@ export interface SeedContext {
   isAlone(): boolean;
   /** Contacts a node on a transport that routes by ID. */
   contact(id: string): void;
-  /** Called when a seed resolves, responds or times out. */
+  /** Called when a seed resolves, responds or times out, and at every periodic check. */
   onChange(): void;
 }
 
 export class SeedRecord {
   readonly address: string;
   readonly isIPv6: boolean;
+  /** Monotonic time at which DNS last listed the record. */
+  listedAtMs = 0;
   readonly #context: SeedContext;
   #id: string | undefined;
   #rejection: SeedError | undefined;
@@ -71,9 +90,14 @@ export class SeedRecord {
     return this.#hasTimedOut;
   }
 
-  /** Whether the initial sync must still wait for a response. */
+  /** Whether it is unknown what is at this address: it may be a node that holds the data. */
+  get isUnanswered(): boolean {
+    return !this.isReached && !this.#isDown;
+  }
+
+  /** Whether the initial sync must still wait for a response, even if another seed has joined. */
   get isPending(): boolean {
-    return !this.isReached && !this.#hasTimedOut && !this.#isDown;
+    return this.isUnanswered && !this.#hasTimedOut;
   }
 
   get hasFailed(): boolean {
@@ -110,7 +134,7 @@ export class SeedRecord {
   #startTimeout(): void {
     this.#hasTimedOut = false;
     this.#cancelTimeout();
-    this.#cancelTimeout = this.#context.environment.after(this.#context.timeoutMs, () => {
+    this.#cancelTimeout = afterRunning(this.#context.environment, this.#context.timeoutMs, () => {
       this.#hasTimedOut = true;
       this.#context.onChange();
     });
@@ -123,6 +147,7 @@ export class SeedRecord {
     if (isLate && id === this.#context.transport.self) this.#startTimeout();
     if (id !== this.#id) this.#unreachedMs = 0;
     this.#id = id;
+    this.#isDown = false;
     this.#rejection = undefined;
     this.#context.onChange();
   };

@@ -8,7 +8,7 @@ import { randomBelow } from "../../lib/random.ts";
 import type { Rejection } from "../transport/datagrams/rejection.ts";
 import type { Diagnostics } from "./diagnostics.ts";
 import { Seed } from "./seed.ts";
-import type { SeedContext, SeedRecord } from "./seed_record.ts";
+import { afterRunning, type SeedContext, type SeedRecord } from "./seed_record.ts";
 import { isRefusal, rejectionError, type SeedStatus } from "./seed_status.ts";
 
 export const SEED_TIMEOUT_MS_DEFAULT = 5000;
@@ -74,9 +74,22 @@ export class Seeds {
     return [...this.#seeds].filter(([, seed]) => seed.isPending).map(([address]) => address);
   }
 
-  /** Whether this node has no seeds or is one of them. */
-  get isSelfSeed(): boolean {
-    return this.#seeds.size === 0 || this.#records.some(({ isSelf }) => isSelf);
+  get isEmpty(): boolean {
+    return this.#seeds.size === 0;
+  }
+
+  /** The addresses and names that have not answered, whether or not they have timed out. */
+  get unanswered(): string[] {
+    return [...this.#seeds.values()].flatMap(({ unanswered }) => unanswered);
+  }
+
+  /** Whether the seed timeout is over, or a seed has already been silent for unusually long. */
+  get isOverdue(): boolean {
+    return (
+      this.#hasTimedOut ||
+      this.#records.some(({ hasFailed }) => hasFailed) ||
+      this.statuses.some(({ state }) => state === "failed")
+    );
   }
 
   /**
@@ -94,14 +107,9 @@ export class Seeds {
     return this.#records.flatMap(({ peerId }) => peerId ?? []);
   }
 
-  /**
-   * Whether this node may start a new mesh without reaching any peer. As in Cassandra, only a seed
-   * may do so. Any other node keeps waiting, because a wrong address or key must not look like an
-   * empty mesh.
-   */
-  get canStartAlone(): boolean {
-    if (this.#seeds.size === 0) return this.#hasTimedOut;
-    return this.#records.some(({ isSelf, hasTimedOut }) => isSelf && hasTimedOut);
+  /** Whether this node found itself among its seeds less than a seed timeout ago. */
+  get isNewlyListed(): boolean {
+    return this.#records.some(({ isSelf, hasTimedOut }) => isSelf && !hasTimedOut);
   }
 
   /** Starts contacting the seeds. @throws InvalidValueError if one can never be reached. */
@@ -109,11 +117,11 @@ export class Seeds {
     const { transport, environment, timeoutMs } = this.#context;
     for (const address of this.#configured) transport.checkAddress?.(address);
     transport.onRejected?.((rejection) => this.onRejected(rejection));
-    environment.after(timeoutMs * GRACE_FRACTION, () => {
+    afterRunning(environment, timeoutMs * GRACE_FRACTION, () => {
       this.#isInGracePeriod = false;
       this.#context.onChange();
     });
-    environment.after(timeoutMs, () => {
+    afterRunning(environment, timeoutMs, () => {
       this.#hasTimedOut = true;
       this.#context.onChange();
     });
@@ -158,6 +166,7 @@ export class Seeds {
     for (const seed of this.#seeds.values()) seed.tick(elapsedMs);
     if (isJoining || nowMs() - this.#contactedAtMs >= REJOIN_INTERVAL_MS) this.#contact();
     this.#diagnostics.onSeeds(this.statuses, isAlone);
+    this.#context.onChange();
   }
 
   #contact(): void {

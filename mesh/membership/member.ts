@@ -4,7 +4,8 @@
  *
  * ```text
  * member   id, generation, incarnation, state, address, data tag, [accuser, if it is suspected]
- * state    index of the status, plus 4 if the member is leaving, plus 8 if it was refused
+ * state    index of the status, plus 4 if the member is leaving, 8 if it was refused and 16 if it
+ *          is blocked
  * ```
  *
  * @module
@@ -52,6 +53,8 @@ export interface Member {
   readonly isLeaving?: boolean;
   /** Whether a seed has refused the member, and the member has not joined in another way. */
   readonly isRefused?: boolean;
+  /** Whether the member may not start a new mesh, because a seed is silent or nodes are missing. */
+  readonly isBlocked?: boolean;
   /** Transport address, or an empty string if the transport routes by node ID. */
   readonly address: string;
   /**
@@ -67,6 +70,7 @@ export interface Member {
 
 const LEAVING_FLAG = 4;
 const REFUSED_FLAG = 8;
+const BLOCKED_FLAG = 16;
 
 /** Longer than any address of the UDP and HTTP transports. */
 const ADDRESS_LENGTH_MAX = 512;
@@ -80,7 +84,7 @@ export function compareMembers(a: Member, b: Member): number {
 }
 
 /** Returns whether the member's status is `alive` or `suspect`. */
-export function isLive({ status }: Member): boolean {
+export function isLive({ status }: Pick<Member, "status">): boolean {
   return status === "alive" || status === "suspect";
 }
 
@@ -95,7 +99,10 @@ function rankOf({ status }: Member): number {
 
 export function writeMember(writer: ByteWriter, member: Member): void {
   const { id, generation, incarnation, address, accuser = "" } = member;
-  const flags = (member.isLeaving ? LEAVING_FLAG : 0) | (member.isRefused ? REFUSED_FLAG : 0);
+  const flags =
+    (member.isLeaving ? LEAVING_FLAG : 0) |
+    (member.isRefused ? REFUSED_FLAG : 0) |
+    (member.isBlocked ? BLOCKED_FLAG : 0);
   const state = rankOf(member) | flags;
   writer.text(id).number(generation).number(incarnation).number(state).text(address);
   writer.number(member.dataTag ?? NO_DATA);
@@ -111,7 +118,7 @@ export function readMember(reader: ByteReader): Member {
   const generation = reader.number();
   const incarnation = reader.number();
   const state = reader.number();
-  const flags = state & (LEAVING_FLAG | REFUSED_FLAG);
+  const flags = state & (LEAVING_FLAG | REFUSED_FLAG | BLOCKED_FLAG);
   const status = MEMBER_STATUSES[state - flags];
   const address = reader.text();
   const dataTag = reader.number();
@@ -127,6 +134,7 @@ export function readMember(reader: ByteReader): Member {
     dataTag,
     ...((flags & LEAVING_FLAG) > 0 && { isLeaving: true }),
     ...((flags & REFUSED_FLAG) > 0 && { isRefused: true }),
+    ...((flags & BLOCKED_FLAG) > 0 && { isBlocked: true }),
   };
   return status === "suspect" ? { ...member, accuser } : member;
 }

@@ -25,6 +25,8 @@ import {
 import { MemberTable } from "./member_table.ts";
 import {
   ACK,
+  CHECK,
+  CHECK_REPLY,
   PING_REQ,
   decodeMembership,
   encodeMember,
@@ -37,6 +39,7 @@ import {
 } from "./membership_message.ts";
 import type { MembershipEffects, MembershipOptions } from "./membership_options.ts";
 import { Probes } from "./probes.ts";
+import { Reachability } from "./reachability.ts";
 import { Reaper } from "./reaper.ts";
 import { Reconnector } from "./reconnector.ts";
 import { Suspicions } from "./suspicions.ts";
@@ -60,6 +63,8 @@ const ANNOUNCE_FANOUT = 6;
 const SUSPICION_FANOUT = 64;
 /** Number of members notified directly that a node is draining. The others hear it by gossip. */
 const LEAVING_FANOUT = 64;
+/** Number of recently started members that the reply to a check can list. They fit in a datagram. */
+const NEWEST_MEMBER_COUNT = 16;
 
 /**
  * The budget for gossip, indirect probes and repairs of the member list. Overload causes suspicions,
@@ -73,11 +78,14 @@ const BUDGET_RESERVE = 6;
 /** Cost of an indirect probe or an exchange of member lists, in datagrams. */
 const EXCHANGE_COST = 3;
 
+const FLAGS = ["isLeaving", "isRefused", "isBlocked"] as const;
+
 /** The member list and failure detector of one node. */
 export class Membership {
   readonly #environment: Environment;
   readonly #effects: MembershipEffects;
   readonly probeIntervalMs: number;
+  readonly reachability: Reachability;
   readonly #table: MemberTable;
   readonly #reaper: Reaper;
   readonly #reconnector: Reconnector;
@@ -142,6 +150,14 @@ export class Membership {
         ),
       failed: (id, isHealthy) => this.#suspect(id, isHealthy),
     });
+    this.reachability = new Reachability({
+      environment,
+      freshMs: probeIntervalMs,
+      timeoutMs: () => peerTimeoutMs * this.#slowdown,
+      statusOf: (id) => this.memberOf(id)?.status,
+      sendCheck: (id) => this.#sendRecords(id, CHECK, this.roster, []),
+      onChange: (id, isReachable) => effects.reachabilityChanged(this.memberOf(id)!, isReachable),
+    });
     this.#schedule(randomBelow(environment.random, probeIntervalMs), () => this.#tick());
     this.#schedule(this.#syncMs(), () => this.#syncWithAny());
   }
@@ -172,6 +188,11 @@ export class Membership {
 
   memberOf(id: string): Member | undefined {
     return this.#table.get(id);
+  }
+
+  /** Returns whether a member is live, and is not known to be {@link Reachability unreachable}. */
+  isReachable(id: string): boolean {
+    return this.#table.isLive(id) && !this.reachability.isUnreachable(id);
   }
 
   /** Returns up to `count` random live members, excluding the local node. */
@@ -235,6 +256,13 @@ export class Membership {
     return true;
   }
 
+  /** Declares a member dead at once, because another process has answered at its address. */
+  declareReplaced({ id, generation, address }: Member): void {
+    const member = this.memberOf(id);
+    if (member === this.self || member?.generation !== generation) return;
+    if (isLive(member) && member.address === address) this.#declareGone(member);
+  }
+
   /** Switches the local node to a higher generation number and announces it. */
   restart(generation: number): void {
     this.#announce({ ...this.self, generation, incarnation: 0 });
@@ -248,10 +276,11 @@ export class Membership {
     for (const { id } of this.sample(LEAVING_FANOUT, isStaying)) this.announceTo(id);
   }
 
-  /** Announces a change of {@linkcode Member.isRefused}. */
-  setRefused(isRefused: boolean): void {
-    if (isRefused !== (this.self.isRefused ?? false))
-      this.#announce({ ...this.self, incarnation: this.#nextIncarnation, isRefused });
+  /** Announces a change of {@linkcode Member.isRefused} or {@linkcode Member.isBlocked}. */
+  setJoinFlags(isRefused: boolean, isBlocked: boolean): void {
+    const { self } = this;
+    if (isRefused !== (self.isRefused ?? false) || isBlocked !== (self.isBlocked ?? false))
+      this.#announce({ ...self, incarnation: this.#nextIncarnation, isRefused, isBlocked });
   }
 
   /** Sends this node's own record to a member, and retransmits it if necessary. */
@@ -293,7 +322,8 @@ export class Membership {
     const probedAtMs = kind === ACK ? this.#probes.roundTrips.sentAtMs(seq) : undefined;
     if (payload.length > 0 && this.#table.isLive(sender.id))
       this.#effects.onProbePayload(sender, payload, probedAtMs);
-    this.#dispatch(kind, sender.id, seq, target);
+    if (kind === CHECK_REPLY) this.#onCheckReply(sender.id, updates[0]);
+    else this.#dispatch(kind, sender.id, seq, target);
     return true;
   }
 
@@ -316,7 +346,8 @@ export class Membership {
 
   #dispatch(kind: number, from: string, seq: number, target: string): void {
     if (kind === PING) this.#send(from, ACK, seq);
-    else if (kind === ACK) this.#onAck(seq);
+    else if (kind === ACK) this.#onAck(from, seq);
+    else if (kind === CHECK) this.#onCheck(from, seq);
     else if (kind === NACK) this.#probes.onNack(seq);
     else if (kind === SYNC) this.#send(from, SYNC_REPLY, 0);
     else if (kind === PING_REQ) {
@@ -324,7 +355,26 @@ export class Membership {
     }
   }
 
-  #onAck(seq: number): void {
+  #onCheck(from: string, roster: number): void {
+    // Two nodes that join at the same time through different seeds learn of each other here.
+    const others =
+      roster === this.roster ? [] : this.#table.livePeers.filter(({ id }) => id !== from);
+    const newest = others.sort((a, b) => b.generation - a.generation).slice(0, NEWEST_MEMBER_COUNT);
+    this.#sendRecords(from, CHECK_REPLY, 0, [this.memberOf(from)!, ...newest]);
+  }
+
+  #onCheckReply(from: string, listed: Member | undefined): void {
+    this.reachability.onAnswer(from);
+    const { id, generation } = this.self;
+    if (listed?.id === id && listed.generation === generation && isLive(listed))
+      this.#effects.listedBy(from);
+  }
+
+  #onAck(from: string, seq: number): void {
+    const target = this.#probes.targetOf(seq) ?? from;
+    this.reachability.onAnswer(from);
+    // Only an indirect probe was answered, so the direct link may be broken.
+    if (target !== from) this.reachability.checkIfStale(target);
     const slowdown = this.#slowdown;
     this.#suspicions.onDelay(this.#probes.onAck(seq));
     if (this.#slowdown !== slowdown) this.#suspicions.reschedule();
@@ -386,10 +436,10 @@ export class Membership {
     else this.#suspicions.clear(id);
     const kind = eventOf(current, update);
     if (kind === "joined") this.#onJoined(id);
+    else if (kind !== undefined) this.reachability.forget(id);
     if (kind !== undefined) this.#effects.changed(kind, update);
     else if (isLive(update) && update.address !== current?.address) this.#effects.moved(update);
-    if (update.isLeaving !== current?.isLeaving || update.isRefused !== current?.isRefused)
-      this.#effects.flagsChanged();
+    if (FLAGS.some((flag) => update[flag] !== current?.[flag])) this.#effects.flagsChanged();
   }
 
   #onJoined(id: string): void {
@@ -521,14 +571,18 @@ export class Membership {
    * those in turn, and the exchange of corrections might never end.
    */
   #sendRecord(to: string, member: Member, unreliable = true): void {
-    const head = {
-      kind: RUMORS,
-      sender: this.sender,
-      seq: 0,
-      target: "",
-      payload: new Uint8Array(),
-    };
-    this.#effects.send(to, encodeMembership(head, [encodeMember(member)]), unreliable);
+    this.#sendRecords(to, RUMORS, 0, [member], unreliable);
+  }
+
+  #sendRecords(
+    to: string,
+    kind: number,
+    seq: number,
+    members: readonly Member[],
+    unreliable = true,
+  ): void {
+    const head = { kind, sender: this.sender, seq, target: "", payload: new Uint8Array() };
+    this.#effects.send(to, encodeMembership(head, members.map(encodeMember)), unreliable);
   }
 
   /**
@@ -561,7 +615,10 @@ export class Membership {
 
   #declareDead(id: string): void {
     const member = this.#table.get(id);
-    if (member?.status !== "suspect") return;
+    if (member?.status === "suspect") this.#declareGone(member);
+  }
+
+  #declareGone(member: Member): void {
     // A leaving member is expected to stop responding, even if its last message is lost.
     this.#merge({ ...member, status: member.isLeaving ? "left" : "dead" });
   }

@@ -24,6 +24,10 @@ export const RUMORS = 5;
 export const SYNC = 6;
 /** Message kind that carries the sender's member list and needs no reply. */
 export const SYNC_REPLY = 7;
+/** Message kind that tests the direct link. Its sequence number is the hash of the member list. */
+export const CHECK = 8;
+/** Message kind that answers a check. Its first record is the requester, as the sender lists it. */
+export const CHECK_REPLY = 9;
 
 /** Minimum encoded size of a member record. */
 const MEMBER_BYTES_MIN = 7;

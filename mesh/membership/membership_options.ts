@@ -46,8 +46,12 @@ export interface MembershipEffects {
   changed(kind: MemberEventKind, member: Member): void;
   /** Called when a live member has announced a new address. */
   moved(member: Member): void;
-  /** Called when a member's `isLeaving` or `isRefused` has changed. */
+  /** Called when a member's `isLeaving`, `isRefused` or `isBlocked` has changed. */
   flagsChanged(): void;
+  /** Called when a live member has stopped answering this node directly, or answers again. */
+  reachabilityChanged(member: Member, isReachable: boolean): void;
+  /** Called when a member has answered a check, and lists this process as live. */
+  listedBy(id: string): void;
   /** Returns the local node's current address. */
   address(): string;
   /** Returns the local node's current {@linkcode Member.dataTag}. */

@@ -50,6 +50,7 @@ export interface ProbeEffects {
 }
 
 interface Probe {
+  readonly target: string;
   readonly onAck: () => void;
   /** Number of outstanding indirect probe requests. */
   helpers: number;
@@ -76,7 +77,7 @@ export class Probes {
     const { after, nowMs } = this.#environment;
     const { health, roundTrips } = this;
     const factor = Math.max(health.factor, roundTrips.slowdown);
-    const seq = this.#register(() => health.improve());
+    const seq = this.#register(id, () => health.improve());
     roundTrips.onSent(seq, nowMs());
     this.#effects.ping(id, seq);
     after(this.#options.probeTimeoutMs * factor, () => {
@@ -100,13 +101,18 @@ export class Probes {
 
   /** Probes a member on behalf of a peer and reports whether it acknowledged. */
   probeForPeer(id: string, done: (isAlive: boolean) => void): void {
-    const seq = this.#register(() => done(true));
+    const seq = this.#register(id, () => done(true));
     this.#effects.ping(id, seq);
     // Use a shorter timeout than the requesting peer, so that the peer is still waiting when the
     // nack arrives.
     this.#environment.after(this.#options.probeTimeoutMs * 0.8, () => {
       if (this.#pending.delete(seq)) done(false);
     });
+  }
+
+  /** Returns the member that this node is probing with `seq`, until the probe has ended. */
+  targetOf(seq: number): string | undefined {
+    return this.#pending.get(seq)?.target;
   }
 
   /** Returns the round trip of the probe, or 0 if it was not timed. */
@@ -124,9 +130,9 @@ export class Probes {
     if (probe !== undefined) probe.helpers -= 1;
   }
 
-  #register(onAck: () => void): number {
+  #register(target: string, onAck: () => void): number {
     this.#lastSeq += 1;
-    this.#pending.set(this.#lastSeq, { onAck, helpers: 0 });
+    this.#pending.set(this.#lastSeq, { target, onAck, helpers: 0 });
     return this.#lastSeq;
   }
 }

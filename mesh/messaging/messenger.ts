@@ -126,6 +126,11 @@ export class Messenger {
     this.#receiver.onMemberChange(kind, member);
   }
 
+  /** Drops the queued messages for a member that has become unreachable. */
+  onUnreachable(id: string): void {
+    this.#sender.endStream(id);
+  }
+
   /** Ends all streams and drops their queued messages. */
   reset(): void {
     this.#sender.reset();

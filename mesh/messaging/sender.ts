@@ -9,7 +9,7 @@
  */
 import { ByteWriter } from "../../lib/bytes.ts";
 import type { Cancel, Environment } from "../../lib/environment.ts";
-import { isLive, type Member } from "../membership/member.ts";
+import type { Member } from "../membership/member.ts";
 import type { Membership } from "../membership/membership.ts";
 import {
   ACK_REQUEST,
@@ -41,8 +41,8 @@ export interface DroppedRecipient {
   /** The member's ID. */
   readonly id: string;
   /**
-   * `unreachable` if the member is unknown, has failed or left, or is blocked by `Mesh.partition()`.
-   * `queue-full` if 32 MiB of earlier messages are still waiting for it.
+   * `unreachable` if the member is unknown, has failed or left, does not answer this node directly,
+   * or is blocked by `Mesh.partition()`. `queue-full` if 32 MiB of earlier messages are still waiting for it.
    */
   readonly reason: "unreachable" | "queue-full";
 }
@@ -119,6 +119,7 @@ export class MessageSender {
   onAck({ sender, offset }: MessageFrame): void {
     const outbox = this.#outboxes.get(sender.id);
     if (outbox === undefined || offset <= outbox.ackedOffset || offset > outbox.offset) return;
+    this.#options.membership.reachability.onAnswer(sender.id);
     outbox.ackedOffset = offset;
     outbox.stalledMs = 0;
     outbox.cancelTimer?.();
@@ -153,10 +154,9 @@ export class MessageSender {
   }
 
   #enqueue(id: string, message: Uint8Array): DroppedRecipient["reason"] | undefined {
-    const member = this.#options.membership.memberOf(id);
-    if (member === undefined || !isLive(member) || this.#options.isBlocked(id))
-      return "unreachable";
-    const outbox = this.#outboxOf(member);
+    const { membership } = this.#options;
+    if (!membership.isReachable(id) || this.#options.isBlocked(id)) return "unreachable";
+    const outbox = this.#outboxOf(membership.memberOf(id)!);
     if (outbox.queuedBytes + messageSizeOf(message) > QUEUE_BYTES_MAX) return "queue-full";
     outbox.queue.push(message);
     outbox.queuedBytes += messageSizeOf(message);
@@ -211,6 +211,8 @@ export class MessageSender {
     this.#offsetMax = Math.max(this.#offsetMax, outbox.offset);
     if (flags & ACK_REQUEST) outbox.dueOffset = outbox.offset;
     this.#awaitAck(outbox);
+    // Most frames are not acknowledged, so nothing else would reveal that they are being lost.
+    this.#options.membership.reachability.checkIfStale(to.id);
     this.#options.sendFrame(to, { flags, start, offset, index, content });
   }
 

@@ -44,11 +44,23 @@ export interface MeshOptions extends UdpOptions, MembershipOptions {
    */
   readonly fanout?: number;
   /**
-   * How long `joined()` and `join()` wait for seeds that do not respond, in milliseconds.
+   * How long a node waits for seeds that do not respond, in milliseconds. After that, `join()` fails,
+   * and `joined()` can resolve through another seed or through `bootstrapExpect`.
    *
    * @default 5000
    */
   readonly seedTimeoutMs?: number;
+  /**
+   * Number of live nodes, including this one, that may start a new mesh although a seed is silent,
+   * like `bootstrap_expect` in Consul. With 1, the node starts alone after `seedTimeoutMs`. It has no
+   * effect on joining a running mesh.
+   *
+   * If that many new nodes are cut off from the mesh together, they become ready without its data.
+   * Leave the option unset, or make it larger than the number of nodes that a rollout starts at once.
+   *
+   * @default none (a new mesh starts only once every seed has answered)
+   */
+  readonly bootstrapExpect?: number;
 }
 
 /** Mesh options with the default ID filled in. */
@@ -83,6 +95,7 @@ const DURATION_LIMITS_MS: Limits = [1, 3_600_000];
 
 const OPTION_LIMITS: Readonly<Record<string, Limits>> = {
   fanout: [1, 1000],
+  bootstrapExpect: [1, 1000],
   syncIntervalMs: DURATION_LIMITS_MS,
   probeIntervalMs: DURATION_LIMITS_MS,
   probeTimeoutMs: DURATION_LIMITS_MS,
@@ -134,8 +147,9 @@ export function checkOptions(options: MeshOptions, allowedNames = OPTION_NAMES):
     if (options[name] !== undefined) checkString(name, options[name]);
   checkNumbers(options, OPTION_LIMITS);
   checkNumbers(retry, RETRY_OPTION_LIMITS);
-  if (!Number.isInteger(options.fanout ?? 1))
-    throwInvalid("fanout must be an integer", options.fanout);
+  for (const name of ["fanout", "bootstrapExpect"] as const)
+    if (!Number.isInteger(options[name] ?? 1))
+      throwInvalid(`${name} must be an integer`, options[name]);
   if (typeof options.bind === "object")
     checkOptionTypes(options.bind, { host: "string", port: "number" });
   checkOptionTypes(

@@ -21,6 +21,12 @@ export interface MeshPeer {
   readonly address: string;
   /** The peer's status, as determined by the failure detector. */
   readonly status: MemberStatus;
+  /**
+   * Whether the peer is live and, as far as this node knows, answers it directly. It is false for a
+   * live peer behind a broken link. Data still reaches such a peer through the other members, but
+   * messages to it are dropped, and `replicated()` does not wait for it.
+   */
+  readonly isReachable: boolean;
   /** Whether the peer has called `drain()`, so that it no longer counts as a copy of the data. */
   readonly isLeaving: boolean;
   /**
@@ -85,8 +91,11 @@ export interface MeshStatus {
 
 /** A membership change. */
 export interface PeerEvent {
-  /** The kind of change. */
-  readonly kind: MemberEventKind;
+  /**
+   * The kind of change. `unreachable` and `reachable` report a change of
+   * {@linkcode MeshPeer.isReachable} while the member stays live.
+   */
+  readonly kind: MemberEventKind | "unreachable" | "reachable";
   /** ID of the affected member. */
   readonly id: string;
 }
@@ -103,7 +112,7 @@ export interface ProbePayloadEvent {
 export interface MeshEvents {
   /** Emitted when this node or a peer sets or removes a key in the default map. */
   readonly change: Change;
-  /** Emitted when a member joins, leaves, fails or returns. */
+  /** Emitted when a member joins, leaves, fails or returns, or the link to it breaks or recovers. */
   readonly peer: PeerEvent;
   /**
    * Emitted when a ping or ack from a peer carries application data; see

@@ -57,9 +57,12 @@ export class Barrier {
   }
 
   onReply(peer: string, requestId: number): void {
-    if (requestId !== this.#round?.requestId) return;
-    this.#round.pending.delete(peer);
-    if (this.#round.pending.size === 0) this.#end(this.#round);
+    if (requestId === this.#round?.requestId) this.remove(peer);
+  }
+
+  /** Stops waiting for a peer. */
+  remove(peer: string): void {
+    if (this.#round?.pending.delete(peer) && this.#round.pending.size === 0) this.#end(this.#round);
   }
 
   #request(round: Round, attemptsLeft: number): void {

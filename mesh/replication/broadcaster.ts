@@ -1,8 +1,8 @@
 /**
  * Pushes commits (batches of local writes) to peers. If the node has at most `fanout` peers, it
  * sends each commit to all of them. Otherwise the members form a tree, and each forwards the commit
- * to its children. If a child is suspected of having failed or has fallen behind, its parent also
- * sends the commit to that child's children.
+ * to its children. If a child is unreachable, is suspected of having failed or has fallen behind,
+ * its parent also sends the commit to that child's children.
  *
  * @module
  */
@@ -59,6 +59,11 @@ export class Broadcaster {
     const sizeBytes = sizeOf(pages);
     const recipients: string[] = [];
     for (const peer of peers) {
+      // Anti-entropy brings the commit to an unreachable peer through the other members.
+      if (!this.#partners.isReachable(peer)) {
+        peers.push(...this.#partners.childrenFor(root, peer));
+        continue;
+      }
       const window = this.#windows.get(peer) ?? this.#openWindow(peer);
       const isSuspect = this.#partners.isSuspect(peer);
       window.setSuspect(isSuspect);
@@ -71,7 +76,7 @@ export class Broadcaster {
     for (const peer of recipients) this.#windows.get(peer)?.onPushed(sizeBytes);
   }
 
-  /** Forgets the backlog of a peer that has failed, left or restarted. */
+  /** Forgets the backlog of a peer that has failed, left, restarted or become unreachable. */
   remove(peer: string): void {
     this.#windows.get(peer)?.close();
     this.#windows.delete(peer);

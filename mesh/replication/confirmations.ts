@@ -22,8 +22,8 @@ export interface ReplicatedResult {
   /** IDs of the peers that have applied the writes, in ascending order. */
   readonly confirmed: string[];
   /**
-   * IDs of the peers that failed or left first, or had not replied when the signal aborted. They
-   * may have the writes anyway, and otherwise receive them once they are reachable.
+   * IDs of the peers that failed, left or turned out to be unreachable first, or had not replied
+   * when the signal aborted. They may have the writes anyway, and otherwise receive them later.
    */
   readonly unconfirmed: string[];
 }
@@ -85,14 +85,14 @@ export class Confirmations {
 /** Waits for a reply from each of several peers. */
 export class PeerConfirmations {
   readonly #environment: Environment;
-  readonly #send: (peer: string, requestId: number, target: VersionVector) => void;
+  readonly #send: (peer: string, ...request: Parameters<SendRequest>) => void;
   readonly #byPeer = new Map<string, Confirmations>();
   /** For each wait in progress, a function that makes it stop waiting for one peer. */
   readonly #waits = new Set<(peer: string) => void>();
 
   constructor(
     environment: Environment,
-    send: (peer: string, requestId: number, target: VersionVector) => void,
+    send: (peer: string, ...request: Parameters<SendRequest>) => void,
   ) {
     this.#environment = environment;
     this.#send = send;
@@ -135,7 +135,7 @@ export class PeerConfirmations {
     this.#byPeer.get(peer)?.onReply(requestId);
   }
 
-  /** Stops waiting for a peer that has failed or left. */
+  /** Stops waiting for a peer. */
   remove(peer: string): void {
     this.#byPeer.delete(peer);
     for (const stopWaitingFor of this.#waits) stopWaitingFor(peer);
@@ -144,7 +144,7 @@ export class PeerConfirmations {
   #confirmationsOf(peer: string): Confirmations {
     const confirmations =
       this.#byPeer.get(peer) ??
-      new Confirmations(this.#environment, (id, target) => this.#send(peer, id, target));
+      new Confirmations(this.#environment, (...request) => this.#send(peer, ...request));
     this.#byPeer.set(peer, confirmations);
     return confirmations;
   }

@@ -127,12 +127,18 @@ export class Download {
   }
 
   /**
-   * Shortens the timeout, because the sender is reported to have failed or left. The download is
+   * Shortens the timeout, because the sender is reported to have failed. The download is
    * not canceled: on a slow link, its own pages can delay the failure detector's probes and make a
    * healthy sender appear dead.
    */
   suspectSource(): void {
     this.#timeoutMs = SUSPECT_TIMEOUT_MS;
+  }
+
+  /** Ends the download now, because the sender has left. */
+  interrupt(): void {
+    this.#cancelRetry();
+    this.#effects.onInterrupted(this.#pages.prefix);
   }
 
   #fillWindow(): void {
@@ -146,7 +152,7 @@ export class Download {
     // On a slow link, an early retry would only queue a second copy behind the first.
     const delayMs = Math.min(RETRY_MS + 2 * this.#intervalMs + stalledMs / 4, RETRY_MS_MAX);
     this.#cancelRetry = this.#environment.after(delayMs, () => {
-      if (this.silentMs >= this.#timeoutMs) return this.#effects.onInterrupted(this.#pages.prefix);
+      if (this.silentMs >= this.#timeoutMs) return this.interrupt();
       const first = this.#pages.nextIndex;
       // Request the first missing page and any gaps up to the highest page received. Later pages
       // may not be lost, but only queued behind the missing one.

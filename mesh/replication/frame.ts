@@ -16,7 +16,7 @@ const JOIN_PHASES = ["discovering", "syncing", "joined"] as const;
 
 /** The progress of a node's initial sync, which tells a newcomer whether to rely on that node. */
 export interface JoinStatus {
-  /** A node is `discovering` until all of its seeds have responded or timed out. */
+  /** A node is `discovering` while its seeds or `bootstrapExpect` keep it from starting a mesh. */
   readonly phase: (typeof JOIN_PHASES)[number];
   /** Whether the node has any durable entries. */
   readonly hasData: boolean;

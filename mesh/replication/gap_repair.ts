@@ -45,6 +45,8 @@ export interface GapRepairOptions {
   readonly scheduler: SyncScheduler;
   readonly replica: Pick<MeshReplica, "canMerge">;
   readonly channel: Pick<Channel, "partialSenders">;
+  /** Returns whether a peer is live and answers this node. */
+  readonly isReachable: (peer: string) => boolean;
 }
 
 export class GapRepair {
@@ -75,7 +77,7 @@ export class GapRepair {
     if (tasks.length === 0) return;
     this.#isRunning = true;
     environment.after(REORDER_MS, () => {
-      const blocked = tasks.filter((task) => this.#isBlocked(task));
+      const blocked = tasks.filter((task) => this.#isRepairable(task));
       // Choose the sender to pull from at random. Always choosing the same one would stall all
       // repairs if that sender had crashed.
       const groups = [...Map.groupBy(blocked, ({ from }) => from).values()];
@@ -86,7 +88,7 @@ export class GapRepair {
   }
 
   #repair(task: Task, roundsLeft: number): void {
-    if (!this.#isBlocked(task)) return this.#restart();
+    if (!this.#isRepairable(task)) return this.#restart();
     if (roundsLeft === 0) return this.#pull(task);
     this.#options.barrier.wait(this.#likelySenders(task), (silentPeers) => {
       for (const peer of silentPeers) this.forget(peer);
@@ -97,25 +99,28 @@ export class GapRepair {
   #pull(task: Task): void {
     this.#options.scheduler.schedule("gap", {
       delayMs: 0,
-      choosePeer: () => (this.#isBlocked(task) ? task.from : undefined),
+      choosePeer: () => (this.#isRepairable(task) ? task.from : undefined),
       onEnd: () => this.#restart(),
     });
   }
 
   /** Returns the peers that may be sending what `task` needs, directly or through other tasks. */
   #likelySenders(task: Task): string[] {
-    const { queue, replica, channel } = this.#options;
+    const { queue, replica, channel, isReachable } = this.#options;
     const sources = [task, ...queue.tasks]
       .flatMap(({ dependencies }) => dependencies.filter((section) => !replica.canMerge([section])))
       .flatMap(({ writer }) => this.#sources.get(writer) ?? []);
-    return [...new Set([task.from, ...channel.partialSenders, ...sources])].slice(
-      0,
-      BARRIER_PEERS_MAX,
-    );
+    return [...new Set([task.from, ...channel.partialSenders, ...sources])]
+      .filter(isReachable)
+      .slice(0, BARRIER_PEERS_MAX);
   }
 
-  #isBlocked({ dependencies }: Task): boolean {
-    return !this.#options.replica.canMerge(dependencies);
+  /**
+   * Returns whether a task is blocked, and its sender can supply what it needs. A repair for a sender
+   * that is gone would delay all others, and anti-entropy finds those changes on the other members.
+   */
+  #isRepairable({ from, dependencies }: Task): boolean {
+    return this.#options.isReachable(from) && !this.#options.replica.canMerge(dependencies);
   }
 
   #restart(): void {

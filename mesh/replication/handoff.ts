@@ -60,7 +60,7 @@ export class Handoff {
       if (hasPeer || hadPeer) return;
       // A failed peer or a silent seed may only be behind a partition.
       const hasFailedPeer = membership.members.some(({ status }) => status === "dead");
-      if (hasFailedPeer || replicator.initialSync.awaitsMesh) onFlushStalled();
+      if (hasFailedPeer || !replicator.initialSync.hasJoined) onFlushStalled();
       else reject(new NoPeerError());
     };
     check(true);
@@ -79,7 +79,7 @@ export class Handoff {
     const giveUp = (): void => resolve({ isHandedOff: false });
     let cancelTimer: Cancel | undefined;
     const check = (): void => {
-      if (this.#hasStayingPeer || replicator.initialSync.phase === "discovering") {
+      if (this.#hasStayingPeer || replicator.initialSync.awaitsSeeds) {
         cancelTimer?.();
         cancelTimer = undefined;
       } else if (membership.size === 1) giveUp();

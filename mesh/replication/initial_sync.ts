@@ -10,11 +10,14 @@ import type { Membership } from "../membership/membership.ts";
 import type { Seeds } from "../discovery/seeds.ts";
 import type { JoinStatus } from "./frame.ts";
 import {
+  hasJoinedPeer,
   type JoinFacts,
   type JoinState,
   joinStateOf,
+  ownObstacleOf,
   type PeerProgress,
   peersToPull,
+  unawarePeers,
 } from "./join_state.ts";
 import type { MeshReplica } from "./mesh_replica.ts";
 import type { Partners } from "./partners.ts";
@@ -23,7 +26,11 @@ import type { SyncScheduler } from "./sync_scheduler.ts";
 /** Delay before pulling from the same peer again. */
 const RETRY_MS = 200;
 
+/** The reasons to wait that end only when an operator starts a node or changes a setting. */
+const BLOCKING_REASONS = new Set(["refused", "seed-silent", "too-few-nodes", "peer-blocked"]);
+
 export interface InitialSyncOptions {
+  readonly bootstrapExpect: number | undefined;
   readonly replica: MeshReplica;
   readonly environment: Environment;
   readonly membership: Membership;
@@ -35,8 +42,8 @@ export interface InitialSyncOptions {
   /** Returns whether this node has yet to merge the data of an interrupted download. */
   readonly lacksData: () => boolean;
   readonly onJoined: () => void;
-  /** Called repeatedly while only {@linkcode InitialSync.refusal} prevents a new mesh. */
-  readonly onRefused: (message: string) => void;
+  /** Called repeatedly after the seed timeout, while the node waits for an operator. */
+  readonly onBlocked: (isRefused: boolean, message: string) => void;
 }
 
 export class InitialSync {
@@ -46,6 +53,8 @@ export class InitialSync {
   #hasSource = false;
   #hasJoined = false;
   #refusal: string | undefined;
+  /** Whether the refusal concerns this node itself, and not one of its peers. */
+  #isRefused = false;
   #dataTag = NO_DATA;
   #isUpdateScheduled = false;
 
@@ -55,7 +64,12 @@ export class InitialSync {
 
   get phase(): JoinStatus["phase"] {
     if (this.#hasJoined) return "joined";
-    return this.#options.seeds.isPending ? "discovering" : "syncing";
+    return this.awaitsSeeds || ownObstacleOf(this.#facts) ? "discovering" : "syncing";
+  }
+
+  /** Whether this node is joining, and a seed has neither responded nor timed out. */
+  get awaitsSeeds(): boolean {
+    return !this.#hasJoined && this.#options.seeds.isPending;
   }
 
   get state(): JoinState {
@@ -81,18 +95,22 @@ export class InitialSync {
   start(): void {
     const { digest } = this.#options.replica;
     if (digest !== 0) this.#dataTag = JOINED_WITH_DATA + digest;
+    if (this.#options.seeds.isEmpty) this.update();
   }
 
-  /** Whether this node has seeds and has not joined through them yet. */
-  get awaitsMesh(): boolean {
-    return !this.#hasJoined && this.#options.seeds.statuses.length > 0;
+  get hasJoined(): boolean {
+    return this.#hasJoined;
   }
 
   /**
    * Schedules one {@linkcode update} for all changes in the current membership message. An update
    * scans the member list, so one per changed member would take quadratic time.
+   *
+   * @param id A member that has failed, left or returned, and so may no longer list this node.
    */
-  onMemberChange(): void {
+  onMemberChange(id?: string): void {
+    const progress = id === undefined ? undefined : this.#progress.get(id);
+    if (progress !== undefined) progress.listsThisNode = false;
     if (this.#hasJoined || this.#isUpdateScheduled) return;
     this.#isUpdateScheduled = true;
     this.#options.environment.after(0, () => {
@@ -106,7 +124,14 @@ export class InitialSync {
     if (this.#hasJoined) return;
     this.#updateRefusal();
     const facts = this.#facts;
-    if (joinStateOf(facts).state === "joined") return this.#complete();
+    const { membership, seeds, onBlocked } = this.#options;
+    // Nodes that start together are all blocked for a moment, which is not worth announcing.
+    membership.setJoinFlags(this.#isRefused, ownObstacleOf(facts) !== undefined && seeds.isOverdue);
+    const join = joinStateOf(facts);
+    if (join.state === "joined") return this.#complete();
+    if (seeds.hasTimedOut && BLOCKING_REASONS.has(join.reason))
+      onBlocked(join.reason === "refused", join.message);
+    for (const id of unawarePeers(facts)) membership.reachability.check(id);
     const [next] = peersToPull(facts);
     if (next !== undefined || (facts.isReceiving && !facts.hasSource))
       this.#options.scheduler.schedule("join", {
@@ -120,14 +145,14 @@ export class InitialSync {
   onReply(peer: string, { phase, hasData, roster }: JoinStatus): void {
     if (this.#hasJoined) return;
     if (phase === "joined" && hasData) this.#hasSource = true;
-    const { membership, seeds } = this.#options;
+    const { membership, seeds, bootstrapExpect } = this.#options;
     // A peer that is still joining may know of a member with data that this node has not discovered
     // yet. Rely on its reply only if both have the same member list, or after the seed timeout.
     const knowsSameMembers = roster === membership.roster || seeds.hasTimedOut;
-    const progress = this.#progressOf(peer);
-    progress.unanswered = 0;
-    if (this.#hasSource || phase === "joined" || (phase === "syncing" && knowsSameMembers))
-      progress.syncedPhase = phase;
+    const isConclusive =
+      phase === "syncing" ? knowsSameMembers : bootstrapExpect !== undefined && seeds.hasTimedOut;
+    if (this.#hasSource || phase === "joined" || isConclusive)
+      this.#progressOf(peer).syncedPhase = phase;
     this.update();
   }
 
@@ -146,27 +171,32 @@ export class InitialSync {
     if (progress.syncedPhase !== undefined) this.update();
   }
 
+  /** Records that a peer has confirmed that it lists this process as live. */
+  onListedBy(peer: string): void {
+    if (this.#hasJoined) return;
+    this.#progressOf(peer).listsThisNode = true;
+    this.onMemberChange();
+  }
+
   #updateRefusal(): void {
-    const { membership, seeds, onRefused } = this.#options;
-    const hasJoinedPeer = this.#progress.values().some((each) => each.syncedPhase === "joined");
-    const own = hasJoinedPeer ? undefined : seeds.refusal;
-    membership.setRefused(own !== undefined);
-    const other = membership.members.find((member) => member.isRefused && isLive(member));
+    const { membership, seeds } = this.#options;
+    const isColdStart = !hasJoinedPeer({ progress: this.#progress });
+    const own = isColdStart ? seeds.refusal : undefined;
+    this.#isRefused = own !== undefined;
+    const other = membership.members.find(
+      (member) => member !== membership.self && member.isRefused && isLive(member),
+    );
     const cause = own ?? (other && `a seed has refused member ${other.id}`);
     this.#refusal =
-      hasJoinedPeer || cause === undefined
-        ? undefined
-        : `not starting a new mesh, because a seed may hold the data: ${cause}`;
-    // The seed's own error is reported anyway, and explains the wait of a node that is not a seed.
-    const couldStart = seeds.canStartAlone || (seeds.hasTimedOut && membership.size > 1);
-    if (this.#refusal !== undefined && couldStart) onRefused(this.#refusal);
+      isColdStart && cause !== undefined
+        ? `not starting a new mesh, because a seed may hold the data: ${cause}`
+        : undefined;
   }
 
   #startPull(): string | undefined {
     const [peer] = this.#hasJoined ? [] : peersToPull(this.#facts);
     if (peer === undefined) return undefined;
     this.#progressOf(peer).pulls += 1;
-    this.#progressOf(peer).unanswered += 1;
     if (!this.#progressOf(peer).hasReportedClock) this.#options.membership.ping(peer);
     return peer;
   }
@@ -175,19 +205,21 @@ export class InitialSync {
     const { membership, partners, seeds, isReceiving, lacksData } = this.#options;
     return {
       refusal: this.#refusal,
+      bootstrapExpect: this.#options.bootstrapExpect,
       hasSource: this.#hasSource,
       isReceiving: isReceiving(),
       lacksData: lacksData(),
       dataTag: this.#dataTag,
       members: membership.members,
       livePeers: partners.livePeers,
+      reachablePeers: partners.reachablePeers,
       progress: this.#progress,
       seeds,
     };
   }
 
   #progressOf(peer: string): PeerProgress {
-    const progress = this.#progress.get(peer) ?? { pulls: 0, unanswered: 0 };
+    const progress = this.#progress.get(peer) ?? { pulls: 0 };
     this.#progress.set(peer, progress);
     return progress;
   }

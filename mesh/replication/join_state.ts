@@ -7,16 +7,17 @@
  * reply proves little, because that peer may have just started too. The node then pulls from the
  * other members as well, and gives late nodes time to appear.
  *
+ * If no peer has joined, the nodes start a new mesh together, which is called a *cold start*. A
+ * silent seed may hold the data, so a cold start needs an answer from every seed, or else the number
+ * of nodes that the `bootstrapExpect` option asks for.
+ *
  * Two timers start with the node: the seed timeout (`seedTimeoutMs`, by default 5 s), and the grace
  * period, which is a tenth of it.
  *
  * @module
  */
-import { JOINED_WITH_DATA, type Member, NO_DATA } from "../membership/member.ts";
+import { isLive, JOINED_WITH_DATA, type Member, NO_DATA } from "../membership/member.ts";
 import type { JoinStatus } from "./frame.ts";
-
-/** A live member that leaves more pulls than this in a row unanswered is considered unreachable. */
-const UNANSWERED_MAX = 10;
 
 /** Number of members up to which pulling from each one is faster than the default seed timeout. */
 const SMALL_MESH_SIZE_MAX = 16;
@@ -38,20 +39,27 @@ export type JoinState =
        * - `refused`: a seed has refused this node or one of its peers.
        * - `receiving`: a transfer of data is in progress.
        * - `seed-pending`: a seed has neither responded nor timed out.
+       * - `seed-silent`: no peer has joined, and a seed that may hold the data has timed out.
+       * - `too-few-nodes`: no peer has joined, and fewer nodes than `bootstrapExpect` are live.
+       * - `peer-blocked`: no peer has joined, and a peer waits for one of the two reasons above.
        * - `syncing`: a live peer has yet to supply its data and time.
        * - `data-unreachable`: the mesh has data, but the members that may hold it are unreachable.
-       * - `no-peer`: this node has no live peer, and is not allowed to start a new mesh.
        * - `cold-start`: no existing mesh was found, and other nodes get a moment to appear.
+       * - `announcing`: the data has arrived, but a live member has yet to confirm that it knows
+       *   this node.
        */
       readonly reason:
         | "refused"
         | "receiving"
         | "seed-pending"
+        | "seed-silent"
+        | "too-few-nodes"
+        | "peer-blocked"
         | "syncing"
         | "data-unreachable"
-        | "no-peer"
-        | "cold-start";
-      /** The reason in words, with the peers involved. The wording may change between releases. */
+        | "cold-start"
+        | "announcing";
+      /** The reason in words, and any remedy. The wording may change between releases. */
       readonly message: string;
     };
 
@@ -59,12 +67,13 @@ export type JoinState =
 export interface PeerProgress {
   /** Number of pulls sent to the peer. */
   pulls: number;
-  /** Number of pulls since its last reply. */
-  unanswered: number;
+  /** Whether the peer has confirmed that it lists this process as live. */
+  listsThisNode?: boolean;
   /**
    * Whether the peer had `joined` or was still joining when it gave a conclusive reply. Absent until
    * then. Unless there is a source, the reply of a joining peer is conclusive only if that peer no
    * longer waits for its own seeds, and either knows the same members or the seed timeout is over.
+   * With `bootstrapExpect`, every reply after the seed timeout is conclusive.
    */
   syncedPhase?: JoinStatus["phase"];
   /** Whether the peer has reported mesh time, without which reads and writes with a TTL are wrong. */
@@ -80,6 +89,8 @@ export interface JoinFacts {
    * key. It is `undefined` again once this node has synced with any peer that has joined.
    */
   readonly refusal: string | undefined;
+  /** The option of the same name. */
+  readonly bootstrapExpect: number | undefined;
   /** Whether this node has merged the reply of a source. */
   readonly hasSource: boolean;
   /** Whether a download or merge is in progress. An interrupted download does not count. */
@@ -89,9 +100,14 @@ export interface JoinFacts {
   /** A summary of the data with which this node started. Members with equal data have equal tags. */
   readonly dataTag: number;
   /** All known members, including those that have failed or left. */
-  readonly members: readonly Pick<Member, "id" | "generation" | "status" | "dataTag">[];
+  readonly members: readonly Pick<
+    Member,
+    "id" | "generation" | "status" | "address" | "dataTag" | "isBlocked"
+  >[];
   /** IDs of the other members that are alive or suspected. */
   readonly livePeers: readonly string[];
+  /** IDs of the live peers, except those that are known not to answer this node directly. */
+  readonly reachablePeers: readonly string[];
   readonly progress: ReadonlyMap<string, Readonly<PeerProgress>>;
   readonly seeds: {
     /**
@@ -99,21 +115,25 @@ export interface JoinFacts {
      * resolve. A seed is omitted if the transport knows that nothing listens there.
      */
     readonly pending: readonly string[];
+    /** Like `pending`, but with one address for each DNS record, and also after the timeout. */
+    readonly unanswered: readonly string[];
+    /** Whether the node has no seeds at all. */
+    readonly isEmpty: boolean;
     /** IDs of the seeds that are live peers. */
     readonly liveIds: readonly string[];
     readonly isInGracePeriod: boolean;
     /** Whether the seed timeout is over. */
     readonly hasTimedOut: boolean;
-    /** Whether `peers` is empty or includes this node. */
-    readonly isSelfSeed: boolean;
-    /** Whether this node has been such a seed for the whole seed timeout. */
-    readonly canStartAlone: boolean;
+    /** Whether this node found itself among its seeds less than a seed timeout ago. */
+    readonly isNewlyListed: boolean;
   };
 }
 
 /** Returns the first reason to wait, or `joined` if there is none. */
 export function joinStateOf(facts: JoinFacts): JoinState {
   const { refusal, hasSource, seeds, livePeers, progress } = facts;
+
+  if (seeds.isEmpty && (facts.bootstrapExpect ?? 1) === 1) return { state: "joined" };
 
   // The seed that refused probably holds the data. If misconfigured nodes formed an empty mesh, they
   // would appear ready to replace it.
@@ -127,26 +147,22 @@ export function joinStateOf(facts: JoinFacts): JoinState {
   if (seeds.pending.length > 0 && (!hasSource || seeds.isInGracePeriod))
     return waiting("seed-pending", `waiting for a response from ${listOf(seeds.pending)}`);
 
-  const reachable = peersToPull(facts).filter(
-    (id) => (progress.get(id)?.unanswered ?? 0) <= UNANSWERED_MAX,
-  );
-  if (reachable.length > 0) return waiting("syncing", `syncing with ${listOf(reachable)}`);
+  const obstacle = ownObstacleOf(facts) ?? peerObstacleOf(facts);
+  if (obstacle !== undefined) return obstacle;
+
+  const unsynced = peersToPull(facts);
+  if (unsynced.length > 0) return waiting("syncing", `syncing with ${listOf(unsynced)}`);
 
   const holders = !hasSource && facts.lacksData ? unreachableHolders(facts) : [];
   if (holders.length > 0)
     return waiting("data-unreachable", `cannot reach ${listOf(holders)}, which may hold the data`);
 
-  // Silence does not show that the mesh is empty. A node needs one conclusive reply, unless it is a
-  // seed, has no live peer, and its seed timeout is over.
   if (!progress.values().some(({ syncedPhase }) => syncedPhase)) {
     if (livePeers.length > 0)
       return waiting("syncing", `no reply to sync requests from ${listOf(livePeers)}`);
-    if (!seeds.isSelfSeed)
-      return waiting(
-        "no-peer",
-        "no peer is reachable, and this node is not listed in its own `peers`, so it cannot start a new mesh",
-      );
-    if (!seeds.canStartAlone)
+    // DNS may not list the other nodes yet, and those that have this node as a seed may not have
+    // noticed that it is back.
+    if (seeds.isNewlyListed)
       return waiting("cold-start", "waiting for the seed timeout before starting a new mesh");
   }
 
@@ -157,22 +173,77 @@ export function joinStateOf(facts: JoinFacts): JoinState {
   if (isEarly && !hasSource && !haveSeedsJoined(facts))
     return waiting("cold-start", "waiting for other starting nodes, which may have data on disk");
 
+  // A member that does not know this node leaves it out of `replicated()` and `publish()`.
+  const unaware = unawarePeers(facts);
+  if (unaware.length > 0)
+    return waiting("announcing", `waiting for ${listOf(unaware)} to acknowledge this node`);
+
   return { state: "joined" };
 }
 
+/** Returns the reason why this node's own seeds or settings rule out a cold start, if they do. */
+export function ownObstacleOf(facts: JoinFacts): JoinState | undefined {
+  const { bootstrapExpect, members, livePeers, seeds } = facts;
+  if (hasJoinedPeer(facts)) return undefined;
+  const liveCount = livePeers.length + 1;
+  if (bootstrapExpect !== undefined) {
+    if (liveCount >= bootstrapExpect) return undefined;
+    return waiting(
+      "too-few-nodes",
+      `not starting a new mesh with ${liveCount} of ${bootstrapExpect} nodes; start the others, or lower \`bootstrapExpect\``,
+    );
+  }
+  // A seed behind a broken link has answered too, if other nodes report it as a live member.
+  const known = new Set(members.filter(isLive).map(({ id, address }) => address || id));
+  const silent = seeds.unanswered.filter((address) => !known.has(address));
+  if (silent.length === 0) return undefined;
+  return waiting(
+    "seed-silent",
+    `not starting a new mesh, because ${listOf(silent)} may hold the data and did not answer; start the missing nodes, check DNS and the firewall, or set \`bootstrapExpect\` to ${liveCount} to start without them`,
+  );
+}
+
+/** Returns the reachable peers that have not confirmed that they list this node. */
+export function unawarePeers({ reachablePeers, progress }: JoinFacts): string[] {
+  return reachablePeers.filter((id) => !progress.get(id)?.listsThisNode);
+}
+
+/** Returns whether this node has synced with a peer that has joined, so that a mesh exists. */
+export function hasJoinedPeer({ progress }: Pick<JoinFacts, "progress">): boolean {
+  return progress.values().some(({ syncedPhase }) => syncedPhase === "joined");
+}
+
 /**
- * Returns the peers that this node still has to pull from, the least often tried first: the live
- * seeds and, without a source, all other live peers. Returns none once this node has synced with
+ * Returns the peers that this node still has to pull from, the least often tried first: the
+ * reachable seeds and, without a source, all other reachable peers. Returns none once this node has synced with
  * every live seed and all of them have joined.
  */
 export function peersToPull(facts: JoinFacts): string[] {
   if (haveSeedsJoined(facts)) return [];
-  const { seeds, hasSource, livePeers, progress } = facts;
-  const peers = [...new Set([...seeds.liveIds, ...(hasSource ? [] : livePeers)])];
+  const { seeds, hasSource, reachablePeers, progress } = facts;
+  const reachable = new Set(reachablePeers);
+  const peers = [...new Set([...seeds.liveIds, ...(hasSource ? [] : reachable)])].filter((id) =>
+    reachable.has(id),
+  );
+  // While a cold start is ruled out, keep pulling to find out when one of the peers has joined.
+  const isBlocked = (facts.refusal ?? ownObstacleOf(facts) ?? peerObstacleOf(facts)) !== undefined;
   const pullsOf = (id: string): number => progress.get(id)?.pulls ?? 0;
   return (isLargeMesh(facts) ? selectByTag(facts, peers) : peers)
-    .filter((id) => completedPhaseOf(facts, id) === undefined)
+    .filter((id) => isBlocked || completedPhaseOf(facts, id) === undefined)
     .sort((a, b) => pullsOf(a) - pullsOf(b));
+}
+
+/** Returns a reason to wait if the silent seed of a peer may hold the data. */
+function peerObstacleOf(facts: JoinFacts): JoinState | undefined {
+  if (facts.bootstrapExpect !== undefined || hasJoinedPeer(facts)) return undefined;
+  const blocked = facts.members.filter(
+    ({ id, isBlocked }) => isBlocked && facts.livePeers.includes(id),
+  );
+  if (blocked.length === 0) return undefined;
+  return waiting(
+    "peer-blocked",
+    `not starting a new mesh while ${listOf(blocked.map(({ id }) => id))} cannot; the log or \`status().join\` there says what to change`,
+  );
 }
 
 /**
@@ -195,14 +266,16 @@ function selectByTag(facts: JoinFacts, peers: readonly string[]): string[] {
  * Returns the members that may hold the mesh's data behind a link that is down. A failed member stops
  * counting when it is removed from the member list, by default after 10 minutes.
  */
-function unreachableHolders({ members, livePeers, progress }: JoinFacts): string[] {
+function unreachableHolders({ members, livePeers, reachablePeers, progress }: JoinFacts): string[] {
   const wasInterrupted = progress.values().some((each) => each.interruptedGeneration !== undefined);
   const holders = members.filter(({ id, generation, status, dataTag = NO_DATA }) => {
     const { interruptedGeneration, syncedPhase } = progress.get(id) ?? {};
     if (status === "left" || syncedPhase !== undefined) return false;
     // This process began to send data.
     if (generation === interruptedGeneration) return true;
-    if (status !== "dead") return false;
+    // The data of a member behind a broken link arrives through the other members.
+    if (status !== "dead")
+      return dataTag !== NO_DATA && livePeers.includes(id) && !reachablePeers.includes(id);
     // The sender of an interrupted download may have handed its data to any member and left.
     if (wasInterrupted) return true;
     // If all peers have failed, it is probably this node's own link that is down.
@@ -217,14 +290,16 @@ function isLargeMesh({ livePeers }: JoinFacts): boolean {
 
 function haveSeedsJoined(facts: JoinFacts): boolean {
   const { liveIds } = facts.seeds;
+  // A seed without `peers` has joined as soon as it restarts, before it has fetched the data again.
+  const hasData = facts.members.some((each) => each.dataTag === JOINED_WITH_DATA && isLive(each));
+  if (hasData && !facts.hasSource) return false;
   return liveIds.length > 0 && liveIds.every((id) => completedPhaseOf(facts, id) === "joined");
 }
 
 /** Returns a peer's `syncedPhase`, provided that it has also reported its clock. */
 function completedPhaseOf(facts: JoinFacts, id: string): JoinStatus["phase"] | undefined {
   const { syncedPhase, hasReportedClock } = facts.progress.get(id) ?? {};
-  // After a refusal, keep pulling from the peers to find out when one of them has joined.
-  return hasReportedClock && facts.refusal === undefined ? syncedPhase : undefined;
+  return hasReportedClock ? syncedPhase : undefined;
 }
 
 function waiting(

@@ -24,10 +24,15 @@ export class Partners {
     return this.#liveIds.filter((id) => id !== this.#membership.self.id);
   }
 
-  /** IDs of the other live members that are not leaving, starting after this node in ID order. */
+  /** Like {@linkcode livePeers}, but omits those that do not answer this node directly. */
+  get reachablePeers(): string[] {
+    return this.livePeers.filter((id) => this.isReachable(id));
+  }
+
+  /** IDs of the reachable peers that are not leaving, starting after this node in ID order. */
   get stayingPeers(): string[] {
     const self = this.#membership.self.id;
-    const ids = this.#liveIds.filter((id) => isStaying(this.#membership.memberOf(id)!));
+    const ids = this.reachablePeers.filter((id) => isStaying(this.#membership.memberOf(id)!));
     return [...ids.filter((id) => id > self), ...ids.filter((id) => id < self)];
   }
 
@@ -37,7 +42,7 @@ export class Partners {
   }
 
   /** Returns up to `count` random `peers`. */
-  sample(count: number, random: Random, peers = this.livePeers): string[] {
+  sample(count: number, random: Random, peers = this.reachablePeers): string[] {
     return samplePeers(peers.length, Math.min(count, peers.length), random).map((at) => peers[at]!);
   }
 
@@ -54,9 +59,8 @@ export class Partners {
     return order.slice(first, first + this.#fanout);
   }
 
-  isLive(peer: string): boolean {
-    const member = this.#membership.memberOf(peer);
-    return member !== undefined && isLive(member);
+  isReachable(peer: string): boolean {
+    return this.#membership.isReachable(peer);
   }
 
   isSuspect(peer: string): boolean {

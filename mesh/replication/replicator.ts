@@ -68,13 +68,14 @@ export interface ReplicatorOptions {
     received(message: Origin, carriesData: boolean): void;
   };
   readonly lag: LagMeter;
+  readonly bootstrapExpect: number | undefined;
   readonly fanout: number;
   readonly syncIntervalMs: number;
   readonly send: (recipients: readonly string[], frame: Uint8Array, unreliable: boolean) => void;
   /** Called after entries from `origin` have been added or removed. */
   readonly onMerged: (origin: string) => void;
   readonly onJoined: () => void;
-  readonly onRefused: (message: string) => void;
+  readonly onBlocked: (isRefused: boolean, message: string) => void;
   readonly onDiskError: (error: Error) => void;
 }
 
@@ -120,7 +121,15 @@ export class Replicator {
     const barrier = (this.#barrier = new Barrier(environment, (peers, requestId) =>
       channel.send(peers, { kind: "barrier", requestId }),
     ));
-    this.#gapRepair = new GapRepair({ environment, queue, barrier, scheduler, replica, channel });
+    this.#gapRepair = new GapRepair({
+      environment,
+      queue,
+      barrier,
+      scheduler,
+      replica,
+      channel,
+      isReachable: (peer) => partners.isReachable(peer),
+    });
     this.initialSync = new InitialSync({
       ...options,
       partners,
@@ -133,8 +142,12 @@ export class Replicator {
       requestHeads: (peer) => channel.send([peer], { kind: "heads" }),
     });
     this.#confirmations = this.#createConfirmations();
-    this.#peerConfirmations = new PeerConfirmations(environment, (peer, requestId, target) =>
-      this.#sendContext([peer], { kind: "wait", requestId }, target),
+    this.#peerConfirmations = new PeerConfirmations(
+      environment,
+      (peer, requestId, target, isRetry) => {
+        if (isRetry) membership.reachability.checkIfStale(peer);
+        this.#sendContext([peer], { kind: "wait", requestId }, target);
+      },
     );
     this.#broadcaster = this.#createBroadcaster();
     this.#backpressure = new Backpressure(environment);
@@ -153,7 +166,7 @@ export class Replicator {
 
   /** Whether this node is joining, or is downloading or merging a large delta. */
   get isSyncing(): boolean {
-    return this.initialSync.awaitsMesh || this.#channel.isDownloading || this.#replica.isMerging;
+    return !this.initialSync.hasJoined || this.#channel.isDownloading || this.#replica.isMerging;
   }
 
   /** Whether this node has committed and received no changes. */
@@ -192,7 +205,13 @@ export class Replicator {
   /** Waits until every live peer has applied all that this node has seen; see `Mesh.replicated()`. */
   whenApplied(onEnd: (result: ReplicatedResult) => void): Cancel {
     this.commit();
-    return this.#peerConfirmations.request(this.#partners.livePeers, this.#replica.heads, onEnd);
+    const { livePeers } = this.#partners;
+    return this.#peerConfirmations.request(
+      this.#partners.reachablePeers,
+      this.#replica.heads,
+      ({ confirmed }) =>
+        onEnd({ confirmed, unconfirmed: livePeers.filter((id) => !confirmed.includes(id)) }),
+    );
   }
 
   /**
@@ -226,14 +245,23 @@ export class Replicator {
   onMemberChange(id: string, hasJustJoined: boolean): void {
     this.#partners.invalidate();
     if (!hasJustJoined) {
-      if (!this.#partners.isLive(id)) this.#peerConfirmations.remove(id);
-      this.#channel.suspect(id);
-      this.#broadcaster.remove(id);
-      this.#gapRepair.forget(id);
+      if (this.#options.membership.memberOf(id)?.status === "left") this.#channel.interrupt(id);
       this.#replica.dropOrphanedEntries();
+      this.onLinkLost(id);
     }
     this.antiEntropy.reset(this.#replica.digest);
-    this.initialSync.onMemberChange();
+    this.initialSync.onMemberChange(hasJustJoined ? undefined : id);
+  }
+
+  /** Ends every wait that depends on a peer that has failed, left, restarted or become unreachable. */
+  onLinkLost(id: string): void {
+    // A peer that has restarted can still confirm the writes.
+    if (!this.#partners.isReachable(id)) this.#peerConfirmations.remove(id);
+    this.#channel.suspect(id);
+    this.#broadcaster.remove(id);
+    this.#gapRepair.forget(id);
+    this.#barrier.remove(id);
+    this.#scheduler.remove(id);
   }
 
   /** Commits the remaining local changes and discards unprocessed messages. */
@@ -304,6 +332,9 @@ export class Replicator {
 
   #onMessage(message: ReplicationMessage): void {
     const { from, header, delta } = message;
+    // Only a digest is also sent as a reply when no request has arrived.
+    if (header.kind.endsWith("Reply") && header.kind !== "digestReply")
+      this.#options.membership.reachability.onAnswer(from);
     switch (header.kind) {
       case "push":
         this.#gapRepair.onPush(from, delta);
@@ -416,7 +447,7 @@ export class Replicator {
     yield* merge;
     // Send the local digest, so that the peer notices and pulls any data that this node wrote or
     // loaded from disk before it joined.
-    if (this.initialSync.phase !== "joined") this.#sendDigest([from], "digestReply");
+    if (!this.initialSync.hasJoined) this.#sendDigest([from], "digestReply");
     this.antiEntropy.resetBackoff();
     this.initialSync.onReply(from, status);
     this.#scheduler.onReply(requestId);
@@ -462,7 +493,7 @@ export class Replicator {
       yield;
     }
     // The age of the data in the initial sync says nothing about the speed of replication.
-    if (this.initialSync.phase === "joined") recordLag();
+    if (this.initialSync.hasJoined) recordLag();
     this.antiEntropy.onLocalDigest(this.#replica.digest);
     this.#options.onMerged(origin);
   }

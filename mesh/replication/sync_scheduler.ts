@@ -33,7 +33,9 @@ export class SyncScheduler {
   readonly #effects: SyncEffects;
   readonly #scheduled = new Set<PullReason>();
   readonly #due: (readonly [PullReason, PullPlan])[] = [];
-  #current: { readonly requestId: number; readonly plan: PullPlan } | undefined;
+  #current:
+    | { readonly peer: string; readonly requestId: number; readonly plan: PullPlan }
+    | undefined;
   #cancelTimeout: Cancel = () => {};
 
   constructor(environment: Environment, effects: SyncEffects) {
@@ -57,6 +59,11 @@ export class SyncScheduler {
     if (requestId === this.#current?.requestId) this.#endCurrent();
   }
 
+  /** Stops waiting for a reply from a peer that is gone, unless the reply is still arriving. */
+  remove(peer: string): void {
+    if (peer === this.#current?.peer && !this.#effects.isReceiving()) this.#endCurrent();
+  }
+
   #startNext(): void {
     while (this.#current === undefined && this.#due.length > 0) {
       const [reason, plan] = this.#due.shift()!;
@@ -66,7 +73,7 @@ export class SyncScheduler {
         plan.onEnd?.();
         continue;
       }
-      this.#current = { requestId: this.requestIds.next(), plan };
+      this.#current = { peer, requestId: this.requestIds.next(), plan };
       this.#startTimeout();
       this.#effects.pull(peer, this.#current.requestId);
     }

@@ -82,8 +82,9 @@ export interface MeshTransport extends Transport {
    */
   connect?(address: string, onConnected?: (id: string) => void, attemptsMax?: number): void;
   /**
-   * Checks whether a process listens at `address`, and must not reject. The initial sync does not
-   * wait for a seed that is known to be down.
+   * Checks whether a process listens at `address`, and must not reject. `false` counts as the
+   * seed's answer, which lets a new mesh start without it. Return `true` after a timeout, or whenever
+   * a firewall may hide a running node.
    */
   isListening?(address: string): Promise<boolean>;
   /** Adds a listener that is called when a handshake is refused by either side. */

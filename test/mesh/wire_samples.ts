@@ -77,6 +77,7 @@ const MEMBER: Required<Member> = {
   accuser: "c",
   isLeaving: false,
   isRefused: false,
+  isBlocked: false,
 };
 
 const ENTRY: Required<Entry> = {
@@ -131,7 +132,17 @@ function membershipSamples(): Samples {
   const time = { nowMs: 1000, epoch: 3, originMs: 600, skewMs: -70, hasJumped: true };
   const head = { sender: MEMBER, seq: 312, target: "c", payload: BODY };
   const updates = [membership.encodeMember(MEMBER)];
-  const kinds = ["PING", "ACK", "PING_REQ", "NACK", "RUMORS", "SYNC", "SYNC_REPLY"] as const;
+  const kinds = [
+    "PING",
+    "ACK",
+    "PING_REQ",
+    "NACK",
+    "RUMORS",
+    "SYNC",
+    "SYNC_REPLY",
+    "CHECK",
+    "CHECK_REPLY",
+  ] as const;
   const metrics = {
     members: { alive: 1, suspect: 2, dead: 3, left: 4 },
     keys: 5,
@@ -159,7 +170,7 @@ function membershipSamples(): Samples {
     ...samplesOf("member", MEMBER_STATUSES, (status) =>
       hex(membership.encodeMember({ ...MEMBER, status })),
     ),
-    ...samplesOf("member", ["isLeaving", "isRefused"], (flag) =>
+    ...samplesOf("member", ["isLeaving", "isRefused", "isBlocked"], (flag) =>
       hex(membership.encodeMember({ ...MEMBER, [flag]: true })),
     ),
     "probe payload": hex(encodeProbePayload({ time, digest: 315, roster: 316, attachment: BODY })),

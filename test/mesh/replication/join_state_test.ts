@@ -11,12 +11,12 @@ import {
 } from "../../../mesh/replication/join_state.ts";
 import { type MeshSimulation, simulateMesh } from "../../support/simulated_mesh.ts";
 
-type Peer = Partial<Member & PeerProgress & { isSeed: boolean }>;
+type Peer = Partial<Member & PeerProgress & { isSeed: boolean; isUnreachable: boolean }>;
 type Changes = Partial<JoinFacts & JoinFacts["seeds"]>;
 
 const JOINED_SEED: Peer = { isSeed: true, syncedPhase: "joined", hasReportedClock: true };
 const NEWCOMER: Peer = { syncedPhase: "syncing", hasReportedClock: true };
-const SILENT: Peer = { unanswered: 11 };
+const SILENT: Peer = { isUnreachable: true };
 const FAILED_HOLDER: Peer = { status: "dead", dataTag: JOINED_WITH_DATA };
 const INTERRUPTED: Peer = { ...SILENT, interruptedGeneration: 1 };
 const LARGE_MESH: Peer[] = Array.from({ length: 16 }, (_, i) => (i < 3 ? NEWCOMER : {}));
@@ -24,7 +24,8 @@ const LARGE_MESH: Peer[] = Array.from({ length: 16 }, (_, i) => (i < 3 ? NEWCOME
 const SOURCE = { hasSource: true };
 const EARLY = { isInGracePeriod: true };
 const PENDING = { pending: ["10.0.0.2:7946"] };
-const LONE_SEED = { isSelfSeed: true, hasTimedOut: true, canStartAlone: true };
+const LONE_SEED = { hasTimedOut: true };
+const SILENT_SEED = { hasTimedOut: true, unanswered: ["10.0.0.2:7946"] };
 
 /** Returns the facts of an empty node after its grace period. Peers are named p0, p1 and so on. */
 function factsOf(peers: readonly Peer[], changes: Changes = {}): JoinFacts {
@@ -33,26 +34,30 @@ function factsOf(peers: readonly Peer[], changes: Changes = {}): JoinFacts {
     generation: 1,
     status: "alive" as const,
     pulls: 0,
-    unanswered: 0,
+    address: "",
+    listsThisNode: true,
     ...peer,
   }));
   const live = members.filter(({ status }) => status === "alive");
   return {
     refusal: undefined,
+    bootstrapExpect: undefined,
     hasSource: false,
     isReceiving: false,
     lacksData: true,
     dataTag: 0,
     members,
     livePeers: live.map(({ id }) => id),
+    reachablePeers: live.filter(({ isUnreachable }) => !isUnreachable).map(({ id }) => id),
     progress: new Map(members.map((member) => [member.id, member])),
     seeds: {
       pending: [],
       liveIds: live.filter(({ isSeed }) => isSeed).map(({ id }) => id),
       isInGracePeriod: false,
       hasTimedOut: false,
-      isSelfSeed: false,
-      canStartAlone: false,
+      unanswered: [],
+      isEmpty: false,
+      isNewlyListed: false,
       ...changes,
     },
     ...changes,
@@ -75,7 +80,7 @@ test.each<[string, string, Peer[], Changes]>([
   ],
   ["a source and a second seed", "syncing", [JOINED_SEED, { isSeed: true }], SOURCE],
   ["a source without its time", "syncing", [{ ...JOINED_SEED, hasReportedClock: false }], SOURCE],
-  ["a newcomer and a slow peer", "syncing", [NEWCOMER, { unanswered: 10 }], {}],
+  ["a newcomer and a slow peer", "syncing", [NEWCOMER, {}], {}],
   ["a newcomer and a silent peer", "joined", [NEWCOMER, SILENT], {}],
   ["only a silent peer", "syncing", [SILENT], LONE_SEED],
   ["an interrupted download", "data-unreachable", [NEWCOMER, INTERRUPTED], {}],
@@ -91,8 +96,49 @@ test.each<[string, string, Peer[], Changes]>([
   ["the same, but data on disk", "joined", [FAILED_HOLDER], { ...LONE_SEED, lacksData: false }],
   ["only a failed peer without data", "joined", [{ status: "dead" }], LONE_SEED],
   ["a newcomer and a failed peer with data", "joined", [NEWCOMER, FAILED_HOLDER], {}],
-  ["seeds that have all timed out", "no-peer", [], { hasTimedOut: true }],
-  ["a lone seed before the timeout", "cold-start", [], { isSelfSeed: true }],
+  ["an unreachable peer with data", "data-unreachable", [NEWCOMER, { ...SILENT, dataTag: 7 }], {}],
+  ["no seeds", "joined", [], { isEmpty: true, ...EARLY }],
+  ["no seeds, but two expected nodes", "too-few-nodes", [], { isEmpty: true, bootstrapExpect: 2 }],
+  ["a seed that has timed out", "seed-silent", [], SILENT_SEED],
+  ["the same, but data on disk", "seed-silent", [], { ...SILENT_SEED, lacksData: false }],
+  ["the same, and a newcomer", "seed-silent", [NEWCOMER], SILENT_SEED],
+  ["the same, and a peer that has joined", "joined", [JOINED_SEED], SILENT_SEED],
+  [
+    "the same, but it is a live member",
+    "joined",
+    [NEWCOMER, { ...SILENT, address: "10.0.0.2:7946" }],
+    SILENT_SEED,
+  ],
+  ["the same, and one expected node", "joined", [], { ...SILENT_SEED, bootstrapExpect: 1 }],
+  ["two of two expected nodes", "joined", [NEWCOMER], { ...SILENT_SEED, bootstrapExpect: 2 }],
+  ["two of three expected nodes", "too-few-nodes", [NEWCOMER], { bootstrapExpect: 3 }],
+  ["a running mesh with too few nodes", "joined", [JOINED_SEED], { bootstrapExpect: 3 }],
+  ["a peer with a silent seed", "peer-blocked", [NEWCOMER, { ...SILENT, isBlocked: true }], {}],
+  [
+    "the same, and two expected nodes",
+    "joined",
+    [{ ...NEWCOMER, isBlocked: true }],
+    { bootstrapExpect: 2 },
+  ],
+  [
+    "an empty seed and a member with data",
+    "syncing",
+    [JOINED_SEED, { dataTag: JOINED_WITH_DATA }],
+    {},
+  ],
+  [
+    "a member that does not know the node",
+    "announcing",
+    [JOINED_SEED, { listsThisNode: false }],
+    SOURCE,
+  ],
+  [
+    "the same, but unreachable",
+    "joined",
+    [JOINED_SEED, { ...SILENT, listsThisNode: false }],
+    SOURCE,
+  ],
+  ["a lone seed before the timeout", "cold-start", [], { isNewlyListed: true }],
   ["a lone seed after the timeout", "joined", [], LONE_SEED],
   ["a newcomer in the grace period", "cold-start", [NEWCOMER], EARLY],
   ["a newcomer after the grace period", "joined", [NEWCOMER], {}],
@@ -143,7 +189,10 @@ async function sampleStates(sim: MeshSimulation, mesh: Mesh): Promise<string[]> 
 describe("status().join", () => {
   test("follows the first node of a mesh", () =>
     simulateMesh(async (sim) => {
-      expect(await sampleStates(sim, await sim.open("a"))).toEqual(["cold-start", "joined"]);
+      expect(await sampleStates(sim, await sim.open("a", { seeds: ["a"] }))).toEqual([
+        "cold-start",
+        "joined",
+      ]);
     }));
 
   test("follows a node whose seed is unreachable at first", () =>
@@ -155,9 +204,9 @@ describe("status().join", () => {
         expect(b.status().join).toMatchObject({
           message: `waiting for a response from ${sim.address("a")}`,
         });
-        expect(await sampleStates(sim, b)).toEqual(["seed-pending", "no-peer"]);
+        expect(await sampleStates(sim, b)).toEqual(["seed-pending", "seed-silent"]);
         heal();
-        expect(await sampleStates(sim, b)).toEqual(["no-peer", "syncing", "joined"]);
+        expect(await sampleStates(sim, b)).toEqual(["seed-silent", "joined"]);
       },
       { latencyMs: 50 },
     ));
