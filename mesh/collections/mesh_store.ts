@@ -10,9 +10,11 @@ import { KeyTable } from "../dots/key_table.ts";
 import { removalOf } from "../dots/writer_entries.ts";
 import type { Environment } from "../../lib/environment.ts";
 import { MeshClosedError } from "../base/errors.ts";
-import { ExpiryIndex, hasExpiry, withoutHidden } from "../expiry/expiry_index.ts";
+import type { Stage } from "../expiry/countdown.ts";
+import { type DueEntries, ExpiryIndex, hasExpiry, withoutHidden } from "../expiry/expiry_index.ts";
 import { ExpirySweeper } from "../expiry/expiry_sweeper.ts";
-import { isRenewable, isRenewalKey, Renewals } from "../expiry/renewals.ts";
+import { isRenewalKey, Renewals } from "../expiry/renewals.ts";
+import { RollCall, type RollCallPeers, ROSTER_PREFIX, ROSTER_TTL_MS } from "../expiry/roll_call.ts";
 import { expiryAfter } from "../expiry/ttl.ts";
 import { EventQueue } from "../base/listeners.ts";
 import type { MeshReplica, ReplicaWriteOptions } from "../replication/mesh_replica.ts";
@@ -32,6 +34,29 @@ import {
  * usually only one node writes the cleanup.
  */
 const RENEWAL_CLEANUP_MS = 500;
+
+/** The size of a node's replica. */
+export interface StorageStatus {
+  /**
+   * Number of values in all collections, including concurrent writes, counter contributions,
+   * renewals and expired values that have not been evicted yet.
+   */
+  readonly entries: number;
+  /**
+   * Number of expired values that are kept until the other nodes have said whether they renewed
+   * them. They count in `entries`, and so do their renewals, which this number omits.
+   */
+  readonly heldEntries: number;
+  /** Estimated memory use of the held values and their renewals, in bytes. */
+  readonly heldBytes: number;
+  /** Number of records of recent removals. They are dropped after a minute without changes. */
+  readonly tombstones: number;
+  /**
+   * Number of process starts, on any node, that have made a durable write or stored a map value with
+   * a TTL.
+   */
+  readonly generations: number;
+}
 
 /**
  * A change to the siblings of a stored key. Siblings are the concurrent writes to the key that no
@@ -54,13 +79,15 @@ export interface StoredChange {
  */
 export type Watcher = (changes: readonly StoredChange[]) => void;
 
-export interface MeshStoreEffects {
+export interface MeshStoreEffects extends RollCallPeers {
   /** Returns the mesh time in milliseconds. */
   nowMs(): number;
   /** Returns the time from which the TTL of a new write counts. */
   ttlStartMs(): number;
-  /** Returns whether this node may be missing renewals, and so should postpone evictions. */
-  mayMissRenewals(): boolean;
+  /** Called when this node has written its roster entry. */
+  onEnlist(): void;
+  /** Called when the limit on held values has forced an eviction, with the nodes that are absent. */
+  onExcessEvicted(heldBytesMax: number, absentIds: readonly string[]): void;
   /** Called with the removals of expired entries, which must be persisted but not replicated. */
   onEvict(removals: Delta): void;
   /** Persists the time that has passed, so that a restart does not begin the countdowns again. */
@@ -88,6 +115,7 @@ export class MeshStore {
   readonly events = new EventQueue();
   /** Returns the watcher of the collection with the given prefix, if it has one. */
   watcherOf: (prefix: string) => Watcher | undefined = () => undefined;
+  readonly rollCall: RollCall;
   readonly #id: string;
   readonly #replica: MeshReplica;
   readonly #effects: MeshStoreEffects;
@@ -125,9 +153,20 @@ export class MeshStore {
       else for (const key of keys) this.#renewals.onChange(key, []);
     }
     this.#expiries = new ExpiryIndex(() => effects.nowMs(), environment.nowMs);
-    this.#sweeper = new ExpirySweeper(this.#expiries, environment, {
-      isHolding: () => effects.mayMissRenewals(),
-      expire: (keys, evictable, isHolding) => this.#expire(keys, evictable, isHolding),
+    this.rollCall = new RollCall(id, {
+      ...effects,
+      nowMs: environment.nowMs,
+      roster: () => this.keys(ROSTER_PREFIX),
+      isOnRoster: (node) => replica.index.get(ROSTER_PREFIX + node).length > 0,
+      enlist: () => this.#enlist(),
+      onResult: () => this.#sweeper.sweepSoon(),
+    });
+    this.#sweeper = new ExpirySweeper(this.#expiries, this.rollCall, environment, {
+      expire: (keys, due) => this.#expire(keys, due),
+      evictExcess: (entries) => {
+        this.#expire([], { evictable: entries, pending: [], held: [] });
+        effects.onExcessEvicted(this.#expiries.heldBytesMax, this.rollCall.result.absentIds);
+      },
       checkpoint: () => effects.checkpoint(),
     });
     for (const key of replica.index.keysWhere(hasExpiry))
@@ -143,12 +182,27 @@ export class MeshStore {
 
   /** Number of stored keys in all collections. */
   get keyCount(): number {
-    return this.#replica.index.size - this.#renewals.keyCount;
+    return (
+      this.#replica.index.size -
+      this.#renewals.keyCount -
+      (this.#keys.get(ROSTER_PREFIX)?.size ?? 0)
+    );
   }
 
   /** Number of stored values in all collections. */
   get entryCount(): number {
-    return this.#replica.size - this.#renewals.entryCount;
+    return this.#replica.size - this.#renewals.entryCount - this.#rosterEntryCount;
+  }
+
+  get status(): StorageStatus {
+    const { size, tombstoneCount, durable } = this.#replica;
+    return {
+      entries: size - this.#rosterEntryCount,
+      heldEntries: this.#expiries.heldCount,
+      heldBytes: this.#expiries.heldBytes,
+      tombstones: tombstoneCount,
+      generations: durable.context.versions.size,
+    };
   }
 
   /** A name that is unique to this node and changes on every restart. */
@@ -195,7 +249,10 @@ export class MeshStore {
   set(key: string, value: MeshInput, options?: ReplicaWriteOptions): void {
     this.#checkOpen();
     checkKey(key);
-    this.#replica.set(key, encodeValue(value), options);
+    const encoded = encodeValue(value);
+    // Every node that receives the value then also learns that this node may renew it.
+    if (options?.expiry !== undefined && key.startsWith(KIND.last)) this.rollCall.enlist();
+    this.#replica.set(key, encoded, options);
     this.#afterWrite();
   }
 
@@ -210,8 +267,9 @@ export class MeshStore {
     const siblings = this.siblings(key);
     if (siblings.length === 0) return false;
     this.#checkOpen();
-    if (siblings.filter((entry) => this.#renewals.renew(entry, expiry)).length > 0)
-      this.#afterWrite();
+    if (siblings.filter((entry) => this.#renewals.renew(entry, expiry)).length === 0) return true;
+    this.rollCall.enlist();
+    this.#afterWrite();
     return true;
   }
 
@@ -314,10 +372,31 @@ export class MeshStore {
     this.#publish(source, false);
   }
 
+  /** Removes the roster entry of a process that will never offer a renewal again. */
+  removeFromRoster(id: string): boolean {
+    return this.delete(ROSTER_PREFIX + id);
+  }
+
   /** Rejects all further writes. Call it before closing the journal. */
   close(): void {
     this.#isClosed = true;
     if (this.#expiries.size > 0) this.#effects.checkpoint();
+  }
+
+  get #rosterEntryCount(): number {
+    const { index } = this.#replica;
+    return this.keys(ROSTER_PREFIX).reduce(
+      (sum, id) => sum + index.get(ROSTER_PREFIX + id).length,
+      0,
+    );
+  }
+
+  /** Writes this node's roster entry. The caller's write or sweep publishes it. */
+  #enlist(): void {
+    const expiry = this.expiryAfter(ROSTER_TTL_MS);
+    this.#replica.set(ROSTER_PREFIX + this.#id, encodeValue(true), { expiry });
+    this.#effects.onEnlist();
+    this.#effects.onWrite();
   }
 
   #markChanged(key: string, previous: readonly Entry[], current: readonly Entry[]): void {
@@ -352,7 +431,13 @@ export class MeshStore {
       }
       let batch = batches.get(prefix);
       if (batch === undefined)
-        batches.set(prefix, (batch = { watcher: this.watcherOf(prefix), changes: [] }));
+        batches.set(
+          prefix,
+          (batch = {
+            watcher: prefix === ROSTER_PREFIX ? undefined : this.watcherOf(prefix),
+            changes: [],
+          }),
+        );
       if (!batch.watcher || (before !== previous && areSameEntries(before, after))) continue;
       const added = firstAdded(before, after);
       // If a new write is not visible, it has expired on its way to this node.
@@ -429,13 +514,15 @@ export class MeshStore {
       this.#markChanged(key, previous, current);
   }
 
-  #expire(outdatedKeys: readonly string[], due: readonly Entry[], isHolding: boolean): void {
+  #expire(outdatedKeys: readonly string[], { evictable, pending, held }: DueEntries): void {
     const { index } = this.#replica;
     for (const key of outdatedKeys) {
       const siblings = index.get(key);
       index.onChange(key, siblings, siblings);
     }
-    const evictable = due.filter((entry) => !(isHolding && this.#hold(entry)));
+    for (const entry of pending) this.#hold(entry, "pending");
+    for (const entry of held)
+      this.#hold(entry, this.#renewals.of(entry).length > 0 ? "heldRenewed" : "held");
     // In a `sum` map, the siblings of a stored key are versions of one contribution, and one of
     // them may record a delete. Evict them together, because evicting only that version would
     // bring the deleted amount back.
@@ -449,13 +536,12 @@ export class MeshStore {
     this.#notifyWatchers(this.#id);
   }
 
-  /** Keeps an expired entry for a renewal that may still arrive. Returns false if it cannot. */
-  #hold(entry: Entry): boolean {
+  /** Keeps an expired entry for a renewal that may still arrive. */
+  #hold(entry: Entry, stage: Stage): void {
     const { key } = entry;
     const siblings = this.#replica.index.get(key);
-    const isHeld = isRenewable(entry) && this.#expiries.hold(collectionOf(key), siblings, entry);
-    if (isHeld) this.#markChanged(key, siblings, siblings);
-    return isHeld;
+    this.#expiries.hold(collectionOf(key), siblings, entry, stage);
+    this.#markChanged(key, siblings, siblings);
   }
 
   #evict(entries: readonly Entry[]): void {

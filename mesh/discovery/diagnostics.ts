@@ -32,6 +32,9 @@ const REJECTION_WINDOW_MS = 60_000;
 /** Limit on process warnings over a node's lifetime. Later ones would add nothing new. */
 const WARNINGS_MAX = 20;
 
+/** Limit on the node IDs in one log entry. A crash loop can leave thousands on the roster. */
+const LOGGED_IDS_MAX = 10;
+
 /** Failures that also occur in a correct deployment, while a seed is not running. */
 const OUTAGE_REASONS: ReadonlySet<SeedError["reason"]> = new Set(["timeout", "dns", "http"]);
 
@@ -106,7 +109,7 @@ export class Diagnostics {
       return this.#log("info", "member_changed", fields, `member ${id} is reachable again`);
     const message = `member ${id} is unreachable: it does not answer this node${address && ` at ${address}`}, so messages to it are dropped and replicated() does not wait for it; check the firewall and routes between the two`;
     this.#log("warn", "member_changed", fields, message);
-    this.#warnOnce(message);
+    this.#warnOnce(message, Error);
   }
 
   readonly onSendError = (error: unknown): void => {
@@ -157,6 +160,20 @@ export class Diagnostics {
     this.#warnOnce(message);
   }
 
+  /** Reports that expired values were evicted before every node had said whether it renewed them. */
+  onExcessEvicted(heldBytesMax: number, absentIds: readonly string[]): void {
+    if (!this.#isDue("held_values_evicted")) return;
+    const message =
+      "evicting expired values before all nodes have answered, because the held values have reached their size limit; a key that only an unreachable node has renewed may expire everywhere";
+    this.#log(
+      "warn",
+      "held_values_evicted",
+      { heldBytesMax, absent: absentIds.slice(0, LOGGED_IDS_MAX) },
+      message,
+    );
+    this.#warnOnce(message, Error);
+  }
+
   /** Reports a background error. `isHandled` is true if a listener also receives it. */
   onError(event: string, error: Error, isHandled: boolean): void {
     // pino serializes errors under the key `err`.
@@ -189,11 +206,11 @@ export class Diagnostics {
     this.#logger?.[level]({ event, node: this.#node, ...fields }, message);
   }
 
-  #warnOnce(message: string): void {
+  #warnOnce(message: string, type: new (message: string) => Error = JoinError): void {
     if (this.#logger !== undefined) return;
     if (this.#warnings.has(message) || this.#warnings.size >= WARNINGS_MAX) return;
     this.#warnings.add(message);
-    this.#platform.warn(new JoinError(message));
+    this.#platform.warn(new type(message));
   }
 }
 

@@ -7,6 +7,16 @@ import type { Entry, Expiry } from "../dots/delta.ts";
 import { Ranking } from "../../lib/ranking.ts";
 
 /**
+ * Why an entry is still stored:
+ *
+ * - `retained`: its retention time has not run out.
+ * - `pending`: it has run out, and the entry waits for a roll call.
+ * - `held`, `heldRenewed`: a roll call was incomplete, and an absent node may have renewed the entry.
+ *   The second stage is for entries that have been renewed before, and so probably will be again.
+ */
+export type Stage = "retained" | "pending" | "held" | "heldRenewed";
+
+/**
  * An expiry whose retention time decreases with the monotonic clock. Peers and snapshots receive
  * only the time that is left, as with the TTL of a cached DNS record.
  */
@@ -17,30 +27,22 @@ export class Countdown implements Expiry {
   readonly deadlineMs: number;
   /** Monotonic time at which the retention ends. */
   readonly evictAtMs: number;
-  /** Mesh time since which the entry is kept beyond its retention time, if it is. */
-  readonly heldSinceMs: number | undefined;
+  stage: Stage = "retained";
   /** Whether the store's watchers have been told that the entry has expired. */
   isHidden = false;
   readonly #monotonicMs: () => number;
 
-  constructor(
-    entry: Entry,
-    expiry: Expiry,
-    id: number,
-    monotonicMs: () => number,
-    heldSinceMs?: number,
-  ) {
+  constructor(entry: Entry, expiry: Expiry, id: number, monotonicMs: () => number) {
     this.entry = entry;
     this.id = id;
     this.deadlineMs = expiry.deadlineMs;
     this.evictAtMs = monotonicMs() + expiry.retentionMs;
-    this.heldSinceMs = heldSinceMs;
     this.#monotonicMs = monotonicMs;
   }
 
-  /** Mesh time from which reads omit the entry. A held entry has expired whatever the clock shows. */
+  /** Mesh time from which reads omit the entry. After its retention, it has expired on any clock. */
   get hideAtMs(): number {
-    return this.heldSinceMs === undefined ? this.deadlineMs : Number.MIN_SAFE_INTEGER;
+    return this.stage === "retained" ? this.deadlineMs : Number.MIN_SAFE_INTEGER;
   }
 
   get retentionMs(): number {
@@ -90,6 +92,12 @@ export class CountdownQueue {
   /** Returns the first entries whose time is after `nowMs`. */
   notDue(nowMs: number, limit: number): Entry[] {
     return this.#slice(this.countDue(nowMs), limit);
+  }
+
+  /** Yields the entries, starting with the earliest or the latest. */
+  *entries(order: "earliest" | "latest"): Generator<Entry, void> {
+    for (let index = 0; index < this.size; index++)
+      yield* this.#slice(order === "earliest" ? index : this.size - 1 - index, 1);
   }
 
   #slice(rank: number, count: number): Entry[] {

@@ -6,23 +6,38 @@
  * 2. It is *evicted* when its retention time has run out on monotonic clocks. Peers take an evicted
  *    entry for a deleted one, so no wall clock may bring this step forward.
  *
- * Between the two steps, a node that may be missing renewals *holds* the entry: it stays hidden and
- * stored until the node has caught up.
+ * A value that can be renewed is evicted only after a roll call; see roll_call.ts. Until then it is
+ * *held*: hidden, but still stored.
  *
  * @module
  */
 import type { Entry, Expiry } from "../dots/delta.ts";
-import { Countdown, CountdownQueue } from "./countdown.ts";
+import { Countdown, CountdownQueue, type Stage } from "./countdown.ts";
+import { isRenewable } from "./renewals.ts";
+import { HOLD_MS_MAX, type RollCallResult } from "./roll_call.ts";
 import { GRACE_MS } from "./ttl.ts";
 
 /** Evictions happen at multiples of this interval, because each batch costs a disk write. */
 const EVICTION_INTERVAL_MS = 100;
 
-/** Longest time for which an expired value is kept for a renewal that may still arrive. */
-export const HOLD_MS_MAX = 86_400_000;
-
-/** Interval at which the sweeper finds out whether held entries can be evicted. */
+/** Interval at which the sweeper checks whether a roll call could release held entries. */
 const HOLD_POLL_MS = 1000;
+
+/**
+ * The limit on the size of held values is this much, or twice the largest size that the node's
+ * retained values have had. That leaves room for all of its values, and for those of an earlier fault.
+ */
+const HELD_BYTES_MAX_FLOOR = 64 * 1024 * 1024;
+
+/** Memory use of a value with one renewal, besides its key and content. */
+const VALUE_OVERHEAD_BYTES = 1024;
+
+/** The entries that a sweep has to evict or to move to a later stage. */
+export interface DueEntries {
+  readonly evictable: Entry[];
+  readonly pending: Entry[];
+  readonly held: Entry[];
+}
 
 /** Returns whether an entry was written with a TTL. */
 export function hasExpiry({ expiry }: Entry): boolean {
@@ -42,8 +57,12 @@ export class ExpiryIndex {
   readonly #monotonicMs: () => number;
   readonly #visible = new CountdownQueue(hideTimeOf);
   readonly #hidden = new CountdownQueue(hideTimeOf);
-  readonly #retained = new CountdownQueue(({ evictAtMs }) => evictAtMs);
-  readonly #held = new CountdownQueue(({ heldSinceMs }) => heldSinceMs!);
+  readonly #stages: Readonly<Record<Stage, CountdownQueue>> = {
+    retained: new CountdownQueue(evictionTimeOf),
+    pending: new CountdownQueue(evictionTimeOf),
+    held: new CountdownQueue(evictionTimeOf),
+    heldRenewed: new CountdownQueue(evictionTimeOf),
+  };
   /**
    * For each collection prefix, a queue with one countdown per key that will expire. A key can have
    * several concurrent writes (siblings) and exists until all of them have expired, so the queue
@@ -53,10 +72,14 @@ export class ExpiryIndex {
   readonly #lastSiblings = new Map<string, CountdownQueue>();
   #addedCount = 0;
   /**
-   * Only entries that were indexed before the first held one can be held too. A node that stays cut
-   * off therefore holds no more than it stored at that time.
+   * The number of entries that had been indexed when the view of the roll calls last changed. Only
+   * those are held for an absent node, so a node that stays cut off holds no more than it had then.
    */
-  #holdableCount = 0;
+  #holdable = { view: 0, count: 0 };
+  /** Size of the renewable values that are retained, its peak, and the size of those that are held. */
+  #retainedBytes = 0;
+  #retainedBytesPeak = 0;
+  #heldBytes = 0;
 
   constructor(meshMs: () => number, monotonicMs: () => number) {
     this.#meshMs = meshMs;
@@ -70,14 +93,32 @@ export class ExpiryIndex {
 
   /** Number of entries that have not been evicted yet. */
   get size(): number {
-    return this.#retained.size + this.#held.size;
+    return this.#visible.size + this.#hidden.size;
+  }
+
+  /** Number of values that are stored beyond their retention time. */
+  get heldCount(): number {
+    return this.size - this.#stages.retained.size;
+  }
+
+  /** Estimated memory use of those values. */
+  get heldBytes(): number {
+    return this.#heldBytes;
+  }
+
+  get heldBytesMax(): number {
+    return Math.max(HELD_BYTES_MAX_FLOOR, 2 * this.#retainedBytesPeak);
+  }
+
+  get hasRenewableValues(): boolean {
+    return this.#retainedBytes + this.#heldBytes > 0;
   }
 
   /** Time until the next deadline or eviction, or infinity if the index is empty. */
   get nextDelayMs(): number {
-    const intervals = Math.ceil(this.#retained.nextMs / EVICTION_INTERVAL_MS);
+    const intervals = Math.ceil(this.#stages.retained.nextMs / EVICTION_INTERVAL_MS);
     const evictionDelayMs = intervals * EVICTION_INTERVAL_MS - this.#monotonicMs();
-    const holdDelayMs = this.#held.size > 0 ? HOLD_POLL_MS : Infinity;
+    const holdDelayMs = this.heldCount > 0 ? HOLD_POLL_MS : Infinity;
     return Math.min(this.#visible.nextMs - this.#meshMs(), evictionDelayMs, holdDelayMs);
   }
 
@@ -117,25 +158,72 @@ export class ExpiryIndex {
     return entries.map(({ key }) => key);
   }
 
-  /** Returns entries whose retention time has run out, except those that are still to be held. */
-  evictable(limit: number, isHolding: boolean): Entry[] {
-    if (this.#held.size === 0) this.#holdableCount = this.#addedCount;
-    const released = this.#held.due(isHolding ? this.#meshMs() - HOLD_MS_MAX : Infinity, limit);
+  /**
+   * Returns whether another roll call could release any value.
+   *
+   * @param canComplete Returns whether no node is absent.
+   */
+  needsRollCall({ startedAtMs }: RollCallResult, canComplete: () => boolean): boolean {
+    const { pending, held, heldRenewed } = this.#stages;
+    if (pending.countDue(startedAtMs) < pending.size) return true;
+    const heldSinceMs = Math.min(held.nextMs, heldRenewed.nextMs);
+    if (heldSinceMs === Infinity) return false;
+    return heldSinceMs + HOLD_MS_MAX <= this.#monotonicMs() || canComplete();
+  }
+
+  /** Decides about up to `limit` entries of each stage whose retention time has run out. */
+  due(limit: number, { startedAtMs, isComplete, view }: RollCallResult): DueEntries {
+    if (view !== this.#holdable.view) this.#holdable = { view, count: this.#addedCount };
+    const { retained, pending, held, heldRenewed } = this.#stages;
+    const releasedUpToMs = isComplete ? startedAtMs : startedAtMs - HOLD_MS_MAX;
+    const evictable = [held, heldRenewed].flatMap((queue) => queue.due(releasedUpToMs, limit));
+    const due: DueEntries = { evictable, pending: [], held: [] };
     const intervals = Math.floor(this.#monotonicMs() / EVICTION_INTERVAL_MS);
-    return released.concat(this.#retained.due(intervals * EVICTION_INTERVAL_MS, limit));
+    for (const entry of retained.due(intervals * EVICTION_INTERVAL_MS, limit))
+      (isRenewable(entry) ? due.pending : evictable).push(entry);
+    for (const entry of pending.due(startedAtMs, limit)) {
+      const isHeld = !isComplete && countdownOf(entry)!.id < this.#holdable.count;
+      (isHeld ? due.held : evictable).push(entry);
+    }
+    return due;
   }
 
   /**
-   * Holds an {@linkcode evictable} entry if possible, and returns whether it did.
+   * Returns up to `limit` held values that must be evicted to meet {@linkcode heldBytesMax}, starting
+   * with those that are least likely to have been renewed.
+   */
+  excess(limit: number): Entry[] {
+    const { pending, held, heldRenewed } = this.#stages;
+    const excess: Entry[] = [];
+    let excessBytes = this.#heldBytes - this.heldBytesMax;
+    // Earlier values were held for nodes that are probably gone for good. Pending values pile up
+    // while this node cannot merge, and the later ones were then written here in the meantime.
+    const queues = [
+      held.entries("earliest"),
+      heldRenewed.entries("earliest"),
+      pending.entries("latest"),
+    ];
+    for (const entry of queues.values().flatMap((entries) => entries)) {
+      if (excessBytes <= 0 || excess.length >= limit) break;
+      excess.push(entry);
+      excessBytes -= renewableBytesOf(entry);
+    }
+    return excess;
+  }
+
+  /**
+   * Moves an entry that is {@linkcode due} to a later stage.
    *
    * @param siblings The siblings of the entry's key in the last call to {@linkcode update}.
    */
-  hold(prefix: string, siblings: readonly Entry[], entry: Entry): boolean {
+  hold(prefix: string, siblings: readonly Entry[], entry: Entry, stage: Stage): void {
     const countdown = countdownOf(entry)!;
-    if (countdown.heldSinceMs !== undefined || countdown.id >= this.#holdableCount) return false;
-    const heldSinceMs = Math.min(countdown.deadlineMs, this.#meshMs());
-    this.#replace(prefix, siblings, countdown, countdown, heldSinceMs);
-    return true;
+    // The stage changes the time by which the queues are ordered.
+    this.#replaceLastSibling(prefix, lastToExpire(siblings), undefined);
+    this.#remove(countdown);
+    countdown.stage = stage;
+    this.#insert(countdown);
+    this.#replaceLastSibling(prefix, undefined, lastToExpire(siblings));
   }
 
   /**
@@ -165,22 +253,24 @@ export class ExpiryIndex {
 
   #add(entry: Entry, nowMs: number): void {
     if (entry.expiry === undefined) return;
-    const countdown = new Countdown(entry, entry.expiry, this.#addedCount++, this.#monotonicMs);
-    countdown.isHidden = countdown.deadlineMs <= nowMs;
+    const countdown = this.#createCountdown(entry, entry.expiry, this.#addedCount++);
+    countdown.isHidden = countdown.hideAtMs <= nowMs;
     entry.expiry = countdown;
     this.#insert(countdown);
   }
 
+  #createCountdown(entry: Entry, expiry: Expiry, id: number): Countdown {
+    const countdown = new Countdown(entry, expiry, id, this.#monotonicMs);
+    // A value that a peer or an earlier process was already holding must not raise the peak.
+    // Otherwise each restart would raise the limit on held values.
+    if (expiry.retentionMs <= 0 && isRenewable(entry)) countdown.stage = "pending";
+    return countdown;
+  }
+
   /** Replaces a countdown, because the times by which the queues are ordered must not change. */
-  #replace(
-    prefix: string,
-    siblings: readonly Entry[],
-    old: Countdown,
-    expiry: Expiry,
-    heldSinceMs?: number,
-  ): void {
+  #replace(prefix: string, siblings: readonly Entry[], old: Countdown, expiry: Expiry): void {
     const last = lastToExpire(siblings);
-    const countdown = new Countdown(old.entry, expiry, old.id, this.#monotonicMs, heldSinceMs);
+    const countdown = this.#createCountdown(old.entry, expiry, old.id);
     countdown.isHidden = old.isHidden;
     old.entry.expiry = countdown;
     this.#remove(old);
@@ -190,12 +280,20 @@ export class ExpiryIndex {
 
   #insert(countdown: Countdown): void {
     this.#queueOf(countdown).add(countdown);
-    this.#evictionQueueOf(countdown).add(countdown);
+    this.#stages[countdown.stage].add(countdown);
+    this.#addBytes(countdown, renewableBytesOf(countdown.entry));
   }
 
   #remove(countdown: Countdown): void {
     this.#queueOf(countdown).delete(countdown);
-    this.#evictionQueueOf(countdown).delete(countdown);
+    this.#stages[countdown.stage].delete(countdown);
+    this.#addBytes(countdown, -renewableBytesOf(countdown.entry));
+  }
+
+  #addBytes({ stage }: Countdown, sizeBytes: number): void {
+    if (stage === "retained") this.#retainedBytes += sizeBytes;
+    else this.#heldBytes += sizeBytes;
+    this.#retainedBytesPeak = Math.max(this.#retainedBytesPeak, this.#retainedBytes);
   }
 
   #setHidden(countdown: Countdown, isHidden: boolean): void {
@@ -207,10 +305,6 @@ export class ExpiryIndex {
 
   #queueOf({ isHidden }: Countdown): CountdownQueue {
     return isHidden ? this.#hidden : this.#visible;
-  }
-
-  #evictionQueueOf({ heldSinceMs }: Countdown): CountdownQueue {
-    return heldSinceMs === undefined ? this.#retained : this.#held;
   }
 
   #replaceLastSibling(prefix: string, before?: Countdown, after?: Countdown): void {
@@ -229,6 +323,15 @@ function countdownOf({ expiry }: Entry): Countdown | undefined {
 
 function hideTimeOf({ hideAtMs }: Countdown): number {
   return hideAtMs;
+}
+
+function evictionTimeOf({ evictAtMs }: Countdown): number {
+  return evictAtMs;
+}
+
+/** Returns the estimated memory use of a renewable value, or 0 for any other entry. */
+function renewableBytesOf(entry: Entry): number {
+  return isRenewable(entry) ? VALUE_OVERHEAD_BYTES + entry.key.length + entry.value.length : 0;
 }
 
 function hideTimeOfEntry(entry: Entry): number {

@@ -6,7 +6,8 @@
  */
 import type { Entry } from "../dots/delta.ts";
 import type { Cancel, Environment } from "../../lib/environment.ts";
-import type { ExpiryIndex } from "./expiry_index.ts";
+import type { DueEntries, ExpiryIndex } from "./expiry_index.ts";
+import type { RollCall } from "./roll_call.ts";
 
 /**
  * Number of entries that one sweep hides, and also the number that it evicts. Such a sweep takes
@@ -27,16 +28,17 @@ const FIRST_CHECKPOINT_MS = 100;
 const CHECKPOINT_GROWTH = 1.25;
 
 export interface ExpirySweeperEffects {
-  /** Returns whether entries that may have been renewed elsewhere are held instead of evicted. */
-  isHolding(): boolean;
   /** Evicts or holds entries, and updates the index for them and for `outdatedKeys`. */
-  expire(outdatedKeys: readonly string[], evictable: readonly Entry[], isHolding: boolean): void;
+  expire(outdatedKeys: readonly string[], due: DueEntries): void;
+  /** Evicts values although they may have been renewed, because too many are held. */
+  evictExcess(entries: Entry[]): void;
   /** Called at growing intervals to persist the elapsed time. */
   checkpoint(): void;
 }
 
 export class ExpirySweeper {
   readonly #index: ExpiryIndex;
+  readonly #rollCall: RollCall;
   readonly #environment: Environment;
   readonly #effects: ExpirySweeperEffects;
   readonly #startedAtMs: number;
@@ -48,8 +50,14 @@ export class ExpirySweeper {
    */
   #addedCountAtBacklog: number | undefined;
 
-  constructor(index: ExpiryIndex, environment: Environment, effects: ExpirySweeperEffects) {
+  constructor(
+    index: ExpiryIndex,
+    rollCall: RollCall,
+    environment: Environment,
+    effects: ExpirySweeperEffects,
+  ) {
     this.#index = index;
+    this.#rollCall = rollCall;
     this.#environment = environment;
     this.#effects = effects;
     this.#startedAtMs = environment.nowMs();
@@ -62,6 +70,11 @@ export class ExpirySweeper {
     const checkpointDelayMs =
       this.#startedAtMs + this.#checkpointUptimeMs - this.#environment.nowMs();
     this.#sweepWithin(Math.max(1, Math.min(delayMs, checkpointDelayMs, DELAY_MS_MAX)));
+  }
+
+  /** Sweeps in the next turn of the event loop. Call it when a roll call has ended. */
+  sweepSoon(): void {
+    this.#sweepWithin(0);
   }
 
   #sweepWithin(delayMs: number): void {
@@ -80,13 +93,23 @@ export class ExpirySweeper {
     // size, sweeps would never catch up with a caller that writes more than one batch per turn of
     // the event loop.
     const limit = BATCH_SIZE + addedCount - (this.#addedCountAtBacklog ?? addedCount);
-    const isHolding = this.#effects.isHolding();
-    const keys = this.#index.outdatedKeys(limit);
-    const evictable = this.#index.evictable(limit, isHolding);
-    const hasBacklog = Math.max(keys.length, evictable.length) >= limit;
+    const index = this.#index;
+    const rollCall = this.#rollCall;
+    if (index.hasRenewableValues) rollCall.enlistIfStaying();
+    const keys = index.outdatedKeys(limit);
+    const due = index.due(limit, rollCall.result);
     this.#checkpointIfDue();
-    this.#effects.expire(keys, evictable, isHolding);
-    this.#addedCountAtBacklog = hasBacklog ? this.#index.addedCount : undefined;
+    this.#effects.expire(keys, due);
+    const lists = [keys, due.evictable, due.pending, due.held];
+    let hasBacklog = lists.some(({ length }) => length >= limit);
+    // Values that the latest roll call is about to release need no other measure.
+    if (due.evictable.length < limit) {
+      const excess = index.excess(limit);
+      if (excess.length > 0) this.#effects.evictExcess(excess);
+      hasBacklog ||= excess.length >= limit;
+      if (index.needsRollCall(rollCall.result, () => rollCall.canComplete)) rollCall.start();
+    }
+    this.#addedCountAtBacklog = hasBacklog ? index.addedCount : undefined;
     if (hasBacklog) this.#sweepWithin(0);
     else this.schedule();
   }

@@ -13,6 +13,7 @@ import type { MeshMetrics } from "./metrics.ts";
 import { groupVersions } from "./node_sample.ts";
 import type { MeshReplica } from "../replication/mesh_replica.ts";
 import { encodeReport } from "./report.ts";
+import { ROSTER_PREFIX } from "../expiry/roll_call.ts";
 import { labelOf } from "../base/values.ts";
 
 /** A subscription expires unless it is renewed within this time. */
@@ -101,8 +102,10 @@ export class Observers {
   }
 
   /** Records that the node `origin`, which may be this one, has changed some keys. */
-  changed(changes: readonly { readonly key: string }[], origin: string): void {
+  changed(stored: readonly { readonly key: string }[], origin: string): void {
     if (this.#expiresAtMs.size === 0) return;
+    const changes = stored.filter(({ key }) => !key.startsWith(ROSTER_PREFIX));
+    if (changes.length === 0) return;
     const peer = origin === this.#observed.self.id ? undefined : (origin as NodeId);
     const kind = peer === undefined ? "wrote" : "merged";
     const reported = changes.slice(0, REPORTED_KEYS_MAX);

@@ -11,7 +11,7 @@ import type { MemberStatus } from "../membership/member.ts";
 import type { MemberEventKind } from "../membership/membership.ts";
 import type { Backlog } from "../replication/backpressure.ts";
 import type { JoinState } from "../replication/join_state.ts";
-import type { StorageStatus } from "../replication/mesh_replica.ts";
+import type { StorageStatus } from "../collections/mesh_store.ts";
 
 /** Another member of the mesh, as seen by this node. */
 export interface MeshPeer {

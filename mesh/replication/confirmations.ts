@@ -9,7 +9,7 @@ import type { VersionVector } from "../../lib/version_vector.ts";
 import type { Cancel, Environment } from "../../lib/environment.ts";
 import { RequestIds } from "./request_ids.ts";
 
-/** Interval at which an unanswered request is sent again. */
+/** Default interval at which an unanswered request is sent again. */
 const RETRY_MS = 250;
 
 /** Sends a request. If any peer may reply, a retry should go to different ones. */
@@ -32,6 +32,7 @@ export interface ReplicatedResult {
 export class Confirmations {
   readonly #environment: Environment;
   readonly #send: SendRequest;
+  readonly #retryMs: number;
   readonly #requestIds: RequestIds;
   /** Callbacks by ascending request ID. Each request's target includes all earlier targets. */
   readonly #waiting = new Map<number, () => void>();
@@ -43,7 +44,8 @@ export class Confirmations {
   #retried: Request | undefined;
   #isRetryScheduled = false;
 
-  constructor(environment: Environment, send: SendRequest) {
+  constructor(environment: Environment, send: SendRequest, retryMs = RETRY_MS) {
+    this.#retryMs = retryMs;
     this.#environment = environment;
     this.#send = send;
     this.#requestIds = new RequestIds(environment.random);
@@ -71,7 +73,7 @@ export class Confirmations {
   #scheduleRetry(): void {
     if (this.#isRetryScheduled) return;
     this.#isRetryScheduled = true;
-    this.#environment.after(RETRY_MS, () => {
+    this.#environment.after(this.#retryMs, () => {
       this.#isRetryScheduled = false;
       const [oldestId] = this.#waiting.keys();
       if (oldestId === undefined) return;
@@ -86,6 +88,7 @@ export class Confirmations {
 export class PeerConfirmations {
   readonly #environment: Environment;
   readonly #send: (peer: string, ...request: Parameters<SendRequest>) => void;
+  readonly #retryMs: number;
   readonly #byPeer = new Map<string, Confirmations>();
   /** For each wait in progress, a function that makes it stop waiting for one peer. */
   readonly #waits = new Set<(peer: string) => void>();
@@ -93,7 +96,9 @@ export class PeerConfirmations {
   constructor(
     environment: Environment,
     send: (peer: string, ...request: Parameters<SendRequest>) => void,
+    retryMs = RETRY_MS,
   ) {
+    this.#retryMs = retryMs;
     this.#environment = environment;
     this.#send = send;
   }
@@ -144,7 +149,11 @@ export class PeerConfirmations {
   #confirmationsOf(peer: string): Confirmations {
     const confirmations =
       this.#byPeer.get(peer) ??
-      new Confirmations(this.#environment, (...request) => this.#send(peer, ...request));
+      new Confirmations(
+        this.#environment,
+        (...request) => this.#send(peer, ...request),
+        this.#retryMs,
+      );
     this.#byPeer.set(peer, confirmations);
     return confirmations;
   }

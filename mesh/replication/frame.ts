@@ -51,6 +51,16 @@ export type Header =
    * carries them as the dependencies of an empty delta.
    */
   | { readonly kind: "heads" | "headsReply" }
+  /**
+   * Like `heads`, but the reply is matched to its request, and has only the durable heads. If the
+   * recipient is neither `caller` nor `callee`, it relays the message across their broken link.
+   */
+  | {
+      readonly kind: "rollCall" | "rollCallReply";
+      readonly requestId: number;
+      readonly caller: string;
+      readonly callee: string;
+    }
   /** Reports the digest of the sender's context. The recipient replies if its own differs. */
   | { readonly kind: "digest" | "digestReply"; readonly digest: number };
 
@@ -70,6 +80,8 @@ const HEADER_KINDS = [
   "headsReply",
   "wait",
   "waitReply",
+  "rollCall",
+  "rollCallReply",
 ] as const;
 
 /** An `offer` announces a large message. The recipient requests each page with a `fetch`. */
@@ -123,6 +135,7 @@ function writeHeader(writer: ByteWriter, header: Header): void {
   else if ("digest" in header) writer.number(header.digest);
   else if ("offset" in header) writer.number(header.offset);
   else if ("requestId" in header) writer.number(header.requestId);
+  if ("caller" in header) writer.text(header.caller).text(header.callee);
   if (header.kind !== "pullReply") return;
   const { phase, hasData, roster } = header.status;
   writer.number(JOIN_PHASES.indexOf(phase)).number(Number(hasData)).fixed(roster);
@@ -138,6 +151,11 @@ function readHeader(reader: ByteReader): Header | undefined {
   if (kind === "checkpoint" || kind === "checkpointReply") return { kind, offset: reader.number() };
   if (kind === "heads" || kind === "headsReply") return { kind };
   const requestId = reader.number();
+  if (kind === "rollCall" || kind === "rollCallReply") {
+    const caller = reader.text();
+    const callee = reader.text();
+    return isNodeId(caller) && isNodeId(callee) ? { kind, requestId, caller, callee } : undefined;
+  }
   if (kind !== "pullReply") return kind && { kind, requestId };
   const phase = JOIN_PHASES[reader.number()];
   const hasData = reader.number() === 1;

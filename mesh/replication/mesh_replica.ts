@@ -15,19 +15,6 @@ import type { VersionVector } from "../../lib/version_vector.ts";
 /** The writer of ephemeral entries is this prefix followed by the owner's generation name. */
 const EPHEMERAL_PREFIX = "~";
 
-/** The size of a node's replica. */
-export interface StorageStatus {
-  /**
-   * Number of values in all collections, including concurrent writes, counter contributions,
-   * renewals and expired values that have not been evicted yet.
-   */
-  readonly entries: number;
-  /** Number of records of recent removals. They are dropped after a minute without changes. */
-  readonly tombstones: number;
-  /** Number of process starts, on any node, that have made a durable write. */
-  readonly generations: number;
-}
-
 export interface MeshReplicaOptions {
   /** ID of this node. */
   readonly id: string;
@@ -112,12 +99,8 @@ export class MeshReplica {
     return this.durable.uncommittedBytes + this.#localEphemeral.uncommittedBytes;
   }
 
-  get status(): StorageStatus {
-    return {
-      entries: this.size,
-      tombstones: this.#stores.reduce((sum, { tombstones }) => sum + tombstones.count, 0),
-      generations: this.durable.context.versions.size,
-    };
+  get tombstoneCount(): number {
+    return this.#stores.reduce((sum, { tombstones }) => sum + tombstones.count, 0);
   }
 
   /** Writes a value that replaces the key's durable entries and this node's ephemeral entry. */

@@ -13,6 +13,7 @@ import { omitKept, PartialDelta } from "../dots/partial_delta.ts";
 import type { VersionVector } from "../../lib/version_vector.ts";
 import type { Cancel, Environment } from "../../lib/environment.ts";
 import type { Journal } from "../../lib/storage/journal_contract.ts";
+import { isLive } from "../membership/member.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { Origin } from "../../lib/ids.ts";
 import type { Seeds } from "../discovery/seeds.ts";
@@ -48,6 +49,9 @@ const CONFIRMING_MAX = 1024;
 /** Number of peers asked to confirm a flush. The first reply is enough. */
 const CONFIRM_FANOUT = 2;
 
+/** Interval at which an unanswered roll call is repeated. No client waits for it, so it can be long. */
+const ROLL_CALL_RETRY_MS = 1000;
+
 const CLEANUP_INTERVAL_MS = 2000;
 
 /** Tombstones are dropped after this long without a change, when live peers no longer need them. */
@@ -55,6 +59,8 @@ const TOMBSTONE_IDLE_MS = 60_000;
 
 /** The entries of an interrupted pull are dropped if no peer supplies the rest for this long. */
 const PARTIAL_IDLE_MS = 3_600_000;
+
+type RollCallHeader = Extract<Header, { readonly caller: string }>;
 
 export interface ReplicatorOptions {
   readonly environment: Environment;
@@ -91,6 +97,7 @@ export class Replicator {
   readonly #scheduler: SyncScheduler;
   readonly #confirmations: Confirmations;
   readonly #peerConfirmations: PeerConfirmations;
+  readonly #rollCalls: PeerConfirmations;
   readonly #broadcaster: Broadcaster;
   readonly #backpressure: Backpressure;
   readonly #barrier: Barrier;
@@ -149,6 +156,7 @@ export class Replicator {
         this.#sendContext([peer], { kind: "wait", requestId }, target);
       },
     );
+    this.#rollCalls = this.#createRollCalls();
     this.#broadcaster = this.#createBroadcaster();
     this.#backpressure = new Backpressure(environment);
     this.#commitTimer = new CommitTimer(
@@ -162,11 +170,6 @@ export class Replicator {
 
   get backlog(): Backlog {
     return { peerBytes: this.#broadcaster.backlogBytes, diskBytes: this.#diskBytes };
-  }
-
-  /** Whether this node is joining, or is downloading or merging a large delta. */
-  get isSyncing(): boolean {
-    return !this.initialSync.hasJoined || this.#channel.isDownloading || this.#replica.isMerging;
   }
 
   /** Whether this node has committed and received no changes. */
@@ -214,6 +217,11 @@ export class Replicator {
     );
   }
 
+  /** Waits until this node has merged all durable changes that some live peers have seen so far. */
+  catchUp(peers: readonly string[], onEnd: (answered: readonly string[]) => void): Cancel {
+    return this.#rollCalls.request(peers, new Map(), ({ confirmed }) => onEnd(confirmed));
+  }
+
   /**
    * Calls `onWritable` once the current backlog, including uncommitted changes, has fallen to the
    * high-water mark. The call always happens in a later turn of the event loop.
@@ -245,7 +253,9 @@ export class Replicator {
   onMemberChange(id: string, hasJustJoined: boolean): void {
     this.#partners.invalidate();
     if (!hasJustJoined) {
-      if (this.#options.membership.memberOf(id)?.status === "left") this.#channel.interrupt(id);
+      const member = this.#options.membership.memberOf(id)!;
+      if (!isLive(member)) this.#rollCalls.remove(id);
+      if (member.status === "left") this.#channel.interrupt(id);
       this.#replica.dropOrphanedEntries();
       this.onLinkLost(id);
     }
@@ -308,6 +318,23 @@ export class Replicator {
     });
   }
 
+  #createRollCalls(): PeerConfirmations {
+    const { environment, membership } = this.#options;
+    const send = (callee: string, requestId: number, _: unknown, isRetry: boolean): void => {
+      if (isRetry) membership.reachability.checkIfStale(callee);
+      const peers = membership.isReachable(callee)
+        ? [callee]
+        : this.#partners.sample(1, environment.random);
+      this.#channel.send(peers, {
+        kind: "rollCall",
+        requestId,
+        caller: membership.self.id,
+        callee,
+      });
+    };
+    return new PeerConfirmations(environment, send, ROLL_CALL_RETRY_MS);
+  }
+
   #createBroadcaster(): Broadcaster {
     return new Broadcaster(this.#options.environment, this.#partners, {
       push: (peers, root, pages) => this.#channel.send(peers, { kind: "push", root }, pages),
@@ -365,6 +392,11 @@ export class Replicator {
         // The reply depends on the peer's heads. If this node has not seen them, the message stays
         // in the queue, and gap repair pulls the missing changes. It needs no other handling.
         return this.#enqueue(message, delta, () => {});
+      case "rollCall":
+        return this.#onRollCall(from, header);
+      case "rollCallReply":
+        // A relay also merges the changes first, so that the caller can pull them from it.
+        return this.#enqueue(message, delta, () => this.#onRollCallReply(message, header));
       case "digest":
       case "digestReply":
         if (header.digest === this.#replica.digest) return;
@@ -476,6 +508,21 @@ export class Replicator {
     // The requester retries, so it is enough not to reply.
     if (this.#replica.hasApplied(delta))
       this.#channel.send([from], { kind: "waitReply", requestId });
+  }
+
+  #onRollCall(from: string, header: RollCallHeader): void {
+    if (header.callee !== this.#options.membership.self.id) {
+      if (from === header.caller) this.#channel.send([header.callee], header);
+      return;
+    }
+    this.commit();
+    this.#sendContext([from], { ...header, kind: "rollCallReply" }, this.#replica.durable.heads);
+  }
+
+  #onRollCallReply({ from, pages }: ReplicationMessage, header: RollCallHeader): void {
+    const { caller, callee, requestId } = header;
+    if (caller === this.#options.membership.self.id) this.#rollCalls.onReply(callee, requestId);
+    else if (from === callee) this.#channel.send([caller], header, pages);
   }
 
   *#merge(origin: string, delta: Delta, pages?: readonly Page[]): Generator<void, void> {

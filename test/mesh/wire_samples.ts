@@ -63,6 +63,8 @@ const HEADERS: { readonly [K in Header["kind"]]: Header & { readonly kind: K } }
   barrierReply: { kind: "barrierReply", requestId: 303 },
   heads: { kind: "heads" },
   headsReply: { kind: "headsReply" },
+  rollCall: { kind: "rollCall", requestId: 303, caller: "a", callee: "b" },
+  rollCallReply: { kind: "rollCallReply", requestId: 303, caller: "a", callee: "b" },
   digest: { kind: "digest", digest: 305 },
   digestReply: { kind: "digestReply", digest: 305 },
 };
@@ -340,6 +342,7 @@ async function collectionSamples(sim: MeshSimulation): Promise<Samples> {
   const mesh = await Mesh.open({ transport, platform: withFixedInputs(sim, "a", 1) });
   mesh.set("json", { list: [1.5, null, true, "é"], big: 2n ** 64n });
   mesh.set("bytes", BODY);
+  mesh.set("expiring", 1, { ttlMs: 1000 });
   mesh.set("ephemeral", 1, { ephemeral: true });
   mesh.map("max", { merge: "max" }).add("key", 2);
   mesh.map("sum", { merge: "sum" }).add("key", 3);
@@ -348,7 +351,7 @@ async function collectionSamples(sim: MeshSimulation): Promise<Samples> {
   mesh.counter("counter").add(5);
   mesh.valueSet("set").add({ b: 6, a: 7 });
   mesh.log("log").append(8);
-  await mesh.close();
+  await sim.sleep(10);
   const entries = decoder.delta.flatMap((section) => section.entries);
   return Object.fromEntries(
     entries.map(({ key, value }) => [

@@ -134,7 +134,7 @@ function check({ processes, lapsed }: Cluster): void {
   }
   for (const node of nodes) {
     node.advance(3 * TICK_MS);
-    assert.strictEqual(node.replica.size, 0, "entries remain after every TTL has elapsed");
+    assert.strictEqual(node.store.status.entries, 0, "entries remain after every TTL has elapsed");
   }
 }
 
@@ -315,7 +315,11 @@ class Node {
       {
         nowMs,
         ttlStartMs: nowMs,
-        mayMissRenewals: () => false,
+        peers: () => [],
+        hasJoined: () => true,
+        catchUp: (ids, onEnd) => onEnd(ids),
+        onEnlist: ignore,
+        onExcessEvicted: ignore,
         onEvict: ignore,
         checkpoint: ignore,
         onWrite: ignore,

@@ -1,0 +1,169 @@
+/**
+ * Asks the other nodes for their renewals before this node evicts a value. Peers take an evicted
+ * value for a deleted one, so a node that had missed a renewal would erase the key everywhere.
+ *
+ * In a *roll call*, this node fetches and merges the changes of every live member. One roll call
+ * covers all values that were due when it began. It is *complete* if no node is absent that might
+ * have renewed one of them.
+ *
+ * The member list cannot tell who is absent, because a new process never learns of dead members.
+ * Every node that stores renewable values therefore writes an entry to the *roster*, which is
+ * replicated and persisted together with those values.
+ *
+ * @module
+ */
+import { SEPARATOR } from "../base/values.ts";
+import { isLive, type Member } from "../membership/member.ts";
+
+/** The key of a roster entry is this prefix, followed by the node's ID. */
+export const ROSTER_PREFIX = `p${SEPARATOR}`;
+
+/** Longest time for which a value is kept for a renewal by an absent node. */
+export const HOLD_MS_MAX = 86_400_000;
+
+/** Interval at which a node writes its roster entry again. */
+const REFRESH_MS = 3_600_000;
+
+/** Time to live of a roster entry. A node stays on the roster for a day after its last refresh was due. */
+export const ROSTER_TTL_MS = HOLD_MS_MAX + REFRESH_MS;
+
+/**
+ * Uptime from which a node that has only received values writes a roster entry. Each process that
+ * writes leaves a permanent record, which a command that only reads one key should not do.
+ */
+const ENLIST_UPTIME_MS = 1000;
+
+/** The interval between roll calls grows with the mesh, so that a node's traffic does not. */
+const INTERVAL_MS_MIN = 1000;
+const INTERVAL_MS_PER_PEER = 100;
+
+/** The result of the latest roll call. */
+export interface RollCallResult {
+  /** Monotonic time at which it began. It says nothing about values that became due later. */
+  readonly startedAtMs: number;
+  /** IDs of the nodes that may have renewals and did not answer. */
+  readonly absentIds: readonly string[];
+  readonly isComplete: boolean;
+  /**
+   * A number that increases whenever a node may have carried values to or from an absent one. An
+   * absent node cannot have a value that this node stored later.
+   */
+  readonly view: number;
+}
+
+/** The mesh, as far as a roll call depends on it. */
+export interface RollCallPeers {
+  /** Returns the other known members, including those that have failed or left. */
+  peers(): readonly Pick<Member, "id" | "status">[];
+  /** Returns whether this node has joined. Until then, it may know neither the members nor the roster. */
+  hasJoined(): boolean;
+  /** Calls `onEnd` once the changes of each peer have been merged, or the peer has failed or left. */
+  catchUp(ids: readonly string[], onEnd: (answeredIds: readonly string[]) => void): void;
+}
+
+export interface RollCallEffects extends RollCallPeers {
+  /** Returns monotonic time. */
+  nowMs(): number;
+  /** Returns the IDs on the roster, including entries that are past their deadline but still stored. */
+  roster(): Iterable<string>;
+  isOnRoster(id: string): boolean;
+  /** Writes this node's roster entry. */
+  enlist(): void;
+  /** Called when a roll call has ended. */
+  onResult(): void;
+}
+
+export class RollCall {
+  readonly #id: string;
+  readonly #effects: RollCallEffects;
+  readonly #startedAtMs: number;
+  #result: RollCallResult = { startedAtMs: -Infinity, absentIds: [], isComplete: false, view: 0 };
+  #isRunning = false;
+  #enlistedAtMs = -Infinity;
+  #memberChangeCount = 0;
+  /** The value of `#memberChangeCount` when the previous roll call began. */
+  #previousChangeCount = -1;
+
+  /** @param id ID of this node. */
+  constructor(id: string, effects: RollCallEffects) {
+    this.#id = id;
+    this.#effects = effects;
+    this.#startedAtMs = effects.nowMs();
+  }
+
+  get result(): RollCallResult {
+    return this.#result;
+  }
+
+  /** Whether a roll call that began now could be complete. */
+  get canComplete(): boolean {
+    return this.#effects.hasJoined() && this.#absentIds(this.#liveIds).length === 0;
+  }
+
+  /** Call it whenever a member joins, leaves, fails or returns. */
+  onMemberChange(): void {
+    this.#memberChangeCount += 1;
+  }
+
+  /** Puts this node on the roster, or keeps it there. Call it before writing or renewing a value. */
+  enlist(): void {
+    const nowMs = this.#effects.nowMs();
+    // A node that was started from a copy of this node's directory may have removed the entry.
+    if (nowMs < this.#enlistedAtMs + REFRESH_MS && this.#effects.isOnRoster(this.#id)) return;
+    this.#enlistedAtMs = nowMs;
+    this.#effects.enlist();
+  }
+
+  /** Like {@linkcode enlist}, for values of other nodes. Call it regularly while any are stored. */
+  enlistIfStaying(): void {
+    const uptimeMs = this.#effects.nowMs() - this.#startedAtMs;
+    if (uptimeMs >= ENLIST_UPTIME_MS && this.#effects.hasJoined()) this.enlist();
+  }
+
+  /** Starts a roll call, unless one is running or has just run. */
+  start(): void {
+    if (this.#isRunning) return;
+    const startedAtMs = this.#effects.nowMs();
+    const ids = this.#liveIds;
+    const intervalMs =
+      ids.length > 0 ? Math.max(INTERVAL_MS_MIN, ids.length * INTERVAL_MS_PER_PEER) : 0;
+    if (startedAtMs <= this.#result.startedAtMs + intervalMs) return;
+    const changeCount = this.#memberChangeCount;
+    this.#isRunning = true;
+    this.#effects.catchUp(ids, (answeredIds) => {
+      this.#isRunning = false;
+      this.#end(startedAtMs, changeCount, answeredIds);
+      this.#effects.onResult();
+    });
+  }
+
+  get #liveIds(): string[] {
+    return this.#effects
+      .peers()
+      .filter(isLive)
+      .map(({ id }) => id);
+  }
+
+  #end(startedAtMs: number, changeCount: number, answeredIds: readonly string[]): void {
+    // Read the roster only now, because the merged changes may have added to it.
+    const absentIds = this.#absentIds(answeredIds);
+    // A member that left or restarted meanwhile may have passed a renewal to one that had answered.
+    const wasStable = changeCount === this.#memberChangeCount;
+    const isComplete = wasStable && absentIds.length === 0 && this.#effects.hasJoined();
+    // The values of a new member have certainly arrived only in the roll call after its arrival.
+    const hasViewChanged =
+      this.#previousChangeCount !== this.#memberChangeCount ||
+      absentIds.length > this.#result.absentIds.length;
+    this.#previousChangeCount = changeCount;
+    const view = this.#result.view + Number(hasViewChanged);
+    this.#result = { startedAtMs, absentIds, isComplete, view };
+  }
+
+  /** The member list covers the nodes whose roster entries have not arrived yet. */
+  #absentIds(presentIds: readonly string[]): string[] {
+    const absent = new Set(this.#effects.roster());
+    for (const { id, status } of this.#effects.peers()) if (status !== "left") absent.add(id);
+    for (const id of [this.#id, ...presentIds]) absent.delete(id);
+    return [...absent];
+  }
+}
