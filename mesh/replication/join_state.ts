@@ -183,7 +183,7 @@ export function joinStateOf(facts: JoinFacts): JoinState {
 
 /** Returns the reason why this node's own seeds or settings rule out a cold start, if they do. */
 export function ownObstacleOf(facts: JoinFacts): JoinState | undefined {
-  const { bootstrapExpect, members, livePeers, seeds } = facts;
+  const { bootstrapExpect, members, livePeers, progress, seeds } = facts;
   if (hasJoinedPeer(facts)) return undefined;
   const liveCount = livePeers.length + 1;
   if (bootstrapExpect !== undefined) {
@@ -193,8 +193,9 @@ export function ownObstacleOf(facts: JoinFacts): JoinState | undefined {
       `not starting a new mesh with ${liveCount} of ${bootstrapExpect} nodes; start the others, or lower \`bootstrapExpect\``,
     );
   }
-  // A seed behind a broken link has answered too, if other nodes report it as a live member.
-  const known = new Set(members.filter(isLive).map(({ id, address }) => address || id));
+  // A seed also counts if it is a live member behind a broken link, or stopped after it had replied.
+  const answered = members.filter((each) => isLive(each) || progress.get(each.id)?.syncedPhase);
+  const known = new Set(answered.map(({ id, address }) => address || id));
   const silent = seeds.unanswered.filter((address) => !known.has(address));
   if (silent.length === 0) return undefined;
   return waiting(

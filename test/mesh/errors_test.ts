@@ -37,7 +37,7 @@ async function captureError(action: () => unknown): Promise<unknown[]> {
 }
 
 test("close() makes pending and subsequent operations fail with MeshClosedError", async () => {
-  const mesh = await Mesh.open({ id: "a" });
+  const mesh = await Mesh.open({ id: "a", bootstrapExpect: 2 });
   mesh.set("x", 1);
   const pending = [() => mesh.joined(), () => mesh.flush()].map(captureError);
   await mesh.close();

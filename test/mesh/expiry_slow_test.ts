@@ -301,7 +301,8 @@ describe("resources", () => {
       expect(sim.process("a").usage.timers).toBe(timers + 1);
       await sim.sleep(15_000);
       expect(batches).toEqual([1024, 1024, 1024, 1024, 904]);
-      expect(sim.process("a").usage.timers).toBe(timers);
+      // The same timer now waits for the node's roster entry to expire.
+      expect(sim.process("a").usage.timers).toBe(timers + 1);
       expect(journalBytes(sim)).toBeLessThan(70_000);
     }));
 
@@ -316,7 +317,8 @@ describe("resources", () => {
         // Long enough for exactly one turn of the simulated event loop.
         await sim.sleep(0.015);
       }
-      expect(storedCount(mesh)).toBeLessThan(4000);
+      // The values of the previous turn wait one more turn for their roll call.
+      expect(storedCount(mesh)).toBeLessThanOrEqual(4000);
     }));
 
   test.each([

@@ -171,6 +171,8 @@ test("malformed renewals change no value, cause no write and are evicted", () =>
   simulateMesh(async (sim) => {
     const { mesh, push } = await openVictim(sim);
     await push("m\0k", "1", "w", { deadlineMs: 2 ** 50, retentionMs: 60_000 });
+    // The node writes its roster entry first.
+    await sim.sleep(2000);
     const dots = ["", "\0", "x\0w", "0\0nobody", "2\0w", `${"0".repeat(9000)}1\0w`];
     for (const dot of dots)
       await push(`r\0${dot}`, "", undefined, { deadlineMs: 0, retentionMs: 0 });

@@ -87,7 +87,11 @@ test.each(cases(["kill"], ["close"]))(
         await start(`web-${round}`);
       }
       for (const mesh of servers)
-        expect(mesh.status().storage).toEqual({ entries: 600, tombstones: 0, generations: 0 });
+        expect(mesh.status().storage).toMatchObject({
+          entries: 600,
+          tombstones: 0,
+          generations: 0,
+        });
       expect(await measureJoinBytes(sim, "after", "web-17")).toBeLessThan(1.5 * joinBytes);
     }),
 );
@@ -109,7 +113,11 @@ test("only generations that write leave state behind, and each increment counts 
     }
     await sim.sleep(IDLE_MS);
     expect(a.counter("votes").value).toBe(count);
-    expect(a.status().storage).toEqual({ entries: count + 2, tombstones: 0, generations: count });
+    expect(a.status().storage).toMatchObject({
+      entries: count + 2,
+      tombstones: 0,
+      generations: count,
+    });
   }));
 
 /** Measures the traffic of a mesh in which the given number of generations have written. */

@@ -97,16 +97,126 @@ test("a dead seed delays the join by less than a second if another seed has join
     expect(await count).toBe(KEY_COUNT);
   }));
 
+test("a node without seeds has joined at once", () =>
+  simulateMesh(async (sim) => {
+    expect((await sim.open("a")).status().join).toEqual({ state: "joined" });
+  }));
+
 test.each([
-  ["has no seeds", []],
-  ["is one of its own seeds", ["a", "dead"]],
-  ["reaches only an empty seed", ["empty", "dead"]],
-])("a node that %s joins after seedTimeoutMs", (_, hosts) =>
+  ["is its only seed", ["a"], {}],
+  ["expects one node", ["a", "dead"], { bootstrapExpect: 1 }],
+  ["expects one node and is not a seed", ["dead"], { bootstrapExpect: 1 }],
+  ["reaches only an empty seed that has joined", ["empty", "dead"], {}],
+])("a node that %s joins after seedTimeoutMs", (_, hosts, options) =>
   simulateMesh(async (sim) => {
     await sim.open("empty");
-    const mesh = await sim.open("a", { seeds: hosts, seedTimeoutMs: 2000 });
+    const mesh = await sim.open("a", { seeds: hosts, seedTimeoutMs: 2000, ...options });
     expect(await durationMs(sim, mesh.joined())).toBeCloseTo(2000, -3);
   }),
+);
+
+describe("a silent seed", () => {
+  const chain = Object.fromEntries(
+    Array.from({ length: 20 }, (_, i) => [`n${i}`, [i < 3 ? `n${i + 1}` : "n0"]]),
+  );
+
+  test.each<[string, Record<string, string[]>]>([
+    ["a node that is its own seed", { a: ["a", "source"] }],
+    ["two new nodes", { a: ["a", "b", "source"], b: ["a", "b", "source"] }],
+    ["a node that knows it only through a peer", { a: ["b"], b: ["a", "source"] }],
+    ["20 nodes that know it only through a chain", { ...chain, n3: ["source"] }],
+  ])("keeps %s from starting an empty mesh", (_, topology) =>
+    simulateMesh(async (sim) => {
+      await openSource(sim);
+      sim.partition(["source"]);
+      const counts = Object.entries(topology).map(([id, hosts]) => keysOnJoin(sim, id, hosts));
+      expect(await isPendingAfter(sim, 30_000, Promise.race(counts))).toBe(true);
+      expect(sim.cluster.warnings.map(({ message }) => message)).toContainEqual(
+        expect.stringMatching(
+          `${sim.address("source")} may hold the data.*set \`bootstrapExpect\``,
+        ),
+      );
+      sim.heal();
+      expect(new Set(await Promise.all(counts))).toEqual(new Set([KEY_COUNT]));
+    }),
+  );
+
+  test("does not keep waiting nodes from joining one that sets bootstrapExpect", () =>
+    simulateMesh(async (sim) => {
+      const hosts = ["a", "b", "c"];
+      const waiting = await sim.open("b", { seeds: hosts });
+      await sim.sleep(10_000);
+      const first = await sim.open("a", { seeds: hosts, bootstrapExpect: 2 });
+      expect(await durationMs(sim, Promise.all([first.joined(), waiting.joined()]))).toBeLessThan(
+        6000,
+      );
+    }));
+
+  test("stops counting once DNS no longer lists it", () =>
+    simulateMesh(async (sim) => {
+      const { dns } = sim.cluster;
+      dns.set("service.test", [sim.host("a").ip, sim.host("gone").ip]);
+      const mesh = await sim.open("a", { peers: ["service.test:7946"] });
+      expect(await isPendingAfter(sim, 30_000, mesh.joined())).toBe(true);
+      dns.set("service.test", [sim.host("a").ip]);
+      expect(await durationMs(sim, mesh.joined())).toBeLessThan(10_000);
+    }));
+});
+
+test("bootstrapExpect holds back a new mesh until that many nodes are live", () =>
+  simulateMesh(async (sim) => {
+    const open = (id: string): Promise<Mesh> => sim.open(id, { seeds: ["a"], bootstrapExpect: 3 });
+    const early = [await open("a"), await open("b")];
+    await sim.sleep(30_000);
+    for (const mesh of early) expect(mesh.status().join).toMatchObject({ reason: "too-few-nodes" });
+    const joins = [...early, await open("c")].map((mesh) => mesh.joined());
+    expect(await durationMs(sim, Promise.all(joins))).toBeLessThan(2000);
+  }));
+
+test.each([
+  ["the default options", {}],
+  ["bootstrapExpect", { bootstrapExpect: 1 }],
+])("a pause right after open() uses up no timeout, with %s", (_, options) =>
+  simulateMesh(async (sim) => {
+    await openSource(sim);
+    const heal = sim.partition(["source"]);
+    const mesh = await sim.open("a", { seeds: ["source", "a"], ...options });
+    sim.process("a").pause();
+    await sim.sleep(60_000);
+    sim.process("a").resume();
+    sim.cluster.after(2000, heal);
+    await mesh.joined();
+    expect(mesh.size).toBe(KEY_COUNT);
+  }),
+);
+
+test("join() resolves with the data of the seed", () =>
+  simulateMesh(async (sim) => {
+    await openSource(sim);
+    const mesh = await sim.open("a");
+    await mesh.join([sim.address("source")]);
+    expect(mesh.size).toBe(KEY_COUNT);
+  }));
+
+test.each(seeds(3, 50))("every node lists those whose joined() has resolved (seed %s)", (seed) =>
+  simulateMesh(
+    async (sim) => {
+      const names = ["a", "b", "c", "d"];
+      const joined: Mesh[] = await sim.openAll(names);
+      await sim.sleep(10_000);
+      const joins = names.map(async (name) => {
+        const mesh = await sim.open(`new-${name}`, { seeds: [name] });
+        await mesh.joined();
+        for (const other of joined) {
+          expect(other.send(mesh.id, "topic", 1).queued).toBe(1);
+          expect(mesh.send(other.id, "topic", 1).queued).toBe(1);
+        }
+        joined.push(mesh);
+      });
+      await Promise.all(joins);
+    },
+    { seed, latencyJitterMs: 20 },
+  ),
 );
 
 test("a node that is not a seed waits until a seed starts", () =>

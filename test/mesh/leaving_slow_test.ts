@@ -129,7 +129,10 @@ describe("flush() without a directory", () => {
   );
 
   test.each([
-    { until: "it starts a new mesh", options: { seeds: ["a", "b"], seedTimeoutMs: 60_000 } },
+    {
+      until: "it starts a new mesh",
+      options: { seeds: ["a", "b"], seedTimeoutMs: 60_000, bootstrapExpect: 1 },
+    },
     { until: "its failed peer is reaped", options: { reapTimeoutMs: 60_000 }, peer: "b" },
   ])("waits until $until, and can be repeated after the error", ({ options, peer }) =>
     simulateMesh(async (sim) => {

@@ -221,7 +221,7 @@ test("a node with a duplicate ID emits 'nameConflict' even if it joins through a
 });
 
 test("close() is idempotent and causes a pending joined() call to reject", async () => {
-  const mesh = await Mesh.open({ id: "a", dir: tempDirectory() });
+  const mesh = await Mesh.open({ id: "a", dir: tempDirectory(), bootstrapExpect: 2 });
   const joined = mesh.joined();
   joined.catch(() => {});
   await Promise.all([mesh.close(), mesh.close()]);

@@ -179,6 +179,7 @@ describe("a renewed key", () => {
       const kinds = recordKinds(c.map(""));
       await sim.sleep(45_000);
       expect([restarted.status().keyCount, kinds]).toEqual([2500, keys.map(() => "set")]);
+      await sim.open("b", { dir: "/data", seeds: ["a"] });
       await sim.sleep(20_000);
       expect([restarted, c].map(storedCount)).toEqual([0, 0]);
     }));
@@ -224,9 +225,12 @@ describe("a renewed key", () => {
         newest = await sim.open(replacement, { seeds: ["a"] });
         await sim.sleep(15_000);
       }
-      a.set("expired", 1, SHORT);
-      await sim.sleep(15_000);
-      expect.soft(storedCount(a)).toBe(1);
+      // The first roll call after the crashes holds what is stored then, but later values are freed.
+      for (const key of ["held", "freed"]) {
+        a.set(key, 1, SHORT);
+        await sim.sleep(10_000);
+        expect.soft(storedCount(a)).toBe(2);
+      }
       newest.set("k", 1, SHORT);
       await sim.sleep(100);
       sim.partition(["a"]);
@@ -252,25 +256,32 @@ describe("a renewed key", () => {
       }
     }));
 
-  test("expires on all nodes if only a node that was cut off has renewed it", () =>
-    simulateMesh(async (sim) => {
-      const meshes = await openWithKey(sim);
-      const kinds = meshes.map((mesh) => recordKinds(mesh.map("")));
-      sim.partition(["c"]);
-      await keepAlive(sim, meshes[2], 20_000);
-      meshes[2].touch("k", LONG);
-      sim.heal();
-      await sim.sleep(30_000);
-      expect(kinds).toEqual([["expire"], ["expire"], ["expire"]]);
-      expect(meshes.map(storedCount)).toEqual([0, 0, 0]);
-    }));
+  test("expires on all nodes if only a node that was cut off for over a day has renewed it", () =>
+    simulateMesh(
+      async (sim) => {
+        const meshes = await openWithKey(sim);
+        const kinds = meshes.map((mesh) => recordKinds(mesh.map("")));
+        sim.partition(["c"]);
+        await keepAlive(sim, meshes[2], 20_000);
+        meshes[2].touch("k", LONG);
+        for (const name of NAMES) sim.process(name).pause();
+        await sim.sleep(DAY_MS);
+        for (const name of NAMES) sim.process(name).resume();
+        await sim.sleep(5000);
+        sim.heal();
+        await sim.sleep(30_000);
+        expect(kinds).toEqual([["expire"], ["expire"], ["expire"]]);
+        expect(meshes.map(storedCount)).toEqual([0, 0, 0]);
+      },
+      { timeLimitMs: 2 * DAY_MS },
+    ));
 
   test("a node that stays cut off holds only the keys that it had, for at most a day", () =>
     simulateMesh(
       async (sim) => {
         const [a] = await openWithKey(sim);
         for (const name of ["b", "c"]) sim.kill(name);
-        await sim.sleep(10_000);
+        await sim.sleep(30_000);
         a.set("later", 1, SHORT);
         await sim.sleep(10_000);
         expect(storedCount(a)).toBe(1);

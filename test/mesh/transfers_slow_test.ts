@@ -200,14 +200,18 @@ describe("a node that is its own seed and is cut off during its join", () => {
       { latencyMs: 25 },
     ));
 
-  test("joins without its peer if it has data on disk", () =>
+  test("joins without its peer if it has data on disk and expects one node", () =>
     simulateMesh(
       async (sim) => {
         const [source, old] = await sim.openAll(["source", "new"], { dir: DIR });
         source.set("x", 1);
         await sim.sleep(1000);
         await old.close();
-        const restarted = await sim.open("new", { seeds: ["source", "new"], dir: DIR });
+        const restarted = await sim.open("new", {
+          seeds: ["source", "new"],
+          dir: DIR,
+          bootstrapExpect: 1,
+        });
         await new Promise((resolve) => void restarted.on("peer", resolve));
         sim.cluster.after(120_000, sim.partition(["new"]));
         expect(await durationMs(sim, restarted.joined())).toBeLessThan(60_000);

@@ -18,7 +18,16 @@ const ROOT = join(import.meta.dirname, "../..");
 
 const NAMES = ["a", "b", "c"];
 
+const VERSION_4 = {
+  name: "a commit with protocol version 4",
+  version: 4,
+  commit: "e447817cfa44856f4ee0312e275b26e8c0cb67cd",
+  paths: ["mesh", "lib", "proto"],
+  entry: "mesh/mod.ts",
+};
+
 const LATE_VERSION_2 = {
+  version: 2,
   name: "a late commit with protocol version 2",
   commit: "b07cc7153f077f6700d03027394d182a964893af",
   paths: ["mesh", "lib", "proto"],
@@ -26,13 +35,17 @@ const LATE_VERSION_2 = {
 };
 
 const BEFORE_EXPIRY = {
+  version: 2,
   name: "a commit from before keys could expire",
   commit: "4c2076f1bb3d7d502214b5ed941d4e3e5c582b2e",
   paths: ["robots", "proto"],
   entry: "robots/mesh/mod.ts",
 };
 
-for (const { name, commit, paths, entry } of cases([LATE_VERSION_2], [BEFORE_EXPIRY])) {
+for (const { name, version, commit, paths, entry } of cases(
+  [VERSION_4],
+  [LATE_VERSION_2, BEFORE_EXPIRY],
+)) {
   const hasHistory = spawnSync("git", ["cat-file", "-e", commit], { cwd: ROOT }).status === 0;
 
   /** Runs `body` with three nodes of the earlier commit, each of which has written something. */
@@ -76,7 +89,7 @@ for (const { name, commit, paths, entry } of cases([LATE_VERSION_2], [BEFORE_EXP
         const mesh = await sim.open("new", { seeds: [...NAMES, "new"] });
         mesh.set("session", 1, { ttlMs: 60_000 });
         expect(await isPendingAfter(sim, 30_000, mesh.joined())).toBe(true);
-        expect(mesh.status().joinError).toContain("peer uses protocol version 2");
+        expect(mesh.status().joinError).toContain(`peer uses protocol version ${version}`);
         expect(mesh.peers).toEqual([]);
         await expectConvergence(sim, nodes, [1, 10, 100]);
       }));
@@ -90,6 +103,18 @@ for (const { name, commit, paths, entry } of cases([LATE_VERSION_2], [BEFORE_EXP
         sim.heal();
         await expectConvergence(sim, await sim.openAll(NAMES, { dir: DIR }), [1, 10, 100, 1000]);
       }));
+
+    test.runIf(version >= 4)("keeps a renewed key, and the key's deadline", () =>
+      withEarlierMesh({ dir: DIR }, async (sim, nodes) => {
+        nodes[0]!.set("session", 1, { ttlMs: 5000 });
+        await sim.sleep(1000);
+        nodes[1]!.touch("session", { ttlMs: 60_000 });
+        await Promise.all(nodes.map((mesh) => mesh.close()));
+        const upgraded = await sim.openAll(NAMES, { dir: DIR });
+        await sim.sleep(50_000);
+        for (const mesh of upgraded) expect(mesh.ttlMs("session")).toBeCloseTo(10_000, -3.5);
+      }),
+    );
 
     test("keeps the data of nodes without directories through a backup", () =>
       withEarlierMesh({}, async (sim, nodes, openEarlier) => {

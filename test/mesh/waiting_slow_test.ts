@@ -89,7 +89,9 @@ describe.each(["joined", "flush", "drain"] as const)("%s()", (method) => {
       const mesh = await sim.open("a", { seeds: ["left", "killed", "stays"] });
       mesh.set("x", 1);
       await sim.until(() => mesh.status().alive > 0);
-      expect(await durationMs(sim, mesh[method]())).toBeLessThan(1000);
+      // Only joined() needs an answer from every live member, and so waits for the failure detector.
+      await sim.until(() => mesh.get("overwritten") !== undefined, 1000);
+      expect(await durationMs(sim, mesh[method]())).toBeLessThan(method === "joined" ? 7000 : 1000);
     }));
 });
 

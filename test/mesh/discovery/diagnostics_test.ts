@@ -91,7 +91,10 @@ test.each<[string, Setup, string]>([
       .catch((error: Error) => warnings.push(error));
     await sim.until(() => warnings.length > 0, 5000);
     await sim.sleep(5000);
-    expect(warnings.map(({ message }) => message)).toEqual([expect.stringContaining(cause)]);
+    const [first, ...others] = warnings.map(({ message }) => message);
+    expect(first).toContain(cause);
+    // If the problem keeps the node from joining, one more warning says so.
+    expect([[], [expect.stringMatching(/^not starting a new mesh/)]]).toContainEqual(others);
     expect(GUIDE).toContain(`| ${cause} |`);
   }),
 );
@@ -111,9 +114,9 @@ test("an IPv6 bind address without a port is rejected", async () => {
 test("a staggered start, absent seeds and a shutdown cause no warning", () =>
   simulateMesh(async (sim) => {
     const peers = ["a", "b", "absent"].map((name) => `${name}.test:7946`);
-    await sim.open("a", { peers });
+    await sim.open("a", { peers, bootstrapExpect: 2 });
     await sim.sleep(2500);
-    const b = await sim.open("b", { peers });
+    const b = await sim.open("b", { peers, bootstrapExpect: 2 });
     await sim.sleep(10_000);
     await b.close();
     await sim.sleep(10_000);

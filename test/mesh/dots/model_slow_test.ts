@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 
 import { IS_NIGHTLY, runs } from "../../support/runs.ts";
-import { MUTANTS, RENEWAL_MUTANTS } from "./model/mutants.ts";
+import { MUTANTS, RENEWAL_MUTANTS, ROLL_CALL_MUTANTS } from "./model/mutants.ts";
 
 function modelCheck(...args: string[]): Promise<string[]> {
   return new Promise((resolve, reject) => {
@@ -23,13 +23,13 @@ function modelCheck(...args: string[]): Promise<string[]> {
 
 test("every reachable state of three replicas matches the specification", async () => {
   const passed = expect.stringMatching(/: \d{5,} states, no violation$/);
-  const renewals = expect.stringMatching(/^renewals, .*: \d{3,} states, no violation$/);
-  expect(await modelCheck("--depth", String(runs(5, 6)))).toEqual([passed, passed, renewals]);
+  const timed = expect.stringMatching(/^(renewals|roll calls), .*: \d{3,} states, no violation$/);
+  expect(await modelCheck("--depth", String(runs(5, 6)))).toEqual([passed, passed, timed, timed]);
 });
 
 test.runIf(IS_NIGHTLY)("the search finds a counterexample for every planted bug", async () => {
   expect(await modelCheck("--mutants")).toEqual(
-    [...MUTANTS, ...RENEWAL_MUTANTS].map(({ name }) =>
+    [...MUTANTS, ...RENEWAL_MUTANTS, ...ROLL_CALL_MUTANTS].map(({ name }) =>
       expect.stringMatching(`^${name}: \\d+ states, violation after`),
     ),
   );

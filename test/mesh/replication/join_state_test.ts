@@ -109,6 +109,12 @@ test.each<[string, string, Peer[], Changes]>([
     [NEWCOMER, { ...SILENT, address: "10.0.0.2:7946" }],
     SILENT_SEED,
   ],
+  [
+    "the same, but it replied and left",
+    "joined",
+    [{ ...NEWCOMER, status: "left", address: "10.0.0.2:7946" }],
+    SILENT_SEED,
+  ],
   ["the same, and one expected node", "joined", [], { ...SILENT_SEED, bootstrapExpect: 1 }],
   ["two of two expected nodes", "joined", [NEWCOMER], { ...SILENT_SEED, bootstrapExpect: 2 }],
   ["two of three expected nodes", "too-few-nodes", [NEWCOMER], { bootstrapExpect: 3 }],
@@ -206,7 +212,7 @@ describe("status().join", () => {
         });
         expect(await sampleStates(sim, b)).toEqual(["seed-pending", "seed-silent"]);
         heal();
-        expect(await sampleStates(sim, b)).toEqual(["seed-silent", "joined"]);
+        expect(await sampleStates(sim, b)).toEqual(["seed-silent", "syncing", "joined"]);
       },
       { latencyMs: 50 },
     ));

@@ -12,13 +12,15 @@ import assert from "node:assert/strict";
 import { parseArgs } from "node:util";
 
 import { MutantLoader } from "../../../simulation/mutant_loader.ts";
-import { MUTANTS, RENEWAL_MUTANTS } from "./mutants.ts";
+import { MUTANTS, RENEWAL_MUTANTS, ROLL_CALL_MUTANTS } from "./mutants.ts";
 import { searchRenewals } from "./renewal_search.ts";
 import { Replica } from "./replica.ts";
+import { searchRollCalls } from "./roll_call_search.ts";
 import { search, type SearchResult } from "./search.ts";
 
 const REPLICA_MODULE = "test/mesh/dots/model/replica.ts";
 const RENEWAL_MODULE = "test/mesh/dots/model/renewal_search.ts";
+const ROLL_CALL_MODULE = "test/mesh/dots/model/roll_call_search.ts";
 const IMMEDIATE = { keys: ["x"], defersCommits: false };
 const DEFERRED = { keys: ["x"], defersCommits: true };
 
@@ -40,6 +42,7 @@ function checkRealCode(): void {
     ["immediate commits", depth, search.bind(null, Replica, IMMEDIATE)],
     ["deferred commits", depth + 1, search.bind(null, Replica, DEFERRED)],
     ["renewals", depth - 2, searchRenewals],
+    ["roll calls", depth - 1, searchRollCalls],
   ] as const) {
     const result = run(steps);
     report(`${name}, depth ${steps}`, result);
@@ -61,15 +64,20 @@ async function checkMutants(): Promise<void> {
     report(mutant.name, result);
     if (result.violation === undefined) process.exitCode = 1;
   }
-  for (const mutant of RENEWAL_MUTANTS) {
-    const mutated = await loader.import<{ searchRenewals: typeof searchRenewals }>(
-      RENEWAL_MODULE,
-      mutant.name,
-      [mutant],
-    );
-    const result = mutated.searchRenewals(depth - 2);
-    report(mutant.name, result);
-    if (result.violation === undefined) process.exitCode = 1;
+  for (const [mutants, module, name, steps] of [
+    [RENEWAL_MUTANTS, RENEWAL_MODULE, "searchRenewals", depth - 2],
+    [ROLL_CALL_MUTANTS, ROLL_CALL_MODULE, "searchRollCalls", depth - 1],
+  ] as const) {
+    for (const mutant of mutants) {
+      const mutated = await loader.import<Record<typeof name, typeof searchRenewals>>(
+        module,
+        mutant.name,
+        [mutant],
+      );
+      const result = mutated[name](steps);
+      report(mutant.name, result);
+      if (result.violation === undefined) process.exitCode = 1;
+    }
   }
 }
 

@@ -120,3 +120,30 @@ export const RENEWAL_MUTANTS: readonly Mutant[] = inFile("mesh/expiry/renewals.t
     replace: "",
   },
 ]);
+
+export const ROLL_CALL_MUTANTS: readonly Mutant[] = inFile("mesh/expiry/roll_call.ts", [
+  {
+    name: "loss-roster-ignored",
+    description: "A roll call relies on the member list, which a new process does not have.",
+    find: "new Set(this.#effects.roster())",
+    replace: "new Set<string>()",
+  },
+  {
+    name: "loss-majority-suffices",
+    description: "A roll call is complete once most nodes have answered.",
+    find: "absentIds.length === 0 && this.#effects.hasJoined();",
+    replace: "absentIds.length <= answeredIds.length;",
+  },
+  {
+    name: "loss-view-never-changes",
+    description: "No value counts as one that an absent node may have.",
+    find: "Number(hasViewChanged)",
+    replace: "0",
+  },
+  {
+    name: "leak-departed-member-awaited",
+    description: "Values are held for a member that has left and is off the roster.",
+    find: 'if (status !== "left") absent.add(id);',
+    replace: "absent.add(id);",
+  },
+]);

@@ -11,17 +11,25 @@ import assert, { AssertionError } from "node:assert";
 
 import type { Delta } from "../../../../mesh/dots/delta.ts";
 import { MeshStore } from "../../../../mesh/collections/mesh_store.ts";
+import type { RollCallPeers } from "../../../../mesh/expiry/roll_call.ts";
 import { MeshReplica } from "../../../../mesh/replication/mesh_replica.ts";
 import { Replica } from "./replica.ts";
 import type { SearchResult } from "./search.ts";
 
-const KEY = "m\0x";
+export const KEY = "m\0x";
 const TICK_MS = 4000;
 const WRITE_TTL_MS = 2000;
 const TOUCH_TTL_MS = 6000;
 
 /** Long enough for one cleanup of renewals, and short enough that three of them reach no deadline. */
-const CLEANUP_MS = 600;
+export const CLEANUP_MS = 600;
+
+/** A node that knows no peer evicts without waiting, as any node may once its limits are reached. */
+const NO_PEERS: RollCallPeers = {
+  peers: () => [],
+  hasJoined: () => true,
+  catchUp: (ids, onEnd) => onEnd(ids),
+};
 
 interface Operation {
   /** Unique number, which is also the value of a write. */
@@ -254,13 +262,17 @@ class Process {
 }
 
 /** The code under test, on a virtual clock. */
-class Node {
+export class Node {
   readonly replica: MeshReplica;
   store: MeshStore;
   nowMs: number;
+  readonly #id: string;
+  readonly #peers: RollCallPeers;
   readonly #timers = new Set<{ readonly atMs: number; readonly action: () => void }>();
 
-  constructor(writer: string, startMs: number) {
+  constructor(writer: string, startMs: number, id = "n", peers = NO_PEERS) {
+    this.#id = id;
+    this.#peers = peers;
     this.nowMs = startMs;
     const nowMs = (): number => this.nowMs;
     this.replica = new MeshReplica({ id: "n", writer, owner: "n", nowMs, isAlive: () => false });
@@ -274,6 +286,7 @@ class Node {
   /** Loads a snapshot before the store exists, as the journal does. */
   load(snapshot: Delta): void {
     this.replica.index.onChange = () => {};
+    this.#timers.clear();
     this.replica.durable.merge(Replica.roundTrip(snapshot));
     this.store = this.#openStore();
   }
@@ -309,15 +322,13 @@ class Node {
       return () => void this.#timers.delete(timer);
     };
     return new MeshStore(
-      "n",
+      this.#id,
       this.replica,
       { nowMs, after, random: () => 0.5 },
       {
         nowMs,
         ttlStartMs: nowMs,
-        peers: () => [],
-        hasJoined: () => true,
-        catchUp: (ids, onEnd) => onEnd(ids),
+        ...this.#peers,
         onEnlist: ignore,
         onExcessEvicted: ignore,
         onEvict: ignore,

@@ -1,0 +1,259 @@
+/** Tests that a node evicts a value only after the other nodes have answered, and what that costs. */
+import { describe, expect, test } from "vitest";
+
+import type { Mesh } from "../../mesh/mod.ts";
+import { cases, IS_LONG } from "../support/runs.ts";
+import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
+import { recordingLogger } from "./discovery/recording_logger.ts";
+import { countBytes, DIR, repeat } from "./scenarios.ts";
+
+const KEYS = Array.from({ length: 20 }, (_, index) => `session/${index}`);
+const TTL = { ttlMs: 15_000 };
+
+/** The documented limit on held values, for a node whose unexpired values are much smaller. */
+const HELD_BYTES_MAX = 64 * 1024 * 1024;
+
+/** Nodes on the hosts a, b, c and so on. They have random IDs, so a restart changes the ID. */
+class Deployment {
+  readonly meshes = new Map<string, Mesh>();
+  readonly sim: MeshSimulation;
+  readonly #seeds: readonly string[];
+  readonly #options: object;
+
+  constructor(sim: MeshSimulation, seeds: readonly string[], options: object) {
+    this.sim = sim;
+    this.#seeds = seeds;
+    this.#options = options;
+  }
+
+  static async open(sim: MeshSimulation, names: string, options = {}): Promise<Deployment> {
+    const deployment = new Deployment(sim, names.split(""), options);
+    await Promise.all(names.split("").map(async (name) => (await deployment.start(name)).joined()));
+    return deployment;
+  }
+
+  get(name: string): Mesh {
+    return this.meshes.get(name)!;
+  }
+
+  /** Starts a node, and first kills the one that runs on that host. */
+  async start(name: string, options = {}): Promise<Mesh> {
+    if (this.meshes.has(name)) this.sim.kill(name);
+    const all: object = { id: undefined, seeds: this.#seeds, ...this.#options, ...options };
+    const mesh = await this.sim.open(name, all);
+    this.meshes.set(name, mesh);
+    return mesh;
+  }
+
+  /** Cuts off some hosts, and waits until they have been declared dead. */
+  cut(names: string): Promise<void> {
+    this.sim.partition(names.split(""));
+    return this.sim.sleep(12_000);
+  }
+
+  /** Writes values that expire after a second, for the rest of the simulation. */
+  churn(name: string, countPerSecond: number, valueBytes = 1): void {
+    let serial = 0;
+    repeat(this.sim, 1000, () => {
+      for (let left = countPerSecond; left > 0; left--)
+        this.get(name).map("churn").set(`${serial++}`, "x".repeat(valueBytes), { ttlMs: 1000 });
+    });
+  }
+
+  get held(): number[] {
+    return Array.from(this.meshes.values(), (mesh) => mesh.status().storage.heldEntries);
+  }
+}
+
+type Change = (nodes: Deployment) => Promise<unknown>;
+
+function cutLink(sim: MeshSimulation, one: string, other: string): void {
+  sim.drop(({ from, to }) => (from === one && to === other) || (from === other && to === one));
+}
+
+describe("keys that node a keeps renewing survive", () => {
+  test.each(
+    cases<[string, string, Change, object]>(
+      [
+        ["a restart in the minority", "abcde", (n) => n.cut("de").then(() => n.start("e")), {}],
+        [
+          "a reboot of the whole minority",
+          "abcde",
+          (n) => n.cut("de").then(() => Promise.all([n.start("d"), n.start("e")])),
+          { dir: DIR, bootstrapExpect: 1 },
+        ],
+        ["a new node beside a cut-off one", "abc", (n) => n.cut("cx").then(() => n.start("x")), {}],
+        ["a partition with a in the minority", "abc", (n) => n.cut("a"), {}],
+        [
+          "a cut-off node that keeps writing and forgets its peers",
+          "abc",
+          (n) => n.cut("c").then(() => n.churn("c", 20)),
+          { reapTimeoutMs: 2000 },
+        ],
+        [
+          "the loss of a node that could reach only one peer",
+          "abc",
+          async (n) => {
+            cutLink(n.sim, "a", "c");
+            await n.sim.sleep(30_000);
+            cutLink(n.sim, "a", "b");
+          },
+          {},
+        ],
+      ],
+      [
+        [
+          "two new nodes beside a cut-off one",
+          "abc",
+          (n) => n.cut("cxy").then(() => Promise.all([n.start("x"), n.start("y")])),
+          {},
+        ],
+        [
+          "a restart without peers",
+          "ab",
+          (n) => n.cut("b").then(() => n.start("b", { seeds: [] })),
+          { dir: DIR },
+        ],
+      ],
+    ),
+  )("%s", (_, names, fault, options) =>
+    simulateMesh(async (sim) => {
+      const nodes = await Deployment.open(sim, names, options);
+      // The writer is on the far side, so only its own roster entry shows that node a has the keys.
+      for (const key of KEYS) nodes.get(names.at(-1)!).set(key, 1, TTL);
+      await sim.sleep(100);
+      repeat(sim, 5000, () => KEYS.forEach((key) => nodes.get("a").touch(key, TTL)));
+      await sim.sleep(3000);
+      await fault(nodes);
+      await sim.sleep(45_000);
+      sim.heal();
+      await sim.sleep(45_000);
+      for (const [name, mesh] of nodes.meshes) expect(mesh.size, name).toBe(KEYS.length);
+    }),
+  );
+});
+
+describe("expired values are freed", () => {
+  test.each<[string, Change, object]>([
+    [
+      "after a node has closed",
+      (n) =>
+        n
+          .get("c")
+          .close()
+          .then(() => n.meshes.delete("c")),
+      {},
+    ],
+    [
+      "after a node has restarted from its directory under a new ID",
+      (n) => n.start("c"),
+      { dir: DIR },
+    ],
+    [
+      "after such a restart from a compacted journal",
+      async (n) => {
+        for (let round = 0; round < 20; round++) {
+          n.get("c").set("large", "x".repeat(50_000));
+          await n.get("c").flush();
+        }
+        n.get("c").delete("large");
+        await n.sim.sleep(100);
+        await n.start("c");
+      },
+      { dir: DIR },
+    ],
+    ["although the link between two nodes is broken", async (n) => cutLink(n.sim, "a", "c"), {}],
+  ])("%s", (_, change, options) =>
+    simulateMesh(async (sim) => {
+      const nodes = await Deployment.open(sim, "abc", { reapTimeoutMs: 5000, ...options });
+      for (const key of KEYS) nodes.get("a").set(key, 1, TTL);
+      await sim.sleep(3000);
+      await change(nodes);
+      await sim.sleep(25_000);
+      for (const [name, mesh] of nodes.meshes) expect(mesh.status().storage.entries, name).toBe(0);
+    }),
+  );
+
+  test("after a crash, except those that the crashed node may have had", () =>
+    simulateMesh(async (sim) => {
+      const nodes = await Deployment.open(sim, "abc");
+      nodes.churn("a", 20);
+      await sim.sleep(10_000);
+      await nodes.start("c");
+      await sim.sleep(120_000);
+      expect(Math.max(...nodes.held)).toBeLessThan(10 * 20);
+    }));
+});
+
+test("a node that only reads for a moment leaves no record behind", () =>
+  simulateMesh(async (sim) => {
+    const a = await sim.open("a");
+    a.set("k", 1, TTL);
+    const guest = await sim.open("guest", { seeds: ["a"] });
+    await guest.joined();
+    await sim.sleep(100);
+    await guest.close();
+    await sim.sleep(1000);
+    expect(a.status().storage.generations).toBe(1);
+  }));
+
+test.runIf(IS_LONG)(
+  "held values stay within their limit through 100 crashes under new IDs, with a warning",
+  () =>
+    simulateMesh(async (sim) => {
+      const { logger, linesOf } = recordingLogger();
+      const nodes = await Deployment.open(sim, "ab", { logger });
+      nodes.churn("a", 10, 50_000);
+      let heldBytesPeak = 0;
+      repeat(sim, 100, () => {
+        for (const mesh of nodes.meshes.values())
+          heldBytesPeak = Math.max(heldBytesPeak, mesh.status().storage.heldBytes);
+      });
+      for (let crash = 0; crash < 100; crash++) {
+        const mesh = await nodes.start("b");
+        mesh.set("k", 1, TTL);
+        await sim.sleep(2000);
+      }
+      expect(heldBytesPeak).toBeGreaterThan(0.9 * HELD_BYTES_MAX);
+      expect(heldBytesPeak).toBeLessThanOrEqual(HELD_BYTES_MAX);
+      expect(linesOf("held_values_evicted")[0]).toMatchObject({ heldBytesMax: HELD_BYTES_MAX });
+    }),
+);
+
+test("at the limit, a node keeps renewed values and evicts those that were never renewed", () =>
+  simulateMesh(async (sim) => {
+    const nodes = await Deployment.open(sim, "ab");
+    for (const key of KEYS) nodes.get("a").set(key, 1, TTL);
+    repeat(sim, 5000, () => KEYS.forEach((key) => nodes.get("a").touch(key, TTL)));
+    await sim.sleep(6000);
+    await nodes.cut("a");
+    await sim.sleep(10_000);
+    // Each member change makes the values that node b has at that time worth holding.
+    for (let round = 0; round < 8; round++) {
+      for (let index = 0; index < 100; index++)
+        nodes.get("b").map("churn").set(`${round}/${index}`, "x".repeat(100_000), { ttlMs: 1000 });
+      const visitor = await sim.open(`v${round}`, { seeds: ["b"] });
+      await sim.sleep(3000);
+      await visitor.close();
+    }
+    expect(sim.cluster.warnings.map(({ message }) => message)).toContainEqual(
+      expect.stringContaining("held values have reached"),
+    );
+    sim.heal();
+    await sim.sleep(45_000);
+    expect([nodes.get("a").size, nodes.get("b").size]).toEqual([KEYS.length, KEYS.length]);
+  }));
+
+test("the traffic of roll calls does not depend on the number of keys that expire", async () => {
+  const measure = (keyCount: number): Promise<number> =>
+    simulateMesh(async (sim) => {
+      const nodes = await Deployment.open(sim, "abc");
+      for (let index = 0; index < keyCount; index++)
+        nodes.get("a").set(`${index}`, 1, { ttlMs: 10_000 + (20_000 * index) / keyCount });
+      await sim.sleep(11_000);
+      const receivedBytes = countBytes(sim, "b");
+      await sim.sleep(20_000);
+      return receivedBytes();
+    });
+  expect(await measure(10_000)).toBeLessThan(1.2 * (await measure(100)));
+});
