@@ -85,11 +85,7 @@ export class Seeds {
 
   /** Whether the seed timeout is over, or a seed has already been silent for unusually long. */
   get isOverdue(): boolean {
-    return (
-      this.#hasTimedOut ||
-      this.#records.some(({ hasFailed }) => hasFailed) ||
-      this.statuses.some(({ state }) => state === "failed")
-    );
+    return this.#hasTimedOut || this.#seeds.values().some(({ isOverdue }) => isOverdue);
   }
 
   /**

@@ -193,8 +193,14 @@ export function ownObstacleOf(facts: JoinFacts): JoinState | undefined {
       `not starting a new mesh with ${liveCount} of ${bootstrapExpect} nodes; start the others, or lower \`bootstrapExpect\``,
     );
   }
-  // A seed also counts if it is a live member behind a broken link, or stopped after it had replied.
-  const answered = members.filter((each) => isLive(each) || progress.get(each.id)?.syncedPhase);
+  // A seed also counts if it is a live member behind a broken link, if it stopped after a conclusive
+  // reply, or if it left and this node has data.
+  const answered = members.filter(
+    (each) =>
+      isLive(each) ||
+      progress.get(each.id)?.syncedPhase ||
+      (each.status === "left" && !facts.lacksData),
+  );
   const known = new Set(answered.map(({ id, address }) => address || id));
   const silent = seeds.unanswered.filter((address) => !known.has(address));
   if (silent.length === 0) return undefined;

@@ -280,11 +280,12 @@ describe("a renewed key", () => {
     simulateMesh(
       async (sim) => {
         const [a] = await openWithKey(sim);
+        a.touch("k", { ttlMs: 30_000 });
         for (const name of ["b", "c"]) sim.kill(name);
-        await sim.sleep(30_000);
+        await sim.sleep(35_000);
         a.set("later", 1, SHORT);
         await sim.sleep(10_000);
-        expect(storedCount(a)).toBe(1);
+        expect(a.status().storage.heldEntries).toBe(1);
         sim.process("a").pause();
         await sim.sleep(DAY_MS);
         sim.process("a").resume();

@@ -115,6 +115,18 @@ test.each<[string, string, Peer[], Changes]>([
     [{ ...NEWCOMER, status: "left", address: "10.0.0.2:7946" }],
     SILENT_SEED,
   ],
+  [
+    "the same, but it handed off its data",
+    "joined",
+    [{ status: "left", address: "10.0.0.2:7946" }],
+    { ...SILENT_SEED, lacksData: false },
+  ],
+  [
+    "the same, but it left with its data",
+    "seed-silent",
+    [{ status: "left", address: "10.0.0.2:7946" }],
+    SILENT_SEED,
+  ],
   ["the same, and one expected node", "joined", [], { ...SILENT_SEED, bootstrapExpect: 1 }],
   ["two of two expected nodes", "joined", [NEWCOMER], { ...SILENT_SEED, bootstrapExpect: 2 }],
   ["two of three expected nodes", "too-few-nodes", [NEWCOMER], { bootstrapExpect: 3 }],
