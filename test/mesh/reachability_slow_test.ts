@@ -155,6 +155,7 @@ test("a member that wrongly advertises the address of another does not get it de
 test("a download continues from another peer as soon as its source has left", () =>
   simulateMesh(async (sim) => {
     const [source, other] = await sim.openAll(["source", "other"]);
+    await other.joined();
     fill(source, 300, 1000);
     await sim.until(() => other.size === 300);
     limitBandwidth(sim, "a", 100_000);
