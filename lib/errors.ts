@@ -19,6 +19,14 @@ export class InvalidValueError extends RangeError {
   readonly code = "ERR_INVALID_VALUE";
 }
 
+/**
+ * Checks whether `value` is an error. Unlike `instanceof`, it accepts one from another realm: Jest
+ * runs modules in a `node:vm` context, whose `Error` is not the class of Node's own errors.
+ */
+export function isError(value: unknown): value is Error {
+  return value instanceof Error || Object.prototype.toString.call(value) === "[object Error]";
+}
+
 /** Checks whether an error comes from the program or its input, so that a retry would not help. */
 export function isProgramError(error: unknown): error is Error {
   return error instanceof TypeError || error instanceof RangeError;

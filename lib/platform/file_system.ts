@@ -6,6 +6,7 @@
 import { fdatasync, fstatSync, fsync, readSync } from "node:fs";
 import { type FileHandle, open, readFile, rename, rm } from "node:fs/promises";
 import { promisify } from "node:util";
+import { isError } from "../errors.ts";
 import { lockDirectory } from "./directory_lock.ts";
 import { makeDirectories } from "./make_directories.ts";
 
@@ -111,7 +112,7 @@ export async function syncFile(file: FileHandle, sync: typeof fsync = fsync): Pr
 
 /** Checks whether `error` is a system error with one of the given codes. */
 export function hasErrorCode(error: unknown, ...codes: readonly string[]): boolean {
-  return error instanceof Error && "code" in error && codes.includes(String(error.code));
+  return isError(error) && "code" in error && codes.includes(String(error.code));
 }
 
 /**

@@ -57,5 +57,15 @@ export const NODE_PLATFORM: Platform = {
     REAL_TIME.nowMs,
   ).lookup,
   fileSystem: NODE_FILE_SYSTEM,
-  warn: (error) => process.emitWarning(error),
+  warn: emitWarning,
 };
+
+function emitWarning(error: Error & { readonly code?: unknown }): void {
+  try {
+    process.emitWarning(error);
+  } catch {
+    // Node rejects an error that was created in another realm, such as a Jest test.
+    const { message, name, code } = error;
+    process.emitWarning(message, { type: name, ...(typeof code === "string" && { code }) });
+  }
+}

@@ -16,6 +16,7 @@ import {
   writeSync,
 } from "node:fs";
 import { join } from "node:path";
+import { isError } from "../errors.ts";
 import { ignoreOnWindows, readableFile } from "../platform/file_system.ts";
 import { makeDirectories } from "../platform/make_directories.ts";
 import { UserError } from "../platform/user_error.ts";
@@ -182,7 +183,7 @@ function syncDirectory(path: string): void {
 
 /** Wraps a system error so that it is printed as one line without a stack trace. */
 function toStorageError(error: unknown, verb: "read" | "write", path: string): unknown {
-  if (error instanceof UserError || !(error instanceof Error) || !("code" in error)) return error;
+  if (error instanceof UserError || !isError(error) || !("code" in error)) return error;
   const rule = `${DISK_VARIABLE} must be a readable and writable directory`;
   return new StorageUnavailableError(`cannot ${verb} ${path}: ${error.message} (${rule})`);
 }

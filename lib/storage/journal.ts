@@ -8,6 +8,7 @@
  * @module
  */
 import { join } from "node:path";
+import { isError } from "../errors.ts";
 import { type FileSystem, NODE_FILE_SYSTEM } from "../platform/file_system.ts";
 import { UserError } from "../platform/user_error.ts";
 import { StorageLockedError, StorageUnavailableError } from "./errors.ts";
@@ -67,7 +68,7 @@ export async function openJournal(
   } catch (error) {
     lock?.[Symbol.dispose]();
     if (error instanceof UserError) throw error;
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = isError(error) ? error.message : String(error);
     throw new StorageUnavailableError(`cannot use ${directory} as a data directory: ${reason}`);
   }
 }

@@ -8,6 +8,7 @@
  *
  * @module
  */
+import { isUint8Array } from "node:util/types";
 import { InvalidTypeError, InvalidValueError } from "../../lib/errors.ts";
 import { utf8 } from "../../lib/bytes.ts";
 import type { EntryValue } from "../dots/delta.ts";
@@ -47,8 +48,9 @@ const DEPTH_MAX = 256;
  * @throws InvalidValueError if it is too large.
  */
 export function encodeValue(value: MeshInput, bytesMax: number = VALUE_BYTES_MAX): EntryValue {
-  const encoded =
-    value instanceof Uint8Array ? new Uint8Array(value) : encodeJson(value, "JSON or a Uint8Array");
+  const encoded = isUint8Array(value)
+    ? new Uint8Array(value)
+    : encodeJson(value, "JSON or a Uint8Array");
   const length = typeof encoded === "string" ? lengthOf(encoded) : encoded.length;
   if (length <= bytesMax) return encoded;
   throw new InvalidValueError(`value must be at most ${bytesMax} bytes, got ${length}`);
@@ -96,11 +98,16 @@ function encodeJson(value: unknown, expected: string): string {
   throw new InvalidTypeError(`value must be ${expected}, got ${nonJson}`);
 }
 
+/** Checks for an `AbortSignal`, including one of Node's if jsdom has replaced the global class. */
+export function isAbortSignal(value: unknown): value is AbortSignal {
+  return isObject(value) && Reflect.get(value, Symbol.toStringTag) === "AbortSignal";
+}
+
 /** Describes the type of a value for an error message, without revealing the value. */
 export function describeType(value: unknown): string {
   if (value === undefined || value === null) return String(value);
   if (Array.isArray(value)) return "an array";
-  if (value instanceof AbortSignal) return "an AbortSignal";
+  if (isAbortSignal(value)) return "an AbortSignal";
   return typeof value === "object" ? "an object" : `a ${typeof value}`;
 }
 
@@ -138,7 +145,7 @@ export function checkOptionTypes(
   types: Readonly<Record<string, "boolean" | "number" | "string" | "any">>,
 ): void {
   if (options === undefined) return;
-  if (!isObject(options) || options instanceof AbortSignal)
+  if (!isObject(options) || isAbortSignal(options))
     throw new InvalidTypeError(
       `options must be an object such as { ${Object.keys(types)[0]} }, got ${describeType(options)}`,
     );
@@ -157,10 +164,9 @@ export function checkOptionTypes(
  */
 export function rejectOptions(method: string, options: unknown): void {
   if (!isObject(options)) return;
-  const name =
-    options instanceof AbortSignal
-      ? "signal"
-      : Object.keys(options).find((each) => options[each] !== undefined);
+  const name = isAbortSignal(options)
+    ? "signal"
+    : Object.keys(options).find((each) => options[each] !== undefined);
   if (name === undefined) return;
   const reason =
     name === "ttlMs" ? "only durable map entries and log entries expire" : "it has no options";

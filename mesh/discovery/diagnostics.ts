@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { isError } from "../../lib/errors.ts";
 import type { Platform } from "../../lib/platform/platform.ts";
 import type { Rejection } from "../transport/datagrams/rejection.ts";
 import type { MeshLogger } from "../transport/mesh_transport.ts";
@@ -113,12 +114,12 @@ export class Diagnostics {
   }
 
   readonly onSendError = (error: unknown): void => {
-    const lastMessage = error instanceof Error ? error.message : String(error);
+    const lastMessage = isError(error) ? error.message : String(error);
     this.sendErrors = { count: this.sendErrors.count + 1, lastMessage };
     // HTTP requests also fail while a seed is starting and after a member has left. The logs of
     // seeds and members cover those cases.
     const isRoutine =
-      error instanceof Error &&
+      isError(error) &&
       "url" in error &&
       !this.#liveAddresses.values().some((address) => address === error.url);
     if (!isRoutine && this.#isDue("send_failed"))

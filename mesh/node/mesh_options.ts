@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { isUint8Array } from "node:util/types";
 import { InvalidTypeError, InvalidValueError } from "../../lib/errors.ts";
 import { parsePlan } from "../../lib/faults/parse_plan.ts";
 import { checkTransportRules } from "../../lib/faults/transport_rules.ts";
@@ -220,7 +221,7 @@ function checkNames(options: object, names: readonly string[]): void {
 }
 
 function isKey(key: unknown): boolean {
-  return typeof key === "string" || key instanceof Uint8Array;
+  return typeof key === "string" || isUint8Array(key);
 }
 
 function checkNumbers(options: object, limits: Readonly<Record<string, Limits>>): void {

@@ -7,7 +7,7 @@
 import type { Cancel } from "../../lib/environment.ts";
 import { InvalidTypeError } from "../../lib/errors.ts";
 import { MeshClosedError } from "../base/errors.ts";
-import { checkOptionTypes, describeType } from "../base/values.ts";
+import { checkOptionTypes, describeType, isAbortSignal } from "../base/values.ts";
 
 /** Options for the waiting methods of `Mesh`, such as `joined()` and `flush()`. */
 export interface WaitOptions {
@@ -76,6 +76,6 @@ export class PendingOperations {
 function signalOf(options: WaitOptions): AbortSignal | undefined {
   checkOptionTypes(options, { signal: "any" });
   const { signal } = options;
-  if (signal === undefined || signal instanceof AbortSignal) return signal;
+  if (signal === undefined || isAbortSignal(signal)) return signal;
   throw new InvalidTypeError(`signal must be an AbortSignal, got ${describeType(signal)}`);
 }
