@@ -6,7 +6,12 @@
 import { isIP } from "node:net";
 import { InvalidValueError } from "../../../lib/errors.ts";
 import type { Platform } from "../../../lib/platform/platform.ts";
-import { isLoopbackIp, isOwnIp, isWildcard } from "../../../lib/platform/reachable_host.ts";
+import {
+  isLinkLocalIp,
+  isLoopbackIp,
+  isOwnIp,
+  isWildcard,
+} from "../../../lib/platform/reachable_host.ts";
 import type { UdpSocket } from "../../../lib/platform/udp_socket.ts";
 
 /** An IP address or host name, and a port. */
@@ -60,8 +65,11 @@ export async function resolveAdvertised(
           fail(`the name does not resolve (${message})`),
         )
       : [host];
+  const supported = ips.filter((ip) => supportsFamilyOf(socket, ip));
+  const hasRoutable = supported.some((ip) => !isLinkLocalIp(ip) && !isLoopbackIp(ip));
+  // The socket's own host is link-local only if the socket has no better address.
+  const usable = supported.filter((ip) => !hasRoutable || !isLinkLocalIp(ip) || ip === socket.host);
   // A service name also has the records of other nodes, so prefer an address of this socket.
-  const usable = ips.filter((ip) => supportsFamilyOf(socket, ip));
   const ip =
     usable.find((each) => each === socket.host || socket.aliases?.includes(each)) ??
     usable[0] ??
