@@ -1,6 +1,7 @@
-/** Tests discovery with real sockets: node:cluster, dual-stack binds and published ports. */
+/** Tests discovery with real sockets: node:cluster, dual-stack binds, NAT and firewalls. */
 import { execFile, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
+import { writeFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
@@ -8,8 +9,10 @@ import { promisify } from "node:util";
 import { expect, test } from "vitest";
 
 import { Mesh, type MeshOptions } from "../../../mesh/mod.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
 import { missingNamespaceSupport, NetworkNamespace } from "../../support/network_namespaces.ts";
 import { IS_LONG } from "../../support/runs.ts";
+import type { PodReport } from "./pod_program.ts";
 
 const WAIT = { timeout: 60_000 };
 const TEST_MS = 150_000;
@@ -25,6 +28,50 @@ function startNode({ name }: NetworkNamespace, options: MeshOptions) {
   const keys = new Set<string>();
   createInterface(child.stdout).on("line", (key) => keys.add(key));
   return { child, keys };
+}
+
+/** Machines behind one router, and a service name that resolves to the nodes that run on them. */
+class PodNetwork {
+  readonly #router = new NetworkNamespace();
+  readonly #hostsFile = join(tempDirectory(), "hosts");
+
+  constructor() {
+    shell(this.#router, "echo 1 > /proc/sys/net/ipv4/ip_forward");
+  }
+
+  /** Connects a machine, and returns its IP address. */
+  connect(machine: NetworkNamespace): string {
+    const gateway = this.#router.link(machine);
+    shell(machine, `ip route add default via ${gateway}`);
+    return gateway.replace(/1$/, "2");
+  }
+
+  /** Sets the addresses of the service name. */
+  publish(ips: readonly string[]): void {
+    writeFileSync(this.#hostsFile, ips.map((ip) => `${ip} app.test\n`).join(""));
+  }
+
+  /** Starts a node whose only seed is the service name. */
+  start({ name }: NetworkNamespace) {
+    const program = join(import.meta.dirname, "pod_program.ts");
+    const options = { bind: "0.0.0.0:7946", peers: ["app.test:7946"], insecure: true };
+    // `ip netns exec` creates a mount namespace, so only this process sees the file.
+    const launcher = ["sh", "-ec", 'mount --bind "$0" /etc/hosts; exec "$@"', this.#hostsFile];
+    const command = [...launcher, process.execPath, program, JSON.stringify(options)];
+    const child = spawn("ip", ["netns", "exec", name, ...command]);
+    const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
+    return {
+      /** Writes `keys`, waits until they are replicated, and returns the node's state. */
+      async report(keys: readonly string[] = []): Promise<PodReport> {
+        child.stdin.write(`${JSON.stringify(keys)}\n`);
+        return JSON.parse((await lines.next()).value as string) as PodReport;
+      },
+      async stop(): Promise<void> {
+        child.stdin.end();
+        await once(child, "exit");
+      },
+    };
+  }
 }
 
 test(
@@ -115,6 +162,73 @@ test.runIf(IS_LONG)(
     await once(seed.child, "exit");
     a!.child.stdin.write("later\n");
     await expect.poll(() => b!.keys.has("later"), WAIT).toBe(true);
+  },
+  TEST_MS,
+);
+
+test.runIf(IS_LONG)(
+  "nodes whose first interface is a link-local metadata network reach each other",
+  async ({ skip }) => {
+    const missing = missingNamespaceSupport();
+    skip(missing !== undefined, missing);
+    const network = new PodNetwork();
+    const machines = [1, 2, 3].map(() => new NetworkNamespace());
+    const ips = machines.map((machine) => {
+      // As on AWS Fargate, every machine has the same address on this interface.
+      shell(
+        machine,
+        `ip link add metadata type veth peer name service
+        ip address add 169.254.172.2/22 dev metadata
+        ip link set metadata up; ip link set service up`,
+      );
+      return network.connect(machine);
+    });
+    network.publish(ips.slice(0, 1));
+    const pods = machines.map((machine) => network.start(machine));
+    for (const [i, pod] of pods.entries()) {
+      await expect.poll(() => pod.report(), WAIT).toMatchObject({ isReady: true, peerCount: 2 });
+      expect((await pod.report()).address).toBe(`${ips[i]}:7946`);
+    }
+    for (const pod of pods) expect((await pod.report(["key"])).confirmedCount).toBe(2);
+  },
+  TEST_MS,
+);
+
+test.runIf(IS_LONG)(
+  "a rollout stops while the new pod's firewall drops UDP, and then finishes with all data",
+  async ({ skip }) => {
+    const missing = missingNamespaceSupport();
+    skip(missing !== undefined, missing);
+    const network = new PodNetwork();
+    const machines = [1, 2, 3, 4].map(() => new NetworkNamespace());
+    const ips = machines.map((machine) => network.connect(machine));
+    network.publish(ips.slice(0, 2));
+    const oldPods = machines.slice(0, 2).map((machine) => network.start(machine));
+    for (const pod of oldPods)
+      await expect.poll(() => pod.report(), WAIT).toMatchObject({ isReady: true, peerCount: 1 });
+    await oldPods[0]!.report(Array.from({ length: 100 }, (_, i) => `key ${i}`));
+
+    for (const [i, oldPod] of oldPods.entries()) {
+      const machine = machines[i + 2]!;
+      shell(
+        machine,
+        `nft 'table inet firewall {
+          chain input { type filter hook input priority 0; iifname != lo udp dport 7946 drop; }
+        }'`,
+      );
+      // The new pod finds itself behind the service name, next to seeds that seem to be silent.
+      network.publish(ips.slice(i, i + 3));
+      const pod = network.start(machine);
+      await expect
+        .poll(() => pod.report(), WAIT)
+        .toSatisfy(({ isReady, reason }: PodReport) => isReady || reason === "seed-silent");
+      expect(await pod.report()).toMatchObject({ isReady: false, size: 0 });
+
+      shell(machine, "nft delete table inet firewall");
+      await expect.poll(async () => (await pod.report()).isReady, WAIT).toBe(true);
+      expect((await pod.report()).size).toBe(100);
+      await oldPod.stop();
+    }
   },
   TEST_MS,
 );
