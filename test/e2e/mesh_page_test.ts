@@ -1,4 +1,4 @@
-/** Tests the example programs in docs/mesh/examples.md and docs/mesh/deployment.md. */
+/** Tests the example programs in the guides to the mesh, including their shutdown. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -10,9 +10,23 @@ import { freePorts } from "../support/free_ports.ts";
 import { tempDirectory } from "../support/hearsay.ts";
 import { waitFor } from "../support/mesh_command.ts";
 import { blocksOf } from "../support/markdown.ts";
+import { cases } from "../support/runs.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
-const PAGES = ["docs/mesh/examples.md", "docs/mesh/deployment.md"];
+const PAGES = ["examples", "deployment", "development"].map((name) => `docs/mesh/${name}.md`);
+const SIGNALS = cases<NodeJS.Signals>(["SIGINT"], ["SIGTERM"]);
+
+/** Returns the first example in the guides that starts with `prefix`. */
+function exampleOf(prefix: string): string {
+  const text = PAGES.map((page) => readFileSync(join(ROOT, page), "utf8")).join("\n");
+  return blocksOf(text, ["js"]).find((block) => block.startsWith(prefix))!;
+}
+
+/** Sends a signal, and expects the program to end by itself without an error. */
+async function expectCleanExit(child: ChildProcess, signal: NodeJS.Signals): Promise<void> {
+  child.kill(signal);
+  expect(await once(child, "exit")).toEqual([0, null]);
+}
 
 /** An example program extracted into a temporary directory. */
 class ExampleProgram {
@@ -20,10 +34,12 @@ class ExampleProgram {
   readonly #name: string;
 
   /** @param ports Maps the port numbers in the documentation to the ones used by the test. */
-  constructor(name: string, ports: Readonly<Record<string, string>> = {}) {
-    const text = PAGES.map((page) => readFileSync(join(ROOT, page), "utf8")).join("\n");
-    let code = blocksOf(text, ["js"]).find((block) => block.startsWith(`// ${name}\n`))!;
-    code = code.replace(/\b\d{4}\b/g, (port) => ports[port] ?? port);
+  constructor(
+    name: string,
+    ports: Readonly<Record<string, string>> = {},
+    source = exampleOf(`// ${name}\n`),
+  ) {
+    const code = source.replace(/\b\d{4}\b/g, (port) => ports[port] ?? port);
     // Place the program inside this package, so that importing "hearsay" resolves.
     mkdirSync(join(ROOT, ".cache"), { recursive: true });
     const directory = mkdtempSync(join(ROOT, ".cache/mesh-page-"));
@@ -47,15 +63,26 @@ class ExampleProgram {
     return child;
   }
 
-  /** Returns the entries that the program has persisted in its data directory `name`. */
-  async persistedEntries(name: string): Promise<unknown> {
+  write(name: string, code: string): void {
+    writeFileSync(join(this.#directory, name), code);
+  }
+
+  /** Opens a copy of the program's data directory `name`, and returns the result of `read`. */
+  async readPersisted<T>(name: string, read: (mesh: Mesh) => T): Promise<T> {
     const dir = tempDirectory();
     cpSync(join(this.#directory, name), dir, { recursive: true });
-    const mesh = await Mesh.open({ id: "bridge", dir });
-    const entries = Object.fromEntries(mesh.entries({ prefix: "public/" }));
-    await mesh.close();
-    return entries;
+    await using mesh = await Mesh.open({ dir });
+    return read(mesh);
   }
+}
+
+/** Resolves once a peer announces that it leaves, which a killed process cannot do. */
+function departureFrom(mesh: Mesh): Promise<void> {
+  return new Promise((resolve) => mesh.on("peer", ({ kind }) => kind === "left" && resolve()));
+}
+
+function sharedOf(mesh: Mesh): unknown {
+  return Object.fromEntries(mesh.entries({ prefix: "public/" }));
 }
 
 function portOf(mesh: Mesh): string {
@@ -64,10 +91,11 @@ function portOf(mesh: Mesh): string {
 
 /** A client that connects to a presence server and tracks the latest list of online users. */
 class User {
-  readonly #leaving = new AbortController();
+  #leaving = new AbortController();
   #received = "";
 
   async join(port: number, name: string): Promise<void> {
+    this.#leaving = new AbortController();
     const { signal } = this.#leaving;
     const url = `http://localhost:${port}/join/${name}`;
     const { body } = await waitFor(() => fetch(url, { signal }));
@@ -115,11 +143,17 @@ test("presence.mjs lists users across servers and drops a crashed server's users
   );
   ann.leave();
   await waitFor(async () => expect(bob.names).toEqual(["bob"]));
+  await ann.join(ports[0]!, "ann");
+  await waitFor(async () => expect(bob.names).toEqual(["ann", "bob"]));
+  await expectCleanExit(servers[0]!, "SIGINT");
+  await waitFor(async () => expect(bob.names).toEqual(["bob"]));
+  await expectCleanExit(servers[1]!, "SIGTERM");
 });
 
-test("workers.mjs shares a counter between node:cluster workers", async () => {
+test.each(SIGNALS)("workers.mjs shares a counter, and persists it on %s", async (signal) => {
   const [port] = await freePorts(1);
-  new ExampleProgram("workers.mjs", { 3000: String(port) }).start([]);
+  const program = new ExampleProgram("workers.mjs", { 3000: String(port) });
+  const primary = program.start([]);
   const visitsByNode = new Map<string, number>();
   const request = async (method: string): Promise<void> => {
     // The primary balances connections, not requests.
@@ -134,6 +168,9 @@ test("workers.mjs shares a counter between node:cluster workers", async () => {
     await request("GET");
     expect([...visitsByNode.values()]).toEqual([1, 1]);
   });
+  await request("POST");
+  await expectCleanExit(primary, signal);
+  expect(await program.readPersisted("data", (mesh) => mesh.counter("visits").value)).toBe(2);
 });
 
 test("bridge.mjs syncs keys between two meshes and catches up on deletions after a restart", async () => {
@@ -153,13 +190,72 @@ test("bridge.mjs syncs keys between two meshes and catches up on deletions after
   const shared = { "public/hours": { from: 9, to: 17 }, "public/offer": "tea" };
   await waitFor(async () => expect(both()).toEqual([{ ...shared, secret: 1 }, shared]));
   for (const name of ["office", "shop"])
-    await waitFor(async () => expect(await program.persistedEntries(name)).toEqual(shared));
+    await waitFor(async () => expect(await program.readPersisted(name, sharedOf)).toEqual(shared));
   bridge.kill("SIGKILL");
   await once(bridge, "close");
   shop.delete("public/offer");
   // The shop's deletion must not be missed while the other mesh is still opening.
   const preload = new URL("slow_office.ts", import.meta.url);
-  program.start([], { ...keys, NODE_OPTIONS: `--import=${preload.href}` });
+  const restarted = program.start([], { ...keys, NODE_OPTIONS: `--import=${preload.href}` });
   const rest = { "public/hours": { from: 9, to: 17 } };
   await waitFor(async () => expect(both()).toEqual([{ ...rest, secret: 1 }, rest]));
+  const hasLeft = [office, shop].map(departureFrom);
+  await expectCleanExit(restarted, "SIGINT");
+  await Promise.all(hasLeft);
 });
+
+test.each(SIGNALS)("the graceful shutdown starts on %s and ignores more signals", async (first) => {
+  await using peer = await Mesh.open();
+  const [port] = await freePorts(1);
+  const program = `import { createServer } from "node:http";
+    import { Mesh } from "hearsay";
+    const mesh = await Mesh.open({ peers: ["${peer.status().address}"] });
+    await mesh.joined();
+    const server = createServer((request, response) => {
+      response.writeHead(200, { connection: "close" }).flushHeaders();
+      mesh.subscribe("respond", () => (mesh.set("last write", true), response.end()));
+    }).listen(${port}, "127.0.0.1");
+    const close = server.close.bind(server);
+    server.close = (callback) => (mesh.counter("shutdowns").add(1), close(callback));
+    ${exampleOf("const stopSignal")}`;
+  const child = new ExampleProgram("server.mjs", {}, program).start([]);
+  // A request in progress holds the shutdown until the other signals have been sent.
+  const response = await waitFor(() => fetch(`http://127.0.0.1:${port}`));
+  child.kill(first);
+  await waitFor(async () => expect(peer.counter("shutdowns").value).toBe(1));
+  const ends = Promise.all([once(child, "exit"), departureFrom(peer), response.text()]);
+  child.kill("SIGINT");
+  child.kill("SIGTERM");
+  peer.publish("respond", null);
+  expect((await ends)[0]).toEqual([0, null]);
+  expect([peer.counter("shutdowns").value, peer.get("last write")]).toEqual([1, true]);
+});
+
+test.each(SIGNALS)("the booking server hands off its bookings on %s", async (signal) => {
+  await using peer = await Mesh.open();
+  const [port] = await freePorts(1);
+  const source = readFileSync(join(ROOT, "docs/examples/booking/server.mjs"), "utf8")
+    .replace('bind: "0.0.0.0:7946", peers', `peers: ["${peer.status().address}"]`)
+    .replace("listen(80)", `listen(${port}, "127.0.0.1")`);
+  const child = new ExampleProgram("server.mjs", {}, source).start([]);
+  await waitFor(async () => expect(peer.peers).toHaveLength(1));
+  await waitFor(() => fetch(`http://127.0.0.1:${port}/7`, { method: "POST" }));
+  await expectCleanExit(child, signal);
+  expect(peer.get("7")).toBe("booked");
+});
+
+test.each(SIGNALS)(
+  "mesh.mjs keeps its node across reloads, and closes it on %s",
+  async (signal) => {
+    // Each query makes Node evaluate the module again, as a development server does after an edit.
+    const server = `for (const version of [1, 2, 3]) {
+      const { mesh } = await import("./mesh.mjs?" + version);
+      mesh.counter("loads").add(1);
+    }
+    process.kill(process.pid, "${signal}");`;
+    const program = new ExampleProgram("server.mjs", {}, server);
+    program.write("mesh.mjs", exampleOf("// mesh.mjs\n"));
+    expect(await once(program.start([]), "exit")).toEqual([0, null]);
+    expect(await program.readPersisted("data", (mesh) => mesh.counter("loads").value)).toBe(3);
+  },
+);

@@ -192,7 +192,8 @@ test("the mesh tutorial's value survives a restart of each process", async () =>
   await waitForOutput(tutorial, program.output);
 
   program.child.kill("SIGINT");
-  await once(program.child, "close");
+  expect(await once(program.child, "close")).toEqual([0, null]);
+  await waitFor(async () => expect(shell.stdout() + shell.stderr()).toContain("b has left"));
   await type(shell);
   await waitForOutput(tutorial, startProgram().output);
 
@@ -223,7 +224,7 @@ test("the three-server tutorial's program shares a session and shuts down cleanl
     });
     onTestFinished(() => void child.kill("SIGKILL"));
     const exited = once(child, "exit");
-    return () => (child.kill("SIGTERM"), exited);
+    return () => (child.kill(index === 0 ? "SIGINT" : "SIGTERM"), exited);
   });
   const [first, second] = ports.map((port) => `http://127.0.0.1:${port}`);
   for (const url of [first, second]) await waitFor(async () => void (await fetch(`${url}/health`)));

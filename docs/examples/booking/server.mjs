@@ -8,7 +8,7 @@ const peers = servers.map((name) => `${name}:7946`);
 // A real deployment sets `keys` instead of `insecure`.
 const mesh = await Mesh.open({ bind: "0.0.0.0:7946", peers, insecure: true });
 
-createServer((request, response) => {
+const server = createServer((request, response) => {
   const seat = request.url.slice(1);
   // The mesh accepts writes on both sides of a partition, so each seat needs a single seller.
   const seller = servers[seat % servers.length];
@@ -18,3 +18,12 @@ createServer((request, response) => {
   mesh.set(seat, "booked");
   return response.writeHead(201).end();
 }).listen(80);
+
+const stopSignal = new Promise((resolve) => process.on("SIGINT", resolve).on("SIGTERM", resolve));
+void stopSignal.then(shutDown);
+
+async function shutDown() {
+  await new Promise((resolve) => server.close(resolve));
+  await mesh.drain({ signal: AbortSignal.timeout(7000) }).catch(console.error);
+  await mesh.close();
+}
