@@ -8,7 +8,7 @@ import { UserError } from "../lib/platform/user_error.ts";
 import type { Benchmark } from "./benchmark.ts";
 import { checkRegisters, checkTransactions } from "./checkers.ts";
 import { checkPublicHistories } from "./checkers_public.ts";
-import { failureDetection } from "./failure_detection.ts";
+import { expiryTraffic, failureDetection } from "./mesh/simulated.ts";
 import { fileTransfer } from "./file_transfer.ts";
 import { hop } from "./hop.ts";
 import { importTime } from "./mesh/import_time.ts";
@@ -48,6 +48,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   importTime,
   membership,
   failureDetection,
+  expiryTraffic,
   sessions,
   rateLimit,
   scores,

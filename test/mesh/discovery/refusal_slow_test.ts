@@ -89,7 +89,7 @@ test.each(["has data", "is empty"])(
 
 test("a mesh that has joined admits a newcomer although a stale seed refuses both", () =>
   simulateMesh(async (sim) => {
-    const first = await sim.open("first", { seeds: ["stale", "first"] });
+    const first = await sim.open("first", { seeds: ["stale", "first"], bootstrapExpect: 1 });
     await first.joined();
     await sim.open("stale", { cluster: "other" });
     const second = await sim.open("second", { seeds: ["stale", "first"] });
