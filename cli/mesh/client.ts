@@ -29,6 +29,7 @@ import {
 import { withFlagNames } from "../shared/mesh_logger.ts";
 import { Interruption } from "../shared/signals.ts";
 import { durationOption } from "../shared/values.ts";
+import { waitForData } from "./initial_sync.ts";
 import { formatKey, formatValue, isTemporaryNode, jsonOf, parseValue } from "./shell.ts";
 
 interface Flags extends ClusterFlags {
@@ -46,6 +47,9 @@ const POLL_MS = 10;
 
 /** The reasons for a failed handshake that waiting cannot change. */
 const FINAL_REFUSALS = new Set(["key", "encryption", "cluster", "version"]);
+
+/** The reasons to wait which mean that a node has responded, but has not joined a mesh itself. */
+const NOT_STARTED_REASONS = new Set(["seed-silent", "peer-blocked"]);
 
 export function clientCommands(): Command[] {
   return [
@@ -142,10 +146,13 @@ function withData(
       mesh.drain().catch(() => {});
       const hasPeer = (): boolean => mesh.status().alive > 0;
       await untilConnected(hasPeer, () => mesh.status().seeds, signal);
-      await mesh.joined({ signal }).catch(() => {
-        const slow = "the data did not arrive in time; a large mesh needs a longer --timeout";
-        throw new UserError(mesh.status().joinError ?? slow);
-      });
+      const waiting = await waitForData(mesh, () => signal.aborted);
+      if (waiting !== undefined) {
+        const problem = NOT_STARTED_REASONS.has(waiting.reason)
+          ? "the mesh has not started yet; the logs of its nodes say why"
+          : "the data did not arrive in time; a large mesh needs a longer --timeout";
+        throw new UserError(mesh.status().joinError ?? problem);
+      }
       await action(mesh, signal);
     } finally {
       await mesh.close();

@@ -14,6 +14,7 @@ import { listenProblem } from "../shared/listen_problem.ts";
 import {
   advertiseOption,
   bindOption,
+  bootstrapExpectOption,
   type ClusterFlags,
   clusterOption,
   clusterOptionsOf,
@@ -25,6 +26,7 @@ import {
 import { commandLogger } from "../shared/mesh_logger.ts";
 import { type NodeArguments, nodeArgumentsOf } from "./arguments.ts";
 import { clientCommands } from "./client.ts";
+import { waitForData } from "./initial_sync.ts";
 import { keygenCommand } from "./keygen.ts";
 import {
   executeLine,
@@ -44,7 +46,19 @@ import { formatAddress, LOOPBACK, rate } from "../shared/values.ts";
  */
 const PEER_TIMEOUT_MS = 5000;
 
+/**
+ * The reasons for which a script stops waiting for the initial sync. It keeps waiting for the nodes
+ * that `--bootstrap-expect` asks for.
+ */
+const SYNC_FAILURES: Readonly<Record<string, string>> = {
+  refused: "a seed refused the connection",
+  "seed-silent": "a seed does not respond",
+  "peer-blocked": "the mesh has not started yet",
+  "data-unreachable": "the members that have the data are unreachable",
+};
+
 interface Flags extends ClusterFlags, NodeArguments {
+  readonly bootstrapExpect?: number;
   readonly dir?: string;
   readonly loss?: number;
   readonly json?: boolean;
@@ -62,6 +76,7 @@ export function meshCommand(): Command {
     .addOption(idOption())
     .addOption(bindOption().default({ host: LOOPBACK, port: 0 }, LOOPBACK))
     .addOption(peersOption())
+    .addOption(bootstrapExpectOption())
     .addOption(advertiseOption())
     .addOption(clusterOption())
     .addOption(keyFileOption())
@@ -97,11 +112,13 @@ In the shell, type "help" for its commands.`,
 
 async function runNode(words: readonly string[], flags: Flags): Promise<void> {
   const node = nodeArgumentsOf(words, flags);
+  const { bootstrapExpect } = flags;
   let prompt: Prompt | undefined;
   const options: MeshOptions = {
     ...node,
     ...clusterOptionsOf(flags),
     logger: commandLogger((line) => (prompt === undefined ? printNotice(line) : prompt.warn(line))),
+    ...(bootstrapExpect !== undefined && { bootstrapExpect }),
     ...(flags.dir !== undefined && { dir: flags.dir }),
     ...(flags.loss !== undefined && { faults: { rules: [{ kind: "loss", rate: flags.loss }] } }),
   };
@@ -115,9 +132,8 @@ async function runNode(words: readonly string[], flags: Flags): Promise<void> {
     hasNameConflict = true;
     prompt?.close();
   });
-  const joined = node.peers.length === 0 ? undefined : join(mesh);
   // Scripted commands expect to see the cluster's data, so wait for the initial sync.
-  if (!isInteractive(flags)) await joined;
+  if (!isInteractive(flags)) await sync(mesh);
   if (hasNameConflict) return;
   prompt = new Prompt(mesh, flags);
   // The handlers stay installed, so that closing the terminal cannot cut the final flush short.
@@ -125,7 +141,7 @@ async function runNode(words: readonly string[], flags: Flags): Promise<void> {
   await prompt.ended;
   const { hasWritten } = prompt;
   prompt = undefined;
-  const expectsPeer = joined !== undefined || mesh.status().alive > 0;
+  const expectsPeer = node.peers.length > 0 || mesh.status().alive > 0;
   if (!hasNameConflict && expectsPeer) {
     // Drain even without writes of its own, because a node that has left may rely on this one.
     const signal = AbortSignal.timeout(PEER_TIMEOUT_MS);
@@ -142,21 +158,20 @@ function isInteractive({ json = false }: Flags): boolean {
   return process.stdin.isTTY && !json;
 }
 
-/**
- * Waits for the initial sync for as long as a peer is alive. Without one, reports an error unless
- * this node is a seed, which may start a new mesh. The logger prints the cause for each seed.
- */
-async function join(mesh: Mesh): Promise<void> {
-  do {
-    const signal = AbortSignal.timeout(PEER_TIMEOUT_MS);
-    await mesh.joined({ signal }).catch(() => {});
-    if (!signal.aborted) return;
-  } while (mesh.status().alive > 0 && mesh.status().joinError === undefined);
-  const { seeds, joinError } = mesh.status();
-  if (joinError !== undefined)
-    reportError("cannot sync: a seed refused the connection; continuing with local data");
-  else if (!seeds.some(({ state }) => state === "self"))
-    reportError("cannot sync: no seed is connected; continuing with local data");
+/** Waits for the mesh's data, and reports an error if it cannot arrive. The logger prints why. */
+async function sync(mesh: Mesh): Promise<void> {
+  const timeout = AbortSignal.timeout(PEER_TIMEOUT_MS);
+  const waiting = await waitForData(
+    mesh,
+    ({ reason }) => timeout.aborted && reason in SYNC_FAILURES,
+  );
+  if (waiting !== undefined)
+    reportError(`cannot sync: ${SYNC_FAILURES[waiting.reason]}; continuing with local data`);
+}
+
+function describePeerEvent(id: string, kind: string): string {
+  if (kind === "unreachable") return `${id} is alive, but unreachable from this node`;
+  return kind === "reachable" ? `${id} is reachable again` : `${id} has ${kind}`;
 }
 
 function reportError(problem: string): void {
@@ -197,7 +212,7 @@ class Prompt {
       for (const stream of [this.#lines, process.stderr]) stream.on("error", () => {});
     mesh.on("peer", ({ kind, id }) => {
       if (!this.#isClosed && !isTemporaryNode(id))
-        this.#print([`${id} has ${kind}`], { peer: id, kind });
+        this.#print([describePeerEvent(id, kind)], { peer: id, kind });
     });
     mesh.map("").onSiblingsChange((key) => this.#reportLostWrite(key));
     if (this.#isInteractive)

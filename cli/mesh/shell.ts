@@ -114,11 +114,12 @@ const SHELL_COMMANDS: Readonly<Record<string, ShellCommand>> = {
     argsMax: 0,
     execute(_first, _rest, { mesh }) {
       const status = mesh.status();
-      const { skewedNodes, partitionedFrom, sendErrors, tcpPeers } = status;
+      const { join, skewedNodes, partitionedFrom, sendErrors, tcpPeers } = status;
       const observers = status.observers.filter((id) => !isTemporaryNode(id));
       return {
         lines: [
           `${status.id}${status.address === "" ? "" : ` at ${status.address}`}: ${pluralize(status.keyCount, "key")}, ${pluralize(status.alive, "other member")} alive`,
+          ...(join.state === "waiting" ? [`not joined: ${withFlagNames(join.message)}`] : []),
           ...status.seeds.map(formatSeed),
           ...(tcpPeers.length > 0 ? [`replicating over TCP with ${formatList(tcpPeers)}`] : []),
           ...(partitionedFrom.length > 0
@@ -261,9 +262,10 @@ export function isTemporaryNode(id: string): boolean {
   return /^cli-[\da-f]{12}$/.test(id);
 }
 
-function formatPeer({ id, address, status, clockSkewMs }: MeshPeer): string {
+function formatPeer({ id, address, status, isReachable, clockSkewMs }: MeshPeer): string {
+  const link = status === "alive" && !isReachable ? ", but unreachable from this node" : "";
   const skew = Math.abs(clockSkewMs) >= 1000 ? `, clock off by ${clockSkewMs / 1000} s` : "";
-  return `${id} ${address} ${status}${skew}`.replace("  ", " ");
+  return `${id} ${address} ${status}${link}${skew}`.replace("  ", " ");
 }
 
 function formatSeed({ address, state, resolved, lastError }: SeedStatus): string {

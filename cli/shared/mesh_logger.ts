@@ -12,10 +12,13 @@ type FlagNames = Readonly<Record<string, string>>;
 const FLAG_NAMES: FlagNames = {
   advertise: "--advertise",
   bind: "--bind",
+  bootstrapExpect: "--bootstrap-expect",
   cluster: "--cluster",
   dir: "--data-dir",
   keys: "--key-file",
   peers: "--peers",
+  // Not an option: the shell's `status` and the `/health` of scores both show this field.
+  "status().join": "status",
 };
 
 /**

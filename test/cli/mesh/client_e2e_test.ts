@@ -92,6 +92,26 @@ test.runIf(HAS_IPV6)("connects through a name that has only an IPv6 address", as
   expect(await hearsayInProcess(args)).toMatchObject({ code: 0, stdout: "blue\n" });
 });
 
+test("'get' and 'set' do not wait for a member that has just crashed", async () => {
+  // The long interval keeps the seed from noticing the crash.
+  await using seed = await Mesh.open({ probeIntervalMs: 60_000, logger });
+  await using crashed = await Mesh.open({ peers: [seed.status().address], logger });
+  await crashed.joined();
+  crashed.partition("all");
+  // The command's own node needs more than five seconds to detect the crash.
+  expect(await ask(seed, "set", "a", "1", "--timeout", "4s")).toMatchObject({ code: 0 });
+  expect(await ask(seed, "get", "a", "--timeout", "4s")).toMatchObject({ code: 0, stdout: "1\n" });
+});
+
+test("'get' fails if the node is still waiting to start a mesh", async () => {
+  const options = { peers: ["127.0.0.1:9"], seedTimeoutMs: 100, logger };
+  await using node = await Mesh.open(options);
+  expect(await ask(node, "get", "a", "--timeout", "3s")).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining("the mesh has not started yet"),
+  });
+});
+
 test("'set' fails if the only member is leaving, because the write would be lost", async () => {
   await using node = await Mesh.open({ logger });
   await node.drain();

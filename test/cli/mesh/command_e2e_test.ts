@@ -172,7 +172,14 @@ test("exits with code 1 when a command is invalid or the seed peer does not resp
   const { code, stdout, stderr } = await finished;
   expect(code).toBe(1);
   expect(stdout).toMatch(/^unknown command "foo".*\nvalue must be JSON .* got Infinity\n$/);
-  expect(stderr).toContain("hearsay: cannot sync: no seed is connected");
+  expect(stderr).toContain("hearsay: cannot sync: a seed does not respond");
+  expect(stderr).toContain("set --bootstrap-expect to 1");
+});
+
+test("with HEARSAY_BOOTSTRAP_EXPECT=1, starts a new mesh although the seed is silent", async () => {
+  const env = { HEARSAY_BOOTSTRAP_EXPECT: "1" };
+  const { code } = await hearsay(["mesh", "--peers", "127.0.0.1:9"], { env });
+  expect(code).toBe(0);
 });
 
 test("prints a helpful message if the store is empty or no key file is configured", async () => {
