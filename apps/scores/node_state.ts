@@ -10,6 +10,11 @@ import { formatMetric, samplesBy } from "../../lib/platform/prometheus.ts";
 
 const PERSIST_ERROR = "cannot persist writes: disk full or unavailable";
 
+interface NodeStateOptions {
+  readonly warn?: (line: string) => void;
+  readonly formatMessage?: (message: string) => string;
+}
+
 export class NodeState {
   #hasJoined = false;
   #isLeaving = false;
@@ -18,6 +23,7 @@ export class NodeState {
   readonly #mesh: Mesh;
   readonly #board: Scoreboard;
   readonly #warn: (line: string) => void;
+  readonly #formatMessage: (message: string) => string;
   /** Time of each peer's latest membership event. */
   readonly #connectedAtMs = new Map<string, number>();
   /** Replication lag of the latest change from each peer. */
@@ -25,10 +31,17 @@ export class NodeState {
   /** Number of changes, by originating node. */
   readonly #changes = new Map<string, number>();
 
-  constructor(mesh: Mesh, board: Scoreboard, warn: (line: string) => void = () => {}) {
+  constructor(mesh: Mesh, board: Scoreboard, options: NodeStateOptions) {
+    const { warn = () => {}, formatMessage = (message) => message } = options;
     this.#mesh = mesh;
     this.#board = board;
     this.#warn = warn;
+    this.#formatMessage = formatMessage;
+    // Joining fails only if the mesh closes first.
+    mesh.joined().then(
+      () => (this.#hasJoined = true),
+      () => {},
+    );
     mesh.on("error", (error) => {
       if (error instanceof MergeRuleConflictError) warn(error.message);
       else this.#onDiskError();
@@ -43,11 +56,6 @@ export class NodeState {
     });
   }
 
-  /** Marks the initial sync as complete. */
-  markReady(): void {
-    this.#hasJoined = true;
-  }
-
   leave(): void {
     this.#isLeaving = true;
   }
@@ -55,10 +63,8 @@ export class NodeState {
   /** Load balancers should route clients only to nodes whose status is `ok`. */
   get status(): "joining" | "refused" | "ok" | "failing" | "leaving" {
     if (this.#isLeaving) return "leaving";
-    // A node that started while its seeds were down is ready without having joined the mesh.
-    const mayLackScores = !this.#hasJoined || this.#board.size === 0;
-    if (mayLackScores && this.#mesh.status().joinError !== undefined) return "refused";
-    if (!this.#hasJoined) return "joining";
+    if (!this.#hasJoined)
+      return this.#mesh.status().joinError === undefined ? "joining" : "refused";
     return this.#isFailing ? "failing" : "ok";
   }
 
@@ -81,15 +87,24 @@ export class NodeState {
     // Load balancers send no writes to an unhealthy node, so nothing else would trigger a flush.
     // Retry here to find out whether the disk has recovered.
     if (this.#isFailing) this.flush().catch(() => {});
-    const peers = this.#mesh.peers.map(({ id, address, status, clockSkewMs }) => {
-      return { id, address, status, clockSkewMs, lagMs: this.#lagsMs.get(id) ?? null };
+    const peers = this.#mesh.peers.map(({ id, address, status, isReachable, clockSkewMs }) => {
+      return { id, address, status, isReachable, clockSkewMs, lagMs: this.#lagsMs.get(id) ?? null };
     });
-    const seeds = this.#mesh.status().seeds.map(({ address, state, lastError }) => {
-      return { address, state, lastError: lastError?.message ?? null };
+    const meshStatus = this.#mesh.status();
+    const { join } = meshStatus;
+    const seeds = meshStatus.seeds.map(({ address, state, lastError }) => {
+      return {
+        address,
+        state,
+        lastError: lastError ? this.#formatMessage(lastError.message) : null,
+      };
     });
     const { status } = this;
-    const error = status === "refused" && { error: this.#mesh.status().joinError! };
-    return { status, ...error, id: this.#mesh.id, players: this.#board.size, peers, seeds };
+    const cause = join.state === "waiting" && {
+      reason: join.reason,
+      error: this.#formatMessage(join.message),
+    };
+    return { status, ...cause, id: this.#mesh.id, players: this.#board.size, peers, seeds };
   }
 
   metrics(): string {

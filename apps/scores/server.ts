@@ -21,8 +21,8 @@ import { connectHostOf, CONTENT_TYPE, urlOf } from "../../mesh/transport/http/ht
 import type { Transport } from "../../lib/transport/transport.ts";
 import { Connections } from "./connections.ts";
 import { handleCors } from "./cors.ts";
-import { ProbingHttpTransport } from "./readiness.ts";
-import { ScoresService, type ScoresServiceOptions } from "./service.ts";
+import { ProbingHttpTransport } from "./probing_transport.ts";
+import { gossipDisabledReasonOf, ScoresService, type ScoresServiceOptions } from "./service.ts";
 import { warnOnConfigMismatch } from "./config_mismatch.ts";
 
 export interface ScoresOptions extends ScoresServiceOptions {
@@ -42,6 +42,8 @@ export interface ScoresOptions extends ScoresServiceOptions {
   readonly allowedHosts?: readonly string[];
   /** Receives the mesh's log events, such as the reason why a seed cannot be joined. */
   readonly logger?: MeshLogger;
+  /** Number of nodes that a cold start needs. @default every seed must respond */
+  readonly bootstrapExpect?: number;
   /** Anti-entropy interval in milliseconds. */
   readonly intervalMs: number;
   /** Number of peers to which each change is pushed. @default 4 */
@@ -132,7 +134,7 @@ export class ScoresServer {
    * @param previous When restarting after a name conflict, the old mesh whose data is carried over.
    */
   async #start(id: string, previous?: Mesh): Promise<void> {
-    const { host, peers, intervalMs, fanout, dir, logger, warn } = this.#options;
+    const { host, peers, bootstrapExpect, intervalMs, fanout, dir, logger, warn } = this.#options;
     const transport = createTransport(id, this.#currentUrl, this.#options);
     const mesh = await Mesh.open(
       {
@@ -140,12 +142,15 @@ export class ScoresServer {
         transport,
         peers,
         syncIntervalMs: intervalMs,
+        ...(bootstrapExpect !== undefined && { bootstrapExpect }),
         ...(dir !== undefined && { dir }),
         ...(fanout !== undefined && { fanout }),
         ...(logger !== undefined && { logger }),
       },
       previous,
     );
+    const stopProbing = (): void => transport.stopProbing();
+    mesh.joined().then(stopProbing, stopProbing);
     mesh.on("nameConflict", () => (this.#started = this.#rename()));
     if (warn !== undefined) warnOnConfigMismatch(mesh, this.#options.merge ?? "last", warn);
     const service = new ScoresService(mesh, transport.address, this.#options);
@@ -246,6 +251,7 @@ function createTransport(
     self: id,
     address: followsMachine ? currentUrl : url,
     keys,
+    allowsJsonPeers: gossipDisabledReasonOf(options) === undefined,
     // Without a token or key, every client of an exposed node can already write through the API.
     insecure: !isLoopback(host) || !isLoopback(connectHostOf(url)),
     ...(keys.length === 0 && { allowedHosts: hostNamesOf(url, options) }),

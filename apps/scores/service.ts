@@ -11,7 +11,6 @@ import { type ScoreRule, sharedScores } from "./core/shared_scores.ts";
 import { urlOf } from "../../mesh/transport/http/http_transport.ts";
 import { type ApiOptions, scoresApi } from "./api.ts";
 import { ChangeFeed } from "./change_feed.ts";
-import { waitUntilReady } from "./readiness.ts";
 import { NodeState } from "./node_state.ts";
 import { scoresPage } from "./page.ts";
 import { JsonPeer } from "./json_peer.ts";
@@ -33,6 +32,8 @@ export interface ScoresServiceOptions
    * Receives one-line warnings about disk failures, name conflicts and configuration mismatches.
    */
   readonly warn?: (line: string) => void;
+  /** Rewrites a message of the mesh for `/health`, for example to name flags instead of options. */
+  readonly formatMessage?: (message: string) => string;
 }
 
 export class ScoresService {
@@ -63,15 +64,11 @@ export class ScoresService {
       if (player === undefined) metadata.delete(id);
     });
     metadata.onChange(({ key }) => feed.add(key));
-    const state = new NodeState(mesh, board, options.warn);
+    const state = new NodeState(mesh, board, options);
     this.#state = state;
     this.#feed = feed;
     this.#guard = new WriteGuard(options);
     const seeds = peers.map((peer) => urlOf(peer, address)).filter((url) => url !== address);
-    waitUntilReady(mesh, seeds).then(
-      () => state.markReady(),
-      () => {},
-    );
     const dependencies = {
       board,
       metadata,
@@ -112,7 +109,7 @@ export class ScoresService {
 }
 
 /** Returns why the node neither sends nor accepts JSON gossip, or `undefined` if it does both. */
-function gossipDisabledReasonOf(options: ScoresServiceOptions): string | undefined {
+export function gossipDisabledReasonOf(options: ScoresServiceOptions): string | undefined {
   const { cluster = DEFAULT_CLUSTER, keys = [], merge } = options;
   if (merge === "sum") return "JSON gossip is not supported with --merge sum";
   if (keys.length > 0) return "gossip requires the cluster key";

@@ -12,6 +12,7 @@ import { readToken } from "../shared/key_file.ts";
 import {
   advertiseOption,
   bindOption,
+  bootstrapExpectOption,
   clusterOption,
   clusterOptionsOf,
   dataDirOption,
@@ -19,7 +20,7 @@ import {
   keyFileOption,
   peersOption,
 } from "../shared/mesh_flags.ts";
-import { commandLogger } from "../shared/mesh_logger.ts";
+import { commandLogger, withFlagNames } from "../shared/mesh_logger.ts";
 import { readText } from "../shared/read_input.ts";
 import { allowedHostsOption } from "../shared/serve.ts";
 import { onSignals } from "../shared/signals.ts";
@@ -76,6 +77,7 @@ export function scoresCommand(): Command {
         dataDirOption("directory in which to persist scores (default: keep scores in memory only)"),
       )
       .optionsGroup("Cluster:")
+      .addOption(bootstrapExpectOption())
       .addOption(advertiseOption())
       .addOption(clusterOption())
       .addOption(
@@ -154,6 +156,7 @@ async function runServer(flags: Flags): Promise<void> {
       ...others,
       ...bind,
       warn: printNotice,
+      formatMessage: withFlagNames,
       logger: commandLogger(printNotice),
       ...(tokenFile !== undefined && { token: readToken(tokenFile) }),
       ...clusterOptionsOf(flags),

@@ -15,6 +15,7 @@ interface Health {
   readonly peers: readonly {
     readonly id: string;
     readonly status: string;
+    readonly isReachable: boolean;
     readonly lagMs: number | null;
   }[];
   readonly seeds: readonly { readonly address: string; readonly lastError: string | null }[];
@@ -22,6 +23,7 @@ interface Health {
 
 const STATUS: Readonly<Record<string, string>> = {
   alive: "connected",
+  unreachable: "unreachable from this node",
   suspect: "not responding",
   dead: "down",
 };
@@ -50,6 +52,9 @@ export class Nodes {
     // Omit peers that left gracefully.
     const peers = all
       .filter((peer) => peer.status in STATUS)
+      .map((peer) =>
+        peer.status === "alive" && !peer.isReachable ? { ...peer, status: "unreachable" } : peer,
+      )
       .sort((a, b) => a.id.localeCompare(b.id, "en", { numeric: true }));
     const unreachable = peers.filter(({ status }) => status !== "alive").map((peer) => peer.id);
     // Seed errors explain an empty peer list. Otherwise they are about peers that failed or left.

@@ -1,9 +1,10 @@
 /** Tests startup, readiness and shutdown, including rolling restarts of in-memory nodes. */
 import { setImmediate } from "node:timers/promises";
-import { expect, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 
 import type { ScoresServer } from "../../../apps/scores/server.ts";
 import { FaultyTransport } from "../../../lib/faults/faulty_transport.ts";
+import { NODE_PLATFORM } from "../../../lib/platform/platform.ts";
 import type { Transport } from "../../../lib/transport/transport.ts";
 import { eventually } from "../../support/eventually.ts";
 import { freePorts } from "../../support/free_ports.ts";
@@ -87,7 +88,7 @@ test("with --merge sum, rejects PUT while waiting for the initial sync with peer
   expect((await send(second, "PUT /players/eve", { body })).text).toContain('"score":5,');
 });
 
-test("starts even if all peers are down and shows their state in /health", async () => {
+test("starts if its peers on this machine are down, and shows their state in /health", async () => {
   const [port] = await freePorts(1);
   const node = await openScores({ peers: [`127.0.0.1:${port}`] });
   await eventually(() => isOk(node));
@@ -96,6 +97,16 @@ test("starts even if all peers are down and shows their state in /health", async
   await openScores({ id: "node2", port: port! });
   await eventually(async () => (await health()).includes('"state":"connected"'));
   expect(JSON.parse(await health()).seeds).toMatchObject([{ address: `127.0.0.1:${port}` }]);
+});
+
+test("waits for a seed whose name does not resolve, and serves the API meanwhile", async () => {
+  const lookup = vi.spyOn(NODE_PLATFORM, "lookup").mockRejectedValue(new Error("ENOTFOUND"));
+  onTestFinished(() => lookup.mockRestore());
+  const node = await openScores({ peers: ["scores.invalid:8081"] });
+  const health = async (): Promise<string> => (await send(node, "GET /health")).text;
+  await eventually(async () => (await health()).includes('"reason":"seed-silent"'));
+  expect(await isOk(node)).toBe(false);
+  expect(await send(node, "POST /update?playerId=eve&score=1")).toMatchObject({ status: 200 });
 });
 
 test("does not treat peers as down when the event loop stalls during startup", async () => {

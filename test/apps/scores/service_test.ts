@@ -101,3 +101,15 @@ test.each([
       expect([(await response).status, mesh.get("eve")]).toEqual([503, undefined]);
     }),
 );
+
+test("/health marks a live peer behind a broken link as unreachable, and stays healthy", () =>
+  simulateMesh(async (sim) => {
+    const [mesh] = await sim.openAll(["a", "b", "c"]);
+    const a = serve(mesh);
+    mesh.partition(["b"]);
+    await sim.sleep(SETTLE_MS);
+    const { status, peers } = await a.health();
+    expect(status).toBe("ok");
+    expect(peers).toContainEqual(expect.objectContaining({ id: "b", isReachable: false }));
+    expect(peers).toContainEqual(expect.objectContaining({ id: "c", isReachable: true }));
+  }));

@@ -30,9 +30,9 @@ const MUTANTS: readonly ScoresMutant[] = [
   },
   {
     bug: "readiness before the initial sync",
-    file: "apps/scores/readiness.ts",
-    find: "if (!reachable.includes(true)) return;",
-    replace: "return;",
+    file: "apps/scores/node_state.ts",
+    find: "#hasJoined = false;",
+    replace: "#hasJoined = true;",
     failure: /is ready without/,
   },
   {
