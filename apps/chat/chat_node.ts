@@ -60,6 +60,12 @@ const COMMANDS_MAX = 1000;
 const SEED_TIMEOUT_MS = 100;
 
 /**
+ * Any one peer is enough to join, whatever the other seeds do. The history is not stored in the
+ * mesh, and chats that start apart merge without loss.
+ */
+const BOOTSTRAP_EXPECT = 2;
+
+/**
  * Maximum time to wait for the initial sync before joining under a display name. The sync takes
  * only milliseconds if any peer is running.
  */
@@ -195,6 +201,7 @@ export class ChatNode implements AsyncDisposable {
       transport: transport.transport,
       peers: transport.peers,
       seedTimeoutMs: SEED_TIMEOUT_MS,
+      ...(transport.peers.length > 0 && { bootstrapExpect: BOOTSTRAP_EXPECT }),
       ...(options.logger !== undefined && { logger: options.logger }),
     });
     const channel = new ChatChannel(mesh);

@@ -192,12 +192,13 @@ export async function waitForPeer(node: ChatNode): Promise<void> {
 
 function loggerOf({ peers }: TransportFlags, print: (line: string) => void): MeshLogger {
   const logger = commandLogger(print);
-  if (peers.length > 0) return logger;
   return {
     ...logger,
-    warn(fields: { readonly reason?: string }, message) {
+    warn(fields: { readonly event?: string; readonly reason?: string }, message) {
+      // The first participant is usable while it waits for a second, and its status line says so.
+      if (fields.event === "join_blocked") return;
       // Without --peers, the seeds are guesses, and most of them are expected not to respond.
-      if (fields.reason !== "timeout") logger.warn(fields, message);
+      if (peers.length > 0 || fields.reason !== "timeout") logger.warn(fields, message);
     },
   };
 }

@@ -45,11 +45,13 @@ export class ChatChannel {
       });
   }
 
-  /** IDs of the live members that `mesh.partition()` does not block. */
+  /** IDs of the live members that this node can reach and `mesh.partition()` does not block. */
   get peers(): string[] {
     const { partitionedFrom } = this.mesh.status();
     return this.mesh.peers
-      .filter(({ status }) => status === "alive" || status === "suspect")
+      .filter(
+        ({ status, isReachable }) => isReachable && (status === "alive" || status === "suspect"),
+      )
       .map(({ id }) => id)
       .filter((id) => !partitionedFrom.includes(id));
   }

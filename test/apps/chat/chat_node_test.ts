@@ -94,3 +94,17 @@ it("keeps a newcomer's fast clock out of the timestamps of all events", () =>
       true,
     ]);
   }));
+
+it("shows a participant behind a broken link as unreachable until the link recovers", () =>
+  simulateChat(async (chat) => {
+    const alice = await chat.join("alice");
+    const bob = await chat.join("bob", ["alice"]);
+    await chat.join("carol", ["alice"]);
+    const viewOfBob = () => alice.view().participants.find(({ id }) => id === bob.mesh.id);
+    bob.mesh.partition([alice.mesh.id]);
+    await chat.sleep(30_000);
+    expect(viewOfBob()).toMatchObject({ status: "unreachable" });
+    bob.mesh.partition([]);
+    await chat.sleep(5000);
+    expect(viewOfBob()).toMatchObject({ status: "online" });
+  }));
