@@ -7,11 +7,13 @@
 # The cluster must be able to run IMAGE, by default the one in deploy/kubernetes/kustomization.yml.
 # `disruptions` briefly cordons two nodes, one at a time, and evicts only its own pods.
 # It requests 7 GiB of memory. `scores` needs a default storage class.
+# `udp` runs an init container with NET_ADMIN from FIREWALL_IMAGE, which must contain iptables.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-SECTIONS=(basics disruptions groups own_redis scores)
+SECTIONS=(basics disruptions groups own_redis scores udp)
 IMAGE=${IMAGE:-$(sed -n 's/.*newName: \(.*\), newTag: \(.*\) }/\1:\2/p' deploy/kubernetes/kustomization.yml)}
+FIREWALL_IMAGE=${FIREWALL_IMAGE:-registry.k8s.io/kube-proxy:v1.34.3}
 # Guards against hangs only. Pulling an image can take minutes.
 TIMEOUT_SECONDS=600
 # Contains every character that is special in a URL, a shell or redis.conf.
@@ -20,6 +22,8 @@ PASSWORD=$'Zx9%41k @:/#?"\'$HOME\\'
 HOLD='HEARSAY_FAULTS={"rules":[{"kind":"store-outage","everyMs":100,"forMs":100}]}'
 JOB=job/hearsay-coordinator
 HOSTS=deployment/hearsay-host
+# How long a rollout must stay stalled: six times the default seed timeout.
+STALL_SECONDS=30
 
 # The context is fixed, in case the user switches it in another terminal.
 kubectl() { command kubectl --context "$context" --namespace "$namespace" "$@"; }
@@ -115,6 +119,12 @@ uncordon() {
   [ -z "$cordoned" ] || kubectl uncordon "$cordoned"
   cordoned=
 }
+request() { # Prints the response of pod $1 to method $2 on port and path $3.
+  kubectl exec "$1" -c "${1%%-*}" -- node --eval \
+    "fetch('http://127.0.0.1:$3', { method: '$2' }).then((r) => r.text()).then(console.log)"
+}
+mesh_pods() { pods "mesh,release=$1" "${2:-.metadata.name}"; }
+pod_security() { kubectl label namespace "$namespace" --overwrite pod-security.kubernetes.io/{enforce,warn}="$1"; }
 
 section_basics() {
   local password run
@@ -263,6 +273,7 @@ section_own_redis() {
 }
 
 section_scores() {
+  local pod players
   step "start three scores replicas and a client"
   mkdir -p "$scratch/secrets"
   head -c 32 /dev/urandom | base64 >"$scratch/secrets/key"
@@ -299,7 +310,70 @@ END
   kubectl logs -l app=scores --prefix
   kubectl logs client
   expect client "$(pods client .status.phase)" Succeeded
+
+  step "stop all replicas, and start them again from their volumes"
+  players=$(request scores-0 GET 8081/health | grep -o '"players":[0-9]*')
+  kubectl scale statefulset/scores --replicas 0
+  eventually prints '^$' pods scores .metadata.name
+  kubectl scale statefulset/scores --replicas 3
+  roll_out statefulset/scores
+  kubectl logs -l app=scores --prefix
+  for pod in scores-{0,1,2}; do
+    prints "\"status\":\"ok\".*$players," request $pod GET 8081/health || fail "$pod does not have $players"
+  done
+  echo "every replica has $players"
   kubectl delete -f "$scratch/scores.yml" >/dev/null
+}
+
+section_udp() {
+  local old new pod
+  step "start three in-memory UDP nodes, and write 100 keys"
+  pod_security privileged
+  kubectl create configmap mesh-server --from-file test/kubernetes/mesh_server.ts
+  sed "s|image: .*|image: $IMAGE|" test/kubernetes/mesh.yml >"$scratch/mesh.yml"
+  kubectl apply -f "$scratch/mesh.yml" >/dev/null
+  roll_out deployment/mesh
+  old=$(mesh_pods first)
+  request "$(head -n 1 <<<"$old")" POST 8080/keys
+  for pod in $old; do eventually prints '^100$' request "$pod" GET 8080/keys; done
+
+  step "a rollout stalls if a firewall drops the new pods' UDP traffic"
+  kubectl patch deployment/mesh --patch "
+spec:
+  template:
+    metadata: { labels: { release: blocked } }
+    spec:
+      initContainers:
+        - name: firewall
+          image: $FIREWALL_IMAGE
+          command: [iptables, -A, INPUT, -p, udp, --dport, '5001', -j, DROP]
+          securityContext: { runAsUser: 0, capabilities: { add: [NET_ADMIN] } }"
+  eventually prints Running mesh_pods blocked .status.phase
+  new=$(mesh_pods blocked | head -n 1)
+  eventually prints '"state"' request "$new" GET 8080/ready
+  sleep $STALL_SECONDS
+  kubectl get pods -l app=mesh -L release
+  expect "readiness of the new pods" "$(mesh_pods blocked '.status.containerStatuses[0].ready')" false
+  expect "old pods" "$(mesh_pods first)" "$old"
+  expect "readiness of the old pods" "$(mesh_pods first '.status.containerStatuses[0].ready' | xargs)" "true true true"
+  for pod in $old; do expect "keys of $pod" "$(request "$pod" GET 8080/keys)" 100; done
+  kubectl logs "$new" -c mesh
+  prints '"reason":"seed-silent"' request "$new" GET 8080/ready || fail "the status does not say why the pod waits"
+  prints bootstrapExpect kubectl logs "$new" -c mesh || fail "the log does not say why the pod waits"
+
+  step "the rollout completes without the firewall"
+  kubectl patch deployment/mesh --patch '
+spec:
+  template:
+    metadata: { labels: { release: fixed } }
+    spec: { initContainers: null }'
+  roll_out deployment/mesh
+  eventually prints '^$' pods 'mesh,release!=fixed' .metadata.name
+  kubectl logs -l app=mesh --prefix
+  expect "new pods" "$(mesh_pods fixed | count)" 3
+  for pod in $(mesh_pods fixed); do expect "keys of $pod" "$(request "$pod" GET 8080/keys)" 100; done
+  kubectl delete -f "$scratch/mesh.yml" --cascade=foreground >/dev/null
+  pod_security restricted
 }
 
 clean_up() {
@@ -343,6 +417,6 @@ trap 'exit 129' HUP
 trap 'exit 130' INT
 trap 'exit 143' TERM
 mkdir -p "$scratch"
-kubectl label namespace "$namespace" pod-security.kubernetes.io/{enforce,warn}=restricted
+pod_security restricted
 for section in "$@"; do "section_$section"; done
 step "passed: $*$skipped"
