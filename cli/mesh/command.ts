@@ -9,7 +9,7 @@ import { Mesh } from "../../mesh/node/mesh.ts";
 import type { MeshOptions } from "../../mesh/node/mesh_options.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { printable, printableJson } from "../../ui/terminal/printable.ts";
-import { printNotice } from "../../ui/terminal/wrap.ts";
+import { columnsOf, printNotice, wrapLine } from "../../ui/terminal/wrap.ts";
 import { listenProblem } from "../shared/listen_problem.ts";
 import {
   advertiseOption,
@@ -228,7 +228,8 @@ class Prompt {
 
   /** Prints a warning without disturbing the line being edited. */
   warn(line: string): void {
-    if (this.#isInteractive) this.#print([line], null);
+    if (this.#isInteractive)
+      this.#print(wrapLine(line, columnsOf(process.stdout)).split("\n"), null);
     else printNotice(line);
   }
 
