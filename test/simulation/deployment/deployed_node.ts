@@ -17,7 +17,9 @@ import type {
 } from "./workload.ts";
 
 /** The options that a node keeps across restarts. */
-export type NodeConfig = Omit<NodeOptions, "platform">;
+export interface NodeConfig extends Omit<NodeOptions, "platform" | "bootstrapExpect"> {
+  readonly bootstrapExpect?: number | undefined;
+}
 
 export interface DeployedNodeOptions<App> {
   readonly index: number;
@@ -85,9 +87,14 @@ export class DeployedNode<App> {
   start(): void {
     if (this.state === "closing") this.kill();
     if (this.state !== "down") return;
-    const { index, host, config } = this;
+    const { index, host } = this;
+    const { bootstrapExpect, ...config } = this.config;
     const process = host.spawn();
-    const options = { ...config, platform: process.platform };
+    const options = {
+      ...config,
+      ...(bootstrapExpect !== undefined && { bootstrapExpect }),
+      platform: process.platform,
+    };
     this.#generation += 1;
     this.storage.onProcessStart();
     void this.#open({ index, generation: this.#generation, options, process });

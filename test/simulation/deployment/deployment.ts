@@ -44,6 +44,10 @@ export const PROCEDURE_NAMES = [
   "replace-wrong-key",
   "replace-wrong-cluster",
   "replace-wrong-version",
+  "replace-behind-firewall",
+  "replace-overlapping",
+  "restart-with-new-id",
+  "pause-after-open",
   "scale-in",
   "scale-in-while-joining",
   "restart-all",
@@ -65,11 +69,15 @@ export function needsEncryption(name: ProcedureName): boolean {
   return name.startsWith("rotate-key");
 }
 
-/** An action on one node. */
+/**
+ * An action on one node. `break-link` drops the datagrams that the node sends to node `to`, until
+ * `repair-link`.
+ */
 export type DeploymentAction =
   | { readonly kind: (typeof SIMPLE_STEP_KINDS)[number] }
   | { readonly kind: "set-clock"; readonly skewMs: number }
   | { readonly kind: "set-mtu"; readonly bytes: number }
+  | { readonly kind: "break-link" | "repair-link"; readonly to: number }
   | { readonly kind: "restore"; readonly from: number };
 
 /** An action, its virtual time and the zero-based index of its node. */
@@ -81,6 +89,8 @@ export interface Deployment {
   readonly isEncrypted: boolean;
   /** Whether nodes that use DNS get one name with a record per seed. @default false */
   readonly usesServiceName?: boolean | undefined;
+  /** The nodes' option of the same name. @default none */
+  readonly bootstrapExpect?: number | undefined;
   /** All nodes, including later replacements. A node without a `start` step never runs. */
   readonly nodes: readonly NodePlan[];
   /**
@@ -90,6 +100,8 @@ export interface Deployment {
   readonly steps: readonly DeploymentStep[];
   /** Procedures that an operator follows, in order, once the survivors have converged. @default [] */
   readonly procedures?: readonly ProcedureName[] | undefined;
+  /** Whether short faults strike during the procedures. @default false */
+  readonly disturbsProcedures?: boolean | undefined;
 }
 
 /** Returns the indexes of the nodes that have a step of the given kind, in ascending order. */

@@ -93,22 +93,26 @@ export class DeploymentBuilder {
   }
 
   build(): Deployment {
-    const isEncrypted = this.random.chance(0.2);
+    const { random } = this;
+    const isEncrypted = random.chance(0.2);
+    const quorums = [1, (random.robots >> 1) + 1, random.robots];
     return {
       isEncrypted,
-      usesServiceName: this.random.chance(0.5),
+      usesServiceName: random.chance(0.5),
+      ...(random.chance(0.4) && { bootstrapExpect: random.pick(quorums) }),
       nodes: this.#nodes,
       steps: this.#sortedSteps(),
       procedures: this.#drawProcedures(isEncrypted),
+      disturbsProcedures: random.chance(0.5),
     };
   }
 
-  /** Draws each procedure at most once, in random order. Each occurs in about a tenth of the seeds. */
+  /** Draws each procedure at most once, in random order. Each occurs in about 8% of the seeds. */
   #drawProcedures(isEncrypted: boolean): ProcedureName[] {
     const { random } = this;
     const drawn: ProcedureName[] = [];
     for (const name of PROCEDURE_NAMES)
-      if (needsEncryption(name) ? isEncrypted && random.chance(0.5) : random.chance(0.1))
+      if (needsEncryption(name) ? isEncrypted && random.chance(0.5) : random.chance(0.08))
         drawn.splice(random.integer(0, drawn.length), 0, name);
     return drawn;
   }

@@ -20,6 +20,7 @@ const deploymentStep = z.discriminatedUnion(
     z.strictObject({ ...stepFields, kind: z.enum(SIMPLE_STEP_KINDS) }),
     z.strictObject({ ...stepFields, kind: z.literal("set-clock"), skewMs: z.number() }),
     z.strictObject({ ...stepFields, kind: z.literal("set-mtu"), bytes: z.number() }),
+    z.strictObject({ ...stepFields, kind: z.enum(["break-link", "repair-link"]), to: nodeIndex }),
     z.strictObject({ ...stepFields, kind: z.literal("restore"), from: nodeIndex }),
   ],
   "a kind of deployment step",
@@ -35,9 +36,11 @@ const deployment = z
   .strictObject({
     isEncrypted: z.boolean(),
     usesServiceName: z.boolean().optional(),
+    bootstrapExpect: z.int().min(1).optional(),
     nodes: z.array(nodePlan).readonly(),
     steps: z.array(deploymentStep).readonly(),
     procedures: z.array(z.enum(PROCEDURE_NAMES, "the name of a procedure")).readonly().optional(),
+    disturbsProcedures: z.boolean().optional(),
   })
   .refine(refersToKnownNodes, "a plan that refers only to its own nodes");
 
@@ -45,6 +48,7 @@ function refersToKnownNodes({ nodes, steps }: Deployment): boolean {
   return [
     ...nodes.flatMap(({ seeds }) => seeds),
     ...steps.flatMap((step) => (step.kind === "restore" ? [step.node, step.from] : [step.node])),
+    ...steps.flatMap((step) => ("to" in step ? [step.to] : [])),
   ].every((index) => index < nodes.length);
 }
 

@@ -25,7 +25,7 @@ test("generates mostly small clusters and a few large ones, always with a surviv
 test("generates every kind of step and configuration", () => {
   const kinds = DEPLOYMENTS.flatMap(({ steps }) => steps.map(({ kind }) => kind));
   expect(new Set(kinds)).toEqual(
-    new Set([...SIMPLE_STEP_KINDS, "set-clock", "set-mtu", "restore"]),
+    new Set([...SIMPLE_STEP_KINDS, "set-clock", "set-mtu", "break-link", "repair-link", "restore"]),
   );
   const configurations = DEPLOYMENTS.flatMap(({ nodes, isEncrypted }) =>
     nodes.map(({ hasDir, usesDns }) => [isEncrypted, hasDir, usesDns].join()),

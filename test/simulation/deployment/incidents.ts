@@ -21,7 +21,9 @@ export const INCIDENTS: readonly Incident[] = [
   cloneDirectory,
   (plan, atMs) => freeze(plan, atMs, "pause"),
   (plan, atMs) => freeze(plan, atMs, "suspend"),
+  pausedStart,
   flappingLink,
+  brokenLink,
   clockJump,
   fullDisk,
   bitFlip,
@@ -143,6 +145,30 @@ function freeze(plan: DeploymentBuilder, atMs: number, kind: "pause" | "suspend"
   operateBefore(plan, atMs, node);
   plan.add(atMs, node, { kind });
   plan.add(atMs + downtimeMs(plan), node, { kind: "resume" });
+}
+
+/** Restarts a member and pauses it at once, as a program does that loads its code after `open()`. */
+function pausedStart(plan: DeploymentBuilder, atMs: number): void {
+  const { random } = plan;
+  const node = random.pick(plan.members);
+  const startAtMs = takeDown(plan, atMs, node) + downtimeMs(plan);
+  plan.add(startAtMs, node, { kind: "start" });
+  plan.add(startAtMs + Math.round(random.logUniform(1, 50)), node, { kind: "pause" });
+  plan.add(startAtMs + random.integer(3000, 12_000), node, { kind: "resume" });
+}
+
+/** Breaks the link between two members, in one or both directions. */
+function brokenLink(plan: DeploymentBuilder, atMs: number): void {
+  if (plan.members.length < 2) return;
+  const { random } = plan;
+  const ends = random.sample(2, plan.members);
+  const endMs = atMs + random.integer(1000, DOWNTIME_MS_MAX);
+  for (const node of random.sample(random.integer(1, 2), ends)) {
+    const to = ends.find((end) => end !== node)!;
+    plan.add(atMs, node, { kind: "break-link", to });
+    operateBefore(plan, endMs, node);
+    plan.add(endMs, node, { kind: "repair-link", to });
+  }
 }
 
 function flappingLink(plan: DeploymentBuilder, atMs: number): void {

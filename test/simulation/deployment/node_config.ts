@@ -22,7 +22,7 @@ export function nodeConfig(
   deployment: Deployment,
   index: number,
 ): NodeConfig {
-  const { nodes, isEncrypted } = deployment;
+  const { nodes, isEncrypted, bootstrapExpect } = deployment;
   const { hasDir } = nodes[index]!;
   const id = robotName(index);
   return {
@@ -31,8 +31,14 @@ export function nodeConfig(
     peers: seedHosts(cluster, deployment, index).map((host) => `${host}:${PORT}`),
     keys: isEncrypted ? [CLUSTER_KEY] : [],
     insecure: !isEncrypted,
+    bootstrapExpect,
     ...(hasDir && { dir: DATA_DIRECTORY }),
   };
+}
+
+/** Returns the IP addresses that a `peers` option currently stands for. */
+export function seedIpsOf({ dns }: SimulatedCluster, peers: readonly string[]): string[] {
+  return peers.map((peer) => peer.split(":")[0]!).flatMap((host) => dns.get(host) ?? [host]);
 }
 
 /** Returns the hosts of a node's seeds, and registers their service name if they have one. */

@@ -22,6 +22,10 @@ export const PROCEDURES: Readonly<
   "replace-wrong-key": (operator) => replaceWrongly(operator, "key"),
   "replace-wrong-cluster": (operator) => replaceWrongly(operator, "cluster"),
   "replace-wrong-version": (operator) => replaceWrongly(operator, "version"),
+  "replace-behind-firewall": replaceBehindFirewall,
+  "replace-overlapping": replaceOverlapping,
+  "restart-with-new-id": restartWithNewId,
+  "pause-after-open": pauseAfterOpen,
   "scale-in": (operator) => scaleIn(operator, 0),
   "scale-in-while-joining": (operator) => scaleIn(operator, operator.pick([1, 2, 3])),
   "restart-all": restartAll,
@@ -36,8 +40,27 @@ export const PROCEDURES: Readonly<
   "crash-during-overload": crashDuringOverload,
 };
 
+/** The procedures that consist of a fault, and get no random one on top. */
+export const HAS_OWN_FAULTS: ReadonlySet<ProcedureName> = new Set([
+  "pause-after-open",
+  "suspend",
+  "flapping-link",
+  "late-address",
+  "crash-during-overload",
+]);
+
 /** Time after which a rollout gives up on a new node. It is several seed timeouts. */
 const ROLLOUT_TIMEOUT_MS = 20_000;
+
+/** Pauses that are longer than the seed timeout. */
+const START_PAUSES_MS = [6000, 20_000];
+
+/** Several rounds, because a node has to leave at just the wrong moment to delay a write. */
+const OVERLAP_ROUNDS = 3;
+
+/** The writes during one round, which takes about 100 ms. */
+const OVERLAP_WRITES = 20;
+const OVERLAP_WRITE_INTERVAL_MS = 5;
 
 /** Time to live of the key that expires during a suspend. */
 const SHORT_TTL_MS = 5000;
@@ -69,7 +92,7 @@ async function replace<App>(operator: Operator<App>): Promise<void> {
   for (const old of operator.members) {
     await operator.join([operator.create()]);
     operator.write(old);
-    await handOff(operator, old);
+    await operator.handOff(old);
   }
 }
 
@@ -108,10 +131,88 @@ async function replaceWrongly<App>(
       return stopRewriting();
     }
     operator.members = [...operator.members, ...batch];
-    await operator.leave(old, []);
+    await operator.leave(old);
   }
   await operator.settle();
   await operator.fail("readiness", `nodes with a wrong ${mistake} became ready`);
+}
+
+/** Rolls out nodes that are their own seeds and reach each other, but none of the members. */
+async function replaceBehindFirewall<App>(operator: Operator<App>): Promise<void> {
+  const { members } = operator;
+  const batch = Array.from({ length: operator.pick([1, 2]) }, () => operator.create());
+  const peers = operator.pick([SERVICE_PEERS, [...members, ...batch].map(addressOf)]);
+  const bootstrapExpect = operator.pick([undefined, batch.length + 1]);
+  for (const node of batch) node.config = { ...node.config, peers, bootstrapExpect };
+  const removeFirewall = operator.context.cluster.network.partition(
+    batch.map(({ host }) => host.name),
+  );
+  await operator.start(batch);
+  if (await operator.becomesReady(batch, ROLLOUT_TIMEOUT_MS))
+    await operator.fail("readiness", "became ready although the members are silent", batch[0]);
+  for (const node of batch) {
+    const { join } = operator.meshOf(node).status();
+    const expected = bootstrapExpect === undefined ? "seed-silent" : "too-few-nodes";
+    if (join.state !== "waiting" || join.reason !== expected)
+      await operator.fail("readiness", `reports ${JSON.stringify(join)}, not "${expected}"`, node);
+  }
+  operator.expectFault(0);
+  removeFirewall();
+  await Promise.all(batch.map((node) => operator.awaitReady(node)));
+  operator.members = [...members, ...batch];
+}
+
+async function replaceOverlapping<App>(operator: Operator<App>): Promise<void> {
+  await operator.grow(3);
+  for (let round = 0; round < OVERLAP_ROUNDS; round++) await replaceTwo(operator);
+}
+
+/** Replaces two members at almost the same time, under a steady load of confirmed writes. */
+async function replaceTwo<App>(operator: Operator<App>): Promise<void> {
+  const { cluster } = operator.context;
+  const serving = new Set(operator.members);
+  const calls = new Map<DeployedNode<App>, Promise<unknown>>();
+  const replacements = operator.members.slice(0, 2).map(async (old) => {
+    await cluster.sleep(operator.pick([0, 10, 30]));
+    // The other members learn of the successor later than its seed, so it misses some of their writes.
+    const successor = operator.create({ peers: operator.seedsThrough(old) });
+    await operator.join([successor]);
+    serving.add(successor).delete(old);
+    await calls.get(old);
+    operator.write(old);
+    await operator.handOff(old);
+  });
+  for (let left = OVERLAP_WRITES; left > 0; left--) {
+    const node = operator.pick([...serving]);
+    calls.set(node, Promise.all([calls.get(node), operator.replicate(node)]));
+    await cluster.sleep(OVERLAP_WRITE_INTERVAL_MS);
+  }
+  await Promise.all([...replacements, ...calls.values()]);
+}
+
+/** Crashes a member and restarts it under another ID, as happens with the default random IDs. */
+async function restartWithNewId<App>(operator: Operator<App>): Promise<void> {
+  await operator.grow(operator.pick([2, 3]));
+  const node = operator.pick(operator.members);
+  operator.members = operator.members.filter((member) => member !== node);
+  node.kill();
+  await operator.context.cluster.sleep(operator.pick([0, 300]));
+  reconfigure(operator, node);
+  node.config = { ...node.config, id: `${node.config.id}-new` };
+  await operator.join([node]);
+  for (const member of operator.members) await operator.replicate(member);
+}
+
+/** Pauses a node that may start a mesh on its own, before any seed has had time to answer it. */
+async function pauseAfterOpen<App>(operator: Operator<App>): Promise<void> {
+  const node = operator.create({ bootstrapExpect: 1 });
+  const peers = operator.pick([SERVICE_PEERS, [...operator.members, node].map(addressOf)]);
+  node.config = { ...node.config, peers };
+  await operator.start([node]);
+  node[operator.pick(["pause", "suspend"] as const)]();
+  operator.context.cluster.after(operator.pick(START_PAUSES_MS), () => node.resume());
+  await operator.awaitReady(node);
+  operator.members = [...operator.members, node];
 }
 
 /** Shuts down several members at once, sometimes while the others are briefly unreachable. */
@@ -127,13 +228,15 @@ async function scaleIn<App>(operator: Operator<App>, joiningCount: number): Prom
   );
   // The outage is too short for the failure detector, so every drain must still find a peer.
   const outageMs = operator.pick([0, 0, 300, 800]);
-  if (outageMs > 0)
-    cluster.after(outageMs, cluster.network.partition(staying.map(({ config }) => config.id)));
+  if (outageMs > 0) {
+    operator.expectFault(outageMs);
+    cluster.after(outageMs, cluster.network.partition(staying.map(({ host }) => host.name)));
+  }
   const spreadMs = operator.pick([0, 10, 200]);
   const departures = leaving.map(async (node) => {
     await cluster.sleep(operator.pick([0, 1, 2]) * spreadMs);
     operator.write(node);
-    await handOff(operator, node, outageMs > 0 ? [] : staying);
+    await operator.handOff(node, outageMs > 0 ? [] : staying);
   });
   await Promise.all([operator.join(joining), ...departures]);
 }
@@ -144,10 +247,11 @@ async function restartAll<App>(operator: Operator<App>): Promise<void> {
     await operator.join([operator.create({ dir: DATA_DIRECTORY })]);
   await operator.settle();
   const { members } = operator;
-  const results = await Promise.all(members.map((node) => operator.leave(node, [])));
+  const results = await Promise.all(members.map((node) => operator.leave(node)));
   if (results.includes(true))
     await operator.fail("drain_handoff", "drain() reported a handoff, but every node was leaving");
-  for (const node of members) reconfigure(operator, node);
+  const bootstrapExpect = operator.pick([undefined, members.length]);
+  for (const node of members) reconfigure(operator, node, bootstrapExpect);
   await operator.join(members);
 }
 
@@ -157,12 +261,12 @@ async function upgradeThroughDirectory<App>(operator: Operator<App>): Promise<vo
   const carrier = operator.create({ dir: DATA_DIRECTORY });
   await operator.startReady([carrier]);
   await operator.stop(carrier);
-  await Promise.all(members.map((node) => operator.leave(node, [])));
+  await Promise.all(members.map((node) => operator.leave(node)));
   operator.settings = { ...operator.settings, cluster: "upgraded" };
   reconfigure(operator, carrier);
   await operator.join([carrier]);
   await operator.join(members.map(() => operator.create()));
-  await handOff(operator, carrier);
+  await operator.handOff(carrier);
 }
 
 async function rotateByKeyring<App>(operator: Operator<App>): Promise<void> {
@@ -187,7 +291,7 @@ async function rotateByRestarts<App>(operator: Operator<App>): Promise<void> {
     operator.settings = { ...operator.settings, keys };
     for (const node of operator.members) {
       operator.write(node);
-      await handOff(operator, node);
+      await operator.handOff(node);
       reconfigure(operator, node);
       await operator.join([node]);
     }
@@ -257,8 +361,7 @@ async function suspend<App>(operator: Operator<App>): Promise<void> {
 async function flapLink<App>(operator: Operator<App>): Promise<void> {
   const { cluster } = operator.context;
   const [downMs, upMs] = operator.pick(FLAP_CYCLES_MS);
-  // A node that is its own seed would start a new mesh during the first outage.
-  const node = operator.create({ peers: operator.members.map(addressOf) });
+  const node = operator.create();
   let cancel: () => void;
   const flap = (isUp: boolean, forMs: number = isUp ? upMs : downMs): void => {
     node.setLink(isUp);
@@ -292,7 +395,7 @@ async function startBeforeNetwork<App>(operator: Operator<App>): Promise<void> {
   }
   await operator.join(nodes);
   await operator.settle();
-  await handOff(operator, seed);
+  await operator.handOff(seed);
   for (const node of nodes) operator.write(node);
   await operator.expect("late_address", "a node does not advertise its machine's address", () =>
     nodes.every((node) => operator.meshOf(node).status().address === addressOf(node)),
@@ -328,16 +431,6 @@ async function crashDuringOverload<App>(operator: Operator<App>): Promise<void> 
   await operator.expect("failure_detection", failure, isDetected, DETECTION_MS);
 }
 
-/** Shuts down a member while another one stays, so its data must be handed off. */
-async function handOff<App>(
-  operator: Operator<App>,
-  node: DeployedNode<App>,
-  witnesses?: readonly DeployedNode<App>[],
-): Promise<void> {
-  if (!(await operator.leave(node, witnesses)))
-    await operator.fail("drain_handoff", "drain() found no peer, although one was staying", node);
-}
-
 /** Takes a backup through a temporary node, and puts a copy on a new node that is not started. */
 async function backUp<App>(
   operator: Operator<App>,
@@ -355,8 +448,12 @@ async function backUp<App>(
 }
 
 /** Gives a stopped node the current settings, and a seed that outlives the nodes it started with. */
-function reconfigure<App>({ settings }: Operator<App>, node: DeployedNode<App>): void {
-  node.config = { ...node.config, ...settings, peers: SERVICE_PEERS };
+function reconfigure<App>(
+  { settings }: Operator<App>,
+  node: DeployedNode<App>,
+  bootstrapExpect?: number,
+): void {
+  node.config = { ...node.config, ...settings, peers: SERVICE_PEERS, bootstrapExpect };
 }
 
 function keysOfRotation<App>({ settings }: Operator<App>): [old: Uint8Array, next: Uint8Array] {

@@ -36,6 +36,7 @@ class DeploymentTrials {
       yield* minimize(this.#deployment.procedures ?? [], (procedures) => [
         this.#with({ procedures }),
       ]);
+      if (this.#deployment.disturbsProcedures) yield this.#with({ disturbsProcedures: false });
       yield* minimize(rules(), (kept) => [this.#withRules(kept)]);
       if (this.#deployment.isEncrypted) yield this.#with({ isEncrypted: false });
       yield* this.#dropSteps(({ node }) => node);

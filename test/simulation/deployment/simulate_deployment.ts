@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { Cancel } from "../../../lib/environment.ts";
 import { robotName } from "../../../lib/ids.ts";
 import { seededRandom } from "../../../lib/random.ts";
 import { parsePlan } from "../../../lib/faults/parse_plan.ts";
@@ -26,12 +27,14 @@ import {
 import type { SimulationOutcome } from "../../../lab/simulator/core/outcome.ts";
 import type { SimulateOptions } from "../../../lab/simulator/robots/simulate.ts";
 import { ScenarioFaults } from "../../../lab/simulator/faults/scenario_faults.ts";
+import { unblockColdStart } from "./cold_start.ts";
 import { DeployedNode, type NodeConfig } from "./deployed_node.ts";
 import { type DeploymentScenario, LARGE_CLUSTER_NODES } from "./deployment_scenario.ts";
+import { breakLink } from "./links.ts";
 import { nodeConfig } from "./node_config.ts";
 import { Operator } from "./operator.ts";
 import { PlannedFaults } from "../../../lab/simulator/faults/planned_faults.ts";
-import { PROCEDURES } from "./procedures.ts";
+import { HAS_OWN_FAULTS, PROCEDURES } from "./procedures.ts";
 import { RunTrace } from "./run_trace.ts";
 import { connectSurvivors } from "./seed_graph.ts";
 import {
@@ -78,6 +81,8 @@ class DeploymentRun<App> {
   readonly #counters: Record<string, number> = { [OPERATIONS_COUNTER]: 0 };
   readonly #violations: Violation[] = [];
   readonly #failed = Promise.withResolvers<void>();
+  /** The function that repairs each link that a step has broken. */
+  readonly #brokenLinks = new Map<string, Cancel>();
   /** Largest number of nodes that were open at the same time. */
   #peakSize = 0;
 
@@ -146,6 +151,10 @@ class DeploymentRun<App> {
     this.#heal();
     const survivors = survivorsOf(this.#deployment).map((index) => this.#nodes[index]!);
     if (!(await this.#move(survivors, "down", "open", (node) => node.start()))) return;
+    const hooks = this.#workload.procedureHooks;
+    const reconfigured = hooks ? await unblockColdStart(survivors, hooks, this.#context) : [];
+    if (!(await this.#move(reconfigured, "open", "down", (node) => node.stop()))) return;
+    if (!(await this.#move(reconfigured, "down", "open", (node) => node.start()))) return;
     this.#updatePeakSize();
     await this.#workload.check(this.#running());
     if (this.#violations.length > 0) return;
@@ -157,7 +166,7 @@ class DeploymentRun<App> {
   async #followProcedures(
     members: readonly DeployedNode<App>[],
   ): Promise<readonly DeployedNode<App>[]> {
-    const { procedures = [], isEncrypted } = this.#deployment;
+    const { procedures = [], isEncrypted, disturbsProcedures = false } = this.#deployment;
     const hooks = this.#workload.procedureHooks;
     if (hooks === undefined) return members;
     const operator = new Operator({
@@ -168,7 +177,8 @@ class DeploymentRun<App> {
     });
     for (const name of procedures.filter((each) => isEncrypted || !needsEncryption(each))) {
       const random = seededRandom(`${this.#scenario.seed}:${name}`);
-      await operator.follow(name, random, () => PROCEDURES[name](operator));
+      const faults = HAS_OWN_FAULTS.has(name) ? "own" : disturbsProcedures ? "random" : "none";
+      await operator.follow({ name, random, faults }, () => PROCEDURES[name](operator));
     }
     return operator.members;
   }
@@ -233,6 +243,9 @@ class DeploymentRun<App> {
         return node.setClock(step.skewMs);
       case "set-mtu":
         return this.#setMtu(step.node, step.bytes);
+      case "break-link":
+      case "repair-link":
+        return this.#setLink(step.node, step.to, step.kind === "repair-link");
       case "fill-disk":
         return node.storage.fill();
       case "free-disk":
@@ -254,6 +267,15 @@ class DeploymentRun<App> {
   #setMtu(robot: number, bytes: number): void {
     this.#cluster.host(robotName(robot)).networkInterface.datagramBytesMax = bytes;
     this.#trace.add({ kind: "noted", robot, text: `can send datagrams of up to ${bytes} bytes` });
+  }
+
+  #setLink(robot: number, to: number, isUp: boolean): void {
+    const key = `${robot} to ${to}`;
+    this.#brokenLinks.get(key)?.();
+    if (!isUp)
+      this.#brokenLinks.set(key, breakLink(this.#cluster, robotName(robot), robotName(to), false));
+    const text = `${isUp ? "can" : "cannot"} send datagrams to ${robotName(to)}`;
+    this.#trace.add({ kind: "noted", robot, text });
   }
 
   #operate(node: RunningNode<App> | undefined, atMs: number): void {

@@ -24,6 +24,7 @@ export interface NodeOptions {
   readonly insecure: boolean;
   readonly cluster?: string;
   readonly dir?: string;
+  readonly bootstrapExpect?: number;
   readonly platform: Platform;
 }
 
@@ -120,7 +121,7 @@ export interface DeploymentWorkload<App> {
    * that were not retired are open. There is at least one, and their seed lists connect them.
    */
   check(nodes: readonly RunningNode<App>[]): Promise<void>;
-  /** Enables the plan's procedures, which run after `check`. */
+  /** Enables the operator, who unblocks a cold start before `check` and follows procedures after it. */
   readonly procedureHooks?: ProcedureHooks<App>;
 }
 

@@ -1,6 +1,7 @@
 /**
  * Administrative tasks on a mesh that has converged: monitoring, manual partitions,
- * starting a node twice by mistake, reusing an address, and surviving disk, power and clock faults.
+ * starting a node twice by mistake, reusing an address, and surviving disk, power, clock and
+ * link faults.
  *
  * @module
  */
@@ -8,8 +9,10 @@ import { Mesh, MeshObserver } from "../../../mesh/mod.ts";
 import { hasErrorCode } from "../../../lib/platform/file_system.ts";
 import type { NodeOptions, WorkloadContext } from "../deployment/workload.ts";
 import { errorOf } from "./api_checks.ts";
+import { checkBrokenLink } from "./broken_link.ts";
 import type { MeshClient } from "./client.ts";
-import { checkFastClock, checkReturningNode } from "./expiry_scenarios.ts";
+import { checkFastClock } from "./fast_clock.ts";
+import { checkStaleReplicas } from "./stale_replicas.ts";
 import { pick } from "./updates.ts";
 
 /** Time allowed for each expected effect. */
@@ -50,8 +53,9 @@ export class Administration {
     if (isChosen()) await this.#cutPowerAfterFlush();
     if (isChosen())
       await checkFastClock([this.#newHost(), this.#newHost(), this.#newHost()], this.#context);
+    if (isChosen()) await checkStaleReplicas(() => this.#newHost(), this.#context);
     if (isChosen())
-      await checkReturningNode([this.#newHost(), this.#newHost(), this.#newHost()], this.#context);
+      await checkBrokenLink([this.#newHost(), this.#newHost(), this.#newHost()], this.#context);
   }
 
   get #others(): readonly Mesh[] {

@@ -7,6 +7,7 @@
 import type { VersionVector } from "../../../lib/version_vector.ts";
 import type { Cancel } from "../../../lib/environment.ts";
 import type { Mesh } from "../../../mesh/mod.ts";
+import { livePeersOf } from "../deployment/links.ts";
 import type { NodeGeneration } from "../deployment/workload.ts";
 import { type Collection, ONLY_KEY, openCollections } from "./collections.ts";
 import type { Fail } from "./guarantees.ts";
@@ -93,9 +94,7 @@ export class MeshClient implements Owner {
 
   /** IDs of the peers that this node considers alive. */
   get livePeers(): string[] {
-    return this.mesh.peers
-      .filter(({ status }) => status === "alive" || status === "suspect")
-      .map(({ id }) => id);
+    return livePeersOf(this.mesh);
   }
 
   /**

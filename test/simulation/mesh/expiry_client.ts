@@ -109,9 +109,13 @@ export class ExpiryClient {
   #write(model: ExpiringKey, view: ExpiryView, value: number, ttlMs: number | undefined): void {
     const { rule, key } = model;
     const map = this.#maps[rule];
+    const { id, livePeers } = this.#client;
+    const isUnprotected = this.#context
+      .running()
+      .some(({ app }) => app.id !== id && !livePeers.includes(app.id));
     this.#client.transact("write", (transaction) => {
       this.#client.note(`writes ${value} to expiring ${rule}/${key} with ttlMs ${ttlMs}`);
-      model.write(transaction, view, value, ttlMs);
+      model.write(transaction, view, value, ttlMs, isUnprotected);
       if ("add" in map) map.add(key, value, { ttlMs });
       else map.set(key, value, { ttlMs });
     });

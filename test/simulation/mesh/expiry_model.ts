@@ -3,8 +3,9 @@
  * a write must be absent once the reader's mesh time reaches its deadline, and present before that
  * unless its TTL has really elapsed. No other node's clock appears in this rule.
  *
- * A renewal moves both times for the nodes that have seen it. If any node reaches the end of the TTL
- * before the renewal, the write has *lapsed* and may disappear everywhere.
+ * A renewal moves both times for the nodes that have seen it, and a node that has missed it must keep
+ * the write. A write has *lapsed*, and may disappear everywhere, only if its TTL ended before any node
+ * renewed it, or in the documented case of a writer that took a running node for dead.
  *
  * @module
  */
@@ -47,6 +48,8 @@ interface TimedWrite extends Write {
   /** The latest deadline that any node may use. A value can carry it ahead of the renewal. */
   deadlineMsMax: number;
   hasLapsed: boolean;
+  /** Whether the write may reach a node that its writer does not ask before evicting it. */
+  readonly isUnprotected: boolean;
   /** Whether a node has tried to delete or overwrite the write. */
   isTargeted: boolean;
   /** The deadline that the write would have had on its own. */
@@ -64,7 +67,7 @@ export class ExpiringKey {
   readonly #deadlinesMs: number[] = [];
   /** The transactions that each running generation had seen at its last observation. */
   readonly #seenBy = new Map<string, VersionVector>();
-  /** The generations that have run since the first touch. Each may write to clean up a renewal. */
+  /** The generations that have seen a write that can be renewed. Each may write a roster entry. */
   readonly witnesses = new Set<string>();
 
   constructor(rule: ExpiryRule, key: string) {
@@ -80,13 +83,14 @@ export class ExpiringKey {
   /** Records a node's view, and finds the writes that any node may have evicted by now. */
   observe(writer: string, { seen, trueMs }: ExpiryView): void {
     if (this.rule !== "last") return;
-    if (this.witnesses.size > 0) this.witnesses.add(writer);
     const views = [...this.#seenBy.values(), seen];
     for (const write of this.#writes) {
+      if (!isPermanent(write) && includes(seen, write.transaction)) this.witnesses.add(writer);
       if (write.hasLapsed || trueMs < write.lifetime.reclaimAtMs) continue;
       write.hasLapsed =
-        write.renewals.length === 0 ||
-        views.some((each) => isLive(write, each) && trueMs >= renewed(write, each).reclaimAtMs);
+        write.renewals.every(({ reclaimAtMs }) => trueMs >= reclaimAtMs) ||
+        (write.isUnprotected &&
+          views.some((each) => isLive(write, each) && trueMs >= renewed(write, each).reclaimAtMs));
     }
     this.#seenBy.set(writer, seen);
   }
@@ -100,7 +104,6 @@ export class ExpiringKey {
   touch(transaction: Transaction, view: ExpiryView, ttlMs: number): void {
     const lifetime = lifetimeOf(view, ttlMs);
     this.#deadlinesMs.push(lifetime.deadlineMs);
-    for (const writer of this.#seenBy.keys()) this.witnesses.add(writer);
     for (const write of this.#live(view.seen)) {
       if (view.meshMs >= write.deadlineMsMax || lifetime.deadlineMs <= write.deadlineMsMax)
         continue;
@@ -115,11 +118,13 @@ export class ExpiringKey {
     return writes.every((each) => isRetained(each, view) && each.lifetime === writes[0]!.lifetime);
   }
 
+  /** @param isUnprotected Whether a node is running that the writer does not list as live. */
   write(
     transaction: Transaction,
     view: ExpiryView,
     value: number,
     ttlMs: number | undefined,
+    isUnprotected = false,
   ): void {
     const requested = lifetimeOf(view, ttlMs);
     const contribution =
@@ -129,6 +134,7 @@ export class ExpiringKey {
     if (this.rule === "max" && value <= this.#merge(contribution)) return;
     const replaced = { last: this.#live(view.seen), max: contribution, sum: [] }[this.rule];
     remove(replaced, transaction, view);
+    if (this.rule === "last" && ttlMs !== undefined) this.witnesses.add(transaction.writer);
     const lifetime = contribution[0]?.lifetime ?? requested;
     this.#deadlinesMs.push(lifetime.deadlineMs);
     this.#writes.push({
@@ -139,6 +145,7 @@ export class ExpiringKey {
       renewals: [],
       deadlineMsMax: lifetime.deadlineMs,
       hasLapsed: false,
+      isUnprotected,
       isTargeted: false,
       requestedDeadlineMs: requested.deadlineMs,
       hasReplacedPermanent: replaced.some(isPermanent),
@@ -204,10 +211,10 @@ export class ExpiringKey {
   /**
    * Returns the number of entries that a node may store once every TTL has elapsed.
    *
-   * @param mayBeCutOff Whether the node may still be waiting for renewals from members that are gone.
+   * @param mayHold Whether the node may be waiting for the renewals of an absent node.
    */
-  entriesMax(seen: VersionVector, mayBeCutOff = false): number {
-    if (mayBeCutOff && this.rule === "last")
+  entriesMax(seen: VersionVector, mayHold = false): number {
+    if (mayHold && this.rule === "last")
       return this.#live(seen).reduce((sum, { renewals }) => sum + 1 + renewals.length, 0);
     return this.rule === "sum"
       ? countContributions(this.#writes.filter(isPermanent))
@@ -273,11 +280,12 @@ function lifetimeOf({ meshMs, trueMs }: ExpiryView, ttlMs: number | undefined): 
   return { deadlineMs: Math.ceil(meshMs + ttlMs), reclaimAtMs: trueMs + ttlMs + SKEW_BOUND_MS };
 }
 
-/** Records a removal, except of writes that the removing node may have discarded already. */
+/** Records a removal. If the removing node may have discarded a write already, either outcome is right. */
 function remove(writes: readonly TimedWrite[], transaction: Transaction, view: ExpiryView): void {
   for (const write of writes) {
     write.isTargeted = true;
     if (isRetained(write, view)) write.removedBy.push(transaction);
+    else write.hasLapsed = true;
   }
 }
 

@@ -55,3 +55,18 @@ test.each([
   expect(check(key, at(100), [])).toEqual(["no_early_expiry"]);
   expect(key.entriesMax(at(0).seen)).toBe(0);
 });
+
+test.each([
+  ["its writer listed every running node", false, ["no_early_expiry"]],
+  ["its writer took a running node for dead", true, []],
+])(
+  "classifies the loss of a key whose renewal one node missed, if %s",
+  (_, isUnprotected, expected) => {
+    const key = new ExpiringKey("last", "key");
+    const stale = (trueMs: number): ExpiryView => ({ ...at(trueMs), seen: vector({ a: 1 }) });
+    key.write({ writer: "a", seq: 1, seen: vector({ a: 1 }) }, stale(0), 1, 100, isUnprotected);
+    key.touch({ writer: "b", seq: 1, seen: at(50).seen }, at(50), 10_000);
+    key.observe("a", stale(5000));
+    expect(check(key, at(6000), [])).toEqual(expected);
+  },
+);

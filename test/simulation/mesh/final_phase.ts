@@ -9,6 +9,7 @@ import { shuffle } from "../../../lib/random.ts";
 import { MergeRuleConflictError } from "../../../mesh/mod.ts";
 import type { NodeGeneration, WorkloadContext } from "../deployment/workload.ts";
 import { nodesWithStep } from "../deployment/deployment.ts";
+import { findDisconnected, RECONNECT_MS, unreachablePeersOf } from "../deployment/links.ts";
 import { checkInvalidCalls } from "./api_checks.ts";
 import { HOT_KEYS, type MeshClient } from "./client.ts";
 import { ONLY_KEY } from "./collections.ts";
@@ -23,12 +24,6 @@ const SETTLE_MS = 120_000;
 
 /** Time allowed for a wait on a healthy network. A join may first have to time out on a seed. */
 const PROMPT_MS = SEED_TIMEOUT_MS + 5000;
-
-/**
- * Time allowed for `replicated()`. Unlike the other waits, it needs a connection to every peer, and a
- * handshake that began during the faults spreads its attempts over about 30 seconds.
- */
-const ALL_PEERS_MS = 30_000;
 
 /** Interval of continuous writes. It is short enough that a commit is always in flight. */
 export const WRITE_INTERVAL_MS = 4;
@@ -51,8 +46,8 @@ export interface FinalPhaseOptions {
   readonly oracle: MeshOracle;
   readonly updates: UpdateGenerator;
   readonly reapTimeoutMs: number;
-  /** Opens an additional node, given the indexes of its seeds. */
-  readonly open: (node: NodeGeneration, seeds: readonly number[]) => Promise<MeshClient>;
+  /** Opens an additional node. */
+  readonly open: (node: NodeGeneration) => Promise<MeshClient>;
 }
 
 export class FinalPhase {
@@ -60,6 +55,8 @@ export class FinalPhase {
   readonly #context: WorkloadContext<MeshClient>;
   /** The surviving nodes, in random order. */
   readonly #survivors: readonly MeshClient[];
+  /** IDs of the running nodes, while all links are known to work. */
+  readonly #healthy = new Set<string>();
 
   constructor(survivors: readonly MeshClient[], options: FinalPhaseOptions) {
     this.#options = options;
@@ -69,23 +66,47 @@ export class FinalPhase {
 
   async run(): Promise<void> {
     const survivors = this.#survivors;
+    for (const client of survivors) this.#watchLinks(client);
     await this.#eventually(survivors, (client, fail) => {
       if (client.isMerging()) fail("convergence", "is still merging");
     });
     this.#options.oracle.onHealed(survivors);
     await this.#converge(survivors);
+    await this.#reconnect();
     const needsPeer = survivors.length === 1 && this.#options.oracle.pendingWaits.length > 0;
     if (this.#context.random() < STAGE_PROBABILITY || needsPeer) await this.#hostNewcomers();
     else if (survivors.length > 1) await this.#checkPromptness(survivors);
     if (this.#context.random() < STAGE_PROBABILITY) await this.#checkIdle();
     if (this.#context.random() < STAGE_PROBABILITY && survivors.length > 2) {
+      this.#healthy.clear();
       await checkIsolation(survivors, this.#context);
       await this.#converge(survivors);
+      await this.#reconnect();
     }
     if (this.#canKnowTime())
       await this.#eventually(survivors, (client, fail) => checkClocks(client, survivors, fail));
     await checkInvalidCalls(survivors[0]!);
     if (survivors.length > 1) await this.#checkRuleConflict(survivors[0]!, survivors[1]!);
+    this.#healthy.clear();
+  }
+
+  /** Waits until every link works. From then on, no node may report another as unreachable. */
+  async #reconnect(): Promise<void> {
+    const survivors = this.#survivors;
+    const meshes = survivors.map(({ mesh }) => mesh);
+    const disconnected = await findDisconnected(meshes, this.#context.cluster);
+    for (const { id, mesh, fail } of survivors) {
+      if (mesh === disconnected || unreachablePeersOf(mesh).length > 0)
+        fail("reachability", `still cannot reach a peer after ${RECONNECT_MS} ms without faults`);
+      this.#healthy.add(id);
+    }
+  }
+
+  #watchLinks({ mesh, fail }: MeshClient): void {
+    mesh.on("peer", ({ kind, id }) => {
+      if (kind === "unreachable" && this.#healthy.has(id))
+        fail("reachability", `reports ${id} as unreachable on a healthy link`);
+    });
   }
 
   /** Without a peer, a node cannot tell a suspension from a simultaneous change of its clock. */
@@ -103,10 +124,15 @@ export class FinalPhase {
   /** Adds two nodes that set the same ephemeral key. Then one crashes and the other leaves. */
   async #hostNewcomers(): Promise<void> {
     const newcomers = await Promise.all([this.#openNewcomer(0), this.#openNewcomer(1)]);
-    for (const client of newcomers) client.setEphemeral(HOT_KEYS[0]!, `ephemeral ${client.id}`);
+    for (const client of newcomers) {
+      this.#healthy.add(client.id);
+      this.#watchLinks(client);
+      client.setEphemeral(HOT_KEYS[0]!, `ephemeral ${client.id}`);
+    }
     await this.#checkPromptness([...this.#survivors, ...newcomers]);
     const [crashing, leaving] = newcomers;
     await this.#checkPromptness([crashing]);
+    this.#healthy.delete(crashing.id);
     crashing.node.process.kill();
     await this.#converge([...this.#survivors, leaving]);
     await this.#checkPromptness([leaving, ...this.#survivors]);
@@ -128,7 +154,7 @@ export class FinalPhase {
     const process = cluster.host(id).spawn();
     const peers = [addressOf(twin), seed.mesh.status().address];
     const options = { id, keys, insecure, peers, bind: addressOf(id), platform: process.platform };
-    return this.#options.open({ index, generation: 1, options, process }, [seed.node.index]);
+    return this.#options.open({ index, generation: 1, options, process });
   }
 
   /** Checks that new and earlier waits complete while the first client keeps writing. */
@@ -140,16 +166,14 @@ export class FinalPhase {
     for (const client of clients)
       for (const method of WAIT_METHODS) void oracle.wait(client, method);
     const startMs = cluster.nowMs();
-    const isOverdue = ({ method }: { method: string }): boolean =>
-      cluster.nowMs() >= startMs + limitMsOf(method);
-    while (oracle.pendingWaits.length > 0 && !oracle.pendingWaits.some(isOverdue)) {
+    while (oracle.pendingWaits.length > 0 && cluster.nowMs() < startMs + PROMPT_MS) {
       writer.write("counter", ONLY_KEY, 1);
       await cluster.sleep(WRITE_INTERVAL_MS);
     }
-    for (const { client, method } of oracle.pendingWaits.filter(isOverdue))
+    for (const { client, method } of oracle.pendingWaits)
       client.fail(
         "prompt_completion",
-        `${method}() is still pending after ${limitMsOf(method)} ms without faults`,
+        `${method}() is still pending after ${PROMPT_MS} ms without faults`,
       );
   }
 
@@ -201,8 +225,4 @@ export class FinalPhase {
       return;
     for (const client of clients) check(client, client.fail);
   }
-}
-
-function limitMsOf(method: string): number {
-  return method === "replicated" ? ALL_PEERS_MS : PROMPT_MS;
 }

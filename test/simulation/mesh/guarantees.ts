@@ -13,7 +13,7 @@ export type Guarantee =
   | "flush_durability"
   /** `drain()` reports a handoff to a staying peer, and gives up only if no such peer is live. */
   | "drain_handoff"
-  /** `replicated()` confirms only peers that have the writes, and gives up only on failed ones. */
+  /** `replicated()` confirms only peers that have the writes, and gives up only on reported ones. */
   | "read_your_writes"
   /** A value stays intact until a write or delete that has observed it removes it. */
   | "no_lost_write"
@@ -37,6 +37,10 @@ export type Guarantee =
   | "merge_rule_conflict"
   /** `joined()` waits for the data of a peer that has joined, or of every reachable seed. */
   | "joined_has_data"
+  /** A node starts a new mesh only once all its seeds have answered, or as `bootstrapExpect` allows. */
+  | "readiness"
+  /** A peer is reported as unreachable only while its link is broken. */
+  | "reachability"
   /** Every waiting method completes despite continuous writes or departed writers. */
   | "prompt_completion"
   /** An aborted wait ends at once. All but `replicated()` reject with the signal's reason. */
@@ -65,7 +69,7 @@ export type Guarantee =
   | "no_late_expiry"
   /** Listeners receive a change when a write expires. */
   | "expiry_event"
-  /** `touch()` extends a TTL and never shortens one. A node that returns does not end the key. */
+  /** `touch()` extends a TTL and never shortens one. A node that missed it does not end the key. */
   | "renewal"
   /** A change says whether a key was set, was deleted or has expired. */
   | "change_kind"

@@ -3,31 +3,49 @@
  */
 import { expect, test } from "vitest";
 
-import { checkJoin, type JoinPeer } from "./join_rule.ts";
+import { checkJoin, type Join, type JoinPeer } from "./join_rule.ts";
 import { vector, violated } from "./fixtures.ts";
 
 const SEED: JoinPeer = {
   id: "seed",
   initial: vector({ a: 2 }),
-  hasJoinedWithData: true,
-  isReachableSeed: true,
+  hasJoined: true,
+  hasData: true,
+  isRunningSeed: true,
 };
-const NEWCOMER: JoinPeer = { ...SEED, id: "new", initial: vector(), hasJoinedWithData: false };
+const RESTARTED: JoinPeer = { ...SEED, hasJoined: false };
+const NEWCOMER: JoinPeer = { ...RESTARTED, id: "new", initial: vector(), hasData: false };
 
-test.each<[string, Record<string, number>, JoinPeer[]]>([
-  ["the cluster is new", {}, [NEWCOMER]],
-  ["the seed's data has arrived", { a: 2 }, [NEWCOMER, SEED]],
-  ["the seed is unreachable", {}, [NEWCOMER, { ...SEED, isReachableSeed: false }]],
-  ["another joined peer was the source", { a: 1 }, [SEED, { ...SEED, initial: vector({ a: 1 }) }]],
-])("accepts a join if %s", (_name, seen, peers) => {
-  expect(violated((fail) => checkJoin(vector(seen), peers, fail))).toEqual([]);
+function check(overrides: Partial<Join>): string[] {
+  const join = { seen: vector(), peers: [], absentSeeds: [], hasTimedOut: false };
+  return violated((fail) => checkJoin({ ...join, bootstrapExpect: undefined, ...overrides }, fail));
+}
+
+test.each<[string, Partial<Join>]>([
+  ["the cluster is new", { peers: [NEWCOMER] }],
+  ["the seed's data has arrived", { seen: vector({ a: 2 }), peers: [NEWCOMER, SEED] }],
+  [
+    "another joined peer was the source",
+    { seen: vector({ a: 1 }), peers: [SEED, { ...SEED, initial: vector({ a: 1 }) }] },
+  ],
+  [
+    "a peer has joined and a seed has timed out",
+    { peers: [{ ...NEWCOMER, hasJoined: true }, RESTARTED], hasTimedOut: true },
+  ],
+  [
+    "the expected nodes are there and the other seeds have timed out",
+    { peers: [NEWCOMER, RESTARTED], absentSeeds: ["gone"], bootstrapExpect: 2, hasTimedOut: true },
+  ],
+])("accepts a join if %s", (_name, join) => {
+  expect(check(join)).toEqual([]);
 });
 
-test.each<Record<string, number>>([{}, { a: 1 }])(
-  "rejects a join with %j if a reachable seed has more",
-  (seen) => {
-    expect(violated((fail) => checkJoin(vector(seen), [NEWCOMER, SEED], fail))).toEqual([
-      "joined_has_data",
-    ]);
-  },
-);
+test.each<[string, string, Partial<Join>]>([
+  ["joined_has_data", "a seed has more data", { seen: vector({ a: 1 }), peers: [NEWCOMER, SEED] }],
+  ["joined_has_data", "a cold start gives up on a seed", { peers: [RESTARTED], hasTimedOut: true }],
+  ["joined_has_data", "a seed has not timed out", { peers: [SEED], bootstrapExpect: 1 }],
+  ["readiness", "a seed never ran", { absentSeeds: ["gone"], hasTimedOut: true }],
+  ["readiness", "too few nodes ran", { peers: [NEWCOMER], bootstrapExpect: 3, hasTimedOut: true }],
+])("reports %s if %s", (guarantee, _name, join) => {
+  expect(check(join)).toEqual([guarantee]);
+});

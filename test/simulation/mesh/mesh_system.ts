@@ -90,10 +90,7 @@ class MeshWorkload implements DeploymentWorkload<MeshClient> {
     this.#usesExpiry = random() < 0.5;
   }
 
-  async open(
-    node: NodeGeneration,
-    seeds = this.#context.deployment.nodes[node.index]?.seeds ?? [],
-  ): Promise<MeshClient> {
+  async open(node: NodeGeneration): Promise<MeshClient> {
     const { index, options } = node;
     const client: MeshClient = new MeshClient({
       node,
@@ -105,7 +102,7 @@ class MeshWorkload implements DeploymentWorkload<MeshClient> {
       onHotChange: (key, value) => this.#updates.onHotChange(client, key, value),
     });
     this.#latest.set(index, client);
-    this.#oracle.onOpen(client, seeds);
+    this.#oracle.onOpen(client);
     this.#messages.subscribe(client);
     if (this.#usesExpiry)
       this.#expiryClients.set(
@@ -152,7 +149,7 @@ class MeshWorkload implements DeploymentWorkload<MeshClient> {
       oracle: this.#oracle,
       updates: this.#updates,
       reapTimeoutMs: this.#tuning.reapTimeoutMs,
-      open: (node, seeds) => this.open(node, seeds),
+      open: (node) => this.open(node),
     }).run();
     await this.#messages.checkDelivery(survivors);
     await new Administration(survivors, this.#context).run();

@@ -6,6 +6,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { type Random, randomBelow } from "../../../lib/random.ts";
 import type { MeshMessage } from "../../../mesh/mod.ts";
+import { unreachablePeersOf } from "../deployment/links.ts";
 import type { WorkloadContext } from "../deployment/workload.ts";
 import type { MeshClient } from "./client.ts";
 import { pick } from "./updates.ts";
@@ -112,10 +113,17 @@ export class MessageOracle {
     const serial = this.#sent.push({ from: id, to, topic, paddingBytes, receivers: new Set() }) - 1;
     const value = payloadOf(serial, paddingBytes);
     note(`sends message ${serial} to ${to ?? "all members"}`);
+    const unreachable = unreachablePeersOf(mesh);
+    const expected = (to === undefined ? livePeers : [to]).filter(
+      (peer) => peer !== id && (!livePeers.includes(peer) || unreachable.includes(peer)),
+    );
     const { dropped } = to === undefined ? mesh.publish(topic, value) : mesh.send(to, topic, value);
-    const isUnreachable = to !== undefined && to !== id && !livePeers.includes(to);
-    if (dropped.length > 0 !== isUnreachable)
-      fail("message_delivery", `reported ${dropped.length} drops for message ${serial}`);
+    const actual = dropped.map((drop) => drop.id);
+    if (!isDeepStrictEqual(actual.toSorted(), expected.toSorted()))
+      fail(
+        "message_delivery",
+        `dropped message ${serial} for [${actual.join()}], expected [${expected.join()}]`,
+      );
   }
 }
 

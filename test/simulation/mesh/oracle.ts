@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { robotName } from "../../../lib/ids.ts";
 import { mergeVersions, type VersionVector, versionOf } from "../../../lib/version_vector.ts";
 import {
   type DrainResult,
@@ -12,13 +13,15 @@ import {
   NoPeerError,
   type ReplicatedResult,
 } from "../../../mesh/mod.ts";
+import { unreachablePeersOf } from "../deployment/links.ts";
+import { seedIpsOf } from "../deployment/node_config.ts";
 import type { LifecycleEvent, WorkloadContext } from "../deployment/workload.ts";
 import type { MeshClient } from "./client.ts";
 import { DiskErrorMonitor } from "./disk_errors.ts";
 import { DurabilityLedger } from "./durability.ts";
 import { ExpiringKey, EXPIRY_RULES } from "./expiry_model.ts";
 import { findMissing, History } from "./history.ts";
-import { checkJoin } from "./join_rule.ts";
+import { checkJoin, type Join } from "./join_rule.ts";
 
 /** The waiting methods that a node may call at any time. After `drain()`, it has to close. */
 export const WAIT_METHODS = ["flush", "joined", "writable", "replicated"] as const;
@@ -27,6 +30,9 @@ type WaitMethod = (typeof WAIT_METHODS)[number] | "drain";
 
 /** The documented default of `seedTimeoutMs`. */
 export const SEED_TIMEOUT_MS = 5000;
+
+/** The part of each pause that may count toward the seed timeout, which is measured in ten steps. */
+const UNNOTICED_PAUSE_MS = SEED_TIMEOUT_MS / 10;
 
 interface Wait {
   readonly client: MeshClient;
@@ -47,6 +53,9 @@ export class MeshOracle {
   readonly #diskErrors = new Map<number, DiskErrorMonitor>();
   /** The transactions that their own writer has flushed. */
   readonly #flushed = new Map<string, number>();
+  /** The start of each node's latest pause, and the total length of its completed pauses. */
+  readonly #pausedAtMs = new Map<number, number>();
+  readonly #pausedMs = new Map<number, number>();
   #hasHealed = false;
 
   constructor(context: WorkloadContext<MeshClient>) {
@@ -56,12 +65,6 @@ export class MeshOracle {
         context.deployment.nodes[index]?.hasDir ??
         this.#clients.some((client) => client.node.index === index && hasDir(client)),
     );
-  }
-
-  /** Number of node IDs that were configured or have run. */
-  get nodeCount(): number {
-    const ids = new Set(this.#clients.map(({ id }) => id));
-    return Math.max(ids.size, this.#context.deployment.nodes.length);
   }
 
   hasJoined(client: MeshClient): boolean {
@@ -76,14 +79,17 @@ export class MeshOracle {
   onEvent(event: LifecycleEvent): void {
     this.#ledger.onEvent(event);
     this.#diskErrorsOf(event.node).onEvent(event);
+    const { kind, node } = event;
+    const nowMs = this.#context.cluster.nowMs();
+    if (kind === "paused" || kind === "suspended") this.#pausedAtMs.set(node, nowMs);
+    if (kind === "resumed") {
+      const pauseMs = Math.max(0, nowMs - this.#pausedAtMs.get(node)! - UNNOTICED_PAUSE_MS);
+      this.#pausedMs.set(node, (this.#pausedMs.get(node) ?? 0) + pauseMs);
+    }
   }
 
-  /**
-   * Checks what a new generation has loaded from disk, and starts watching it.
-   *
-   * @param seeds Indexes of the node's seed peers.
-   */
-  onOpen(client: MeshClient, seeds: readonly number[]): void {
+  /** Checks what a new generation has loaded from disk, and starts watching it. */
+  onOpen(client: MeshClient): void {
     const { index } = client.node;
     const missing = findMissing(client.observe(), this.#ledger.requiredOf([index]));
     if (missing) client.fail("flush_durability", `restarted without the flushed ${missing}`);
@@ -93,7 +99,7 @@ export class MeshOracle {
         this.#diskErrorsOf(index).check("event", error, client.fail);
     });
     this.#clients.push(client);
-    void this.#watchJoin(client, seeds);
+    void this.#watchJoin(client);
   }
 
   /** Checks that the survivors have all flushed transactions between them, once faults have ended. */
@@ -145,9 +151,9 @@ export class MeshOracle {
     const target = client.observe();
     const peers = this.#trackPeers(client);
     const { livePeers } = client;
-    const departed = new Set<string>();
+    const excused = new Set(unreachablePeersOf(client.mesh));
     const stop = client.mesh.on("peer", ({ kind, id }) => {
-      if (kind === "failed" || kind === "left") departed.add(id);
+      if (kind === "failed" || kind === "left" || kind === "unreachable") excused.add(id);
     });
     const outcome = await this.#call({ client, method: "replicated" }, abortAfterMs);
     stop();
@@ -162,7 +168,7 @@ export class MeshOracle {
       if (!peers().some((peer) => peer.id === id && !findMissing(peer.markers.read(), target)))
         fail(`confirmed ${id}, which lacks the node's state`);
     for (const id of unconfirmed)
-      if (!outcome.isAborted && !departed.has(id)) fail(`gave up on ${id}, which is live`);
+      if (!outcome.isAborted && !excused.has(id)) fail(`gave up on ${id}, which is reachable`);
     this.#context.count(unconfirmed.length > 0 ? "replicated in part" : "replicated to all");
     return true;
   }
@@ -250,22 +256,36 @@ export class MeshOracle {
       );
   }
 
-  async #watchJoin(client: MeshClient, seeds: readonly number[]): Promise<void> {
+  async #watchJoin(client: MeshClient): Promise<void> {
     const { cluster } = this.#context;
-    const startedAtMs = cluster.nowMs();
+    const { index, options } = client.node;
+    const ipOf = (node: number): string => cluster.host(robotName(node)).ip;
+    const runningMs = (): number => cluster.nowMs() - (this.#pausedMs.get(index) ?? 0);
+    const startedAtMs = runningMs();
     const isNetworkHealthy = this.#hasHealed;
+    const listedIps = seedIpsOf(cluster, options.peers);
     const peers = this.#trackPeers(client);
     const initial = new Map(peers().map((peer) => [peer, peer.observe()]));
     if (!(await this.wait(client, "joined"))) return;
     this.#joined.add(client);
-    const mayGiveUp = !isNetworkHealthy && cluster.nowMs() - startedAtMs >= SEED_TIMEOUT_MS - 1;
-    const joinPeers = peers().map((peer) => ({
-      id: peer.id,
-      initial: initial.get(peer) ?? new Map<string, number>(),
-      hasJoinedWithData: this.#joined.has(peer) && peer.markers.size > 0,
-      isReachableSeed: seeds.includes(peer.node.index) && !mayGiveUp && !hasExited(peer),
-    }));
-    checkJoin(client.markers.read(), joinPeers, client.fail);
+    if (options.peers.length === 0) return;
+    // DNS may have changed in the meantime.
+    const seedIps = seedIpsOf(cluster, options.peers).filter((ip) => listedIps.includes(ip));
+    const runningIps = [client, ...peers()].map(({ node }) => ipOf(node.index));
+    const join: Join = {
+      seen: client.markers.read(),
+      peers: peers().map((peer) => ({
+        id: peer.id,
+        initial: initial.get(peer) ?? new Map<string, number>(),
+        hasJoined: this.#joined.has(peer) || isAnnouncing(peer),
+        hasData: peer.markers.size > 0,
+        isRunningSeed: seedIps.includes(ipOf(peer.node.index)) && !hasExited(peer),
+      })),
+      absentSeeds: seedIps.filter((ip) => !runningIps.includes(ip)),
+      bootstrapExpect: options.bootstrapExpect,
+      hasTimedOut: !isNetworkHealthy && runningMs() - startedAtMs >= SEED_TIMEOUT_MS - 1,
+    };
+    checkJoin(join, client.fail);
   }
 
   /** Returns a function that lists the other clients that have run at any time since this call. */
@@ -284,6 +304,12 @@ export class MeshOracle {
 
 function hasExited({ node }: MeshClient): boolean {
   return node.process.hasExited;
+}
+
+/** Returns whether a node counts as joined for its peers, and only waits for their confirmations. */
+function isAnnouncing({ mesh }: MeshClient): boolean {
+  const { join } = mesh.status();
+  return join.state === "waiting" && join.reason === "announcing";
 }
 
 function hasStayingPeer({ mesh, livePeers }: MeshClient): boolean {

@@ -97,18 +97,24 @@ export function checkClocks(client: MeshClient, all: readonly MeshClient[], fail
 export function checkStorage(
   client: MeshClient,
   all: readonly MeshClient[],
-  { history, expiringKeys, nodeCount }: MeshOracle,
+  { history, expiringKeys }: MeshOracle,
   fail: Fail,
 ): void {
-  const { entries, tombstones, generations } = client.mesh.status().storage;
+  const { entries, heldEntries, tombstones, generations } = client.mesh.status().storage;
   if (tombstones > 0) return fail("bounded_storage", `still stores ${tombstones} tombstones`);
   const seen = client.observe();
-  const writers = new Set([...seen.keys(), ...expiringKeys.flatMap((key) => [...key.witnesses])]);
+  const roster = expiringKeys.flatMap((key) => [...key.witnesses]);
+  const writers = new Set([...seen.keys(), ...roster]);
   if (generations > writers.size)
     fail("bounded_storage", `stores ${generations} generations, but only ${writers.size} wrote`);
+  const mayHold =
+    roster.some((writer) => !all.some(({ id }) => writer.startsWith(`${id}#`))) ||
+    client.mesh.peers.some(({ status }) => status === "dead");
+  if (heldEntries > 0 && !mayHold)
+    fail("bounded_storage", `holds ${heldEntries} expired values, although no node is absent`);
   const entriesMax = [
     ...COLLECTION_NAMES.map((name) => history.model(name).entriesMax(seen)),
-    ...expiringKeys.map((key) => key.entriesMax(seen, 2 * all.length <= nodeCount)),
+    ...expiringKeys.map((key) => key.entriesMax(seen, mayHold)),
     ...all.map(({ ephemeral }) => ephemeral.size),
   ].reduce((a, b) => a + b, client.markers.size);
   if (entries > entriesMax)

@@ -1,6 +1,6 @@
 /**
- * Checks expiry against true time while one node's clock is far ahead, or while one node misses
- * renewals. The nodes form their own mesh, so that the others are known to be healthy.
+ * Checks expiry against true time while one node's clock is far ahead. The nodes form their own
+ * mesh, so that the others are known to be healthy.
  *
  * @module
  */
@@ -63,39 +63,6 @@ export async function checkFastClock(
   if (!(await cluster.until(() => all.every(isEmpty), ttlMs)))
     fail("bounded_storage", "a node still stores an expired key");
   count("expiry: fast clock tolerated");
-  await Promise.all(all.map((mesh) => mesh.close()));
-}
-
-/**
- * Keeps a key alive while one node is cut off for several TTLs, and checks that it survives the
- * node's return.
- *
- * @param hosts Three or more unused hosts.
- */
-export async function checkReturningNode(
-  hosts: readonly NodeOptions[],
-  { cluster, random, fail, count }: WorkloadContext<MeshClient>,
-): Promise<void> {
-  const peers = hosts.map(({ bind }) => bind);
-  const open = (host: NodeOptions): Promise<Mesh> => Mesh.open({ ...host, peers, dir: "/data" });
-  const order = shuffle([...hosts], random);
-  const staying = await Promise.all(order.map(open));
-  let absent = staying.pop()!;
-  await cluster.sleep(PROPAGATION_MS);
-  const ttlMs = 4 * PROPAGATION_MS;
-  pick([absent, ...staying], random).set("key", "value", { ttlMs });
-  await cluster.sleep(PROPAGATION_MS);
-
-  cluster.after(2 * ttlMs, cluster.network.partition([absent.id]));
-  if (random() < 0.5)
-    absent = await open({ ...order.at(-1)!, platform: cluster.host(absent.id).spawn().platform });
-  const all = [absent, ...staying];
-  for (let elapsedMs = 0; elapsedMs < 2 * ttlMs + REJOIN_MS; elapsedMs += PROPAGATION_MS) {
-    pick(staying, random).touch("key", { ttlMs });
-    await cluster.sleep(PROPAGATION_MS);
-  }
-  if (!all.every(hasKey)) fail("renewal", `a renewed key is missing after ${absent.id} returned`);
-  count("expiry: renewed key survived a returning node");
   await Promise.all(all.map((mesh) => mesh.close()));
 }
 
