@@ -273,7 +273,7 @@ const EXPIRY_BUGS: readonly Mutant[] = [
   {
     name: "expiry-without-event",
     file: "mesh/expiry/expiry_sweeper.ts",
-    find: "this.#index.outdatedKeys(limit)",
+    find: "index.outdatedKeys(limit)",
     replace: "[]",
     description: "notifies listeners only when it evicts an expired entry",
   },
@@ -294,9 +294,9 @@ const EXPIRY_BUGS: readonly Mutant[] = [
   {
     name: "expiry-revives-old-value",
     file: "mesh/collections/mesh_store.ts",
-    find: "encodeValue(value), options)",
+    find: "set(key, encoded, options)",
     replace:
-      "encodeValue(value), { replaces: (old) => !options?.expiry || hasExpiry(old), ...options })",
+      "set(key, encoded, { replaces: (old) => !options?.expiry || hasExpiry(old), ...options })",
     description: "an expiring write only hides the permanent value that it has observed",
   },
   {
@@ -309,9 +309,10 @@ const EXPIRY_BUGS: readonly Mutant[] = [
   {
     name: "evicts-by-mesh-time",
     file: "mesh/expiry/expiry_index.ts",
-    find: "evictable(limit: number, isHolding: boolean): Entry[] {",
-    replace: `evictable(limit: number, isHolding: boolean): Entry[] {
-      if (this.#hidden.countDue(this.#meshMs() - 5000) > 0) return this.#hidden.due(Infinity, limit);`,
+    find: "const due: DueEntries = { evictable, pending: [], held: [] };",
+    replace: `const due: DueEntries = { evictable, pending: [], held: [] };
+      if (this.#hidden.countDue(this.#meshMs() - 5000) > 0)
+        return { ...due, evictable: this.#hidden.due(Infinity, limit) };`,
     description: "a node with a fast clock evicts entries, which its peers take for deletes",
   },
 ];
@@ -372,18 +373,151 @@ const RENEWAL_BUGS: readonly Mutant[] = [
     description: "lets the last renewal set the deadline, even to an earlier one",
   },
   {
-    name: "cut-off-node-evicts",
-    file: "mesh/expiry/isolation_detector.ts",
-    find: "mayMissRenewals(): boolean {",
-    replace: "mayMissRenewals(): boolean { return false;",
-    description: "a node that returns from a partition ends the keys that its peers have renewed",
-  },
-  {
     name: "expiry-reported-as-delete",
     file: "mesh/collections/mesh_map.ts",
     find: 'isExpiry ? "expire" : "delete"',
     replace: '"delete"',
     description: "reports every removal as a delete",
+  },
+];
+
+/** Bugs in which a node takes silence for an answer, or reports itself ready too early. */
+const READINESS_BUGS: readonly Mutant[] = [
+  {
+    name: "pause-uses-up-seed-timeout",
+    file: "mesh/discovery/seed_record.ts",
+    find: "const TIMEOUT_STEPS = 10;",
+    replace: "const TIMEOUT_STEPS = 1;",
+    description:
+      "a node that was paused after open() gives up on its seeds before it reads their replies",
+  },
+  {
+    name: "silent-seed-means-empty",
+    file: "mesh/replication/join_state.ts",
+    find: "if (silent.length === 0) return undefined;",
+    replace: "return undefined;",
+    description: "a node behind a firewall starts an empty mesh after the seed timeout",
+  },
+  {
+    name: "bootstrap-one-node-short",
+    file: "mesh/replication/join_state.ts",
+    find: "liveCount >= bootstrapExpect",
+    replace: "liveCount + 1 >= bootstrapExpect",
+    description: "starts a new mesh with one node fewer than `bootstrapExpect`",
+  },
+  {
+    name: "joined-before-known",
+    file: "mesh/replication/join_state.ts",
+    find: "if (unaware.length > 0)",
+    replace: "if (false)",
+    description: "joined() resolves before the other members list the node",
+  },
+];
+
+/** Bugs in the roll call before an eviction, which lose renewed keys or hold too much. */
+const EVICTION_BUGS: readonly Mutant[] = [
+  {
+    name: "evicts-without-roll-call",
+    file: "mesh/expiry/expiry_index.ts",
+    find: "(isRenewable(entry) ? due.pending : evictable).push(entry);",
+    replace: "evictable.push(entry);",
+    description: "a node that has missed a renewal erases the key on every node",
+  },
+  {
+    name: "roll-call-ignores-roster",
+    file: "mesh/expiry/roll_call.ts",
+    find: "new Set(this.#effects.roster())",
+    replace: "new Set<string>()",
+    description:
+      "a node that starts on the stale side of a partition asks only the members that it knows",
+  },
+  {
+    name: "roll-call-not-relayed",
+    file: "mesh/replication/replicator.ts",
+    find: "if (from === header.caller) this.#channel.send([header.callee], header);",
+    replace: "",
+    description: "one broken link keeps expired values in memory",
+  },
+  {
+    name: "later-values-held",
+    file: "mesh/expiry/expiry_index.ts",
+    find: " && countdownOf(entry)!.id < this.#holdable.count",
+    replace: "",
+    description: "an absent node also holds the values that were written after it had gone",
+  },
+  {
+    name: "closed-node-stays-on-roster",
+    file: "mesh/collections/mesh_store.ts",
+    find: "return this.delete(ROSTER_PREFIX + id);",
+    replace: "return false;",
+    description: "holds values for a node that has closed or has been restarted under a new ID",
+  },
+  {
+    name: "every-node-enlists",
+    file: "mesh/node/mesh.ts",
+    find: "if (options.id === undefined) mesh.#core.takeOverRosterEntry();",
+    replace:
+      "if (options.id === undefined) mesh.#core.takeOverRosterEntry(); else mesh.#core.store.rollCall.enlist();",
+    description: "a process that stores no expiring value leaves a permanent record too",
+  },
+];
+
+/** Bugs in the handling of members that are alive but unreachable, or that have been replaced. */
+const REACHABILITY_BUGS: readonly Mutant[] = [
+  {
+    name: "broken-link-not-reported",
+    file: "mesh/membership/reachability.ts",
+    find: "rounds < CHECKS_MAX",
+    replace: "true",
+    description: "replicated() waits and messages are lost for as long as one link is broken",
+  },
+  {
+    name: "healthy-link-reported",
+    file: "mesh/membership/reachability.ts",
+    find: "this.#pending.set(id, { rounds: 0, wasAlive: false });",
+    replace:
+      "this.#pending.set(id, { rounds: 0, wasAlive: false }); this.#unreachable.add(id); this.#options.onChange(id, false);",
+    description: "reports a member as unreachable until it has answered a check",
+  },
+  {
+    name: "unreachable-never-clears",
+    file: "mesh/membership/reachability.ts",
+    find: "if (this.#unreachable.delete(id)) this.#options.onChange(id, true);",
+    replace: "",
+    description: "a member stays unreachable after its link has healed",
+  },
+  {
+    name: "wait-gives-up-unreported",
+    file: "mesh/replication/replicator.ts",
+    find: "if (isRetry) membership.reachability.checkIfStale(peer);",
+    replace: "if (isRetry) return this.#peerConfirmations.remove(peer);",
+    description: "replicated() gives up on a slow peer that is not reported as unreachable",
+  },
+  {
+    name: "message-dropped-for-suspect",
+    file: "mesh/messaging/sender.ts",
+    find: "!membership.isReachable(id) ||",
+    replace: '!membership.isReachable(id) || membership.memberOf(id)!.status === "suspect" ||',
+    description: "drops the messages for a peer that is only suspected",
+  },
+  {
+    name: "replaced-member-awaited",
+    file: "mesh/discovery/address_verifier.ts",
+    find: "if (each !== newest) onReplaced(each);",
+    replace: ";",
+    description: "replicated() waits for a crashed member whose address belongs to a new process",
+  },
+  {
+    name: "repair-waits-for-departed",
+    file: "mesh/replication/gap_repair.ts",
+    find: "this.#options.isReachable(from) && ",
+    replace: "",
+    extraEdits: [
+      { file: "mesh/replication/gap_repair.ts", find: ".filter(isReachable)", replace: "" },
+      { file: "mesh/replication/replicator.ts", find: "this.#barrier.remove(id);", replace: "" },
+      { file: "mesh/replication/replicator.ts", find: "this.#scheduler.remove(id);", replace: "" },
+    ],
+    description: "gap repair waits for a member that has left, which stalls replicated()",
   },
 ];
 
@@ -433,5 +567,8 @@ export const MESH_MUTANTS = [
   ...WAIT_AND_SIZE_BUGS,
   ...EXPIRY_BUGS,
   ...RENEWAL_BUGS,
+  ...READINESS_BUGS,
+  ...EVICTION_BUGS,
+  ...REACHABILITY_BUGS,
   ...MESSAGE_BUGS,
 ];
