@@ -8,6 +8,7 @@
  * @module
  */
 import type { Environment } from "../../lib/environment.ts";
+import { TokenBucket } from "../base/token_bucket.ts";
 import type { MemberStatus } from "./member.ts";
 
 /**
@@ -19,8 +20,11 @@ const CHECKS_MAX = 16;
 /** An unreachable member is checked only in one of this many rounds. */
 const UNREACHABLE_BACKOFF = 4;
 
-/** Limit on repeated checks per round, so that they cannot sustain an overload in a large mesh. */
-const CHECKS_PER_ROUND_MAX = 16;
+/**
+ * Number of repeated checks that may be sent in a burst, which is enough for three silent members.
+ * After that, one is sent per round, so that the checks cannot sustain an overload.
+ */
+const BURST_MAX = 3 * CHECKS_MAX;
 
 export interface ReachabilityOptions {
   readonly environment: Pick<Environment, "nowMs" | "after">;
@@ -48,10 +52,16 @@ export class Reachability {
   readonly #pending = new Map<string, PendingCheck>();
   readonly #unreachable = new Set<string>();
   readonly #answeredAtMs = new Map<string, number>();
+  readonly #budget: TokenBucket;
   #isRoundScheduled = false;
 
   constructor(options: ReachabilityOptions) {
     this.#options = options;
+    this.#budget = new TokenBucket(
+      BURST_MAX,
+      options.environment.nowMs,
+      () => options.timeoutMs() / CHECKS_MAX,
+    );
   }
 
   isUnreachable(id: string): boolean {
@@ -97,7 +107,7 @@ export class Reachability {
     this.#isRoundScheduled = true;
     this.#options.environment.after(this.#options.timeoutMs() / CHECKS_MAX, () => {
       this.#isRoundScheduled = false;
-      for (const id of this.#pending.keys().take(CHECKS_PER_ROUND_MAX).toArray()) this.#repeat(id);
+      for (const id of this.#pending.keys().toArray()) this.#repeat(id);
       this.#scheduleRound();
     });
   }
@@ -106,11 +116,13 @@ export class Reachability {
     const previous = this.#pending.get(id);
     if (previous === undefined) return;
     const rounds = previous.rounds + 1;
+    const isUnreachable = this.#unreachable.has(id);
+    const isDue = !isUnreachable || rounds % UNREACHABLE_BACKOFF === 0;
+    if (isDue && !this.#budget.take()) return;
     const isAlive = this.#options.statusOf(id) === "alive";
     this.#pending.delete(id);
     this.#pending.set(id, { rounds, wasAlive: isAlive });
-    const isUnreachable = this.#unreachable.has(id);
-    if (!isUnreachable || rounds % UNREACHABLE_BACKOFF === 0) this.#options.sendCheck(id);
+    if (isDue) this.#options.sendCheck(id);
     // Leave a suspect to the failure detector. One that has only just refuted the suspicion may have
     // been paused, so it gets one more round to answer.
     if (isUnreachable || rounds < CHECKS_MAX || !isAlive || !previous.wasAlive) return;

@@ -26,6 +26,9 @@ import type { SyncScheduler } from "./sync_scheduler.ts";
 /** Delay before pulling from the same peer again. */
 const RETRY_MS = 200;
 
+/** Number of members that are asked at a time whether they list this node. Each needs a handshake. */
+const ANNOUNCEMENTS_MAX = 4;
+
 /** The reasons to wait that end only when an operator starts a node or changes a setting. */
 const BLOCKING_REASONS = new Set(["refused", "seed-silent", "too-few-nodes", "peer-blocked"]);
 
@@ -131,7 +134,11 @@ export class InitialSync {
     if (join.state === "joined") return this.#complete();
     if (seeds.hasTimedOut && BLOCKING_REASONS.has(join.reason))
       onBlocked(join.reason === "refused", join.message);
-    for (const id of unawarePeers(facts)) membership.reachability.check(id);
+    // Start after this node's own ID, so that the nodes of a cold start do not all ask the same peers.
+    const unaware = unawarePeers(facts);
+    const later = unaware.filter((id) => id > membership.self.id);
+    for (const id of [...new Set([...later, ...unaware])].slice(0, ANNOUNCEMENTS_MAX))
+      membership.reachability.check(id);
     const [next] = peersToPull(facts);
     if (next !== undefined || (facts.isReceiving && !facts.hasSource))
       this.#options.scheduler.schedule("join", {

@@ -102,7 +102,7 @@ export interface JoinFacts {
   /** All known members, including those that have failed or left. */
   readonly members: readonly Pick<
     Member,
-    "id" | "generation" | "status" | "address" | "dataTag" | "isBlocked"
+    "id" | "generation" | "status" | "address" | "dataTag" | "isBlocked" | "isLeaving"
   >[];
   /** IDs of the other members that are alive or suspected. */
   readonly livePeers: readonly string[];
@@ -185,7 +185,9 @@ export function joinStateOf(facts: JoinFacts): JoinState {
 export function ownObstacleOf(facts: JoinFacts): JoinState | undefined {
   const { bootstrapExpect, members, livePeers, progress, seeds } = facts;
   if (hasJoinedPeer(facts)) return undefined;
-  const liveCount = livePeers.length + 1;
+  // A visitor such as `hearsay mesh get` is about to leave, so it does not count.
+  const liveCount =
+    1 + members.filter(({ id, isLeaving }) => !isLeaving && livePeers.includes(id)).length;
   if (bootstrapExpect !== undefined) {
     if (liveCount >= bootstrapExpect) return undefined;
     return waiting(

@@ -244,16 +244,19 @@ test("at the limit, a node keeps renewed values and evicts those that were never
     expect([nodes.get("a").size, nodes.get("b").size]).toEqual([KEYS.length, KEYS.length]);
   }));
 
+/** Returns the bytes that a node receives in the 20 seconds in which `keyCount` keys expire. */
+function measureBytes(keyCount: number): Promise<number> {
+  return simulateMesh(async (sim) => {
+    const nodes = await Deployment.open(sim, "abc");
+    for (let index = 0; index < keyCount; index++)
+      nodes.get("a").set(`${index}`, 1, { ttlMs: 10_000 + (20_000 * index) / keyCount });
+    await sim.sleep(11_000);
+    const receivedBytes = countBytes(sim, "b");
+    await sim.sleep(20_000);
+    return receivedBytes();
+  });
+}
+
 test("the traffic of roll calls does not depend on the number of keys that expire", async () => {
-  const measure = (keyCount: number): Promise<number> =>
-    simulateMesh(async (sim) => {
-      const nodes = await Deployment.open(sim, "abc");
-      for (let index = 0; index < keyCount; index++)
-        nodes.get("a").set(`${index}`, 1, { ttlMs: 10_000 + (20_000 * index) / keyCount });
-      await sim.sleep(11_000);
-      const receivedBytes = countBytes(sim, "b");
-      await sim.sleep(20_000);
-      return receivedBytes();
-    });
-  expect(await measure(10_000)).toBeLessThan(1.2 * (await measure(100)));
+  expect(await measureBytes(10_000)).toBeLessThan(1.2 * (await measureBytes(100)));
 });

@@ -129,6 +129,12 @@ test.each<[string, string, Peer[], Changes]>([
   ],
   ["the same, and one expected node", "joined", [], { ...SILENT_SEED, bootstrapExpect: 1 }],
   ["two of two expected nodes", "joined", [NEWCOMER], { ...SILENT_SEED, bootstrapExpect: 2 }],
+  [
+    "the same, but one is leaving",
+    "too-few-nodes",
+    [{ ...NEWCOMER, isLeaving: true }],
+    { bootstrapExpect: 2 },
+  ],
   ["two of three expected nodes", "too-few-nodes", [NEWCOMER], { bootstrapExpect: 3 }],
   ["a running mesh with too few nodes", "joined", [JOINED_SEED], { bootstrapExpect: 3 }],
   ["a peer with a silent seed", "peer-blocked", [NEWCOMER, { ...SILENT, isBlocked: true }], {}],

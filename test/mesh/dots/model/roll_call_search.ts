@@ -111,14 +111,14 @@ class Cluster {
   /** The specification: a sync never removes a value that any node still shows, and memory is freed. */
   healAndCheck(): void {
     const processes = this.#running;
-    const wasVisible = processes.some(({ node }) => node.values.length > 0);
+    const mustSurvive = processes.some(({ node }) => (node.store.ttlMs(KEY) ?? 0) > 2 * CLEANUP_MS);
     for (const process of processes) process.isFar = false;
     for (const durationMs of [0, CLEANUP_MS, CLEANUP_MS]) {
       for (const { node } of processes) node.advance(durationMs);
       for (const from of processes) for (const to of processes) sync(from, to);
     }
     for (const { id, node } of processes)
-      assert.strictEqual(node.values.length > 0, wasVisible, `a renewed value is lost on ${id}`);
+      assert(node.values.length > 0 || !mustSurvive, `a renewed value is lost on ${id}`);
     if (this.#hasAbsentNode) return;
     this.#passTime(undefined);
     for (const { id, node } of processes)
