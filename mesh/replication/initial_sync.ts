@@ -10,6 +10,7 @@ import type { Membership } from "../membership/membership.ts";
 import type { Seeds } from "../discovery/seeds.ts";
 import type { JoinStatus } from "./frame.ts";
 import {
+  announcementStateOf,
   hasJoinedPeer,
   type JoinFacts,
   type JoinState,
@@ -54,6 +55,11 @@ export class InitialSync {
   readonly #progress = new Map<string, PeerProgress>();
   /** Whether this node has synced with a peer that has joined and has data. */
   #hasSource = false;
+  /**
+   * Whether this node has the data, and at most waits for members to acknowledge it. Newcomers can
+   * already rely on it. Otherwise a stream of them would keep each other in a cold start.
+   */
+  #isSynced = false;
   #hasJoined = false;
   #refusal: string | undefined;
   /** Whether the refusal concerns this node itself, and not one of its peers. */
@@ -66,7 +72,7 @@ export class InitialSync {
   }
 
   get phase(): JoinStatus["phase"] {
-    if (this.#hasJoined) return "joined";
+    if (this.#isSynced) return "joined";
     return this.awaitsSeeds || ownObstacleOf(this.#facts) ? "discovering" : "syncing";
   }
 
@@ -77,7 +83,7 @@ export class InitialSync {
 
   get state(): JoinState {
     if (this.#hasJoined) return { state: "joined" };
-    const current = joinStateOf(this.#facts);
+    const current = this.#stateOf(this.#facts);
     if (current.state === "waiting") return current;
     // The last obstacle has just gone, but `joined()` resolves only in the next update.
     return { state: "waiting", reason: "syncing", message: "completing the initial sync" };
@@ -90,7 +96,7 @@ export class InitialSync {
 
   /** The tag for this node's member record. */
   get dataTag(): number {
-    if (this.#hasJoined && this.#options.replica.durable.size > 0) this.#dataTag = JOINED_WITH_DATA;
+    if (this.#isSynced && this.#options.replica.durable.size > 0) this.#dataTag = JOINED_WITH_DATA;
     return this.#dataTag;
   }
 
@@ -125,12 +131,17 @@ export class InitialSync {
   /** Completes the join or schedules the next pull. Call it whenever the seeds change. */
   update(): void {
     if (this.#hasJoined) return;
-    this.#updateRefusal();
+    if (!this.#isSynced) this.#updateRefusal();
     const facts = this.#facts;
     const { membership, seeds, onBlocked } = this.#options;
     // Nodes that start together are all blocked for a moment, which is not worth announcing.
-    membership.setJoinFlags(this.#isRefused, ownObstacleOf(facts) !== undefined && seeds.isOverdue);
-    const join = joinStateOf(facts);
+    if (!this.#isSynced)
+      membership.setJoinFlags(
+        this.#isRefused,
+        ownObstacleOf(facts) !== undefined && seeds.isOverdue,
+      );
+    const join = this.#stateOf(facts);
+    this.#isSynced = join.state === "joined" || join.reason === "announcing";
     if (join.state === "joined") return this.#complete();
     if (seeds.hasTimedOut && BLOCKING_REASONS.has(join.reason))
       onBlocked(join.reason === "refused", join.message);
@@ -139,6 +150,7 @@ export class InitialSync {
     const later = unaware.filter((id) => id > membership.self.id);
     for (const id of [...new Set([...later, ...unaware])].slice(0, ANNOUNCEMENTS_MAX))
       membership.reachability.check(id);
+    if (this.#isSynced) return;
     const [next] = peersToPull(facts);
     if (next !== undefined || (facts.isReceiving && !facts.hasSource))
       this.#options.scheduler.schedule("join", {
@@ -185,6 +197,10 @@ export class InitialSync {
     this.onMemberChange();
   }
 
+  #stateOf(facts: JoinFacts): JoinState {
+    return this.#isSynced ? announcementStateOf(facts) : joinStateOf(facts);
+  }
+
   #updateRefusal(): void {
     const { membership, seeds } = this.#options;
     const isColdStart = !hasJoinedPeer({ progress: this.#progress });
@@ -201,7 +217,7 @@ export class InitialSync {
   }
 
   #startPull(): string | undefined {
-    const [peer] = this.#hasJoined ? [] : peersToPull(this.#facts);
+    const [peer] = this.#isSynced ? [] : peersToPull(this.#facts);
     if (peer === undefined) return undefined;
     this.#progressOf(peer).pulls += 1;
     if (!this.#progressOf(peer).hasReportedClock) this.#options.membership.ping(peer);

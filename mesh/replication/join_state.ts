@@ -173,6 +173,11 @@ export function joinStateOf(facts: JoinFacts): JoinState {
   if (isEarly && !hasSource && !haveSeedsJoined(facts))
     return waiting("cold-start", "waiting for other starting nodes, which may have data on disk");
 
+  return announcementStateOf(facts);
+}
+
+/** Returns the state of a node that has the data. */
+export function announcementStateOf(facts: JoinFacts): JoinState {
   // A member that does not know this node leaves it out of `replicated()` and `publish()`.
   const unaware = unawarePeers(facts);
   if (unaware.length > 0)
