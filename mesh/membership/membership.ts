@@ -154,6 +154,7 @@ export class Membership {
       environment,
       freshMs: probeIntervalMs,
       timeoutMs: () => peerTimeoutMs * this.#slowdown,
+      isOverloaded: () => this.isOverloaded,
       statusOf: (id) => this.memberOf(id)?.status,
       sendCheck: (id) => this.#sendRecords(id, CHECK, this.roster, []),
       onChange: (id, isReachable) => effects.reachabilityChanged(this.memberOf(id)!, isReachable),
@@ -184,6 +185,11 @@ export class Membership {
   /** Hash of the ID and generation of every live member, for comparing member lists. */
   get roster(): number {
     return this.#table.liveHash;
+  }
+
+  /** Whether the latest probes were all answered late, or several of them have failed. */
+  get isOverloaded(): boolean {
+    return this.#slowdown > 1 || this.#probes.health.factor > 2;
   }
 
   memberOf(id: string): Member | undefined {

@@ -17,7 +17,7 @@ import type { MemberStatus } from "./member.ts";
  */
 const CHECKS_MAX = 16;
 
-/** An unreachable member is checked only in one of this many rounds. */
+/** An unreachable member, or any member during an overload, is checked in one of this many rounds. */
 const UNREACHABLE_BACKOFF = 4;
 
 /**
@@ -32,6 +32,7 @@ export interface ReachabilityOptions {
   readonly freshMs: number;
   /** Returns the time over which the checks of a silent member are spread. */
   timeoutMs(): number;
+  isOverloaded(): boolean;
   statusOf(id: string): MemberStatus | undefined;
   /** Sends a request that the member must answer directly. */
   sendCheck(id: string): void;
@@ -117,7 +118,8 @@ export class Reachability {
     if (previous === undefined) return;
     const rounds = previous.rounds + 1;
     const isUnreachable = this.#unreachable.has(id);
-    const isDue = !isUnreachable || rounds % UNREACHABLE_BACKOFF === 0;
+    const isUrgent = !isUnreachable && !this.#options.isOverloaded();
+    const isDue = isUrgent || rounds % UNREACHABLE_BACKOFF === 0;
     if (isDue && !this.#budget.take()) return;
     const isAlive = this.#options.statusOf(id) === "alive";
     this.#pending.delete(id);

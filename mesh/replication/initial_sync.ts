@@ -146,12 +146,18 @@ export class InitialSync {
     if (seeds.hasTimedOut && BLOCKING_REASONS.has(join.reason))
       onBlocked(join.reason === "refused", join.message);
     // Start after this node's own ID, so that the nodes of a cold start do not all ask the same peers.
-    const unaware = unawarePeers(facts);
+    // Do not ask during the sync, whose messages would have to compete with the handshakes.
+    const isIdle = this.#isSynced || join.reason === "cold-start";
+    const unaware = isIdle ? unawarePeers(facts) : [];
+    const countMax = membership.isOverloaded ? 1 : ANNOUNCEMENTS_MAX;
     const later = unaware.filter((id) => id > membership.self.id);
-    for (const id of [...new Set([...later, ...unaware])].slice(0, ANNOUNCEMENTS_MAX))
+    for (const id of [...new Set([...later, ...unaware])].slice(0, countMax))
       membership.reachability.check(id);
     if (this.#isSynced) return;
     const [next] = peersToPull(facts);
+    // A peer that does not reply may be behind a broken link.
+    if (next !== undefined && this.#progressOf(next).pulls > 1 && !membership.isOverloaded)
+      membership.reachability.checkIfStale(next);
     if (next !== undefined || (facts.isReceiving && !facts.hasSource))
       this.#options.scheduler.schedule("join", {
         delayMs: next !== undefined && this.#progressOf(next).pulls === 0 ? 0 : RETRY_MS,
