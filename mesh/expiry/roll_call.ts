@@ -33,7 +33,7 @@ export const ROSTER_TTL_MS = HOLD_MS_MAX + REFRESH_MS;
  */
 const ENLIST_UPTIME_MS = 1000;
 
-/** The interval between roll calls grows with the mesh, so that a node's traffic does not. */
+/** The interval between roll calls grows with the mesh, which limits a node's rate of requests. */
 const INTERVAL_MS_MIN = 1000;
 const INTERVAL_MS_PER_PEER = 100;
 
