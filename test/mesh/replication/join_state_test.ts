@@ -230,7 +230,12 @@ describe("status().join", () => {
         });
         expect(await sampleStates(sim, b)).toEqual(["seed-pending", "seed-silent"]);
         heal();
-        expect(await sampleStates(sim, b)).toEqual(["seed-silent", "syncing", "joined"]);
+        expect(await sampleStates(sim, b)).toEqual([
+          "seed-silent",
+          "syncing",
+          "announcing",
+          "joined",
+        ]);
       },
       { latencyMs: 50 },
     ));
