@@ -73,7 +73,8 @@ export class InitialSync {
 
   get phase(): JoinStatus["phase"] {
     if (this.#isSynced) return "joined";
-    return this.awaitsSeeds || ownObstacleOf(this.#facts) ? "discovering" : "syncing";
+    const { isBlocked } = this.#options.membership.self;
+    return this.awaitsSeeds || isBlocked || ownObstacleOf(this.#facts) ? "discovering" : "syncing";
   }
 
   /** Whether this node is joining, and a seed has neither responded nor timed out. */
@@ -134,14 +135,9 @@ export class InitialSync {
     if (!this.#isSynced) this.#updateRefusal();
     const facts = this.#facts;
     const { membership, seeds, onBlocked } = this.#options;
-    // Nodes that start together are all blocked for a moment, which is not worth announcing.
-    if (!this.#isSynced)
-      membership.setJoinFlags(
-        this.#isRefused,
-        ownObstacleOf(facts) !== undefined && seeds.isOverdue,
-      );
     const join = this.#stateOf(facts);
     this.#isSynced = join.state === "joined" || join.reason === "announcing";
+    membership.setJoinFlags(this.#isRefused, !this.#isSynced && this.#blocksPeers(facts));
     if (join.state === "joined") return this.#complete();
     if (seeds.hasTimedOut && BLOCKING_REASONS.has(join.reason))
       onBlocked(join.reason === "refused", join.message);
@@ -201,6 +197,20 @@ export class InitialSync {
     if (this.#hasJoined) return;
     this.#progressOf(peer).listsThisNode = true;
     this.onMemberChange();
+  }
+
+  /** Returns whether this node's peers must not start a new mesh yet. */
+  #blocksPeers(facts: JoinFacts): boolean {
+    const { membership, seeds } = this.#options;
+    // Nodes that start together are all blocked for a moment, which is not worth announcing.
+    if (ownObstacleOf(facts) !== undefined) return seeds.isOverdue;
+    if (!membership.self.isBlocked) return false;
+    // The silent seed has answered. If it has data, the peers must wait until this node has it too.
+    if (facts.hasSource || facts.isReceiving) return true;
+    if (!facts.lacksData) return false;
+    const hasData = (id: string): boolean =>
+      (membership.memberOf(id)?.dataTag ?? NO_DATA) !== NO_DATA;
+    return seeds.liveIds.some((id) => hasData(id) && !this.#progress.get(id)?.syncedPhase);
   }
 
   #stateOf(facts: JoinFacts): JoinState {
