@@ -156,7 +156,7 @@ export class Membership {
       timeoutMs: () => peerTimeoutMs * this.#slowdown,
       isOverloaded: () => this.isOverloaded,
       statusOf: (id) => this.memberOf(id)?.status,
-      sendCheck: (id) => this.#sendRecords(id, CHECK, this.roster, []),
+      sendCheck: (id) => this.#sendRecords(id, CHECK, this.liveHash, []),
       onChange: (id, isReachable) => effects.reachabilityChanged(this.memberOf(id)!, isReachable),
     });
     this.#schedule(randomBelow(environment.random, probeIntervalMs), () => this.#tick());
@@ -183,7 +183,7 @@ export class Membership {
   }
 
   /** Hash of the ID and generation of every live member, for comparing member lists. */
-  get roster(): number {
+  get liveHash(): number {
     return this.#table.liveHash;
   }
 
@@ -228,7 +228,7 @@ export class Membership {
    * Exchanges member lists with a peer whose list differs. Does so only rarely while gossip is
    * still spreading changes, because all lists differ while many nodes join.
    */
-  onRosterMismatch(id: string): void {
+  onMemberListMismatch(id: string): void {
     const elapsedMs = this.#environment.nowMs() - this.#syncedAtMs;
     const isDue = elapsedMs >= BUSY_SYNC_INTERVALS * this.probeIntervalMs * this.#slowdown;
     if (this.#disseminator.isIdle || isDue) this.#trySync(id);
@@ -361,10 +361,10 @@ export class Membership {
     }
   }
 
-  #onCheck(from: string, roster: number): void {
+  #onCheck(from: string, liveHash: number): void {
     // Two nodes that join at the same time through different seeds learn of each other here.
     const others =
-      roster === this.roster ? [] : this.#table.livePeers.filter(({ id }) => id !== from);
+      liveHash === this.liveHash ? [] : this.#table.livePeers.filter(({ id }) => id !== from);
     const newest = others.sort((a, b) => b.generation - a.generation).slice(0, NEWEST_MEMBER_COUNT);
     this.#sendRecords(from, CHECK_REPLY, 0, [this.memberOf(from)!, ...newest]);
   }

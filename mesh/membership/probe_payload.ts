@@ -16,15 +16,20 @@ export interface ProbePayload {
   readonly time: MeshTime;
   /** A 52-bit hash of the sender's replicated state. */
   readonly digest: number;
-  /** Hash of the sender's member list; see {@linkcode Membership.roster}. */
-  readonly roster: number;
+  /** Hash of the sender's member list; see {@linkcode Membership.liveHash}. */
+  readonly liveHash: number;
   readonly attachment?: Uint8Array | undefined;
 }
 
-export function encodeProbePayload({ time, digest, roster, attachment }: ProbePayload): Uint8Array {
+export function encodeProbePayload({
+  time,
+  digest,
+  liveHash,
+  attachment,
+}: ProbePayload): Uint8Array {
   const writer = new ByteWriter();
   writeTime(writer, time);
-  writer.number(digest).fixed(roster);
+  writer.number(digest).fixed(liveHash);
   if (attachment !== undefined) writer.raw(attachment);
   return writer.finish();
 }
@@ -34,9 +39,9 @@ export function decodeProbePayload(bytes: Uint8Array): ProbePayload | undefined 
   const reader = new ByteReader(bytes);
   const time = readTime(reader);
   const digest = reader.number();
-  const roster = reader.fixed();
+  const liveHash = reader.fixed();
   const attachment = reader.remaining > 0 ? reader.raw(reader.remaining) : undefined;
-  const payload = { time, digest, roster, attachment };
+  const payload = { time, digest, liveHash, attachment };
   return reader.end ? payload : undefined;
 }
 

@@ -21,7 +21,7 @@ export interface JoinStatus {
   /** Whether the node has any durable entries. */
   readonly hasData: boolean;
   /** Hash of the node's list of live members. */
-  readonly roster: number;
+  readonly liveHash: number;
 }
 
 /** The purpose of a message, which determines the meaning of its delta. */
@@ -137,8 +137,8 @@ function writeHeader(writer: ByteWriter, header: Header): void {
   else if ("requestId" in header) writer.number(header.requestId);
   if ("caller" in header) writer.text(header.caller).text(header.callee);
   if (header.kind !== "pullReply") return;
-  const { phase, hasData, roster } = header.status;
-  writer.number(JOIN_PHASES.indexOf(phase)).number(Number(hasData)).fixed(roster);
+  const { phase, hasData, liveHash } = header.status;
+  writer.number(JOIN_PHASES.indexOf(phase)).number(Number(hasData)).fixed(liveHash);
 }
 
 function readHeader(reader: ByteReader): Header | undefined {
@@ -159,6 +159,6 @@ function readHeader(reader: ByteReader): Header | undefined {
   if (kind !== "pullReply") return kind && { kind, requestId };
   const phase = JOIN_PHASES[reader.number()];
   const hasData = reader.number() === 1;
-  const roster = reader.fixed();
-  return phase && { kind, requestId, status: { phase, hasData, roster } };
+  const liveHash = reader.fixed();
+  return phase && { kind, requestId, status: { phase, hasData, liveHash } };
 }

@@ -163,13 +163,13 @@ export class InitialSync {
   }
 
   /** Records that the reply to a pull has been merged. */
-  onReply(peer: string, { phase, hasData, roster }: JoinStatus): void {
+  onReply(peer: string, { phase, hasData, liveHash }: JoinStatus): void {
     if (this.#hasJoined) return;
     if (phase === "joined" && hasData) this.#hasSource = true;
     const { membership, seeds, bootstrapExpect } = this.#options;
     // A peer that is still joining may know of a member with data that this node has not discovered
     // yet. Rely on its reply only if both have the same member list, or after the seed timeout.
-    const knowsSameMembers = roster === membership.roster || seeds.hasTimedOut;
+    const knowsSameMembers = liveHash === membership.liveHash || seeds.hasTimedOut;
     const isConclusive =
       phase === "syncing" ? knowsSameMembers : bootstrapExpect !== undefined && seeds.hasTimedOut;
     if (this.#hasSource || phase === "joined" || isConclusive)

@@ -445,7 +445,7 @@ export class Replicator {
     // Report that it is still joining, so that the requester does not conclude that the mesh is
     // empty.
     const phase = !hasData && this.#channel.isDownloading ? "discovering" : this.initialSync.phase;
-    const status = { phase, hasData, roster: this.#options.membership.roster };
+    const status = { phase, hasData, liveHash: this.#options.membership.liveHash };
     const delta = omitKept(this.#replica.deltaSince(requiredContext(request)), request);
     this.#channel.offer(from, { kind: "pullReply", requestId, status }, delta);
     this.#broadcaster.windowOf(from)?.onPull();

@@ -114,7 +114,7 @@ test.each([
     const { mesh, ping } = await openVictim(sim);
     const beforeMs = mesh.nowMs();
     for (const id of ["b", "c"])
-      await ping([], encodeProbePayload({ time, digest: 0, roster: 0 }), { ...FORGER, id });
+      await ping([], encodeProbePayload({ time, digest: 0, liveHash: 0 }), { ...FORGER, id });
     expect(mesh.nowMs()).toBeGreaterThanOrEqual(0);
     expect(mesh.nowMs()).toBeLessThan(beforeMs + 1000);
   }),

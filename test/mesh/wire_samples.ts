@@ -46,7 +46,7 @@ const CODES = { ...messages, ...membership, ...control, ...segment };
 const BODY = Uint8Array.of(1, 2, 3);
 const KEY = new Uint8Array(32).fill(7);
 const ORIGIN = { from: nodeId("a"), generation: 300, seq: 301 };
-const STATUS = { hasData: true, roster: 302 };
+const STATUS = { hasData: true, liveHash: 302 };
 
 /** A header of each kind. The type makes a new kind a compile error until it is added here. */
 const HEADERS: { readonly [K in Header["kind"]]: Header & { readonly kind: K } } = {
@@ -175,7 +175,9 @@ function membershipSamples(): Samples {
     ...samplesOf("member", ["isLeaving", "isRefused", "isBlocked"], (flag) =>
       hex(membership.encodeMember({ ...MEMBER, [flag]: true })),
     ),
-    "probe payload": hex(encodeProbePayload({ time, digest: 315, roster: 316, attachment: BODY })),
+    "probe payload": hex(
+      encodeProbePayload({ time, digest: 315, liveHash: 316, attachment: BODY }),
+    ),
     report: hex(encodeReport({ nowMs: 1000, members: [MEMBER], events: [event], sample })),
   };
 }
@@ -235,7 +237,7 @@ function hashSamples(): Samples {
   for (const writer of ["v", "w"]) context.advance(writer, 318);
   const table = new MemberTable(MEMBER, () => 0);
   table.set({ ...MEMBER, id: "c" });
-  return { digest: context.digest, roster: table.liveHash };
+  return { digest: context.digest, liveHash: table.liveHash };
 }
 
 /** Captures the subscription request of an observer. */

@@ -77,7 +77,7 @@ test.each<[string, "steady" | "jumped", number, Input[]]>([
     }
   }
   const report = decodeProbePayload(
-    encodeProbePayload({ time: clock.time, digest: 0, roster: 0 }),
+    encodeProbePayload({ time: clock.time, digest: 0, liveHash: 0 }),
   )!;
   expect(report.time.hasJumped ? "jumped" : "steady").toBe(state);
   expect((clock.nowMs() - ORIGIN_MS - AGE_MS) / 1000).toBe(expectedS);
