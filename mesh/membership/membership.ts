@@ -192,6 +192,11 @@ export class Membership {
     return this.#slowdown > 1 || this.#probes.health.factor > 2;
   }
 
+  /** Time by which the latest probes were all answered late. It is 0 unless there is an overload. */
+  get excessDelayMs(): number {
+    return this.#probes.roundTrips.excessMs;
+  }
+
   memberOf(id: string): Member | undefined {
     return this.#table.get(id);
   }
@@ -285,8 +290,11 @@ export class Membership {
   /** Announces a change of {@linkcode Member.isRefused} or {@linkcode Member.isBlocked}. */
   setJoinFlags(isRefused: boolean, isBlocked: boolean): void {
     const { self } = this;
-    if (isRefused !== (self.isRefused ?? false) || isBlocked !== (self.isBlocked ?? false))
-      this.#announce({ ...self, incarnation: this.#nextIncarnation, isRefused, isBlocked });
+    const hasRefusalChanged = isRefused !== (self.isRefused ?? false);
+    if (!hasRefusalChanged && isBlocked === (self.isBlocked ?? false)) return;
+    // An overload can delay the seeds of many nodes at once, so gossip alone spreads `isBlocked`.
+    const fanout = hasRefusalChanged ? ANNOUNCE_FANOUT : 0;
+    this.#announce({ ...self, incarnation: this.#nextIncarnation, isRefused, isBlocked }, fanout);
   }
 
   /** Sends this node's own record to a member, and retransmits it if necessary. */
@@ -333,10 +341,10 @@ export class Membership {
     return true;
   }
 
-  #announce(self: Member): void {
+  #announce(self: Member, fanout = ANNOUNCE_FANOUT): void {
     this.#table.self = self;
     this.#disseminator.broadcast(this.sender);
-    for (const { id } of this.sample(ANNOUNCE_FANOUT)) this.syncWith(id);
+    for (const { id } of this.sample(fanout)) this.syncWith(id);
   }
 
   /** Announces a change of the local address, with an incarnation that overrides the old record. */

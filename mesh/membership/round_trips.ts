@@ -31,6 +31,10 @@ export class RoundTrips {
     return Math.min(SLOWDOWN_MAX, Math.max(1, Math.min(...this.#samplesMs) / this.#normalMs));
   }
 
+  get excessMs(): number {
+    return (this.slowdown - 1) * this.#normalMs;
+  }
+
   /** Returns the time at which an unanswered probe was sent. */
   sentAtMs(seq: number): number | undefined {
     return this.#sentAtMs.get(seq);

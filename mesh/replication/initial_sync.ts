@@ -141,22 +141,18 @@ export class InitialSync {
     if (join.state === "joined") return this.#complete();
     if (seeds.hasTimedOut && BLOCKING_REASONS.has(join.reason))
       onBlocked(join.reason === "refused", join.message);
-    // Start after this node's own ID, so that the nodes of a cold start do not all ask the same peers.
     // Do not ask during the sync, whose messages would have to compete with the handshakes.
-    const isIdle = this.#isSynced || join.reason === "cold-start";
-    const unaware = isIdle ? unawarePeers(facts) : [];
-    const countMax = membership.isOverloaded ? 1 : ANNOUNCEMENTS_MAX;
-    const later = unaware.filter((id) => id > membership.self.id);
-    for (const id of [...new Set([...later, ...unaware])].slice(0, countMax))
-      membership.reachability.check(id);
+    if (this.#isSynced || join.reason === "cold-start") this.#announce(unawarePeers(facts));
     if (this.#isSynced) return;
     const [next] = peersToPull(facts);
     // A peer that does not reply may be behind a broken link.
     if (next !== undefined && this.#progressOf(next).pulls > 1 && !membership.isOverloaded)
       membership.reachability.checkIfStale(next);
+    const retryMs = next !== undefined && this.#progressOf(next).pulls === 0 ? 0 : RETRY_MS;
     if (next !== undefined || (facts.isReceiving && !facts.hasSource))
       this.#options.scheduler.schedule("join", {
-        delayMs: next !== undefined && this.#progressOf(next).pulls === 0 ? 0 : RETRY_MS,
+        // Pulls that are sent faster than they can be answered would sustain an overload.
+        delayMs: retryMs + membership.excessDelayMs,
         choosePeer: () => this.#startPull(),
         onEnd: () => this.update(),
       });
@@ -197,6 +193,17 @@ export class InitialSync {
     if (this.#hasJoined) return;
     this.#progressOf(peer).listsThisNode = true;
     this.onMemberChange();
+  }
+
+  /** Asks some of the given peers whether they list this node. */
+  #announce(peers: readonly string[]): void {
+    const { self, isOverloaded, reachability } = this.#options.membership;
+    // During an overload, leave this to the probes, which visit every member in turn.
+    if (isOverloaded) return;
+    // Start after this node's own ID, so that the nodes of a cold start do not all ask the same peers.
+    const later = peers.filter((id) => id > self.id);
+    for (const id of [...new Set([...later, ...peers])].slice(0, ANNOUNCEMENTS_MAX))
+      reachability.check(id);
   }
 
   /** Returns whether this node's peers must not start a new mesh yet. */

@@ -51,8 +51,7 @@ async function openInTurn(sim: MeshSimulation, size: number): Promise<Mesh[]> {
 async function expectIdle(sim: MeshSimulation, nodes: Mesh[], queue: Bottleneck): Promise<void> {
   const sentCount = (): number =>
     nodes.reduce((sum, { id }) => sum + sim.process(id).usage.datagramsSent, 0);
-  // Joining takes a handshake between every pair of nodes, and all of them pass the bottleneck.
-  for (let round = 0; round < 72; round++) {
+  for (let round = 0; round < 24; round++) {
     const before = sentCount();
     await sim.sleep(5000);
     expect(queue.queueMs).toBeLessThan(20_000);
@@ -60,7 +59,7 @@ async function expectIdle(sim: MeshSimulation, nodes: Mesh[], queue: Bottleneck)
     const isFormed = nodes.every((node) => node.status().alive === nodes.length - 1);
     if (isQuiet && isFormed && queue.queueMs < 200) return;
   }
-  throw new Error("the mesh is not idle after six minutes");
+  throw new Error("the mesh is not idle after two minutes");
 }
 
 test.each(
