@@ -41,6 +41,8 @@ export interface SeedContext {
   memberOf(id: string): Member | undefined;
   /** Returns whether no other member is live. */
   isAlone(): boolean;
+  /** Returns whether this node cannot join until another seed answers. */
+  isBlocked(): boolean;
   /** Contacts a node on a transport that routes by ID. */
   contact(id: string): void;
   /** Called when a seed resolves, responds or times out, and at every periodic check. */

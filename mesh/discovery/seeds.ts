@@ -156,7 +156,7 @@ export class Seeds {
   #tick(elapsedMs: number): void {
     const { after, nowMs } = this.#context.environment;
     const isAlone = this.#context.isAlone();
-    const isJoining = isAlone || this.isPending;
+    const isJoining = isAlone || this.isPending || this.#context.isBlocked();
     const intervalMs = isJoining ? JOIN_INTERVAL_MS : CHECK_INTERVAL_MS;
     after(intervalMs, () => this.#tick(intervalMs));
     for (const seed of this.#seeds.values()) seed.tick(elapsedMs);

@@ -140,6 +140,7 @@ export class MeshObserver implements AsyncDisposable {
         timeoutMs: SEED_TIMEOUT_MS_DEFAULT,
         memberOf: (id) => this.#members.get(id),
         isAlone: () => !this.members.some(isLive),
+        isBlocked: () => false,
         contact: (id) => this.#subscribe(id),
         onChange: () => {},
       },

@@ -130,13 +130,14 @@ describe("a silent seed", () => {
       await openSource(sim);
       sim.partition(["source"]);
       const counts = Object.entries(topology).map(([id, hosts]) => keysOnJoin(sim, id, hosts));
-      expect(await isPendingAfter(sim, 30_000, Promise.race(counts))).toBe(true);
+      expect(await isPendingAfter(sim, 40_000, Promise.race(counts))).toBe(true);
       expect(sim.cluster.warnings.map(({ message }) => message)).toContainEqual(
         expect.stringMatching(
           `${sim.address("source")} may hold the data.*set \`bootstrapExpect\``,
         ),
       );
       sim.heal();
+      expect(await durationMs(sim, Promise.all(counts))).toBeLessThan(5000);
       expect(new Set(await Promise.all(counts))).toEqual(new Set([KEY_COUNT]));
     }),
   );
@@ -155,11 +156,13 @@ describe("a silent seed", () => {
   test("stops counting once DNS no longer lists it", () =>
     simulateMesh(async (sim) => {
       const { dns } = sim.cluster;
-      dns.set("service.test", [sim.host("a").ip, sim.host("gone").ip]);
-      const mesh = await sim.open("a", { peers: ["service.test:7946"] });
-      expect(await isPendingAfter(sim, 30_000, mesh.joined())).toBe(true);
-      dns.set("service.test", [sim.host("a").ip]);
-      expect(await durationMs(sim, mesh.joined())).toBeLessThan(10_000);
+      const ips = ["a", "b"].map((name) => sim.host(name).ip);
+      dns.set("service.test", [...ips, sim.host("gone").ip]);
+      const open = (name: string) => sim.open(name, { peers: ["service.test:7946"] });
+      const joins = [await open("a"), await open("b")].map((mesh) => mesh.joined());
+      expect(await isPendingAfter(sim, 40_000, Promise.race(joins))).toBe(true);
+      dns.set("service.test", ips);
+      expect(await durationMs(sim, Promise.all(joins))).toBeLessThan(10_000);
     }));
 });
 
@@ -198,25 +201,28 @@ test("join() resolves with the data of the seed", () =>
     expect(mesh.size).toBe(KEY_COUNT);
   }));
 
-test.each(seeds(3, 50))("every node lists those whose joined() has resolved (seed %s)", (seed) =>
-  simulateMesh(
-    async (sim) => {
-      const names = ["a", "b", "c", "d"];
-      const joined: Mesh[] = await sim.openAll(names);
-      await sim.sleep(10_000);
-      const joins = names.map(async (name) => {
-        const mesh = await sim.open(`new-${name}`, { seeds: [name] });
-        await mesh.joined();
-        for (const other of joined) {
-          expect(other.send(mesh.id, "topic", 1).queued).toBe(1);
-          expect(mesh.send(other.id, "topic", 1).queued).toBe(1);
-        }
-        joined.push(mesh);
-      });
-      await Promise.all(joins);
-    },
-    { seed, latencyJitterMs: 20 },
-  ),
+// A round trip of more than half a second counts as an overload.
+test.each(seeds(3, 50).flatMap((seed) => [1, 400].map((latencyMs) => [latencyMs, seed] as const)))(
+  "every node lists those whose joined() has resolved, at a latency of %i ms (seed %s)",
+  (latencyMs, seed) =>
+    simulateMesh(
+      async (sim) => {
+        const names = ["a", "b", "c", "d"];
+        const joined: Mesh[] = await sim.openAll(names);
+        await sim.sleep(10_000);
+        const joins = names.map(async (name) => {
+          const mesh = await sim.open(`new-${name}`, { seeds: [name] });
+          await mesh.joined();
+          for (const other of joined) {
+            expect(other.send(mesh.id, "topic", 1).queued).toBe(1);
+            expect(mesh.send(other.id, "topic", 1).queued).toBe(1);
+          }
+          joined.push(mesh);
+        });
+        await Promise.all(joins);
+      },
+      { seed, latencyMs, latencyJitterMs: 20 },
+    ),
 );
 
 test("a node that is not a seed waits until a seed starts", () =>
