@@ -108,7 +108,7 @@ export class Diagnostics {
     const fields = { kind: isReachable ? "reachable" : "unreachable", member: id, address };
     if (isReachable)
       return this.#log("info", "member_changed", fields, `member ${id} is reachable again`);
-    const message = `member ${id} is unreachable: it does not answer this node${address && ` at ${address}`}, so messages to it are dropped and replicated() does not wait for it; check the firewall and routes between the two`;
+    const message = `member ${id} is unreachable: it does not answer this node${address && ` at ${address}`}, so messages to it are dropped and replicated() does not wait for it; if it is still running, check the firewall and routes between the two`;
     this.#log("warn", "member_changed", fields, message);
     this.#warnOnce(message, Error);
   }
