@@ -2,6 +2,7 @@
 import { describe, expect, test } from "vitest";
 
 import type { Mesh } from "../../mesh/mod.ts";
+import { heapBytes } from "../support/hostile.ts";
 import { cases, IS_LONG } from "../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
 import { recordingLogger } from "./discovery/recording_logger.ts";
@@ -203,7 +204,8 @@ test.runIf(IS_LONG)(
     simulateMesh(async (sim) => {
       const { logger, linesOf } = recordingLogger();
       const nodes = await Deployment.open(sim, "ab", { logger });
-      nodes.churn("a", 10, 50_000);
+      const baseBytes = heapBytes();
+      nodes.churn("a", 200, 1000);
       let heldBytesPeak = 0;
       repeat(sim, 100, () => {
         for (const mesh of nodes.meshes.values())
@@ -214,6 +216,11 @@ test.runIf(IS_LONG)(
         mesh.set("k", 1, TTL);
         await sim.sleep(2000);
       }
+      sim.kill("b");
+      nodes.meshes.delete("b");
+      await sim.sleep(120_000);
+      // The node also stores the values of the last seconds, and a record for each process.
+      expect(heapBytes() - baseBytes).toBeLessThan(1.1 * HELD_BYTES_MAX);
       expect(heldBytesPeak).toBeGreaterThan(0.9 * HELD_BYTES_MAX);
       expect(heldBytesPeak).toBeLessThanOrEqual(HELD_BYTES_MAX);
       expect(linesOf("held_values_evicted")[0]).toMatchObject({ heldBytesMax: HELD_BYTES_MAX });
