@@ -138,10 +138,10 @@ export class RoundTripEstimator {
 }
 
 /** Number of links that may time out together without suggesting a common cause. */
-const STALLED_LINKS_NORMAL_MAX = 8;
+const STALLED_LINKS_NORMAL_MAX = 2;
 
 /** Amount by which each further stalled link raises the minimum timeout, and the limit of that. */
-const STALL_DELAY_MS = 40;
+const STALL_DELAY_MS = 100;
 const STALL_DELAY_MS_MAX = 3000;
 
 /** How long a link counts as stalled after a timeout, unless an acknowledgment arrives first. */
