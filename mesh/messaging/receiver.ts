@@ -38,6 +38,10 @@ const INBOXES_MAX = 16_384;
 const RETRANSMISSION_TIMEOUT_MS = 5000;
 const REORDER_TIMEOUT_MS = 1000;
 
+/** On a slow link, a frame waits this many more round trips, because retransmissions back off. */
+const SLOW_LINK_ROUND_TRIPS = 32;
+const RETRANSMISSION_TIMEOUT_MS_MAX = 60_000;
+
 /** How long an incomplete batch is kept after its sender has fallen silent. */
 const REASSEMBLY_TIMEOUT_MS = 30_000;
 
@@ -92,9 +96,7 @@ export class MessageReceiver {
     const inbox = this.#inboxOf(received.sender);
     const { start, offset } = received;
     if (offset < inbox.offset || inbox.early.has(offset)) return;
-    const { isReliable, environment } = this.#options;
-    const dueAtMs =
-      environment.nowMs() + (isReliable ? RETRANSMISSION_TIMEOUT_MS : REORDER_TIMEOUT_MS);
+    const dueAtMs = this.#options.environment.nowMs() + this.#gapTimeoutMs;
     // A blocked frame still takes its place, so that nothing waits for it after the partition heals.
     const flags = isBlocked ? BLOCKED : received.flags;
     // The content is copied, because the transport may reuse its buffer.
@@ -120,6 +122,13 @@ export class MessageReceiver {
     // A member that was reaped may never have heard that it was declared dead.
     const inbox = this.#inboxes.get(generationName(member));
     if (kind === "joined" && inbox !== undefined) inbox.failedAt = undefined;
+  }
+
+  get #gapTimeoutMs(): number {
+    const { isReliable, membership } = this.#options;
+    if (!isReliable) return REORDER_TIMEOUT_MS;
+    const timeoutMs = RETRANSMISSION_TIMEOUT_MS + SLOW_LINK_ROUND_TRIPS * membership.excessDelayMs;
+    return Math.min(timeoutMs, RETRANSMISSION_TIMEOUT_MS_MAX);
   }
 
   #inboxOf(sender: Member): Inbox {
