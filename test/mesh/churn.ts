@@ -130,6 +130,7 @@ class Churn {
       ...options,
       bind: addressOf(options.id),
       peers: SEEDS.map(addressOf),
+      ...(this.#nodes.length === 0 && { bootstrapExpect: 1 }),
       insecure: true,
       platform: spawned.platform,
       reapTimeoutMs: this.#reapTimeoutMs,

@@ -212,12 +212,12 @@ test.runIf(IS_LONG)(
           heldBytesPeak = Math.max(heldBytesPeak, mesh.status().storage.heldBytes);
       });
       for (let crash = 0; crash < 100; crash++) {
-        const mesh = await nodes.start("b");
-        mesh.set("k", 1, TTL);
+        await nodes.start("b");
+        nodes.get("b").set("k", 1, TTL);
         await sim.sleep(2000);
       }
-      sim.kill("b");
-      nodes.meshes.delete("b");
+      // An empty node takes the place of the last one, whose memory would otherwise be counted.
+      await nodes.start("b", { seeds: [], cluster: "other" });
       await sim.sleep(120_000);
       // The node also stores the values of the last seconds, and a record for each process.
       expect(heapBytes() - baseBytes).toBeLessThan(1.1 * HELD_BYTES_MAX);
