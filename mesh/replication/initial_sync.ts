@@ -5,6 +5,7 @@
  * @module
  */
 import type { Environment } from "../../lib/environment.ts";
+import { GENERATIONS_PER_MS } from "../../lib/generation.ts";
 import { isLive, JOINED_WITH_DATA, NO_DATA } from "../membership/member.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { Seeds } from "../discovery/seeds.ts";
@@ -30,6 +31,9 @@ const RETRY_MS = 200;
 /** Number of members that are asked at a time whether they list this node. Each needs a handshake. */
 const ANNOUNCEMENTS_MAX = 4;
 
+/** Nodes count as starting together if they start within 30 seconds. A generation is a start time. */
+const SAME_START_GENERATIONS = 30_000 * GENERATIONS_PER_MS;
+
 /** The reasons to wait that end only when an operator starts a node or changes a setting. */
 const BLOCKING_REASONS = new Set(["refused", "seed-silent", "too-few-nodes", "peer-blocked"]);
 
@@ -52,6 +56,7 @@ export interface InitialSyncOptions {
 
 export class InitialSync {
   readonly #options: InitialSyncOptions;
+  readonly #startedAtMs: number;
   readonly #progress = new Map<string, PeerProgress>();
   /** Whether this node has synced with a peer that has joined and has data. */
   #hasSource = false;
@@ -69,6 +74,7 @@ export class InitialSync {
 
   constructor(options: InitialSyncOptions) {
     this.#options = options;
+    this.#startedAtMs = options.environment.nowMs();
   }
 
   get phase(): JoinStatus["phase"] {
@@ -197,12 +203,20 @@ export class InitialSync {
 
   /** Asks some of the given peers whether they list this node. */
   #announce(peers: readonly string[]): void {
-    const { self, isOverloaded, reachability } = this.#options.membership;
-    // During an overload, leave this to the probes, which visit every member in turn.
-    if (isOverloaded) return;
+    const { environment, membership } = this.#options;
+    const { self, members, isOverloaded, excessDelayMs, reachability } = membership;
+    // Many nodes that start together can overload the network with their handshakes. The probes
+    // then get time to visit every member, because an equal member list also confirms this node.
+    const startedCount = members.filter(
+      (each) =>
+        isLive(each) && Math.abs(each.generation - self.generation) < SAME_START_GENERATIONS,
+    ).length;
+    const isCrowded = isOverloaded && startedCount > ANNOUNCEMENTS_MAX;
+    const uptimeMs = environment.nowMs() - this.#startedAtMs;
+    if (isCrowded && uptimeMs < 2 * startedCount * excessDelayMs) return;
     // Start after this node's own ID, so that the nodes of a cold start do not all ask the same peers.
     const later = peers.filter((id) => id > self.id);
-    for (const id of [...new Set([...later, ...peers])].slice(0, ANNOUNCEMENTS_MAX))
+    for (const id of [...new Set([...later, ...peers])].slice(0, isCrowded ? 1 : ANNOUNCEMENTS_MAX))
       reachability.check(id);
   }
 

@@ -220,3 +220,47 @@ test.each(seeds(3, 50))(
       { seed },
     ),
 );
+
+describe("on slow links", () => {
+  test.each(seeds(5, 50))("joined() resolves although one link is broken (seed %s)", (seed) =>
+    simulateMesh(
+      async (sim) => {
+        await sim.openAll(["a", "b"]);
+        sim.drop(({ from, to }) => from !== "a" && to !== "a");
+        const c = await sim.open("c", { seeds: ["a"] });
+        expect(await durationMs(sim, c.joined())).toBeLessThan(60_000);
+      },
+      { seed, latencyMs: 1200 },
+    ),
+  );
+
+  test("a node joins a settled mesh of 20 within a few round trips", () =>
+    simulateMesh(
+      async (sim) => {
+        await sim.openAll(Array.from({ length: 19 }, (_, index) => `n${index}`));
+        await sim.sleep(40_000);
+        const mesh = await sim.open("new", { seeds: ["n0"] });
+        expect(await durationMs(sim, mesh.joined())).toBeLessThan(10_000);
+      },
+      { latencyMs: 300 },
+    ));
+
+  test("no message is skipped while it is being retransmitted", () =>
+    simulateMesh(
+      async (sim) => {
+        const [a, b] = await sim.openAll(["a", "b"]);
+        await sim.sleep(20_000);
+        let receivedCount = 0;
+        b.subscribe("topic", () => (receivedCount += 1));
+        const random = seededRandom("1");
+        sim.drop(() => random() < 0.2);
+        for (let index = 0; index < 500; index++) {
+          a.send("b", "topic", index);
+          await sim.sleep(200);
+        }
+        await sim.sleep(60_000);
+        expect(receivedCount).toBe(500);
+      },
+      { latencyMs: 1000 },
+    ));
+});
