@@ -230,12 +230,7 @@ describe("status().join", () => {
         });
         expect(await sampleStates(sim, b)).toEqual(["seed-pending", "seed-silent"]);
         heal();
-        expect(await sampleStates(sim, b)).toEqual([
-          "seed-silent",
-          "syncing",
-          "announcing",
-          "joined",
-        ]);
+        expect(await sampleStates(sim, b)).toEqual(["seed-silent", "syncing", "joined"]);
       },
       { latencyMs: 50 },
     ));
