@@ -79,6 +79,11 @@ export class NodeStorage {
     this.#emit(change);
   }
 
+  /** Whether a bit has been flipped, which a running node notices only when it restarts. */
+  get mayBeCorrupt(): boolean {
+    return this.#mayBeCorrupt;
+  }
+
   /** Returns whether an injected bit flip explains `error`. */
   isCausedByBitFlip(error: unknown): boolean {
     // A flipped bit in the version field is indistinguishable from a file of another release.

@@ -243,7 +243,12 @@ async function scaleIn<App>(operator: Operator<App>, joiningCount: number): Prom
 
 /** Stops all members at once and starts them again, as an upgrade with a directory does. */
 async function restartAll<App>(operator: Operator<App>): Promise<void> {
-  if (operator.members.every(({ config }) => config.dir === undefined))
+  // The data can survive only on an intact disk.
+  if (
+    operator.members.every(
+      ({ config, storage }) => config.dir === undefined || storage.mayBeCorrupt,
+    )
+  )
     await operator.join([operator.create({ dir: DATA_DIRECTORY })]);
   await operator.settle();
   const { members } = operator;
