@@ -38,6 +38,7 @@ export type { JoinState } from "./replication/join_state.ts";
 export type { StorageStatus } from "./collections/mesh_store.ts";
 export type { DrainResult } from "./replication/handoff.ts";
 export type { ReplicatedResult } from "./replication/confirmations.ts";
+export type { ReadGroup, ReadGroupOptions } from "./node/read_group.ts";
 export type { WaitOptions } from "./node/pending_operations.ts";
 export type {
   ClusterSecret,

@@ -69,10 +69,15 @@ export class Reachability {
     return this.#unreachable.has(id);
   }
 
+  /** Returns the monotonic time of a live member's latest answer, or `-Infinity` if it has sent none. */
+  answeredAtMs(id: string): number {
+    return this.#answeredAtMs.get(id) ?? -Infinity;
+  }
+
   /** Starts checking a live member, unless it has just answered. */
   checkIfStale(id: string): void {
     const { environment, freshMs } = this.#options;
-    if (environment.nowMs() - (this.#answeredAtMs.get(id) ?? -Infinity) >= freshMs) this.check(id);
+    if (environment.nowMs() - this.answeredAtMs(id) >= freshMs) this.check(id);
   }
 
   /** Checks a live member until it answers, fails or leaves. */

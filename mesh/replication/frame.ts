@@ -61,6 +61,12 @@ export type Header =
       readonly caller: string;
       readonly callee: string;
     }
+  /**
+   * Like `heads`, but the recipient replies only once it has applied the sender's ephemeral entries,
+   * which the delta depends on; see `ReadGroup`. `liveHash` identifies the sender's member list.
+   */
+  | { readonly kind: "exchange"; readonly requestId: number; readonly liveHash: number }
+  | { readonly kind: "exchangeReply"; readonly requestId: number }
   /** Reports the digest of the sender's context. The recipient replies if its own differs. */
   | { readonly kind: "digest" | "digestReply"; readonly digest: number };
 
@@ -82,6 +88,8 @@ const HEADER_KINDS = [
   "waitReply",
   "rollCall",
   "rollCallReply",
+  "exchange",
+  "exchangeReply",
 ] as const;
 
 /** An `offer` announces a large message. The recipient requests each page with a `fetch`. */
@@ -136,6 +144,7 @@ function writeHeader(writer: ByteWriter, header: Header): void {
   else if ("offset" in header) writer.number(header.offset);
   else if ("requestId" in header) writer.number(header.requestId);
   if ("caller" in header) writer.text(header.caller).text(header.callee);
+  if (header.kind === "exchange") writer.fixed(header.liveHash);
   if (header.kind !== "pullReply") return;
   const { phase, hasData, liveHash } = header.status;
   writer.number(JOIN_PHASES.indexOf(phase)).number(Number(hasData)).fixed(liveHash);
@@ -156,6 +165,7 @@ function readHeader(reader: ByteReader): Header | undefined {
     const callee = reader.text();
     return isNodeId(caller) && isNodeId(callee) ? { kind, requestId, caller, callee } : undefined;
   }
+  if (kind === "exchange") return { kind, requestId, liveHash: reader.fixed() };
   if (kind !== "pullReply") return kind && { kind, requestId };
   const phase = JOIN_PHASES[reader.number()];
   const hasData = reader.number() === 1;

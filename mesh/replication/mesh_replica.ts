@@ -79,6 +79,11 @@ export class MeshReplica {
     return new Map([...this.durable.heads, ...this.#localEphemeral.heads]);
   }
 
+  /** A peer that has seen these dots has this node's ephemeral entries. */
+  get ephemeralHeads(): VersionVector {
+    return new Map(this.#localEphemeral.heads);
+  }
+
   /** Like {@linkcode heads}, but also covers the ephemeral entries of other members. */
   get allHeads(): VersionVector {
     return new Map(this.#stores.flatMap(({ heads }) => [...heads]));

@@ -52,6 +52,9 @@ const CONFIRM_FANOUT = 2;
 /** Interval at which an unanswered roll call is repeated. No client waits for it, so it can be long. */
 const ROLL_CALL_RETRY_MS = 1000;
 
+/** Interval at which an unanswered exchange of heads is repeated. Reads wait for it, so it is short. */
+const EXCHANGE_RETRY_MS = 100;
+
 const CLEANUP_INTERVAL_MS = 2000;
 
 /** Tombstones are dropped after this long without a change, when live peers no longer need them. */
@@ -98,6 +101,9 @@ export class Replicator {
   readonly #confirmations: Confirmations;
   readonly #peerConfirmations: PeerConfirmations;
   readonly #rollCalls: PeerConfirmations;
+  readonly #exchanges: PeerConfirmations;
+  /** The time at which each peer last asked for an exchange of heads. */
+  readonly #exchangedAtMs = new Map<string, number>();
   readonly #broadcaster: Broadcaster;
   readonly #backpressure: Backpressure;
   readonly #barrier: Barrier;
@@ -157,6 +163,14 @@ export class Replicator {
       },
     );
     this.#rollCalls = this.#createRollCalls();
+    this.#exchanges = new PeerConfirmations(
+      environment,
+      (peer, requestId, target) => {
+        const { liveHash } = membership;
+        this.#sendContext([peer], { kind: "exchange", requestId, liveHash }, target);
+      },
+      EXCHANGE_RETRY_MS,
+    );
     this.#broadcaster = this.#createBroadcaster();
     this.#backpressure = new Backpressure(environment);
     this.#commitTimer = new CommitTimer(
@@ -205,16 +219,33 @@ export class Replicator {
     return this.#confirmations.request(this.#replica.heads, onConfirmed);
   }
 
-  /** Waits until every live peer has applied all that this node has seen; see `Mesh.replicated()`. */
-  whenApplied(onEnd: (result: ReplicatedResult) => void): Cancel {
+  /** Waits until some live peers have applied all that this node has seen; see `Mesh.replicated()`. */
+  whenApplied(
+    onEnd: (result: ReplicatedResult) => void,
+    peers: readonly string[] = this.#partners.livePeers,
+  ): Cancel {
     this.commit();
-    const { livePeers } = this.#partners;
     return this.#peerConfirmations.request(
-      this.#partners.reachablePeers,
+      peers.filter((id) => this.#partners.isReachable(id)),
       this.#replica.heads,
       ({ confirmed }) =>
-        onEnd({ confirmed, unconfirmed: livePeers.filter((id) => !confirmed.includes(id)) }),
+        onEnd({ confirmed, unconfirmed: peers.filter((id) => !confirmed.includes(id)) }),
     );
+  }
+
+  /**
+   * Waits until a reachable peer has this node's ephemeral entries, and this node has merged
+   * everything that the peer had at that time, including the ephemeral entries of other members.
+   */
+  exchangeHeads(peer: string, onEnd: (result: ReplicatedResult) => void): Cancel {
+    this.commit();
+    return this.#exchanges.request([peer], this.#replica.ephemeralHeads, onEnd);
+  }
+
+  /** Returns the monotonic time at which a peer last answered, or asked for an exchange of heads. */
+  heardAtMs(peer: string): number {
+    const answeredAtMs = this.#options.membership.reachability.answeredAtMs(peer);
+    return Math.max(answeredAtMs, this.#exchangedAtMs.get(peer) ?? -Infinity);
   }
 
   /** Waits until this node has merged all durable changes that some live peers have seen so far. */
@@ -255,6 +286,7 @@ export class Replicator {
     if (!hasJustJoined) {
       const member = this.#options.membership.memberOf(id)!;
       if (!isLive(member)) this.#rollCalls.remove(id);
+      this.#exchangedAtMs.delete(id);
       if (member.status === "left") this.#channel.interrupt(id);
       this.#replica.dropOrphanedEntries();
       this.onLinkLost(id);
@@ -266,7 +298,10 @@ export class Replicator {
   /** Ends every wait that depends on a peer that has failed, left, restarted or become unreachable. */
   onLinkLost(id: string): void {
     // A peer that has restarted can still confirm the writes.
-    if (!this.#partners.isReachable(id)) this.#peerConfirmations.remove(id);
+    if (!this.#partners.isReachable(id)) {
+      this.#peerConfirmations.remove(id);
+      this.#exchanges.remove(id);
+    }
     this.#channel.suspect(id);
     this.#broadcaster.remove(id);
     this.#gapRepair.forget(id);
@@ -397,6 +432,10 @@ export class Replicator {
       case "rollCallReply":
         // A relay also merges the changes first, so that the caller can pull them from it.
         return this.#enqueue(message, delta, () => this.#onRollCallReply(message, header));
+      case "exchange":
+        return this.#onExchange(message, header.requestId, header.liveHash);
+      case "exchangeReply":
+        return this.#enqueue(message, delta, () => this.#exchanges.onReply(from, header.requestId));
       case "digest":
       case "digestReply":
         if (header.digest === this.#replica.digest) return;
@@ -508,6 +547,24 @@ export class Replicator {
     // The requester retries, so it is enough not to reply.
     if (this.#replica.hasApplied(delta))
       this.#channel.send([from], { kind: "waitReply", requestId });
+  }
+
+  #onExchange(message: ReplicationMessage, requestId: number, liveHash: number): void {
+    const { environment, membership } = this.#options;
+    const { from, delta } = message;
+    const header = { kind: "exchangeReply", requestId } as const;
+    // A node that is still joining has completed no writes, and may be busy for a long time.
+    if (!this.initialSync.hasJoined) return this.#channel.send([from], header);
+    // The member list tells the sender who has joined meanwhile, and whether it was declared dead.
+    if (liveHash !== membership.liveHash) membership.syncWith(from);
+    // The sender retries, so it is enough not to reply until it is listed as live.
+    if (!this.#partners.livePeers.includes(from)) return;
+    this.#enqueue(message, delta, () => {
+      if (!this.#replica.hasApplied(delta)) return;
+      this.#exchangedAtMs.set(from, environment.nowMs());
+      this.commit();
+      this.#sendContext([from], header, this.#replica.allHeads);
+    });
   }
 
   #onRollCall(from: string, header: RollCallHeader): void {

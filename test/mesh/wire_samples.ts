@@ -65,6 +65,8 @@ const HEADERS: { readonly [K in Header["kind"]]: Header & { readonly kind: K } }
   headsReply: { kind: "headsReply" },
   rollCall: { kind: "rollCall", requestId: 303, caller: "a", callee: "b" },
   rollCallReply: { kind: "rollCallReply", requestId: 303, caller: "a", callee: "b" },
+  exchange: { kind: "exchange", requestId: 303, liveHash: 304 },
+  exchangeReply: { kind: "exchangeReply", requestId: 303 },
   digest: { kind: "digest", digest: 305 },
   digestReply: { kind: "digestReply", digest: 305 },
 };
