@@ -1,11 +1,18 @@
 /**
  * A store for express-session that shares sessions between servers without sticky routing.
  *
+ * In a mesh map, a write survives a concurrent delete, so a request that changes a session could undo
+ * its logout. Each session therefore has a second key, its *anchor*, without which it is not valid.
+ * Only the first save writes the anchor. Later saves renew it, and a renewal cannot undo a delete.
+ *
+ * The anchor does not help if a server takes a later save for the first one, or destroys a session
+ * that has not reached it yet. For those cases, a logout also leaves a short-lived *tombstone*.
+ *
  * @module
  */
 import { inspect } from "node:util";
 import { type SessionData, Store } from "express-session";
-import { InvalidValueError, type Mesh, type MeshMap } from "../mod.ts";
+import { InvalidValueError, type Mesh, type MeshMap, type ReadGroup } from "../mod.ts";
 
 /** Options for {@linkcode MeshSessionStore}. */
 export interface MeshSessionStoreOptions {
@@ -18,9 +25,10 @@ export interface MeshSessionStoreOptions {
    */
   readonly ttlMs?: number | undefined;
   /**
-   * Longest time that a request waits for the other servers, in milliseconds.
+   * Longest time that a write waits for the other servers, in milliseconds. All servers must use the
+   * same value; see `Mesh.readGroup()`.
    *
-   * @default 5000
+   * @default 1000
    */
   readonly timeoutMs?: number | undefined;
   /**
@@ -45,13 +53,25 @@ type SavedSession = SessionData & {
 const RENEWAL_MARGIN = 0.01;
 const RENEWAL_MARGIN_MS_MAX = 60_000;
 
-/** The longest delay that a timer supports. */
-const TIMEOUT_MS_MAX = 2 ** 31 - 1;
+/** Lifetime of a tombstone. It outlasts an HTTP request and most partitions. */
+const TOMBSTONE_TTL_MS = 3_600_000;
+
+/** Number of tombstones that one server keeps, about 5 MB. It deletes its oldest to make room. */
+const TOMBSTONES_MAX = 10_000;
+
+/**
+ * Starts the JSON of a session that has an anchor. Sessions that an earlier release left in a `dir`
+ * have neither, and get both when they next change.
+ */
+const ANCHORED = " ";
+
+/** Number of timeouts after which an operation fails if the server has still not caught up. */
+const CATCH_UP_TIMEOUTS = 10;
 
 /**
  * Stores sessions of up to 100 KiB in a mesh. Reads are local. A request that changes or destroys a
- * session is answered only when every live server has the change. A request that only reads it
- * extends its lifetime, which cannot undo a logout or a change on another server.
+ * session is answered once the other servers have the change, or after `timeoutMs`. A server that is
+ * new or was paused catches up before it answers. A destroyed session cannot be saved again.
  *
  * Each method takes a callback, as express-session requires, or returns a promise without one.
  *
@@ -68,24 +88,23 @@ const TIMEOUT_MS_MAX = 2 ** 31 - 1;
  * ```
  */
 export class MeshSessionStore extends Store {
-  readonly #mesh: Mesh;
+  readonly #group: ReadGroup;
   readonly #sessions: MeshMap<string>;
+  readonly #anchors: MeshMap<true>;
+  readonly #tombstones: MeshMap<true>;
+  /** The IDs in the tombstones that this store has written, oldest first. */
+  readonly #destroyedIds = new Set<string>();
+  /** The ID of each session object that has been loaded or saved. Such an object is not new. */
+  readonly #storedIds = new WeakMap<object, string>();
+  readonly #mesh: Mesh;
   readonly #ttlMs: number;
-  readonly #timeoutMs: number;
   readonly #onUnconfirmed: ((ids: string[]) => void) | undefined;
-  #hasJoined = false;
   #hasWarned = false;
 
   /** @throws InvalidValueError if an option is unknown or malformed. */
   constructor(mesh: Mesh, options: MeshSessionStoreOptions = {}) {
     super();
-    const {
-      name = "sessions",
-      ttlMs = 86_400_000,
-      timeoutMs = 5000,
-      onUnconfirmed,
-      ...unknown
-    } = options;
+    const { name = "sessions", ttlMs = 86_400_000, timeoutMs, onUnconfirmed, ...unknown } = options;
     for (const option of Object.keys(unknown))
       throw new InvalidValueError(
         `unknown option ${inspect(option)}; use name, ttlMs, timeoutMs or onUnconfirmed`,
@@ -94,37 +113,64 @@ export class MeshSessionStore extends Store {
       throw new InvalidValueError(
         `onUnconfirmed must be a function, got ${inspect(onUnconfirmed)}`,
       );
+    if (!Number.isInteger(ttlMs) || ttlMs <= 0 || ttlMs > 2 ** 47)
+      throw new InvalidValueError(`ttlMs must be an integer from 1 to 2^47, got ${inspect(ttlMs)}`);
     this.#mesh = mesh;
-    this.#sessions = mesh.map<string>(name);
-    this.#ttlMs = checkDuration("ttlMs", ttlMs, 2 ** 47);
-    this.#timeoutMs = checkDuration("timeoutMs", timeoutMs, TIMEOUT_MS_MAX);
+    this.#ttlMs = ttlMs;
     this.#onUnconfirmed = onUnconfirmed;
+    this.#sessions = mesh.map(name);
+    this.#anchors = mesh.map(`${name}:anchors`);
+    this.#tombstones = mesh.map(`${name}:destroyed`);
+    this.#group = mesh.readGroup(`express-session:${name}`, { timeoutMs });
+    // A logout and its login can arrive in either order, if the logout's server had missed the login.
+    const finishLogout = ({ key: id, kind }: { key: string; kind: string }): void => {
+      if (kind === "set" && this.#tombstones.has(id)) this.#delete(id);
+    };
+    this.#anchors.onChange(finishLogout);
+    this.#tombstones.onChange(finishLogout);
+    for (const [key] of this.#tombstones.entries()) finishLogout({ key, kind: "set" });
   }
 
   /** Returns a session, or `null` if it does not exist. */
   get(id: string, callback?: Callback<SessionData | null>): Promise<SessionData | null | void> {
-    return this.#run(callback, () => parse(this.#sessions.get(id)));
+    return this.#run(callback, () => this.#load(id));
+  }
+
+  /** Builds `req.session` from a loaded session. express-session calls this method. */
+  override createSession(
+    ...args: Parameters<Store["createSession"]>
+  ): ReturnType<Store["createSession"]> {
+    const session = super.createSession(...args);
+    this.#storedIds.set(session, session.id);
+    return session;
   }
 
   /**
-   * Saves a session until its cookie expires. If that fails, the session is destroyed, so that its
-   * previous contents cannot be mistaken for the current ones.
+   * Saves a session until its cookie expires. If that fails, the session is removed, so that its
+   * previous contents cannot be mistaken for the current ones. If the session has been destroyed or has
+   * expired since this store loaded or saved it, the call has no effect.
+   *
+   * @throws InvalidValueError if `session` is new, and `id` was destroyed within the last hour.
    */
   set(id: string, session: SavedSession, callback?: Callback<void>): Promise<void> {
     // express-session sends all but the last byte of the response while the store is still saving.
     // A browser follows a redirect as soon as it has the headers, so hold those back too.
     const response = (session as SavedSession | undefined)?.req?.res;
-    response?.cork?.();
-    return this.#run(callback, async () => {
+    // Only the end of the response or this call uncorks it, so leave one that has ended alone.
+    if (!response?.writableEnded) response?.cork?.();
+    const uncork = (): void => void (response?.writableEnded || response?.uncork?.());
+    const save = async (): Promise<void> => {
       try {
         this.#write(id, session);
       } catch (error) {
+        // The anchor stays, so that the request can correct the session and save it again.
         this.#sessions.delete(id);
         throw error;
       } finally {
-        await this.#replicate().finally(() => response?.writableEnded || response?.uncork?.());
+        await this.#replicate();
       }
-    });
+    };
+    return settle(callback, this.#run(undefined, save).finally(uncork));
   }
 
   /**
@@ -140,10 +186,10 @@ export class MeshSessionStore extends Store {
     });
   }
 
-  /** Deletes a session. */
+  /** Ends a session for good. */
   destroy(id: string, callback?: Callback<void>): Promise<void> {
     return this.#run(callback, () => {
-      this.#sessions.delete(id);
+      this.#destroy(id);
       return this.#replicate();
     });
   }
@@ -151,32 +197,76 @@ export class MeshSessionStore extends Store {
   /** Deletes all sessions. */
   override clear(callback?: Callback<void>): Promise<void> {
     return this.#run(callback, () => {
+      this.#anchors.clear();
       this.#sessions.clear();
       return this.#replicate();
     });
   }
 
-  /** Returns the number of sessions. */
+  /** Returns the number of sessions. It visits each of them. */
   override length(callback?: Callback<number>): Promise<number | void> {
-    return this.#run(callback, () => this.#sessions.size);
+    return this.#run(callback, () => this.#ids.length);
+  }
+
+  /** Returns the IDs of all sessions. */
+  ids(callback?: Callback<string[]>): Promise<string[] | void> {
+    return this.#run(callback, () => this.#ids);
   }
 
   /** Returns all sessions, each with its `id`. */
   override all(callback?: Callback<SessionData[]>): Promise<SessionData[] | void> {
     return this.#run(callback, () =>
-      Array.from(this.#sessions.entries(), ([id, json]) => ({ ...parse(json)!, id })),
+      this.#ids.flatMap((id) => {
+        const session = this.#load(id);
+        return session === null ? [] : Object.assign(session, { id });
+      }),
     );
+  }
+
+  get #ids(): string[] {
+    const ids = Array.from(this.#sessions.entries(), ([id]) => id);
+    return ids.filter((id) => this.#jsonOf(id) !== undefined);
+  }
+
+  /** Returns the stored form of a session, if it is valid. */
+  #jsonOf(id: string): string | undefined {
+    const json = this.#sessions.get(id);
+    const isValid = json?.startsWith(ANCHORED) ? this.#anchors.has(id) : !this.#tombstones.has(id);
+    return isValid ? json : undefined;
+  }
+
+  #load(id: string): SessionData | null {
+    const json = this.#jsonOf(id);
+    if (json === undefined) return null;
+    const session = JSON.parse(json) as SessionData;
+    this.#storedIds.set(session, id);
+    const { cookie } = session;
+    if (typeof cookie?.originalMaxAge !== "number" || !cookie.expires) return session;
+    // The stored date is that of the last change. Renewals have extended only the TTL since then.
+    const ttlMs = (this.#sessions.ttlMs(id) ?? 0) - marginMsOf(cookie.originalMaxAge);
+    const renewed = new Date(Date.now() + Math.min(ttlMs, cookie.originalMaxAge));
+    if (renewed > new Date(cookie.expires)) Object.assign(cookie, { expires: renewed.toJSON() });
+    return session;
   }
 
   #write(id: string, session: SavedSession): void {
     const ttlMs = this.#ttlMsOf(session);
-    if (ttlMs <= 0) return void this.#sessions.delete(id);
-    const json = JSON.stringify(session);
-    const stored = this.#sessions.get(id);
+    if (ttlMs <= 0) return this.#delete(id);
+    const stored = this.#jsonOf(id);
+    const hasAnchor = this.#anchors.has(id);
+    if (stored === undefined && !hasAnchor && this.#storedIds.get(session) === id) return;
+    if (this.#tombstones.has(id))
+      throw new InvalidValueError("cannot save session: its ID belongs to a destroyed session");
+    const json = ANCHORED + JSON.stringify(session);
     // With `resave`, a request that only reads a session saves it too. Writing the same data again
-    // would undo a concurrent logout.
-    if (stored !== undefined && contentsOf(stored) === contentsOf(json)) this.#renew(id, ttlMs);
-    else this.#sessions.set(id, json, { ttlMs });
+    // would undo a concurrent change.
+    if (stored !== undefined && contentsOf(stored) === contentsOf(json))
+      return this.#renew(id, ttlMs);
+    this.#sessions.set(id, json, { ttlMs });
+    const withMargin = { ttlMs: ttlMs + marginMsOf(ttlMs) };
+    if (!hasAnchor) this.#anchors.set(id, true, withMargin);
+    else if (needsRenewal(this.#anchors, id, ttlMs)) this.#anchors.touch(id, withMargin);
+    this.#storedIds.set(session, id);
   }
 
   /**
@@ -184,9 +274,25 @@ export class MeshSessionStore extends Store {
    * that lets the requests that follow shortly afterward skip theirs.
    */
   #renew(id: string, ttlMs: number): void {
-    if ((this.#sessions.ttlMs(id) ?? Infinity) >= ttlMs) return;
-    const marginMs = Math.min(ttlMs * RENEWAL_MARGIN, RENEWAL_MARGIN_MS_MAX);
-    this.#sessions.touch(id, { ttlMs: ttlMs + marginMs });
+    if (!needsRenewal(this.#sessions, id, ttlMs) || this.#jsonOf(id) === undefined) return;
+    const withMargin = { ttlMs: ttlMs + marginMsOf(ttlMs) };
+    this.#sessions.touch(id, withMargin);
+    this.#anchors.touch(id, withMargin);
+  }
+
+  #destroy(id: string): void {
+    this.#delete(id);
+    this.#tombstones.set(id, true, { ttlMs: TOMBSTONE_TTL_MS });
+    this.#destroyedIds.add(id);
+    if (this.#destroyedIds.size <= TOMBSTONES_MAX) return;
+    const [oldest] = this.#destroyedIds;
+    this.#destroyedIds.delete(oldest!);
+    this.#tombstones.delete(oldest!);
+  }
+
+  #delete(id: string): void {
+    this.#anchors.delete(id);
+    this.#sessions.delete(id);
   }
 
   #ttlMsOf({ cookie, req }: SavedSession): number {
@@ -202,12 +308,7 @@ export class MeshSessionStore extends Store {
   }
 
   async #replicate(): Promise<void> {
-    const signal = AbortSignal.timeout(this.#timeoutMs);
-    const result = await this.#mesh.replicated({ signal });
-    // A server that has shut down answers no more requests, so it need not confirm.
-    const unconfirmed = result.unconfirmed.filter(
-      (id) => this.#mesh.peers.find((peer) => peer.id === id)?.status !== "left",
-    );
+    const { unconfirmed } = await this.#group.replicated();
     if (unconfirmed.length === 0) this.#hasWarned = false;
     else if (this.#onUnconfirmed !== undefined) this.#onUnconfirmed(unconfirmed);
     else if (!this.#hasWarned) {
@@ -218,46 +319,44 @@ export class MeshSessionStore extends Store {
     }
   }
 
-  /** Runs an operation once the mesh has joined. Before that, users would seem to be logged out. */
-  async #run<T>(
-    callback: Callback<T> | undefined,
-    operation: () => T | Promise<T>,
-  ): Promise<T | void> {
-    let result: T;
-    try {
-      if (!this.#hasJoined) await this.#join();
-      result = await operation();
-    } catch (error) {
-      if (callback === undefined) throw error;
-      return callback(error);
-    }
-    return callback === undefined ? result : callback(null, result);
+  /** Runs an operation once this server has caught up. Until then, it could accept an ended session. */
+  #run<T>(callback: Callback<T> | undefined, operation: () => T | Promise<T>): Promise<T | void> {
+    const run = async (): Promise<T> => {
+      if (!this.#group.isCaughtUp) await this.#catchUp();
+      return operation();
+    };
+    return settle(callback, run());
   }
 
-  async #join(): Promise<void> {
-    const signal = AbortSignal.timeout(this.#timeoutMs);
+  async #catchUp(): Promise<void> {
+    const signal = AbortSignal.timeout(Math.ceil(CATCH_UP_TIMEOUTS * this.#group.timeoutMs));
     try {
-      await this.#mesh.joined({ signal });
-      this.#hasJoined = true;
+      await this.#group.caughtUp({ signal });
     } catch (cause) {
       if (!signal.aborted) throw cause;
-      throw new Error("cannot access sessions: the mesh has not joined yet", { cause });
+      const hasJoined = this.#mesh.status().join.state === "joined";
+      const reason = hasJoined ? "this server has not caught up" : "the mesh has not joined";
+      throw new Error(`cannot access sessions: ${reason} yet`, { cause });
     }
   }
 }
 
-function parse(json: string | undefined): SessionData | null {
-  return json === undefined ? null : (JSON.parse(json) as SessionData);
+/** Passes a result to the callback, or returns it if there is none. */
+function settle<T>(callback: Callback<T> | undefined, result: Promise<T>): Promise<T | void> {
+  return callback === undefined ? result : result.then((value) => callback(null, value), callback);
+}
+
+function needsRenewal(map: Pick<MeshMap, "ttlMs">, id: string, ttlMs: number): boolean {
+  return (map.ttlMs(id) ?? Infinity) < ttlMs;
+}
+
+function marginMsOf(ttlMs: number): number {
+  return Math.min(ttlMs * RENEWAL_MARGIN, RENEWAL_MARGIN_MS_MAX);
 }
 
 /** Returns a session's JSON without the expiry date, if that date moves with every request. */
 function contentsOf(json: string): string {
-  const session = parse(json)!;
+  const session = JSON.parse(json) as SessionData;
   if (typeof session.cookie?.originalMaxAge === "number") delete session.cookie.expires;
   return JSON.stringify(session);
-}
-
-function checkDuration(name: string, ms: number, maxMs: number): number {
-  if (Number.isInteger(ms) && ms > 0 && ms <= maxMs) return ms;
-  throw new InvalidValueError(`${name} must be an integer from 1 to ${maxMs}, got ${inspect(ms)}`);
 }

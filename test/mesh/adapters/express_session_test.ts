@@ -1,24 +1,34 @@
 /** Tests the lifetimes, failures and waiting of `MeshSessionStore`. */
 import { once } from "node:events";
+import { get, type IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
 import { setTimeout } from "node:timers/promises";
-import express from "express";
-import session, { type SessionData } from "express-session";
+import express, { type RequestHandler } from "express";
+import session, { type SessionData, type SessionOptions } from "express-session";
 import { expect, onTestFinished, test, vi } from "vitest";
 
-import { MeshSessionStore } from "../../../mesh/adapters/express_session.ts";
+import {
+  MeshSessionStore,
+  type MeshSessionStoreOptions,
+} from "../../../mesh/adapters/express_session.ts";
 import { InvalidValueError, Mesh } from "../../../mesh/mod.ts";
 import { eventually } from "../../support/eventually.ts";
 
 const HOUR_MS = 3_600_000;
 
-async function openPair(): Promise<[Mesh, Mesh]> {
-  const options = { peerTimeoutMs: HOUR_MS };
-  const a = await Mesh.open({ id: "a", ...options });
-  const b = await Mesh.open({ id: "b", peers: [a.status().address], ...options });
+/** Opens two servers, `a` and `b`, that never declare each other dead. */
+async function openPair(options?: MeshSessionStoreOptions) {
+  const a = await Mesh.open({ id: "a", peerTimeoutMs: HOUR_MS });
+  const b = await Mesh.open({ id: "b", peers: [a.status().address], peerTimeoutMs: HOUR_MS });
   onTestFinished(async () => void (await Promise.all([a.close(), b.close()])));
   await b.joined();
-  return [a, b];
+  const store = new MeshSessionStore(a, options);
+  const other = new MeshSessionStore(b, options);
+  await eventually(() =>
+    [a, b].every((mesh) => mesh.map("read-group:express-session:sessions").size === 2),
+  );
+  await Promise.all([store.length(), other.length()]);
+  return { a, b, store, other };
 }
 
 function sessionOf(cookie: object, role = "admin"): SessionData {
@@ -29,23 +39,34 @@ function inHours(hours: number): object {
   return { originalMaxAge: hours * HOUR_MS, expires: new Date(Date.now() + hours * HOUR_MS) };
 }
 
-/** Serves an application that logs in at `/login`, and returns that URL. */
-async function serve(store: MeshSessionStore): Promise<string> {
+const logIn: RequestHandler = (request, response) => {
+  request.session.role = "admin";
+  response.redirect("/");
+};
+
+/** Serves an application with one route, and returns its URL. */
+async function serve(
+  store: MeshSessionStore,
+  route = logIn,
+  options?: Partial<SessionOptions>,
+): Promise<string> {
   const server = express()
-    .use(session({ store, secret: "secret", resave: false, saveUninitialized: false }))
-    .get("/login", (request, response) => {
-      request.session.role = "admin";
-      response.redirect("/");
-    })
+    .use(session({ store, secret: "secret", resave: false, saveUninitialized: false, ...options }))
+    .get("/", route)
     .listen(0, "127.0.0.1");
-  onTestFinished(() => void server.close());
+  onTestFinished(() => void server.close().closeAllConnections());
   await once(server, "listening");
-  return `http://127.0.0.1:${(server.address() as AddressInfo).port}/login`;
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+}
+
+async function cookieFrom(url: string): Promise<string> {
+  const response = await fetch(url, { redirect: "manual" });
+  await response.text();
+  return response.headers.getSetCookie()[0]!.split(";")[0]!;
 }
 
 test("a session lives as long as its cookie, or for ttlMs if the cookie has no expiry", async () => {
-  const [a, b] = await openPair();
-  const store = new MeshSessionStore(a, { ttlMs: 5 * HOUR_MS });
+  const { b, store } = await openPair({ ttlMs: 5 * HOUR_MS });
   const hoursOf = (id: string): number => Math.round(b.map("sessions").ttlMs(id)! / HOUR_MS);
   await store.set("browser", sessionOf({ originalMaxAge: null, expires: null }));
   await store.set("dated", sessionOf(inHours(2)));
@@ -53,6 +74,7 @@ test("a session lives as long as its cookie, or for ttlMs if the cookie has no e
   await store.touch("dated", sessionOf(inHours(3)));
   await store.touch("absent", sessionOf(inHours(3)));
   await store.set("browser", sessionOf(inHours(1)));
+  expect(await store.ids()).toEqual(["browser", "dated"]);
   expect([hoursOf("browser"), hoursOf("dated"), await store.get("absent")]).toEqual([1, 3, null]);
   await store.set("browser", sessionOf(inHours(-1)));
   expect(await store.all()).toMatchObject([{ id: "dated", role: "admin" }]);
@@ -61,31 +83,127 @@ test("a session lives as long as its cookie, or for ttlMs if the cookie has no e
 });
 
 test("reads shortly after a renewal send none, and never leave less than the lifetime", async () => {
-  const [a] = await openPair();
-  const store = new MeshSessionStore(a);
+  const { a, store } = await openPair();
   await store.set("id", sessionOf(inHours(1)));
   const touch = vi.spyOn(a.map("sessions"), "touch");
   for (let read = 0; read < 10; read++) await store.touch("id", sessionOf(inHours(2)));
   expect(touch).toHaveBeenCalledOnce();
-  expect(a.map("sessions").ttlMs("id")).toBeGreaterThan(2 * HOUR_MS + 30_000);
-  expect(a.map("sessions").ttlMs("id")).toBeLessThan(2 * HOUR_MS + 61_000);
+  for (const name of ["sessions", "sessions:anchors"]) {
+    expect(a.map(name).ttlMs("id")).toBeGreaterThan(2 * HOUR_MS + 30_000);
+    expect(a.map(name).ttlMs("id")).toBeLessThan(2 * HOUR_MS + 61_000);
+  }
 });
 
 test("saving during a request keeps a session that has been renewed past its stored date", async () => {
-  const store = new MeshSessionStore((await openPair())[0]);
+  const { store } = await openPair();
   const saved = sessionOf({ ...inHours(-1), originalMaxAge: HOUR_MS });
   await store.set("id", Object.defineProperty(saved, "req", { value: {} }));
   expect(await store.length()).toBe(1);
 });
 
-test("saving an unchanged session, as `resave` does, does not undo a concurrent logout", async () => {
-  const [a, b] = await openPair();
-  const first = new MeshSessionStore(a);
-  const second = new MeshSessionStore(b);
-  await first.set("id", sessionOf({ ...inHours(1), expires: new Date(Date.now() + 60_000) }));
-  await second.get("id");
-  await Promise.all([first.destroy("id"), second.set("id", sessionOf(inHours(1)))]);
-  expect([await first.get("id"), await second.get("id")]).toEqual([null, null]);
+test.each([true, false])(
+  "with resave: %s, the cookie of an active session shows the time since its last request",
+  async (resave) => {
+    const { store } = await openPair();
+    const route: RequestHandler = (request, response) => {
+      request.session.role = "admin";
+      response.json(request.session.cookie.expires);
+    };
+    const url = await serve(store, route, { resave, rolling: true, cookie: { maxAge: 60_000 } });
+    const headers = { cookie: await cookieFrom(url) };
+    await setTimeout(1500);
+    const visitedAtMs = Date.now();
+    await (await fetch(url, { headers })).text();
+    const expiresAtMs = Date.parse((await (await fetch(url, { headers })).json()) as string);
+    expect(expiresAtMs).toBeGreaterThan(visitedAtMs + 59_000);
+    expect(expiresAtMs).toBeLessThanOrEqual(Date.now() + 60_000);
+  },
+);
+
+test("saving an unchanged session, as `resave` does, does not undo a concurrent change", async () => {
+  const { store, other } = await openPair();
+  await store.set("id", sessionOf({ ...inHours(1), expires: new Date(Date.now() + 60_000) }));
+  await Promise.all([
+    store.set("id", sessionOf(inHours(1), "guest")),
+    other.set("id", sessionOf(inHours(1))),
+  ]);
+  expect([await store.get("id"), await other.get("id")]).toMatchObject([
+    { role: "guest" },
+    { role: "guest" },
+  ]);
+});
+
+test("a slow request that changes its session succeeds, but does not undo a logout", async () => {
+  const { a, store, other } = await openPair();
+  const cookie = await cookieFrom(await serve(store));
+  const url = await serve(other, async (request, response) => {
+    await store.destroy(request.sessionID);
+    // The tombstone has expired by the time that the request saves the session.
+    a.map("sessions:destroyed").clear();
+    await a.replicated();
+    request.session.role = "guest";
+    response.send("saved");
+  });
+  expect(await (await fetch(url, { headers: { cookie } })).text()).toBe("saved");
+  expect([await store.ids(), await other.ids()]).toEqual([[], []]);
+});
+
+test("saving a copy of a destroyed session is an error", async () => {
+  const { store, other } = await openPair();
+  await store.set("id", sessionOf({}));
+  const copy = structuredClone((await other.get("id"))!);
+  await store.destroy("id");
+  await expect(other.set("id", copy)).rejects.toThrow("belongs to a destroyed session");
+  expect([await store.get("id"), await other.get("id")]).toEqual([null, null]);
+});
+
+test("a change during a partition does not undo a logout, even after the tombstone has expired", async () => {
+  const { a, b, store, other } = await openPair({ timeoutMs: 100, onUnconfirmed() {} });
+  await store.set("id", sessionOf({}));
+  await a.replicated();
+  b.partition("all");
+  await store.destroy("id");
+  a.map("sessions:destroyed").clear();
+  await other.set("id", sessionOf(inHours(50), "guest"));
+  b.partition([]);
+  await Promise.all([a.replicated(), b.replicated()]);
+  expect([await store.get("id"), await other.get("id")]).toEqual([null, null]);
+  expect([await store.length(), await store.all()]).toEqual([0, []]);
+});
+
+test("a logout on a server that has missed the login takes effect once they meet", async () => {
+  const { a, b, store, other } = await openPair({ timeoutMs: 100, onUnconfirmed() {} });
+  b.partition("all");
+  await store.set("id", sessionOf({}));
+  await other.destroy("id");
+  b.partition([]);
+  await Promise.all([a.replicated(), b.replicated()]);
+  expect([await store.get("id"), await other.get("id")]).toEqual([null, null]);
+  expect([a.map("sessions:anchors").size, b.map("sessions:anchors").size]).toEqual([0, 0]);
+});
+
+test("a server keeps the tombstones of only its last 10,000 logouts", async () => {
+  await using mesh = await Mesh.open();
+  const store = new MeshSessionStore(mesh);
+  for (let id = 0; id <= 10_000; id++) await store.destroy(String(id));
+  const tombstones = mesh.map("sessions:destroyed");
+  expect([tombstones.size, tombstones.has("0")]).toEqual([10_000, false]);
+});
+
+test("a session of an earlier release, which has no anchor, is valid and can be destroyed", async () => {
+  const { a, store, other } = await openPair();
+  for (const id of ["kept", "changed", "destroyed"])
+    a.map("sessions").set(id, JSON.stringify(sessionOf({})), { ttlMs: HOUR_MS });
+  await store.set("changed", Object.assign((await store.get("changed"))!, { role: "guest" }));
+  const loaded = (await other.get("destroyed"))!;
+  await Promise.all([
+    store.destroy("destroyed"),
+    other.set("destroyed", Object.assign(loaded, { role: "guest" })),
+  ]);
+  expect(await other.all()).toMatchObject([
+    { id: "changed", role: "guest" },
+    { id: "kept", role: "admin" },
+  ]);
 });
 
 test.each([
@@ -94,8 +212,7 @@ test.each([
   ["has a malformed date", sessionOf({ expires: "soon" })],
   ["has a malformed age", sessionOf({ maxAge: "60000" })],
 ])("a session that %s is an error, and removes the old one everywhere", async (_, invalid) => {
-  const [a, b] = await openPair();
-  const store = new MeshSessionStore(a);
+  const { b, store } = await openPair();
   await store.set("id", sessionOf({}));
   const callback = vi.fn<(error: unknown) => void>();
   await store.set("id", invalid, callback);
@@ -103,9 +220,36 @@ test.each([
   expect(b.map("sessions").size).toBe(0);
 });
 
+test("a request can correct a session that could not be saved", async () => {
+  const { store, other } = await openPair();
+  await store.set("id", sessionOf({}));
+  const loaded = (await store.get("id"))!;
+  loaded.role = "x".repeat(200_000);
+  await expect(store.set("id", loaded)).rejects.toThrow(InvalidValueError);
+  loaded.role = "guest";
+  await store.set("id", loaded);
+  expect(await other.get("id")).toMatchObject({ role: "guest" });
+});
+
+test("saving a session does not hold back the end of a download", async () => {
+  const { store } = await openPair();
+  const sizeBytes = 20_000_000;
+  const saved = Promise.withResolvers<unknown>();
+  const url = await serve(store, async (request, response) => {
+    request.session.role = "admin";
+    response.send(Buffer.alloc(sizeBytes));
+    await eventually(() => response.writableEnded);
+    request.session.role = "guest";
+    request.session.save(saved.resolve);
+  });
+  const [response] = (await once(get(url), "response")) as [IncomingMessage];
+  await saved.promise;
+  expect(Buffer.concat(await response.toArray()).length).toBe(sizeBytes);
+});
+
 test("the headers of a redirect are sent only once the other server has the session", async () => {
-  const [a, b] = await openPair();
-  const url = await serve(new MeshSessionStore(a, { timeoutMs: HOUR_MS }));
+  const { a, b, store } = await openPair({ timeoutMs: HOUR_MS });
+  const url = await serve(store);
   b.partition("all");
   const sizeAtResponse = fetch(url, { redirect: "manual" }).then(() => b.map("sessions").size);
   await eventually(() => a.map("sessions").size === 1);
@@ -116,9 +260,9 @@ test("the headers of a redirect are sent only once the other server has the sess
 });
 
 test("a write succeeds and is reported if a server does not confirm it in time", async () => {
-  const [a, b] = await openPair();
   const onUnconfirmed = vi.fn<(ids: string[]) => void>();
-  const url = await serve(new MeshSessionStore(a, { timeoutMs: 20, onUnconfirmed }));
+  const { b, store } = await openPair({ timeoutMs: 100, onUnconfirmed });
+  const url = await serve(store);
   b.partition("all");
   expect((await fetch(url, { redirect: "manual" })).status).toBe(302);
   expect(onUnconfirmed.mock.calls).toEqual([[["b"]]]);
