@@ -4,8 +4,11 @@
  *
  * The protocol has two halves. A writer waits for the other members of the group, but gives up after
  * a timeout. A member that has been paused for half that timeout assumes that writers have given up
- * on it, and *catches up* before it reads again: it makes the members wait for it again, and then
- * merges what they have written so far. A new member does the same.
+ * on it, and *catches up* before it reads again. A new member does the same.
+ *
+ * A catch-up has two rounds, in each of which the node merges everything that its peers have. During
+ * the first, which can take long, it withdraws from the group, so that no writer waits for it. Before
+ * the second, it makes the writers wait for it again, so that it cannot miss a later write.
  *
  * @module
  */
@@ -50,9 +53,12 @@ interface Write extends Wait {
   readonly deadlineMs: number;
 }
 
+/** One round of a catch-up. */
 interface CatchUp extends Wait {
-  /** The number of pauses that had been noticed when it began. It covers only those. */
+  /** The number of pauses that had been noticed when the round began. It covers only those. */
   readonly pauseCount: number;
+  /** Whether this is the second round, in which the node is a member of the group. */
+  readonly isMember: boolean;
 }
 
 /**
@@ -244,12 +250,7 @@ export class ReadGroup {
     if (isClosed || !replicator.initialSync.hasJoined || this.#coveredCount === this.#pauseCount)
       return;
     const self = membership.self.id;
-    if (!this.#members.has(self)) this.#members.set(self, true, { ephemeral: true });
-    const catchUp: CatchUp = (this.#catchUp ??= {
-      pending: new Map(),
-      confirmed: [],
-      pauseCount: this.#pauseCount,
-    });
+    const catchUp = this.#catchUp ?? this.#startRound(false);
     const { pending, confirmed } = catchUp;
     // Any node can reveal members that have started meanwhile, so ask all of them.
     for (const { id } of membership.members)
@@ -266,14 +267,25 @@ export class ReadGroup {
       this.#members.has(id)
         ? this.#silentMsOf(id) < (hasSource ? 1 : LONE_TIMEOUTS) * this.timeoutMs
         : !hasSource && this.#silentMsOf(id) < this.timeoutMs;
-    if (!pending.keys().some(isAwaited)) this.#endCatchUp(catchUp);
+    if (!pending.keys().some(isAwaited)) this.#endRound(catchUp);
   }
 
-  #endCatchUp({ pending, pauseCount }: CatchUp): void {
+  #startRound(isMember: boolean): CatchUp {
+    const self = this.#core.membership.self.id;
+    const catchUp = { pending: new Map(), confirmed: [], pauseCount: this.#pauseCount, isMember };
+    this.#catchUp = catchUp;
+    if (isMember) this.#members.set(self, true, { ephemeral: true });
+    else this.#members.delete(self);
+    return catchUp;
+  }
+
+  #endRound({ pending, pauseCount, isMember }: CatchUp): void {
     this.#catchUp = undefined;
-    this.#coveredCount = pauseCount;
     for (const end of pending.values()) end();
-    for (const [resolve, count] of this.#readers) if (count <= pauseCount) resolve();
+    if (isMember) {
+      this.#coveredCount = pauseCount;
+      for (const [resolve, count] of this.#readers) if (count <= pauseCount) resolve();
+    } else this.#startRound(true);
     this.#advanceCatchUp();
   }
 }

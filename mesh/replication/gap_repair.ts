@@ -35,6 +35,12 @@ const BARRIER_ROUNDS = 2;
  */
 const BARRIER_PEERS_MAX = 4;
 
+/**
+ * Time after which a message that a caller waits for is repaired without a barrier. A barrier takes
+ * seconds if a writer has crashed after its last commit had reached only some of its peers.
+ */
+const URGENT_MS = 200;
+
 /** Maximum number of writers for which the peer that last pushed their commits is remembered. */
 const SOURCES_MAX = 2048;
 
@@ -87,6 +93,17 @@ export class GapRepair {
     });
   }
 
+  /** Repairs a task early if it stays blocked, at the risk of fetching some changes twice. */
+  expedite(task: Pick<Task, "from" | "dependencies">, excessDelayMs: number): void {
+    if (!this.#isRepairable(task)) return;
+    const { scheduler, channel } = this.#options;
+    scheduler.schedule("urgent", {
+      delayMs: URGENT_MS + excessDelayMs,
+      choosePeer: () =>
+        this.#isRepairable(task) && channel.partialSenders.length === 0 ? task.from : undefined,
+    });
+  }
+
   #repair(task: Task, roundsLeft: number): void {
     if (!this.#isRepairable(task)) return this.#restart();
     if (roundsLeft === 0) return this.#pull(task);
@@ -119,7 +136,7 @@ export class GapRepair {
    * Returns whether a task is blocked, and its sender can supply what it needs. A repair for a sender
    * that is gone would delay all others, and anti-entropy finds those changes on the other members.
    */
-  #isRepairable({ from, dependencies }: Task): boolean {
+  #isRepairable({ from, dependencies }: Pick<Task, "from" | "dependencies">): boolean {
     return this.#options.isReachable(from) && !this.#options.replica.canMerge(dependencies);
   }
 

@@ -55,6 +55,9 @@ const ROLL_CALL_RETRY_MS = 1000;
 /** Interval at which an unanswered exchange of heads is repeated. Reads wait for it, so it is short. */
 const EXCHANGE_RETRY_MS = 100;
 
+/** The messages that an application is waiting for, on this node or on their sender. */
+const URGENT_KINDS = new Set<Header["kind"]>(["wait", "exchange", "exchangeReply"]);
+
 const CLEANUP_INTERVAL_MS = 2000;
 
 /** Tombstones are dropped after this long without a change, when live peers no longer need them. */
@@ -449,7 +452,7 @@ export class Replicator {
    * the journal's backlog is at most `diskBytesMax`.
    */
   #enqueue(
-    { from, pages, isDownload }: ReplicationMessage,
+    { from, header, pages, isDownload }: ReplicationMessage,
     dependencies: Delta,
     run: Task["run"],
     diskBytesMax = DISK_BACKLOG_BYTES_MAX,
@@ -461,6 +464,8 @@ export class Replicator {
     const sizeBytes = isDownload ? 0 : sizeOf(pages);
     this.#queue.add({ from, dependencies, sizeBytes, isReady, run });
     this.#gapRepair.start();
+    if (URGENT_KINDS.has(header.kind))
+      this.#gapRepair.expedite({ from, dependencies }, this.#options.membership.excessDelayMs);
   }
 
   *#onPush(root: string, { delta, pages, isDownload }: ReplicationMessage): Generator<void, void> {

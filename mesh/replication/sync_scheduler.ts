@@ -10,8 +10,8 @@ import { RequestIds } from "./request_ids.ts";
 /** Time to wait for a reply before starting the next pull. A late reply is still merged. */
 const PULL_TIMEOUT_MS = 1000;
 
-/** The reason for a pull: the initial sync or a missing dependency. */
-export type PullReason = "join" | "gap";
+/** The reason for a pull: the initial sync, a missing dependency, or one that a caller waits for. */
+export type PullReason = "join" | "gap" | "urgent";
 
 export interface PullPlan {
   readonly delayMs: number;

@@ -44,6 +44,37 @@ test.each([[["a", "b"]], [["a", "b", "c"]]])(
     }),
 );
 
+test("a member confirms writes although another has crashed in the middle of a broadcast", () =>
+  simulateMesh(async (sim) => {
+    const [a, b] = await openGroup(sim, ["a", "b", "c"]);
+    await write(sim, b, 1);
+    sim.drop(({ from, to }) => from === sim.address("b") && to === sim.address("c"));
+    b.set("key", 2);
+    await sim.until(() => a.get("key") === 2);
+    sim.kill("b");
+    expect((await write(sim, a, 3)).confirmed).toEqual(["c"]);
+  }));
+
+test("writers do not wait for a member while it fetches what it has missed", () =>
+  simulateMesh(async (sim) => {
+    const [a, b] = await openGroup(sim, ["a", "b"]);
+    sim.process("b").pause();
+    const heal = sim.partition(["b"]);
+    await sim.sleep(10_000);
+    for (let key = 0; key < 1000; key++) a.set(String(key), String(Math.sqrt(key)));
+    await sim.sleep(1000);
+    heal();
+    // Only small datagrams get through, so the node answers but cannot catch up.
+    const stopDropping = sim.drop(({ bytes }) => bytes.length > 400);
+    sim.process("b").resume();
+    await sim.sleep(1000);
+    expect((await write(sim, a, 1)).waitedMs).toBe(0);
+    const reading = read(sim, b);
+    await sim.sleep(4000);
+    stopDropping();
+    expect([(await reading).value, b.size]).toEqual([1, 1001]);
+  }));
+
 test("a writer does not wait for a node outside the group", () =>
   simulateMesh(async (sim) => {
     const [a] = await openGroup(sim, ["a", "b"]);
