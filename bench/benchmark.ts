@@ -69,7 +69,8 @@ interface RatioRow extends RowFields {
 
 /** A number of events, such as round trips, that is the same on every machine. */
 interface CountRow extends RowFields {
-  readonly baseline?: never;
+  /** The competitor's count, for comparison only. */
+  readonly baseline?: string;
   readonly unit: "count";
   readonly target?: Target;
 }

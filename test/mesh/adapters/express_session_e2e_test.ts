@@ -4,6 +4,7 @@ import { expect, onTestFinished, test } from "vitest";
 import {
   countLoggedOut,
   countUndone,
+  countUndoneByPause,
   LOGGED_OUT,
   SERVERS,
   SessionCluster,
@@ -26,6 +27,13 @@ test.each(cases([{ loss: 0 }], [{ loss: 0.1 }]))(
     expect(await countUndone(cluster, count, "/logout", LOGGED_OUT)).toBe(0);
     expect(await countUndone(cluster, count, "/set-role/guest", "guest")).toBe(0);
     expect(await countLoggedOut(cluster, 2 * count)).toBe(0);
+  },
+);
+
+test.skipIf(process.platform === "win32").each(cases([8000], [1200, 3000, 30_000]))(
+  "a server that was paused for %i ms accepts no session that has ended meanwhile",
+  async (pauseMs) => {
+    expect(await countUndoneByPause(await start(), 20, pauseMs)).toBe(0);
   },
 );
 

@@ -8,7 +8,7 @@ import { Mesh } from "../../../mesh/mod.ts";
 
 declare module "express-session" {
   interface SessionData {
-    visits: number;
+    visits?: number;
   }
 }
 
