@@ -16,6 +16,9 @@ const RECOVERY_MS = 10_000;
 /** The longest that a login may take on a server that has no fault itself. */
 const LOGIN_MS_MAX = 1500;
 
+/** The documented time after which a request fails if its server has not caught up. */
+const CATCH_UP_MS_MAX = 10_000;
+
 interface Span {
   readonly startMs: number;
   endMs: number;
@@ -50,6 +53,7 @@ class Cluster {
   readonly blackouts: Span[] = [];
   readonly #sim: Simulation;
   #startedCount = 0;
+  #joining: string | undefined;
 
   constructor(sim: Simulation) {
     this.#sim = sim;
@@ -69,7 +73,9 @@ class Cluster {
     const absence = this.#begin(this.absences, server);
     await this.#sim.host(server, "./express_session_program.ts", { args: [...this.servers] });
     this.servers.push(server);
-    await this.request(server, "/login", "");
+    this.#joining = server;
+    while ((await this.request(server, "/login", "")).isLoggedIn === undefined);
+    this.#joining = undefined;
     absence.endMs = this.#sim.nowMs();
   }
 
@@ -150,7 +156,13 @@ class Cluster {
       const end = (): void => resolve(Object.assign(request, { endMs: this.#sim.nowMs() }));
       const options = { headers: { cookie }, agent: false, signal: AbortSignal.timeout(45_000) };
       get(`http://${server}${path}`, options, (response) => {
-        if (response.statusCode !== 200) reject(new Error(`${server} failed to answer ${path}`));
+        if (response.statusCode !== 200) {
+          // Joining can take that long if a crash has not been detected yet.
+          const hasTimedOut = this.#sim.nowMs() - request.startMs >= CATCH_UP_MS_MAX;
+          if (server === this.#joining && hasTimedOut) response.resume().on("close", end);
+          else reject(new Error(`${server} failed to answer ${path}`));
+          return;
+        }
         request.cookie = response.headers["set-cookie"]?.[0]?.split(";")[0];
         void text(response)
           .then((body) => (request.isLoggedIn = body === "true"))
