@@ -115,12 +115,10 @@ async function measureFaults(
   /** Returns the time of each login on the other servers, at 20 logins per second. */
   const logInDuring = async (fault: () => Promise<void>): Promise<number[]> => {
     const logins: Promise<number>[] = [];
-    const logInOnce = async (server: number): Promise<number> => {
-      const startMs = performance.now();
-      await cluster.get(server, "/set-role/admin", "");
-      return performance.now() - startMs;
-    };
-    const timer = setInterval(() => logins.push(logInOnce(logins.length % (servers - 1))), 50);
+    const timer = setInterval(
+      () => logins.push(timeLogin(cluster, logins.length % (servers - 1))),
+      50,
+    );
     // The logins continue until the mesh has detected a crash.
     await Promise.all([fault(), setTimeout(pauseMs)]).finally(() => clearInterval(timer));
     return Promise.all(logins);
@@ -143,14 +141,10 @@ function faultRows(
   ours: FaultResults,
   theirs: FaultResults,
 ): Row[] {
-  const countSlow = (timesMs: readonly number[]): number =>
-    timesMs.filter((ms) => ms > SLOW_LOGIN_MS).length;
-  const describe = (timesMs: readonly number[]): string =>
-    `${countSlow(timesMs)} of ${timesMs.length}, slowest ${figure(Math.max(...timesMs))} ms`;
   const loginRow = (event: string, key: "crashMs" | "joinMs"): Row => ({
     label: `logins over ${SLOW_LOGIN_MS / 1000} s ${event}, ${size}`,
-    ours: describe(ours[key]),
-    baseline: `${describe(theirs[key])} ${BASELINE}`,
+    ours: describeLogins(ours[key]),
+    baseline: `${describeLogins(theirs[key])} ${BASELINE}`,
     value: countSlow(ours[key]),
     unit: "count",
     target: atMost(0),
@@ -171,6 +165,20 @@ function faultRows(
       theirs.residentBytes / 1e6,
     ]),
   ];
+}
+
+async function timeLogin(cluster: SessionCluster, server: number): Promise<number> {
+  const startMs = performance.now();
+  await cluster.get(server, "/set-role/admin", "");
+  return performance.now() - startMs;
+}
+
+function countSlow(timesMs: readonly number[]): number {
+  return timesMs.filter((ms) => ms > SLOW_LOGIN_MS).length;
+}
+
+function describeLogins(timesMs: readonly number[]): string {
+  return `${countSlow(timesMs)} of ${timesMs.length}, slowest ${figure(Math.max(...timesMs))} ms`;
 }
 
 async function measureRaces(name: string, cluster: SessionCluster, count: number): Promise<Row[]> {

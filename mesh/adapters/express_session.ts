@@ -342,8 +342,15 @@ export class MeshSessionStore extends Store {
 }
 
 /** Passes a result to the callback, or returns it if there is none. */
-function settle<T>(callback: Callback<T> | undefined, result: Promise<T>): Promise<T | void> {
-  return callback === undefined ? result : result.then((value) => callback(null, value), callback);
+async function settle<T>(callback: Callback<T> | undefined, result: Promise<T>): Promise<T | void> {
+  if (callback === undefined) return result;
+  let value: T;
+  try {
+    value = await result;
+  } catch (error) {
+    return callback(error);
+  }
+  return callback(null, value);
 }
 
 function needsRenewal(map: Pick<MeshMap, "ttlMs">, id: string, ttlMs: number): boolean {

@@ -6,7 +6,10 @@ import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts"
 
 const GROUP = "readers";
 
-async function openGroup<const Names extends readonly string[]>(sim: MeshSimulation, names: Names) {
+async function openGroup<const Names extends readonly string[]>(
+  sim: MeshSimulation,
+  names: Names,
+): Promise<{ -readonly [K in keyof Names]: Mesh }> {
   const meshes = await sim.openAll(names);
   await Promise.all(meshes.map((mesh) => mesh.readGroup(GROUP).caughtUp()));
   await sim.sleep(2000);
@@ -179,18 +182,20 @@ test("a paused member whose only peer has crashed serves its own data after thre
     expect([value, Math.round(waitedMs / 1000)]).toEqual([1, 3]);
   }));
 
+function countIdleDatagrams(hasGroup: boolean): Promise<number> {
+  return simulateMesh(async (sim) => {
+    const meshes = await sim.openAll(["a", "b", "c"]);
+    if (hasGroup) for (const mesh of meshes) mesh.readGroup(GROUP);
+    await sim.sleep(60_000);
+    let count = 0;
+    sim.drop(() => ++count < 0);
+    await sim.sleep(300_000);
+    return count;
+  });
+}
+
 test("a group sends nothing while it is idle", async () => {
-  const countDatagrams = (hasGroup: boolean): Promise<number> =>
-    simulateMesh(async (sim) => {
-      const meshes = await sim.openAll(["a", "b", "c"]);
-      if (hasGroup) for (const mesh of meshes) mesh.readGroup(GROUP);
-      await sim.sleep(60_000);
-      let count = 0;
-      sim.drop(() => ++count < 0);
-      await sim.sleep(300_000);
-      return count;
-    });
-  expect(await countDatagrams(true)).toBeLessThan(1.05 * (await countDatagrams(false)));
+  expect(await countIdleDatagrams(true)).toBeLessThan(1.05 * (await countIdleDatagrams(false)));
 });
 
 test("waiting for a node that has not joined ends with the signal or the mesh", () =>

@@ -1,5 +1,4 @@
 /** An Express server with sessions, for the simulator. Its arguments are the other servers' names. */
-import { setTimeout } from "node:timers/promises";
 import express from "express";
 import session from "express-session";
 
@@ -29,11 +28,12 @@ const server = express()
     });
   })
   .get("/read", (request, response) => response.json(request.session.visits !== undefined))
-  .get("/visit/:delayMs", async (request, response) => {
+  .get("/visit/:delayMs", (request, response) => {
     const { visits } = request.session;
-    await setTimeout(Number(request.params.delayMs));
-    if (visits !== undefined) request.session.visits = visits + 1;
-    response.json(visits !== undefined);
+    setTimeout(() => {
+      if (visits !== undefined) request.session.visits = visits + 1;
+      response.json(visits !== undefined);
+    }, Number(request.params.delayMs));
   })
   .get("/logout", (request, response, next) => {
     const wasLoggedIn = request.session.visits !== undefined;

@@ -44,6 +44,11 @@ const logIn: RequestHandler = (request, response) => {
   response.redirect("/");
 };
 
+const showExpiry: RequestHandler = (request, response) => {
+  request.session.role = "admin";
+  response.json(request.session.cookie.expires);
+};
+
 /** Serves an application with one route, and returns its URL. */
 async function serve(
   store: MeshSessionStore,
@@ -105,11 +110,11 @@ test.each([true, false])(
   "with resave: %s, the cookie of an active session shows the time since its last request",
   async (resave) => {
     const { store } = await openPair();
-    const route: RequestHandler = (request, response) => {
-      request.session.role = "admin";
-      response.json(request.session.cookie.expires);
-    };
-    const url = await serve(store, route, { resave, rolling: true, cookie: { maxAge: 60_000 } });
+    const url = await serve(store, showExpiry, {
+      resave,
+      rolling: true,
+      cookie: { maxAge: 60_000 },
+    });
     const headers = { cookie: await cookieFrom(url) };
     await setTimeout(1500);
     const visitedAtMs = Date.now();
