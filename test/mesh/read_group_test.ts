@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 
 import { InvalidValueError, type Mesh, MeshClosedError } from "../../mesh/mod.ts";
+import { seeds } from "../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
 
 const GROUP = "readers";
@@ -51,7 +52,7 @@ test("a member confirms writes although another has crashed in the middle of a b
   simulateMesh(async (sim) => {
     const [a, b] = await openGroup(sim, ["a", "b", "c"]);
     await write(sim, b, 1);
-    sim.drop(({ from, to }) => from === sim.address("b") && to === sim.address("c"));
+    sim.drop(({ from, to }) => from === "b" && to === "c");
     b.set("key", 2);
     await sim.until(() => a.get("key") === 2);
     sim.kill("b");
@@ -102,7 +103,7 @@ test.each([1200, 3000, 8000, 45_000, 900_000])(
       const [a, , c] = await openGroup(sim, ["a", "b", "c"]);
       sim.process("c").pause();
       // The socket's buffer overflows during a pause.
-      const stopDropping = sim.drop(({ to }) => to.startsWith(`${sim.host("c").ip}:`));
+      const stopDropping = sim.drop(({ to }) => to === "c");
       await write(sim, a, 1);
       await sim.sleep(pauseMs - 1100);
       await write(sim, a, 2);
@@ -129,19 +130,26 @@ test("short pauses add up", () =>
     expect(b.readGroup(GROUP).isCaughtUp).toBe(false);
   }));
 
-test("a member that started during a pause waits for the paused member once that has caught up", () =>
-  simulateMesh(async (sim) => {
-    const [, b] = await openGroup(sim, ["a", "b"]);
-    sim.process("b").pause();
-    const stopDropping = sim.drop(({ to }) => to.startsWith(`${sim.host("b").ip}:`));
-    await sim.sleep(10_000);
-    const c = await sim.open("c", { seeds: ["a"] });
-    await write(sim, c, 1);
-    stopDropping();
-    sim.process("b").resume();
-    expect((await read(sim, b)).value).toBe(1);
-    expect((await write(sim, c, 2)).confirmed).toEqual(["a", "b"]);
-  }));
+test.each(seeds(12, 100))(
+  "a member that started during a pause waits for the paused one once that has caught up (seed %s)",
+  (seed) =>
+    simulateMesh(
+      async (sim) => {
+        const [, b] = await openGroup(sim, ["a", "b"]);
+        sim.process("b").pause();
+        const stopDropping = sim.drop(({ to }) => to === "b");
+        await sim.sleep(10_000);
+        const c = await sim.open("c", { seeds: ["a"] });
+        await write(sim, c, 1);
+        await sim.sleep(10_000);
+        stopDropping();
+        sim.process("b").resume();
+        expect((await read(sim, b)).value).toBe(1);
+        expect((await write(sim, c, 2)).confirmed).toEqual(["a", "b"]);
+      },
+      { seed },
+    ),
+);
 
 test("a new member reads every completed write, and the next write waits for it", () =>
   simulateMesh(async (sim) => {
