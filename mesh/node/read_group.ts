@@ -108,12 +108,12 @@ export class ReadGroup {
     this.#members = members;
     this.#measuredAt = { nowMs: platform.nowMs(), wallMs: platform.wallMs() };
     this.#tick();
-    if (core.replicator.initialSync.hasJoined) this.#advanceCatchUp();
-    else joined.add(() => this.#advanceCatchUp());
+    joined.add(() => this.#advanceCatchUp());
+    this.#advanceCatchUp();
   }
 
   /**
-   * Whether this node may read now. It is false while the node joins, and from a pause of the event
+   * Whether this node may read now. It is false until the node has the data, and from a pause of the event
    * loop of half of `timeoutMs` until the node has caught up.
    *
    * Time complexity: O(1).
@@ -247,7 +247,7 @@ export class ReadGroup {
   /** Starts a catch-up if one is needed, asks the peers that it has not asked, or ends it. */
   #advanceCatchUp(): void {
     const { membership, replicator, isClosed } = this.#core;
-    if (isClosed || !replicator.initialSync.hasJoined || this.#coveredCount === this.#pauseCount)
+    if (isClosed || !replicator.initialSync.isSynced || this.#coveredCount === this.#pauseCount)
       return;
     const self = membership.self.id;
     const catchUp = this.#catchUp ?? this.#startRound(false);

@@ -114,6 +114,11 @@ export class InitialSync {
     if (this.#options.seeds.isEmpty) this.update();
   }
 
+  /** Whether this node has the data. Members that have just crashed can delay its join further. */
+  get isSynced(): boolean {
+    return this.#isSynced;
+  }
+
   get hasJoined(): boolean {
     return this.#hasJoined;
   }

@@ -558,8 +558,8 @@ export class Replicator {
     const { environment, membership } = this.#options;
     const { from, delta } = message;
     const header = { kind: "exchangeReply", requestId } as const;
-    // A node that is still joining has completed no writes, and may be busy for a long time.
-    if (!this.initialSync.hasJoined) return this.#channel.send([from], header);
+    // A node that is still syncing has completed no writes, and may be busy for a long time.
+    if (!this.initialSync.isSynced) return this.#channel.send([from], header);
     // The member list tells the sender who has joined meanwhile, and whether it was declared dead.
     if (liveHash !== membership.liveHash) membership.syncWith(from);
     // The sender retries, so it is enough not to reply until it is listed as live.

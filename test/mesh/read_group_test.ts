@@ -165,6 +165,15 @@ test("a new member reads every completed write, and the next write waits for it"
     expect((await write(sim, a, 2)).confirmed).toEqual(["b", "c"]);
   }));
 
+test("a new member can read after a second, although a crash has not been detected yet", () =>
+  simulateMesh(async (sim) => {
+    const [a] = await openGroup(sim, ["a", "b"]);
+    await write(sim, a, 1);
+    sim.kill("b");
+    const { value, waitedMs } = await read(sim, await sim.open("c", { seeds: ["a"] }));
+    expect([value, Math.round(waitedMs / 1000)]).toEqual([1, 1]);
+  }));
+
 test("a writer's own pause does not use up its wait", () =>
   simulateMesh(async (sim) => {
     const [a] = await openGroup(sim, ["a", "b"]);

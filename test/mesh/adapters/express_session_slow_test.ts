@@ -16,8 +16,8 @@ const RECOVERY_MS = 10_000;
 /** The longest that a login may take on a server that has no fault itself. */
 const LOGIN_MS_MAX = 1500;
 
-/** The documented time after which a request fails if its server has not caught up. */
-const CATCH_UP_MS_MAX = 10_000;
+/** The usual time within which the mesh detects a crash. */
+const DETECTION_MS = 10_000;
 
 interface Span {
   readonly startMs: number;
@@ -53,7 +53,6 @@ class Cluster {
   readonly blackouts: Span[] = [];
   readonly #sim: Simulation;
   #startedCount = 0;
-  #joining: string | undefined;
 
   constructor(sim: Simulation) {
     this.#sim = sim;
@@ -73,9 +72,7 @@ class Cluster {
     const absence = this.#begin(this.absences, server);
     await this.#sim.host(server, "./express_session_program.ts", { args: [...this.servers] });
     this.servers.push(server);
-    this.#joining = server;
-    while ((await this.request(server, "/login", "")).isLoggedIn === undefined);
-    this.#joining = undefined;
+    await this.request(server, "/login", "");
     absence.endMs = this.#sim.nowMs();
   }
 
@@ -93,7 +90,7 @@ class Cluster {
   }
 
   async crash(server: string): Promise<void> {
-    this.#remove(server);
+    this.#remove(server).endMs = this.#sim.nowMs() + DETECTION_MS;
     if (this.#sim.random() < 0.5) this.#sim.crash(server);
     else this.#sim.powerCut(server);
     await this.#sim.sleep(this.durationMs() / 2);
@@ -102,8 +99,9 @@ class Cluster {
 
   async replace(server: string): Promise<void> {
     await this.start();
-    this.#remove(server);
+    const absence = this.#remove(server);
     await this.#sim.stop(server);
+    absence.endMs = this.#sim.nowMs();
     this.#sim.count("replacements");
   }
 
@@ -156,13 +154,7 @@ class Cluster {
       const end = (): void => resolve(Object.assign(request, { endMs: this.#sim.nowMs() }));
       const options = { headers: { cookie }, agent: false, signal: AbortSignal.timeout(45_000) };
       get(`http://${server}${path}`, options, (response) => {
-        if (response.statusCode !== 200) {
-          // Joining can take that long if a crash has not been detected yet.
-          const hasTimedOut = this.#sim.nowMs() - request.startMs >= CATCH_UP_MS_MAX;
-          if (server === this.#joining && hasTimedOut) response.resume().on("close", end);
-          else reject(new Error(`${server} failed to answer ${path}`));
-          return;
-        }
+        if (response.statusCode !== 200) reject(new Error(`${server} failed to answer ${path}`));
         request.cookie = response.headers["set-cookie"]?.[0]?.split(";")[0];
         void text(response)
           .then((body) => (request.isLoggedIn = body === "true"))
@@ -182,9 +174,9 @@ class Cluster {
     );
   }
 
-  #remove(server: string): void {
+  #remove(server: string): Span {
     this.servers.splice(this.servers.indexOf(server), 1);
-    this.#begin(this.absences, server);
+    return this.#begin(this.absences, server);
   }
 
   #begin(spans: Cluster["cuts"], server: string): Span {
@@ -223,13 +215,11 @@ function checkUser(sim: Simulation, cluster: Cluster, { login, logout, reads }: 
     const details = JSON.stringify({ write: missed, read });
     assert.ok(cluster.allowsStale(missed, read), `a read missed a write: ${details}`);
   }
+  const faults = [...cluster.absences, ...cluster.cuts].filter((fault) => overlap(fault, login));
   const isHealthy = !cluster.absences.some(
-    (absence) => absence.server === login.server && overlap(absence, login),
+    (absence) => absence.server === login.server && faults.includes(absence),
   );
-  // A login makes two writes, and each can wait for a different server.
-  const faults = [...cluster.absences, ...cluster.cuts].filter(
-    ({ startMs }) => startMs > login.startMs - LOGIN_MS_MAX && startMs < login.endMs,
-  );
+  // A login makes two writes, so with two faults, each can wait for a different server.
   if (isHealthy && faults.length <= 1)
     assert.ok(login.endMs - login.startMs <= LOGIN_MS_MAX, `slow login: ${JSON.stringify(login)}`);
 }
