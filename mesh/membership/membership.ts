@@ -99,6 +99,10 @@ export class Membership {
   /** The peer through which this node found the mesh, until the mesh has `BUSY_SEED_SIZE` members. */
   #firstPeer: string | undefined;
   readonly #startedAtMs: number;
+  /** Time between two ticks from which this node may have been declared dead meanwhile. */
+  readonly #pauseMsMin: number;
+  #runningAtMs: number;
+  #wasPaused = false;
   #isStopped = false;
 
   constructor(
@@ -113,6 +117,8 @@ export class Membership {
     const { probeIntervalMs = 1000, rumorIntervalMs = 200, reapTimeoutMs = 600_000 } = options;
     const { probeTimeoutMs = probeIntervalMs / 2, peerTimeoutMs = 4 * probeIntervalMs } = options;
     this.probeIntervalMs = probeIntervalMs;
+    this.#pauseMsMin = probeIntervalMs + peerTimeoutMs / 2;
+    this.#runningAtMs = this.#startedAtMs;
     this.#table = new MemberTable({ ...self, incarnation: 0, status: "alive" }, environment.nowMs);
     this.#budget = new TokenBucket(
       BUDGET_BURST_MAX,
@@ -287,6 +293,17 @@ export class Membership {
     for (const { id } of this.sample(LEAVING_FANOUT, isStaying)) this.announceTo(id);
   }
 
+  /**
+   * Raises this node's incarnation if its event loop has been paused since the last call. That
+   * refutes a report of its death which it has not received yet.
+   */
+  refuteIfPaused(): void {
+    this.#detectPause();
+    if (!this.#wasPaused || this.#isStopped) return;
+    this.#wasPaused = false;
+    this.#announce({ ...this.self, incarnation: this.#nextIncarnation }, 0);
+  }
+
   /** Announces a change of {@linkcode Member.isRefused} or {@linkcode Member.isBlocked}. */
   setJoinFlags(isRefused: boolean, isBlocked: boolean): void {
     const { self } = this;
@@ -352,6 +369,12 @@ export class Membership {
     const address = this.#effects.address();
     if (address === this.self.address) return;
     this.#announce({ ...this.self, address, incarnation: this.#nextIncarnation });
+  }
+
+  #detectPause(): void {
+    const nowMs = this.#environment.nowMs();
+    if (nowMs - this.#runningAtMs > this.#pauseMsMin) this.#wasPaused = true;
+    this.#runningAtMs = nowMs;
   }
 
   get #nextIncarnation(): number {
@@ -545,6 +568,7 @@ export class Membership {
       this.#suspicions.onDelay(this.#environment.nowMs() - dueAtMs);
       this.#tick();
     });
+    this.#detectPause();
     this.#followAddress();
     this.#probeProgress += 1 / this.#slowdown;
     if (this.#probeProgress >= 1) this.#probe();

@@ -152,6 +152,8 @@ export class Messenger {
   }
 
   #sendFrame(to: Member, frame: FrameBody): void {
+    // A peer that has declared this node dead discards the frames of the incarnation that failed.
+    this.#options.membership.refuteIfPaused();
     const { sender } = this.#options.membership;
     const recipient = { toGeneration: to.generation, toIncarnation: to.incarnation };
     this.#options.send(to.id, encodeMessageFrame({ ...frame, ...recipient, sender }));

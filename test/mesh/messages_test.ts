@@ -195,6 +195,21 @@ describe.each(SEEDS)("over UDP, seed %s", (seed) => {
       expect(received).toEqual(["new"]);
     }));
 
+  test("delivers what a node sends after a pause, before it hears that it was declared dead", () =>
+    simulate(async (sim) => {
+      const [a, b] = await sim.openAll(["a", "b"]);
+      const received = collect(b);
+      a.publish("t", "queued");
+      sim.process("a").pause();
+      sim.partition(["a"]);
+      await sim.until(() => b.status().alive === 0);
+      sim.heal();
+      sim.process("a").resume();
+      a.publish("t", "new");
+      await sim.sleep(1000);
+      expect(received).toEqual(["queued", "new"]);
+    }));
+
   test.each(["a", "b"])("partition() on %s blocks messages, and nothing waits for them", (id) =>
     simulate(async (sim) => {
       const [a, b] = await sim.openAll(["a", "b"]);
