@@ -33,13 +33,14 @@ const ADDED_SEEDS_MAX = 64;
 const REFUSALS_MAX = 256;
 
 export class Seeds {
-  readonly #configured: ReadonlySet<string>;
+  #configured: ReadonlySet<string>;
   readonly #context: SeedContext;
   readonly #diagnostics: Diagnostics;
   readonly #seeds = new Map<string, Seed>();
   /** Why each address has refused this node, until it accepts the node. */
   readonly #refusals = new Map<string, string>();
   #contactedAtMs = 0;
+  #isStarted = false;
   #isInGracePeriod = true;
   #hasTimedOut = false;
 
@@ -121,6 +122,7 @@ export class Seeds {
       this.#hasTimedOut = true;
       this.#context.onChange();
     });
+    this.#isStarted = true;
     this.#contactedAtMs = environment.nowMs();
     for (const seed of this.#seeds.values()) seed.start();
     environment.after(JOIN_INTERVAL_MS, () => this.#tick(JOIN_INTERVAL_MS));
@@ -143,6 +145,25 @@ export class Seeds {
       seed.start();
       return seed;
     });
+  }
+
+  /**
+   * Replaces the configured seeds. The caller must know that the omitted ones have exited, because
+   * the node stops waiting for them and forgets their refusals.
+   */
+  replace(addresses: readonly string[]): void {
+    const exited = [...this.#configured].filter((address) => !addresses.includes(address));
+    this.#configured = new Set(addresses);
+    for (const address of exited) {
+      this.#seeds.delete(address);
+      this.#refusals.delete(address);
+    }
+    for (const address of addresses.filter((each) => !this.#seeds.has(each))) {
+      const seed = new Seed(address, this.#context);
+      this.#seeds.set(address, seed);
+      if (this.#isStarted) seed.start();
+    }
+    if (this.#isStarted && exited.length > 0) this.#context.onChange();
   }
 
   get #records(): SeedRecord[] {

@@ -27,6 +27,9 @@ export interface MeshOptions extends UdpOptions, MembershipOptions {
    * Seed peers as `host:port`, or as node IDs if the transport routes by ID. Every A and AAAA record
    * of a host name is used, and names are resolved again periodically.
    *
+   * `["workers"]` stands for the other node:cluster workers of this application, such as those of
+   * `pm2 start -i 3`. Each listens on a free loopback port, so leave `bind` and `advertise` unset.
+   *
    * @default []
    */
   readonly peers?: readonly string[];
@@ -138,7 +141,8 @@ export function checkOptions(options: MeshOptions, allowedNames = OPTION_NAMES):
   checkNames(options, allowedNames);
   const { id, transport, logger, faults, peers = [], keys = [], retry = {} } = options;
   if (id !== undefined) checkId(id);
-  checkSeeds("peers", peers, options);
+  if (allowedNames === OPTION_NAMES && seedsAreWorkers(options)) checkWorkerOptions(options);
+  else checkSeeds("peers", peers, options);
   if (logger !== undefined) checkLogger(logger);
   if (faults !== undefined) checkTransportRules(parsePlan(faults, "faults"), "faults");
   checkArray("keys must be an array of strings or Uint8Arrays", keys, isKey);
@@ -178,6 +182,11 @@ export function checkSeeds(
     throwInvalid(requirement, seeds);
 }
 
+/** Returns whether `peers` asks for the other workers. A custom transport takes it for a node ID. */
+export function seedsAreWorkers({ peers, transport }: MeshOptions): boolean {
+  return transport === undefined && Array.isArray(peers) && peers.includes("workers");
+}
+
 /** Returns the configured node ID, or a new random one. */
 export function chooseId({ id, transport, platform = NODE_PLATFORM }: MeshOptions): string {
   return (
@@ -193,6 +202,15 @@ function checkId(id: string): void {
       `id must be 1 to 64 characters long and contain only letters, digits, "_", "." or "-"`,
       id,
     );
+}
+
+function checkWorkerOptions(options: MeshOptions): void {
+  if (options.peers?.length !== 1) throwInvalid(`"workers" must be the only peer`, options.peers);
+  for (const name of ["bind", "advertise"] as const)
+    if (options[name] !== undefined)
+      throw new InvalidValueError(
+        `cannot combine ${name} with the peer "workers": each worker takes a free loopback port; leave ${name} unset`,
+      );
 }
 
 function checkLogger(logger: MeshOptions["logger"]): void {

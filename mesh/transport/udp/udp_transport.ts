@@ -48,7 +48,8 @@ const PORT_ATTEMPTS_MAX = 8;
 
 /** Likely causes of bind errors, by system error code. */
 const BIND_ERROR_HINTS: Readonly<Record<string, string>> = {
-  EADDRINUSE: "the port is in use; every node and node:cluster worker needs its own port",
+  EADDRINUSE:
+    'the port is in use; every node needs its own port, so give node:cluster and PM2 workers the peer "workers" and no `bind`',
   EADDRNOTAVAIL:
     "this machine does not have that address; use it for `advertise`, and listen on 0.0.0.0",
 };
