@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Follows docs/mesh/three_servers.md on a real engine, in a temporary directory. Runs every command
+# Follows docs/mesh/three_servers.md on a real engine, in a temporary directory. Runs the commands
 # of the tutorial, and compares the output of curl with what the tutorial shows.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
@@ -9,8 +9,8 @@ directory=$(mktemp -d)
 export COMPOSE_PROJECT_NAME=hearsay-three-servers-test
 trap 'docker compose down --timeout 0 || true; rm -r "$directory"' EXIT
 
-# Prints the tutorial's code blocks of one language.
-blocks() { sed -n "/^\`\`\`$1\$/,/^\`\`\`\$/p" "$page" | grep -v '^```'; }
+# Prints the code blocks of one language, up to the section on PM2, which has a test of its own.
+blocks() { sed -n "/^## .*PM2/q; /^\`\`\`$1\$/,/^\`\`\`\$/p" "$page" | grep -v '^```'; }
 
 blocks js >"$directory/server.mjs"
 curl() { command curl --max-time 30 "$@" | tee -a "$directory/output"; }
