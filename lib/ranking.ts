@@ -74,7 +74,7 @@ export class Ranking<T> {
 
   /** Returns the number of items that sort before `item`, which need not be present. */
   rankOf(item: T): number {
-    this.#flush();
+    this.flush();
     const weight = this.#weigh(item);
     const at = this.#blockOf(item, weight);
     let before = 0;
@@ -85,7 +85,7 @@ export class Ranking<T> {
 
   /** Returns the number of items whose weight is at most `weight`. */
   countUpTo(weight: number): number {
-    this.#flush();
+    this.flush();
     const countIn = ({ weights }: Block<T>): number =>
       binarySearch(weights.length, (i) => weights[i]! > weight);
     const at = countIn(this.#lastItems);
@@ -97,7 +97,7 @@ export class Ranking<T> {
 
   /** Yields the items in order, starting at `rank`. */
   *from(rank: number): Generator<T> {
-    this.#flush();
+    this.flush();
     let before = 0;
     for (const { items } of this.#blocks) {
       for (let i = Math.max(0, rank - before); i < items.length; i++) yield items[i]!;
@@ -105,12 +105,8 @@ export class Ranking<T> {
     }
   }
 
-  #change(item: T, isInsert: boolean): void {
-    this.#pending.push({ item, isInsert });
-    if (this.#pending.length === PENDING_MAX) this.#flush();
-  }
-
-  #flush(): void {
+  /** Applies the buffered changes, so that deleted items can be garbage-collected. */
+  flush(): void {
     const changes = this.#pending;
     if (changes.length === 0) return;
     this.#pending = [];
@@ -118,6 +114,11 @@ export class Ranking<T> {
       if (isInsert) this.#insert(item);
       else this.#remove(item);
     }
+  }
+
+  #change(item: T, isInsert: boolean): void {
+    this.#pending.push({ item, isInsert });
+    if (this.#pending.length === PENDING_MAX) this.flush();
   }
 
   #insert(item: T): void {

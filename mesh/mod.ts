@@ -27,6 +27,7 @@ export type {
 export type {
   Change,
   EntriesOptions,
+  MapTrimOptions,
   MeshMap,
   SetOptions,
   TouchOptions,

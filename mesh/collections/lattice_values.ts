@@ -44,6 +44,10 @@ export class LatticeValues<V extends JsonInput> implements MergedValues<V> {
     return this.#store.count(this.#prefix);
   }
 
+  get sizeBytes(): number {
+    return this.#store.sizeBytes(this.#prefix);
+  }
+
   get(key: string): V | undefined {
     return this.#mergeSiblings(this.#store.siblings(this.#prefix + key));
   }

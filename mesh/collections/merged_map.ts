@@ -33,6 +33,7 @@ export interface AddOptions {
 export interface MergedValues<V extends JsonInput> {
   readonly changes: Emitter<[Change<V>]>;
   readonly size: number;
+  readonly sizeBytes: number;
   get(key: string): V | undefined;
   add(key: string, value: V, ttlMs?: number): void;
   delete(key: string): void;
@@ -57,6 +58,16 @@ export class MergedMap<V extends JsonInput> {
    */
   get size(): number {
     return this.#values.size;
+  }
+
+  /**
+   * Estimated memory that the map uses on this node, in bytes. It includes keys, indexes, contributions
+   * and expired values that have not been evicted yet.
+   *
+   * Time complexity: O(1). The first call takes O(n log n) for n keys.
+   */
+  get sizeBytes(): number {
+    return this.#values.sizeBytes;
   }
 
   /**

@@ -71,6 +71,14 @@ export interface TouchOptions {
   readonly ttlMs: number;
 }
 
+/** Options for {@linkcode MeshMap.trim}. */
+export interface MapTrimOptions {
+  /** The {@linkcode MeshMap.sizeBytes} to trim to, a non-negative number. */
+  readonly sizeBytesMax: number;
+  /** Deletes only keys that have expired, even if the map then stays too large. @default false */
+  readonly expiredOnly?: boolean | undefined;
+}
+
 /** Options for a map's `entries()`. */
 export interface EntriesOptions {
   /** Includes only the keys that start with this string. @default "" */
@@ -125,6 +133,16 @@ export class MeshMap<V extends MeshInput = Value> {
    */
   get size(): number {
     return this.#store.count(this.#prefix);
+  }
+
+  /**
+   * Estimated memory that the map uses on this node, in bytes. It includes keys, indexes, concurrent writes
+   * and expired values that have not been evicted yet.
+   *
+   * Time complexity: O(1). The first call takes O(n log n) for n keys.
+   */
+  get sizeBytes(): number {
+    return this.#store.sizeBytes(this.#prefix);
   }
 
   /**
@@ -244,6 +262,26 @@ export class MeshMap<V extends MeshInput = Value> {
   clear(): void {
     rejectOptions("a map's clear()", arguments[0]);
     this.#store.clear(this.#prefix);
+  }
+
+  /**
+   * Deletes keys until {@linkcode sizeBytes} is at most `sizeBytesMax`, and returns how many unexpired
+   * keys it has deleted. Expired keys go first, even if an unreachable node may have renewed them.
+   * The others go in the order in which they were last set. That order is the same on every node, so
+   * nodes that trim at the same time delete the same keys.
+   *
+   * Time complexity: O(k log n) to delete k of n keys, plus that of `sizeBytes`.
+   *
+   * @throws InvalidTypeError if `sizeBytesMax` is missing or an option has the wrong type.
+   * @throws InvalidValueError if `sizeBytesMax` is negative or not finite, or an option is unknown.
+   * @throws MeshClosedError if there is a key to delete and the mesh is closed.
+   */
+  trim(options: MapTrimOptions): number {
+    checkOptionTypes(options, { sizeBytesMax: "number", expiredOnly: "boolean" });
+    const sizeBytesMax = checkFinite("sizeBytesMax", options?.sizeBytesMax);
+    if (sizeBytesMax < 0)
+      throw new InvalidValueError(`sizeBytesMax must not be negative, got ${sizeBytesMax}`);
+    return this.#store.trim(this.#prefix, sizeBytesMax, options.expiredOnly ?? false);
   }
 
   /**

@@ -18,6 +18,7 @@ import { RollCall, type RollCallPeers, ROSTER_PREFIX, ROSTER_TTL_MS } from "../e
 import { expiryAfter } from "../expiry/ttl.ts";
 import { EventQueue } from "../base/listeners.ts";
 import type { MeshReplica, ReplicaWriteOptions } from "../replication/mesh_replica.ts";
+import { MemoryUsage } from "./memory_usage.ts";
 import { SortedKeys } from "../../lib/sorted_keys.ts";
 import {
   checkKey,
@@ -125,6 +126,8 @@ export class MeshStore {
   readonly #sweeper: ExpirySweeper;
   /** Sorted keys of each collection that has any, by collection prefix. */
   readonly #keys = new ChurnMap<string, SortedKeys>();
+  /** Memory use by collection prefix. It is tracked only once a caller has asked for it. */
+  readonly #usages = new Map<string, MemoryUsage>();
   /** The keys that have changed since the last `publish`, in the order of their first change. */
   readonly #unpublished: KeyTable<UnpublishedChange>;
   #lastPrefix = "";
@@ -344,6 +347,32 @@ export class MeshStore {
     return (this.#keys.get(prefix)?.size ?? 0) - this.#expiries.countExpiredKeys(prefix);
   }
 
+  /** Returns the estimated memory use of a collection, including its expired entries. */
+  sizeBytes(prefix: string): number {
+    return this.#usageOf(prefix)?.sizeBytes ?? 0;
+  }
+
+  /**
+   * Deletes keys until a collection uses at most `sizeBytesMax`: first the expired ones, and then,
+   * unless `expiredOnly` is set, the oldest. Returns how many unexpired keys it has deleted.
+   */
+  trim(prefix: string, sizeBytesMax: number, expiredOnly: boolean): number {
+    let count = 0;
+    // The ephemeral values of other nodes cannot be deleted.
+    let skippedCount = 0;
+    this.events.hold(() => {
+      while (this.sizeBytes(prefix) > sizeBytesMax) {
+        const expired = this.#expiries.firstExpiredKey(prefix);
+        if (expired !== undefined && this.delete(expired)) continue;
+        const oldest = expiredOnly ? undefined : this.#usageOf(prefix)?.keyAt(skippedCount);
+        if (oldest === undefined) return;
+        if (this.delete(oldest)) count += 1;
+        else skippedCount += 1;
+      }
+    });
+    return count;
+  }
+
   /** See {@linkcode ExpiryIndex.hasExpiringKeys}. */
   hasExpiringKeys(prefix: string): boolean {
     return this.#expiries.hasExpiringKeys(prefix);
@@ -420,6 +449,7 @@ export class MeshStore {
       const prefix = this.#prefixOf(key);
       let before = previous;
       let after = current;
+      this.#usages.get(prefix)?.update(previous, current);
       if (before.length === 0 && after.length > 0) this.#keysOf(prefix).add(key);
       if (before.length > 0 && after.length === 0) this.#deleteKey(prefix, key);
       const isExpiring = previous.some(hasExpiry) || current.some(hasExpiry);
@@ -569,7 +599,19 @@ export class MeshStore {
   #deleteKey(prefix: string, key: string): void {
     const keys = this.#keysOf(prefix);
     keys.delete(key);
-    if (keys.size === 0) this.#keys.delete(prefix);
+    if (keys.size > 0) return;
+    this.#keys.delete(prefix);
+    this.#usages.delete(prefix);
+  }
+
+  /** Returns the memory use of a collection as of the last `publish`, unless it has no keys. */
+  #usageOf(prefix: string): MemoryUsage | undefined {
+    let usage = this.#usages.get(prefix);
+    if (usage !== undefined || !this.hasKeys(prefix)) return usage;
+    this.#usages.set(prefix, (usage = new MemoryUsage()));
+    for (const key of this.#keysOf(prefix).from(prefix))
+      usage.update([], this.#unpublished.get(key)?.previous ?? this.#replica.index.get(key));
+    return usage;
   }
 }
 

@@ -65,6 +65,10 @@ export class Sums implements MergedValues<number> {
     return this.#keys.size - expired.length;
   }
 
+  get sizeBytes(): number {
+    return this.#store.sizeBytes(this.#prefix);
+  }
+
   get(key: string): number | undefined {
     return this.#sum(key, (writer) => !this.#hasExpired(key, writer));
   }

@@ -4,6 +4,7 @@
  * @module
  */
 import type { Entry, Expiry } from "../dots/delta.ts";
+import { isLarge } from "../dots/entry_size.ts";
 import { Ranking } from "../../lib/ranking.ts";
 
 /**
@@ -77,6 +78,7 @@ export class CountdownQueue {
   /** Removes a countdown, which must be present. */
   delete(countdown: Countdown): void {
     this.#ranking.delete(countdown);
+    if (isLarge(countdown.entry)) this.#ranking.flush();
   }
 
   /** Returns the number of entries whose time is at most `nowMs`. */

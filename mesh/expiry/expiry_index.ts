@@ -12,6 +12,7 @@
  * @module
  */
 import type { Entry, Expiry } from "../dots/delta.ts";
+import { entrySizeBytes } from "../dots/entry_size.ts";
 import { Countdown, CountdownQueue, type Stage } from "./countdown.ts";
 import { isRenewable } from "./renewals.ts";
 import { HOLD_MS_MAX, type RollCallResult } from "./roll_call.ts";
@@ -28,9 +29,6 @@ const HOLD_POLL_MS = 1000;
  * retained values have had. That leaves room for all of its values, and for those of an earlier fault.
  */
 const HELD_BYTES_MAX_FLOOR = 64 * 1024 * 1024;
-
-/** Memory use of a value with one renewal, besides its key and content. */
-const VALUE_OVERHEAD_BYTES = 1024;
 
 /** The entries that a sweep has to evict or to move to a later stage. */
 export interface DueEntries {
@@ -144,6 +142,11 @@ export class ExpiryIndex {
   /** Returns the number of a collection's keys that have no {@linkcode unexpired} sibling. */
   countExpiredKeys(prefix: string): number {
     return this.#lastSiblings.get(prefix)?.countDue(this.#meshMs()) ?? 0;
+  }
+
+  /** Returns the key that expired first of those that {@linkcode countExpiredKeys} counts. */
+  firstExpiredKey(prefix: string): string | undefined {
+    return this.#lastSiblings.get(prefix)?.due(this.#meshMs(), 1)[0]?.key;
   }
 
   /** Returns whether a collection has a stored key that will expire or has expired. */
@@ -331,7 +334,7 @@ function evictionTimeOf({ evictAtMs }: Countdown): number {
 
 /** Returns the estimated memory use of a renewable value, or 0 for any other entry. */
 function renewableBytesOf(entry: Entry): number {
-  return isRenewable(entry) ? VALUE_OVERHEAD_BYTES + entry.key.length + entry.value.length : 0;
+  return isRenewable(entry) ? entrySizeBytes(entry) : 0;
 }
 
 function hideTimeOfEntry(entry: Entry): number {

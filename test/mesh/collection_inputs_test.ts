@@ -54,6 +54,7 @@ const TARGETS: Record<string, readonly [(mesh: Mesh) => object, Record<string, C
       ttlMs: KEY,
       has: KEY,
       writerOf: KEY,
+      trim: [[]],
       siblings: KEY,
       onChange: LISTENER,
       onSiblingsChange: LISTENER,
