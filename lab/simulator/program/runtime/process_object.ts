@@ -61,6 +61,11 @@ function patchIdentity(patches: Patches): void {
   patches.route(process, "memoryUsage", () =>
     Object.fromEntries(memory.map((name) => [name, MEMORY_BYTES])),
   );
+  patches.route(process, "constrainedMemory", () => 0);
+  patches.route(v8, "getHeapStatistics", (_process, _args, real) => ({
+    ...Object.fromEntries(Object.keys(real() as object).map((name) => [name, MEMORY_BYTES])),
+    heap_size_limit: 32 * MEMORY_BYTES,
+  }));
   patches.route(process, "cpuUsage", () => ({ user: 0, system: 0 }));
   patches.route(os, "hostname", ({ host }) => host.name);
   patches.route(os, "uptime", ({ run }) => run.cluster.nowMs() / 1000);
@@ -187,7 +192,7 @@ function refuseEscapes(patches: Patches): void {
   patches.refuse(asyncHooks, "async_hooks", ["createHook"], "a hook would observe every host");
   for (const owner of [diagnosticsChannel, diagnosticsChannel.Channel.prototype])
     patches.refuse(owner, "diagnostics_channel", ["subscribe"], "all hosts share the channels");
-  patches.refuse(v8, "v8", ["getHeapStatistics", "writeHeapSnapshot", "setFlagsFromString"]);
+  patches.refuse(v8, "v8", ["writeHeapSnapshot", "setFlagsFromString"]);
   patches.refuse(os, "os", ["setPriority"]);
   patches.refuse(process.report, "process.report", ["writeReport"]);
   patches.refuse(process, "process", ["chdir", "execve", "reallyExit", "setuid", "setgid"]);
