@@ -1,5 +1,5 @@
 /**
- * A cache for Keyv 5 and 6, with one mesh map per namespace.
+ * A cache for Keyv 5 and 6, which keeps all namespaces in one mesh map of limited size.
  *
  * @module
  */
@@ -7,10 +7,42 @@ import { EventEmitter } from "node:events";
 import { inspect } from "node:util";
 import type { Keyv, KeyvOptions } from "keyv";
 import * as keyv from "keyv";
-import { InvalidValueError, type Mesh, type MeshMap } from "../mod.ts";
+import {
+  InvalidTypeError,
+  InvalidValueError,
+  type Mesh,
+  MeshClosedError,
+  type MeshMap,
+} from "../mod.ts";
 import { checkPeerVersion } from "./peer_version.ts";
+import { SizeLimit } from "./size_limit.ts";
 
 checkPeerVersion("keyv", "5.5", (keyv as Partial<typeof keyv>).Keyv?.prototype, "getRaw");
+
+/** Options for {@linkcode MeshKeyvStore} and {@linkcode createKeyv}. */
+export interface MeshKeyvStoreOptions {
+  /**
+   * Limit on the estimated memory of the cache, in bytes, at least 1 MiB. Like `maxmemory` in Redis,
+   * it covers all namespaces together. If stores or servers set different limits, the smallest applies.
+   *
+   * @default 1/16 of the heap limit
+   */
+  readonly sizeBytesMax?: number | undefined;
+}
+
+const MAP_NAME = "keyv";
+
+/** A server that has fallen behind briefly holds its old cache, the new one and a queue of writes. */
+const HEAP_SHARE = 1 / 16;
+
+/**
+ * The most that one write evicts. It is more than the largest value, so a cache that is over its limit
+ * shrinks with every write, but without a long pause.
+ */
+const EVICTION_BYTES_MAX = 1024 * 1024;
+
+/** The caches that evict in response to the writes of other servers. */
+const WATCHED = new WeakSet<MeshMap<string>>();
 
 /** One write of a batch. Keyv 5 gives a `ttl`, and Keyv 6 an `expires`. */
 interface Write {
@@ -38,29 +70,43 @@ interface Write {
  * await mesh.close();
  * ```
  *
- * @throws InvalidValueError if `options.ttl` is negative or not a finite number. `set` and `setMany`
- *   reject such a TTL in the same way. As everywhere in Keyv, 0 means no expiry.
+ * @param options The options of Keyv and of the store.
+ * @throws InvalidValueError if an option of the store is malformed, or if `options.ttl` is negative or
+ *   not a finite number. `set` and `setMany` reject such a TTL in the same way. As everywhere in Keyv,
+ *   0 means no expiry.
  */
-export function createKeyv(mesh: Mesh, options?: Omit<KeyvOptions, "store">): Keyv {
-  checkTtl(options?.ttl);
-  return new CheckedKeyv(new MeshKeyvStore(mesh), options);
+export function createKeyv(
+  mesh: Mesh,
+  options: Omit<KeyvOptions, "store"> & MeshKeyvStoreOptions = {},
+): Keyv {
+  const { sizeBytesMax, ...keyvOptions } = options;
+  checkTtl(options.ttl);
+  return new CheckedKeyv(new MeshKeyvStore(mesh, { sizeBytesMax }), keyvOptions);
 }
 
 /**
  * A Keyv store. Create one for each Keyv instance. Serialized values are limited to 100 KiB. A write
- * that fails removes the old values of all its keys, and Keyv emits the error.
+ * that fails removes the old values of all its keys, and Keyv emits the error. A full cache
+ * evicts the keys that were set longest ago.
  */
 export class MeshKeyvStore extends EventEmitter {
   /** Keyv 5 offers `iterator()` only for the dialects that it knows, although it uses none of them. */
   readonly opts: Record<string, unknown> = { dialect: "redis" };
   /** The namespace, which Keyv assigns after construction. */
   namespace: string | undefined;
-  readonly #mesh: Mesh;
+  readonly #map: MeshMap<string>;
+  readonly #limit: SizeLimit;
   #isKeyv6 = false;
 
-  constructor(mesh: Mesh) {
+  /** @throws InvalidValueError if an option is unknown or malformed. */
+  constructor(mesh: Mesh, options: MeshKeyvStoreOptions = {}) {
     super();
-    this.#mesh = mesh;
+    const { sizeBytesMax, ...unknown } = options;
+    for (const option of Object.keys(unknown))
+      throw new InvalidValueError(`unknown option ${inspect(option)}; use sizeBytesMax`);
+    this.#limit = SizeLimit.of(mesh, MAP_NAME, { sizeBytesMax, heapShare: HEAP_SHARE });
+    this.#map = mesh.map<string>(MAP_NAME);
+    watch(this.#map, this.#limit);
   }
 
   /**
@@ -73,19 +119,19 @@ export class MeshKeyvStore extends EventEmitter {
   }
 
   async get(key: string): Promise<string | undefined> {
-    return this.#map.get(key);
+    return this.#map.get(this.#storedKey(key));
   }
 
   async getMany(keys: readonly string[]): Promise<(string | undefined)[]> {
-    return keys.map((key) => this.#map.get(key));
+    return keys.map((key) => this.#map.get(this.#storedKey(key)));
   }
 
   async has(key: string): Promise<boolean> {
-    return this.#map.has(key);
+    return this.#map.has(this.#storedKey(key));
   }
 
   async hasMany(keys: readonly string[]): Promise<boolean[]> {
-    return keys.map((key) => this.#map.has(key));
+    return keys.map((key) => this.#map.has(this.#storedKey(key)));
   }
 
   /** @param expiryMs A deadline if the store belongs to Keyv 6, and a TTL otherwise. */
@@ -95,43 +141,58 @@ export class MeshKeyvStore extends EventEmitter {
   }
 
   async setMany(writes: readonly Write[]): Promise<boolean[]> {
-    const map = this.#map;
     try {
       for (const { key, value, ttl, expires } of writes) {
         checkTtl(ttl);
         checkTtl(expires, "expires");
         const ttlMs = expires === undefined ? ttl || undefined : expires - Date.now();
-        if (ttlMs === undefined || ttlMs > 0) map.set(key, value, { ttlMs });
-        else map.delete(key);
+        if (ttlMs === undefined || ttlMs > 0) this.#set(key, value, ttlMs);
+        else this.#map.delete(this.#storedKey(key));
       }
     } catch (error) {
       // Keyv reports the whole batch as failed.
-      for (const { key } of writes) if (typeof key === "string") map.delete(key);
+      for (const { key } of writes)
+        if (typeof key === "string") this.#map.delete(this.#storedKey(key));
       throw error;
     }
     return writes.map(() => true);
   }
 
   async delete(key: string): Promise<boolean> {
-    return this.#map.delete(key);
+    return this.#map.delete(this.#storedKey(key));
   }
 
   /** Returns whether each key existed, or for Keyv 5, whether any did. */
   async deleteMany(keys: readonly string[]): Promise<boolean[] | boolean> {
-    const existed = keys.map((key) => this.#map.delete(key));
+    const existed = keys.map((key) => this.#map.delete(this.#storedKey(key)));
     return this.#isKeyv6 ? existed : existed.includes(true);
   }
 
   async clear(): Promise<void> {
-    this.#map.clear();
+    const prefix = this.#prefix;
+    for (const [key] of this.#map.entries({ prefix })) this.#map.delete(key);
   }
 
   async *iterator(): AsyncGenerator<[string, string], void> {
-    yield* this.#map.entries();
+    const prefix = this.#prefix;
+    for (const [key, value] of this.#map.entries({ prefix }))
+      yield [key.slice(prefix.length), value];
   }
 
-  get #map(): MeshMap<string> {
-    return this.#mesh.map<string>(`keyv:${this.namespace ?? ""}`);
+  /** The start of the namespace's keys. The quotes keep it from being the start of another one. */
+  get #prefix(): string {
+    return JSON.stringify(this.namespace ?? "");
+  }
+
+  #storedKey(key: string): string {
+    if (typeof key === "string") return this.#prefix + key;
+    throw new InvalidTypeError(`key must be a string, got ${inspect(key)}`);
+  }
+
+  #set(key: string, value: string, ttlMs: number | undefined): void {
+    const map = this.#map;
+    map.set(this.#storedKey(key), value, { ttlMs });
+    map.trim({ sizeBytesMax: Math.max(this.#limit.bytes, map.sizeBytes - EVICTION_BYTES_MAX) });
   }
 }
 
@@ -158,6 +219,24 @@ class CheckedKeyv extends keyv.Keyv {
       if (failed.length > 0) await this.deleteMany(failed.map(({ key }) => key));
     }
   }
+}
+
+/**
+ * Evicts when writes that arrive from other servers overfill the cache, as after a partition. The
+ * headroom leaves ordinary evictions to the writer, so that they are not repeated by every server.
+ */
+function watch(map: MeshMap<string>, limit: SizeLimit): void {
+  if (WATCHED.has(map)) return;
+  WATCHED.add(map);
+  map.onSiblingsChange(() => {
+    try {
+      if (map.sizeBytes > limit.bytesWithHeadroom)
+        map.trim({ sizeBytesMax: limit.bytesWithHeadroom });
+    } catch (error) {
+      // An earlier listener may have closed the mesh.
+      if (!(error instanceof MeshClosedError)) throw error;
+    }
+  });
 }
 
 function checkTtl(ms: number | undefined, name = "ttl"): void {

@@ -1,0 +1,178 @@
+/** Tests the size limits of the cache and the rate limiter in virtual time. */
+import type { Keyv } from "keyv";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
+
+import { MeshRateLimitStore } from "../../../mesh/adapters/express_rate_limit.ts";
+import { createKeyv, MeshKeyvStore } from "../../../mesh/adapters/keyv.ts";
+import { InvalidValueError, type Mesh } from "../../../mesh/mod.ts";
+import { simulateMesh } from "../../support/simulated_mesh.ts";
+
+const LIMIT_BYTES = 1024 * 1024;
+const LIMIT = { sizeBytesMax: LIMIT_BYTES };
+const HEADROOM_BYTES = 1.25 * LIMIT_BYTES;
+
+/** The limit has room for 20 of these. */
+const PAGE = "x".repeat(50_000);
+
+test.each([0, 1000, 1.5 * LIMIT_BYTES + 0.5, NaN, Infinity, "1GB"] as number[])(
+  "rejects the limit %o",
+  (sizeBytesMax) =>
+    simulateMesh(async (sim) => {
+      const mesh = await sim.open("a");
+      for (const Store of [MeshKeyvStore, MeshRateLimitStore])
+        expect(() => new Store(mesh, { sizeBytesMax })).toThrow(InvalidValueError);
+    }),
+);
+
+describe("the cache", () => {
+  async function fill(cache: Keyv, name: string, count: number): Promise<void> {
+    for (let i = 0; i < count; i++) await cache.set(`${name}${i}`, PAGE);
+  }
+
+  test("evicts the oldest keys of any namespace, even one that this server has not opened", () =>
+    simulateMesh(async (sim) => {
+      const [a, b] = await sim.openAll(["a", "b"]);
+      const users = createKeyv(a, { namespace: "users" });
+      await fill(users, "user", 10);
+      await a.replicated();
+      const pages = createKeyv(b, { namespace: "pages", ...LIMIT });
+      await sim.sleep(10);
+      await fill(pages, "page", 15);
+      await b.replicated();
+      expect(await users.hasMany(["user4", "user5"])).toEqual([false, true]);
+      expect(await pages.has("page0")).toBe(true);
+    }));
+
+  test("obeys the smallest limit of the live servers", () =>
+    simulateMesh(async (sim) => {
+      const [a, b] = await sim.openAll(["a", "b"]);
+      const cache = createKeyv(a, { sizeBytesMax: 2 * LIMIT_BYTES });
+      createKeyv(a);
+      createKeyv(b, LIMIT);
+      await b.replicated();
+      await fill(cache, "first", 50);
+      expect(a.map("keyv").size).toBe(20);
+      await b.close();
+      await sim.until(() => a.status().alive === 0);
+      await fill(cache, "second", 50);
+      expect(a.map("keyv").size).toBe(41);
+    }));
+
+  test("stays nearly full while all servers write at once", () =>
+    simulateMesh(async (sim) => {
+      const meshes = await sim.openAll(["a", "b", "c"]);
+      const caches = meshes.map((mesh) => createKeyv(mesh, LIMIT));
+      for (let round = 0; round < 30; round++) {
+        for (const [i, cache] of caches.entries()) void cache.set(`${round}/${i}`, PAGE);
+        await sim.sleep(20);
+        for (const mesh of round < 7 ? [] : meshes) {
+          expect(mesh.map("keyv").size).toBeGreaterThanOrEqual(20);
+          expect(mesh.map("keyv").sizeBytes).toBeLessThanOrEqual(HEADROOM_BYTES);
+        }
+      }
+    }));
+
+  test("keeps the newest keys of both sides when a partition heals", () =>
+    simulateMesh(async (sim) => {
+      const meshes = await sim.openAll(["a", "b"]);
+      const caches = meshes.map((mesh) => createKeyv(mesh, LIMIT));
+      sim.partition(["a"]);
+      await sim.until(() => meshes.every((mesh) => mesh.status().alive === 0));
+      for (let round = 0; round < 20; round++) {
+        for (const [i, cache] of caches.entries()) await cache.set(`${round}/${i}`, PAGE);
+        await sim.sleep(10);
+      }
+      sim.heal();
+      await sim.sleep(60_000);
+      for (const mesh of meshes) expect(mesh.map("keyv").size).toBe(25);
+      for (const cache of caches)
+        expect(await cache.hasMany(["6/0", "6/1", "8/0", "8/1"])).toEqual([
+          false,
+          false,
+          true,
+          true,
+        ]);
+    }));
+});
+
+describe("the rate limiter", () => {
+  const WINDOW_MS = 2 ** 46;
+
+  function limiterOf(mesh: Mesh, prefix = "api", windowMs = WINDOW_MS): MeshRateLimitStore {
+    const store = new MeshRateLimitStore(mesh, { prefix, ...LIMIT });
+    store.init({ windowMs });
+    return store;
+  }
+
+  /** Sends one hit each from `count` new clients, and returns the highest count that any of them got. */
+  function flood(store: MeshRateLimitStore, name: string, count: number): number {
+    return Math.max(
+      ...Array.from({ length: count }, (_, i) => store.increment(name + i).totalHits),
+    );
+  }
+
+  function spyOnWarnings() {
+    const spy = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    onTestFinished(() => spy.mockRestore());
+    return spy;
+  }
+
+  test("keeps sharing the count of a known client during a flood, and warns once", () =>
+    simulateMesh(async (sim) => {
+      const warnings = spyOnWarnings();
+      const [a, b] = await sim.openAll(["a", "b"]);
+      const here = limiterOf(a);
+      const there = limiterOf(b);
+      here.increment("ann");
+      for (const store of [here, limiterOf(a, "other")]) expect(flood(store, "bot", 2000)).toBe(1);
+      expect(a.map("rate-limit", { merge: "sum" }).sizeBytes).toBeLessThan(1.01 * LIMIT_BYTES);
+      await a.replicated();
+      there.increment("ann");
+      await b.replicated();
+      expect(here.increment("ann").totalHits).toBe(3);
+      expect(warnings.mock.calls).toEqual([
+        [expect.stringContaining("sizeBytesMax"), { code: "HEARSAY_RATE_LIMIT_FULL" }],
+      ]);
+      flood(there, "bot", 2000);
+      expect(b.map("rate-limit", { merge: "sum" }).sizeBytes).toBeLessThan(1.01 * HEADROOM_BYTES);
+      expect(there.increment("ann").totalHits).toBe(3);
+    }));
+
+  test("counts a new client locally when full, and forgets one hit per 1,024 further clients", () =>
+    simulateMesh(async (sim) => {
+      spyOnWarnings();
+      const mesh = await sim.open("a");
+      const store = limiterOf(mesh);
+      const other = limiterOf(mesh, "other");
+      flood(store, "early", 1000);
+      for (let hit = 1; hit <= 10; hit++) expect(store.increment("ann").totalHits).toBe(hit);
+      flood(store, "late", 3 * 1024);
+      store.decrement("ann");
+      expect(store.get("ann")?.totalHits).toBe(6);
+      store.resetKey("ann");
+      expect([store, other].map((each) => each.increment("ann").totalHits)).toEqual([1, 1]);
+      store.resetAll();
+      expect([store, other].map((each) => each.get("ann")?.totalHits)).toEqual([undefined, 1]);
+    }));
+
+  test("counts a long client key without storing it", () =>
+    simulateMesh(async (sim) => {
+      const mesh = await sim.open("a");
+      const store = limiterOf(mesh);
+      const clients = ["1", "2", "1"].map((end) => "k".repeat(10_000) + end);
+      expect(clients.map((client) => store.increment(client).totalHits)).toEqual([1, 1, 2]);
+      expect(mesh.map("rate-limit", { merge: "sum" }).sizeBytes).toBeLessThan(3000);
+    }));
+
+  test("shares new clients again in the next window", () =>
+    simulateMesh(async (sim) => {
+      spyOnWarnings();
+      const [a, b] = await sim.openAll(["a", "b"]);
+      const store = limiterOf(a, "api", 60_000);
+      flood(store, "bot", 1100);
+      await sim.sleep(store.increment("ann").resetTime!.getTime() - Date.now() + 2000);
+      store.increment("ann");
+      await a.replicated();
+      expect(limiterOf(b, "api", 60_000).increment("ann").totalHits).toBe(2);
+    }));
+});
