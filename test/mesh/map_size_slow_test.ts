@@ -53,3 +53,15 @@ test.each(Object.entries(WORKLOADS))("sizeBytes covers the memory of %s", (_, [c
     await mesh.close();
   }),
 );
+
+test("a node frees deleted values that it has just sent to a joining peer", () =>
+  simulateMesh(async (sim) => {
+    const a = await sim.open("a");
+    const before = heapBytes();
+    for (let i = 0; i < 100; i++) a.set(`key${i}`, "x".repeat(100_000));
+    const b = await sim.open("b", { seeds: ["a"] });
+    await b.joined();
+    a.clear();
+    await a.replicated();
+    expect(heapBytes() - before).toBeLessThan(3 * SLACK_BYTES);
+  }));
