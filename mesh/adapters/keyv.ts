@@ -13,6 +13,7 @@ import {
   type Mesh,
   MeshClosedError,
   type MeshMap,
+  type ReadGroup,
 } from "../mod.ts";
 import { checkPeerVersion } from "./peer_version.ts";
 import { SizeLimit } from "./size_limit.ts";
@@ -28,6 +29,20 @@ export interface MeshKeyvStoreOptions {
    * @default 1/16 of the heap limit
    */
   readonly sizeBytesMax?: number | undefined;
+  /**
+   * Longest time that a write waits for the other servers, in milliseconds. All stores on all servers
+   * must use the same value; see `Mesh.readGroup()`.
+   *
+   * @default 1000
+   */
+  readonly timeoutMs?: number | undefined;
+  /**
+   * Called with the IDs of the servers that did not confirm a write, because they failed or did not
+   * reply within `timeoutMs`. The write still succeeds, and reaches them once they are reachable.
+   *
+   * @default a process warning, once until all servers confirm a write again
+   */
+  readonly onUnconfirmed?: ((ids: string[]) => void) | undefined;
 }
 
 const MAP_NAME = "keyv";
@@ -40,6 +55,12 @@ const HEAP_SHARE = 1 / 16;
  * shrinks with every write, but without a long pause.
  */
 const EVICTION_BYTES_MAX = 1024 * 1024;
+
+/**
+ * Number of timeouts after which an operation fails if the server has still not caught up. A lone
+ * survivor needs three.
+ */
+const CATCH_UP_TIMEOUTS = 5;
 
 /** The caches that evict in response to the writes of other servers. */
 const WATCHED = new WeakSet<MeshMap<string>>();
@@ -79,15 +100,21 @@ export function createKeyv(
   mesh: Mesh,
   options: Omit<KeyvOptions, "store"> & MeshKeyvStoreOptions = {},
 ): Keyv {
-  const { sizeBytesMax, ...keyvOptions } = options;
+  const { sizeBytesMax, timeoutMs, onUnconfirmed, ...keyvOptions } = options;
   checkTtl(options.ttl);
-  return new CheckedKeyv(new MeshKeyvStore(mesh, { sizeBytesMax }), keyvOptions);
+  return new CheckedKeyv(
+    new MeshKeyvStore(mesh, { sizeBytesMax, timeoutMs, onUnconfirmed }),
+    keyvOptions,
+  );
 }
 
 /**
  * A Keyv store. Create one for each Keyv instance. Serialized values are limited to 100 KiB. A write
  * that fails removes the old values of all its keys, and Keyv emits the error. A full cache
  * evicts the keys that were set longest ago.
+ *
+ * Reads are local. A write resolves once the other servers have it, or after `timeoutMs`. A server that
+ * is new or was paused catches up before any operation.
  */
 export class MeshKeyvStore extends EventEmitter {
   /** Keyv 5 offers `iterator()` only for the dialects that it knows, although it uses none of them. */
@@ -96,16 +123,27 @@ export class MeshKeyvStore extends EventEmitter {
   namespace: string | undefined;
   readonly #map: MeshMap<string>;
   readonly #limit: SizeLimit;
+  readonly #group: ReadGroup;
+  readonly #onUnconfirmed: ((ids: string[]) => void) | undefined;
+  #hasWarned = false;
   #isKeyv6 = false;
 
   /** @throws InvalidValueError if an option is unknown or malformed. */
   constructor(mesh: Mesh, options: MeshKeyvStoreOptions = {}) {
     super();
-    const { sizeBytesMax, ...unknown } = options;
+    const { sizeBytesMax, timeoutMs, onUnconfirmed, ...unknown } = options;
     for (const option of Object.keys(unknown))
-      throw new InvalidValueError(`unknown option ${inspect(option)}; use sizeBytesMax`);
+      throw new InvalidValueError(
+        `unknown option ${inspect(option)}; use sizeBytesMax, timeoutMs or onUnconfirmed`,
+      );
+    if (onUnconfirmed !== undefined && typeof onUnconfirmed !== "function")
+      throw new InvalidValueError(
+        `onUnconfirmed must be a function, got ${inspect(onUnconfirmed)}`,
+      );
+    this.#onUnconfirmed = onUnconfirmed;
     this.#limit = SizeLimit.of(mesh, MAP_NAME, { sizeBytesMax, heapShare: HEAP_SHARE });
     this.#map = mesh.map<string>(MAP_NAME);
+    this.#group = mesh.readGroup(MAP_NAME, { timeoutMs });
     watch(this.#map, this.#limit);
   }
 
@@ -119,18 +157,22 @@ export class MeshKeyvStore extends EventEmitter {
   }
 
   async get(key: string): Promise<string | undefined> {
+    if (!this.#group.isCaughtUp) await this.#catchUp();
     return this.#map.get(this.#storedKey(key));
   }
 
   async getMany(keys: readonly string[]): Promise<(string | undefined)[]> {
+    if (!this.#group.isCaughtUp) await this.#catchUp();
     return keys.map((key) => this.#map.get(this.#storedKey(key)));
   }
 
   async has(key: string): Promise<boolean> {
+    if (!this.#group.isCaughtUp) await this.#catchUp();
     return this.#map.has(this.#storedKey(key));
   }
 
   async hasMany(keys: readonly string[]): Promise<boolean[]> {
+    if (!this.#group.isCaughtUp) await this.#catchUp();
     return keys.map((key) => this.#map.has(this.#storedKey(key)));
   }
 
@@ -140,40 +182,37 @@ export class MeshKeyvStore extends EventEmitter {
     return true;
   }
 
-  async setMany(writes: readonly Write[]): Promise<boolean[]> {
-    try {
-      for (const { key, value, ttl, expires } of writes) {
-        checkTtl(ttl);
-        checkTtl(expires, "expires");
-        const ttlMs = expires === undefined ? ttl || undefined : expires - Date.now();
-        if (ttlMs === undefined || ttlMs > 0) this.#set(key, value, ttlMs);
-        else this.#map.delete(this.#storedKey(key));
+  setMany(writes: readonly Write[]): Promise<boolean[]> {
+    return this.#write(() => {
+      try {
+        for (const write of writes) this.#set(write);
+      } catch (error) {
+        // Keyv reports the whole batch as failed.
+        for (const { key } of writes) if (typeof key === "string") this.#delete(key);
+        throw error;
       }
-    } catch (error) {
-      // Keyv reports the whole batch as failed.
-      for (const { key } of writes)
-        if (typeof key === "string") this.#map.delete(this.#storedKey(key));
-      throw error;
-    }
-    return writes.map(() => true);
+      return writes.map(() => true);
+    });
   }
 
-  async delete(key: string): Promise<boolean> {
-    return this.#map.delete(this.#storedKey(key));
+  delete(key: string): Promise<boolean> {
+    return this.#write(() => this.#delete(key));
   }
 
   /** Returns whether each key existed, or for Keyv 5, whether any did. */
   async deleteMany(keys: readonly string[]): Promise<boolean[] | boolean> {
-    const existed = keys.map((key) => this.#map.delete(this.#storedKey(key)));
+    const existed = await this.#write(() => keys.map((key) => this.#delete(key)));
     return this.#isKeyv6 ? existed : existed.includes(true);
   }
 
-  async clear(): Promise<void> {
-    const prefix = this.#prefix;
-    for (const [key] of this.#map.entries({ prefix })) this.#map.delete(key);
+  clear(): Promise<void> {
+    return this.#write(() => {
+      for (const [key] of this.#map.entries({ prefix: this.#prefix })) this.#map.delete(key);
+    });
   }
 
   async *iterator(): AsyncGenerator<[string, string], void> {
+    if (!this.#group.isCaughtUp) await this.#catchUp();
     const prefix = this.#prefix;
     for (const [key, value] of this.#map.entries({ prefix }))
       yield [key.slice(prefix.length), value];
@@ -189,10 +228,52 @@ export class MeshKeyvStore extends EventEmitter {
     throw new InvalidTypeError(`key must be a string, got ${inspect(key)}`);
   }
 
-  #set(key: string, value: string, ttlMs: number | undefined): void {
+  #set({ key, value, ttl, expires }: Write): void {
+    checkTtl(ttl);
+    checkTtl(expires, "expires");
+    const ttlMs = expires === undefined ? ttl || undefined : expires - Date.now();
+    if (ttlMs !== undefined && ttlMs <= 0) return void this.#delete(key);
     const map = this.#map;
     map.set(this.#storedKey(key), value, { ttlMs });
     map.trim({ sizeBytesMax: Math.max(this.#limit.bytes, map.sizeBytes - EVICTION_BYTES_MAX) });
+  }
+
+  #delete(key: string): boolean {
+    return this.#map.delete(this.#storedKey(key));
+  }
+
+  /** Catches up first, because a write replaces or deletes only the values that this server has. */
+  async #write<Result>(change: () => Result): Promise<Result> {
+    if (!this.#group.isCaughtUp) await this.#catchUp();
+    try {
+      return change();
+    } finally {
+      await this.#replicate();
+    }
+  }
+
+  async #replicate(): Promise<void> {
+    const { unconfirmed } = await this.#group.replicated();
+    if (unconfirmed.length === 0) this.#hasWarned = false;
+    else if (this.#onUnconfirmed !== undefined) this.#onUnconfirmed(unconfirmed);
+    else if (!this.#hasWarned) {
+      this.#hasWarned = true;
+      process.emitWarning(`a cache write was not confirmed by ${unconfirmed.join(", ")}`, {
+        code: "HEARSAY_CACHE_UNCONFIRMED",
+      });
+    }
+  }
+
+  async #catchUp(): Promise<void> {
+    const signal = AbortSignal.timeout(Math.ceil(CATCH_UP_TIMEOUTS * this.#group.timeoutMs));
+    try {
+      await this.#group.caughtUp({ signal });
+    } catch (cause) {
+      if (!signal.aborted) throw cause;
+      throw new Error("cannot access the cache: this server has not joined or caught up yet", {
+        cause,
+      });
+    }
   }
 }
 

@@ -1,10 +1,10 @@
-/** Tests how the Keyv adapter handles failed writes and malformed TTLs. */
+/** Tests how the Keyv adapter handles failed writes, malformed TTLs and other servers. */
 import { Keyv } from "keyv";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 
 import { createKeyv, MeshKeyvStore } from "../../../mesh/adapters/keyv.ts";
-import { InvalidValueError } from "../../../mesh/mod.ts";
-import { simulateMesh } from "../../support/simulated_mesh.ts";
+import { InvalidValueError, Mesh } from "../../../mesh/mod.ts";
+import { type MeshSimulation, simulateMesh } from "../../support/simulated_mesh.ts";
 
 const TTL_MS = 600_000;
 const MALFORMED_TTLS = [NaN, Infinity, -1, "60", {}] as number[];
@@ -67,3 +67,87 @@ test("the store takes a deadline from Keyv 6, and a TTL from any other caller", 
     await sim.sleep(TTL_MS + 1000);
     expect(await store.hasMany(["ttl", "deadline", "forever"])).toEqual([false, false, true]);
   }));
+
+/** Opens a cache on each of two servers, and waits until both can answer. */
+async function openPair(sim: MeshSimulation, options?: Parameters<typeof createKeyv>[1]) {
+  const [a, b] = await sim.openAll(["a", "b"]);
+  const here = createKeyv(a, options);
+  const there = createKeyv(b, options);
+  await Promise.all([here.has("a"), there.has("a")]);
+  return { here, there };
+}
+
+test.each<[string, (keyv: Keyv) => Promise<unknown>, string | undefined]>([
+  ["set", (keyv) => keyv.set("a", "new"), "new"],
+  ["setMany", (keyv) => keyv.setMany([{ key: "a", value: "new" }]), "new"],
+  ["delete", (keyv) => keyv.delete("a"), undefined],
+  ["deleteMany", (keyv) => keyv.deleteMany(["a"]), undefined],
+  ["clear", (keyv) => keyv.clear(), undefined],
+])("an awaited %s replaces another server's value, and is visible there", (_, write, expected) =>
+  simulateMesh(async (sim) => {
+    const { here, there } = await openPair(sim);
+    await there.set("a", "old");
+    await write(here);
+    expect(await there.get("a")).toBe(expected);
+  }),
+);
+
+test.each<[string, (keyv: Keyv) => Promise<unknown>, unknown]>([
+  ["get", (keyv) => keyv.get("a"), 1],
+  ["getMany", (keyv) => keyv.getMany(["a"]), [1]],
+  ["has", (keyv) => keyv.has("a"), true],
+  ["hasMany", (keyv) => keyv.hasMany(["a"]), [true]],
+  ["iterator", async (keyv) => (await keyv.iterator().next()).value, ["a", 1]],
+  ["delete", (keyv) => keyv.delete("a"), true],
+])("%s on a new server waits for the existing keys", (_, call, expected) =>
+  simulateMesh(async (sim) => {
+    await createKeyv(await sim.open("a")).set("a", 1);
+    expect(await call(createKeyv(await sim.open("b", { seeds: ["a"] })))).toEqual(expected);
+  }),
+);
+
+test("a paused server delays writes by a second, with a warning, and catches up before it reads", () =>
+  simulateMesh(async (sim) => {
+    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
+    const { here, there } = await openPair(sim);
+    await here.set("a", "old");
+    const heal = sim.partition(["b"]);
+    sim.process("b").pause();
+    const startMs = sim.nowMs();
+    await here.set("a", "new");
+    await here.delete("a");
+    expect(sim.nowMs() - startMs).toBeLessThan(1500);
+    expect(warn.mock.calls).toEqual([
+      ["a cache write was not confirmed by b", { code: "HEARSAY_CACHE_UNCONFIRMED" }],
+    ]);
+    heal();
+    sim.process("b").resume();
+    expect(await there.get("a")).toBeUndefined();
+  }));
+
+test("reports an unconfirmed write to onUnconfirmed after timeoutMs", () =>
+  simulateMesh(async (sim) => {
+    const onUnconfirmed = vi.fn<(ids: string[]) => void>();
+    const { here } = await openPair(sim, { timeoutMs: 200, onUnconfirmed });
+    sim.kill("b");
+    const startMs = sim.nowMs();
+    expect(await here.set("a", 1)).toBe(true);
+    expect(sim.nowMs() - startMs).toBeLessThan(300);
+    expect(onUnconfirmed.mock.calls).toEqual([[["b"]]]);
+  }));
+
+test("fails instead of waiting forever on a server that cannot join", async () => {
+  await using mesh = await Mesh.open({ bootstrapExpect: 2, peers: ["127.0.0.1:9"] });
+  const store = new MeshKeyvStore(mesh, { timeoutMs: 10 });
+  await expect(store.get("a")).rejects.toThrow("has not joined or caught up");
+});
+
+test.each<object>([{ maxSize: 1 }, { onUnconfirmed: 1 }, { timeoutMs: 0 }])(
+  "the store rejects the options %o",
+  (options) =>
+    simulateMesh(async (sim) => {
+      const mesh = await sim.open("a");
+      expect(() => new MeshKeyvStore(mesh, options)).toThrow(InvalidValueError);
+    }),
+);

@@ -62,6 +62,7 @@ describe("the cache", () => {
     simulateMesh(async (sim) => {
       const meshes = await sim.openAll(["a", "b", "c"]);
       const caches = meshes.map((mesh) => createKeyv(mesh, LIMIT));
+      await Promise.all(caches.map((cache) => cache.has("a")));
       for (let round = 0; round < 30; round++) {
         for (const [i, cache] of caches.entries()) void cache.set(`${round}/${i}`, PAGE);
         await sim.sleep(20);
