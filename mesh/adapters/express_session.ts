@@ -13,6 +13,7 @@
 import { inspect } from "node:util";
 import { type SessionData, Store } from "express-session";
 import { InvalidValueError, type Mesh, type MeshMap, type ReadGroup } from "../mod.ts";
+import { SizeLimit } from "./size_limit.ts";
 
 /** Options for {@linkcode MeshSessionStore}. */
 export interface MeshSessionStoreOptions {
@@ -38,6 +39,25 @@ export interface MeshSessionStoreOptions {
    * @default a process warning, once until all servers confirm a write again
    */
   readonly onUnconfirmed?: ((ids: string[]) => void) | undefined;
+  /**
+   * Limit on the estimated memory of the sessions, in bytes, at least 1 MiB. At the limit, new sessions
+   * fail, and existing ones can grow by a further 25%. If servers differ, the smallest limit applies.
+   *
+   * @default an eighth of the heap limit
+   */
+  readonly sizeBytesMax?: number | undefined;
+}
+
+/** Thrown when a session cannot be saved because the store has reached `sizeBytesMax`. */
+export class SessionStoreFullError extends Error {
+  override readonly name = "SessionStoreFullError";
+  /** Stable identifier of this error. */
+  readonly code = "ERR_SESSION_STORE_FULL";
+
+  /** @param sizeBytesMax The limit that applies. */
+  constructor(sizeBytesMax: number) {
+    super(`cannot save session: the store has reached sizeBytesMax (${sizeBytesMax})`);
+  }
 }
 
 type Callback<T> = (error: unknown, result?: T) => void;
@@ -56,8 +76,11 @@ const RENEWAL_MARGIN_MS_MAX = 60_000;
 /** Lifetime of a tombstone. It outlasts an HTTP request and most partitions. */
 const TOMBSTONE_TTL_MS = 3_600_000;
 
-/** Number of tombstones that one server keeps, about 5 MB. It deletes its oldest to make room. */
-const TOMBSTONES_MAX = 10_000;
+/** The tombstones may use this share of the size limit, in addition. The oldest make room for new ones. */
+const TOMBSTONE_SHARE = 1 / 4;
+
+/** It leaves room for the sessions of several sides of a partition, which add up when it heals. */
+const HEAP_SHARE = 1 / 8;
 
 /**
  * Starts the JSON of a session that has an anchor. Sessions that an earlier release left in a `dir`
@@ -92,8 +115,7 @@ export class MeshSessionStore extends Store {
   readonly #sessions: MeshMap<string>;
   readonly #anchors: MeshMap<true>;
   readonly #tombstones: MeshMap<true>;
-  /** The IDs in the tombstones that this store has written, oldest first. */
-  readonly #destroyedIds = new Set<string>();
+  readonly #limit: SizeLimit;
   /** The ID of each session object that has been loaded or saved. Such an object is not new. */
   readonly #storedIds = new WeakMap<object, string>();
   readonly #mesh: Mesh;
@@ -104,10 +126,17 @@ export class MeshSessionStore extends Store {
   /** @throws InvalidValueError if an option is unknown or malformed. */
   constructor(mesh: Mesh, options: MeshSessionStoreOptions = {}) {
     super();
-    const { name = "sessions", ttlMs = 86_400_000, timeoutMs, onUnconfirmed, ...unknown } = options;
+    const {
+      name = "sessions",
+      ttlMs = 86_400_000,
+      timeoutMs,
+      onUnconfirmed,
+      sizeBytesMax,
+      ...unknown
+    } = options;
     for (const option of Object.keys(unknown))
       throw new InvalidValueError(
-        `unknown option ${inspect(option)}; use name, ttlMs, timeoutMs or onUnconfirmed`,
+        `unknown option ${inspect(option)}; use name, ttlMs, timeoutMs, onUnconfirmed or sizeBytesMax`,
       );
     if (onUnconfirmed !== undefined && typeof onUnconfirmed !== "function")
       throw new InvalidValueError(
@@ -121,6 +150,7 @@ export class MeshSessionStore extends Store {
     this.#sessions = mesh.map(name);
     this.#anchors = mesh.map(`${name}:anchors`);
     this.#tombstones = mesh.map(`${name}:destroyed`);
+    this.#limit = SizeLimit.of(mesh, name, { sizeBytesMax, heapShare: HEAP_SHARE });
     this.#group = mesh.readGroup(`express-session:${name}`, { timeoutMs });
     // A logout and its login can arrive in either order, if the logout's server had missed the login.
     const finishLogout = ({ key: id, kind }: { key: string; kind: string }): void => {
@@ -151,6 +181,7 @@ export class MeshSessionStore extends Store {
    * expired since this store loaded or saved it, the call has no effect.
    *
    * @throws InvalidValueError if `session` is new, and `id` was destroyed within the last hour.
+   * @throws SessionStoreFullError if the session is new or has grown, and there is no room for it.
    */
   set(id: string, session: SavedSession, callback?: Callback<void>): Promise<void> {
     // express-session sends all but the last byte of the response while the store is still saving.
@@ -262,7 +293,11 @@ export class MeshSessionStore extends Store {
     // would undo a concurrent change.
     if (stored !== undefined && contentsOf(stored) === contentsOf(json))
       return this.#renew(id, ttlMs);
+    const beforeBytes = this.#sessions.sizeBytes;
     this.#sessions.set(id, json, { ttlMs });
+    const isNew = stored === undefined && !hasAnchor;
+    if (this.#sessions.sizeBytes > beforeBytes)
+      this.#checkSize(isNew ? this.#limit.bytes : this.#limit.bytesWithHeadroom);
     const withMargin = { ttlMs: ttlMs + marginMsOf(ttlMs) };
     if (!hasAnchor) this.#anchors.set(id, true, withMargin);
     else if (needsRenewal(this.#anchors, id, ttlMs)) this.#anchors.touch(id, withMargin);
@@ -283,11 +318,23 @@ export class MeshSessionStore extends Store {
   #destroy(id: string): void {
     this.#delete(id);
     this.#tombstones.set(id, true, { ttlMs: TOMBSTONE_TTL_MS });
-    this.#destroyedIds.add(id);
-    if (this.#destroyedIds.size <= TOMBSTONES_MAX) return;
-    const [oldest] = this.#destroyedIds;
-    this.#destroyedIds.delete(oldest!);
-    this.#tombstones.delete(oldest!);
+    this.#tombstones.trim({ sizeBytesMax: TOMBSTONE_SHARE * this.#limit.bytes });
+  }
+
+  /** Expired sessions are held for up to a day after a server has crashed, so they must make room. */
+  #checkSize(sizeBytesMax: number): void {
+    const sessions = this.#sessions;
+    const anchors = this.#anchors;
+    sessions.trim({
+      sizeBytesMax: Math.max(0, sizeBytesMax - anchors.sizeBytes),
+      expiredOnly: true,
+    });
+    anchors.trim({
+      sizeBytesMax: Math.max(0, sizeBytesMax - sessions.sizeBytes),
+      expiredOnly: true,
+    });
+    if (sessions.sizeBytes + anchors.sizeBytes > sizeBytesMax)
+      throw new SessionStoreFullError(this.#limit.bytes);
   }
 
   #delete(id: string): void {

@@ -187,14 +187,6 @@ test("a logout on a server that has missed the login takes effect once they meet
   expect([a.map("sessions:anchors").size, b.map("sessions:anchors").size]).toEqual([0, 0]);
 });
 
-test("a server keeps the tombstones of only its last 10,000 logouts", async () => {
-  await using mesh = await Mesh.open();
-  const store = new MeshSessionStore(mesh);
-  for (let id = 0; id <= 10_000; id++) await store.destroy(String(id));
-  const tombstones = mesh.map("sessions:destroyed");
-  expect([tombstones.size, tombstones.has("0")]).toEqual([10_000, false]);
-});
-
 test("a session of an earlier release, which has no anchor, is valid and can be destroyed", async () => {
   const { a, store, other } = await openPair();
   for (const id of ["kept", "changed", "destroyed"])

@@ -1,8 +1,10 @@
-/** Tests the size limits of the cache and the rate limiter in virtual time. */
+/** Tests the size limits of the cache, the session store and the rate limiter in virtual time. */
+import type { SessionData } from "express-session";
 import type { Keyv } from "keyv";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 
 import { MeshRateLimitStore } from "../../../mesh/adapters/express_rate_limit.ts";
+import { MeshSessionStore, SessionStoreFullError } from "../../../mesh/adapters/express_session.ts";
 import { createKeyv, MeshKeyvStore } from "../../../mesh/adapters/keyv.ts";
 import { InvalidValueError, type Mesh } from "../../../mesh/mod.ts";
 import { simulateMesh } from "../../support/simulated_mesh.ts";
@@ -19,7 +21,7 @@ test.each([0, 1000, 1.5 * LIMIT_BYTES + 0.5, NaN, Infinity, "1GB"] as number[])(
   (sizeBytesMax) =>
     simulateMesh(async (sim) => {
       const mesh = await sim.open("a");
-      for (const Store of [MeshKeyvStore, MeshRateLimitStore])
+      for (const Store of [MeshKeyvStore, MeshSessionStore, MeshRateLimitStore])
         expect(() => new Store(mesh, { sizeBytesMax })).toThrow(InvalidValueError);
     }),
 );
@@ -93,6 +95,64 @@ describe("the cache", () => {
           true,
           true,
         ]);
+    }));
+});
+
+describe("the session store", () => {
+  function sessionOf(text: string, maxAge = 3_600_000): SessionData {
+    return { cookie: { maxAge }, text } as unknown as SessionData;
+  }
+
+  /** Saves sessions until one fails, and returns how many succeeded. */
+  async function fill(
+    store: MeshSessionStore,
+    name: string,
+    session: SessionData,
+  ): Promise<number> {
+    for (let count = 0; count < 1000; count++) {
+      const error: unknown = await store.set(name + count, { ...session }).catch((cause) => cause);
+      if (error === undefined) continue;
+      expect(error).toBeInstanceOf(SessionStoreFullError);
+      expect(error).toHaveProperty("code", "ERR_SESSION_STORE_FULL");
+      return count;
+    }
+    throw new Error("the store has no limit");
+  }
+
+  test("refuses new sessions at the limit, and lets existing ones grow into the headroom", () =>
+    simulateMesh(async (sim) => {
+      const meshes = await sim.openAll(["a", "b"]);
+      const here = new MeshSessionStore(meshes[0], LIMIT);
+      const there = new MeshSessionStore(meshes[1]);
+      await Promise.all([here.length(), there.length()]);
+      expect(await fill(here, "user", sessionOf(PAGE))).toBe(20);
+      expect(await fill(there, "late", sessionOf(PAGE))).toBe(0);
+      expect(await there.get("late0")).toBeNull();
+      expect(await fill(there, "user", sessionOf(PAGE + PAGE))).toBe(5);
+      await here.set("user10", sessionOf(PAGE.toUpperCase()));
+      expect(await there.get("user10")).toHaveProperty("text", PAGE.toUpperCase());
+      for (let i = 0; i < 5; i++) await here.destroy(`user${i}`);
+      expect(await fill(there, "late", sessionOf(PAGE))).toBe(6);
+    }));
+
+  test("makes room by dropping the expired sessions that are held for a crashed server", () =>
+    simulateMesh(async (sim) => {
+      const [a, b] = await sim.openAll(["a", "b"]);
+      const store = new MeshSessionStore(a, { ...LIMIT, onUnconfirmed: () => {} });
+      await fill(new MeshSessionStore(b, LIMIT), "old", sessionOf(PAGE, 30_000));
+      sim.kill("b");
+      await sim.sleep(60_000);
+      expect(a.status().storage.heldEntries).toBe(40);
+      expect(await fill(store, "new", sessionOf(PAGE))).toBe(20);
+    }));
+
+  test("bounds the records of logouts", () =>
+    simulateMesh(async (sim) => {
+      const mesh = await sim.open("a");
+      const store = new MeshSessionStore(mesh, LIMIT);
+      for (let i = 0; i < 500; i++) await store.destroy(`user${i}`);
+      expect(mesh.map("sessions:destroyed").sizeBytes).toBeLessThanOrEqual(LIMIT_BYTES / 4);
+      await expect(store.set("user499", sessionOf(""))).rejects.toThrow("destroyed session");
     }));
 });
 
