@@ -135,7 +135,7 @@ export class MeshRateLimitStore implements Store {
     return `${this.#checkedWindowMs()}${JSON.stringify(this.prefix)}`;
   }
 
-  #currentWindow(client: string): ClientWindow {
+  #currentWindow(client: string | number | undefined): ClientWindow {
     const windowMs = this.#checkedWindowMs();
     const nowMs = Math.floor(this.#mesh.nowMs());
     const ttlMs = windowMs - (nowMs % windowMs);

@@ -63,7 +63,8 @@ test.runIf(IS_LONG)(
     await brief.hit(0, "bob", "?refund");
     await eventually(async () =>
       (await brief.executeOnAll({ kind: "status" })).every(
-        ({ storedEntries }) => storedEntries === 0,
+        // Each server announces its size limit in one entry.
+        ({ storedEntries }) => storedEntries === SERVERS,
       ),
     );
     expect((await brief.hit(0, "ann")).status).toBe(200);

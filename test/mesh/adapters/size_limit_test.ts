@@ -26,20 +26,20 @@ test.each([0, 1000, 1.5 * LIMIT_BYTES + 0.5, NaN, Infinity, "1GB"] as number[])(
     }),
 );
 
-describe("the cache", () => {
-  async function fill(cache: Keyv, name: string, count: number): Promise<void> {
-    for (let i = 0; i < count; i++) await cache.set(`${name}${i}`, PAGE);
-  }
+async function cachePages(cache: Keyv, name: string, count: number): Promise<void> {
+  for (let i = 0; i < count; i++) await cache.set(`${name}${i}`, PAGE);
+}
 
+describe("the cache", () => {
   test("evicts the oldest keys of any namespace, even one that this server has not opened", () =>
     simulateMesh(async (sim) => {
       const [a, b] = await sim.openAll(["a", "b"]);
       const users = createKeyv(a, { namespace: "users" });
-      await fill(users, "user", 10);
+      await cachePages(users, "user", 10);
       await a.replicated();
       const pages = createKeyv(b, { namespace: "pages", ...LIMIT });
       await sim.sleep(10);
-      await fill(pages, "page", 15);
+      await cachePages(pages, "page", 15);
       await b.replicated();
       expect(await users.hasMany(["user4", "user5"])).toEqual([false, true]);
       expect(await pages.has("page0")).toBe(true);
@@ -52,11 +52,11 @@ describe("the cache", () => {
       createKeyv(a);
       createKeyv(b, LIMIT);
       await b.replicated();
-      await fill(cache, "first", 50);
+      await cachePages(cache, "first", 50);
       expect(a.map("keyv").size).toBe(20);
       await b.close();
       await sim.until(() => a.status().alive === 0);
-      await fill(cache, "second", 50);
+      await cachePages(cache, "second", 50);
       expect(a.map("keyv").size).toBe(41);
     }));
 
@@ -98,52 +98,52 @@ describe("the cache", () => {
     }));
 });
 
+function sessionOf(text: string, maxAge = 3_600_000): SessionData {
+  return { cookie: { maxAge }, text } as unknown as SessionData;
+}
+
+/** Saves sessions until one fails, and returns how many succeeded. */
+async function saveUntilFull(
+  store: MeshSessionStore,
+  name: string,
+  session: SessionData,
+): Promise<number> {
+  for (let count = 0; count < 1000; count++) {
+    const error: unknown = await store.set(name + count, { ...session }).catch((cause) => cause);
+    if (error === undefined) continue;
+    expect(error).toBeInstanceOf(SessionStoreFullError);
+    expect(error).toHaveProperty("code", "ERR_SESSION_STORE_FULL");
+    return count;
+  }
+  throw new Error("the store has no limit");
+}
+
 describe("the session store", () => {
-  function sessionOf(text: string, maxAge = 3_600_000): SessionData {
-    return { cookie: { maxAge }, text } as unknown as SessionData;
-  }
-
-  /** Saves sessions until one fails, and returns how many succeeded. */
-  async function fill(
-    store: MeshSessionStore,
-    name: string,
-    session: SessionData,
-  ): Promise<number> {
-    for (let count = 0; count < 1000; count++) {
-      const error: unknown = await store.set(name + count, { ...session }).catch((cause) => cause);
-      if (error === undefined) continue;
-      expect(error).toBeInstanceOf(SessionStoreFullError);
-      expect(error).toHaveProperty("code", "ERR_SESSION_STORE_FULL");
-      return count;
-    }
-    throw new Error("the store has no limit");
-  }
-
   test("refuses new sessions at the limit, and lets existing ones grow into the headroom", () =>
     simulateMesh(async (sim) => {
       const meshes = await sim.openAll(["a", "b"]);
       const here = new MeshSessionStore(meshes[0], LIMIT);
       const there = new MeshSessionStore(meshes[1]);
       await Promise.all([here.length(), there.length()]);
-      expect(await fill(here, "user", sessionOf(PAGE))).toBe(20);
-      expect(await fill(there, "late", sessionOf(PAGE))).toBe(0);
+      expect(await saveUntilFull(here, "user", sessionOf(PAGE))).toBe(20);
+      expect(await saveUntilFull(there, "late", sessionOf(PAGE))).toBe(0);
       expect(await there.get("late0")).toBeNull();
-      expect(await fill(there, "user", sessionOf(PAGE + PAGE))).toBe(5);
+      expect(await saveUntilFull(there, "user", sessionOf(PAGE + PAGE))).toBe(5);
       await here.set("user10", sessionOf(PAGE.toUpperCase()));
       expect(await there.get("user10")).toHaveProperty("text", PAGE.toUpperCase());
       for (let i = 0; i < 5; i++) await here.destroy(`user${i}`);
-      expect(await fill(there, "late", sessionOf(PAGE))).toBe(6);
+      expect(await saveUntilFull(there, "late", sessionOf(PAGE))).toBe(6);
     }));
 
   test("makes room by dropping the expired sessions that are held for a crashed server", () =>
     simulateMesh(async (sim) => {
       const [a, b] = await sim.openAll(["a", "b"]);
       const store = new MeshSessionStore(a, { ...LIMIT, onUnconfirmed: () => {} });
-      await fill(new MeshSessionStore(b, LIMIT), "old", sessionOf(PAGE, 30_000));
+      await saveUntilFull(new MeshSessionStore(b, LIMIT), "old", sessionOf(PAGE, 30_000));
       sim.kill("b");
       await sim.sleep(60_000);
       expect(a.status().storage.heldEntries).toBe(40);
-      expect(await fill(store, "new", sessionOf(PAGE))).toBe(20);
+      expect(await saveUntilFull(store, "new", sessionOf(PAGE))).toBe(20);
     }));
 
   test("bounds the records of logouts", () =>
@@ -156,28 +156,26 @@ describe("the session store", () => {
     }));
 });
 
+const WINDOW_MS = 2 ** 46;
+
+function limiterOf(mesh: Mesh, prefix = "api", windowMs = WINDOW_MS): MeshRateLimitStore {
+  const store = new MeshRateLimitStore(mesh, { prefix, ...LIMIT });
+  store.init({ windowMs });
+  return store;
+}
+
+/** Sends one hit each from `count` new clients, and returns the highest count that any of them got. */
+function flood(store: MeshRateLimitStore, name: string, count: number): number {
+  return Math.max(...Array.from({ length: count }, (_, i) => store.increment(name + i).totalHits));
+}
+
+function spyOnWarnings() {
+  const spy = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  onTestFinished(() => spy.mockRestore());
+  return spy;
+}
+
 describe("the rate limiter", () => {
-  const WINDOW_MS = 2 ** 46;
-
-  function limiterOf(mesh: Mesh, prefix = "api", windowMs = WINDOW_MS): MeshRateLimitStore {
-    const store = new MeshRateLimitStore(mesh, { prefix, ...LIMIT });
-    store.init({ windowMs });
-    return store;
-  }
-
-  /** Sends one hit each from `count` new clients, and returns the highest count that any of them got. */
-  function flood(store: MeshRateLimitStore, name: string, count: number): number {
-    return Math.max(
-      ...Array.from({ length: count }, (_, i) => store.increment(name + i).totalHits),
-    );
-  }
-
-  function spyOnWarnings() {
-    const spy = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-    onTestFinished(() => spy.mockRestore());
-    return spy;
-  }
-
   test("keeps sharing the count of a known client during a flood, and warns once", () =>
     simulateMesh(async (sim) => {
       const warnings = spyOnWarnings();
