@@ -12,11 +12,12 @@
  */
 import { inspect } from "node:util";
 import { type SessionData, Store } from "express-session";
-import { InvalidValueError, type Mesh, type MeshMap, type ReadGroup } from "../mod.ts";
+import { InvalidValueError, type Mesh, type MeshMap } from "../mod.ts";
 import { SizeLimit } from "./size_limit.ts";
+import { StoreGroup, type StoreGroupOptions } from "./store_group.ts";
 
 /** Options for {@linkcode MeshSessionStore}. */
-export interface MeshSessionStoreOptions {
+export interface MeshSessionStoreOptions extends StoreGroupOptions {
   /** Name of the mesh map that holds the sessions. @default "sessions" */
   readonly name?: string | undefined;
   /**
@@ -25,20 +26,6 @@ export interface MeshSessionStoreOptions {
    * @default 86400000 (one day)
    */
   readonly ttlMs?: number | undefined;
-  /**
-   * Longest time that a write waits for the other servers, in milliseconds. All servers must use the
-   * same value; see `Mesh.readGroup()`.
-   *
-   * @default 1000
-   */
-  readonly timeoutMs?: number | undefined;
-  /**
-   * Called with the IDs of the servers that did not confirm a write, because they failed or did not
-   * reply within `timeoutMs`. The write still succeeds, and reaches them once they are reachable.
-   *
-   * @default a process warning, once until all servers confirm a write again
-   */
-  readonly onUnconfirmed?: ((ids: string[]) => void) | undefined;
   /**
    * Limit on the estimated memory of the sessions, in bytes, at least 1 MiB. At the limit, new sessions
    * fail, and existing ones can grow by a further 25%. If servers differ, the smallest limit applies.
@@ -88,9 +75,6 @@ const HEAP_SHARE = 1 / 8;
  */
 const ANCHORED = " ";
 
-/** Number of timeouts after which an operation fails if the server has still not caught up. */
-const CATCH_UP_TIMEOUTS = 10;
-
 /**
  * Stores sessions of up to 100 KiB in a mesh. Reads are local. A request that changes or destroys a
  * session is answered once the other servers have the change, or after `timeoutMs`. A server that is
@@ -111,17 +95,14 @@ const CATCH_UP_TIMEOUTS = 10;
  * ```
  */
 export class MeshSessionStore extends Store {
-  readonly #group: ReadGroup;
+  readonly #group: StoreGroup;
   readonly #sessions: MeshMap<string>;
   readonly #anchors: MeshMap<true>;
   readonly #tombstones: MeshMap<true>;
   readonly #limit: SizeLimit;
   /** The ID of each session object that has been loaded or saved. Such an object is not new. */
   readonly #storedIds = new WeakMap<object, string>();
-  readonly #mesh: Mesh;
   readonly #ttlMs: number;
-  readonly #onUnconfirmed: ((ids: string[]) => void) | undefined;
-  #hasWarned = false;
 
   /** @throws InvalidValueError if an option is unknown or malformed. */
   constructor(mesh: Mesh, options: MeshSessionStoreOptions = {}) {
@@ -138,20 +119,17 @@ export class MeshSessionStore extends Store {
       throw new InvalidValueError(
         `unknown option ${inspect(option)}; use name, ttlMs, timeoutMs, onUnconfirmed or sizeBytesMax`,
       );
-    if (onUnconfirmed !== undefined && typeof onUnconfirmed !== "function")
-      throw new InvalidValueError(
-        `onUnconfirmed must be a function, got ${inspect(onUnconfirmed)}`,
-      );
     if (!Number.isInteger(ttlMs) || ttlMs <= 0 || ttlMs > 2 ** 47)
       throw new InvalidValueError(`ttlMs must be an integer from 1 to 2^47, got ${inspect(ttlMs)}`);
-    this.#mesh = mesh;
     this.#ttlMs = ttlMs;
-    this.#onUnconfirmed = onUnconfirmed;
     this.#sessions = mesh.map(name);
     this.#anchors = mesh.map(`${name}:anchors`);
     this.#tombstones = mesh.map(`${name}:destroyed`);
     this.#limit = SizeLimit.of(mesh, name, { sizeBytesMax, heapShare: HEAP_SHARE });
-    this.#group = mesh.readGroup(`express-session:${name}`, { timeoutMs });
+    this.#group = new StoreGroup(mesh, `express-session:${name}`, "session", {
+      timeoutMs,
+      onUnconfirmed,
+    });
     // A logout and its login can arrive in either order, if the logout's server had missed the login.
     const finishLogout = ({ key: id, kind }: { key: string; kind: string }): void => {
       if (kind === "set" && this.#tombstones.has(id)) this.#delete(id);
@@ -190,18 +168,16 @@ export class MeshSessionStore extends Store {
     // Only the end of the response or this call uncorks it, so leave one that has ended alone.
     if (!response?.writableEnded) response?.cork?.();
     const uncork = (): void => void (response?.writableEnded || response?.uncork?.());
-    const save = async (): Promise<void> => {
+    const save = (): void => {
       try {
         this.#write(id, session);
       } catch (error) {
         // The anchor stays, so that the request can correct the session and save it again.
         this.#sessions.delete(id);
         throw error;
-      } finally {
-        await this.#replicate();
       }
     };
-    return settle(callback, this.#run(undefined, save).finally(uncork));
+    return settle(callback, this.#group.write(save).finally(uncork));
   }
 
   /**
@@ -219,19 +195,19 @@ export class MeshSessionStore extends Store {
 
   /** Ends a session for good. */
   destroy(id: string, callback?: Callback<void>): Promise<void> {
-    return this.#run(callback, () => {
-      this.#destroy(id);
-      return this.#replicate();
-    });
+    return settle(
+      callback,
+      this.#group.write(() => this.#destroy(id)),
+    );
   }
 
   /** Deletes all sessions. */
   override clear(callback?: Callback<void>): Promise<void> {
-    return this.#run(callback, () => {
+    const cleared = this.#group.write(() => {
       this.#anchors.clear();
       this.#sessions.clear();
-      return this.#replicate();
     });
+    return settle(callback, cleared);
   }
 
   /** Returns the number of sessions. It visits each of them. */
@@ -354,37 +330,8 @@ export class MeshSessionStore extends Store {
     );
   }
 
-  async #replicate(): Promise<void> {
-    const { unconfirmed } = await this.#group.replicated();
-    if (unconfirmed.length === 0) this.#hasWarned = false;
-    else if (this.#onUnconfirmed !== undefined) this.#onUnconfirmed(unconfirmed);
-    else if (!this.#hasWarned) {
-      this.#hasWarned = true;
-      process.emitWarning(`a session write was not confirmed by ${unconfirmed.join(", ")}`, {
-        code: "HEARSAY_SESSION_UNCONFIRMED",
-      });
-    }
-  }
-
-  /** Runs an operation once this server has caught up. Until then, it could accept an ended session. */
   #run<T>(callback: Callback<T> | undefined, operation: () => T | Promise<T>): Promise<T | void> {
-    const run = async (): Promise<T> => {
-      if (!this.#group.isCaughtUp) await this.#catchUp();
-      return operation();
-    };
-    return settle(callback, run());
-  }
-
-  async #catchUp(): Promise<void> {
-    const signal = AbortSignal.timeout(Math.ceil(CATCH_UP_TIMEOUTS * this.#group.timeoutMs));
-    try {
-      await this.#group.caughtUp({ signal });
-    } catch (cause) {
-      if (!signal.aborted) throw cause;
-      const hasJoined = this.#mesh.status().join.state === "joined";
-      const reason = hasJoined ? "this server has not caught up" : "the mesh has not joined";
-      throw new Error(`cannot access sessions: ${reason} yet`, { cause });
-    }
+    return settle(callback, this.#group.run(operation));
   }
 }
 

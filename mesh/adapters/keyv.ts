@@ -13,15 +13,15 @@ import {
   type Mesh,
   MeshClosedError,
   type MeshMap,
-  type ReadGroup,
 } from "../mod.ts";
 import { checkPeerVersion } from "./peer_version.ts";
 import { SizeLimit } from "./size_limit.ts";
+import { StoreGroup, type StoreGroupOptions } from "./store_group.ts";
 
 checkPeerVersion("keyv", "5.5", (keyv as Partial<typeof keyv>).Keyv?.prototype, "getRaw");
 
 /** Options for {@linkcode MeshKeyvStore} and {@linkcode createKeyv}. */
-export interface MeshKeyvStoreOptions {
+export interface MeshKeyvStoreOptions extends StoreGroupOptions {
   /**
    * Limit on the estimated memory of the cache, in bytes, at least 1 MiB. Like `maxmemory` in Redis,
    * it covers all namespaces together. If stores or servers set different limits, the smallest applies.
@@ -29,20 +29,6 @@ export interface MeshKeyvStoreOptions {
    * @default 1/16 of the heap limit
    */
   readonly sizeBytesMax?: number | undefined;
-  /**
-   * Longest time that a write waits for the other servers, in milliseconds. All stores on all servers
-   * must use the same value; see `Mesh.readGroup()`.
-   *
-   * @default 1000
-   */
-  readonly timeoutMs?: number | undefined;
-  /**
-   * Called with the IDs of the servers that did not confirm a write, because they failed or did not
-   * reply within `timeoutMs`. The write still succeeds, and reaches them once they are reachable.
-   *
-   * @default a process warning, once until all servers confirm a write again
-   */
-  readonly onUnconfirmed?: ((ids: string[]) => void) | undefined;
 }
 
 const MAP_NAME = "keyv";
@@ -55,12 +41,6 @@ const HEAP_SHARE = 1 / 16;
  * shrinks with every write, but without a long pause.
  */
 const EVICTION_BYTES_MAX = 1024 * 1024;
-
-/**
- * Number of timeouts after which an operation fails if the server has still not caught up. A lone
- * survivor needs three.
- */
-const CATCH_UP_TIMEOUTS = 5;
 
 /** The caches that evict in response to the writes of other servers. */
 const WATCHED = new WeakSet<MeshMap<string>>();
@@ -123,9 +103,7 @@ export class MeshKeyvStore extends EventEmitter {
   namespace: string | undefined;
   readonly #map: MeshMap<string>;
   readonly #limit: SizeLimit;
-  readonly #group: ReadGroup;
-  readonly #onUnconfirmed: ((ids: string[]) => void) | undefined;
-  #hasWarned = false;
+  readonly #group: StoreGroup;
   #isKeyv6 = false;
 
   /** @throws InvalidValueError if an option is unknown or malformed. */
@@ -136,14 +114,9 @@ export class MeshKeyvStore extends EventEmitter {
       throw new InvalidValueError(
         `unknown option ${inspect(option)}; use sizeBytesMax, timeoutMs or onUnconfirmed`,
       );
-    if (onUnconfirmed !== undefined && typeof onUnconfirmed !== "function")
-      throw new InvalidValueError(
-        `onUnconfirmed must be a function, got ${inspect(onUnconfirmed)}`,
-      );
-    this.#onUnconfirmed = onUnconfirmed;
     this.#limit = SizeLimit.of(mesh, MAP_NAME, { sizeBytesMax, heapShare: HEAP_SHARE });
     this.#map = mesh.map<string>(MAP_NAME);
-    this.#group = mesh.readGroup(MAP_NAME, { timeoutMs });
+    this.#group = new StoreGroup(mesh, MAP_NAME, "cache", { timeoutMs, onUnconfirmed });
     watch(this.#map, this.#limit);
   }
 
@@ -156,24 +129,20 @@ export class MeshKeyvStore extends EventEmitter {
     return { expires: true };
   }
 
-  async get(key: string): Promise<string | undefined> {
-    if (!this.#group.isCaughtUp) await this.#catchUp();
-    return this.#map.get(this.#storedKey(key));
+  get(key: string): Promise<string | undefined> {
+    return this.#group.run(() => this.#map.get(this.#storedKey(key)));
   }
 
-  async getMany(keys: readonly string[]): Promise<(string | undefined)[]> {
-    if (!this.#group.isCaughtUp) await this.#catchUp();
-    return keys.map((key) => this.#map.get(this.#storedKey(key)));
+  getMany(keys: readonly string[]): Promise<(string | undefined)[]> {
+    return this.#group.run(() => keys.map((key) => this.#map.get(this.#storedKey(key))));
   }
 
-  async has(key: string): Promise<boolean> {
-    if (!this.#group.isCaughtUp) await this.#catchUp();
-    return this.#map.has(this.#storedKey(key));
+  has(key: string): Promise<boolean> {
+    return this.#group.run(() => this.#map.has(this.#storedKey(key)));
   }
 
-  async hasMany(keys: readonly string[]): Promise<boolean[]> {
-    if (!this.#group.isCaughtUp) await this.#catchUp();
-    return keys.map((key) => this.#map.has(this.#storedKey(key)));
+  hasMany(keys: readonly string[]): Promise<boolean[]> {
+    return this.#group.run(() => keys.map((key) => this.#map.has(this.#storedKey(key))));
   }
 
   /** @param expiryMs A deadline if the store belongs to Keyv 6, and a TTL otherwise. */
@@ -183,7 +152,7 @@ export class MeshKeyvStore extends EventEmitter {
   }
 
   setMany(writes: readonly Write[]): Promise<boolean[]> {
-    return this.#write(() => {
+    return this.#group.write(() => {
       try {
         for (const write of writes) this.#set(write);
       } catch (error) {
@@ -196,25 +165,24 @@ export class MeshKeyvStore extends EventEmitter {
   }
 
   delete(key: string): Promise<boolean> {
-    return this.#write(() => this.#delete(key));
+    return this.#group.write(() => this.#delete(key));
   }
 
   /** Returns whether each key existed, or for Keyv 5, whether any did. */
   async deleteMany(keys: readonly string[]): Promise<boolean[] | boolean> {
-    const existed = await this.#write(() => keys.map((key) => this.#delete(key)));
+    const existed = await this.#group.write(() => keys.map((key) => this.#delete(key)));
     return this.#isKeyv6 ? existed : existed.includes(true);
   }
 
   clear(): Promise<void> {
-    return this.#write(() => {
+    return this.#group.write(() => {
       for (const [key] of this.#map.entries({ prefix: this.#prefix })) this.#map.delete(key);
     });
   }
 
   async *iterator(): AsyncGenerator<[string, string], void> {
-    if (!this.#group.isCaughtUp) await this.#catchUp();
     const prefix = this.#prefix;
-    for (const [key, value] of this.#map.entries({ prefix }))
+    for (const [key, value] of await this.#group.run(() => this.#map.entries({ prefix })))
       yield [key.slice(prefix.length), value];
   }
 
@@ -240,40 +208,6 @@ export class MeshKeyvStore extends EventEmitter {
 
   #delete(key: string): boolean {
     return this.#map.delete(this.#storedKey(key));
-  }
-
-  /** Catches up first, because a write replaces or deletes only the values that this server has. */
-  async #write<Result>(change: () => Result): Promise<Result> {
-    if (!this.#group.isCaughtUp) await this.#catchUp();
-    try {
-      return change();
-    } finally {
-      await this.#replicate();
-    }
-  }
-
-  async #replicate(): Promise<void> {
-    const { unconfirmed } = await this.#group.replicated();
-    if (unconfirmed.length === 0) this.#hasWarned = false;
-    else if (this.#onUnconfirmed !== undefined) this.#onUnconfirmed(unconfirmed);
-    else if (!this.#hasWarned) {
-      this.#hasWarned = true;
-      process.emitWarning(`a cache write was not confirmed by ${unconfirmed.join(", ")}`, {
-        code: "HEARSAY_CACHE_UNCONFIRMED",
-      });
-    }
-  }
-
-  async #catchUp(): Promise<void> {
-    const signal = AbortSignal.timeout(Math.ceil(CATCH_UP_TIMEOUTS * this.#group.timeoutMs));
-    try {
-      await this.#group.caughtUp({ signal });
-    } catch (cause) {
-      if (!signal.aborted) throw cause;
-      throw new Error("cannot access the cache: this server has not joined or caught up yet", {
-        cause,
-      });
-    }
   }
 }
 

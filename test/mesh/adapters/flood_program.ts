@@ -73,7 +73,7 @@ async function flood({ targets, count, keyLength, valueLength, ttlMs, concurrenc
 
 /** A server may refuse a write if it is full, or so overloaded that it cannot catch up in time. */
 function ignoreRefusal(error: Error): void {
-  if (!/has reached sizeBytesMax|caught up yet/.test(error.message)) throw error;
+  if (!/has reached sizeBytesMax|has not caught up/.test(error.message)) throw error;
 }
 
 function anyOf<T>(items: readonly T[]): T {

@@ -140,7 +140,7 @@ test("reports an unconfirmed write to onUnconfirmed after timeoutMs", () =>
 test("fails instead of waiting forever on a server that cannot join", async () => {
   await using mesh = await Mesh.open({ bootstrapExpect: 2, peers: ["127.0.0.1:9"] });
   const store = new MeshKeyvStore(mesh, { timeoutMs: 10 });
-  await expect(store.get("a")).rejects.toThrow("has not joined or caught up");
+  await expect(store.get("a")).rejects.toThrow("has not joined");
 });
 
 test.each<object>([{ maxSize: 1 }, { onUnconfirmed: 1 }, { timeoutMs: 0 }])(
