@@ -60,6 +60,12 @@ type SavedSession = SessionData & {
 const RENEWAL_MARGIN = 0.01;
 const RENEWAL_MARGIN_MS_MAX = 60_000;
 
+/** The longest time to live that a mesh supports. */
+const TTL_MS_MAX = 2 ** 47;
+
+/** An anchor lives longer than its session, so that most renewals of the session need not renew it. */
+const ANCHOR_TTL_FACTOR = 1.1;
+
 /** Lifetime of a tombstone. It outlasts an HTTP request and most partitions. */
 const TOMBSTONE_TTL_MS = 3_600_000;
 
@@ -100,8 +106,6 @@ export class MeshSessionStore extends Store {
   readonly #anchors: MeshMap<true>;
   readonly #tombstones: MeshMap<true>;
   readonly #limit: SizeLimit;
-  /** The ID of each session object that has been loaded or saved. Such an object is not new. */
-  readonly #storedIds = new WeakMap<object, string>();
   readonly #ttlMs: number;
 
   /** @throws InvalidValueError if an option is unknown or malformed. */
@@ -119,7 +123,7 @@ export class MeshSessionStore extends Store {
       throw new InvalidValueError(
         `unknown option ${inspect(option)}; use name, ttlMs, timeoutMs, onUnconfirmed or sizeBytesMax`,
       );
-    if (!Number.isInteger(ttlMs) || ttlMs <= 0 || ttlMs > 2 ** 47)
+    if (!Number.isInteger(ttlMs) || ttlMs <= 0 || ttlMs > TTL_MS_MAX)
       throw new InvalidValueError(`ttlMs must be an integer from 1 to 2^47, got ${inspect(ttlMs)}`);
     this.#ttlMs = ttlMs;
     this.#sessions = mesh.map(name);
@@ -149,7 +153,7 @@ export class MeshSessionStore extends Store {
     ...args: Parameters<Store["createSession"]>
   ): ReturnType<Store["createSession"]> {
     const session = super.createSession(...args);
-    this.#storedIds.set(session, session.id);
+    StoredSession.mark(session, session.id);
     return session;
   }
 
@@ -237,8 +241,9 @@ export class MeshSessionStore extends Store {
 
   /** Returns the stored form of a session, if it is valid. */
   #jsonOf(id: string): string | undefined {
+    const hasAnchor = this.#anchors.has(id);
     const json = this.#sessions.get(id);
-    const isValid = json?.startsWith(ANCHORED) ? this.#anchors.has(id) : !this.#tombstones.has(id);
+    const isValid = json?.startsWith(ANCHORED) ? hasAnchor : !this.#tombstones.has(id);
     return isValid ? json : undefined;
   }
 
@@ -246,13 +251,14 @@ export class MeshSessionStore extends Store {
     const json = this.#jsonOf(id);
     if (json === undefined) return null;
     const session = JSON.parse(json) as SessionData;
-    this.#storedIds.set(session, id);
+    StoredSession.mark(session, id);
     const { cookie } = session;
     if (typeof cookie?.originalMaxAge !== "number" || !cookie.expires) return session;
     // The stored date is that of the last change. Renewals have extended only the TTL since then.
     const ttlMs = (this.#sessions.ttlMs(id) ?? 0) - marginMsOf(cookie.originalMaxAge);
-    const renewed = new Date(Date.now() + Math.min(ttlMs, cookie.originalMaxAge));
-    if (renewed > new Date(cookie.expires)) Object.assign(cookie, { expires: renewed.toJSON() });
+    const renewedMs = Date.now() + Math.min(ttlMs, cookie.originalMaxAge);
+    if (renewedMs > Date.parse(String(cookie.expires)))
+      Object.assign(cookie, { expires: new Date(renewedMs).toJSON() });
     return session;
   }
 
@@ -261,7 +267,7 @@ export class MeshSessionStore extends Store {
     if (ttlMs <= 0) return this.#delete(id);
     const stored = this.#jsonOf(id);
     const hasAnchor = this.#anchors.has(id);
-    if (stored === undefined && !hasAnchor && this.#storedIds.get(session) === id) return;
+    if (stored === undefined && !hasAnchor && StoredSession.idOf(session) === id) return;
     if (this.#tombstones.has(id))
       throw new InvalidValueError("cannot save session: its ID belongs to a destroyed session");
     const json = ANCHORED + JSON.stringify(session);
@@ -274,10 +280,9 @@ export class MeshSessionStore extends Store {
     const isNew = stored === undefined && !hasAnchor;
     if (this.#sessions.sizeBytes > beforeBytes)
       this.#checkSize(isNew ? this.#limit.bytes : this.#limit.bytesWithHeadroom);
-    const withMargin = { ttlMs: ttlMs + marginMsOf(ttlMs) };
-    if (!hasAnchor) this.#anchors.set(id, true, withMargin);
-    else if (needsRenewal(this.#anchors, id, ttlMs)) this.#anchors.touch(id, withMargin);
-    this.#storedIds.set(session, id);
+    if (hasAnchor) this.#renewAnchor(id, ttlMs);
+    else this.#anchors.set(id, true, anchorExpiry(ttlMs));
+    StoredSession.mark(session, id);
   }
 
   /**
@@ -286,9 +291,14 @@ export class MeshSessionStore extends Store {
    */
   #renew(id: string, ttlMs: number): void {
     if (!needsRenewal(this.#sessions, id, ttlMs) || this.#jsonOf(id) === undefined) return;
-    const withMargin = { ttlMs: ttlMs + marginMsOf(ttlMs) };
-    this.#sessions.touch(id, withMargin);
-    this.#anchors.touch(id, withMargin);
+    const extendedMs = ttlMs + marginMsOf(ttlMs);
+    this.#sessions.touch(id, { ttlMs: extendedMs });
+    this.#renewAnchor(id, extendedMs);
+  }
+
+  #renewAnchor(id: string, sessionTtlMs: number): void {
+    if (needsRenewal(this.#anchors, id, sessionTtlMs))
+      this.#anchors.touch(id, anchorExpiry(sessionTtlMs));
   }
 
   #destroy(id: string): void {
@@ -335,6 +345,28 @@ export class MeshSessionStore extends Store {
   }
 }
 
+/** A constructor that returns its argument makes a subclass add its private fields to that object. */
+const ExistingObject = function (object: object) {
+  return object;
+} as unknown as new (object: object) => object;
+
+/**
+ * Marks the session objects that have been loaded or saved, and so are not new. The mark is a private
+ * field, which the application cannot see. A `WeakMap` would do the same, but slows down every read.
+ */
+class StoredSession extends ExistingObject {
+  #id = "";
+
+  static mark(session: object, id: string): void {
+    if (#id in session) session.#id = id;
+    else if (Object.isExtensible(session)) new StoredSession(session).#id = id;
+  }
+
+  static idOf(session: object): string | undefined {
+    return #id in session ? session.#id : undefined;
+  }
+}
+
 /** Passes a result to the callback, or returns it if there is none. */
 async function settle<T>(callback: Callback<T> | undefined, result: Promise<T>): Promise<T | void> {
   if (callback === undefined) return result;
@@ -349,6 +381,10 @@ async function settle<T>(callback: Callback<T> | undefined, result: Promise<T>):
 
 function needsRenewal(map: Pick<MeshMap, "ttlMs">, id: string, ttlMs: number): boolean {
   return (map.ttlMs(id) ?? Infinity) < ttlMs;
+}
+
+function anchorExpiry(sessionTtlMs: number): { ttlMs: number } {
+  return { ttlMs: Math.min(sessionTtlMs * ANCHOR_TTL_FACTOR, TTL_MS_MAX) };
 }
 
 function marginMsOf(ttlMs: number): number {

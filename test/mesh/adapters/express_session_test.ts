@@ -93,10 +93,9 @@ test("reads shortly after a renewal send none, and never leave less than the lif
   const touch = vi.spyOn(a.map("sessions"), "touch");
   for (let read = 0; read < 10; read++) await store.touch("id", sessionOf(inHours(2)));
   expect(touch).toHaveBeenCalledOnce();
-  for (const name of ["sessions", "sessions:anchors"]) {
-    expect(a.map(name).ttlMs("id")).toBeGreaterThan(2 * HOUR_MS + 30_000);
-    expect(a.map(name).ttlMs("id")).toBeLessThan(2 * HOUR_MS + 61_000);
-  }
+  expect(a.map("sessions").ttlMs("id")).toBeGreaterThan(2 * HOUR_MS + 30_000);
+  expect(a.map("sessions").ttlMs("id")).toBeLessThan(2 * HOUR_MS + 61_000);
+  expect(a.map("sessions:anchors").ttlMs("id")).toBeGreaterThan(2 * HOUR_MS + 61_000);
 });
 
 test("saving during a request keeps a session that has been renewed past its stored date", async () => {
