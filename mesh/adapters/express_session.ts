@@ -66,6 +66,9 @@ const TTL_MS_MAX = 2 ** 47;
 /** An anchor lives longer than its session, so that most renewals of the session need not renew it. */
 const ANCHOR_TTL_FACTOR = 1.1;
 
+/** A session that has been loaded keeps its anchor this long, so that it can be saved even if it expires. */
+const REQUEST_MS_MAX = 600_000;
+
 /** Lifetime of a tombstone. It outlasts an HTTP request and most partitions. */
 const TOMBSTONE_TTL_MS = 3_600_000;
 
@@ -159,8 +162,8 @@ export class MeshSessionStore extends Store {
 
   /**
    * Saves a session until its cookie expires. If that fails, the session is removed, so that its
-   * previous contents cannot be mistaken for the current ones. If the session has been destroyed or has
-   * expired since this store loaded or saved it, the call has no effect.
+   * previous contents cannot be mistaken for the current ones. The call has no effect if the session
+   * has been destroyed since this store loaded it, or if it has expired and was loaded over ten minutes ago.
    *
    * @throws InvalidValueError if `session` is new, and `id` was destroyed within the last hour.
    * @throws SessionStoreFullError if the session is new or has grown, and there is no room for it.
@@ -252,11 +255,13 @@ export class MeshSessionStore extends Store {
     if (json === undefined) return null;
     const session = JSON.parse(json) as SessionData;
     StoredSession.mark(session, id);
+    const ttlMs = this.#sessions.ttlMs(id) ?? 0;
+    if (ttlMs < REQUEST_MS_MAX) this.#renewAnchor(id, REQUEST_MS_MAX);
     const { cookie } = session;
     if (typeof cookie?.originalMaxAge !== "number" || !cookie.expires) return session;
     // The stored date is that of the last change. Renewals have extended only the TTL since then.
-    const ttlMs = (this.#sessions.ttlMs(id) ?? 0) - marginMsOf(cookie.originalMaxAge);
-    const renewedMs = Date.now() + Math.min(ttlMs, cookie.originalMaxAge);
+    const leftMs = ttlMs - marginMsOf(cookie.originalMaxAge);
+    const renewedMs = Date.now() + Math.min(leftMs, cookie.originalMaxAge);
     if (renewedMs > Date.parse(String(cookie.expires)))
       Object.assign(cookie, { expires: new Date(renewedMs).toJSON() });
     return session;

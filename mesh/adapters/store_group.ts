@@ -63,9 +63,19 @@ export class StoreGroup {
       try {
         return change();
       } finally {
-        this.#report((await this.#group.replicated()).unconfirmed);
+        const { confirmed, unconfirmed } = await this.#group.replicated();
+        if (confirmed.length === 0 && this.#kind === "session") await this.#persist();
+        this.#report(unconfirmed);
       }
     });
+  }
+
+  /** Waits for the journal, if there is one, so that a crash does not undo a logout that no peer has. */
+  async #persist(): Promise<void> {
+    if (this.#mesh.status().backlog.diskBytes === 0) return;
+    const signal = AbortSignal.timeout(Math.ceil(this.#group.timeoutMs));
+    // The mesh reports a failing disk itself, and a slow one must not stop the server.
+    await this.#mesh.flush({ signal }).catch(() => {});
   }
 
   #report(unconfirmed: string[]): void {
@@ -81,7 +91,13 @@ export class StoreGroup {
   }
 
   async #catchUp(): Promise<void> {
-    const signal = AbortSignal.timeout(Math.ceil(CATCH_UP_TIMEOUTS * this.#group.timeoutMs));
+    const controller = new AbortController();
+    const { signal } = controller;
+    // Count intervals, because another pause of this process would use up a single long timeout.
+    let remaining = CATCH_UP_TIMEOUTS;
+    const timer = setInterval(() => {
+      if (--remaining === 0) controller.abort();
+    }, this.#group.timeoutMs);
     try {
       await this.#group.caughtUp({ signal });
     } catch (cause) {
@@ -89,6 +105,8 @@ export class StoreGroup {
       const hasJoined = this.#mesh.status().join.state === "joined";
       const reason = hasJoined ? "this server has not caught up" : "the mesh has not joined";
       throw new Error(`cannot access the ${this.#kind} store: ${reason} yet`, { cause });
+    } finally {
+      clearInterval(timer);
     }
   }
 }

@@ -41,6 +41,9 @@ const TICKS_PER_TIMEOUT = 10;
  */
 const LONE_TIMEOUTS = 3;
 
+/** Number of failed nodes that a catch-up tries to contact. Each attempt is a handshake. */
+const RECONNECTS_MAX = 8;
+
 /** A wait for several peers. */
 interface Wait {
   /** The peers whose reply is outstanding, each with a function that ends the wait for it. */
@@ -59,6 +62,8 @@ interface CatchUp extends Wait {
   readonly pauseCount: number;
   /** Whether this is the second round, in which the node is a member of the group. */
   readonly isMember: boolean;
+  /** The running time until which the round waits for a failed node to return, if no member answers. */
+  readonly reconnectUntilMs: number;
 }
 
 /**
@@ -114,11 +119,12 @@ export class ReadGroup {
 
   /**
    * Whether this node may read now. It is false until the node has the data, and from a pause of the event
-   * loop of half of `timeoutMs` until the node has caught up.
+   * loop of half of `timeoutMs` until the node has caught up. It is also false once the mesh has closed.
    *
    * Time complexity: O(1).
    */
   get isCaughtUp(): boolean {
+    if (this.#core.isClosed) return false;
     return this.#coveredCount === this.#pauseCount && !this.#isPause(this.#elapsedMs);
   }
 
@@ -267,15 +273,26 @@ export class ReadGroup {
       this.#members.has(id)
         ? this.#silentMsOf(id) < (hasSource ? 1 : LONE_TIMEOUTS) * this.timeoutMs
         : !hasSource && this.#silentMsOf(id) < this.timeoutMs;
+    if (!hasSource && this.#runningMs < catchUp.reconnectUntilMs) return;
     if (!pending.keys().some(isAwaited)) this.#endRound(catchUp);
   }
 
   #startRound(isMember: boolean): CatchUp {
-    const self = this.#core.membership.self.id;
-    const catchUp = { pending: new Map(), confirmed: [], pauseCount: this.#pauseCount, isMember };
+    const { members, self } = this.#core.membership;
+    // A node that had failed before the pause may have returned and completed writes during it.
+    const isAfterPause = !isMember && this.#pauseCount > 0;
+    const failed = isAfterPause ? members.filter(({ status }) => status === "dead") : [];
+    for (const member of failed.slice(-RECONNECTS_MAX)) this.#core.reconnect(member);
+    const catchUp: CatchUp = {
+      pending: new Map(),
+      confirmed: [],
+      pauseCount: this.#pauseCount,
+      isMember,
+      reconnectUntilMs: failed.length > 0 ? this.#runningMs + this.timeoutMs : 0,
+    };
     this.#catchUp = catchUp;
-    if (isMember) this.#members.set(self, true, { ephemeral: true });
-    else this.#members.delete(self);
+    if (isMember) this.#members.set(self.id, true, { ephemeral: true });
+    else this.#members.delete(self.id);
     return catchUp;
   }
 

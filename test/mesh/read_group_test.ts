@@ -151,6 +151,29 @@ test.each(seeds(12, 100))(
     ),
 );
 
+test("a paused member catches up with one that it had declared dead before the pause", () =>
+  simulateMesh(async (sim) => {
+    const [a, b] = await openGroup(sim, ["a", "b"]);
+    const heal = sim.partition(["a"]);
+    await sim.until(() => a.status().alive === 0 && b.status().alive === 0);
+    sim.process("a").pause();
+    await write(sim, b, 1);
+    await sim.sleep(2000);
+    heal();
+    sim.process("a").resume();
+    const { value, waitedMs } = await read(sim, a);
+    expect(value).toBe(1);
+    expect(waitedMs).toBeLessThan(1000);
+  }));
+
+test("a member is not caught up once its mesh has closed", () =>
+  simulateMesh(async (sim) => {
+    const [a] = await openGroup(sim, ["a"]);
+    const group = a.readGroup(GROUP);
+    await a.close();
+    await expect(group.caughtUp()).rejects.toThrow(MeshClosedError);
+  }));
+
 test("a new member reads every completed write, and the next write waits for it", () =>
   simulateMesh(async (sim) => {
     const [a] = await openGroup(sim, ["a", "b"]);

@@ -12,6 +12,7 @@ import {
   type MeshSessionStoreOptions,
 } from "../../../mesh/adapters/express_session.ts";
 import { InvalidValueError, Mesh } from "../../../mesh/mod.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
 import { eventually } from "../../support/eventually.ts";
 
 const HOUR_MS = 3_600_000;
@@ -150,6 +151,35 @@ test("a slow request that changes its session succeeds, but does not undo a logo
   });
   expect(await (await fetch(url, { headers: { cookie } })).text()).toBe("saved");
   expect([await store.ids(), await other.ids()]).toEqual([[], []]);
+});
+
+test("a request can save a session that has expired since it was loaded", async () => {
+  const { a, store, other } = await openPair();
+  await store.set("id", sessionOf({ maxAge: 1000 }));
+  const loaded = (await store.get("id"))!;
+  await eventually(() => !a.map("sessions").has("id"));
+  // Wait until the anchor would have expired too.
+  await setTimeout(300);
+  await store.set("id", Object.assign(loaded, sessionOf(inHours(1), "guest")));
+  expect(await other.get("id")).toMatchObject({ role: "guest" });
+});
+
+test("a lone server with a directory answers a logout only once it is on disk", async () => {
+  await using mesh = await Mesh.open({ dir: tempDirectory() });
+  const store = new MeshSessionStore(mesh);
+  await store.set("id", sessionOf({}));
+  await store.destroy("id");
+  expect(mesh.status().backlog.diskBytes).toBe(0);
+});
+
+test("a server's own pause does not use up the time that it has for catching up", async () => {
+  await using seed = await Mesh.open();
+  seed.partition("all");
+  await using mesh = await Mesh.open({ peers: [seed.status().address] });
+  const loaded = new MeshSessionStore(mesh, { timeoutMs: 300 }).get("id");
+  seed.partition([]);
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3100);
+  expect(await loaded).toBe(null);
 });
 
 test("saving a copy of a destroyed session is an error", async () => {
