@@ -1,7 +1,7 @@
 /** Tests the Socket.IO adapter's membership, errors and shutdown in virtual time, without clients. */
 import { createServer } from "node:http";
 import { Server, type Socket } from "socket.io";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 
 import { seededRandom } from "../../../lib/random.ts";
 import { createAdapter, type MeshSocketIoOptions } from "../../../mesh/adapters/socket_io.ts";
@@ -19,6 +19,8 @@ async function serverOn(mesh: Mesh, options?: MeshSocketIoOptions) {
     ...options,
   });
   const io = new Server(createServer(), { adapter });
+  // The adapter has a real timer, which would outlive the simulation and run during other tests.
+  onTestFinished(() => io.sockets.adapter.close());
   io.on("name", (ack: (id: string) => void) => ack(mesh.id));
   const { _fns } = io.sockets as unknown as { _fns: ((_: null, next: () => void) => void)[] };
   for (const middleware of _fns) await new Promise<void>((next) => middleware(null, next));
