@@ -7,6 +7,12 @@
 /** Checker name used when an exception is reported as an invariant violation. */
 export const NO_EXCEPTION = "no_exception";
 
+/**
+ * Checker name of a refusal: a program used something that is not simulated. That says nothing about
+ * its correctness, so a refusal is neither shrunk nor saved.
+ */
+export const NO_ESCAPE = "no_escape";
+
 /** Returns the first line of an error's message, followed by its source location. */
 export function describeException(error: unknown): string {
   const [message] = String(error).split("\n", 1);

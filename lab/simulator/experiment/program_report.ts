@@ -46,6 +46,11 @@ export function describeFailure({ checker, atMs, what }: Violation): string {
   return checker === DETERMINISTIC ? what : `at ${formatThousands(Math.round(atMs))} ms ${what}`;
 }
 
+/** Says why a seed cannot be simulated. */
+export function describeRefusal(seed: string, { what }: Violation): string {
+  return `cannot simulate seed ${seed} ${what}`;
+}
+
 /** Formats every line of a run's trace. */
 export function traceLines({ lines = [] }: SimulationOutcome): string[] {
   const columns = lines.reduce((max, { host }) => Math.max(max, host.length), 0);

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { NO_ESCAPE } from "../core/exceptions.ts";
 import type { Series } from "./series.ts";
 import { countSeeds, type SeedRange } from "./seeds.ts";
 import { SimThread, type SimThreadOptions, WorkerExitError } from "./sim_thread.ts";
@@ -150,6 +151,7 @@ class Sweep {
       durationMs = Infinity,
     } = this.#options;
     if (this.#elapsedMs() >= durationMs) return undefined;
+    if (this.#tally.found[0]?.violation.checker === NO_ESCAPE) return undefined;
     if (this.#stopping || this.#crashMessage !== undefined || this.#unassigned > last)
       return undefined;
     const first = this.#unassigned;

@@ -8,10 +8,12 @@ import { join } from "node:path";
 import { inspect } from "node:util";
 import { InvalidTypeError, InvalidValueError } from "../../../lib/errors.ts";
 import { checkOptions, type OptionRule } from "../../../lib/options.ts";
+import { NO_ESCAPE } from "../core/exceptions.ts";
 import { VIRTUAL_MS_MAX } from "../experiment/limits.ts";
 import {
   compareWithRecording,
   describeHostRule,
+  describeRefusal,
   DETERMINISTIC,
   failureParagraphs,
   PROGRAM_SCENARIO,
@@ -73,11 +75,13 @@ export interface SimulationSummary<Result = unknown> {
 export class SimulationError extends Error {
   override readonly name = "SimulationError";
   /**
-   * Stable identifier: a seed failed, two runs of a seed differed, or all seeds passed but the
-   * faults that the test asked for never fired.
+   * Stable identifier: a seed failed, the program used something that is not simulated, two runs of
+   * a seed differed, or all seeds passed but the faults that the test asked for never fired. Only
+   * `ERR_SIMULATION_FAILED` means that a bug was found.
    */
   readonly code:
     | "ERR_SIMULATION_FAILED"
+    | "ERR_SIMULATION_REFUSED"
     | "ERR_SIMULATION_NONDETERMINISTIC"
     | "ERR_SIMULATION_INCONCLUSIVE";
   /** The failing seed, or the last one if the simulation is inconclusive. */
@@ -174,7 +178,12 @@ async function reportFailure(
   { shrink: shouldShrink = true, signal, out, replay }: SimulationOptions,
   recording: ScenarioReplay<ProgramScenario> | undefined,
 ): Promise<SimulationError> {
-  const { checker, what } = failed.outcome.violations[0]!;
+  const found = failed.outcome.violations[0]!;
+  const { checker, what } = found;
+  if (checker === NO_ESCAPE) {
+    const message = describeRefusal(failed.scenario.seed, found);
+    return new SimulationError("ERR_SIMULATION_REFUSED", message, failed);
+  }
   if (checker === DETERMINISTIC)
     return new SimulationError("ERR_SIMULATION_NONDETERMINISTIC", what, failed);
   let best = failed;

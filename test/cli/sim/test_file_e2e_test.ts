@@ -1,5 +1,5 @@
 /** Tests `hearsay sim FILE`, which runs the test of a Node.js program. */
-import { writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 
@@ -61,6 +61,22 @@ test("reports state that is kept between runs as nondeterminism", async () => {
     code: 1,
     stdout: expect.stringMatching(/seed 1 is nondeterministic[^]*run 1\n.*run 2/),
   });
+});
+
+test("exits with 2, names the package and saves nothing if a program is refused", async () => {
+  const file = writeTest(`export default (sim) => sim.host("app", "./app.cjs");`);
+  mkdirSync("node_modules/@scope/inner", { recursive: true });
+  mkdirSync("node_modules/outer");
+  writeFileSync("app.cjs", `require("outer");`);
+  writeFileSync("node_modules/outer/index.js", `require("@scope/inner");`);
+  writeFileSync("node_modules/@scope/inner/index.js", `process.dlopen({}, "addon.node");`);
+  for (const flags of [["--seeds", "1000000", "--jobs", "1"], ["--trace"]]) {
+    const { code, stderr } = await sim([file, ...flags]);
+    expect(stderr).toMatch(/^cannot simulate seed 1 on app \(app.cjs:1\): .*addon.*\n$/);
+    expect(stderr).toContain("called by the package @scope/inner, which outer uses");
+    expect(code).toBe(2);
+  }
+  expect(readdirSync(".")).toEqual(["app.cjs", "node_modules", "test.mjs"]);
 });
 
 test("is inconclusive if no seeded fault fires", async () => {

@@ -10,6 +10,8 @@ import { type Random, seededRandom } from "../../../../lib/random.ts";
 import type { SimulatedCluster } from "../../cluster/simulated_cluster.ts";
 import type { SimulatedHost } from "../../cluster/simulated_host.ts";
 import type { SimulatedProcess } from "../../cluster/simulated_process.ts";
+import { NO_ESCAPE } from "../../core/exceptions.ts";
+import { describeCall, errorWithStack } from "./call_sites.ts";
 
 /** The state that all processes of one run share. */
 export interface ProgramContext {
@@ -54,9 +56,6 @@ export interface ProcessResource {
   /** Frees the resource after its process has ended. It must not call into the process. */
   release(cause: ProgramExitCause): void;
 }
-
-/** Checker name of failures in which the program used something that is not simulated. */
-export const NO_ESCAPE = "no_escape";
 
 /** The exit code of Node.js when nothing is left that could settle a top-level `await`. */
 const UNSETTLED_TOP_LEVEL_AWAIT = 13;
@@ -142,11 +141,13 @@ export class ProgramProcess {
   }
 
   /**
-   * Fails the run because the program left the simulation, and returns an error to throw.
+   * Refuses the run because the program left the simulation, and returns an error to throw.
    *
    * @param message Names the call, and says what to do instead if there is a way.
+   * @param site An error whose stack shows the call, if that was made in an earlier turn.
    */
-  escape(message: string, error = new Error(message)): Error {
+  escape(message: string, site = errorWithStack()): Error {
+    const error = describeCall(message, site);
     if (!this.hasExited) this.run.fail(NO_ESCAPE, error, this.host.name);
     return error;
   }

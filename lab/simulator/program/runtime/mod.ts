@@ -18,6 +18,7 @@ import zlib from "node:zlib";
 import { UserError } from "../../../../lib/platform/user_error.ts";
 import { SimulatedCluster } from "../../cluster/simulated_cluster.ts";
 import { patchAddresses } from "./addresses.ts";
+import { errorWithStack } from "./call_sites.ts";
 import { patchComputation } from "./computation.ts";
 import {
   currentProcess,
@@ -306,15 +307,6 @@ function guardBindings(patches: Patches): void {
   }
 }
 
-/** Creates an error with enough frames, whatever limit the program has set. */
-function errorWithStack(): Error {
-  const { stackTraceLimit } = Error;
-  Error.stackTraceLimit = 20;
-  const error = new Error();
-  Error.stackTraceLimit = stackTraceLimit;
-  return error;
-}
-
 /** Returns the stack frames of `error`, from the innermost one inside Node.js on. */
 function framesOf(error: Error): string[] {
   const frames = String(error.stack).split("\n").slice(1);
@@ -329,10 +321,10 @@ function escapeAt(simulated: ProgramProcess, error: Error, resource: string): Er
   const caller = frames.findIndex((frame) => !/node:(?!internal\/process)/.test(frame));
   const entry = frames.at(Math.max(caller, 0) - 1) ?? "";
   const call = /at (?:new |async |Object\.|Proxy\.)?(\S+) \(/.exec(entry)?.[1];
-  error.message =
+  const message =
     `${call ?? "a call"} used the real operating system (${resource}); ` +
     "if a library saved it before the simulation began, load that library with sim.import";
-  return simulated.escape(error.message, error);
+  return simulated.escape(message, error);
 }
 
 async function runSelfTest(): Promise<void> {

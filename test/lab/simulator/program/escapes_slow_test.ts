@@ -52,7 +52,7 @@ const ESCAPES = [
   ['node("vm").runInNewContext("Date.now()")', "vm.runInNewContext"],
   ['node("crypto").generateKeyPairSync("ed25519")', "crypto.generateKeyPairSync"],
   ['await crypto.subtle.generateKey("Ed25519", true, ["sign"])', "crypto.subtle.generateKey"],
-  ['node("crypto").checkPrime(7n, () => {})', "Error: checkPrime"],
+  ['node("crypto").checkPrime(7n, () => {})', ": checkPrime"],
   ['node("perf_hooks").monitorEventLoopDelay().enable()', "monitorEventLoopDelay"],
   ['node("diagnostics_channel").subscribe("all", () => {})', "diagnostics_channel.subscribe"],
   ["process.kill(1)", "process.kill"],

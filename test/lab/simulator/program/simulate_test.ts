@@ -133,6 +133,23 @@ test("reports a failure even if it cannot be saved", async () => {
   expect(replay).toBeUndefined();
 });
 
+describe("a refusal", () => {
+  const refusal = { code: "ERR_SIMULATION_REFUSED", replay: undefined };
+
+  test("has its own code, and is not saved", async () => {
+    const out = join(tempDirectory(), "replay.json");
+    expect(await failureOf({ out }, () => new MessageChannel())).toMatchObject(refusal);
+  });
+
+  test("replaces a failure that shared state may have caused", async () => {
+    const error = await failureOf({}, () => {
+      Object.assign(JSON, { shared: true });
+      assert.fail("broken");
+    });
+    expect(error).toMatchObject({ ...refusal, message: expect.stringContaining("JSON.shared") });
+  });
+});
+
 describe("nondeterminism", () => {
   const code = "ERR_SIMULATION_NONDETERMINISTIC";
 
