@@ -13,6 +13,7 @@ type Entry = SimulatedFile | "directory";
 /** An atomic change to the names in one directory. */
 interface Change {
   readonly directory: string;
+  readonly atMs: number;
   readonly apply: (entries: Map<string, Entry>) => void;
 }
 
@@ -20,12 +21,17 @@ export class SimulatedDirectories {
   readonly #durable: Map<string, Entry>;
   #cached = new Map<string, Entry>([["/", "directory"]]);
   #unsynced: Change[] = [];
+  readonly #nowMs: () => number;
 
-  /** @param files Initial content by path, which is durable. */
-  constructor(files: Iterable<readonly [string, Uint8Array]> = []) {
+  /**
+   * @param files Initial content by path, which is durable.
+   * @param nowMs The clock that dates the changes, for {@linkcode losePower}.
+   */
+  constructor(files: Iterable<readonly [string, Uint8Array]> = [], nowMs = (): number => 0) {
+    this.#nowMs = nowMs;
     for (const [path, bytes] of files) {
       this.makeDirectories(parentOf(path));
-      this.#link(path, new SimulatedFile(bytes));
+      this.#link(path, new SimulatedFile(bytes, nowMs));
     }
     this.#unsynced = [];
     this.#durable = new Map(this.#cached);
@@ -69,7 +75,7 @@ export class SimulatedDirectories {
 
   create(path: string): SimulatedFile {
     if (this.#cached.has(diskPath(path))) throw systemError("EEXIST", path);
-    const file = new SimulatedFile();
+    const file = new SimulatedFile(undefined, this.#nowMs);
     this.#link(path, file);
     return file;
   }
@@ -94,14 +100,23 @@ export class SimulatedDirectories {
     this.#unsynced = this.#unsynced.filter(({ directory }) => directory !== synced);
   }
 
-  /** Persists a random subset of the unsynced changes. A lost directory loses its content. */
-  losePower(random: Random): void {
-    for (const { apply } of this.#unsynced.splice(0)) if (random() < 1 / 2) apply(this.#durable);
+  /**
+   * Persists a random subset of the unsynced changes. A lost directory loses its content.
+   *
+   * @param writeBackMs Age at which a change has reached the disk without a sync.
+   */
+  losePower(random: Random, writeBackMs: number): void {
+    const writtenMs = this.#nowMs() - writeBackMs;
+    for (const { apply, atMs } of this.#unsynced.splice(0))
+      if (atMs <= writtenMs || random() < 1 / 2) apply(this.#durable);
     // Sorting visits each directory before its content.
     for (const path of [...this.#durable.keys()].sort())
       if (!this.#durable.has(parentOf(path))) this.#durable.delete(path);
     this.#cached = new Map(this.#durable);
-    for (const [, file] of this.files()) file.losePower(random);
+    for (const [, file] of this.files()) {
+      file.sync(writtenMs);
+      file.losePower(random);
+    }
   }
 
   #entry(path: string): Entry {
@@ -115,7 +130,7 @@ export class SimulatedDirectories {
   }
 
   #change(path: string, apply: Change["apply"]): void {
-    this.#unsynced.push({ directory: this.directory(parentOf(path)), apply });
+    this.#unsynced.push({ directory: this.directory(parentOf(path)), atMs: this.#nowMs(), apply });
     apply(this.#cached);
   }
 }

@@ -17,6 +17,8 @@ interface SimulatedDiskOptions {
   readonly random: Random;
   /** Timer for latency. Without it, operations complete in a microtask. */
   readonly after?: Environment["after"];
+  /** The clock that dates unsynced changes. Without it, they never age. */
+  readonly nowMs?: Environment["nowMs"];
   /**
    * Upper bound of the uniformly distributed latency of an operation.
    *
@@ -37,13 +39,14 @@ export class SimulatedDisk {
   /** While true, every operation except closing fails with `EIO`. */
   isFailing = false;
   readonly #options: SimulatedDiskOptions;
-  #directories = new SimulatedDirectories();
+  #directories: SimulatedDirectories;
   #process = new Process();
   #operationCount = 0;
   #hook: { readonly operation: number; readonly action: () => void } | undefined;
 
   constructor(options: SimulatedDiskOptions) {
     this.#options = options;
+    this.#directories = new SimulatedDirectories([], options.nowMs);
   }
 
   /**
@@ -92,10 +95,15 @@ export class SimulatedDisk {
     this.#process = new Process();
   }
 
-  /** Simulates a power failure: kills the process, then loses or tears unsynced changes. */
-  crash(): void {
+  /**
+   * Simulates a power failure: kills the process, then loses or tears unsynced changes.
+   *
+   * @param writeBackMs Age at which a change has reached the disk without a sync. By default it
+   *   never does, which is all that POSIX promises.
+   */
+  crash(writeBackMs = Infinity): void {
     this.kill();
-    this.#directories.losePower(this.#options.random);
+    this.#directories.losePower(this.#options.random, writeBackMs);
   }
 
   /** Flips a random stored bit. Returns the file's path, or `undefined` if nothing is stored. */
@@ -116,7 +124,7 @@ export class SimulatedDisk {
   /** Kills the process and replaces all files with `image`, which may come from another disk. */
   restore(image: DiskImage): void {
     this.kill();
-    this.#directories = new SimulatedDirectories(image);
+    this.#directories = new SimulatedDirectories(image, this.#options.nowMs);
   }
 
   /** Kills the process and removes all files. */

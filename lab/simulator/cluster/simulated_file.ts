@@ -12,10 +12,15 @@ type Change =
 export class SimulatedFile {
   readonly #durable = new Content();
   #cached = new Content();
-  #unsynced: Change[] = [];
+  #unsynced: { readonly change: Change; readonly atMs: number }[] = [];
+  readonly #nowMs: () => number;
 
-  /** @param bytes Initial content, which is durable. */
-  constructor(bytes: Uint8Array = new Uint8Array()) {
+  /**
+   * @param bytes Initial content, which is durable.
+   * @param nowMs The clock that dates the changes, for {@linkcode sync}.
+   */
+  constructor(bytes: Uint8Array = new Uint8Array(), nowMs = (): number => 0) {
+    this.#nowMs = nowMs;
     this.write(0, bytes);
     this.sync();
   }
@@ -33,16 +38,17 @@ export class SimulatedFile {
     this.#change({ kind: "truncate", length });
   }
 
-  sync(): void {
-    for (const change of this.#unsynced.splice(0)) this.#durable.apply(change);
+  /** Persists the changes that were made until `untilMs`, by default all. */
+  sync(untilMs = Infinity): void {
+    for (const { change, atMs } of this.#unsynced) if (atMs <= untilMs) this.#durable.apply(change);
+    this.#unsynced = this.#unsynced.filter(({ atMs }) => atMs > untilMs);
   }
 
   /** Loses, tears or persists each unsynced change, in random order. */
   losePower(random: Random): void {
-    this.#unsynced = shuffle(this.#unsynced, random)
-      .filter(() => random() < 2 / 3)
-      .map((change) => (random() < 1 / 2 ? tear(change, random) : change));
-    this.sync();
+    const kept = shuffle(this.#unsynced.splice(0), random).filter(() => random() < 2 / 3);
+    for (const { change } of kept)
+      this.#durable.apply(random() < 1 / 2 ? tear(change, random) : change);
     this.#cached = new Content();
     this.#cached.apply({ kind: "write", offset: 0, bytes: this.#durable.bytes });
   }
@@ -55,7 +61,7 @@ export class SimulatedFile {
 
   #change(change: Change): void {
     this.#cached.apply(change);
-    this.#unsynced.push(change);
+    this.#unsynced.push({ change, atMs: this.#nowMs() });
   }
 }
 

@@ -31,6 +31,7 @@ export class SimulatedHost implements HostResources {
     this.tcp = new SimulatedTcp(infrastructure, this.networkInterface, seededRandom(`${seed}:tcp`));
     this.disk = new SimulatedDisk({
       random: seededRandom(`${seed}:disk`),
+      nowMs: infrastructure.nowMs,
       after: (delayMs, action) =>
         this.#process?.hasExited === false
           ? this.#process.afterIo(delayMs, action)
@@ -50,11 +51,11 @@ export class SimulatedHost implements HostResources {
     return this.#process;
   }
 
-  /** Kills the process. Writes that were not synced may be lost or torn. */
-  powerCut(): void {
+  /** Kills the process. Unsynced writes that are younger than `writeBackMs` may be lost or torn. */
+  powerCut(writeBackMs = Infinity): void {
     // The stack goes first, or the process would close its connections and so notify its peers.
     this.tcp.powerCut();
     this.#process?.kill();
-    this.disk.crash();
+    this.disk.crash(writeBackMs);
   }
 }

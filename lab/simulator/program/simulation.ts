@@ -30,6 +30,9 @@ export type SimulationTest<Result = unknown> = (sim: Simulation) => Result | Pro
 /** Time after which a program counts as started, because a top-level `await` may never end. */
 const STARTUP_MS_MAX = 5000;
 
+/** Age at which Linux writes unsynced data to the disk (`vm.dirty_expire_centisecs`). */
+const WRITE_BACK_MS = 30_000;
+
 /** How a program is started. Relative paths are resolved against the file that calls `host`. */
 export interface ProgramHostOptions {
   /** Command-line arguments, which follow the program's path in `process.argv`. @default [] */
@@ -77,7 +80,10 @@ export interface Simulation {
   import<Module = Record<string, unknown>>(specifier: string | URL): Promise<Module>;
   /** Kills the program, like SIGKILL. Its connections close, and its writes stay in the cache. */
   crash(host: string): void;
-  /** Switches the machine off. Peers are not told, and unsynced writes may be lost or torn. */
+  /**
+   * Switches the machine off. Peers are not told, and the unsynced writes of the last 30 seconds may
+   * be lost or torn.
+   */
   powerCut(host: string): void;
   /** Sends SIGTERM, and resolves once the program has exited. */
   stop(host: string): Promise<void>;
@@ -220,7 +226,7 @@ export class ProgramHost implements FaultableHost {
     this.changeCount += 1;
     this.#run.note(this.machine.name, "loses power");
     this.process.end("power-cut");
-    this.machine.powerCut();
+    this.machine.powerCut(WRITE_BACK_MS);
   }
 
   stop(onExit: () => void): void {

@@ -6,7 +6,7 @@ import { seeds } from "../../../support/runs.ts";
 import { outputOf, writeProgram } from "./programs.ts";
 
 /** Runs `write`, ends the host within `delayMs`, and collects what "file" then holds, per seed. */
-async function contentsAfter(fault: "crash" | "powerCut", write: string, delayMs = 0) {
+async function contentsAfter(fault: "crash" | "powerCut", write: string, delayMs = 0, minMs = 0) {
   const main = writeProgram({
     "main.mjs": `import fs from "node:fs";
       const syncDirectory = () => fs.fsyncSync(fs.openSync("."));
@@ -20,7 +20,7 @@ async function contentsAfter(fault: "crash" | "powerCut", write: string, delayMs
       const run = await runProgram(
         async (sim) => {
           await sim.host("a", main);
-          await sim.sleep(sim.random() * delayMs);
+          await sim.sleep(minMs + sim.random() * delayMs);
           sim[fault]("a");
           await sim.restart("a");
         },
@@ -52,6 +52,21 @@ it("can lose a synced file in a power cut until its directory is synced", async 
   const write = `fs.writeFileSync("new", "text", { flush: true }); fs.renameSync("new", "file");`;
   expect(await contentsAfter("powerCut", write)).toEqual(["no file", "text"]);
   expect(await contentsAfter("powerCut", `${write} syncDirectory()`)).toEqual(["text"]);
+});
+
+it("writes unsynced data and names back after 30 s, and not earlier", async () => {
+  const write = `fs.mkdirSync("new"); fs.writeFileSync("new/file", "text");
+    fs.renameSync("new/file", "file")`;
+  expect(await contentsAfter("powerCut", write, 0, 30_001)).toEqual(["text"]);
+  expect((await contentsAfter("powerCut", write, 0, 29_990)).length).toBeGreaterThan(2);
+});
+
+it("keeps the old writes of a file whose recent ones a power cut loses", async () => {
+  const write = `fs.writeFileSync("file", "old");
+    setTimeout(() => fs.appendFileSync("file", "new"), 20_000)`;
+  const contents = await contentsAfter("powerCut", write, 0, 31_000);
+  expect(contents).toEqual(expect.arrayContaining(["old", "oldnew"]));
+  expect(contents.filter((text) => !text.startsWith("old"))).toEqual([]);
 });
 
 it("writes nothing after process.exit, even in a finally block", async () => {
