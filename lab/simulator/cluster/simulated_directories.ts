@@ -31,7 +31,7 @@ export class SimulatedDirectories {
     this.#nowMs = nowMs;
     for (const [path, bytes] of files) {
       this.makeDirectories(parentOf(path));
-      this.#link(path, new SimulatedFile(bytes, nowMs));
+      this.link(path, new SimulatedFile(bytes, nowMs));
     }
     this.#unsynced = [];
     this.#durable = new Map(this.#cached);
@@ -70,14 +70,19 @@ export class SimulatedDirectories {
   makeDirectories(path: string): void {
     if (this.#cached.has(diskPath(path))) return;
     this.makeDirectories(parentOf(path));
-    this.#link(path, "directory");
+    this.link(path, "directory");
   }
 
   create(path: string): SimulatedFile {
     if (this.#cached.has(diskPath(path))) throw systemError("EEXIST", path);
     const file = new SimulatedFile(undefined, this.#nowMs);
-    this.#link(path, file);
+    this.link(path, file);
     return file;
+  }
+
+  /** Gives an entry the name `path`. A file can have several names. */
+  link(path: string, entry: Entry): void {
+    this.#change(path, (entries) => entries.set(diskPath(path), entry));
   }
 
   rename(from: string, to: string): void {
@@ -123,10 +128,6 @@ export class SimulatedDirectories {
     const entry = this.find(path);
     if (entry === undefined) throw systemError("ENOENT", path);
     return entry;
-  }
-
-  #link(path: string, entry: Entry): void {
-    this.#change(path, (entries) => entries.set(diskPath(path), entry));
   }
 
   #change(path: string, apply: Change["apply"]): void {

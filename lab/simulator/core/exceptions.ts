@@ -13,6 +13,9 @@ export const NO_EXCEPTION = "no_exception";
  */
 export const NO_ESCAPE = "no_escape";
 
+/** Starts a trace line about a file or addon that a program looked for and was denied. */
+export const NOT_SIMULATED = "not simulated: ";
+
 /** Returns the first line of an error's message, followed by its source location. */
 export function describeException(error: unknown): string {
   const [message] = String(error).split("\n", 1);

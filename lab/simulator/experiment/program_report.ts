@@ -9,6 +9,7 @@ import type { FaultPlan, Rule } from "../../../lib/faults/plan.ts";
 import { formatThousands, pluralize } from "../../../lib/format.ts";
 import { VERSION } from "../../../lib/platform/version.ts";
 import { COLUMNS_DEFAULT, wrapLine } from "../../../ui/terminal/wrap.ts";
+import { NOT_SIMULATED } from "../core/exceptions.ts";
 import { COMMON_DEFAULTS, type Scenario } from "../core/scenario.ts";
 import type { Violation } from "../invariants/checker.ts";
 import type { SimulationOutcome } from "../core/outcome.ts";
@@ -34,6 +35,9 @@ export const PROGRAM_SCENARIO: ProgramScenario = { system: "program", ...COMMON_
 
 /** Number of trace lines shown before the first fault, from that fault on, and at the end. */
 const EXCERPT = { before: 5, after: 9, end: 7 };
+
+/** Number of hidden files and addons that a report lists, starting with the latest. */
+const PROBES_MAX = 5;
 
 /** Describes a rule in terms of hosts. */
 export function describeHostRule(rule: Rule): string {
@@ -92,6 +96,7 @@ export function failureParagraphs(
   const title = `seeded faults${attempts > 0 ? `, shrunk in ${pluralize(attempts, "attempt")}` : ""}:`;
   return [
     wrap([`seed ${seed} failed ${describeFailure(violations[0]!)}`]),
+    ...probeParagraphs(outcome),
     ...(injected === undefined
       ? []
       : [wrap([faults.length > 0 ? title : `${title} none`, ...faults])]),
@@ -99,6 +104,14 @@ export function failureParagraphs(
       "\n",
     ),
   ];
+}
+
+/** Lists what the simulation hid from the program, which may be what it failed for. */
+function probeParagraphs({ lines = [] }: SimulationOutcome): string[] {
+  const probes = lines.filter(({ text }) => text.startsWith(NOT_SIMULATED));
+  const listed = new Set(probes.map(({ text }) => `  ${text.slice(NOT_SIMULATED.length)}`));
+  const title = "not simulated, in case the program needs it:";
+  return listed.size === 0 ? [] : [wrap([title, ...[...listed].slice(-PROBES_MAX)])];
 }
 
 function wrap(lines: readonly string[]): string {

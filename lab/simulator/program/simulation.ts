@@ -19,6 +19,7 @@ import {
   ProgramProcess,
   outside,
 } from "./runtime/context.ts";
+import { initialImage } from "./runtime/file_paths.ts";
 import { importModule } from "./runtime/modules.ts";
 
 /** The host on which the test function itself runs. */
@@ -41,6 +42,13 @@ export interface ProgramHostOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** Absolute path of the directory on the simulated disk, and the working directory. @default "/data" */
   readonly dataDirectory?: string;
+  /**
+   * Files that are on the disk before the first start, such as `{ ".env": "PORT=80" }`. A relative
+   * path starts at `dataDirectory`. A restart does not write them again.
+   *
+   * @default {}
+   */
+  readonly files?: Readonly<Record<string, string | Uint8Array>>;
   /** Real files and directories that the program may read, besides `node_modules`. @default [] */
   readonly readOnly?: readonly (string | URL)[];
   /** Receives each line of stdout and stderr, which also appear in the trace. */
@@ -125,8 +133,6 @@ export interface HostedRun extends ProgramContext {
   readonly seed: string;
   /** Rules that replace those of `injectFaults`, when shrinking or replaying. */
   readonly plan: FaultPlan | undefined;
-  /** Adds a line to the trace but not to its hash, because output may contain real paths. */
-  print(host: string, text: string): void;
 }
 
 /** Time that a test's pending work gets after it has returned. An open connection uses all of it. */
@@ -161,6 +167,13 @@ const HOST_OPTIONS: Readonly<Record<keyof ProgramHostOptions, OptionRule>> = {
       Object.values(env).every(isString),
   ],
   dataDirectory: ["string", "an absolute path", isAbsolute],
+  files: [
+    "object",
+    "an object whose values are strings or Uint8Arrays",
+    (files: object) =>
+      Object.prototype.toString.call(files) === "[object Object]" &&
+      Object.values(files).every((content) => isString(content) || content instanceof Uint8Array),
+  ],
   readOnly: ["object", "an array of paths or URLs", (paths) => isArrayOf(paths, isPath)],
   onOutput: FUNCTION,
   restartDelayMs: DELAY,
@@ -184,6 +197,8 @@ export class ProgramHost implements FaultableHost {
     this.url = url;
     this.#run = run;
     this.#options = options;
+    if (options.files !== undefined)
+      this.machine.disk.restore(initialImage(options.files, options.dataDirectory ?? "/data"));
     run.cluster.dns.set(name, [this.machine.ip]);
     if (url === undefined) this.#spawn([process.execPath], process.env as Record<string, string>);
   }

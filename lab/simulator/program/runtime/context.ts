@@ -10,8 +10,8 @@ import { type Random, seededRandom } from "../../../../lib/random.ts";
 import type { SimulatedCluster } from "../../cluster/simulated_cluster.ts";
 import type { SimulatedHost } from "../../cluster/simulated_host.ts";
 import type { SimulatedProcess } from "../../cluster/simulated_process.ts";
-import { NO_ESCAPE } from "../../core/exceptions.ts";
-import { describeCall, errorWithStack } from "./call_sites.ts";
+import { NO_ESCAPE, NOT_SIMULATED } from "../../core/exceptions.ts";
+import { describeCall, errorWithStack, type Refusal, refusalBehind } from "./refusals.ts";
 
 /** The state that all processes of one run share. */
 export interface ProgramContext {
@@ -25,6 +25,12 @@ export interface ProgramContext {
   exitCode: typeof process.exitCode;
   /** Asked between the steps of synchronous writes. Returns a function if a fault is to strike. */
   faultAtWrite?: (host: SimulatedHost) => (() => void) | undefined;
+  /** Called before each turn of a process. */
+  beforeTurn?: (process: ProgramProcess) => void;
+  /** The refusals that take effect if the run fails with the error message that is their key. */
+  readonly refusals: Map<string, Refusal>;
+  /** Adds a line to the trace but not to its hash, because output may contain real paths. */
+  print(host: string, text: string): void;
   /** Adds a line to the trace. The text is hashed, so it must not contain real paths or times. */
   note(host: string, text: string): void;
   /** Ends the run with a failure that the simulated code cannot catch. */
@@ -55,6 +61,8 @@ export interface ProcessResource {
   hasRef(): boolean;
   /** Frees the resource after its process has ended. It must not call into the process. */
   release(cause: ProgramExitCause): void;
+  /** The name under which `process.getActiveResourcesInfo` lists the resource. */
+  readonly type?: string;
 }
 
 /** The exit code of Node.js when nothing is left that could settle a top-level `await`. */
@@ -83,6 +91,9 @@ export class ProgramProcess {
   isLoading = false;
   /** Number of times that the current turn has read a clock. */
   clockReadCount = 0;
+  /** Whether the current turn runs the callback of `setImmediate`. */
+  isInImmediate = false;
+  readonly #probes = new Set<string>();
   readonly #locals = new Map<unknown, unknown>();
   #pendingCount = 0;
 
@@ -147,8 +158,25 @@ export class ProgramProcess {
    * @param site An error whose stack shows the call, if that was made in an earlier turn.
    */
   escape(message: string, site = errorWithStack()): Error {
-    const error = describeCall(message, site);
+    // Reading a stack calls the program's `Error.prepareStackTrace`, which may read source maps.
+    const error = outside(() => describeCall(message, site));
     if (!this.hasExited) this.run.fail(NO_ESCAPE, error, this.host.name);
+    return error;
+  }
+
+  /** Says once in the trace that the program looked for something that the simulation hides. */
+  noteProbe(text: string): void {
+    if (this.hasExited || this.#probes.has(text)) return;
+    this.#probes.add(text);
+    this.run.print(this.host.name, NOT_SIMULATED + text);
+  }
+
+  /**
+   * Returns `error`, which the program may catch in order to fall back. If the error fails the run
+   * instead, the program needs what it was denied, and the run is refused with `message`.
+   */
+  deny(error: Error, message: string, site = errorWithStack()): Error {
+    this.run.refusals.set(error.message, { message, site });
     return error;
   }
 
@@ -179,7 +207,9 @@ export class ProgramProcess {
 
   #turn(action: () => void, isFinal = false): void {
     const { run } = this;
+    run.beforeTurn?.(this);
     activate(run, this);
+    this.isInImmediate = false;
     this.clockReadCount = 0;
     // The microtasks of this turn run before the next timer of the cluster.
     run.cluster.after(0, () => this.#endTurn(isFinal));
@@ -200,6 +230,10 @@ export class ProgramProcess {
 
   /** Fails the run, unless the process has ended: `process.exit` stops its caller by throwing. */
   onUncaught(error: unknown): void {
+    const refusal = this.hasExited
+      ? undefined
+      : outside(() => refusalBehind(this.run.refusals, error));
+    if (refusal !== undefined) return this.run.fail(NO_ESCAPE, refusal, this.host.name);
     if (!this.hasExited) this.run.fail("no_exception", error, this.host.name);
   }
 }

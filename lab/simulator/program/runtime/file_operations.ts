@@ -7,29 +7,30 @@
  */
 import fs from "node:fs";
 import { basename, dirname, join, relative } from "node:path/posix";
-import { fileURLToPath } from "node:url";
-import { getSystemErrorMap } from "node:util";
+import { randomBelow } from "../../../../lib/random.ts";
 import { diskPath, SimulatedDirectories, systemPath } from "../../cluster/simulated_directories.ts";
 import { SimulatedFile } from "../../cluster/simulated_file.ts";
-import { errnoOf } from "./addresses.ts";
 import { type ProgramProcess, outside } from "./context.ts";
+import { DirectoryReader } from "./directory_reader.ts";
+import {
+  encode,
+  type FileCallOptions as Options,
+  O_DSYNC,
+  O_SYNC,
+  parseFlags,
+  parseMode,
+  parseOptions,
+  parseRange,
+  parseTimeMs,
+  systemError,
+  toText,
+} from "./file_arguments.ts";
+import { createStats, type Metadata, metadataOf, timesAt } from "./file_metadata.ts";
+import { contains, initialDirectories, kindOf, realTwinOf } from "./file_paths.ts";
 
 type Entry = SimulatedFile | "directory";
 type Steps<T = void> = Generator<undefined, T>;
 type Target = fs.PathLike | number | { readonly fd: number };
-
-interface Options {
-  readonly encoding?: BufferEncoding | "buffer" | null;
-  readonly flag?: string | number;
-  readonly mode?: fs.Mode | undefined;
-  readonly signal?: AbortSignal;
-  readonly flush?: boolean;
-  readonly force?: boolean;
-  readonly recursive?: boolean;
-  readonly bigint?: boolean;
-  readonly throwIfNoEntry?: boolean;
-  readonly withFileTypes?: boolean;
-}
 
 /** The result of looking up a path. */
 interface Location {
@@ -41,15 +42,12 @@ interface Location {
 }
 
 const { O_RDWR, O_WRONLY, O_CREAT, O_EXCL, O_TRUNC, O_APPEND } = fs.constants;
-// Node.js does not define these flags on Windows. The defaults are those of libuv.
-const O_SYNC = fs.constants.O_SYNC ?? 0x800_0000;
-const O_DSYNC = fs.constants.O_DSYNC ?? 0x400_0000;
 
-/** Inode number, mode and modification time by disk, and then by file or by path of a directory. */
-const METADATA = new WeakMap<
-  object,
-  Map<unknown, { ino: number; mode: number; mtimeMs: number }>
->();
+/** The permissions that a new file does not get. */
+const UMASK = 0o022;
+
+/** The characters from which `mkdtemp` draws the end of a name. */
+const NAME_CHARACTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789";
 
 /** The first file descriptor. It is so high that it cannot be mistaken for a real one. */
 const FD_MIN = 1_000_000;
@@ -57,6 +55,8 @@ const FD_MIN = 1_000_000;
 export class FileOperations {
   /** The call in progress, for the message of an escape. */
   call = "";
+  /** An error whose stack shows that call, if it was made in an earlier turn. */
+  site: Error | undefined;
   readonly #process: ProgramProcess;
   #tree: SimulatedDirectories;
   readonly #open = new Map<number, Location & { entry: Entry; flags: number; offset: number }>();
@@ -65,10 +65,11 @@ export class FileOperations {
   constructor(process: ProgramProcess) {
     this.#process = process;
     this.#tree = process.host.disk.directories;
-    const { dataDirectory } = process.options;
-    if (this.#tree.find(dataDirectory) !== undefined) return;
-    this.#tree.makeDirectories(dataDirectory);
-    for (let path = dataDirectory; path !== dirname(path);) this.#tree.sync((path = dirname(path)));
+    for (const directory of initialDirectories(process)) {
+      if (this.#tree.find(directory) !== undefined) continue;
+      this.#tree.makeDirectories(directory);
+      this.#syncAncestors(directory);
+    }
   }
 
   /**
@@ -101,7 +102,7 @@ export class FileOperations {
     if (at.entry === "directory" && isWrite) at.fail("EISDIR");
     if (!at.entry && !(flags & O_CREAT && this.#tree.find(dirname(at.path)))) at.fail("ENOENT");
     const entry = at.entry ?? this.#tree.create(at.path);
-    if (!at.entry) this.#touch(entry, at.path, mode ?? 0o666);
+    if (!at.entry) this.#created(at.path, mode ?? 0o666);
     const fd = this.#nextFd++;
     this.#open.set(fd, { ...at, entry, flags, offset: 0 });
     if (flags & O_TRUNC && at.entry) this.ftruncate(fd);
@@ -121,6 +122,15 @@ export class FileOperations {
     bytes.set(content);
     if (position === undefined) open.offset += content.length;
     return content.length;
+  }
+
+  readv(fd: number, buffers: readonly ArrayBufferView[], position?: unknown): number {
+    let count = 0;
+    for (const buffer of buffers) {
+      const next = typeof position === "number" && position >= 0 ? position + count : null;
+      count += this.read(fd, buffer, 0, buffer.byteLength, next);
+    }
+    return count;
   }
 
   write(fd: number, data: string | ArrayBufferView, ...range: unknown[]): number {
@@ -163,7 +173,7 @@ export class FileOperations {
     const { entry, flags } = this.#descriptor("ftruncate", fd);
     if (!(flags & (O_WRONLY | O_RDWR))) throw systemError("EINVAL", "ftruncate");
     (entry as SimulatedFile).truncate(Math.max(0, length));
-    this.#touch(entry);
+    this.#touch(entry as SimulatedFile);
   }
 
   *truncate(path: fs.PathLike, length?: number): Steps {
@@ -202,32 +212,58 @@ export class FileOperations {
     if (entry && mode & fs.constants.COPYFILE_EXCL) source.fail("EEXIST");
     if (entry === "directory") source.fail("EISDIR");
     if (!this.#tree.find(dirname(path))) source.fail("ENOENT");
+    const { mode: permissions } = this.#metadata(source);
     yield* this.writeFile(to, source.entry.bytes.slice());
+    this.#metadata(this.#locate("copyfile", to, true)).mode = permissions;
+  }
+
+  link(from: fs.PathLike, to: fs.PathLike): void {
+    const source: Location = this.#locate("link", from, true, to);
+    const { entry, path } = this.#locate("link", to, true);
+    if (!source.entry || !this.#tree.find(dirname(path))) source.fail("ENOENT");
+    if (entry) source.fail("EEXIST");
+    if (source.entry === "directory") source.fail("EPERM");
+    this.#tree.link(path, source.entry);
+    this.#touch(dirname(path));
+  }
+
+  /** The simulated disk has no symbolic links, so only a real path can be one. */
+  readlink(given: fs.PathLike, options?: Options): Buffer | string {
+    const at = this.#existing("readlink", given);
+    if (!at.isReal) at.fail("EINVAL");
+    return outside(() => fs.readlinkSync(systemPath(at.path), options as fs.EncodingOption));
   }
 
   rename(from: fs.PathLike, to: fs.PathLike): void {
     const source: Location = this.#locate("rename", from, true, to);
     const { entry, path } = this.#locate("rename", to, true);
     if (!source.entry || !this.#tree.find(dirname(path))) source.fail("ENOENT");
-    if (source.entry === "directory")
-      throw this.#process.escape(`${this.call} of a directory is not simulated`);
-    if (entry === "directory") source.fail("EISDIR");
-    this.#tree.rename(source.path, path);
+    if (source.path === path || (entry === source.entry && entry !== "directory")) return;
+    if (source.entry === "directory") {
+      if (contains(source.path, path)) source.fail("EINVAL");
+      if (entry instanceof SimulatedFile) source.fail("ENOTDIR");
+      if (entry && this.#tree.list(path).length > 0) source.fail("ENOTEMPTY");
+      this.#moveDirectory(source.path, path);
+      for (const each of [source.path, path]) this.#syncAncestors(each);
+    } else if (entry === "directory") source.fail("EISDIR");
+    else this.#tree.rename(source.path, path);
+    for (const each of [source.path, path]) this.#touch(dirname(each));
   }
 
   unlink(given: fs.PathLike): void {
     const at = this.#existing("unlink", given, true);
     if (at.entry === "directory") at.fail("EISDIR");
     this.#tree.remove(at.path);
+    this.#touch(dirname(at.path));
   }
 
   rmdir(given: fs.PathLike, options?: Options): void {
-    if (options?.recursive)
-      throw this.#process.escape(`${this.call} with recursive is not simulated`);
+    if (options?.recursive) throw this.#escape("with recursive is not simulated; use rm");
     const at = this.#existing("rmdir", given, true);
     if (at.entry !== "directory") at.fail("ENOTDIR");
     if (this.#tree.list(at.path).length > 0) at.fail("ENOTEMPTY");
     this.#tree.remove(at.path);
+    this.#touch(dirname(at.path));
   }
 
   *rm(given: fs.PathLike, options?: Options): Steps {
@@ -248,16 +284,31 @@ export class FileOperations {
 
   mkdir(given: fs.PathLike, settings?: Options | fs.Mode): string | undefined {
     const options = typeof settings === "object" ? settings : { mode: settings };
-    const isAncestor = contains(this.#resolve(given), this.#process.options.dataDirectory);
-    const at = this.#locate("mkdir", given, !isAncestor);
+    const at = this.#locate("mkdir", given, this.#tree.find(this.#resolve(given)) === undefined);
     if (at.entry === "directory" && options?.recursive) return undefined;
     if (at.entry) at.fail("EEXIST");
     const hasParent = this.#tree.find(dirname(at.path)) !== undefined;
     if (!hasParent && !options?.recursive) at.fail("ENOENT");
     const first = hasParent ? systemPath(at.path) : this.mkdir(dirname(at.path), options);
     this.#tree.makeDirectories(at.path);
-    this.#touch(at.path, at.path, options?.mode ?? 0o777);
+    this.#created(at.path, options?.mode ?? 0o777);
     return options?.recursive ? first : undefined;
+  }
+
+  mkdtemp(prefix: fs.PathLike, options?: Options | string): Buffer | string {
+    const draw = () => NAME_CHARACTERS[randomBelow(this.#process.entropy, NAME_CHARACTERS.length)];
+    const name = toText(prefix) + Array.from({ length: 6 }, draw).join("");
+    const at = this.#locate("mkdtemp", name, true);
+    if (!this.#tree.find(dirname(at.path))) at.fail("ENOENT");
+    this.mkdir(name, 0o700);
+    return encode(Buffer.from(name), parseOptions(options).encoding);
+  }
+
+  opendir(given: fs.PathLike, options?: Options): DirectoryReader {
+    const at = this.#existing("opendir", given);
+    if (at.entry !== "directory") at.fail("ENOTDIR");
+    const entries = this.readdir(given, { ...options, withFileTypes: true }) as fs.Dirent[];
+    return new DirectoryReader(this.#process, toText(given), entries);
   }
 
   readdir(given: fs.PathLike, settings?: Options | string): unknown[] {
@@ -296,6 +347,38 @@ export class FileOperations {
 
   fstat(fd: number, options?: Options): fs.Stats {
     return this.#stats(this.#descriptor("fstat", fd), options);
+  }
+
+  chmod(given: fs.PathLike, mode: fs.Mode): void {
+    this.#change(this.#existing("chmod", given, true), { mode: parseMode(mode) });
+  }
+
+  fchmod(fd: number, mode: fs.Mode): void {
+    this.#change(this.#descriptor("fchmod", fd), { mode: parseMode(mode) });
+  }
+
+  chown(given: fs.PathLike, uid: number, gid: number): void {
+    this.#change(this.#existing("chown", given, true), owner(uid, gid));
+  }
+
+  lchown(given: fs.PathLike, uid: number, gid: number): void {
+    this.#change(this.#existing("lchown", given, true), owner(uid, gid));
+  }
+
+  fchown(fd: number, uid: number, gid: number): void {
+    this.#change(this.#descriptor("fchown", fd), owner(uid, gid));
+  }
+
+  utimes(given: fs.PathLike, atime: fs.TimeLike, mtime: fs.TimeLike): void {
+    this.#change(this.#existing("utime", given, true), times(atime, mtime));
+  }
+
+  lutimes(given: fs.PathLike, atime: fs.TimeLike, mtime: fs.TimeLike): void {
+    this.#change(this.#existing("lutime", given, true), times(atime, mtime));
+  }
+
+  futimes(fd: number, atime: fs.TimeLike, mtime: fs.TimeLike): void {
+    this.#change(this.#descriptor("futime", fd), times(atime, mtime));
   }
 
   access(given: fs.PathLike, mode = 0): void {
@@ -346,32 +429,39 @@ export class FileOperations {
   }
 
   #locate(syscall: string, given: fs.PathLike, isWrite = false, to?: fs.PathLike): Location {
-    const { dataDirectory, readOnly, isTestCode } = this.#process.options;
+    const process = this.#process;
+    const { dataDirectory, isTestCode } = process.options;
     const path = this.#resolve(given);
+    const errorOf = (code: string) => systemError(code, syscall, toText(given), to && toText(to));
     const fail = (code: string): never => {
-      throw systemError(code, syscall, toText(given), to && toText(to));
+      throw errorOf(code);
     };
     if (toText(given) === "") fail("ENOENT");
-    const packages = /^.*\/node_modules(?=$|\/)/.exec(path) ?? [];
-    const roots = [...readOnly, ...packages].filter((root) => contains(root, path));
-    // The ancestors of the data directory can be inspected and synced. Real files may be inside it.
-    const isOwn = contains(dataDirectory, path) || (!isWrite && contains(path, dataDirectory));
-    if (isOwn && !roots.some((root) => contains(dataDirectory, root))) {
+    const kind = kindOf(process, this.#tree, path, isWrite);
+    if (kind === "simulated") {
       let parent = dirname(path);
       while (this.#tree.find(parent) === undefined) parent = dirname(parent);
       if (this.#tree.find(parent) !== "directory") fail("ENOTDIR");
-      return { path, entry: this.#tree.find(path), isReal: false, fail };
+      const entry = this.#tree.find(path);
+      const twin = entry || isWrite ? undefined : realTwinOf(process, toText(given));
+      if (twin !== undefined)
+        process.noteProbe(`the real ${twin}; the files option can create ${systemPath(path)}`);
+      return { path, entry, isReal: false, fail };
     }
     const real = systemPath(path);
-    if (isWrite || roots.length === 0) {
-      const advice = isTestCode
-        ? "a test must use real files before or after the simulation"
-        : isWrite
-          ? `a host can write only below its dataDirectory option, ${systemPath(dataDirectory)}`
-          : "add the path to the host's readOnly option";
-      throw this.#process.escape(
-        `${this.call} of the real path ${real} is not simulated; ${advice}`,
-      );
+    const advice = isTestCode
+      ? "a test must use real files before or after the simulation"
+      : isWrite
+        ? `a host can write only below /tmp and its dataDirectory option, ${systemPath(dataDirectory)}`
+        : "add the path to the host's readOnly or files option";
+    const refusal = `of the real path ${real} is not simulated; ${advice}`;
+    if (kind === "refused") throw this.#escape(refusal);
+    if (kind === "missing") {
+      process.noteProbe(`the path ${real}, which appears to be missing`);
+      const deny = (code: string): never => {
+        throw process.deny(errorOf(code), `${this.call} ${refusal}`, this.site);
+      };
+      return { path, entry: undefined, isReal: true, fail: deny };
     }
     try {
       const read = () =>
@@ -390,96 +480,84 @@ export class FileOperations {
 
   #descriptor(syscall: string, fd: number) {
     if (fd >= 0 && fd < FD_MIN)
-      throw this.#process.escape(`${this.call} of the real file descriptor ${fd} is not simulated`);
+      throw this.#escape(`of the real file descriptor ${fd} is not simulated`);
     const open = this.#open.get(fd);
     if (open === undefined) throw systemError("EBADF", syscall);
     return open;
   }
 
-  /** Records a modification, and with `path` and `mode`, the creation of a file or directory. */
-  #touch(key: unknown, path?: string, mode?: fs.Mode): void {
-    const all = METADATA.get(this.#tree) ?? new Map();
-    METADATA.set(this.#tree, all);
-    const known = all.get(key) ?? { ino: all.size + 2, mode: 0o755 };
-    if (mode !== undefined)
-      known.mode = (typeof mode === "string" ? parseInt(mode, 8) : mode) & ~0o022;
-    all.set(key, { ...known, mtimeMs: this.#process.system.platform.wallMs() });
-    if (path !== undefined) this.#touch(dirname(path));
+  #escape(problem: string): Error {
+    return this.#process.escape(`${this.call} ${problem}`, this.site);
   }
 
-  #stats({ entry, path, isReal }: Location, options?: Options): fs.Stats {
-    if (options?.bigint) throw this.#process.escape(`${this.call} with bigint is not simulated`);
-    const isFile = entry instanceof SimulatedFile;
-    // The times of real files would make the trace depend on the machine.
-    const known = METADATA.get(this.#tree)?.get(isFile ? entry : path);
-    const { ino, mode, mtimeMs } = known ?? { ino: 1, mode: isFile ? 0o644 : 0o755, mtimeMs: 0 };
-    const isLinked = !isFile || isReal || this.#tree.files().some(([, file]) => file === entry);
-    const size = isFile ? entry.bytes.length : 4096;
-    const times = { atimeMs: mtimeMs, mtimeMs, ctimeMs: mtimeMs, birthtimeMs: mtimeMs };
-    const fixed = { dev: 1, uid: 0, gid: 0, rdev: 0, blksize: 4096 };
-    const blocks = Math.ceil(size / 512);
-    const type = isFile ? fs.constants.S_IFREG : fs.constants.S_IFDIR;
-    const fields = { ino, size, blocks, nlink: Number(isLinked), mode: mode | type };
-    return Object.assign(Object.create(fs.Stats.prototype) as fs.Stats, fixed, times, fields);
+  /**
+   * Moves a directory durably, entry by entry. A real disk may write a rename that early, and no
+   * power cut can then leave half of the entries behind.
+   */
+  #moveDirectory(from: string, to: string): void {
+    const tree = this.#tree;
+    tree.makeDirectories(to);
+    const { ino: _, ...metadata } = metadataOf(tree, from);
+    Object.assign(metadataOf(tree, to), metadata);
+    // Changes that were still pending would later bring the old names back.
+    tree.sync(from);
+    for (const path of tree.list(from)) {
+      if (tree.find(path) === "directory") this.#moveDirectory(path, join(to, basename(path)));
+      else tree.rename(path, join(to, basename(path)));
+    }
+    for (const path of [to, from]) tree.sync(path);
+    tree.remove(from);
+    for (const open of this.#open.values())
+      if (open.path === from) Object.assign(open, { path: to });
+  }
+
+  #syncAncestors(path: string): void {
+    while (path !== dirname(path)) this.#tree.sync((path = dirname(path)));
+  }
+
+  #metadata({ entry, path, isReal }: Location): Metadata {
+    if (entry === "directory") return metadataOf(this.#tree, path);
+    // A real file is read anew for each call, so only its path identifies it.
+    return isReal
+      ? { ...metadataOf(this.#tree, path), mode: 0o644 }
+      : metadataOf(this.#tree, entry!);
+  }
+
+  #change(at: Location, changes: Partial<Metadata>): void {
+    if (at.isReal) throw this.#escape(`of the real path ${systemPath(at.path)} is not simulated`);
+    Object.assign(this.#metadata(at), changes, { ctimeMs: this.#wallMs() });
+  }
+
+  /** Records that a file, or the directory at a path, was modified. */
+  #touch(key: SimulatedFile | string): void {
+    const wallMs = this.#wallMs();
+    Object.assign(metadataOf(this.#tree, key), { mtimeMs: wallMs, ctimeMs: wallMs });
+  }
+
+  #created(path: string, mode: fs.Mode): void {
+    const entry = this.#tree.find(path)!;
+    const fields = { mode: parseMode(mode) & ~UMASK, ...owner(0, 0), ...timesAt(this.#wallMs()) };
+    Object.assign(metadataOf(this.#tree, entry === "directory" ? path : entry), fields);
+    this.#touch(dirname(path));
+  }
+
+  #wallMs(): number {
+    return this.#process.system.platform.wallMs();
+  }
+
+  #stats(at: Location, options?: Options): fs.Stats {
+    const file = at.entry instanceof SimulatedFile ? at.entry : undefined;
+    const nlink =
+      file && !at.isReal ? this.#tree.files().filter(([, each]) => each === file).length : 1;
+    return createStats(this.#metadata(at), file, nlink, options?.bigint);
   }
 }
 
-function contains(directory: string, path: string): boolean {
-  return relative(directory, path).split("/")[0] !== "..";
+/** An ID of -1 leaves that part of the owner unchanged. */
+function owner(uid: number, gid: number): Partial<Metadata> {
+  return { ...(uid !== -1 && { uid }), ...(gid !== -1 && { gid }) };
 }
 
-function systemError(code: string, syscall: string, path?: string, dest?: string): Error {
-  const errno = errnoOf(code);
-  const paths = [path, dest]
-    .flatMap((each) => (each === undefined ? [] : ` '${each}'`))
-    .join(" ->");
-  const error = new Error(`${code}: ${getSystemErrorMap().get(errno)?.[1]}, ${syscall}${paths}`);
-  return Object.assign(error, { errno, code, syscall }, paths && { path }, dest && { dest });
-}
-
-function invalidArgument(code: string, name: string, value: unknown): Error {
-  const message = `The "${name}" argument is invalid. Received ${String(value)}`;
-  return Object.assign(new (code.endsWith("RANGE") ? RangeError : TypeError)(message), { code });
-}
-
-function toText(path: fs.PathLike): string {
-  // Windows would reject a URL without a drive, such as file:///data.
-  if (path instanceof URL) return fileURLToPath(path, path.host ? {} : { windows: false });
-  if (typeof path === "string" || Buffer.isBuffer(path)) return String(path);
-  throw invalidArgument("ERR_INVALID_ARG_TYPE", "path", path);
-}
-
-function encode(bytes: Buffer, encoding: Options["encoding"]): Buffer | string {
-  return encoding === "buffer" ? bytes : bytes.toString(encoding ?? "utf8");
-}
-
-function parseOptions(options: Options | string | undefined): Options {
-  const given = typeof options === "string" ? { encoding: options } : (options ?? {});
-  return Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
-}
-
-function parseFlags(flag: string | number): number {
-  if (typeof flag === "number") return flag;
-  if (!/^(rs?|sr|wx?|xw|a[xs]?|[xs]a)\+?$/.test(flag))
-    throw invalidArgument("ERR_INVALID_ARG_VALUE", "flags", flag);
-  const bits = { w: O_CREAT | O_TRUNC, a: O_CREAT | O_APPEND, x: O_EXCL, s: O_SYNC };
-  const access = flag.endsWith("+") ? O_RDWR : flag.includes("r") ? 0 : O_WRONLY;
-  return Object.entries(bits).reduce(
-    (sum, [key, bit]) => sum | (flag.includes(key) ? bit : 0),
-    access,
-  );
-}
-
-/** Parses `offset, length, position`, which may also be given as one object. */
-function parseRange(view: ArrayBufferView, range: readonly unknown[]) {
-  if (!ArrayBuffer.isView(view)) throw invalidArgument("ERR_INVALID_ARG_TYPE", "data", view);
-  const named = typeof range[0] === "object" && (range[0] as Record<string, unknown> | null);
-  const given = named ? [named["offset"], named["length"], named["position"]] : range;
-  const offset = Number(given[0] ?? 0);
-  const length = Number(given[1] ?? view.byteLength - offset);
-  const position = Number(given[2] ?? -1);
-  if (!(offset >= 0 && length >= 0 && offset + length <= view.byteLength))
-    throw invalidArgument("ERR_OUT_OF_RANGE", "length", length);
-  const bytes = new Uint8Array(view.buffer, view.byteOffset + offset, length);
-  return { bytes, position: position < 0 ? undefined : position };
+function times(atime: fs.TimeLike, mtime: fs.TimeLike): Partial<Metadata> {
+  return { atimeMs: parseTimeMs(atime), mtimeMs: parseTimeMs(mtime) };
 }

@@ -7,14 +7,16 @@
 // On Node.js 22, this module saves functions of node:fs to quote a failed assertion. It must get
 // the real ones.
 import "node:assert";
+import { EventEmitter } from "node:events";
 import fs from "node:fs";
 import type { FileHandle } from "node:fs/promises";
 import { createInterface } from "node:readline";
 import { callbackify, types } from "node:util";
 import { outside, type Patches, type ProgramProcess } from "./context.ts";
 import { FileOperations } from "./file_operations.ts";
+import { errorWithStack } from "./refusals.ts";
 
-type Operation = Exclude<keyof FileOperations, "call" | "detach">;
+type Operation = Exclude<keyof FileOperations, "call" | "site" | "detach">;
 
 const OPERATIONS = Object.getOwnPropertyNames(FileOperations.prototype).filter(
   (name) => name !== "constructor" && name !== "detach",
@@ -54,7 +56,7 @@ export function patchFiles(patches: Patches): void {
         if (name === "exists") callback!(value);
         else if (error && callback === undefined) throw error;
         else if (error) callback!(error);
-        else if (/^(read|writev?)$/.test(name)) callback!(null, value, args[1]);
+        else if (/^(read|write)v?$/.test(name)) callback!(null, value, args[1]);
         else callback?.(null, ...(value === undefined ? [] : [value]));
       });
     });
@@ -116,7 +118,7 @@ export function lockOnlySqlite(process: ProgramProcess): object {
 /** Returns whether an operation changes the disk. Descriptors 1 and 2 are stdout and stderr. */
 function isWrite(name: Operation, [target]: unknown[]): boolean {
   return (
-    /^(write|append|copy|rename|f?truncate|unlink|rm)/.test(name) && target !== 1 && target !== 2
+    /^(write|append|copy|rename|f?truncate|(un)?link|rm)/.test(name) && target !== 1 && target !== 2
   );
 }
 
@@ -125,8 +127,14 @@ function createOperations(process: ProgramProcess): FileOperations {
 }
 
 /** Returns the steps of an operation. A crash can happen between any two of an asynchronous call. */
-function* stepsOf(process: ProgramProcess, call: string, name: Operation, args: unknown[]) {
-  const operations = Object.assign(process.local(createOperations), { call });
+function stepsOf(process: ProgramProcess, call: string, name: Operation, args: unknown[]) {
+  // The steps of an asynchronous call run in later turns, whose stacks do not show the caller.
+  const site = call.endsWith("Sync") || typeof args[0] === "number" ? undefined : errorWithStack();
+  return perform(process, { call, site }, name, args);
+}
+
+function* perform(process: ProgramProcess, origin: object, name: Operation, args: unknown[]) {
+  const operations = Object.assign(process.local(createOperations), origin);
   // `process.exit` stops its caller by throwing, so `catch` and `finally` blocks may get here.
   if (process.hasExited) operations.detach();
   else if (isWrite(name, args)) process.run.workCount += 1;
@@ -211,6 +219,7 @@ function fileHandle(process: ProgramProcess, fd: number): object {
   const close = async (): Promise<void> => {
     if (handle.fd === -1) return;
     handle.fd = -1;
+    handle.emit("close");
     await Promise.allSettled(pending);
     await promised(process, "fs.promises.FileHandle.close", "close", [fd]);
   };
@@ -219,7 +228,7 @@ function fileHandle(process: ProgramProcess, fd: number): object {
     fd,
     fs: { ...fs, close: callbackify((_fd: number) => close()) },
   });
-  const handle = {
+  const handle = Object.assign(new EventEmitter(), {
     fd,
     close,
     [Symbol.asyncDispose]: close,
@@ -231,6 +240,10 @@ function fileHandle(process: ProgramProcess, fd: number): object {
       bytesWritten: await call("write", args),
       buffer: args[0],
     }),
+    readv: async (...args: unknown[]) => ({
+      bytesRead: await call("readv", args),
+      buffers: args[0],
+    }),
     writev: async (...args: unknown[]) => ({
       bytesWritten: await call("writev", args),
       buffers: args[0],
@@ -239,22 +252,12 @@ function fileHandle(process: ProgramProcess, fd: number): object {
     createWriteStream: (options?: object) => fs.createWriteStream("", forStream(options)),
     readLines: (options?: object) =>
       createInterface({ input: fs.createReadStream("", forStream(options)), crlfDelay: Infinity }),
-  };
-  const renamed = { sync: "fsync", datasync: "fdatasync", stat: "fstat", truncate: "ftruncate" };
-  for (const name of [...Object.keys(renamed), "readFile", "writeFile", "appendFile"])
-    Reflect.set(handle, name, (...args: unknown[]) =>
-      call((renamed[name as "sync"] ?? name) as Operation, args),
-    );
-  for (const name of [
-    "chmod",
-    "chown",
-    "utimes",
-    "readv",
-    "readableWebStream",
-    "pull",
-    "pullSync",
-    "writer",
-  ])
+  });
+  for (const name of ["sync", "datasync", "stat", "truncate", "chmod", "chown", "utimes"] as const)
+    Reflect.set(handle, name, (...args: unknown[]) => call(`f${name}`, args));
+  for (const name of ["readFile", "writeFile", "appendFile"] as const)
+    Reflect.set(handle, name, (...args: unknown[]) => call(name, args));
+  for (const name of ["readableWebStream", "pull", "pullSync", "writer"])
     Reflect.set(handle, name, () => {
       throw process.escape(`FileHandle.${name} is not simulated`);
     });

@@ -18,7 +18,7 @@ import zlib from "node:zlib";
 import { UserError } from "../../../../lib/platform/user_error.ts";
 import { SimulatedCluster } from "../../cluster/simulated_cluster.ts";
 import { patchAddresses } from "./addresses.ts";
-import { errorWithStack } from "./call_sites.ts";
+import { errorWithStack } from "./refusals.ts";
 import { patchComputation } from "./computation.ts";
 import {
   currentProcess,
@@ -34,6 +34,7 @@ import { patchProcess } from "./process_object.ts";
 import { patchSockets, privateBinding } from "./sockets.ts";
 import { patchFiles } from "./files.ts";
 import { patchSharedState } from "./shared_state.ts";
+import { patchStatistics } from "./statistics.ts";
 import { adoptImmediate, adoptTimeout, patchTime } from "./time.ts";
 import type { RealImmediate, RealTimeout } from "./time.ts";
 import { patchUdp } from "./udp.ts";
@@ -266,6 +267,7 @@ function install(patches: Patches): void {
     patchFetch(patches);
     patchComputation(patches);
     patchProcess(patches);
+    patchStatistics(patches);
     patchModules(patches);
     patchFiles(patches);
     guardBindings(patches);
@@ -337,12 +339,14 @@ async function runSelfTest(): Promise<void> {
       isOver: false,
       workCount: 0,
       exitCode: process.exitCode,
+      refusals: new Map(),
       note: ignore,
+      print: ignore,
       fail: (_checker, error) => reject(error),
     };
     const probing = new ProgramProcess(run, cluster.host("probe"), {
       isTestCode: true,
-      argv: [],
+      argv: [process.execPath],
       env: {},
       dataDirectory: "/data",
       readOnly: [],

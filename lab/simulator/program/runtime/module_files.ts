@@ -11,6 +11,7 @@ import { pathToFileURL } from "node:url";
 import vm from "node:vm";
 import { currentProcess, outside, type Patches } from "./context.ts";
 import { type TransformedModule, transformCommonJs, transformModule } from "./module_transform.ts";
+import { packageOf } from "./refusals.ts";
 
 export type CompiledFile =
   | { readonly kind: "json"; readonly text: string }
@@ -91,6 +92,15 @@ export function compileFile(path: string): CompiledFile {
       FILES.set(path, { version, file: compile(path, source.replace(/^#!/, "//"), type) });
     return FILES.get(path)!.file;
   });
+}
+
+/** Returns the package that defines `value`, if it is a function that occurs in only one. */
+export function packageDefining(value: unknown): string | undefined {
+  if (typeof value !== "function") return undefined;
+  const source = Function.prototype.toString.call(value);
+  const paths = [...FILES.keys()].filter((path) => FILES.get(path)!.version.includes(source));
+  const names = new Set(paths.map(packageOf));
+  return names.size === 1 ? [...names][0] : undefined;
 }
 
 function compile(path: string, source: string, type: unknown): CompiledFile {

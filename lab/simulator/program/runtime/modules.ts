@@ -3,6 +3,7 @@
  *
  * @module
  */
+import fs from "node:fs";
 import Module from "node:module";
 import { dirname, extname, isAbsolute } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
@@ -21,9 +22,9 @@ interface Binding {
   isInitialized: boolean;
 }
 
-const ADDON_ADVICE =
-  "native addons are not simulated, even optional ones; most packages can do without theirs, " +
-  "for example ws with env: { WS_NO_BUFFER_UTIL: '1', WS_NO_UTF_8_VALIDATE: '1' }";
+const COMPILE_FIRST =
+  "Node.js only strips types, so compile TypeScript that needs more, such as decorators, enums or " +
+  "imports without an extension, and give sim.host the JavaScript";
 
 /** Imports a module into `process`, like `import(specifier)` in the module at `parentUrl`. */
 export function importModule(
@@ -49,7 +50,27 @@ export function patchModules(patches: Patches): void {
   }));
   patches.refuse(Module, "module", ["register", "registerHooks", "runMain"]);
   patches.refuse(Module.prototype, "Module.prototype", ["load", "_compile"]);
-  patches.refuse(process, "process", ["dlopen"], ADDON_ADVICE);
+  patches.route(process, "dlopen", (process, [, path]) => {
+    throw denyAddon(process, String(path));
+  });
+}
+
+/** Returns the error for an addon that cannot be loaded. Many packages then use JavaScript. */
+function denyAddon(process: ProgramProcess, path: string): Error {
+  const message = `cannot load ${path}: native addons are not simulated`;
+  process.noteProbe(`the native addon ${path.replace(/.*node_modules[/\\]/, "")}`);
+  return process.deny(Object.assign(new Error(message), { code: "ERR_DLOPEN_FAILED" }), message);
+}
+
+/** Marks the error of a module that cannot be found, parsed or linked: the input is unusable. */
+function denyModule(process: ProgramProcess, error: unknown, file: string): unknown {
+  // The first mark is that of the file which has the problem, rather than of one that imports it.
+  if (!(error instanceof Error) || process.run.refusals.has(error.message)) return error;
+  const path = file.startsWith("file:") ? fileURLToPath(file) : file;
+  const advice = /\.[cm]?tsx?$/.test(path) ? `; ${COMPILE_FIRST}` : "";
+  const [problem] = error.message.split("\n", 1);
+  const reason = outside(() => fs.existsSync(path)) ? problem + advice : "the file does not exist";
+  return process.deny(error, `cannot load ${path}: ${reason}`);
 }
 
 function createLoader(process: ProgramProcess): Loader {
@@ -105,14 +126,19 @@ class Loader {
         ? diskPath(specifier)
         : URL.parse(specifier, base)?.pathname;
       const files = this.#process.host.disk.directories.files();
-      if (!files.some(([name]) => name === path || name.startsWith(`${path}.`))) throw error;
+      if (!files.some(([name]) => name === path || name.startsWith(`${path}.`)))
+        throw denyModule(this.#process, error, parent);
       throw this.#process.escape(`loading ${path} from the simulated disk is not simulated`);
     }
   }
 
   #compile(path: string) {
-    if (path.endsWith(".node")) throw this.#process.escape(`cannot load ${path}: ${ADDON_ADVICE}`);
-    return compileFile(path);
+    if (path.endsWith(".node")) throw denyAddon(this.#process, path);
+    try {
+      return compileFile(path);
+    } catch (error) {
+      throw denyModule(this.#process, error, path);
+    }
   }
 
   #require(path: string, parent?: Module): unknown {
@@ -166,13 +192,17 @@ class Loader {
   /** Instantiates a module and its dependencies, and connects their imports to the exports. */
   #link(url: string, type: unknown): Instance {
     const created: Instance[] = [];
+    let linking = url;
     try {
       const instance = this.#instantiate(url, type, created);
-      for (const each of created) each.link();
+      for (const each of created) {
+        linking = each.url;
+        each.link();
+      }
       return instance;
     } catch (error) {
       for (const each of created) this.#instances.delete(each.url);
-      throw error;
+      throw denyModule(this.#process, error, linking);
     }
   }
 
@@ -213,9 +243,9 @@ class Loader {
       this.#dynamicImport(() => url),
       meta,
     );
-    for (const request of file.requests) {
-      const dependency = resolveImport(request.specifier, url);
-      instance.dependencies.push(this.#instantiate(dependency, request.type, created));
+    for (const { specifier, type: wanted } of file.requests) {
+      const dependency = this.#resolve(specifier, url, () => resolveImport(specifier, url));
+      instance.dependencies.push(this.#instantiate(dependency, wanted, created));
     }
     return instance;
   }
@@ -318,9 +348,13 @@ class Instance {
         ...(each.source?.exports ?? each.#constants).keys(),
       ]);
       for (const name of new Set(names.filter((each) => each !== undefined).sort())) {
-        const found = this.#find(name);
-        if (found && "get" in found)
-          Object.defineProperty(namespace, name, { get: found.get, enumerable: true });
+        let found = this.#find(name);
+        // An export that comes from a wrapped module has no binding until that module has run.
+        const get = (): unknown => {
+          if (found instanceof Instance) found = this.#find(name);
+          return found instanceof Instance ? undefined : found?.get();
+        };
+        if (found) Object.defineProperty(namespace, name, { get, enumerable: true });
       }
       Object.preventExtensions(namespace);
     };

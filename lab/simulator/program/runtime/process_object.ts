@@ -10,17 +10,16 @@ import cluster from "node:cluster";
 import { Console } from "node:console";
 import diagnosticsChannel from "node:diagnostics_channel";
 import { EventEmitter } from "node:events";
+import fs from "node:fs";
 import os from "node:os";
 import { Readable, Writable } from "node:stream";
 import { StringDecoder } from "node:string_decoder";
+import { parseEnv } from "node:util";
 import v8 from "node:v8";
 import vm from "node:vm";
 import workerThreads from "node:worker_threads";
 import { systemPath } from "../../cluster/simulated_directories.ts";
 import { type ProgramProcess, outside, type Patches } from "./context.ts";
-
-/** The reported size of every quantity of memory. Real sizes differ from run to run. */
-const MEMORY_BYTES = 2 ** 26;
 
 /** Converts assigned values to strings, as the real `process.env` does. */
 const STRINGS_ONLY: ProxyHandler<object> = {
@@ -55,25 +54,16 @@ function patchIdentity(patches: Patches): void {
   patches.localize(workerThreads, "isMainThread", () => true);
   for (const name of ["parentPort", "workerData"])
     patches.localize(workerThreads, name, () => null);
-
-  const memory = ["rss", "heapTotal", "heapUsed", "external", "arrayBuffers"];
-  patches.route(process.memoryUsage, "rss", () => MEMORY_BYTES);
-  patches.route(process, "memoryUsage", () =>
-    Object.fromEntries(memory.map((name) => [name, MEMORY_BYTES])),
-  );
-  patches.route(process, "constrainedMemory", () => 0);
-  patches.route(v8, "getHeapStatistics", (_process, _args, real) => ({
-    ...Object.fromEntries(Object.keys(real() as object).map((name) => [name, MEMORY_BYTES])),
-    heap_size_limit: 32 * MEMORY_BYTES,
-  }));
-  patches.route(process, "cpuUsage", () => ({ user: 0, system: 0 }));
   patches.route(os, "hostname", ({ host }) => host.name);
-  patches.route(os, "uptime", ({ run }) => run.cluster.nowMs() / 1000);
-  patches.route(os, "loadavg", () => [0, 0, 0]);
-  patches.route(os, "availableParallelism", () => 1);
-  const times = { user: 0, nice: 0, sys: 0, idle: 0, irq: 0 };
-  patches.route(os, "cpus", () => [{ model: "simulated", speed: 0, times: { ...times } }]);
-  for (const name of ["freemem", "totalmem"]) patches.route(os, name, () => 64 * MEMORY_BYTES);
+  // The owner of simulated files is root. Windows has none of these functions.
+  for (const name of ["getuid", "geteuid", "getgid", "getegid"].filter((key) => key in process))
+    patches.route(process, name, () => 0);
+  const user = { uid: 0, gid: 0, username: "root", homedir: "/root", shell: "/bin/sh" };
+  patches.route(os, "userInfo", () => ({ ...user }));
+  patches.route(process, "loadEnvFile", (_process, [path = ".env"]: [fs.PathLike?]) => {
+    for (const [name, value] of Object.entries(parseEnv(fs.readFileSync(path, "utf8"))))
+      process.env[name] ??= value;
+  });
 }
 
 function patchEvents(patches: Patches): void {
@@ -196,6 +186,5 @@ function refuseEscapes(patches: Patches): void {
   patches.refuse(os, "os", ["setPriority"]);
   patches.refuse(process.report, "process.report", ["writeReport"]);
   patches.refuse(process, "process", ["chdir", "execve", "reallyExit", "setuid", "setgid"]);
-  patches.refuse(process, "process", ["resourceUsage", "getActiveResourcesInfo", "binding"]);
-  patches.refuse(process, "process", ["loadEnvFile", "setUncaughtExceptionCaptureCallback"]);
+  patches.refuse(process, "process", ["binding", "setUncaughtExceptionCaptureCallback"]);
 }

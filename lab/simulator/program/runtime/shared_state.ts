@@ -1,7 +1,7 @@
 /**
  * Keeps simulated processes from sharing state through the objects of the thread. Each process has
- * its own view of the global object, `process`, `console` and the built-in modules. A change to
- * anything else, such as a prototype, is undone after the run and fails it.
+ * its own view of the global object, `process`, `console`, `Reflect` and the built-in modules. A
+ * change to anything else, such as a prototype, is undone after the run, which is then refused.
  *
  * @module
  */
@@ -18,6 +18,7 @@ import {
   type ProgramContext,
 } from "./context.ts";
 import { lockOnlySqlite } from "./files.ts";
+import { packageDefining } from "./module_files.ts";
 
 /** Property descriptors by key, where `undefined` means that the property does not exist. */
 type Properties = Map<PropertyKey, PropertyDescriptor | undefined>;
@@ -25,6 +26,7 @@ type Properties = Map<PropertyKey, PropertyDescriptor | undefined>;
 const GLOBAL = globalThis;
 const PROCESS = process;
 const CONSOLE = console;
+const REFLECT = Reflect;
 
 /** Objects whose setters only store the value, so a view can store it instead. */
 const STORING_SETTERS = new Set<object>([GLOBAL, CONSOLE]);
@@ -44,6 +46,11 @@ const REFUSED_MODULES = /^(domain|repl|inspector|test|trace_events|wasi)\b/;
 /** Programs often change these. They affect only diagnostics, so they are restored without failing. */
 const DIAGNOSTICS = /^(Error\.(stackTraceLimit|prepareStackTrace)|events\.defaultMaxListeners)$/;
 
+const NATIVE = /\[native code\]/;
+
+/** Bluebird keeps its error classes here for good. They hold no state, and all its copies share them. */
+const SHARED_ON_PURPOSE = "Error.__BluebirdErrorTypes__";
+
 const WATCHERS = new WeakMap<ProgramContext, Watcher>();
 
 export function patchSharedState(patches: Patches): void {
@@ -61,10 +68,23 @@ export function patchSharedState(patches: Patches): void {
       },
     });
   }
+  patches.localize(GLOBAL, "Reflect", copyReflect);
   patches.refuse(stream, "stream", ["setDefaultHighWaterMark"], "all hosts share the setting");
   patches.route(PROCESS, "getBuiltinModule", (process, [name]: [string]) =>
     isBuiltin(name) ? builtinOf(process, name) : undefined,
   );
+}
+
+/** Copies `Reflect`, to which reflect-metadata adds functions and a registry. */
+function copyReflect({ options }: ProgramProcess): object {
+  const copy = Object.defineProperty({}, Symbol.toStringTag, { value: "Reflect" });
+  for (const key of REFLECT.ownKeys(REFLECT)) {
+    const descriptor = Object.getOwnPropertyDescriptor(REFLECT, key)!;
+    // A host must not see what the test's own imports have added.
+    const isStandard = typeof descriptor.value === "function" && NATIVE.test(descriptor.value);
+    if (isStandard || options.isTestCode) REFLECT.defineProperty(copy, key, descriptor);
+  }
+  return copy;
 }
 
 /** Returns the exports of a built-in module as `process` sees them. */
@@ -91,7 +111,22 @@ export function watchSharedState(run: ProgramContext): () => string[] {
   watcher.watch({ Buffer, crypto, navigator, performance, TypedArray }, "globalThis");
   watcher.watch({ versions: PROCESS.versions, release: PROCESS.release }, "process");
   watcher.watch({ defaultOptions: inspect.defaultOptions }, "util.inspect");
-  return () => watcher.finish();
+  // An assignment to an undeclared variable bypasses the views. No other process can see the new
+  // global before its own turn, so that is when it moves to the view of the one that created it.
+  let previous: ProgramProcess | undefined;
+  const adoptGlobals = (next?: ProgramProcess): void => {
+    if (previous !== undefined && previous !== next)
+      for (const key of watcher.newGlobals()) {
+        const view = previous.local(createViews).of(GLOBAL, "globalThis");
+        Reflect.defineProperty(view, key, Object.getOwnPropertyDescriptor(GLOBAL, key)!);
+      }
+    previous = next;
+  };
+  run.beforeTurn = adoptGlobals;
+  return () => {
+    adoptGlobals();
+    return watcher.finish();
+  };
 }
 
 class Watcher {
@@ -99,8 +134,14 @@ class Watcher {
   readonly originals = new Map<object, Properties>();
   readonly accessors = new Patches();
   readonly #snapshots = new Map<object, { label: string; properties: Properties }>();
+  readonly #globals = new Set(Object.keys(GLOBAL));
   readonly #roots = new Set<object>([PROCESS]);
   readonly #settings = SETTINGS.map(([owner, key]) => Reflect.get(owner, key) as unknown);
+
+  /** Lists the variables that were assigned without a declaration, and are in no view yet. */
+  newGlobals(): string[] {
+    return Object.keys(GLOBAL).filter((key) => !this.#globals.has(key));
+  }
 
   /** Records `root`, the objects and functions that it holds, and their prototypes. */
   watch(root: object, label: string): void {
@@ -135,12 +176,14 @@ class Watcher {
         if (Object.is(before?.value, now?.value) && before?.get === now?.get) continue;
         // Node.js replaces the getter of a lazily loaded property by its value.
         if (before?.get && now && !now.get && before.get.call(owner) === now.value) continue;
-        changes.push(`${label}.${String(key)}`);
+        const name = `${label}.${String(key)}`;
+        const author = DIAGNOSTICS.test(name) ? undefined : packageDefining(now?.get ?? now?.value);
+        changes.push(author === undefined ? name : `${name} (from the package ${author})`);
         if (before === undefined) Reflect.deleteProperty(owner, key);
         else Reflect.defineProperty(owner, key, before);
       }
     }
-    return changes.filter((name) => !DIAGNOSTICS.test(name));
+    return changes.filter((name) => !DIAGNOSTICS.test(name) && name !== SHARED_ON_PURPOSE);
   }
 
   #record(owner: unknown, label: string): void {
@@ -230,9 +273,14 @@ class Views {
 
   /** Makes a change visible to bare names and to Node.js itself, but only in this process. */
   #routeProperty(real: object, key: PropertyKey): void {
-    const { originals, accessors } = WATCHERS.get(this.#process.run)!;
-    const original = Object.getOwnPropertyDescriptor(real, key);
+    const watcher = WATCHERS.get(this.#process.run)!;
+    const { originals, accessors } = watcher;
     const known: Properties = originals.get(real) ?? new Map();
+    if (real === GLOBAL && watcher.newGlobals().includes(key as string)) {
+      Reflect.deleteProperty(GLOBAL, key);
+      known.delete(key);
+    }
+    const original = Object.getOwnPropertyDescriptor(real, key);
     if (known.has(key) || original?.configurable === false || this.#process.run.isOver) return;
     originals.set(real, known.set(key, original));
     accessors.define(real, key, {

@@ -181,7 +181,11 @@ export abstract class SocketHandle implements ProcessResource {
 
   close(done?: () => void): void {
     if (this.process.resources.delete(this) && !this.process.hasExited) this.release(0);
-    if (done) this.process.after(0, () => this.scope.runInAsyncScope(done));
+    if (done === undefined) return;
+    const finish = (): void => this.process.after(0, () => this.scope.runInAsyncScope(done));
+    // The event loop runs close callbacks after the immediates of the same iteration.
+    if (this.process.isInImmediate) finish();
+    else this.process.after(0, finish);
   }
 
   ref(): void {
@@ -232,6 +236,7 @@ function targetOf(options: object | undefined): string {
 }
 
 class ServerHandle extends SocketHandle {
+  readonly type = "TCPServerWrap";
   onconnection?: (status: number, client: StreamHandle) => void;
   readonly #binding: StreamBinding;
   readonly #address: { readonly ip: string; port: number };
@@ -285,6 +290,7 @@ class ServerHandle extends SocketHandle {
 }
 
 class StreamHandle extends SocketHandle {
+  readonly type = "TCPSocketWrap";
   bytesRead = 0;
   bytesWritten = 0;
   onread?: (buffer?: ArrayBufferLike) => Uint8Array | undefined;

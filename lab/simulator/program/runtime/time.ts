@@ -35,7 +35,6 @@ const PARKED_MS = 2 ** 31 - 1;
 const CLOCK_READS_MAX = 5_000_000;
 
 const TIMERS = new WeakMap<RealTimeout, VirtualTimer>();
-const CLEARED_IMMEDIATES = new WeakSet<object>();
 
 /**
  * Makes a real timer fire in virtual time. Adopting the object, rather than replacing `setTimeout`,
@@ -62,12 +61,29 @@ export function adoptImmediate(process: ProgramProcess, immediate: RealImmediate
   const { _onImmediate: callback, _argv: args = [] } = immediate;
   const scope = new AsyncResource("VirtualTimer");
   immediate._onImmediate = () => {};
-  process.after(0, () => {
-    if (!CLEARED_IMMEDIATES.has(immediate)) scope.runInAsyncScope(callback, immediate, ...args);
+  let isReferenced = true;
+  const hasRef = (): boolean => isReferenced && process.resources.has(resource);
+  const resource = { type: "Immediate", hasRef, release() {} };
+  const clear = (): void => {
+    cancel();
+    process.resources.delete(resource);
+  };
+  const cancel = process.afterUnref(0, () => {
+    process.resources.delete(resource);
+    process.isInImmediate = true;
+    scope.runInAsyncScope(callback, immediate, ...args);
+  });
+  process.resources.add(resource);
+  Object.assign(immediate, {
+    hasRef,
+    ref: () => ((isReferenced = true), immediate),
+    unref: () => ((isReferenced = false), immediate),
+    [Symbol.dispose]: clear,
   });
 }
 
 class VirtualTimer implements ProcessResource {
+  readonly type = "Timeout";
   readonly delayMs: number;
   readonly #process: ProgramProcess;
   readonly #timeout: RealTimeout;
@@ -131,8 +147,8 @@ class VirtualTimer implements ProcessResource {
 
 export function patchTime(patches: Patches): void {
   for (const owner of [globalThis, timers])
-    patches.route(owner, "clearImmediate", (_process, [immediate]) => {
-      if (immediate instanceof Object) CLEARED_IMMEDIATES.add(immediate);
+    patches.route(owner, "clearImmediate", (_process, [immediate]: [Partial<RealImmediate>?]) => {
+      if (immediate?._onImmediate) immediate[Symbol.dispose]!();
     });
   patchWallClock(patches);
   patchMonotonicClock(patches);
@@ -193,12 +209,7 @@ function patchMonotonicClock(patches: Patches): void {
     const elapsedNs = uptimeNs(process) - seconds * 1e9 - ns;
     return [Math.floor(elapsedNs / 1e9), elapsedNs % 1e9];
   });
-  patches.refuse(performance, "performance", [
-    "mark",
-    "measure",
-    "timerify",
-    "eventLoopUtilization",
-  ]);
+  patches.refuse(performance, "performance", ["mark", "measure", "timerify"]);
 }
 
 function wallMs(process: ProgramProcess): number {

@@ -70,6 +70,7 @@ function stateOf(socket: dgram.Socket): SocketState {
 }
 
 class DatagramHandle extends SocketHandle {
+  readonly type = "UDPWrap";
   onmessage?: (size: number, handle: this, bytes?: Buffer, source?: object) => void;
   readonly #isIpv6: boolean;
   readonly #bufferBytes = [BUFFER_BYTES_DEFAULT, BUFFER_BYTES_DEFAULT];

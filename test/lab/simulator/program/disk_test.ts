@@ -69,6 +69,73 @@ it("keeps the old writes of a file whose recent ones a power cut loses", async (
   expect(contents.filter((text) => !text.startsWith("old"))).toEqual([]);
 });
 
+it("keeps the synced files of a renamed directory across a power cut", async () => {
+  const main = writeProgram({
+    "main.mjs": `import fs from "node:fs"; const names = fs.readdirSync(".", { recursive: true });
+      if (names.length > 0) console.log(names.join(), fs.readFileSync("c/b/file", "utf8"));
+      else {
+        fs.mkdirSync("a/b", { recursive: true }); fs.writeFileSync("a/b/file", "text", { flush: true });
+        fs.renameSync("a", "c");
+      }`,
+  });
+  for (const seed of seeds(5, 50)) {
+    const run = await runProgram(
+      async (sim) => {
+        await sim.host("a", main);
+        sim.powerCut("a");
+        await sim.restart("a");
+      },
+      { seed },
+    );
+    expect(outputOf(run)).toEqual([`c,${join("c/b")},${join("c/b/file")} text`]);
+  }
+});
+
+it("gives each host its own /tmp, which a restart keeps", async () => {
+  const main = writeProgram({
+    "main.cjs": `const fs = require("fs"); const tmp = require("os").tmpdir();
+      fs.writeFileSync(fs.mkdtempSync(tmp + "/hearsay-simulated-") + "/file", "");
+      console.log(fs.readdirSync(tmp).length);`,
+  });
+  const run = await runProgram(
+    async (sim) => {
+      await sim.host("a", main);
+      await sim.host("b", main, { env: { TMPDIR: "/scratch" } });
+      await sim.restart("a");
+    },
+    { seed: "1" },
+  );
+  expect(outputOf(run)).toEqual(["1", "1", "2"]);
+});
+
+it("creates the initial files once, and durably", async () => {
+  const main = writeProgram({
+    "main.cjs": `const fs = require("fs"); process.loadEnvFile();
+      console.log(process.env.A, process.env.B, fs.readFileSync("/etc/app/key", "hex"));
+      fs.writeFileSync(".env", "A=2", { flush: true });`,
+  });
+  const files = { ".env": "A=1\nB=file", "/etc/app/key": new Uint8Array([255]) };
+  const run = await runProgram(
+    async (sim) => {
+      await sim.host("a", main, { files, env: { B: "env" }, dataDirectory: "/srv/app" });
+      sim.powerCut("a");
+      await sim.restart("a");
+    },
+    { seed: "1" },
+  );
+  expect(outputOf(run)).toEqual(["1 env ff", "2 env ff"]);
+});
+
+it.for([
+  [{ a: "", "a/b": "" }, 'cannot create the file "a"'],
+  [{ a: "", "/data/a": "" }, 'cannot create the file "a"'],
+  [{ ".": "" }, 'cannot create the file "."'],
+  [{ a: 1 as never }, "strings or Uint8Arrays"],
+] as const)("rejects the initial files %j", async ([files, message]) => {
+  const { failure } = await runProgram((sim) => sim.host("a", "a.js", { files }), { seed: "1" });
+  expect(String(failure?.error)).toContain(message);
+});
+
 it("writes nothing after process.exit, even in a finally block", async () => {
   const write = `try { process.exit() } finally { fs.writeFileSync("file", "text") }`;
   expect(await contentsAfter("crash", write)).toEqual(["no file"]);

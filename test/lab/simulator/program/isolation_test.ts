@@ -1,6 +1,6 @@
 import { EventEmitter } from "node:events";
 import fs from "node:fs";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { runProgram } from "../../../../lab/simulator/program/run.ts";
 import { outputOf, writeProgram } from "./programs.ts";
 
@@ -41,6 +41,7 @@ describe("each process", () => {
     ["global", "Symbol.for('count')"],
     ["process", "'count'"],
     ["console", "'count2'"],
+    ["Reflect", "'count'"],
     ["require('fs')", "'count'"],
     ["require('fs').promises", "'count'"],
   ])("has its own properties of %s", async ([owner, key]) => {
@@ -50,6 +51,29 @@ describe("each process", () => {
     });
     expect(outputOf(await runOnTwoHosts(main))).toEqual(["false 1", "false 1", "false 1"]);
     expect(["count" in globalThis, "count" in process, "count" in fs]).not.toContain(true);
+  });
+
+  it("has its own undeclared variables", async () => {
+    const main = writeProgram({
+      "main.cjs": `const before = [typeof host, typeof both].join();
+        host = require("os").hostname(); Function("return this")().both = 1; globalThis.both += 1;
+        setTimeout(() => console.log(before, host, globalThis.host, both), 5);`,
+    });
+    expect(outputOf(await runOnTwoHosts(main))).toEqual([
+      "undefined,undefined b b 2",
+      "undefined,undefined a a 2",
+    ]);
+    expect(["host" in globalThis, "both" in globalThis]).toEqual([false, false]);
+  });
+
+  it("can add a permanent property to Reflect, and does not see those of the test", async () => {
+    Object.assign(Reflect, { getMetadata() {} });
+    onTestFinished(() => void Reflect.deleteProperty(Reflect, "getMetadata"));
+    const main = writeProgram({
+      "main.cjs": `Object.defineProperty(globalThis.Reflect, Symbol.for("registry"), { value: [] });
+        console.log(Reflect[Symbol.for("registry")].push(1), typeof Reflect.getMetadata);`,
+    });
+    expect(outputOf(await runOnTwoHosts(main))).toEqual(Array(3).fill("1 undefined"));
   });
 
   it("sees its own replacements of globals and built-in functions", async () => {
@@ -71,7 +95,6 @@ describe("each process", () => {
 
 describe("a run fails, and the change is undone, after", () => {
   it.for<[string, string, () => unknown]>([
-    ["leaked = 1", "globalThis.leaked", () => Reflect.get(globalThis, "leaked")],
     ["Function('return this')().escape = 1", "globalThis.escape", () => escape],
     ["Array.prototype.leaked = 1", "Array.prototype.leaked", () => "leaked" in []],
     ["delete Math.hypot", "Math.hypot", () => "hypot" in Math],
@@ -96,8 +119,6 @@ describe("a run fails, and the change is undone, after", () => {
 
 describe("a run fails, even if the program catches the error, after", () => {
   it.for([
-    ["require('./addon.node')", "addon.node: native addons are not simulated"],
-    ["process.dlopen(module, 'addon.node')", "process.dlopen"],
     ["require('module').register('./other.cjs')", "module.register"],
     ["require('module').registerHooks({})", "module.registerHooks"],
     ["require('module')._load('./other.cjs', module)", 'require("./other.cjs")'],
@@ -110,23 +131,21 @@ describe("a run fails, even if the program catches the error, after", () => {
     ["fs.writeFileSync('a.js', ''); require('/data/a.js')", "/data/a.js from the simulated disk"],
     ["new (require('node:sqlite').DatabaseSync)('a.db')", "node:sqlite"],
     ["require('node:domain')", "node:domain"],
-    ["fs.readFileSync('/etc/hosts')", /fs.readFileSync .* .etc.hosts .* readOnly/],
-    ["fs.existsSync('../etc')", /fs.existsSync .* .etc /],
-    ["await fs.promises.writeFile('/tmp/a', '')", /promises.writeFile .* .tmp.a .* dataDirectory/],
+    ["fs.readFileSync(__dirname + '/other.cjs')", /fs.readFileSync .*other.cjs .* readOnly/],
+    ["fs.existsSync(__dirname)", /fs.existsSync .*hearsay-program/],
+    ["await fs.promises.writeFile('/var/a', '')", /promises.writeFile .* .var.a .* dataDirectory/],
+    ["fs.writeFileSync(__dirname + '/new', '')", "fs.writeFileSync"],
+    ["fs.chmodSync(__filename, 0)", "fs.chmodSync"],
     ["fs.writeFileSync('/node_modules/a', '')", "fs.writeFileSync"],
     ["fs.rmSync('/', { recursive: true })", "fs.rmSync"],
     ["fs.createReadStream(__filename).on('error', () => {})", "fs.open"],
     ["fs.readSync(0, Buffer.alloc(1))", "fs.readSync of the real file descriptor 0"],
     ["fs.watch('.')", "fs.watch"],
     ["fs.symlinkSync('a', 'b')", "fs.symlinkSync"],
-    ["await fs.promises.opendir('.')", "fs.promises.opendir"],
-    ["await (await fs.promises.open('.')).chmod(0)", "FileHandle.chmod"],
-    ["fs.statSync('.', { bigint: true })", "fs.statSync with bigint"],
-    ["fs.mkdirSync('a'); fs.renameSync('a', 'b')", "fs.renameSync of a directory"],
+    ["(await fs.promises.open('.')).readableWebStream()", "FileHandle.readableWebStream"],
   ] as const)("%s", async ([code, message]) => {
     const main = writeProgram({
       "main.cjs": `const fs = require("fs"); (async () => { ${code} })().catch(() => {});`,
-      "addon.node": "",
       "other.cjs": "",
     });
     const { failure } = await runOnTwoHosts(main);

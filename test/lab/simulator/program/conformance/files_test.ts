@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
+import { type EventEmitter, once } from "node:events";
 import fs from "node:fs";
 import fsp from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -77,6 +77,49 @@ for (const [form, call] of Object.entries(FORMS)) {
     assert.deepEqual(await call("readdir", at("")), []);
   });
 
+  conforms(`modes, owners and times are recorded (${form})`, async (at) => {
+    const directory = (await call("mkdtemp", at("a-"))) as string;
+    assert.match(directory, /a-\w{6}$/);
+    assert.notEqual(await call("mkdtemp", at("a-")), directory);
+    assert.equal(fs.statSync(directory).mode, 0o40700);
+    fs.writeFileSync(at("file"), "abc");
+    for (const path of [directory, at("file")]) {
+      const { uid, gid } = fs.statSync(path);
+      await call("chmod", path, "772");
+      await call("chown", path, uid, -1);
+      await call("utimes", path, 1.5, new Date(2250));
+      const stats = fs.statSync(path);
+      assert.deepEqual([stats.mode & 0o777, stats.uid, stats.gid], [0o772, uid, gid]);
+      assert.deepEqual([stats.atimeMs, stats.mtime.getTime()], [1500, 2250]);
+    }
+    const big = (await call("stat", at("file"), { bigint: true })) as fs.BigIntStats;
+    assert.deepEqual([big.size, big.mtimeMs, big.mtimeNs], [3n, 2250n, 2_250_000_000n]);
+    assert.deepEqual([big.isFile(), big.isDirectory(), big.mtime], [true, false, new Date(2250)]);
+    await call("copyFile", at("file"), at("copy"));
+    assert.equal(fs.statSync(at("copy")).mode, 0o100772);
+    await call("rename", at("copy"), join(directory, "copy"));
+    assert.ok(fs.statSync(directory).mtimeMs > 2250);
+  });
+
+  conforms(`directories are renamed and opened, and files linked (${form})`, async (at) => {
+    fs.mkdirSync(at("a/b"), { recursive: true, mode: 0o700 });
+    fs.writeFileSync(at("a/b/file"), "text");
+    await call("rename", at("a"), at("c"));
+    await call("link", at("c/b/file"), at("c/link"));
+    fs.appendFileSync(at("c/link"), "!");
+    assert.equal(fs.readFileSync(at("c/b/file"), "utf8"), "text!");
+    assert.deepEqual([fs.statSync(at("c/link")).nlink, fs.statSync(at("c/b")).mode], [2, 0o40700]);
+    const names: string[] = [];
+    for await (const { name } of (await call("opendir", at("c"))) as fs.Dir) names.push(name);
+    assert.deepEqual([names.sort(), fs.readdirSync(at(""))], [["b", "link"], ["c"]]);
+    await assert.rejects(call("rename", at("c"), at("c/b/d")), { code: "EINVAL" });
+    await assert.rejects(call("rename", at("c/b"), at("c/link")), { code: "ENOTDIR" });
+    fs.mkdirSync(at("empty"));
+    await assert.rejects(call("rename", at("empty"), at("c")), { code: "ENOTEMPTY" });
+    await assert.rejects(call("link", at("c/b/file"), at("c/link")), { code: "EEXIST" });
+    await assert.rejects(call("readlink", at("c/link")), { code: "EINVAL" });
+  });
+
   conforms(`errors have the system's codes and messages (${form})`, async (at) => {
     const file = at("file");
     const full = at("full");
@@ -93,6 +136,9 @@ for (const [form, call] of Object.entries(FORMS)) {
       [`${missing}, lstat '${none}'`, "lstat", none],
       [`${missing}, access '${none}'`, "access", none],
       [`${missing}, unlink '${none}'`, "unlink", none],
+      [`${missing}, chmod '${none}'`, "chmod", none, 0],
+      [`${missing}, chown '${none}'`, "chown", none, 0, 0],
+      [`${missing}, utime '${none}'`, "utimes", none, 0, 0],
       [`${missing}, scandir '${none}'`, "readdir", none],
       [`${missing}, mkdir '${deep}'`, "mkdir", deep],
       [`${missing}, rename '${none}' -> '${file}'`, "rename", none, file],
@@ -175,6 +221,19 @@ conforms("a FileHandle reads, writes and syncs", async (at) => {
   const directory = await fsp.open(at(""));
   await directory.sync();
   await directory.close();
+});
+
+conforms("a FileHandle changes metadata, and emits close", async (at) => {
+  fs.writeFileSync(at("a"), "abc");
+  const handle = await fsp.open(at("a"));
+  await handle.chmod(0o600);
+  await handle.chown(-1, -1);
+  await handle.utimes(1, 2);
+  const { mode, mtimeMs } = await handle.stat();
+  assert.deepEqual([mode, mtimeMs], [0o100600, 2000]);
+  const { bytesRead, buffers } = await handle.readv([Buffer.alloc(1), Buffer.alloc(1)], 1);
+  assert.deepEqual([bytesRead, buffers.join()], [2, "b,c"]);
+  await Promise.all([once(handle as unknown as EventEmitter, "close"), handle.close()]);
 });
 
 conforms("streams write and read in chunks, with backpressure", async (at) => {

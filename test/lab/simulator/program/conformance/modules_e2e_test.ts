@@ -92,6 +92,26 @@ const PROGRAMS: Record<string, Record<string, string>> = {
     "a.cjs": "exports.a = 1;",
     "data.json": '\uFEFF{ "b": 2 }',
   },
+  "a namespace whose exports come from CommonJS": {
+    "main.mjs": `import * as all from "./wrapper.mjs"; import { inner } from "./outer.mjs";
+      console.log(Object.keys(all), all.A.name, all.b, all.default.name, all.c, inner.b);`,
+    "outer.mjs": `export * as inner from "./wrapper.mjs";`,
+    "wrapper.mjs": `import A from "./a.cjs"; export { A, A as default };
+      export { b } from "./b.cjs"; export * from "./middle.mjs";`,
+    "middle.mjs": `export { b as c } from "./b.cjs";`,
+    "a.cjs": "module.exports = class A {};",
+    "b.cjs": "exports.b = 2;",
+  },
+  immediates: {
+    "main.cjs": `const kept = setImmediate(console.log, "kept").unref();
+      console.log(kept.hasRef(), kept.ref().hasRef());
+      setImmediate(console.log, "disposed")[Symbol.dispose]();
+      clearImmediate(setImmediate(console.log, "cleared"));
+      setImmediate(() => {
+        console.log(kept.hasRef());
+        setImmediate(console.log, "keeps nothing alive").unref();
+      });`,
+  },
   CommonJS: {
     "main.js": `const process = require("process"); exports.early = 1;
       console.log(require.main === module, module.id, this === exports, __filename, __dirname);

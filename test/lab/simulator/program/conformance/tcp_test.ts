@@ -341,3 +341,30 @@ function assertError(error: unknown, message: string, fields: Record<string, unk
     [message, fields["code"], fields],
   );
 }
+
+conforms(
+  "a socket closes after the immediates of the same iteration of the event loop",
+  async () => {
+    const server = net.createServer((socket) => socket.on("error", () => {}).resume());
+    const port = await listen(server, "127.0.0.1");
+    const orderOf = async (schedule: (action: () => void) => void): Promise<string[]> => {
+      const order: string[] = [];
+      const socket = net.connect(port, "127.0.0.1", () =>
+        schedule(() => {
+          socket.destroy();
+          setImmediate(() => order.push("immediate"));
+        }),
+      );
+      await next(
+        socket.on("close", () => order.push("close")),
+        "close",
+      );
+      await new Promise((resolve) => setImmediate(resolve));
+      return order;
+    };
+    assert.deepEqual(await orderOf((action) => action()), ["immediate", "close"]);
+    assert.deepEqual(await orderOf(setImmediate), ["close", "immediate"]);
+    await next(server.close(), "close");
+  },
+  { isLocal: true },
+);

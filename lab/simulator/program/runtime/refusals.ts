@@ -1,8 +1,18 @@
 /**
- * Finds the package behind a call that the simulation does not support.
+ * Explains refusals: finds the package behind a call that is not simulated, and the errors that the
+ * simulation caused rather than the program.
  *
  * @module
  */
+
+/** The reason for refusing a run, and an error whose stack shows the call. */
+export interface Refusal {
+  readonly message: string;
+  readonly site: Error;
+}
+
+/** Bounds the search through a chain of causes, which may be circular. */
+const CAUSES_MAX = 10;
 
 /** Enough frames to reach the program's own code through several levels of `require`. */
 const FRAMES_MAX = 100;
@@ -39,6 +49,22 @@ export function describeCall(message: string, site: Error): Error {
   site.message = caller ? `${message} (called by the package ${caller}${user})` : message;
   site.stack = [String(site), ...frames].join("\n");
   return site;
+}
+
+/**
+ * Returns the refusal that `error` stands for, if it or one of its causes quotes an error that the
+ * simulation gave the program.
+ *
+ * @param refusals Refusals by the message of such an error.
+ */
+export function refusalBehind(
+  refusals: ReadonlyMap<string, Refusal>,
+  error: unknown,
+): Error | undefined {
+  for (let each = error, i = 0; each instanceof Error && i < CAUSES_MAX; each = each.cause, i++)
+    for (const [quote, { message, site }] of refusals)
+      if (String(each.message).includes(quote)) return describeCall(message, site);
+  return undefined;
 }
 
 /** Returns the name of the package that contains a file, given as a path, URL or stack frame. */
