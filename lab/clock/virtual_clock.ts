@@ -26,6 +26,7 @@ export class VirtualClock implements Clock {
   readonly #onProgress: (nowNs: number) => void;
   #nowNs = 0;
   #steps = 0;
+  #isStepSkipped = false;
 
   /** @param onProgress Called periodically while the clock is running. */
   constructor(onProgress: (nowNs: number) => void = () => {}) {
@@ -73,8 +74,20 @@ export class VirtualClock implements Clock {
     return result;
   }
 
+  /**
+   * Makes the next step fire no timer. When a `nextTick` callback throws, Node.js runs one more
+   * immediate before the remaining ticks and microtasks, and time must not advance ahead of them.
+   */
+  skipStep(): void {
+    this.#isStepSkipped = true;
+  }
+
   /** Fires the next timer. */
   #step(): void {
+    if (this.#isStepSkipped) {
+      this.#isStepSkipped = false;
+      return;
+    }
     const dueNs = this.#timers.nextNs;
     const action = this.#timers.take(dueNs);
     if (action === undefined)

@@ -23,6 +23,7 @@
  */
 export { InvalidTypeError, InvalidValueError } from "../../lib/errors.ts";
 export type { FaultPlan, Rule, RuleKind } from "../../lib/faults/plan.ts";
+export type { FaultCounts, RequestCounts } from "./core/outcome.ts";
 export type { InjectFaultsOptions } from "./program/faults.ts";
 export {
   simulate,

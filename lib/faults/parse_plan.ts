@@ -38,9 +38,10 @@ export type ParsedPlan =
  * `undefined` counts as absent.
  *
  * @param name The option or field that holds the plan. Paths in error messages start with it.
+ * @param kinds The kinds of rules to accept.
  * @throws InvalidValueError if the plan is invalid. The message names the first invalid field.
  */
-export function parsePlan(input: unknown, name?: string): FaultPlan {
+export function parsePlan(input: unknown, name?: string, kinds = RULE_KINDS): FaultPlan {
   const subject = name ?? "the plan";
   const prefix = name === undefined ? "" : `${name}.`;
   if (!isObject(input)) fail(subject, "an object with rules", input);
@@ -50,7 +51,8 @@ export function parsePlan(input: unknown, name?: string): FaultPlan {
   const path = `${prefix}rules`;
   if (!Array.isArray(rules)) fail(path, "an array of rules", rules);
   if (rules.length > RULES_MAX) fail(path, `an array of at most ${RULES_MAX} rules`, rules);
-  return { ...(seed !== undefined && { seed }), rules: parseItems(path, rules, parseRule) };
+  const parsed = parseItems(path, rules, (itemPath, rule) => parseRule(itemPath, rule, kinds));
+  return { ...(seed !== undefined && { seed }), rules: parsed };
 }
 
 /**
@@ -63,9 +65,9 @@ export function parsePlan(input: unknown, name?: string): FaultPlan {
  * // { ok: false, problem: "rules[0].rate must be a number from 0 to 1, got 1.5" }
  * ```
  */
-export function tryParsePlan(input: unknown, name?: string): ParsedPlan {
+export function tryParsePlan(input: unknown, name?: string, kinds = RULE_KINDS): ParsedPlan {
   try {
-    return { ok: true, plan: parsePlan(input, name) };
+    return { ok: true, plan: parsePlan(input, name, kinds) };
   } catch (error) {
     if (!(error instanceof InvalidValueError)) throw error;
     return { ok: false, problem: error.message };
@@ -81,9 +83,9 @@ export function decodePlan(json: string): FaultPlan | undefined {
   }
 }
 
-function parseRule(path: string, input: unknown): Rule {
+function parseRule(path: string, input: unknown, kinds: readonly RuleKind[]): Rule {
   if (!isObject(input)) fail(path, "an object with a kind", input);
-  const kind = parseKind(`${path}.kind`, input["kind"]);
+  const kind = parseKind(`${path}.kind`, input["kind"], kinds);
   const fields: RuleFields = RULE_DEFINITIONS[kind].fields;
   const names = Object.keys(fields);
   // Check the names first, so that a misspelled field is reported as such and not as a missing one.
@@ -101,12 +103,13 @@ function parseRule(path: string, input: unknown): Rule {
   return rule;
 }
 
-function parseKind(path: string, kind: unknown): RuleKind {
-  // `in` would also accept inherited names such as "constructor".
-  if (typeof kind === "string" && Object.hasOwn(RULE_DEFINITIONS, kind)) return kind as RuleKind;
-  const suggestion = typeof kind === "string" ? nearest(kind, RULE_KINDS) : undefined;
+function parseKind(path: string, kind: unknown, kinds: readonly RuleKind[]): RuleKind {
+  if (kinds.includes(kind as RuleKind)) return kind as RuleKind;
+  if (kind === "reset")
+    throw new InvalidValueError(`${path} is "reset", which works only with sim.injectFaults`);
+  const suggestion = typeof kind === "string" ? nearest(kind, kinds) : undefined;
   if (suggestion !== undefined) fail(path, `a rule kind such as ${suggestion}`, kind);
-  return fail(path, `one of ${RULE_KINDS.join(", ")}`, kind);
+  return fail(path, `one of ${kinds.join(", ")}`, kind);
 }
 
 function checkTiming(path: string, rule: Rule): void {

@@ -6,7 +6,7 @@
  */
 import { MESSAGE_RULES } from "./message_rules.ts";
 import { PARTITION_RULES, type SHAPE_RULES } from "./partition_rules.ts";
-import { PROCESS_RULES } from "./process_rules.ts";
+import { CONNECTION_RULES, PROCESS_RULES } from "./process_rules.ts";
 import type { RuleIn } from "./rule_definition.ts";
 import type { FaultWindow } from "./rule_fields.ts";
 import { STORE_RULES } from "./store_rules.ts";
@@ -27,9 +27,10 @@ export type PartitionRule = RuleIn<typeof PARTITION_RULES>;
 export type ShapeRule = RuleIn<typeof SHAPE_RULES>;
 export type ProcessRule = RuleIn<typeof PROCESS_RULES>;
 export type StoreRule = RuleIn<typeof STORE_RULES>;
+export type ConnectionRule = RuleIn<typeof CONNECTION_RULES>;
 
 /** A fault rule, discriminated by `kind`. Rates are from 0 to 1 and times are in milliseconds. */
-export type Rule = MessageRule | PartitionRule | ProcessRule | StoreRule;
+export type Rule = MessageRule | PartitionRule | ProcessRule | StoreRule | ConnectionRule;
 
 export type RuleKind = Rule["kind"];
 
@@ -56,9 +57,10 @@ const FAMILIES = {
   partition: PARTITION_RULES,
   process: PROCESS_RULES,
   store: STORE_RULES,
+  connection: CONNECTION_RULES,
 };
 
-/** The category of a rule: message, partition, process or store. */
+/** The category of a rule: message, partition, process, store or connection. */
 export type RuleFamily = keyof typeof FAMILIES;
 
 /** Rule definitions by kind. */
@@ -67,10 +69,16 @@ export const RULE_DEFINITIONS = {
   ...PARTITION_RULES,
   ...PROCESS_RULES,
   ...STORE_RULES,
+  ...CONNECTION_RULES,
 };
 
-/** Every kind of rule. */
-export const RULE_KINDS = Object.keys(RULE_DEFINITIONS) as readonly RuleKind[];
+/** The kinds of rules that the plan of a simulated program may contain. */
+export const PROGRAM_RULE_KINDS = Object.keys(RULE_DEFINITIONS) as readonly RuleKind[];
+
+/** The kinds of rules that any plan may contain. */
+export const RULE_KINDS: readonly RuleKind[] = PROGRAM_RULE_KINDS.filter(
+  (kind) => !(kind in CONNECTION_RULES),
+);
 
 /** Returns the family of a rule kind, or `undefined` if the kind is unknown. */
 export function familyOf(kind: string): RuleFamily | undefined {

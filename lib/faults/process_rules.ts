@@ -160,6 +160,16 @@ export const PROCESS_RULES = {
   }),
 };
 
+/** Rules for TCP connections, which only the programs of `hearsay/simulation` have. */
+export const CONNECTION_RULES = {
+  /** Resets the open connections of one host, as a proxy or NAT does. Both ends keep running. */
+  reset: define({
+    fields: { ...victims, everyMs },
+    describe: (rule) => `reset the connections of ${describeTarget(rule)} ${describePeriod(rule)}`,
+    example: { everyMs: 2000 },
+  }),
+};
+
 function describeTarget({ robots }: Victims): string {
   if (robots === undefined) return "a robot";
   return new RobotRanges(robots).length === 1 ? robots[0]! : `one of ${list(robots)}`;

@@ -19,6 +19,7 @@ const SCHEDULED_KINDS = [
   "clock-jump",
   "clock-freeze",
   "store-amnesia",
+  "reset",
 ] as const;
 
 /** A rule that fires on a schedule rather than in response to an event. */

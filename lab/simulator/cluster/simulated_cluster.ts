@@ -57,6 +57,11 @@ export class SimulatedCluster implements Infrastructure {
   readonly after = (delayMs: number, action: () => void): Cancel =>
     this.#clock.at(this.#clock.nowNs() + Math.ceil(delayMs * NS_PER_MS), action);
 
+  /** See {@linkcode VirtualClock.skipStep}. */
+  skipStep(): void {
+    this.#clock.skipStep();
+  }
+
   sleep(delayMs: number): Promise<void> {
     return new Promise((resolve) => void this.after(delayMs, resolve));
   }

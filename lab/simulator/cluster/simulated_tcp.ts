@@ -113,6 +113,18 @@ export class SimulatedTcp {
     this.#isOn = true;
   }
 
+  /**
+   * Resets the established connections to the other hosts whose addresses `matches` accepts, and
+   * returns their number. The peer learns of it from a segment, which the network may drop.
+   */
+  resetConnections(matches: (ip: string) => boolean): number {
+    const open = [...this.connections.values()].filter(
+      ({ state, remote: { ip } }) => state === "open" && !isLocal(this.#host, ip) && matches(ip),
+    );
+    for (const connection of open) connection.abort();
+    return open.length;
+  }
+
   /** Returns `port`, or a free port if it is 0, or `undefined` if a listener has the address. */
   choosePort(ip: string, port: number): number | undefined {
     const chosen = port || EPHEMERAL_PORTS.first + (this.#portCount++ % EPHEMERAL_PORTS.count);
@@ -266,6 +278,12 @@ export class TcpConnection {
   reset(): void {
     if (this.state === "open") this.#transmit(RST);
     this.forget();
+  }
+
+  /** Resets the connection without the consent of its owner, which then gets `ECONNRESET`. */
+  abort(): void {
+    this.reset();
+    this.#fail("ECONNRESET");
   }
 
   /** Probes the peer whenever the connection is idle, or stops doing so. */

@@ -39,6 +39,9 @@ const EXCERPT = { before: 5, after: 9, end: 7 };
 /** Number of hidden files and addons that a report lists, starting with the latest. */
 const PROBES_MAX = 5;
 
+/** A requested kind of fault may miss the workload by chance, but not in this many runs. */
+const IDLE_RUNS_MIN = 10;
+
 /** Describes a rule in terms of hosts. */
 export function describeHostRule(rule: Rule): string {
   const text = describeRule(rule).replace("its share", "its disk");
@@ -129,16 +132,14 @@ export function compareWithRecording(replay: ScenarioReplay, traceHash: string):
   return `trace differs from the recording: ${traceHash} instead of ${trace} (${cause})`;
 }
 
-/** Returns why runs that all passed were not tested under the faults that the test asked for. */
-export function whyFaultsWereIdle({
-  rules,
-  firedByIndex,
-  requestedRules,
-}: Tally): string | undefined {
-  const advice = "send requests from sim.client while injectFaults runs, or try more seeds";
-  const idle = firedByIndex.indexOf(0);
-  if (idle >= 0 && idle < requestedRules)
-    return `plan.rules[${idle}] never fired while the program had work; ${advice}`;
-  if (rules.size === 0 || firedByIndex.some((count) => count > 0)) return undefined;
-  return `no seeded fault fired while the program had work; ${advice}`;
+/** Returns why runs that all passed have tested too little, and what to change. */
+export function whyEvidenceIsMissing({ evidence }: Tally): string | undefined {
+  if (evidence === undefined) return undefined;
+  const { requirements, requestedKinds, faults } = evidence;
+  const unmet = Object.keys(requirements).find((reason) => requirements[reason] === 0);
+  const idle = Object.keys(requestedKinds).filter(
+    (kind) => requestedKinds[kind]! >= IDLE_RUNS_MIN && faults[kind]!.hits === 0,
+  );
+  if (unmet !== undefined || idle.length === 0) return unmet;
+  return `${idle.join(", ")} never hit the workload; add work that it can affect, or remove it from kinds`;
 }

@@ -10,6 +10,7 @@ import { z } from "zod";
 import { quote } from "../../../lib/format.ts";
 import { isObject, parseJson, stringifyJson } from "../../../lib/json.ts";
 import { tryParsePlan } from "../../../lib/faults/parse_plan.ts";
+import { PROGRAM_RULE_KINDS, RULE_KINDS, type RuleKind } from "../../../lib/faults/plan.ts";
 import { UserError } from "../../../lib/platform/user_error.ts";
 import { VERSION } from "../../../lib/platform/version.ts";
 
@@ -36,13 +37,18 @@ const header = {
 /** Message of the issue that {@linkcode planSchema} reports. */
 const PLAN_RULE = "a fault plan";
 
-/** Schema of a field that holds a fault plan. It leaves all checks to {@linkcode tryParsePlan}. */
-export const planSchema = z.unknown().transform((input, context) => {
-  const parsed = tryParsePlan(input);
-  if (parsed.ok) return parsed.plan;
-  context.addIssue(PLAN_RULE);
-  return z.NEVER;
-});
+/** Schemas of fields that hold a fault plan. They leave all checks to {@linkcode tryParsePlan}. */
+export const planSchema = planSchemaOf(RULE_KINDS);
+export const programPlanSchema = planSchemaOf(PROGRAM_RULE_KINDS);
+
+function planSchemaOf(kinds: readonly RuleKind[]) {
+  return z.unknown().transform((input, context) => {
+    const parsed = tryParsePlan(input, undefined, kinds);
+    if (parsed.ok) return parsed.plan;
+    context.addIssue({ code: "custom", message: PLAN_RULE, params: { kinds } });
+    return z.NEVER;
+  });
+}
 
 /** The kind and schema of a replay file. */
 export interface ReplayFormat<T> {
@@ -87,9 +93,9 @@ export function parseReplay<T>(text: string, { kind, schema }: ReplayFormat<T>):
   if (parsed.success) return { ok: true, replay: parsed.data };
   const issue = parsed.error.issues[0]!;
   const { field, given } = locateIssue(issue, content, "the file");
-  if (issue.message === PLAN_RULE) {
+  if (issue.code === "custom" && issue.message === PLAN_RULE) {
     // Parse the plan again now that its location is known, so that the message has the full path.
-    const plan = tryParsePlan(given, field);
+    const plan = tryParsePlan(given, field, issue.params!["kinds"] as RuleKind[]);
     if (!plan.ok) return plan;
   }
   const problem =

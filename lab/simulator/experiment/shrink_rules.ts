@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Rule } from "../../../lib/faults/plan.ts";
+import { PROGRAM_RULE_KINDS, type Rule } from "../../../lib/faults/plan.ts";
 import { tryParsePlan } from "../../../lib/faults/parse_plan.ts";
 import { robotName } from "../../../lib/ids.ts";
 import type { RobotScenario } from "../robots/scenario.ts";
@@ -149,6 +149,6 @@ function filterNames(
 
 /** Parses `fields` as a rule; returns an empty array if they are invalid. */
 function parseRule(fields: Fields): Rule[] {
-  const parsed = tryParsePlan({ rules: [fields] });
+  const parsed = tryParsePlan({ rules: [fields] }, undefined, PROGRAM_RULE_KINDS);
   return parsed.ok ? [...parsed.plan.rules] : [];
 }

@@ -24,6 +24,8 @@ export class ScenarioFaults {
   readonly store: StoreFaults;
   /** Process and store faults that occur at precomputed times. */
   readonly scheduled: readonly RuleFault[];
+  /** Called after a rule has fired, unless it affects messages. */
+  onFiring: (() => void) | undefined;
   readonly #clocks: FaultyClocks;
   #healed = false;
 
@@ -32,7 +34,7 @@ export class ScenarioFaults {
     { ids }: { readonly ids: readonly string[] },
   ) {
     this.injector = new FaultInjector(plan, seed, ids);
-    const { recordFiring } = this.injector;
+    const { recordFiring } = this;
     this.ticks = new TickFaults(plan, seed, ids, recordFiring);
     this.lifecycle = new LifecycleFaults(plan, seed, ids, recordFiring);
     this.store = new StoreFaults(plan, seed, ids, recordFiring);
@@ -46,9 +48,10 @@ export class ScenarioFaults {
     return this.#healed;
   }
 
-  recordFiring(rule: number): void {
-    this.injector.recordFiring(rule);
-  }
+  readonly recordFiring = (rule: number, count = 1): void => {
+    this.injector.recordFiring(rule, count);
+    this.onFiring?.();
+  };
 
   heal(): void {
     this.#healed = true;

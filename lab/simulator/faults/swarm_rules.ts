@@ -120,6 +120,8 @@ const GENERATORS: Generators = {
   "store-outage": stalls,
   "store-amnesia": (random) => ({ everyMs: random.periods(1, 6) }),
   "write-error": rate,
+
+  reset: (random) => ({ everyMs: random.periods(0.5, 4) }),
 };
 
 /** Generates a rule of the given kind. The rule has no time window. */

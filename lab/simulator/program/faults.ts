@@ -15,20 +15,21 @@ import {
   robotsInPlan,
   type Rule,
   RULE_DEFINITIONS,
-  RULE_KINDS,
+  PROGRAM_RULE_KINDS,
   type RuleKind,
 } from "../../../lib/faults/plan.ts";
 import type { RuleFields } from "../../../lib/faults/rule_fields.ts";
-import { formatDuration } from "../../../lib/format.ts";
+import { formatDuration, pluralize } from "../../../lib/format.ts";
 import { checkOptions } from "../../../lib/options.ts";
-import { KeyedRandom, seededRandom } from "../../../lib/random.ts";
+import { KeyedRandom, randomBelow, seededRandom } from "../../../lib/random.ts";
 import type { SimulatedHost } from "../cluster/simulated_host.ts";
 import { type FaultTarget, PlannedFaults } from "../faults/planned_faults.ts";
 import type { InjectedFaults } from "../core/outcome.ts";
 import { SwarmRandom } from "../faults/swarm_random.ts";
 import { drawRule, withRandomWindow } from "../faults/swarm_rules.ts";
 import { ScenarioFaults } from "../faults/scenario_faults.ts";
-import type { ProgramContext } from "./runtime/context.ts";
+import { HIT_MARGIN_MS, TEST_HOST } from "./evidence.ts";
+import type { ProgramContext, WriteMedium } from "./runtime/context.ts";
 
 /** Options of `injectFaults`. */
 export interface InjectFaultsOptions {
@@ -37,7 +38,8 @@ export interface InjectFaultsOptions {
   /**
    * Kinds of rules to draw from; see docs/simulator/faults.md.
    *
-   * @default crashes, power cuts, pauses, partitions, loss, delays, duplicates and clock errors
+   * @default crashes, power cuts, pauses, connection resets, partitions, loss, delays, duplicates and
+   *   clock errors
    */
   readonly kinds?: readonly RuleKind[];
   /**
@@ -73,6 +75,7 @@ export interface FaultableHost {
 const GROUPS: readonly (readonly RuleKind[])[] = [
   ["crash", "power-cut", "crash-loop", "power-cut"],
   ["pause"],
+  ["reset"],
   ["partition", "cut", "halves", "isolate", "one-way", "bridge", "flapping", "deaf", "mute"],
   ["loss", "burst-loss", "delay", "clog", "duplicate", "reorder", "clock-skew", "clock-jump"],
 ];
@@ -86,9 +89,15 @@ const PERIODS = [1 / 30, 1 / 12, 1 / 8, 1 / 6];
 /** Minimum time between two trace lines about one rule and link, so that they bury no others. */
 const NOTE_INTERVAL_MS = 1000;
 
-/** A crash may come this early, within this many steps of synchronous writes, to interrupt one. */
+/** A crash or reset may come this much earlier than planned, to interrupt a write. */
 const EARLY_MS_MAX = 1000;
-const WRITE_STEPS_MAX = 12;
+
+/** An early fault strikes at one of the first few steps of its host's writes. */
+const WRITE_STEPS_MAX: Readonly<Record<WriteMedium, number>> = { disk: 12, network: 6 };
+
+/** The writes that a crash or reset is aimed at, each equally often. `undefined` means none. */
+const CRASH_AIMS = ["disk", "disk", "network", undefined] as const;
+const RESET_AIMS = ["network", "network", undefined] as const;
 
 /** The seeded faults of one run. */
 export class SeededFaults {
@@ -99,7 +108,8 @@ export class SeededFaults {
   readonly #options: InjectFaultsOptions;
   readonly #faults: ScenarioFaults;
   #firstFiredMs: number | undefined;
-  #hadWork = false;
+  /** Number of times that each rule had fired when its firings were last recorded. */
+  #recorded: readonly number[] = [];
   /** Whether a packet was sent that a network fault could have hit. */
   #hadTarget = false;
 
@@ -124,14 +134,15 @@ export class SeededFaults {
         "object",
         "an array of rule kinds",
         (kinds: RuleKind[]) =>
-          isNonEmptyArray(kinds) && kinds.every((kind) => RULE_KINDS.includes(kind)),
+          isNonEmptyArray(kinds) && kinds.every((kind) => PROGRAM_RULE_KINDS.includes(kind)),
       ],
       hosts: ["object", "an array of host names", isNonEmptyArray],
       plan: ["object", "a fault plan"],
     });
     const { durationMs, kinds } = options;
     if (durationMs === undefined) throw new InvalidValueError("injectFaults needs a durationMs");
-    const plan = options.plan === undefined ? undefined : parsePlan(options.plan, "plan");
+    const plan =
+      options.plan === undefined ? undefined : parsePlan(options.plan, "plan", PROGRAM_RULE_KINDS);
     if (plan !== undefined && (kinds ?? options.hosts) !== undefined)
       throw new InvalidValueError("cannot use kinds or hosts with plan: its rules name their own");
     if (plan?.rules.length === 0) throw new InvalidValueError("plan must have a rule");
@@ -161,28 +172,44 @@ export class SeededFaults {
   } {
     const { plan, fired } = this.#faults.injector;
     const { durationMs } = this.#options;
-    const isRequested = this.#options.plan !== undefined;
-    const needsTarget = this.#options.kinds?.some((kind) => familyOf(kind) !== "process") === true;
-    const isIdle = (this.#run.workCount > 0 && !this.#hadWork) || (needsTarget && !this.#hadTarget);
-    return {
-      injected: { plan, durationMs, isRequested, isIdle, firstFiredMs: this.#firstFiredMs },
-      fired,
-    };
+    return { injected: { plan, durationMs, firstFiredMs: this.#firstFiredMs }, fired };
+  }
+
+  /** States what the run must have done for a pass to count. Call it at the end of the run. */
+  requireEvidence(): void {
+    const { evidence } = this.#run;
+    const { kinds, plan } = this.#options;
+    const hits = new Set(evidence.hits().flatMap(({ rule }) => rule ?? []));
+    const advice = "send requests from sim.client while injectFaults runs, or try more seeds";
+    evidence.requireSuccess();
+    for (const index of plan?.rules.keys() ?? [])
+      evidence.require(hits.has(index), `plan.rules[${index}] never hit the workload; ${advice}`);
+    evidence.require(hits.size > 0, `no seeded fault hit the workload; ${advice}`);
+    if (kinds === undefined) return;
+    if (kinds.some((kind) => familyOf(kind) !== "process"))
+      evidence.require(this.#hadTarget, `no traffic was exposed to network faults; ${advice}`);
+    for (const { kind } of this.#faults.injector.plan.rules) evidence.requestedKinds.add(kind);
   }
 
   /** Injects the faults, and calls `onHealed` once every host that they took down is up again. */
-  start(testHost: string, onHealed: () => void): void {
+  start(onHealed: () => void): void {
     const run = this.#run;
     const faults = this.#faults;
-    const { cluster, workCount } = run;
+    const { cluster } = run;
+    const isExempt = (name: string): boolean => name === TEST_HOST && !this.#names.includes(name);
     const onFired = (): void => void (this.#firstFiredMs ??= cluster.nowMs());
+    const exemptIp = isExempt(TEST_HOST) ? cluster.host(TEST_HOST).ip : undefined;
+    const fromMs = run.evidence.startFault();
+    run.evidence.faultPhase = { fromMs, untilMs: fromMs + this.#options.durationMs };
+    // A rule that never fires still belongs in the report.
+    for (const [rule, { kind }] of faults.injector.plan.rules.entries())
+      run.evidence.faults.push({ kind, rule, count: 0, fromMs: 0, untilMs: 0 });
     const targets = this.#names.map(
-      (name) => new HostTarget(run, cluster.host(name), this.#hosts.get(name), onFired),
+      (name) => new HostTarget(run, cluster.host(name), this.#hosts.get(name), exemptIp, onFired),
     );
     const planned = new PlannedFaults(cluster, faults, targets);
     const notedMs = new Map<string, number>();
     const isAffected = (name: string): boolean => this.#options.hosts?.includes(name) ?? true;
-    const isExempt = (name: string): boolean => name === testHost && !this.#names.includes(name);
     cluster.network.inject({
       decide: (from, to, nowMs, bytes) => {
         if (faults.healed || from === to || isExempt(from) || isExempt(to)) return PASS;
@@ -191,6 +218,7 @@ export class SeededFaults {
         const outcome = faults.injector.decide(from, to, planned.elapsedMs, bytes);
         if (outcome.kind === "pass") return outcome;
         onFired();
+        this.#recordFirings();
         const rule = outcome.kind === "deliver" ? outcome.firings[0]!.rule : outcome.rule;
         const verb = outcome.kind === "deliver" ? "disturbs" : "drops";
         const text = `fault ${rule + 1} (${faults.injector.plan.rules[rule]!.kind}) ${verb} packets to ${to}`;
@@ -201,37 +229,62 @@ export class SeededFaults {
         return outcome;
       },
     });
-    run.note(testHost, `injects faults for ${formatDuration(this.#options.durationMs)}`);
+    run.note(TEST_HOST, `injects faults for ${formatDuration(this.#options.durationMs)}`);
+    faults.onFiring = () => this.#recordFirings();
     planned.start();
     this.#aimAtWrites(targets, planned);
     cluster.after(this.#options.durationMs, () => {
-      run.note(testHost, "ends the faults");
-      this.#hadWork = run.workCount > workCount;
+      run.note(TEST_HOST, "ends the faults");
       planned.heal();
       void Promise.all(targets.map((target) => target.recover())).then(onHealed);
     });
   }
 
+  /** Adds the faults that have fired since the last call to the evidence. */
+  #recordFirings(): void {
+    const { plan, fired } = this.#faults.injector;
+    const { cluster, evidence } = this.#run;
+    const nowMs = cluster.nowMs();
+    const phase = evidence.faultPhase;
+    for (const [index, rule] of plan.rules.entries()) {
+      const count = fired[index]! - (this.#recorded[index] ?? 0);
+      if (count === 0) continue;
+      let lastMs = nowMs + ("downMs" in rule ? rule.downMs : "forMs" in rule ? rule.forMs : 0);
+      if (isClockRule(rule)) lastMs = phase.fromMs + (rule.untilMs ?? Infinity);
+      const fromMs = Math.max(phase.fromMs, nowMs - HIT_MARGIN_MS);
+      const untilMs = Math.min(phase.untilMs, lastMs + HIT_MARGIN_MS);
+      evidence.faults.push({ kind: rule.kind, rule: index, count, fromMs, untilMs });
+    }
+    this.#recorded = [...fired];
+  }
+
   /**
-   * Synchronous writes take no time, so no scheduled fault would ever interrupt one. Half of the
-   * crashes and power cuts therefore come early, if their host writes shortly before they are due.
+   * A write takes a millisecond at most, so a fault at a random time would rarely interrupt one.
+   * Most crashes, power cuts and resets therefore come early, if their host writes to its disk or to
+   * the network shortly before they are due.
    */
   #aimAtWrites(targets: readonly HostTarget[], planned: PlannedFaults): void {
     const { scheduled, injector } = this.#faults;
     const armed = scheduled.flatMap(({ kind, rule, robot, atMs }) => {
       const random = seededRandom(`${this.#run.seed}:${kind}:${atMs}`);
-      if (!/^(crash|power-cut)/.test(kind) || random() < 0.5) return [];
+      const aims = kind === "reset" ? RESET_AIMS : CRASH_AIMS;
+      const medium = aims[randomBelow(random, aims.length)];
+      if (kind === "pause" || medium === undefined) return [];
       const fromMs = Math.max(atMs - EARLY_MS_MAX, injector.plan.rules[rule]!.afterMs ?? 0);
-      const steps = Math.floor(random() * WRITE_STEPS_MAX);
-      return [{ kind, target: targets[robot]!, fromMs, atMs, steps }];
+      const steps = randomBelow(random, WRITE_STEPS_MAX[medium]);
+      return [{ kind, target: targets[robot]!, medium, fromMs, atMs, steps }];
     });
-    this.#run.faultAtWrite = (host) => {
+    const byHost = Map.groupBy(armed, ({ target }) => target.host);
+    this.#run.faultAtWrite = (host, medium) => {
       const nowMs = planned.elapsedMs;
-      const due = armed.find(
-        ({ target, fromMs, atMs }) => target.host === host && fromMs <= nowMs && nowMs < atMs,
-      );
+      const due = byHost
+        .get(host)
+        ?.find(
+          (it) => it.medium === medium && it.steps >= 0 && it.fromMs <= nowMs && nowMs < it.atMs,
+        );
       if (due === undefined || !due.target.isRunning || this.#faults.healed) return undefined;
       if (due.steps-- !== 0) return undefined;
+      if (due.kind === "reset") return () => due.target.resetEarly();
       return () => due.target.endEarly(due.kind === "power-cut" ? "powerCut" : "crash");
     };
   }
@@ -264,13 +317,13 @@ export class SeededFaults {
       const hasWindow = familyOf(kind) === "partition" || random.chance(0.5);
       return this.#aim(hasWindow ? withRandomWindow(rule, random) : rule);
     });
-    return parsePlan({ rules });
+    return parsePlan({ rules }, "plan", PROGRAM_RULE_KINDS);
   }
 
-  /** Validates a rule, and makes a process rule name the hosts that it can hit. */
+  /** Validates a rule, and makes a process or reset rule name the hosts that it can hit. */
   #aim(rule: Rule): Rule {
     this.#check(rule);
-    if (familyOf(rule.kind) !== "process" || "robots" in rule) return rule;
+    if (!["process", "connection"].includes(familyOf(rule.kind)!) || "robots" in rule) return rule;
     return { ...rule, robots: this.#victimsOf(rule.kind) } as Rule;
   }
 
@@ -310,6 +363,17 @@ export class SeededFaults {
   }
 }
 
+/** Resets a host's connections to the addresses that `matches` accepts, and returns their number. */
+export function resetConnections(
+  run: ProgramContext,
+  host: SimulatedHost,
+  matches: (ip: string) => boolean,
+): number {
+  const count = host.tcp.resetConnections(matches);
+  if (count > 0) run.note(host.name, `has ${pluralize(count, "connection")} reset`);
+  return count;
+}
+
 type HostFault = "crash" | "powerCut" | "pause";
 
 /** Applies process faults to one host, and remembers what it must undo. */
@@ -323,19 +387,27 @@ class HostTarget implements FaultTarget {
   #faultedAt: number | undefined;
   /** The last fault, if it came early and its scheduled time is yet to come. */
   #early: HostFault | undefined;
+  /** Number of resets that came early, and whose scheduled times are yet to come. */
+  #earlyResetCount = 0;
+  readonly #exemptIp: string | undefined;
   #started: Promise<void> | undefined;
   #clockErrorMs = 0;
 
-  /** @param program `undefined` for the test's host, whose process no rule names. */
+  /**
+   * @param program `undefined` for the test's host, whose process no rule names.
+   * @param exemptIp The address of the test's host, if its traffic is exempt.
+   */
   constructor(
     run: ProgramContext,
     host: SimulatedHost,
     program: FaultableHost | undefined,
+    exemptIp: string | undefined,
     onFired: () => void,
   ) {
     this.#run = run;
     this.host = host;
     this.#program = program;
+    this.#exemptIp = exemptIp;
     this.#onFired = onFired;
   }
 
@@ -378,6 +450,17 @@ class HostTarget implements FaultTarget {
     this.#program!.resume();
   }
 
+  resetConnections(): boolean {
+    if (this.#earlyResetCount === 0) return this.#reset();
+    this.#earlyResetCount -= 1;
+    return true;
+  }
+
+  /** Applies a reset ahead of the plan, which still counts it. */
+  resetEarly(): void {
+    if (this.#reset()) this.#earlyResetCount += 1;
+  }
+
   setClockError(errorMs: number): void {
     if (errorMs === this.#clockErrorMs) return;
     this.host.clockSkewMs += errorMs - this.#clockErrorMs;
@@ -399,6 +482,12 @@ class HostTarget implements FaultTarget {
     if (fault !== this.#early || this.#faultedAt !== this.generation) this.#program![fault]();
     this.#early = undefined;
     this.#faultedAt = this.generation;
+  }
+
+  #reset(): boolean {
+    const count = resetConnections(this.#run, this.host, (ip) => ip !== this.#exemptIp);
+    if (count > 0) this.#onFired();
+    return count > 0;
   }
 
   #erase(): void {

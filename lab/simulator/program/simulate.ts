@@ -9,6 +9,7 @@ import { inspect } from "node:util";
 import { InvalidTypeError, InvalidValueError } from "../../../lib/errors.ts";
 import { checkOptions, type OptionRule } from "../../../lib/options.ts";
 import { NO_ESCAPE } from "../core/exceptions.ts";
+import type { Evidence } from "../core/outcome.ts";
 import { VIRTUAL_MS_MAX } from "../experiment/limits.ts";
 import {
   compareWithRecording,
@@ -19,7 +20,7 @@ import {
   PROGRAM_SCENARIO,
   type ProgramScenario,
   traceLines,
-  whyFaultsWereIdle,
+  whyEvidenceIsMissing,
 } from "../experiment/program_report.ts";
 import type { ScenarioReplay } from "../experiment/scenario_replay.ts";
 import { parseSeeds } from "../experiment/seeds.ts";
@@ -67,6 +68,12 @@ export interface SimulationSummary<Result = unknown> {
   }[];
   /** Number of times that seeded faults fired in all seeds, by kind of rule. */
   readonly faultsFired: Readonly<Record<string, number>>;
+  /** For each kind of fault, how often it fired and how often it hit the workload, in all seeds. */
+  readonly faults: Evidence["faults"];
+  /** The requests of the workload and of the test function in all seeds, by host. */
+  readonly requests: Evidence["requests"];
+  /** Number of failed requests and uncaught errors that did not fail a run, by host and cause. */
+  readonly errors: Evidence["errors"];
   /** Totals of the test's `sim.count` calls in all seeds. */
   readonly counters: Readonly<Record<string, number>>;
 }
@@ -76,7 +83,7 @@ export class SimulationError extends Error {
   override readonly name = "SimulationError";
   /**
    * Stable identifier: a seed failed, the program used something that is not simulated, two runs of
-   * a seed differed, or all seeds passed but the faults that the test asked for never fired. Only
+   * a seed differed, or all seeds passed but tested too little, for example because no fault hit the workload. Only
    * `ERR_SIMULATION_FAILED` means that a bug was found.
    */
   readonly code:
@@ -159,7 +166,7 @@ export async function simulate<Result>(
       if (index + 1 === seeds) return run;
     }
   });
-  const reason = recording === undefined ? whyFaultsWereIdle(tally) : undefined;
+  const reason = recording === undefined ? whyEvidenceIsMissing(tally) : undefined;
   if (reason !== undefined) throw new SimulationError("ERR_SIMULATION_INCONCLUSIVE", reason, last);
   if (recording !== undefined) {
     const comparison = compareWithRecording(recording, last.outcome.traceHash);
@@ -168,7 +175,15 @@ export async function simulate<Result>(
   const faultsFired = Object.fromEntries(
     [...tally.rules].map(([kind, { fired }]) => [kind, fired]),
   );
-  return { runs, faultsFired, counters: Object.fromEntries(tally.counters) };
+  const { faults, requests, errors } = tally.evidence!;
+  return {
+    runs,
+    faultsFired,
+    faults,
+    requests,
+    errors,
+    counters: Object.fromEntries(tally.counters),
+  };
 }
 
 /** Shrinks and saves a failure, unless it is being replayed, and returns the error to throw. */

@@ -11,7 +11,16 @@ import type { FaultPlan } from "../../../lib/faults/plan.ts";
 import { checkOptions, checkValue, type OptionRule } from "../../../lib/options.ts";
 import { seededRandom } from "../../../lib/random.ts";
 import type { SimulatedHost } from "../cluster/simulated_host.ts";
-import { type FaultableHost, type InjectFaultsOptions, SeededFaults } from "./faults.ts";
+import { NO_EXCEPTION } from "../core/exceptions.ts";
+import type { Evidence } from "../core/outcome.ts";
+import { bindToClient } from "./client_objects.ts";
+import { type FiredFault, HIT_MARGIN_MS, TEST_HOST } from "./evidence.ts";
+import {
+  type FaultableHost,
+  type InjectFaultsOptions,
+  resetConnections,
+  SeededFaults,
+} from "./faults.ts";
 import {
   currentProcess,
   type ProgramContext,
@@ -21,9 +30,6 @@ import {
 } from "./runtime/context.ts";
 import { initialImage } from "./runtime/file_paths.ts";
 import { importModule } from "./runtime/modules.ts";
-
-/** The host on which the test function itself runs. */
-export const TEST_HOST = "test";
 
 /** A test that starts hosts, injects faults, and throws if the program misbehaves. */
 export type SimulationTest<Result = unknown> = (sim: Simulation) => Result | Promise<Result>;
@@ -54,8 +60,9 @@ export interface ProgramHostOptions {
   /** Receives each line of stdout and stderr, which also appear in the trace. */
   readonly onOutput?: (line: string) => void;
   /**
-   * Restarts the program this long after it exits by itself, as a supervisor would. Without it, a
-   * nonzero exit code fails the run.
+   * Restarts the program this long after it exits by itself or dies of an uncaught error, as a
+   * supervisor would. Without it, such an error or a nonzero exit code fails the run. An uncaught
+   * `AssertionError` always does.
    */
   readonly restartDelayMs?: number;
 }
@@ -79,8 +86,9 @@ export interface Simulation {
   host(name: string, file: string | URL, options?: ProgramHostOptions): Promise<void>;
   /**
    * Runs a function of the test on the host `name`, which is created on first use, and returns its
-   * result. A client can be partitioned and paused, but not crashed. The run fails if the test
-   * returns before the function does.
+   * result. The functions and methods of that result also run on the client, whoever calls them. A
+   * client can be partitioned and paused, but not crashed. The run fails if the test returns before
+   * the function does.
    */
   client<T>(name: string, main: () => T | Promise<T>): Promise<T>;
   /** Imports a private copy of a module into the calling client or test, like `import()`. */
@@ -105,6 +113,11 @@ export interface Simulation {
    * called. A single group is cut off from all other hosts except the test's.
    */
   partition(...groups: readonly (readonly string[])[]): () => void;
+  /**
+   * Resets the open TCP connections between `host` and `peer`, by default all other hosts, as a proxy
+   * or NAT would. Both ends get `ECONNRESET` and keep running. Returns the number of connections.
+   */
+  resetConnections(host: string, peer?: string): number;
   /** Sets the minimum one-way latency. `from` and `to` default to all hosts. */
   setLatency(latencyMs: number, from?: string, to?: string): void;
   /** Removes what `partition` and `setLatency` did. */
@@ -135,9 +148,32 @@ export interface HostedRun extends ProgramContext {
   readonly plan: FaultPlan | undefined;
 }
 
+/** Time for which the programs keep running after the test has returned, because they may still fail. */
+const SETTLE_MS = 5000;
+
 /** Time that a test's pending work gets after it has returned. An open connection uses all of it. */
-export const DRAIN_MS_MAX = 30_000;
+const DRAIN_MS = 30_000;
+
+/** Time that an unanswered HTTP request gets instead. It outlasts the 300 s timeout of `fetch`. */
+export const DRAIN_MS_MAX = 330_000;
 const DRAIN_STEP_MS = 10;
+
+/** Number of uncaught errors in a row, after the test has returned, that make a crash loop. */
+const CRASH_LOOP_COUNT = 3;
+
+/** Output before this age of a process is its banner, and not work. */
+const BANNER_MS = 100;
+
+/** The methods that count as one fault per call. A partition counts the packets that it drops. */
+const SCRIPTED_FAULTS = new Set([
+  "crash",
+  "powerCut",
+  "stop",
+  "restart",
+  "pause",
+  "resetConnections",
+  "setClockSkew",
+]);
 
 const NUMBER: OptionRule = ["number", "a finite number", Number.isFinite];
 const DELAY: OptionRule = [
@@ -186,6 +222,8 @@ export class ProgramHost implements FaultableHost {
   readonly url: URL | undefined;
   process!: ProgramProcess;
   changeCount = 0;
+  /** The uncaught errors after which the program was restarted. */
+  readonly crashes: { readonly error: unknown; readonly atMs: number }[] = [];
   readonly #run: HostedRun;
   readonly #options: ProgramHostOptions;
   /** Called when the current process ends. */
@@ -224,9 +262,10 @@ export class ProgramHost implements FaultableHost {
     this.#run.cluster.after(STARTUP_MS_MAX, finish);
     started.isLoading = true;
     started.after(started.entropy(), () => {
-      importModule(started, url.href, url.href, true)
+      void importModule(started, url.href, url.href, true)
+        .catch((error: unknown) => started.onUncaught(error))
         .then(() => (started.isLoading = false))
-        .then(finish, (error: unknown) => started.onUncaught(error));
+        .then(finish);
     });
   }
 
@@ -265,7 +304,9 @@ export class ProgramHost implements FaultableHost {
   }
 
   #spawn(argv: string[], env: Readonly<Record<string, string>>): ProgramProcess {
-    const { dataDirectory = "/data", readOnly = [], onOutput } = this.#options;
+    const { dataDirectory = "/data", readOnly = [], onOutput, restartDelayMs } = this.#options;
+    const { cluster, evidence } = this.#run;
+    const startMs = cluster.nowMs();
     this.changeCount += 1;
     this.#isStopping = false;
     return (this.process = new ProgramProcess(this.#run, this.machine, {
@@ -276,7 +317,13 @@ export class ProgramHost implements FaultableHost {
       readOnly: readOnly.map((url) => diskPath(fileURLToPath(url))),
       onOutput: (line) => {
         this.#run.print(this.machine.name, `> ${line}`);
+        if (cluster.nowMs() > startMs + BANNER_MS) evidence.recordWork(this.process, "output");
         onOutput?.(line);
+      },
+      toleratesCrash: (error) => {
+        if (restartDelayMs === undefined || this.#isStopping) return false;
+        this.crashes.push({ error, atMs: cluster.nowMs() });
+        return true;
       },
       onExit: (cause) => this.#onExit(cause),
     }));
@@ -310,7 +357,10 @@ export class SimulatedHosts {
   /** Descriptions of the calls that the test must wait for, and has not yet. */
   readonly #unfinished = new Set<{ readonly text: string }>();
   #hasReturned = false;
+  /** The function that heals each partition. */
   readonly #partitions = new Set<() => void>();
+  /** Functions that add each partition so far to the evidence, at the end of the run. */
+  readonly #partitionReports: (() => void)[] = [];
   readonly #latencies: { latencyMs: number; from?: string | undefined; to?: string | undefined }[] =
     [];
 
@@ -333,20 +383,12 @@ export class SimulatedHosts {
       failIfUnfinished();
       this.#hasReturned = true;
       // Asking for the process also fails the run if real work has resumed the test.
-      currentProcess()!.run.cluster.after(0, () => drain(result));
+      currentProcess()!.run.cluster.after(0, () => drain(result, this.#run.cluster.nowMs()));
     };
-    // Pending requests and timers still run for a while, because their callbacks may throw.
-    const drain = (result: Result, waitedMs = 0): void => {
-      const processes = [this.#test, ...this.all.values().map(({ process }) => process)].filter(
-        ({ options }) => options.isTestCode,
-      );
+    const drain = (result: Result, returnedMs: number): void => {
       failIfUnfinished();
-      const failed = processes.find(({ exitCode = 0 }) => exitCode !== 0);
-      if (failed !== undefined)
-        this.#run.fail("exit_code", new Error("the test set process.exitCode"), failed.host.name);
-      else if (waitedMs >= DRAIN_MS_MAX || processes.every(({ isIdle }) => isIdle))
-        onPassed(result);
-      else this.#run.cluster.after(DRAIN_STEP_MS, () => drain(result, waitedMs + DRAIN_STEP_MS));
+      if (this.#hasDrained(returnedMs)) onPassed(result);
+      else this.#run.cluster.after(DRAIN_STEP_MS, () => drain(result, returnedMs));
     };
     this.#test.after(0, () => {
       void new Promise<Result>((resolve) => resolve(test(sim)))
@@ -364,9 +406,54 @@ export class SimulatedHosts {
       : `time ran out before ${call.text}`;
   }
 
+  /** Returns the evidence of the run, which must be over. */
+  evidence(): Evidence {
+    this.faults?.requireEvidence();
+    for (const report of this.#partitionReports) report();
+    return this.#run.evidence.summarize();
+  }
+
   close(): void {
     for (const { process } of this.all.values()) process.end("power-cut");
     this.#test.end("power-cut");
+  }
+
+  /**
+   * Returns whether the run can end. Programs, requests and timers continue for a while after the
+   * test has returned, because they may still throw.
+   */
+  #hasDrained(returnedMs: number): boolean {
+    const run = this.#run;
+    const waitedMs = run.cluster.nowMs() - returnedMs;
+    const hosts = [...this.all.values()];
+    const programs = hosts.filter(({ url }) => url !== undefined);
+    const clients = hosts.filter(({ url }) => url === undefined).map(({ process }) => process);
+    const failed = [this.#test, ...clients].find(({ exitCode = 0 }) => exitCode !== 0);
+    if (failed !== undefined)
+      run.fail("exit_code", new Error("the test set process.exitCode"), failed.host.name);
+    if (waitedMs < SETTLE_MS && programs.length > 0) return false;
+    if (waitedMs < DRAIN_MS && ![this.#test, ...clients].every(({ isIdle }) => isIdle))
+      return false;
+    // The test may have a check that waits for the response, which must not be dropped silently.
+    for (const { host, pending } of run.evidence.awaited) {
+      if (pending!.sentMs > returnedMs + SETTLE_MS || waitedMs < DRAIN_MS) continue;
+      if (waitedMs < DRAIN_MS_MAX) return false;
+      const message = `the test returned before ${pending!.text} was answered; await or abort it`;
+      run.fail("test", new Error(message), host);
+    }
+    this.#failCrashLoops(programs, returnedMs);
+    return true;
+  }
+
+  /** Fails the run if a supervised program keeps dying although the test has left no fault. */
+  #failCrashLoops(programs: readonly ProgramHost[], returnedMs: number): void {
+    const recent = ({ crashes }: ProgramHost) => crashes.filter(({ atMs }) => atMs > returnedMs);
+    const hasFault =
+      this.#partitions.size > 0 ||
+      programs.some((host) => host.state !== "running" && recent(host).length === 0);
+    const looping = programs.find((host) => recent(host).length >= CRASH_LOOP_COUNT);
+    if (looping !== undefined && !hasFault)
+      this.#run.fail(NO_EXCEPTION, looping.crashes.at(-1)!.error, looping.machine.name);
   }
 
   #createSimulation(): Simulation {
@@ -384,6 +471,12 @@ export class SimulatedHosts {
       pause: (name) => this.#host(name).pause(),
       resume: (name) => this.#host(name).resume(),
       partition: (...groups) => this.#partition(groups),
+      resetConnections: (name, peer) => {
+        for (const each of [name, peer ?? name]) this.#checkName(each);
+        if (peer === name) throw new InvalidValueError("host and peer must be different hosts");
+        const isPeer = (ip: string) => peer === undefined || ip === cluster.host(peer).ip;
+        return resetConnections(this.#run, cluster.host(name), isPeer);
+      },
       setLatency: (latencyMs, from, to) => {
         for (const name of [from, to]) if (name !== undefined) this.#checkName(name);
         this.#latencies.push({ latencyMs: checkValue("latencyMs", latencyMs, DELAY), from, to });
@@ -425,7 +518,14 @@ export class SimulatedHosts {
     try {
       if (currentProcess()?.run !== this.#run || this.#test.hasExited)
         throw new InvalidValueError(`sim.${name} was called outside its run`);
-      return method();
+      const result = method();
+      if (SCRIPTED_FAULTS.has(name)) {
+        // The test has chosen the time, so any later work meets the result of the fault.
+        const fromMs = this.#run.cluster.nowMs() - HIT_MARGIN_MS;
+        const count = result === 0 ? 0 : 1;
+        this.#run.evidence.faults.push({ kind: `sim.${name}`, count, fromMs, untilMs: Infinity });
+      }
+      return result;
     } catch (error) {
       this.#run.fail("test", error, TEST_HOST);
       throw error;
@@ -463,7 +563,8 @@ export class SimulatedHosts {
     const call = { text: `the client ${name} had finished` };
     this.#unfinished.add(call);
     return new Promise<T>((resolve) => {
-      this.#host(name).process.after(0, () => resolve((async () => main())()));
+      const { process } = this.#host(name);
+      process.after(0, () => resolve((async () => bindToClient(process, await main()))()));
     }).finally(() => this.#unfinished.delete(call));
   }
 
@@ -477,7 +578,7 @@ export class SimulatedHosts {
           if (this.faults !== undefined)
             throw new InvalidValueError("injectFaults can be called only once per run");
           this.faults = new SeededFaults(run, this.all, options, run.plan);
-          this.faults.start(TEST_HOST, done);
+          this.faults.start(done);
         } catch (error) {
           const stack = site.stack!.replace(/.*/, () => String(error));
           run.fail("test", Object.assign(error as Error, { stack }), TEST_HOST);
@@ -509,21 +610,53 @@ export class SimulatedHosts {
     const sides = new Map(groups.flatMap((group, side) => group.map((name) => [name, side])));
     const sideOf = (name: string): number | undefined =>
       sides.get(name) ?? (groups.length === 1 && name !== TEST_HOST ? -1 : undefined);
-    const cancel = this.#run.cluster.network.drop(({ from, to }) => {
+    const { cluster, evidence } = this.#run;
+    const fault = {
+      kind: "sim.partition",
+      count: 0,
+      fromMs: evidence.startFault(),
+      untilMs: Infinity,
+    };
+    evidence.faults.push(fault);
+    const cancel = cluster.network.drop(({ from, to }) => {
       const source = sideOf(from);
       const target = sideOf(to);
-      return source !== undefined && target !== undefined && source !== target;
+      const isDropped = source !== undefined && target !== undefined && source !== target;
+      if (isDropped) fault.count += 1;
+      return isDropped;
     });
+    this.#partitionReports.push(() => this.#requireTraffic(fault, names));
     const text = [...groups.map((group) => group.join(", ")), "the rest"]
       .slice(0, Math.max(2, groups.length))
       .join(" | ");
     const remove = (): void => {
       cancel();
+      fault.untilMs = Math.min(fault.untilMs, cluster.nowMs());
       if (this.#partitions.delete(remove)) this.#run.note(TEST_HOST, `heals ${text}`);
     };
     this.#run.note(TEST_HOST, `partitions ${text}`);
     this.#partitions.add(remove);
     return remove;
+  }
+
+  /** Requires a partition of the hosts `names` to have affected the workload. */
+  #requireTraffic(fault: FiredFault, names: readonly string[]): void {
+    const { evidence } = this.#run;
+    const hasWorked = (name: string) => evidence.hasWorked(name, fault.fromMs, fault.untilMs);
+    for (const name of names) {
+      const isClient = name !== TEST_HOST && this.#host(name).url === undefined;
+      // An object that a client leaves in a variable sends from whichever host calls it.
+      if (isClient && (hasWorked(name) || hasWorked(TEST_HOST)))
+        evidence.require(
+          hasWorked(name),
+          `the test sent requests while ${name} was partitioned, but ${name} sent none; ` +
+            `send them inside sim.client("${name}", …)`,
+        );
+    }
+    evidence.require(
+      fault.count > 0 && evidence.hits([fault]).length > 0,
+      "sim.partition never hit the workload; send requests across it before it heals",
+    );
   }
 
   #checkNew(name: string): void {

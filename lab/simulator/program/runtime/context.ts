@@ -5,12 +5,14 @@
  */
 import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
 import { EventEmitter } from "node:events";
+import { inspect } from "node:util";
 import type { Cancel } from "../../../../lib/environment.ts";
 import { type Random, seededRandom } from "../../../../lib/random.ts";
 import type { SimulatedCluster } from "../../cluster/simulated_cluster.ts";
 import type { SimulatedHost } from "../../cluster/simulated_host.ts";
 import type { SimulatedProcess } from "../../cluster/simulated_process.ts";
-import { NO_ESCAPE, NOT_SIMULATED } from "../../core/exceptions.ts";
+import { NO_ESCAPE, NO_EXCEPTION, NOT_SIMULATED } from "../../core/exceptions.ts";
+import type { EvidenceRecorder } from "../evidence.ts";
 import { describeCall, errorWithStack, type Refusal, refusalBehind } from "./refusals.ts";
 
 /** The state that all processes of one run share. */
@@ -19,12 +21,11 @@ export interface ProgramContext {
   /** The process whose callback, or the microtasks after it, the event loop is running. */
   active: ProgramProcess | undefined;
   isOver: boolean;
-  /** Number of connection attempts, datagrams, and writes to sockets and files so far. */
-  workCount: number;
+  readonly evidence: EvidenceRecorder;
   /** The exit code of the real process. */
   exitCode: typeof process.exitCode;
-  /** Asked between the steps of synchronous writes. Returns a function if a fault is to strike. */
-  faultAtWrite?: (host: SimulatedHost) => (() => void) | undefined;
+  /** Asked before, after and between the steps of writes. Returns a function if a fault is to strike. */
+  faultAtWrite?: (host: SimulatedHost, medium: WriteMedium) => (() => void) | undefined;
   /** Called before each turn of a process. */
   beforeTurn?: (process: ProgramProcess) => void;
   /** The refusals that take effect if the run fails with the error message that is their key. */
@@ -37,6 +38,8 @@ export interface ProgramContext {
   fail(checker: string, error: unknown, host: string): void;
 }
 
+export type WriteMedium = "disk" | "network";
+
 export interface ProgramProcessOptions {
   /** Whether the process runs a function of the test, which may share the test's variables. */
   readonly isTestCode: boolean;
@@ -48,6 +51,11 @@ export interface ProgramProcessOptions {
   readonly readOnly: readonly string[];
   /** Receives each line of stdout and stderr. */
   readonly onOutput: (line: string) => void;
+  /**
+   * Called with an uncaught error for which the program has no listener. If it returns true, the
+   * process exits, as in Node.js. Otherwise the error fails the run.
+   */
+  readonly toleratesCrash?: (error: unknown) => boolean;
   /** Called once, after the process has ended. */
   readonly onExit: (cause: ProgramExitCause) => void;
 }
@@ -67,6 +75,9 @@ export interface ProcessResource {
 
 /** The exit code of Node.js when nothing is left that could settle a top-level `await`. */
 const UNSETTLED_TOP_LEVEL_AWAIT = 13;
+
+/** The exit code of Node.js when an `uncaughtException` listener throws. */
+const LISTENER_FAILURE = 7;
 
 const PROCESSES = new AsyncLocalStorage<ProgramProcess | undefined>();
 
@@ -139,6 +150,17 @@ export class ProgramProcess {
   /** Like {@linkcode after}, but it can be canceled and does not keep the process alive. */
   afterUnref(delayMs: number, action: () => void): Cancel {
     return this.system.afterIo(delayMs, () => this.#turn(action));
+  }
+
+  /** Runs `action` at once as code of this client, during a turn of the test or another client. */
+  enter<T>(action: () => T): T {
+    return this.hasExited ? action() : PROCESSES.run(this, action);
+  }
+
+  /** Lets a seeded fault strike just before or after a write, which takes too little time to be hit. */
+  exposeWrite(medium: WriteMedium): void {
+    const strike = this.hasExited ? undefined : this.run.faultAtWrite?.(this.host, medium);
+    if (strike !== undefined) outside(strike);
   }
 
   /** Completes an operation of the thread pool after up to 1 ms, in the caller's async context. */
@@ -228,14 +250,67 @@ export class ProgramProcess {
     this.#turn(() => this.exit());
   }
 
-  /** Fails the run, unless the process has ended: `process.exit` stops its caller by throwing. */
-  onUncaught(error: unknown): void {
-    const refusal = this.hasExited
-      ? undefined
-      : outside(() => refusalBehind(this.run.refusals, error));
-    if (refusal !== undefined) return this.run.fail(NO_ESCAPE, refusal, this.host.name);
-    if (!this.hasExited) this.run.fail("no_exception", error, this.host.name);
+  /** Passes an uncaught error to the program's listeners, or else ends the process or the run. */
+  onUncaught(error: unknown, origin: NodeJS.UncaughtExceptionOrigin = "uncaughtException"): void {
+    // `process.exit` stops its caller by throwing.
+    if (this.hasExited || this.#endRunIfFatal(error)) return;
+    PROCESSES.run(this, () => {
+      try {
+        this.events.emit("uncaughtExceptionMonitor", error, origin);
+        if (!this.events.emit("uncaughtException", error, origin)) this.#crash(error, 1);
+        else this.#recordHandled(error);
+      } catch (thrown) {
+        this.#crash(thrown, LISTENER_FAILURE);
+      }
+    });
   }
+
+  /** Passes an unhandled rejection to the program's listeners, or else treats it as uncaught. */
+  onUnhandledRejection(reason: unknown, promise: unknown): void {
+    if (this.hasExited || this.#endRunIfFatal(reason)) return;
+    if (this.events.listenerCount("unhandledRejection") === 0)
+      return this.onUncaught(reason, "unhandledRejection");
+    this.#recordHandled(reason);
+    try {
+      this.events.emit("unhandledRejection", reason, promise);
+    } catch (error) {
+      this.onUncaught(error);
+    }
+  }
+
+  /** Ends the run for a refusal or a failed check, which no listener or restart may hide. */
+  #endRunIfFatal(error: unknown): boolean {
+    const refusal = outside(() => refusalBehind(this.run.refusals, error));
+    const isCheck = this.options.isTestCode || (Object(error) as Error).name === "AssertionError";
+    if (refusal !== undefined) this.run.fail(NO_ESCAPE, refusal, this.host.name);
+    else if (isCheck) this.run.fail(NO_EXCEPTION, error, this.host.name);
+    return refusal !== undefined || isCheck;
+  }
+
+  #recordHandled(error: unknown): void {
+    this.run.evidence.recordError(this.host.name, `handled an uncaught ${nameOfError(error)}`);
+  }
+
+  #crash(error: unknown, exitCode: number): void {
+    if (this.hasExited || this.#endRunIfFatal(error)) return;
+    if (this.options.toleratesCrash?.(error) !== true)
+      return this.run.fail(NO_EXCEPTION, error, this.host.name);
+    this.run.evidence.recordError(this.host.name, `died of an uncaught ${nameOfError(error)}`);
+    this.options.onOutput(`uncaught ${error instanceof Error ? String(error) : inspect(error)}`);
+    process.exitCode = exitCode;
+    try {
+      if (exitCode !== LISTENER_FAILURE) this.exit();
+    } catch {
+      // Node.js ignores the errors of exit listeners while it is dying of another error.
+    }
+    this.end(exitCode);
+  }
+}
+
+/** Returns the class and code of an error. Its message would make every occurrence distinct. */
+function nameOfError(error: unknown): string {
+  const { name = "value", code } = Object(error) as NodeJS.ErrnoException;
+  return typeof code === "string" ? `${name} ${code}` : name;
 }
 
 /** `process.exitCode` cannot be redefined, so its value is swapped along with the active process. */

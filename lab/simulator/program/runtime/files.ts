@@ -38,7 +38,7 @@ export function patchFiles(patches: Patches): void {
       const steps = stepsOf(process, `fs.${name}Sync`, name, args);
       for (let step: IteratorResult<undefined, unknown> | undefined; ; step = steps.next()) {
         const isExposed = isWrite(name, args) && !process.hasExited;
-        const strike = isExposed ? process.run.faultAtWrite?.(process.host) : undefined;
+        const strike = isExposed ? process.run.faultAtWrite?.(process.host, "disk") : undefined;
         if (strike !== undefined) {
           process.local(createOperations).detach();
           outside(strike);
@@ -52,7 +52,7 @@ export function patchFiles(patches: Patches): void {
       // Node.js throws its own error for a missing callback, before it does anything.
       if (callback === undefined && name !== "close") return real(...args);
       if (name === "read") withBuffer(args, 1);
-      return runSteps(process, stepsOf(process, `fs.${name}`, name, args), (error, value) => {
+      return runSteps(process, `fs.${name}`, name, args, (error, value) => {
         if (name === "exists") callback!(value);
         else if (error && callback === undefined) throw error;
         else if (error) callback!(error);
@@ -137,7 +137,7 @@ function* perform(process: ProgramProcess, origin: object, name: Operation, args
   const operations = Object.assign(process.local(createOperations), origin);
   // `process.exit` stops its caller by throwing, so `catch` and `finally` blocks may get here.
   if (process.hasExited) operations.detach();
-  else if (isWrite(name, args)) process.run.workCount += 1;
+  else if (isWrite(name, args)) process.run.evidence.recordWork(process);
   const result: unknown = (operations[name] as Function).apply(operations, args);
   return types.isGeneratorObject(result) ? yield* result as Generator<undefined, unknown> : result;
 }
@@ -145,18 +145,26 @@ function* perform(process: ProgramProcess, origin: object, name: Operation, args
 /** Runs each step after a delay, and reports the outcome after another. */
 function runSteps(
   process: ProgramProcess,
-  steps: Generator<undefined, unknown>,
+  call: string,
+  name: Operation,
+  args: unknown[],
   finish: (error: unknown, value?: unknown) => void,
 ): void {
-  process.complete(() => {
+  const steps = stepsOf(process, call, name, args);
+  const later = (action: () => void): void =>
+    process.complete(() => {
+      if (isWrite(name, args)) process.exposeWrite("disk");
+      if (!process.hasExited) action();
+    });
+  const runStep = (): void => {
     try {
       const { done, value } = steps.next();
-      if (done) process.complete(() => finish(undefined, value));
-      else runSteps(process, steps, finish);
+      later(done ? () => finish(undefined, value) : runStep);
     } catch (error) {
-      process.complete(() => finish(error));
+      later(() => finish(error));
     }
-  });
+  };
+  later(runStep);
 }
 
 /** Implements `writeFile` for a stream or another iterable. */
@@ -193,9 +201,7 @@ function promised(
     return writeChunks(args[0], data, { flag: name === "appendFile" ? "a" : "w", ...options });
   }
   return new Promise((resolve, reject) =>
-    runSteps(process, stepsOf(process, call, name, args), (error, value) =>
-      error ? reject(error) : resolve(value),
-    ),
+    runSteps(process, call, name, args, (error, value) => (error ? reject(error) : resolve(value))),
   );
 }
 

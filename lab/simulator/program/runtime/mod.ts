@@ -17,6 +17,7 @@ import { promisify } from "node:util";
 import zlib from "node:zlib";
 import { UserError } from "../../../../lib/platform/user_error.ts";
 import { SimulatedCluster } from "../../cluster/simulated_cluster.ts";
+import { EvidenceRecorder } from "../evidence.ts";
 import { patchAddresses } from "./addresses.ts";
 import { errorWithStack } from "./refusals.ts";
 import { patchComputation } from "./computation.ts";
@@ -337,7 +338,7 @@ async function runSelfTest(): Promise<void> {
       cluster,
       active: undefined,
       isOver: false,
-      workCount: 0,
+      evidence: new EvidenceRecorder(cluster.nowMs),
       exitCode: process.exitCode,
       refusals: new Map(),
       note: ignore,

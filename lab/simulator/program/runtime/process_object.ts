@@ -74,13 +74,15 @@ function patchEvents(patches: Patches): void {
       return result === events ? self : result;
     });
   }
-  // Node.js reports uncaught errors through `emit`. They fail the run even if the program has a
-  // listener, and they must not reach the test runner's listeners.
-  patches.route(process, "emit", (process, [event, ...args]: [string, ...unknown[]]) => {
-    if (event === "uncaughtException" || event === "unhandledRejection") {
+  // Node.js reports uncaught errors through `emit`. They must not reach the test runner's listeners.
+  patches.route(process, "emit", (process, [event, ...args]: [string | symbol, ...unknown[]]) => {
+    if (event === "uncaughtException") {
+      process.run.cluster.skipStep();
       process.onUncaught(args[0]);
-      return true;
     }
+    if (event === "unhandledRejection") process.onUnhandledRejection(args[0], args[1]);
+    // This includes `uncaughtExceptionMonitor`, which `onUncaught` emits.
+    if (/^(uncaughtException|unhandledRejection)/.test(String(event))) return true;
     if (event === "warning") process.options.onOutput(String(args[0]));
     return process.events.emit(event, ...args);
   });

@@ -11,6 +11,7 @@ import net from "node:net";
 import tls from "node:tls";
 import type { Cancel } from "../../../../lib/environment.ts";
 import type { RetryPolicy, TcpConnection, TcpListener } from "../../cluster/simulated_tcp.ts";
+import { RequestTracker } from "../evidence.ts";
 import {
   bindingOf,
   destinationOf,
@@ -305,6 +306,8 @@ class StreamHandle extends SocketHandle {
   #blocked: { bytes: Uint8Array; done: WriteCallback; socket: NetInternals } | undefined;
   #userBuffer: Uint8Array | undefined;
   #keepAlive: RetryPolicy | undefined;
+  /** Present if this end opened the connection. */
+  #requests: RequestTracker | undefined;
 
   constructor(process: ProgramProcess, binding: StreamBinding) {
     super(process);
@@ -348,7 +351,8 @@ class StreamHandle extends SocketHandle {
     if (ip === undefined) return errnoOf("EINVAL");
     const local = { ip, port: this.#local.port || process.host.tcp.choosePort(ip, 0)! };
     process.note(`connects to ${hostNameOf(process, remote.ip)}:${port}`);
-    process.run.workCount += 1;
+    process.run.evidence.recordWork(process);
+    this.#requests = new RequestTracker(process.run.evidence, process);
     this.#connectRequest = request;
     this.attach(process.host.tcp.connect(local, remote), given.includes(":"));
     return 0;
@@ -359,11 +363,15 @@ class StreamHandle extends SocketHandle {
   }
 
   write(bytes: Uint8Array, done: WriteCallback, socket: NetInternals): void {
-    if (this.process.hasExited) return;
-    this.process.run.workCount += 1;
+    const { process } = this;
+    process.exposeWrite("network");
+    if (process.hasExited) return;
+    process.run.evidence.recordWork(process);
+    this.#requests?.onSend(bytes);
     this.bytesWritten += bytes.length;
     this.#blocked = { bytes, done, socket };
     if (!this.#continueWrite()) this.#blocked.done = AsyncResource.bind(done);
+    process.exposeWrite("network");
   }
 
   readStart(): number {
@@ -432,6 +440,8 @@ class StreamHandle extends SocketHandle {
   }
 
   protected dispose(): void {
+    if (this.#connectRequest) this.#requests!.onConnectFailed("abandoned");
+    this.#requests?.onClose();
     this.#connection?.close();
   }
 
@@ -442,7 +452,13 @@ class StreamHandle extends SocketHandle {
     this.later(() => {
       this.#isPolling = false;
       // One callback per turn lets microtasks run in between.
-      if (this.#finishConnect() || this.#continueWrite() || this.#read()) this.#schedulePoll();
+      try {
+        if (this.#finishConnect() || this.#continueWrite() || this.#read()) this.#schedulePoll();
+      } catch (error) {
+        // If a listener handles the error, the socket continues.
+        this.#schedulePoll();
+        throw error;
+      }
     });
   }
 
@@ -451,7 +467,10 @@ class StreamHandle extends SocketHandle {
     if (request === undefined || this.#connection!.state === "connecting") return false;
     this.#connectRequest = undefined;
     const error = this.#connection!.takeError();
-    if (error) this.#noteFailure("cannot connect to", error);
+    if (error) {
+      this.#noteFailure("cannot connect to", error);
+      this.#requests!.onConnectFailed(error);
+    }
     request.oncomplete?.(error ? errnoOf(error) : 0, this, request, true, true);
     return true;
   }
@@ -484,6 +503,8 @@ class StreamHandle extends SocketHandle {
       this.onread!();
       return true;
     }
+    this.process.run.evidence.recordWork(this.process);
+    this.#requests?.onReceive(result);
     this.bytesRead += result.length;
     this.#userBuffer?.set(result);
     streamBaseState[kReadBytesOrError] = result.length;
@@ -494,6 +515,8 @@ class StreamHandle extends SocketHandle {
 
   #noteFailure(what: string, code: string): void {
     const remote = this.#connection?.remote;
+    // An idle connection in a pool has no reference, and its loss disturbs nobody.
+    if (this.isReferenced) this.process.run.evidence.recordWork(this.process);
     if (remote)
       this.process.note(`${what} ${hostNameOf(this.process, remote.ip)}:${remote.port}: ${code}`);
   }

@@ -133,7 +133,13 @@ class VirtualTimer implements ProcessResource {
     if (this.#isCleared()) return this.stop();
     const { _onTimeout: callback, _timerArgs: args = [] } = timeout;
     const fired = this.#cancel;
-    this.#scope.runInAsyncScope(callback, timeout, ...args);
+    try {
+      this.#scope.runInAsyncScope(callback, timeout, ...args);
+    } catch (error) {
+      // If a listener handles the error, an interval continues.
+      this.#process.onUncaught(error);
+    }
+    if (this.#process.hasExited) return;
     // The callback may have refreshed, reused or cleared its own timer.
     if (this.#cancel !== fired || TIMERS.get(timeout) !== this) return;
     if (this.#isCleared()) return this.stop();

@@ -13,6 +13,7 @@ import {
   LOOPBACK_LATENCY_MS,
   type TcpAddress,
 } from "../../cluster/simulated_tcp.ts";
+import { RequestTracker } from "../evidence.ts";
 import { bindingOf, destinationOf, errnoOf, socketName, sourceOf } from "./addresses.ts";
 import { type ProgramProcess, outside, type Patches } from "./context.ts";
 import { checkOwner, SocketHandle, symbolOf } from "./sockets.ts";
@@ -76,10 +77,14 @@ class DatagramHandle extends SocketHandle {
   readonly #bufferBytes = [BUFFER_BYTES_DEFAULT, BUFFER_BYTES_DEFAULT];
   #local: (TcpAddress & { readonly shownIp: string }) | undefined;
   #remote: TcpAddress | undefined;
+  /** Present for the test and its clients. The datagrams of programs are often replies. */
+  readonly #requests: RequestTracker | undefined;
 
   constructor(process: ProgramProcess, isIpv6: boolean) {
     super(process);
     this.#isIpv6 = isIpv6;
+    if (process.options.isTestCode)
+      this.#requests = new RequestTracker(process.run.evidence, process);
   }
 
   hasRef(): boolean {
@@ -125,6 +130,7 @@ class DatagramHandle extends SocketHandle {
     const bytes = Buffer.concat(
       list.map((it) => new Uint8Array(it.buffer, it.byteOffset, it.byteLength)),
     );
+    process.exposeWrite("network");
     if (process.hasExited) return 0;
     if (given?.includes(":") === !this.#isIpv6) return errnoOf("EINVAL");
     const { ip, port } =
@@ -135,12 +141,14 @@ class DatagramHandle extends SocketHandle {
     const local = this.#local!;
     const sourceIp = sourceOf(process, local.ip, ip);
     if (sourceIp === undefined) return errnoOf("EINVAL");
-    process.run.workCount += 1;
+    process.run.evidence.recordWork(process);
+    this.#requests?.onSend(bytes);
     if (isLocal(host, ip)) {
       const target = this.#find(port, (other) => covers(other, ip));
       if (target) target.#receive(bytes, { ip: sourceIp, port: local.port }, LOOPBACK_LATENCY_MS);
       else if (this.#remote) this.later(() => this.onmessage!(errnoOf("ECONNREFUSED"), this));
     } else process.run.cluster.network.send({ host, port: local.port }, bytes, ip, port);
+    process.exposeWrite("network");
     return bytes.length + 1;
   }
 
@@ -198,6 +206,10 @@ class DatagramHandle extends SocketHandle {
     if (this.#remote && (this.#remote.ip !== ip || this.#remote.port !== port)) return;
     const bytes = Buffer.from(new Uint8Array(datagram).buffer);
     const source = socketName(ip, port, this.#isIpv6);
-    this.later(() => this.onmessage!(bytes.length, this, bytes, source), delayMs);
+    this.later(() => {
+      this.process.run.evidence.recordWork(this.process);
+      this.#requests?.onReceive(bytes);
+      this.onmessage!(bytes.length, this, bytes, source);
+    }, delayMs);
   }
 }

@@ -1,10 +1,14 @@
 /** Tests `sim.injectFaults`. */
+import { once } from "node:events";
+import { connect } from "node:net";
+import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 import {
   type InjectFaultsOptions,
   type Rule,
   simulate,
   type Simulation,
+  type SimulationError,
   type SimulationTest,
 } from "../../../../lab/simulator/mod.ts";
 import { runs } from "../../../support/runs.ts";
@@ -107,6 +111,7 @@ test("does not restart a host that the test stopped while it was down", async ()
     const faults = inject(sim, { kind: "power-cut", everyMs: 100, downMs: 1000, untilMs: 100 });
     await sim.sleep(500);
     await sim.stop("a");
+    await sim.client("c", () => answers("b"));
     await faults;
     return all.map(([name]) => name);
   });
@@ -165,9 +170,9 @@ test.each<[string, SimulationTest]>([
 });
 
 test.each<[string, Partial<InjectFaultsOptions>]>([
-  ["no seeded fault fired", { kinds: ["loss", "halves"] }],
+  ["no seeded fault hit the workload", { kinds: ["loss", "halves"] }],
   [
-    "plan.rules[1] never fired",
+    "plan.rules[0] never hit the workload",
     { plan: { rules: [{ kind: "pause", everyMs: 99, forMs: 9 }, { kind: "halves" }] } },
   ],
 ])("is inconclusive without traffic: %s", async (message, options) => {
@@ -247,6 +252,98 @@ test.each([
   expect(outcome).toMatch(isSafe ? /^passed$/ : /SyntaxError/);
 });
 
+test.each([
+  'await fs.promises.writeFile("state", "{}")',
+  'fs.writeFile("state", "{}", () => {})',
+  'fs.createWriteStream("state").end("{}")',
+  'const file = await fs.promises.open("state", "w"); await file.write("{}"); await file.close()',
+])("a crash interrupts the asynchronous write %s", async (save) => {
+  const file = writeProgram({
+    "main.mjs": `import fs from "node:fs";
+      if (fs.existsSync("state")) JSON.parse(fs.readFileSync("state", "utf8"));
+      setInterval(async () => { ${save}; }, 200);`,
+  });
+  const running = simulate({ seeds: 40, out: false, shrink: false }, async (sim) => {
+    await sim.host("a", file);
+    await sim.injectFaults({ durationMs: 5000, kinds: ["crash"] });
+  });
+  await expect(running).rejects.toMatchObject({ cause: { name: "SyntaxError" } });
+});
+
+test("a crash strikes between a response and the write that follows it", async () => {
+  const file = writeProgram({
+    "main.mjs": `import fs from "node:fs";
+      import { createServer } from "node:http";
+      createServer(({ method, url }, response) => {
+        response.end(String(fs.existsSync("." + url)));
+        if (method === "PUT") setImmediate(() => fs.mkdirSync("." + url));
+      }).listen(80);`,
+  });
+  const running = simulate({ seeds: 40, out: false, shrink: false }, async (sim) => {
+    await sim.host("a", file);
+    const saved: string[] = [];
+    const writes = sim.client("c", async () => {
+      for (let i = 0; i < 10; i++, await sim.sleep(200))
+        await fetch(`http://a/${i}`, { method: "PUT" }).then(({ url }) => saved.push(url), String);
+    });
+    await Promise.all([writes, sim.injectFaults({ durationMs, kinds: ["crash"] })]);
+    for (const url of saved) expect(await (await fetch(url)).text(), "lost").toBe("true");
+  });
+  await expect(running).rejects.toThrow("lost");
+});
+
+/** Prints every error on its connections, whose bytes it echoes. */
+const ECHO = `import { createServer } from "node:net";
+  createServer((socket) => socket.on("error", ({ code }) => console.log(code)).pipe(socket)).listen(80);`;
+
+test("resetConnections resets both ends of the connections to one peer", async () => {
+  const file = writeProgram({ "main.mjs": ECHO });
+  const result = await resultOf(async (sim) => {
+    const errors: string[] = [];
+    await sim.host("a", file, { onOutput: (code) => errors.push(`a ${code}`) });
+    for (const name of ["c", "d"])
+      await sim.client(name, async () => {
+        const socket = connect(80, "a").resume().unref();
+        socket.on("error", ({ code }: NodeJS.ErrnoException) => errors.push(`${name} ${code}`));
+        await once(socket, "connect");
+      });
+    await sim.sleep(50);
+    const counts = [sim.resetConnections("a", "c"), sim.resetConnections("c", "d")];
+    await sim.sleep(50);
+    return { counts, errors };
+  });
+  expect(result).toEqual({ counts: [1, 0], errors: ["a ECONNRESET", "c ECONNRESET"] });
+});
+
+test("the default faults reset connections, and a replay file repeats them", async () => {
+  const file = writeProgram({ "main.mjs": ECHO });
+  const out = join(dirname(file), "failure.json");
+  const body: SimulationTest = async (sim) => {
+    let errorCount = 0;
+    await sim.host("a", file, { onOutput: () => errorCount++ });
+    await sim.client("c", () => {
+      const socket = connect(80, "a").resume().unref().on("error", String);
+      setInterval(() => socket.write("x"), 200).unref();
+    });
+    await sim.injectFaults({ durationMs });
+    expect(errorCount).toBe(0);
+  };
+  const error = await simulate({ seeds: 20, out }, body).catch((cause: SimulationError) => cause);
+  expect(error).toMatchObject({ faults: [expect.stringMatching(/^reset the connections of/)] });
+  await expect(simulate({ replay: out }, body)).rejects.toThrow("trace matches the recording");
+});
+
+test("seeded resets spare the connections of the test function", async () => {
+  const file = writeProgram({ "main.mjs": ECHO });
+  const { faults } = await simulate({ out: false }, async (sim) => {
+    await sim.host("a", file);
+    connect(80, "a").resume().unref();
+    await sim.client("c", () => void connect(80, "a").resume().unref().on("error", String));
+    await inject(sim, { kind: "reset", robots: ["a"], everyMs: 200 });
+  });
+  expect(faults).toEqual({ reset: { runs: 1, fired: 1, hits: 1 } });
+});
+
 test("keeps the planned outage of a host whose write it interrupts", async () => {
   const file = writeProgram({
     "main.mjs": `import fs from "node:fs";
@@ -274,8 +371,10 @@ test.each<Rule>([
   const firedWithout = async (...down: string[]): Promise<number> => {
     const { faultsFired } = await simulate({ out: false }, async (sim) => {
       await startHosts(sim);
+      await sim.client("c", () => answers("a"));
       for (const host of down) sim.crash(host);
-      await inject(sim, { ...rule, robots: ["a", "b"] } as Rule);
+      const faults = inject(sim, { ...rule, robots: ["a", "b"] } as Rule);
+      await Promise.all([faults, sim.client("c", () => sim.sleep(1000).then(() => answers("a")))]);
     });
     return faultsFired[rule.kind]!;
   };

@@ -350,15 +350,15 @@ it.each<[string, (sim: Simulation) => unknown]>([
   ["dns.Resolver", () => new dns.Resolver()],
   [
     "socket.write was called on a socket that belongs to another process, on a",
-    async (sim) => (await sim.client("a", () => net.connect(80).on("error", () => {}))).write("x"),
+    async (sim) => (await leak(sim, () => net.connect(80).on("error", () => {}))).write("x"),
   ],
   [
     "server.close was called",
-    async (sim) => (await sim.client("a", () => net.createServer().listen(80))).close(),
+    async (sim) => (await leak(sim, () => net.createServer().listen(80))).close(),
   ],
   [
     "dgram.Socket.send was called",
-    async (sim) => (await sim.client("a", () => dgram.createSocket("udp4"))).send("", 1),
+    async (sim) => (await leak(sim, () => dgram.createSocket("udp4"))).send("", 1),
   ],
 ])("fails the run with %s, even if the program catches the error", async (message, act) => {
   const { failure } = await runProgram(
@@ -406,4 +406,11 @@ async function secondsUntil(promise: Promise<unknown>): Promise<number> {
   const startMs = performance.now();
   await promise;
   return Math.round((performance.now() - startMs) / 1000);
+}
+
+/** Creates an object on the client a. Passing it through a variable leaves it unbound. */
+async function leak<T>(sim: Simulation, create: () => T): Promise<T> {
+  let object: T | undefined;
+  await sim.client("a", () => void (object = create()));
+  return object!;
 }

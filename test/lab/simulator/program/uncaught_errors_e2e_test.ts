@@ -1,0 +1,94 @@
+/** Tests that error listeners and supervised restarts work as they do in production. */
+import { spawnSync } from "node:child_process";
+import { expect, test } from "vitest";
+import { simulate } from "../../../../lab/simulator/mod.ts";
+import { runProgram } from "../../../../lab/simulator/program/run.ts";
+import { outputOf, writeProgram } from "./programs.ts";
+
+const PRELUDE = `const log = (name) => (error, more) =>
+    console.log(name, error?.message ?? error, typeof more === "string" ? more : typeof more);
+  const on = (name) => process.on(name, log(name));
+  const fail = () => { throw new Error("boom"); };
+  on("exit"); on("uncaughtExceptionMonitor");
+  setTimeout(() => console.log("alive"), 100);`;
+
+test.each([
+  `on("uncaughtException"); setTimeout(fail, 1)`,
+  `on("uncaughtException"); fail()`,
+  `on("uncaughtException"); let n = 0;
+  const timer = setInterval(() => (++n < 3 ? fail() : clearInterval(timer)), 1)`,
+  `process.on("uncaughtException", () => {}).removeAllListeners("uncaughtExceptionMonitor");
+  const net = require("net");
+  const server = net.createServer((socket) => { socket.end("text"); server.close(); }).listen(0, () =>
+    net.connect(server.address().port).on("data", fail).on("close", () => (process.exitCode = 9)))`,
+  `on("uncaughtException"); process.nextTick(fail); queueMicrotask(fail)`,
+  `on("uncaughtException"); Promise.reject(new Error("boom"))`,
+  `on("uncaughtException"); on("unhandledRejection"); Promise.reject(new Error("boom"))`,
+  `on("uncaughtException"); process.on("unhandledRejection", fail); Promise.reject(1)`,
+  `on("unhandledRejection"); setTimeout(fail, 1)`,
+  `process.on("uncaughtException", () => process.exit(4)); setImmediate(fail)`,
+  `process.on("unhandledRejection", () => process.exit(5)); Promise.reject(1)`,
+  `process.on("uncaughtException", fail); setImmediate(fail)`,
+  `Promise.reject(new Error("boom"))`,
+])("behaves like Node.js: %s", async (code) => {
+  const file = writeProgram({ "main.cjs": `${PRELUDE} ${code}` });
+  const real = spawnSync(process.execPath, [file], { encoding: "utf8" });
+  const run = await runProgram((sim) => sim.host("a", file, { restartDelayMs: 60_000 }), {
+    seed: "1",
+  });
+  const lines = outputOf(run).filter((line) => !line.startsWith("uncaught "));
+  expect(lines).toEqual(real.stdout.split("\n").slice(0, -1));
+  expect(run.lines.at(-1)!.text).toBe(`exits with code ${real.status}`);
+});
+
+test("restarts a service that throws until its database is up, and reports the errors", async () => {
+  const file = writeProgram({
+    "main.mjs": `await fetch("http://database"); console.log("ready"); setInterval(() => {}, 1000);`,
+  });
+  const { errors, runs } = await simulate({ out: false }, async (sim) => {
+    const lines: string[] = [];
+    await sim.host("database", "./fixtures/register.ts");
+    sim.crash("database");
+    await sim.host("app", file, { restartDelayMs: 500, onOutput: (line) => lines.push(line) });
+    await sim.sleep(700);
+    await sim.restart("database");
+    return lines;
+  });
+  const error = "uncaught TypeError: fetch failed";
+  expect(runs[0]!.result).toEqual([error, error, "ready"]);
+  expect(errors).toMatchObject({ "app: died of an uncaught TypeError": 2 });
+});
+
+test.each([
+  ["has no supervisor", undefined, `throw new Error("boom")`],
+  ["keeps dying after the test has returned", 500, `throw new Error("boom")`],
+  [
+    "fails an assertion, although it has listeners and a supervisor",
+    60_000,
+    `process.on("uncaughtException", () => {}).on("unhandledRejection", () => {});
+    void (async () => require("node:assert").fail("boom"))()`,
+  ],
+])("fails the run if a program %s", async (_, restartDelayMs, code) => {
+  const file = writeProgram({ "main.cjs": code });
+  const running = simulate({ out: false }, (sim) =>
+    sim.host("a", file, restartDelayMs === undefined ? {} : { restartDelayMs }),
+  );
+  await expect(running).rejects.toMatchObject({ cause: { message: "boom" } });
+});
+
+test("allows a program to keep dying while the test leaves its database down", async () => {
+  const file = writeProgram({ "main.mjs": `await fetch("http://database")` });
+  await simulate({ out: false }, async (sim) => {
+    await sim.host("database", "./fixtures/register.ts");
+    sim.crash("database");
+    await sim.host("app", file, { restartDelayMs: 500 });
+  });
+});
+
+test("fails the run for an error of the test, even if the test has a listener", async () => {
+  const running = simulate({ out: false }, () => {
+    process.on("unhandledRejection", () => {});
+    void Promise.reject(new Error("boom"));
+  });
+  await expect(running).rejects.toMatchObject({ cause: { message: "boom" } });
+});
