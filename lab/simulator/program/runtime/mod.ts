@@ -134,7 +134,7 @@ const PRIVATE_APIS: readonly PrivateApi[] = [
     reason: "The rejection must fail the run without reaching the test runner.",
     async probe(process) {
       let reported: unknown;
-      process.onUncaught = (error) => void (reported = error);
+      process.onUnhandledRejection = (error) => void (reported = error);
       const error = new Error("the self-test of hearsay/simulation rejected this promise");
       void Promise.reject(error);
       await timers.setTimeout(1);
