@@ -104,6 +104,8 @@ export class ProgramProcess {
   clockReadCount = 0;
   /** Whether the current turn runs the callback of `setImmediate`. */
   isInImmediate = false;
+  /** The latest write to stdout or stderr. */
+  lastOutput: { readonly text: string; readonly atMs: number } | undefined;
   readonly #probes = new Set<string>();
   readonly #locals = new Map<unknown, unknown>();
   #pendingCount = 0;
@@ -213,7 +215,14 @@ export class ProgramProcess {
     const listeners = this.events.listeners("exit");
     this.events.removeAllListeners("exit");
     for (const listener of listeners) listener.call(process, process.exitCode ?? 0);
-    this.end(Number(process.exitCode ?? 0));
+    const code = Number(process.exitCode ?? 0);
+    // Many programs print the error that they cannot handle, and exit instead of throwing it.
+    const last = this.lastOutput;
+    if (code !== 0 && last?.atMs === this.run.cluster.nowMs()) {
+      const refusal = outside(() => refusalBehind(this.run.refusals, new Error(last.text)));
+      if (refusal !== undefined) this.run.fail(NO_ESCAPE, refusal, this.host.name);
+    }
+    this.end(code);
   }
 
   /** Ends the process at once. Its pending callbacks never run. */

@@ -173,7 +173,7 @@ export class FileOperations {
     const { entry, flags } = this.#descriptor("ftruncate", fd);
     if (!(flags & (O_WRONLY | O_RDWR))) throw systemError("EINVAL", "ftruncate");
     (entry as SimulatedFile).truncate(Math.max(0, length));
-    this.#touch(entry as SimulatedFile);
+    this.#touch(entry);
   }
 
   *truncate(path: fs.PathLike, length?: number): Steps {

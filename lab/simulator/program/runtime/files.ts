@@ -14,7 +14,7 @@ import { createInterface } from "node:readline";
 import { callbackify, types } from "node:util";
 import { outside, type Patches, type ProgramProcess } from "./context.ts";
 import { FileOperations } from "./file_operations.ts";
-import { errorWithStack } from "./refusals.ts";
+import { errorWithStack, withCallSite } from "./refusals.ts";
 
 type Operation = Exclude<keyof FileOperations, "call" | "site" | "detach">;
 
@@ -74,7 +74,7 @@ export function patchFiles(patches: Patches): void {
   for (const name of ["createReadStream", "createWriteStream"] as const)
     patches.route(fs, name, (_process, [path, options]: [unknown, { fd?: unknown }?], real) => {
       const handle = options?.fd as Partial<Record<typeof name, Function>> | undefined;
-      return handle?.[name] ? handle[name](options) : real(path, options);
+      return handle?.[name] ? handle[name](options) : withCallSite(() => real(path, options));
     });
 }
 

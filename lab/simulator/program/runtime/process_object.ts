@@ -130,13 +130,16 @@ function patchOutput(patches: Patches): void {
   const streams = { stdout: process.stdout, stderr: process.stderr };
   for (const [name, stream] of Object.entries(streams)) {
     patches.localize(console, `_${name}`, () => Reflect.get(process, name));
-    patches.localize(process, name, ({ options, resources, system }) => {
+    patches.localize(process, name, (simulated) => {
+      const { options, resources, run, system } = simulated;
       const decoder = new StringDecoder();
       let partial = "";
       resources.add({ hasRef: () => false, release: () => partial && options.onOutput(partial) });
       const write = (chunk: Buffer, _encoding: string, done: () => void): void => {
         if (options.isTestCode) outside(() => stream.write(chunk));
-        const lines = (partial + decoder.write(chunk)).split("\n");
+        const text = decoder.write(chunk);
+        simulated.lastOutput = { text, atMs: run.cluster.nowMs() };
+        const lines = (partial + text).split("\n");
         partial = lines.pop()!;
         if (!system.hasExited) for (const line of lines) options.onOutput(line);
         done();

@@ -177,7 +177,7 @@ class Watcher {
         // Node.js replaces the getter of a lazily loaded property by its value.
         if (before?.get && now && !now.get && before.get.call(owner) === now.value) continue;
         const name = `${label}.${String(key)}`;
-        const author = DIAGNOSTICS.test(name) ? undefined : packageDefining(now?.get ?? now?.value);
+        const author = DIAGNOSTICS.test(name) ? undefined : packageDefining(now?.value);
         changes.push(author === undefined ? name : `${name} (from the package ${author})`);
         if (before === undefined) Reflect.deleteProperty(owner, key);
         else Reflect.defineProperty(owner, key, before);

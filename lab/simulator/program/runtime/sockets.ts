@@ -27,6 +27,7 @@ import {
   type Patches,
   type ProcessResource,
 } from "./context.ts";
+import { withCallSite } from "./refusals.ts";
 
 /** The private members of `net.Socket` and `net.Server` that are used here. */
 interface NetInternals extends net.Socket {
@@ -93,7 +94,7 @@ export function patchSockets(patches: Patches): void {
       if ((self.autoSelectFamilyAttemptedAddresses as string[] | undefined) !== undefined)
         throw process.escape("net.connect to several addresses of one name is not simulated");
     });
-    return real(...args);
+    return withCallSite(() => real(...args));
   });
   patches.route(socket, "_writeGeneric", (_, args: WriteArgs, real, self) => {
     if (!(self._handle instanceof StreamHandle) || self.connecting) return real(...args);

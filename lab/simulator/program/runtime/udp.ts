@@ -16,6 +16,7 @@ import {
 import { RequestTracker } from "../evidence.ts";
 import { bindingOf, destinationOf, errnoOf, socketName, sourceOf } from "./addresses.ts";
 import { type ProgramProcess, outside, type Patches } from "./context.ts";
+import { withCallSite } from "./refusals.ts";
 import { checkOwner, SocketHandle, symbolOf } from "./sockets.ts";
 
 interface SocketState {
@@ -42,7 +43,7 @@ export function patchUdp(patches: Patches): void {
       checkOwner(process, stateOf(self).handle, `dgram.Socket.${name}`);
       if (name === "bind" && (args[0] as dgram.BindOptions | null)?.fd !== undefined)
         throw process.escape("dgram.Socket.bind to a file descriptor is not simulated");
-      return real(...args);
+      return withCallSite(() => real(...args));
     });
   }
   patches.refuse(prototype, "dgram.Socket", MULTICAST_CALLS, "send to each host instead");

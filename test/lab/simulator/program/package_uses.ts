@@ -190,7 +190,8 @@ export const PACKAGE_USES: readonly PackageUse[] = [
   {
     packages: ["lowdb@7.0.1"],
     use: "updates a file",
-    source: `import { JSONFilePreset } from "lowdb/node"; const db = await JSONFilePreset("db.json", {});
+    source: `import { Low } from "lowdb"; import { JSONFile } from "lowdb/node";
+      const db = new Low(new JSONFile("db.json"), {}); await db.read();
       await db.update((data) => { data.a = 1; }); done(fs.readFileSync("db.json", "utf8"));`,
   },
   {

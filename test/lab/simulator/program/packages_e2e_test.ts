@@ -31,6 +31,10 @@ function rowOf({ packages: [pinned], use, refusal }: PackageUse): string {
   return `| ${name} | ${use} | ${refusal ? `refused: ${refusal[1]}` : "runs"} |`;
 }
 
+function hashOf(json: string): string {
+  return /"traceHash":"\w+"/.exec(json)![0];
+}
+
 it("the guide's table lists the uses that are tested", () => {
   const guide = readFileSync(join(ROOT, "docs/simulator/programs.md"), "utf8");
   const [, table] = /^\| package \|.*\n.*\n((?:\|.*\n)+)/m.exec(guide)!;
@@ -74,7 +78,6 @@ describe.runIf(IS_LONG)("a simulation of", () => {
       return;
     }
     expect(first.code, first.stdout + first.stderr).toBe(0);
-    const hashOf = (json: string): string => /"traceHash":"\w+"/.exec(json)![0];
     expect(hashOf((await simulate()).stdout)).toBe(hashOf(first.stdout));
   });
 });

@@ -65,6 +65,28 @@ it.for(["new Error('no binding', { cause })", "new Error('no binding: ' + cause.
   },
 );
 
+it.for([
+  ["console.error(error)", "ERR_SIMULATION_REFUSED"],
+  ["console.warn(error); console.error('corrupt state')", "ERR_SIMULATION_FAILED"],
+  [
+    "console.warn(error); await new Promise((done) => setTimeout(done, 1))",
+    "ERR_SIMULATION_FAILED",
+  ],
+])("treats an exit with 1 after %s as %s", async ([report, code]) => {
+  const test = inPackage(
+    `try { require("./addon.node") } catch (error) { ${report}; process.exit(1) }`,
+  );
+  expect(await errorOf(test)).toMatchObject({ code });
+});
+
+it.for([
+  "require('net').connect(80, '192.0.2.1')",
+  "require('dgram').createSocket('udp4').send('a', 53, '192.0.2.1')",
+  "fs.createWriteStream('/var/log/app')",
+])("names the package behind %s, which Node.js continues later", async (code) => {
+  expect((await errorOf(inPackage(code))).message).toContain("called by the package library");
+});
+
 it("refuses a test that lets the error of a probe fail it", async () => {
   const error = await errorOf(() => process.dlopen({}, "addon.node"));
   expect(error.code).toBe("ERR_SIMULATION_REFUSED");
