@@ -43,6 +43,41 @@ test("finds the same failure as simulate(), and each replays the other's file", 
   });
 });
 
+test("prints the evidence of a pass, and exits with 3 if there is too little", async () => {
+  const file = writeTest(`export default async (sim) => {
+    await sim.host("app", "./app.mjs");
+    const work = sim.client("shop", async () => {
+      for (const path of ["/200", "/404"])
+        await sim.sleep(200).then(() => fetch("http://app" + path));
+    });
+    if (process.env.IS_LATE) await work;
+    const rule = { kind: "pause", everyMs: 100, forMs: 1, untilMs: 300 };
+    await Promise.all([work, sim.injectFaults({ durationMs: 1000, plan: { rules: [rule] } })]);
+  };`);
+  writeFileSync(
+    "app.mjs",
+    `import { createServer } from "node:http";
+    createServer(({ url }, response) => response.writeHead(Number(url.slice(1))).end()).listen(80);`,
+  );
+  const evidence = `faults      kind   seeds  fired  hit the workload
+            pause      2      6                 6
+requests    from  succeeded  failed  indeterminate
+            shop          2       2              0
+errors      cause                 count
+            shop: GET status 404      2
+`;
+  const args = [file, "--seeds", "2", "--jobs", "2"];
+  expect(await sim(args)).toMatchObject({ code: 0, stdout: expect.stringContaining(evidence) });
+  vi.stubEnv("IS_LATE", "1");
+  const { code, stdout } = await sim([...args, "--json"]);
+  expect({ code, ...JSON.parse(stdout) }).toMatchObject({
+    code: 3,
+    faults: { pause: { runs: 2, fired: 6, hits: 0 } },
+    requests: { shop: { succeeded: 2, failed: 2, indeterminate: 0 } },
+    inconclusive: expect.stringContaining("plan.rules[0] never hit the workload"),
+  });
+});
+
 test("gives a passing seed the same hash as simulate()", async () => {
   const file = writeTest("export default (sim) => sim.note(`${Math.random()}`);");
   const {

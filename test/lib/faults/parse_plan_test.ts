@@ -4,11 +4,17 @@
  * @module
  */
 import { describe, expect, test } from "vitest";
-import { type Rule, RULE_KINDS } from "../../../lib/faults/plan.ts";
-import { tryParsePlan } from "../../../lib/faults/parse_plan.ts";
+import { PROGRAM_RULE_KINDS, type Rule, RULE_KINDS } from "../../../lib/faults/plan.ts";
+import { parsePlan, tryParsePlan } from "../../../lib/faults/parse_plan.ts";
 import { examplePlan } from "../../support/example_plan.ts";
 
 const KINDS = RULE_KINDS.join(", ");
+
+test("rejects a reset, unless the plan is for a simulated program", () => {
+  const plan = { rules: [{ kind: "reset", everyMs: 2000 }] };
+  expect(() => parsePlan(plan)).toThrow('rules[0].kind is "reset", which works only with sim.');
+  expect(parsePlan(plan, "plan", PROGRAM_RULE_KINDS)).toEqual(plan);
+});
 
 const EVERY_RULE: Rule[] = [
   { kind: "loss", rate: 0, from: ["r1"], to: ["r2", "r_3.x"], afterMs: 0, untilMs: 0.5 },

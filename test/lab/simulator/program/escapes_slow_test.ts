@@ -70,7 +70,7 @@ describe("a program", () => {
 
   it.each([
     ['Promise.reject(new Error("boom"))'],
-    ['process.on("unhandledRejection", () => {}); Promise.reject(new Error("boom"))'],
+    ['process.on("unhandledRejection", () => {}); setTimeout(() => { throw new Error("boom") })'],
     ['setTimeout(() => { throw new Error("boom") }, 500)'],
     ['setImmediate(async () => { throw new Error("boom") })'],
     ['process.nextTick(() => { throw new Error("boom") })'],

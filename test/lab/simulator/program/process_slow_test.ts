@@ -28,7 +28,8 @@ function outputOf(
     const onOutput = (line: string) => lines.push(`${Math.round(sim.nowMs() / 100) * 100} ${line}`);
     await sim.host("app", file, { ...options, onOutput });
     await script(sim);
-    return lines;
+    // The program keeps printing after the test has returned.
+    return [...lines];
   });
 }
 

@@ -37,7 +37,10 @@ test.each([
     seed: "1",
   });
   const lines = outputOf(run).filter((line) => !line.startsWith("uncaught "));
-  expect(lines).toEqual(real.stdout.split("\n").slice(0, -1));
+  // On a busy machine, the real timer may fire before the other lines are printed.
+  const withAliveLast = (all: string[]) =>
+    all.toSorted((a, b) => Number(a === "alive") - Number(b === "alive"));
+  expect(withAliveLast(lines)).toEqual(withAliveLast(real.stdout.split("\n").slice(0, -1)));
   expect(run.lines.at(-1)!.text).toBe(`exits with code ${real.status}`);
 });
 
