@@ -181,10 +181,19 @@ export class SeededFaults {
     const { kinds, plan } = this.#options;
     const hits = new Set(evidence.hits().flatMap(({ rule }) => rule ?? []));
     const advice = "send requests from sim.client while injectFaults runs, or try more seeds";
+    const { fromMs, untilMs } = evidence.faultPhase;
+    const hasWorked = (name: string): boolean => evidence.hasWorked(name, fromMs, untilMs);
+    const clients = [...this.#hosts.keys()].filter((name) => !this.#hosts.get(name)!.url);
     evidence.requireSuccess();
     for (const index of plan?.rules.keys() ?? [])
       evidence.require(hits.has(index), `plan.rules[${index}] never hit the workload; ${advice}`);
     evidence.require(hits.size > 0, `no seeded fault hit the workload; ${advice}`);
+    // An object that a client leaves in a variable sends from whichever host calls it.
+    if (clients.length > 0 && !this.#names.includes(TEST_HOST))
+      evidence.require(
+        clients.some(hasWorked) || !hasWorked(TEST_HOST),
+        `all requests came from the test function, which is exempt from network faults; ${advice}`,
+      );
     if (kinds === undefined) return;
     if (kinds.some((kind) => familyOf(kind) !== "process"))
       evidence.require(this.#hadTarget, `no traffic was exposed to network faults; ${advice}`);

@@ -318,7 +318,7 @@ export class ProgramProcess {
 
 /** Returns the class and code of an error. Its message would make every occurrence distinct. */
 function nameOfError(error: unknown): string {
-  const { name = "value", code } = Object(error) as NodeJS.ErrnoException;
+  const { name = "value", code } = Object(error) as Partial<NodeJS.ErrnoException>;
   return typeof code === "string" ? `${name} ${code}` : name;
 }
 

@@ -27,6 +27,15 @@ async function send(url: string, method = "GET"): Promise<void> {
     .catch(() => {});
 }
 
+function faults(sim: Simulation): Promise<void> {
+  return sim.injectFaults({ durationMs });
+}
+
+/** Like {@linkcode send}, but rejects if a does not answer. */
+function save(): Promise<Response> {
+  return fetch("http://a", { signal: AbortSignal.timeout(300) });
+}
+
 /** Repeats `action` on a client for as long as the faults last. */
 function repeat(sim: Simulation, action: () => Promise<unknown>): Promise<void> {
   return sim.client("c", async () => {
@@ -74,7 +83,7 @@ test("counts the requests of each client by outcome, and not those between progr
 
 test("counts a fault as a hit only if it comes within a second of the workload", async () => {
   const file = writeProgram({ "main.mjs": SERVER });
-  const { faults } = await simulate({}, async (sim) => {
+  const summary = await simulate({}, async (sim) => {
     await startPair(sim, file);
     const rule = { kind: "pause", robots: ["b"], everyMs: 100, forMs: 1 } as const;
     await Promise.all([
@@ -82,14 +91,13 @@ test("counts a fault as a hit only if it comes within a second of the workload",
       sim.injectFaults({ durationMs: 10_000, plan: { rules: [rule] } }),
     ]);
   });
-  expect(faults["pause"]!.fired).toBeGreaterThan(95);
-  expect(faults["pause"]!.hits).toBeGreaterThanOrEqual(19);
-  expect(faults["pause"]!.hits).toBeLessThanOrEqual(22);
+  const { fired, hits } = summary.faults["pause"]!;
+  expect(fired).toBeGreaterThan(95);
+  expect(hits).toBeGreaterThanOrEqual(19);
+  expect(hits).toBeLessThanOrEqual(22);
 });
 
 describe("with seeded faults", () => {
-  const faults = (sim: Simulation) => sim.injectFaults({ durationMs });
-
   test.each<[string, string, SimulationTest]>([
     [
       "the client works during the faults",
@@ -112,10 +120,11 @@ describe("with seeded faults", () => {
     [
       "every write of the client is rejected",
       "no PUT request of a client succeeded",
-      (sim) => {
-        const writeAndRead = () => send("http://a/404", "PUT").then(() => send("http://a"));
-        return Promise.all([repeat(sim, writeAndRead), faults(sim)]);
-      },
+      (sim) =>
+        Promise.all([
+          repeat(sim, () => send("http://a/404", "PUT").then(() => send("http://a"))),
+          faults(sim),
+        ]),
     ],
     [
       "no request of the client is answered",
@@ -126,6 +135,15 @@ describe("with seeded faults", () => {
       "the client uses the wrong port",
       "no client could connect",
       (sim) => Promise.all([repeat(sim, () => send("http://a:81")), faults(sim)]),
+    ],
+    [
+      "the test function sends the requests that were meant for the client",
+      "all requests came from the test function",
+      async (sim) => {
+        await sim.client("c", () => {});
+        const requests = [1, 2, 3].map((n) => sim.sleep(n * 1000).then(() => send("http://a")));
+        await Promise.all([faults(sim), ...requests]);
+      },
     ],
     ["programs do all the work", "passed", (sim) => faults(sim).then(() => send("http://a"))],
   ])("%s: %s", async (_, verdict, body) => {
@@ -164,22 +182,21 @@ describe("with seeded faults", () => {
 });
 
 describe("with a scripted partition", () => {
-  test.each<[string, string, (sim: Simulation, save: () => Promise<void>) => Promise<void>]>([
-    ["the client sends across it", "passed", (sim, save) => sim.client("c", save)],
+  test.each<[string, string, (sim: Simulation) => Promise<unknown>]>([
+    ["the client sends across it", "passed", (sim) => sim.client("c", () => send("http://a"))],
     ["it drops only heartbeats", "sim.partition never hit the workload", (sim) => sim.sleep(2000)],
     [
       "the test function calls a function that the client left in a variable",
       "the test sent requests while c was partitioned, but c sent none",
-      (sim, save) => save().then(() => sim.sleep(2000)),
+      (sim) => save().then(() => sim.sleep(2000)),
     ],
   ])("%s: %s", async (_, verdict, work) => {
     const file = writeProgram({ "main.mjs": SERVER });
     const result = await verdictOf(1, async (sim) => {
       await startPair(sim, file);
-      const save = () => send("http://a");
       await sim.client("c", save);
       sim.partition(["c", "b"], ["a"]);
-      await work(sim, save);
+      await work(sim);
       sim.heal();
     });
     expect(result).toContain(verdict);
@@ -187,8 +204,6 @@ describe("with a scripted partition", () => {
 });
 
 describe("the result of sim.client", () => {
-  const save = () => fetch("http://a", { signal: AbortSignal.timeout(300) });
-
   class Api {
     readonly #save = save;
     save(): Promise<Response> {
@@ -238,14 +253,14 @@ describe("the result of sim.client", () => {
 });
 
 describe("after the test has returned", () => {
-  const late = (delayMs: number) => `import { createServer } from "node:http";
-    createServer((_, response) => {
-      response.end();
-      setTimeout(() => { throw new Error("flush failed"); }, ${delayMs});
-    }).listen(80);`;
-
   test.each([50, 4900])("a server that throws %d ms later fails the run", async (delayMs) => {
-    const file = writeProgram({ "main.mjs": late(delayMs) });
+    const file = writeProgram({
+      "main.mjs": `import { createServer } from "node:http";
+        createServer((_, response) => {
+          response.end();
+          setTimeout(() => { throw new Error("flush failed"); }, ${delayMs});
+        }).listen(80);`,
+    });
     const running = simulate({ out: false }, async (sim) => {
       await sim.host("a", file);
       await send("http://a");
@@ -270,9 +285,10 @@ describe("after the test has returned", () => {
 
   test("a request that lost a race against a timer does not fail the run", async () => {
     const file = writeProgram({ "main.mjs": SERVER });
-    await simulate({ out: false }, async (sim) => {
+    const { requests } = await simulate({ out: false }, async (sim) => {
       await sim.host("a", file);
       await Promise.race([fetch("http://a/hang"), sim.sleep(100)]);
     });
+    expect(requests).toEqual({ test: { succeeded: 0, failed: 0, indeterminate: 1 } });
   });
 });

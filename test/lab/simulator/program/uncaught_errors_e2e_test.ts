@@ -12,6 +12,11 @@ const PRELUDE = `const log = (name) => (error, more) =>
   on("exit"); on("uncaughtExceptionMonitor");
   setTimeout(() => console.log("alive"), 100);`;
 
+/** On a busy machine, the real timer may print "alive" before the other lines. */
+function withAliveLast(lines: string[]): string[] {
+  return lines.toSorted((a, b) => Number(a === "alive") - Number(b === "alive"));
+}
+
 test.each([
   `on("uncaughtException"); setTimeout(fail, 1)`,
   `on("uncaughtException"); fail()`,
@@ -37,9 +42,6 @@ test.each([
     seed: "1",
   });
   const lines = outputOf(run).filter((line) => !line.startsWith("uncaught "));
-  // On a busy machine, the real timer may fire before the other lines are printed.
-  const withAliveLast = (all: string[]) =>
-    all.toSorted((a, b) => Number(a === "alive") - Number(b === "alive"));
   expect(withAliveLast(lines)).toEqual(withAliveLast(real.stdout.split("\n").slice(0, -1)));
   expect(run.lines.at(-1)!.text).toBe(`exits with code ${real.status}`);
 });
@@ -81,11 +83,12 @@ test.each([
 
 test("allows a program to keep dying while the test leaves its database down", async () => {
   const file = writeProgram({ "main.mjs": `await fetch("http://database")` });
-  await simulate({ out: false }, async (sim) => {
+  const { errors } = await simulate({ out: false }, async (sim) => {
     await sim.host("database", "./fixtures/register.ts");
     sim.crash("database");
     await sim.host("app", file, { restartDelayMs: 500 });
   });
+  expect(errors["app: died of an uncaught TypeError"]).toBeGreaterThan(3);
 });
 
 test("fails the run for an error of the test, even if the test has a listener", async () => {
