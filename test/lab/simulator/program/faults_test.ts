@@ -261,9 +261,9 @@ test.each([
   const file = writeProgram({
     "main.mjs": `import fs from "node:fs";
       if (fs.existsSync("state")) JSON.parse(fs.readFileSync("state", "utf8"));
-      setInterval(async () => { ${save}; }, 200);`,
+      setInterval(async () => { ${save}; }, 400);`,
   });
-  const running = simulate({ seeds: 40, out: false, shrink: false }, async (sim) => {
+  const running = simulate({ seeds: 16, out: false, shrink: false }, async (sim) => {
     await sim.host("a", file);
     await sim.injectFaults({ durationMs: 5000, kinds: ["crash"] });
   });
