@@ -75,7 +75,10 @@ const TOMBSTONE_TTL_MS = 3_600_000;
 /** The tombstones may use this share of the size limit, in addition. The oldest make room for new ones. */
 const TOMBSTONE_SHARE = 1 / 4;
 
-/** It leaves room for the sessions of several sides of a partition, which add up when it heals. */
+/**
+ * The share of the heap that sessions may use by default. It is small because each side of a
+ * partition can reach the limit, and every server holds the sessions of all sides once it heals.
+ */
 const HEAP_SHARE = 1 / 8;
 
 /**

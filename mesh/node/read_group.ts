@@ -85,7 +85,10 @@ export class ReadGroup {
   readonly #writes = new Set<Write>();
   /** The callers of `caughtUp()`, each with the number of pauses that had been noticed by then. */
   readonly #readers = new Map<() => void, number>();
-  /** For each awaited peer, its latest sign of life and how long it has been silent since. */
+  /**
+   * For each peer that a write is waiting for: when it was last heard from, and for how long writes
+   * have waited for it since then.
+   */
   readonly #silences = new Map<string, { heardAtMs: number; silentMs: number }>();
   #catchUp: CatchUp | undefined;
   #pauseCount = 0;
