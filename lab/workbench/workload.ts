@@ -7,6 +7,8 @@
 import type { Body } from "../node/message.ts";
 import type { Content } from "../node/node.ts";
 import type { HistoryEvent, Json, Verdict } from "../checkers/history.ts";
+import type { CycleStep } from "../checkers/transactions/findings.ts";
+import type { Isolation } from "../checkers/transactions/isolation.ts";
 import type { ValidPrefix } from "../checkers/linearizability/report.ts";
 import type { Random } from "../../lib/random.ts";
 import type { TestPlan, WorkloadName } from "./plan.ts";
@@ -81,6 +83,8 @@ export interface WorkloadResult {
 export interface Anomaly {
   /** Standard name of the anomaly, such as `lost`, `G1a` or `nonlinearizable`. */
   readonly anomaly: string;
+  /** The name that database manuals use for this case, such as `write skew`, if it has one. */
+  readonly commonName?: string;
   /** One-line description naming the operations, keys and values involved. */
   readonly what: string;
   /** Indexes of the relevant history events, in display order. */
@@ -94,6 +98,8 @@ export interface Anomaly {
   readonly value?: Json;
   /** For a linearizability violation: the longest valid prefix and the states along it. */
   readonly prefix?: ValidPrefix;
+  /** For a cycle of transactions: its edges, in order. Transactions are numbered by invocation. */
+  readonly cycle?: readonly CycleStep[];
   /** Number of occurrences that this entry summarizes. @default 1 */
   readonly count?: number;
 }
@@ -103,6 +109,8 @@ export interface Workload {
   /** Creates the client for a process. Clients validate the fields of each response. */
   newClient(worker: WorkerContext): Client;
   source(): OperationGenerator;
+  /** For a workload of transactions: identifies the strongest isolation level that holds. */
+  isolation?(history: readonly HistoryEvent[]): Isolation;
   /**
    * Generates the operations that run after all faults heal. If omitted, there is no final phase.
    */

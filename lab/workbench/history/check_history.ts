@@ -11,6 +11,7 @@ import {
   type Verdict,
 } from "../../checkers/history.ts";
 import { isList } from "../../checkers/json_values.ts";
+import { unidentified } from "../../checkers/transactions/isolation.ts";
 import { MALFORMED } from "../clients/clients.ts";
 import { formatOperationError } from "../format.ts";
 import type { Anomaly } from "../workload.ts";
@@ -43,6 +44,14 @@ export interface HistoryVerdict {
   readonly explanation: string;
   /** With the `compat` option: reasons why a valid history would not pass without it. */
   readonly warnings: readonly string[];
+  /**
+   * For `list-append` and `rw-register`: the strongest of `"read-uncommitted"`, `"read-committed"`,
+   * `"snapshot-isolation"`, `"serializable"` and `"strict-serializable"` that was shown to hold,
+   * whichever was asked for. Null if none was.
+   */
+  readonly isolationLevel?: string | null;
+  /** The isolation level in words, with the stronger levels that are violated or undecided. */
+  readonly isolationSummary?: string;
 }
 
 /**
@@ -75,7 +84,8 @@ export function checkHistory<State>(
   const { model, settings } = resolveOptions(options);
   const deadlineMs = performance.now() + (options.timeoutMs ?? Infinity);
   const events = prepareHistory(history, model, options);
-  const { valid, problems } = runUntil(deadlineMs, () => runModel(events, model, settings));
+  const result = runUntil(deadlineMs, () => runModel(events, model, settings)) ?? TIMED_OUT;
+  const { valid, problems } = result;
   const isLenient = valid === true && settings.mode === "compat";
   return {
     valid,
@@ -83,7 +93,19 @@ export function checkHistory<State>(
     anomalies: problems,
     explanation: valid === true ? "" : explainAnomalies(problems, operationsOf(events)).join("\n"),
     warnings: isLenient ? strictWarnings(events, model, settings, deadlineMs) : [],
+    ...(model.options.includes("consistencyModels") && isolationFields(result, deadlineMs)),
   };
+}
+
+function isolationFields(
+  { isolation, problems }: ModelResult,
+  deadlineMs: number,
+): Pick<HistoryVerdict, "isolationLevel" | "isolationSummary"> {
+  const { level, summary } =
+    isolation === undefined
+      ? unidentified(`the check ended with ${problems[0]!.anomaly}`)
+      : (runUntil(deadlineMs, isolation) ?? unidentified("the time ran out"));
+  return { isolationLevel: level, isolationSummary: summary };
 }
 
 /** Validates a history and returns its events in the form that models expect. */
@@ -144,14 +166,16 @@ function inconclusive(anomaly: string, what: string): ModelResult {
 /**
  * Runs a check and interrupts it at the deadline. `node:vm` can stop any synchronous code, even a
  * user's model that never returns, so the checkers need no clock.
+ *
+ * @returns The result of the check, or `undefined` if it was interrupted.
  */
-function runUntil(deadlineMs: number, check: () => ModelResult): ModelResult {
+function runUntil<Result>(deadlineMs: number, check: () => Result): Result | undefined {
   if (deadlineMs === Infinity) return check();
   const timeout = Math.max(1, Math.ceil(deadlineMs - performance.now()));
   try {
-    return runInNewContext("check()", { check }, { timeout }) as ModelResult;
+    return runInNewContext("check()", { check }, { timeout }) as Result;
   } catch (error) {
-    if ((error as NodeJS.ErrnoException)?.code === "ERR_SCRIPT_EXECUTION_TIMEOUT") return TIMED_OUT;
+    if ((error as NodeJS.ErrnoException)?.code === "ERR_SCRIPT_EXECUTION_TIMEOUT") return undefined;
     throw error;
   }
 }
@@ -164,7 +188,8 @@ function strictWarnings(
 ): string[] {
   try {
     const strict = { ...settings, mode: "strict" } as const;
-    const [first] = runUntil(deadlineMs, () => runModel(history, model, strict)).problems;
+    const result = runUntil(deadlineMs, () => runModel(history, model, strict)) ?? TIMED_OUT;
+    const [first] = result.problems;
     return first === undefined ? [] : [`strict mode reports ${first.anomaly}: ${first.what}`];
   } catch (error) {
     if (!(error instanceof InvalidHistoryError)) throw error;

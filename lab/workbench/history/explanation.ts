@@ -5,6 +5,7 @@
  */
 import type { Operation } from "../../checkers/history.ts";
 import {
+  dependsOnTime,
   descriptionLines,
   diagramEntry,
   firstOfEach,
@@ -12,6 +13,7 @@ import {
   operationsAt,
   summarizeRemaining,
 } from "../report/anomaly_text.ts";
+import { drawCycle } from "../report/cycle_picture.ts";
 import { DIAGRAM_COLUMNS, drawDiagram } from "../report/failure_picture.ts";
 import type { Anomaly } from "../workload.ts";
 
@@ -28,9 +30,10 @@ export function explainAnomalies(
   const shown = firstOfEach(anomalies);
   const text = shown.flatMap((anomaly) => {
     const entries = operationsAt(anomaly, operations).map((each) => diagramEntry(each, operations));
-    const hasDiagram = entries.length > 1 && anomaly.value === undefined;
+    const hasDiagram = entries.length > 1 && anomaly.value === undefined && dependsOnTime(anomaly);
     const diagram = hasDiagram ? drawDiagram(entries, new Map(), DIAGRAM_COLUMNS - 4) : [];
-    const details = [...diagram, ...listOperations(anomaly, operations, lines)];
+    const cycle = anomaly.cycle ? drawCycle(anomaly.cycle, operations, DIAGRAM_COLUMNS - 4) : [];
+    const details = [...cycle, ...diagram, ...listOperations(anomaly, operations, lines)];
     return [...descriptionLines(anomaly), ...details.map((line) => `    ${line}`)];
   });
   const others = summarizeRemaining(anomalies, shown);

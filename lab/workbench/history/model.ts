@@ -4,6 +4,7 @@
  * @module
  */
 import type { CheckMode, HistoryEvent, Json } from "../../checkers/history.ts";
+import type { Isolation } from "../../checkers/transactions/isolation.ts";
 import type { ConsistencyModel } from "../../checkers/transactions/models.ts";
 import type { WorkloadResult } from "../workload.ts";
 
@@ -19,7 +20,10 @@ export interface ModelSettings {
   readonly groupSize: number | undefined;
 }
 
-export type ModelResult = Pick<WorkloadResult, "valid" | "problems">;
+export type ModelResult = Pick<WorkloadResult, "valid" | "problems"> & {
+  /** Identifies the isolation level. It runs after the verdict, so that a timeout cannot cost that. */
+  readonly isolation?: () => Isolation;
+};
 
 export interface HistoryModel {
   /** Supported values of `f`. If omitted, any name is allowed. */

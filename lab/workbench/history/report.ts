@@ -8,7 +8,12 @@ import { printable } from "../../../ui/terminal/printable.ts";
 import { type Html, html } from "../../../ui/web/html.ts";
 import { renderDocument } from "../../../ui/web/page.ts";
 import { operationsOf } from "../../checkers/history.ts";
-import { REPORT_STYLE, renderAnomalies, renderVerdict } from "../page/anomaly_list.ts";
+import {
+  REPORT_STYLE,
+  renderAnomalies,
+  renderIsolation,
+  renderVerdict,
+} from "../page/anomaly_list.ts";
 import { formatVerdict } from "../report/anomaly_text.ts";
 import type { HistoryVerdict } from "./check_history.ts";
 import { explainAnomalies } from "./explanation.ts";
@@ -30,6 +35,9 @@ export function formatFile({ file, verdict, history, lines }: CheckedFile): stri
   const caveat = verdict.warnings.length > 0 ? " (only with --compat)" : "";
   return [
     `${formatVerdict(verdict.valid)}${caveat}  ${file}: ${pluralize(verdict.operationCount, "operation")}`,
+    ...(verdict.isolationSummary === undefined
+      ? []
+      : [`  isolation level: ${verdict.isolationSummary}`]),
     ...explainAnomalies(verdict.anomalies, operationsOf(history), lines),
     ...verdict.warnings.map((warning) => `  warning: ${warning}`),
   ]
@@ -65,6 +73,7 @@ export function renderFile(result: CheckedFile | RejectedFile): Html {
   const caveat = warnings.length > 0 ? ", but only with --compat" : "";
   const detail = `${result.file}, ${pluralize(operationCount, "operation")}${caveat}`;
   return html`${renderVerdict(valid, detail, warnings.length > 0)}
+  ${renderIsolation(result.verdict.isolationSummary)}
   ${warnings.map((warning) => html`<p>Warning: ${warning}</p>`)}
   ${renderAnomalies(anomalies, result)}`;
 }

@@ -4,6 +4,7 @@
  * @module
  */
 import { INCONCLUSIVE } from "../../checkers/transactions/anomalies.ts";
+import { identifyIsolation } from "../../checkers/transactions/isolation.ts";
 import { checkListAppend } from "../../checkers/transactions/list_append.ts";
 import { checkRwRegister } from "../../checkers/transactions/rw_register.ts";
 import { toWorkloadResult } from "../workloads/transactions.ts";
@@ -18,11 +19,14 @@ function transactionModel(check: typeof checkListAppend): HistoryModel {
     options: ["consistencyModels"],
     check(history, { mode, consistencyModels: models, hasTimeout }) {
       const stepsMax = hasTimeout ? Infinity : undefined;
-      const { valid, problems } = toWorkloadResult(check(history, { mode, models, stepsMax }));
+      const result = check(history, { mode, models, stepsMax });
+      const { valid, problems } = toWorkloadResult(result);
+      const known = mode === "strict" ? { models, result } : undefined;
+      const isolation = () => identifyIsolation(check, history, known);
       // Maelstrom turns Elle's `unknown` into a failure, although no anomaly was found.
       const isInconclusive =
         valid === false && problems.every(({ anomaly }) => INCONCLUSIVE.has(anomaly));
-      return { valid: isInconclusive ? "unknown" : valid, problems };
+      return { valid: isInconclusive ? "unknown" : valid, problems, isolation };
     },
   };
 }

@@ -21,12 +21,14 @@ import {
 } from "../../checkers/linearizability/report.ts";
 import { formatTimestamp, NS_PER_S } from "../../clock/clock.ts";
 import {
+  dependsOnTime,
   descriptionLines,
   formatVerdict,
   listOperations,
   operationLabel,
   operationsAt,
 } from "../report/anomaly_text.ts";
+import { type CycleRow, cycleRows } from "../report/cycle_picture.ts";
 import type { Anomaly } from "../workload.ts";
 import { renderPrefixTimeline, renderTimeline, type TimelineBar } from "./anomaly_timeline.ts";
 
@@ -66,6 +68,11 @@ export function renderVerdict(valid: Verdict | "error", detail: string, hasWarni
   const tone = isPass ? "ok" : valid === false ? "fail" : "info";
   const word = valid === "error" ? "NOT CHECKED" : formatVerdict(valid, hasWarning);
   return html`<h2 class="verdict ${tone}">${word}: ${detail}</h2>`;
+}
+
+/** Renders the isolation level of a history of transactions. */
+export function renderIsolation(summary: string | undefined): Html | false {
+  return summary !== undefined && html`<p><strong>Isolation level:</strong> ${summary}</p>`;
 }
 
 /** Renders the anomaly list, or returns `false` if it is empty. */
@@ -116,10 +123,21 @@ function renderEvidence(
       completedAt: operation.type === "info" ? null : operation.completedAt,
     }));
   if (bars.length === 0) return false;
-  return html`${bars.length > 1 && renderTimeline(bars)}
+  return html`${anomaly.cycle !== undefined && renderCycle(cycleRows(anomaly.cycle, operations))}
+    ${bars.length > 1 && dependsOnTime(anomaly) && renderTimeline(bars)}
     <ul>
       ${listOperations(anomaly, operations, lines).map((line) => html`<li>${line}</li>`)}
     </ul>`;
+}
+
+/** Draws a cycle as a list, so that its text wraps on a phone. The style sheet adds the arrows. */
+function renderCycle(rows: readonly CycleRow[]): Html {
+  const items = rows.map(
+    ({ transaction, arrow }) => html`<li><code>${transaction}</code><span>${arrow}</span></li>`,
+  );
+  return html`<ol class="cycle" aria-label="Cycle of transactions: the last leads to the first">
+    ${items}
+  </ol>`;
 }
 
 /** Renders the timeline of a linearizability violation, and the same facts as a table. */

@@ -13,7 +13,7 @@ import type { MessageLookup, SmallestFailure } from "../report/failure_lines.ts"
 import { containsValue, pathOf } from "../report/failure_path.ts";
 import { pathLines } from "../report/failure_path_lines.ts";
 import type { Anomaly } from "../workload.ts";
-import { attachUnits, renderAnomalies, renderVerdict } from "./anomaly_list.ts";
+import { attachUnits, renderAnomalies, renderIsolation, renderVerdict } from "./anomaly_list.ts";
 import { renderSequenceDiagram } from "./sequence_diagram.ts";
 import type { FaultSpan } from "../record/fault_spans.ts";
 import { type Html, html } from "../../../ui/web/html.ts";
@@ -47,6 +47,7 @@ export function verdictSection(
       smallest === undefined && lookup !== undefined && renderTrace(anomaly, outcome, lookup),
   });
   return html`${renderVerdict(valid, detail, warning !== undefined)}
+    ${renderIsolation(outcome.isolation?.summary)}
     ${record.abortReason !== undefined && html`<p>The test ended early: ${record.abortReason}</p>`}
     ${
       smallest !== undefined &&

@@ -8,6 +8,7 @@ import type { AvailabilityResult } from "../../checkers/availability.ts";
 import type { HistoryEvent, Json, Verdict, ProcessId } from "../../checkers/history.ts";
 import type { Latencies } from "../../checkers/latency.ts";
 import type { Stats } from "../../checkers/stats.ts";
+import type { Isolation } from "../../checkers/transactions/isolation.ts";
 import type { Rule } from "../../../lib/faults/plan.ts";
 import type { EnvelopeLossReason } from "../network/envelope.ts";
 import type { ExpectationResult } from "../expectation.ts";
@@ -113,6 +114,8 @@ export interface TestOutcome {
   readonly valid: Verdict;
   readonly record: RunRecord;
   readonly workload: WorkloadResult;
+  /** For a workload of transactions: the strongest isolation level that holds. */
+  readonly isolation?: Isolation | undefined;
   readonly net: NetStats;
   readonly stats: Stats;
   readonly availability: AvailabilityResult;

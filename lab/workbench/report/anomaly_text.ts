@@ -42,12 +42,18 @@ export function summarizeRemaining(
 }
 
 /** Splits a long description, such as a dependency cycle, into one line per clause. */
-export function descriptionLines({ anomaly, what }: Anomaly): string[] {
-  const line = `  ${anomaly}: ${what}`;
+export function descriptionLines({ anomaly, commonName, what }: Anomaly): string[] {
+  const name = commonName === undefined ? anomaly : `${anomaly} (${commonName})`;
+  const line = `  ${name}: ${what}`;
   if (line.length <= DIAGRAM_COLUMNS) return [line];
   // Drop the trailing list of transaction positions, which the diagram already shows.
   const [first = "", ...rest] = what.replace(/ \[T\d+: [^[\]]*\]$/, "").split(/(?<=;|(?<!\.)\.) /);
-  return [`  ${anomaly}: ${first}`, ...rest.map((part) => `    ${part}`)];
+  return [`  ${name}: ${first}`, ...rest.map((part) => `    ${part}`)];
+}
+
+/** Returns whether a timeline helps. A cycle of reads and writes is a violation at any timing. */
+export function dependsOnTime({ cycle }: Anomaly): boolean {
+  return cycle?.some(({ relation }) => relation === "realtime" || relation === "process") ?? true;
 }
 
 /** Returns the distinct operations that a problem refers to, in the order it lists them. */
@@ -85,10 +91,23 @@ function isTransaction({ f, argument }: Operation): boolean {
   return f === "txn" || (isList(step) && ["r", "w", "append"].some((name) => name === step[0]));
 }
 
+/** The operations of the built-in models that are identified by their argument. */
+const UPDATES: ReadonlySet<string> = new Set([
+  "write",
+  "cas",
+  "put",
+  "append",
+  "enqueue",
+  "add",
+  "broadcast",
+  "transfer",
+]);
+
 /** Formats an operation's value without JSON quotes to save space. */
 function valueOf(operation: Operation): string {
   const { argument, value, type } = operation;
-  const known = type === "ok" ? value : argument;
+  // An update often completes with a status such as "OK", which does not say what it wrote.
+  const known = type === "ok" && !UPDATES.has(operation.f) ? value : argument;
   if (!isTransaction(operation) || !isList(known)) return clipJson(known).replaceAll('"', "");
   const parts = known.map((part) =>
     isList(part) ? part.map((each) => clipJson(each)).join(" ") : "",

@@ -21,6 +21,7 @@ import { formatUnexercised, UNTESTED } from "./coverage.ts";
 import { counterLines } from "./failure_counter.ts";
 import { pathOf } from "./failure_path.ts";
 import { pathLines } from "./failure_path_lines.ts";
+import { drawCycle } from "./cycle_picture.ts";
 import { drawDiagram, DIAGRAM_COLUMNS } from "./failure_picture.ts";
 import { concurrentFaultLines } from "./failure_faults.ts";
 import { briefSummaryLines, summaryLines } from "./failure_summary.ts";
@@ -194,8 +195,13 @@ function detailsOf(problem: Anomaly, context: ReportContext, messages?: MessageL
     if (only === undefined) return [];
     // All of these operations were unsuccessful, so one example is enough.
     if (problem.anomaly === "never-ok") return [formatOperation(only, context)];
-    if (second !== undefined)
-      return [...diagramLines(involved, context), ...faultLines(involved, record)];
+    if (second !== undefined) {
+      return [
+        ...(problem.cycle ? drawCycle(problem.cycle, operations, DIAGRAM_COLUMNS - 4) : []),
+        ...diagramLines(involved, context),
+        ...faultLines(involved, record),
+      ];
+    }
     const counterDetails = COUNTER_ANOMALIES.includes(problem.anomaly)
       ? counterLines({ read: only, record, operations, ...(messages && { messages }) })
       : [];

@@ -29,6 +29,7 @@ export function summaryLines(outcome: TestOutcome, directory?: string): string[]
   const isPlainPass = outcome.valid === true && outcome.warning === undefined;
   const rows: SummaryRow[] = [
     ["operations", operations(outcome)],
+    ["isolation", outcome.isolation?.summary],
     ["latency", latency(outcome)],
     ["elements", elements(outcome)],
     ["stable after", stableLatency(outcome)],
@@ -48,6 +49,7 @@ export function summaryLines(outcome: TestOutcome, directory?: string): string[]
 export function briefSummaryLines(outcome: TestOutcome): string[] {
   return formatRows([
     ["operations", operations(outcome)],
+    ["isolation", outcome.isolation?.summary],
     ["faults", faults(outcome)],
     ["bad responses", badResponses(outcome)],
     ["late response", lateResponse(outcome)],

@@ -30,6 +30,7 @@ export function resultsOf(outcome: Omit<TestOutcome, "results">, version: string
     "valid?": valid,
     ...(outcome.warning === undefined ? {} : { warning: outcome.warning }),
     workload: { ...(isRecord(workload.results) ? workload.results : {}), "valid?": workload.valid },
+    ...(outcome.isolation && { "isolation-level": outcome.isolation.level }),
     availability: {
       "ok-fraction": asFloat32(availability.okFraction),
       "valid?": availability.valid,
@@ -146,8 +147,9 @@ function netCountsOf({ sendCount, recvCount, msgCount }: NetCounts): Record<stri
   return { "send-count": sendCount, "recv-count": recvCount, "msg-count": msgCount };
 }
 
-function problemOf({ anomaly, what, events, value }: Anomaly): Json {
-  return { anomaly, what, events, ...(value === undefined ? {} : { value }) };
+function problemOf({ anomaly, commonName, what, events, value }: Anomaly): Json {
+  const name = commonName === undefined ? {} : { "common-name": commonName };
+  return { anomaly, ...name, what, events, ...(value === undefined ? {} : { value }) };
 }
 
 function expectationOf({ expectation, met, actual }: ExpectationResult): Json {

@@ -109,6 +109,7 @@ export function checkRun(
     valid,
     record,
     workload: checked,
+    isolation: record.badResponses.length === 0 ? workload.isolation?.(history) : undefined,
     net,
     stats: measured.stats,
     availability: measured.availability,

@@ -10,6 +10,7 @@ import { stringifyJson } from "../../../lib/json.ts";
 import { operationsOf } from "../../checkers/history.ts";
 import type { HistoryEvent, Json, CheckMode } from "../../checkers/history.ts";
 import { isList, same } from "../../checkers/json_values.ts";
+import { commonNameOf } from "../../checkers/transactions/common_names.ts";
 import type {
   AnomalyCase,
   TransactionCheckOptions,
@@ -304,7 +305,9 @@ function toElleNames(models: readonly ConsistencyModel[]): string[] {
 /** Maximum number of transaction positions to list. Keeps the line short. */
 const POSITIONS_MAX = 8;
 
-function problemOf(anomaly: string, { sentence, transactions }: AnomalyCase): Anomaly {
+function problemOf(anomaly: string, example: AnomalyCase): Anomaly {
+  const { sentence, transactions, steps } = example;
+  const commonName = commonNameOf(anomaly, example);
   const positions = transactions
     .slice(0, POSITIONS_MAX)
     .map(({ transaction, process: client, invokedAt, completedAt }) => {
@@ -315,7 +318,9 @@ function problemOf(anomaly: string, { sentence, transactions }: AnomalyCase): An
   const events = transactions.map(({ invokedAt, completedAt }) => completedAt ?? invokedAt);
   return {
     anomaly,
+    ...(commonName !== undefined && { commonName }),
     what: positions.length === 0 ? sentence : `${sentence} [${positions.join("; ")}]`,
     events: [...new Set(events)].toSorted((a, b) => a - b),
+    ...(steps !== undefined && { cycle: steps }),
   };
 }

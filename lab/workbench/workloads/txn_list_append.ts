@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { identifyIsolation } from "../../checkers/transactions/isolation.ts";
 import { checkListAppend } from "../../checkers/transactions/list_append.ts";
 import type { TestPlan } from "../plan.ts";
 import type { Workload } from "../workload.ts";
@@ -23,5 +24,6 @@ export function txnListAppend(plan: TestPlan): Workload {
     source: () => new TransactionSource("append", plan),
     idempotent: [],
     check: (history) => checkTransactions(checkListAppend, history, READ_SCHEMA, plan),
+    isolation: (history) => identifyIsolation(checkListAppend, history),
   };
 }

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { identifyIsolation } from "../../checkers/transactions/isolation.ts";
 import { checkRwRegister } from "../../checkers/transactions/rw_register.ts";
 import type { TestPlan } from "../plan.ts";
 import type { Workload } from "../workload.ts";
@@ -19,5 +20,6 @@ export function txnRwRegister(plan: TestPlan): Workload {
     source: () => new TransactionSource("w", plan),
     idempotent: [],
     check: (history) => checkTransactions(checkRwRegister, history, READ_SCHEMA, plan),
+    isolation: (history) => identifyIsolation(checkRwRegister, history),
   };
 }

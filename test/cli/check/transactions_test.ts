@@ -108,7 +108,7 @@ describe("explanations", () => {
       const unrelated = Array.from({ length: 30 }, (_, key) => txn(`[:append ${key} 1]`)).join("");
       const history = txn("[:append :x 1]") + unrelated + txn("[:r :x []]");
       const text = unwrapped((await check(`list-append -c ${level}`, history)).stdout);
-      expect(text).toContain(`G-single-item-${suffix}: `);
+      expect(text).toContain(`G-single-item-${suffix} (stale read): `);
       expect(text).toContain(`${step}. So T31 precedes itself`);
     },
   );
@@ -126,7 +126,7 @@ describe("input", () => {
     const checkWith = (type: string) =>
       check(model, op("txn", "[[:w :x 1]]", ":timed-out", type) + txn("[:r :x 1]", 1));
     expect((await checkWith("info")).code).toBe(0);
-    expect((await checkWith("fail")).stdout).toContain("G1a: ");
+    expect((await checkWith("fail")).stdout).toContain("G1a (dirty read): ");
     expect((await checkWith("ok")).code).toBe(2);
   });
 
@@ -208,7 +208,12 @@ describe("bank and long-fork", () => {
       1,
       inSessions("[:w :x 1]", "[:w :y 1]", "[:r :x 1] [:r :y nil]", "[:r :y 1] [:r :x nil]"),
     ],
-    ["long-fork", "G1a", 0, op("txn", "[[:w :x 1]]", "nil", "fail") + txn("[:r :x 1]")],
+    [
+      "long-fork",
+      "G1a (dirty read)",
+      0,
+      op("txn", "[[:w :x 1]]", "nil", "fail") + txn("[:r :x 1]"),
+    ],
   ])(
     "%s reports %s, and exits with %i under --compat",
     async (args, anomaly, compatCode, history) => {

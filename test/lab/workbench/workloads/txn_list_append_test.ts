@@ -104,9 +104,11 @@ test("reports a dependency cycle and the indexes of the history events involved"
     ...done(0, "txn", [["append", 1, 7]]),
     ...done(1, "txn", [["r", 1, null]], [["r", 1, []]]),
   ];
-  expect(txnListAppend(DEFAULT_PLAN).check(history).problems).toEqual([
+  expect(txnListAppend(DEFAULT_PLAN).check(history).problems).toMatchObject([
     {
       anomaly: "G-single-item-realtime",
+      commonName: "stale read",
+      cycle: [{ relation: "rw" }, { relation: "realtime" }],
       what:
         "T1 read key 1 in its initial state, T0 appended 7 after that; " +
         "T0 completed (event 1) before T1 was invoked (event 2). So T1 precedes itself, a contradiction. " +
