@@ -18,10 +18,16 @@ export type ProcessId = number | string;
 
 export interface HistoryEvent {
   /**
-   * ID of the client process. A process runs one operation at a time, and its ID is not reused
-   * after an operation with an unknown outcome (`info`).
+   * ID of the client process. A process runs one operation at a time. Unless `session` is true, its
+   * ID is not reused after an operation with an unknown outcome (`info`).
    */
   readonly process: ProcessId;
+  /**
+   * Whether the process is a client's whole session. If true, it continues after an `info`
+   * operation, which may take effect after the later ones. If false, the client is unknown, and
+   * checks that depend on sessions refuse the history.
+   */
+  readonly session?: boolean;
   readonly type: "invoke" | CompletionType;
   /** The operation name, such as `read`, `broadcast` or `txn`. */
   readonly f: string;
@@ -165,8 +171,8 @@ export function operationsOf(history: readonly HistoryEvent[]): Operation[] {
 }
 
 /**
- * Returns the name of an error that is recorded as `name`, as `[name, ...details]` or, by
- * `HistoryRecorder`, as `Error: name`.
+ * Returns the name of an error that is recorded as `name`, as `[name, ...details]` or as
+ * `Error: name`.
  */
 export function errorNameOf(error: Json | undefined): string | undefined {
   const name: unknown = Array.isArray(error) ? error[0] : error;

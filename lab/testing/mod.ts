@@ -26,9 +26,15 @@ export {
   type HistoryEvent,
   type HistoryVerdict,
   InvalidHistoryError,
+  type RecordedEvent,
   type Verdict,
 } from "../workbench/history/check_history.ts";
 export type { CheckOptions, ModelName } from "../workbench/history/options.ts";
-export { HistoryRecorder, type HistoryRecorderOptions } from "./history_recorder.ts";
+export {
+  HistoryRecorder,
+  type HistoryRecorderOptions,
+  type RecordingClient,
+  type RecordOptions,
+} from "./history_recorder.ts";
 export type { TestNodeOptions } from "./node_options.ts";
 export { testNode, type TestNodeResult } from "./test_node.ts";

@@ -42,7 +42,7 @@ export interface LogOperation {
   readonly assigned: readonly string[] | undefined;
   /** The offset at which polling starts for each assigned key, if the history records it. */
   readonly starts: ReadonlyMap<string, JsonNumber> | undefined;
-  /** Whether the client's keys are unknown afterward, as after a crash. */
+  /** Whether the client's keys or positions are unknown afterward, as after a crash. */
   readonly losesAssignment: boolean;
   /** The offset committed for each key by a `commit_offsets` operation. */
   readonly committed: ReadonlyMap<string, JsonNumber> | undefined;
@@ -73,8 +73,11 @@ export function logOperationsOf(history: readonly HistoryEvent[]): LogOperation[
       switch (f) {
         case "send":
         case "poll":
-        case "txn":
-          return { ...base, ...parseMicroOps(f, value, at) };
+        case "txn": {
+          const parts = parseMicroOps(f, value, at);
+          // An indeterminate poll may have moved the consumer by any number of messages.
+          return { ...base, ...parts, losesAssignment: parts.hasPoll && type === "info" };
+        }
         case "assign":
         case "subscribe":
           return {

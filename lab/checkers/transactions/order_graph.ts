@@ -146,9 +146,10 @@ export function transactionGraph<Label = never>(
   for (let t = 0; t < startOffset; t++) graph.link(graph.addVertex(LAST), t);
   if (order === "session") {
     const previous = new Map<ProcessId, number>();
-    for (const [t, { process: client }] of transactions.entries()) {
+    for (const [t, { process: client, completedAt }] of transactions.entries()) {
       if (previous.has(client)) graph.link(previous.get(client)!, t + startOffset);
-      previous.set(client, t);
+      // An indeterminate transaction may commit after the later ones of its session.
+      if (completedAt !== Infinity) previous.set(client, t);
     }
   }
   if (order === "realtime") {

@@ -18,9 +18,9 @@ type Step = readonly [f: Json, key: Json, value: Json];
 
 /**
  * Checks that every step is well formed, that every completion repeats the steps of its invocation,
- * and that no process continues after an indeterminate transaction. A read may already have its
- * result in the invocation, and a `fail` or `info` event may have null or a status string as its
- * value.
+ * and that no process continues after an indeterminate transaction, unless it is marked as a
+ * session. A read may already have its result in the invocation, and a `fail` or `info` event may
+ * have null or a status string as its value.
  *
  * @throws InvalidHistoryError for the first transaction that breaks a rule.
  */
@@ -36,7 +36,7 @@ export function requireWellFormed(
       const reason = `process ${client} continues after an info event, although that transaction may still be running; use a new process ID`;
       throw new InvalidHistoryError(invokedAt, reason);
     }
-    if (type === "info") crashed.add(client);
+    if (type === "info" && history[invokedAt]!.session !== true) crashed.add(client);
     const invoked = stepsOf(argument, writeName, false, invokedAt);
     const isStatus = value === null || typeof value === "string";
     if (type !== "ok" && (isStatus || value === argument)) continue;

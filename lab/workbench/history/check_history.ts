@@ -23,6 +23,7 @@ import type { HistoryModel, ModelResult, ModelSettings } from "./model.ts";
 import { type CheckOptions, resolveOptions } from "./options.ts";
 import {
   normalizeEvent,
+  type RecordedEvent,
   requireJsonValues,
   requireUnambiguousEvents,
   validateHistory,
@@ -30,7 +31,7 @@ import {
 } from "./validate.ts";
 
 export { InvalidHistoryError };
-export type { Anomaly, HistoryEvent, Verdict };
+export type { Anomaly, HistoryEvent, RecordedEvent, Verdict };
 
 /** The result of {@linkcode checkHistory}. */
 export interface HistoryVerdict {
@@ -78,7 +79,7 @@ export interface HistoryVerdict {
  * ```
  */
 export function checkHistory<State>(
-  history: readonly HistoryEvent[],
+  history: readonly RecordedEvent[],
   options: CheckOptions<State>,
 ): HistoryVerdict {
   const { model, settings } = resolveOptions(options);
@@ -110,7 +111,7 @@ function isolationFields(
 
 /** Validates a history and returns its events in the form that models expect. */
 function prepareHistory(
-  history: readonly HistoryEvent[],
+  history: readonly RecordedEvent[],
   model: HistoryModel,
   { model: given, ignoreFields = [] }: CheckOptions,
 ): readonly HistoryEvent[] {

@@ -195,12 +195,11 @@ class HistoryParser {
         `the nemesis cannot perform the client operation ${quote(fields["f"])}`,
       );
     }
-    // Hand-written histories may omit the process, Elle's may omit `f`, and Knossos's the value.
+    // Hand-written histories may omit the process, and Knossos's the value.
     const hasProcess = fields["process"] !== undefined;
     if (hasProcess !== (this.#hasProcesses ??= hasProcess))
       throw new SyntaxError("either every event must have a process or none");
     if (!hasProcess) fields["process"] = 0;
-    if (fields["f"] === undefined) fields["f"] = "txn";
     fields["value"] ??= null;
     this.#history.push(normalizeEvent(fields as unknown as HistoryEvent));
     this.#lines.push(this.#line);

@@ -19,7 +19,7 @@ import { gapProblem } from "../workloads/verdicts.ts";
 import { checkLinearizableCounter } from "./counter_verdict.ts";
 import { checkEachKey, isPair } from "./independent_keys.ts";
 import type { HistoryModel, ModelResult } from "./model.ts";
-import { isStatus, requireValues, restoreArguments } from "./validate.ts";
+import { isStatus, requireSessions, requireValues, restoreArguments } from "./validate.ts";
 
 /** Checks the events of one key. */
 type ObjectChecker = (history: readonly HistoryEvent[], mode: CheckMode) => ModelResult;
@@ -99,6 +99,7 @@ export const KAFKA: HistoryModel = {
   options: [],
   fields: ["seek-to-beginning?"],
   check(recorded, { mode }) {
+    requireSessions(recorded, "the kafka model");
     const history = recorded.map(withStringKeys);
     for (const operation of operationsOf(history)) {
       const { f, type, argument, invokedAt, completedAt } = operation;
@@ -124,6 +125,7 @@ function setModel(operations: readonly string[], check: ObjectChecker): HistoryM
     options: [],
     hasKeys: true,
     check(recorded, { mode }) {
+      if (mode === "strict") requireSessions(recorded, "the check of a set");
       const history = restoreArguments(recorded.map(withoutReadPlaceholder));
       requireValues(history, "ok", "read", "a set or an array", isList);
       if (mode === "strict") rejectFinalUpdates(history);

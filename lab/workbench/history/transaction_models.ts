@@ -5,10 +5,12 @@
  */
 import { INCONCLUSIVE } from "../../checkers/transactions/anomalies.ts";
 import { identifyIsolation } from "../../checkers/transactions/isolation.ts";
+import { LEVELS } from "../../checkers/transactions/levels.ts";
 import { checkListAppend } from "../../checkers/transactions/list_append.ts";
 import { checkRwRegister } from "../../checkers/transactions/rw_register.ts";
 import { toWorkloadResult } from "../workloads/transactions.ts";
 import type { HistoryModel } from "./model.ts";
+import { requireSessions } from "./validate.ts";
 
 export const LIST_APPEND: HistoryModel = transactionModel(checkListAppend);
 
@@ -18,6 +20,10 @@ function transactionModel(check: typeof checkListAppend): HistoryModel {
   return {
     options: ["consistencyModels"],
     check(history, { mode, consistencyModels: models, hasTimeout }) {
+      const withSessions = models.find((model) =>
+        /session/.test(LEVELS.get(model)?.order ?? model),
+      );
+      if (withSessions !== undefined) requireSessions(history, withSessions);
       const stepsMax = hasTimeout ? Infinity : undefined;
       const result = check(history, { mode, models, stepsMax });
       const { valid, problems } = toWorkloadResult(result);

@@ -22,6 +22,7 @@ const TYPES: ReadonlySet<unknown> = new Set(["invoke", "ok", "fail", "info"]);
 /** Fields that the checkers use, followed by those that only say where and how an event arose. */
 const KNOWN_FIELDS: ReadonlySet<string> = new Set([
   "process",
+  "session",
   "type",
   "f",
   "value",
@@ -35,8 +36,17 @@ const KNOWN_FIELDS: ReadonlySet<string> = new Set([
   "exception",
 ]);
 
+/** An event as users supply it. Elle's histories omit `f`, which then defaults to `txn`. */
+export type RecordedEvent = Omit<HistoryEvent, "f"> & { readonly f?: string };
+
+/** Supplies the default `f`, and renames Jepsen's fields. */
+export function normalizeEvent(event: RecordedEvent): HistoryEvent {
+  const lacksName = isObject(event) && event.f === undefined;
+  return renameFields((lacksName ? { ...event, f: "txn" } : event) as HistoryEvent);
+}
+
 /** Renames Jepsen's `time` and `final?` fields. An event that has both names is left as it is. */
-export function normalizeEvent(event: HistoryEvent): HistoryEvent {
+function renameFields(event: HistoryEvent): HistoryEvent {
   if (!isObject(event) || !("time" in event || "final?" in event)) return event;
   const renamed: Record<string, unknown> = {};
   for (const name of Object.keys(event)) {
@@ -54,7 +64,7 @@ export function withoutFields(
   names: readonly string[],
 ): readonly HistoryEvent[] {
   if (names.length === 0) return history;
-  const removed = normalizeEvent(Object.fromEntries(names.map((name) => [name, true])) as never);
+  const removed = renameFields(Object.fromEntries(names.map((name) => [name, true])) as never);
   return history.map((event) => {
     if (!isObject(event)) return event;
     const kept = Object.entries(event).filter(([name]) => !Object.hasOwn(removed, name));
@@ -130,6 +140,19 @@ export function requireUnambiguousEvents(
   }
 }
 
+/**
+ * Rejects a history that does not say which client ran each operation.
+ *
+ * @param check Name of the model or consistency model that depends on sessions.
+ * @throws InvalidHistoryError for the first operation whose client is unknown.
+ */
+export function requireSessions(history: readonly HistoryEvent[], check: string): void {
+  const at = history.findIndex(({ session }) => session === false);
+  if (at === -1) return;
+  const reason = `${check} depends on the order of each client's operations, but the client of this one is unknown; record it with recorder.client(name).record(...)`;
+  throw new InvalidHistoryError(at, reason);
+}
+
 function fieldError(at: number, field: string, problem: string): InvalidHistoryError {
   const option = `--ignore-fields ${field} (ignoreFields in checkHistory)`;
   return new InvalidHistoryError(at, `${problem}; if that is harmless, pass ${option}`);
@@ -166,7 +189,7 @@ function findNonJson(value: unknown): string | undefined {
 
 function findProblem(event: unknown, operations?: readonly string[]): string | undefined {
   if (!isObject(event)) return `an event must be an object, got ${quote(event)}`;
-  const { process, type, f, value, final = false } = event;
+  const { process, type, f, value, final = false, session = false } = event;
   if (process === undefined || type === undefined || f === undefined || value === undefined) {
     const missing = ["process", "type", "f", "value"].find((field) => event[field] === undefined);
     return `the event has no ${missing} field`;
@@ -177,6 +200,7 @@ function findProblem(event: unknown, operations?: readonly string[]): string | u
   if (typeof f !== "string") return `f must be a string, got ${quote(f)}`;
   if (typeof final !== "boolean" && final !== null)
     return `final? must be true or false, got ${quote(final)}`;
+  if (typeof session !== "boolean") return `session must be true or false, got ${quote(session)}`;
   if (operations === undefined || operations.includes(f)) return undefined;
   return `the model does not support the operation ${quote(f)} (expected ${operations.join(", ")})`;
 }

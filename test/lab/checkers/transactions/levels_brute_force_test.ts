@@ -24,14 +24,19 @@ describe.each([
     const outcomes = new Set<string>();
     let invalidCount = 0;
     for (let checked = 0; checked < HISTORY_COUNT;) {
-      const transactions = randomTransactions(random, write, 3 + randomBelow(random, 3));
+      // Half of the histories have clients that continue after an indeterminate transaction.
+      const session = checked % 2 === 1;
+      const transactions = randomTransactions(random, write, 3 + randomBelow(random, 3), session);
       const isValid = satisfies(transactions, level, write === "append");
       // Skip valid histories while fewer than a third are invalid.
       if (isValid && invalidCount <= checked / 3) continue;
       checked++;
       invalidCount += Number(!isValid);
       for (const { outcome } of transactions) outcomes.add(outcome);
-      const history = transactionEvents(transactions);
+      const history = transactionEvents(transactions).map((event) => ({
+        ...event,
+        ...(session && { session }),
+      }));
       const { valid } = checkHistory(history, { model, consistencyModels: [level] });
       const expected = history.some(({ type }) => type === "ok") ? isValid : "unknown";
       if (valid !== expected) expect(valid, JSON.stringify(history)).toBe(expected);

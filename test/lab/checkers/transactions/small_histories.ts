@@ -9,8 +9,11 @@ import type { Step, Txn, Value } from "./definitions.ts";
 
 export type Timing = Omit<Txn, "steps">;
 
-/** Schedules operations on up to four clients. A client gets a new process ID after an `info`. */
-export function randomTimings(random: Random, count: number): Timing[] {
+/**
+ * Schedules operations on up to four clients. Unless `hasSessions` is set, a client gets a new
+ * process ID after an `info`.
+ */
+export function randomTimings(random: Random, count: number, hasSessions = false): Timing[] {
   const clients = Array.from({ length: 1 + randomBelow(random, 4) }, (_, process) => ({
     process,
     freeAt: 0,
@@ -22,7 +25,7 @@ export function randomTimings(random: Random, count: number): Timing[] {
     client.freeAt = start + 0.01 + 2 * random();
     const drawn = random();
     const outcome = drawn < 0.1 ? "fail" : drawn < 0.25 ? "info" : "ok";
-    if (outcome === "info") client.process += clients.length;
+    if (outcome === "info" && !hasSessions) client.process += clients.length;
     return { process, outcome, start, end: client.freeAt };
   });
 }
@@ -31,14 +34,19 @@ export function randomTimings(random: Random, count: number): Timing[] {
  * Generates transactions that a hidden commit order almost explains. Some read stale snapshots or a
  * different snapshot for each read, and a few reads are corrupted.
  */
-export function randomTransactions(random: Random, write: "w" | "append", count: number): Txn[] {
+export function randomTransactions(
+  random: Random,
+  write: "w" | "append",
+  count: number,
+  hasSessions = false,
+): Txn[] {
   const pick = <T>(items: readonly T[]): T => items[randomBelow(random, items.length)]!;
   const keys = ["x", "y", "z"].slice(0, pick([1, 2, 2, 2, 3]));
   const jitter = pick([0, 3, 30]);
   const staleRate = pick([0.1, 0.4, 0.8]);
   const corruptionRate = pick([0, 0, 0, 0.15]);
   let value = 0;
-  const planned = randomTimings(random, count)
+  const planned = randomTimings(random, count, hasSessions)
     .map((timing) => ({
       ...timing,
       commitAt: timing.end - random() * jitter,
@@ -92,7 +100,8 @@ export function eventsOf<T extends Timing>(
       [start, { process, type: "invoke", ...contentOf(operation, "invoke") }],
       [end, { process, type: outcome, ...contentOf(operation, outcome) }],
     ] as const;
-    return events.slice(0, outcome === "info" && at % 2 === 0 ? 1 : 2);
+    const isLast = operations.every((other) => other.process !== process || other.start <= start);
+    return events.slice(0, outcome === "info" && isLast && at % 2 === 0 ? 1 : 2);
   });
   return timed.toSorted((a, b) => a[0] - b[0]).map(([, event]) => event);
 }
