@@ -14,6 +14,7 @@ import type { Html } from "../../ui/web/html.ts";
 import { InvalidHistoryError, type Verdict, worst } from "../../lab/checkers/history.ts";
 import { type Model, validateModel } from "../../lab/checkers/linearizability/user_model.ts";
 import { checkHistory, TIMED_OUT } from "../../lab/workbench/history/check_history.ts";
+import { operationEvidence } from "../../lab/workbench/history/evidence.ts";
 import {
   type HistoryFile,
   HistorySyntaxError,
@@ -190,7 +191,15 @@ async function checkFile(file: string, options: CheckOptions): Promise<CheckedFi
   } catch (error) {
     if (error instanceof UserError && signal.aborted) {
       const { valid, problems: anomalies } = TIMED_OUT;
-      const verdict = { valid, operationCount: 0, anomalies, explanation: "", warnings: [] };
+      const evidence = operationEvidence([]);
+      const verdict = {
+        valid,
+        operationCount: 0,
+        anomalies,
+        explanation: "",
+        warnings: [],
+        evidence,
+      };
       return { file, history: [], lines: [], verdict };
     }
     if (error instanceof UserError) return { file, error: error.message };

@@ -15,6 +15,7 @@ import {
   type ChallengeResult,
 } from "../../lab/workbench/challenges/challenge_result.ts";
 import type { ProgressView } from "../../ui/terminal/progress.ts";
+import { shareHits } from "../../lab/workbench/report/coverage.ts";
 import { RECOVERY_MS } from "../../lab/workbench/run/execute.ts";
 import { requireRealTimeFaults } from "../../lab/workbench/run/real_time.ts";
 import { testInVirtualTime } from "../../lab/workbench/run/run_test.ts";
@@ -92,7 +93,7 @@ export class Matrix {
       done.push(seedResult(run.tested.outcome, run.directory));
       this.last = run;
     }
-    return result;
+    return { ...result, done: shareHits(done) };
   }
 
   /**

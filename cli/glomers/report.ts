@@ -5,17 +5,26 @@
  */
 import { ownCommand } from "../../lib/platform/own_command.ts";
 import { shellQuote } from "../../ui/terminal/printable.ts";
+import { formatCommonestError } from "../../lab/workbench/history/evidence.ts";
+import { totalEvidence } from "../../lab/workbench/report/coverage.ts";
 import { reportPath } from "../../lab/workbench/report/failure_summary.ts";
 import {
   type SeedResult,
   type ChallengeResult,
+  challengeNotes,
   challengeWarnings,
   verdictOf,
   verdictOfAll,
   worstFigures,
 } from "../../lab/workbench/challenges/challenge_result.ts";
 import type { Challenge } from "../../lab/workbench/challenges/challenge.ts";
-import { durationArgument, formatList, pluralize, percent } from "../../lib/format.ts";
+import {
+  durationArgument,
+  formatList,
+  formatThousands,
+  pluralize,
+  percent,
+} from "../../lib/format.ts";
 import { clip, formatMetric, formatLatency } from "../../lab/workbench/format.ts";
 import type { RowRequest } from "./plan.ts";
 import { type Cell, type Column, styled, table } from "../../ui/terminal/table.ts";
@@ -95,6 +104,9 @@ export function reportGlomers(
     formatHeading(results, flags),
     ...tableOf(results, flags, stream),
     "",
+    ...evidenceTable(results, stream),
+    "",
+    ...results.flatMap(remarkLines),
     ...results.flatMap((result) => failureLines(result, flags)),
     ...results.flatMap((result) =>
       challengeWarnings(result).map((text) => `${result.row.id}: warning: ${text}`),
@@ -132,10 +144,9 @@ function tableOf(
     { title: "median ms", right: true },
     { title: "max ms", right: true },
     { title: "available", right: true },
-    ...(results.some(({ faults }) => faults !== "") ? [{ title: "faults", isOptional: true }] : []),
   ];
   const rows = results.map((result): Cell[] => {
-    const { row, faults, done } = result;
+    const { row, done } = result;
     const { msgsPerOp, medianMs, maxMs, availability } = worstFigures(done);
     return [
       row.id,
@@ -146,11 +157,39 @@ function tableOf(
       formatOptional(medianMs, formatLatency),
       formatOptional(maxMs, formatLatency),
       formatOptional(availability, percent),
-      faults,
     ];
   });
   const note = isSweep ? ["Each metric is the worst value across the test's seeds."] : [];
   return [...table(columns, rows, stream), ...LATENCY_NOTE, ...note];
+}
+
+/** Lists the outcomes of each test's operations and the hits of its faults, over all seeds. */
+function evidenceTable(results: readonly ChallengeResult[], stream: Output & Terminal): string[] {
+  const rows = results.flatMap(({ row, done }) => {
+    const { operations, faults } = totalEvidence(done);
+    const counts = [operations.okCount, operations.failCount, operations.indeterminateCount];
+    const [first = "", ...others] = faults.map(
+      ({ fault, hitCount }) => `${fault}: ${formatThousands(hitCount)}`,
+    );
+    return [
+      [row.id, ...counts.map((count) => formatThousands(count)), first],
+      ...others.map((hits) => ["", "", "", "", hits]),
+    ];
+  });
+  const columns = [
+    { title: "test" },
+    ...["ok", "failed", "indeterminate"].map((title) => ({ title, right: true })),
+    { title: results.some(({ faults }) => faults !== "") ? "hits on the workload" : "" },
+  ];
+  return table(columns, rows, stream);
+}
+
+/** Returns a test's most common error, and its notes. */
+function remarkLines(result: ChallengeResult): string[] {
+  const error = formatCommonestError(totalEvidence(result.done).operations);
+  const notes = challengeNotes(result).map((note) => `note: ${note}`);
+  const lines = error === undefined ? notes : [`top error: ${error}`, ...notes];
+  return lines.map((line) => `${result.row.id}: ${line}`);
 }
 
 function formatOptional(value: number | undefined, format: (value: number) => string): string {
@@ -236,6 +275,8 @@ function asJson(results: readonly ChallengeResult[], flags: SeededFlags): object
         program: row.program,
         "valid?": verdictOf(result),
         warnings: challengeWarnings(result),
+        notes: challengeNotes(result),
+        evidence: totalEvidence(done),
         missing: missing ?? null,
         done: done.length,
         passed: countPassed(done),

@@ -20,7 +20,7 @@ import { commandOf } from "../../lab/workbench/page/plan_flags.ts";
 import type { TestPlan } from "../../lab/workbench/plan.ts";
 import { anomalyOf, shrink, type ShrunkCase } from "../../lab/workbench/run/shrink_case.ts";
 import { testInVirtualTime } from "../../lab/workbench/run/run_test.ts";
-import { UNTESTED } from "../../lab/workbench/report/coverage.ts";
+import { shareHits, UNTESTED } from "../../lab/workbench/report/coverage.ts";
 import { failureReport } from "../../lab/workbench/report/failure_report.ts";
 import { reportPath } from "../../lab/workbench/report/failure_summary.ts";
 import type { SmallestCase } from "../../lab/workbench/page/sections.ts";
@@ -144,7 +144,9 @@ class TestCommand {
       // seed.
       const work = (options: SingleRunOptions): Promise<SingleRunResult> =>
         target.program === undefined ? this.#runAndSave(options) : runWithoutSaving(options);
-      const failed = rows.filter(({ valid }) => valid !== true).length;
+      const failed = rows.filter(
+        ({ valid, lacksOnlyHits }) => valid !== true && !lacksOnlyHits,
+      ).length;
       const note = failed > 0 ? { note: `${failed} failed` } : {};
       this.#show({ done: run, total: runs, noun: "seed", ...note });
       // Run sequentially, because real-time tests would affect each other's timing.
@@ -153,8 +155,9 @@ class TestCommand {
     }
     this.#progress.close();
     const isJson = this.#flags.json === true;
-    const verdict = reportSweep(rows, { json: isJson, runs });
-    const firstFailure = rows.find(({ valid }) => valid !== true);
+    const combined = shareHits(rows);
+    const verdict = reportSweep(combined, { json: isJson, runs });
+    const firstFailure = combined.find(({ valid }) => valid !== true);
     if (
       firstFailure !== undefined &&
       !isJson &&

@@ -9,7 +9,12 @@ import { stringifyJson } from "../../lib/json.ts";
 import { type Verdict, worst } from "../../lab/checkers/history.ts";
 import { messagesPerOperation } from "../../lab/workbench/record/net_tally.ts";
 import type { TestOutcome } from "../../lab/workbench/record/record.ts";
-import { reportPath } from "../../lab/workbench/report/failure_summary.ts";
+import {
+  type SeedEvidence,
+  seedEvidence,
+  totalEvidence,
+} from "../../lab/workbench/report/coverage.ts";
+import { evidenceLines, reportPath } from "../../lab/workbench/report/failure_summary.ts";
 import type { SingleRunResult } from "./single_run.ts";
 import { table, styled } from "../../ui/terminal/table.ts";
 import { printText } from "../../ui/terminal/wrap.ts";
@@ -18,9 +23,8 @@ import { formatMetric } from "../../lab/workbench/format.ts";
 
 const LISTED_FAILURES_MAX = 10;
 
-export interface SweepRow {
+export interface SweepRow extends SeedEvidence {
   readonly seed: string;
-  readonly valid: Verdict;
   /** Name of the first anomaly found. */
   readonly anomaly: string | undefined;
   /** Description of the first anomaly found. */
@@ -39,7 +43,7 @@ export function sweepRow({ tested: { outcome }, directory }: SingleRunResult): S
   const { seed } = outcome.record.plan;
   return {
     seed,
-    valid: outcome.valid,
+    ...seedEvidence(outcome),
     anomaly: first?.anomaly,
     what: first?.what,
     directory,
@@ -72,9 +76,12 @@ export function reportSweep(
   const verdict = rows.length === 0 ? "unknown" : worst(rows.map(({ valid }) => valid));
   const passed = rows.filter(({ valid }) => valid === true).length;
   const spreads = spreadsOf(rows);
+  const evidence = totalEvidence(rows);
   const warned = rows.filter(({ valid, warning }) => valid === true && warning !== undefined);
   if (json) {
-    const failed = rows.filter(({ valid }) => valid !== true);
+    const failed = rows
+      .filter(({ valid }) => valid !== true)
+      .map(({ lacksOnlyHits: _, ...row }) => row);
     const warnings = warned.map(({ seed, warning }) => ({ seed, warning }));
     const result = {
       "valid?": verdict,
@@ -82,6 +89,7 @@ export function reportSweep(
       done: rows.length,
       passed,
       warnings,
+      evidence,
       figures: spreads,
       failed,
     };
@@ -94,7 +102,8 @@ export function reportSweep(
   const worstWarning = (warned.find(({ hasViolations }) => hasViolations) ?? warned[0])?.warning;
   if (worstWarning !== undefined) lines[0] += `: ${worstWarning}`;
   lines[0] = styled(colorOf(verdict, warned.length > 0), lines[0]!, process.stdout);
-  lines.push(...failures(rows), ...warningLines(warned), ...metricLines(spreads));
+  lines.push(...failures(rows), ...warningLines(warned));
+  lines.push(...evidenceLines(evidence), ...metricLines(spreads));
   printText(`${lines.join("\n")}\n`);
   return verdict;
 }

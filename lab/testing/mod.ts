@@ -26,10 +26,12 @@ export {
   type HistoryEvent,
   type HistoryVerdict,
   InvalidHistoryError,
+  type OperationEvidence,
   type RecordedEvent,
   type Verdict,
 } from "../workbench/history/check_history.ts";
 export type { CheckOptions, ModelName } from "../workbench/history/options.ts";
+export type { FaultEvidence, RunEvidence } from "../workbench/record/record.ts";
 export {
   HistoryRecorder,
   type HistoryRecorderOptions,

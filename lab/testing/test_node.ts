@@ -6,6 +6,7 @@
 import { InvalidTypeError } from "../../lib/errors.ts";
 import type { NodeProgram } from "../node/node.ts";
 import type { HistoryEvent, Verdict } from "../checkers/history.ts";
+import type { RunEvidence } from "../workbench/record/record.ts";
 import { failureReport } from "../workbench/report/failure_report.ts";
 import { testInRealTime } from "../workbench/run/real_time.ts";
 import { testInVirtualTime } from "../workbench/run/run_test.ts";
@@ -18,9 +19,11 @@ export interface TestNodeResult {
   readonly valid: Verdict;
   /** Crashes and consistency violations, most severe first. */
   readonly anomalies: readonly Anomaly[];
+  /** The outcomes of the operations, and how often each requested fault hit the workload. */
+  readonly evidence: RunEvidence;
   /**
-   * Set if a run that is not invalid is still no plain pass, because strict mode would reject it or
-   * a requested fault was not exercised. Pass `strict: true` to make `valid` reflect both.
+   * Set if a run that is not invalid is still no plain pass, because strict mode would not accept
+   * it. Pass `strict: true` to make `valid` reflect that.
    */
   readonly warning: string | undefined;
   /** Violations that only strict mode rejects. Empty in strict mode, which lists them as anomalies. */
@@ -68,6 +71,7 @@ export async function testNode(
   return {
     valid: outcome.valid,
     anomalies: outcome.problems,
+    evidence: outcome.evidence,
     warning: outcome.warning,
     strictViolations: outcome.strictViolations,
     explanation: failureReport(outcome),

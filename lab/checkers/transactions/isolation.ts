@@ -6,6 +6,7 @@
 import { formatList } from "../../../lib/format.ts";
 import { type HistoryEvent, InvalidHistoryError } from "../history.ts";
 import type { TransactionCheckOptions, TransactionsResult } from "./findings.ts";
+import { LEVELS } from "./levels.ts";
 import { type ConsistencyModel, withStronger } from "./models.ts";
 
 /** The strongest isolation level that was shown to hold. */
@@ -54,8 +55,10 @@ export function identifyIsolation(
 ): Isolation {
   if (!history.some(({ type }) => type === "ok")) return unidentified("no transaction succeeded");
   const violated = new Set(known === undefined ? [] : violatedIn(known.result));
+  const lacksSessions = history.some(({ session }) => session === false);
   const holds = (model: ConsistencyModel): boolean => {
-    if (violated.has(model)) return false;
+    if (violated.has(model) || (lacksSessions && LEVELS.get(model)?.order === "session"))
+      return false;
     if (known?.result.valid === true && known.models.some((m) => withStronger([model]).has(m)))
       return true;
     const result = check(history, { models: [model], mode: "strict" });

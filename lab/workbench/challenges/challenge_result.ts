@@ -4,6 +4,7 @@
  * @module
  */
 import { type Verdict, worst } from "../../checkers/history.ts";
+import { noteLines, type SeedEvidence, seedEvidence, totalEvidence } from "../report/coverage.ts";
 import { metricsOf } from "../report/metrics.ts";
 import type { TestOutcome } from "../record/record.ts";
 import { workloadOf } from "../workloads/registry.ts";
@@ -22,9 +23,8 @@ export interface Figures {
   readonly availability: number | undefined;
 }
 
-export interface SeedResult {
+export interface SeedResult extends SeedEvidence {
   readonly seed: string;
-  readonly valid: Verdict;
   /** Name and description of the first problem found. */
   readonly problem: { readonly anomaly: string; readonly what: string } | undefined;
   /** The reason why the verdict is not a plain pass, if there is one. */
@@ -52,20 +52,12 @@ export function seedResult(outcome: TestOutcome, directory: string | undefined):
   const [first] = outcome.problems;
   return {
     seed: outcome.record.plan.seed,
-    valid: outcome.valid,
+    ...seedEvidence(outcome),
     problem: first === undefined ? undefined : { anomaly: first.anomaly, what: first.what },
-    warning: explainWarning(outcome),
+    warning: outcome.warning,
     figures: figuresOf(outcome),
     directory,
   };
-}
-
-/** Adds why faults were not exercised. They come last in a warning, which only names them. */
-function explainWarning({ warning, unexercisedFaults }: TestOutcome): string | undefined {
-  const reasons = [...new Set(unexercisedFaults.map(({ reason }) => reason))];
-  return warning === undefined || reasons.length === 0
-    ? warning
-    : `${warning}: ${reasons.join("; ")}`;
 }
 
 function figuresOf({ record, net, stats, availability, workload }: TestOutcome): Figures {
@@ -97,12 +89,16 @@ export function verdictOf({ missing, seeds, done }: ChallengeResult): Verdict {
 
 /** Returns the distinct reasons why a challenge that passed is not a plain pass. */
 export function challengeWarnings(result: ChallengeResult): string[] {
-  const { skipped, done } = result;
   if (verdictOf(result) !== true) return [];
-  const warnings = new Set(done.flatMap(({ warning }) => warning ?? []));
+  return [...new Set(result.done.flatMap(({ warning }) => warning ?? []))];
+}
+
+/** Describes the requested faults that do not apply to a challenge. */
+export function challengeNotes({ skipped, done }: ChallengeResult): string[] {
+  const notes = noteLines(totalEvidence(done).faults);
   if (skipped.length > 0)
-    warnings.add(`faults that do not apply were skipped (${skipped.join(", ")})`);
-  return [...warnings];
+    notes.push(`faults that do not apply were skipped (${skipped.join(", ")})`);
+  return notes;
 }
 
 export function verdictOfAll(results: readonly ChallengeResult[]): Verdict {

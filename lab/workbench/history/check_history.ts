@@ -17,6 +17,7 @@ import { formatOperationError } from "../format.ts";
 import type { Anomaly } from "../workload.ts";
 import { formatProcessAt } from "../workloads/format.ts";
 import { eventsOf, limitProblems } from "../workloads/verdicts.ts";
+import { findEvidenceGaps, type OperationEvidence, operationEvidence } from "./evidence.ts";
 import { explainAnomalies } from "./explanation.ts";
 import { withKeyFields } from "./independent_keys.ts";
 import type { HistoryModel, ModelResult, ModelSettings } from "./model.ts";
@@ -31,7 +32,7 @@ import {
 } from "./validate.ts";
 
 export { InvalidHistoryError };
-export type { Anomaly, HistoryEvent, RecordedEvent, Verdict };
+export type { Anomaly, HistoryEvent, OperationEvidence, RecordedEvent, Verdict };
 
 /** The result of {@linkcode checkHistory}. */
 export interface HistoryVerdict {
@@ -43,8 +44,13 @@ export interface HistoryVerdict {
   readonly anomalies: readonly Anomaly[];
   /** A plain-text description of the anomalies. Empty if the history is valid. */
   readonly explanation: string;
-  /** With the `compat` option: reasons why a valid history would not pass without it. */
+  /**
+   * The reasons why a valid history is no plain pass: it lacks reads or updates, one of its
+   * operations never succeeded, or it passes only with the `compat` option.
+   */
   readonly warnings: readonly string[];
+  /** The outcomes of the operations, which show how much the history tested. */
+  readonly evidence: OperationEvidence;
   /**
    * For `list-append` and `rw-register`: the strongest of `"read-uncommitted"`, `"read-committed"`,
    * `"snapshot-isolation"`, `"serializable"` and `"strict-serializable"` that was shown to hold,
@@ -58,7 +64,8 @@ export interface HistoryVerdict {
 /**
  * Checks a history whose events are in real-time order. An invocation without a completion may or
  * may not have taken effect. The verdict is `true` only if the model's property was established for
- * every operation. It is `unknown` if no operation succeeded or a search reached its limit.
+ * every operation. It is `unknown` if a search reached its limit, or if every read or every update
+ * went wrong. An indeterminate update counts as a success if its effect was observed.
  *
  * @throws InvalidValueError if an option is invalid or does not apply to the model.
  * @throws InvalidTypeError if a user-defined model has a malformed hook or state.
@@ -86,14 +93,15 @@ export function checkHistory<State>(
   const deadlineMs = performance.now() + (options.timeoutMs ?? Infinity);
   const events = prepareHistory(history, model, options);
   const result = runUntil(deadlineMs, () => runModel(events, model, settings)) ?? TIMED_OUT;
-  const { valid, problems } = result;
+  const { valid, problems, warnings = [] } = result;
   const isLenient = valid === true && settings.mode === "compat";
   return {
     valid,
     operationCount: history.reduce((count, { type }) => count + Number(type === "invoke"), 0),
     anomalies: problems,
     explanation: valid === true ? "" : explainAnomalies(problems, operationsOf(events)).join("\n"),
-    warnings: isLenient ? strictWarnings(events, model, settings, deadlineMs) : [],
+    warnings: isLenient ? strictWarnings(events, model, settings, deadlineMs) : warnings,
+    evidence: operationEvidence(events),
     ...(model.options.includes("consistencyModels") && isolationFields(result, deadlineMs)),
   };
 }
@@ -135,8 +143,31 @@ function runModel(
   const result = model.check(history, settings);
   const malformed = findMalformedResponses(history);
   if (malformed.length > 0) return { valid: false, problems: [...malformed, ...result.problems] };
-  if (result.valid === false || history.some(({ type }) => type === "ok")) return result;
-  return inconclusive("never-ok", "the history has no successful operation");
+  return result.valid === false ? result : requireEvidence(result, history, model, settings);
+}
+
+/** Makes a result without violations inconclusive if the history tested too little. */
+function requireEvidence(
+  result: ModelResult,
+  history: readonly HistoryEvent[],
+  model: HistoryModel,
+  settings: ModelSettings,
+): ModelResult {
+  if (!history.some(({ type }) => type === "ok"))
+    return inconclusive(
+      "never-ok",
+      "the history has no successful operation; fix the cause, or inject fewer faults",
+    );
+  const check = (part: readonly HistoryEvent[]): Verdict => model.check(part, settings).valid;
+  const { problems, absent, warnings } = findEvidenceGaps(
+    history,
+    check,
+    model.isUserDefined !== true,
+  );
+  if (problems.length > 0) return { valid: "unknown", problems: [...problems, ...result.problems] };
+  if (result.valid !== true) return result;
+  const lacking = absent.map((kind) => `the history has no ${kind}s, so it tests little; add some`);
+  return { ...result, warnings: [...lacking, ...warnings] };
 }
 
 /**

@@ -115,6 +115,7 @@ export function userDefined(model: Model): HistoryModel {
   return {
     options: [],
     hasKeys: true,
+    isUserDefined: true,
     check(history, settings) {
       validateModel(model);
       const operations = operationsOf(history).filter(({ type }) => type !== "fail");

@@ -23,6 +23,8 @@ export interface ModelSettings {
 export type ModelResult = Pick<WorkloadResult, "valid" | "problems"> & {
   /** Identifies the isolation level. It runs after the verdict, so that a timeout cannot cost that. */
   readonly isolation?: () => Isolation;
+  /** The reasons why a valid history is no plain pass. */
+  readonly warnings?: readonly string[];
 };
 
 export interface HistoryModel {
@@ -41,6 +43,8 @@ export interface HistoryModel {
    * receives has a `key` field, and `[key, value]` tuples have been taken apart.
    */
   readonly hasKeys?: boolean;
+  /** Whether the user supplied the model, so that the meaning of its operations is unknown. */
+  readonly isUserDefined?: boolean;
   /** Event fields that the model accepts in addition to the standard ones. */
   readonly fields?: readonly string[];
   /** Checks a history. @throws InvalidHistoryError if a value has the wrong shape. */

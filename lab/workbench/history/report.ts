@@ -16,6 +16,7 @@ import {
 } from "../page/anomaly_list.ts";
 import { formatVerdict } from "../report/anomaly_text.ts";
 import type { HistoryVerdict } from "./check_history.ts";
+import { formatCommonestError, formatOutcomes } from "./evidence.ts";
 import { explainAnomalies } from "./explanation.ts";
 import type { HistoryFile } from "./history_file.ts";
 
@@ -32,14 +33,17 @@ export interface RejectedFile {
 
 /** Returns a file's verdict and explanation as newline-terminated lines. */
 export function formatFile({ file, verdict, history, lines }: CheckedFile): string {
-  const caveat = verdict.warnings.length > 0 ? " (only with --compat)" : "";
+  const isLenient = needsCompat(verdict);
+  const caveat = isLenient ? " (only with --compat)" : "";
+  const word = formatVerdict(verdict.valid, verdict.warnings.length > 0 && !isLenient);
   return [
-    `${formatVerdict(verdict.valid)}${caveat}  ${file}: ${pluralize(verdict.operationCount, "operation")}`,
+    `${word}${caveat}  ${file}: ${pluralize(verdict.operationCount, "operation")}`,
     ...(verdict.isolationSummary === undefined
       ? []
       : [`  isolation level: ${verdict.isolationSummary}`]),
     ...explainAnomalies(verdict.anomalies, operationsOf(history), lines),
     ...verdict.warnings.map((warning) => `  warning: ${warning}`),
+    ...(verdict.valid === false ? [] : [`  ${formatEvidence(verdict)}`]),
   ]
     .map((line) => `${printable(line)}\n`)
     .join("");
@@ -70,10 +74,20 @@ export function renderFile(result: CheckedFile | RejectedFile): Html {
     return html`${renderVerdict("error", result.file)}
       <p>${result.error}</p>`;
   const { valid, operationCount, anomalies, warnings } = result.verdict;
-  const caveat = warnings.length > 0 ? ", but only with --compat" : "";
+  const caveat = needsCompat(result.verdict) ? ", but only with --compat" : "";
   const detail = `${result.file}, ${pluralize(operationCount, "operation")}${caveat}`;
   return html`${renderVerdict(valid, detail, warnings.length > 0)}
-  ${renderIsolation(result.verdict.isolationSummary)}
-  ${warnings.map((warning) => html`<p>Warning: ${warning}</p>`)}
-  ${renderAnomalies(anomalies, result)}`;
+    ${renderIsolation(result.verdict.isolationSummary)}
+    <p>${formatEvidence(result.verdict)}</p>
+    ${warnings.map((warning) => html`<p>Warning: ${warning}</p>`)}
+    ${renderAnomalies(anomalies, result)}`;
+}
+
+function needsCompat({ warnings }: HistoryVerdict): boolean {
+  return warnings.some((warning) => warning.startsWith("strict mode "));
+}
+
+function formatEvidence({ evidence }: HistoryVerdict): string {
+  const error = formatCommonestError(evidence);
+  return `${formatOutcomes(evidence)}${error === undefined ? "" : `; ${error}`}`;
 }

@@ -68,6 +68,7 @@ export class NodeSupervisor {
   /** Time at which each node last resumed from a pause. */
   readonly #resumedNs = new Map<string, number>();
   #isStopped = false;
+  #hasReadClock = false;
 
   constructor(options: NodeSupervisorOptions) {
     this.#options = options;
@@ -117,6 +118,11 @@ export class NodeSupervisor {
     return this.#options.plan.nodes.length - this.#crashed.size;
   }
 
+  /** Whether a node in virtual time has read its clock. */
+  get hasReadClock(): boolean {
+    return this.#hasReadClock;
+  }
+
   isKilled(node: string): boolean {
     return this.#killed.has(node);
   }
@@ -138,7 +144,7 @@ export class NodeSupervisor {
   }
 
   /** Applies a fault event. Returns false if the supervisor has stopped. */
-  inject({ f, cuts = [], nodes = [], forgets, rule }: FaultEvent): boolean {
+  inject({ f, cuts = [], nodes = [], forgets, isOneWay, rule }: FaultEvent): boolean {
     if (this.#isStopped) return false;
     const { faults } = this.#options.network;
     if (rule !== undefined && (f === "kill" || f === "pause")) faults.recordFiring(rule);
@@ -147,7 +153,7 @@ export class NodeSupervisor {
       case "heal":
         // Skip partitions from the fault plan. The network's fault injector enforces them.
         if (rule !== undefined) break;
-        this.#options.network.partition(cuts);
+        this.#options.network.partition(cuts, isOneWay);
         this.#isPartitioned = f === "cut";
         break;
       case "kill":
@@ -188,6 +194,7 @@ export class NodeSupervisor {
   }
 
   #clockMs(node: string): number {
+    this.#hasReadClock = true;
     const { network, clock, plan } = this.#options;
     const { faults, faultsUs } = network;
     const aheadMs = faults.clockMs(plan.nodes.indexOf(node), faultsUs) - faultsUs / 1000;

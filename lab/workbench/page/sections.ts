@@ -11,6 +11,7 @@ import { isClient } from "../record/net_tally.ts";
 import { operationsAt } from "../report/anomaly_text.ts";
 import type { MessageLookup, SmallestFailure } from "../report/failure_lines.ts";
 import { containsValue, pathOf } from "../report/failure_path.ts";
+import { evidenceLines } from "../report/failure_summary.ts";
 import { pathLines } from "../report/failure_path_lines.ts";
 import type { Anomaly } from "../workload.ts";
 import { attachUnits, renderAnomalies, renderIsolation, renderVerdict } from "./anomaly_list.ts";
@@ -48,6 +49,7 @@ export function verdictSection(
   });
   return html`${renderVerdict(valid, detail, warning !== undefined)}
     ${renderIsolation(outcome.isolation?.summary)}
+    ${valid !== false && html`<pre tabindex="0">${evidenceLines(outcome.evidence).join("\n")}</pre>`}
     ${record.abortReason !== undefined && html`<p>The test ended early: ${record.abortReason}</p>`}
     ${
       smallest !== undefined &&

@@ -9,7 +9,8 @@ import type { HistoryEvent, Json, Verdict, ProcessId } from "../../checkers/hist
 import type { Latencies } from "../../checkers/latency.ts";
 import type { Stats } from "../../checkers/stats.ts";
 import type { Isolation } from "../../checkers/transactions/isolation.ts";
-import type { Rule } from "../../../lib/faults/plan.ts";
+import type { OperationEvidence } from "../history/evidence.ts";
+import type { MessageFault, PeerTraffic } from "../network/workload_traffic.ts";
 import type { EnvelopeLossReason } from "../network/envelope.ts";
 import type { ExpectationResult } from "../expectation.ts";
 import type { FaultEvent } from "../network/fault_schedule.ts";
@@ -59,12 +60,17 @@ export interface RunRecord {
   /** The node that each client process was connected to. */
   readonly nodeOf: ReadonlyMap<ProcessId, string>;
   readonly faultEvents: readonly FaultEvent[];
-  /** Fault plan rules that never fired. */
-  readonly idleRules: readonly Rule[];
+  /** Number of times that each rule of the fault plan fired, even on background traffic. */
+  readonly firedCounts: readonly number[];
+  /** Number of the workload's messages that each fault hit. */
+  readonly messageHits: ReadonlyMap<MessageFault, number>;
   /** Partitions from `--nemesis` that dropped no message. */
   readonly idlePartitions: readonly FaultEvent[];
-  /** Whether any node sent a message to another node. */
-  readonly hasPeerTraffic: boolean;
+  readonly peerTraffic: PeerTraffic;
+  /** Whether any node has read its clock. It is known only in virtual time. */
+  readonly hasReadClock: boolean;
+  /** Whether the operations and faults came from a saved or shrunk test. */
+  readonly isReplay: boolean;
   readonly crashes: readonly Crash[];
   readonly badOutput: readonly BadOutput[];
   readonly badResponses: readonly BadResponse[];
@@ -96,17 +102,27 @@ export interface NetStats {
   readonly servers: NetCounts;
 }
 
-/** A requested fault that the run did not test. */
-export interface UnexercisedFault {
+/** The effect of a requested fault on a run. */
+export interface FaultEvidence {
   /** A `--nemesis` kind, such as `kill`, or the description of a fault plan rule. */
   readonly fault: string;
-  /** The reason, such as `no restarted node served a request`. */
-  readonly reason: string;
+  /** Number of the workload's messages that it affected, or of outages that affected the workload. */
+  readonly hitCount: number;
   /**
-   * Whether the verdict stands in strict mode too, instead of becoming `unknown`. This applies to a
-   * partition that was in place, if the nodes never use the network or another partition hit them.
+   * Whether it could have hit the workload but never did, which makes the run inconclusive. A fault
+   * without hits that is not missed does not apply to these nodes.
    */
-  readonly isWarningOnly: boolean;
+  readonly isMissed: boolean;
+  /** The reason why there were no hits, such as `there is only one node`. */
+  readonly reason?: string;
+}
+
+/** The evidence that a run tested something. */
+export interface RunEvidence {
+  /** The outcomes of the clients' operations. */
+  readonly operations: OperationEvidence;
+  /** One entry for each requested fault. Empty if the run was aborted. */
+  readonly faults: readonly FaultEvidence[];
 }
 
 /** A checked run and its verdict. */
@@ -125,10 +141,9 @@ export interface TestOutcome {
   readonly problems: readonly Anomaly[];
   /** Violations that only strict mode rejects. Empty in strict mode, and if the run is invalid. */
   readonly strictViolations: readonly Anomaly[];
-  /** Empty if the run was aborted. */
-  readonly unexercisedFaults: readonly UnexercisedFault[];
+  readonly evidence: RunEvidence;
   /**
-   * One-line summary of `strictViolations`, `unexercisedFaults` and an inconclusive strict check,
+   * One-line summary of `strictViolations` and of an inconclusive strict check,
    * such as `strict mode finds violations (duplicated)`. Every display of the verdict must include
    * it. It is `undefined` if there is nothing to warn about or the run is invalid.
    */

@@ -1,127 +1,226 @@
 /**
- * Finds what a run was asked to test but did not. Checkers accept an empty history, so the absence
- * of anomalies alone is not a pass.
+ * Collects the evidence of a run, and finds what it was asked to test but did not. Checkers accept
+ * an empty history, so the absence of anomalies alone is not a pass.
  *
  * @module
  */
 import { describeRule } from "../../../lib/faults/describe.ts";
-import { isClockRule, isOutageRule, isPartitionRule, type Rule } from "../../../lib/faults/plan.ts";
+import {
+  isClockRule,
+  isMessageRule,
+  isOutageRule,
+  isPartitionRule,
+  type Rule,
+} from "../../../lib/faults/plan.ts";
+import { times } from "../../../lib/format.ts";
+import { operationsOf, type Verdict } from "../../checkers/history.ts";
 import { isAnswered } from "../clients/clients.ts";
-import type { NemesisKind } from "../plan.ts";
+import { findEvidenceGaps, type OperationEvidence } from "../history/evidence.ts";
+import type { MessageFault } from "../network/workload_traffic.ts";
 import { type FaultSpan, faultSpans } from "../record/fault_spans.ts";
-import type { RunRecord, UnexercisedFault } from "../record/record.ts";
-import type { Anomaly } from "../workload.ts";
+import type { FaultEvidence, RunEvidence, RunRecord, TestOutcome } from "../record/record.ts";
+import type { Anomaly, Workload } from "../workload.ts";
 
 /** Anomaly name for a run that lacked its operations or faults. */
 export const UNTESTED = "untested";
 
-type Reason = Omit<UnexercisedFault, "fault">;
+type Hits = Omit<FaultEvidence, "fault">;
+
+/** Returns the reasons why a run without anomalies is inconclusive. */
+export function coverageProblems(
+  record: RunRecord,
+  workload: Workload,
+  faults: readonly FaultEvidence[],
+): Anomaly[] {
+  const reasons = [...operationGaps(record, workload), ...missedFaults(faults).map(formatMissed)];
+  return reasons.map((what) => ({ anomaly: UNTESTED, what, events: [] }));
+}
+
+/** Returns how often each requested fault hit the workload. */
+export function faultEvidence(record: RunRecord): FaultEvidence[] {
+  const { nemesis, faults } = record.plan;
+  const spans = faultSpans(record.faultEvents, record.endedNs);
+  const ofRule = (index?: number): FaultSpan[] => spans.filter(({ event }) => event.rule === index);
+  const all = [
+    ...[...new Set(nemesis.faults)].map((kind) => ({
+      fault: kind,
+      ...(kind === "kill" || kind === "pause"
+        ? outageHits(
+            ofRule().filter((span) => span.kind === kind),
+            record,
+          )
+        : messageHits(kind, record)),
+    })),
+    ...faults.rules.map((rule, index) => ({
+      fault: describeRule(rule),
+      ...ruleHits(rule, index, ofRule(index), record),
+    })),
+  ];
+  // A replay asks only whether the saved failure still occurs.
+  return record.isReplay ? all.map((each) => ({ ...each, isMissed: false })) : all;
+}
+
+/** Describes the faults that hit the workload, such as `kill: hit the workload twice`. */
+export function hitLines(faults: readonly FaultEvidence[]): string[] {
+  return faults
+    .filter(({ hitCount }) => hitCount > 0)
+    .map(({ fault, hitCount }) => `${fault}: hit the workload ${times(hitCount)}`);
+}
+
+/** Describes the faults that had nothing to act on. */
+export function noteLines(faults: readonly FaultEvidence[]): string[] {
+  return faults
+    .filter(({ hitCount, isMissed }) => hitCount === 0 && !isMissed)
+    .map(({ fault, reason }) => `"${fault}" does not apply: ${reason}`);
+}
+
+/** The part of a run's result that a test with several seeds combines. */
+export interface SeedEvidence {
+  readonly valid: Verdict;
+  readonly evidence: RunEvidence;
+  /** Whether the run is inconclusive only because some fault missed the workload. */
+  readonly lacksOnlyHits: boolean;
+}
+
+export function seedEvidence({ valid, evidence, problems }: TestOutcome): SeedEvidence {
+  const missed = missedFaults(evidence.faults).map(formatMissed);
+  const untested = problems.filter(({ anomaly }) => anomaly === UNTESTED);
+  const lacksOnlyHits = untested.length > 0 && untested.every(({ what }) => missed.includes(what));
+  return { valid, evidence, lacksOnlyHits };
+}
 
 /**
- * Returns the reasons why a run without anomalies is inconclusive.
- *
- * @param unchecked Names of operations that the workload's checker ignores.
+ * Passes the runs whose missed faults hit the workload with another seed. Otherwise, a test would
+ * become less conclusive with every seed that is added.
  */
-export function coverageProblems(
-  { plan, history, idleRules }: RunRecord,
-  unchecked: readonly string[],
-  unexercised: readonly UnexercisedFault[] = [],
-): Anomaly[] {
-  const reasons = idleRules
-    .filter(({ afterMs = 0 }) => afterMs >= plan.timeLimitMs)
-    .map((rule) => `this fault starts after --time-limit and never fired: ${describeRule(rule)}`);
-  if (plan.checkMode === "strict" && reasons.length === 0)
-    reasons.push(
-      ...unexercised.filter(({ isWarningOnly }) => !isWarningOnly).map(formatUnexercised),
-    );
+export function shareHits<Run extends SeedEvidence>(runs: readonly Run[]): Run[] {
+  const missed = new Set(missedFaults(totalEvidence(runs).faults).map(({ fault }) => fault));
+  const isCovered = ({ lacksOnlyHits, evidence }: Run): boolean =>
+    lacksOnlyHits && !missedFaults(evidence.faults).some(({ fault }) => missed.has(fault));
+  return runs.map((run) => (isCovered(run) ? { ...run, valid: true } : run));
+}
+
+/** Adds up the evidence of several runs. An error counts in the runs where it was the commonest. */
+export function totalEvidence(runs: readonly SeedEvidence[]): RunEvidence {
+  const operations = runs.map(({ evidence }) => evidence.operations);
+  const count = (name: Exclude<keyof OperationEvidence, "commonestError">): number =>
+    sum(operations.map((each) => each[name]));
+  const errors = operations.flatMap(({ commonestError }) => commonestError ?? []);
+  const [commonestError = null] = [...Map.groupBy(errors, ({ text }) => text)]
+    .map(([text, group]) => ({ text, count: sum(group.map((each) => each.count)) }))
+    .toSorted((a, b) => b.count - a.count);
+  const faults = runs.flatMap(({ evidence }) => evidence.faults);
+  return {
+    operations: {
+      okCount: count("okCount"),
+      failCount: count("failCount"),
+      indeterminateCount: count("indeterminateCount"),
+      commonestError,
+    },
+    faults: [...Map.groupBy(faults, ({ fault }) => fault)].map(([fault, group]) => {
+      const hitCount = sum(group.map((each) => each.hitCount));
+      return hitCount > 0 ? { fault, ...hit(hitCount) } : (missedFaults(group)[0] ?? group[0]!);
+    }),
+  };
+}
+
+function sum(counts: readonly number[]): number {
+  return counts.reduce((total, count) => total + count, 0);
+}
+
+function missedFaults(faults: readonly FaultEvidence[]): FaultEvidence[] {
+  return faults.filter(({ isMissed }) => isMissed);
+}
+
+function formatMissed({ fault, reason }: FaultEvidence): string {
+  return `the fault "${fault}" never hit the workload: ${reason}`;
+}
+
+const RUN_LONGER = "raise --time-limit or --rate";
+
+function operationGaps({ history, isReplay }: RunRecord, workload: Workload): string[] {
+  const { unchecked = [] } = workload;
   const hasOperations = history.some(
     ({ type, f, final }) => type === "ok" && final !== true && !unchecked.includes(f),
   );
   if (!hasOperations)
-    reasons.unshift("no operation succeeded in the main phase; check --rate and --time-limit");
-  return reasons.map((what) => ({ anomaly: UNTESTED, what, events: [] }));
+    return ["no operation succeeded in the main phase; check --rate and --time-limit"];
+  const { problems, absent } = findEvidenceGaps(history, (part) => workload.check(part).valid);
+  return [
+    ...problems.map(({ what }) => what),
+    ...(isReplay ? [] : absent).map((kind) => `the clients attempted no ${kind}; ${RUN_LONGER}`),
+  ];
+}
+
+function ruleHits(rule: Rule, index: number, spans: readonly FaultSpan[], record: RunRecord): Hits {
+  const hits = isOutageRule(rule)
+    ? outageHits(spans, record)
+    : isMessageRule(rule) || isPartitionRule(rule)
+      ? messageHits(index, record)
+      : firingHits(rule, record.firedCounts[index] ?? 0, record);
+  return hits.hitCount === 0 && (rule.afterMs ?? 0) >= record.plan.timeLimitMs
+    ? missed("it starts after --time-limit; raise that limit")
+    : hits;
+}
+
+/** Counts the hits of a rule that slows a node down or changes its clock. */
+function firingHits(rule: Rule, firedCount: number, { hasReadClock }: RunRecord): Hits {
+  if (firedCount > 0) return hit(firedCount);
+  if (!isClockRule(rule)) return missed(`it affected no message; ${RUN_LONGER}`);
+  return hasReadClock
+    ? missed("no node read its clock while the rule applied; make the rule apply for longer")
+    : inapplicable("no node reads its clock");
+}
+
+function messageHits(fault: MessageFault, record: RunRecord): Hits {
+  const { plan, peerTraffic } = record;
+  const hitCount = record.messageHits.get(fault) ?? 0;
+  if (hitCount > 0) return hit(hitCount);
+  if (plan.nodes.length === 1) return inapplicable("there is only one node");
+  if (peerTraffic === "none") return inapplicable("the nodes sent each other no messages");
+  if (peerTraffic === "background")
+    return inapplicable("the nodes sent each other only background messages");
+  return missed(`it affected none of the workload's messages; ${RUN_LONGER}`);
 }
 
 /**
- * Returns the requested faults that a run did not test. A partition must drop a message, and a node
- * that is killed or paused must respond to a client afterward. Any other rule must fire.
+ * Counts the outages after which the node responded to a client. A pause must also have held up an
+ * operation, and a killed node must have had one before its restart.
  */
-export function unexercisedFaults(record: RunRecord): UnexercisedFault[] {
-  const { nemesis, faults } = record.plan;
-  const spans = faultSpans(record.faultEvents, record.endedNs);
-  const ofRule = (index?: number): FaultSpan[] => spans.filter(({ event }) => event.rule === index);
-  const checked = [
-    ...[...new Set(nemesis.faults)].map(
-      (kind) => [kind, checkNemesis(kind, ofRule(), record)] as const,
-    ),
-    ...faults.rules.map(
-      (rule, index) => [describeRule(rule), checkRule(rule, ofRule(index), record)] as const,
-    ),
-  ];
-  return checked.flatMap(([fault, reason]) => (reason === undefined ? [] : [{ fault, ...reason }]));
-}
-
-export function formatUnexercised({ fault, reason }: UnexercisedFault): string {
-  return `the fault "${fault}" was not exercised: ${reason}`;
-}
-
-function checkNemesis(
-  kind: NemesisKind,
-  spans: readonly FaultSpan[],
-  record: RunRecord,
-): Reason | undefined {
-  if (kind === "kill" || kind === "pause")
-    return checkOutages(
-      spans.filter((span) => span.kind === kind),
-      record,
-    );
-  const cuts = spans.filter(
-    ({ event }) => event.f === "cut" && (event.isOneWay === true) === (kind === "one-way"),
-  );
-  const effective = spans.filter(
-    ({ event }) => event.f === "cut" && !record.idlePartitions.includes(event),
-  );
-  if (cuts.some((span) => effective.includes(span))) return undefined;
-  // The only node that a one-way partition mutes may be down, through no mistake of the user.
-  const idle = explainIdlePartition(cuts, record);
-  return cuts.length > 0 && effective.length > 0 ? { ...idle, isWarningOnly: true } : idle;
-}
-
-function checkRule(rule: Rule, spans: readonly FaultSpan[], record: RunRecord): Reason | undefined {
-  if (isOutageRule(rule)) return checkOutages(spans, record);
-  if (!record.idleRules.includes(rule)) return undefined;
-  if (isPartitionRule(rule)) return explainIdlePartition(spans, record);
-  if (isClockRule(rule)) return missed("no node read its clock while the rule applied");
-  return missed(record.hasPeerTraffic ? "it affected no message" : NO_PEER_TRAFFIC);
-}
-
-function explainIdlePartition(
-  spans: readonly FaultSpan[],
-  { plan, hasPeerTraffic }: RunRecord,
-): Reason {
-  if (plan.nodes.length === 1) return missed("a single node cannot be partitioned");
-  if (spans.length === 0) return missed(NOT_STARTED);
-  return hasPeerTraffic
-    ? missed("it dropped no message")
-    : { reason: NO_PEER_TRAFFIC, isWarningOnly: true };
-}
-
-function checkOutages(
-  spans: readonly FaultSpan[],
-  { history, nodeOf }: RunRecord,
-): Reason | undefined {
-  if (spans.length === 0) return missed(NOT_STARTED);
+function outageHits(spans: readonly FaultSpan[], { history, nodeOf }: RunRecord): Hits {
+  if (spans.length === 0) return missed("it did not occur in time; raise --time-limit");
   const lastAnsweredNs = new Map<string | undefined, number>();
   for (const event of history.filter(isAnswered))
     lastAnsweredNs.set(nodeOf.get(event.process), event.timeNs ?? 0);
-  if (spans.some(({ nodes: [node], toNs }) => (lastAnsweredNs.get(node) ?? -1) >= toNs))
-    return undefined;
-  return missed(`no ${spans[0]!.kind === "kill" ? "restarted" : "resumed"} node served a request`);
+  const recovered = spans.filter(
+    ({ nodes: [node], toNs }) => (lastAnsweredNs.get(node) ?? -1) >= toNs,
+  );
+  if (recovered.length === 0) {
+    const verb = spans[0]!.kind === "kill" ? "restarted" : "resumed";
+    return missed(`no ${verb} node served a request; raise --time-limit or --concurrency`);
+  }
+  const byNode = Map.groupBy(operationsOf(history), ({ process }) => nodeOf.get(process));
+  const hits = recovered.filter(({ kind, nodes: [node], fromNs, toNs }) =>
+    byNode
+      .get(node)
+      ?.some(
+        ({ invokedNs, completedNs }) =>
+          invokedNs < toNs && (kind === "kill" || completedNs > fromNs),
+      ),
+  );
+  return hits.length > 0
+    ? hit(hits.length)
+    : missed(`it affected only nodes without requests; ${RUN_LONGER}`);
 }
 
-const NO_PEER_TRAFFIC = "the nodes sent each other no messages";
-const NOT_STARTED = "it did not occur within the time limit";
+function hit(hitCount: number): Hits {
+  return { hitCount, isMissed: false };
+}
 
-function missed(reason: string): Reason {
-  return { reason, isWarningOnly: false };
+function missed(reason: string): Hits {
+  return { hitCount: 0, isMissed: true, reason };
+}
+
+function inapplicable(reason: string): Hits {
+  return { hitCount: 0, isMissed: false, reason };
 }

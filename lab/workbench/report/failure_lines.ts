@@ -17,7 +17,7 @@ import {
   operationsAt,
   summarizeRemaining,
 } from "./anomaly_text.ts";
-import { formatUnexercised, UNTESTED } from "./coverage.ts";
+import { UNTESTED } from "./coverage.ts";
 import { counterLines } from "./failure_counter.ts";
 import { pathOf } from "./failure_path.ts";
 import { pathLines } from "./failure_path_lines.ts";
@@ -72,7 +72,7 @@ const LAST_LINES_SHOWN = 12;
 /** Builds the report lines for a test outcome. */
 export function reportLines(outcome: TestOutcome, options: ReportOptions = {}): ReportLine[] {
   const { messages, directory, smallest } = options;
-  const problems = [...outcome.problems, ...warningsOf(outcome)];
+  const problems = [...outcome.problems, ...outcome.strictViolations];
   const shown = selectProblems(problems, outcome.record);
   const tone = toneOf(outcome);
   if (smallest === undefined) {
@@ -126,24 +126,6 @@ function problemLines(
     if (!isKnown) lines.push(...detailLines);
   }
   return lines;
-}
-
-/** Returns the details of the warning in the headline, except those that are listed as problems. */
-function warningsOf({
-  warning,
-  problems,
-  strictViolations,
-  unexercisedFaults,
-}: TestOutcome): Anomaly[] {
-  if (warning === undefined) return [];
-  const untested = unexercisedFaults.map((fault) => ({
-    anomaly: UNTESTED,
-    what: formatUnexercised(fault),
-    events: [],
-  }));
-  return [...strictViolations, ...untested].filter(
-    ({ what }) => !problems.some((listed) => listed.what === what),
-  );
 }
 
 /**

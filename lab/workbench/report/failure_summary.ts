@@ -5,12 +5,13 @@
  */
 import { join } from "node:path";
 import { isRecord } from "../../checkers/json_values.ts";
-import { describeRule } from "../../../lib/faults/describe.ts";
+import { formatCommonestError, formatOutcomes } from "../history/evidence.ts";
+import { hitLines, noteLines } from "./coverage.ts";
 import { formatExpectation } from "../expectation.ts";
 import { messagesPerOperation } from "../record/net_tally.ts";
-import type { TestOutcome } from "../record/record.ts";
+import type { RunEvidence, TestOutcome } from "../record/record.ts";
 import { clip, formatMetric, formatLatency, formatLateResponse } from "../format.ts";
-import { formatThousands, percent } from "../../../lib/format.ts";
+import { formatThousands, percent, pluralize } from "../../../lib/format.ts";
 
 /** Maximum number of operation types whose latencies are shown. */
 const LATENCIES_SHOWN = 5;
@@ -29,12 +30,13 @@ export function summaryLines(outcome: TestOutcome, directory?: string): string[]
   const isPlainPass = outcome.valid === true && outcome.warning === undefined;
   const rows: SummaryRow[] = [
     ["operations", operations(outcome)],
+    ["top error", formatCommonestError(outcome.evidence.operations)],
     ["isolation", outcome.isolation?.summary],
     ["latency", latency(outcome)],
     ["elements", elements(outcome)],
     ["stable after", stableLatency(outcome)],
     ["messages", messages(outcome)],
-    ["faults", faults(outcome)],
+    ...faultRows(outcome),
     ["expected", expected(outcome)],
     ["bad responses", badResponses(outcome)],
     ["late response", lateResponse(outcome)],
@@ -45,12 +47,23 @@ export function summaryLines(outcome: TestOutcome, directory?: string): string[]
   return formatRows(rows);
 }
 
+/** Builds the lines that say what several runs tested together. */
+export function evidenceLines({ operations: counts, faults }: RunEvidence): string[] {
+  return formatRows([
+    ["operations", formatOutcomes(counts)],
+    ["top error", formatCommonestError(counts)],
+    ...hitLines(faults).map((line, at): SummaryRow => [at === 0 ? "faults" : "", line]),
+    ...noteLines(faults).map((line): SummaryRow => ["note", line]),
+  ]);
+}
+
 /** Builds the lines that say what a run tested, without its performance. */
 export function briefSummaryLines(outcome: TestOutcome): string[] {
   return formatRows([
     ["operations", operations(outcome)],
+    ["top error", formatCommonestError(outcome.evidence.operations)],
     ["isolation", outcome.isolation?.summary],
-    ["faults", faults(outcome)],
+    ...faultRows(outcome),
     ["bad responses", badResponses(outcome)],
     ["late response", lateResponse(outcome)],
     ["not checked", unchecked(outcome)],
@@ -76,14 +89,9 @@ function unchecked({ record: { plan } }: TestOutcome): string | undefined {
   return "committed offsets, as in Maelstrom; --strict checks them";
 }
 
-function operations({ stats, availability }: TestOutcome): string {
-  const { invokedCount, okFraction } = availability;
-  if (invokedCount === 0) return "none";
-  const { okCount, failCount } = stats;
-  // Operations that never completed are also indeterminate.
-  const indeterminate = Math.max(stats.infoCount, invokedCount - okCount - failCount);
-  const outcomes = `${formatThousands(okCount)} ok, ${formatThousands(failCount)} failed, ${formatThousands(indeterminate)} indeterminate`;
-  return `${outcomes}; ${percent(okFraction)} available`;
+function operations({ evidence, availability }: TestOutcome): string {
+  if (availability.invokedCount === 0) return "none";
+  return `${formatOutcomes(evidence.operations)}; ${percent(availability.okFraction)} available`;
 }
 
 function latency({ latencies }: TestOutcome): string | undefined {
@@ -134,18 +142,19 @@ function messages({ net, record }: TestOutcome): string {
   return `${each}${between}${arrived}; ${formatThousands(clients.sendCount)} with clients`;
 }
 
-function faults({ record, unexercisedFaults }: TestOutcome): string | undefined {
-  const { plan, faultEvents } = record;
+function faultRows({ record, evidence }: TestOutcome): SummaryRow[] {
   const counts = new Map<string, number>();
-  for (const { f } of faultEvents.filter(({ cuts }) => cuts?.length !== 0))
+  for (const { f } of record.faultEvents.filter(({ cuts }) => cuts?.length !== 0))
     if (f === "cut" || f === "kill" || f === "pause") counts.set(f, (counts.get(f) ?? 0) + 1);
-  const parts = [...counts].map(
-    ([f, count]) => `${count} ${f === "cut" ? "partition" : f}${count === 1 ? "" : "s"}`,
-  );
-  const unexercised = unexercisedFaults.map(({ fault }) => fault);
-  parts.push(...plan.faults.rules.map(describeRule).filter((rule) => !unexercised.includes(rule)));
-  parts.push(...unexercised.map((fault) => `${fault} (not exercised)`));
-  return parts.length === 0 ? undefined : parts.join(", ");
+  const injected = [...counts].map(([f, count]) => pluralize(count, f === "cut" ? "partition" : f));
+  const lines = [
+    ...(injected.length > 0 ? [injected.join(", ")] : []),
+    ...hitLines(evidence.faults),
+  ];
+  return [
+    ...lines.map((line, at): SummaryRow => [at === 0 ? "faults" : "", line]),
+    ...noteLines(evidence.faults).map((line): SummaryRow => ["note", line]),
+  ];
 }
 
 function expected({ expectations }: TestOutcome): string | undefined {

@@ -26,6 +26,8 @@ export function resultsOf(outcome: Omit<TestOutcome, "results">, version: string
   const { valid, record, workload, net, stats, availability, latencies, expectations } = outcome;
   const { plan, history, crashes, badOutput, badResponses, lateResponses, faultEvents } = record;
   const invocations = history.filter(({ type }) => type === "invoke").length;
+  const { operations, faults } = outcome.evidence;
+  const unexercised = faults.filter(({ hitCount }) => hitCount === 0);
   return {
     "valid?": valid,
     ...(outcome.warning === undefined ? {} : { warning: outcome.warning }),
@@ -48,8 +50,10 @@ export function resultsOf(outcome: Omit<TestOutcome, "results">, version: string
     expectations: expectations.map(expectationOf),
     latencies: latencies.map(latenciesOf),
     faults: faultEvents.map(({ atNs, f, what }) => ({ time: atNs, f, value: what })),
-    "never-fired": outcome.unexercisedFaults.map(({ fault }) => fault),
-    "unexercised-faults": outcome.unexercisedFaults.map(({ fault, reason }) => ({ fault, reason })),
+    "fault-hits": Object.fromEntries(faults.map(({ fault, hitCount }) => [fault, hitCount])),
+    "never-fired": unexercised.map(({ fault }) => fault),
+    "unexercised-faults": unexercised.map(({ fault, reason = "" }) => ({ fault, reason })),
+    "commonest-error": operations.commonestError,
     "strict-violations": outcome.strictViolations.slice(0, LISTED_MAX).map(problemOf),
     crashes: crashes.slice(0, LISTED_MAX).map(({ node, atNs, how, lastLines }) => ({
       node,

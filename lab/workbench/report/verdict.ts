@@ -15,11 +15,12 @@ import type { Stats } from "../../checkers/stats.ts";
 import { evaluate, formatExpectation } from "../expectation.ts";
 import type { ExpectationResult } from "../expectation.ts";
 import { isRecord } from "../../checkers/json_values.ts";
-import { coverageProblems, unexercisedFaults } from "./coverage.ts";
+import { coverageProblems, faultEvidence } from "./coverage.ts";
+import { operationEvidence } from "../history/evidence.ts";
 import { metricsOf } from "./metrics.ts";
 import { formatBody } from "../clients/unmatched_responses.ts";
 import { INTERRUPTED } from "../record/record.ts";
-import type { NetStats, RunRecord, TestOutcome, UnexercisedFault } from "../record/record.ts";
+import type { NetStats, RunRecord, TestOutcome } from "../record/record.ts";
 import { resultsOf } from "./results.ts";
 import { clip, formatOperationError, formatMetric, formatLateResponse } from "../format.ts";
 import { formatTimestamp } from "../../clock/clock.ts";
@@ -90,8 +91,10 @@ export function checkRun(
       ...expectationProblems(expectations),
     );
   }
-  const unexercised = isComplete ? unexercisedFaults(record) : [];
-  const untested = worst(verdicts) === true ? coverageProblems(record, unchecked, unexercised) : [];
+  const faults = isComplete ? faultEvidence(record) : [];
+  // Only the strict checker notices every read of a value that nobody wrote.
+  const untested =
+    worst(verdicts) === true ? coverageProblems(record, strictWorkload ?? workload, faults) : [];
   problems.push(...untested);
   const valid = untested.length > 0 ? "unknown" : worst(verdicts);
   // List late and malformed responses near the top, because they usually cause the other problems
@@ -104,7 +107,7 @@ export function checkRun(
     ...(isCompatPass ? badResponses(record) : []),
     ...(strict?.valid === false ? strict.problems : []),
   ];
-  const strictGaps = valid === true && strict?.valid === "unknown" ? strict.problems : [];
+  const strictGaps = worst(verdicts) === true && strict?.valid === "unknown" ? strict.problems : [];
   const outcome = {
     valid,
     record,
@@ -117,24 +120,19 @@ export function checkRun(
     expectations,
     problems,
     strictViolations,
-    unexercisedFaults: unexercised,
-    warning: valid === false ? undefined : warningOf(strictViolations, strictGaps, unexercised),
+    evidence: { operations: operationEvidence(history), faults },
+    warning: valid === false ? undefined : warningOf(strictViolations, strictGaps),
   };
   return { ...outcome, results: resultsOf(outcome, version) };
 }
 
 /** @param gaps The reasons why strict mode neither accepts nor rejects the history. */
-function warningOf(
-  violations: readonly Anomaly[],
-  gaps: readonly Anomaly[],
-  unexercised: readonly UnexercisedFault[],
-): string | undefined {
+function warningOf(violations: readonly Anomaly[], gaps: readonly Anomaly[]): string | undefined {
   const lists = {
     "strict mode finds violations": violations.map(({ anomaly }) => anomaly),
     "strict mode is inconclusive": gaps.map(({ anomaly }) =>
       anomaly === "unsupported-model" ? "the consistency model has no complete check" : anomaly,
     ),
-    "faults not exercised": unexercised.map(({ fault }) => fault),
   };
   const parts = Object.entries(lists)
     .filter(([, names]) => names.length > 0)

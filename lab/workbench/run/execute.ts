@@ -116,6 +116,7 @@ class TestRun {
       clock,
       plan,
       journal: combineJournals([journal, this.#floodDetector()]),
+      isStateless: options.workload.isStateless === true,
     });
     attachServices({ network: this.#network, seed: plan.seed });
     this.#nodes = new NodeSupervisor({
@@ -154,17 +155,20 @@ class TestRun {
 
   result(): Execution {
     const { plan } = this.#options;
-    const { injector } = this.#network.faults;
+    const { traffic } = this.#network;
     const record: RunRecord = {
       plan,
       history: this.#history,
       nodeOf: this.#nodeOf,
       faultEvents: this.#faultEvents,
-      idleRules: plan.faults.rules.filter((_, rule) => injector.fired[rule] === 0),
+      firedCounts: this.#network.faults.injector.fired,
+      messageHits: traffic.hits,
       idlePartitions: this.#faultEvents.filter(
         ({ cuts }) => cuts !== undefined && !this.#network.effectiveCuts.has(cuts),
       ),
-      hasPeerTraffic: this.#network.hasPeerTraffic,
+      peerTraffic: traffic.peerTraffic,
+      hasReadClock: this.#nodes.hasReadClock,
+      isReplay: this.#options.script !== undefined,
       crashes: this.#crashes,
       badOutput: this.#badOutput,
       badResponses: this.#badResponses.filter((each) => each.isConfirmed()).map(({ bad }) => bad),

@@ -29,6 +29,7 @@ export function echo({ checkMode }: TestPlan): Workload {
       }),
     }),
     idempotent: [],
+    isStateless: true,
     check: (history) => runChecker(() => checkEcho(history, checkMode)),
   };
 }

@@ -19,6 +19,7 @@ export function uniqueIds({ checkMode }: TestPlan): Workload {
     newClient: () => CLIENT,
     source: () => ({ next: () => ({ f: "generate", value: null }) }),
     idempotent: [],
+    isStateless: true,
     check: (history) => runChecker(() => checkUniqueIds(history, checkMode)),
   };
 }

@@ -96,12 +96,14 @@ describe("Matrix in virtual time", () => {
     expect(done).toEqual(expect.arrayContaining([0, 2, 4, 6, 18, 30]));
   });
 
-  it("says why a fault was not exercised", async () => {
+  it("notes a fault that does not apply, without a warning", async () => {
     const flags = "-w echo --node-count 3 --time-limit 2 --nemesis partition";
     const { results } = await runChallenges([{ ...ECHO, flags }]);
-    expect(results[0]!.done[0]!.warning).toBe(
-      "faults not exercised (partition): the nodes sent each other no messages",
-    );
+    expect(results[0]!.done[0]).toMatchObject({
+      valid: true,
+      warning: undefined,
+      evidence: { faults: [{ reason: "the nodes sent each other no messages" }] },
+    });
   });
 
   it("produces the same results for the same seed", async () => {

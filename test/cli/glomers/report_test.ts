@@ -27,6 +27,11 @@ const ECHO_FIGURES = { msgsPerOp: 0, medianMs: 0.123_4, maxMs: 2, availability: 
 const good = (seed: string, figures = FIGURES): SeedResult => ({
   seed,
   valid: true,
+  evidence: {
+    operations: { okCount: 1200, failCount: 3, indeterminateCount: 0, commonestError: null },
+    faults: figures === FIGURES ? [{ fault: "partition", hitCount: 17, isMissed: false }] : [],
+  },
+  lacksOnlyHits: false,
   problem: undefined,
   warning: undefined,
   figures,
@@ -67,7 +72,7 @@ beforeEach(() => {
 });
 
 describe("results table", () => {
-  it("prints one aligned line per challenge, and omits the titles to fit 80 columns", () => {
+  it("prints one aligned line per challenge, and then its evidence", () => {
     const text = report([
       result("1", 1, good("7", ECHO_FIGURES)),
       { ...result("3d", 1, good("7")), faults: "partition, 10% loss" },
@@ -75,11 +80,15 @@ describe("results table", () => {
     expect(text).toBe(
       [
         "2 tests in real time, seed 7",
-        "test  verdict  msgs/op  median ms  max ms  available  faults",
-        "1     valid          0       0.12       2     99.95%",
-        "3d    valid     0.8904        321     582       100%  partition, 10% loss",
+        "test                          verdict  msgs/op  median ms  max ms  available",
+        "1     echo                    valid          0       0.12       2     99.95%",
+        "3d    broadcast, efficient I  valid     0.8904        321     582       100%",
         "Median and max are the time to answer a request; for broadcast (3a to 3e) and",
         "g-set, the time until a value is visible on every node.",
+        "",
+        "test     ok  failed  indeterminate  hits on the workload",
+        "1     1,200       3              0",
+        "3d    1,200       3              0  partition: 17",
         "",
         "2 of 2 tests passed",
         "",
@@ -87,13 +96,14 @@ describe("results table", () => {
     );
   });
 
-  it("never shows a pass with a warning or a skipped fault as plainly valid", () => {
+  it("never shows a pass with a warning as plainly valid, and notes a skipped fault", () => {
     const warned = result("1", 1, { ...good("7"), warning: "strict mode finds violations (lost)" });
     const text = report([warned, { ...result("2", 1, good("7")), skipped: ["loss"] }]);
-    expect(text).toMatch(/^2 tests .*; warnings for 1, 2\n/);
+    expect(text).toMatch(/^2 tests .*; warnings for 1\n/);
     expect(text).toContain("1: warning: strict mode finds violations (lost)");
-    expect(text).toContain("2 of 2 tests passed, 2 of them with warnings");
-    expect(text).not.toContain("valid");
+    expect(text).toContain("2 of 2 tests passed, 1 of them with warnings");
+    expect(text).toContain("2: note: faults that do not apply were skipped (loss)");
+    expect(text).not.toMatch(/^1 .*valid/m);
   });
 
   it("shows how many seeds passed when a challenge is run with several seeds", () => {
@@ -120,7 +130,7 @@ describe("failure details", () => {
   it("prints the first failure as plain text, followed by a command to reproduce it", () => {
     const flags = { ...FLAGS, seeds: 3, virtual: true };
     const text = report([result("3d", 3, good("7"), bad("8"), bad("9"))], flags);
-    const lines = text.split("\n\n")[1]!.split("\n");
+    const lines = text.split("\n\n")[2]!.split("\n");
     expect(lines[0]).toMatch(/^3d, seed 8: lost: 19 is missing!+…$/);
     expect(lines[0]!.length).toBeLessThan(230);
     expect(lines.slice(1)).toEqual([

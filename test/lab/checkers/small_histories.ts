@@ -8,6 +8,7 @@ import { expect } from "vitest";
 import { checkHistory, type HistoryEvent, type Verdict } from "../../../lab/testing/mod.ts";
 import { randomBelow, seededRandom } from "../../../lib/random.ts";
 import { HAS_FIXED_SEEDS, runs, seedFor } from "../../support/runs.ts";
+import { allowingNoEvidence } from "./evidence.ts";
 
 type Value = HistoryEvent["value"];
 
@@ -95,8 +96,9 @@ export function expectAgreement(
   for (let seed = 0; seed < count; seed++) {
     const random = seededRandom(seedFor(`${model} ${seed}`));
     const { calls, history } = generate((bound) => randomBelow(random, bound));
-    const expected = oracle(calls);
-    const { valid, explanation } = checkHistory(history, { model });
+    const verdict = checkHistory(history, { model });
+    const expected = allowingNoEvidence(oracle(calls), verdict, history);
+    const { valid, explanation } = verdict;
     if (valid !== expected) {
       const events = history.map((event) => JSON.stringify(event)).join("\n");
       expect.fail(`seed ${seed}: expected ${expected}, got ${valid}\n${explanation}\n${events}`);

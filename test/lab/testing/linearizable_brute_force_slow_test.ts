@@ -8,6 +8,7 @@ import {
   type ModelName,
   type ValidPrefix,
 } from "../../../lab/testing/mod.ts";
+import { allowingNoEvidence } from "../checkers/evidence.ts";
 import { HAS_FIXED_SEEDS, seeds } from "../../support/runs.ts";
 
 /** The contents of all objects, by key. */
@@ -132,8 +133,9 @@ test.each<[string, ModelName, Reference]>([
     );
     const isValid = canLinearize(relevant, {}, reference);
     const expected = isValid && !history.some(({ type }) => type === "ok") ? "unknown" : isValid;
-    const { valid, anomalies } = checkHistory(history, { model });
-    expect(valid, `seed ${seed}`).toBe(expected);
+    const verdict = checkHistory(history, { model });
+    const { valid, anomalies } = verdict;
+    expect(valid, `seed ${seed}`).toBe(allowingNoEvidence(expected, verdict, history));
     if (valid === false) expectRealTimeOrder(anomalies[0]!.prefix!, history, seed);
     return valid;
   });

@@ -1,4 +1,4 @@
-/** Tests that a run is no plain pass if it hid a violation or did not exercise a fault. */
+/** Tests that a run is no plain pass if it hid a violation, and that faults hit the workload. */
 import { describe, expect, test } from "vitest";
 import type { NodeProgram } from "../../../lab/node/node.ts";
 import { checkHistory, testNode, type TestNodeOptions } from "../../../lab/testing/mod.ts";
@@ -11,13 +11,6 @@ const ECHO = { workload: "echo", nodeCount: 3, rate: 20, timeLimitMs: 2000 } as 
 
 const echo: NodeProgram = (node) =>
   node.on("echo", ({ body }) => ({ type: "echo_ok", echo: body["echo"] }));
-
-/** An echo node that also sends its peers one message, before any fault begins to matter. */
-const chatty: NodeProgram = async (node) => {
-  await echo(node);
-  node.on("hello", () => {});
-  node.send(node.peers[0]!, { type: "hello" });
-};
 
 const rule = (each: Rule): Options => ({ faults: { rules: [each] } });
 
@@ -32,64 +25,18 @@ const sloppy: NodeProgram = (node) =>
     id: node.random(),
   }));
 
-describe("a fault that is not exercised", () => {
-  test.each<[reason: string, NodeProgram, Options]>([
-    ["a single node cannot be partitioned", echo, { nodeCount: 1, nemesis: ["partition"] }],
-    ["a single node cannot be partitioned", echo, { nodeCount: 1, ...rule({ kind: "halves" }) }],
-    ["it dropped no message", chatty, { nemesis: ["one-way"] }],
-    ["it dropped no message", chatty, rule({ kind: "mute", robots: ["n0"], afterMs: 500 })],
-    ["the nodes sent each other no messages", echo, rule({ kind: "loss", rate: 1 })],
-    [
-      "it affected no message",
-      chatty,
-      rule({ kind: "duplicate", rate: 1, copies: 1, afterMs: 500 }),
-    ],
-    ["no node read its clock", echo, rule({ kind: "clock-jump", everyMs: 600_000, jumpMs: 5 })],
-    ["did not occur", echo, rule({ kind: "crash", everyMs: 600_000, downMs: 1 })],
-    [
-      "no restarted node served a request",
-      (node) => node.on("generate", () => ({ type: "generate_ok", id: node.random() })),
-      {
-        workload: "unique-ids",
-        ...rule({ kind: "crash", everyMs: 500, downMs: 60_000, robots: ["n0"] }),
-      },
-    ],
-    [
-      "no resumed node served a request",
-      echo,
-      { concurrency: 1, ...rule({ kind: "pause", everyMs: 500, forMs: 10, robots: ["n1"] }) },
-    ],
-  ])("is a warning, and unknown in strict mode: %s (%#)", async (reason, node, options) => {
-    const compat = await testNode(node, { ...ECHO, ...options });
-    expect(compat.valid).toBe(true);
-    expect(compat.explanation).toMatch(/^VALID WITH WARNINGS .*: faults not exercised/);
-    expect(compat.explanation).toContain(reason);
-    const strict = await testNode(node, { ...ECHO, ...options, strict: true });
-    expect(strict).toMatchObject({ valid: "unknown", anomalies: [{ anomaly: "untested" }] });
-  });
-
-  test("gives the reason for each fault", async () => {
-    const options = { ...ECHO, nodeCount: 1, nemesis: ["partition", "one-way"] } as const;
-    const { explanation } = await testNode(echo, options);
-    expect(explanation.match(/untested: the fault/g)).toHaveLength(2);
-    expect(explanation).not.toContain("more untested");
-  });
-
-  test("stays a warning in strict mode if partitioned nodes exchange no messages", async () => {
-    const result = await testNode(echo, { ...ECHO, nemesis: ["partition"], strict: true });
-    expect(result).toMatchObject({ valid: true, warning: "faults not exercised (partition)" });
-  });
-});
-
 const counter: NodeProgram = (node) => {
   let next = 0;
   node.on("generate", () => ({ type: "generate_ok", id: `${node.id}-${next++}` }));
 };
 
+/** Tells its peers of each request before it responds. */
 const gossiping: NodeProgram = (node) => {
-  node.on("generate", () => ({ type: "generate_ok", id: node.random() }));
-  node.on("ping", () => {});
-  node.every(100, () => node.peers.forEach((peer) => node.send(peer, { type: "ping" })));
+  node.on("generate", () => {
+    for (const peer of node.peers) node.send(peer, { type: "notice" });
+    return { type: "generate_ok", id: node.random() };
+  });
+  node.on("notice", () => {});
 };
 
 describe.each([2000, 10_000])("in a test of %i ms", (timeLimitMs) => {
@@ -106,15 +53,18 @@ describe.each([2000, 10_000])("in a test of %i ms", (timeLimitMs) => {
   test.runIf(timeLimitMs > 2000)("all nemesis faults together are exercised", async () => {
     const nemesis = ["partition", "one-way", "kill", "pause"] as const;
     for (const seed of seeds(3, 100)) {
-      const { valid, warning } = await testNode(gossiping, {
+      const { valid, evidence } = await testNode(gossiping, {
         ...options,
         nodeCount: 5,
         nemesis,
         seed,
       });
-      expect({ seed, valid }).toEqual({ seed, valid: true });
+      const missed = evidence.faults
+        .filter(({ hitCount }) => hitCount === 0)
+        .map(({ fault }) => fault);
       // The only node that a one-way partition mutes may be down.
-      expect([undefined, "faults not exercised (one-way)"]).toContain(warning);
+      expect([[], ["one-way"]]).toContainEqual(missed);
+      expect({ seed, valid }).toEqual({ seed, valid: missed.length === 0 || "unknown" });
     }
   });
 });

@@ -7,7 +7,12 @@ import type { HistoryEvent, Json } from "../../../lab/checkers/history.ts";
 import { NS_PER_MS } from "../../../lab/clock/clock.ts";
 import type { EnvelopeLossReason } from "../../../lab/workbench/network/envelope.ts";
 import { DEFAULT_PLAN, type TestPlan } from "../../../lab/workbench/plan.ts";
-import type { MessageEvent, NetStats, RunRecord } from "../../../lab/workbench/record/record.ts";
+import type {
+  MessageEvent,
+  NetStats,
+  RunEvidence,
+  RunRecord,
+} from "../../../lab/workbench/record/record.ts";
 import type { Workload, WorkloadResult } from "../../../lab/workbench/workload.ts";
 
 /** Builds the record of a three-node run with optional overrides. */
@@ -24,9 +29,12 @@ export function recordOf({
       [2, "n2"],
     ]),
     faultEvents: [],
-    idleRules: [],
+    firedCounts: [],
+    messageHits: new Map(),
     idlePartitions: [],
-    hasPeerTraffic: true,
+    peerTraffic: "workload",
+    hasReadClock: false,
+    isReplay: false,
     crashes: [],
     badOutput: [],
     badResponses: [],
@@ -52,6 +60,11 @@ export function workloadOf({
     check: () => ({ valid: true, results: {}, problems: [], ...result }),
   };
 }
+
+export const NO_EVIDENCE: RunEvidence = {
+  operations: { okCount: 0, failCount: 0, indeterminateCount: 0, commonestError: null },
+  faults: [],
+};
 
 const NO_MESSAGES = { sendCount: 0, recvCount: 0, msgCount: 0 };
 

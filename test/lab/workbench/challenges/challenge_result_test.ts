@@ -9,12 +9,15 @@ import {
   worstFigures,
 } from "../../../../lab/workbench/challenges/challenge_result.ts";
 import { ROWS } from "../../../../lab/workbench/challenges/rows.ts";
+import { NO_EVIDENCE } from "../fixtures.ts";
 
 function seed(valid: SeedResult["valid"], msgsPerOp?: number, availability = 1): SeedResult {
   const figures = { msgsPerOp, medianMs: msgsPerOp, maxMs: undefined, availability };
   return {
     seed: "1",
     valid,
+    evidence: NO_EVIDENCE,
+    lacksOnlyHits: false,
     problem: undefined,
     warning: undefined,
     figures,

@@ -8,6 +8,7 @@ import { checkHistory } from "../../../../lab/workbench/history/check_history.ts
 import type { CheckOptions } from "../../../../lab/workbench/history/options.ts";
 import { type Random, randomBelow, seededRandom } from "../../../../lib/random.ts";
 import { HAS_FIXED_SEEDS, runs, seedFor } from "../../../support/runs.ts";
+import { allowingNoEvidence } from "../../checkers/evidence.ts";
 import { satisfies, type Step, type Txn } from "../../checkers/transactions/definitions.ts";
 import {
   eventsOf,
@@ -27,8 +28,10 @@ function expectAgreement(
   const verdicts: Verdict[] = [];
   const types = new Set<string>();
   while (verdicts.length < HISTORY_COUNT) {
-    const [history, expected] = generate(random);
-    const { valid } = checkHistory(history, options);
+    const [history, found] = generate(random);
+    const verdict = checkHistory(history, options);
+    const { valid } = verdict;
+    const expected = allowingNoEvidence(found, verdict, history);
     if (valid !== expected) expect(valid, JSON.stringify(history)).toBe(expected);
     verdicts.push(valid);
     for (const { type } of history) types.add(type);

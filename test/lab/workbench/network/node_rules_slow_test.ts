@@ -55,7 +55,7 @@ describe("fault rule support", () => {
       // Only throttling needs heavy traffic in order to fire.
       const periodMs = rule.kind === "throttle" ? 50 : runs(500, 50);
       const { outcome } = await run([rule], (node) => timeBroadcaster(node, periodMs));
-      expect(outcome.record.idleRules).toEqual([]);
+      expect(outcome.record.firedCounts).not.toContain(0);
     }
   });
 

@@ -17,9 +17,12 @@ export function outcomeOf(history: readonly HistoryEvent[]): TestOutcome {
       plan: { ...DEFAULT_PLAN, workload: "broadcast", nodes: ["n0", "n1"] },
       history,
       nodeOf: new Map([[0, "n0"]]),
-      idleRules: [],
+      firedCounts: [],
+      messageHits: new Map(),
       idlePartitions: [],
-      hasPeerTraffic: true,
+      peerTraffic: "workload",
+      hasReadClock: false,
+      isReplay: false,
       faultEvents: [
         { atNs: SECOND, f: "cut", what: "n0 | n1", cuts: [["n0", "n1"]] },
         { atNs: 2 * SECOND, f: "heal", what: "healed" },
@@ -42,7 +45,10 @@ export function outcomeOf(history: readonly HistoryEvent[]): TestOutcome {
     net: { all: counts, clients: counts, servers: counts },
     problems: [{ anomaly: "lost", what: "17 was never read", events: [0, 1], value: 17 }],
     strictViolations: [],
-    unexercisedFaults: [],
+    evidence: {
+      operations: { okCount: 0, failCount: 0, indeterminateCount: 0, commonestError: null },
+      faults: [],
+    },
     warning: undefined,
     results: { "valid?": false },
   };

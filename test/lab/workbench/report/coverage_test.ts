@@ -2,10 +2,10 @@
 import { describe, expect, test } from "vitest";
 
 import { DEFAULT_PLAN, WORKLOADS } from "../../../../lab/workbench/plan.ts";
-import { coverageProblems } from "../../../../lab/workbench/report/coverage.ts";
+import { coverageProblems, shareHits } from "../../../../lab/workbench/report/coverage.ts";
 import { testInVirtualTime } from "../../../../lab/workbench/run/run_test.ts";
 import { trial } from "../parts/trial.ts";
-import { recordOf } from "../fixtures.ts";
+import { NO_EVIDENCE, recordOf, workloadOf } from "../fixtures.ts";
 import { recordedRuns } from "../oracle_runs.ts";
 
 const ECHO = { workload: "echo", rate: 10 } as const;
@@ -44,7 +44,26 @@ test.each(["kill", "pause"] as const)("%s fires in a test shorter than its inter
 
 test("no run recorded by Maelstrom counts as untested", () => {
   const untested = recordedRuns().filter(
-    ({ history }) => coverageProblems(recordOf({ history }), ["crash"]).length > 0,
+    ({ history }) =>
+      coverageProblems(recordOf({ history }), workloadOf({ unchecked: ["crash"] }), []).length > 0,
   );
   expect(untested.map(({ name }) => name)).toEqual([]);
 });
+
+test.each([
+  [0, "unknown"],
+  [3, true],
+])(
+  "if a fault missed with one seed and had %i hits with another, both are %s",
+  (hitCount, valid) => {
+    const run = (hits: number) => ({
+      valid: hits > 0 || ("unknown" as const),
+      lacksOnlyHits: hits === 0,
+      evidence: {
+        ...NO_EVIDENCE,
+        faults: [{ fault: "kill", hitCount: hits, isMissed: hits === 0 }],
+      },
+    });
+    expect(shareHits([run(0), run(hitCount)])).toMatchObject([{ valid }, { valid }]);
+  },
+);

@@ -68,7 +68,8 @@ test("splits a long description at sentence boundaries but not at an ellipsis", 
 
 describe("report for a passing run", () => {
   const plan = { expectations: parseExpectations("ok-count>1"), faults: badLinks(0.05) };
-  const lines = report(recordOf({ history, plan }), workloadOf(), { directory: "store/7" });
+  const record = recordOf({ history, plan, messageHits: new Map([[0, 2]]) });
+  const lines = report(record, workloadOf(), { directory: "store/7" });
 
   test("starts with the verdict and has fewer than 15 lines", () => {
     expect(lines[0]).toBe("VALID  broadcast on 3 nodes, seed 7");
@@ -80,7 +81,7 @@ describe("report for a passing run", () => {
       "operations 3 ok, 0 failed, 0 indeterminate; 100% available",
       "latency broadcast 2 / 2 / 2, read 1 / 1 / 1 ms (median / p99 / max)",
       "messages 0 per operation: 0 between servers; 0 with clients",
-      "faults drop 5% of messages",
+      "faults drop 5% of messages: hit the workload twice",
       "expected ok-count > 1 (3)",
       "files store/7",
     ]);

@@ -19,16 +19,10 @@ test("omits availability when there were no operations", () => {
   expect(row("operations", recordOf())).toBe("none");
 });
 
-test("marks nemesis faults that never fired", () => {
-  const nemesis = { faults: ["pause", "kill"] as const, intervalMs: 1e9 };
-  const short = recordOf({ plan: { nemesis, timeLimitMs: 1000 } });
-  expect(row("faults", short)).toBe("pause (not exercised), kill (not exercised)");
-});
-
-test("marks fault rules that were never triggered", () => {
-  const faults = badLinks(0.05, 0.1);
-  const all = "drop 5% of messages, deliver 10% of messages 2 times";
-  expect(row("faults", recordOf({ plan: { faults } }))).toBe(all);
-  const idle = recordOf({ plan: { faults }, idleRules: faults.rules.slice(1) });
-  expect(row("faults", idle)).toBe(`${all} (not exercised)`);
+test("shows the hits of a fault rule", () => {
+  const record = recordOf({
+    plan: { faults: badLinks(0.05, 0) },
+    messageHits: new Map([[0, 1200]]),
+  });
+  expect(row("faults", record)).toBe("drop 5% of messages: hit the workload 1,200 times");
 });

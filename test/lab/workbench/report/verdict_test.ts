@@ -128,7 +128,7 @@ describe("success requirements", () => {
       recordOf({ plan: strict, history: truncated }),
       workloadOf({ unchecked: ["cas", "read"] }),
     );
-    expect(open.valid).toBe(true);
+    expect(open.availability.valid).toBe(true);
     const late = check(recordOf({ plan: strict, history: truncated }), workload);
     // The event index refers to the full history, before any operations were filtered out.
     expect(late.problems[0]!.events).toEqual([4]);
@@ -211,7 +211,7 @@ test("lists crashes first, then malformed responses, workload anomalies and unme
 
 test("warns in compat mode if the strict check is inconclusive", () => {
   const problems = [{ anomaly: "undecided", what: "the search reached its limit", events: [] }];
-  const record = recordOf({ history: operation(0, "broadcast", [0, 1], 1) });
+  const record = recordOf({ history: validHistory });
   const strict = workloadOf({ valid: "unknown", problems });
   expect(checkRun(record, NO_TRAFFIC, workloadOf(), "0", strict)).toMatchObject({
     valid: true,

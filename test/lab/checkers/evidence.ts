@@ -1,0 +1,30 @@
+/**
+ * Lets tests compare `checkHistory` with an oracle that knows nothing about evidence.
+ *
+ * @module
+ */
+import type { HistoryEvent, HistoryVerdict, Verdict } from "../../../lab/testing/mod.ts";
+
+const KINDS = [
+  /"(read|r|get|dequeue)"/,
+  /"(write|w|cas|put|append|enqueue|add|transfer)"/,
+  /"acquire"/,
+  /"release"/,
+];
+
+/**
+ * Returns the oracle's verdict, or `unknown` if `checkHistory` rightly says that some kind of
+ * operation was attempted and never succeeded. test/lab/testing/evidence_test.ts checks when it must.
+ */
+export function allowingNoEvidence(
+  expected: Verdict,
+  { anomalies }: HistoryVerdict,
+  history: readonly HistoryEvent[],
+): Verdict {
+  if (expected !== true || anomalies[0]?.anomaly !== "never-ok") return expected;
+  const has = (type: string, kind: RegExp): boolean =>
+    history.some(
+      (event) => event.type === type && kind.test(JSON.stringify([event.f, event.value])),
+    );
+  return KINDS.some((kind) => has("invoke", kind) && !has("ok", kind)) ? "unknown" : true;
+}

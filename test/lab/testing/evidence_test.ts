@@ -1,0 +1,237 @@
+/** Tests that a pass shows its evidence, and that a test without evidence is inconclusive. */
+import { describe, expect, test } from "vitest";
+import type { Rule } from "../../../lib/faults/plan.ts";
+import type { NodeProgram } from "../../../lab/node/node.ts";
+import {
+  type CheckOptions,
+  checkHistory,
+  HistoryRecorder,
+  type Model,
+  testNode,
+  type TestNodeOptions,
+} from "../../../lab/testing/mod.ts";
+
+type Call = readonly [f: string, input: unknown, output?: unknown];
+
+const THROWS = Symbol("throws");
+
+async function check(model: CheckOptions["model"], calls: readonly Call[], isDefinite = false) {
+  const recorder = new HistoryRecorder({ isDefiniteFailure: () => isDefinite });
+  for (const [f, input, output] of calls) {
+    const action = () => (output === THROWS ? Promise.reject(new Error("syntax error")) : output);
+    const options = { final: model === "g-counter" && f === "read" };
+    await recorder
+      .client("a")
+      .record(f, input, action, options)
+      .catch(() => {});
+  }
+  return checkHistory(recorder.history, { model });
+}
+
+const CELL: Model = {
+  init: () => null,
+  step: (state, { f, input, output }) =>
+    f === "store" ? [true, input] : [output === undefined || output === state, state],
+};
+
+const txn = (...step: unknown[]): unknown[] => [step];
+
+describe.each<[CheckOptions["model"], update: Call, read: Call, before: unknown, after: unknown]>([
+  ["register", ["write", 1], ["read", null], null, 1],
+  ["cas-register", ["cas", [null, 1]], ["read", null], null, 1],
+  ["kv", ["append", "a"], ["get", null], null, "a"],
+  ["queue", ["enqueue", 1], ["dequeue", null], null, 1],
+  ["counter", ["add", 1], ["read", null], 0, 1],
+  ["g-counter", ["add", 1], ["read", null], 0, 1],
+  ["set", ["add", 1], ["read", null], [], [1]],
+  [
+    "bank",
+    ["transfer", { from: "a", to: "b", amount: 1 }],
+    ["read", null],
+    { a: 1, b: 1 },
+    { a: 0, b: 2 },
+  ],
+  [
+    "multi-register",
+    ["txn", txn("write", "x", 1)],
+    ["txn", txn("read", "x", null)],
+    txn("read", "x", null),
+    txn("read", "x", 1),
+  ],
+  [
+    "rw-register",
+    ["txn", txn("w", "x", 1)],
+    ["txn", txn("r", "x", null)],
+    txn("r", "x", null),
+    txn("r", "x", 1),
+  ],
+  [
+    "list-append",
+    ["txn", txn("append", "x", 1)],
+    ["txn", txn("r", "x", null)],
+    txn("r", "x", null),
+    txn("r", "x", [1]),
+  ],
+  [CELL, ["store", 1], ["load", null], null, 1],
+])("the model %s", (model, [update, argument], [read, input], before, after) => {
+  test.each([false, true])(
+    "is unknown if every update threw (definite: %s)",
+    async (isDefinite) => {
+      const calls: Call[] = [
+        [update, argument, THROWS],
+        [read, input, before],
+      ];
+      const { valid, explanation } = await check(model, calls, isDefinite);
+      expect(valid).toBe("unknown");
+      expect(explanation).toContain('1 ended with error "syntax error"');
+    },
+  );
+
+  test("is unknown if every read threw", async () => {
+    const { valid } = await check(model, [
+      [update, argument, argument],
+      [read, input, THROWS],
+    ]);
+    expect(valid).toBe("unknown");
+  });
+
+  test("is valid if a read observed an indeterminate update", async () => {
+    const calls: Call[] = [
+      [read, input, before],
+      [update, argument, THROWS],
+      [read, input, after],
+    ];
+    expect(await check(model, calls)).toMatchObject({
+      valid: true,
+      warnings: [],
+      evidence: {
+        okCount: 2,
+        failCount: 0,
+        indeterminateCount: 1,
+        commonestError: { text: 'error "syntax error"', count: 1 },
+      },
+    });
+  });
+});
+
+test.each<[string, Call[]]>([
+  ["has no reads", [["write", 1]]],
+  ["has no updates", [["read", null, null]]],
+  [
+    "no cas succeeded in 1 attempt",
+    [
+      ["write", 1],
+      ["cas", [1, 2], THROWS],
+      ["read", null, 1],
+    ],
+  ],
+])("a valid history gets the warning: %s", async (warning, calls) => {
+  expect(await check("cas-register", calls)).toMatchObject({
+    valid: true,
+    warnings: [expect.stringContaining(warning)],
+  });
+});
+
+const ECHO = { workload: "echo", nodeCount: 3, rate: 20, timeLimitMs: 2000 } as const;
+
+const rule = (each: Rule): Partial<TestNodeOptions> => ({ faults: { rules: [each] } });
+
+const echo: NodeProgram = (node) =>
+  node.on("echo", ({ body }) => ({ type: "echo_ok", echo: body["echo"] }));
+
+/** Sends numbered heartbeats, on which no operation depends. */
+const beating: NodeProgram = async (node) => {
+  await echo(node);
+  node.on("beat", () => {});
+  node.every(50, () => node.peers.forEach((to) => node.send(to, { type: "beat", at: node.now() })));
+};
+
+/** Gossips its set on a timer, except between n0 and n2, which exchange only heartbeats. */
+const gossiping: NodeProgram = (node) => {
+  const elements = new Set<unknown>();
+  node.on("add", ({ body }) => (elements.add(body["element"]), { type: "add_ok" }));
+  node.on("read", () => ({ type: "read_ok", value: [...elements] }));
+  node.on<{ all: unknown[] }>("gossip", ({ body }) =>
+    body.all.forEach((each) => elements.add(each)),
+  );
+  node.on("beat", () => {});
+  node.every(100, () => {
+    for (const peer of node.peers) {
+      node.send(peer, { type: "beat" });
+      if (node.id === "n1" || peer === "n1")
+        node.send(peer, { type: "gossip", all: [...elements] });
+    }
+  });
+};
+
+describe("testNode", () => {
+  test("counts the hits of each fault", async () => {
+    const options = { ...ECHO, workload: "g-set", nemesis: ["partition", "pause"] } as const;
+    const { valid, evidence, explanation } = await testNode(gossiping, options);
+    expect(valid, explanation).toBe(true);
+    expect(evidence.operations.okCount).toBeGreaterThan(10);
+    expect(evidence.faults.map(({ hitCount }) => hitCount > 0)).toEqual([true, true]);
+    expect(explanation).toContain("pause: hit the workload once");
+  });
+
+  test.each<[reason: string, NodeProgram, Partial<TestNodeOptions>]>([
+    [
+      "none of the workload's messages",
+      gossiping,
+      { workload: "g-set", ...rule({ kind: "cut", from: ["n0"], to: ["n2"] }) },
+    ],
+    [
+      "no node read its clock while",
+      beating,
+      rule({ kind: "clock-jump", everyMs: 600_000, jumpMs: 5 }),
+    ],
+    ["did not occur", echo, rule({ kind: "crash", everyMs: 600_000, downMs: 1 })],
+    [
+      "no restarted node served a request",
+      echo,
+      rule({ kind: "crash", everyMs: 500, downMs: 60_000, robots: ["n0"] }),
+    ],
+    [
+      "no resumed node served a request",
+      echo,
+      { concurrency: 1, ...rule({ kind: "pause", everyMs: 500, forMs: 10, robots: ["n1"] }) },
+    ],
+    [
+      "only nodes without requests",
+      echo,
+      { rate: 5, ...rule({ kind: "pause", everyMs: 500, forMs: 1, robots: ["n1"] }) },
+    ],
+  ])("is unknown if a fault missed the workload: %s", async (reason, node, options) => {
+    expect(await testNode(node, { ...ECHO, ...options })).toMatchObject({
+      valid: "unknown",
+      anomalies: [{ anomaly: "untested", what: expect.stringContaining(reason) }],
+    });
+  });
+
+  test.each<[reason: string, NodeProgram, Partial<TestNodeOptions>]>([
+    ["there is only one node", echo, { nodeCount: 1, nemesis: ["partition"] }],
+    ["the nodes sent each other no messages", echo, { nemesis: ["partition"] }],
+    ["the nodes sent each other no messages", echo, rule({ kind: "loss", rate: 1 })],
+    ["the nodes sent each other only background messages", beating, { nemesis: ["one-way"] }],
+    ["no node reads its clock", echo, rule({ kind: "clock-jump", everyMs: 100, jumpMs: 5 })],
+  ])("only notes a fault that does not apply: %s (%#)", async (reason, node, options) => {
+    const result = await testNode(node, { ...ECHO, ...options, strict: true });
+    expect(result).toMatchObject({ valid: true, warning: undefined });
+    expect(result.explanation).toMatch(new RegExp(`note +".*" does not apply: ${reason}`));
+  });
+
+  test("is unknown if every transaction with a write is refused", async () => {
+    const readOnly: NodeProgram = (node) =>
+      node.on<{ txn: unknown[][] }>("txn", ({ body }) => {
+        if (body.txn.some(([f]) => f !== "r")) throw node.error("abort", "read only");
+        return { type: "txn_ok", txn: body.txn };
+      });
+    const { valid, explanation } = await testNode(readOnly, {
+      ...ECHO,
+      workload: "txn-list-append",
+      strict: true,
+    });
+    expect(valid).toBe("unknown");
+    expect(explanation).toContain("no update succeeded");
+  });
+});
