@@ -103,6 +103,9 @@ class Bench {
       badOutput: ({ text, reason }) => {
         throw new Error(`invalid output from benchmark node: ${text} (${reason})`);
       },
+      overflowed: (node) => {
+        throw new Error(`benchmark node ${node} fell behind with its input`);
+      },
       clockMs: () => 0,
     });
   }

@@ -42,6 +42,7 @@ export class HostedNode {
     this.host = processHost({
       clock: {
         nowNs: () => 1,
+        lagNs: 0,
         get waiting() {
           return load.waiting;
         },
@@ -58,6 +59,7 @@ export class HostedNode {
       },
       crashed: (crash) => void this.crashes.push(crash),
       badOutput: (bad) => void this.bad.push(bad),
+      overflowed: () => {},
       clockMs: () => 0,
     });
     this.host.start("n0");

@@ -33,7 +33,7 @@ import type { WorkerContext, Workload } from "../workload.ts";
 export const CLIENT_TIMEOUT_MS = 5000;
 
 /** The `error` of an operation whose request timed out, as in Maelstrom. */
-const TIMED_OUT = "net-timeout";
+export const TIMED_OUT = "net-timeout";
 
 /** The `error` of an operation that was still waiting when its node restarted. */
 const CONNECTION_RESET = "connection-reset";

@@ -42,6 +42,11 @@ export class WallClock implements Clock {
     return this.#timers.size;
   }
 
+  /** Time by which the earliest pending timer is overdue, or 0. */
+  get lagNs(): number {
+    return Math.max(0, this.nowNs() - this.#timers.nextNs);
+  }
+
   nowNs(): number {
     return Number(process.hrtime.bigint() - this.#startedNs);
   }

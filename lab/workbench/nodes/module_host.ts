@@ -13,10 +13,8 @@ import type { NodeProgram } from "../../node/node.ts";
 import { type Clock, NS_PER_MS } from "../../clock/clock.ts";
 import type { Envelope } from "../network/envelope.ts";
 import { currentRun } from "../../simulator/core/forbid_nondeterminism.ts";
+import { CrashExcerpt } from "./crash_excerpt.ts";
 import type { NodeHost, HostEvents, HostFactory } from "./node_host.ts";
-
-/** Number of log lines retained for crash reports. */
-const LAST_LINES_MAX = 20;
 
 export interface ModuleHostOptions {
   readonly program: NodeProgram;
@@ -37,7 +35,7 @@ const EVENTS_PER_INSTANT_MAX = 100_000;
 
 /** Matches hearsay's own stack frames, which are hidden from the program's author. */
 const OWN_FRAMES =
-  /^\s+at .*\/(robots\/(node|storage)|coordinator\/workbench|cli\/(workbench|glomers))\/[a-z_/]+\.[jt]s/;
+  /^\s+at .*\/((?<!\/test\/)lab\/(node|clock|workbench)|lib\/storage|cli\/(workbench|glomers))\/[a-z_/]+\.[jt]s/;
 
 interface NodeInstance {
   readonly name: string;
@@ -86,10 +84,10 @@ class ModuleHost implements NodeHost {
     const { program, clock, seed, args } = this.#options;
     const startCount = (this.#startCounts.get(name) ?? 0) + 1;
     this.#startCounts.set(name, startCount);
-    const lastLines: string[] = [];
+    const excerpt = new CrashExcerpt();
     const log = (text: string): void => {
       for (const line of text.split("\n")) {
-        if (lastLines.push(line) > LAST_LINES_MAX) lastLines.shift();
+        excerpt.push(line);
         this.#options.log?.(name, line);
       }
     };
@@ -99,7 +97,7 @@ class ModuleHost implements NodeHost {
       node.end();
       log(formatStack(error));
       const how = `uncaught error: ${error instanceof Error ? error.message : String(error)}`;
-      this.#events.crashed({ node: name, atNs: clock.nowNs(), how, lastLines });
+      this.#events.crashed({ node: name, atNs: clock.nowNs(), how, lastLines: excerpt.lines() });
     };
     const disk = this.#disks.get(name) ?? new MemoryDisk();
     this.#disks.set(name, disk);

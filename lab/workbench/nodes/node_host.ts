@@ -12,7 +12,7 @@ export interface Crash {
   readonly atNs: number;
   /** Reason for the exit, such as `exit code 1`, `signal SIGSEGV` or `cannot start: …`. */
   readonly how: string;
-  /** The node's last log lines. */
+  /** An excerpt of the node's log: its last errors and its last lines. */
   readonly lastLines: readonly string[];
 }
 
@@ -53,6 +53,8 @@ export interface HostEvents {
   send(message: Message, line?: string, writer?: string): string | undefined;
   crashed(crash: Crash): void;
   badOutput(bad: BadOutput): void;
+  /** Reports a node that reads its messages, but has fallen so far behind that they are dropped. */
+  overflowed(node: string): void;
   /** Returns a node's local time in milliseconds since the start of the run. */
   clockMs(node: string): number;
 }
@@ -68,6 +70,8 @@ export interface NodeHost {
   wipeDisk(node: string): void;
   /** Returns the output that a node has written since its last newline, if any. */
   partialLine?(node: string): PartialLine | undefined;
+  /** Returns for how long a node has been behind with its messages without a break. */
+  behindMs?(node: string): number;
   pause(node: string): void;
   resume(node: string): void;
   /** Stops all nodes and their child processes. */

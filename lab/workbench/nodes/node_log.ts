@@ -1,19 +1,14 @@
 /**
- * Writes the stderr of a node to a file, and keeps the last lines for crash reports.
+ * Writes the stderr of a node to a file, and keeps an excerpt for crash reports.
  *
  * @module
  */
 import { createWriteStream, type WriteStream } from "node:fs";
 import type { Readable } from "node:stream";
 import { stripEscapes } from "../../../ui/terminal/text.ts";
+import { CrashExcerpt } from "./crash_excerpt.ts";
 import { printablePrefix } from "./node_output.ts";
 import { LineReader } from "../../node/line_reader.ts";
-
-/** Number of lines included in a crash report. */
-const LAST_LINES_MAX = 20;
-
-/** Size of the log tail kept for crash reports. Fits about ten 20-line stack traces. */
-const TAIL_BYTES = 16_384;
 
 /** Log size limit per node, so that a runaway program cannot fill the disk. */
 const FILE_BYTES_MAX = 256 * 1024 * 1024;
@@ -44,21 +39,24 @@ export class NodeLog {
     this.#line = line;
   }
 
-  /** Appends a process's stderr to the log. Returns a function that reads its last lines. */
+  /** Appends a process's stderr to the log. Returns a function that reads its crash excerpt. */
   follow(stderr: Readable): () => string[] {
-    const last: Buffer[] = [];
-    let lastBytes = 0;
-    const lines = this.#line === undefined ? undefined : readerFor(this.#line);
+    const excerpt = new CrashExcerpt();
+    const line = (text: string): void => {
+      excerpt.push(text);
+      this.#line?.(sanitizeLine(text));
+    };
+    const lines = new LineReader({ line, bad: line }, LINE_BYTES_MAX);
     stderr.on("data", (chunk: Buffer) => {
-      last.push(chunk);
-      lastBytes += chunk.length;
-      while (lastBytes - last[0]!.length >= TAIL_BYTES) lastBytes -= last.shift()!.length;
-      lines?.push(chunk);
+      lines.push(chunk);
       this.#write(chunk, stderr);
     });
-    stderr.on("end", () => lines?.end());
+    stderr.on("end", () => lines.end());
     stderr.on("error", () => {});
-    return () => lastLines(Buffer.concat(last).subarray(-TAIL_BYTES).toString());
+    return () => {
+      lines.end();
+      return excerpt.lines();
+    };
   }
 
   /** Flushes and closes the log file. */
@@ -86,19 +84,6 @@ export class NodeLog {
     for (const stderr of this.#paused) stderr.resume();
     this.#paused = [];
   }
-}
-
-function readerFor(onLine: (line: string) => void): LineReader {
-  const line = (text: string): void => onLine(sanitizeLine(text));
-  return new LineReader({ line, bad: line }, LINE_BYTES_MAX);
-}
-
-function lastLines(text: string): string[] {
-  return text
-    .split("\n")
-    .filter((line) => line.trim() !== "")
-    .slice(-LAST_LINES_MAX)
-    .map(sanitizeLine);
 }
 
 /**

@@ -12,6 +12,7 @@ import { stringifyJson } from "../../../lib/json.ts";
 import type { Message } from "../../node/message.ts";
 import type { Envelope } from "../network/envelope.ts";
 import { LineReader } from "../../node/line_reader.ts";
+import { Backlog } from "./backlog.ts";
 import type { PartialLine } from "./node_host.ts";
 import type { NodeLog } from "./node_log.ts";
 import { printablePrefix, readMessage } from "./node_output.ts";
@@ -44,7 +45,7 @@ const CLOSE_GRACE_MS = 500;
  */
 const EXIT_TIMEOUT_MS = 5000;
 
-/** How long to stop reading a node's output when applying backpressure. */
+/** Interval at which a node under backpressure checks whether it may be read again. */
 const BACKPRESSURE_MS = 5;
 
 /**
@@ -73,6 +74,8 @@ export interface NodeProcessEvents {
   send(message: Message, line: string): string | undefined;
   /** Reports invalid output. `line` is 0 if the problem is not tied to a line. */
   badOutput(text: string, line: number, reason: string): void;
+  /** Reports that the node is busy, but too slow for its input, which is now dropped. */
+  overflowed(): void;
   crashed(how: string, lastLines: readonly string[]): void;
 }
 
@@ -89,6 +92,7 @@ export class NodeProcess {
   /** Resolves when the process's output streams have closed. */
   readonly #drained = Promise.withResolvers<void>();
   #lastLines: () => readonly string[] = () => [];
+  readonly #backlog = new Backlog(performance.now());
   readonly #timers = new Set<NodeJS.Timeout>();
   /** Whether this process has been shut down. No events are emitted afterward. */
   #isClosed = false;
@@ -137,6 +141,11 @@ export class NodeProcess {
   /** Value of the environment variable that identifies the process and its descendants. */
   get mark(): string {
     return this.#options.mark;
+  }
+
+  /** Time for which the node has been behind with its messages without a break. */
+  get behindMs(): number {
+    return this.#backlog.behindMs(performance.now());
   }
 
   /** Output written since the last newline, if any. */
@@ -196,11 +205,23 @@ export class NodeProcess {
     if (this.#isClosed) return;
     if (!this.#reader.hasUnfinished || chunk.includes("\n"))
       this.#lineStartedMs = performance.now();
+    const lineCount = this.#lineCount;
     this.#reader.push(chunk);
-    if (!this.#options.isFull()) return;
-    // Apply backpressure: the node blocks once its stdout pipe is full.
+    const isInputQueued = this.#stdin!.writableNeedDrain;
+    this.#backlog.recordRead(this.#lineCount - lineCount, isInputQueued, performance.now());
+    this.#readWhenReady();
+  }
+
+  /** Applies backpressure: the node blocks once its stdout pipe is full. */
+  #readWhenReady(): void {
+    if (this.#isClosed) return;
+    // The output of a node that has exited is finite, and must be read before its crash is reported.
+    if (this.#hasExited || !this.#options.isFull()) {
+      this.#stdout!.resume();
+      return;
+    }
     this.#stdout!.pause();
-    this.#setTimer(BACKPRESSURE_MS, () => this.#stdout!.resume());
+    this.#setTimer(BACKPRESSURE_MS, () => this.#readWhenReady());
   }
 
   #handleLine(line: string, number: number): void {
@@ -229,6 +250,10 @@ export class NodeProcess {
     // read its input.
     if (this.#hasOverflowed || this.#isPaused) return;
     this.#hasOverflowed = true;
+    if (this.behindMs > 0) {
+      this.#options.events.overflowed();
+      return;
+    }
     this.#report(
       "",
       0,

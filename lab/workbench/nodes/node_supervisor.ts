@@ -38,6 +38,7 @@ export interface NodeSupervisorOptions {
   readonly wasClient: (name: string) => boolean;
   readonly crashed: (crash: Crash) => void;
   readonly badOutput: (bad: BadOutput) => void;
+  readonly overflowed: (node: string) => void;
   readonly onLateResponse: (late: LateResponse) => void;
 }
 
@@ -68,7 +69,6 @@ export class NodeSupervisor {
   /** Time at which each node last resumed from a pause. */
   readonly #resumedNs = new Map<string, number>();
   #isStopped = false;
-  #hasReadClock = false;
 
   constructor(options: NodeSupervisorOptions) {
     this.#options = options;
@@ -103,6 +103,7 @@ export class NodeSupervisor {
         options.crashed(crash);
       },
       badOutput: options.badOutput,
+      overflowed: options.overflowed,
       clockMs: (node) => this.#clockMs(node),
     });
     for (const node of plan.nodes) {
@@ -118,9 +119,9 @@ export class NodeSupervisor {
     return this.#options.plan.nodes.length - this.#crashed.size;
   }
 
-  /** Whether a node in virtual time has read its clock. */
-  get hasReadClock(): boolean {
-    return this.#hasReadClock;
+  /** Returns for how long a node has been behind with its messages without a break. */
+  behindMs(node: string): number {
+    return this.#host.behindMs?.(node) ?? 0;
   }
 
   isKilled(node: string): boolean {
@@ -194,7 +195,6 @@ export class NodeSupervisor {
   }
 
   #clockMs(node: string): number {
-    this.#hasReadClock = true;
     const { network, clock, plan } = this.#options;
     const { faults, faultsUs } = network;
     const aheadMs = faults.clockMs(plan.nodes.indexOf(node), faultsUs) - faultsUs / 1000;

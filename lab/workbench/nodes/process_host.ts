@@ -28,8 +28,14 @@ export const BAD_OUTPUT_MAX = 100;
  */
 export const WAITING_MAX = 200_000;
 
+/**
+ * Backpressure threshold for the delay of deliveries. The test's own timers wait in the same queue,
+ * so reading faster than delivering would keep it from ending.
+ */
+const LAG_NS_MAX = 50_000_000;
+
 export interface ProcessHostOptions {
-  readonly clock: Pick<WallClock, "nowNs" | "waiting">;
+  readonly clock: Pick<WallClock, "nowNs" | "waiting" | "lagNs">;
   /** File path or command on PATH. See {@linkcode resolveExecutable}. */
   readonly bin: string;
   readonly args: readonly string[];
@@ -103,10 +109,11 @@ class ProcessHost implements NodeHost {
       disk,
       mark,
       log: this.#logOf(node),
-      isFull: () => clock.waiting > WAITING_MAX,
+      isFull: () => clock.waiting > WAITING_MAX || clock.lagNs > LAG_NS_MAX,
       events: {
         send: (message, line) => this.#events.send(message, line, node),
         badOutput: (text, line, reason) => this.#reportBadOutput(node, text, line, reason),
+        overflowed: () => this.#events.overflowed(node),
         crashed: (how, lastLines) => {
           this.#untrack(node, child);
           void killMarked(child.mark);
@@ -137,6 +144,10 @@ class ProcessHost implements NodeHost {
 
   partialLine(node: string): PartialLine | undefined {
     return this.#processes.get(node)?.partialLine;
+  }
+
+  behindMs(node: string): number {
+    return this.#processes.get(node)?.behindMs ?? 0;
   }
 
   pause(node: string): void {

@@ -15,6 +15,7 @@ import type { EnvelopeLossReason } from "../network/envelope.ts";
 import type { ExpectationResult } from "../expectation.ts";
 import type { FaultEvent } from "../network/fault_schedule.ts";
 import type { BadOutput, Crash } from "../nodes/node_host.ts";
+import type { StaleRead } from "../services/stale_reads.ts";
 import type { TestPlan } from "../plan.ts";
 import type { Anomaly, WorkloadResult } from "../workload.ts";
 
@@ -67,10 +68,10 @@ export interface RunRecord {
   /** Partitions from `--nemesis` that dropped no message. */
   readonly idlePartitions: readonly FaultEvent[];
   readonly peerTraffic: PeerTraffic;
-  /** Whether any node has read its clock. It is known only in virtual time. */
-  readonly hasReadClock: boolean;
   /** Whether the operations and faults came from a saved or shrunk test. */
   readonly isReplay: boolean;
+  /** The most recent responses of `seq-kv` that were based on an old value. */
+  readonly staleReads: readonly StaleRead[];
   readonly crashes: readonly Crash[];
   readonly badOutput: readonly BadOutput[];
   readonly badResponses: readonly BadResponse[];

@@ -157,19 +157,17 @@ function ruleHits(rule: Rule, index: number, spans: readonly FaultSpan[], record
     ? outageHits(spans, record)
     : isMessageRule(rule) || isPartitionRule(rule)
       ? messageHits(index, record)
-      : firingHits(rule, record.firedCounts[index] ?? 0, record);
+      : firingHits(rule, record.firedCounts[index] ?? 0);
   return hits.hitCount === 0 && (rule.afterMs ?? 0) >= record.plan.timeLimitMs
     ? missed("it starts after --time-limit; raise that limit")
     : hits;
 }
 
 /** Counts the hits of a rule that slows a node down or changes its clock. */
-function firingHits(rule: Rule, firedCount: number, { hasReadClock }: RunRecord): Hits {
+function firingHits(rule: Rule, firedCount: number): Hits {
   if (firedCount > 0) return hit(firedCount);
   if (!isClockRule(rule)) return missed(`it affected no message; ${RUN_LONGER}`);
-  return hasReadClock
-    ? missed("no node read its clock while the rule applied; make the rule apply for longer")
-    : inapplicable("no node reads its clock");
+  return missed("no node read its clock while the rule applied; make the rule apply for longer");
 }
 
 function messageHits(fault: MessageFault, record: RunRecord): Hits {

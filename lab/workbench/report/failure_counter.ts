@@ -1,7 +1,7 @@
 /**
  * Explains why the final value of a counter is wrong. Lists each node's acknowledged additions and
- * reads. If the counter is off by N, it also lists likely causes: additions of N, and messages that
- * contain N.
+ * reads. If the counter is off by N and only one addition has that amount, it also lists the messages
+ * with N that were dropped or duplicated.
  *
  * @module
  */
@@ -14,11 +14,8 @@ import { clipJson } from "../format.ts";
 import { formatTimestamp } from "../../clock/clock.ts";
 import { formatList } from "../../../lib/format.ts";
 
-/**
- * Maximum number of matching additions or messages to list. A longer list would not narrow down the
- * cause.
- */
-const SUSPECTS_SHOWN = 3;
+/** Maximum number of dropped or duplicated messages to list. */
+const MESSAGES_SHOWN = 3;
 
 export interface CounterContext {
   /** The incorrect read. */
@@ -56,7 +53,7 @@ export function counterLines(context: CounterContext): string[] {
   if (reads.length > 0) lines.push(`other final reads: ${formatList(reads.toSorted())}`);
   // If some additions have an unknown outcome, several totals are valid, so there is no single
   // discrepancy to explain.
-  if (indeterminate.length === 0) lines.push(...suspects(context, acknowledged));
+  if (indeterminate.length === 0) lines.push(...messageLines(context, acknowledged));
   const fromNs = adds[0]?.invokedNs ?? read.invokedNs;
   const nodes = [...new Set([...adds, read].map(nodeOf))];
   lines.push(...concurrentFaultLines(nodes, { fromNs, toNs: read.invokedNs }, record));
@@ -75,33 +72,19 @@ function additions(count: number): string {
   return count === 1 ? "1 addition" : `${count} additions`;
 }
 
-/**
- * Lists the additions and messages whose loss or duplication would explain the wrong counter value.
- */
-function suspects(context: CounterContext, acknowledged: readonly Operation[]): string[] {
-  const { read, record, messages } = context;
-  if (typeof read.value !== "number") return [];
-  const difference = read.value - sumOf(acknowledged);
-  if (difference === 0) return [];
+/** Lists the faults on messages with the one addition that makes up the counter's error. */
+function messageLines(
+  { read, record, messages }: CounterContext,
+  acknowledged: readonly Operation[],
+): string[] {
   const reader = record.nodeOf.get(read.process);
-  const lines = [["lost", -difference] as const, ["counted twice", difference] as const].flatMap(
-    ([cause, delta]) => {
-      const found = acknowledged
-        .filter(({ argument }) => argument === delta)
-        .map(
-          (add) => `${record.nodeOf.get(add.process) ?? "?"} (${formatTimestamp(add.invokedNs)})`,
-        );
-      if (found.length === 0) return [];
-      return [
-        `an addition of ${delta} may have been ${cause}: ${formatList(found, SUSPECTS_SHOWN)}`,
-      ];
-    },
-  );
-  if (messages === undefined || reader === undefined) return lines;
+  if (typeof read.value !== "number" || messages === undefined || reader === undefined) return [];
+  const excess = read.value - sumOf(acknowledged);
+  const isUnique = (delta: number): boolean =>
+    delta !== 0 && acknowledged.filter(({ argument }) => argument === delta).length === 1;
   return [
-    ...lines,
-    ...droppedMessageLines(reader, -difference, messages(-difference)),
-    ...duplicatedMessageLines(reader, difference, messages(difference)),
+    ...(isUnique(-excess) ? droppedMessageLines(reader, -excess, messages(-excess)) : []),
+    ...(isUnique(excess) ? duplicatedMessageLines(reader, excess, messages(excess)) : []),
   ];
 }
 
@@ -112,7 +95,7 @@ function droppedMessageLines(
 ): string[] {
   const lines: string[] = [];
   for (const message of messages) {
-    if (lines.length === SUSPECTS_SHOWN) break;
+    if (lines.length === MESSAGES_SHOWN) break;
     const { event, atNs, src, dest } = message;
     if (event === "lost" && dest === reader && !isClient(src) && containsValue(delta, message))
       lines.push(
@@ -131,7 +114,7 @@ function duplicatedMessageLines(
   /** Delivery counts of duplicated messages, by ID. */
   const arrivals = new Map<number, number>();
   for (const message of messages) {
-    if (lines.length === SUSPECTS_SHOWN) break;
+    if (lines.length === MESSAGES_SHOWN) break;
     const { id, event, atNs, src, dest } = message;
     if (dest !== reader || isClient(src) || !containsValue(delta, message)) continue;
     if (event === "duplicated") arrivals.set(id, 0);

@@ -1,8 +1,10 @@
 /**
- * Describes the faults that affected a set of nodes during a time span.
+ * Describes the faults and stale reads that affected a set of nodes during a time span.
  *
  * @module
  */
+import { pluralize } from "../../../lib/format.ts";
+import type { Operation } from "../../checkers/history.ts";
 import type { FaultEvent } from "../network/fault_schedule.ts";
 import { type FaultSpan, faultSpans } from "../record/fault_spans.ts";
 import type { RunRecord } from "../record/record.ts";
@@ -36,11 +38,14 @@ export function findKill(
 export function concurrentFaultLines(
   nodes: readonly string[],
   { fromNs, toNs }: TimeSpan,
-  { faultEvents, crashes }: RunRecord,
+  { faultEvents, crashes, idlePartitions, firedCounts }: RunRecord,
 ): string[] {
+  const droppedNothing = ({ kind, event }: FaultSpan): boolean =>
+    kind === "cut" &&
+    (event.rule === undefined ? idlePartitions.includes(event) : firedCounts[event.rule] === 0);
   const descriptions = [
     ...faultSpans(faultEvents, Infinity)
-      .filter((fault) => affects(fault, nodes))
+      .filter((fault) => affects(fault, nodes) && !droppedNothing(fault))
       .map((fault) => ({ atNs: fault.fromNs, what: formatFault(fault) })),
     ...crashes
       .filter(({ node }) => nodes.includes(node))
@@ -53,6 +58,40 @@ export function concurrentFaultLines(
   const more = descriptions.length - FAULTS_SHOWN;
   const rest = more > 0 ? `; and ${more} more faults` : "";
   return [`meanwhile: ${descriptions.slice(0, FAULTS_SHOWN).join("; ")}${rest}`];
+}
+
+/** Maximum number of stale reads to describe. Any others are only counted. */
+const STALE_READS_SHOWN = 3;
+
+/**
+ * Describes the old values that `seq-kv` served to the nodes of some operations: during each
+ * operation, or earlier if the node had not asked again by its end.
+ */
+export function staleReadLines(
+  operations: readonly Operation[],
+  { staleReads, nodeOf }: RunRecord,
+): string[] {
+  const relevant = staleReads.filter(({ node, atNs, untilNs }) =>
+    operations.some(
+      ({ process, invokedNs, completedNs }) =>
+        nodeOf.get(process) === node &&
+        atNs <= completedNs &&
+        (atNs >= invokedNs || untilNs > completedNs),
+    ),
+  );
+  if (relevant.length === 0) return [];
+  const lines = relevant
+    .slice(-STALE_READS_SHOWN)
+    .map(
+      ({ node, atNs, key, served, latest }) =>
+        `seq-kv served ${node} an old value of key ${key} at ${formatTimestamp(atNs)}: ${served} instead of ${latest}`,
+    );
+  const more = relevant.length - lines.length;
+  return [
+    ...lines,
+    ...(more > 0 ? [`and ${pluralize(more, "earlier old value")}`] : []),
+    "seq-kv may do so unless the node has just written a new value to it",
+  ];
 }
 
 function affects({ kind, nodes: targets, event: { cuts } }: FaultSpan, nodes: readonly string[]) {

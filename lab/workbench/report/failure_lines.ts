@@ -23,7 +23,7 @@ import { pathOf } from "./failure_path.ts";
 import { pathLines } from "./failure_path_lines.ts";
 import { drawCycle } from "./cycle_picture.ts";
 import { drawDiagram, DIAGRAM_COLUMNS } from "./failure_picture.ts";
-import { concurrentFaultLines } from "./failure_faults.ts";
+import { concurrentFaultLines, staleReadLines } from "./failure_faults.ts";
 import { briefSummaryLines, summaryLines } from "./failure_summary.ts";
 import { clip, formatOperationError, formatLatency, clipJson } from "../format.ts";
 import type { Anomaly } from "../workload.ts";
@@ -66,8 +66,8 @@ export interface SmallestFailure {
 const PROBLEMS_SHOWN = 3;
 /** Maximum number of operations listed per problem. */
 const OPERATIONS_SHOWN = 4;
-/** Number of log lines shown for a crash. This is enough for most stack traces. */
-const LAST_LINES_SHOWN = 12;
+/** Maximum width of a log line shown for a crash. An error's message often follows a long prefix. */
+const LOG_COLUMNS = 240;
 
 /** Builds the report lines for a test outcome. */
 export function reportLines(outcome: TestOutcome, options: ReportOptions = {}): ReportLine[] {
@@ -118,7 +118,10 @@ function problemLines(
   const operations = operationsOf(outcome.record.history);
   for (const problem of shown) {
     lines.push(...descriptionLines(problem).map((text) => ({ text, tone })));
-    const details = detailsOf(problem, { ...outcome, operations }, messages);
+    const details = [
+      ...detailsOf(problem, { ...outcome, operations }, messages),
+      ...staleReadLines(operationsAt(problem, operations), outcome.record),
+    ];
     const detailLines = details.map((text): ReportLine => ({ text: `    ${text}`, tone: "plain" }));
     // Several problems may refer to the same operation. Show that operation only once.
     const isKnown =
@@ -220,7 +223,7 @@ function lastLinesOf(problem: Anomaly, { problems, record }: TestOutcome): strin
   const crashes = problems.filter(({ anomaly }) => anomaly === "crash");
   const crash = record.crashes[crashes.indexOf(problem)];
   const lines = (crash?.lastLines ?? []).flatMap((line) => line.split("\n"));
-  return lines.slice(-LAST_LINES_SHOWN).map((line) => `| ${clip(line)}`);
+  return lines.map((line) => `| ${clip(line, LOG_COLUMNS)}`);
 }
 
 function diagramLines(

@@ -112,7 +112,10 @@ export function checkRun(
     valid,
     record,
     workload: checked,
-    isolation: record.badResponses.length === 0 ? workload.isolation?.(history) : undefined,
+    isolation:
+      record.badResponses.length === 0 && untested.length === 0
+        ? workload.isolation?.(history)
+        : undefined,
     net,
     stats: measured.stats,
     availability: measured.availability,

@@ -5,13 +5,15 @@
  *
  * @module
  */
-import { stringifyJson } from "../../../lib/json.ts";
-import type { HistoryEvent } from "../../checkers/history.ts";
+import { formatThousands, pluralize } from "../../../lib/format.ts";
+import type { HistoryEvent, Json } from "../../checkers/history.ts";
 import { type Clock, NS_PER_MS, NS_PER_S, sleep } from "../../clock/clock.ts";
-import type { NetworkJournal } from "../network/envelope.ts";
+import type { Envelope, NetworkJournal } from "../network/envelope.ts";
 import { nemesisSchedule, type FaultEvent } from "../network/fault_schedule.ts";
+import { clipJson } from "../format.ts";
 import { plannedEvents } from "../network/planned_events.ts";
 import type { BadOutput, Crash, HostFactory } from "../nodes/node_host.ts";
+import { isClient } from "../record/net_tally.ts";
 import { combineJournals } from "../record/journals.ts";
 import { NodeSupervisor } from "../nodes/node_supervisor.ts";
 import { Network } from "../network/network.ts";
@@ -25,7 +27,8 @@ import {
 import type { TestPlan } from "../plan.ts";
 import type { BadResponse, RunRecord, LateResponse } from "../record/record.ts";
 import { attachServices } from "../services/services.ts";
-import { Clients } from "../clients/clients.ts";
+import { StaleReadLog } from "../services/stale_reads.ts";
+import { Clients, TIMED_OUT } from "../clients/clients.ts";
 import type { Workload } from "../workload.ts";
 
 /** Delay between the end of all faults and the final reads. Maelstrom uses the same value. */
@@ -45,6 +48,12 @@ const REPORTS_MAX = 1000;
  * the rate that the Gossip Glomers challenges allow.
  */
 const FLOOD_MESSAGES = 1_000_000;
+
+/**
+ * Processes never reach that rate. Their run is aborted if a request times out at a node that has
+ * been behind with its messages for this long. A node that still serves its clients is only chatty.
+ */
+const FLOOD_BACKLOG_MS = 3000;
 
 /**
  * Operations and faults recorded from an earlier run. They are replayed in place of generated ones.
@@ -98,6 +107,7 @@ class TestRun {
   readonly #nodeOf = new Map<number, string>();
   readonly #faultEvents: FaultEvent[] = [];
   readonly #invocations: ScriptedInvocation[] = [];
+  readonly #staleReads = new StaleReadLog();
   readonly #crashes: Crash[] = [];
   readonly #badOutput: BadOutput[] = [];
   readonly #badResponses: { bad: BadResponse; isConfirmed: () => boolean }[] = [];
@@ -106,6 +116,9 @@ class TestRun {
   readonly #clientNames = new Set<string>();
   #clients: Clients | undefined;
   #phase: Phase | undefined;
+  /** The last message that a node or service sent to another one, and the number of them. */
+  #lastMessage: Envelope | undefined;
+  #messageCount = 0;
   #abortReason: string | undefined;
   #abort: (reason: string) => void = () => {};
 
@@ -118,7 +131,11 @@ class TestRun {
       journal: combineJournals([journal, this.#floodDetector()]),
       isStateless: options.workload.isStateless === true,
     });
-    attachServices({ network: this.#network, seed: plan.seed });
+    attachServices({
+      network: this.#network,
+      seed: plan.seed,
+      onSeqKvAccess: (node, key, stale) => this.#staleReads.record(node, key, stale, clock.nowNs()),
+    });
     this.#nodes = new NodeSupervisor({
       plan,
       clock,
@@ -131,6 +148,7 @@ class TestRun {
         if (this.#nodes.running === 0) this.#abort("all nodes have exited");
       },
       badOutput: (bad) => pushBounded(this.#badOutput, bad),
+      overflowed: (node) => this.#abortFlood(`${node} receives messages faster than it reads them`),
       onLateResponse: (late) => pushBounded(this.#lateResponses, late),
     });
   }
@@ -167,8 +185,8 @@ class TestRun {
         ({ cuts }) => cuts !== undefined && !this.#network.effectiveCuts.has(cuts),
       ),
       peerTraffic: traffic.peerTraffic,
-      hasReadClock: this.#nodes.hasReadClock,
       isReplay: this.#options.script !== undefined,
+      staleReads: this.#staleReads.reads,
       crashes: this.#crashes,
       badOutput: this.#badOutput,
       badResponses: this.#badResponses.filter((each) => each.isConfirmed()).map(({ bad }) => bad),
@@ -212,6 +230,7 @@ class TestRun {
         this.#history.push(event);
         this.#phase?.onEvent(event);
         watch?.event?.(event);
+        if (event.error === TIMED_OUT) this.#checkBacklog(this.#nodeOf.get(Number(event.process))!);
       },
       onOpen: (id, node) => this.#nodeOf.set(id, node),
       onBadResponse: (bad, isConfirmed = () => true) =>
@@ -287,20 +306,43 @@ class TestRun {
     let second = 0;
     let messages = 0;
     return {
-      sent: ({ src, dest, body }, atNs) => {
+      sent: (envelope, atNs) => {
+        if (!isClient(envelope.src) && !isClient(envelope.dest)) {
+          this.#lastMessage = envelope;
+          this.#messageCount += 1;
+        }
         const now = Math.floor(atNs / NS_PER_S);
         if (now !== second) messages = 0;
         second = now;
         messages += 1;
-        if (messages === FLOOD_MESSAGES) {
-          const last = `most recently from ${src} to ${dest}: ${stringifyJson(body).slice(0, QUOTED_MAX)}`;
-          this.#abort(`message flood: ${FLOOD_MESSAGES} messages in one second, ${last}`);
-        }
+        if (messages === FLOOD_MESSAGES)
+          this.#abortFlood(`${formatThousands(FLOOD_MESSAGES)} messages in one second`);
       },
       received: () => {},
       lost: () => {},
       duplicated: () => {},
     };
+  }
+
+  #checkBacklog(node: string): void {
+    const behindMs = this.#nodes.behindMs(node);
+    if (behindMs < FLOOD_BACKLOG_MS) return;
+    const seconds = Math.floor(behindMs / 1000);
+    this.#abortFlood(
+      `a request to ${node} timed out behind a backlog that has lasted ${seconds} s`,
+    );
+  }
+
+  #abortFlood(symptom: string): void {
+    const parts = [
+      `message flood: ${symptom}`,
+      `the nodes sent ${pluralize(this.#messageCount, "message")} for ${pluralize(this.#invocations.length, "operation")}`,
+    ];
+    if (this.#lastMessage !== undefined) {
+      const { src, dest, body } = this.#lastMessage;
+      parts.push(`most recently from ${src} to ${dest}: ${clipJson(body as Json, QUOTED_MAX)}`);
+    }
+    this.#abort(parts.join("; "));
   }
 
   #inject(event: FaultEvent): void {

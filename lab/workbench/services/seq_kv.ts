@@ -21,6 +21,7 @@ import type { Json } from "../../checkers/history.ts";
 import { same } from "../../checkers/json_values.ts";
 import { type Key, keyValueRequest } from "./key_value_request.ts";
 import type { Service } from "./service.ts";
+import type { StaleValue } from "./stale_reads.ts";
 
 /**
  * Number of recent states that a read may observe, including the newest. Maelstrom uses the same
@@ -33,6 +34,9 @@ export const STATES_KEPT = 32;
  * `src` values.
  */
 export const CLIENTS_MAX = 1024;
+
+/** Receives each request, with the old value that it saw, if any. */
+export type AccessListener = (client: string, key: Json, stale: StaleValue | undefined) => void;
 
 /** Undo record for one change. */
 interface Change {
@@ -57,6 +61,12 @@ export class SeqKv implements Service {
    */
   #seenByOthers = 0;
 
+  readonly #onAccess: AccessListener | undefined;
+
+  constructor(onAccess?: AccessListener) {
+    this.#onAccess = onAccess;
+  }
+
   handle(message: Message, random: Random): Content {
     const request = keyValueRequest(message);
     if (request.kind === "refused") return request.response;
@@ -67,11 +77,15 @@ export class SeqKv implements Service {
     const state = oldest + randomBelow(random, this.#newest - oldest + 1);
     const past = this.#valueIn(state, key);
     const inPast = step(past);
-    if (!changes(past, inPast.next)) {
+    const current = this.#values.get(key);
+    const isReadOnly = !changes(past, inPast.next);
+    const stale =
+      isReadOnly && changes(past, current) ? { served: past, latest: current } : undefined;
+    this.#onAccess?.(client, message.body["key"] as Json, stale);
+    if (isReadOnly) {
       this.#recordSeen(client, state);
       return inPast.response;
     }
-    const current = this.#values.get(key);
     const { response, next } = step(current);
     if (changes(current, next)) this.#change(key, current, next);
     this.#recordSeen(client, this.#newest);

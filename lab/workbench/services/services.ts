@@ -13,12 +13,14 @@ import type { Network } from "../network/network.ts";
 import { LinKv } from "./lin_kv.ts";
 import { LinTso } from "./lin_tso.ts";
 import { LwwKv } from "./lww_kv.ts";
-import { SeqKv } from "./seq_kv.ts";
+import { type AccessListener, SeqKv } from "./seq_kv.ts";
 import type { Service } from "./service.ts";
 
-const FACTORIES: ReadonlyMap<string, () => Service> = new Map<string, () => Service>([
+type ServiceFactory = (options: ServicesOptions) => Service;
+
+const FACTORIES: ReadonlyMap<string, ServiceFactory> = new Map<string, ServiceFactory>([
   ["lin-kv", () => new LinKv()],
-  ["seq-kv", () => new SeqKv()],
+  ["seq-kv", ({ onSeqKvAccess }) => new SeqKv(onSeqKvAccess)],
   ["lww-kv", () => new LwwKv()],
   ["lin-tso", () => new LinTso()],
 ]);
@@ -36,13 +38,15 @@ export interface ServicesOptions {
   readonly network: Pick<Network, "attach" | "send">;
   /** Random choices are derived from this seed, the service, the sender and the request count. */
   readonly seed: string;
+  readonly onSeqKvAccess?: AccessListener;
 }
 
 /** Creates empty services and attaches them to the network. */
-export function attachServices({ network, seed }: ServicesOptions): void {
+export function attachServices(options: ServicesOptions): void {
+  const { network, seed } = options;
   const random = new KeyedRandom(`${seed}:services`);
   for (const [name, create] of FACTORIES) {
-    const service = create();
+    const service = create(options);
     const salt = hash32(name);
     // Count each sender's requests in a fixed-size table. This bounds memory use even if nodes make
     // up sender names.

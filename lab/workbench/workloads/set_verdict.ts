@@ -212,7 +212,7 @@ function reasonsForUnknown(
   if (gap !== undefined) return [gapProblem(history, gap)];
   const all = unconfirmed.slice(0, PROBLEMS_MAX).map(({ element, knownAt }) => ({
     anomaly: "never-read",
-    what: `${quote(element)} was confirmed to ${formatProcessAt(history, knownAt!)}, but no successful read began after that, so it may have been lost`,
+    what: `${quote(element)} was confirmed to ${formatProcessAt(history, knownAt!)}, but no successful read began after that, so it was not checked`,
     events: eventsOf(history, knownAt!),
     value: element,
   }));

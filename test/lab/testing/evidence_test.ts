@@ -213,7 +213,6 @@ describe("testNode", () => {
     ["the nodes sent each other no messages", echo, { nemesis: ["partition"] }],
     ["the nodes sent each other no messages", echo, rule({ kind: "loss", rate: 1 })],
     ["the nodes sent each other only background messages", beating, { nemesis: ["one-way"] }],
-    ["no node reads its clock", echo, rule({ kind: "clock-jump", everyMs: 100, jumpMs: 5 })],
   ])("only notes a fault that does not apply: %s (%#)", async (reason, node, options) => {
     const result = await testNode(node, { ...ECHO, ...options, strict: true });
     expect(result).toMatchObject({ valid: true, warning: undefined });

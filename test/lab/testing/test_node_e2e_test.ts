@@ -95,3 +95,43 @@ describe.concurrent("a request that times out during a partial line", () => {
     expect(valid).toBe(false);
   });
 });
+
+/** Tests a broadcast node. `onMessage` is the source of its reaction to each broadcast message. */
+function testBroadcast(onMessage: string, timeLimitMs: number) {
+  const source = `
+    const seen = new Set();
+    let peers;
+    require("node:readline").createInterface({ input: process.stdin }).on("line", (line) => {
+      const { src, dest, body: { type, msg_id, message, node_ids } } = JSON.parse(line);
+      const send = (to, body) => console.log(JSON.stringify({ src: dest, dest: to, body }));
+      const forward = () => peers.forEach((peer) => send(peer, { type, message }));
+      if (type === "init") peers = node_ids.filter((id) => id !== dest);
+      if (type === "broadcast") { ${onMessage}; seen.add(message); }
+      const messages = type === "read" ? [...seen] : undefined;
+      if (msg_id) send(src, { type: type + "_ok", in_reply_to: msg_id, messages });
+    });`;
+  const plan = { workload: "broadcast", nodeCount: 4, rate: 10, timeLimitMs } as const;
+  return testNode(process.execPath, { ...plan, args: ["-e", source] });
+}
+
+test("stops nodes that forward every message forever", async () => {
+  const { valid, anomalies } = await testBroadcast("forward()", 600_000);
+  expect(valid).toBe(false);
+  expect(anomalies[0]?.what).toMatch(/^message flood: .*"type":"broadcast"/);
+});
+
+test.runIf(IS_LONG)("does not take chatty nodes for a flood", async () => {
+  const chatty = "if (!seen.has(message)) setInterval(forward, 10)";
+  const { valid, explanation } = await testBroadcast(chatty, 8000);
+  expect(valid, explanation).toBe(true);
+});
+
+test("shows the error of a node that cannot load a module", async () => {
+  const args = ["-e", 'require("absent-library")'];
+  const { explanation } = await testNode(process.execPath, {
+    workload: "echo",
+    nodeCount: 1,
+    args,
+  });
+  expect(explanation).toContain("| Error: Cannot find module 'absent-library'");
+});

@@ -20,6 +20,7 @@ const host = processHost({
   },
   crashed() {},
   badOutput() {},
+  overflowed() {},
   clockMs: () => 0,
 });
 host.start("n0");

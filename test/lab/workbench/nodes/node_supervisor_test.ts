@@ -37,6 +37,7 @@ class Pair {
       plan: PLAN,
       clock: this.clock,
       network: this.network,
+      overflowed: () => {},
       host: (events) => {
         this.#events = events;
         return {

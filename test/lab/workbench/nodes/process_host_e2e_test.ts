@@ -305,15 +305,15 @@ describe("unresponsive programs", () => {
 describe("runaway programs", () => {
   it("applies backpressure when too many messages are in flight", async () => {
     const node = start("floods");
-    node.load.waiting = WAITING_MAX + 1;
     await eventually(() => node.has("noise"));
+    const before = node.messages.length;
+    node.load.waiting = WAITING_MAX + 1;
     await new Promise((resolve) => void setTimeout(resolve, 100));
-    // With backpressure, the host reads only one chunk of output between pauses. Without it, the
-    // node would send ten times as many messages.
-    expect(node.messages.length).toBeLessThan(60_000);
+    // The host reads one more chunk, of at most 64 KiB, and then nothing until there is room again.
     const { length } = node.messages;
+    expect(length - before).toBeLessThan(2000);
     node.load.waiting = 0;
-    await eventually(() => node.messages.length > 2 * length);
+    await eventually(() => node.messages.length > length + 2000);
   });
 
   it("keeps working while a node floods stderr", async () => {

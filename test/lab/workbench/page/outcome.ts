@@ -21,8 +21,8 @@ export function outcomeOf(history: readonly HistoryEvent[]): TestOutcome {
       messageHits: new Map(),
       idlePartitions: [],
       peerTraffic: "workload",
-      hasReadClock: false,
       isReplay: false,
+      staleReads: [],
       faultEvents: [
         { atNs: SECOND, f: "cut", what: "n0 | n1", cuts: [["n0", "n1"]] },
         { atNs: 2 * SECOND, f: "heal", what: "healed" },

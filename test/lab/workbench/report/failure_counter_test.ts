@@ -9,6 +9,8 @@ import { checkRun } from "../../../../lab/workbench/report/verdict.ts";
 import type { MessageEvent, RunRecord } from "../../../../lab/workbench/record/record.ts";
 import { reportLines } from "../../../../lab/workbench/report/failure_lines.ts";
 import { pnCounter } from "../../../../lab/workbench/workloads/counters.ts";
+import { testNode } from "../../../../lab/testing/mod.ts";
+import staleCounter from "../broken/g_counter_stale_reads.ts";
 import { operation, NO_TRAFFIC, recordOf, messageEvents } from "../fixtures.ts";
 
 /**
@@ -51,10 +53,9 @@ test("identifies the dropped message that explains why the final count is too lo
   const other = messageEvents(5, "n2", "n1", 3010, gossip(-3), "loss");
   expect(explain(history, [...loss, ...toOtherNode, ...other])).toEqual([
     ...summary,
-    "an addition of 2 may have been lost: n0 (1.000 s)",
     "message n0 -> n1 containing 2 was dropped at 1.011 s",
   ]);
-  expect(explain(history)).toHaveLength(3);
+  expect(explain(history)).toEqual(summary);
 });
 
 test("traces a double-counted addition to the duplicated message", () => {
@@ -62,20 +63,16 @@ test("traces a double-counted addition to the duplicated message", () => {
   const [sent, received] = messageEvents(3, "n2", "n1", 3010, gossip(-3));
   const again = { ...received!, atNs: 3200e6 };
   const duplicated = [sent!, { ...sent!, event: "duplicated" as const }, received!, again];
-  const lines = [
-    ...summary,
-    "an addition of -3 may have been counted twice: n2 (3.000 s)",
-    "message n2 -> n1 containing -3 was redelivered at 3.200 s",
-  ];
+  const lines = [...summary, "message n2 -> n1 containing -3 was redelivered at 3.200 s"];
   expect(explain(history, duplicated)).toEqual(lines);
-  expect(explain(history, duplicated.slice(0, 3))).toEqual(lines.slice(0, 3));
+  expect(explain(history, duplicated.slice(0, 3))).toEqual(summary);
 });
 
-test("lists at most three additions that may have been lost", () => {
+test("does not guess which of several equal additions is missing", () => {
   const many = Array.from({ length: 9 }, (_, at) => add(0, 1000 + 10 * at, 1)).flat();
-  expect(explain([...many, ...final(1, 20_000, 8)])).toEqual([
+  const loss = messageEvents(3, "n0", "n1", 1010, gossip(1), "loss");
+  expect(explain([...many, ...final(1, 20_000, 8)], loss)).toEqual([
     "acknowledged: n0 9 (9 additions); total 9",
-    "an addition of 1 may have been lost: n0 (1.000 s), n0 (1.010 s), n0 (1.020 s) and 6 more",
   ]);
 });
 
@@ -96,4 +93,22 @@ test("reports that a node was killed after acknowledging an addition", () => {
   expect(explain([...adds, ...good, ...final(1, 20_020, 2)], [], { faultEvents }).at(-1)).toBe(
     "meanwhile: n0 was killed at 4.000 s, restarted at 5.000 s",
   );
+});
+
+test("says that seq-kv served an old value, and omits a partition that dropped nothing", async () => {
+  const { explanation } = await testNode(staleCounter, {
+    workload: "g-counter",
+    nodeCount: 3,
+    rate: 100,
+    timeLimitMs: 5000,
+    nemesis: ["partition"],
+    nemesisIntervalMs: 500,
+  });
+  const [, read, expected] = /returned (\d+), expected (\d+)/.exec(explanation)!;
+  expect(explanation).toMatch(
+    new RegExp(
+      `seq-kv served n\\d an old value of key "counter" at .*: ${read} instead of ${expected}`,
+    ),
+  );
+  expect(explanation).not.toContain("meanwhile");
 });
