@@ -17,7 +17,12 @@ import { formatOperationError } from "../format.ts";
 import type { Anomaly } from "../workload.ts";
 import { formatProcessAt } from "../workloads/format.ts";
 import { eventsOf, limitProblems } from "../workloads/verdicts.ts";
-import { findEvidenceGaps, type OperationEvidence, operationEvidence } from "./evidence.ts";
+import {
+  findEvidenceGaps,
+  formatCommonestError,
+  type OperationEvidence,
+  operationEvidence,
+} from "./evidence.ts";
 import { explainAnomalies } from "./explanation.ts";
 import { withKeyFields } from "./independent_keys.ts";
 import type { HistoryModel, ModelResult, ModelSettings } from "./model.ts";
@@ -153,11 +158,14 @@ function requireEvidence(
   model: HistoryModel,
   settings: ModelSettings,
 ): ModelResult {
-  if (!history.some(({ type }) => type === "ok"))
-    return inconclusive(
-      "never-ok",
-      "the history has no successful operation; fix the cause, or inject fewer faults",
-    );
+  if (!history.some(({ type }) => type === "ok")) {
+    const error = formatCommonestError(operationEvidence(history));
+    const advice =
+      error === undefined
+        ? "check what the clients record"
+        : `${error}; fix the cause, or inject fewer faults`;
+    return inconclusive("never-ok", `the history has no successful operation; ${advice}`);
+  }
   const check = (part: readonly HistoryEvent[]): Verdict => model.check(part, settings).valid;
   const { problems, absent, warnings } = findEvidenceGaps(
     history,

@@ -1,0 +1,28 @@
+/** Runs the PostgreSQL example of docs/workbench/testing.md against a real server. */
+import { readFileSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { ROOT } from "../../../tools/entries.ts";
+import { ConsumerProject } from "../../support/consumer_project.ts";
+import { blocksOf } from "../../support/markdown.ts";
+import { noPostgres, startPostgres } from "../../support/postgres.ts";
+
+test.skipIf(noPostgres())("the guide identifies PostgreSQL's isolation levels", async () => {
+  const url = await startPostgres();
+  const project = await ConsumerProject.install("pg@8.23.1");
+  onTestFinished(() => project.remove());
+  symlinkSync(ROOT, join(project.directory, "node_modules/hearsay"));
+  symlinkSync(join(ROOT, "node_modules/vitest"), join(project.directory, "node_modules/vitest"));
+  const guide = readFileSync(join(ROOT, "docs/workbench/testing.md"), "utf8");
+  const example = blocksOf(guide, ["ts"]).find((code) => code.startsWith("// postgres.test.ts"));
+  project.write("postgres.test.ts", example!);
+  const vitest = ["node", "node_modules/vitest/vitest.mjs", "run"];
+  const { code, stdout, stderr } = await project.run(
+    "env",
+    `DATABASE_URL=${url}`,
+    "NO_COLOR=1",
+    ...vitest,
+  );
+  expect(stdout + stderr).toContain("3 passed (3)");
+  expect(code).toBe(0);
+});
