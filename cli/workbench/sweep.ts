@@ -79,9 +79,7 @@ export function reportSweep(
   const evidence = totalEvidence(rows);
   const warned = rows.filter(({ valid, warning }) => valid === true && warning !== undefined);
   if (json) {
-    const failed = rows
-      .filter(({ valid }) => valid !== true)
-      .map(({ lacksOnlyHits: _, ...row }) => row);
+    const failed = rows.filter(({ valid }) => valid !== true);
     const warnings = warned.map(({ seed, warning }) => ({ seed, warning }));
     const result = {
       "valid?": verdict,

@@ -8,8 +8,6 @@ import { ERROR_CODES } from "../node/message.ts";
 import type { Json } from "../checkers/history.ts";
 import { isList } from "../checkers/json_values.ts";
 import { clipText, plainText } from "../../ui/terminal/text.ts";
-import { formatTimestamp } from "../clock/clock.ts";
-import type { LateResponse } from "./record/record.ts";
 import { formatThousands } from "../../lib/format.ts";
 
 /** Default maximum width of a quoted value or output line. */
@@ -31,15 +29,6 @@ export function formatMetric(value: number): string {
 /** Removes terminal control sequences and truncates the string. */
 export function clip(text: string, columns: number = QUOTED_MAX): string {
   return clipText(plainText(text), columns, "…");
-}
-
-/**
- * Formats a warning about a response sent to a closed client. The warning explains how Maelstrom
- * would react.
- */
-export function formatLateResponse({ node, client, atNs }: LateResponse): string {
-  const summary = `${node} responded to closed client ${client} at ${formatTimestamp(atNs)}`;
-  return `${summary}: Maelstrom ignores all further output from ${node}`;
 }
 
 /** Formats a value as truncated JSON. */

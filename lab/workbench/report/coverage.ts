@@ -83,9 +83,9 @@ export interface SeedEvidence {
 }
 
 export function seedEvidence({ valid, evidence, problems }: TestOutcome): SeedEvidence {
-  const missed = missedFaults(evidence.faults).map(formatMissed);
+  const reasons = missedFaults(evidence.faults).map(formatMissed);
   const untested = problems.filter(({ anomaly }) => anomaly === UNTESTED);
-  const lacksOnlyHits = untested.length > 0 && untested.every(({ what }) => missed.includes(what));
+  const lacksOnlyHits = untested.length > 0 && untested.every(({ what }) => reasons.includes(what));
   return { valid, evidence, lacksOnlyHits };
 }
 
@@ -94,9 +94,9 @@ export function seedEvidence({ valid, evidence, problems }: TestOutcome): SeedEv
  * become less conclusive with every seed that is added.
  */
 export function shareHits<Run extends SeedEvidence>(runs: readonly Run[]): Run[] {
-  const missed = new Set(missedFaults(totalEvidence(runs).faults).map(({ fault }) => fault));
+  const neverHit = new Set(missedFaults(totalEvidence(runs).faults).map(({ fault }) => fault));
   const isCovered = ({ lacksOnlyHits, evidence }: Run): boolean =>
-    lacksOnlyHits && !missedFaults(evidence.faults).some(({ fault }) => missed.has(fault));
+    lacksOnlyHits && !missedFaults(evidence.faults).some(({ fault }) => neverHit.has(fault));
   return runs.map((run) => (isCovered(run) ? { ...run, valid: true } : run));
 }
 

@@ -7,10 +7,11 @@ import { join } from "node:path";
 import { isRecord } from "../../checkers/json_values.ts";
 import { formatCommonestError, formatOutcomes } from "../history/evidence.ts";
 import { hitLines, noteLines } from "./coverage.ts";
+import { formatTimestamp } from "../../clock/clock.ts";
 import { formatExpectation } from "../expectation.ts";
 import { messagesPerOperation } from "../record/net_tally.ts";
-import type { RunEvidence, TestOutcome } from "../record/record.ts";
-import { clip, formatMetric, formatLatency, formatLateResponse } from "../format.ts";
+import type { LateResponse, RunEvidence, TestOutcome } from "../record/record.ts";
+import { clip, formatMetric, formatLatency } from "../format.ts";
 import { formatThousands, percent, pluralize } from "../../../lib/format.ts";
 
 /** Maximum number of operation types whose latencies are shown. */
@@ -68,6 +69,15 @@ export function briefSummaryLines(outcome: TestOutcome): string[] {
     ["late response", lateResponse(outcome)],
     ["not checked", unchecked(outcome)],
   ]);
+}
+
+/**
+ * Formats a warning about a response sent to a closed client. The warning explains how Maelstrom
+ * would react.
+ */
+export function formatLateResponse({ node, client, atNs }: LateResponse): string {
+  const summary = `${node} responded to closed client ${client} at ${formatTimestamp(atNs)}`;
+  return `${summary}: Maelstrom ignores all further output from ${node}`;
 }
 
 function formatRows(rows: readonly SummaryRow[]): string[] {

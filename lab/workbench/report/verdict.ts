@@ -17,12 +17,13 @@ import type { ExpectationResult } from "../expectation.ts";
 import { isRecord } from "../../checkers/json_values.ts";
 import { coverageProblems, faultEvidence } from "./coverage.ts";
 import { operationEvidence } from "../history/evidence.ts";
+import { formatLateResponse } from "./failure_summary.ts";
 import { metricsOf } from "./metrics.ts";
 import { formatBody } from "../clients/unmatched_responses.ts";
 import { INTERRUPTED } from "../record/record.ts";
 import type { NetStats, RunRecord, TestOutcome } from "../record/record.ts";
 import { resultsOf } from "./results.ts";
-import { clip, formatOperationError, formatMetric, formatLateResponse } from "../format.ts";
+import { clip, formatOperationError, formatMetric } from "../format.ts";
 import { formatTimestamp } from "../../clock/clock.ts";
 import type { Anomaly, Workload } from "../workload.ts";
 

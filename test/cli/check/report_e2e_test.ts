@@ -35,7 +35,7 @@ async function open(file: string): Promise<Page> {
 it("check draws the longest valid prefix, its states and only one offending operation", async () => {
   const file = join(tempDirectory(), "check.html");
   const writes = op("write", '"<b>"').repeat(30) + op("write", "1");
-  const sources = [writes, writes + op("read", "nil", "2"), "", "{"];
+  const sources = [writes + op("read", "nil", "1"), writes + op("read", "nil", "2"), "", "{"];
   const { stdout } = await check(`cas-register --report ${file}`, ...sources);
   expect(stdout).toContain(`report: ${file}`);
   const page = await open(file);

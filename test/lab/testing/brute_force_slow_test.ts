@@ -58,7 +58,8 @@ test.each<[string, Model, string[]]>([
       {},
     );
     const { valid, anomalies } = checkHistory(historyOf(calls), { model });
-    const hasSucceeded = (name: string) => calls.some(({ f, type }) => f === name && type === "ok");
+    const hasSucceeded = (wanted: string) =>
+      calls.some(({ f, type }) => f === wanted && type === "ok");
     const lacksEvidence =
       anomalies[0]?.anomaly === "never-ok" && !calls.every(({ f }) => hasSucceeded(f));
     expect(valid, `seed ${seed}`).toBe(expected && lacksEvidence ? "unknown" : expected);

@@ -164,6 +164,12 @@ const gossiping: NodeProgram = (node) => {
   });
 };
 
+const readOnly: NodeProgram = (node) =>
+  node.on<{ txn: unknown[][] }>("txn", ({ body }) => {
+    if (body.txn.some(([f]) => f !== "r")) throw node.error("abort", "read only");
+    return { type: "txn_ok", txn: body.txn };
+  });
+
 describe("testNode", () => {
   test("counts the hits of each fault", async () => {
     const options = { ...ECHO, workload: "g-set", nemesis: ["partition", "pause"] } as const;
@@ -220,11 +226,6 @@ describe("testNode", () => {
   });
 
   test("is unknown if every transaction with a write is refused", async () => {
-    const readOnly: NodeProgram = (node) =>
-      node.on<{ txn: unknown[][] }>("txn", ({ body }) => {
-        if (body.txn.some(([f]) => f !== "r")) throw node.error("abort", "read only");
-        return { type: "txn_ok", txn: body.txn };
-      });
     const { valid, explanation } = await testNode(readOnly, {
       ...ECHO,
       workload: "txn-list-append",

@@ -110,11 +110,12 @@ test.each<[string, unknown, CheckOptions]>([
   },
 );
 
+const poll = (each: RecordingClient, ...offsets: number[]) =>
+  each.record("poll", [["poll"]], () => [["poll", { k: offsets.map((at) => [at, at]) }]]);
+
 test("a consumer may have moved on after an indeterminate poll", async () => {
   const recorder = new HistoryRecorder();
   const client = recorder.client("a");
-  const poll = (each: RecordingClient, ...offsets: number[]) =>
-    each.record("poll", [["poll"]], () => [["poll", { k: offsets.map((at) => [at, at]) }]]);
   for (const at of [0, 1, 2])
     await client.record("send", [["send", "k", at]], () => [["send", "k", [at, at]]]);
   await poll(client, 0);

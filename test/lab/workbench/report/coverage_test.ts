@@ -50,20 +50,21 @@ test("no run recorded by Maelstrom counts as untested", () => {
   expect(untested.map(({ name }) => name)).toEqual([]);
 });
 
+const run = (hits: number) => ({
+  valid: hits > 0 || ("unknown" as const),
+  lacksOnlyHits: hits === 0,
+  evidence: {
+    ...NO_EVIDENCE,
+    faults: [{ fault: "kill", hitCount: hits, isMissed: hits === 0 }],
+  },
+});
+
 test.each([
   [0, "unknown"],
   [3, true],
 ])(
   "if a fault missed with one seed and had %i hits with another, both are %s",
   (hitCount, valid) => {
-    const run = (hits: number) => ({
-      valid: hits > 0 || ("unknown" as const),
-      lacksOnlyHits: hits === 0,
-      evidence: {
-        ...NO_EVIDENCE,
-        faults: [{ fault: "kill", hitCount: hits, isMissed: hits === 0 }],
-      },
-    });
     expect(shareHits([run(0), run(hitCount)])).toMatchObject([{ valid }, { valid }]);
   },
 );
