@@ -75,6 +75,7 @@ export function findEvidenceGaps(
   check: (part: readonly HistoryEvent[]) => Verdict,
   isBuiltIn = true,
 ): EvidenceGaps {
+  if (isBuiltIn && hasFullEvidence(history)) return { problems: [], absent: [], warnings: [] };
   const operations = operationsOf(history);
   const kindsOf = isBuiltIn ? builtInKinds : ({ f }: Operation) => [f];
   const kinds = new Set<string>();
@@ -133,8 +134,25 @@ const UPDATES: ReadonlySet<unknown> = new Set([
 /** Operations of locks, ID generators and echo servers, each of which must work on its own. */
 const OTHERS: ReadonlySet<string> = new Set(["acquire", "release", "generate", "echo"]);
 
+/** Detects the common case cheaply: a read, an update and every operation name have succeeded. */
+function hasFullEvidence(history: readonly HistoryEvent[]): boolean {
+  const invoked = new Set<string>();
+  const succeeded = new Set<string>();
+  const kinds = new Set<string>();
+  for (const { type, f, value } of history) {
+    if (type === "invoke") invoked.add(f);
+    if (type !== "ok") continue;
+    succeeded.add(f);
+    if (kinds.has("read") && kinds.has("update")) continue;
+    // The completion of a transaction repeats its steps.
+    const argument = READS.has(f) || UPDATES.has(f) ? null : value;
+    for (const kind of builtInKinds({ f, argument })) kinds.add(kind);
+  }
+  return kinds.has("read") && kinds.has("update") && succeeded.size === invoked.size;
+}
+
 /** Classifies an operation by its steps if it is a transaction, and otherwise by its name. */
-function builtInKinds({ f, argument }: Operation): readonly string[] {
+function builtInKinds({ f, argument }: Pick<Operation, "f" | "argument">): readonly string[] {
   const steps = isList(argument) ? argument.map((step) => (isList(step) ? step[0] : null)) : [];
   const isTransaction =
     steps.length > 0 && steps.every((step) => READS.has(step) || UPDATES.has(step));
@@ -166,7 +184,7 @@ function describeAttempts(kind: string, attempts: readonly Operation[]): string 
 function findCommonestError(
   outcomes: readonly Pick<Operation, "error">[],
 ): OperationEvidence["commonestError"] {
-  const errors = outcomes.map(({ error = null }) => error).filter((error) => error !== null);
+  const errors = outcomes.filter(({ error = null }) => error !== null).map(({ error }) => error!);
   // An error with a name, such as `["precondition-failed", "expected 1"]`, has details that vary.
   const groups = Map.groupBy(errors, (error) =>
     canonical(isList(error) ? error.slice(0, 1) : error),
