@@ -8,6 +8,7 @@
  * @module
  */
 import type { Verdict } from "./history.ts";
+import { VisitedStates } from "./search_limits.ts";
 
 interface Timed {
   readonly invokedAt: number;
@@ -40,8 +41,10 @@ export interface BankProgress {
 
 /** Default step limit. Reaching it takes a few seconds. */
 const STEPS_MAX = 200_000_000;
-/** The cost of remembering one operation of a partial linearization, which also bounds memory. */
+/** The cost of remembering one operation of a partial linearization. */
 const STEPS_PER_STORED = 10;
+/** Memory limit on the transfers that the ways to reach the first read list, in total. */
+const OPENING_TRANSFERS_MAX = 40_000_000;
 
 /**
  * Searches for a linearization, and returns the verdict with the longest partial one.
@@ -89,11 +92,11 @@ class BankSearch {
   }
 
   run(): boolean {
-    const seen = new Set<string>();
+    const seen = new VisitedStates();
     const isNew = ({ lastRead, reads, transfers, next }: BankProgress): boolean => {
       const pending = [...reads, ...transfers].map(({ invokedAt }) => invokedAt);
       this.steps -= STEPS_PER_STORED * (1 + pending.length);
-      return seen.size < seen.add([lastRead?.invokedAt, next, pending].join()).size;
+      return seen.add([lastRead?.invokedAt, next, pending].join());
     };
     // Any transfers may precede the first read, because the opening balances are unknown.
     const openings = [this.furthest];
@@ -115,6 +118,10 @@ class BankSearch {
         const applied = [transfer, ...completedBefore(transfers, transfer.invokedAt)];
         const other = this.#after(opening, [undefined, applied]);
         if (isNew(other)) openings.push(other);
+      }
+      if (openings.length * transfers.length > OPENING_TRANSFERS_MAX) {
+        this.steps = 0;
+        return false;
       }
     }
     return false;

@@ -33,6 +33,8 @@ export interface CounterError {
   readonly value: Json;
   /** The nearest valid counter values below and above the value that was read. */
   readonly nearest: readonly number[];
+  /** For `diverged`: the history index of the completion of the read that it differs from. */
+  readonly other?: number;
 }
 
 export interface CounterResult {
@@ -183,6 +185,7 @@ function checkConvergence(operations: readonly Operation[], errors: CounterError
         operation: completedAt,
         value,
         nearest: [deltaOf(first!.value)],
+        other: first!.completedAt,
       });
 }
 

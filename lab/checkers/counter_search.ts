@@ -12,6 +12,7 @@
  */
 import { greatestCommonDivisor } from "./counter_sums.ts";
 import type { Operation, Verdict } from "./history.ts";
+import { VisitedStates } from "./search_limits.ts";
 
 /** Maximum number of steps that a search may take without progress. About two seconds. */
 const STEPS_MAX = 3_000_000;
@@ -28,13 +29,23 @@ export interface CounterSearchResult {
   readonly stuckAt: Operation | undefined;
 }
 
-/** Checks `add` and `read` operations. All deltas and their sums must be safe integers. */
-export function searchCounter(operations: readonly Operation[]): CounterSearchResult {
-  const greedy = new CounterSearch(operations, "greedy").run();
+/**
+ * Checks `add` and `read` operations. All deltas and their sums must be safe integers.
+ *
+ * @param stepsMax The most steps that the exact search may take without progress.
+ */
+export function searchCounter(
+  operations: readonly Operation[],
+  stepsMax: number = STEPS_MAX,
+): CounterSearchResult {
+  // The shortcuts keep a limit, so that they leave time for the exact search.
+  const shortcutSteps = Math.min(stepsMax, STEPS_MAX);
+  const greedy = new CounterSearch(operations, "greedy", shortcutSteps).run();
   if (greedy.valid === true) return greedy;
   if (greedy.valid === false && !operations.some(isIndeterminateAdd)) return greedy;
-  const window = new CounterSearch(windowBefore(greedy.stuckAt, operations), "relaxed").run();
-  return window.valid === false ? window : new CounterSearch(operations, "exact").run();
+  const shortened = windowBefore(greedy.stuckAt, operations);
+  const window = new CounterSearch(shortened, "relaxed", shortcutSteps).run();
+  return window.valid === false ? window : new CounterSearch(operations, "exact", stepsMax).run();
 }
 
 /**
@@ -95,11 +106,14 @@ class CounterSearch {
   readonly #upcoming: Iterator<Moment, void>;
   readonly #moments: Moment[] = [];
   readonly #onlyGrows: boolean;
-  #stepsLeft = STEPS_MAX;
+  readonly #stepsMax: number;
+  #stepsLeft: number;
   #furthest = 0;
   #stuckAt: Operation | undefined;
 
-  constructor(operations: readonly Operation[], strategy: Strategy) {
+  constructor(operations: readonly Operation[], strategy: Strategy, stepsMax: number) {
+    this.#stepsMax = stepsMax;
+    this.#stepsLeft = stepsMax;
     this.#strategy = strategy;
     this.#completions = operations.filter(({ type }) => type === "ok").toSorted(byCompletion);
     this.#upcoming = this.#momentsOf(operations);
@@ -109,7 +123,7 @@ class CounterSearch {
   run(): CounterSearchResult {
     const start: Configuration = { position: 0, total: 0, early: [], used: new Map() };
     const stack: Iterator<Configuration, void>[] = [[start].values()];
-    const visited = new Set<string>();
+    const visited = new VisitedStates();
     while (stack.length > 0 && this.#stepsLeft > 0) {
       const next = stack.at(-1)!.next();
       if (next.done === true) {
@@ -121,9 +135,7 @@ class CounterSearch {
         return { valid: true, stuckAt: undefined };
       const key = this.#keyOf(configuration);
       this.#stepsLeft -= 1 + configuration.early.length;
-      if (visited.has(key)) continue;
-      visited.add(key);
-      stack.push(this.#successors(configuration));
+      if (visited.add(key)) stack.push(this.#successors(configuration));
     }
     return { valid: this.#stepsLeft > 0 ? false : "unknown", stuckAt: this.#stuckAt };
   }
@@ -152,7 +164,7 @@ class CounterSearch {
     while (this.#moments.length <= position) {
       this.#moments.push(this.#upcoming.next().value!);
       if (this.#stepsLeft > 0)
-        this.#stepsLeft = Math.min(STEPS_MAX, this.#stepsLeft + STEPS_PER_OPERATION);
+        this.#stepsLeft = Math.min(this.#stepsMax, this.#stepsLeft + STEPS_PER_OPERATION);
     }
     const { completing, pending, indeterminate } = this.#moments[position]!;
     const applied = new Set(early);

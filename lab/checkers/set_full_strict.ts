@@ -36,8 +36,16 @@ export interface SetViolation {
   readonly kind: SetViolationKind;
   /** Number of affected elements. */
   readonly count: number;
-  /** A sample of the affected elements. `read` is the history index of the first offending read. */
-  readonly shown: readonly { readonly element: Json; readonly read: number }[];
+  /** A sample of the affected elements. */
+  readonly shown: readonly AffectedElement[];
+}
+
+export interface AffectedElement {
+  readonly element: Json;
+  /** History index of the first offending read. */
+  readonly read: number;
+  /** If that read lacks the element: the history index of an operation that shows it was added. */
+  readonly evidence?: number;
 }
 
 /** The operations and elements extracted from the history of a set workload. */
@@ -55,11 +63,12 @@ export function findSetViolations({
   elements,
   duplicated,
 }: SetHistory): SetViolation[] {
-  const found = new Map<SetViolationKind, Map<number | string, { element: Json; read: number }>>();
-  const add = (kind: SetViolationKind, element: Json, read: number) => {
+  const found = new Map<SetViolationKind, Map<number | string, AffectedElement>>();
+  const add = (kind: SetViolationKind, element: Json, read: number, evidence?: number) => {
     const identity = identityOf(element);
-    const group = found.get(kind) ?? new Map<number | string, { element: Json; read: number }>();
-    if (!group.has(identity)) group.set(identity, { element, read });
+    const group = found.get(kind) ?? new Map<number | string, AffectedElement>();
+    if (!group.has(identity))
+      group.set(identity, { element, read, ...(evidence !== undefined && { evidence }) });
     found.set(kind, group);
   };
   for (const { element, read } of duplicated) add("duplicated", element, read);
@@ -76,15 +85,18 @@ export function findSetViolations({
    * Keep only each process's most recent read. Elements that disappeared earlier have already been
    * reported.
    */
-  const previousReads = new Map<ProcessId, readonly Json[]>();
+  const previousReads = new Map<ProcessId, SetRead>();
   const settled = new Set(settledFinalReads([...adds, ...reads.map((read) => read.operation)]));
   const agreed = new Map(
     reads
       .filter(({ operation }) => settled.has(operation))
-      .flatMap(({ values }) => values.map((value) => [identityOf(value), value] as const))
+      .flatMap(({ operation, values }) =>
+        values.map((value) => [identityOf(value), { value, at: operation.completedAt }] as const),
+      )
       .filter(([identity]) => possibleSince.has(identity)),
   );
-  for (const { operation, values } of reads) {
+  for (const read of reads) {
+    const { operation, values } = read;
     const { process: client, invokedAt, completedAt, final } = operation;
     const present = new Set<number | string>();
     for (const value of values) {
@@ -94,25 +106,27 @@ export function findSetViolations({
       const wasAttempted = (elements.get(identity)?.addedAt ?? Infinity) < completedAt;
       add(wasAttempted ? "failed-yet-read" : "phantom", value, invokedAt);
     }
-    for (const value of previousReads.get(client) ?? []) {
+    const previous = previousReads.get(client);
+    for (const value of previous?.values ?? []) {
       const identity = identityOf(value);
       // Report an element that has disappeared since the previous read. Skip elements that were
       // never added or whose `add` failed, because reading them was already reported.
-      if (!present.has(identity) && possibleSince.has(identity)) add("forgotten", value, invokedAt);
+      if (!present.has(identity) && possibleSince.has(identity))
+        add("forgotten", value, invokedAt, previous!.operation.completedAt);
     }
-    previousReads.set(client, values);
+    previousReads.set(client, read);
     if (!final) continue;
     for (; (known[knownCount]?.[1].knownAt ?? Infinity) < invokedAt; knownCount++)
       required.set(known[knownCount]![0], known[knownCount]![1].value);
     for (const [identity, value] of required) {
       if (present.has(identity)) continue;
-      add("missing-at-the-end", value, invokedAt);
+      add("missing-at-the-end", value, invokedAt, elements.get(identity)!.knownAt);
       required.delete(identity);
       agreed.delete(identity);
     }
-    for (const [identity, value] of settled.has(operation) ? agreed : []) {
+    for (const [identity, { value, at }] of settled.has(operation) ? agreed : []) {
       if (present.has(identity)) continue;
-      add("diverged", value, invokedAt);
+      add("diverged", value, invokedAt, at);
       agreed.delete(identity);
     }
   }

@@ -93,7 +93,7 @@ async function captureCheck(): Promise<void> {
   writeFileSync(join(directory, "history.edn"), /```clojure\n([^`]*)/.exec(guide)![1]!);
   const args = /npx hearsay (.*)/.exec(guide)![1]!.split(" ");
   spawnSync(process.execPath, [HEARSAY, ...args], { cwd: directory });
-  const page = await browser.newPage({ viewport: { width: 900, height: 600 } });
+  const page = await browser.newPage({ viewport: { width: 900, height: 700 } });
   await page.goto(pathToFileURL(join(directory, "check.html")).href);
   await page.screenshot({ path: join(IMAGES, "check.png") });
 }

@@ -50,7 +50,8 @@ export function isInfeasible(
     if (other === front || other.invokedAt > front.completedAt) continue;
     if (machine.effectOf(other.action) === "none") continue;
     candidates.push(other);
-    if (other.completedAt < front.invokedAt) lastAt = Math.max(lastAt, other.invokedAt);
+    if (other.completedAt < front.invokedAt && other.isOptional !== true)
+      lastAt = Math.max(lastAt, other.invokedAt);
   }
   if (lastAt === -Infinity && machine.step(0, front.action) !== IMPOSSIBLE) return false;
   const enabling = enablingActions(

@@ -24,14 +24,28 @@ export interface StateModel<State = unknown> {
    * it knows which values will be observed.
    */
   withLookahead?(operations: readonly Operation[]): StateModel<State>;
-  /** Decides the operations that have an action without a search, if it can. */
-  solve?(operations: readonly Operation[]): Solution | undefined;
+  /**
+   * Decides a history without a search, if it can.
+   *
+   * @param operations The operations that have an action.
+   * @param all Those and the others, such as failed updates.
+   */
+  solve?(operations: readonly Operation[], all: readonly Operation[]): Solution | undefined;
 }
 
-/** A linearization of all operations, or the longest valid prefix and the operation that ends it. */
+/** A linearization of all operations, or the longest valid prefix and the violation that ends it. */
 export interface Solution {
   readonly order: readonly Operation[];
-  readonly offending?: Operation;
+  readonly violation?: Violation;
+}
+
+export interface Violation {
+  /** The operation with which the shortest nonlinearizable prefix ends. */
+  readonly offending: Operation;
+  /** Every part of the history that includes these operations is invalid. */
+  readonly proof: readonly Operation[];
+  /** States the reason as a clause. `name` returns the words for an operation. */
+  readonly explain?: (name: (operation: Operation) => string) => string;
 }
 
 export interface StateAction<State> {

@@ -1,7 +1,8 @@
 /**
  * Linearizability checker: each operation must appear to take effect atomically between its
  * invocation and its completion. Multi-key histories are partitioned by key, which is sound because
- * linearizability is a local property (Herlihy and Wing 1990).
+ * linearizability is a local property (Herlihy and Wing 1990). A key whose values identify their
+ * writers is decided directly (see `zones.ts` and `queue.ts`), and any other by a search.
  *
  * @module
  */
@@ -16,12 +17,21 @@ import {
   worst,
 } from "../history.ts";
 import { identityOf, isList } from "../json_values.ts";
+import { STEP_LIMIT_ADVICE } from "../search_limits.ts";
+import { accessesOf } from "./access.ts";
 import { type Machine } from "./machine.ts";
-import { RegisterMachine, type SequentialModel } from "./model.ts";
+import { ANY, RegisterMachine, type SequentialModel } from "./model.ts";
+import { searchProof } from "./proof.ts";
 import { formatOperation, type Nonlinearizable, reportOperation, buildReport } from "./report.ts";
 import { ENDS_MAX, Search, type SearchLimits, type SearchResult } from "./search.ts";
-import { GeneralMachine, type StateModel } from "./general_machine.ts";
+import {
+  GeneralMachine,
+  type Solution,
+  type StateModel,
+  type Violation,
+} from "./general_machine.ts";
 import type { TimedAction } from "./window.ts";
+import { solveByZones } from "./zones.ts";
 
 /**
  * Maximum number of search states (configurations) stored per key. Each takes up to 100 bytes, and
@@ -211,11 +221,11 @@ class KeyCheck {
   run(steps: number): KeyResult | undefined {
     const { machine, operations, actions } = this.#translation;
     const counts = { key: this.#partition.key, operations: operations.length };
-    if (this.#search === undefined && "solve" in this.#model) {
-      const solution = this.#model.solve(operations);
+    if (this.#search === undefined) {
+      const solution = this.#solve();
       if (solution !== undefined) {
-        const { order, offending } = solution;
-        const failure = offending && this.#report(offending, [order], false);
+        const { order, violation } = solution;
+        const failure = violation && this.#report(violation, [order], false);
         return {
           ...counts,
           configurations: 0,
@@ -231,21 +241,40 @@ class KeyCheck {
     const result = { ...counts, configurations: found.configurations, steps: found.steps };
     if (kind === "linearized") return { ...result, valid: true };
     if (kind !== "stuck")
-      return { ...result, valid: "unknown", reason: reasonOf(found, operations) };
+      return { ...result, valid: "unknown", reason: reasonOf(found, operations, this.#limits) };
     const orders = [longest, ...ends.filter(({ state }) => state !== longest.state)].map(
       ({ order }) => order.map((index) => operations[index]!),
     );
     const isExhaustive = isExhausted && ends.length < ENDS_MAX && !("withLookahead" in this.#model);
-    return {
-      ...result,
-      valid: false,
-      failure: this.#report(operations[front!]!, orders, isExhaustive),
-    };
+    const proof = searchProof(machine, actions, front!).map((index) => operations[index]!);
+    const violation = { offending: operations[front!]!, proof };
+    return { ...result, valid: false, failure: this.#report(violation, orders, isExhaustive) };
+  }
+
+  /** Decides the key without a search, if the model and the values allow that. */
+  #solve(): Solution | undefined {
+    const { machine, operations, actions } = this.#translation;
+    if (!(machine instanceof RegisterMachine))
+      return "solve" in this.#model
+        ? this.#model.solve(operations, this.#partition.operations)
+        : undefined;
+    if (readsRepeatedValue(machine, actions)) return undefined;
+    return solveByZones(operations, (endAt) =>
+      accessesOf(operations, endAt, (_, index) => {
+        const { action } = actions[index]!;
+        return {
+          needs: machine.requiredState(action),
+          leaves: machine.resultingState(action),
+          excludes: machine.excludedState(action),
+          isInferred: false,
+        };
+      }),
+    );
   }
 
   /** Reports a violation with the model's true states, which a model with lookahead merges. */
   #report(
-    offending: Operation,
+    { offending, ...evidence }: Violation,
     prefixes: readonly (readonly Operation[])[],
     isExhaustive: boolean,
   ): Nonlinearizable {
@@ -259,8 +288,21 @@ class KeyCheck {
       front: indexes.get(offending)!,
       orders,
       isExhaustive,
+      failed: this.#partition.operations.filter(({ type }) => type === "fail"),
+      ...evidence,
     });
   }
+}
+
+/** Recognizes most histories with repeated values early, which saves preparing the zone test. */
+function readsRepeatedValue(machine: RegisterMachine, actions: readonly TimedAction[]): boolean {
+  const writerCounts = [1];
+  return actions.some(({ action, completedAt }) => {
+    const leaves = machine.resultingState(action);
+    if (leaves !== ANY) writerCounts[leaves] = (writerCounts[leaves] ?? 0) + 1;
+    const needs = machine.requiredState(action);
+    return needs !== ANY && completedAt !== Infinity && (writerCounts[needs] ?? 0) > 1;
+  });
 }
 
 function translate(all: readonly Operation[], model: SequentialModel | StateModel): Translation {
@@ -291,16 +333,32 @@ function registerAction(machine: RegisterMachine, operation: Operation): number 
   return machine.isUnconditional(action) ? undefined : action;
 }
 
+const MEMORY_LIMIT_ADVICE =
+  "To let the search use more of the heap, use `hearsay check --timeout 10m` or the option timeoutMs.";
+
+const WORKLOAD_ADVICE =
+  "A history is easier to check with fewer clients per key. A register needs no search if no value is written twice.";
+
 function reasonOf(
   { kind, longest, front, configurations, steps }: SearchResult,
   operations: readonly Operation[],
+  { memoryScale }: SearchLimits,
 ): string {
   let limit = `${configurations} configurations`;
   if (kind === "steps") limit = `${steps} steps`;
+  if (kind === "configurations") limit += " (memory limit)";
   if (kind === "memory") limit += " (memory limit: too many concurrent operations)";
   if (kind === "states") limit += " (memory limit: the model's states are too many or too large)";
   const progress = `gave up after ${limit}: linearized ${longest.order.length} of ${operations.length} operations`;
-  return front === undefined
-    ? progress
-    : `${progress}, before ${formatOperation(reportOperation(operations[front]!))} completes`;
+  const position =
+    front === undefined
+      ? ""
+      : `, before ${formatOperation(reportOperation(operations[front]!))} completes`;
+  const more =
+    memoryScale === undefined
+      ? kind === "steps"
+        ? STEP_LIMIT_ADVICE
+        : MEMORY_LIMIT_ADVICE
+      : "More time would not help. The limit grows with the heap, up to NODE_OPTIONS=--max-old-space-size=7168.";
+  return `${progress}${position}. ${more} ${WORKLOAD_ADVICE}`;
 }

@@ -11,6 +11,7 @@
  */
 import { type CheckMode, errorNameOf, type Json, type Operation } from "../history.ts";
 import { canonical, same } from "../json_values.ts";
+import { type Budget, shrinkFromEnd } from "../shrink.ts";
 import { ILLEGAL, query, type Solution, type StateModel } from "./general_machine.ts";
 
 /**
@@ -82,9 +83,49 @@ interface Removal {
 
 /** Decides a history, unless an item is enqueued twice. */
 function solve(operations: readonly Operation[]): Solution | undefined {
+  const items = operations.filter(({ f }) => f === "enqueue").map(itemOf);
+  if (new Set(items).size < items.length) return undefined;
+  const { order, offending } = scan(operations);
+  if (offending === undefined) return { order };
+  return { order, violation: { offending, proof: proofOf(operations, offending) } };
+}
+
+/** Operations that may be scanned for a proof: a constant, plus a multiple of the history. */
+const PROOF_STEPS = 100_000;
+const PROOF_STEPS_PER_OPERATION = 16;
+
+/**
+ * Finds a few items whose operations are invalid. Removing all operations on one item never makes a
+ * valid history invalid, so the other items cannot make up for them.
+ */
+function proofOf(operations: readonly Operation[], offending: Operation): Operation[] {
+  const { known = [], unknown = [] } = Object.groupBy(operations, ({ f, type }) =>
+    f === "dequeue" && type === "info" ? "unknown" : "known",
+  );
+  const groups = [...Map.groupBy(known, (operation) => itemOf(operation) ?? operation).values()];
+  const own = groups.find((group) => group.includes(offending))!;
+  const others = groups.filter(
+    (group) => group !== own && group[0]!.invokedAt < offending.completedAt,
+  );
+  const isViolated = (kept: readonly Operation[][], budget: Budget): boolean => {
+    const part = [own, unknown, ...kept].flat().sort((a, b) => a.invokedAt - b.invokedAt);
+    budget.steps -= part.length;
+    return scan(part).offending !== undefined;
+  };
+  const steps = PROOF_STEPS + PROOF_STEPS_PER_OPERATION * operations.length;
+  return [own, ...shrinkFromEnd(others, isViolated, { steps })].flat();
+}
+
+/** Identifies the item that an operation added or returned, if any. */
+function itemOf({ f, type, argument, value }: Operation): string | undefined {
+  if (f === "enqueue") return canonical(argument);
+  return type === "ok" && value !== null ? canonical(value) : undefined;
+}
+
+/** Returns a linearization, or the longest valid prefix and the operation that ends it. */
+function scan(operations: readonly Operation[]): { order: Operation[]; offending?: Operation } {
   const enqueues = operations.filter(({ f }) => f === "enqueue");
   const enqueueOf = new Map(enqueues.map((enqueue) => [canonical(enqueue.argument), enqueue]));
-  if (enqueueOf.size < enqueues.length) return undefined;
   const dequeues = operations.filter(({ f }) => f === "dequeue");
   /** The enqueue of the item that each dequeue returned, or `undefined` if there is none. */
   const sourceOf = new Map(

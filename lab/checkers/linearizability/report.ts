@@ -8,6 +8,7 @@ import { stringifyJson } from "../../../lib/json.ts";
 import { errorNameOf, type Json, type Operation, type ProcessId } from "../history.ts";
 import { canonical, isList } from "../json_values.ts";
 import { enablingActions } from "./feasibility.ts";
+import type { Violation } from "./general_machine.ts";
 import { IMPOSSIBLE, type Machine } from "./machine.ts";
 import { ANY, RegisterMachine } from "./model.ts";
 import { toJson } from "./plain_data.ts";
@@ -63,10 +64,15 @@ export interface Nonlinearizable {
   readonly fitsAfter: ReportedOperation | null;
   /**
    * The earliest write that could explain the result of `operation` but started after `operation`
-   * had completed. If set, a value was probably read before it was written.
+   * had completed.
    */
   readonly fitsAfterLater: ReportedOperation | null;
   readonly prefix: ValidPrefix;
+  /**
+   * Operations such that every part of the history that includes them is nonlinearizable, with
+   * those that the explanation mentions. They are in invocation order.
+   */
+  readonly proof: readonly Operation[];
   readonly explanation: string;
 }
 
@@ -77,14 +83,19 @@ const PENDING_MAX = 16;
 /** Maximum length of a value or state in an explanation. */
 const QUOTED_LENGTH_MAX = 80;
 
-/** Where a history stops being linearizable. Operations are identified by their index. */
-export interface ViolationSite {
+/** Maximum number of states that an explanation lists. More would hide the cause. */
+const STATES_LISTED_MAX = 2;
+
+/** Where a history stops being linearizable. Numbers are indexes of operations. */
+export interface ViolationSite extends Omit<Violation, "offending"> {
   /** The operation that cannot be linearized. */
   readonly front: number;
   /** Valid prefixes that end in different states, the longest first. */
   readonly orders: readonly (readonly number[])[];
   /** Whether no other state is possible. */
   readonly isExhaustive: boolean;
+  /** The operations that failed. */
+  readonly failed: readonly Operation[];
 }
 
 /** Builds the report of a violation. */
@@ -92,7 +103,7 @@ export function buildReport(
   machine: Machine,
   operations: readonly Operation[],
   actions: readonly TimedAction[],
-  { front, orders, isExhaustive }: ViolationSite,
+  { front, orders, isExhaustive, failed, proof, explain }: ViolationSite,
 ): Nonlinearizable {
   const reportAt = (index: number) => reportOperation(operations[index]!);
   const { completedAt } = actions[front]!;
@@ -127,13 +138,52 @@ export function buildReport(
     fitsAfterLater: after === undefined ? null : reportAt(after),
     prefix: validPrefix(machine, operations, actions, orders[0]!, front),
   };
-  if (!(machine instanceof RegisterMachine))
-    return { ...details, explanation: summarize(details, isExhaustive, "after") };
-  const summary = summarize(details, isExhaustive, "written by");
+  const mentioned = new Set([details.operation.invokedAt]);
+  const name: Namer = (operation) =>
+    mentioned.size < mentioned.add(operation.invokedAt).size
+      ? formatOperation(operation)
+      : shortName(operation);
+  const { action } = actions[front]!;
+  const isRegister = machine instanceof RegisterMachine;
+  let isFirst = true;
+  const reason =
+    explain?.((operation) => {
+      const isSubject = isFirst && operation.invokedAt === details.operation.invokedAt;
+      isFirst = false;
+      return isSubject ? "it" : name(reportOperation(operation));
+    }) ?? listStates(states, isExhaustive, isRegister ? "written by" : "after", name);
+  let explanation = `${formatOperation(details.operation)} cannot be linearized: ${reason}.`;
+  if (isRegister && explain === undefined)
+    explanation += explainOrigin(machine, action, details, name);
+  const attempt = isRegister && enablers.length === 0 && failedWriter(machine, action, failed);
+  if (attempt) explanation += ` The value matches ${name(reportOperation(attempt))}.`;
+  const cited = [...operations, ...failed].filter(({ invokedAt }) => mentioned.has(invokedAt));
   return {
     ...details,
-    explanation: summary + explainOrigin(machine, actions[front]!.action, details),
+    proof: [...new Set([...proof, ...cited])].sort((a, b) => a.invokedAt - b.invokedAt),
+    explanation,
   };
+}
+
+/** Returns the words for an operation, which are fewer once it has been mentioned. */
+type Namer = (operation: ReportedOperation) => string;
+
+function shortName({ process: client, text }: ReportedOperation): string {
+  return `process ${client}'s ${text}`;
+}
+
+/** Finds a failed operation that tried to write the value that an action needs. */
+function failedWriter(
+  machine: RegisterMachine,
+  action: number,
+  failed: readonly Operation[],
+): Operation | undefined {
+  const needed = machine.requiredState(action);
+  if (needed === ANY || machine.step(0, action) !== IMPOSSIBLE) return undefined;
+  return failed.find(
+    ({ f, argument }) =>
+      machine.resultingState(machine.actionOf({ f, value: argument, known: false })) === needed,
+  );
 }
 
 /** Replays a linearization to recover the state after each of its last operations. */
@@ -215,33 +265,35 @@ export function formatOperation(operation: Omit<ReportedOperation, "f" | "value"
   return `process ${operation.process}'s ${text} (${events})`;
 }
 
-type FailureDetails = Omit<Nonlinearizable, "explanation">;
-
-/** Describes the operation that cannot be linearized and the states in which it was tried. */
-function summarize(
-  { operation, states }: FailureDetails,
+/** Describes the states in which the operation that cannot be linearized was tried. */
+function listStates(
+  states: readonly PossibleState[],
   isComplete: boolean,
   relation: "after" | "written by",
+  name: Namer,
 ): string {
+  if (states.length > STATES_LISTED_MAX)
+    return "no order of the earlier and concurrent operations leads to a state that allows it";
   const possibleStates = states.map(({ state, leftBy }) => {
-    return `${formatValue(state)} (${leftBy === null ? "initial state" : `${relation} ${formatOperation(leftBy)}`})`;
+    return `${formatValue(state)} (${leftBy === null ? "initial state" : `${relation} ${name(leftBy)}`})`;
   });
   const lead = isComplete ? "the state must be" : "the state could be";
-  return `${formatOperation(operation)} cannot be linearized: ${lead} ${possibleStates.join(" or ")}.`;
+  return `${lead} ${possibleStates.join(" or ")}`;
 }
 
 /** Says where the value that a register's failing operation needs could have come from. */
 function explainOrigin(
   machine: RegisterMachine,
   action: number,
-  { fitsAfter, fitsAfterLater }: FailureDetails,
+  { fitsAfter, fitsAfterLater }: Pick<Nonlinearizable, "fitsAfter" | "fitsAfterLater">,
+  name: Namer,
 ): string {
   if (machine.requiredState(action) === ANY) return " The error is false in that state.";
   const needed = formatValue(machine.stateAt(machine.requiredState(action)));
   if (fitsAfter !== null)
-    return ` The last operation that could produce ${needed} is ${formatOperation(fitsAfter)}.`;
+    return ` The last operation that could produce ${needed} is ${name(fitsAfter)}.`;
   if (machine.step(0, action) !== IMPOSSIBLE) return ` ${needed} is only the initial state.`;
   if (fitsAfterLater !== null)
-    return ` ${needed} comes from ${formatOperation(fitsAfterLater)}, which was invoked later.`;
+    return ` ${needed} comes from ${name(fitsAfterLater)}, which was invoked later.`;
   return ` No operation in the history produces ${needed}.`;
 }

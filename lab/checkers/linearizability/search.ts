@@ -34,6 +34,8 @@ import { NO_OPERATION, type TimedAction, OperationWindow } from "./window.ts";
 export interface SearchLimits {
   readonly configurationsMax: number;
   readonly stepsMax: number;
+  /** A factor for all memory limits, including `configurationsMax`. @default 1 */
+  readonly memoryScale?: number;
 }
 
 /** A full or partial linearization: operation indexes and the resulting state. */
@@ -100,6 +102,7 @@ const NONE = -1;
 export class Search {
   readonly #machine: Machine;
   readonly #limits: SearchLimits;
+  readonly #memoryScale: number;
   readonly #actions: readonly TimedAction[];
   readonly #window: OperationWindow;
   readonly #indeterminate: IndeterminateOperations;
@@ -165,6 +168,7 @@ export class Search {
     this.#machine = machine;
     this.#actions = actions;
     this.#limits = limits;
+    this.#memoryScale = limits.memoryScale ?? 1;
     this.#stepsMax = limits.stepsMax;
     this.#window = new OperationWindow(actions);
     const { ranks, slots } = this.#window;
@@ -186,7 +190,7 @@ export class Search {
   get load(): number {
     const configurations = this.#rowOf.length / this.#limits.configurationsMax;
     const words = (this.#rows.count * this.#row.length) / WORDS_MAX;
-    return Math.max(configurations, words, this.#machine.load);
+    return Math.max(configurations, words, this.#machine.load) / this.#memoryScale;
   }
 
   /** Continues for about `steps` steps, and returns the result if the search has ended. */
@@ -246,11 +250,17 @@ export class Search {
 
   /**
    * Tries each pending operation as the next step from configuration `from`. Skips the operation
-   * that completes first, because `#enter` has already tried it.
+   * that completes first, because `#enter` has already tried it. If that operation is optional, tries
+   * to leave it out.
    */
   #tryPending(from: number): void {
     this.#load(from);
-    const { open, slots } = this.#window;
+    const { open, ranks, slots } = this.#window;
+    if (this.#actions[ranks[this.#row[0]!]!]!.isOptional === true) {
+      this.#linearize(this.#row[0]!, this.#row[1]!);
+      this.#enter(this.#prefixOf[from]!);
+      if (this.#kind === undefined) this.#load(from);
+    }
     for (let slot = 0; slot < slots && this.#kind === undefined; slot++) {
       const rank = open[slot]!;
       if (rank === NO_OPERATION || rank === this.#row[0] || this.#isLinearized(slot)) continue;
@@ -385,10 +395,11 @@ export class Search {
     this.#listTails[front] = configuration;
     if (front > this.#furthest) this.#furthest = front;
     if (front > this.#furthestUnexplored) this.#furthestUnexplored = front;
-    if (configuration + 1 >= this.#limits.configurationsMax) this.#kind = "configurations";
+    const scale = this.#memoryScale;
+    if (configuration + 1 >= scale * this.#limits.configurationsMax) this.#kind = "configurations";
     else if (this.#steps >= this.#stepsMax) this.#kind = "steps";
-    else if ((row + 1) * this.#row.length >= WORDS_MAX) this.#kind = "memory";
-    else if (this.#machine.load >= 1) this.#kind = "states";
+    else if ((row + 1) * this.#row.length >= scale * WORDS_MAX) this.#kind = "memory";
+    else if (this.#machine.load >= scale) this.#kind = "states";
     return this.#kind === undefined ? configuration : NONE;
   }
 

@@ -6,7 +6,9 @@
  */
 import { type CheckMode, errorNameOf, type Json, type Operation } from "../history.ts";
 import { canonical, identityOf, isList, isRecord, same } from "../json_values.ts";
+import { appendAccesses } from "./appends.ts";
 import { ILLEGAL, query, type StateModel } from "./general_machine.ts";
+import { solveByZones } from "./zones.ts";
 
 /**
  * One key of a store of strings with `get`, `put` and `append`, as in MIT's 6.5840 labs and
@@ -36,6 +38,8 @@ export function keyValueEntry(mode: CheckMode): StateModel<string | null> {
       };
     },
     withLookahead: (operations) => entryWithLookahead(model, operations),
+    solve: (operations, all) =>
+      solveByZones(operations, (endAt) => appendAccesses(operations, all, endAt)),
   };
   return model;
 }

@@ -18,6 +18,8 @@ export interface OperationSpan {
 /** An action on the sequential model, and the time interval during which it may take effect. */
 export interface TimedAction extends OperationSpan {
   readonly action: number;
+  /** Whether the action may also not take effect at all, although it has completed. */
+  readonly isOptional?: boolean;
 }
 
 export const NO_OPERATION = -1;

@@ -21,7 +21,10 @@ export function commonNameOf(
   { steps = [], transactions, key: readKey = null }: AnomalyCase,
 ): string | undefined {
   if (Object.hasOwn(NAMES, anomaly)) return NAMES[anomaly];
-  const writes = transactions.map(writtenKeys);
+  const members = transactions.filter(
+    ({ transaction }) => steps.length === 0 || steps.some(({ from }) => from === transaction),
+  );
+  const writes = members.map(writtenKeys);
   if (anomaly === "internal")
     return writes[0]!.has(identityOf(readKey)) ? undefined : "non-repeatable read";
   const keyCount = new Set(steps.map(({ key = null }) => identityOf(key))).size;

@@ -5,15 +5,11 @@
  *
  * @module
  */
+import type { Budget } from "../shrink.ts";
 import type { CycleKind } from "./cycle_kinds.ts";
 import { PROCESS, REALTIME, RW, WR, WW } from "./graph.ts";
 import type { Graph } from "./graph.ts";
 import { trieOrder } from "./visiting_order.ts";
-
-/** Remaining search steps, decremented in place. */
-export interface Budget {
-  steps: number;
-}
 
 interface Neighbor {
   readonly to: number;

@@ -6,9 +6,12 @@
  * @module
  */
 import type { Verdict } from "../history.ts";
+import { type Budget, shrink } from "../shrink.ts";
+import { STEP_LIMIT_ADVICE } from "../search_limits.ts";
 import { addTo, type CommittedHistory, committedHistory, restrict } from "./committed.ts";
-import type { Budget } from "./cycle_search.ts";
-import type { AnomalyFindings } from "./findings.ts";
+import { explainStep } from "./explain.ts";
+import type { AnomalyFindings, CycleStep } from "./findings.ts";
+import { forcedCycle } from "./forced_cycle.ts";
 import { formatValue } from "./format.ts";
 import { type IsolationLevel, LEVELS } from "./levels.ts";
 import type { ConsistencyModel } from "./models.ts";
@@ -61,11 +64,12 @@ function decideModel(
     const verdict = decide(group, level, { steps: stepsMax ?? defaultSteps(group) });
     if (verdict === "unknown") undecided.push(group);
     if (verdict !== false) continue;
-    const core = shrink(group, level);
+    const core = coreOf(group, level);
     const [anomaly, rule] = VIOLATIONS[level.reads];
     const draft = {
       sentence: `${describe(table, core, level)}. These transactions have no order in which ${rule}, as ${model} requires.`,
       transactions: core.transactions.map(({ id }) => id),
+      ...(level.reads === "serial" && !history.isList && cycleIn(table, core, level)),
     };
     findings.addViolation(anomaly, () => draft, model);
     return;
@@ -74,10 +78,23 @@ function decideModel(
     findings.add("undecided", () => ({
       sentence:
         `No anomaly was found, but ${model} was not established: the search for a commit order of ${transactions.length} ` +
-        `transactions, starting with T${transactions[0]!.id}, reached its step limit. hearsay check --timeout replaces that limit with a time limit.`,
+        `transactions, starting with T${transactions[0]!.id}, reached its step limit. ${STEP_LIMIT_ADVICE}`,
       transactions: [],
     }));
   }
+}
+
+/** Returns the steps of a cycle among the transactions, if their dependencies force one. */
+function cycleIn(
+  table: Transactions,
+  core: CommittedHistory,
+  level: IsolationLevel,
+): { steps: CycleStep[] } | undefined {
+  const idOf = (t: number): number => core.transactions[t]!.id;
+  const steps = forcedCycle(table, core, level)?.map(({ from, to, relation, reason }) =>
+    explainStep(table, idOf(from), idOf(to), relation, { wrote: "wrote", find: () => reason }),
+  );
+  return steps && { steps };
 }
 
 /** The anomaly that is reported at each level, and the rule that its transactions break. */
@@ -127,26 +144,15 @@ function independentGroups({ transactions }: CommittedHistory, level: IsolationL
   return [...groups.values()];
 }
 
-/**
- * Removes ever smaller ranges of transactions while the violation persists. Unless the budget runs
- * out, the violation needs every transaction of the result.
- */
-function shrink(history: CommittedHistory, level: IsolationLevel): CommittedHistory {
-  const budget = { steps: defaultSteps(history) };
-  let core = history;
-  for (let size = core.transactions.length; size > 1;) {
-    size = Math.ceil(Math.min(size, core.transactions.length) / 2);
-    for (let end = core.transactions.length; end > 0 && budget.steps > 0; end -= size) {
-      const kept = [...core.transactions.keys()].filter((t) => t < end - size || t >= end);
-      const candidate = restrict(core, kept);
-      // One difficult candidate must not use up the steps of all the others.
-      const steps = budget.steps / 8;
-      const share = { steps };
-      if (decide(candidate, level, share) === false) core = candidate;
-      budget.steps -= steps - share.steps + SETUP_STEPS * kept.length;
-    }
-  }
-  return core;
+/** Reduces a history without a commit order to the transactions that prevent one. */
+function coreOf(history: CommittedHistory, level: IsolationLevel): CommittedHistory {
+  const isViolated = (members: readonly number[], budget: Budget): boolean => {
+    const verdict = decide(restrict(history, members), level, budget);
+    budget.steps -= SETUP_STEPS * members.length;
+    return verdict === false;
+  };
+  const all = [...history.transactions.keys()];
+  return restrict(history, shrink(all, isViolated, { steps: defaultSteps(history) }));
 }
 
 /** Maximum number of transactions that an explanation describes. */
@@ -174,7 +180,7 @@ function describe(
       const verb = isList ? "appended" : "wrote";
       steps.push(`${verb} ${values.join(", ")} to key ${formatValue(keys[key]!)}`);
     }
-    return `T${id} ${steps.join(" and ")}`;
+    return `T${id} ${[...new Set(steps)].join(" and ")}`;
   });
   const precedes = (a: (typeof described)[number], b: typeof a): boolean =>
     order !== "none" &&

@@ -58,7 +58,7 @@ export function explainCycle(
   };
 }
 
-function explainStep(
+export function explainStep(
   transactions: Transactions,
   from: number,
   to: number,

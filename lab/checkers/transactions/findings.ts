@@ -64,6 +64,8 @@ export interface AnomalyCase {
   readonly key?: Json;
   readonly values?: readonly Json[];
   readonly steps?: readonly CycleStep[];
+  /** Other transactions that the proof needs, because their reads reveal the order of appends. */
+  readonly witnesses?: readonly InvolvedTransaction[];
 }
 
 export interface TransactionsResult {
@@ -81,7 +83,8 @@ export interface TransactionsResult {
 /**
  * An {@linkcode AnomalyCase} that holds transaction indexes instead of the transactions themselves.
  */
-export type AnomalyDraft = Omit<AnomalyCase, "transactions"> & {
+export type AnomalyDraft = Omit<AnomalyCase, "transactions" | "witnesses"> & {
+  readonly witnesses?: readonly number[];
   readonly transactions: readonly number[];
 };
 
@@ -107,8 +110,12 @@ export class AnomalyFindings {
     const cases = this.#cases.get(anomaly) ?? [];
     if (cases.length === CASES_MAX) return;
     this.#cases.set(anomaly, cases);
-    const { transactions, ...rest } = draft();
-    cases.push({ ...rest, transactions: transactions.map((t) => this.#involved(t)) });
+    const { transactions, witnesses, ...rest } = draft();
+    cases.push({
+      ...rest,
+      transactions: transactions.map((t) => this.#involved(t)),
+      ...(witnesses && { witnesses: witnesses.map((t) => this.#involved(t)) }),
+    });
   }
 
   /** Adds an anomaly that violates `model`, whether or not Elle forbids it there. */

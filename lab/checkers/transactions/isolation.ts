@@ -32,7 +32,6 @@ const ISOLATION_LEVELS: readonly ConsistencyModel[] = [
  */
 const CHAIN: readonly ConsistencyModel[] = [
   "strict-serializable",
-  "strong-session-serializable",
   "serializable",
   "snapshot-isolation",
   "causal-cerone",

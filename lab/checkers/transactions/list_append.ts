@@ -19,6 +19,7 @@ import { NULL_READ, INCOMPATIBLE_READ, listOrders } from "./list_orders.ts";
 import type { ListOrders } from "./list_orders.ts";
 import { findDirtyUpdates, findListReads } from "./list_reads.ts";
 import { checkListInternal } from "./list_internal.ts";
+import { ListWitnesses } from "./list_witnesses.ts";
 import { findLostUpdates } from "./lost_update.ts";
 import { findCycles } from "./find_cycles.ts";
 import { FAIL, NO_INDEX, OK, identity, transactionsOf } from "./transactions.ts";
@@ -57,7 +58,8 @@ export function checkListAppend(
   if (findDuplicateWrites(transactions, mode, findings)) return findings.result();
   const orders = listOrders(transactions);
   findListReads(transactions, orders, mode, findings);
-  findDirtyUpdates(transactions, orders, findings);
+  const witnesses = new ListWitnesses(transactions);
+  findDirtyUpdates(transactions, orders, witnesses, findings);
   checkListInternal(transactions, mode, findings);
   const { stateOf, states } = readStates(transactions, orders, isStrict);
   findLostUpdates(transactions, stateOf, states, findings);
@@ -65,10 +67,12 @@ export function checkListAppend(
   const lookup = createStateLookup(transactions, orders);
   addEdges(transactions, lookup, edges);
   findCycles(transactions, edges, PRECEDENCE, mode, findings, (cycle) =>
-    explainCycle(transactions, cycle, {
-      wrote: "appended",
-      find: createReasonFinder(transactions, lookup),
-    }),
+    witnesses.addToCycle(
+      explainCycle(transactions, cycle, {
+        wrote: "appended",
+        find: createReasonFinder(transactions, lookup),
+      }),
+    ),
   );
   if (isStrict) decideModels(transactions, true, models, findings, stepsMax);
   return findings.result();

@@ -9,6 +9,7 @@ import { findAborted, findIntermediate, reportUnwritten } from "./dirty_reads.ts
 import type { AnomalyFindings } from "./findings.ts";
 import { INCOMPATIBLE_READ } from "./list_orders.ts";
 import type { ListOrders } from "./list_orders.ts";
+import type { ListWitnesses } from "./list_witnesses.ts";
 import { formatValues, formatValue } from "./format.ts";
 import { FAIL, INFO, NO_INDEX, OK, identity } from "./transactions.ts";
 import type { Transactions } from "./transactions.ts";
@@ -141,6 +142,7 @@ function findIncompatibleOrders(
 export function findDirtyUpdates(
   { keys, writer, outcome, versions }: Transactions,
   orders: ListOrders,
+  witnesses: ListWitnesses,
   findings: AnomalyFindings,
 ): void {
   for (const [at, read] of orders.read.entries()) {
@@ -159,14 +161,19 @@ export function findDirtyUpdates(
       if (failed !== NO_INDEX) {
         const values = since.map((id) => versions.values[id]!);
         const from = failed;
-        findings.add("dirty-update", () => ({
-          sentence:
-            `Key ${formatValue(keys[at]!)} contained ${formatValue(values)} in this order: T${from} appended the first element ` +
-            `and failed, but T${writtenBy} appended the last and committed.`,
-          transactions: [from, writtenBy],
-          key: keys[at]!,
-          values,
-        }));
+        findings.add("dirty-update", () =>
+          witnesses.addTo(
+            {
+              sentence:
+                `Key ${formatValue(keys[at]!)} contained ${formatValue(values)} in this order: T${from} appended the first element ` +
+                `and failed, but T${writtenBy} appended the last and committed.`,
+              transactions: [from, writtenBy],
+              key: keys[at]!,
+              values,
+            },
+            [[keys[at]!, values[0]!, values.at(-1)!]],
+          ),
+        );
       }
       failed = NO_INDEX;
       since = [version];

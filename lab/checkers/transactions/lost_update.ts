@@ -59,7 +59,7 @@ export function findLostUpdates(
     findings.add("lost-update", () => ({
       sentence:
         `${listed.map((t) => `T${t}`).join(", ")}${more > 0 ? ` and ${more} more` : ""} all read the same ` +
-        `state of key ${formatValue(name)} and then wrote it, so all but one update was lost.`,
+        `state of key ${formatValue(name)} and then wrote it, so none of them saw the others' updates.`,
       transactions: listed,
       key: name,
     }));

@@ -7,7 +7,7 @@
  */
 import type { ProcessId } from "../history.ts";
 import type { CommittedTransaction } from "./committed.ts";
-import type { Budget } from "./cycle_search.ts";
+import type { Budget } from "../shrink.ts";
 import type { IsolationLevel } from "./levels.ts";
 
 /** A requirement that vertex `from` precedes vertex `to`. */

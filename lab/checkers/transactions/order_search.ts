@@ -13,7 +13,7 @@
  */
 import type { ProcessId, Verdict } from "../history.ts";
 import { addTo, type CommittedHistory, type KeyUsage, usageByKey } from "./committed.ts";
-import type { Budget } from "./cycle_search.ts";
+import type { Budget } from "../shrink.ts";
 import type { IsolationLevel } from "./levels.ts";
 import { type OrderEdge, type OrderGraph, transactionGraph } from "./order_graph.ts";
 import { NO_INDEX } from "./transactions.ts";

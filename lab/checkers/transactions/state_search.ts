@@ -6,7 +6,7 @@
  *
  * @module
  */
-import type { Budget } from "./cycle_search.ts";
+import type { Budget } from "../shrink.ts";
 import type { CycleKind } from "./cycle_kinds.ts";
 import { HUB, RW } from "./graph.ts";
 import type { Graph } from "./graph.ts";

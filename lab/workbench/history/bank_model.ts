@@ -6,8 +6,14 @@
  *
  * @module
  */
+import { formatList } from "../../../lib/format.ts";
 import { isNumber } from "../../../lib/json.ts";
-import { type BankRead, type BankTransfer, searchBank } from "../../checkers/bank_search.ts";
+import {
+  type BankProgress,
+  type BankRead,
+  type BankTransfer,
+  searchBank,
+} from "../../checkers/bank_search.ts";
 import {
   InvalidHistoryError,
   type Json,
@@ -15,10 +21,12 @@ import {
   operationsOf,
 } from "../../checkers/history.ts";
 import { isList, isRecord } from "../../checkers/json_values.ts";
+import { STEP_LIMIT_ADVICE } from "../../checkers/search_limits.ts";
 import { clipJson } from "../format.ts";
 import type { Anomaly } from "../workload.ts";
 import { keyOf, limitProblems } from "../workloads/verdicts.ts";
 import type { HistoryModel, ModelResult, ModelSettings } from "./model.ts";
+import { provingReads } from "./proving_reads.ts";
 import { requireAgreement, requireValues } from "./validate.ts";
 
 type Balances = Readonly<Record<string, number>>;
@@ -118,7 +126,14 @@ function findBadReads(
   const all = reads.flatMap((read): Anomaly[] => {
     const [anomaly, what] = problemOf(read) ?? [];
     if (anomaly === undefined) return [];
-    return [{ anomaly, what: `process ${read.process} read ${what}`, events: [read.completedAt] }];
+    const isCompared =
+      anomaly === "wrong-total"
+        ? totalAmount === undefined
+        : anomaly === "unexpected-key" || anomaly === "missing-account";
+    const events = [...new Set([isCompared ? reads[0]! : read, read])].map(
+      ({ completedAt }) => completedAt,
+    );
+    return [{ anomaly, what: `process ${read.process} read ${what}`, events }];
   });
   return [...Map.groupBy(all, ({ anomaly }) => anomaly)].flatMap(([anomaly, found]) =>
     limitProblems(anomaly, found.length, found),
@@ -153,7 +168,52 @@ function checkTransfers(
   });
   const { valid, furthest } = searchBank(possible, hasTimeout ? Infinity : undefined);
   if (valid === true) return { valid, problems: [] };
-  const { lastRead, reads, transfers } = furthest;
+  const lead = "every read has the right total, but";
+  const note =
+    "If the database may serve stale snapshots, note that --compat checks only Jepsen's invariant, which holds here.";
+  if (valid === "unknown") {
+    const { where, events } = describeGap(furthest, accounts);
+    const what = `${lead} the search for an order of the transfers reached its limit on the way ${where}. ${hasTimeout ? "Use fewer clients." : STEP_LIMIT_ADVICE} ${note}`;
+    return { valid, problems: [{ anomaly: "undecided", what, events }] };
+  }
+  const { finding, events } = explainViolation(possible, furthest, accounts);
+  const what = `${lead} no order of the transfers that respects real time ${finding}. ${note}`;
+  return { valid, problems: [{ anomaly: "unexplained-balances", what, events }] };
+}
+
+/** Step limit for checking a few of the reads. */
+const PROOF_STEPS = 2_000_000;
+
+/** Finds reads that the transfers do not explain. There are usually two. */
+function explainViolation(
+  operations: readonly (BankRead | BankTransfer)[],
+  furthest: BankProgress,
+  accounts: readonly string[],
+): { finding: string; events: number[] } {
+  const transfers = operations.filter((operation) => "amount" in operation);
+  let progress = furthest;
+  const reads = provingReads<BankRead | BankTransfer, BankRead>(
+    operations.filter((operation) => "balances" in operation),
+    transfers,
+    furthest.reads[0]!.completedAt,
+    (part) => {
+      const result = searchBank(part, PROOF_STEPS);
+      if (result.valid === false) progress = result.furthest;
+      return result.valid === false;
+    },
+  );
+  const positions = reads.map(({ invokedAt }) => invokedAt);
+  if (reads.length > 2)
+    return { finding: `explains the reads at events ${formatList(positions)}`, events: positions };
+  const { where, deadlines, events } = describeGap(progress, accounts);
+  return { finding: `leads ${where}${deadlines}`, events: [...new Set([...positions, ...events])] };
+}
+
+/** Describes the two reads between which a search stopped, and the transfers between them. */
+function describeGap(
+  { lastRead, reads, transfers }: BankProgress,
+  accounts: readonly string[],
+): { where: string; deadlines: string; events: number[] } {
   const before = lastRead ?? reads[0]!;
   const after = reads[0]!;
   const changes = accounts.flatMap((account, at) => {
@@ -162,7 +222,7 @@ function checkTransfers(
     return old === now ? [] : [`account ${account} went from ${old} to ${now}`];
   });
   const where = `from the read at event ${before.invokedAt} to the read at event ${after.invokedAt} (${changes.join(", ") || "no balance changed"})`;
-  // These transfers are the likeliest cause, so the limit must not hide them behind old timeouts.
+  // These transfers must have taken effect, so the limit must not hide them behind old timeouts.
   const overdue = transfers.filter(({ completedAt }) => completedAt < after.invokedAt);
   const others = transfers.filter((transfer) => !overdue.includes(transfer));
   const shown = [...others, ...overdue].slice(-TRANSFERS_SHOWN_MAX);
@@ -173,15 +233,5 @@ function checkTransfers(
       ({ invokedAt }) =>
         `; the transfer at event ${invokedAt} completed before the second read began`,
     );
-  const finding =
-    valid === false
-      ? `no order of the transfers that respects real time leads ${where}${deadlines.join("")}. ` +
-        "Either a read returned a stale snapshot, or a transfer was lost, altered, repeated or applied although it failed."
-      : `the search for an order of the transfers reached its step limit on the way ${where}. ` +
-        "Use --timeout to replace that limit with a time limit.";
-  const anomaly = valid === false ? "unexplained-balances" : "undecided";
-  const what =
-    `every read has the right total, but ${finding} ` +
-    "If the database may serve stale snapshots, note that --compat checks only Jepsen's invariant, which holds here.";
-  return { valid, problems: [{ anomaly, what, events }] };
+  return { where, deadlines: deadlines.join(""), events };
 }

@@ -196,7 +196,7 @@ function findMalformedResponses(history: readonly HistoryEvent[]): Anomaly[] {
 /** The result of a check that ran out of time. */
 export const TIMED_OUT: ModelResult = inconclusive(
   "timeout",
-  "the check did not finish in time, so nothing was established",
+  "the check did not finish in time, so nothing was established. Allow more time, or record a history with fewer operations or clients",
 );
 
 function inconclusive(anomaly: string, what: string): ModelResult {

@@ -3,19 +3,23 @@
  *
  * @module
  */
+import { formatList } from "../../../lib/format.ts";
 import { findOutOfBoundsReads } from "../../checkers/counter_bounds.ts";
 import { searchCounter } from "../../checkers/counter_search.ts";
 import { operationsOf } from "../../checkers/history.ts";
 import type { CheckMode, HistoryEvent, Operation } from "../../checkers/history.ts";
+import { STEP_LIMIT_ADVICE } from "../../checkers/search_limits.ts";
 import { clipJson } from "../format.ts";
 import type { Anomaly } from "../workload.ts";
 import { limitProblems } from "../workloads/verdicts.ts";
 import type { ModelResult } from "./model.ts";
+import { provingReads } from "./proving_reads.ts";
 
 /** Checks Jepsen's bounds on each read and, in strict mode, linearizability. */
 export function checkLinearizableCounter(
   history: readonly HistoryEvent[],
   mode: CheckMode,
+  hasTimeout: boolean,
 ): ModelResult {
   const anomaly = "out-of-bounds-read";
   const hint = history.some(({ final }) => final === true)
@@ -35,27 +39,37 @@ export function checkLinearizableCounter(
     const what = "the counter was never read";
     return { valid: "unknown", problems: [{ anomaly: "nothing-read", what, events: [] }] };
   }
-  const { valid, stuckAt } = searchCounter(operations);
+  const { valid, stuckAt } = searchCounter(operations, hasTimeout ? Infinity : undefined);
   if (valid === true) return { valid, problems };
-  return {
-    valid,
-    problems: [valid === false ? nonlinearizable(stuckAt!, reads, hint) : UNDECIDED],
-  };
+  if (valid === "unknown") return { valid, problems: [UNDECIDED] };
+  const adds = operations.filter(({ f }) => f === "add");
+  const proof = provingReads(reads, adds, stuckAt!.completedAt, isInvalid);
+  return { valid, problems: [nonlinearizable(proof, hint)] };
 }
 
 const UNDECIDED: Anomaly = {
   anomaly: "undecided",
-  what: "every read is within the bounds of the adds, but the search for an order of all operations reached its limit, so linearizability was not established",
+  what: `every read is within the bounds of the adds, but the search for an order of all operations reached its step limit, so linearizability was not established. ${STEP_LIMIT_ADVICE}`,
   events: [],
 };
 
-function nonlinearizable(read: Operation, reads: readonly Operation[], hint: string): Anomaly {
-  const previous = reads.findLast(({ completedAt }) => completedAt < read.invokedAt);
-  const context = previous === undefined ? "" : ` after ${formatRead(previous)}`;
+/** Step limit for checking a few of the reads. */
+const PROOF_STEPS = 50_000;
+
+function isInvalid(operations: readonly Operation[]): boolean {
+  return searchCounter(operations, PROOF_STEPS).valid === false;
+}
+
+/** Maximum number of reads that a description lists. */
+const READS_LISTED_MAX = 4;
+
+function nonlinearizable(reads: readonly Operation[], hint: string): Anomaly {
+  const listed = formatList(reads.map(formatRead), READS_LISTED_MAX);
+  const subject = reads.length === 1 ? "this read" : "these reads together";
   return {
     anomaly: "nonlinearizable",
-    what: `${formatRead(read)}${context}, and no order of the adds explains this together with the earlier and concurrent reads${hint}`,
-    events: [previous ?? [], read].flat().flatMap((each) => [each.invokedAt, each.completedAt]),
+    what: `${listed}, and no order of the adds explains ${subject}${hint}`,
+    events: reads.flatMap(({ invokedAt, completedAt }) => [invokedAt, completedAt]),
   };
 }
 

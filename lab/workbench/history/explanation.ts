@@ -10,7 +10,7 @@ import {
   diagramEntry,
   firstOfEach,
   listOperations,
-  operationsAt,
+  shownOperations,
   summarizeRemaining,
 } from "../report/anomaly_text.ts";
 import { drawCycle } from "../report/cycle_picture.ts";
@@ -29,7 +29,9 @@ export function explainAnomalies(
 ): string[] {
   const shown = firstOfEach(anomalies);
   const text = shown.flatMap((anomaly) => {
-    const entries = operationsAt(anomaly, operations).map((each) => diagramEntry(each, operations));
+    const entries = shownOperations(anomaly, operations).map((each) =>
+      diagramEntry(each, operations),
+    );
     const hasDiagram = entries.length > 1 && anomaly.value === undefined && dependsOnTime(anomaly);
     const diagram = hasDiagram ? drawDiagram(entries, new Map(), DIAGRAM_COLUMNS - 4) : [];
     const cycle = anomaly.cycle ? drawCycle(anomaly.cycle, operations, DIAGRAM_COLUMNS - 4) : [];

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { getHeapStatistics } from "node:v8";
 import { formatList } from "../../../lib/format.ts";
 import {
   type HistoryEvent,
@@ -130,9 +131,21 @@ function checkLinearizable(
   options: LinearizabilityOptions,
   { hasTimeout }: ModelSettings,
 ): ModelResult {
-  const limits = hasTimeout ? { stepsMax: Infinity } : {};
+  const limits = hasTimeout ? { stepsMax: Infinity, memoryScale: memoryScale() } : {};
   const { valid, results } = checkOperations(operations, { ...options, limits });
   return { valid, problems: linearizabilityProblems(results) };
+}
+
+/** Heap for each multiple of a search's default memory limits. The search uses about half of it. */
+const HEAP_BYTES_PER_SCALE = 2 ** 30;
+
+/** Beyond this factor, a search could have more states than a Map can hold. */
+const MEMORY_SCALE_MAX = 7;
+
+/** Returns how much more memory than usual a search may use if the caller is willing to wait. */
+function memoryScale(): number {
+  const scale = getHeapStatistics().heap_size_limit / HEAP_BYTES_PER_SCALE;
+  return Math.min(MEMORY_SCALE_MAX, Math.max(1, scale));
 }
 
 /**

@@ -24,7 +24,7 @@ import type { HistoryModel } from "./model.ts";
 
 export const LONG_FORK: HistoryModel = {
   options: ["groupSize"],
-  check(history, { mode, groupSize }) {
+  check(history, { mode, groupSize, hasTimeout }) {
     const isStrict = mode === "strict";
     if (isStrict) requireWellFormed(history, "w");
     const forks = findForks(groupReads(operationsOf(history), groupSize, isStrict));
@@ -33,7 +33,8 @@ export const LONG_FORK: HistoryModel = {
         valid: forks.length === 0,
         problems: limitProblems("long-fork", forks.length, forks),
       };
-    return toWorkloadResult(checkRwRegister(history, { mode, models: ["serializable"] }));
+    const stepsMax = hasTimeout ? Infinity : undefined;
+    return toWorkloadResult(checkRwRegister(history, { mode, models: ["serializable"], stepsMax }));
   },
 };
 

@@ -22,7 +22,11 @@ import type { HistoryModel, ModelResult } from "./model.ts";
 import { isStatus, requireSessions, requireValues, restoreArguments } from "./validate.ts";
 
 /** Checks the events of one key. */
-type ObjectChecker = (history: readonly HistoryEvent[], mode: CheckMode) => ModelResult;
+type ObjectChecker = (
+  history: readonly HistoryEvent[],
+  mode: CheckMode,
+  hasTimeout: boolean,
+) => ModelResult;
 
 export const SET: HistoryModel = setModel(["add", "read"], (history, mode) => {
   if (mode === "compat") return checkLastRead(history);
@@ -44,10 +48,10 @@ export const G_SET: HistoryModel = setModel(["add", "broadcast", "read"], (histo
 });
 
 /** A linearizable counter. Compat mode follows Maelstrom if reads are marked as final. */
-export const COUNTER: HistoryModel = counterModel((history, mode) =>
+export const COUNTER: HistoryModel = counterModel((history, mode, hasTimeout) =>
   mode === "compat" && hasFinalReads(history)
     ? checkCounter(history, mode)
-    : checkLinearizableCounter(history, mode),
+    : checkLinearizableCounter(history, mode, hasTimeout),
 );
 
 export const PN_COUNTER: HistoryModel = counterModel(checkCounter);
@@ -124,12 +128,12 @@ function setModel(operations: readonly string[], check: ObjectChecker): HistoryM
     operations,
     options: [],
     hasKeys: true,
-    check(recorded, { mode }) {
+    check(recorded, { mode, hasTimeout }) {
       if (mode === "strict") requireSessions(recorded, "the check of a set");
       const history = restoreArguments(recorded.map(withoutReadPlaceholder));
       requireValues(history, "ok", "read", "a set or an array", isList);
       if (mode === "strict") rejectFinalUpdates(history);
-      return checkEachKey(history, (events) => check(events, mode));
+      return checkEachKey(history, (events) => check(events, mode, hasTimeout));
     },
   };
 }
@@ -139,7 +143,7 @@ function counterModel(check: ObjectChecker): HistoryModel {
     operations: ["add", "read"],
     options: [],
     hasKeys: true,
-    check(recorded, { mode }) {
+    check(recorded, { mode, hasTimeout }) {
       const history = restoreArguments(recorded);
       requireValues(history, "ok", "read", "an integer", isInteger);
       let total = 0;
@@ -149,7 +153,9 @@ function counterModel(check: ObjectChecker): HistoryModel {
         return Number.isSafeInteger(total);
       });
       if (mode === "strict") rejectFinalUpdates(history);
-      return checkEachKey(history.map(withoutSmallBigInt), (events) => check(events, mode));
+      return checkEachKey(history.map(withoutSmallBigInt), (events) =>
+        check(events, mode, hasTimeout),
+      );
     },
   };
 }

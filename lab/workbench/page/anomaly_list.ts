@@ -26,7 +26,7 @@ import {
   formatVerdict,
   listOperations,
   operationLabel,
-  operationsAt,
+  shownOperations,
 } from "../report/anomaly_text.ts";
 import { type CycleRow, cycleRows } from "../report/cycle_picture.ts";
 import type { Anomaly } from "../workload.ts";
@@ -37,9 +37,6 @@ export const REPORT_STYLE: string = readFileSync(new URL("style.css", import.met
 
 /** Limit on both the anomalies listed per type and the events linked per anomaly. */
 const LISTED_MAX = 200;
-
-/** Number of operations in the timeline of an anomaly that is not about linearizability. */
-const DRAWN_MAX = 12;
 
 /** Number of linearized operations that are listed without a click. */
 const STEPS_LISTED = 5;
@@ -111,23 +108,21 @@ function renderEvidence(
   operations: readonly Operation[],
   { lines }: AnomalySource,
 ): Html | false {
-  if (anomaly.prefix !== undefined) return renderPrefix(anomaly.prefix, lines);
   if (anomaly.quotes !== undefined)
     return html`<pre tabindex="0">${anomaly.quotes.join("\n")}</pre>`;
-  const bars = operationsAt(anomaly, operations)
-    .slice(0, DRAWN_MAX)
-    .map((operation): TimelineBar => ({
-      ...operation,
-      role: "involved",
-      text: operationLabel(operation, anomaly, operations),
-      completedAt: operation.type === "info" ? null : operation.completedAt,
-    }));
+  const bars = shownOperations(anomaly, operations).map((operation): TimelineBar => ({
+    ...operation,
+    role: "involved",
+    text: operationLabel(operation, anomaly, operations),
+    completedAt: operation.type === "info" ? null : operation.completedAt,
+  }));
   if (bars.length === 0) return false;
   return html`${anomaly.cycle !== undefined && renderCycle(cycleRows(anomaly.cycle, operations))}
-    ${bars.length > 1 && dependsOnTime(anomaly) && renderTimeline(bars)}
+    ${bars.length > 1 && anomaly.prefix === undefined && dependsOnTime(anomaly) && renderTimeline(bars)}
     <ul>
       ${listOperations(anomaly, operations, lines).map((line) => html`<li>${line}</li>`)}
-    </ul>`;
+    </ul>
+    ${anomaly.prefix !== undefined && renderPrefix(anomaly.prefix, lines)}`;
 }
 
 /** Draws a cycle as a list, so that its text wraps on a phone. The style sheet adds the arrows. */

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { pluralize } from "../../../lib/format.ts";
 import type { Json, Operation, Verdict } from "../../checkers/history.ts";
 import { identityOf, isList } from "../../checkers/json_values.ts";
 import { clip, clipJson } from "../format.ts";
@@ -52,8 +53,10 @@ export function descriptionLines({ anomaly, commonName, what }: Anomaly): string
 }
 
 /** Returns whether a timeline helps. A cycle of reads and writes is a violation at any timing. */
-export function dependsOnTime({ cycle }: Anomaly): boolean {
-  return cycle?.some(({ relation }) => relation === "realtime" || relation === "process") ?? true;
+export function dependsOnTime({ anomaly, cycle }: Anomaly): boolean {
+  // The edges of this anomaly's cycle may themselves follow from the order of other transactions.
+  if (cycle === undefined || anomaly === "no-serial-order") return true;
+  return cycle.some(({ relation }) => relation === "realtime" || relation === "process");
 }
 
 /** Returns the distinct operations that a problem refers to, in the order it lists them. */
@@ -65,6 +68,12 @@ export function operationsAt({ events }: Anomaly, operations: readonly Operation
   }
   const found = events.map((event) => byEvent.get(event));
   return [...new Set(found)].filter((operation) => operation !== undefined);
+}
+
+/** Returns the operations to draw and list. A long proof shows its end, where the violation is. */
+export function shownOperations(anomaly: Anomaly, operations: readonly Operation[]): Operation[] {
+  const all = operationsAt(anomaly, operations);
+  return anomaly.prefix === undefined ? all.slice(0, LISTED_MAX) : all.slice(-LISTED_MAX);
 }
 
 /** Formats a result. If `traced` is given, says only whether a longer array contains that value. */
@@ -132,14 +141,16 @@ export function listOperations(
   operations: readonly Operation[],
   lines?: readonly number[],
 ): string[] {
-  return operationsAt(anomaly, operations)
-    .slice(0, LISTED_MAX)
-    .map((operation) => {
-      const { process, invokedAt } = operation;
-      const line = lines === undefined ? "" : `line ${lines[invokedAt]}, `;
-      const label = operationLabel(operation, anomaly, operations);
-      return `${line}event ${invokedAt}, process ${process}: ${label}`;
-    });
+  const shown = shownOperations(anomaly, operations);
+  const omittedCount = operationsAt(anomaly, operations).length - shown.length;
+  const listed = shown.map((operation) => {
+    const { process, invokedAt } = operation;
+    const line = lines === undefined ? "" : `line ${lines[invokedAt]}, `;
+    const label = operationLabel(operation, anomaly, operations);
+    return `${line}event ${invokedAt}, process ${process}: ${label}`;
+  });
+  if (omittedCount === 0) return listed;
+  return [...listed, `and ${pluralize(omittedCount, "more operation")}, listed in the JSON output`];
 }
 
 /** Labels one of an anomaly's operations. A read of a set only says whether it has the traced value. */

@@ -15,6 +15,7 @@ import {
   formatResult,
   formatVerdict,
   operationsAt,
+  shownOperations,
   summarizeRemaining,
 } from "./anomaly_text.ts";
 import { UNTESTED } from "./coverage.ts";
@@ -174,7 +175,7 @@ function detailsOf(problem: Anomaly, context: ReportContext, messages?: MessageL
   if (problem.anomaly === "crash") return lastLinesOf(problem, context);
   if (problem.quotes !== undefined) return [...problem.quotes];
   const { value } = problem;
-  const involved = operationsAt(problem, operations);
+  const involved = shownOperations(problem, operations);
   if (value === undefined) {
     const [only, second] = involved;
     if (only === undefined) return [];

@@ -105,7 +105,7 @@ const TOO_MANY_SUMS: Anomaly = {
 
 function problemOf(
   history: readonly HistoryEvent[],
-  { kind, operation, value, nearest }: CounterError,
+  { kind, operation, value, nearest, other }: CounterError,
   acceptable: readonly Range[],
 ): Anomaly {
   const reader = formatProcessAt(history, operation);
@@ -116,7 +116,9 @@ function problemOf(
     "impossible-read": `the ${result}, which is not a possible sum of the additions invoked so far${near}`,
     diverged: `the final ${result}, but another process read ${nearest.join()}`,
   };
-  return { anomaly: kind, what: descriptions[kind], events: eventsOf(history, operation) };
+  const reads = other === undefined ? [operation] : [operation, other];
+  const events = reads.flatMap((at) => eventsOf(history, at));
+  return { anomaly: kind, what: descriptions[kind], events };
 }
 
 function formatExpected(

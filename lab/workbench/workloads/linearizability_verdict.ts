@@ -5,9 +5,8 @@
  */
 import type { Json } from "../../checkers/history.ts";
 import type { KeyResult } from "../../checkers/linearizability/linearizability.ts";
-import type { ReportedOperation } from "../../checkers/linearizability/report.ts";
 import type { Anomaly } from "../workload.ts";
-import { keyOf, limitProblems } from "./verdicts.ts";
+import { keyOf, limitProblems, positionsOf } from "./verdicts.ts";
 
 /** Lists the keys that are not linearizable, followed by those whose search reached a limit. */
 export function linearizabilityProblems(results: readonly KeyResult[]): Anomaly[] {
@@ -18,10 +17,8 @@ function nonlinearizable(results: readonly KeyResult[]): Anomaly[] {
   const anomaly = "nonlinearizable";
   const all = results.flatMap(({ key, failure }): Anomaly[] => {
     if (failure === undefined) return [];
-    const { operation, states, fitsAfter, fitsAfterLater, prefix, explanation } = failure;
-    const notes = [operation, fitsAfter, fitsAfterLater, ...states.map(({ leftBy }) => leftBy)];
-    const events = notes.flatMap((note) => (note === null ? [] : [positionOf(note)]));
-    return [{ anomaly, what: withKey(key, explanation), events: inOrder(events), prefix }];
+    const { proof, prefix, explanation } = failure;
+    return [{ anomaly, what: withKey(key, explanation), events: positionsOf(proof), prefix }];
   });
   return limitProblems(anomaly, all.length, all);
 }
@@ -32,14 +29,6 @@ function undecided(results: readonly KeyResult[]): Anomaly[] {
     reason === undefined ? [] : [{ anomaly, what: withKey(key, reason), events: [] }],
   );
   return limitProblems(anomaly, all.length, all);
-}
-
-function positionOf({ completedAt, invokedAt }: ReportedOperation): number {
-  return completedAt ?? invokedAt;
-}
-
-function inOrder(events: readonly number[]): number[] {
-  return [...new Set(events)].toSorted((a, b) => a - b);
 }
 
 function withKey(key: Json, description: string): string {

@@ -178,30 +178,20 @@ const DESCRIPTIONS: Readonly<Record<SetViolationKind, string>> = {
 
 function violationProblems(history: readonly HistoryEvent[], violation: SetViolation): Anomaly[] {
   const { kind, count, shown } = violation;
-  const all = shown.slice(0, PROBLEMS_MAX).map(({ element, read }) => {
+  const all = shown.slice(0, PROBLEMS_MAX).map(({ element, read, evidence = -1 }) => {
     const added = history.findIndex(
       ({ type, f, value }) => type === "invoke" && f !== "read" && same(value, element),
     );
-    const before = kind === "forgotten" ? lastReadBefore(history, read) : -1;
     return {
       anomaly: kind,
       what: `${quote(element)}: the read by ${formatProcessAt(history, read)} ${DESCRIPTIONS[kind]}`,
-      events: [added, before, ...eventsOf(history, read)]
+      events: [added, evidence, ...eventsOf(history, read)]
         .filter((at) => at !== -1)
         .toSorted((a, b) => a - b),
       value: element,
     };
   });
   return limitProblems(kind, count, all);
-}
-
-/** Given a history index, returns the index of the same client's previous successful read. */
-function lastReadBefore(history: readonly HistoryEvent[], at: number): number {
-  const reader = history[at]!.process;
-  return history.findLastIndex(
-    ({ process: client, type, f }, index) =>
-      index < at && client === reader && type === "ok" && f === "read",
-  );
 }
 
 function reasonsForUnknown(

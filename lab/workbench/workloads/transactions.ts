@@ -306,7 +306,7 @@ function toElleNames(models: readonly ConsistencyModel[]): string[] {
 const POSITIONS_MAX = 8;
 
 function problemOf(anomaly: string, example: AnomalyCase): Anomaly {
-  const { sentence, transactions, steps } = example;
+  const { sentence, transactions, witnesses = [], steps } = example;
   const commonName = commonNameOf(anomaly, example);
   const positions = transactions
     .slice(0, POSITIONS_MAX)
@@ -315,7 +315,9 @@ function problemOf(anomaly: string, example: AnomalyCase): Anomaly {
       return `T${transaction}: process ${client}, events ${invokedAt} ${until}`;
     });
   if (transactions.length > positions.length) positions.push("…");
-  const events = transactions.map(({ invokedAt, completedAt }) => completedAt ?? invokedAt);
+  const events = [...transactions, ...witnesses].map(
+    ({ invokedAt, completedAt }) => completedAt ?? invokedAt,
+  );
   return {
     anomaly,
     ...(commonName !== undefined && { commonName }),

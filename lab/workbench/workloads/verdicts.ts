@@ -6,7 +6,7 @@
  */
 import { stringifyJson } from "../../../lib/json.ts";
 import type { FinalReadGap } from "../../checkers/final_reads.ts";
-import type { HistoryEvent, Json } from "../../checkers/history.ts";
+import type { HistoryEvent, Json, Operation } from "../../checkers/history.ts";
 import { isList, isRecord } from "../../checkers/json_values.ts";
 import type { Anomaly, WorkloadResult } from "../workload.ts";
 import { formatProcessAt } from "./format.ts";
@@ -81,6 +81,13 @@ export function eventsOf(history: readonly HistoryEvent[], at: number): number[]
   while (other in history && history[other]!.process !== process) other += step;
   if (!(other in history)) return [at];
   return step === 1 ? [at, other] : [other, at];
+}
+
+/** Returns one history index per operation, in order: its completion, if its outcome is known. */
+export function positionsOf(operations: readonly Operation[]): number[] {
+  return operations
+    .map(({ type, invokedAt, completedAt }) => (type === "info" ? invokedAt : completedAt))
+    .sort((a, b) => a - b);
 }
 
 /**

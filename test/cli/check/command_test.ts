@@ -149,7 +149,7 @@ describe("verdicts", () => {
     expect(code).toBe(1);
     expect(JSON.parse(stdout)).toMatchObject({
       valid: false,
-      files: [{ valid: "unknown" }, { anomalies: [{ lines: [3, 5] }] }],
+      files: [{ valid: "unknown" }, { anomalies: [{ lines: [5] }] }],
     });
   });
 });

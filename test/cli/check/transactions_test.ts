@@ -39,13 +39,13 @@ describe("consistency models", () => {
     [
       "rw-register -c strong-session-serializable",
       "serializable",
-      "no-serial-order",
+      "no-serial-order (stale read)",
       txn("[:w :x 1]") + txn("[:w :x 2]") + txn("[:r :x 1]"),
     ],
     [
       "rw-register -c serializable",
       "read-committed",
-      "no-serial-order",
+      "no-serial-order (read skew)",
       inSessions("[:w :x 1] [:w :y 1]", "[:r :y 1] [:w :x 2] [:w :y 2]", "[:r :x 1] [:r :y 2]"),
     ],
     [

@@ -57,7 +57,7 @@ it("the linearizability checker compares and prints bigints without losing preci
     );
   expect(read(TWO).valid).toBe(true);
   expect(read(ONE).results[0]?.failure?.explanation).toContain(
-    `read ${ONE} (events 4 to 5) cannot be linearized: the state must be ${TWO}`,
+    `read ${ONE} (events 4 to 5) cannot be linearized: process 1's cas [${ONE},${TWO}]`,
   );
 });
 

@@ -9,6 +9,7 @@ import { checkHistory, type HistoryEvent, type Verdict } from "../../../lab/test
 import { randomBelow, seededRandom } from "../../../lib/random.ts";
 import { HAS_FIXED_SEEDS, runs, seedFor } from "../../support/runs.ts";
 import { allowingNoEvidence } from "./evidence.ts";
+import { expectProofs } from "./proofs.ts";
 
 type Value = HistoryEvent["value"];
 
@@ -103,6 +104,7 @@ export function expectAgreement(
       const events = history.map((event) => JSON.stringify(event)).join("\n");
       expect.fail(`seed ${seed}: expected ${expected}, got ${valid}\n${explanation}\n${events}`);
     }
+    expectProofs(history, { model });
     verdicts.push(valid);
     for (const { outcome, end } of calls) outcomes.add(end === Infinity ? "pending" : outcome);
   }

@@ -2,7 +2,8 @@
 import { expect, test } from "vitest";
 import { checkHistory, type HistoryEvent, type Model } from "../../../lab/testing/mod.ts";
 import { type Random, randomBelow, seededRandom } from "../../../lib/random.ts";
-import { HAS_FIXED_SEEDS, seeds } from "../../support/runs.ts";
+import { HAS_FIXED_SEEDS, runs, seeds } from "../../support/runs.ts";
+import { expectProofs } from "../checkers/proofs.ts";
 
 type Input = { key: string; item: string };
 
@@ -51,7 +52,7 @@ test.each<[string, Model, string[]]>([
   ],
   ["a string-append store in a Map", mapStore, ["append", "append", "get"]],
 ])("the verdicts for %s match brute force", (name, model, names) => {
-  const verdicts = seeds(1000, 10_000).map((seed) => {
+  const verdicts = seeds(1000, 10_000).map((seed, at) => {
     const calls = randomCalls(seededRandom(name + seed), names);
     const expected = canLinearize(
       calls.filter(({ type }) => type !== "fail"),
@@ -63,6 +64,7 @@ test.each<[string, Model, string[]]>([
     const lacksEvidence =
       anomalies[0]?.anomaly === "never-ok" && !calls.every(({ f }) => hasSucceeded(f));
     expect(valid, `seed ${seed}`).toBe(expected && lacksEvidence ? "unknown" : expected);
+    if (at < runs(100, 10_000)) expectProofs(historyOf(calls), { model });
     return expected;
   });
   if (!HAS_FIXED_SEEDS) return;

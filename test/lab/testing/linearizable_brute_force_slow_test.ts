@@ -9,7 +9,8 @@ import {
   type ValidPrefix,
 } from "../../../lab/testing/mod.ts";
 import { allowingNoEvidence } from "../checkers/evidence.ts";
-import { HAS_FIXED_SEEDS, seeds } from "../../support/runs.ts";
+import { HAS_FIXED_SEEDS, runs, seeds } from "../../support/runs.ts";
+import { expectProofs } from "../checkers/proofs.ts";
 
 /** The contents of all objects, by key. */
 type Data = Record<string, Json>;
@@ -39,12 +40,13 @@ interface Reference {
   execute(data: Data, key: string, request: Request): Outcome;
 }
 
-function register(names: readonly string[]): Reference {
+function register(names: readonly string[], isDistinct = false): Reference {
   return {
-    request(pick) {
+    request(pick, position) {
       const f = pick(names);
-      const value = pick([1, 2, 3]);
-      return { f, argument: f === "read" ? null : f === "cas" ? [pick([1, 2]), value] : value };
+      const value = isDistinct ? position : pick([1, 2, 3]);
+      const from = isDistinct ? position - pick([1, 1, 2, 3, -1]) : pick([1, 2]);
+      return { f, argument: f === "read" ? null : f === "cas" ? [from, value] : value };
     },
     execute(data, key, { f, argument }) {
       if (f !== "write" && data[key] === undefined) return { error: "key-does-not-exist" };
@@ -94,6 +96,15 @@ const KEY_VALUE: Reference = {
   },
 };
 
+/** A store whose reads reveal the order of the updates. */
+const DISTINCT_KEY_VALUE: Reference = {
+  ...KEY_VALUE,
+  request(pick, position) {
+    const { f } = KEY_VALUE.request(pick, position);
+    return { f, argument: f === "get" ? null : `${position} ` };
+  },
+};
+
 const MULTI_REGISTER: Reference = {
   request(pick) {
     const step = () =>
@@ -115,14 +126,17 @@ const MULTI_REGISTER: Reference = {
 test.each<[string, ModelName, Reference]>([
   ["register", "register", register(["read", "write"])],
   ["cas-register", "cas-register", register(["read", "write", "cas"])],
+  ["register of distinct values", "register", register(["read", "write"], true)],
+  ["cas-register of distinct values", "cas-register", register(["read", "write", "cas"], true)],
   ["mutex", "mutex", MUTEX],
   ["kv", "kv", KEY_VALUE],
+  ["kv of distinct values", "kv", DISTINCT_KEY_VALUE],
   ["queue of distinct items", "queue", queue((_, position) => position)],
   ["queue of repeated items", "queue", queue((pick) => pick(["a", "b", "?"]))],
   ["multi-register", "multi-register", MULTI_REGISTER],
 ])("the verdicts for a %s match brute force", (name, model, reference) => {
   const endings = new Set<string>();
-  const verdicts = seeds(300, 5000).map((seed) => {
+  const verdicts = seeds(name.endsWith("distinct values") ? 5000 : 300, 5000).map((seed, at) => {
     const calls = randomCalls(seededRandom(name + seed), reference);
     for (const { ending } of calls) endings.add(ending);
     const history = historyOf(calls, model);
@@ -137,6 +151,7 @@ test.each<[string, ModelName, Reference]>([
     const { valid, anomalies } = verdict;
     expect(valid, `seed ${seed}`).toBe(allowingNoEvidence(expected, verdict, history));
     if (valid === false) expectRealTimeOrder(anomalies[0]!.prefix!, history, seed);
+    if (at < runs(300, 5000)) expectProofs(history, { model });
     return valid;
   });
   if (!HAS_FIXED_SEEDS) return;

@@ -120,10 +120,16 @@ it("kafka rejects a poll that depends on a later send through a transaction", ()
   expect(summarize("kafka", [[begin!], early, send(0), [end!]])).toBe("false G1c-realtime");
 });
 
-it.runIf(IS_LONG)("counter is undecided if the adds form a hard subset sum", () => {
-  const adds = Array.from({ length: 40 }, (_, at) => pendingAdd(1e9 + at * at * 7, 10 + at));
-  expect(summarize("counter", [...adds, read(20e9 + 1)])).toBe("unknown undecided");
-});
+it.runIf(IS_LONG)(
+  "counter is undecided if the adds form a hard subset sum, until a timeout",
+  () => {
+    const adds = Array.from({ length: 40 }, (_, at) => pendingAdd(1e9 + at * at * 7, 10 + at));
+    expect(summarize("counter", [...adds, read(20e9 + 1)])).toBe("unknown undecided");
+    const history = [...adds, read(20e9 + 1)].flat();
+    const { anomalies } = checkHistory(history, { model: "counter", timeoutMs: 20_000 });
+    expect(anomalies[0]?.anomaly).toBe("timeout");
+  },
+);
 
 it.each<[Model, string, Events[]]>([
   ["set", "add was invoked with 1 but completed with 2", [done(0, "add", 1, 2)]],

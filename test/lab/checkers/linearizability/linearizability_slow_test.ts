@@ -78,6 +78,8 @@ const withKey = (
 function hardHistory(last: number): HistoryEvent[] {
   const all = Array.from({ length: 10 }, (_, i) => i);
   return [
+    // A value with two writers rules out the zone test.
+    ...write(20, 0),
     ...all.map((i) => invoke(i, "write", i)),
     ...all.toReversed().flatMap((i) => read(20, i)),
     ...read(20, last),
@@ -175,10 +177,19 @@ describe("register histories", () => {
         pending: [],
       },
       explanation:
-        "process 2's read 1 (events 4 to 5) cannot be linearized: the state must be 2 " +
-        "(written by process 1's write 2 (events 2 to 3)). The last operation that could produce 1 " +
-        "is process 0's write 1 (events 0 to 1).",
+        "process 2's read 1 (events 4 to 5) cannot be linearized: process 0's write 1 (events 0 to 1) " +
+        "completed before process 1's write 2 (events 2 to 3) began; process 1's write 2 completed before " +
+        "process 2's read 1 began. So 1, which is written only once, would have to come both before and after 2.",
     });
+  });
+
+  test("explains a stale read of a repeated value by the state that the search reached", () => {
+    const history = [...write(0, 1), ...write(0, 1), ...write(1, 2), ...read(2, 1)];
+    expect(failureOf(history).explanation).toBe(
+      "process 2's read 1 (events 6 to 7) cannot be linearized: the state must be 2 " +
+        "(written by process 1's write 2 (events 4 to 5)). The last operation that could produce 1 " +
+        "is process 0's write 1 (events 2 to 3).",
+    );
   });
 
   test("fails if two concurrent compare-and-sets both replace the same old value", () => {
@@ -202,7 +213,7 @@ describe("register histories", () => {
 
   test("rejects a read of a value that was never written", () => {
     const failure = failureOf([...write(0, 1), ...read(1, 7)]);
-    expect(failure.explanation).toContain("No operation in the history produces 7.");
+    expect(failure.explanation).toContain("it needs a value that was never written.");
   });
 
   test("rejects reads that observe two writes in conflicting orders", () => {
@@ -349,9 +360,21 @@ describe("search limits", () => {
       const [result] = checkLinearizability(hardHistory(last), { model, limits }).results;
       expect(result!.valid).toBe("unknown");
       expect(result!.reason).toContain(reason);
+      expect(result!.reason).toContain("--timeout");
       expect(result!.failure).toBeUndefined();
     },
   );
+
+  test("scales the memory limits, and then advises more memory instead of more time", () => {
+    const history = hardHistory(0);
+    const check = (memoryScale: number) =>
+      checkLinearizability(history, {
+        model,
+        limits: { configurationsMax: 2, memoryScale },
+      });
+    expect(check(3).results[0]!.reason).toMatch(/after 6 configurations.*--max-old-space-size/);
+    expect(check(1000).valid).toBe(true);
+  });
 
   test("fails if one key is not linearizable, even if another key's check is inconclusive", () => {
     const history = [
@@ -366,6 +389,7 @@ describe("search limits", () => {
   test("returns the verdict 'unknown' instead of crashing on 20,000 concurrent writes", () => {
     const all = Array.from({ length: 20_000 }, (_, i) => i);
     const history = [
+      ...write(0, 0),
       ...all.map((i) => invoke(i, "write", i)),
       ...all.map((i) => complete(i, "write", i)),
       ...read(0, 0),
@@ -375,7 +399,7 @@ describe("search limits", () => {
   });
 
   test("detects a very stale read without an exhaustive search", () => {
-    const history: HistoryEvent[] = [];
+    const history: HistoryEvent[] = write(6, "17-3");
     const writers = [0, 1, 2, 3, 4, 5];
     for (let round = 0; round < 500; round++) {
       history.push(...infoWrite(10 + round, -round));
@@ -395,7 +419,7 @@ describe("search limits", () => {
     }).results[0]!;
     expect([valid, failure?.operation.value]).toEqual([false, "17-3"]);
     expect(failure?.fitsAfter?.value).toBe("17-3");
-    expect(failure?.explanation).toContain("cannot be linearized: the state could be");
+    expect(failure?.explanation).toContain("cannot be linearized: no order of the earlier");
     expect(steps).toBeLessThan(150_000);
   });
 

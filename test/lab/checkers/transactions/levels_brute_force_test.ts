@@ -7,6 +7,7 @@ import { checkHistory } from "../../../../lab/workbench/history/check_history.ts
 import { randomBelow, seededRandom } from "../../../../lib/random.ts";
 import { HAS_FIXED_SEEDS, runs, seedFor } from "../../../support/runs.ts";
 import { allowingNoEvidence } from "../evidence.ts";
+import { expectProofs } from "../proofs.ts";
 import { DEFINITIONS, satisfies } from "./definitions.ts";
 import { randomTransactions, transactionEvents } from "./small_histories.ts";
 
@@ -44,6 +45,7 @@ describe.each([
         ? allowingNoEvidence(isValid, verdict, history)
         : "unknown";
       if (valid !== expected) expect(valid, JSON.stringify(history)).toBe(expected);
+      if (checked <= runs(20, 5000)) expectProofs(history, { model, consistencyModels: [level] });
     }
     if (!HAS_FIXED_SEEDS) return;
     expect(invalidCount / HISTORY_COUNT).toBeGreaterThan(0.25);

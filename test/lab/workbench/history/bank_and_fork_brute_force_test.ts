@@ -9,6 +9,7 @@ import type { CheckOptions } from "../../../../lab/workbench/history/options.ts"
 import { type Random, randomBelow, seededRandom } from "../../../../lib/random.ts";
 import { HAS_FIXED_SEEDS, runs, seedFor } from "../../../support/runs.ts";
 import { allowingNoEvidence } from "../../checkers/evidence.ts";
+import { expectProofs } from "../../checkers/proofs.ts";
 import { satisfies, type Step, type Txn } from "../../checkers/transactions/definitions.ts";
 import {
   eventsOf,
@@ -33,6 +34,7 @@ function expectAgreement(
     const { valid } = verdict;
     const expected = allowingNoEvidence(found, verdict, history);
     if (valid !== expected) expect(valid, JSON.stringify(history)).toBe(expected);
+    expectProofs(history, options);
     verdicts.push(valid);
     for (const { type } of history) types.add(type);
   }

@@ -127,7 +127,7 @@ test("strict mode reports set anomalies that compat mode ignores", () => {
     ["phantom", 9, [6, 7]],
     ["forgotten", 1, [0, 7, 8, 9]],
     ["forgotten", 2, [2, 9, 14, 15]],
-    ["missing-at-the-end", 2, [2, 14, 15]],
+    ["missing-at-the-end", 2, [2, 3, 14, 15]],
     ["failed-yet-read", 3, [4, 16, 17]],
   ]);
 });

@@ -118,6 +118,17 @@ test("reports a dependency cycle and the indexes of the history events involved"
   ]);
 });
 
+test("identifies the isolation level of a history", () => {
+  const history = [
+    ...done(0, "txn", [["append", 1, 7]]),
+    ...done(1, "txn", [["r", 1, null]], [["r", 1, []]]),
+  ];
+  expect(txnListAppend(DEFAULT_PLAN).isolation?.(history)).toEqual({
+    level: "serializable",
+    summary: "serializable; not strict serializable",
+  });
+});
+
 test("returns 'unknown' when a response does not match the requested operations", () => {
   const requested = [["r", 1, null]];
   const history = [

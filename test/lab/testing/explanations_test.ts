@@ -1,0 +1,48 @@
+/** Checks what the explanations of single objects say. test/lab/checkers/proofs.ts checks the proofs. */
+import { expect, test } from "vitest";
+import { checkHistory, type HistoryEvent } from "../../../lab/testing/mod.ts";
+
+type Value = HistoryEvent["value"];
+
+function call(
+  process: number,
+  f: string,
+  input: Value,
+  output: Value = "OK",
+  type: "ok" | "fail" = "ok",
+): [HistoryEvent, HistoryEvent] {
+  return [
+    { process, type: "invoke", f, value: input },
+    { process, type, f, value: output },
+  ];
+}
+
+test.each([
+  ["distinct", []],
+  ["repeated", call(0, "write", "old")],
+])("proves a stale read of %s values without the concurrent writes", (_name, earlier) => {
+  const others = Array.from({ length: 9 }, (_, at) => call(at + 1, "write", `other${at}`));
+  const [invoked, completed] = call(0, "read", null, "old");
+  const history = [
+    ...earlier,
+    ...call(0, "write", "old"),
+    ...call(0, "write", "new"),
+    invoked,
+    ...others.map(([invocation]) => invocation),
+    ...others.map(([, completion]) => completion),
+    completed,
+  ];
+  const { anomalies, explanation } = checkHistory(history, { model: "register" });
+  expect(anomalies[0]!.events.map((at) => at - earlier.length)).toEqual([1, 3, 23]);
+  expect(explanation).toContain("p0  |write old||write new||read old|");
+});
+
+test.each([
+  ["register", "write", "read"],
+  ["kv", "append", "get"],
+] as const)("names the failed update whose value a read of a %s saw", (model, update, read) => {
+  const history = [...call(0, update, "a", "a", "fail"), ...call(1, read, null, "a")];
+  const [anomaly] = checkHistory(history, { model }).anomalies;
+  expect(anomaly!.what).toContain(`${update} "a" -> failed`);
+  expect(anomaly!.events).toEqual([1, 3]);
+});
