@@ -1,8 +1,12 @@
 /**
- * Generates register and database histories, with and without anomalies, for the checker benchmark.
+ * Generates register and database histories, with and without anomalies, for the checker benchmarks,
+ * and reads recorded ones.
  *
  * @module
  */
+import { readFileSync } from "node:fs";
+import { gunzipSync } from "node:zlib";
+import { type HistoryFile, parseHistory } from "../lab/workbench/history/history_file.ts";
 import type { CompletionType, HistoryEvent, Json } from "../lab/checkers/history.ts";
 import { type Random, randomBelow, seededRandom } from "../lib/random.ts";
 
@@ -199,4 +203,10 @@ export function databaseHistory(
 function oldState(states: readonly Json[] = [], random: Random): Json {
   // Index -1 selects the initial, empty state.
   return states[randomBelow(random, states.length + 1) - 1] ?? null;
+}
+
+/** Reads a history file, which may be compressed. */
+export function readHistory(file: string): Promise<HistoryFile> {
+  const bytes = readFileSync(file);
+  return parseHistory([(file.endsWith(".gz") ? gunzipSync(bytes) : bytes).toString()]);
 }

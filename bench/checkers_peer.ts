@@ -3,17 +3,16 @@
  *
  * @module
  */
-import { readFileSync } from "node:fs";
 import type { HistoryEvent, Verdict } from "../lab/checkers/history.ts";
 import { checkLinearizability } from "../lab/checkers/linearizability/linearizability.ts";
 import { casRegister } from "../lab/checkers/register_model.ts";
 import { checkListAppend } from "../lab/checkers/transactions/list_append.ts";
 import { checkRwRegister } from "../lab/checkers/transactions/rw_register.ts";
 import { checkHistory, type Model } from "../lab/testing/mod.ts";
-import { parseHistory } from "../lab/workbench/history/history_file.ts";
 import {
   databaseHistory,
   type DatabaseShape,
+  readHistory,
   registerHistory,
   type RegisterShape,
 } from "./checkers_histories.ts";
@@ -62,7 +61,7 @@ serve((request: CheckerRequest | FilesRequest) =>
 );
 
 async function checkFiles({ files, model, passes }: FilesRequest): Promise<TimedVerdicts> {
-  const parsed = await Promise.all(files.map((file) => parseHistory([readFileSync(file, "utf8")])));
+  const parsed = await Promise.all(files.map((file) => readHistory(file)));
   const options = { model: model === "user-defined kv" ? USER_KV : model };
   let verdicts: Verdict[] = [];
   const timesMs = Array.from({ length: passes }, () => {

@@ -1,6 +1,7 @@
 /**
  * Checks the published histories of elle-cli, Knossos and Porcupine, and compares the CPU time with
  * Porcupine's. It needs Go, and clones of the three projects in the directory `PUBLIC_HISTORIES`.
+ * A second benchmark compares the two on histories that were recorded from Redis.
  *
  * @module
  */
@@ -17,15 +18,16 @@ import {
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { operationsOf } from "../lab/checkers/history.ts";
-import { parseHistory } from "../lab/workbench/history/history_file.ts";
 import { median } from "../tools/statistics.ts";
-import { atMost, type Benchmark, type Row } from "./benchmark.ts";
+import { atMost, type Benchmark, type Measurement, type Row } from "./benchmark.ts";
+import { readHistory } from "./checkers_histories.ts";
 import type { FilesRequest, TimedVerdicts } from "./checkers_peer.ts";
 import { Peer } from "./peer.ts";
 import { figure } from "./report.ts";
 import { interleave, ratio } from "./rounds.ts";
 
 const CLI = join(import.meta.dirname, "../bin/hearsay.mjs");
+const RECORDED = join(import.meta.dirname, "../test/oracle/recorded");
 
 /** Number of times that each process checks its files. V8 is still compiling in the first half. */
 const PASSES = 12;
@@ -45,10 +47,7 @@ export const checkPublicHistories: Benchmark = {
   description: "verdicts on public files, and CPU time vs. Porcupine",
   async run({ quick, progress }) {
     const root = process.env["PUBLIC_HISTORIES"];
-    if (root === undefined || spawnSync("go", ["version"]).error !== undefined) {
-      const skipReason = "needs Go and PUBLIC_HISTORIES (see docs/results/benchmarks.md)";
-      return { rows: [{ label: "public files", ours: "", value: 0, unit: "count", skipReason }] };
-    }
+    if (root === undefined || !hasGo()) return skipped("public files");
     const suites = suitesIn(resolve(root));
     const rows = suites.flatMap((suite) => {
       progress(suite.name);
@@ -77,6 +76,48 @@ export const checkPublicHistories: Benchmark = {
     return { rows };
   },
 };
+
+/** Porcupine does not finish these histories, and its memory grows by about 100 MB per second. */
+const PORCUPINE_TIMEOUT_MS = 5000;
+
+export const checkRecordedHistories: Benchmark = {
+  name: "checkers:recorded",
+  description: "histories of 50 Redis clients, CPU time vs. Porcupine",
+  async run({ quick, progress }) {
+    const root = process.env["PUBLIC_HISTORIES"];
+    if (root === undefined || !hasGo()) return skipped("recorded histories");
+    const directory = mkdtempSync(join(tmpdir(), "hearsay-porcupine-"));
+    try {
+      const porcupine = buildPorcupine(directory, resolve(root, "porcupine"));
+      const rows: Row[] = [];
+      for (const name of ["register", "kv"] as const) {
+        const label = `Redis ${name}, 2,000 operations, 50 clients`;
+        progress(label);
+        const files = [join(RECORDED, `redis_${name}_50.jsonl.gz`)];
+        const request = {
+          files,
+          model: name === "kv" ? name : "cas-register",
+          passes: PASSES,
+        } as const;
+        rows.push(
+          ...(await timeRows(label, request, porcupine, 0.1, quick ? 1 : 5, PORCUPINE_TIMEOUT_MS)),
+        );
+      }
+      return { rows };
+    } finally {
+      rmSync(directory, { recursive: true });
+    }
+  },
+};
+
+function hasGo(): boolean {
+  return spawnSync("go", ["version"]).error === undefined;
+}
+
+function skipped(label: string): Measurement {
+  const skipReason = "needs Go and PUBLIC_HISTORIES (see docs/results/benchmarks.md)";
+  return { rows: [{ label, ours: "", value: 0, unit: "count", skipReason }] };
+}
 
 const TIMED: readonly (readonly [
   label: string,
@@ -166,16 +207,19 @@ function buildPorcupine(directory: string, source: string): string {
   return join(directory, "driver");
 }
 
+/** @param timeoutMs If given, Porcupine makes only one pass, and gives up after this time. */
 async function timeRows(
   label: string,
   request: FilesRequest,
   porcupine: string,
   limit: number | undefined,
   roundCount: number,
+  timeoutMs?: number,
 ): Promise<Row[]> {
   const histories = await Promise.all(request.files.map(porcupineOperations));
   const model = request.model.endsWith("kv") ? "kv" : "register";
-  const input = JSON.stringify({ model, initial: NIL, rounds: PASSES, histories });
+  const rounds = timeoutMs === undefined ? PASSES : 1;
+  const input = JSON.stringify({ model, initial: NIL, rounds, timeoutMs, histories });
   const { ours, theirs } = await interleave<"ours" | "theirs", TimedVerdicts>(roundCount, {
     async ours() {
       const peer = new Peer("checkers_peer.ts", {});
@@ -183,18 +227,23 @@ async function timeRows(
     },
     theirs: () => JSON.parse(execFileSync(porcupine, { input, encoding: "utf8" })) as TimedVerdicts,
   });
+  const isUndecided = theirs[0]!.verdicts.includes("unknown");
+  if (timeoutMs !== undefined && ours[0]!.verdicts.includes("unknown"))
+    throw new Error(`hearsay did not decide ${label}`);
   if (
-    ours[0]!.verdicts.some((valid, at) => valid !== "unknown" && valid !== theirs[0]!.verdicts[at])
+    ours[0]!.verdicts.some((valid, at) => valid !== "unknown" && theirs[0]!.verdicts[at] === !valid)
   )
     throw new Error(`hearsay and Porcupine disagree on ${label}`);
   return [true, false].map((isFirst) => {
-    const [oursMs, theirsMs] = [ours, theirs].map((rounds) =>
-      rounds.map(({ timesMs }) => (isFirst ? timesMs[0]! : median(timesMs.slice(PASSES / 2)))),
+    const [oursMs, theirsMs] = [ours, theirs].map((results) =>
+      results.map(({ timesMs }) =>
+        isFirst || timesMs.length === 1 ? timesMs[0]! : median(timesMs.slice(PASSES / 2)),
+      ),
     ) as [number[], number[]];
     return {
       label: `CPU, ${label}, ${isFirst ? "first pass" : "warm"}`,
       ours: `${figure(median(oursMs))} ms`,
-      baseline: `${figure(median(theirsMs))} ms Porcupine`,
+      baseline: `${figure(median(theirsMs))} ms Porcupine${isUndecided ? ", undecided" : ""}`,
       ...ratio(oursMs, theirsMs),
       ...(limit !== undefined && { target: atMost(limit) }),
     };
@@ -206,7 +255,7 @@ const NIL = -1;
 
 /** Converts a history for porcupine/main.go, without the operations that cannot affect the verdict. */
 async function porcupineOperations(file: string): Promise<object[]> {
-  const { history } = await parseHistory([readFileSync(file, "utf8")]);
+  const { history } = await readHistory(file);
   return operationsOf(history)
     .filter(({ f, type }) => type === "ok" || (type === "info" && f !== "read" && f !== "get"))
     .map(({ f, key, type, argument, value, invokedAt, completedAt }) => {

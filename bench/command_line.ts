@@ -7,7 +7,7 @@ import { parseArgs } from "node:util";
 import { UserError } from "../lib/platform/user_error.ts";
 import type { Benchmark } from "./benchmark.ts";
 import { checkRegisters, checkTransactions } from "./checkers.ts";
-import { checkPublicHistories } from "./checkers_public.ts";
+import { checkPublicHistories, checkRecordedHistories } from "./checkers_public.ts";
 import { expiryTraffic, failureDetection } from "./mesh/simulated.ts";
 import { fileTransfer } from "./file_transfer.ts";
 import { hop } from "./hop.ts";
@@ -59,6 +59,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   checkRegisters,
   checkTransactions,
   checkPublicHistories,
+  checkRecordedHistories,
 ];
 
 export const HELP = `Usage: npm run bench [-- [OPTION...] [NAME...]]

@@ -1,7 +1,7 @@
 // Checks histories with Porcupine and prints the CPU time of each round. See ../checkers_public.ts.
 //
-// Standard input is a JSON object with the model's name, its initial value, the number of rounds
-// and the histories. Each operation has the history indexes of its invocation and completion.
+// Standard input is a JSON object with the model's name, its initial value, the number of rounds,
+// a time limit per history (0 for none) and the histories. Each operation has the history indexes of its invocation and completion.
 package main
 
 import (
@@ -9,6 +9,7 @@ import (
 	"hash/maphash"
 	"os"
 	"syscall"
+	"time"
 
 	"github.com/anishathalye/porcupine"
 )
@@ -74,9 +75,9 @@ func cpuMs() float64 {
 
 func main() {
 	var request struct {
-		Model           string
-		Initial, Rounds int
-		Histories       [][]operation
+		Model                      string
+		Initial, Rounds, TimeoutMs int
+		Histories                  [][]operation
 	}
 	if err := json.NewDecoder(os.Stdin).Decode(&request); err != nil {
 		panic(err)
@@ -92,12 +93,16 @@ func main() {
 			histories[i] = append(histories[i], porcupine.Operation{Input: op, Call: op.Call, Return: op.Return})
 		}
 	}
-	verdicts := make([]bool, len(histories))
+	verdicts := make([]any, len(histories))
 	timesMs := make([]float64, request.Rounds)
 	for round := range timesMs {
 		startMs := cpuMs()
 		for i, history := range histories {
-			verdicts[i] = porcupine.CheckOperations(model, history)
+			result := porcupine.CheckOperationsTimeout(model, history, time.Duration(request.TimeoutMs)*time.Millisecond)
+			verdicts[i] = result == porcupine.Ok
+			if result == porcupine.Unknown {
+				verdicts[i] = "unknown"
+			}
 		}
 		timesMs[round] = cpuMs() - startMs
 	}

@@ -19,6 +19,7 @@ it("selects benchmarks by name, by group or with --all", () => {
     "checkers:register",
     "checkers:transactions",
     "checkers:public",
+    "checkers:recorded",
   ]);
   expect(selected("--all")).toHaveLength(BENCHMARKS.length);
 });
