@@ -12,7 +12,7 @@ import { COLUMNS_DEFAULT, wrapLine } from "../../../ui/terminal/wrap.ts";
 import { NOT_SIMULATED } from "../core/exceptions.ts";
 import { COMMON_DEFAULTS, type Scenario } from "../core/scenario.ts";
 import type { Violation } from "../invariants/checker.ts";
-import type { SimulationOutcome } from "../core/outcome.ts";
+import type { Evidence, SimulationOutcome } from "../core/outcome.ts";
 import type { ScenarioReplay } from "./scenario_replay.ts";
 import type { Tally } from "./tally.ts";
 
@@ -142,4 +142,13 @@ export function whyEvidenceIsMissing({ evidence }: Tally): string | undefined {
   );
   if (unmet !== undefined || idle.length === 0) return unmet;
   return `${idle.join(", ")} never hit the workload; add work that it can affect, or remove it from kinds`;
+}
+
+/** Lists the weaknesses of a test that may be intended, and so do not make it inconclusive. */
+export function evidenceNotes({ notes, requests }: Evidence): string[] {
+  const unanswered = Object.keys(requests).filter((host) => requests[host]!.succeeded === 0);
+  return [
+    ...Object.keys(notes),
+    ...(unanswered.length > 0 ? [`no request from ${unanswered.join(", ")} succeeded`] : []),
+  ];
 }

@@ -62,6 +62,8 @@ function thaw(frozen: object): object {
 function hasMethods(value: unknown, seen: Set<unknown>): value is object {
   if (Object(value) !== value || ORIGINALS.has(value as object) || seen.has(value)) return false;
   seen.add(value);
+  // A proxy, such as an RPC client, may make up its methods on demand.
+  if (types.isProxy(value)) return true;
   if (value instanceof Map || value instanceof Set)
     return [...value.values()].some((item) => hasMethods(item, seen));
   if (ArrayBuffer.isView(value) || types.isAnyArrayBuffer(value)) return false;

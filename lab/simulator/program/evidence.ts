@@ -61,6 +61,7 @@ export class EvidenceRecorder {
   readonly #hosts = new Map<string, HostWork>();
   readonly #errors = new Map<string, number>();
   readonly #requirements = new Map<string, number>();
+  readonly #notes = new Set<string>();
   #workMsMin = 0;
 
   constructor(nowMs: () => number) {
@@ -87,6 +88,11 @@ export class EvidenceRecorder {
   /** Makes the sweep inconclusive for `reason`, unless the condition is met in some seed. */
   require(isMet: boolean, reason: string): void {
     this.#requirements.set(reason, (this.#requirements.get(reason) ?? 0) + Number(isMet));
+  }
+
+  /** Adds a remark to the report, about a weakness of the test that may be intended. */
+  note(text: string): void {
+    this.#notes.add(text);
   }
 
   /** Returns the counts, which the caller updates, of a worker's requests with one method. */
@@ -117,15 +123,17 @@ export class EvidenceRecorder {
    * errors, so nothing else would reveal a wrong port or path.
    */
   requireSuccess(): void {
-    const clients = [...this.#hosts.values()].filter(({ isClient }) => isClient);
-    const all = clients.flatMap(({ requestsByMethod }) => [...requestsByMethod]);
-    const advice = "correct the requests, or try more seeds";
-    for (const [method, { succeeded }] of all)
-      if (/^[A-Z]+$/.test(method))
-        this.require(succeeded > 0, `no ${method} request of a client succeeded; ${advice}`);
-    // Other protocols may never answer, so for them it is enough that something was sent.
-    const hasConnected = all.some(([method]) => method !== "connect");
-    if (all.length > 0) this.require(hasConnected, `no client could connect; ${advice}`);
+    const advice =
+      "correct the requests, send them from the test function if they must fail, or try more seeds";
+    for (const [name, { isClient, requestsByMethod }] of this.#hosts) {
+      if (!isClient || requestsByMethod.size === 0) continue;
+      for (const [method, { succeeded }] of requestsByMethod)
+        if (/^[A-Z]+$/.test(method))
+          this.require(succeeded > 0, `no ${method} request of a client succeeded; ${advice}`);
+      // Other protocols may never answer, so for them it is enough that something was sent.
+      const hasConnected = requestsByMethod.keys().some((method) => method !== "connect");
+      this.require(hasConnected, `the client ${name} could never connect; ${advice}`);
+    }
   }
 
   summarize(): Evidence {
@@ -134,6 +142,13 @@ export class EvidenceRecorder {
       (faults[kind] ??= { runs: 1, fired: 0, hits: 0 }).fired += count;
     for (const { kind, count } of this.hits()) faults[kind]!.hits += count;
     const names = new Set([TEST_HOST, ...this.#workload().map(([name]) => name)]);
+    const programs = [...names].filter(
+      (name) => name !== TEST_HOST && !this.#hosts.get(name)!.isClient,
+    );
+    if (programs.length > 0 && this.faults.length > 0)
+      this.note(
+        "no client sent requests, so all work of the programs counted as the workload, even heartbeats",
+      );
     const requests = [...this.#hosts]
       .filter(([name]) => names.has(name))
       .map(([name, work]) => [name, totalOf([...work.requestsByMethod.values()])] as const)
@@ -143,6 +158,7 @@ export class EvidenceRecorder {
       errors: Object.fromEntries(this.#errors),
       faults,
       requestedKinds: Object.fromEntries([...this.requestedKinds].map((kind) => [kind, 1])),
+      notes: Object.fromEntries([...this.#notes].map((text) => [text, 1])),
       requirements: Object.fromEntries(this.#requirements),
     };
   }

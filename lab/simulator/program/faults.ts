@@ -132,7 +132,7 @@ export class SeededFaults {
       ],
       kinds: [
         "object",
-        "an array of rule kinds",
+        "an array of rule kinds, such as crash, pause, reset, partition, loss or clock-skew",
         (kinds: RuleKind[]) =>
           isNonEmptyArray(kinds) && kinds.every((kind) => PROGRAM_RULE_KINDS.includes(kind)),
       ],

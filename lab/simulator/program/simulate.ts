@@ -16,6 +16,7 @@ import {
   describeHostRule,
   describeRefusal,
   DETERMINISTIC,
+  evidenceNotes,
   failureParagraphs,
   PROGRAM_SCENARIO,
   type ProgramScenario,
@@ -74,6 +75,8 @@ export interface SimulationSummary<Result = unknown> {
   readonly requests: Evidence["requests"];
   /** Number of failed requests and uncaught errors that did not fail a run, by host and cause. */
   readonly errors: Evidence["errors"];
+  /** Weaknesses of the test that may be intended, such as a client that never got an answer. */
+  readonly notes: readonly string[];
   /** Totals of the test's `sim.count` calls in all seeds. */
   readonly counters: Readonly<Record<string, number>>;
 }
@@ -176,12 +179,14 @@ export async function simulate<Result>(
     [...tally.rules].map(([kind, { fired }]) => [kind, fired]),
   );
   const { faults, requests, errors } = tally.evidence!;
+  const notes = evidenceNotes(tally.evidence!);
   return {
     runs,
     faultsFired,
     faults,
     requests,
     errors,
+    notes,
     counters: Object.fromEntries(tally.counters),
   };
 }

@@ -11,7 +11,7 @@ import type { FaultPlan } from "../../../lib/faults/plan.ts";
 import { checkOptions, checkValue, type OptionRule } from "../../../lib/options.ts";
 import { seededRandom } from "../../../lib/random.ts";
 import type { SimulatedHost } from "../cluster/simulated_host.ts";
-import { NO_EXCEPTION } from "../core/exceptions.ts";
+import { NO_ESCAPE, NO_EXCEPTION } from "../core/exceptions.ts";
 import type { Evidence } from "../core/outcome.ts";
 import { bindToClient } from "./client_objects.ts";
 import { type FiredFault, HIT_MARGIN_MS, TEST_HOST } from "./evidence.ts";
@@ -69,7 +69,7 @@ export interface ProgramHostOptions {
 
 /**
  * Controls one simulated run. All times are virtual and in milliseconds. A method that is given an
- * unknown host or an invalid argument throws, and also fails the run.
+ * unknown host or an invalid argument throws, and the run is refused.
  *
  * @experimental
  */
@@ -158,7 +158,7 @@ const DRAIN_MS = 30_000;
 export const DRAIN_MS_MAX = 330_000;
 const DRAIN_STEP_MS = 10;
 
-/** Number of uncaught errors in a row, after the test has returned, that make a crash loop. */
+/** Number of failures of a supervised program, after the test has returned, that make a crash loop. */
 const CRASH_LOOP_COUNT = 3;
 
 /** Output before this age of a process is its banner, and not work. */
@@ -222,13 +222,17 @@ export class ProgramHost implements FaultableHost {
   readonly url: URL | undefined;
   process!: ProgramProcess;
   changeCount = 0;
-  /** The uncaught errors after which the program was restarted. */
-  readonly crashes: { readonly error: unknown; readonly atMs: number }[] = [];
+  /** The uncaught errors and nonzero exits after which the supervisor restarted the program. */
+  readonly failures: { readonly error: unknown; readonly atMs: number }[] = [];
+  /** The time at which the supervisor starts, or last started, the program after a failure. */
+  retryMs = -Infinity;
   readonly #run: HostedRun;
   readonly #options: ProgramHostOptions;
   /** Called when the current process ends. */
   #exitListeners: (() => void)[] = [];
   #isStopping = false;
+  /** The error of which the current process is dying. */
+  #uncaught: { readonly error: unknown } | undefined;
 
   constructor(run: HostedRun, name: string, url?: URL, options: ProgramHostOptions = {}) {
     this.machine = run.cluster.host(name);
@@ -244,6 +248,11 @@ export class ProgramHost implements FaultableHost {
   get state(): FaultableHost["state"] {
     if (this.process.hasExited || this.#isStopping) return "down";
     return this.process.system.isPaused ? "paused" : "running";
+  }
+
+  /** Whether the program is paused, or was ended by something other than itself. */
+  get isFaulted(): boolean {
+    return this.#isStopping || this.state === "paused";
   }
 
   /** Starts the program, and calls `onStarted` once its entry module has run or it has ended. */
@@ -278,6 +287,7 @@ export class ProgramHost implements FaultableHost {
 
   powerCut(): void {
     this.changeCount += 1;
+    this.#isStopping = true;
     this.#run.note(this.machine.name, "loses power");
     this.process.end("power-cut");
     this.machine.powerCut(WRITE_BACK_MS);
@@ -285,8 +295,8 @@ export class ProgramHost implements FaultableHost {
 
   stop(onExit: () => void): void {
     this.changeCount += 1;
-    if (this.process.hasExited) return onExit();
     this.#isStopping = true;
+    if (this.process.hasExited) return onExit();
     this.#exitListeners.push(onExit);
     this.process.note("receives SIGTERM");
     this.process.signal("SIGTERM");
@@ -309,6 +319,7 @@ export class ProgramHost implements FaultableHost {
     const startMs = cluster.nowMs();
     this.changeCount += 1;
     this.#isStopping = false;
+    this.#uncaught = undefined;
     return (this.process = new ProgramProcess(this.#run, this.machine, {
       isTestCode: this.url === undefined,
       argv,
@@ -322,7 +333,7 @@ export class ProgramHost implements FaultableHost {
       },
       toleratesCrash: (error) => {
         if (restartDelayMs === undefined || this.#isStopping) return false;
-        this.crashes.push({ error, atMs: cluster.nowMs() });
+        this.#uncaught = { error };
         return true;
       },
       onExit: (cause) => this.#onExit(cause),
@@ -339,8 +350,17 @@ export class ProgramHost implements FaultableHost {
     const text = typeof cause === "number" ? `exits with code ${cause}` : `is ended by ${cause}`;
     run.note(name, text);
     const { restartDelayMs } = this.#options;
-    if (restartDelayMs !== undefined && !this.#isStopping)
-      run.cluster.after(restartDelayMs, () => this.process === exited && this.start());
+    if (restartDelayMs !== undefined && !this.#isStopping) {
+      run.cluster.after(restartDelayMs, () => {
+        if (this.process === exited && !this.#isStopping) this.start();
+      });
+      if (cause === 0) return;
+      const { error } = this.#uncaught ?? {
+        error: new Error(`${name} ${text} after every restart`),
+      };
+      this.failures.push({ error, atMs: run.cluster.nowMs() });
+      this.retryMs = run.cluster.nowMs() + restartDelayMs;
+    }
     // A program that is asked to stop may exit with 143, which is how shells report SIGTERM.
     else if (cause !== 0 && !(this.#isStopping && (cause === "SIGTERM" || cause === 143)))
       run.fail("exit_code", new Error(`${name} ${text}; set restartDelayMs to allow that`), name);
@@ -441,19 +461,19 @@ export class SimulatedHosts {
       const message = `the test returned before ${pending!.text} was answered; await or abort it`;
       run.fail("test", new Error(message), host);
     }
-    this.#failCrashLoops(programs, returnedMs);
-    return true;
+    return this.#haveRecovered(programs, returnedMs) || waitedMs >= DRAIN_MS_MAX;
   }
 
-  /** Fails the run if a supervised program keeps dying although the test has left no fault. */
-  #failCrashLoops(programs: readonly ProgramHost[], returnedMs: number): void {
-    const recent = ({ crashes }: ProgramHost) => crashes.filter(({ atMs }) => atMs > returnedMs);
-    const hasFault =
-      this.#partitions.size > 0 ||
-      programs.some((host) => host.state !== "running" && recent(host).length === 0);
-    const looping = programs.find((host) => recent(host).length >= CRASH_LOOP_COUNT);
-    if (looping !== undefined && !hasFault)
-      this.#run.fail(NO_EXCEPTION, looping.crashes.at(-1)!.error, looping.machine.name);
+  /**
+   * Returns whether every supervised program has stayed up after its last failure, and fails the run
+   * if one keeps failing. A fault that the test has left in place is a good reason to keep failing.
+   */
+  #haveRecovered(programs: readonly ProgramHost[], returnedMs: number): boolean {
+    if (this.#partitions.size > 0 || programs.some(({ isFaulted }) => isFaulted)) return true;
+    for (const { failures, machine } of programs)
+      if ((failures.at(-CRASH_LOOP_COUNT)?.atMs ?? 0) > returnedMs)
+        this.#run.fail(NO_EXCEPTION, failures.at(-1)!.error, machine.name);
+    return programs.every(({ retryMs }) => this.#run.cluster.nowMs() >= retryMs + SETTLE_MS);
   }
 
   #createSimulation(): Simulation {
@@ -513,7 +533,7 @@ export class SimulatedHosts {
     return { ...(Object.fromEntries(guarded) as typeof methods), seed };
   }
 
-  /** Calls a method. Misuse fails the run, because a test's retry loop could swallow the error. */
+  /** Calls a method. Misuse refuses the run, because a test's retry loop could swallow the error. */
   #call(name: string, method: () => unknown): unknown {
     try {
       if (currentProcess()?.run !== this.#run || this.#test.hasExited)
@@ -527,7 +547,7 @@ export class SimulatedHosts {
       }
       return result;
     } catch (error) {
-      this.#run.fail("test", error, TEST_HOST);
+      this.#run.fail(NO_ESCAPE, error, TEST_HOST);
       throw error;
     }
   }
@@ -581,7 +601,7 @@ export class SimulatedHosts {
           this.faults.start(done);
         } catch (error) {
           const stack = site.stack!.replace(/.*/, () => String(error));
-          run.fail("test", Object.assign(error as Error, { stack }), TEST_HOST);
+          run.fail(NO_ESCAPE, Object.assign(error as Error, { stack }), TEST_HOST);
         }
       });
     });
@@ -646,12 +666,11 @@ export class SimulatedHosts {
     for (const name of names) {
       const isClient = name !== TEST_HOST && this.#host(name).url === undefined;
       // An object that a client leaves in a variable sends from whichever host calls it.
-      if (isClient && (hasWorked(name) || hasWorked(TEST_HOST)))
-        evidence.require(
-          hasWorked(name),
-          `the test sent requests while ${name} was partitioned, but ${name} sent none; ` +
-            `send them inside sim.client("${name}", …)`,
-        );
+      if (!isClient || !(hasWorked(name) || hasWorked(TEST_HOST))) continue;
+      const bypass = `the test sent requests while ${name} was partitioned`;
+      const advice = `send them inside sim.client("${name}", …)`;
+      evidence.require(hasWorked(name), `${bypass}, but ${name} sent none; ${advice}`);
+      if (hasWorked(TEST_HOST)) evidence.note(`${bypass}; if they are those of ${name}, ${advice}`);
     }
     evidence.require(
       fault.count > 0 && evidence.hits([fault]).length > 0,

@@ -278,7 +278,7 @@ export class ProgramProcess {
   onUnhandledRejection(reason: unknown, promise: unknown): void {
     if (this.hasExited || this.#endRunIfFatal(reason)) return;
     if (this.events.listenerCount("unhandledRejection") === 0)
-      return this.onUncaught(reason, "unhandledRejection");
+      return this.onUncaught(toRejectionError(reason), "unhandledRejection");
     this.#recordHandled(reason);
     try {
       this.events.emit("unhandledRejection", reason, promise);
@@ -314,6 +314,17 @@ export class ProgramProcess {
     }
     this.end(exitCode);
   }
+}
+
+/** Wraps the reason of an unhandled rejection as Node.js does, unless it is an error. */
+function toRejectionError(reason: unknown): unknown {
+  if (Object.hasOwn(Object(reason) as object, "stack")) return reason;
+  const text = typeof reason === "string" ? reason : inspect(reason);
+  const error = new Error(`a promise was rejected with the reason "${text}"`, { cause: reason });
+  return Object.assign(error, {
+    name: "UnhandledPromiseRejection",
+    code: "ERR_UNHANDLED_REJECTION",
+  });
 }
 
 /** Returns the class and code of an error. Its message would make every occurrence distinct. */

@@ -74,13 +74,24 @@ function patchEvents(patches: Patches): void {
       return result === events ? self : result;
     });
   }
+  // Node.js reports a rejection that is handled late outside the async context of its process.
+  const rejecters = new WeakMap<object, ProgramProcess>();
+  const onHandled = (promise: Promise<unknown>): void => {
+    const owner = rejecters.get(promise);
+    owner?.after(0, () => owner.events.emit("rejectionHandled", promise));
+  };
+  process.on("rejectionHandled", onHandled);
+  patches.onRestore(() => process.off("rejectionHandled", onHandled));
   // Node.js reports uncaught errors through `emit`. They must not reach the test runner's listeners.
   patches.route(process, "emit", (process, [event, ...args]: [string | symbol, ...unknown[]]) => {
     if (event === "uncaughtException") {
       process.run.cluster.skipStep();
       process.onUncaught(args[0]);
     }
-    if (event === "unhandledRejection") process.onUnhandledRejection(args[0], args[1]);
+    if (event === "unhandledRejection") {
+      rejecters.set(Object(args[1]) as object, process);
+      process.onUnhandledRejection(args[0], args[1]);
+    }
     // This includes `uncaughtExceptionMonitor`, which `onUncaught` emits.
     if (/^(uncaughtException|unhandledRejection)/.test(String(event))) return true;
     if (event === "warning") process.options.onOutput(String(args[0]));

@@ -133,7 +133,7 @@ describe("with seeded faults", () => {
     ],
     [
       "the client uses the wrong port",
-      "no client could connect",
+      "the client c could never connect",
       (sim) => Promise.all([repeat(sim, () => send("http://a:81")), faults(sim)]),
     ],
     [
@@ -203,6 +203,26 @@ describe("with a scripted partition", () => {
   });
 });
 
+test.each<[string, SimulationTest]>([
+  ["no client sent requests, so all work of the programs counted", faults],
+  ["no request from c succeeded", (sim) => sim.client("c", () => send("http://a/hang"))],
+  [
+    "the test sent requests while c was partitioned; if they are those of c",
+    async (sim) => {
+      await sim.client("c", save);
+      sim.partition(["c"], ["a"]);
+      await Promise.all([sim.client("c", () => send("http://a")), save()]);
+    },
+  ],
+])("passes with the note %j", async (note, body) => {
+  const file = writeProgram({ "main.mjs": SERVER });
+  const { notes } = await simulate({ seeds: 2, out: false }, async (sim) => {
+    await startPair(sim, file);
+    await body(sim);
+  });
+  expect(notes).toEqual([expect.stringContaining(note)]);
+});
+
 describe("the result of sim.client", () => {
   class Api {
     readonly #save = save;
@@ -222,6 +242,11 @@ describe("the result of sim.client", () => {
     ["a frozen object", async (on) => (await on(() => Object.freeze({ save }))).save()],
     ["an array of instances", async (on) => (await on(() => [new Api()]))[0]!.save()],
     ["a map", async (on) => (await on(() => new Map([[1, new Api()]]))).get(1)!.save()],
+    [
+      "a proxy",
+      async (on) =>
+        (await on(() => new Proxy({} as Api, { get: (_, key) => key === "save" && save }))).save(),
+    ],
     ["a class", async (on) => new (await on(() => Api))().save()],
     ["a method's result", async (on) => (await (await on(() => new Api())).login()).save()],
   ])("sends from the client through %s", async (_, use) => {

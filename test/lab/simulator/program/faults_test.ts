@@ -139,13 +139,14 @@ test.each<[object, string]>([
     { plan: { rules: [{ kind: "pause", robots: ["test"], everyMs: 9, forMs: 1 }] } },
     "only to hosts",
   ],
-])("fails the run for the options %j", async (options, message) => {
+])("refuses the run for the options %j", async (options, message) => {
   const running = resultOf(async (sim) => {
     await sim.host("a", "./fixtures/register.ts");
     for (const name of ["b", "c"]) await sim.client(name, () => {});
     await sim.injectFaults({ durationMs, ...options }).catch(() => {});
   });
   await expect(running).rejects.toMatchObject({
+    code: "ERR_SIMULATION_REFUSED",
     cause: { message: expect.stringContaining(message) },
   });
 });

@@ -123,7 +123,9 @@ it("lets a program finish its work after SIGTERM", async () => {
 it("restarts a program that exits, and ignores what it does after process.exit", async () => {
   const source = `console.log("start");
     setTimeout(() => { try { process.exit(1); } catch { console.log("zombie"); } }, 100);`;
-  const output = await outputOf(source, (sim) => sim.sleep(1500), { restartDelayMs: 900 });
+  const output = await outputOf(source, (sim) => sim.sleep(1500).then(() => sim.stop("app")), {
+    restartDelayMs: 900,
+  });
   expect(output).toEqual(["0 start", "1000 start"]);
 });
 

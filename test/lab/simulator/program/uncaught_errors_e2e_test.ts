@@ -35,12 +35,21 @@ test.each([
   `process.on("unhandledRejection", () => process.exit(5)); Promise.reject(1)`,
   `process.on("uncaughtException", fail); setImmediate(fail)`,
   `Promise.reject(new Error("boom"))`,
+  `process.removeAllListeners("uncaughtExceptionMonitor");
+  process.on("uncaughtException", ({ code }) => console.log(code)); Promise.reject("text")`,
+  `on("unhandledRejection"); process.on("rejectionHandled", () => console.log("handled"));
+  const late = Promise.reject(new Error("boom")); setTimeout(() => late.catch(() => {}), 1)`,
 ])("behaves like Node.js: %s", async (code) => {
   const file = writeProgram({ "main.cjs": `${PRELUDE} ${code}` });
   const real = spawnSync(process.execPath, [file], { encoding: "utf8" });
-  const run = await runProgram((sim) => sim.host("a", file, { restartDelayMs: 60_000 }), {
-    seed: "1",
-  });
+  const run = await runProgram(
+    async (sim) => {
+      await sim.host("a", file, { restartDelayMs: 2000 });
+      await sim.sleep(1000);
+      await sim.stop("a");
+    },
+    { seed: "1" },
+  );
   const lines = outputOf(run).filter((line) => !line.startsWith("uncaught "));
   expect(withAliveLast(lines)).toEqual(withAliveLast(real.stdout.split("\n").slice(0, -1)));
   expect(run.lines.at(-1)!.text).toBe(`exits with code ${real.status}`);
@@ -67,6 +76,8 @@ test("restarts a service that throws until its database is up, and reports the e
 test.each([
   ["has no supervisor", undefined, `throw new Error("boom")`],
   ["keeps dying after the test has returned", 500, `throw new Error("boom")`],
+  ["keeps dying, and is restarted slowly", 60_000, `throw new Error("boom")`],
+  ["keeps dying after 4 s", 3000, `setTimeout(() => { throw new Error("boom"); }, 4000)`],
   [
     "fails an assertion, although it has listeners and a supervisor",
     60_000,
@@ -79,6 +90,22 @@ test.each([
     sim.host("a", file, restartDelayMs === undefined ? {} : { restartDelayMs }),
   );
   await expect(running).rejects.toMatchObject({ cause: { message: "boom" } });
+});
+
+test("fails the run if a supervised program keeps exiting with an error code", async () => {
+  const file = writeProgram({ "main.cjs": "process.exit(1)" });
+  const running = simulate({ out: false }, (sim) => sim.host("a", file, { restartDelayMs: 5000 }));
+  await expect(running).rejects.toThrow("a exits with code 1 after every restart");
+});
+
+test("allows a program to fail twice after the test has returned", async () => {
+  const file = writeProgram({
+    "main.cjs": `const fs = require("fs"); fs.appendFileSync("starts", "x");
+      if (fs.statSync("starts").size < 4) throw new Error("boom");
+      setInterval(() => {}, 1000);`,
+  });
+  const { errors } = await simulate({}, (sim) => sim.host("a", file, { restartDelayMs: 5000 }));
+  expect(errors).toEqual({ "a: died of an uncaught Error": 3 });
 });
 
 test("allows a program to keep dying while the test leaves its database down", async () => {
