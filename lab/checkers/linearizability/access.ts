@@ -4,14 +4,14 @@
  * @module
  */
 import type { Operation } from "../history.ts";
-import type { Violation } from "./general_machine.ts";
+import type { KeyViolation } from "./general_machine.ts";
 import { ANY } from "./model.ts";
 
 /** The value of a register before the first write. */
 export const INITIAL = 0;
 
 /** What an operation does to a register. Each value may be {@linkcode ANY}. */
-export interface Effects {
+export interface AccessEffects {
   /** The value that the operation reads or replaces. */
   readonly needs: number;
   /** The value that the operation writes. */
@@ -22,7 +22,7 @@ export interface Effects {
   readonly isInferred: boolean;
 }
 
-export interface Access extends Effects {
+export interface Access extends AccessEffects {
   readonly operation: Operation;
   readonly invokedAt: number;
   /** Infinity if the operation need not have taken effect. */
@@ -41,7 +41,7 @@ export interface Cluster {
 }
 
 /** Operations that cannot be linearized, and the reason. */
-export type Conflict = Required<Omit<Violation, "offending">>;
+export type AccessConflict = Required<Omit<KeyViolation, "offending">>;
 
 /** Returns whether an operation's outcome was known at event `endAt`. */
 export function isCompleted({ type, completedAt }: Operation, endAt: number): boolean {
@@ -52,7 +52,7 @@ export function isCompleted({ type, completedAt }: Operation, endAt: number): bo
 export function accessesOf(
   operations: readonly Operation[],
   endAt: number,
-  effectsOf: (operation: Operation, index: number) => Effects,
+  effectsOf: (operation: Operation, index: number) => AccessEffects,
 ): Access[] {
   const accesses: Access[] = [];
   operations.forEach((operation, index) => {

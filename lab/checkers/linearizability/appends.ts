@@ -8,7 +8,7 @@
  * @module
  */
 import type { Operation } from "../history.ts";
-import { type Access, accessesOf, type Conflict, INITIAL, isCompleted } from "./access.ts";
+import { type Access, accessesOf, type AccessConflict, INITIAL, isCompleted } from "./access.ts";
 import { ANY } from "./model.ts";
 
 /**
@@ -22,7 +22,7 @@ export function appendAccesses(
   operations: readonly Operation[],
   all: readonly Operation[],
   endAt: number,
-): Access[] | Conflict | undefined {
+): Access[] | AccessConflict | undefined {
   const puts = new Arguments(operations, "put");
   const appends = new Arguments(operations, "append");
   if (appends.lengths.includes(0)) return undefined;
@@ -63,7 +63,7 @@ export function appendAccesses(
 }
 
 /** Explains a result that has no split, by a failed update if that gives it one. */
-function unwrittenResult(get: Operation, all: readonly Operation[]): Conflict {
+function unwrittenResult(get: Operation, all: readonly Operation[]): AccessConflict {
   const text = get.value as string;
   const attempted = all.map((operation) => ({ ...operation, type: "info" as const }));
   const splits = new Splits(
@@ -87,7 +87,7 @@ function unwrittenResult(get: Operation, all: readonly Operation[]): Conflict {
   };
 }
 
-function repeatedAppend(append: Operation, first: Operation, second: Operation): Conflict {
+function repeatedAppend(append: Operation, first: Operation, second: Operation): AccessConflict {
   return {
     proof: [append, first, second],
     explain: (name) =>

@@ -36,10 +36,10 @@ export interface StateModel<State = unknown> {
 /** A linearization of all operations, or the longest valid prefix and the violation that ends it. */
 export interface Solution {
   readonly order: readonly Operation[];
-  readonly violation?: Violation;
+  readonly violation?: KeyViolation;
 }
 
-export interface Violation {
+export interface KeyViolation {
   /** The operation with which the shortest nonlinearizable prefix ends. */
   readonly offending: Operation;
   /** Every part of the history that includes these operations is invalid. */

@@ -28,7 +28,7 @@ import {
   GeneralMachine,
   type Solution,
   type StateModel,
-  type Violation,
+  type KeyViolation,
 } from "./general_machine.ts";
 import type { TimedAction } from "./window.ts";
 import { solveByZones } from "./zones.ts";
@@ -274,7 +274,7 @@ class KeyCheck {
 
   /** Reports a violation with the model's true states, which a model with lookahead merges. */
   #report(
-    { offending, ...evidence }: Violation,
+    { offending, ...evidence }: KeyViolation,
     prefixes: readonly (readonly Operation[])[],
     isExhaustive: boolean,
   ): Nonlinearizable {

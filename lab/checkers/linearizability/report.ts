@@ -8,7 +8,7 @@ import { stringifyJson } from "../../../lib/json.ts";
 import { errorNameOf, type Json, type Operation, type ProcessId } from "../history.ts";
 import { canonical, isList } from "../json_values.ts";
 import { enablingActions } from "./feasibility.ts";
-import type { Violation } from "./general_machine.ts";
+import type { KeyViolation } from "./general_machine.ts";
 import { IMPOSSIBLE, type Machine } from "./machine.ts";
 import { ANY, RegisterMachine } from "./model.ts";
 import { toJson } from "./plain_data.ts";
@@ -87,7 +87,7 @@ const QUOTED_LENGTH_MAX = 80;
 const STATES_LISTED_MAX = 2;
 
 /** Where a history stops being linearizable. Numbers are indexes of operations. */
-export interface ViolationSite extends Omit<Violation, "offending"> {
+export interface ViolationSite extends Omit<KeyViolation, "offending"> {
   /** The operation that cannot be linearized. */
   readonly front: number;
   /** Valid prefixes that end in different states, the longest first. */

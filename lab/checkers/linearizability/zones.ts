@@ -11,7 +11,7 @@
  * @module
  */
 import type { Operation } from "../history.ts";
-import { type Access, type Cluster, type Conflict, INITIAL } from "./access.ts";
+import { type Access, type Cluster, type AccessConflict, INITIAL } from "./access.ts";
 import type { Solution } from "./general_machine.ts";
 import { ANY } from "./model.ts";
 import { placeRefusals } from "./refusals.ts";
@@ -21,7 +21,7 @@ import { formatValue } from "./report.ts";
  * Translates the operations as they were known at event `endAt`, when the later ones were still
  * indeterminate. Returns `undefined` if it cannot tell which write a read saw.
  */
-export type AccessesAt = (endAt: number) => readonly Access[] | Conflict | undefined;
+export type AccessesAt = (endAt: number) => readonly Access[] | AccessConflict | undefined;
 
 /** Decides a history, or returns `undefined` if that takes a search. */
 export function solveByZones(
@@ -62,7 +62,7 @@ interface Ordering {
   readonly isComplete: boolean;
 }
 
-function decide(accesses: ReturnType<AccessesAt>): Ordering | Conflict | undefined {
+function decide(accesses: ReturnType<AccessesAt>): Ordering | AccessConflict | undefined {
   if (accesses === undefined || "proof" in accesses) return accesses;
   return new ZoneTest(accesses).run();
 }
@@ -93,7 +93,7 @@ class ZoneTest {
     }
   }
 
-  run(): Ordering | Conflict | undefined {
+  run(): Ordering | AccessConflict | undefined {
     if (!this.#findObservers()) return undefined;
     const heads: Access[] = [];
     const refusals: Access[] = [];
@@ -151,7 +151,7 @@ class ZoneTest {
   }
 
   /** Adds a read or an update to the value that it needs. */
-  #attach(access: Access): Conflict | undefined {
+  #attach(access: Access): AccessConflict | undefined {
     const version = this.#version(access.needs);
     const { update } = version;
     if (version.writerCount === 0) {
@@ -193,7 +193,7 @@ class ZoneTest {
   }
 
   /** Finds two operations of one cluster whose values contradict their order in real time. */
-  #findInversion(clusters: readonly Cluster[]): Conflict | undefined {
+  #findInversion(clusters: readonly Cluster[]): AccessConflict | undefined {
     for (const { members } of clusters) {
       let latest = members[0]!;
       for (const access of members) {
@@ -211,7 +211,7 @@ class ZoneTest {
   }
 
   /** Finds two clusters that must each precede the other. The clusters are sorted by their start. */
-  #findOverlap(clusters: readonly Cluster[]): Conflict | undefined {
+  #findOverlap(clusters: readonly Cluster[]): AccessConflict | undefined {
     let longest = clusters[0]!;
     for (const cluster of clusters.slice(1)) {
       if (cluster.firstCompletedAt < longest.lastInvokedAt) return this.#overlap(longest, cluster);
@@ -220,7 +220,7 @@ class ZoneTest {
     return undefined;
   }
 
-  #overlap(outer: Cluster, inner: Cluster): Conflict {
+  #overlap(outer: Cluster, inner: Cluster): AccessConflict {
     const head = inner.head!;
     const stale = outer.members.find(({ invokedAt }) => invokedAt > inner.firstCompletedAt)!;
     const before = inner.members.find(({ completedAt }) => completedAt < stale.invokedAt)!;
@@ -245,7 +245,7 @@ class ZoneTest {
   }
 
   /** Finds a refusal of a value that the register held both before and after it. */
-  #findFalseRefusal(refusals: readonly Access[]): Conflict | undefined {
+  #findFalseRefusal(refusals: readonly Access[]): AccessConflict | undefined {
     for (const refusal of refusals) {
       const { writer, reads, update } = this.#version(refusal.excludes);
       const after = [reads.at(-1), update].find(
@@ -269,7 +269,7 @@ class ZoneTest {
   #conflict(
     accesses: readonly Access[],
     explain: (name: (access: Access) => string) => string,
-  ): Conflict {
+  ): AccessConflict {
     const observers = accesses
       .filter(({ completedAt, isInferred }) => completedAt === Infinity || isInferred)
       .map(({ leaves }) => this.#version(leaves).observer!);

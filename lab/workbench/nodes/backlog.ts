@@ -21,7 +21,7 @@ const QUEUED_LINES_PER_READ = 32;
 /** Below this many lines per second, batches come from the node's timers and not from a queue. */
 const QUEUED_LINES_PER_SECOND = 2000;
 
-export class Backlog {
+export class BacklogMeter {
   #periodStartMs: number;
   #lineCount = 0;
   #readCount = 0;

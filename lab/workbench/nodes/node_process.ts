@@ -12,7 +12,7 @@ import { stringifyJson } from "../../../lib/json.ts";
 import type { Message } from "../../node/message.ts";
 import type { Envelope } from "../network/envelope.ts";
 import { LineReader } from "../../node/line_reader.ts";
-import { Backlog } from "./backlog.ts";
+import { BacklogMeter } from "./backlog.ts";
 import type { PartialLine } from "./node_host.ts";
 import type { NodeLog } from "./node_log.ts";
 import { printablePrefix, readMessage } from "./node_output.ts";
@@ -92,7 +92,7 @@ export class NodeProcess {
   /** Resolves when the process's output streams have closed. */
   readonly #drained = Promise.withResolvers<void>();
   #lastLines: () => readonly string[] = () => [];
-  readonly #backlog = new Backlog(performance.now());
+  readonly #backlog = new BacklogMeter(performance.now());
   readonly #timers = new Set<NodeJS.Timeout>();
   /** Whether this process has been shut down. No events are emitted afterward. */
   #isClosed = false;
