@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import { get, type IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
+import { cpSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import express, { type RequestHandler } from "express";
 import session, { type SessionData, type SessionOptions } from "express-session";
@@ -165,11 +166,17 @@ test("a request can save a session that has expired since it was loaded", async 
 });
 
 test("a lone server with a directory answers a logout only once it is on disk", async () => {
-  await using mesh = await Mesh.open({ dir: tempDirectory() });
+  const dir = tempDirectory();
+  await using mesh = await Mesh.open({ dir });
   const store = new MeshSessionStore(mesh);
-  await store.set("id", sessionOf({}));
-  await store.destroy("id");
-  expect(mesh.status().backlog.diskBytes).toBe(0);
+  for (const id of ["ended", "kept"]) await store.set(id, sessionOf({}));
+  await mesh.flush();
+  await store.destroy("ended");
+  // The copy has what a crash at this moment would leave.
+  const copy = tempDirectory();
+  cpSync(dir, copy, { recursive: true });
+  await using restarted = await Mesh.open({ dir: copy });
+  expect(await new MeshSessionStore(restarted).ids()).toEqual(["kept"]);
 });
 
 test("a server's own pause does not use up the time that it has for catching up", async () => {
