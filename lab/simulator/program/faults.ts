@@ -194,6 +194,11 @@ export class SeededFaults {
         clients.some(hasWorked) || !hasWorked(TEST_HOST),
         `all requests came from the test function, which is exempt from network faults; ${advice}`,
       );
+    if (clients.some(hasWorked) && hasWorked(TEST_HOST) && !this.#names.includes(TEST_HOST))
+      evidence.note(
+        "the test function sent requests too, and they were exempt from network faults; " +
+          "if they belong to a client, send them inside sim.client",
+      );
     if (kinds === undefined) return;
     if (kinds.some((kind) => familyOf(kind) !== "process"))
       evidence.require(this.#hadTarget, `no traffic was exposed to network faults; ${advice}`);

@@ -205,6 +205,15 @@ describe("with a scripted partition", () => {
 
 test.each<[string, SimulationTest]>([
   ["no client sent requests, so all work of the programs counted", faults],
+  [
+    "the test function sent requests too",
+    (sim) =>
+      Promise.all([
+        repeat(sim, () => send("http://a")),
+        ...[1, 2, 3].map((n) => sim.sleep(n * 1000).then(() => send("http://b"))),
+        faults(sim),
+      ]),
+  ],
   ["no request from c succeeded", (sim) => sim.client("c", () => send("http://a/hang"))],
   [
     "the test sent requests while c was partitioned; if they are those of c",
