@@ -5,6 +5,7 @@
  */
 import { formatList } from "../../../lib/format.ts";
 import { type HistoryEvent, InvalidHistoryError } from "../history.ts";
+import { testsAnUpdate } from "../tested_updates.ts";
 import type { TransactionCheckOptions, TransactionsResult } from "./findings.ts";
 import { LEVELS } from "./levels.ts";
 import { type ConsistencyModel, withStronger } from "./models.ts";
@@ -73,6 +74,10 @@ export function identifyIsolation(
     return unidentified(`strict mode refuses event ${error.event}`);
   }
   const level = ISOLATION_LEVELS.find((model) => chain.includes(model)) ?? null;
+  const checkPart = (part: readonly HistoryEvent[]) =>
+    check(part, { models: [level!], mode: "strict" }).valid;
+  if (level !== null && !testsAnUpdate(history, checkPart))
+    return unidentified("no transaction read a key that another had updated");
   const stronger = ISOLATION_LEVELS.filter((model) => !chain.includes(model));
   const undecided = stronger.filter((model) => !violated.has(model)).toReversed();
   const refuted = stronger.findLast((model) => violated.has(model));

@@ -59,7 +59,7 @@ export interface HistoryVerdict {
   /**
    * For `list-append` and `rw-register`: the strongest of `"read-uncommitted"`, `"read-committed"`,
    * `"snapshot-isolation"`, `"serializable"` and `"strict-serializable"` that was shown to hold,
-   * whichever was asked for. Null if none was.
+   * whichever was asked for. Null if none was, or if no read followed an update of its key.
    */
   readonly isolationLevel?: string | null;
   /** The isolation level in words, with the stronger levels that are violated or undecided. */
@@ -69,8 +69,8 @@ export interface HistoryVerdict {
 /**
  * Checks a history whose events are in real-time order. An invocation without a completion may or
  * may not have taken effect. The verdict is `true` only if the model's property was established for
- * every operation. It is `unknown` if a search reached its limit, or if every read or every update
- * went wrong. An indeterminate update counts as a success if its effect was observed.
+ * every operation. It is `unknown` if a search reached its limit, if every read or every update
+ * went wrong, or if no read followed an update of its key. An indeterminate update counts as a success if its effect was observed.
  *
  * @throws InvalidValueError if an option is invalid or does not apply to the model.
  * @throws InvalidTypeError if a user-defined model has a malformed hook or state.
@@ -171,9 +171,12 @@ function requireEvidence(
     history,
     check,
     model.isUserDefined !== true,
+    settings.initialValue,
   );
-  if (problems.length > 0) return { valid: "unknown", problems: [...problems, ...result.problems] };
-  if (result.valid !== true) return result;
+  // A model's own reason for an unknown verdict is more specific than the lack of a tested update.
+  if (result.valid !== true && problems[0]?.anomaly !== "never-ok") return result;
+  if (problems.length > 0)
+    return { ...result, valid: "unknown", problems: [...problems, ...result.problems] };
   const lacking = absent.map((kind) => `the history has no ${kind}s, so it tests little; add some`);
   return { ...result, warnings: [...lacking, ...warnings] };
 }

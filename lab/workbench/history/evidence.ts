@@ -6,15 +6,24 @@
  */
 import { formatThousands, pluralize } from "../../../lib/format.ts";
 import {
-  errorNameOf,
   type HistoryEvent,
+  type Json,
   type Operation,
   operationsOf,
-  type Verdict,
 } from "../../checkers/history.ts";
 import { canonical, isList, same } from "../../checkers/json_values.ts";
+import {
+  type PartCheck,
+  READS,
+  reportsState,
+  stepsOf,
+  testsAnUpdate,
+  UPDATES,
+  wasObserved,
+} from "../../checkers/tested_updates.ts";
 import { formatOperationError } from "../format.ts";
 import type { Anomaly } from "../workload.ts";
+import { hasTuples } from "./independent_keys.ts";
 
 /** The outcomes of the operations of a test. */
 export interface OperationEvidence {
@@ -30,7 +39,7 @@ export interface OperationEvidence {
 
 /** The reasons why a history without violations proves too little. */
 export interface EvidenceGaps {
-  /** The kinds of operation, such as reads, that were attempted but never worked. */
+  /** The kinds of operation, such as reads, that never worked, or the lack of a tested update. */
   readonly problems: Anomaly[];
   /** The kinds of operation that were never attempted. */
   readonly absent: ("read" | "update")[];
@@ -64,18 +73,54 @@ export function formatCommonestError({
 }
 
 /**
- * Checks that some read and some update of a valid history worked.
+ * Checks that some read and some update of a valid history worked, and that a read put an update to
+ * the test.
  *
- * @param check Returns the verdict on a part of the history.
  * @param isBuiltIn Whether the model is built in. Reads and updates of other models cannot be told
  *   apart, so each operation name counts as a kind of its own.
  */
 export function findEvidenceGaps(
   history: readonly HistoryEvent[],
-  check: (part: readonly HistoryEvent[]) => Verdict,
+  check: PartCheck,
   isBuiltIn = true,
+  initialValue: Json = null,
 ): EvidenceGaps {
-  if (isBuiltIn && hasFullEvidence(history)) return { problems: [], absent: [], warnings: [] };
+  const gaps = findMissingKinds(history, check, isBuiltIn);
+  if (!isBuiltIn || gaps.problems.length > 0 || gaps.absent.length > 0) return gaps;
+  if (!history.some(isAccess)) {
+    const isEmpty = history.every(
+      (event) => event.type !== "invoke" || (!OTHERS.has(event.f) && same(event.value, [])),
+    );
+    return isEmpty ? untested("every transaction is empty; add reads and updates") : gaps;
+  }
+  const splitsTuples = history[0]?.key === undefined && hasTuples(history);
+  if (testsAnUpdate(history, check, { initialValue, splitsTuples })) return gaps;
+  const error = formatCommonestError({ commonestError: findCommonestError(history) });
+  const advice =
+    error === undefined
+      ? "read each key after updating it"
+      : `${error}; fix the cause, or inject fewer faults`;
+  return untested(
+    `no successful read followed or overlapped another operation that changed the same key; ${advice}`,
+  );
+}
+
+function isAccess({ type, f, value }: HistoryEvent): boolean {
+  return (
+    type === "invoke" && builtInKinds({ f, argument: value }).some((kind) => !OTHERS.has(kind))
+  );
+}
+
+function untested(what: string): EvidenceGaps {
+  return { problems: [{ anomaly: "untested", what, events: [] }], absent: [], warnings: [] };
+}
+
+function findMissingKinds(
+  history: readonly HistoryEvent[],
+  check: PartCheck,
+  isBuiltIn: boolean,
+): EvidenceGaps {
+  if (isBuiltIn && hasEveryKind(history)) return { problems: [], absent: [], warnings: [] };
   const operations = operationsOf(history);
   const kindsOf = isBuiltIn ? builtInKinds : ({ f }: Operation) => [f];
   const kinds = new Set<string>();
@@ -91,15 +136,10 @@ export function findEvidenceGaps(
       if (hasWorked) workingNames.add(operation.f);
     }
   }
-  /** An update without an acknowledgment was observed if the history is invalid without it. */
-  const wasObserved = (unacknowledged: readonly Operation[]): boolean => {
-    const removed = new Set(unacknowledged.flatMap((each) => [each.invokedAt, each.completedAt]));
-    return check(history.filter((_, at) => !removed.has(at))) === false;
-  };
   const problems = [...kinds].flatMap((kind) => {
     if (working.has(kind)) return [];
     const attempts = operations.filter((operation) => kindsOf(operation).includes(kind));
-    if (!(isBuiltIn && kind === "read") && wasObserved(attempts)) return [];
+    if (!(isBuiltIn && kind === "read") && wasObserved(history, attempts, check)) return [];
     const what = `${describeAttempts(kind, attempts)}; fix the cause, or inject fewer faults`;
     return [{ anomaly: "never-ok", what, events: [attempts[0]!.invokedAt] }];
   });
@@ -116,26 +156,11 @@ export function findEvidenceGaps(
   return { problems, absent, warnings };
 }
 
-const READS: ReadonlySet<unknown> = new Set(["read", "r", "get", "dequeue", "poll"]);
-
-const UPDATES: ReadonlySet<unknown> = new Set([
-  "write",
-  "w",
-  "cas",
-  "put",
-  "append",
-  "enqueue",
-  "add",
-  "broadcast",
-  "transfer",
-  "send",
-]);
-
 /** Operations of locks, ID generators and echo servers, each of which must work on its own. */
 const OTHERS: ReadonlySet<string> = new Set(["acquire", "release", "generate", "echo"]);
 
 /** Detects the common case cheaply: a read, an update and every operation name have succeeded. */
-function hasFullEvidence(history: readonly HistoryEvent[]): boolean {
+function hasEveryKind(history: readonly HistoryEvent[]): boolean {
   const invoked = new Set<string>();
   const succeeded = new Set<string>();
   const kinds = new Set<string>();
@@ -153,26 +178,11 @@ function hasFullEvidence(history: readonly HistoryEvent[]): boolean {
 
 /** Classifies an operation by its steps if it is a transaction, and otherwise by its name. */
 function builtInKinds({ f, argument }: Pick<Operation, "f" | "argument">): readonly string[] {
-  const steps = isList(argument) ? argument.map((step) => (isList(step) ? step[0] : null)) : [];
-  const isTransaction =
-    steps.length > 0 && steps.every((step) => READS.has(step) || UPDATES.has(step));
-  const names = isTransaction ? steps : [f];
+  const names = stepsOf(argument)?.map(([name]) => name) ?? [f];
   const kinds = OTHERS.has(f) ? [f] : [];
   if (names.some((name) => READS.has(name))) kinds.push("read");
   if (names.some((name) => UPDATES.has(name))) kinds.push("update");
   return kinds;
-}
-
-/** Errors that describe the state of an object. The models verify them like results. */
-const STATE_ERRORS: ReadonlySet<unknown> = new Set([
-  "key-does-not-exist",
-  "key-already-exists",
-  "precondition-failed",
-  "empty",
-]);
-
-function reportsState({ type, error, value }: Operation): boolean {
-  return type === "fail" && STATE_ERRORS.has(errorNameOf(error) ?? value);
 }
 
 function describeAttempts(kind: string, attempts: readonly Operation[]): string {

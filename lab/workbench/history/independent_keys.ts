@@ -25,7 +25,7 @@ export function isPair(value: Json): value is readonly [Json, Json] {
  * requires an invocation that only makes sense with a key: `[key, null]` for an operation without
  * an argument, or `[key, [from, to]]` for `cas`.
  */
-function hasTuples(history: readonly HistoryEvent[]): boolean {
+export function hasTuples(history: readonly HistoryEvent[]): boolean {
   if (!history.every(({ type, value }) => type !== "invoke" || isPair(value))) return false;
   // As in Jepsen, the pairs are the elements of one set if a read returns a plain list.
   if (history.some(({ f }) => f === "add") && history.some(isPlainRead)) return false;

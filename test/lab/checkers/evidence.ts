@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { operationsOf } from "../../../lab/checkers/history.ts";
 import type { HistoryEvent, HistoryVerdict, Verdict } from "../../../lab/testing/mod.ts";
 
 const KINDS = [
@@ -14,17 +15,35 @@ const KINDS = [
 
 /**
  * Returns the oracle's verdict, or `unknown` if `checkHistory` rightly says that some kind of
- * operation was attempted and never succeeded. test/lab/testing/evidence_test.ts checks when it must.
+ * operation was attempted and never succeeded, or that no update was tested.
+ * test/lab/testing/evidence_test.ts checks when it must.
  */
 export function allowingNoEvidence(
   expected: Verdict,
   { anomalies }: HistoryVerdict,
   history: readonly HistoryEvent[],
 ): Verdict {
+  if (expected === true && anomalies[0]?.anomaly === "untested")
+    return hasReadAfterUpdate(history) ? true : "unknown";
   if (expected !== true || anomalies[0]?.anomaly !== "never-ok") return expected;
   const has = (type: string, kind: RegExp): boolean =>
     history.some(
       (event) => event.type === type && kind.test(JSON.stringify([event.f, event.value])),
     );
   return KINDS.some((kind) => has("invoke", kind) && !has("ok", kind)) ? "unknown" : true;
+}
+
+/** Recognizes the plainest evidence: a read after a write, an enqueue or an add of the same key. */
+function hasReadAfterUpdate(history: readonly HistoryEvent[]): boolean {
+  const succeeded = operationsOf(history).filter(({ type }) => type === "ok");
+  return succeeded.some(
+    ({ f, key, argument, invokedAt }) =>
+      ["write", "enqueue", "add"].includes(f) &&
+      typeof argument === "number" &&
+      argument > 0 &&
+      succeeded.some(
+        (read) =>
+          ["read", "dequeue"].includes(read.f) && read.key === key && read.completedAt > invokedAt,
+      ),
+  );
 }

@@ -95,6 +95,17 @@ describe.each<[CheckOptions["model"], update: Call, read: Call, before: unknown,
     expect(valid).toBe("unknown");
   });
 
+  test("is unknown if only a read before the first update succeeded", async () => {
+    const { valid, isolationLevel } = await check(model, [
+      [read, input, before],
+      [update, argument, argument],
+      [read, input, THROWS],
+    ]);
+    // The reads and updates of a user's model cannot be told apart.
+    expect(valid).toBe(model === CELL || "unknown");
+    expect(isolationLevel ?? null).toBeNull();
+  });
+
   test("is valid if a read observed an indeterminate update", async () => {
     const calls: Call[] = [
       [read, input, before],
@@ -130,6 +141,90 @@ test.each<[string, Call[]]>([
     valid: true,
     warnings: [expect.stringContaining(warning)],
   });
+});
+
+const OWN_WRITE = [
+  ["w", "x", 1],
+  ["r", "x", 1],
+];
+
+test.each<[CheckOptions["model"], reason: string, Call[]]>([
+  ["rw-register", "every transaction is empty", [["txn", [], []]]],
+  ["list-append", "every transaction is empty", [["txn", [], []]]],
+  ["multi-register", "every transaction is empty", [["txn", [], []]]],
+  [
+    "rw-register",
+    "syntax error",
+    [
+      ["txn", txn("w", "x", 0), txn("w", "x", 0)],
+      ["txn", [OWN_WRITE[0], ["r", "x", null]], OWN_WRITE],
+      ["txn", txn("r", "x", null), THROWS],
+    ],
+  ],
+  [
+    "counter",
+    "syntax error",
+    [
+      ["add", 0],
+      ["add", 1, THROWS],
+      ["read", null, 0],
+    ],
+  ],
+  [
+    "kv",
+    "read each key",
+    [
+      ["append", ""],
+      ["get", null, ""],
+    ],
+  ],
+  [
+    "cas-register",
+    "read each key",
+    [
+      ["cas", [null, null]],
+      ["read", null, null],
+    ],
+  ],
+  [
+    "bank",
+    "read each key",
+    [
+      ["transfer", { from: "a", to: "a", amount: 1 }],
+      ["read", null, { a: 1 }],
+    ],
+  ],
+  [
+    "register",
+    "read each key",
+    [
+      ["write", ["a", 1], ["a", 1]],
+      ["read", ["b", null], ["b", null]],
+    ],
+  ],
+])("a %s history that tests no update is unknown: %s (%#)", async (model, reason, calls) => {
+  const { valid, explanation, isolationLevel } = await check(model, calls);
+  expect(valid).toBe("unknown");
+  expect(explanation).toContain(reason);
+  expect(isolationLevel ?? null).toBeNull();
+});
+
+test("adding 0 to a set is an update", async () => {
+  const { valid } = await check("set", [
+    ["add", 0],
+    ["read", null, [0]],
+  ]);
+  expect(valid).toBe(true);
+});
+
+test.each([false, true])("writes alone show no isolation level (compat: %s)", (compat) => {
+  const history = (["invoke", "ok"] as const).map((type) => ({
+    process: 0,
+    type,
+    f: "txn",
+    value: [["w", "x", 1]],
+  }));
+  expect(checkHistory(history, { model: "rw-register", compat }).isolationLevel).toBeNull();
 });
 
 const ECHO = { workload: "echo", nodeCount: 3, rate: 20, timeLimitMs: 2000 } as const;
@@ -169,6 +264,14 @@ const readOnly: NodeProgram = (node) =>
     if (body.txn.some(([f]) => f !== "r")) throw node.error("abort", "read only");
     return { type: "txn_ok", txn: body.txn };
   });
+
+const refusing: NodeProgram = (node) => {
+  node.on("add", ({ body }) => {
+    if (body["delta"] !== 0) throw node.error("abort", "typo");
+    return { type: "add_ok" };
+  });
+  node.on("read", () => ({ type: "read_ok", value: 0 }));
+};
 
 describe("testNode", () => {
   test("counts the hits of each fault", async () => {
@@ -223,6 +326,12 @@ describe("testNode", () => {
     const result = await testNode(node, { ...ECHO, ...options, strict: true });
     expect(result).toMatchObject({ valid: true, warning: undefined });
     expect(result.explanation).toMatch(new RegExp(`note +".*" does not apply: ${reason}`));
+  });
+
+  test("is unknown if a counter only accepts a delta of 0", async () => {
+    const { valid, explanation } = await testNode(refusing, { ...ECHO, workload: "g-counter" });
+    expect(valid).toBe("unknown");
+    expect(explanation).toContain("no successful read followed");
   });
 
   test("is unknown if every transaction with a write is refused", async () => {

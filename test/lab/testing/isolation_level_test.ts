@@ -41,9 +41,16 @@ describe("isolationLevel", () => {
       const transactions = randomTransactions(random, write, 3 + randomBelow(random, 3));
       const history = transactionEvents(transactions);
       const consistencyModels = [LEVELS[randomBelow(random, LEVELS.length)]!];
-      const { isolationLevel, anomalies } = checkHistory(history, { model, consistencyModels });
+      const { isolationLevel } = checkHistory(history, { model, consistencyModels });
       const strongest = LEVELS.find((level) => satisfies(transactions, level, write === "append"));
-      const expected = anomalies[0]?.anomaly === "never-ok" ? null : (strongest ?? null);
+      // A level needs evidence: a history that is valid at that level has no warning or gap.
+      const atLevel =
+        strongest === undefined
+          ? undefined
+          : checkHistory(history, { model, consistencyModels: [strongest] });
+      const lacksEvidence =
+        atLevel?.valid === "unknown" || atLevel?.warnings.some((text) => text.includes("has no"));
+      const expected = lacksEvidence === true ? null : (strongest ?? null);
       expect(isolationLevel, JSON.stringify(history)).toBe(expected);
     }
   });
