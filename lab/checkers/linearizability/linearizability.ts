@@ -30,6 +30,7 @@ import {
   type StateModel,
   type KeyViolation,
 } from "./general_machine.ts";
+import { findUnsupported } from "./unsupported.ts";
 import type { TimedAction } from "./window.ts";
 import { solveByZones } from "./zones.ts";
 
@@ -47,6 +48,12 @@ const DEFAULT_LIMITS: SearchLimits = { configurationsMax: CONFIGURATIONS_MAX, st
 /** Steps in the first turn of a search: a constant, plus an allowance that grows with its size. */
 const TURN_STEPS = 1000;
 const TURN_STEPS_PER_OPERATION = 64;
+
+/**
+ * Steps, beyond its first turn, after which the search of a register pauses for a scan (see
+ * `unsupported.ts`). They take about 50 ms. The search goes first because its report says more.
+ */
+const SCAN_AFTER_STEPS = 1_000_000;
 
 export interface LinearizabilityOptions {
   readonly model: SequentialModel | StateModel;
@@ -204,6 +211,8 @@ class KeyCheck {
   readonly #limits: SearchLimits;
   readonly #translation: Translation;
   #search: Search | undefined;
+  /** The steps that the search may take before the scan, or Infinity once that has run. */
+  #stepsBeforeScan: number;
 
   constructor(partition: Partition, model: SequentialModel | StateModel, limits: SearchLimits) {
     this.#partition = partition;
@@ -211,6 +220,8 @@ class KeyCheck {
     this.#limits = limits;
     const lookahead = "withLookahead" in model && model.withLookahead(partition.operations);
     this.#translation = translate(partition.operations, lookahead || model);
+    this.#stepsBeforeScan =
+      SCAN_AFTER_STEPS + TURN_STEPS_PER_OPERATION * partition.operations.length;
   }
 
   get load(): number {
@@ -235,13 +246,33 @@ class KeyCheck {
         };
       }
     }
-    const found = (this.#search ??= new Search(machine, actions, this.#limits)).run(steps);
+    this.#search ??= new Search(machine, actions, this.#limits);
+    const firstSteps = Math.min(steps, this.#stepsBeforeScan);
+    let found = this.#search.run(firstSteps);
+    if (this.#stepsBeforeScan !== Infinity) {
+      this.#stepsBeforeScan -= firstSteps;
+      const hasGivenUp = found !== undefined && !["linearized", "stuck"].includes(found.kind);
+      if (hasGivenUp || (found === undefined && this.#stepsBeforeScan === 0)) {
+        this.#stepsBeforeScan = Infinity;
+        const violation =
+          machine instanceof RegisterMachine && findUnsupported(machine, operations, actions);
+        if (violation) {
+          const failure = this.#report(violation, [], false);
+          return { ...counts, configurations: 0, steps: 0, valid: false, failure };
+        }
+        found ??= this.#search.run(steps - firstSteps);
+      }
+    }
     if (found === undefined) return undefined;
     const { kind, front, longest, ends, isExhausted } = found;
     const result = { ...counts, configurations: found.configurations, steps: found.steps };
     if (kind === "linearized") return { ...result, valid: true };
     if (kind !== "stuck")
-      return { ...result, valid: "unknown", reason: reasonOf(found, operations, this.#limits) };
+      return {
+        ...result,
+        valid: "unknown",
+        reason: reasonOf(found, this.#translation, this.#limits),
+      };
     const orders = [longest, ...ends.filter(({ state }) => state !== longest.state)].map(
       ({ order }) => order.map((index) => operations[index]!),
     );
@@ -336,14 +367,23 @@ function registerAction(machine: RegisterMachine, operation: Operation): number 
 const MEMORY_LIMIT_ADVICE =
   "To let the search use more of the heap, use `hearsay check --timeout 10m` or the option timeoutMs.";
 
-const WORKLOAD_ADVICE =
-  "A history is easier to check with fewer clients per key. A register needs no search if no value is written twice.";
+/** Says how to make a history easier to check. */
+function workloadAdvice({ machine, operations, actions }: Translation): string {
+  const advice = "A history is easier to check with fewer clients per key.";
+  // A lock is also a register machine, but its clients do not choose the values.
+  const hasRepeats =
+    machine instanceof RegisterMachine &&
+    operations.some(({ f }) => f === "write" || f === "cas") &&
+    readsRepeatedValue(machine, actions);
+  return hasRepeats ? `${advice} A register needs no search if no value is written twice.` : advice;
+}
 
 function reasonOf(
   { kind, longest, front, configurations, steps }: SearchResult,
-  operations: readonly Operation[],
+  translation: Translation,
   { memoryScale }: SearchLimits,
 ): string {
+  const { operations } = translation;
   let limit = `${configurations} configurations`;
   if (kind === "steps") limit = `${steps} steps`;
   if (kind === "configurations") limit += " (memory limit)";
@@ -360,5 +400,5 @@ function reasonOf(
         ? STEP_LIMIT_ADVICE
         : MEMORY_LIMIT_ADVICE
       : "More time would not help. The limit grows with the heap, up to NODE_OPTIONS=--max-old-space-size=7168.";
-  return `${progress}${position}. ${more} ${WORKLOAD_ADVICE}`;
+  return `${progress}${position}. ${more} ${workloadAdvice(translation)}`;
 }

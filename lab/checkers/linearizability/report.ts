@@ -52,7 +52,7 @@ export interface Nonlinearizable {
   readonly operation: ReportedOperation;
   /**
    * Number of events in the history's shortest non-linearizable prefix. Operations still pending at
-   * the end of the prefix use their eventual outcomes.
+   * the end of the prefix use their eventual outcomes. Without `prefix`, a shorter one may exist.
    */
   readonly prefixEvents: number;
   /** Possible model states at the point where linearization failed (at most 8). */
@@ -67,7 +67,8 @@ export interface Nonlinearizable {
    * had completed.
    */
   readonly fitsAfterLater: ReportedOperation | null;
-  readonly prefix: ValidPrefix;
+  /** Absent if the violation was proved without linearizing the operations before it. */
+  readonly prefix?: ValidPrefix;
   /**
    * Operations such that every part of the history that includes them is nonlinearizable, with
    * those that the explanation mentions. They are in invocation order.
@@ -90,7 +91,7 @@ const STATES_LISTED_MAX = 2;
 export interface ViolationSite extends Omit<KeyViolation, "offending"> {
   /** The operation that cannot be linearized. */
   readonly front: number;
-  /** Valid prefixes that end in different states, the longest first. */
+  /** Valid prefixes that end in different states, the longest first. There may be none. */
   readonly orders: readonly (readonly number[])[];
   /** Whether no other state is possible. */
   readonly isExhaustive: boolean;
@@ -136,7 +137,7 @@ export function buildReport(
     states,
     fitsAfter: before === undefined ? null : reportAt(before),
     fitsAfterLater: after === undefined ? null : reportAt(after),
-    prefix: validPrefix(machine, operations, actions, orders[0]!, front),
+    ...(orders[0] && { prefix: validPrefix(machine, operations, actions, orders[0], front) }),
   };
   const mentioned = new Set([details.operation.invokedAt]);
   const name: Namer = (operation) =>

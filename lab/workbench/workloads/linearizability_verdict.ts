@@ -18,7 +18,8 @@ function nonlinearizable(results: readonly KeyResult[]): Anomaly[] {
   const all = results.flatMap(({ key, failure }): Anomaly[] => {
     if (failure === undefined) return [];
     const { proof, prefix, explanation } = failure;
-    return [{ anomaly, what: withKey(key, explanation), events: positionsOf(proof), prefix }];
+    const what = withKey(key, explanation);
+    return [{ anomaly, what, events: positionsOf(proof), ...(prefix && { prefix }) }];
   });
   return limitProblems(anomaly, all.length, all);
 }
