@@ -87,6 +87,9 @@ const QUOTED_LENGTH_MAX = 80;
 /** Maximum number of states that an explanation lists. More would hide the cause. */
 const STATES_LISTED_MAX = 2;
 
+/** Maximum number of places in one order whose states are computed, each by a replay. */
+const PLACES_MAX = 4;
+
 /** Where a history stops being linearizable. Numbers are indexes of operations. */
 export interface ViolationSite extends Omit<KeyViolation, "offending"> {
   /** The operation that cannot be linearized. */
@@ -108,7 +111,7 @@ export function buildReport(
 ): Nonlinearizable {
   const reportAt = (index: number) => reportOperation(operations[index]!);
   const { completedAt } = actions[front]!;
-  const states = orders.map((order) => {
+  const stateAfter = (order: readonly number[]): PossibleState => {
     const writer = order.findLast((index) => machine.effectOf(actions[index]!.action) !== "none");
     return {
       state: machine.replay(
@@ -117,7 +120,8 @@ export function buildReport(
       )[0]!,
       leftBy: writer === undefined ? null : reportAt(writer),
     };
-  });
+  };
+  const states = orders.map(stateAfter);
   const enabling =
     machine instanceof RegisterMachine
       ? enablingActions(
@@ -152,12 +156,20 @@ export function buildReport(
       const isSubject = isFirst && operation.invokedAt === details.operation.invokedAt;
       isFirst = false;
       return isSubject ? "it" : name(reportOperation(operation));
-    }) ?? listStates(states, isExhaustive, isRegister ? "written by" : "after", name);
+    }) ??
+    listStates(
+      orders.flatMap((order) => placesIn(order, machine, actions, front)).map(stateAfter),
+      isExhaustive && !overlapsUpdate(machine, actions, front),
+      isRegister ? "written by" : "after",
+      name,
+    );
   let explanation = `${formatOperation(details.operation)} cannot be linearized: ${reason}.`;
   if (isRegister && explain === undefined)
     explanation += explainOrigin(machine, action, details, name);
   const attempt = isRegister && enablers.length === 0 && failedWriter(machine, action, failed);
   if (attempt) explanation += ` The value matches ${name(reportOperation(attempt))}.`;
+  const lookalike = isRegister && enablers.length === 0 && lookalikeOf(machine, actions, action);
+  if (lookalike) explanation += ` ${lookalike}`;
   const cited = [...operations, ...failed].filter(({ invokedAt }) => mentioned.has(invokedAt));
   return {
     ...details,
@@ -171,6 +183,57 @@ type Namer = (operation: ReportedOperation) => string;
 
 function shortName({ process: client, text }: ReportedOperation): string {
   return `process ${client}'s ${text}`;
+}
+
+/**
+ * Returns the last few prefixes of an order after which real time allows the operation `front`. It
+ * need not wait for the updates that it overlaps.
+ */
+function placesIn(
+  order: readonly number[],
+  machine: Machine,
+  actions: readonly TimedAction[],
+  front: number,
+): (readonly number[])[] {
+  const places = [order];
+  for (let at = order.length - 1; at >= 0 && places.length < PLACES_MAX; at--) {
+    const { action, completedAt } = actions[order[at]!]!;
+    if (completedAt < actions[front]!.invokedAt) break;
+    if (machine.effectOf(action) !== "none") places.unshift(order.slice(0, at));
+  }
+  return places;
+}
+
+/** Returns whether an update can take effect during the operation `front`. */
+function overlapsUpdate(machine: Machine, actions: readonly TimedAction[], front: number): boolean {
+  const { invokedAt, completedAt } = actions[front]!;
+  return actions.some(
+    (other, index) =>
+      index !== front &&
+      other.invokedAt < completedAt &&
+      other.completedAt > invokedAt &&
+      machine.effectOf(other.action) !== "none",
+  );
+}
+
+/** Points out a written value that differs from the needed one only in being JSON text, or not. */
+function lookalikeOf(
+  machine: RegisterMachine,
+  actions: readonly TimedAction[],
+  action: number,
+): string | undefined {
+  const needed = machine.requiredState(action);
+  if (needed === ANY) return undefined;
+  const textOf = (state: number) => {
+    const value = machine.stateAt(state);
+    return typeof value === "string" ? value : stringifyJson(value);
+  };
+  const text = textOf(needed);
+  const written = actions
+    .map((each) => machine.resultingState(each.action))
+    .find((state) => state !== ANY && state !== needed && textOf(state) === text);
+  if (written === undefined) return undefined;
+  return `${formatValue(machine.stateAt(written))} was written, but has another type than ${formatValue(machine.stateAt(needed))}; record both as the same type.`;
 }
 
 /** Finds a failed operation that tried to write the value that an action needs. */
@@ -268,11 +331,12 @@ export function formatOperation(operation: Omit<ReportedOperation, "f" | "value"
 
 /** Describes the states in which the operation that cannot be linearized was tried. */
 function listStates(
-  states: readonly PossibleState[],
+  tried: readonly PossibleState[],
   isComplete: boolean,
   relation: "after" | "written by",
   name: Namer,
 ): string {
+  const states = [...new Map(tried.map((each) => [canonical(each.state), each])).values()];
   if (states.length > STATES_LISTED_MAX)
     return "no order of the earlier and concurrent operations leads to a state that allows it";
   const possibleStates = states.map(({ state, leftBy }) => {

@@ -117,11 +117,18 @@ function valueOf(operation: Operation): string {
   const { argument, value, type } = operation;
   // An update often completes with a status such as "OK", which does not say what it wrote.
   const known = type === "ok" && !UPDATES.has(operation.f) ? value : argument;
-  if (!isTransaction(operation) || !isList(known)) return clipJson(known).replaceAll('"', "");
+  if (!isTransaction(operation) || !isList(known)) return withoutQuotes(clipJson(known));
   const parts = known.map((part) =>
     isList(part) ? part.map((each) => clipJson(each)).join(" ") : "",
   );
-  return clip(parts.join(", ").replaceAll('"', ""));
+  return clip(withoutQuotes(parts.join(", ")));
+}
+
+/** Removes the quotes from JSON text, except around strings that would pass for another type. */
+function withoutQuotes(json: string): string {
+  return json.replaceAll(/"((?:[^"\\]|\\.)*)"?/g, (quoted, text: string) =>
+    /^(|-?[\d.]+|true|false|null|[[{].*)$/.test(text) ? quoted : text,
+  );
 }
 
 function outcomeSuffix({ type }: Operation): string {

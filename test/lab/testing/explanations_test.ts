@@ -46,3 +46,24 @@ test.each([
   expect(anomaly!.what).toContain(`${update} "a" -> failed`);
   expect(anomaly!.events).toEqual([1, 3]);
 });
+
+test("lists the states before and after a write that a read overlaps", () => {
+  const [writeBegins, writeEnds] = call(1, "write", 2);
+  const [readBegins, readEnds] = call(2, "read", null, null);
+  const earlier = [...call(0, "write", 1), ...call(0, "write", 1)];
+  const overlap = [writeBegins, readBegins, writeEnds, readEnds];
+  const history = [...earlier, ...overlap, ...call(3, "read", null, 1)];
+  const { explanation } = checkHistory(history, { model: "register" });
+  expect(explanation).toMatch(/the state could be 1 \(.*\) or 2 /);
+});
+
+test.each([
+  [1, "1"],
+  ["true", true],
+  [[1], "[1]"],
+])("points out that the written %j and the read %j differ in type", (written, read) => {
+  const history = [...call(0, "write", written), ...call(0, "read", null, read)];
+  const { explanation } = checkHistory(history, { model: "register" });
+  expect(explanation).toContain(`${JSON.stringify(written)} was written, but has another type`);
+  expect(explanation).toContain(`process 0: read ${JSON.stringify(read)}`);
+});
