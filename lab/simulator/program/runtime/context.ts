@@ -13,7 +13,7 @@ import type { SimulatedHost } from "../../cluster/simulated_host.ts";
 import type { SimulatedProcess } from "../../cluster/simulated_process.ts";
 import { NO_ESCAPE, NO_EXCEPTION, NOT_SIMULATED } from "../../core/exceptions.ts";
 import type { EvidenceRecorder } from "../evidence.ts";
-import { describeCall, errorWithStack, type RefusalReason, refusalBehind } from "./refusals.ts";
+import { describeCall, errorWithStack, type PendingRefusal, refusalBehind } from "./refusals.ts";
 
 /** The state that all processes of one run share. */
 export interface ProgramContext {
@@ -29,7 +29,7 @@ export interface ProgramContext {
   /** Called before each turn of a process. */
   beforeTurn?: (process: ProgramProcess) => void;
   /** The refusals that take effect if the run fails with the error message that is their key. */
-  readonly refusals: Map<string, RefusalReason>;
+  readonly refusals: Map<string, PendingRefusal>;
   /** Adds a line to the trace but not to its hash, because output may contain real paths. */
   print(host: string, text: string): void;
   /** Adds a line to the trace. The text is hashed, so it must not contain real paths or times. */

@@ -7,7 +7,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 
 /** The reason for refusing a run, and an error whose stack shows the call. */
-export interface RefusalReason {
+export interface PendingRefusal {
   readonly message: string;
   readonly site: Error;
 }
@@ -70,7 +70,7 @@ export function describeCall(message: string, site: Error): Error {
  * @param refusals Refusals by the message of such an error.
  */
 export function refusalBehind(
-  refusals: ReadonlyMap<string, RefusalReason>,
+  refusals: ReadonlyMap<string, PendingRefusal>,
   error: unknown,
 ): Error | undefined {
   for (let each = error, i = 0; each instanceof Error && i < CAUSES_MAX; each = each.cause, i++)
