@@ -30,6 +30,9 @@ const FILES = {
     ["ok", "read", 2],
   ),
   "unknown.jsonl": history(["invoke", "write", 1], ["info", "write", 1]),
+  "late.json": JSON.stringify({
+    rules: [{ kind: "pause", everyMs: 99, forMs: 9, afterMs: 60_000 }],
+  }),
   "text.txt": "not what was expected",
 };
 
@@ -81,8 +84,8 @@ const ROWS: readonly (readonly [code: number, line: string])[] = [
   [2, "serve --store missing"],
   [2, `serve --store empty --port 0 --host ${FOREIGN_IP}`],
   [2, "watch ./missing/"],
-  [3, `${ECHO} --module echo.mjs --nemesis partition --strict`],
-  [3, `${ECHO} --module echo.mjs --nemesis partition --strict --seeds 2`],
+  [3, `${ECHO} --module echo.mjs --faults late.json`],
+  [3, `${ECHO} --module echo.mjs --faults late.json --seeds 2`],
   [3, `${CHECK} unknown.jsonl`],
   [3, "sim --trace --robots 1 --loss 0.5"],
 ];
