@@ -1,11 +1,13 @@
 /**
  * Counts the faults that hit the workload's messages, as opposed to background traffic such as
- * heartbeats. The nodes' protocol is unknown, so each message type is classified by its behavior. It
- * belongs to the workload in two cases:
+ * heartbeats. The nodes' protocol is unknown, so each message type, together with the responses to
+ * it, is classified by its behavior. It belongs to the workload in two cases:
  *
- * - It is sent mostly while a client waits for its sender or receiver.
- * - The nodes share state, and its content changes during the run. Such a message counts only if its
- *   sender has heard of a client's request that the earlier ones on its link did not cover.
+ * - It carries state: a field changes, and is not just a sequence number or a timestamp.
+ * - Requests prompt it: it is mostly the first thing that a node sends after a client's request.
+ *
+ * A message of such a type counts only if it has news, which means that its sender has heard of a
+ * client's request that the earlier ones on its link did not cover.
  *
  * @module
  */
@@ -26,37 +28,32 @@ export interface TrackedMessage {
   arrive(): void;
 }
 
-/** Share of a type's messages that must have a waiting client. Heartbeats have one only by chance. */
-const AWAITED_SHARE_MIN = 0.75;
+/** Share of messages in which a counter must advance. Restarts and reordering set it back. */
+const ADVANCING_SHARE_MIN = 0.75;
+
+/**
+ * A value that has stood still for this long before the last request is state, even if it only ever
+ * grew. State settles in the 10 seconds before the final reads, whereas a counter keeps advancing.
+ */
+const SETTLED_MS = 6000;
 
 /** Maximum number of message types. Further ones, which only a broken node sends, count as one. */
 const TYPES_MAX = 256;
 
-interface MessageType {
-  sentCount: number;
-  awaitedCount: number;
-  hasChanged: boolean;
-  readonly links: Map<string, LinkState>;
-  /** For each fault, its hits on messages with a waiting client and on those with news. */
-  readonly hits: Map<MessageFault, { awaited: number; news: number }>;
-}
-
-interface LinkState {
-  /** The content of the first message, without its IDs. */
-  readonly content: string;
-  /** The latest request that the sender had heard of when it sent a message that arrived. */
-  delivered: number;
-}
+/** Maximum number of messages whose type is remembered until their response. */
+const UNANSWERED_MAX = 10_000;
 
 export class WorkloadTraffic {
   readonly #sharesState: boolean;
   readonly #types = new Map<string, MessageType>();
-  /** The node for which each client is waiting. */
-  readonly #waitingFor = new Map<string, string>();
-  readonly #waitingCounts = new Map<string, number>();
+  /** The types of messages that may still get a response, by sender and message ID. */
+  readonly #unanswered = new Map<string, MessageType>();
   /** For each node, the number of the latest request that it has heard of, even indirectly. */
   readonly #heard = new Map<string, number>();
+  /** For each node, its reaction to the latest request, until it sends something else. */
+  readonly #reactions = new Map<string, { type?: MessageType; readonly receivers: Set<string> }>();
   #requestCount = 0;
+  #lastRequestMs = 0;
 
   /** @param sharesState Whether the workload's operations depend on each other. */
   constructor(sharesState: boolean) {
@@ -64,56 +61,49 @@ export class WorkloadTraffic {
   }
 
   get peerTraffic(): PeerTraffic {
-    const types = [...this.#types.values()];
-    if (types.length === 0) return "none";
-    return types.some((type) => isAwaited(type) || type.hasChanged) ? "workload" : "background";
+    if (this.#types.size === 0) return "none";
+    return this.#workloadTypes().length > 0 ? "workload" : "background";
   }
 
   /** The number of the workload's messages that each fault hit. */
   get hits(): Map<MessageFault, number> {
     const total = new Map<MessageFault, number>();
-    for (const type of this.#types.values()) {
-      for (const [fault, { awaited, news }] of type.hits) {
-        const count = Math.max(isAwaited(type) ? awaited : 0, type.hasChanged ? news : 0);
-        total.set(fault, (total.get(fault) ?? 0) + count);
-      }
-    }
+    for (const { hits } of this.#workloadTypes())
+      for (const [fault, count] of hits) total.set(fault, (total.get(fault) ?? 0) + count);
     return total;
   }
 
   /** Records that a client has sent a request of the workload to a node. */
-  requested(client: string, node: string): void {
-    this.ended(client);
-    this.#waitingFor.set(client, node);
-    this.#waitingCounts.set(node, (this.#waitingCounts.get(node) ?? 0) + 1);
+  requested(node: string, nowMs: number): void {
     this.#heard.set(node, ++this.#requestCount);
+    this.#lastRequestMs = nowMs;
+    this.#reactions.set(node, { receivers: new Set() });
   }
 
-  /** Records that a client has received a response or given up. */
-  ended(client: string): void {
-    const node = this.#waitingFor.get(client);
-    if (node === undefined) return;
-    this.#waitingFor.delete(client);
-    this.#waitingCounts.set(node, this.#waitingCounts.get(node)! - 1);
+  /** Records a message from a node to a client or service. */
+  sentElsewhere(src: string): void {
+    this.#reactions.delete(src);
   }
 
   /** Records a message from one node to another. */
-  sent(src: string, dest: string, body: Body): TrackedMessage {
-    const type = this.#typeOf(body.type);
-    const name = `${src} ${dest}`;
-    const content = this.#sharesState && !type.hasChanged ? contentOf(body) : undefined;
-    const link = type.links.get(name) ?? { content: content ?? "", delivered: 0 };
-    type.links.set(name, link);
-    type.hasChanged ||= content !== undefined && content !== link.content;
-    const awaited = Number(Boolean(this.#waitingCounts.get(src) || this.#waitingCounts.get(dest)));
-    type.sentCount += 1;
-    type.awaitedCount += awaited;
+  sent(src: string, dest: string, body: Body, nowMs: number): TrackedMessage {
+    const { type: name, msg_id: id, in_reply_to: requestId, ...content } = body;
+    const isResponse = requestId !== undefined;
+    const request = isResponse ? this.#unanswered.get(`${dest} ${requestId}`) : undefined;
+    const type = request ?? this.#typeOf(name);
+    if (id !== undefined) {
+      if (this.#unanswered.size >= UNANSWERED_MAX) this.#unanswered.clear();
+      this.#unanswered.set(`${src} ${id}`, type);
+    }
+    const link = type.link(`${src} ${dest} ${isResponse}`);
     const heard = this.#heard.get(src) ?? 0;
-    const news = Number(heard > link.delivered);
+    const hasNews = heard > link.delivered;
+    // An error, such as that of a peer that is still starting, says nothing about the type.
+    if (name !== "error") type.recordContent(link, content, isResponse, nowMs);
+    if (!isResponse) type.promptedLead += this.#isReaction(src, dest, type) ? 1 : -1;
     return {
       hit: (fault) => {
-        const before = type.hits.get(fault) ?? { awaited: 0, news: 0 };
-        type.hits.set(fault, { awaited: before.awaited + awaited, news: before.news + news });
+        if (hasNews) type.hits.set(fault, (type.hits.get(fault) ?? 0) + 1);
       },
       arrive: () => {
         link.delivered = Math.max(link.delivered, heard);
@@ -122,27 +112,93 @@ export class WorkloadTraffic {
     };
   }
 
+  /** Returns whether a message is a node's first after a request, or a copy for another peer. */
+  #isReaction(src: string, dest: string, type: MessageType): boolean {
+    const reaction = this.#reactions.get(src);
+    if (reaction === undefined) return false;
+    reaction.type ??= type;
+    if (reaction.type !== type || reaction.receivers.has(dest)) return false;
+    reaction.receivers.add(dest);
+    return true;
+  }
+
+  #workloadTypes(): MessageType[] {
+    return [...this.#types.values()].filter(
+      (type) =>
+        type.promptedLead > 0 || (this.#sharesState && type.carriesState(this.#lastRequestMs)),
+    );
+  }
+
   #typeOf(given: string): MessageType {
     const name = this.#types.has(given) || this.#types.size < TYPES_MAX ? given : "";
-    let type = this.#types.get(name);
-    if (type === undefined) {
-      type = {
-        sentCount: 0,
-        awaitedCount: 0,
-        hasChanged: false,
-        links: new Map(),
-        hits: new Map(),
-      };
-      this.#types.set(name, type);
-    }
+    const type = this.#types.get(name) ?? new MessageType();
+    this.#types.set(name, type);
     return type;
   }
 }
 
-function isAwaited({ sentCount, awaitedCount }: MessageType): boolean {
-  return awaitedCount >= AWAITED_SHARE_MIN * sentCount;
+type Fields = Readonly<Record<string, unknown>>;
+
+/** The messages of one type, or the responses to them, from one node to another. */
+interface LinkState {
+  /** The latest request that the sender had heard of when it sent a message that arrived. */
+  delivered: number;
+  /** The fields of the last message, without its type and IDs. */
+  content?: Fields;
 }
 
-function contentOf({ msg_id: _id, in_reply_to: _reply, ...content }: Body): string {
-  return stringifyJson(content);
+/** How a number or string has differed between consecutive messages on a link. */
+interface FieldChanges {
+  comparedCount: number;
+  advancedCount: number;
+  changedMs?: number;
+}
+
+class MessageType {
+  /** For each fault, its hits on messages with news. */
+  readonly hits = new Map<MessageFault, number>();
+  /** Number of messages that were a reaction to a request, minus the number of the others. */
+  promptedLead = 0;
+  readonly #links = new Map<string, LinkState>();
+  readonly #fields = new Map<string, FieldChanges>();
+  /** Whether something has changed that cannot be a counter, such as a list. */
+  #hasChangedShape = false;
+
+  carriesState(lastRequestMs: number): boolean {
+    const isState = ({ comparedCount, advancedCount, changedMs }: FieldChanges): boolean =>
+      changedMs !== undefined &&
+      (advancedCount < ADVANCING_SHARE_MIN * comparedCount ||
+        changedMs < lastRequestMs - SETTLED_MS);
+    return this.#hasChangedShape || [...this.#fields.values()].some(isState);
+  }
+
+  link(name: string): LinkState {
+    const link = this.#links.get(name) ?? { delivered: 0 };
+    this.#links.set(name, link);
+    return link;
+  }
+
+  recordContent(link: LinkState, content: Fields, isResponse: boolean, nowMs: number): void {
+    const previous = link.content;
+    link.content = content;
+    if (previous === undefined || this.#hasChangedShape) return;
+    for (const name of Object.keys({ ...previous, ...content })) {
+      const [before, after] = [previous[name], content[name]];
+      if (!isOrdered(before) || !isOrdered(after)) {
+        this.#hasChangedShape ||= stringifyJson([before]) !== stringifyJson([after]);
+        continue;
+      }
+      const key = `${isResponse} ${name}`;
+      const field = this.#fields.get(key) ?? { comparedCount: 0, advancedCount: 0 };
+      this.#fields.set(key, field);
+      field.comparedCount += 1;
+      if (after > before) field.advancedCount += 1;
+      if (after !== before) field.changedMs = nowMs;
+    }
+  }
+}
+
+/** Returns whether a value could be a counter. A timestamp may be a string. */
+function isOrdered(value: unknown): value is number | bigint | string {
+  return typeof value === "number" || typeof value === "bigint" || typeof value === "string";
 }

@@ -10,6 +10,7 @@ import {
   testNode,
   type TestNodeOptions,
 } from "../../../lab/testing/mod.ts";
+import linKvProxy from "../workbench/correct/lin_kv_proxy.ts";
 
 type Call = readonly [f: string, input: unknown, output?: unknown];
 
@@ -258,6 +259,93 @@ const gossiping: NodeProgram = (node) => {
     }
   });
 };
+
+/** Adds heartbeats with the given fields to a node. Peers respond to them. */
+function withHeartbeats(program: NodeProgram, fields: (count: number) => object): NodeProgram {
+  return async (node) => {
+    await program(node);
+    let count = 0;
+    node.on("ping", () => ({ type: "pong", at: node.now() }));
+    node.every(100, () => {
+      for (const peer of node.peers)
+        node.rpc(peer, { type: "ping", ...fields(count++) }).catch(() => {});
+    });
+  };
+}
+
+/** A set whose elements are pushed once as plain numbers, or pulled with a constant request. */
+function spreading(how: "push" | "pull"): NodeProgram {
+  return (node) => {
+    const elements = new Set<unknown>();
+    node.on("add", ({ body: { element } }) => {
+      elements.add(element);
+      if (how === "push") for (const peer of node.peers) node.send(peer, { type: "tell", element });
+      return { type: "add_ok" };
+    });
+    node.on("tell", ({ body }) => void elements.add(body["element"]));
+    node.on("read", () => ({ type: "read_ok", value: [...elements] }));
+    if (how === "push") return;
+    const pull = async (peer: string): Promise<void> => {
+      const { value } = await node.rpc(peer, { type: "read" });
+      for (const element of value as unknown[]) elements.add(element);
+    };
+    node.every(200, () => node.peers.forEach((peer) => void pull(peer).catch(() => {})));
+  };
+}
+
+/** Gets every ID from n0, with a constant request whose response is only a counter. */
+const coordinated: NodeProgram = (node) => {
+  let id = 0;
+  node.on("generate", async () => ({
+    type: "generate_ok",
+    id: node.id === "n0" ? id++ : (await node.rpc("n0", { type: "generate" }))["id"],
+  }));
+};
+
+describe("background traffic", () => {
+  const SET = { ...ECHO, workload: "g-set", timeLimitMs: 5000 } as const;
+
+  describe.each<[string, (count: number) => object]>([
+    ["no content", () => ({})],
+    ["a sequence number", (seq) => ({ seq })],
+    ["a date", (count) => ({ at: new Date(count).toISOString() })],
+  ])("of heartbeats with %s", (_, fields) => {
+    test("is not hit in place of the workload's messages", async () => {
+      const node = withHeartbeats(spreading("push"), fields);
+      // Only n0 has a client, so the other nodes send nothing but heartbeats.
+      const options = {
+        ...SET,
+        concurrency: 1,
+        ...rule({ kind: "cut", from: ["n1"], to: ["n2"] }),
+      };
+      expect(await testNode(node, options)).toMatchObject({
+        valid: "unknown",
+        evidence: { faults: [{ hitCount: 0, isMissed: true }] },
+      });
+    });
+
+    test("is recognized while clients are always waiting", async () => {
+      const { explanation } = await testNode(withHeartbeats(linKvProxy, fields), {
+        ...SET,
+        workload: "lin-kv",
+        concurrency: 6,
+        rate: 100,
+        latencyMs: 50,
+        nemesis: ["partition"],
+      });
+      expect(explanation).toContain("the nodes sent each other only background messages");
+    });
+  });
+
+  test.each<[string, NodeProgram, Partial<TestNodeOptions>]>([
+    ["values that only grow", spreading("push"), {}],
+    ["constant requests for state", spreading("pull"), {}],
+    ["constant requests for a counter", coordinated, { workload: "unique-ids" }],
+  ])("does not include %s", async (_, node, options) => {
+    const { evidence } = await testNode(node, { ...SET, nemesis: ["partition"], ...options });
+    expect(evidence.faults[0]!.hitCount).toBeGreaterThan(0);
+  });
+});
 
 const readOnly: NodeProgram = (node) =>
   node.on<{ txn: unknown[][] }>("txn", ({ body }) => {
