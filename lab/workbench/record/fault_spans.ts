@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { Operation } from "../../checkers/history.ts";
 import type { FaultEvent } from "../network/fault_schedule.ts";
 
 export interface FaultSpan {
@@ -45,4 +46,9 @@ export function faultSpans(faultEvents: readonly FaultEvent[], endedNs: number):
   }
   close(() => true, Math.max(endedNs, faultEvents.at(-1)?.atNs ?? 0));
   return spans.sort((a, b) => a.fromNs - b.fromNs);
+}
+
+/** Returns whether one of a node's operations was in progress during its pause. */
+export function holdsUp({ fromNs, toNs }: FaultSpan, operations: readonly Operation[]): boolean {
+  return operations.some(({ invokedNs, completedNs }) => invokedNs < toNs && completedNs > fromNs);
 }

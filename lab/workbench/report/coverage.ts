@@ -17,7 +17,7 @@ import { operationsOf, type Verdict } from "../../checkers/history.ts";
 import { isAnswered } from "../clients/clients.ts";
 import { findEvidenceGaps, type OperationEvidence } from "../history/evidence.ts";
 import type { MessageFault } from "../network/workload_traffic.ts";
-import { type FaultSpan, faultSpans } from "../record/fault_spans.ts";
+import { type FaultSpan, faultSpans, holdsUp } from "../record/fault_spans.ts";
 import type { FaultEvidence, RunEvidence, RunRecord, TestOutcome } from "../record/record.ts";
 import type { Anomaly, Workload } from "../workload.ts";
 
@@ -198,14 +198,11 @@ function outageHits(spans: readonly FaultSpan[], { history, nodeOf }: RunRecord)
     return missed(`no ${verb} node served a request; raise --time-limit or --concurrency`);
   }
   const byNode = Map.groupBy(operationsOf(history), ({ process }) => nodeOf.get(process));
-  const hits = recovered.filter(({ kind, nodes: [node], fromNs, toNs }) =>
-    byNode
-      .get(node)
-      ?.some(
-        ({ invokedNs, completedNs }) =>
-          invokedNs < toNs && (kind === "kill" || completedNs > fromNs),
-      ),
-  );
+  const hits = recovered.filter((span) => {
+    const operations = byNode.get(span.nodes[0]) ?? [];
+    if (span.kind === "pause") return holdsUp(span, operations);
+    return operations.some(({ invokedNs }) => invokedNs < span.toNs);
+  });
   return hits.length > 0
     ? hit(hits.length)
     : missed(`it affected only nodes without requests; ${RUN_LONGER}`);

@@ -4,9 +4,9 @@
  * @module
  */
 import { pluralize } from "../../../lib/format.ts";
-import type { Operation } from "../../checkers/history.ts";
+import { type Operation, operationsOf } from "../../checkers/history.ts";
 import type { FaultEvent } from "../network/fault_schedule.ts";
-import { type FaultSpan, faultSpans } from "../record/fault_spans.ts";
+import { type FaultSpan, faultSpans, holdsUp } from "../record/fault_spans.ts";
 import type { RunRecord } from "../record/record.ts";
 import { formatTimestamp } from "../../clock/clock.ts";
 
@@ -38,14 +38,19 @@ export function findKill(
 export function concurrentFaultLines(
   nodes: readonly string[],
   { fromNs, toNs }: TimeSpan,
-  { faultEvents, crashes, idlePartitions, firedCounts }: RunRecord,
+  { faultEvents, crashes, idlePartitions, firedCounts, history, nodeOf }: RunRecord,
 ): string[] {
-  const droppedNothing = ({ kind, event }: FaultSpan): boolean =>
-    kind === "cut" &&
-    (event.rule === undefined ? idlePartitions.includes(event) : firedCounts[event.rule] === 0);
+  const byNode = Map.groupBy(operationsOf(history), ({ process }) => nodeOf.get(process));
+  const hadEffect = (fault: FaultSpan): boolean => {
+    const { kind, event } = fault;
+    if (kind === "kill") return true;
+    if (kind === "pause") return holdsUp(fault, byNode.get(fault.nodes[0]) ?? []);
+    if (event.rule === undefined) return !idlePartitions.includes(event);
+    return firedCounts[event.rule] !== 0;
+  };
   const descriptions = [
     ...faultSpans(faultEvents, Infinity)
-      .filter((fault) => affects(fault, nodes) && !droppedNothing(fault))
+      .filter((fault) => affects(fault, nodes) && hadEffect(fault))
       .map((fault) => ({ atNs: fault.fromNs, what: formatFault(fault) })),
     ...crashes
       .filter(({ node }) => nodes.includes(node))

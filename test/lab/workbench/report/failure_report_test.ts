@@ -296,6 +296,7 @@ test("lists the faults that affected the nodes during an anomaly", () => {
   ]);
   expect(meanwhile(manyFaults.flat())[0]).toMatch(/2\.300 s.*; and 2 more faults$/);
   expect(meanwhile([fault(500, "kill", "n0"), fault(600, "restart", "n0")])).toEqual([]);
+  expect(meanwhile([fault(2000, "pause", "n1"), fault(3000, "resume", "n1")])).toEqual([]);
   const crash = { node: "n1", atNs: 2e9, how: "exit code 1", lastLines: [] };
   expect(meanwhile([], [crash])).toEqual(["    meanwhile: n1 crashed at 2.000 s"]);
 });
