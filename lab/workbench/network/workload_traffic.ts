@@ -37,6 +37,9 @@ const ADVANCING_SHARE_MIN = 0.75;
  */
 const SETTLED_MS = 6000;
 
+/** Matches a date or time, such as `2030-01-31T12:00:00.000Z`. */
+const DATE = /^\d+[-:][\d:.TZ +-]+$/;
+
 /** Maximum number of message types. Further ones, which only a broken node sends, count as one. */
 const TYPES_MAX = 256;
 
@@ -147,7 +150,7 @@ interface LinkState {
   content?: Fields;
 }
 
-/** How a number or string has differed between consecutive messages on a link. */
+/** How a number or date has differed between consecutive messages on a link. */
 interface FieldChanges {
   comparedCount: number;
   advancedCount: number;
@@ -198,7 +201,8 @@ class MessageType {
   }
 }
 
-/** Returns whether a value could be a counter. A timestamp may be a string. */
+/** Returns whether a value could be a counter. Other text may grow too, but hide state behind its start. */
 function isOrdered(value: unknown): value is number | bigint | string {
-  return typeof value === "number" || typeof value === "bigint" || typeof value === "string";
+  if (typeof value === "string") return DATE.test(value);
+  return typeof value === "number" || typeof value === "bigint";
 }

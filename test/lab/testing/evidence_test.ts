@@ -340,6 +340,11 @@ describe("background traffic", () => {
   test.each<[string, NodeProgram, Partial<TestNodeOptions>]>([
     ["values that only grow", spreading("push"), {}],
     ["constant requests for state", spreading("pull"), {}],
+    [
+      "encoded state that starts with a sequence number",
+      withHeartbeats(linKvProxy, (count) => ({ bytes: `${1000 + count}/state` })),
+      { workload: "lin-kv" },
+    ],
     ["constant requests for a counter", coordinated, { workload: "unique-ids" }],
   ])("does not include %s", async (_, node, options) => {
     const { evidence } = await testNode(node, { ...SET, nemesis: ["partition"], ...options });
