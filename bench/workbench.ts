@@ -106,6 +106,7 @@ class Bench {
       overflowed: (node) => {
         throw new Error(`benchmark node ${node} fell behind with its input`);
       },
+      garbled() {},
       clockMs: () => 0,
     });
   }

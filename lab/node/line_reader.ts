@@ -62,6 +62,11 @@ export class LineReader {
     if (end < chunk.length) this.#append(chunk.subarray(end));
   }
 
+  /** Whether the current line has exceeded the size limit, and has not ended yet. */
+  get isSkipping(): boolean {
+    return this.#isSkipping;
+  }
+
   get hasUnfinished(): boolean {
     return this.#partialBytes > 0;
   }

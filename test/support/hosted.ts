@@ -29,6 +29,7 @@ export class HostedNode {
   readonly lines: (string | undefined)[] = [];
   readonly writers: (string | undefined)[] = [];
   readonly bad: BadOutput[] = [];
+  readonly overflows: string[] = [];
   readonly crashes: Crash[] = [];
   /**
    * Number of pending timers that the fake clock reports. The host uses it to decide when to apply
@@ -59,7 +60,8 @@ export class HostedNode {
       },
       crashed: (crash) => void this.crashes.push(crash),
       badOutput: (bad) => void this.bad.push(bad),
-      overflowed: () => {},
+      overflowed: (node) => void this.overflows.push(node),
+      garbled: () => {},
       clockMs: () => 0,
     });
     this.host.start("n0");

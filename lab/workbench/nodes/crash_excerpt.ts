@@ -49,6 +49,11 @@ export class CrashExcerpt {
   readonly #errors: LogLine[][] = [];
   #lineCount = 0;
 
+  /** Whether the log holds something that looks like an error. */
+  get hasError(): boolean {
+    return this.#errors.length > 0;
+  }
+
   /** Adds the next line of the log. */
   push(raw: string): void {
     const clipped = raw.slice(0, LINE_CHARACTERS_MAX + 1);

@@ -41,6 +41,15 @@ export interface PartialLine {
   readonly isAbandoned: () => boolean;
 }
 
+/** What is noteworthy about a node's log. */
+export interface LogSummary {
+  readonly node: string;
+  /** An excerpt with the last errors in the log. Empty if it holds no error. */
+  readonly errorLines: readonly string[];
+  /** Whether the log file reached its size limit. */
+  readonly isTruncated: boolean;
+}
+
 /** Callbacks through which a host reports node activity and reads the time. */
 export interface HostEvents {
   /**
@@ -53,8 +62,14 @@ export interface HostEvents {
   send(message: Message, line?: string, writer?: string): string | undefined;
   crashed(crash: Crash): void;
   badOutput(bad: BadOutput): void;
-  /** Reports a node that reads its messages, but has fallen so far behind that they are dropped. */
-  overflowed(node: string): void;
+  /**
+   * Reports a message that was dropped because too much of a node's input is unread.
+   *
+   * @param queuedMs For how long the node's input has been queued without a break.
+   */
+  overflowed(node: string, queuedMs: number): void;
+  /** Reports a node that writes so much invalid output that the run is not worth continuing. */
+  garbled(node: string): void;
   /** Returns a node's local time in milliseconds since the start of the run. */
   clockMs(node: string): number;
 }
@@ -72,6 +87,8 @@ export interface NodeHost {
   partialLine?(node: string): PartialLine | undefined;
   /** Returns for how long a node has been behind with its messages without a break. */
   behindMs?(node: string): number;
+  /** Summarizes the nodes' logs. The result is complete after {@linkcode stop}. */
+  logSummaries?(): LogSummary[];
   pause(node: string): void;
   resume(node: string): void;
   /** Stops all nodes and their child processes. */

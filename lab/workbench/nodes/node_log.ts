@@ -11,7 +11,8 @@ import { printablePrefix } from "./node_output.ts";
 import { LineReader } from "../../node/line_reader.ts";
 
 /** Log size limit per node, so that a runaway program cannot fill the disk. */
-const FILE_BYTES_MAX = 256 * 1024 * 1024;
+export const LOG_MEGABYTES_MAX = 64;
+const FILE_BYTES_MAX = LOG_MEGABYTES_MAX * 1024 * 1024;
 
 /** Maximum length of a line shown on the terminal. */
 const LINE_BYTES_MAX = 65_536;
@@ -28,6 +29,8 @@ export class NodeLog {
   readonly #file: WriteStream | undefined;
   readonly #line: ((line: string) => void) | undefined;
   #fileBytes = 0;
+  /** The excerpt of the last process that logged an error. */
+  #failed: CrashExcerpt | undefined;
   /** Streams that are paused until the log file can accept more data. */
   #paused: Readable[] = [];
 
@@ -39,11 +42,22 @@ export class NodeLog {
     this.#line = line;
   }
 
+  /** An excerpt with the last errors in the log. Empty if it holds no error. */
+  get errorLines(): string[] {
+    return this.#failed?.lines() ?? [];
+  }
+
+  /** Whether the log file has reached its size limit. */
+  get isTruncated(): boolean {
+    return this.#fileBytes >= FILE_BYTES_MAX;
+  }
+
   /** Appends a process's stderr to the log. Returns a function that reads its crash excerpt. */
   follow(stderr: Readable): () => string[] {
     const excerpt = new CrashExcerpt();
     const line = (text: string): void => {
       excerpt.push(text);
+      if (excerpt.hasError) this.#failed = excerpt;
       this.#line?.(sanitizeLine(text));
     };
     const lines = new LineReader({ line, bad: line }, LINE_BYTES_MAX);
@@ -70,7 +84,7 @@ export class NodeLog {
   }
 
   #write(chunk: Buffer, stderr: Readable): void {
-    if (this.#file?.writable !== true || this.#fileBytes >= FILE_BYTES_MAX) return;
+    if (this.#file?.writable !== true || this.isTruncated) return;
     this.#fileBytes += chunk.length;
     if (this.#fileBytes >= FILE_BYTES_MAX) {
       this.#file.write(`… log truncated at ${FILE_BYTES_MAX} bytes\n`);

@@ -22,8 +22,8 @@ import { hasProcessGroups, killTree, MARK_VARIABLE, signalGroup } from "./proces
 const LINE_BYTES_MAX = 16 * 1024 * 1024;
 
 /**
- * Maximum amount of input to buffer for a node that is not reading stdin. Further messages are
- * dropped.
+ * Maximum amount of unread input to buffer for a node. Further messages from nodes are dropped, as
+ * a full socket buffer would. Those from clients and services are dropped only at twice this size.
  */
 export const BACKLOG_CHARACTERS_MAX = LINE_BYTES_MAX;
 
@@ -74,8 +74,10 @@ export interface NodeProcessEvents {
   send(message: Message, line: string): string | undefined;
   /** Reports invalid output. `line` is 0 if the problem is not tied to a line. */
   badOutput(text: string, line: number, reason: string): void;
-  /** Reports that the node is busy, but too slow for its input, which is now dropped. */
-  overflowed(): void;
+  /** Reports a dropped message, and for how long the input has been queued without a break. */
+  overflowed(queuedMs: number): void;
+  /** Reports a line that has outgrown the maximum message size, and may never end. */
+  overlong(): void;
   crashed(how: string, lastLines: readonly string[]): void;
 }
 
@@ -97,8 +99,8 @@ export class NodeProcess {
   /** Whether this process has been shut down. No events are emitted afterward. */
   #isClosed = false;
   #hasExited = false;
-  #isPaused = false;
-  #hasOverflowed = false;
+  /** The last time at which a message found no input queued ahead of it. */
+  #caughtUpMs = performance.now();
   #isFlushing = false;
   /** Lines not yet written to stdin. */
   #unwritten = "";
@@ -164,8 +166,11 @@ export class NodeProcess {
    */
   deliver({ line, id, src, dest, body }: Envelope): void {
     if (this.#isClosed || this.#hasExited || this.#stdin?.writable !== true) return;
-    if (this.#stdin.writableLength + this.#unwritten.length > BACKLOG_CHARACTERS_MAX) {
-      this.#overflow();
+    const queued = this.#stdin.writableLength + this.#unwritten.length;
+    if (queued === 0) this.#caughtUpMs = performance.now();
+    // Only messages that a node wrote have a line.
+    if (queued > (line === undefined ? 2 : 1) * BACKLOG_CHARACTERS_MAX) {
+      this.#options.events.overflowed(performance.now() - this.#caughtUpMs);
       return;
     }
     this.#unwritten += `${line ?? stringifyJson({ id, src, dest, body })}\n`;
@@ -189,13 +194,11 @@ export class NodeProcess {
   }
 
   pause(): void {
-    this.#isPaused = true;
     this.#stoppedMs ??= performance.now();
     if (this.pid !== undefined && !this.#hasExited) signalGroup(this.pid, "SIGSTOP");
   }
 
   resume(): void {
-    this.#isPaused = false;
     this.#stoppedMs = undefined;
     this.#lineStartedMs = performance.now();
     if (this.pid !== undefined && !this.#hasExited) signalGroup(this.pid, "SIGCONT");
@@ -207,6 +210,7 @@ export class NodeProcess {
       this.#lineStartedMs = performance.now();
     const lineCount = this.#lineCount;
     this.#reader.push(chunk);
+    if (this.#reader.isSkipping) this.#options.events.overlong();
     const isInputQueued = this.#stdin!.writableNeedDrain;
     this.#backlog.recordRead(this.#lineCount - lineCount, isInputQueued, performance.now());
     this.#readWhenReady();
@@ -243,22 +247,6 @@ export class NodeProcess {
     const lines = this.#unwritten;
     this.#unwritten = "";
     stdin.write(lines);
-  }
-
-  #overflow(): void {
-    // Report a full stdin buffer only once. Skip the report if the node is paused, since it cannot
-    // read its input.
-    if (this.#hasOverflowed || this.#isPaused) return;
-    this.#hasOverflowed = true;
-    if (this.behindMs > 0) {
-      this.#options.events.overflowed();
-      return;
-    }
-    this.#report(
-      "",
-      0,
-      `node is not reading stdin: ${BACKLOG_CHARACTERS_MAX} bytes are buffered and further messages are dropped`,
-    );
   }
 
   #onStreamClosed(stream: "stdin" | "stdout"): void {

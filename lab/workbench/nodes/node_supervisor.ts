@@ -9,7 +9,14 @@ import type { Body } from "../../node/message.ts";
 import { type Cancel, type Clock, NS_PER_MS } from "../../clock/clock.ts";
 import type { Envelope } from "../network/envelope.ts";
 import { type FaultEvent, HEALED, nodeStep } from "../network/fault_schedule.ts";
-import type { BadOutput, Crash, NodeHost, HostFactory } from "./node_host.ts";
+import type {
+  BadOutput,
+  Crash,
+  NodeHost,
+  HostEvents,
+  HostFactory,
+  LogSummary,
+} from "./node_host.ts";
 import {
   UnmatchedResponses,
   formatUnmatched,
@@ -38,7 +45,8 @@ export interface NodeSupervisorOptions {
   readonly wasClient: (name: string) => boolean;
   readonly crashed: (crash: Crash) => void;
   readonly badOutput: (bad: BadOutput) => void;
-  readonly overflowed: (node: string) => void;
+  readonly overflowed: HostEvents["overflowed"];
+  readonly garbled: HostEvents["garbled"];
   readonly onLateResponse: (late: LateResponse) => void;
 }
 
@@ -104,6 +112,7 @@ export class NodeSupervisor {
       },
       badOutput: options.badOutput,
       overflowed: options.overflowed,
+      garbled: options.garbled,
       clockMs: (node) => this.#clockMs(node),
     });
     for (const node of plan.nodes) {
@@ -122,6 +131,10 @@ export class NodeSupervisor {
   /** Returns for how long a node has been behind with its messages without a break. */
   behindMs(node: string): number {
     return this.#host.behindMs?.(node) ?? 0;
+  }
+
+  logSummaries(): LogSummary[] {
+    return this.#host.logSummaries?.() ?? [];
   }
 
   isKilled(node: string): boolean {

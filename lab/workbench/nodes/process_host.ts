@@ -11,7 +11,14 @@ import { join } from "node:path";
 import { makeDirectories } from "../../../lib/platform/make_directories.ts";
 import type { Envelope } from "../network/envelope.ts";
 import { resolveExecutable } from "./executable.ts";
-import type { BadOutput, NodeHost, HostEvents, HostFactory, PartialLine } from "./node_host.ts";
+import type {
+  BadOutput,
+  NodeHost,
+  HostEvents,
+  HostFactory,
+  LogSummary,
+  PartialLine,
+} from "./node_host.ts";
 import { NodeLog } from "./node_log.ts";
 import { NodeProcess } from "./node_process.ts";
 import { killMarked } from "./process_group.ts";
@@ -21,6 +28,9 @@ import { Watchdog } from "./watchdog.ts";
 
 /** Maximum number of invalid-output reports per node. */
 export const BAD_OUTPUT_MAX = 100;
+
+/** A node that has written this many invalid lines is probably printing them in a loop. */
+const GARBLED_LINES = 10_000;
 
 /**
  * Backpressure threshold for in-flight messages and timers. It corresponds to a few hundred
@@ -113,7 +123,8 @@ class ProcessHost implements NodeHost {
       events: {
         send: (message, line) => this.#events.send(message, line, node),
         badOutput: (text, line, reason) => this.#reportBadOutput(node, text, line, reason),
-        overflowed: () => this.#events.overflowed(node),
+        overflowed: (queuedMs) => this.#events.overflowed(node, queuedMs),
+        overlong: () => this.#events.garbled(node),
         crashed: (how, lastLines) => {
           this.#untrack(node, child);
           void killMarked(child.mark);
@@ -150,6 +161,14 @@ class ProcessHost implements NodeHost {
     return this.#processes.get(node)?.behindMs ?? 0;
   }
 
+  logSummaries(): LogSummary[] {
+    return [...this.#logs].map(([node, { errorLines, isTruncated }]) => ({
+      node,
+      errorLines,
+      isTruncated,
+    }));
+  }
+
   pause(node: string): void {
     this.#processes.get(node)?.pause();
   }
@@ -177,6 +196,7 @@ class ProcessHost implements NodeHost {
   #reportBadOutput(node: string, text: string, line: number, reason: string): void {
     const count = (this.#badOutputs.get(node) ?? 0) + 1;
     this.#badOutputs.set(node, count);
+    if (count === GARBLED_LINES) this.#events.garbled(node);
     if (count > BAD_OUTPUT_MAX) return;
     const bad: BadOutput = { node, atNs: this.#options.clock.nowNs(), line, text, reason };
     const isLast = count === BAD_OUTPUT_MAX;

@@ -14,7 +14,7 @@ import type { MessageFault, PeerTraffic } from "../network/workload_traffic.ts";
 import type { EnvelopeLossReason } from "../network/envelope.ts";
 import type { ExpectationResult } from "../expectation.ts";
 import type { FaultEvent } from "../network/fault_schedule.ts";
-import type { BadOutput, Crash } from "../nodes/node_host.ts";
+import type { BadOutput, Crash, LogSummary } from "../nodes/node_host.ts";
 import type { StaleRead } from "../services/stale_reads.ts";
 import type { TestPlan } from "../plan.ts";
 import type { Anomaly, WorkloadResult } from "../workload.ts";
@@ -74,6 +74,10 @@ export interface RunRecord {
   readonly staleReads: readonly StaleRead[];
   readonly crashes: readonly Crash[];
   readonly badOutput: readonly BadOutput[];
+  /** For each node, the number of messages that were dropped because its input buffer was full. */
+  readonly overflowCounts: ReadonlyMap<string, number>;
+  /** Empty in virtual time. */
+  readonly logs: readonly LogSummary[];
   readonly badResponses: readonly BadResponse[];
   /** Responses sent to closed clients. Only the first from each node process is recorded. */
   readonly lateResponses: readonly LateResponse[];

@@ -25,7 +25,7 @@ import { pathLines } from "./failure_path_lines.ts";
 import { drawCycle } from "./cycle_picture.ts";
 import { drawDiagram, DIAGRAM_COLUMNS } from "./failure_picture.ts";
 import { concurrentFaultLines, staleReadLines } from "./failure_faults.ts";
-import { briefSummaryLines, summaryLines } from "./failure_summary.ts";
+import { briefSummaryLines, LOG_COLUMNS, summaryLines } from "./failure_summary.ts";
 import { clip, formatOperationError, formatLatency, clipJson } from "../format.ts";
 import type { Anomaly } from "../workload.ts";
 import { NS_PER_MS, formatTimestamp } from "../../clock/clock.ts";
@@ -67,8 +67,6 @@ export interface SmallestFailure {
 const PROBLEMS_SHOWN = 3;
 /** Maximum number of operations listed per problem. */
 const OPERATIONS_SHOWN = 4;
-/** Maximum width of a log line shown for a crash. An error's message often follows a long prefix. */
-const LOG_COLUMNS = 240;
 
 /** Builds the report lines for a test outcome. */
 export function reportLines(outcome: TestOutcome, options: ReportOptions = {}): ReportLine[] {

@@ -8,16 +8,21 @@ import { isRecord } from "../../checkers/json_values.ts";
 import { formatCommonestError, formatOutcomes } from "../history/evidence.ts";
 import { hitLines, noteLines } from "./coverage.ts";
 import { formatTimestamp } from "../../clock/clock.ts";
+import { TIMED_OUT } from "../clients/clients.ts";
+import { LOG_MEGABYTES_MAX } from "../nodes/node_log.ts";
 import { formatExpectation } from "../expectation.ts";
 import { messagesPerOperation } from "../record/net_tally.ts";
 import type { LateResponse, RunEvidence, TestOutcome } from "../record/record.ts";
 import { clip, formatMetric, formatLatency } from "../format.ts";
-import { formatThousands, percent, pluralize } from "../../../lib/format.ts";
+import { formatList, formatThousands, percent, pluralize } from "../../../lib/format.ts";
 
 /** Maximum number of operation types whose latencies are shown. */
 const LATENCIES_SHOWN = 5;
 /** Maximum number of satisfied `--expect` thresholds to show. */
 const EXPECTATIONS_SHOWN = 6;
+
+/** Maximum width of a line from a node's log. An error's message often follows a long prefix. */
+export const LOG_COLUMNS = 240;
 
 /** A row without text is omitted. */
 type SummaryRow = readonly [label: string, text: string | undefined];
@@ -42,6 +47,7 @@ export function summaryLines(outcome: TestOutcome, directory?: string): string[]
     ["bad responses", badResponses(outcome)],
     ["late response", lateResponse(outcome)],
     ["not checked", unchecked(outcome)],
+    ...processRows(outcome),
     ["files", isPlainPass ? directory : undefined],
     ["report", isPlainPass || directory === undefined ? undefined : reportPath(directory)],
   ];
@@ -68,6 +74,7 @@ export function briefSummaryLines(outcome: TestOutcome): string[] {
     ["bad responses", badResponses(outcome)],
     ["late response", lateResponse(outcome)],
     ["not checked", unchecked(outcome)],
+    ...processRows(outcome),
   ]);
 }
 
@@ -164,6 +171,34 @@ function faultRows({ record, evidence }: TestOutcome): SummaryRow[] {
   return [
     ...lines.map((line, at): SummaryRow => [at === 0 ? "faults" : "", line]),
     ...noteLines(evidence.faults).map((line): SummaryRow => ["note", line]),
+  ];
+}
+
+/** Describes dropped input, truncated logs, and a logged error that may explain timeouts. */
+function processRows({ record }: TestOutcome): SummaryRow[] {
+  const { overflowCounts, logs, history, nodeOf, crashes } = record;
+  const dropped = [...overflowCounts].map(
+    ([node, count]) => `${formatThousands(count)} to ${node}`,
+  );
+  const truncated = logs.filter(({ isTruncated }) => isTruncated).map(({ node }) => node);
+  const rows: SummaryRow[] = [];
+  if (dropped.length > 0)
+    rows.push(["dropped", `messages that found an input buffer full: ${formatList(dropped)}`]);
+  if (truncated.length > 0)
+    rows.push(["logs", `truncated at ${LOG_MEGABYTES_MAX} MB for ${formatList(truncated)}`]);
+  const timeouts = history.filter(({ error }) => error === TIMED_OUT);
+  // The report of a crash already shows the node's log.
+  const failed = logs.filter(
+    ({ node, errorLines }) => errorLines.length > 0 && !crashes.some((each) => each.node === node),
+  );
+  const timedOut = new Set(timeouts.map(({ process }) => nodeOf.get(process)));
+  // A request also times out if the error is in a node to which it was forwarded.
+  const log = failed.find(({ node }) => timedOut.has(node)) ?? failed[0];
+  if (timeouts.length === 0 || log === undefined) return rows;
+  return [
+    ...rows,
+    ["stderr", `requests timed out, and ${log.node} logged an error:`],
+    ...log.errorLines.map((line): SummaryRow => ["", `| ${clip(line, LOG_COLUMNS)}`]),
   ];
 }
 

@@ -14,6 +14,7 @@ import { clipJson } from "../format.ts";
 import { plannedEvents } from "../network/planned_events.ts";
 import type { BadOutput, Crash, HostFactory } from "../nodes/node_host.ts";
 import { isClient } from "../record/net_tally.ts";
+import { faultSpans } from "../record/fault_spans.ts";
 import { combineJournals } from "../record/journals.ts";
 import { NodeSupervisor } from "../nodes/node_supervisor.ts";
 import { Network } from "../network/network.ts";
@@ -28,7 +29,7 @@ import type { TestPlan } from "../plan.ts";
 import type { BadResponse, RunRecord, LateResponse } from "../record/record.ts";
 import { attachServices } from "../services/services.ts";
 import { StaleReadLog } from "../services/stale_reads.ts";
-import { Clients, TIMED_OUT } from "../clients/clients.ts";
+import { CLIENT_TIMEOUT_MS, Clients, TIMED_OUT } from "../clients/clients.ts";
 import type { Workload } from "../workload.ts";
 
 /** Delay between the end of all faults and the final reads. Maelstrom uses the same value. */
@@ -54,6 +55,12 @@ const FLOOD_MESSAGES = 1_000_000;
  * been behind with its messages for this long. A node that still serves its clients is only chatty.
  */
 const FLOOD_BACKLOG_MS = 3000;
+
+/**
+ * A backlog that starts this soon after a fault is not a flood. Correct nodes then retransmit and
+ * catch up, and the requests that the fault held up time out.
+ */
+const CATCH_UP_MS = 2 * CLIENT_TIMEOUT_MS;
 
 /**
  * Operations and faults recorded from an earlier run. They are replayed in place of generated ones.
@@ -99,6 +106,11 @@ export async function executeTest(options: ExecuteOptions): Promise<Execution> {
   return run.result();
 }
 
+interface MessageTally {
+  count: number;
+  last?: Envelope;
+}
+
 class TestRun {
   readonly #options: ExecuteOptions;
   readonly #network: Network;
@@ -116,9 +128,12 @@ class TestRun {
   readonly #clientNames = new Set<string>();
   #clients: Clients | undefined;
   #phase: Phase | undefined;
-  /** The last message that a node or service sent to another one, and the number of them. */
-  #lastMessage: Envelope | undefined;
-  #messageCount = 0;
+  readonly #overflowCounts = new Map<string, number>();
+  /** The messages that nodes and services sent to each other, and those that they sent to clients. */
+  readonly #toServers: MessageTally = { count: 0 };
+  readonly #toClients: MessageTally = { count: 0 };
+  /** The time at which the last partition, kill or pause ended. Computed on demand. */
+  #faultsEndedNs: number | undefined;
   #abortReason: string | undefined;
   #abort: (reason: string) => void = () => {};
 
@@ -148,7 +163,8 @@ class TestRun {
         if (this.#nodes.running === 0) this.#abort("all nodes have exited");
       },
       badOutput: (bad) => pushBounded(this.#badOutput, bad),
-      overflowed: (node) => this.#abortFlood(`${node} receives messages faster than it reads them`),
+      overflowed: (node, queuedMs) => this.#onOverflow(node, queuedMs),
+      garbled: (node) => this.#abort(`${node} floods stdout with output that is not messages`),
       onLateResponse: (late) => pushBounded(this.#lateResponses, late),
     });
   }
@@ -189,6 +205,8 @@ class TestRun {
       staleReads: this.#staleReads.reads,
       crashes: this.#crashes,
       badOutput: this.#badOutput,
+      overflowCounts: this.#overflowCounts,
+      logs: this.#nodes.logSummaries(),
       badResponses: this.#badResponses.filter((each) => each.isConfirmed()).map(({ bad }) => bad),
       lateResponses: this.#lateResponses,
       endedNs: this.#options.clock.nowNs(),
@@ -307,9 +325,10 @@ class TestRun {
     let messages = 0;
     return {
       sent: (envelope, atNs) => {
-        if (!isClient(envelope.src) && !isClient(envelope.dest)) {
-          this.#lastMessage = envelope;
-          this.#messageCount += 1;
+        if (!isClient(envelope.writer ?? envelope.src)) {
+          const tally = isClient(envelope.dest) ? this.#toClients : this.#toServers;
+          tally.last = envelope;
+          tally.count += 1;
         }
         const now = Math.floor(atNs / NS_PER_S);
         if (now !== second) messages = 0;
@@ -324,9 +343,31 @@ class TestRun {
     };
   }
 
+  /** Returns whether a fault may have caused a backlog that has lasted for `durationMs`. */
+  #followsFault(durationMs: number): boolean {
+    this.#faultsEndedNs ??= faultSpans(this.#faultEvents, Infinity).reduce(
+      (endedNs, { toNs }) => Math.max(endedNs, toNs),
+      -Infinity,
+    );
+    const startNs = this.#options.clock.nowNs() - durationMs * NS_PER_MS;
+    return startNs - CATCH_UP_MS * NS_PER_MS <= this.#faultsEndedNs;
+  }
+
+  #onOverflow(node: string, queuedMs: number): void {
+    this.#overflowCounts.set(node, (this.#overflowCounts.get(node) ?? 0) + 1);
+    if (this.#followsFault(queuedMs)) return;
+    const symptom =
+      this.#nodes.behindMs(node) > 0
+        ? `${node} receives messages faster than it reads them`
+        : `${node} is not reading stdin, or too slowly for its messages`;
+    this.#abortFlood(symptom);
+  }
+
   #checkBacklog(node: string): void {
     const behindMs = this.#nodes.behindMs(node);
-    if (behindMs < FLOOD_BACKLOG_MS) return;
+    if (behindMs < FLOOD_BACKLOG_MS || this.#followsFault(behindMs)) return;
+    // A rule that drops or delays messages explains a timeout just as well.
+    if (this.#network.faults.injector.fired.some((count) => count > 0)) return;
     const seconds = Math.floor(behindMs / 1000);
     this.#abortFlood(
       `a request to ${node} timed out behind a backlog that has lasted ${seconds} s`,
@@ -334,12 +375,15 @@ class TestRun {
   }
 
   #abortFlood(symptom: string): void {
+    const { count, last } =
+      this.#toClients.count > this.#toServers.count ? this.#toClients : this.#toServers;
+    const receivers = last !== undefined && isClient(last.dest) ? " to clients" : "";
     const parts = [
       `message flood: ${symptom}`,
-      `the nodes sent ${pluralize(this.#messageCount, "message")} for ${pluralize(this.#invocations.length, "operation")}`,
+      `the nodes sent ${pluralize(count, "message")}${receivers} for ${pluralize(this.#invocations.length, "operation")}`,
     ];
-    if (this.#lastMessage !== undefined) {
-      const { src, dest, body } = this.#lastMessage;
+    if (last !== undefined) {
+      const { src, dest, body } = last;
       parts.push(`most recently from ${src} to ${dest}: ${clipJson(body as Json, QUOTED_MAX)}`);
     }
     this.#abort(parts.join("; "));
@@ -351,6 +395,7 @@ class TestRun {
       event.f === "restart" ? event.nodes?.filter((node) => this.#nodes.isKilled(node)) : [];
     if (!this.#nodes.inject(event)) return;
     this.#faultEvents.push(event);
+    this.#faultsEndedNs = undefined;
     this.#options.watch?.fault?.(event);
     for (const node of restarted ?? []) this.#clients?.resetConnections(node);
   }

@@ -126,6 +126,55 @@ test.runIf(IS_LONG)("does not take chatty nodes for a flood", async () => {
   expect(valid, explanation).toBe(true);
 });
 
+/** Responds, and sends its peer 1 MB for each request. Node n1 runs `onInit` after `init`. */
+function testBulky(onInit: string, options: Partial<TestNodeOptions>) {
+  const source = `
+      require("node:readline").createInterface({ input: process.stdin }).on("line", (line) => {
+        const { src, dest, body: { type, echo, msg_id } } = JSON.parse(line);
+        const send = (to, body) => console.log(JSON.stringify({ src: dest, dest: to, body }));
+        if (msg_id !== undefined) send(src, { type: type + "_ok", echo, in_reply_to: msg_id });
+        if (type === "init" && dest === "n1") { ${onInit} }
+        if (type === "echo" && dest === "n0") send("n1", { type: "bulk", pad: "x".repeat(1e6) });
+      });`;
+  const plan = { workload: "echo", nodeCount: 2, rate: 30, timeLimitMs: 5000, seed: 1 } as const;
+  return testNode(process.execPath, { ...plan, args: ["-e", source], ...options });
+}
+
+describe("a node with unread input", () => {
+  test.runIf(process.platform !== "win32")("is not blamed for a pause", async () => {
+    const rules = [{ kind: "pause", everyMs: 2500, forMs: 2500, robots: ["n1"] }] as const;
+    const { valid, explanation } = await testBulky("", { faults: { rules } });
+    expect(valid, explanation).not.toBe(false);
+    expect(explanation).toMatch(/dropped +messages that found an input buffer full: \d+ to n1/);
+  });
+
+  test("is reported if no fault explains it", async () => {
+    const deaf = "process.stdin.pause(); setInterval(() => {}, 1000)";
+    const { anomalies } = await testBulky(deaf, { timeLimitMs: 600_000 });
+    expect(anomalies[0]?.what).toContain("n1 is not reading stdin");
+  });
+});
+
+test.each([
+  ["an endless line", `"x".repeat(65536)`],
+  ["endless invalid lines", `"debug\\n".repeat(100)`],
+])("stops a node that writes %s", async (_, text) => {
+  const spin = `() => { const more = () => process.stdout.write(${text}, more); more(); }`;
+  const { explanation } = await testEcho(spin, { timeLimitMs: 600_000 });
+  expect(explanation).toContain("n0 floods stdout with output that is not messages");
+});
+
+test.runIf(IS_LONG)("counts the responses of a node that repeats them forever", async () => {
+  const spin = `(text) => { process.stdin.pause(); const more = () => process.stdout.write((text + "\\n").repeat(100), more); more(); }`;
+  const { anomalies } = await testEcho(spin, { timeLimitMs: 600_000 });
+  expect(anomalies[0]?.what).toMatch(/the nodes sent [\d,]{5,} messages to clients .*echo_ok/);
+});
+
+test("shows a logged error if requests time out", async () => {
+  const { explanation } = await testEcho(`() => console.error(new TypeError("no such field"))`);
+  expect(explanation).toMatch(/n0 logged an error:\n +\| TypeError: no such field/);
+});
+
 test("shows the error of a node that cannot load a module", async () => {
   const args = ["-e", 'require("absent-library")'];
   const { explanation } = await testNode(process.execPath, {

@@ -32,6 +32,8 @@ export function recordOf({
     firedCounts: [],
     messageHits: new Map(),
     idlePartitions: [],
+    overflowCounts: new Map(),
+    logs: [],
     peerTraffic: "workload",
     isReplay: false,
     staleReads: [],

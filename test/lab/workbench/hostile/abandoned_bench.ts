@@ -21,6 +21,7 @@ const host = processHost({
   crashed() {},
   badOutput() {},
   overflowed() {},
+  garbled() {},
   clockMs: () => 0,
 });
 host.start("n0");

@@ -38,6 +38,7 @@ class Pair {
       clock: this.clock,
       network: this.network,
       overflowed: () => {},
+      garbled: () => {},
       host: (events) => {
         this.#events = events;
         return {

@@ -276,14 +276,13 @@ describe("unresponsive programs", () => {
     expect([node.messages, node.bad, node.crashes]).toEqual([[], [], []]);
   });
 
-  it("drops excess messages and reports one error if a node does not read stdin", async () => {
+  it("drops and reports excess messages if a node does not read stdin", async () => {
     const node = start("deaf");
     const text = "x".repeat(1 << 20);
     for (let i = 0; i < 3 * (BACKLOG_CHARACTERS_MAX / text.length); i++)
       node.send("echo", { text });
-    await eventually(() => node.bad.length > 0);
-    expect(node.bad).toMatchObject([{ line: 0 }]);
-    expect(node.reasons[0]).toContain("node is not reading stdin");
+    await eventually(() => node.overflows.length > 0);
+    expect(node.bad).toEqual([]);
   });
 
   it("reports a node that closes stdout", async () => {
@@ -321,6 +320,7 @@ describe("runaway programs", () => {
     node.send("echo");
     await eventually(() => node.has("echo_ok"));
     expect(node.crashes).toEqual([]);
+    await eventually(() => node.host.logSummaries!()[0]!.isTruncated);
   });
 
   it.each([

@@ -20,6 +20,8 @@ export function outcomeOf(history: readonly HistoryEvent[]): TestOutcome {
       firedCounts: [],
       messageHits: new Map(),
       idlePartitions: [],
+      overflowCounts: new Map(),
+      logs: [],
       peerTraffic: "workload",
       isReplay: false,
       staleReads: [],
