@@ -1,10 +1,11 @@
 /**
  * Counts the faults that hit the workload's messages, as opposed to background traffic such as
  * heartbeats. The nodes' protocol is unknown, so each message type, together with the responses to
- * it, is classified by its behavior. It belongs to the workload in two cases:
+ * it, is classified by its behavior. It belongs to the workload in three cases:
  *
  * - It carries state: a field changes, and is not just a sequence number or a timestamp.
  * - Requests prompt it: it is mostly the first thing that a node sends after a client's request.
+ * - It asks for such a type: each message that arrives is answered with one, and no others are sent.
  *
  * A message of such a type counts only if it has news, which means that its sender has heard of a
  * client's request that the earlier ones on its link did not cover.
@@ -36,6 +37,9 @@ const ADVANCING_SHARE_MIN = 0.75;
  * grew. State settles in the 10 seconds before the final reads, whereas a counter keeps advancing.
  */
 const SETTLED_MS = 6000;
+
+/** Share of requests for state that must be answered. A node may crash before it answers. */
+const ANSWERED_SHARE_MIN = 0.9;
 
 /** Matches a date or time, such as `2030-01-31T12:00:00.000Z`. */
 const DATE = /^\d+[-:][\d:.TZ +-]+$/;
@@ -104,11 +108,13 @@ export class WorkloadTraffic {
     // An error, such as that of a peer that is still starting, says nothing about the type.
     if (name !== "error") type.recordContent(link, content, isResponse, nowMs);
     if (!isResponse) type.promptedLead += this.#isReaction(src, dest, type) ? 1 : -1;
+    if (!isResponse) increment(type.sentCounts, `${src} ${dest}`);
     return {
       hit: (fault) => {
-        if (hasNews) type.hits.set(fault, (type.hits.get(fault) ?? 0) + 1);
+        if (hasNews) increment(type.hits, fault);
       },
       arrive: () => {
+        if (!isResponse) increment(type.dueCounts, `${dest} ${src}`);
         link.delivered = Math.max(link.delivered, heard);
         this.#heard.set(dest, Math.max(this.#heard.get(dest) ?? 0, heard));
       },
@@ -126,10 +132,12 @@ export class WorkloadTraffic {
   }
 
   #workloadTypes(): MessageType[] {
-    return [...this.#types.values()].filter(
+    const all = [...this.#types.values()];
+    const direct = all.filter(
       (type) =>
         type.promptedLead > 0 || (this.#sharesState && type.carriesState(this.#lastRequestMs)),
     );
+    return all.filter((type) => direct.some((other) => other === type || other.answers(type)));
   }
 
   #typeOf(given: string): MessageType {
@@ -162,6 +170,10 @@ class MessageType {
   readonly hits = new Map<MessageFault, number>();
   /** Number of messages that were a reaction to a request, minus the number of the others. */
   promptedLead = 0;
+  /** Number of messages that were sent on each link. */
+  readonly sentCounts = new Map<string, number>();
+  /** Number of answers that are due on each link, one for each message that arrived from its end. */
+  readonly dueCounts = new Map<string, number>();
   readonly #links = new Map<string, LinkState>();
   readonly #fields = new Map<string, FieldChanges>();
   /** Whether something has changed that cannot be a counter, such as a list. */
@@ -173,6 +185,15 @@ class MessageType {
       (advancedCount < ADVANCING_SHARE_MIN * comparedCount ||
         changedMs < lastRequestMs - SETTLED_MS);
     return this.#hasChangedShape || [...this.#fields.values()].some(isState);
+  }
+
+  /**
+   * Returns whether this type answers the given one without `in_reply_to`. Messages from a timer fail
+   * the test, because they are also sent while a fault drops the requests.
+   */
+  answers({ dueCounts }: MessageType): boolean {
+    const isPrompted = [...this.sentCounts].every(([link, n]) => n <= (dueCounts.get(link) ?? 0));
+    return isPrompted && sumOf(this.sentCounts) >= ANSWERED_SHARE_MIN * sumOf(dueCounts);
   }
 
   link(name: string): LinkState {
@@ -199,6 +220,14 @@ class MessageType {
       if (after !== before) field.changedMs = nowMs;
     }
   }
+}
+
+function increment<K>(counts: Map<K, number>, key: K): void {
+  counts.set(key, (counts.get(key) ?? 0) + 1);
+}
+
+function sumOf(counts: ReadonlyMap<unknown, number>): number {
+  return counts.values().reduce((sum, count) => sum + count, 0);
 }
 
 /** Returns whether a value could be a counter. Other text may grow too, but hide state behind its start. */

@@ -293,6 +293,18 @@ function spreading(how: "push" | "pull"): NodeProgram {
   };
 }
 
+/** A set whose nodes ask each other for their elements, and answer with an ordinary message. */
+const asking: NodeProgram = (node) => {
+  const elements = new Set<unknown>();
+  node.on("add", ({ body }) => (elements.add(body["element"]), { type: "add_ok" }));
+  node.on("read", () => ({ type: "read_ok", value: [...elements] }));
+  node.on("ask", ({ src }) => node.send(src, { type: "state", all: [...elements] }));
+  node.on<{ all: unknown[] }>("state", ({ body }) =>
+    body.all.forEach((each) => elements.add(each)),
+  );
+  node.every(200, () => node.peers.forEach((peer) => node.send(peer, { type: "ask" })));
+};
+
 /** Gets every ID from n0, with a constant request whose response is only a counter. */
 const coordinated: NodeProgram = (node) => {
   let id = 0;
@@ -340,6 +352,7 @@ describe("background traffic", () => {
   test.each<[string, NodeProgram, Partial<TestNodeOptions>]>([
     ["values that only grow", spreading("push"), {}],
     ["constant requests for state", spreading("pull"), {}],
+    ["constant requests that are answered without in_reply_to", asking, {}],
     [
       "encoded state that starts with a sequence number",
       withHeartbeats(linKvProxy, (count) => ({ bytes: `${1000 + count}/state` })),
