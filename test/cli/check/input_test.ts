@@ -155,10 +155,20 @@ describe("input that would hide a violation", () => {
   });
 
   it.each([
-    ["queue", op("enqueue", "1"), op("dequeue", "nil", ":empty", "fail")],
-    ["cas-register", WRITE, op("cas", "[1 2]", ":precondition-failed", "fail")],
-  ])("%s verifies an error that is recorded as the value", async (model, update, failure) => {
-    expect((await check(model, failure + update)).code).toBe(0);
+    [
+      "queue",
+      op("enqueue", "1"),
+      op("dequeue", "nil", ":empty", "fail"),
+      op("dequeue", "nil", "1"),
+    ],
+    [
+      "cas-register",
+      WRITE,
+      op("cas", "[1 2]", ":precondition-failed", "fail"),
+      op("read", "nil", "1"),
+    ],
+  ])("%s verifies an error that is recorded as the value", async (model, update, failure, read) => {
+    expect((await check(model, failure + update + read)).code).toBe(0);
     expect((await check(model, update + failure)).code).toBe(1);
   });
 

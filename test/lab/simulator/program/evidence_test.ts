@@ -254,7 +254,11 @@ describe("the result of sim.client", () => {
     [
       "a proxy",
       async (on) =>
-        (await on(() => new Proxy({} as Api, { get: (_, key) => key === "save" && save }))).save(),
+        (
+          await on(
+            () => new Proxy({} as Pick<Api, "save">, { get: (_, key) => key === "save" && save }),
+          )
+        ).save(),
     ],
     ["a class", async (on) => new (await on(() => Api))().save()],
     ["a method's result", async (on) => (await (await on(() => new Api())).login()).save()],
