@@ -50,7 +50,9 @@ test.each([
   "glomers --only 1 --virtual --no-store",
   "sim --jobs 1 --robots 2",
 ])("hearsay %s shows a pass in green only with FORCE_COLOR", async (line) => {
-  const events = ["invoke", "ok"].map((type) => ({ process: 0, type, f: "write", value: 1 }));
+  const events = ["write", "read"].flatMap((f) =>
+    ["invoke", "ok"].map((type) => ({ process: 0, type, f, value: 1 })),
+  );
   const cwd = directoryWith({
     "history.jsonl": events.map((each) => JSON.stringify(each)).join("\n"),
   });
