@@ -22,6 +22,8 @@ test("scripts keep their line endings in a checkout made with core.autocrlf=true
 test("only tests that are skipped on other systems use Linux's process file system", () => {
   const paths = git("grep", "--files-with-matches", "-E", "[\"'`]/pro[c][\"'`/]", "test");
   expect(paths, "use test/support/processes.ts").toEqual([
+    // Its programs run in a simulation, which hides that file system on every system.
+    "test/lab/simulator/program/probes_test.ts",
     "test/lib/platform/make_directories_test.ts",
   ]);
 });
