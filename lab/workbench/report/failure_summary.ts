@@ -123,9 +123,10 @@ function latency({ latencies }: TestOutcome): string | undefined {
 
 /**
  * Summarizes how many elements of a set workload were stable, lost, stale, never read or
- * duplicated.
+ * duplicated. An aborted run has no such counts, because its latest elements had no time to spread.
  */
-function elements({ workload: { results } }: TestOutcome): string | undefined {
+function elements({ workload: { results }, record }: TestOutcome): string | undefined {
+  if (record.abortReason !== undefined) return undefined;
   const counts = ["stable", "lost", "stale", "never-read", "duplicated"].map((status) => {
     const count = isRecord(results) ? results[`${status}-count`] : undefined;
     return { status, count: typeof count === "number" ? count : 0 };

@@ -33,6 +33,8 @@ const PROBLEMS_MAX = 8;
 const ERRORS_MAX = 3;
 /** Maximum number of operations to cite for each reported problem. */
 const EVENTS_MAX = 4;
+/** Anomalies that say that a value never arrived. An aborted run does not wait for it. */
+const LIVENESS_ANOMALIES: readonly string[] = ["lost", "unseen"];
 
 /**
  * Checks a run and returns its outcome.
@@ -80,7 +82,11 @@ export function checkRun(
     // first, unless the checker found a violation. Omit the checker's findings if the run was
     // aborted before its first operation.
     if (checked.valid !== false) problems.push(...never.splice(0));
-    if (isComplete || history.length > 0) problems.push(...checked.problems);
+    if (isComplete) problems.push(...checked.problems);
+    else if (history.length > 0)
+      problems.push(
+        ...checked.problems.filter(({ anomaly }) => !LIVENESS_ANOMALIES.includes(anomaly)),
+      );
   }
   if (plan.checkMode === "strict" && record.badResponses.length > 0) verdicts.push(false);
   if (isComplete) {

@@ -4,6 +4,7 @@
  * @module
  */
 import { describe, expect, test } from "vitest";
+import { summaryLines } from "../../../../lab/workbench/report/failure_summary.ts";
 import { checkRun } from "../../../../lab/workbench/report/verdict.ts";
 import { parseExpectations } from "../../../../lab/workbench/expectation.ts";
 import { INTERRUPTED, type RunRecord } from "../../../../lab/workbench/record/record.ts";
@@ -169,6 +170,19 @@ describe("aborted runs", () => {
     const { valid, problems } = check(record, workloadOf({ valid: "unknown" }));
     expect(valid).toBe(false);
     expect(problems).toEqual([{ anomaly: "broken-off", what: abortReason, events: [] }]);
+  });
+
+  test("omits values that had no time to spread, but keeps other anomalies", () => {
+    const problems = ["lost", "unseen", "phantom"].map((anomaly) => ({
+      anomaly,
+      what: "7",
+      events: [],
+    }));
+    const results = { "stable-count": 1, "lost-count": 1 };
+    const record = recordOf({ abortReason: "all nodes have exited", history: validHistory });
+    const outcome = check(record, workloadOf({ valid: false, problems, results }));
+    expect([outcome.valid, outcome.found]).toEqual([false, ["broken-off", "phantom"]]);
+    expect(summaryLines(outcome).join("\n")).not.toContain("lost");
   });
 
   test("returns an unknown verdict after an interrupt, even if elements appear to be lost", () => {
