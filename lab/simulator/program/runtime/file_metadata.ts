@@ -48,17 +48,14 @@ export function timesAt(wallMs: number): Record<`${(typeof TIMES)[number]}Ms`, n
   return { atimeMs: wallMs, mtimeMs: wallMs, ctimeMs: wallMs, birthtimeMs: wallMs };
 }
 
-/** Creates the result of `stat`. A directory has no `file`. */
+/** Creates the result of `stat`. The `mode` must include the type of the file. */
 export function createStats(
-  metadata: Metadata,
-  file: SimulatedFile | undefined,
-  nlink: number,
+  metadata: Metadata & { readonly nlink: number },
+  size: number,
   isBigInt = false,
 ): fs.Stats {
-  const size = file?.bytes.length ?? 4096;
-  const mode = metadata.mode | (file ? fs.constants.S_IFREG : fs.constants.S_IFDIR);
   const fixed = { dev: 1, rdev: 0, blksize: 4096 };
-  const fields = { ...fixed, ...metadata, mode, nlink, size, blocks: Math.ceil(size / 512) };
+  const fields = { ...fixed, ...metadata, size, blocks: Math.ceil(size / 512) };
   if (!isBigInt) return Object.assign(Object.create(fs.Stats.prototype) as fs.Stats, fields);
   const entries = [
     ...Object.entries(fields).map(([name, value]) => [name, BigInt(Math.floor(value))]),

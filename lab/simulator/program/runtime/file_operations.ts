@@ -6,7 +6,10 @@
  * @module
  */
 import fs from "node:fs";
+import { devNull } from "node:os";
+import { join as systemJoin } from "node:path";
 import { basename, dirname, join, relative } from "node:path/posix";
+import { types } from "node:util";
 import { randomBelow } from "../../../../lib/random.ts";
 import { diskPath, SimulatedDirectories, systemPath } from "../../cluster/simulated_directories.ts";
 import { SimulatedFile } from "../../cluster/simulated_file.ts";
@@ -41,13 +44,19 @@ interface Location {
   fail(code: string): never;
 }
 
-const { O_RDWR, O_WRONLY, O_CREAT, O_EXCL, O_TRUNC, O_APPEND } = fs.constants;
+const { O_RDWR, O_WRONLY, O_CREAT, O_EXCL, O_TRUNC, O_APPEND, S_IFCHR, S_IFDIR, S_IFREG } =
+  fs.constants;
 
 /** The permissions that a new file does not get. */
 const UMASK = 0o022;
 
 /** The characters from which `mkdtemp` draws the end of a name. */
 const NAME_CHARACTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789";
+
+const NULL_DEVICE = "/dev/null";
+
+/** The system calls that may use the null device. Others, such as `unlink`, would change /dev. */
+const NULL_DEVICE_CALLS = ["open", "access", "stat", "lstat"];
 
 /** The first file descriptor. It is so high that it cannot be mistaken for a real one. */
 const FD_MIN = 1_000_000;
@@ -61,6 +70,7 @@ export class FileOperations {
   #tree: SimulatedDirectories;
   readonly #open = new Map<number, Location & { entry: Entry; flags: number; offset: number }>();
   #nextFd = FD_MIN;
+  readonly #nullDevice = new SimulatedFile();
 
   constructor(process: ProgramProcess) {
     this.#process = process;
@@ -105,7 +115,7 @@ export class FileOperations {
     if (!at.entry) this.#created(at.path, mode ?? 0o666);
     const fd = this.#nextFd++;
     this.#open.set(fd, { ...at, entry, flags, offset: 0 });
-    if (flags & O_TRUNC && at.entry) this.ftruncate(fd);
+    if (flags & O_TRUNC && at.entry && at.path !== NULL_DEVICE) this.ftruncate(fd);
     return fd;
   }
 
@@ -144,6 +154,7 @@ export class FileOperations {
     }
     const open = this.#descriptor("write", fd);
     if (!(open.flags & (O_WRONLY | O_RDWR))) throw systemError("EBADF", "write");
+    if (open.path === NULL_DEVICE) return bytes.length;
     const file = open.entry as SimulatedFile;
     const offset = open.flags & O_APPEND ? file.bytes.length : (position ?? open.offset);
     file.write(offset, bytes);
@@ -170,8 +181,9 @@ export class FileOperations {
   }
 
   ftruncate(fd: number, length = 0): void {
-    const { entry, flags } = this.#descriptor("ftruncate", fd);
-    if (!(flags & (O_WRONLY | O_RDWR))) throw systemError("EINVAL", "ftruncate");
+    const { entry, flags, path } = this.#descriptor("ftruncate", fd);
+    if (!(flags & (O_WRONLY | O_RDWR)) || path === NULL_DEVICE)
+      throw systemError("EINVAL", "ftruncate");
     (entry as SimulatedFile).truncate(Math.max(0, length));
     this.#touch(entry);
   }
@@ -215,6 +227,42 @@ export class FileOperations {
     const { mode: permissions } = this.#metadata(source);
     yield* this.writeFile(to, source.entry.bytes.slice());
     this.#metadata(this.#locate("copyfile", to, true)).mode = permissions;
+  }
+
+  *cp(from: fs.PathLike, to: fs.PathLike, options: fs.CopyOptions = {}): Steps {
+    const source = toText(from);
+    const target = toText(to);
+    const isWanted = options.filter ? options.filter(source, target) : true;
+    if (types.isPromise(isWanted))
+      throw this.#escape("with an asynchronous filter is not simulated");
+    if (!isWanted) return;
+    const stats = this.lstat(source)!;
+    const { entry, path } = this.#locate("cp", target, true);
+    const isDirectory = stats.isDirectory();
+    const fail = (code: string, problem: string): never => {
+      throw Object.assign(new Error(`Cannot copy ${source} to ${target}: ${problem}`), { code });
+    };
+    if (entry && isDirectory !== (entry === "directory")) {
+      const code = isDirectory ? "ERR_FS_CP_DIR_TO_NON_DIR" : "ERR_FS_CP_NON_DIR_TO_DIR";
+      fail(code, "only one of them is a directory");
+    }
+    if (contains(this.#resolve(source), path))
+      fail("ERR_FS_CP_EINVAL", "the destination is the source, or is inside it");
+    if (isDirectory && !options.recursive) fail("ERR_FS_EISDIR", "recursive is not set");
+    const isKept = entry !== undefined && options.force === false;
+    if (isKept && options.errorOnExist) fail("ERR_FS_CP_EEXIST", "the destination exists");
+    this.mkdir(dirname(path), { recursive: true });
+    if (isDirectory) {
+      this.mkdir(path, { recursive: true, mode: stats.mode });
+      for (const name of this.readdir(source) as string[]) {
+        yield;
+        yield* this.cp(systemJoin(source, name), systemJoin(target, name), options);
+      }
+    } else if (!isKept) {
+      if (entry) this.unlink(target);
+      yield* this.copyFile(source, target, options.mode);
+      if (options.preserveTimestamps) this.utimes(target, stats.atime, stats.mtime);
+    }
   }
 
   link(from: fs.PathLike, to: fs.PathLike): void {
@@ -437,6 +485,8 @@ export class FileOperations {
       throw errorOf(code);
     };
     if (toText(given) === "") fail("ENOENT");
+    if ((path === NULL_DEVICE || given === devNull) && NULL_DEVICE_CALLS.includes(syscall))
+      return { path: NULL_DEVICE, entry: this.#nullDevice, isReal: false, fail };
     const kind = kindOf(process, this.#tree, path, isWrite);
     if (kind === "simulated") {
       let parent = dirname(path);
@@ -549,7 +599,10 @@ export class FileOperations {
     const file = at.entry instanceof SimulatedFile ? at.entry : undefined;
     const nlink =
       file && !at.isReal ? this.#tree.files().filter(([, each]) => each === file).length : 1;
-    return createStats(this.#metadata(at), file, nlink, options?.bigint);
+    const type = at.path === NULL_DEVICE ? S_IFCHR : file ? S_IFREG : S_IFDIR;
+    const metadata = this.#metadata(at);
+    const fields = { ...metadata, mode: metadata.mode | type, nlink };
+    return createStats(fields, file?.bytes.length ?? 4096, options?.bigint);
   }
 }
 

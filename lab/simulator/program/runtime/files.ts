@@ -118,7 +118,9 @@ export function lockOnlySqlite(process: ProgramProcess): object {
 /** Returns whether an operation changes the disk. Descriptors 1 and 2 are stdout and stderr. */
 function isWrite(name: Operation, [target]: unknown[]): boolean {
   return (
-    /^(write|append|copy|rename|f?truncate|(un)?link|rm)/.test(name) && target !== 1 && target !== 2
+    /^(write|append|copy|cp|rename|f?truncate|(un)?link|rm)/.test(name) &&
+    target !== 1 &&
+    target !== 2
   );
 }
 

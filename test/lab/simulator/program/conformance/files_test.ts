@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type EventEmitter, once } from "node:events";
 import fs from "node:fs";
 import fsp from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { devNull, tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
@@ -118,6 +118,47 @@ for (const [form, call] of Object.entries(FORMS)) {
     await assert.rejects(call("rename", at("empty"), at("c")), { code: "ENOTEMPTY" });
     await assert.rejects(call("link", at("c/b/file"), at("c/link")), { code: "EEXIST" });
     await assert.rejects(call("readlink", at("c/link")), { code: "EINVAL" });
+  });
+
+  conforms(`cp copies files and trees (${form})`, async (at) => {
+    const recursive = true;
+    fs.mkdirSync(at("a/b"), { recursive, mode: 0o700 });
+    for (const name of ["a/b/file", "a/skipped"]) fs.writeFileSync(at(name), "old");
+    fs.utimesSync(at("a/b/file"), 1, 2);
+    const filter = (path: string): boolean => path !== at("a/skipped");
+    await call("cp", at("a"), at("c/d"), { recursive, filter, preserveTimestamps: true });
+    assert.deepEqual(fs.readdirSync(at("c/d"), { recursive }), ["b", join("b/file")]);
+    assert.equal(fs.statSync(at("c/d/b")).mode, 0o40700);
+    assert.equal(fs.statSync(at("c/d/b/file")).mtimeMs, 2000);
+    fs.writeFileSync(at("a/b/file"), "new");
+    await call("cp", at("a"), at("c/d"), { recursive, force: false });
+    assert.equal(fs.readFileSync(at("c/d/b/file"), "utf8"), "old");
+    assert.equal(fs.readFileSync(at("c/d/skipped"), "utf8"), "old");
+    // The old file is replaced, not overwritten, so its other name keeps the content.
+    fs.linkSync(at("c/d/b/file"), at("link"));
+    await call("cp", at("a/b/file"), at("c/d/b/file"));
+    assert.equal(fs.readFileSync(at("c/d/b/file"), "utf8"), "new");
+    assert.equal(fs.readFileSync(at("link"), "utf8"), "old");
+    const errors: [code: string, from: string, to: string, options?: object][] = [
+      ["ENOENT", "none", "e"],
+      ["ERR_FS_EISDIR", "a", "e"],
+      ["ERR_FS_CP_DIR_TO_NON_DIR", "a", "link", { recursive }],
+      ["ERR_FS_CP_NON_DIR_TO_DIR", "link", "a"],
+      ["ERR_FS_CP_EINVAL", "link", "link"],
+      ["ERR_FS_CP_EINVAL", "a", "a/b/e", { recursive }],
+      ["ERR_FS_CP_EEXIST", "link", "a/skipped", { force: false, errorOnExist: true }],
+    ];
+    for (const [code, from, to, options = {}] of errors)
+      await assert.rejects(call("cp", at(from), at(to), options), { code });
+  });
+
+  conforms(`the null device discards what is written (${form})`, async () => {
+    await call("appendFile", devNull, "text");
+    assert.equal(await call("readFile", devNull, "utf8"), "");
+    await call("access", devNull, fs.constants.W_OK);
+    const stats = (await call("stat", devNull)) as fs.Stats;
+    assert.deepEqual([stats.isCharacterDevice(), stats.size], [true, 0]);
+    await pipeline(["text"], fs.createWriteStream(devNull));
   });
 
   conforms(`errors have the system's codes and messages (${form})`, async (at) => {
