@@ -99,7 +99,7 @@ export function testsAnUpdate(
     const steps = stepsOf(argument);
     const keys = [canonical(name)];
     const { reads, updates } = steps
-      ? keysOfSteps(steps)
+      ? keysOfSteps(steps, initialValue)
       : {
           reads: READS.has(f) || f === "cas" || event.type === "fail" ? keys : [],
           updates: UPDATES.has(f) && changesState(f, argument, initialValue, isCounter) ? keys : [],
@@ -115,17 +115,54 @@ export function testsAnUpdate(
   return wasObserved(history, unacknowledged, check);
 }
 
+/**
+ * Number of reads that may miss an update while none sees one. A few are an ordinary example of a
+ * stale read. More suggest that nothing is stored, which weak isolation levels allow.
+ */
+export const BLIND_READS_MAX = 9;
+
+/**
+ * Counts the reads in transactions that came after an update of their key, or returns 0 if any
+ * transaction saw the update of another.
+ */
+export function countBlindReads(
+  history: readonly HistoryEvent[],
+  initialValue: Json = null,
+): number {
+  const updated = new Set<string>();
+  let count = 0;
+  for (const { type, f: name, value } of history) {
+    const steps = type === "ok" && !READS.has(name) ? (stepsOf(value) ?? []) : [];
+    const own = new Map<string, number>();
+    for (const [f, key = null, result = null] of steps) {
+      const id = canonical(key);
+      const ownCount = own.get(id) ?? 0;
+      if (f === "w") own.set(id, Infinity);
+      else if (f === "append") own.set(id, ownCount + 1);
+      else if (f !== "r" || ownCount === Infinity) continue;
+      else if (isList(result) ? result.length > ownCount : !same(result, initialValue)) return 0;
+      else if (updated.has(id)) count += 1;
+    }
+    for (const id of own.keys()) updated.add(id);
+  }
+  return count;
+}
+
 /** Returns the keys that a transaction updates, and those in which it can see other transactions. */
-function keysOfSteps(steps: readonly (readonly Json[])[]): { reads: string[]; updates: string[] } {
+function keysOfSteps(
+  steps: readonly (readonly Json[])[],
+  initialValue: Json,
+): { reads: string[]; updates: string[] } {
   const reads: string[] = [];
   const updates: string[] = [];
   const overwritten = new Set<string>();
-  for (const [f, name = null] of steps) {
+  for (const [f, name = null, value = null] of steps) {
     // A poll does not name the logs that it reads, so all logs count as one.
     const key = canonical(f === "send" || f === "poll" ? null : name);
-    if (UPDATES.has(f)) updates.push(key);
-    else if (!overwritten.has(key)) reads.push(key);
-    if (f === "w" || f === "write") overwritten.add(key);
+    const isWrite = f === "w" || f === "write";
+    if (UPDATES.has(f) && !(isWrite && same(value, initialValue))) updates.push(key);
+    if (READS.has(f) && !overwritten.has(key)) reads.push(key);
+    if (isWrite) overwritten.add(key);
   }
   return { reads, updates };
 }

@@ -5,7 +5,7 @@
  */
 import { formatList } from "../../../lib/format.ts";
 import { type HistoryEvent, InvalidHistoryError } from "../history.ts";
-import { testsAnUpdate } from "../tested_updates.ts";
+import { BLIND_READS_MAX, countBlindReads, testsAnUpdate } from "../tested_updates.ts";
 import type { TransactionCheckOptions, TransactionsResult } from "./findings.ts";
 import { LEVELS } from "./levels.ts";
 import { type ConsistencyModel, withStronger } from "./models.ts";
@@ -78,6 +78,8 @@ export function identifyIsolation(
     check(part, { models: [level!], mode: "strict" }).valid;
   if (level !== null && !testsAnUpdate(history, checkPart))
     return unidentified("no transaction read a key that another had updated");
+  if (level !== null && countBlindReads(history) > BLIND_READS_MAX)
+    return unidentified("no transaction saw another's update");
   const stronger = ISOLATION_LEVELS.filter((model) => !chain.includes(model));
   const undecided = stronger.filter((model) => !violated.has(model)).toReversed();
   const refuted = stronger.findLast((model) => violated.has(model));

@@ -177,8 +177,9 @@ function requireEvidence(
   if (result.valid !== true && problems[0]?.anomaly !== "never-ok") return result;
   if (problems.length > 0)
     return { ...result, valid: "unknown", problems: [...problems, ...result.problems] };
-  const lacking = absent.map((kind) => `the history has no ${kind}s, so it tests little; add some`);
-  return { ...result, warnings: [...lacking, ...warnings] };
+  if (absent.length === 0) return { ...result, warnings };
+  const what = `the history has no ${absent[0]}s, so it tests too little; add some`;
+  return { ...result, ...inconclusive("untested", what) };
 }
 
 /**

@@ -13,6 +13,8 @@ import {
 } from "../../checkers/history.ts";
 import { canonical, isList, same } from "../../checkers/json_values.ts";
 import {
+  BLIND_READS_MAX,
+  countBlindReads,
   type PartCheck,
   READS,
   reportsState,
@@ -94,7 +96,14 @@ export function findEvidenceGaps(
     return isEmpty ? untested("every transaction is empty; add reads and updates") : gaps;
   }
   const splitsTuples = history[0]?.key === undefined && hasTuples(history);
-  if (testsAnUpdate(history, check, { initialValue, splitsTuples })) return gaps;
+  if (testsAnUpdate(history, check, { initialValue, splitsTuples })) {
+    const blindCount = countBlindReads(history, initialValue);
+    if (blindCount === 0) return gaps;
+    const what = `no transaction saw another's update, although ${pluralize(blindCount, "read")} followed one; check that the updates are committed`;
+    return blindCount > BLIND_READS_MAX
+      ? untested(what)
+      : { ...gaps, warnings: [...gaps.warnings, what] };
+  }
   const error = formatCommonestError({ commonestError: findCommonestError(history) });
   const advice =
     error === undefined

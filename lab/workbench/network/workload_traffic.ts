@@ -59,6 +59,7 @@ export class WorkloadTraffic {
   readonly #heard = new Map<string, number>();
   /** For each node, its reaction to the latest request, until it sends something else. */
   readonly #reactions = new Map<string, { type?: MessageType; readonly receivers: Set<string> }>();
+  readonly #startCounts = new Map<string, number>();
   #requestCount = 0;
   #lastRequestMs = 0;
 
@@ -78,6 +79,11 @@ export class WorkloadTraffic {
     for (const { hits } of this.#workloadTypes())
       for (const [fault, count] of hits) total.set(fault, (total.get(fault) ?? 0) + count);
     return total;
+  }
+
+  /** Records that a node has started or restarted. */
+  started(node: string): void {
+    increment(this.#startCounts, node);
   }
 
   /** Records that a client has sent a request of the workload to a node. */
@@ -137,7 +143,9 @@ export class WorkloadTraffic {
       (type) =>
         type.promptedLead > 0 || (this.#sharesState && type.carriesState(this.#lastRequestMs)),
     );
-    return all.filter((type) => direct.some((other) => other === type || other.answers(type)));
+    return all.filter((type) =>
+      direct.some((other) => other === type || other.answers(type, this.#startCounts)),
+    );
   }
 
   #typeOf(given: string): MessageType {
@@ -189,10 +197,14 @@ class MessageType {
 
   /**
    * Returns whether this type answers the given one without `in_reply_to`. Messages from a timer fail
-   * the test, because they are also sent while a fault drops the requests.
+   * the test, because they are also sent while a fault drops the requests. A node may announce its
+   * state unasked once per start.
    */
-  answers({ dueCounts }: MessageType): boolean {
-    const isPrompted = [...this.sentCounts].every(([link, n]) => n <= (dueCounts.get(link) ?? 0));
+  answers({ dueCounts }: MessageType, startCounts: ReadonlyMap<string, number>): boolean {
+    const isPrompted = [...this.sentCounts].every(([link, count]) => {
+      const [sender = ""] = link.split(" ");
+      return count <= (dueCounts.get(link) ?? 0) + (startCounts.get(sender) ?? 0);
+    });
     return isPrompted && sumOf(this.sentCounts) >= ANSWERED_SHARE_MIN * sumOf(dueCounts);
   }
 

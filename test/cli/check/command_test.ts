@@ -66,7 +66,9 @@ describe("verdicts", () => {
       "large integers in JSON",
       "cas-register --initial-value 9007199254740993",
       (v) =>
-        `[{"process":0,"type":"invoke","f":"read"},\n{"process":0,"type":"ok","f":"read","value":${v}}]`,
+        `[{"process":0,"type":"invoke","f":"read"},\n{"process":0,"type":"ok","f":"read","value":${v}},
+        {"process":0,"type":"invoke","f":"write","value":1},{"process":0,"type":"ok","f":"write","value":1},
+        {"process":0,"type":"invoke","f":"read"},{"process":0,"type":"ok","f":"read","value":1}]`,
       "9007199254740993",
       "9007199254740992",
     ],
@@ -79,7 +81,13 @@ describe("verdicts", () => {
       "[1 1]",
     ],
     ["unfinished writes", "cas-register", (v) => pending("write", 2) + WRITE + read(v), "2", "3"],
-    ["a null initial value", "cas-register --strict --initial-value null", read, "nil", '""'],
+    [
+      "a null initial value",
+      "cas-register --strict --initial-value null",
+      (v) => read(v) + WRITE + read("1"),
+      "nil",
+      '""',
+    ],
     [
       "independent registers",
       "cas-register",

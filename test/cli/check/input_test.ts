@@ -173,7 +173,7 @@ describe("input that would hide a violation", () => {
   });
 
   it("ignores a field only on request, or with a warning in compat mode", async () => {
-    const source = withFields(WRITE, ":table 1 :time 2", ":time 1");
+    const source = withFields(WRITE, ":table 1 :time 2", ":time 1") + op("read", "nil", "1");
     expect((await check("register --ignore-fields table,time", source)).code).toBe(0);
     expect((await check("register --compat", source)).stdout).toMatch(
       /only with --compat[^]*"table"/,

@@ -26,7 +26,7 @@ it("reads a named pipe, and stops waiting for its writer at --timeout", async ()
   const args = ARGS.with(1, pipe);
   expect(await startHearsay([...args, "--timeout", "100ms"]).finished).toMatchObject({ code: 3 });
   const { finished } = startHearsay(args);
-  await writeFile(pipe, op("write", "1"));
+  await writeFile(pipe, op("write", "1") + op("read", "nil", "1"));
   expect(await finished).toMatchObject({ code: 0 });
 });
 

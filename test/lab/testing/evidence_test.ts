@@ -16,7 +16,12 @@ type Call = readonly [f: string, input: unknown, output?: unknown];
 
 const THROWS = Symbol("throws");
 
-async function check(model: CheckOptions["model"], calls: readonly Call[], isDefinite = false) {
+async function check(
+  model: CheckOptions["model"],
+  calls: readonly Call[],
+  isDefinite = false,
+  settings: Partial<CheckOptions> = {},
+) {
   const recorder = new HistoryRecorder({ isDefiniteFailure: () => isDefinite });
   for (const [f, input, output] of calls) {
     const action = () => (output === THROWS ? Promise.reject(new Error("syntax error")) : output);
@@ -26,7 +31,7 @@ async function check(model: CheckOptions["model"], calls: readonly Call[], isDef
       .record(f, input, action, options)
       .catch(() => {});
   }
-  return checkHistory(recorder.history, { model });
+  return checkHistory(recorder.history, { model, ...settings });
 }
 
 const CELL: Model = {
@@ -96,6 +101,12 @@ describe.each<[CheckOptions["model"], update: Call, read: Call, before: unknown,
     expect(valid).toBe("unknown");
   });
 
+  test.runIf(model !== CELL)("is unknown if no read or no update was attempted", async () => {
+    const reads = await check(model, [[read, input, before]]);
+    const updates = await check(model, [[update, argument, argument]]);
+    expect([reads.valid, updates.valid]).toEqual(["unknown", "unknown"]);
+  });
+
   test("is unknown if only a read before the first update succeeded", async () => {
     const { valid, isolationLevel } = await check(model, [
       [read, input, before],
@@ -126,21 +137,15 @@ describe.each<[CheckOptions["model"], update: Call, read: Call, before: unknown,
   });
 });
 
-test.each<[string, Call[]]>([
-  ["has no reads", [["write", 1]]],
-  ["has no updates", [["read", null, null]]],
-  [
-    "no cas succeeded in 1 attempt",
-    [
-      ["write", 1],
-      ["cas", [1, 2], THROWS],
-      ["read", null, 1],
-    ],
-  ],
-])("a valid history gets the warning: %s", async (warning, calls) => {
+test("a valid history gets a warning if one of its operations never succeeded", async () => {
+  const calls: Call[] = [
+    ["write", 1],
+    ["cas", [1, 2], THROWS],
+    ["read", null, 1],
+  ];
   expect(await check("cas-register", calls)).toMatchObject({
     valid: true,
-    warnings: [expect.stringContaining(warning)],
+    warnings: [expect.stringContaining("no cas succeeded in 1 attempt")],
   });
 });
 
@@ -354,6 +359,14 @@ describe("background traffic", () => {
     ["constant requests for state", spreading("pull"), {}],
     ["constant requests that are answered without in_reply_to", asking, {}],
     [
+      "such requests if each start also announces the state",
+      async (node) => {
+        await asking(node);
+        node.after(1, () => node.peers.forEach((to) => node.send(to, { type: "state", all: [] })));
+      },
+      { nemesis: ["partition", "kill"] },
+    ],
+    [
       "encoded state that starts with a sequence number",
       withHeartbeats(linKvProxy, (count) => ({ bytes: `${1000 + count}/state` })),
       { workload: "lin-kv" },
@@ -363,6 +376,42 @@ describe("background traffic", () => {
     const { evidence } = await testNode(node, { ...SET, nemesis: ["partition"], ...options });
     expect(evidence.faults[0]!.hitCount).toBeGreaterThan(0);
   });
+});
+
+describe.each([
+  ["rw-register", "w"],
+  ["list-append", "append"],
+] as const)("%s transactions that never see each other", (model, f) => {
+  function checkBlind(readCount: number, ...more: Call[]) {
+    const read: Call = ["txn", txn("r", "x", null), txn("r", "x", null)];
+    const write: Call = ["txn", txn(f, "x", 1), txn(f, "x", 1)];
+    const calls = [write, ...Array.from({ length: readCount }, () => read), ...more];
+    return check(model, calls, false, { consistencyModels: ["read-committed"] });
+  }
+
+  test("are unknown after ten reads", async () => {
+    const { valid, explanation, isolationLevel } = await checkBlind(10);
+    expect([valid, isolationLevel]).toEqual(["unknown", null]);
+    expect(explanation).toContain("no transaction saw another's update");
+  });
+
+  test("cause a warning after fewer reads, as in an example of a stale read", async () => {
+    expect(await checkBlind(9)).toMatchObject({ valid: true, warnings: [expect.any(String)] });
+  });
+
+  test("are valid once one read sees the update", async () => {
+    const seen: Call = ["txn", txn("r", "x", null), txn("r", "x", f === "w" ? 1 : [1])];
+    expect(await checkBlind(10, seen)).toMatchObject({ valid: true, warnings: [] });
+  });
+});
+
+test("a transaction that writes the initial value tests nothing", async () => {
+  const calls: Call[] = [
+    ["txn", txn("write", "x", 0), txn("write", "x", 0)],
+    ["txn", txn("read", "x", null), txn("read", "x", 0)],
+  ];
+  const { valid } = await check("multi-register", calls, false, { initialValue: 0 });
+  expect(valid).toBe("unknown");
 });
 
 const readOnly: NodeProgram = (node) =>

@@ -78,8 +78,9 @@ function randomBank(random: Random, allowsNegative: boolean): BankOperation[] {
   return randomTimings(random, 5 + randomBelow(random, 5))
     .map((timing) => ({ ...timing, at: timing.end - random() * (timing.end - timing.start) * 1.5 }))
     .toSorted((a, b) => a.at - b.at)
-    .map((timing) => {
-      if (random() < 0.55) {
+    .map((timing, index) => {
+      // A history without a transfer has no evidence.
+      if (index > 0 && random() < 0.55) {
         const drawn = random();
         const wrong = drawn < 0.03 ? balances.with(0, 3) : moved(balances, drawTransfer());
         return { ...timing, balances: drawn < 0.25 ? wrong : balances };
