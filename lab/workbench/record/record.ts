@@ -76,6 +76,11 @@ export interface RunRecord {
   readonly badOutput: readonly BadOutput[];
   /** For each node, the number of messages that were dropped because its input buffer was full. */
   readonly overflowCounts: ReadonlyMap<string, number>;
+  /**
+   * The latest sign of a message flood that did not end the run, because a fault may have caused it.
+   * `isFinal` means that it held up a final read, long after the faults had ended.
+   */
+  readonly backlog?: { readonly what: string; readonly isFinal: boolean };
   /** Empty in virtual time. */
   readonly logs: readonly LogSummary[];
   readonly badResponses: readonly BadResponse[];

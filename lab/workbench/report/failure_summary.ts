@@ -175,14 +175,15 @@ function faultRows({ record, evidence }: TestOutcome): SummaryRow[] {
   ];
 }
 
-/** Describes dropped input, truncated logs, and a logged error that may explain timeouts. */
+/** Describes a backlog, dropped input, truncated logs, and a logged error that may explain timeouts. */
 function processRows({ record }: TestOutcome): SummaryRow[] {
-  const { overflowCounts, logs, history, nodeOf, crashes } = record;
+  const { overflowCounts, logs, history, nodeOf, crashes, backlog } = record;
   const dropped = [...overflowCounts].map(
     ([node, count]) => `${formatThousands(count)} to ${node}`,
   );
   const truncated = logs.filter(({ isTruncated }) => isTruncated).map(({ node }) => node);
   const rows: SummaryRow[] = [];
+  if (backlog?.isFinal === false) rows.push(["backlog", backlog.what]);
   if (dropped.length > 0)
     rows.push(["dropped", `messages that found an input buffer full: ${formatList(dropped)}`]);
   if (truncated.length > 0)

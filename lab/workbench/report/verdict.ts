@@ -70,9 +70,13 @@ export function checkRun(
   const problems = [...crashes(record), ...badOutput(record)];
   if (abortReason !== undefined && abortReason !== INTERRUPTED)
     problems.push(problem("broken-off", abortReason));
+  const verdicts: Verdict[] = [problems.length === 0];
+  if (record.backlog?.isFinal === true) {
+    verdicts.push("unknown");
+    problems.push(problem("backlog", record.backlog.what));
+  }
   const nodeProblemCount = problems.length;
   const never = isComplete ? neverOk(history, measured.stats, unchecked) : [];
-  const verdicts: Verdict[] = [nodeProblemCount === 0];
   if (abortReason === INTERRUPTED) {
     verdicts.push("unknown");
     problems.push(problem(INTERRUPTED, "the test was interrupted"));

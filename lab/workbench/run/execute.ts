@@ -128,6 +128,7 @@ class TestRun {
   readonly #clientNames = new Set<string>();
   #clients: Clients | undefined;
   #phase: Phase | undefined;
+  #backlog: RunRecord["backlog"];
   readonly #overflowCounts = new Map<string, number>();
   /** The messages that nodes and services sent to each other, and those that they sent to clients. */
   readonly #toServers: MessageTally = { count: 0 };
@@ -206,6 +207,7 @@ class TestRun {
       crashes: this.#crashes,
       badOutput: this.#badOutput,
       overflowCounts: this.#overflowCounts,
+      ...(this.#backlog && { backlog: this.#backlog }),
       logs: this.#nodes.logSummaries(),
       badResponses: this.#badResponses.filter((each) => each.isConfirmed()).map(({ bad }) => bad),
       lateResponses: this.#lateResponses,
@@ -365,16 +367,21 @@ class TestRun {
 
   #checkBacklog(node: string): void {
     const behindMs = this.#nodes.behindMs(node);
-    if (behindMs < FLOOD_BACKLOG_MS || this.#followsFault(behindMs)) return;
-    // A rule that drops or delays messages explains a timeout just as well.
-    if (this.#network.faults.injector.fired.some((count) => count > 0)) return;
+    if (behindMs < FLOOD_BACKLOG_MS) return;
     const seconds = Math.floor(behindMs / 1000);
-    this.#abortFlood(
-      `a request to ${node} timed out behind a backlog that has lasted ${seconds} s`,
-    );
+    const symptom = `a request to ${node} timed out behind a backlog that has lasted ${seconds} s`;
+    // A rule that drops or delays messages explains a timeout just as well.
+    const hasFired = this.#network.faults.injector.fired.some((count) => count > 0);
+    if (!hasFired && !this.#followsFault(behindMs)) return this.#abortFlood(symptom);
+    const isFinal = this.#phase instanceof Unthrottled;
+    this.#backlog = { what: `possible ${this.#describeFlood(symptom)}`, isFinal };
   }
 
   #abortFlood(symptom: string): void {
+    this.#abort(this.#describeFlood(symptom));
+  }
+
+  #describeFlood(symptom: string): string {
     const { count, last } =
       this.#toClients.count > this.#toServers.count ? this.#toClients : this.#toServers;
     const receivers = last !== undefined && isClient(last.dest) ? " to clients" : "";
@@ -386,7 +393,7 @@ class TestRun {
       const { src, dest, body } = last;
       parts.push(`most recently from ${src} to ${dest}: ${clipJson(body as Json, QUOTED_MAX)}`);
     }
-    this.#abort(parts.join("; "));
+    return parts.join("; ");
   }
 
   #inject(event: FaultEvent): void {

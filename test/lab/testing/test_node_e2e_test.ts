@@ -97,7 +97,11 @@ describe.concurrent("a request that times out during a partial line", () => {
 });
 
 /** Tests a broadcast node. `onMessage` is the source of its reaction to each broadcast message. */
-function testBroadcast(onMessage: string, timeLimitMs: number) {
+function testBroadcast(
+  onMessage: string,
+  timeLimitMs: number,
+  options: Partial<TestNodeOptions> = {},
+) {
   const source = `
     const seen = new Set();
     let peers;
@@ -111,8 +115,18 @@ function testBroadcast(onMessage: string, timeLimitMs: number) {
       if (msg_id) send(src, { type: type + "_ok", in_reply_to: msg_id, messages });
     });`;
   const plan = { workload: "broadcast", nodeCount: 4, rate: 10, timeLimitMs } as const;
-  return testNode(process.execPath, { ...plan, args: ["-e", source] });
+  return testNode(process.execPath, { ...plan, args: ["-e", source], ...options });
 }
+
+test.runIf(IS_LONG)("names a flood that outlasts the faults, and does not pass it", async () => {
+  const options = {
+    faults: { rules: [{ kind: "loss", rate: 0.01 }] },
+    checkMode: "compat",
+  } as const;
+  const { valid, anomalies } = await testBroadcast("forward()", 5000, options);
+  expect(valid).not.toBe(true);
+  expect(anomalies[0]?.what).toMatch(/message flood: .*"type":"broadcast"/);
+});
 
 test("stops nodes that forward every message forever", async () => {
   const { valid, anomalies } = await testBroadcast("forward()", 600_000);

@@ -157,6 +157,16 @@ test("fails the run if an --expect metric is out of bounds or missing", () => {
   });
 });
 
+test.each([
+  [false, true, []],
+  [true, "unknown", ["backlog"]],
+])("reports a backlog under faults (in the final reads: %s)", (isFinal, valid, found) => {
+  const backlog = { what: "possible message flood", isFinal };
+  const outcome = check(recordOf({ history: validHistory, backlog }));
+  expect([outcome.valid, outcome.found]).toEqual([valid, found]);
+  expect(summaryLines(outcome).join("\n").includes(backlog.what)).toBe(!isFinal);
+});
+
 describe("aborted runs", () => {
   const expectations = parseExpectations("p50<400");
   const invalid = workloadOf({
