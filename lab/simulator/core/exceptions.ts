@@ -13,6 +13,9 @@ export const NO_EXCEPTION = "no_exception";
  */
 export const NO_ESCAPE = "no_escape";
 
+/** Checker name of a supervised program that keeps failing after the faults have ended. */
+export const NO_CRASH_LOOP = "no_crash_loop";
+
 /** Starts a trace line about a file or addon that a program looked for and was denied. */
 export const NOT_SIMULATED = "not simulated: ";
 

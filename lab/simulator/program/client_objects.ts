@@ -58,7 +58,7 @@ function thaw(frozen: object): object {
   return Object.assign(empty, frozen);
 }
 
-/** Returns whether `value` is, or contains, a function or an instance that is not built-in data. */
+/** Returns whether `value` is, or contains, a function or an instance with methods of its own class. */
 function hasMethods(value: unknown, seen: Set<unknown>): value is object {
   if (Object(value) !== value || ORIGINALS.has(value as object) || seen.has(value)) return false;
   seen.add(value);
@@ -67,10 +67,20 @@ function hasMethods(value: unknown, seen: Set<unknown>): value is object {
   if (value instanceof Map || value instanceof Set)
     return [...value.values()].some((item) => hasMethods(item, seen));
   if (ArrayBuffer.isView(value) || types.isAnyArrayBuffer(value)) return false;
-  if ([Date, RegExp, Error, URL].some((type) => value instanceof type)) return false;
-  if (![Object.prototype, Array.prototype, null].includes(Object.getPrototypeOf(value)))
-    return true;
+  // The methods of these classes send no requests.
+  const dataClasses = [Date, RegExp, Error, URL, URLSearchParams, Blob, Headers, Response];
+  if (dataClasses.some((type) => value instanceof type)) return false;
+  if (inheritsMethods(value as object)) return true;
   return Object.values(Object.getOwnPropertyDescriptors(value)).some(
     (property) => "get" in property || hasMethods(property.value, seen),
+  );
+}
+
+function inheritsMethods(value: object): boolean {
+  const prototype = Object.getPrototypeOf(value) as object | null;
+  if (prototype === null || prototype === Object.prototype || prototype === Array.prototype)
+    return false;
+  return (
+    Reflect.ownKeys(prototype).some((key) => key !== "constructor") || inheritsMethods(prototype)
   );
 }

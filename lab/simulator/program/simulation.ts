@@ -11,7 +11,7 @@ import type { FaultPlan } from "../../../lib/faults/plan.ts";
 import { checkOptions, checkValue, type OptionRule } from "../../../lib/options.ts";
 import { seededRandom } from "../../../lib/random.ts";
 import type { SimulatedHost } from "../cluster/simulated_host.ts";
-import { NO_ESCAPE, NO_EXCEPTION } from "../core/exceptions.ts";
+import { NO_CRASH_LOOP, NO_ESCAPE } from "../core/exceptions.ts";
 import type { Evidence } from "../core/outcome.ts";
 import { bindToClient } from "./client_objects.ts";
 import { type FiredFault, HIT_MARGIN_MS, TEST_HOST } from "./evidence.ts";
@@ -158,8 +158,18 @@ const DRAIN_MS = 30_000;
 export const DRAIN_MS_MAX = 330_000;
 const DRAIN_STEP_MS = 10;
 
-/** Number of failures of a supervised program, after the test has returned, that make a crash loop. */
+/**
+ * A crash loop is this many failures of a supervised program after the test has returned, the last
+ * of them after {@linkcode RECOVERY_MS}. Until then, the program may be waiting for another to start.
+ */
 const CRASH_LOOP_COUNT = 3;
+const RECOVERY_MS = 30_000;
+
+/**
+ * After the test has returned, the restart delay starts from this value and doubles with each
+ * failure, as in Docker. A crash loop would otherwise load the program thousands of times.
+ */
+const BACKOFF_MS = 100;
 
 /** Output before this age of a process is its banner, and not work. */
 const BANNER_MS = 100;
@@ -222,15 +232,19 @@ export class ProgramHost implements FaultableHost {
   readonly url: URL | undefined;
   process!: ProgramProcess;
   changeCount = 0;
-  /** The uncaught errors and nonzero exits after which the supervisor restarted the program. */
+  /** Whether the test has returned, so that failures count toward a crash loop. */
+  isSettling = false;
+  /** The failures since then after which the supervisor restarted the program. */
   readonly failures: { readonly error: unknown; readonly atMs: number }[] = [];
-  /** The time at which the supervisor starts, or last started, the program after a failure. */
-  retryMs = -Infinity;
+  /** The time until which the program must stay up to have recovered from its last failure. */
+  recoveredMs = -Infinity;
   readonly #run: HostedRun;
   readonly #options: ProgramHostOptions;
   /** Called when the current process ends. */
   #exitListeners: (() => void)[] = [];
   #isStopping = false;
+  /** Whether an earlier process listened on a port. */
+  #isServer = false;
   /** The error of which the current process is dying. */
   #uncaught: { readonly error: unknown } | undefined;
 
@@ -336,30 +350,38 @@ export class ProgramHost implements FaultableHost {
         this.#uncaught = { error };
         return true;
       },
-      onExit: (cause) => this.#onExit(cause),
+      onExit: (cause) => this.#onExit(cause, cluster.nowMs() - startMs),
     }));
   }
 
-  #onExit(cause: ProgramExitCause): void {
+  #onExit(cause: ProgramExitCause, uptimeMs: number): void {
     const run = this.#run;
     const { name } = this.machine;
     const exited = this.process;
     if (run.isOver) return;
+    this.#isServer ||= exited.hasListened;
     for (const listener of this.#exitListeners.splice(0)) listener();
     if (cause === "power-cut" || (cause === "SIGKILL" && this.#isStopping)) return;
     const text = typeof cause === "number" ? `exits with code ${cause}` : `is ended by ${cause}`;
     run.note(name, text);
     const { restartDelayMs } = this.#options;
     if (restartDelayMs !== undefined && !this.#isStopping) {
-      run.cluster.after(restartDelayMs, () => {
+      // A server that only logs the error of its start has nothing left to do, and exits with 0.
+      const hasFailed = cause !== 0 || (this.#isServer && !exited.hasListened);
+      const backoffMs = hasFailed && this.isSettling ? BACKOFF_MS * 2 ** this.failures.length : 0;
+      const delayMs = Math.max(restartDelayMs, backoffMs);
+      run.cluster.after(delayMs, () => {
         if (this.process === exited && !this.#isStopping) this.start();
       });
-      if (cause === 0) return;
+      if (!hasFailed) return;
+      const how = cause === 0 ? `${text} before it listens,` : text;
       const { error } = this.#uncaught ?? {
-        error: new Error(`${name} ${text} after every restart`),
+        error: new Error(`${name} ${how} after every restart`),
       };
-      this.failures.push({ error, atMs: run.cluster.nowMs() });
-      this.retryMs = run.cluster.nowMs() + restartDelayMs;
+      if (this.isSettling) this.failures.push({ error, atMs: run.cluster.nowMs() });
+      // The next process may fail at the same age, for example at the first run of a periodic job.
+      this.recoveredMs =
+        run.cluster.nowMs() + delayMs + Math.min(uptimeMs, RECOVERY_MS) + SETTLE_MS;
     }
     // A program that is asked to stop may exit with 143, which is how shells report SIGTERM.
     else if (cause !== 0 && !(this.#isStopping && (cause === "SIGTERM" || cause === 143)))
@@ -397,7 +419,11 @@ export class SimulatedHosts {
     const sim = this.#createSimulation();
     const failIfUnfinished = (): void => {
       for (const { text } of this.#unfinished)
-        this.#run.fail("test", new Error(`the test returned before ${text}; await it`), TEST_HOST);
+        this.#run.fail(
+          NO_ESCAPE,
+          new Error(`the test returned before ${text}; await it`),
+          TEST_HOST,
+        );
     };
     const finish = (result: Result): void => {
       failIfUnfinished();
@@ -407,6 +433,7 @@ export class SimulatedHosts {
     };
     const drain = (result: Result, returnedMs: number): void => {
       failIfUnfinished();
+      for (const host of this.all.values()) host.isSettling = true;
       if (this.#hasDrained(returnedMs)) onPassed(result);
       else this.#run.cluster.after(DRAIN_STEP_MS, () => drain(result, returnedMs));
     };
@@ -471,9 +498,9 @@ export class SimulatedHosts {
   #haveRecovered(programs: readonly ProgramHost[], returnedMs: number): boolean {
     if (this.#partitions.size > 0 || programs.some(({ isFaulted }) => isFaulted)) return true;
     for (const { failures, machine } of programs)
-      if ((failures.at(-CRASH_LOOP_COUNT)?.atMs ?? 0) > returnedMs)
-        this.#run.fail(NO_EXCEPTION, failures.at(-1)!.error, machine.name);
-    return programs.every(({ retryMs }) => this.#run.cluster.nowMs() >= retryMs + SETTLE_MS);
+      if (failures.length >= CRASH_LOOP_COUNT && failures.at(-1)!.atMs > returnedMs + RECOVERY_MS)
+        this.#run.fail(NO_CRASH_LOOP, failures.at(-1)!.error, machine.name);
+    return programs.every(({ recoveredMs }) => this.#run.cluster.nowMs() >= recoveredMs);
   }
 
   #createSimulation(): Simulation {

@@ -100,6 +100,8 @@ export class ProgramProcess {
   exitCode: typeof process.exitCode;
   /** Whether the entry module is still being evaluated. */
   isLoading = false;
+  /** Whether the process has listened on a TCP port, or on a UDP port of its choice. */
+  hasListened = false;
   /** Number of times that the current turn has read a clock. */
   clockReadCount = 0;
   /** Whether the current turn runs the callback of `setImmediate`. */

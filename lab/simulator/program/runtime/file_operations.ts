@@ -246,14 +246,15 @@ export class FileOperations {
       const code = isDirectory ? "ERR_FS_CP_DIR_TO_NON_DIR" : "ERR_FS_CP_NON_DIR_TO_DIR";
       fail(code, "only one of them is a directory");
     }
-    if (contains(this.#resolve(source), path))
+    if (contains(this.#resolve(source), path) || (entry && this.lstat(path)!.ino === stats.ino))
       fail("ERR_FS_CP_EINVAL", "the destination is the source, or is inside it");
     if (isDirectory && !options.recursive) fail("ERR_FS_EISDIR", "recursive is not set");
     const isKept = entry !== undefined && options.force === false;
     if (isKept && options.errorOnExist) fail("ERR_FS_CP_EEXIST", "the destination exists");
     this.mkdir(dirname(path), { recursive: true });
     if (isDirectory) {
-      this.mkdir(path, { recursive: true, mode: stats.mode });
+      this.mkdir(path, { recursive: true });
+      if (!entry) this.chmod(path, stats.mode);
       for (const name of this.readdir(source) as string[]) {
         yield;
         yield* this.cp(systemJoin(source, name), systemJoin(target, name), options);
@@ -599,7 +600,7 @@ export class FileOperations {
     const file = at.entry instanceof SimulatedFile ? at.entry : undefined;
     const nlink =
       file && !at.isReal ? this.#tree.files().filter(([, each]) => each === file).length : 1;
-    const type = at.path === NULL_DEVICE ? S_IFCHR : file ? S_IFREG : S_IFDIR;
+    const type = at.path === NULL_DEVICE ? S_IFCHR | 0o666 : file ? S_IFREG : S_IFDIR;
     const metadata = this.#metadata(at);
     const fields = { ...metadata, mode: metadata.mode | type, nlink };
     return createStats(fields, file?.bytes.length ?? 4096, options?.bigint);

@@ -277,6 +277,7 @@ class ServerHandle extends SocketHandle {
     const listener: TcpListener = { ip, port, backlog, queue: [], onReady };
     if (!process.hasExited) this.#stop = process.host.tcp.listen(listener);
     process.note(`listens on port ${port}`);
+    process.hasListened = true;
     return 0;
   }
 

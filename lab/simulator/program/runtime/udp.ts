@@ -110,7 +110,10 @@ class DatagramHandle extends SocketHandle {
         this.#receive(bytes, { ip: fromIp, port: fromPort }, 0),
       );
     }
-    if (Number(requestedPort) !== 0) process.note(`listens on UDP port ${port}`);
+    if (Number(requestedPort) !== 0) {
+      process.note(`listens on UDP port ${port}`);
+      process.hasListened = true;
+    }
     return 0;
   }
 

@@ -147,6 +147,21 @@ describe("a test", () => {
     expect(await messageOf(test)).toContain(expected);
   });
 
+  it.each<[string, SimulationTest]>([
+    ["forgets to await a client", (sim) => void sim.client("a", () => sim.sleep(9))],
+    ["forgets to await its faults", (sim) => void sim.injectFaults({ durationMs: 100 })],
+  ])("is refused, and not taken for a bug, if it %s", async (_name, test) => {
+    await expect(simulate({}, test)).rejects.toMatchObject({ code: "ERR_SIMULATION_REFUSED" });
+  });
+
+  it("names the test's own line for an invalid argument", async () => {
+    expect(await messageOf((sim) => sim.sleep("1s" as never))).toContain("(escapes_slow_test.ts:");
+  });
+
+  it("escapes control characters in the message of a failure", async () => {
+    expect(await messageOf(() => Promise.reject(new Error("a\0b")))).toContain("Error: a\\u{0}b");
+  });
+
   it("fails if it continues after a promise from outside the simulation", async () => {
     const real = realSleep(200);
     const message = await messageOf(async (sim) => {

@@ -243,6 +243,16 @@ describe("the result of sim.client", () => {
     }
   }
 
+  test("is not a proxy if it is only data", async () => {
+    class Order {
+      readonly id = 1;
+    }
+    const values = [new Map([[1, new Order()]]), new Response(), new URLSearchParams("a=1")];
+    await simulate({ out: false }, async (sim) => {
+      expect(await sim.client("c", () => values)).toBe(values);
+    });
+  });
+
   type OnClient = <T>(main: () => T) => Promise<T>;
 
   test.each<[string, (onClient: OnClient) => Promise<unknown>]>([

@@ -78,6 +78,8 @@ test.each([
   ["keeps dying after the test has returned", 500, `throw new Error("boom")`],
   ["keeps dying, and is restarted slowly", 60_000, `throw new Error("boom")`],
   ["keeps dying after 4 s", 3000, `setTimeout(() => { throw new Error("boom"); }, 4000)`],
+  ["keeps dying after 12 s", 100, `setTimeout(() => { throw new Error("boom"); }, 12_000)`],
+  ["keeps dying, and is restarted at once", 0, `throw new Error("boom")`],
   [
     "fails an assertion, although it has listeners and a supervisor",
     60_000,
@@ -86,16 +88,49 @@ test.each([
   ],
 ])("fails the run if a program %s", async (_, restartDelayMs, code) => {
   const file = writeProgram({ "main.cjs": code });
-  const running = simulate({ out: false }, (sim) =>
-    sim.host("a", file, restartDelayMs === undefined ? {} : { restartDelayMs }),
-  );
+  const running = simulate({ out: false }, async (sim) => {
+    await sim.host("a", file, restartDelayMs === undefined ? {} : { restartDelayMs });
+    if (restartDelayMs === 100) await sim.sleep(13_000);
+  });
   await expect(running).rejects.toMatchObject({ cause: { message: "boom" } });
 });
 
 test("fails the run if a supervised program keeps exiting with an error code", async () => {
   const file = writeProgram({ "main.cjs": "process.exit(1)" });
   const running = simulate({ out: false }, (sim) => sim.host("a", file, { restartDelayMs: 5000 }));
-  await expect(running).rejects.toThrow("a exits with code 1 after every restart");
+  await expect(running).rejects.toThrow("crash loop: Error: a exits with code 1 after");
+});
+
+test("fails the run if a supervised server keeps exiting with 0 before it listens", async () => {
+  const file = writeProgram({
+    "main.cjs": `process.on("uncaughtException", console.error);
+      require("fs").mkdirSync("lock"); require("net").createServer().listen(80);`,
+  });
+  const running = simulate({ out: false }, async (sim) => {
+    await sim.host("a", file, { restartDelayMs: 1000 });
+    await sim.restart("a");
+  });
+  await expect(running).rejects.toThrow("crash loop: Error: a exits with code 0 before");
+});
+
+test("allows a supervised job to exit with 0 after every start", async () => {
+  const file = writeProgram({ "main.cjs": `require("net").createServer().listen(80).unref()` });
+  const running = simulate({}, (sim) => sim.host("a", file, { restartDelayMs: 100 }));
+  await expect(running).resolves.toMatchObject({ errors: {} });
+});
+
+test.each([
+  [20_000, true],
+  [70_000, false],
+])("judges a program that can start %i ms after the test has returned", async (ms, passes) => {
+  const file = writeProgram({
+    "main.cjs": `if (Date.now() < Number(process.argv[2])) throw new Error("boom");
+      setInterval(() => {}, 1000);`,
+  });
+  const running = simulate({ out: false }, (sim) =>
+    sim.host("a", file, { restartDelayMs: 100, args: [String(Date.now() + ms)] }),
+  );
+  expect(await running.then(() => "passes", String)).toMatch(passes ? "passes" : "crash loop");
 });
 
 test("allows a program to fail twice after the test has returned", async () => {

@@ -122,13 +122,14 @@ for (const [form, call] of Object.entries(FORMS)) {
 
   conforms(`cp copies files and trees (${form})`, async (at) => {
     const recursive = true;
-    fs.mkdirSync(at("a/b"), { recursive, mode: 0o700 });
+    fs.mkdirSync(at("a/b"), { recursive });
+    fs.chmodSync(at("a/b"), 0o772);
     for (const name of ["a/b/file", "a/skipped"]) fs.writeFileSync(at(name), "old");
     fs.utimesSync(at("a/b/file"), 1, 2);
     const filter = (path: string): boolean => path !== at("a/skipped");
     await call("cp", at("a"), at("c/d"), { recursive, filter, preserveTimestamps: true });
     assert.deepEqual(fs.readdirSync(at("c/d"), { recursive }), ["b", join("b/file")]);
-    assert.equal(fs.statSync(at("c/d/b")).mode, 0o40700);
+    assert.equal(fs.statSync(at("c/d/b")).mode, 0o40772);
     assert.equal(fs.statSync(at("c/d/b/file")).mtimeMs, 2000);
     fs.writeFileSync(at("a/b/file"), "new");
     await call("cp", at("a"), at("c/d"), { recursive, force: false });
@@ -139,12 +140,13 @@ for (const [form, call] of Object.entries(FORMS)) {
     await call("cp", at("a/b/file"), at("c/d/b/file"));
     assert.equal(fs.readFileSync(at("c/d/b/file"), "utf8"), "new");
     assert.equal(fs.readFileSync(at("link"), "utf8"), "old");
+    fs.linkSync(at("link"), at("twin"));
     const errors: [code: string, from: string, to: string, options?: object][] = [
       ["ENOENT", "none", "e"],
       ["ERR_FS_EISDIR", "a", "e"],
       ["ERR_FS_CP_DIR_TO_NON_DIR", "a", "link", { recursive }],
       ["ERR_FS_CP_NON_DIR_TO_DIR", "link", "a"],
-      ["ERR_FS_CP_EINVAL", "link", "link"],
+      ["ERR_FS_CP_EINVAL", "link", "twin"],
       ["ERR_FS_CP_EINVAL", "a", "a/b/e", { recursive }],
       ["ERR_FS_CP_EEXIST", "link", "a/skipped", { force: false, errorOnExist: true }],
     ];
@@ -157,7 +159,7 @@ for (const [form, call] of Object.entries(FORMS)) {
     assert.equal(await call("readFile", devNull, "utf8"), "");
     await call("access", devNull, fs.constants.W_OK);
     const stats = (await call("stat", devNull)) as fs.Stats;
-    assert.deepEqual([stats.isCharacterDevice(), stats.size], [true, 0]);
+    assert.deepEqual([stats.isCharacterDevice(), stats.mode & 0o777], [true, 0o666]);
     await pipeline(["text"], fs.createWriteStream(devNull));
   });
 
