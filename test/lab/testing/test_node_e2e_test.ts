@@ -119,11 +119,8 @@ function testBroadcast(
 }
 
 test.runIf(IS_LONG)("names a flood that outlasts the faults, and does not pass it", async () => {
-  const options = {
-    faults: { rules: [{ kind: "loss", rate: 0.01 }] },
-    checkMode: "compat",
-  } as const;
-  const { valid, anomalies } = await testBroadcast("forward()", 5000, options);
+  const faults = { rules: [{ kind: "loss", rate: 0.01 }] } as const;
+  const { valid, anomalies } = await testBroadcast("forward()", 5000, { faults });
   expect(valid).not.toBe(true);
   expect(anomalies[0]?.what).toMatch(/message flood: .*"type":"broadcast"/);
 });
