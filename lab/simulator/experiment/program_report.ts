@@ -36,6 +36,9 @@ export const PROGRAM_SCENARIO: ProgramScenario = { system: "program", ...COMMON_
 /** Number of trace lines shown before the first fault, from that fault on, and at the end. */
 const EXCERPT = { before: 5, after: 9, end: 7 };
 
+/** If the faults began sooner than this, their times are close enough to those of the trace. */
+const OFFSET_SHOWN_MS = 100;
+
 /** Number of hidden files and addons that a report lists, starting with the latest. */
 const PROBES_MAX = 5;
 
@@ -96,6 +99,11 @@ export function failureParagraphs(
         ]
       : trace.slice(-(before + after + end + 1));
   const faults = seededFaultLines(outcome).map((line) => `  ${line}`);
+  const startMs = Math.round(injected?.startMs ?? 0);
+  if (faults.length > 0 && startMs >= OFFSET_SHOWN_MS)
+    faults.push(
+      `  Their times count from ${formatThousands(startMs)} ms, when injectFaults was called.`,
+    );
   const title = `seeded faults${attempts > 0 ? `, shrunk in ${pluralize(attempts, "attempt")}` : ""}:`;
   return [
     wrap([`seed ${seed} failed ${describeFailure(violations[0]!)}`]),

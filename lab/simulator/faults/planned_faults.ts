@@ -65,6 +65,13 @@ export class PlannedFaults {
     for (const node of this.#nodes) node.setClockError(0);
   }
 
+  /** Sets the wall clocks as the rules ask for at `elapsedMs` after the plan began. */
+  setClocks(elapsedMs: number): void {
+    for (const [index, node] of this.#nodes.entries())
+      if (node.state !== "retired")
+        node.setClockError(Math.round(this.#faults.clockMs(index, elapsedMs * 1000) - elapsedMs));
+  }
+
   #inject(fault: RuleFault): void {
     const node = this.#nodes[fault.robot]!;
     if (fault.kind === "reset") {
@@ -101,10 +108,7 @@ export class PlannedFaults {
   }
 
   #stepClocks(): void {
-    const nowMs = this.elapsedMs;
-    for (const [index, node] of this.#nodes.entries())
-      if (node.state !== "retired")
-        node.setClockError(Math.round(this.#faults.clockMs(index, nowMs * 1000) - nowMs));
+    this.setClocks(this.elapsedMs);
     this.#after(CLOCK_STEP_MS, () => this.#stepClocks());
   }
 

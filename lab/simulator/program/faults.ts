@@ -108,6 +108,9 @@ export class SeededFaults {
   readonly #options: InjectFaultsOptions;
   readonly #faults: ScenarioFaults;
   #firstFiredMs: number | undefined;
+  /** The faults that came early, with the virtual time at which the plan will count them. */
+  readonly #early: { readonly rule: number; readonly dueMs: number }[] = [];
+  #startMs = 0;
   /** Number of times that each rule had fired when its firings were last recorded. */
   #recorded: readonly number[] = [];
   /** Whether a packet was sent that a network fault could have hit. */
@@ -172,13 +175,16 @@ export class SeededFaults {
   } {
     const { plan, fired } = this.#faults.injector;
     const { durationMs } = this.#options;
-    return { injected: { plan, durationMs, firstFiredMs: this.#firstFiredMs }, fired };
+    const startMs = this.#startMs;
+    return { injected: { plan, durationMs, startMs, firstFiredMs: this.#firstFiredMs }, fired };
   }
 
   /** States what the run must have done for a pass to count. Call it at the end of the run. */
   requireEvidence(): void {
-    const { evidence } = this.#run;
+    const { cluster, evidence } = this.#run;
     const { kinds, plan } = this.#options;
+    for (const { rule, dueMs } of this.#early.splice(0))
+      if (dueMs > cluster.nowMs()) this.#faults.recordFiring(rule);
     const hits = new Set(evidence.hits().flatMap(({ rule }) => rule ?? []));
     const advice = "send requests from sim.client while injectFaults runs, or try more seeds";
     const { fromMs, untilMs } = evidence.faultPhase;
@@ -245,7 +251,12 @@ export class SeededFaults {
     });
     run.note(TEST_HOST, `injects faults for ${formatDuration(this.#options.durationMs)}`);
     faults.onFiring = () => this.#recordFirings();
+    this.#startMs = cluster.nowMs();
     planned.start();
+    // The clocks are set in steps, which would shift the window of a rule or miss a short one.
+    for (const { afterMs, untilMs } of faults.injector.plan.rules.filter(isClockRule))
+      for (const atMs of [afterMs, untilMs])
+        if (atMs !== undefined) cluster.after(atMs, () => planned.setClocks(atMs));
     this.#aimAtWrites(targets, planned);
     cluster.after(this.#options.durationMs, () => {
       run.note(TEST_HOST, "ends the faults");
@@ -286,7 +297,7 @@ export class SeededFaults {
       if (kind === "pause" || medium === undefined) return [];
       const fromMs = Math.max(atMs - EARLY_MS_MAX, injector.plan.rules[rule]!.afterMs ?? 0);
       const steps = randomBelow(random, WRITE_STEPS_MAX[medium]);
-      return [{ kind, target: targets[robot]!, medium, fromMs, atMs, steps }];
+      return [{ kind, rule, target: targets[robot]!, medium, fromMs, atMs, steps }];
     });
     const byHost = Map.groupBy(armed, ({ target }) => target.host);
     this.#run.faultAtWrite = (host, medium) => {
@@ -298,8 +309,12 @@ export class SeededFaults {
         );
       if (due === undefined || !due.target.isRunning || this.#faults.healed) return undefined;
       if (due.steps-- !== 0) return undefined;
-      if (due.kind === "reset") return () => due.target.resetEarly();
-      return () => due.target.endEarly(due.kind === "power-cut" ? "powerCut" : "crash");
+      return () => {
+        if (due.kind !== "reset")
+          due.target.endEarly(due.kind === "power-cut" ? "powerCut" : "crash");
+        else if (!due.target.resetEarly()) return;
+        this.#early.push({ rule: due.rule, dueMs: this.#startMs + due.atMs });
+      };
     };
   }
 
@@ -470,9 +485,11 @@ class HostTarget implements FaultTarget {
     return true;
   }
 
-  /** Applies a reset ahead of the plan, which still counts it. */
-  resetEarly(): void {
-    if (this.#reset()) this.#earlyResetCount += 1;
+  /** Applies a reset ahead of the plan, which still counts it. Returns whether it hit a connection. */
+  resetEarly(): boolean {
+    const hasHit = this.#reset();
+    if (hasHit) this.#earlyResetCount += 1;
+    return hasHit;
   }
 
   setClockError(errorMs: number): void {

@@ -234,10 +234,11 @@ export class ProgramHost implements FaultableHost {
   changeCount = 0;
   /** Whether the test has returned, so that failures count toward a crash loop. */
   isSettling = false;
-  /** The failures since then after which the supervisor restarted the program. */
-  readonly failures: { readonly error: unknown; readonly atMs: number }[] = [];
+  /** The times of the failures since then after which the supervisor restarted the program. */
+  readonly failuresMs: number[] = [];
   /** The time until which the program must stay up to have recovered from its last failure. */
   recoveredMs = -Infinity;
+  lastError: unknown;
   readonly #run: HostedRun;
   readonly #options: ProgramHostOptions;
   /** Called when the current process ends. */
@@ -368,7 +369,7 @@ export class ProgramHost implements FaultableHost {
     if (restartDelayMs !== undefined && !this.#isStopping) {
       // A server that only logs the error of its start has nothing left to do, and exits with 0.
       const hasFailed = cause !== 0 || (this.#isServer && !exited.hasListened);
-      const backoffMs = hasFailed && this.isSettling ? BACKOFF_MS * 2 ** this.failures.length : 0;
+      const backoffMs = hasFailed && this.isSettling ? BACKOFF_MS * 2 ** this.failuresMs.length : 0;
       const delayMs = Math.max(restartDelayMs, backoffMs);
       run.cluster.after(delayMs, () => {
         if (this.process === exited && !this.#isStopping) this.start();
@@ -378,7 +379,14 @@ export class ProgramHost implements FaultableHost {
       const { error } = this.#uncaught ?? {
         error: new Error(`${name} ${how} after every restart`),
       };
-      if (this.isSettling) this.failures.push({ error, atMs: run.cluster.nowMs() });
+      // An uncaught error has been counted already.
+      if (this.#uncaught === undefined)
+        run.evidence.recordError(
+          name,
+          typeof cause === "number" ? `exited with code ${cause}` : `was ended by ${cause}`,
+        );
+      this.lastError = error;
+      if (this.isSettling) this.failuresMs.push(run.cluster.nowMs());
       // The next process may fail at the same age, for example at the first run of a periodic job.
       this.recoveredMs =
         run.cluster.nowMs() + delayMs + Math.min(uptimeMs, RECOVERY_MS) + SETTLE_MS;
@@ -447,6 +455,10 @@ export class SimulatedHosts {
   /** Returns what the test is still waiting for, or `undefined` if it has returned. */
   awaited(): string | undefined {
     if (this.#hasReturned) return undefined;
+    const nowMs = this.#run.cluster.nowMs();
+    const failing = this.all.values().find(({ recoveredMs }) => recoveredMs > nowMs);
+    if (failing)
+      return `${failing.machine.name} has not recovered from ${String(failing.lastError)}`;
     const [call] = this.#unfinished;
     return call === undefined
       ? "it waits for something that never happens, or for real work such as import()"
@@ -497,9 +509,9 @@ export class SimulatedHosts {
    */
   #haveRecovered(programs: readonly ProgramHost[], returnedMs: number): boolean {
     if (this.#partitions.size > 0 || programs.some(({ isFaulted }) => isFaulted)) return true;
-    for (const { failures, machine } of programs)
-      if (failures.length >= CRASH_LOOP_COUNT && failures.at(-1)!.atMs > returnedMs + RECOVERY_MS)
-        this.#run.fail(NO_CRASH_LOOP, failures.at(-1)!.error, machine.name);
+    for (const { failuresMs, lastError, machine } of programs)
+      if (failuresMs.length >= CRASH_LOOP_COUNT && failuresMs.at(-1)! > returnedMs + RECOVERY_MS)
+        this.#run.fail(NO_CRASH_LOOP, lastError, machine.name);
     return programs.every(({ recoveredMs }) => this.#run.cluster.nowMs() >= recoveredMs);
   }
 

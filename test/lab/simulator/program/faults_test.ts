@@ -381,3 +381,40 @@ test.each<Rule>([
   };
   expect((await firedWithout("a")) + (await firedWithout("b"))).toBe(await firedWithout());
 });
+
+test("applies a clock skew exactly during its window", async () => {
+  const file = writeProgram({
+    "main.mjs": `let last = Date.now();
+      setInterval(() => { if (Date.now() - last > 1000) console.log("jump"); last = Date.now(); }, 5);`,
+  });
+  const {
+    runs: [run],
+  } = await simulate({ out: false }, async (sim) => {
+    const jumpsMs: number[] = [];
+    await sim.host("a", file, { onOutput: () => jumpsMs.push(sim.nowMs()) });
+    const startMs = sim.nowMs();
+    const rule = { kind: "clock-skew", skewMs: 5000, afterMs: 1510, untilMs: 1590 } as const;
+    await sim.injectFaults({ durationMs, plan: { rules: [rule] } });
+    return jumpsMs.map((atMs) => Math.floor((atMs - startMs) / 10) * 10);
+  });
+  expect(run!.result).toEqual([1510]);
+});
+
+test("counts a reset that came early and ended the run, and says when the faults began", async () => {
+  const file = writeProgram({
+    "main.cjs": `require("net").createServer((socket) => socket.on("data", () => {})).listen(80)`,
+  });
+  const failing: SimulationTest = async (sim) => {
+    await sim.host("a", file);
+    await sim.sleep(3000);
+    await sim.client("c", () => {
+      const socket = connect(80, "a").on("error", () => {});
+      setInterval(() => socket.write("text"), 10);
+    });
+    await sim.injectFaults({ durationMs, plan: { rules: [{ kind: "reset", everyMs: 1000 }] } });
+  };
+  for (const seed of [1, 2, 3, 4, 5])
+    await expect(simulate({ seed, out: false, shrink: false }, failing)).rejects.toThrow(
+      /\(fired 1 time\)\s+Their times count from 3,00\d ms/,
+    );
+});

@@ -113,6 +113,26 @@ test("fails the run if a supervised server keeps exiting with 0 before it listen
   await expect(running).rejects.toThrow("crash loop: Error: a exits with code 0 before");
 });
 
+test("names a program that keeps failing if the test runs out of time", async () => {
+  const file = writeProgram({ "main.cjs": `throw new Error("boom")` });
+  const running = simulate({ out: false, timeLimitMs: 5000 }, async (sim) => {
+    await sim.host("a", file, { restartDelayMs: 500 });
+    await new Promise(() => {});
+  });
+  const message = expect.stringContaining("a has not recovered from Error: boom");
+  await expect(running).rejects.toMatchObject({ cause: { message } });
+});
+
+test("counts the nonzero exits of a supervised program", async () => {
+  const file = writeProgram({
+    "main.cjs": `const fs = require("fs"); fs.appendFileSync("starts", "x");
+      if (fs.statSync("starts").size < 3) process.exit(1);
+      setInterval(() => {}, 1000);`,
+  });
+  const { errors } = await simulate({}, (sim) => sim.host("a", file, { restartDelayMs: 100 }));
+  expect(errors).toEqual({ "a: exited with code 1": 2 });
+});
+
 test("allows a supervised job to exit with 0 after every start", async () => {
   const file = writeProgram({ "main.cjs": `require("net").createServer().listen(80).unref()` });
   const running = simulate({}, (sim) => sim.host("a", file, { restartDelayMs: 100 }));
