@@ -411,7 +411,8 @@ test("counts a reset that came early and ended the run, and says when the faults
       const socket = connect(80, "a").on("error", () => {});
       setInterval(() => socket.write("text"), 10);
     });
-    await sim.injectFaults({ durationMs, plan: { rules: [{ kind: "reset", everyMs: 1000 }] } });
+    const rule = { kind: "reset", everyMs: 1000, robots: ["c"] } as const;
+    await sim.injectFaults({ durationMs, plan: { rules: [rule] } });
   };
   for (const seed of [1, 2, 3, 4, 5])
     await expect(simulate({ seed, out: false, shrink: false }, failing)).rejects.toThrow(
