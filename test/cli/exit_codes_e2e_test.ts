@@ -22,7 +22,12 @@ const FILES = {
   "wrong.mjs": echoNode("0"),
   "syntax.mjs": "export default (",
   "throws.mjs": `throw new Error("cannot load");`,
-  "valid.jsonl": history(["invoke", "write", 1], ["ok", "write", 1]),
+  "valid.jsonl": history(
+    ["invoke", "write", 1],
+    ["ok", "write", 1],
+    ["invoke", "read", null],
+    ["ok", "read", 1],
+  ),
   "invalid.jsonl": history(
     ["invoke", "write", 1],
     ["ok", "write", 1],
