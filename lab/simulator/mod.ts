@@ -31,4 +31,5 @@ export {
   type SimulationOptions,
   type SimulationSummary,
 } from "./program/simulate.ts";
-export type { ProgramHostOptions, Simulation, SimulationTest } from "./program/simulation.ts";
+export type { ProgramHostOptions } from "./program/program_host.ts";
+export type { Simulation, SimulationTest } from "./program/simulation.ts";
