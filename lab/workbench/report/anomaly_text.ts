@@ -6,6 +6,7 @@
 import { pluralize } from "../../../lib/format.ts";
 import type { Json, Operation, Verdict } from "../../checkers/history.ts";
 import { identityOf, isList } from "../../checkers/json_values.ts";
+import { UPDATES } from "../../checkers/tested_updates.ts";
 import { clip, clipJson } from "../format.ts";
 import type { Anomaly } from "../workload.ts";
 import { DIAGRAM_COLUMNS, type DiagramEntry } from "./failure_picture.ts";
@@ -52,7 +53,10 @@ export function descriptionLines({ anomaly, commonName, what }: Anomaly): string
   return [`  ${name}: ${first}`, ...rest.map((part) => `    ${part}`)];
 }
 
-/** Returns whether a timeline helps. A cycle of reads and writes is a violation at any timing. */
+/**
+ * Returns whether the times of the operations are part of the explanation. They are not if the
+ * anomaly is a cycle that consists only of dependencies between reads and writes.
+ */
 export function dependsOnTime({ anomaly, cycle }: Anomaly): boolean {
   // The edges of this anomaly's cycle may themselves follow from the order of other transactions.
   if (cycle === undefined || anomaly === "no-serial-order") return true;
@@ -100,23 +104,13 @@ function isTransaction({ f, argument }: Operation): boolean {
   return f === "txn" || (isList(step) && ["r", "w", "append"].some((name) => name === step[0]));
 }
 
-/** The operations of the built-in models that are identified by their argument. */
-const UPDATES: ReadonlySet<string> = new Set([
-  "write",
-  "cas",
-  "put",
-  "append",
-  "enqueue",
-  "add",
-  "broadcast",
-  "transfer",
-]);
-
 /** Formats an operation's value without JSON quotes to save space. */
 function valueOf(operation: Operation): string {
-  const { argument, value, type } = operation;
-  // An update often completes with a status such as "OK", which does not say what it wrote.
-  const known = type === "ok" && !UPDATES.has(operation.f) ? value : argument;
+  const { f, argument, value, type } = operation;
+  // An update often completes with a status such as "OK", which does not say what it wrote. A send
+  // is the exception, because only its result has the offset.
+  const hasResult = type === "ok" && (f === "send" || !UPDATES.has(f));
+  const known = hasResult ? value : argument;
   if (!isTransaction(operation) || !isList(known)) return withoutQuotes(clipJson(known));
   const parts = known.map((part) =>
     isList(part) ? part.map((each) => clipJson(each)).join(" ") : "",
