@@ -3,7 +3,7 @@
  *
  * If the result of each `get` splits in only one way into the argument of a `put` and those of some
  * appends, then it reveals which value each of these appends replaced. Any other append leaves a
- * value that nobody reads, so it acts like a `put` of such a value.
+ * value that no `get` returns, so it acts like a `put` of such a value.
  *
  * @module
  */
@@ -97,7 +97,7 @@ function repeatedAppend(append: Operation, first: Operation, second: Operation):
   };
 }
 
-/** The value of an argument that several operations have. */
+/** Replaces the number of an argument that several operations share, because it identifies none. */
 const REPEATED = -1;
 
 /** The arguments of all puts or all appends. */

@@ -14,7 +14,7 @@ import { ANY } from "./model.ts";
  *
  * @param clusters Clusters without conflicts. That of the initial value is first.
  * @param refusals The refusals, in invocation order.
- * @param spares Indeterminate operations whose values nobody saw, which may replace a value.
+ * @param spares Indeterminate operations whose values were never read, which may replace a value.
  */
 export function placeRefusals(
   clusters: readonly Cluster[],
@@ -131,7 +131,7 @@ class Schedule {
   readonly #upcoming: Access[];
   /** The refusals of each value, the first to complete at the end. */
   readonly #refusalsOf: Map<number, Access[]>;
-  /** The refusals that have begun, and wait for the current value to be replaced. */
+  /** The refusals in progress that exclude the current value, so they must follow the next write. */
   #blocked: Access[] = [];
 
   constructor(clusters: readonly Cluster[], refusals: readonly Access[]) {

@@ -31,8 +31,8 @@ export function solveByZones(
   const whole = decide(accessesAt(Infinity));
   if (whole === undefined) return undefined;
   if ("order" in whole) return whole.isComplete ? whole : undefined;
-  // Find the shortest invalid prefix. It often ends with the conflict that is already known, so
-  // every other probe tries that instead of the middle.
+  // Find the shortest invalid prefix by binary search. It often ends with the last operation of the
+  // known conflict, so every second step tries that position instead of the midpoint.
   const completed = operations
     .filter(({ type }) => type !== "info")
     .sort((a, b) => a.completedAt - b.completedAt);

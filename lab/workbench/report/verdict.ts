@@ -103,7 +103,7 @@ export function checkRun(
     );
   }
   const faults = isComplete ? faultEvidence(record) : [];
-  // Only the strict checker notices every read of a value that nobody wrote.
+  // Only the strict checker notices every read of a value that was never written.
   const untested =
     worst(verdicts) === true ? coverageProblems(record, strictWorkload ?? workload, faults) : [];
   problems.push(...untested);

@@ -517,7 +517,7 @@ class StreamHandle extends SocketHandle {
 
   #noteFailure(what: string, code: string): void {
     const remote = this.#connection?.remote;
-    // An idle connection in a pool has no reference, and its loss disturbs nobody.
+    // A pool unreferences its idle connections, and losing one does not affect the workload.
     if (this.isReferenced) this.process.run.evidence.recordWork(this.process);
     if (remote)
       this.process.note(`${what} ${hostNameOf(this.process, remote.ip)}:${remote.port}: ${code}`);

@@ -30,7 +30,7 @@ test("decides a register directly unless an observed value has two writers", () 
   );
 });
 
-test("lets an indeterminate write that nobody read explain a refused compare-and-set", () => {
+test("lets an unread indeterminate write explain a refused compare-and-set", () => {
   const start: Step[] = [
     ["write", 1],
     ["write", 2, "info"],
