@@ -83,7 +83,7 @@ const PROGRESS_INTERVAL_MS = 10_000;
  *   case the message lists the attempts and suggests what to install.
  */
 export async function findRedis(options: FindOptions): Promise<FoundRedis> {
-  const { env, cacheDir, log, localUrl = LOCAL_URL, allowDownload = true } = options;
+  const { env, localUrl = LOCAL_URL } = options;
   const configuredUrl = [options.url, env["HEARSAY_REDIS"], env["REDIS_URL"]].find((url) => url);
   if (configuredUrl !== undefined) {
     return external(configuredUrl, env);
@@ -95,17 +95,54 @@ export async function findRedis(options: FindOptions): Promise<FoundRedis> {
   } catch (error) {
     tried.push(`127.0.0.1:6379: ${(error as Error).message}`);
   }
+  const start = (program: RedisBinary | RedisContainer) => startPrivate(program, options);
+  return fromFirstSource(usableSources(options), options, start, { tried });
+}
+
+/**
+ * Passes each executable of {@linkcode REDIS_SOURCES} to `use`, and returns its first result.
+ *
+ * @throws UserError if every source fails, or `use` rejects for its executable.
+ */
+export function findRedisExecutable<T>(
+  options: Pick<FindOptions, "env" | "cacheDir" | "log">,
+  use: (binary: RedisBinary) => Promise<T>,
+): Promise<T> {
+  // Any server that is not on PATH ends up in the cache. Once one there runs, a further download
+  // would not replace it, even if `use` has rejected it.
+  let hasTriedCache = false;
+  function* sources(): Generator<RedisSource> {
+    for (const source of REDIS_SOURCES)
+      if (source.kind !== "container" && !hasTriedCache) yield source;
+  }
+  const useBinary = (program: RedisBinary | RedisContainer): Promise<T> => {
+    hasTriedCache = program.origin !== (program as RedisBinary).path;
+    return use(program as RedisBinary);
+  };
+  return fromFirstSource(sources(), options, useBinary, {
+    tried: [],
+    alternative: "put one on PATH",
+  });
+}
+
+/** @param failure For the error message: the attempts so far, and a way out besides installing. */
+async function fromFirstSource<T>(
+  sources: Iterable<RedisSource>,
+  { env, cacheDir, log, allowDownload = true }: FindOptions,
+  use: (program: RedisBinary | RedisContainer) => Promise<T>,
+  { tried, alternative }: { readonly tried: string[]; readonly alternative?: string },
+): Promise<T> {
   // Report an invalid timeout once, rather than as the failure of every source.
   stallTimeoutMs(env);
   const reporter = new ProgressReporter(log);
   const context = { env, cached: resolve(cacheDir, "redis"), progress: reporter.update };
   let hasOldPackage = hasOldRedisPackage();
-  for (const { name, find, get } of usableSources(options)) {
+  for (const { name, find, get } of sources) {
     const paths = find(context);
     if (paths.length === 0) tried.push(`${name}: not found`);
     for (const path of paths) {
       try {
-        return await startPrivate(await get(path, context), options);
+        return await use(await get(path, context));
       } catch (error) {
         hasOldPackage ||= name === "apt" && error instanceof OldRedisError;
         const failure = `${name}: ${(error as Error).message}`;
@@ -116,8 +153,8 @@ export async function findRedis(options: FindOptions): Promise<FoundRedis> {
       }
     }
   }
-  const { platform } = process;
-  throw new UserError(noRedisMessage(tried, { env, platform, allowDownload, hasOldPackage }));
+  const machine = { env, platform: process.platform, allowDownload, hasOldPackage };
+  throw new UserError(noRedisMessage(tried, machine, alternative));
 }
 
 function usableSources({ allowDownload = true, prefersExecutable }: FindOptions): RedisSource[] {

@@ -29,10 +29,14 @@ interface Machine {
 /**
  * Builds a one-line error with Redis installation instructions and the reason each attempt failed.
  */
-export function noRedisMessage(tried: readonly string[], machine: Machine): string {
+export function noRedisMessage(
+  tried: readonly string[],
+  machine: Machine,
+  alternative = "pass --redis redis://host:6379",
+): string {
   return (
     `cannot find or start a Redis server (version ${REDIS_VERSION_MIN} or later): ${advice(machine)}, ` +
-    `or pass --redis redis://host:6379 (tried ${tried.join("; ")})`
+    `or ${alternative} (tried ${tried.join("; ")})`
   );
 }
 

@@ -32,4 +32,5 @@ export {
   type SimulationSummary,
 } from "./program/simulate.ts";
 export type { ProgramHostOptions } from "./program/program_host.ts";
+export type { RedisHostOptions } from "./program/redis/redis_host.ts";
 export type { Simulation, SimulationTest } from "./program/simulation.ts";

@@ -130,13 +130,23 @@ function wrap(lines: readonly string[]): string {
 }
 
 /** Returns whether a replay has the recorded trace, and the likely reason if it does not. */
-export function compareWithRecording(replay: ScenarioReplay, traceHash: string): string {
+export function compareWithRecording(
+  replay: ScenarioReplay,
+  { traceHash, redis }: SimulationOutcome,
+): string {
   const { trace, hearsay, node = process.version } = replay;
-  if (traceHash === trace) return `trace matches the recording: ${trace}`;
+  const servers =
+    replay.redis && redis && replay.redis !== redis
+      ? `recorded with ${replay.redis}, replayed with ${redis}`
+      : undefined;
+  if (traceHash === trace)
+    return `trace matches the recording: ${trace}${servers === undefined ? "" : ` (${servers})`}`;
   let cause = "the code has changed";
   if (node !== process.version)
     cause = `recorded with Node.js ${node}, replayed with ${process.version}`;
   if (hearsay !== VERSION) cause = `recorded with hearsay ${hearsay}, replayed with ${VERSION}`;
+  if (servers !== undefined)
+    cause = cause.startsWith("recorded") ? `${cause}; ${servers}` : servers;
   return `trace differs from the recording: ${traceHash} instead of ${trace} (${cause})`;
 }
 

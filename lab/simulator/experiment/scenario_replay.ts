@@ -12,6 +12,8 @@ export function scenarioReplayFormat<S>(scenario: z.ZodType<S>) {
   return replayFormat("scenario", {
     /** Version of Node.js, on which the trace of a program depends. */
     node: z.string().optional(),
+    /** Product and version of the server behind `sim.redis`, on which the trace depends too. */
+    redis: z.string().optional(),
     scenario,
     violation: z.strictObject({
       checker: z.string(),

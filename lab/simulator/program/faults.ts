@@ -403,12 +403,17 @@ export function resetConnections(
   return count;
 }
 
+export function eraseDisk(run: ProgramContext, host: SimulatedHost): void {
+  run.note(host.name, "loses its files");
+  host.disk.wipe();
+}
+
 type HostFault = "crash" | "powerCut" | "pause";
 
 /** Applies process faults to one host, and remembers what it must undo. */
 class HostTarget implements FaultTarget {
   readonly host: SimulatedHost;
-  readonly storage = { erase: (): void => this.#erase() };
+  readonly storage = { erase: (): void => eraseDisk(this.#run, this.host) };
   readonly #run: ProgramContext;
   readonly #program: FaultableHost | undefined;
   readonly #onFired: () => void;
@@ -519,11 +524,6 @@ class HostTarget implements FaultTarget {
     const count = resetConnections(this.#run, this.host, (ip) => ip !== this.#exemptIp);
     if (count > 0) this.#onFired();
     return count > 0;
-  }
-
-  #erase(): void {
-    this.#run.note(this.host.name, "loses its files");
-    this.host.disk.wipe();
   }
 }
 

@@ -6,7 +6,7 @@
 import { fileURLToPath } from "node:url";
 import { diskPath } from "../cluster/simulated_directories.ts";
 import type { SimulatedHost } from "../cluster/simulated_host.ts";
-import type { FaultableHost } from "./faults.ts";
+import { eraseDisk, type FaultableHost } from "./faults.ts";
 import { type ProgramContext, type ProgramExitCause, ProgramProcess } from "./runtime/context.ts";
 import { initialImage } from "./runtime/file_paths.ts";
 import { importModule } from "./runtime/modules.ts";
@@ -38,6 +38,13 @@ export interface ProgramHostOptions {
   readonly restartDelayMs?: number;
 }
 
+/** The program of a host. */
+export interface HostProgram {
+  readonly url: URL;
+  /** Runs in each new process. @default an import of `url` */
+  readonly main?: (process: ProgramProcess) => Promise<unknown>;
+}
+
 /** Time for which the programs keep running after the test has returned, because they may still fail. */
 export const SETTLE_MS = 5000;
 
@@ -48,7 +55,7 @@ export const RECOVERY_MS = 30_000;
 const STARTUP_MS_MAX = 5000;
 
 /** Age at which Linux writes unsynced data to the disk (`vm.dirty_expire_centisecs`). */
-const WRITE_BACK_MS = 30_000;
+export const WRITE_BACK_MS = 30_000;
 
 /**
  * After the test has returned, the restart delay starts from this value and doubles with each
@@ -74,6 +81,7 @@ export class ProgramHost implements FaultableHost {
   recoveredMs = -Infinity;
   lastError: unknown;
   readonly #run: ProgramContext;
+  readonly #main: HostProgram["main"];
   readonly #options: ProgramHostOptions;
   /** Called when the current process ends. */
   #exitListeners: (() => void)[] = [];
@@ -83,7 +91,14 @@ export class ProgramHost implements FaultableHost {
   /** The error of which the current process is dying. */
   #uncaught: { readonly error: unknown } | undefined;
 
-  constructor(run: ProgramContext, name: string, url?: URL, options: ProgramHostOptions = {}) {
+  constructor(
+    run: ProgramContext,
+    name: string,
+    program?: HostProgram,
+    options: ProgramHostOptions = {},
+  ) {
+    const url = program?.url;
+    this.#main = program?.main;
     this.machine = run.cluster.host(name);
     this.url = url;
     this.#run = run;
@@ -105,10 +120,11 @@ export class ProgramHost implements FaultableHost {
   }
 
   /** Starts the program, and calls `onStarted` once its entry module has run or it has ended. */
-  start(onStarted: () => void = () => {}): void {
+  start(onStarted: () => void = () => {}, shouldEraseDisk = false): void {
     const url = this.url!;
     const { args = [], env = {} } = this.#options;
     if ((this.process as ProgramProcess | undefined) !== undefined) this.crash();
+    if (shouldEraseDisk) eraseDisk(this.#run, this.machine);
     const started = this.#spawn([process.execPath, fileURLToPath(url), ...args], env);
     started.note("starts");
     let isStarting = true;
@@ -120,7 +136,7 @@ export class ProgramHost implements FaultableHost {
     this.#run.cluster.after(STARTUP_MS_MAX, finish);
     started.isLoading = true;
     started.after(started.entropy(), () => {
-      void importModule(started, url.href, url.href, true)
+      void (this.#main?.(started) ?? importModule(started, url.href, url.href, true))
         .catch((error: unknown) => started.onUncaught(error))
         .then(() => (started.isLoading = false))
         .then(finish);

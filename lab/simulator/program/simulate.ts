@@ -172,7 +172,7 @@ export async function simulate<Result>(
   const reason = recording === undefined ? whyEvidenceIsMissing(tally) : undefined;
   if (reason !== undefined) throw new SimulationError("ERR_SIMULATION_INCONCLUSIVE", reason, last);
   if (recording !== undefined) {
-    const comparison = compareWithRecording(recording, last.outcome.traceHash);
+    const comparison = compareWithRecording(recording, last.outcome);
     process.emitWarning(`${options.replay} no longer fails; ${comparison}`, "SimulationWarning");
   }
   const faultsFired = Object.fromEntries(
@@ -218,7 +218,7 @@ async function reportFailure(
   const lines = failureParagraphs(scenario.seed, outcome, attempts).map((text) => `${text}\n`);
   const name = `sim-${scenario.seed.replaceAll(/\W/g, "_").slice(0, 20)}-${trace.slice(0, 8)}.json`;
   let path = replay;
-  if (recording !== undefined) lines.push(compareWithRecording(recording, trace));
+  if (recording !== undefined) lines.push(compareWithRecording(recording, outcome));
   else if (out !== false) {
     const file = out ?? join("runs", name);
     const { replayText, SCENARIO_REPLAY, writeReplay } = await loadReplayFormat();
@@ -226,7 +226,13 @@ async function reportFailure(
     try {
       await writeReplay(
         file,
-        replayText(SCENARIO_REPLAY, { node: process.version, scenario, violation, trace }),
+        replayText(SCENARIO_REPLAY, {
+          node: process.version,
+          redis: outcome.redis,
+          scenario,
+          violation,
+          trace,
+        }),
       );
       await writeReplay(log, `${traceLines(outcome).join("\n")}\n`, "trace");
       lines.push(`complete trace: ${log}`);

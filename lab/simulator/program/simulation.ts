@@ -15,6 +15,7 @@ import { bindToClient } from "./client_objects.ts";
 import { type FiredFault, HIT_MARGIN_MS, TEST_HOST } from "./evidence.ts";
 import { type InjectFaultsOptions, resetConnections, SeededFaults } from "./faults.ts";
 import { ProgramHost, type ProgramHostOptions, RECOVERY_MS, SETTLE_MS } from "./program_host.ts";
+import { type RedisHostOptions, redisProgram } from "./redis/redis_host.ts";
 import {
   currentProcess,
   type ProgramContext,
@@ -44,6 +45,12 @@ export interface Simulation {
    */
   host(name: string, file: string | URL, options?: ProgramHostOptions): Promise<void>;
   /**
+   * Starts a real Redis or Valkey server on a new host, in lockstep with virtual time, and resolves
+   * once it listens. It is found, or downloaded, as for `hearsay run`. The host takes the same faults
+   * as any other. Without Linux and a C compiler, the run is refused. See docs/simulator/redis.md.
+   */
+  redis(name: string, options?: RedisHostOptions): Promise<void>;
+  /**
    * Runs a function of the test on the host `name`, which is created on first use, and returns its
    * result. The functions and methods of that result also run on the client, even if another host
    * calls them. A client can be partitioned and paused, but not crashed. The run is refused if the
@@ -62,8 +69,11 @@ export interface Simulation {
   powerCut(host: string): void;
   /** Sends SIGTERM, and resolves once the program has exited. */
   stop(host: string): Promise<void>;
-  /** Starts the program again with fresh memory and the same disk. A running one is killed. */
-  restart(host: string): Promise<void>;
+  /**
+   * Starts the program again with fresh memory. A running one is killed. It keeps its disk, unless
+   * `eraseDisk` is true.
+   */
+  restart(host: string, options?: { readonly eraseDisk?: boolean }): Promise<void>;
   /** Stops a process from running, like SIGSTOP or a long garbage collection. */
   pause(host: string): void;
   resume(host: string): void;
@@ -176,6 +186,8 @@ export class SimulatedHosts {
   readonly all = new Map<string, ProgramHost>();
   readonly counters = new Map<string, number>();
   faults: SeededFaults | undefined;
+  /** The product and version of the Redis hosts' server, if there are any. */
+  redisVersion: string | undefined;
   readonly #run: HostedRun;
   readonly #test: ProgramProcess;
   /** Descriptions of the calls that the test must wait for, and has not yet. */
@@ -293,14 +305,18 @@ export class SimulatedHosts {
     const { cluster, seed } = this.#run;
     const methods: Omit<Simulation, "seed"> = {
       host: (name, file, options) => this.#addHost(name, file, options),
+      redis: (name, options) => this.#addRedis(name, options),
       client: (name, main) => this.#runClient(name, main),
       import: <Module>(specifier: string | URL) =>
         importModule(currentProcess()!, String(specifier), callerUrl().href) as Promise<Module>,
       crash: (name) => this.#program(name).crash(),
       powerCut: (name) => this.#program(name).powerCut(),
       stop: (name) => this.#wait(`${name} had stopped`, (done) => this.#program(name).stop(done)),
-      restart: (name) =>
-        this.#wait(`${name} had started`, (done) => this.#program(name).start(done)),
+      restart: (name, options = {}) => {
+        const host = this.#program(name);
+        checkOptions(options, { eraseDisk: ["boolean", "true or false"] });
+        return this.#wait(`${name} had started`, (done) => host.start(done, options.eraseDisk));
+      },
       pause: (name) => this.#host(name).pause(),
       resume: (name) => this.#host(name).resume(),
       partition: (...groups) => this.#partition(groups),
@@ -375,11 +391,22 @@ export class SimulatedHosts {
       throw new InvalidValueError(
         "hosts share the real time zone; set TZ for the real process too",
       );
-    const host = new ProgramHost(this.#run, name, resolveUrl(file, base), {
+    const program = { url: resolveUrl(file, base) };
+    const host = new ProgramHost(this.#run, name, program, {
       ...options,
       readOnly: readOnly.map((path) => resolveUrl(path, base)),
       ...(onOutput && { onOutput: (line) => this.#test.after(0, () => onOutput(line)) }),
     });
+    this.all.set(name, host);
+    return this.#wait(`${name} had started`, (done) => host.start(done));
+  }
+
+  #addRedis(name: string, options: RedisHostOptions = {}): Promise<void> {
+    this.#checkNew(name);
+    const program = redisProgram(options);
+    const host = new ProgramHost(this.#run, name, program);
+    this.redisVersion = program.version;
+    this.#run.print(name, `runs ${program.version}`);
     this.all.set(name, host);
     return this.#wait(`${name} had started`, (done) => host.start(done));
   }

@@ -164,6 +164,16 @@ const PRIVATE_APIS: readonly PrivateApi[] = [
     },
   },
   {
+    api: "the _handle of a child's stdin: fd and setBlocking",
+    reason: "A real Redis must answer synchronously, before virtual time advances.",
+    probe() {
+      const { Pipe } = outside(() => privateBinding("pipe_wrap")) as {
+        Pipe: { prototype: object };
+      };
+      return "fd" in Pipe.prototype && "setBlocking" in Pipe.prototype;
+    },
+  },
+  {
     api: "console: _stdout and _stderr",
     reason: "Loggers such as winston write to them, and their output belongs to their host.",
     probe: () => Reflect.get(console, "_stdout") === process.stdout,

@@ -70,6 +70,9 @@ const REUSE_PORT = 2;
 /** Linux's default, which applies if the program gives no delay. */
 const SYSTEM_KEEP_ALIVE: RetryPolicy = { firstMs: 7_200_000, intervalMs: 75_000, retries: 9 };
 
+/** The real handles that are in blocking mode. Setting it for every call would be slow. */
+const BLOCKING_HANDLES = new WeakSet<object>();
+
 export function patchSockets(patches: Patches): void {
   const socket = net.Socket.prototype as NetInternals;
   const server = net.Server.prototype as net.Server & { _handle: unknown };
@@ -225,6 +228,19 @@ export function symbolOf(object: object, description: string): symbol {
 
 export function privateBinding(name: string): unknown {
   return (process as unknown as { binding(name: string): unknown }).binding(name);
+}
+
+/**
+ * Returns a descriptor for synchronous reads and writes on the real `stdin` of a child process,
+ * which is a socket. It is -1 once the stream has closed.
+ */
+export function blockingDescriptorOf(stdin: object): number {
+  const { _handle } = stdin as { _handle: { fd: number; setBlocking(on: boolean): void } | null };
+  if (_handle !== null && !BLOCKING_HANDLES.has(_handle)) {
+    _handle.setBlocking(true);
+    BLOCKING_HANDLES.add(_handle);
+  }
+  return _handle?.fd ?? -1;
 }
 
 /** Creates the set of addresses to which a process has connected without TLS. */

@@ -1,0 +1,290 @@
+/**
+ * The program of a Redis host: a simulated process that accepts TCP connections, and passes their
+ * data to a real server, which runs in lockstep with virtual time.
+ *
+ * @module
+ */
+import { spawnSync } from "node:child_process";
+import net from "node:net";
+import { fileURLToPath, pathToFileURL } from "node:url";
+import type { Cancel } from "../../../../lib/environment.ts";
+import { InvalidValueError } from "../../../../lib/errors.ts";
+import { checkOptions } from "../../../../lib/options.ts";
+import { findOnPath } from "../../../../lib/platform/executable.ts";
+import { randomBelow } from "../../../../lib/random.ts";
+import { type HostProgram, WRITE_BACK_MS } from "../program_host.ts";
+import { hostNameOf } from "../runtime/addresses.ts";
+import { outside, type ProgramExitCause, type ProgramProcess } from "../runtime/context.ts";
+import {
+  ENTROPY_BYTES,
+  type LockstepInput,
+  type LockstepInstallation,
+  type LockstepOutput,
+  LockstepServer,
+} from "./lockstep_server.ts";
+import { CommandDescriber, CommandReader, readReplies } from "./resp.ts";
+
+/** Options of a Redis host. */
+export interface RedisHostOptions {
+  /**
+   * Settings by their names in redis.conf, which are added to the defaults. With
+   * `{ appendonly: "no" }`, every restart loses the data. With `{ appendfsync: "everysec" }`, a power
+   * cut may lose the last second. A setting that would leave the simulation refuses the run.
+   *
+   * @default { port: 6379, appendonly: "yes", appendfsync: "always" }
+   */
+  readonly config?: Readonly<Record<string, string | number>>;
+}
+
+const DEFAULT_CONFIG = { port: 6379, appendonly: "yes", appendfsync: "always" };
+
+/** The server's directory on the simulated disk. */
+const DATA_DIRECTORY = "/data/";
+
+/** Redis's default for `tcp-keepalive`, after which it notices a client that has lost power. */
+const KEEP_ALIVE_SECONDS = 300;
+
+/** Matches `NAME VALUE` of the settings that are refused, with the feature that each one turns on. */
+const REFUSED_SETTINGS: readonly (readonly [RegExp, string])[] = [
+  [/^(replicaof|slaveof|sentinel) /, "replication"],
+  [/^cluster-enabled (?!no$)/, "Redis Cluster"],
+  [/^(save (?!$)|auto-aof-rewrite-percentage (?!0$))/, "a background save"],
+  [/^(io-threads (?!1$)|(jemalloc-bg-thread|activedefrag) (?!no$))/, "multithreading"],
+  [/^loadmodule /, "a module"],
+  [/^tls-/, "TLS"],
+  [/^(bind|unixsocket\w*) /, "choosing an address"],
+  [
+    /^(dir|include|aclfile|logfile|pidfile|syslog-enabled|daemonize|supervised|watchdog-period) /,
+    "access to the real machine",
+  ],
+];
+
+/** Matches the name and first argument of the commands that are refused, with their feature. */
+const REFUSED_COMMANDS: readonly (readonly [RegExp, string])[] = [
+  [/^((REPLICAOF|SLAVEOF)(?! NO$)|FAILOVER|P?SYNC|MIGRATE)\b/, "replication"],
+  [/^(BGSAVE|BGREWRITEAOF)\b/, "a background save"],
+  [/^MODULE LOAD(EX)?$/, "a module"],
+  [/^(DEBUG\b|MEMORY (DOCTOR|MALLOC-STATS|STATS)$)/, "access to the real process"],
+];
+
+const COMPILERS = ["cc", "gcc", "clang"];
+
+const NEEDS_LINUX =
+  "sim.redis needs Linux and a C compiler, so run the test in Docker as docs/simulator/redis.md shows";
+
+/** The result of install.ts for each value of PATH, because a test may switch between servers. */
+const INSTALLATIONS = new Map<string | undefined, LockstepInstallation>();
+
+/**
+ * Returns the program of a Redis host, and the product and version of its server.
+ *
+ * @throws InvalidTypeError or InvalidValueError if an option is invalid or refused.
+ * @throws Error if this machine cannot run a server in lockstep.
+ */
+export function redisProgram(
+  options: RedisHostOptions,
+): HostProgram & { readonly version: string } {
+  const isValue = (value: unknown): boolean => typeof value === "string" || Number.isFinite(value);
+  checkOptions(options, {
+    config: [
+      "object",
+      "an object that maps names from redis.conf, in lowercase, to strings or numbers",
+      (config: object | null) =>
+        config !== null &&
+        Object.entries(config).every(
+          ([name, value]) => /^[a-z][\w-]*$/.test(name) && isValue(value),
+        ),
+    ],
+  });
+  const settings = Object.entries({ ...DEFAULT_CONFIG, ...options.config });
+  const { port, ...config } = Object.fromEntries(settings.map(([name, it]) => [name, String(it)]));
+  if (!/^[1-9]\d*$/.test(port!) || Number(port) > 65_535)
+    throw new InvalidValueError(`port must be an integer from 1 to 65535, got ${port}`);
+  const refusal = refusalOfSettings(Object.entries(config).flat());
+  if (refusal !== undefined) throw new InvalidValueError(refusal);
+  const installation = outside(install);
+  return {
+    url: pathToFileURL(installation.binary.path),
+    version: installation.version,
+    main: async (process) => new RedisBridge(process, installation, config).listen(Number(port)),
+  };
+}
+
+/** Finds a server and compiles the library, once per thread. */
+function install(): LockstepInstallation {
+  const { env, execPath, platform } = process;
+  const compiler = COMPILERS.map((name) => findOnPath(name, env)).find(Boolean);
+  if (platform !== "linux" || compiler === undefined) throw new Error(NEEDS_LINUX);
+  if (!INSTALLATIONS.has(env["PATH"])) {
+    const program = fileURLToPath(new URL("./install.ts", import.meta.url));
+    const { stdout, error, signal, status } = spawnSync(execPath, [program, compiler], {
+      stdio: ["ignore", "pipe", "inherit"],
+      encoding: "utf8",
+    });
+    if (status !== 0)
+      throw new Error(
+        `cannot set up sim.redis: ${error?.message ?? signal ?? `exit code ${status}`}`,
+      );
+    const result = JSON.parse(stdout.trim().split("\n").at(-1)!) as LockstepInstallation;
+    if ("problem" in result) throw new Error(String(result.problem));
+    INSTALLATIONS.set(env["PATH"], result);
+  }
+  return INSTALLATIONS.get(env["PATH"])!;
+}
+
+/** A simulated connection to the server. */
+interface RedisClient {
+  readonly socket: net.Socket;
+  /** The name of the client's host. */
+  readonly host: string;
+  readonly commands: CommandReader;
+}
+
+/** Connects one start of a real server to the network, clock and disk of a simulated process. */
+class RedisBridge {
+  readonly #process: ProgramProcess;
+  readonly #server: LockstepServer;
+  readonly #keepAliveMs: number;
+  /** The open connections, by the number that the server's library has given them. */
+  readonly #clients = new Map<number, RedisClient>();
+  readonly #describer = new CommandDescriber();
+  #cancelTick: Cancel | undefined;
+  /** The latest command of the current step, which a failure of the server is blamed on. */
+  #command: string | undefined;
+
+  constructor(
+    process: ProgramProcess,
+    installation: LockstepInstallation,
+    config: Readonly<Record<string, string>>,
+  ) {
+    const { platform } = process.system;
+    const stored = process.host.disk.copy();
+    const options = {
+      config,
+      files: new Map(
+        [...stored].map(([path, bytes]) => [path.slice(DATA_DIRECTORY.length), bytes]),
+      ),
+      entropy: platform.randomBytes(ENTROPY_BYTES),
+      clock: platform,
+    };
+    this.#process = process;
+    this.#keepAliveMs = 1000 * Number(config["tcp-keepalive"] ?? KEEP_ALIVE_SECONDS);
+    this.#server = this.#callServer(() => new LockstepServer(installation, options));
+    process.resources.add({ hasRef: () => true, release: (cause) => this.#release(cause) });
+    process.events.on("SIGTERM", () => this.#step({ kind: "terminate" }));
+    this.#writeBackLater();
+  }
+
+  listen(port: number): void {
+    this.#step({ kind: "tick" });
+    net.createServer((socket) => this.#accept(socket)).listen(port);
+  }
+
+  #accept(socket: net.Socket): void {
+    const client = {
+      socket,
+      host: hostNameOf(this.#process, socket.remoteAddress!.replace(/^::ffff:/, ""))!,
+      commands: new CommandReader(),
+    };
+    socket.setKeepAlive(this.#keepAliveMs > 0, this.#keepAliveMs).on("error", () => {});
+    const number = this.#step({ kind: "open" }, client)?.opened;
+    const isOpen = (): boolean => this.#clients.get(number!) === client;
+    socket.on("data", (bytes: Buffer) => {
+      if (!isOpen()) return;
+      for (const command of client.commands.read(bytes)) this.#inspect(client, command);
+      this.#step({ kind: "data", client: number!, bytes });
+    });
+    socket.on("close", () => {
+      if (isOpen() && this.#clients.delete(number!)) this.#step({ kind: "close", client: number! });
+    });
+  }
+
+  /** Adds a command to the trace, and refuses the run if the command would leave the simulation. */
+  #inspect({ host }: RedisClient, command: readonly string[]): void {
+    this.#command = this.#describer.describe(command);
+    this.#print(`from ${host}: ${this.#command}`);
+    const start = command.slice(0, 2).join(" ").toUpperCase();
+    const refusal =
+      start === "CONFIG SET" ? refusalOfSettings(command.slice(2)) : refusalOfCommand(start);
+    if (refusal !== undefined) throw this.#process.escape(`${refusal} (sent by ${host})`);
+  }
+
+  /** Runs the server until it is idle, and passes on its replies. */
+  #step(input: LockstepInput, opening?: RedisClient): LockstepOutput | undefined {
+    const process = this.#process;
+    if (process.hasExited || process.run.isOver) return undefined;
+    const output = this.#callServer(() => this.#server.step(input));
+    this.#command = undefined;
+    if (opening !== undefined) this.#clients.set(output.opened!, opening);
+    for (const [number, chunks] of output.replies) {
+      const { socket, host } = this.#clients.get(number)!;
+      const { bytes, descriptions } = readReplies(Buffer.concat(chunks));
+      socket.write(bytes);
+      for (const description of descriptions) this.#print(`to ${host}: ${description}`);
+    }
+    for (const number of output.closed) {
+      this.#clients.get(number)!.socket.destroySoon();
+      this.#clients.delete(number);
+    }
+    this.#cancelTick?.();
+    if (output.timeoutMs === undefined) process.end(0);
+    else
+      this.#cancelTick = process.afterUnref(output.timeoutMs, () => this.#step({ kind: "tick" }));
+    return output;
+  }
+
+  /** Calls the real server. Its failure says nothing about the program, so it refuses the run. */
+  #callServer<T>(call: () => T): T {
+    try {
+      return outside(call);
+    } catch (error) {
+      const command = this.#command === undefined ? "" : ` (during ${this.#command})`;
+      throw this.#process.escape((error as Error).message + command);
+    }
+  }
+
+  #print(text: string): void {
+    if (!this.#process.hasExited) this.#process.run.print(this.#process.host.name, text);
+  }
+
+  #writeBackLater(): void {
+    this.#process.afterUnref(WRITE_BACK_MS, () => {
+      this.#callServer(() => this.#server.syncAll());
+      this.#writeBackLater();
+    });
+  }
+
+  /** Moves the server's files to the simulated disk. A power cut loses an end that was not synced. */
+  #release(cause: ProgramExitCause): void {
+    const { host, entropy, run } = this.#process;
+    try {
+      const files = (run.isOver ? [] : this.#server.files()).map(({ path, bytes, syncedBytes }) => {
+        const lostBytesMax = cause === "power-cut" ? bytes.length - syncedBytes : 0;
+        const keptBytes = bytes.length - randomBelow(entropy, lostBytesMax + 1);
+        return [DATA_DIRECTORY + path, bytes.subarray(0, keptBytes)] as const;
+      });
+      host.disk.restore(new Map(files));
+    } finally {
+      this.#server.close();
+    }
+  }
+}
+
+/** Returns why one of the settings is refused. Names and values alternate, as in `CONFIG SET`. */
+function refusalOfSettings(words: readonly string[]): string | undefined {
+  for (let index = 0; index + 1 < words.length; index += 2) {
+    const setting = `${words[index]} ${words[index + 1]}`.toLowerCase();
+    const [, feature] = REFUSED_SETTINGS.find(([pattern]) => pattern.test(setting)) ?? [];
+    if (feature !== undefined)
+      return `cannot use the Redis setting ${words[index]}: ${feature} is not simulated`;
+  }
+  return undefined;
+}
+
+function refusalOfCommand(start: string): string | undefined {
+  for (const [pattern, feature] of REFUSED_COMMANDS) {
+    const [name] = pattern.exec(start) ?? [];
+    if (name !== undefined) return `cannot run ${name}: ${feature} is not simulated`;
+  }
+  return undefined;
+}

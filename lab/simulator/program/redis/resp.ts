@@ -1,0 +1,151 @@
+/**
+ * Reads the Redis protocol (RESP) as far as a simulation needs: to describe commands and replies in
+ * the trace, and to remove the real machine from the replies to `INFO`.
+ *
+ * @module
+ */
+import { createHash } from "node:crypto";
+
+/** A value at the start of a buffer. Strings have one character per byte. */
+interface RespValue {
+  /** The byte that gives the type, such as `$` for a bulk string. */
+  readonly type: string;
+  /** The content of a string, number or error, the elements of an aggregate, or `null`. */
+  readonly content: string | readonly RespValue[] | null;
+  /** The offset after the value. */
+  readonly end: number;
+}
+
+const BULK_TYPES = "$=!";
+const AGGREGATE_TYPES = "*~>%";
+
+/** Lengths at which the trace cuts off one string, and a whole command or reply. */
+const STRING_CHARS_MAX = 48;
+const LINE_CHARS_MAX = 240;
+
+/** Matches the first section and field of a reply to `INFO`. RESP3 puts a format before them. */
+const INFO_START =
+  /^(txt:)?# [A-Z]\w+\r\n(redis_version|connected_clients|used_memory|loading|io_thread_0|total_connections_received|role|used_cpu_sys):/;
+
+/** Matches the fields of `INFO` that depend on the real machine or on its kernel's buffers. */
+const MACHINE_FIELD =
+  /^(?!maxmemory|evicted|total_net_input)(os|executable|io_thread_\d+|\w*(?:mem|cpu|allocator|rss|overhead|buffer|eventloop|net_output|output_kbps|_reads_processed|_writes_processed|active_time)\w*):.*$/gm;
+
+/** Splits the bytes that one client sends into commands. */
+export class CommandReader {
+  #text = "";
+
+  /** Returns the commands that `bytes` complete, each as its name and arguments. */
+  read(bytes: Buffer): string[][] {
+    this.#text += bytes.toString("latin1");
+    const commands: string[][] = [];
+    // Every command ends with a newline, and reading a long one again for each chunk would be slow.
+    if (!bytes.includes("\n")) return commands;
+    for (;;) {
+      const isInline = !this.#text.startsWith("*");
+      const value = isInline ? undefined : parse(this.#text, 0);
+      const end = isInline ? this.#text.indexOf("\n") + 1 : (value?.end ?? 0);
+      if (end === 0) return commands;
+      const words = isInline ? this.#text.slice(0, end).match(/[^\s"']+/g) : stringsOf(value!);
+      if (words?.length) commands.push(words);
+      this.#text = this.#text.slice(end);
+    }
+  }
+}
+
+/** Describes commands, and remembers scripts in order to name them when they are called by hash. */
+export class CommandDescriber {
+  readonly #titles = new Map<string, string>();
+
+  describe([name, ...args]: readonly string[]): string {
+    const command = name!.toUpperCase();
+    const words = args.slice(0, LINE_CHARS_MAX / 2).map(quote);
+    const isLoad = command === "SCRIPT" && args[0]?.toUpperCase() === "LOAD";
+    const index = isLoad ? 1 : 0;
+    const script = args[index];
+    if (script !== undefined && (isLoad || /^EVAL(_RO)?$/.test(command))) {
+      // A script starts with a comment, or else with code that is typical for it.
+      words[index] = quote(script.replace(/^[\s[\]-]+/, "").split("\n", 1)[0]!);
+      this.#titles.set(createHash("sha1").update(script, "latin1").digest("hex"), words[index]);
+    } else if (script !== undefined && command.startsWith("EVALSHA"))
+      words[0] = this.#titles.get(script) ?? words[0]!;
+    return shorten([command, ...words].join(" "), LINE_CHARS_MAX);
+  }
+}
+
+/** Takes complete replies, and returns them without the real machine, and their descriptions. */
+export function readReplies(bytes: Buffer): { bytes: Buffer; descriptions: string[] } {
+  const text = bytes.toString("latin1");
+  const values: RespValue[] = [];
+  for (let value; (value = parse(text, values.at(-1)?.end ?? 0));) values.push(value);
+  const descriptions = values.map((value) => shorten(describe(value), LINE_CHARS_MAX));
+  if (!values.some(hasInfo)) return { bytes, descriptions };
+  const rest = text.slice(values.at(-1)!.end);
+  return { bytes: Buffer.from(values.map(withoutMachine).join("") + rest, "latin1"), descriptions };
+}
+
+/** Returns the value at `start`, or `undefined` if it is incomplete. */
+function parse(text: string, start: number): RespValue | undefined {
+  const lineEnd = text.indexOf("\r\n", start);
+  if (lineEnd < 0) return undefined;
+  const type = text[start]!;
+  const line = text.slice(start + 1, lineEnd);
+  let end = lineEnd + 2;
+  if (!(BULK_TYPES + AGGREGATE_TYPES).includes(type)) return { type, content: line, end };
+  const size = Number(line);
+  if (!(size >= 0)) return { type, content: null, end };
+  if (BULK_TYPES.includes(type)) {
+    const content = text.slice(end, end + size);
+    return end + size + 2 > text.length ? undefined : { type, content, end: end + size + 2 };
+  }
+  const elements: RespValue[] = [];
+  while (elements.length < (type === "%" ? 2 * size : size)) {
+    const element = parse(text, end);
+    if (element === undefined) return undefined;
+    elements.push(element);
+    end = element.end;
+  }
+  return { type, content: elements, end };
+}
+
+function stringsOf({ content }: RespValue): string[] {
+  return typeof content === "string" ? [content] : (content?.flatMap(stringsOf) ?? []);
+}
+
+function hasInfo({ content }: RespValue): boolean {
+  return typeof content === "string" ? INFO_START.test(content) : content?.some(hasInfo) === true;
+}
+
+/** Serializes a value, with zero in every field of `INFO` that describes the real machine. */
+function withoutMachine({ type, content }: RespValue): string {
+  if (content === null) return `${type}-1\r\n`;
+  if (typeof content !== "string") {
+    const size = type === "%" ? content.length / 2 : content.length;
+    return `${type}${size}\r\n${content.map(withoutMachine).join("")}`;
+  }
+  if (!BULK_TYPES.includes(type)) return `${type}${content}\r\n`;
+  const text = INFO_START.test(content) ? content.replace(MACHINE_FIELD, "$1:0") : content;
+  return `${type}${text.length}\r\n${text}\r\n`;
+}
+
+function describe({ type, content }: RespValue): string {
+  if (content === null || type === "_") return "(nil)";
+  if (typeof content !== "string") {
+    const elements = content.slice(0, LINE_CHARS_MAX / 2).map(describe);
+    return `[${elements.join(" ")}]`;
+  }
+  if (type === "-") return `(error) ${content}`;
+  return BULK_TYPES.includes(type) ? quote(content) : content;
+}
+
+/** Formats a string of bytes for the trace, with quotes only where they are needed. */
+function quote(bytes: string): string {
+  if (/^[!-~]+$/.test(bytes)) return shorten(bytes, STRING_CHARS_MAX);
+  const start = Buffer.from(bytes.slice(0, 4 * STRING_CHARS_MAX + 4), "latin1").toString();
+  const text = shorten(start, STRING_CHARS_MAX);
+  return /[^\P{C}\t\r\n]|\uFFFD/u.test(text) ? `(${bytes.length} bytes)` : JSON.stringify(text);
+}
+
+function shorten(text: string, charsMax: number): string {
+  return text.length > charsMax ? `${text.slice(0, charsMax - 1)}…` : text;
+}
