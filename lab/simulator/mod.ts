@@ -33,4 +33,4 @@ export {
 } from "./program/simulate.ts";
 export type { ProgramHostOptions } from "./program/program_host.ts";
 export type { RedisHostOptions } from "./program/redis/redis_host.ts";
-export type { Simulation, SimulationTest } from "./program/simulation.ts";
+export type { HostProcess, Simulation, SimulationTest } from "./program/simulation.ts";

@@ -22,6 +22,7 @@ export class SimulatedHost implements HostResources {
   readonly #seed: string;
   #process: SimulatedProcess | undefined;
   #spawnCount = 0;
+  #childCount = 0;
 
   constructor(infrastructure: Infrastructure, name: string, ip: string, seed: string) {
     this.name = name;
@@ -41,7 +42,7 @@ export class SimulatedHost implements HostResources {
     this.#seed = seed;
   }
 
-  /** Starts a process. A host runs one process at a time, so any previous one is killed. */
+  /** Starts the main process. A host has only one, so any previous one is killed. */
   spawn(): SimulatedProcess {
     this.#process?.kill();
     this.tcp.boot();
@@ -49,6 +50,16 @@ export class SimulatedHost implements HostResources {
     const random = seededRandom(`${this.#seed}:${this.#spawnCount}`);
     this.#process = new SimulatedProcess(this.#infrastructure, this, random);
     return this.#process;
+  }
+
+  /**
+   * Starts a process next to the main one. The caller must kill it when the main process ends. It
+   * must not use `platform.fileSystem`, whose handles and locks belong to the main process.
+   */
+  spawnChild(): SimulatedProcess {
+    this.#childCount += 1;
+    const random = seededRandom(`${this.#seed}:child:${this.#childCount}`);
+    return new SimulatedProcess(this.#infrastructure, this, random, true);
   }
 
   /** Kills the process. Unsynced writes that are younger than `writeBackMs` may be lost or torn. */

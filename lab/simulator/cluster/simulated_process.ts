@@ -49,12 +49,19 @@ export class SimulatedProcess {
   readonly #infrastructure: Infrastructure;
   readonly #loop: EventLoop;
   readonly #sockets = new Set<{ close(): unknown }>();
+  readonly #isChild: boolean;
 
-  constructor(infrastructure: Infrastructure, host: HostResources, random: Random) {
+  constructor(
+    infrastructure: Infrastructure,
+    host: HostResources,
+    random: Random,
+    isChild = false,
+  ) {
     const { nowMs, warnings } = infrastructure;
     // Like the real monotonic clock, start at the wall-clock time and ignore later jumps.
     const originMs = START_WALL_MS + host.clockSkewMs;
     this.host = host;
+    this.#isChild = isChild;
     this.#infrastructure = infrastructure;
     this.#loop = new EventLoop(infrastructure);
     this.platform = {
@@ -108,7 +115,7 @@ export class SimulatedProcess {
     if (this.hasExited) return;
     this.#loop.stop();
     for (const socket of this.#sockets) void socket.close();
-    this.host.disk.kill();
+    if (!this.#isChild) this.host.disk.kill();
   }
 
   /** Schedules the completion of disk I/O. Unlike a timer, it does not count toward `usage`. */

@@ -170,12 +170,13 @@ export class ProgramHost implements FaultableHost {
   pause(): void {
     this.changeCount += 1;
     if (this.process.system.isRunning) this.process.note("is paused");
-    this.process.system.pause();
+    this.process.setHostPaused(true);
   }
 
   resume(): void {
-    if (this.process.system.isPaused) this.process.note("resumes");
-    this.process.system.resume();
+    const wasPaused = this.process.system.isPaused;
+    this.process.setHostPaused(false);
+    if (wasPaused && this.process.system.isRunning) this.process.note("resumes");
   }
 
   #spawn(argv: string[], env: Readonly<Record<string, string>>): ProgramProcess {

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { constants } from "node:os";
 import { isAbsolute, resolve as resolvePath } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { InvalidValueError } from "../../../lib/errors.ts";
@@ -16,6 +17,7 @@ import { type FiredFault, HIT_MARGIN_MS, TEST_HOST } from "./evidence.ts";
 import { type InjectFaultsOptions, resetConnections, SeededFaults } from "./faults.ts";
 import { ProgramHost, type ProgramHostOptions, RECOVERY_MS, SETTLE_MS } from "./program_host.ts";
 import { type RedisHostOptions, redisProgram } from "./redis/redis_host.ts";
+import { sendSignal } from "./runtime/child_processes.ts";
 import {
   currentProcess,
   type ProgramContext,
@@ -26,6 +28,20 @@ import { importModule } from "./runtime/modules.ts";
 
 /** A test that starts hosts, injects faults, and throws if the program misbehaves. */
 export type SimulationTest<Result = unknown> = (sim: Simulation) => Result | Promise<Result>;
+
+/**
+ * A live process of a host. `argv` and `env` have the values with which it was started.
+ *
+ * @experimental
+ */
+export interface HostProcess {
+  readonly pid: number;
+  /** The parent's pid, or 1 for the main process and for a child whose parent has ended. */
+  readonly ppid: number;
+  /** Like `process.argv`: the paths of Node.js and of the script, and then the arguments. */
+  readonly argv: readonly string[];
+  readonly env: Readonly<Record<string, string>>;
+}
 
 /**
  * Controls one simulated run. All times are virtual and in milliseconds. A method that is given an
@@ -74,9 +90,17 @@ export interface Simulation {
    * `eraseDisk` is true.
    */
   restart(host: string, options?: { readonly eraseDisk?: boolean }): Promise<void>;
-  /** Stops a process from running, like SIGSTOP or a long garbage collection. */
+  /** Stops all processes of a host from running, like SIGSTOP or a long garbage collection. */
   pause(host: string): void;
   resume(host: string): void;
+  /** Returns the live processes of a program in the order of their starts, so the main one is first. */
+  processes(host: string): HostProcess[];
+  /**
+   * Sends a signal, by default SIGKILL, to one process of a program. SIGSTOP freezes the process until
+   * SIGCONT. Returns whether the process existed. If the signal ends the main process, the host needs
+   * `restartDelayMs`, as for any other unexpected exit.
+   */
+  kill(host: string, pid: number, signal?: NodeJS.Signals): boolean;
   /**
    * Drops all traffic between hosts of different groups, until `heal` or the returned function is
    * called. A single group is cut off from all other hosts except the test's.
@@ -137,6 +161,7 @@ const SCRIPTED_FAULTS = new Set([
   "stop",
   "restart",
   "pause",
+  "kill",
   "resetConnections",
   "setClockSkew",
 ]);
@@ -148,6 +173,11 @@ const DELAY: OptionRule = [
   (ms: number) => ms >= 0 && ms < Infinity,
 ];
 const FUNCTION: OptionRule = ["function", "a function"];
+const SIGNAL: OptionRule = [
+  "string",
+  "the name of a signal",
+  (name: string) => Object.hasOwn(constants.signals, name),
+];
 const HOST_NAME: OptionRule = [
   "string",
   "a host name in lowercase, other than localhost",
@@ -319,6 +349,20 @@ export class SimulatedHosts {
       },
       pause: (name) => this.#host(name).pause(),
       resume: (name) => this.#host(name).resume(),
+      processes: (name) =>
+        this.#processes(name).map(({ pid, ppid, options: { argv, env } }) => ({
+          pid,
+          ppid,
+          argv: [...argv],
+          env: { ...env },
+        })),
+      kill: (name, pid, signal = "SIGKILL") => {
+        checkValue("pid", pid, NUMBER);
+        checkValue("signal", signal, SIGNAL);
+        const target = this.#processes(name).find((each) => each.pid === pid);
+        if (target !== undefined) sendSignal(target, signal);
+        return target !== undefined;
+      },
       partition: (...groups) => this.#partition(groups),
       resetConnections: (name, peer) => {
         for (const each of [name, peer ?? name]) this.#checkName(each);
@@ -371,7 +415,7 @@ export class SimulatedHosts {
       if (SCRIPTED_FAULTS.has(name)) {
         // The test has chosen the time, so any later work meets the result of the fault.
         const fromMs = this.#run.cluster.nowMs() - HIT_MARGIN_MS;
-        const count = result === 0 ? 0 : 1;
+        const count = result === 0 || result === false ? 0 : 1;
         this.#run.evidence.faults.push({ kind: `sim.${name}`, count, fromMs, untilMs: Infinity });
       }
       return result;
@@ -532,6 +576,10 @@ export class SimulatedHosts {
     if (host !== undefined) return host;
     const known = [...this.all.keys()].join(", ") || "none";
     throw new InvalidValueError(`there is no host called ${name}; the hosts so far are: ${known}`);
+  }
+
+  #processes(name: string): ProgramProcess[] {
+    return [...this.#program(name).process.processTable].filter(({ hasExited }) => !hasExited);
   }
 
   #program(name: string): ProgramHost {

@@ -5,6 +5,7 @@
  */
 import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
 import { EventEmitter } from "node:events";
+import { constants } from "node:os";
 import { inspect } from "node:util";
 import type { Cancel } from "../../../../lib/environment.ts";
 import { type Random, seededRandom } from "../../../../lib/random.ts";
@@ -13,7 +14,14 @@ import type { SimulatedHost } from "../../cluster/simulated_host.ts";
 import type { SimulatedProcess } from "../../cluster/simulated_process.ts";
 import { NO_ESCAPE, NO_EXCEPTION, NOT_SIMULATED } from "../../core/exceptions.ts";
 import type { EvidenceRecorder } from "../evidence.ts";
-import { describeCall, errorWithStack, type PendingRefusal, refusalBehind } from "./refusals.ts";
+import type { PipeReader, Redirection } from "./pipes.ts";
+import {
+  describeCall,
+  describeUncaught,
+  errorWithStack,
+  type PendingRefusal,
+  refusalBehind,
+} from "./refusals.ts";
 
 /** The state that all processes of one run share. */
 export interface ProgramContext {
@@ -43,13 +51,18 @@ export type WriteMedium = "disk" | "network";
 export interface ProgramProcessOptions {
   /** Whether the process runs a function of the test, which may share the test's variables. */
   readonly isTestCode: boolean;
+  /** The process that spawned this one, unless this is the main process of its host. */
+  readonly parent?: ProgramProcess;
+  /** Whether the process leads a process group of its own. */
+  readonly isDetached?: boolean;
+  readonly execArgv?: readonly string[];
   readonly argv: readonly string[];
   readonly env: Readonly<Record<string, string>>;
   /** Absolute path of the directory that is on the simulated disk. It is the working directory. */
   readonly dataDirectory: string;
   /** Absolute paths of the real files and directories that the process may read. */
   readonly readOnly: readonly string[];
-  /** Receives each line of stdout and stderr. */
+  /** Receives each line of stdout and stderr, unless that stream is redirected. */
   readonly onOutput: (line: string) => void;
   /**
    * Called with an uncaught error for which the program has no listener. If it returns true, the
@@ -79,6 +92,12 @@ const UNSETTLED_TOP_LEVEL_AWAIT = 13;
 /** The exit code of Node.js when an `uncaughtException` listener throws. */
 const LISTENER_FAILURE = 7;
 
+/** Signals that have no effect on Node.js without a listener. SIGUSR1 would start the inspector. */
+const IGNORED_SIGNALS = /^SIG(CHLD|CONT|PIPE|URG|USR1|WINCH|XFSZ)$/;
+
+/** Signals that stop a process that has no listener for them. */
+const STOP_SIGNALS = /^SIG(STOP|TSTP|TTIN|TTOU)$/;
+
 const PROCESSES = new AsyncLocalStorage<ProgramProcess | undefined>();
 
 /** A Node.js process on a simulated host. */
@@ -86,6 +105,14 @@ export class ProgramProcess {
   readonly run: ProgramContext;
   readonly host: SimulatedHost;
   readonly options: ProgramProcessOptions;
+  /** The process that the host started. As in a container, all the others end when it does. */
+  readonly main: ProgramProcess;
+  /** The main process and its descendants, in the order of their starts. They share this set. */
+  readonly processTable: Set<ProgramProcess>;
+  /** The destinations of file descriptors 1 and 2, where they are not the host's output. */
+  readonly redirections: (Redirection | undefined)[] = [];
+  /** The source of stdin, unless it is empty. */
+  input: PipeReader | undefined;
   /** The event loop, clocks and `Math.random` stream of the process. */
   readonly system: SimulatedProcess;
   /** Source for `node:crypto`. It is separate, so that refilling a pool shifts no other draws. */
@@ -111,14 +138,35 @@ export class ProgramProcess {
   readonly #probes = new Set<string>();
   readonly #locals = new Map<unknown, unknown>();
   #pendingCount = 0;
+  #pid: number | undefined;
+  /** Number of descendants that this main process has had. */
+  #descendantCount = 0;
+  /** Whether a signal has stopped the process. */
+  #isStopped = false;
+  #isHostPaused = false;
 
   constructor(run: ProgramContext, host: SimulatedHost, options: ProgramProcessOptions) {
     this.run = run;
     this.host = host;
     this.options = options;
-    this.system = host.spawn();
+    const { parent } = options;
+    this.main = parent?.main ?? this;
+    this.processTable = (parent?.processTable ?? new Set<ProgramProcess>()).add(this);
+    if (parent !== undefined) this.#pid = this.main.pid + ++this.main.#descendantCount;
+    this.system = parent === undefined ? host.spawn() : host.spawnChild();
     this.startMs = this.system.platform.nowMs();
     this.entropy = seededRandom(String(this.system.platform.random()));
+  }
+
+  /** The pid of a main process is drawn on first use, and its descendants count up from it. */
+  get pid(): number {
+    return (this.#pid ??= 100 + Math.floor(this.entropy() * 30_000));
+  }
+
+  /** The parent's pid, or that of init for a main process or an orphan. */
+  get ppid(): number {
+    const { parent } = this.options;
+    return parent === undefined || parent.hasExited ? 1 : parent.pid;
   }
 
   get hasExited(): boolean {
@@ -206,10 +254,40 @@ export class ProgramProcess {
     return error;
   }
 
-  /** Delivers a signal, which ends the process unless the program listens for it. */
+  /** Writes a message of Node.js itself to stderr. */
+  printError(text: string): void {
+    const stderr = this.redirections[2];
+    if (stderr === undefined) for (const line of text.split("\n")) this.options.onOutput(line);
+    else if (!this.hasExited) stderr.write(Buffer.from(`${text}\n`));
+  }
+
+  /** Delivers a signal to the program's listeners, or else takes its default action. */
   signal(name: NodeJS.Signals): void {
-    if (name === "SIGKILL" || this.events.listenerCount(name) === 0) this.end(name);
-    else this.after(0, () => this.events.emit(name, name));
+    if (this.hasExited) return;
+    if (name === "SIGKILL") return this.end(name);
+    if (name === "SIGCONT" && this.#isStopped) {
+      this.#setStopped(false);
+      // A process that stopped itself may have nothing left to do, which only a turn finds out.
+      this.after(0, () => {});
+    }
+    if (name !== "SIGSTOP" && this.events.listenerCount(name) > 0)
+      this.after(0, () => this.events.emit(name, name, constants.signals[name]));
+    else if (STOP_SIGNALS.test(name)) this.#setStopped(true);
+    else if (IGNORED_SIGNALS.test(name)) return;
+    else if (this.#isStopped) this.after(0, () => this.end(name));
+    else this.end(name);
+  }
+
+  /** Pauses or resumes all processes of the host. One that a signal has stopped stays stopped. */
+  setHostPaused(isPaused: boolean): void {
+    this.main.#isHostPaused = isPaused;
+    for (const each of this.processTable) each.#setStopped(each.#isStopped);
+  }
+
+  #setStopped(isStopped: boolean): void {
+    this.#isStopped = isStopped;
+    if (isStopped || this.main.#isHostPaused) this.system.pause();
+    else this.system.resume();
   }
 
   /** Calls the program's `exit` listeners and ends the process. Call it during a turn. */
@@ -234,6 +312,8 @@ export class ProgramProcess {
     outside(() => {
       for (const resource of this.resources) resource.release(cause);
       this.resources.clear();
+      if (this === this.main)
+        for (const each of this.processTable) each.end(cause === "power-cut" ? cause : "SIGKILL");
       this.options.onExit(cause);
     });
   }
@@ -307,7 +387,9 @@ export class ProgramProcess {
     if (this.options.toleratesCrash?.(error) !== true)
       return this.run.fail(NO_EXCEPTION, error, this.host.name);
     this.run.evidence.recordError(this.host.name, `died of an uncaught ${nameOfError(error)}`);
-    this.options.onOutput(`uncaught ${error instanceof Error ? String(error) : inspect(error)}`);
+    if (this !== this.main) this.printError(outside(() => describeUncaught(error)));
+    else
+      this.options.onOutput(`uncaught ${error instanceof Error ? String(error) : inspect(error)}`);
     process.exitCode = exitCode;
     try {
       if (exitCode !== LISTENER_FAILURE) this.exit();

@@ -44,6 +44,9 @@ interface Location {
   fail(code: string): never;
 }
 
+/** A file that is open. A child that inherits the descriptor shares the offset. */
+type OpenLocation = Location & { entry: Entry; flags: number; offset: number };
+
 const { O_RDWR, O_WRONLY, O_CREAT, O_EXCL, O_TRUNC, O_APPEND, S_IFCHR, S_IFDIR, S_IFREG } =
   fs.constants;
 
@@ -68,7 +71,7 @@ export class FileOperations {
   site: Error | undefined;
   readonly #process: ProgramProcess;
   #tree: SimulatedDirectories;
-  readonly #open = new Map<number, Location & { entry: Entry; flags: number; offset: number }>();
+  readonly #open = new Map<number, OpenLocation>();
   #nextFd = FD_MIN;
   readonly #nullDevice = new SimulatedFile();
 
@@ -99,9 +102,17 @@ export class FileOperations {
         if (original.find(path) === "directory") directories.add(path);
     }
     const copies = new Map(original.files().map(([path, file]) => [file, this.#tree.file(path)]));
-    for (const open of this.#open.values())
-      if (open.entry !== "directory")
-        open.entry = copies.get(open.entry) ?? new SimulatedFile(open.entry.bytes);
+    for (const [fd, open] of this.#open) {
+      if (open.entry === "directory") continue;
+      const entry = copies.get(open.entry) ?? new SimulatedFile(open.entry.bytes);
+      this.#open.set(fd, { ...open, entry });
+    }
+  }
+
+  /** Returns a function that writes to an open file, even after `fd` has been closed. */
+  writerOf(fd: number): (bytes: Uint8Array) => void {
+    const open = this.#descriptor("spawn", fd);
+    return (bytes) => void this.#write(open, bytes);
   }
 
   open(given: fs.PathLike, flag?: string | number | null, mode?: fs.Mode): number {
@@ -149,10 +160,17 @@ export class FileOperations {
         ? parseRange(Buffer.from(data, range[1] as BufferEncoding), [0, undefined, range[0]])
         : parseRange(data, range);
     if (fd === 1 || fd === 2) {
-      process[fd === 1 ? "stdout" : "stderr"].write(Buffer.from(bytes));
+      const redirection = this.#process.redirections[fd];
+      if (redirection === undefined)
+        process[fd === 1 ? "stdout" : "stderr"].write(Buffer.from(bytes));
+      else if (!this.#process.hasExited && !redirection.write(bytes))
+        throw systemError("EPIPE", "write");
       return bytes.length;
     }
-    const open = this.#descriptor("write", fd);
+    return this.#write(this.#descriptor("write", fd), bytes, position);
+  }
+
+  #write(open: OpenLocation, bytes: Uint8Array, position?: number): number {
     if (!(open.flags & (O_WRONLY | O_RDWR))) throw systemError("EBADF", "write");
     if (open.path === NULL_DEVICE) return bytes.length;
     const file = open.entry as SimulatedFile;

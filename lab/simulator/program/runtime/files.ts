@@ -14,12 +14,13 @@ import { createInterface } from "node:readline";
 import { callbackify, types } from "node:util";
 import { outside, type Patches, type ProgramProcess } from "./context.ts";
 import { FileOperations } from "./file_operations.ts";
+import type { Redirection } from "./pipes.ts";
 import { errorWithStack, withCallSite } from "./refusals.ts";
 
-type Operation = Exclude<keyof FileOperations, "call" | "site" | "detach">;
+type Operation = Exclude<keyof FileOperations, "call" | "site" | "detach" | "writerOf">;
 
 const OPERATIONS = Object.getOwnPropertyNames(FileOperations.prototype).filter(
-  (name) => name !== "constructor" && name !== "detach",
+  (name) => !["constructor", "detach", "writerOf"].includes(name),
 ) as Operation[];
 
 /** The only SQL that lib/platform/directory_lock.ts runs. */
@@ -78,12 +79,23 @@ export function patchFiles(patches: Patches): void {
     });
 }
 
+/** Returns a destination for a child's output: the file that `process` has open as `fd`. */
+export function redirectionTo(process: ProgramProcess, fd: number): Redirection {
+  const origin = { call: "inheritance", site: undefined };
+  const write = Object.assign(process.local(createOperations), origin).writerOf(fd);
+  const redirection: Redirection = {
+    write: (bytes) => (write(bytes), true),
+    shareWith: () => redirection,
+  };
+  return redirection;
+}
+
 /**
  * Returns a replacement for node:sqlite that can only lock a file. Node.js has no other way to lock
  * one, so the journal of the mesh uses it.
  */
 export function lockOnlySqlite(process: ProgramProcess): object {
-  const owners = new Map<string, object>();
+  const owners = process.main.local(createLockOwners);
   const refuse = (name: string) => process.escape(`node:sqlite is not simulated (${name})`);
   class DatabaseSync {
     readonly #path: string;
@@ -96,8 +108,9 @@ export function lockOnlySqlite(process: ProgramProcess): object {
 
     exec(sql: string): void {
       if (sql !== LOCK_SQL) throw refuse("exec");
-      if (owners.has(this.#path)) throw new Error("database is locked");
-      owners.set(this.#path, this);
+      if (owners.get(this.#path)?.process.hasExited === false)
+        throw new Error("database is locked");
+      owners.set(this.#path, { process, database: this });
     }
 
     prepare(): never {
@@ -105,7 +118,7 @@ export function lockOnlySqlite(process: ProgramProcess): object {
     }
 
     close(): void {
-      if (owners.get(this.#path) === this) owners.delete(this.#path);
+      if (owners.get(this.#path)?.database === this) owners.delete(this.#path);
     }
 
     [Symbol.dispose](): void {
@@ -113,6 +126,11 @@ export function lockOnlySqlite(process: ProgramProcess): object {
     }
   }
   return { DatabaseSync };
+}
+
+/** Creates the table of locked paths, which the processes of a host share. */
+function createLockOwners(): Map<string, { process: ProgramProcess; database: object }> {
+  return new Map();
 }
 
 /** Returns whether an operation changes the disk. Descriptors 1 and 2 are stdout and stderr. */

@@ -5,6 +5,7 @@
  * @module
  */
 import asyncHooks, { AsyncLocalStorage } from "node:async_hooks";
+import { ChildProcess } from "node:child_process";
 import dgram from "node:dgram";
 import { once } from "node:events";
 import http from "node:http";
@@ -20,6 +21,7 @@ import { SimulatedCluster } from "../../cluster/simulated_cluster.ts";
 import { EvidenceRecorder } from "../evidence.ts";
 import { patchAddresses } from "./addresses.ts";
 import { errorWithStack } from "./refusals.ts";
+import { type ChildInternals, patchChildProcesses } from "./child_processes.ts";
 import { patchComputation } from "./computation.ts";
 import {
   currentProcess,
@@ -174,6 +176,32 @@ const PRIVATE_APIS: readonly PrivateApi[] = [
     },
   },
   {
+    api:
+      "ChildProcess: spawn, _handle with onexit and kill, _closesNeeded, _closesGot; " +
+      "process.binding('process_wrap')",
+    reason: "Options such as timeout and maxBuffer are implemented above the handle.",
+    async probe() {
+      const child = new ChildProcess() as ChildInternals;
+      const { onexit } = child._handle;
+      child._handle = { close: ignore, kill: (signal) => (onexit!(signal, ""), 0) };
+      const closed = once(child, "close");
+      child.kill("SIGKILL");
+      return (await closed)[0] === 9 && child._closesGot === child._closesNeeded;
+    },
+  },
+  {
+    api: "process._kill",
+    reason: "process.kill checks its arguments and creates its errors above this function.",
+    probe(simulated) {
+      simulated.escape = (message) => new Error(message);
+      try {
+        return !process.kill(-1, 0);
+      } catch (error) {
+        return String(error).includes("process.kill is simulated only");
+      }
+    },
+  },
+  {
     api: "console: _stdout and _stderr",
     reason: "Loggers such as winston write to them, and their output belongs to their host.",
     probe: () => Reflect.get(console, "_stdout") === process.stdout,
@@ -213,6 +241,7 @@ const HARMLESS_RESOURCES = new Set([
   "HTTPCLIENTREQUEST",
   "ZLIB",
   "BLOBREADER",
+  "PROCESSWRAP",
 ]);
 
 /** The parts of Node.js that read source files, for example to quote a failed assertion. */
@@ -278,6 +307,7 @@ function install(patches: Patches): void {
     patchFetch(patches);
     patchComputation(patches);
     patchProcess(patches);
+    patchChildProcesses(patches);
     patchStatistics(patches);
     patchModules(patches);
     patchFiles(patches);

@@ -5,8 +5,6 @@
  * @module
  */
 import asyncHooks from "node:async_hooks";
-import childProcess from "node:child_process";
-import cluster from "node:cluster";
 import { Console } from "node:console";
 import diagnosticsChannel from "node:diagnostics_channel";
 import { EventEmitter } from "node:events";
@@ -19,7 +17,8 @@ import v8 from "node:v8";
 import vm from "node:vm";
 import workerThreads from "node:worker_threads";
 import { systemPath } from "../../cluster/simulated_directories.ts";
-import { type ProgramProcess, outside, type Patches } from "./context.ts";
+import { currentProcess, type ProgramProcess, outside, type Patches } from "./context.ts";
+import { brokenPipe } from "./pipes.ts";
 
 /** Converts assigned values to strings, as the real `process.env` does. */
 const STRINGS_ONLY: ProxyHandler<object> = {
@@ -37,9 +36,10 @@ export function patchProcess(patches: Patches): void {
 function patchIdentity(patches: Patches): void {
   patches.localize(process, "env", ({ options }) => new Proxy({ ...options.env }, STRINGS_ONLY));
   patches.localize(process, "argv", ({ options }) => [...options.argv]);
-  patches.localize(process, "execArgv", () => []);
-  patches.localize(process, "pid", ({ entropy }) => 100 + Math.floor(entropy() * 30_000));
-  patches.localize(process, "ppid", () => 1);
+  patches.localize(process, "execArgv", ({ options }) => [...(options.execArgv ?? [])]);
+  patches.localize(process, "pid", ({ pid }) => pid);
+  const { ppid } = process;
+  patches.define(process, "ppid", { get: () => currentProcess()?.ppid ?? ppid });
   patches.route(os, "tmpdir", () => process.env["TMPDIR"] ?? "/tmp");
   patches.route(os, "homedir", () => process.env["HOME"] ?? "/root");
   // The simulated disk has no permissions, so the mask has no effect.
@@ -94,7 +94,7 @@ function patchEvents(patches: Patches): void {
     }
     // This includes `uncaughtExceptionMonitor`, which `onUncaught` emits.
     if (/^(uncaughtException|unhandledRejection)/.test(String(event))) return true;
-    if (event === "warning") process.options.onOutput(String(args[0]));
+    if (event === "warning") process.printError(String(args[0]));
     return process.events.emit(event, ...args);
   });
   // An error that leaves a microtask has lost its async context by the time Node.js reports it.
@@ -122,17 +122,10 @@ function exit(simulated: ProgramProcess, code: number | undefined): void {
 
 function patchExit(patches: Patches): void {
   patches.route(process, "exit", (process, [code]: [number?]) => exit(process, code));
-  patches.route(process, "abort", (process) => exit(process, 134));
-  patches.route(process, "kill", (simulated, [pid, signal = "SIGTERM"]) => {
-    if (signal === 0 && pid !== process.pid)
-      throw Object.assign(new Error("kill ESRCH"), { code: "ESRCH", syscall: "kill" });
-    if (signal === 0) return true;
-    if (pid !== process.pid || simulated.options.isTestCode || typeof signal !== "string")
-      throw simulated.escape(
-        "process.kill is simulated only for a host's own pid and a signal name",
-      );
-    simulated.signal(signal as NodeJS.Signals);
-    return true;
+  patches.route(process, "abort", (process) => {
+    if (process === process.main) return exit(process, 134);
+    process.end("SIGABRT");
+    throw new Error("the process has exited");
   });
 }
 
@@ -143,22 +136,28 @@ function patchOutput(patches: Patches): void {
     patches.localize(console, `_${name}`, () => Reflect.get(process, name));
     patches.localize(process, name, (simulated) => {
       const { options, resources, run, system } = simulated;
+      const fd = name === "stdout" ? 1 : 2;
       const decoder = new StringDecoder();
       let partial = "";
       resources.add({ hasRef: () => false, release: () => partial && options.onOutput(partial) });
-      const write = (chunk: Buffer, _encoding: string, done: () => void): void => {
+      const write = (chunk: Buffer, _encoding: string, done: (error?: Error) => void): void => {
         if (options.isTestCode) outside(() => stream.write(chunk));
         const text = decoder.write(chunk);
         simulated.lastOutput = { text, atMs: run.cluster.nowMs() };
+        const redirection = simulated.redirections[fd];
+        if (redirection !== undefined)
+          return done(system.hasExited || redirection.write(chunk) ? undefined : brokenPipe());
         const lines = (partial + text).split("\n");
         partial = lines.pop()!;
         if (!system.hasExited) for (const line of lines) options.onOutput(line);
         done();
       };
-      return Object.assign(new Writable({ write }), { fd: name === "stdout" ? 1 : 2 });
+      return Object.assign(new Writable({ write }), { fd });
     });
   }
-  patches.localize(process, "stdin", () => Readable.from([]));
+  patches.localize(process, "stdin", ({ input }) =>
+    Object.assign(input?.toStream() ?? Readable.from([]), { fd: 0 }),
+  );
   for (const name of Object.keys(Console.prototype) as "log"[])
     if (typeof console[name] === "function")
       patches.route(console, name, (process, args, real) =>
@@ -174,11 +173,6 @@ function newConsole(): Console {
 }
 
 function refuseEscapes(patches: Patches): void {
-  const ownHost = "run the other program with sim.host";
-  const spawners = ["spawn", "exec", "execFile"].flatMap((name) => [name, `${name}Sync`]);
-  patches.refuse(childProcess, "child_process", [...spawners, "fork"], ownHost);
-  patches.refuse(childProcess.ChildProcess.prototype, "child_process", ["spawn"], ownHost);
-  patches.refuse(cluster, "cluster", ["fork"], ownHost);
   patches.refuse(workerThreads, "worker_threads", ["Worker", "MessageChannel", "BroadcastChannel"]);
   patches.refuse(workerThreads, "worker_threads", ["setEnvironmentData", "postMessageToThread"]);
   patches.refuse(globalThis, "globalThis", ["MessageChannel", "BroadcastChannel"]);

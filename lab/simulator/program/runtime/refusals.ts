@@ -5,6 +5,7 @@
  * @module
  */
 import { AsyncLocalStorage } from "node:async_hooks";
+import { inspect } from "node:util";
 
 /** The reason for refusing a run, and an error whose stack shows the call. */
 export interface PendingRefusal {
@@ -77,6 +78,15 @@ export function refusalBehind(
     for (const [quote, { message, site }] of refusals)
       if (String(each).includes(quote)) return describeCall(message, site);
   return undefined;
+}
+
+/** Describes an error with only the program's own frames, because the others may vary between runs. */
+export function describeUncaught(error: unknown): string {
+  if (!(error instanceof Error)) return inspect(error);
+  const frames = callerFrames(error).filter(
+    (each) => /^\s+at /.test(each) && !OWN_FRAME.test(each),
+  );
+  return [String(error), ...frames].join("\n");
 }
 
 /** Returns the name of the package that contains a file, given as a path, URL or stack frame. */

@@ -25,9 +25,9 @@ function failureOfProgram(source: string): Promise<string> {
 /** Statements, in which `node(name)` loads a built-in module, and the text that names each. */
 const ESCAPES = [
   ['node("child_process").execSync("true")', "child_process.execSync"],
-  ['node("child_process").spawn("true")', "child_process.spawn"],
-  ['node("child_process").fork("other.js")', "child_process.fork"],
-  ['await node("util").promisify(node("child_process").execFile)("true")', "execFile"],
+  ['node("child_process").spawn("true")', "a child process that runs true"],
+  ['node("child_process").exec("true")', "child_process.exec"],
+  ['await node("util").promisify(node("child_process").execFile)("true")', "that runs true"],
   ['node("cluster").fork()', "cluster.fork"],
   ['new (node("worker_threads").Worker)("", { eval: true })', "Worker"],
   ["new MessageChannel()", "MessageChannel"],
