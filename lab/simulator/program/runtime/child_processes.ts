@@ -21,19 +21,13 @@ import {
   type ProcessResource,
   type ProgramExitCause,
   ProgramProcess,
+  type Redirection,
 } from "./context.ts";
 import { realTwinOf } from "./file_paths.ts";
 import { redirectionTo } from "./files.ts";
 import { resolveRequire } from "./module_files.ts";
 import { importModule } from "./modules.ts";
-import {
-  type ChannelEnd,
-  openChannel,
-  Pipe,
-  PipeReader,
-  PipeWriter,
-  type Redirection,
-} from "./pipes.ts";
+import { type ChannelEnd, openChannel, Pipe, PipeReader, PipeWriter } from "./pipes.ts";
 import { privateBinding } from "./sockets.ts";
 
 /** The private members of `ChildProcess` that are used here. */
@@ -84,7 +78,7 @@ export function patchChildProcesses(patches: Patches): void {
   patches.route(prototype, "spawn", (parent, [request]: [SpawnRequest], _real, self) =>
     spawn(parent, request, self),
   );
-  patches.route(process, "_kill", (sender, [pid, signal]: [number, number]) =>
+  patches.route(process, "_kill", (sender, [pid, signal]: [number | string, number]) =>
     kill(sender, Number(pid), signal),
   );
   const synchronous = ["spawnSync", "execSync", "execFileSync"];

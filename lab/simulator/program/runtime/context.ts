@@ -6,6 +6,7 @@
 import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
 import { EventEmitter } from "node:events";
 import { constants } from "node:os";
+import type { Readable } from "node:stream";
 import { inspect } from "node:util";
 import type { Cancel } from "../../../../lib/environment.ts";
 import { type Random, seededRandom } from "../../../../lib/random.ts";
@@ -14,7 +15,6 @@ import type { SimulatedHost } from "../../cluster/simulated_host.ts";
 import type { SimulatedProcess } from "../../cluster/simulated_process.ts";
 import { NO_ESCAPE, NO_EXCEPTION, NOT_SIMULATED } from "../../core/exceptions.ts";
 import type { EvidenceRecorder } from "../evidence.ts";
-import type { PipeReader, Redirection } from "./pipes.ts";
 import {
   describeCall,
   describeUncaught,
@@ -86,6 +86,21 @@ export interface ProcessResource {
   readonly type?: string;
 }
 
+/** The file or pipe to which a child's stdout or stderr goes. */
+export interface Redirection {
+  /** Returns false if the destination is a pipe without readers. */
+  write(bytes: Uint8Array): boolean;
+  /** Opens the same destination in another process. */
+  shareWith(process: ProgramProcess): Redirection;
+}
+
+/** The pipe from which a child's stdin comes. */
+export interface InputSource {
+  toStream(): Readable;
+  /** Opens the same source in another process. */
+  shareWith(process: ProgramProcess): InputSource;
+}
+
 /** The exit code of Node.js when nothing is left that could settle a top-level `await`. */
 const UNSETTLED_TOP_LEVEL_AWAIT = 13;
 
@@ -112,7 +127,7 @@ export class ProgramProcess {
   /** The destinations of file descriptors 1 and 2, where they are not the host's output. */
   readonly redirections: (Redirection | undefined)[] = [];
   /** The source of stdin, unless it is empty. */
-  input: PipeReader | undefined;
+  input: InputSource | undefined;
   /** The event loop, clocks and `Math.random` stream of the process. */
   readonly system: SimulatedProcess;
   /** Source for `node:crypto`. It is separate, so that refilling a pool shifts no other draws. */
@@ -256,9 +271,14 @@ export class ProgramProcess {
 
   /** Writes a message of Node.js itself to stderr. */
   printError(text: string): void {
-    const stderr = this.redirections[2];
-    if (stderr === undefined) for (const line of text.split("\n")) this.options.onOutput(line);
-    else if (!this.hasExited) stderr.write(Buffer.from(`${text}\n`));
+    if (this.redirections[2] !== undefined) this.writeRedirected(2, Buffer.from(`${text}\n`));
+    else for (const line of text.split("\n")) this.options.onOutput(line);
+  }
+
+  /** Writes to a descriptor that is redirected. Returns false if that is a pipe without readers. */
+  writeRedirected(fd: 1 | 2, bytes: Uint8Array): boolean {
+    this.lastOutput = { text: Buffer.from(bytes).toString(), atMs: this.run.cluster.nowMs() };
+    return this.hasExited || this.redirections[fd]!.write(bytes);
   }
 
   /** Delivers a signal to the program's listeners, or else takes its default action. */

@@ -160,11 +160,9 @@ export class FileOperations {
         ? parseRange(Buffer.from(data, range[1] as BufferEncoding), [0, undefined, range[0]])
         : parseRange(data, range);
     if (fd === 1 || fd === 2) {
-      const redirection = this.#process.redirections[fd];
-      if (redirection === undefined)
+      if (this.#process.redirections[fd] === undefined)
         process[fd === 1 ? "stdout" : "stderr"].write(Buffer.from(bytes));
-      else if (!this.#process.hasExited && !redirection.write(bytes))
-        throw systemError("EPIPE", "write");
+      else if (!this.#process.writeRedirected(fd, bytes)) throw systemError("EPIPE", "write");
       return bytes.length;
     }
     return this.#write(this.#descriptor("write", fd), bytes, position);

@@ -12,9 +12,8 @@ import fs from "node:fs";
 import type { FileHandle } from "node:fs/promises";
 import { createInterface } from "node:readline";
 import { callbackify, types } from "node:util";
-import { outside, type Patches, type ProgramProcess } from "./context.ts";
+import { outside, type Patches, type ProgramProcess, type Redirection } from "./context.ts";
 import { FileOperations } from "./file_operations.ts";
-import type { Redirection } from "./pipes.ts";
 import { errorWithStack, withCallSite } from "./refusals.ts";
 
 type Operation = Exclude<keyof FileOperations, "call" | "site" | "detach" | "writerOf">;

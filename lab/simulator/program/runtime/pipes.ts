@@ -5,25 +5,16 @@
  * @module
  */
 import { AsyncResource } from "node:async_hooks";
-import type { EventEmitter } from "node:events";
 import { Readable, Writable } from "node:stream";
 import v8 from "node:v8";
 import { errnoOf } from "./addresses.ts";
-import type { ProcessResource, ProgramProcess } from "./context.ts";
+import type { InputSource, ProcessResource, ProgramProcess, Redirection } from "./context.ts";
 
 /** A queue whose ends may each be open in several processes. */
 export class Pipe {
   readonly chunks: Buffer[] = [];
   readonly readers = new Set<PipeReader>();
   readonly writers = new Set<PipeWriter>();
-}
-
-/** The file or pipe to which a child's stdout or stderr goes. */
-export interface Redirection {
-  /** Returns false if the destination is a pipe without readers. */
-  write(bytes: Uint8Array): boolean;
-  /** Opens the same destination in another process. */
-  shareWith(process: ProgramProcess): Redirection;
 }
 
 export class PipeWriter implements ProcessResource, Redirection {
@@ -72,7 +63,7 @@ export class PipeWriter implements ProcessResource, Redirection {
   }
 }
 
-export class PipeReader implements ProcessResource {
+export class PipeReader implements ProcessResource, InputSource {
   readonly type = "PipeWrap";
   /** Returns whether waiting for data keeps the process alive. */
   isReferenced = (): boolean => true;
@@ -161,7 +152,9 @@ export interface ChannelEnd {
 }
 
 /** `process` in a child, or the `ChildProcess` in its parent. */
-type ChannelTarget = EventEmitter & { connected?: boolean };
+type ChannelTarget = Pick<NodeJS.EventEmitter, "on" | "emit" | "listenerCount"> & {
+  connected?: boolean;
+};
 
 const SERIALIZERS = {
   json: {

@@ -142,11 +142,10 @@ function patchOutput(patches: Patches): void {
       resources.add({ hasRef: () => false, release: () => partial && options.onOutput(partial) });
       const write = (chunk: Buffer, _encoding: string, done: (error?: Error) => void): void => {
         if (options.isTestCode) outside(() => stream.write(chunk));
+        if (simulated.redirections[fd] !== undefined)
+          return done(simulated.writeRedirected(fd, chunk) ? undefined : brokenPipe());
         const text = decoder.write(chunk);
         simulated.lastOutput = { text, atMs: run.cluster.nowMs() };
-        const redirection = simulated.redirections[fd];
-        if (redirection !== undefined)
-          return done(system.hasExited || redirection.write(chunk) ? undefined : brokenPipe());
         const lines = (partial + text).split("\n");
         partial = lines.pop()!;
         if (!system.hasExited) for (const line of lines) options.onOutput(line);

@@ -84,7 +84,7 @@ export function refusalBehind(
 export function describeUncaught(error: unknown): string {
   if (!(error instanceof Error)) return inspect(error);
   const frames = callerFrames(error).filter(
-    (each) => /^\s+at /.test(each) && !OWN_FRAME.test(each),
+    (each) => /^\s+at .*:\d/.test(each) && !OWN_FRAME.test(each),
   );
   return [String(error), ...frames].join("\n");
 }
