@@ -33,7 +33,15 @@ const ROOT = join(import.meta.dirname, "..");
 const EXAMPLE_TIMEOUT_MS = 120_000;
 
 /** Flags in the guides that belong to other programs, or are placeholders. */
-const OTHER_FLAGS = ["--build", "--missed", "--scale", "--some-name", "--volumes"];
+const OTHER_FLAGS = [
+  "--build",
+  "--env",
+  "--missed",
+  "--scale",
+  "--some-name",
+  "--user",
+  "--volumes",
+];
 
 const pages = globSync(["*.md", "{bench,cli,entries,mesh}/*.md", "docs/**/*.md"], { cwd: ROOT });
 const sourcePaths = globSync(`{${SOURCES.join()}}/**/*.ts`, { cwd: ROOT });

@@ -157,7 +157,7 @@ export const PACKAGE_USES: readonly PackageUse[] = [
   },
   {
     packages: ["bullmq@6.9.0"],
-    use: "loads; a queue needs a real Redis",
+    use: "loads; a queue needs `sim.redis`",
     source: `import { Queue, Worker } from "bullmq"; done([Queue.name, Worker.name]);`,
   },
   {
