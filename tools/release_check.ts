@@ -51,7 +51,7 @@ const STEPS: readonly Step[] = [
   longTests("packages", "both packages, and the documentation site"),
   {
     name: "docker",
-    summary: "docker-compose.yml on a real Docker engine",
+    summary: "docker-compose.yml and sim.redis on a real Docker engine",
     run: () => execute(["test/docker/check.sh"]),
   },
   longTests("scale", "a mesh of 30 processes"),

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Tests docker-compose.yml on a real engine. Runs the sections named as arguments, by default all:
+# Tests docker-compose.yml, and the Docker recipe in docs/simulator/redis.md, on a real engine.
+# Runs the sections named as arguments, by default all:
 #
 #   test/docker/check.sh supervision host_network
 #
@@ -7,7 +8,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-SECTIONS=(basics supervision robots_only page host_network scale cluster two_machines)
+SECTIONS=(basics supervision robots_only page host_network scale cluster two_machines simulation)
 # Contains every character that is special in a URL, a shell or a Compose file.
 PASSWORD=$'Zx9%41k @:/#?"\'$HOME\\'
 
@@ -239,6 +240,26 @@ two_machines() {
   compose exec -T redis env -u REDISCLI_AUTH redis-cli ping | grep -q NOAUTH || fail "Redis accepts anonymous clients"
 }
 
+simulation() {
+  step "the guide's recipe runs sim.redis in a project that has installed the package"
+  local guide=$PWD/docs/simulator/redis.md build run status=0
+  # Prints the guide's shell block that contains $1.
+  block() { awk -v text="$1" 'BEGIN { RS = "```" } sub(/^sh\n/, "") && index($0, text)' "$guide"; }
+  build=$(block "docker build")
+  run=$(block "docker run")
+  grep -qxF "$(grep -o 'FROM .*' <<<"$build")" Dockerfile || fail "the guide has another Node image"
+  npm run --silent package -- "$scratch"
+  mkdir "$scratch/project"
+  cd "$scratch/project"
+  echo '{}' >package.json
+  npm install --no-audit ../hearsay-0.1.0.tgz
+  eval "$(block "npm install")"
+  eval "$build"
+  eval "${run/--init/--init --user $(id -u)} --no-shrink" | tee "$log" || status=$?
+  [ "$status" = 1 ] && grep -q "was sent twice" "$log" || fail "the bug was not found"
+  eval "${run/--init/--init --network none --env FIXED=1}" || fail "the fix does not pass offline"
+}
+
 [ $# -gt 0 ] || set -- "${SECTIONS[@]}"
 for section in "$@"; do
   [[ " ${SECTIONS[*]} " == *" $section "* ]] || {
@@ -250,7 +271,7 @@ scratch=$(mktemp -d)
 log=$scratch/log
 trap 'clean_up; rm -r "$scratch"' EXIT
 trap 'exit 130' INT
-[ "$1" = basics ] || compose build
+[ "$1" = basics ] || [ "$*" = simulation ] || compose build
 for section in "$@"; do
   clean_up
   # A subshell keeps the section's variables from affecting the next one.
