@@ -452,6 +452,15 @@ export class FileOperations {
     if (mode & fs.constants.X_OK && !(this.#stats(at).mode & 0o111)) at.fail("EACCES");
   }
 
+  /** Describes an empty ext4 file system of 1 TiB, because the simulated disk never fills up. */
+  statfs(given: fs.PathLike, options?: { bigint?: boolean }): object {
+    this.#existing("statfs", given);
+    const blocks = 2 ** 28;
+    const sizes = { bsize: 4096, frsize: 4096, blocks, bfree: blocks, bavail: blocks };
+    const fields = Object.entries({ type: 0xef53, ...sizes, files: blocks, ffree: blocks });
+    return Object.fromEntries(fields.map(([name, n]) => [name, options?.bigint ? BigInt(n) : n]));
+  }
+
   exists(given: fs.PathLike): boolean {
     try {
       return this.#locate("access", given).entry !== undefined;

@@ -95,6 +95,8 @@ for (const [form, call] of Object.entries(FORMS)) {
     const big = (await call("stat", at("file"), { bigint: true })) as fs.BigIntStats;
     assert.deepEqual([big.size, big.mtimeMs, big.mtimeNs], [3n, 2250n, 2_250_000_000n]);
     assert.deepEqual([big.isFile(), big.isDirectory(), big.mtime], [true, false, new Date(2250)]);
+    const { bavail, bsize } = (await call("statfs", directory)) as fs.StatsFs;
+    assert.ok(bavail * bsize > 0);
     await call("copyFile", at("file"), at("copy"));
     assert.equal(fs.statSync(at("copy")).mode, 0o100772);
     await call("rename", at("copy"), join(directory, "copy"));
