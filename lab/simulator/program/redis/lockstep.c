@@ -11,11 +11,13 @@
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <ftw.h>
 #include <poll.h>
 #include <pthread.h>
 #include <semaphore.h>
 #include <signal.h>
+#include <stdarg.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -24,6 +26,7 @@
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -43,6 +46,8 @@ enum {
   CHANNEL = STDIN_FILENO,
   /* The most data that one message carries. It fits into the buffer of a Unix socket. */
   DATA_BYTES_MAX = 65536,
+  /* The server rejects descriptors much above maxclients, so this library keeps out of that range. */
+  OWN_DESCRIPTOR_MIN = 16384,
   /* A server has up to five background threads. */
   THREADS_MAX = 16,
   /* This is above the largest real pid, so a signal that the server sends cannot reach a process. */
@@ -74,6 +79,14 @@ static int refuse(const char *action) {
   if (is_serving) report(ESCAPE, 0, action, strlen(action));
   errno = EPERM;
   return -1;
+}
+
+/* Moves a descriptor out of the server's range, unless the limit on open files is too low. */
+static int move_up(int descriptor) {
+  int moved = fcntl(descriptor, F_DUPFD, OWN_DESCRIPTOR_MIN);
+  if (moved < 0) return descriptor;
+  close(descriptor);
+  return moved;
 }
 
 /* The supervisor: a parent process that ends a stuck server and removes the server's directory. */
@@ -137,7 +150,8 @@ __attribute__((constructor)) static void start(void) {
     pid_t server = REAL(fork)();
     if (server == 0) {
       prctl(PR_SET_PDEATHSIG, SIGKILL);
-      clients = epoll_create1(0);
+      /* This also grows the table of descriptors, which is slow once there are threads. */
+      clients = move_up(epoll_create1(0));
       return;
     }
     close(server_pipe[1]);
@@ -224,9 +238,11 @@ static int report_output(void) {
 
 static void open_client(void) {
   struct sockaddr_un address = {AF_UNIX, "server.socket"};
-  int client = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0);
+  int client = move_up(socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0));
   struct epoll_event event = {EPOLLIN, {.fd = client}};
-  if (REAL(connect)(client, (struct sockaddr *)&address, sizeof address) != 0 ||
+  /* Without a spare descriptor, the server would try to accept the connection forever. */
+  if (close(dup(client)) != 0 ||
+      REAL(connect)(client, (struct sockaddr *)&address, sizeof address) != 0 ||
       epoll_ctl(clients, EPOLL_CTL_ADD, client, &event) != 0)
     refuse("having this many connections");
   else report(OPEN, client, "", 0);
@@ -291,6 +307,20 @@ FILE *fopen(const char *path, const char *mode) {
   return REAL(fopen)(strcmp(path, "/proc/cpuinfo") == 0 ? "/dev/null" : path, mode);
 }
 
+/* A script can read INFO before the simulator cleans it, so hide the use of memory and CPU here. */
+int open(const char *path, int flags, ...) {
+  va_list rest;
+  va_start(rest, flags);
+  mode_t mode = flags & O_CREAT ? va_arg(rest, mode_t) : 0;
+  va_end(rest);
+  return openat(AT_FDCWD, strcmp(path, "/proc/self/stat") == 0 ? "/dev/null" : path, flags, mode);
+}
+
+int getrusage(int who, struct rusage *usage) {
+  memset(usage, 0, sizeof *usage);
+  return 0;
+}
+
 /* The server orders some things by their address, such as clients that time out together. */
 void *mmap(void *address, size_t size, int protection, int flags, int file, off_t offset) {
   static uintptr_t next = (uintptr_t)1 << 37;
@@ -316,6 +346,7 @@ pid_t fork(void) { return refuse("a background save or rewrite (fork)"); }
 
 #ifdef __GLIBC__
 FILE *fopen64(const char *path, const char *mode) __attribute__((alias("fopen")));
+int open64(const char *path, int flags, ...) __attribute__((alias("open")));
 void *mmap64(void *address, size_t size, int protection, int flags, int file, off64_t offset) {
   return mmap(address, size, protection, flags, file, offset);
 }

@@ -56,8 +56,8 @@ export interface LockstepFile {
 
 export const ENTROPY_BYTES = 64;
 
-/** The most data that one input can carry. */
-export const INPUT_BYTES_MAX = 65_536;
+/** The most data that one input can carry, which is also the most that a socket reads at once. */
+const INPUT_BYTES_MAX = 65_536;
 
 /** The kinds of messages. lockstep.c lists them in the same order. */
 const KINDS = ["tick", "open", "data", "close", "terminate", "idle", "sync", "escape"] as const;
@@ -83,8 +83,9 @@ const FIXED_CONFIG = {
 
 /** Returns the options with which a program gets the library preloaded. */
 export function preloading({ binary, library }: Omit<LockstepInstallation, "version">) {
+  const libraryPath = binary.libraryPath ?? process.env["LD_LIBRARY_PATH"];
   // LD_PRELOAD cannot name a path that contains a space or a colon.
-  const env = { LD_PRELOAD: `./${basename(library)}`, LD_LIBRARY_PATH: binary.libraryPath };
+  const env = { LD_PRELOAD: `./${basename(library)}`, LD_LIBRARY_PATH: libraryPath };
   return { cwd: dirname(library), env: { ...env, LC_ALL: "C", TZ: "UTC" } };
 }
 

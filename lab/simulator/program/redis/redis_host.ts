@@ -22,7 +22,7 @@ import {
   type LockstepOutput,
   LockstepServer,
 } from "./lockstep_server.ts";
-import { CommandDescriber, CommandReader, readReplies } from "./resp.ts";
+import { CommandDescriber, CommandReader, looksLikeInfo, readReplies } from "./resp.ts";
 
 /** Options of a Redis host. */
 export interface RedisHostOptions {
@@ -59,11 +59,12 @@ const REFUSED_SETTINGS: readonly (readonly [RegExp, string])[] = [
   ],
 ];
 
-/** Matches the name and first argument of the commands that are refused, with their feature. */
+/** Matches the first three words of the commands that are refused, with their feature. */
 const REFUSED_COMMANDS: readonly (readonly [RegExp, string])[] = [
-  [/^((REPLICAOF|SLAVEOF)(?! NO$)|FAILOVER|P?SYNC|MIGRATE)\b/, "replication"],
+  [/^((REPLICAOF|SLAVEOF)(?! NO ONE$)|FAILOVER|P?SYNC|MIGRATE)\b/, "replication"],
   [/^(BGSAVE|BGREWRITEAOF)\b/, "a background save"],
-  [/^MODULE LOAD(EX)?$/, "a module"],
+  [/^MODULE LOAD(EX)?\b/, "a module"],
+  [/^SCRIPT DEBUG (YES|SYNC)$/, "the Lua debugger"],
   [/^(DEBUG\b|MEMORY (DOCTOR|MALLOC-STATS|STATS)$)/, "access to the real process"],
 ];
 
@@ -84,15 +85,15 @@ const INSTALLATIONS = new Map<string | undefined, LockstepInstallation>();
 export function redisProgram(
   options: RedisHostOptions,
 ): HostProgram & { readonly version: string } {
-  const isValue = (value: unknown): boolean => typeof value === "string" || Number.isFinite(value);
   checkOptions(options, {
     config: [
       "object",
       "an object that maps names from redis.conf, in lowercase, to strings or numbers",
-      (config: object | null) =>
-        config !== null &&
+      (config: object) =>
+        Object.prototype.toString.call(config) === "[object Object]" &&
         Object.entries(config).every(
-          ([name, value]) => /^[a-z][\w-]*$/.test(name) && isValue(value),
+          ([name, value]) =>
+            /^[a-z][\w-]*$/.test(name) && (typeof value === "string" || Number.isFinite(value)),
         ),
     ],
   });
@@ -103,10 +104,12 @@ export function redisProgram(
   const refusal = refusalOfSettings(Object.entries(config).flat());
   if (refusal !== undefined) throw new InvalidValueError(refusal);
   const installation = outside(install);
+  const lookalikes = new Set<string>();
   return {
     url: pathToFileURL(installation.binary.path),
     version: installation.version,
-    main: async (process) => new RedisBridge(process, installation, config).listen(Number(port)),
+    main: async (process) =>
+      new RedisBridge(process, installation, config, lookalikes).listen(Number(port)),
   };
 }
 
@@ -148,6 +151,8 @@ class RedisBridge {
   /** The open connections, by the number that the server's library has given them. */
   readonly #clients = new Map<number, RedisClient>();
   readonly #describer = new CommandDescriber();
+  /** The arguments of commands that look like `INFO`. Like the data, they outlast a restart. */
+  readonly #lookalikes: Set<string>;
   #cancelTick: Cancel | undefined;
   /** The latest command of the current step, which a failure of the server is blamed on. */
   #command: string | undefined;
@@ -156,6 +161,7 @@ class RedisBridge {
     process: ProgramProcess,
     installation: LockstepInstallation,
     config: Readonly<Record<string, string>>,
+    lookalikes: Set<string>,
   ) {
     const { platform } = process.system;
     const stored = process.host.disk.copy();
@@ -168,6 +174,7 @@ class RedisBridge {
       clock: platform,
     };
     this.#process = process;
+    this.#lookalikes = lookalikes;
     this.#keepAliveMs = 1000 * Number(config["tcp-keepalive"] ?? KEEP_ALIVE_SECONDS);
     this.#server = this.#callServer(() => new LockstepServer(installation, options));
     process.resources.add({ hasRef: () => true, release: (cause) => this.#release(cause) });
@@ -203,9 +210,11 @@ class RedisBridge {
   #inspect({ host }: RedisClient, command: readonly string[]): void {
     this.#command = this.#describer.describe(command);
     this.#print(`from ${host}: ${this.#command}`);
-    const start = command.slice(0, 2).join(" ").toUpperCase();
-    const refusal =
-      start === "CONFIG SET" ? refusalOfSettings(command.slice(2)) : refusalOfCommand(start);
+    for (const word of command) if (looksLikeInfo(word)) this.#lookalikes.add(word);
+    const start = command.slice(0, 3).join(" ").toUpperCase();
+    const refusal = start.startsWith("CONFIG SET ")
+      ? refusalOfSettings(command.slice(2))
+      : refusalOfCommand(start);
     if (refusal !== undefined) throw this.#process.escape(`${refusal} (sent by ${host})`);
   }
 
@@ -218,7 +227,7 @@ class RedisBridge {
     if (opening !== undefined) this.#clients.set(output.opened!, opening);
     for (const [number, chunks] of output.replies) {
       const { socket, host } = this.#clients.get(number)!;
-      const { bytes, descriptions } = readReplies(Buffer.concat(chunks));
+      const { bytes, descriptions } = readReplies(Buffer.concat(chunks), this.#lookalikes);
       socket.write(bytes);
       for (const description of descriptions) this.#print(`to ${host}: ${description}`);
     }

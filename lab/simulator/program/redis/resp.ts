@@ -46,8 +46,8 @@ export class CommandReader {
       const value = isInline ? undefined : parse(this.#text, 0);
       const end = isInline ? this.#text.indexOf("\n") + 1 : (value?.end ?? 0);
       if (end === 0) return commands;
-      const words = isInline ? this.#text.slice(0, end).match(/[^\s"']+/g) : stringsOf(value!);
-      if (words?.length) commands.push(words);
+      const words = isInline ? splitInline(this.#text.slice(0, end)) : stringsOf(value!);
+      if (words.length > 0) commands.push(words);
       this.#text = this.#text.slice(end);
     }
   }
@@ -73,15 +73,28 @@ export class CommandDescriber {
   }
 }
 
-/** Takes complete replies, and returns them without the real machine, and their descriptions. */
-export function readReplies(bytes: Buffer): { bytes: Buffer; descriptions: string[] } {
+/** Returns whether a string starts like a reply to `INFO`. */
+export function looksLikeInfo(text: string): boolean {
+  return INFO_START.test(text);
+}
+
+/**
+ * Takes complete replies, and returns them without the real machine, and their descriptions.
+ *
+ * @param lookalikes Strings that look like `INFO` but came from a client, and must stay as they are.
+ */
+export function readReplies(
+  bytes: Buffer,
+  lookalikes?: ReadonlySet<string>,
+): { bytes: Buffer; descriptions: string[] } {
   const text = bytes.toString("latin1");
   const values: RespValue[] = [];
   for (let value; (value = parse(text, values.at(-1)?.end ?? 0));) values.push(value);
   const descriptions = values.map((value) => shorten(describe(value), LINE_CHARS_MAX));
   if (!values.some(hasInfo)) return { bytes, descriptions };
   const rest = text.slice(values.at(-1)!.end);
-  return { bytes: Buffer.from(values.map(withoutMachine).join("") + rest, "latin1"), descriptions };
+  const replies = values.map((value) => withoutMachine(value, lookalikes));
+  return { bytes: Buffer.from(replies.join("") + rest, "latin1"), descriptions };
 }
 
 /** Returns the value at `start`, or `undefined` if it is incomplete. */
@@ -108,23 +121,30 @@ function parse(text: string, start: number): RespValue | undefined {
   return { type, content: elements, end };
 }
 
+/** Splits a command that is sent as a line of text. Escape sequences stay as they are. */
+function splitInline(line: string): string[] {
+  const words = line.matchAll(/"((?:\\.|[^"\\])*)"|'([^']*)'|\S+/g);
+  return Array.from(words, ([word, double, single]) => double ?? single ?? word);
+}
+
 function stringsOf({ content }: RespValue): string[] {
   return typeof content === "string" ? [content] : (content?.flatMap(stringsOf) ?? []);
 }
 
 function hasInfo({ content }: RespValue): boolean {
-  return typeof content === "string" ? INFO_START.test(content) : content?.some(hasInfo) === true;
+  return typeof content === "string" ? looksLikeInfo(content) : content?.some(hasInfo) === true;
 }
 
 /** Serializes a value, with zero in every field of `INFO` that describes the real machine. */
-function withoutMachine({ type, content }: RespValue): string {
+function withoutMachine({ type, content }: RespValue, lookalikes?: ReadonlySet<string>): string {
   if (content === null) return `${type}-1\r\n`;
   if (typeof content !== "string") {
     const size = type === "%" ? content.length / 2 : content.length;
-    return `${type}${size}\r\n${content.map(withoutMachine).join("")}`;
+    return `${type}${size}\r\n${content.map((each) => withoutMachine(each, lookalikes)).join("")}`;
   }
   if (!BULK_TYPES.includes(type)) return `${type}${content}\r\n`;
-  const text = INFO_START.test(content) ? content.replace(MACHINE_FIELD, "$1:0") : content;
+  const isInfo = looksLikeInfo(content) && !lookalikes?.has(content);
+  const text = isInfo ? content.replace(MACHINE_FIELD, "$1:0") : content;
   return `${type}${text.length}\r\n${text}\r\n`;
 }
 
