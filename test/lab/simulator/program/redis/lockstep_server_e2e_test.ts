@@ -1,0 +1,238 @@
+/** Tests the real processes behind `sim.redis`: their setup, failures and cleanup. */
+import fs from "node:fs";
+import { join } from "node:path";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { findRedisExecutable } from "../../../../../coordinator/redis_server/find.ts";
+import { simulate, type SimulationError } from "../../../../../lab/simulator/mod.ts";
+import { cacheDirectory } from "../../../../../lib/platform/paths.ts";
+import { ROOT } from "../../../../../tools/entries.ts";
+import { ConsumerProject } from "../../../../support/consumer_project.ts";
+import { BOUNDED_MS, eventually } from "../../../../support/eventually.ts";
+import { hearsay, startHearsay, tempDirectory } from "../../../../support/hearsay.ts";
+import { skipUnlessRedisCanBeSimulated } from "../../../../support/lockstep.ts";
+import { cases, IS_LONG } from "../../../../support/runs.ts";
+import { writeProgram } from "../programs.ts";
+import { firstOnPath } from "./servers.ts";
+
+/** Writes a test file that starts a server and then runs `body`, in which `send` sends a command. */
+function writeTest(body = ""): string {
+  const source = `import net from "node:net";
+    export default async function (sim) {
+      await sim.redis("redis");
+      const send = (command) => new Promise((resolve) => {
+        net.connect(6379, "redis").end(command + "\\r\\n").on("close", resolve).resume();
+      });
+      await send("SET key 1");
+      ${body}
+    }`;
+  return writeProgram({ "test.mjs": source });
+}
+
+/** Returns the processes that work in a directory below `directory`, even a deleted one. */
+function processesIn(directory: string): number[] {
+  const pids = fs.readdirSync("/proc").map(Number).filter(Boolean);
+  return pids.filter((pid) => readProc(pid, "cwd").startsWith(`${directory}/`));
+}
+
+/** Returns an entry of a process in /proc, or "" if the process has exited. */
+function readProc(pid: number, name: "cwd" | "stat"): string {
+  try {
+    const path = `/proc/${pid}/${name}`;
+    return name === "cwd" ? fs.readlinkSync(path) : fs.readFileSync(path, "utf8");
+  } catch {
+    return "";
+  }
+}
+
+function parentOf(pid: number): number {
+  return Number(/\) \w (\d+)/.exec(readProc(pid, "stat"))?.[1]);
+}
+
+async function expectNothingLeft(directory: string): Promise<void> {
+  await eventually(() => processesIn(directory).length === 0, BOUNDED_MS);
+  expect(fs.readdirSync(directory).filter((name) => name.includes("lockstep"))).toEqual([]);
+}
+
+/** Returns the number of this process's descriptors and children, including zombies. */
+function countResources(): number {
+  const children = fs.readdirSync("/proc").filter((pid) => parentOf(Number(pid)) === process.pid);
+  return fs.readdirSync("/proc/self/fd").length + children.length;
+}
+
+/** Returns whether a process works in the directory of a server that has logged some commands. */
+function hasWritten(pid: number): boolean {
+  return fs
+    .globSync(`${readProc(pid, "cwd")}/appendonlydir/*.incr.aof`)
+    .some((path) => (fs.statSync(path, { throwIfNoEntry: false })?.size ?? 0) > 5000);
+}
+
+function findServer() {
+  const options = { env: process.env, cacheDir: cacheDirectory(), log: () => {} };
+  return findRedisExecutable(options, (binary) => Promise.resolve(binary));
+}
+
+/** Returns the report of a simulation that fails after it has started a server. */
+function fail(options: object, delayMs = 0): Promise<unknown> {
+  return simulate(options, async (sim) => {
+    await sim.sleep(delayMs);
+    await sim.redis("redis");
+    throw new Error("planned");
+  }).catch((error: SimulationError) => error.message);
+}
+
+/** Replaces the server's version in a replay file, and returns what a replay should say. */
+function changeVersion(path: string): string {
+  const replay = JSON.parse(fs.readFileSync(path, "utf8")) as { redis: string };
+  expect(replay.redis).toMatch(/^(Redis|Valkey) \d+\.\d+\.\d+$/);
+  fs.writeFileSync(path, JSON.stringify({ ...replay, redis: "Redis 6.2.0" }));
+  return `recorded with Redis 6.2.0, replayed with ${replay.redis}`;
+}
+
+/** Starts a run that uses its server forever, and returns the real processes once it does. */
+async function startEndlessRun() {
+  const TMPDIR = tempDirectory();
+  const file = writeTest(`for (;;) await Promise.all(Array(200).fill("INCR count").map(send));`);
+  const running = startHearsay(["sim", file], { env: { TMPDIR }, cwd: tempDirectory() });
+  let pids: number[] = [];
+  await eventually(() => (pids = processesIn(TMPDIR).filter(hasWritten)).length === 2, BOUNDED_MS);
+  const server = pids.find((pid) => pids.includes(parentOf(pid)))!;
+  return { running, TMPDIR, pids: { server, supervisor: parentOf(server) } };
+}
+
+describe("without Linux or a compiler", () => {
+  const sentence =
+    "sim.redis needs Linux and a C compiler, so run the test in Docker as docs/simulator/redis.md shows";
+
+  it.for([
+    ["an empty PATH", { PATH: "" }],
+    [
+      "Windows",
+      { NODE_OPTIONS: `--import ${import.meta.resolve("../../../../support/as_windows.mjs")}` },
+    ],
+  ] as const)("refuses the run in one sentence with %s", async ([, env]) => {
+    const { code, stderr } = await hearsay(["sim", writeTest()], { env });
+    expect(code).toBe(2);
+    expect(stderr.trim().split("\n")).toEqual([expect.stringContaining(sentence)]);
+  });
+});
+
+describe("setup", () => {
+  skipUnlessRedisCanBeSimulated();
+
+  it("compiles the library on first use into a cache whose path has a space", async () => {
+    const project = await ConsumerProject.install();
+    onTestFinished(() => project.remove());
+    const root = join(project.directory, "two words");
+    for (const name of "bin cli coordinator crdt lab lib proto robots ui package.json".split(" "))
+      fs.cpSync(join(ROOT, name), join(root, name), { recursive: true });
+    fs.symlinkSync(join(ROOT, "node_modules"), join(root, "node_modules"));
+    for (const [name, value] of Object.entries(firstOnPath(await findServer())))
+      vi.stubEnv(name, value);
+    const main = `import { simulate } from "./two words/lab/simulator/mod.ts";
+      await simulate({}, (sim) => sim.redis("redis"));`;
+    project.write("main.mjs", main);
+    expect(await project.run("node", "main.mjs")).toMatchObject({ code: 0, stderr: "" });
+    expect(fs.globSync(".cache/lockstep/*/*", { cwd: root })).toEqual([
+      expect.stringMatching(/lockstep\.so$/),
+    ]);
+  });
+
+  it("passes over a wrapper script and a server that fails the self-test", async () => {
+    const binary = await findServer();
+    // This server gets real entropy, because the library does not recognize the path.
+    const patched = fs.readFileSync(binary.path, "latin1").replace("/dev/urandom", "/dev//random");
+    for (const content of [patched, `#!/bin/sh\nexec "${binary.path}" "$@"\n`]) {
+      const env = firstOnPath(binary, (path) =>
+        fs.writeFileSync(path, content, { encoding: "latin1", mode: 0o755 }),
+      );
+      for (const [name, value] of Object.entries(env)) vi.stubEnv(name, value);
+    }
+    const { code, stderr } = await hearsay(["sim", writeTest()]);
+    expect(stderr).toContain("does not load the library; it may be a script");
+    expect(stderr).toMatch(/fails the self-test: ".*" does not repeat/);
+    expect(code).toBe(0);
+  });
+});
+
+describe("a replay file", () => {
+  skipUnlessRedisCanBeSimulated();
+
+  it("of simulate records the server's version, and a replay says if it differs", async () => {
+    const path = join(tempDirectory(), "replay.json");
+    await fail({ out: path });
+    expect(await fail({ replay: path })).not.toContain("recorded with");
+    const difference = changeVersion(path);
+    expect(await fail({ replay: path })).toMatch(RegExp(`trace matches .*\\(${difference}\\)`));
+    expect(await fail({ replay: path }, 5)).toMatch(RegExp(`trace differs .*\\(${difference}\\)`));
+  });
+
+  it("of hearsay sim does the same, and the failure leaves nothing behind", async () => {
+    const options = { cwd: tempDirectory(), env: { TMPDIR: tempDirectory() } };
+    const file = writeTest(`throw new Error("planned");`);
+    expect(await hearsay(["sim", file], options)).toMatchObject({ code: 1 });
+    await expectNothingLeft(options.env.TMPDIR);
+    const [path] = fs.globSync(`${options.cwd}/runs/*.json`);
+    const difference = changeVersion(path!);
+    const { code, stdout } = await hearsay(["sim", "--replay", path!], options);
+    expect([code, stdout]).toEqual([1, expect.stringContaining(difference)]);
+  });
+});
+
+describe("the real server", () => {
+  skipUnlessRedisCanBeSimulated();
+
+  it("leaves no process, file, descriptor or zombie after many starts", async () => {
+    const directory = tempDirectory();
+    vi.stubEnv("TMPDIR", directory);
+    await simulate({ out: false }, (sim) => sim.redis("redis"));
+    const before = countResources();
+    await simulate({ out: false }, async (sim) => {
+      await sim.redis("redis");
+      for (let count = 0; count < 15; count++) await sim.restart("redis");
+    });
+    await expectNothingLeft(directory);
+    await eventually(() => countResources() <= before, BOUNDED_MS);
+  });
+
+  it.runIf(IS_LONG).for([200, 201])(
+    "refuses the run if %i descriptors are too few",
+    async (limit) => {
+      const file = writeTest(`for (let i = 0; i < 120; i++) net.connect(6379, "redis");
+      await sim.sleep(1000);`);
+      const launcher = ["sh", "-c", `ulimit -n ${limit} && exec "$@"`, "sh"];
+      expect(await hearsay(["sim", file], { launcher })).toMatchObject({
+        code: 2,
+        stderr: expect.stringContaining("having this many connections is not simulated"),
+      });
+    },
+  );
+
+  it.for(cases(["SIGKILL"], ["SIGINT"]))("is removed after %s to the simulator", async (signal) => {
+    const { running, TMPDIR } = await startEndlessRun();
+    process.kill(running.pid, signal);
+    await running.finished;
+    await expectNothingLeft(TMPDIR);
+  });
+
+  it.runIf(IS_LONG).for([
+    ["server", "SIGKILL", "the server was ended by signal 9"],
+    ["supervisor", "SIGKILL", "the server was killed from outside the simulation"],
+    ["server", "SIGSTOP", "the server did not respond for 10 s of real time"],
+  ] as const)("ends the run with an error if the %s gets %s", async ([target, signal, message]) => {
+    const { running, TMPDIR, pids } = await startEndlessRun();
+    process.kill(pids[target], signal);
+    const stderr = expect.stringContaining(message);
+    expect(await running.finished).toMatchObject({ code: 2, stderr });
+    await expectNothingLeft(TMPDIR);
+  });
+
+  it.runIf(IS_LONG)("ends the run with an error if a script never returns", async () => {
+    const TMPDIR = tempDirectory();
+    const file = writeTest(`await send("EVAL 'while true do end' 0");`);
+    expect(await hearsay(["sim", file], { env: { TMPDIR } })).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining("did not respond for 10 s of real time (during EVAL"),
+    });
+    await expectNothingLeft(TMPDIR);
+  });
+});

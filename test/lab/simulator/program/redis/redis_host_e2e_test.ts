@@ -1,0 +1,414 @@
+/** Tests a Redis host from inside a simulation: its clocks, faults, trace and refusals. */
+import net from "node:net";
+import type { Redis } from "ioredis";
+import { describe, expect, it } from "vitest";
+import {
+  type RedisHostOptions,
+  simulate,
+  type Simulation,
+} from "../../../../../lab/simulator/mod.ts";
+import { runProgram } from "../../../../../lab/simulator/program/run.ts";
+import { skipUnlessRedisCanBeSimulated } from "../../../../support/lockstep.ts";
+
+skipUnlessRedisCanBeSimulated();
+
+type Config = NonNullable<RedisHostOptions["config"]>;
+
+/** Connects the calling host. The client retries until the server answers. */
+async function connect(sim: Simulation, url = "redis://redis"): Promise<Redis> {
+  const ioredis = await sim.import<{ Redis: typeof Redis }>("ioredis");
+  const options = { maxRetriesPerRequest: null, retryStrategy: () => 100 };
+  return new ioredis.Redis(url, options).on("error", () => {});
+}
+
+/** Runs `test` once, with a host called `redis` and a client of it, and throws if the run fails. */
+async function withRedis<T>(
+  test: (sim: Simulation, redis: Redis) => Promise<T>,
+  { config = {}, seed = "1" }: { readonly config?: Config; readonly seed?: string } = {},
+) {
+  const { failure, result, lines } = await runProgram(
+    async (sim) => {
+      await sim.redis("redis", { config });
+      const redis = await connect(sim);
+      await redis.ping();
+      return test(sim, redis).finally(() => redis.disconnect());
+    },
+    { seed },
+  );
+  if (failure !== undefined) throw failure.error;
+  return { result: result as T, lines };
+}
+
+/**
+ * Sends each string on one connection, a second apart, and waits for each number of milliseconds.
+ * Returns what the server has sent, which must be the same in two runs.
+ */
+async function converse(steps: readonly (string | number)[], config: Config = {}): Promise<string> {
+  const { runs } = await simulate({ out: false }, async (sim) => {
+    await sim.redis("redis", { config });
+    let received = "";
+    const socket = net.connect(6379, "redis");
+    socket.on("data", (bytes: Buffer) => (received += bytes.toString()));
+    socket.on("close", () => (received += "(closed)")).on("error", () => {});
+    for (const step of steps) {
+      if (typeof step === "string") socket.write(`${step}\r\n`);
+      await sim.sleep(typeof step === "string" ? 1000 : step);
+    }
+    socket.destroy();
+    return received;
+  });
+  return runs[0]!.result;
+}
+
+function refusal(text: string): object {
+  return { code: "ERR_SIMULATION_REFUSED", message: expect.stringContaining(text) };
+}
+
+/** Returns whether a promise is still pending after ten seconds. */
+function hangs(sim: Simulation, promise: Promise<unknown>): Promise<boolean> {
+  return Promise.race([promise.then(() => false), sim.sleep(10_000).then(() => true)]);
+}
+
+/** Writes about 50 times, cuts the power, and returns the age of the oldest write that was lost. */
+async function lostMs(appendfsync: string, durationMs: number, seed: string): Promise<number> {
+  const test = async (sim: Simulation, redis: Redis): Promise<number> => {
+    const writtenMs: number[] = [];
+    for (const endMs = durationMs + 1000 * sim.random(); sim.nowMs() < endMs;) {
+      await sim.sleep(durationMs / 50);
+      await redis.incr("count");
+      writtenMs.push(sim.nowMs() - 1);
+    }
+    const cutMs = sim.nowMs();
+    sim.powerCut("redis");
+    await sim.restart("redis");
+    return cutMs - (writtenMs[Number(await redis.get("count"))] ?? cutMs);
+  };
+  return (await withRedis(test, { config: { appendfsync }, seed })).result;
+}
+
+describe("time", () => {
+  it("expires a key after its virtual lifetime, and notifies subscribers", async () => {
+    const config = { "notify-keyspace-events": "Ex" };
+    await withRedis(
+      async (sim, redis) => {
+        const subscriber = await connect(sim);
+        const expired: string[] = [];
+        await subscriber
+          .on("message", (_, key) => expired.push(key))
+          .subscribe("__keyevent@0__:expired");
+        await redis.set("lease", "1", "EX", 60);
+        await sim.sleep(59_900);
+        expect([await redis.get("lease"), expired]).toEqual(["1", []]);
+        await sim.sleep(400);
+        expect(expired).toEqual(["lease"]);
+        subscriber.disconnect();
+      },
+      { config },
+    );
+  });
+
+  it("ends a blocking read at its timeout, or as soon as another client writes", async () => {
+    await withRedis(async (sim, redis) => {
+      const writer = await connect(sim);
+      const startMs = sim.nowMs();
+      expect(await redis.blpop("list", 20)).toBeNull();
+      expect(sim.nowMs() - startMs).toBeGreaterThan(20_000);
+      expect(sim.nowMs() - startMs).toBeLessThan(20_150);
+      const read = redis.blpop("list", 0);
+      expect(await hangs(sim, read)).toBe(true);
+      await writer.rpush("list", "a");
+      expect(await read).toEqual(["list", "a"]);
+      writer.disconnect();
+    });
+  });
+
+  it("takes stream IDs and expiry from the wall clock of its own host", async () => {
+    await withRedis(async (sim, redis) => {
+      const offsetMs = async (): Promise<number> => {
+        const sentMs = Date.now();
+        return Number.parseInt((await redis.xadd("stream", "*", "a", "1"))!) - sentMs;
+      };
+      await redis.set("lease", "1", "EX", 60);
+      expect(Math.abs(await offsetMs())).toBeLessThan(15);
+      sim.setClockSkew("redis", 3_600_000);
+      expect(Math.abs((await offsetMs()) - 3_600_000)).toBeLessThan(15);
+      expect(await redis.get("lease")).toBeNull();
+    });
+  });
+
+  it("closes a connection that is idle for longer than the setting timeout", async () => {
+    expect(await converse(["PING", 4000], { timeout: 2 })).toBe("+PONG\r\n(closed)");
+    expect(await converse(["PING", 4000], { timeout: 10 })).toBe("+PONG\r\n");
+  });
+});
+
+describe("faults", () => {
+  it.for(["partition", "pause"])("a %s delays a reply until it ends", async (fault) => {
+    await withRedis(async (sim, redis) => {
+      if (fault === "pause") sim.pause("redis");
+      else sim.partition(["redis"], ["test"]);
+      const reply = redis.incr("count");
+      expect(await hangs(sim, reply)).toBe(true);
+      if (fault === "pause") sim.resume("redis");
+      else sim.heal();
+      expect(await reply).toBe(1);
+    });
+  });
+
+  it.for([
+    ["stop", {}, false, "1"],
+    ["stop", { appendfsync: "no" }, false, "1"],
+    ["crash", { appendfsync: "no" }, false, "1"],
+    ["crash", { appendonly: "no" }, false, null],
+    ["crash", {}, true, null],
+  ] as const)("after %s with %j and eraseDisk: %s, a key is %s", async (row) => {
+    const [fault, config, eraseDisk, value] = row;
+    await withRedis(
+      async (sim, redis) => {
+        await redis.set("key", "1");
+        await sim[fault]("redis");
+        const reply = redis.get("key");
+        expect(await hangs(sim, reply)).toBe(true);
+        await sim.restart("redis", { eraseDisk });
+        expect(await reply).toBe(value);
+      },
+      { config },
+    );
+  });
+
+  it("keeps a snapshot of SAVE, and forgets scripts, across a restart", async () => {
+    await withRedis(
+      async (sim, redis) => {
+        const hash = String(await redis.script("LOAD", "return 1"));
+        await redis.pipeline().set("key", "saved").save().set("key", "unsaved").exec();
+        await sim.restart("redis");
+        expect([await redis.get("key"), await redis.script("EXISTS", hash)]).toEqual([
+          "saved",
+          [0],
+        ]);
+      },
+      { config: { appendonly: "no" } },
+    );
+  });
+
+  it.for([
+    ["crash", "1"],
+    ["crash-amnesia", null],
+  ] as const)("after the seeded fault %s, a key is %s", async ([kind, value]) => {
+    await withRedis(async (sim, redis) => {
+      await redis.set("key", "1");
+      const rules = [{ kind, everyMs: 1000, downMs: 100, robots: ["redis"] }];
+      await sim.injectFaults({ durationMs: 3000, plan: { rules } });
+      expect(await redis.get("key")).toBe(value);
+    });
+  });
+
+  it.for([
+    ["always", 500, 0],
+    ["everysec", 5000, 1200],
+    ["no", 55_000, 30_000],
+  ] as const)("a power cut with appendfsync %s after %i ms loses at most %i ms", async (row) => {
+    const [appendfsync, durationMs, lostMsMax] = row;
+    const losses: number[] = [];
+    for (const seed of "1234") losses.push(await lostMs(appendfsync, durationMs, seed));
+    expect(Math.max(...losses)).toBeLessThanOrEqual(lostMsMax);
+    expect(Math.max(...losses)).toBeGreaterThanOrEqual(lostMsMax / 6);
+  });
+
+  it("drops the connection of an unreachable client once keep-alive probes fail", async () => {
+    await withRedis(
+      async (sim, redis) => {
+        const count = async (): Promise<number> =>
+          String(await redis.client("LIST")).match(/^id=/gm)!.length;
+        const other = await sim.client("other", async () => {
+          const client = await connect(sim);
+          await client.ping();
+          return { close: () => client.disconnect() };
+        });
+        sim.partition(["other"], ["redis"]);
+        await sim.sleep(9000);
+        expect(await count()).toBe(2);
+        await sim.sleep(30_000);
+        expect(await count()).toBe(1);
+        other.close();
+      },
+      { config: { "tcp-keepalive": 10 } },
+    );
+  });
+
+  it("keeps the data, port and faults of several hosts apart", async () => {
+    await withRedis(async (sim, first) => {
+      await sim.redis("cache", { config: { port: 7000, requirepass: "two words" } });
+      const second = await connect(sim, "redis://:two%20words@cache:7000");
+      await Promise.all([first.set("key", "first"), second.set("key", "second")]);
+      await sim.restart("redis", { eraseDisk: true });
+      expect([await first.get("key"), await second.get("key")]).toEqual([null, "second"]);
+      second.disconnect();
+    });
+  });
+});
+
+describe("the protocol", () => {
+  it("shows commands, scripts and replies readably in the trace", async () => {
+    const { lines } = await withRedis(async (_, redis) => {
+      const hash = String(await redis.script("LOAD", "-- Renews a lease\nreturn {1, false}"));
+      await redis.evalsha(hash, 0);
+      await redis.mset("text", "two words", "binary", Buffer.of(0, 255), "long", "x".repeat(99));
+      await redis.incr("text").catch(() => {});
+    });
+    const texts = lines.filter(({ host }) => host === "redis").map(({ text }) => text);
+    expect(texts[0]).toMatch(/^runs (Redis|Valkey) \d+\.\d+\.\d+$/);
+    expect(texts.filter((text) => /^(from|to) /.test(text)).slice(-6)).toEqual([
+      'from test: EVALSHA "Renews a lease" 0',
+      "to test: [1 (nil)]",
+      `from test: MSET text "two words" binary (2 bytes) long ${"x".repeat(47)}…`,
+      "to test: OK",
+      "from test: INCR text",
+      "to test: (error) ERR value is not an integer or out of range",
+    ]);
+  });
+
+  it("hides the real machine in INFO, also in RESP3, transactions and scripts", async () => {
+    const info = "INFO everything";
+    const script = `EVAL "return redis.call('info', 'cpu', 'memory'):sub(3)" 0`;
+    const replies = await converse([info, `MULTI\r\n${info}\r\nEXEC`, "HELLO 3", info, script]);
+    expect(replies.match(/^(os|executable):.*/gm)).toEqual(
+      Array.from({ length: 3 }, () => ["os:0", "executable:0"]).flat(),
+    );
+    expect(replies.match(/^used_cpu_user:[0.]+\r/gm)).toHaveLength(4);
+  });
+
+  it("returns a stored value that looks like INFO unchanged, also after a restart", async () => {
+    await withRedis(async (sim, redis) => {
+      const value = "# Memory\r\nused_memory:123\r\n";
+      await redis.set("report", value);
+      await sim.restart("redis");
+      const [, stored] = await Promise.all([redis.info(), redis.get("report")]);
+      expect(stored).toBe(value);
+    });
+  });
+
+  it("repeats client lists, the slow log, random choices and evictions", async () => {
+    const writes = Array.from({ length: 40 }, (_, i) => `SETRANGE key${i} 200000 x`).join("\r\n");
+    const config = {
+      maxmemory: "4mb",
+      "maxmemory-policy": "allkeys-lru",
+      "slowlog-log-slower-than": 0,
+    };
+    const reads = ["CLIENT LIST", "SLOWLOG GET", "ACL GENPASS", "KEYS *", "INFO stats"];
+    expect(await converse([writes, ...reads], config)).toMatch(/^evicted_keys:[1-9]/m);
+  });
+
+  it.for([
+    ["QUIT", "+OK\r\n"],
+    ["CLIENT KILL TYPE normal SKIPME no", ":1\r\n"],
+    ["SHUTDOWN", ""],
+    ["*1\r\n*1", "-ERR Protocol error: expected '$', got '*'\r\n"],
+  ])("delivers the last reply and closes the connection after %j", async ([text, reply]) => {
+    expect(await converse([text!])).toBe(`${reply}(closed)`);
+  });
+
+  it("carries a large value that piled up during a pause", async () => {
+    await withRedis(async (sim, redis) => {
+      const value = "line\r\n".repeat(500_000);
+      sim.pause("redis");
+      const written = redis.set("key", value);
+      await sim.sleep(5000);
+      sim.resume("redis");
+      await written;
+      await sim.restart("redis");
+      expect((await redis.get("key")) === value).toBe(true);
+    });
+  });
+
+  it("accepts as many connections as maxclients allows, and no more", async () => {
+    await withRedis(
+      async (sim) => {
+        const replies = Array.from({ length: 400 }, () => "");
+        const sockets = replies.map((_, index) => {
+          const socket = net.connect(6379, "redis").on("error", () => {});
+          socket.on("data", (bytes) => (replies[index] += String(bytes))).write("PING\r\n");
+          return socket;
+        });
+        await sim.sleep(5000);
+        expect(replies.filter((reply) => reply !== "+PONG\r\n")).toEqual([
+          "-ERR max number of clients reached\r\n",
+        ]);
+        for (const socket of sockets) socket.destroy();
+      },
+      { config: { maxclients: 400 } },
+    );
+  });
+});
+
+describe("refusals", () => {
+  it.for([
+    ["replicaof", "other 6379", "replication"],
+    ["cluster-enabled", "yes", "Redis Cluster"],
+    ["save", "60 1", "a background save"],
+    ["auto-aof-rewrite-percentage", 100, "a background save"],
+    ["io-threads", 4, "multithreading"],
+    ["loadmodule", "json.so", "a module"],
+    ["tls-port", 6380, "TLS"],
+    ["bind", "0.0.0.0", "choosing an address"],
+    ["dir", "/", "access to the real machine"],
+  ] as const)("refuses the setting %s %s as %s", async ([name, value, feature]) => {
+    const expected = refusal(`cannot use the Redis setting ${name}: ${feature} is not simulated`);
+    await expect(converse([], { [name]: value })).rejects.toMatchObject(expected);
+    const command = `config set hz 5 ${name} "${value}"`;
+    await expect(converse([command])).rejects.toMatchObject(expected);
+  });
+
+  it.for([
+    ["replicaof other 6379", "cannot run REPLICAOF: replication"],
+    ["REPLICAOF no 6379", "cannot run REPLICAOF: replication"],
+    ["PSYNC ? -1", "cannot run PSYNC: replication"],
+    ["MIGRATE other 6379 key 0 1000", "cannot run MIGRATE: replication"],
+    ["BGSAVE", "cannot run BGSAVE: a background save"],
+    ["MODULE LOAD json.so", "cannot run MODULE LOAD: a module"],
+    ["DEBUG SLEEP 1", "cannot run DEBUG: access to the real process"],
+    ["SCRIPT DEBUG SYNC", "cannot run SCRIPT DEBUG SYNC: the Lua debugger"],
+  ])("refuses the command %s", async ([command, message]) => {
+    const expected = refusal(`${message} is not simulated (sent by test)`);
+    await expect(converse([command!])).rejects.toMatchObject(expected);
+  });
+
+  it.for([
+    ["CONFIG SET appendonly yes", "a background save or rewrite (fork)"],
+    ["CONFIG SET port 7000", "listening on another port"],
+    ["MOVEKEY 127.0.0.1 1 key 0 1000", "connecting to another server"],
+  ])("refuses %s when the server tries to leave the simulation", async ([command, action]) => {
+    const config = { appendonly: "no", "rename-command": "MIGRATE MOVEKEY" };
+    await expect(converse(["SET key 1", command!], config)).rejects.toMatchObject(
+      refusal(`${action} is not simulated (during ${command})`),
+    );
+  });
+
+  it("allows the settings and commands that turn a refused feature off", async () => {
+    const config = { save: "", "cluster-enabled": "no", "io-threads": 1 };
+    const commands = ['CONFIG SET save "" hz 5', "REPLICAOF NO ONE", "WAIT 1 100"];
+    expect(await converse(commands, config)).toBe("+OK\r\n+OK\r\n:0\r\n");
+  });
+
+  it.for([
+    [{ port: 1 }, "port"],
+    [{ config: null }, "config must be an object that maps names from redis.conf"],
+    [{ config: [] }, "config must be an object"],
+    [{ config: { appendonly: true } }, "config must be an object"],
+    [{ config: { "--dir": "/" } }, "config must be an object"],
+    [{ config: { port: 0 } }, "port must be an integer from 1 to 65535, got 0"],
+    [
+      { config: { maxmemory: "lots" } },
+      "did not start: argument must be a memory value (maxmemory",
+    ],
+    [{ config: { nonsense: 1 } }, "(nonsense"],
+  ] as const)("refuses the options %j", async ([options, message]) => {
+    const run = simulate({ out: false }, (sim) => sim.redis("redis", options as never));
+    await expect(run).rejects.toMatchObject(refusal(message));
+  });
+
+  it("refuses an eraseDisk that is not a boolean", async () => {
+    const run = withRedis((sim) => sim.restart("redis", { eraseDisk: "yes" as never }));
+    await expect(run).rejects.toThrow("eraseDisk must be true or false");
+  });
+});
