@@ -13,6 +13,7 @@ import {
   isForbidden,
   ReadOnlyReplicaError,
   RedisRejectedError,
+  RedisStalledError,
   rejectionReason,
 } from "../../robots/redis/errors.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
@@ -86,9 +87,10 @@ const BULLMQ_COMMANDS = `GET *, INCR *, EXISTS *, HEXISTS * 1, HMSET * 1 1, LLEN
  * Checks that every primary at `url` meets the requirements, without modifying any data.
  *
  * @throws RedisRejectedError naming the unmet requirement.
- * @throws UserError if Redis is unreachable.
+ * @throws RedisStalledError if Redis is unreachable. The caller has reached it before, so the address
+ *   is right, and the outage is worth waiting out.
  */
-export function checkRequirements(
+export async function checkRequirements(
   url: string,
   { run, connections = 1, bytes = 0 }: RedisRequirements,
   env: NodeJS.ProcessEnv = process.env,
@@ -96,7 +98,7 @@ export function checkRequirements(
   const refuse = (reason: string, ErrorClass = RedisRejectedError): never => {
     throw new ErrorClass(`cannot use Redis at ${redactRedisUrl(url)}: ${reason}`);
   };
-  return new Prober(url, CHECK_TIMEOUT_MS, env).visitPrimaries(async (redis, info) => {
+  const checked = new Prober(url, CHECK_TIMEOUT_MS, env).visitPrimaries(async (redis, info) => {
     if (info.replicaOf !== undefined) {
       refuse(
         `the server is a read-only replica; use its primary, ${info.replicaOf}`,
@@ -107,6 +109,9 @@ export function checkRequirements(
     if (shortage !== undefined) refuse(shortage);
     const denied = await checkPermissions(redis, runKeys(run));
     if (denied !== undefined) refuse(denied);
+  });
+  await checked.catch((error: Error) => {
+    throw error instanceof RedisRejectedError ? error : new RedisStalledError(error.message);
   });
 }
 

@@ -21,7 +21,7 @@ export class RedisRejectedError extends UserError {}
 /** Thrown when the address leads to a replica, which can be temporary during a failover. */
 export class ReadOnlyReplicaError extends RedisRejectedError {}
 
-/** Thrown when a server accepts a connection but does not answer, as a frozen or paused one does. */
+/** Thrown when a server that is known to exist does not answer, as a frozen or restarting one does. */
 export class RedisStalledError extends UserError {}
 
 /**
