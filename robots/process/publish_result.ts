@@ -180,14 +180,14 @@ export class ResultPublisher {
     return run.startedAtMs + run.config.timeoutMs - monotonicNowMs();
   }
 
-  #reportWin({ digest }: Claim, { outcome, warning }: GuardedClaim): void {
+  #reportWin({ claimant, digest }: Claim, { outcome, warning }: GuardedClaim): void {
     const { reporter, logger } = this.#options;
     if (warning !== undefined) {
       reporter.record("hindered", { alone: true, fields: { reason: `warning: ${warning}` } });
       logger.warn({ event: "claim-unconfirmed", reason: warning });
     }
     reporter.record("winner", { alone: true, fields: { reason: digest } });
-    logger.info({ event: "winner", outcome, digest });
+    logger.info({ event: "winner", winner: claimant, outcome, digest });
   }
 
   /** Repeats the events of this robot's win, which Redis may have lost along with the winner key. */
@@ -220,7 +220,7 @@ export class ResultPublisher {
    * winner in the meantime. Returns whether the result is ready to be announced.
    */
   async #write(secret: Uint8Array, digest: string): Promise<boolean> {
-    const { store, run, reporter, logger } = this.#options;
+    const { store, run, robot, reporter, logger } = this.#options;
     const path = await this.#save(secret);
     if (path === undefined) return false;
     this.#steps.wrote();
@@ -228,7 +228,7 @@ export class ResultPublisher {
     if (this.#steps.step !== "announce") return false;
     this.#written = { path, bytes: secret.length, sha256: digest };
     reporter.record("written", { alone: true, fields: { file: this.#written } });
-    logger.info({ event: "written", path, bytes: secret.length });
+    logger.info({ event: "written", winner: robot, path, bytes: secret.length });
     if (path === "") return true;
     // A replacement coordinator may not have the directory of the current one.
     if (
