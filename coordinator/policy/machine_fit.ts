@@ -168,9 +168,10 @@ export function defaultTimeouts(
   secretBytes: number,
 ): { timeoutMs: number; idleTimeoutMs: number } {
   const workMs = run.robots * TIMEOUT_MS_PER_ROBOT + groupCount(run) * TIMEOUT_MS_PER_PROCESS;
+  // A robot that restarts waits for the quiet period again, even if it had already won.
   const idleTimeoutMs = Math.max(
     TIMEOUT_MS_MIN,
-    workMs + TIMEOUT_ROUNDS * run.gossipMs + run.quietMs,
+    workMs + TIMEOUT_ROUNDS * run.gossipMs + 2 * run.quietMs,
   );
   const msPerByte = run.robots / TRANSFER_BYTES_PER_MS + run.gossipMs / TRANSFER_BYTES_PER_ROUND;
   const minutes = Math.min(Math.round((secretBytes * msPerByte) / 60_000), TRANSFER_MINUTES_MAX);
