@@ -11,6 +11,10 @@ import { formatDuration, pluralize } from "../../lib/format.ts";
 /** The interruption that is recorded when the user stops a run. */
 export const STOP_REASON = "stopped before any robot won";
 
+/** The reason with which a host stops a run that it knows to have ended, if Redis has revived it. */
+export const OUTCOME_LOST =
+  "the run had ended, but Redis lost its outcome; if a robot won, its file is on its host";
+
 /** The output of `hearsay run --json`. Times are in milliseconds since the run started. */
 export interface RunResult {
   readonly run: string;

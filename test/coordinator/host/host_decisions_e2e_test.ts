@@ -511,17 +511,32 @@ describe("exits", () => {
     expect(backoff.mock.lastCall![0]).toBe(0);
   });
 
-  test.for([
-    [EXIT_STOPPED, "won"],
-    [EXIT_SUPERSEDED, "running"],
-  ] as const)("takes exit code %i to mean that the run is %s", async ([code, state]) => {
+  test("restarts a robot that has seen the run end, if Redis has lost that outcome", async () => {
+    const { start, processes, reaches, store, redis, keys } = await setUp();
+    await start(r1);
+    await redis.del(keys.run);
+    processes[0]!.exit(EXIT_STOPPED);
+    await reaches("running", 2);
+    await eventually(async () => (await store.describe())?.state === "running");
+  });
+
+  test("ends with a robot that has seen the run end, without waiting for its next poll", async () => {
+    vi.spyOn(LeaseKeeper.prototype, "start").mockReturnValue();
+    const { host, start, processes, jobs, store } = await setUp();
+    await start(r1);
+    await store.end("won");
+    processes[0]!.exit(EXIT_STOPPED);
+    expect([await host.ended, jobs()]).toEqual([undefined, []]);
+  });
+
+  test("neither reports nor restarts a robot that another process has superseded", async () => {
     const { start, processes, events, jobs, store, redis, keys } = await setUp();
     await start(r1);
-    processes[0]!.exit(code);
+    processes[0]!.exit(EXIT_SUPERSEDED);
     expect([await events(), jobs()]).toEqual([[], []]);
     await redis.del(keys.run);
     await eventually(async () => (await redis.hexists(keys.run, "state")) === 1);
-    expect((await store.describe())?.state).toBe(state);
+    expect((await store.describe())?.state).toBe("running");
   });
 
   test("uses up no generation for an attempt that fails while loading the shares", async () => {
