@@ -105,24 +105,21 @@ export async function findRedis(options: FindOptions): Promise<FoundRedis> {
  * @throws UserError if every source fails, or `use` rejects for its executable.
  */
 export function findRedisExecutable<T>(
-  options: Pick<FindOptions, "env" | "cacheDir" | "log">,
+  options: Pick<FindOptions, "env" | "cacheDir" | "log" | "allowDownload">,
   use: (binary: RedisBinary) => Promise<T>,
 ): Promise<T> {
   // Any server that is not on PATH ends up in the cache. Once one there runs, a further download
   // would not replace it, even if `use` has rejected it.
   let hasTriedCache = false;
   function* sources(): Generator<RedisSource> {
-    for (const source of REDIS_SOURCES)
+    for (const source of usableSources(options))
       if (source.kind !== "container" && !hasTriedCache) yield source;
   }
   const useBinary = (program: RedisBinary | RedisContainer): Promise<T> => {
     hasTriedCache = program.origin !== (program as RedisBinary).path;
     return use(program as RedisBinary);
   };
-  return fromFirstSource(sources(), options, useBinary, {
-    tried: [],
-    alternative: "put one on PATH",
-  });
+  return fromFirstSource(sources(), options, useBinary, { tried: [], needsExecutable: true });
 }
 
 /** @param failure For the error message: the attempts so far, and a way out besides installing. */
@@ -130,7 +127,7 @@ async function fromFirstSource<T>(
   sources: Iterable<RedisSource>,
   { env, cacheDir, log, allowDownload = true }: FindOptions,
   use: (program: RedisBinary | RedisContainer) => Promise<T>,
-  { tried, alternative }: { readonly tried: string[]; readonly alternative?: string },
+  { tried, needsExecutable }: { readonly tried: string[]; readonly needsExecutable?: boolean },
 ): Promise<T> {
   // Report an invalid timeout once, rather than as the failure of every source.
   stallTimeoutMs(env);
@@ -154,7 +151,7 @@ async function fromFirstSource<T>(
     }
   }
   const machine = { env, platform: process.platform, allowDownload, hasOldPackage };
-  throw new UserError(noRedisMessage(tried, machine, alternative));
+  throw new UserError(noRedisMessage(tried, machine, needsExecutable));
 }
 
 function usableSources({ allowDownload = true, prefersExecutable }: FindOptions): RedisSource[] {

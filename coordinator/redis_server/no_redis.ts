@@ -28,22 +28,26 @@ interface Machine {
 
 /**
  * Builds a one-line error with Redis installation instructions and the reason each attempt failed.
+ *
+ * @param needsExecutable Whether the caller is a simulation, which has no flags and uses no URL.
  */
 export function noRedisMessage(
   tried: readonly string[],
   machine: Machine,
-  alternative = "pass --redis redis://host:6379",
+  needsExecutable = false,
 ): string {
+  const consent = needsExecutable ? "set HEARSAY_DOWNLOAD_REDIS=1" : "pass --download-redis";
+  const alternative = needsExecutable ? "put one on PATH" : "pass --redis redis://host:6379";
   return (
-    `cannot find or start a Redis server (version ${REDIS_VERSION_MIN} or later): ${advice(machine)}, ` +
+    `cannot find or start a Redis server (version ${REDIS_VERSION_MIN} or later): ${advice(machine, consent)}, ` +
     `or ${alternative} (tried ${tried.join("; ")})`
   );
 }
 
-function advice({ env, platform, allowDownload, hasOldPackage }: Machine): string {
+function advice({ env, platform, allowDownload, hasOldPackage }: Machine, consent: string): string {
   const has = (name: string): boolean => findOnPath(name, env) !== undefined;
-  const andDownload = allowDownload ? "" : " and pass --download-redis";
-  const orDownload = allowDownload ? "" : ", pass --download-redis to download one";
+  const andDownload = allowDownload ? "" : ` and ${consent}`;
+  const orDownload = allowDownload ? "" : `, ${consent} to download one`;
   if (platform === "win32") {
     const install = has("docker") ? "" : "run `winget install Docker.DockerDesktop`, then ";
     return `${install}start Docker${andDownload}`;

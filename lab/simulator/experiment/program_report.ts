@@ -36,6 +36,9 @@ export const PROGRAM_SCENARIO: ProgramScenario = { system: "program", ...COMMON_
 /** Number of trace lines shown before the first fault, from that fault on, and at the end. */
 const EXCERPT = { before: 5, after: 9, end: 7 };
 
+/** Matches the trace lines of a Redis host that show a command or a reply. */
+const REDIS_TRAFFIC = /^(from|to) [a-z0-9.-]+: /;
+
 /** If the faults began sooner than this, their times are close enough to those of the trace. */
 const OFFSET_SHOWN_MS = 100;
 
@@ -83,8 +86,11 @@ export function failureParagraphs(
   outcome: SimulationOutcome,
   attempts: number,
 ): string[] {
-  const { injected, lines = [], violations, traceHash } = outcome;
-  const trace = traceLines(outcome).map((line) =>
+  const { injected, violations, traceHash } = outcome;
+  const all = outcome.lines ?? [];
+  // The clients of Redis poll it so often that their commands would hide everything else.
+  const lines = outcome.redis ? all.filter(({ text }) => !REDIS_TRAFFIC.test(text)) : all;
+  const trace = traceLines({ ...outcome, lines }).map((line) =>
     line.length < COLUMNS_DEFAULT ? line : `${line.slice(0, COLUMNS_DEFAULT - 1)}…`,
   );
   const faultIndex = lines.findIndex(({ atMs }) => atMs >= (injected?.firstFiredMs ?? Infinity));
@@ -104,6 +110,7 @@ export function failureParagraphs(
     faults.push(
       `  Their times count from ${formatThousands(startMs)} ms, when injectFaults was called.`,
     );
+  const omission = lines.length < all.length ? ", without Redis commands" : "";
   const title = `seeded faults${attempts > 0 ? `, shrunk in ${pluralize(attempts, "attempt")}` : ""}:`;
   return [
     wrap([`seed ${seed} failed ${describeFailure(violations[0]!)}`]),
@@ -111,9 +118,10 @@ export function failureParagraphs(
     ...(injected === undefined
       ? []
       : [wrap([faults.length > 0 ? title : `${title} none`, ...faults])]),
-    [`${excerpt.length < trace.length ? "excerpt of " : ""}trace ${traceHash}:`, ...excerpt].join(
-      "\n",
-    ),
+    [
+      `${excerpt.length < all.length ? "excerpt of " : ""}trace ${traceHash}${omission}:`,
+      ...excerpt,
+    ].join("\n"),
   ];
 }
 

@@ -16,7 +16,7 @@ import { environmentOf, type RedisBinary } from "../../../../coordinator/redis_s
 import { installInCache } from "../../../../coordinator/redis_server/cache.ts";
 import { findRedisExecutable } from "../../../../coordinator/redis_server/find.ts";
 import { runTool } from "../../../../coordinator/redis_server/tool.ts";
-import { cacheDirectory } from "../../../../lib/platform/paths.ts";
+import { cacheDirectory, RUNS_FROM_SOURCE } from "../../../../lib/platform/paths.ts";
 import {
   ENTROPY_BYTES,
   type LockstepInput,
@@ -50,7 +50,10 @@ const SELF_TEST = [
 
 try {
   const library = await compile(process.argv[2]!);
-  const options = { env: process.env, cacheDir: cacheDirectory(), log: console.error };
+  const { env } = process;
+  // Like `hearsay run`, an installed package downloads a server only with the user's consent.
+  const allowDownload = RUNS_FROM_SOURCE || /^(1|true)$/.test(env["HEARSAY_DOWNLOAD_REDIS"] ?? "");
+  const options = { env, cacheDir: cacheDirectory(), log: console.error, allowDownload };
   console.log(JSON.stringify(await findRedisExecutable(options, (each) => verify(each, library))));
 } catch (error) {
   console.log(JSON.stringify({ problem: (error as Error).message }));
