@@ -55,6 +55,7 @@ const STEPS: readonly Step[] = [
     run: () => execute(["test/docker/check.sh"]),
   },
   longTests("scale", "a mesh of 30 processes"),
+  simulationSweep("job", [SIMULATE, "job"], 4 * MINUTE_MS),
   simulationSweep("mesh", [SIMULATE, "mesh"], 4 * MINUTE_MS),
   simulationSweep("secret", ["bin/hearsay.mjs", "sim", "--swarm", "--seeds", String(SEEDS_MAX)]),
   simulationSweep("scores", [SIMULATE, "scores"]),

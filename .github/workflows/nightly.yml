@@ -37,7 +37,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        system: [secret, mesh, scores, chat, fuzz, checkers]
+        system: [job, secret, mesh, scores, chat, fuzz, checkers]
     steps:
       - uses: actions/checkout@v6
         with:

@@ -1,6 +1,6 @@
 /**
- * `npm run simulate`: runs the simulations that test hearsay's own mesh, chat and scores server.
- * Sweeps, shrinking and replay work as in `hearsay sim`. See docs/simulator/mesh.md.
+ * `npm run simulate`: runs the simulations that test hearsay's own main job, mesh, chat and scores
+ * server. Sweeps, shrinking and replay work as in `hearsay sim`. See docs/simulator/job.md and mesh.md.
  *
  * @module
  */
@@ -55,7 +55,12 @@ import { DEPLOYMENT_SHRINKER } from "./deployment/shrink_deployment.ts";
 import { OPERATIONS_COUNTER } from "./deployment/workload.ts";
 
 const SCRIPT = "npm run simulate --";
-const SCORES_TEST = join(import.meta.dirname, "scores/cluster.ts");
+
+/** The systems whose simulation is an ordinary test file. */
+const TEST_FILES: Readonly<Record<string, string>> = {
+  job: join(import.meta.dirname, "job/job.ts"),
+  scores: join(import.meta.dirname, "scores/cluster.ts"),
+};
 
 /** Maximum cluster size. Every pair of nodes has a session, so memory grows quadratically. */
 const NODES_MAX = 200;
@@ -71,9 +76,11 @@ export function simulateCommand(simulator?: URL): Command {
   const command = new Command(SCRIPT)
     .usage("<system> [options]")
     .description(
-      "Simulate the mesh, the chat or the scores server under random faults, and check its guarantees. A failure is reduced to a minimal case and saved for replay.",
+      "Simulate the main job, the mesh, the chat or the scores server under random faults, and check its guarantees. A failure is reduced to a minimal case and saved for replay.",
     )
-    .addArgument(new Argument("<system>", "system to simulate").choices(["mesh", "chat", "scores"]))
+    .addArgument(
+      new Argument("<system>", "system to simulate").choices(["job", "mesh", "chat", "scores"]),
+    )
     .optionsGroup("Common options:")
     .option(
       "--seed <text>",
@@ -102,6 +109,7 @@ export function simulateCommand(simulator?: URL): Command {
       "after",
       `
 Examples:
+  ${SCRIPT} job --seeds 10
   ${SCRIPT} mesh --seed 7 --trace
   ${SCRIPT} chat --seeds 1..20
   ${SCRIPT} scores --seeds 5
@@ -115,32 +123,35 @@ Exit codes: 0 no violation; 1 violation; 2 unusable arguments or input;
     )
     .action(async (system: string, flags: Flags) => {
       if (flags.replay !== undefined) checkReplayOptions(command);
-      process.exitCode = await (system === "scores"
-        ? runScores(command, flags)
+      process.exitCode = await (system in TEST_FILES
+        ? runTestFile(command, flags, system)
         : runDeployment(command, flags, system, simulator));
     });
 }
 
-/** Runs the scores server, whose simulation is an ordinary test file. */
-async function runScores(command: Command, flags: Flags): Promise<number> {
+async function runTestFile(command: Command, flags: Flags, system: string): Promise<number> {
+  const file = TEST_FILES[system]!;
   if (flags.replay !== undefined) {
     const { scenario, ...recording } = readReplay(flags.replay, SCENARIO_REPLAY);
     if (scenario.system !== "program")
       throw new UserError(
-        `cannot use ${flags.replay} with scores: it replays the ${scenario.system} simulation`,
+        `cannot use ${flags.replay} with ${system}: it replays the ${scenario.system} simulation`,
         2,
       );
     // Compare only the name, because the replay file may have come from another clone.
-    if (scenario.file !== undefined && basename(scenario.file) !== basename(SCORES_TEST))
-      throw new UserError(`cannot use ${flags.replay} with scores: it replays ${scenario.file}`, 2);
-    return replayTest({ ...recording, scenario }, flags.replay, flags, SCORES_TEST);
+    if (scenario.file !== undefined && basename(scenario.file) !== basename(file))
+      throw new UserError(
+        `cannot use ${flags.replay} with ${system}: it replays ${scenario.file}`,
+        2,
+      );
+    return replayTest({ ...recording, scenario }, flags.replay, flags, file);
   }
   const unused = findOptionUnusedByTest(command);
   if (unused !== undefined)
-    throw new UserError(`cannot use ${unused} with scores: it applies only to mesh and chat`, 2);
+    throw new UserError(`cannot use ${unused} with ${system}: it applies only to mesh and chat`, 2);
   const request = await checkSeeds(command, flags);
-  if (flags.trace === true) return traceTest(request, flags, SCORES_TEST);
-  const target = testTarget(SCORES_TEST, request, flags, `${SCRIPT} scores`);
+  if (flags.trace === true) return traceTest(request, flags, file);
+  const target = testTarget(file, request, flags, `${SCRIPT} ${system}`);
   return sweepSystem(command, flags, request, target);
 }
 

@@ -1,0 +1,69 @@
+/**
+ * Builds the `hearsay` command as the package ships it, for the simulation of the main job. The
+ * sources themselves would try to run a bundler, which is a native addon.
+ *
+ * @module
+ */
+import { createHash } from "node:crypto";
+import {
+  cpSync,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
+import { join } from "node:path";
+
+import { installInCache } from "../../../coordinator/redis_server/cache.ts";
+import { buildModules } from "../../../tools/build.ts";
+import { bundleBullmq } from "../../../tools/bundle_bullmq.ts";
+import { findFiles, ROOT } from "../../../tools/entries.ts";
+import { applyEdit, type Edit } from "../mutants/mutant.ts";
+
+const CACHE = join(ROOT, ".cache/job");
+
+/** The files that the package has besides dist/, and that the command reads. */
+const FILES = ["package.json", "bin/hearsay.mjs", "bin/runtime.mjs"];
+
+/** Everything that the main job is built from. */
+const SOURCES = ["{cli,coordinator,lib,proto,robots,ui}/**/*.*", "package-lock.json", ...FILES];
+
+/** Age at which the build of other sources is removed. No sweep that uses it runs this long. */
+const STALE_MS = 24 * 3_600_000;
+
+/**
+ * Returns the directory of the built package. A build is reused until the sources change.
+ *
+ * @param edits Changes to the compiled files below dist/, which inject a bug.
+ */
+export async function installJob(edits: readonly Edit[] = []): Promise<string> {
+  const hash = createHash("sha256").update(JSON.stringify(edits));
+  for (const path of findFiles(SOURCES).sort()) hash.update(readFileSync(join(ROOT, path)));
+  const directory = join(CACHE, hash.digest("hex").slice(0, 16));
+  if (existsSync(directory)) return directory;
+  await installInCache(
+    directory,
+    (root) => (edits.length > 0 ? mutate(root, edits) : build(root)),
+    async () => {},
+  );
+  for (const path of readdirSync(CACHE).map((name) => join(CACHE, name)))
+    if ((statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? Infinity) < Date.now() - STALE_MS)
+      rmSync(path, { recursive: true, force: true });
+  return directory;
+}
+
+async function build(root: string): Promise<void> {
+  for (const path of FILES) cpSync(join(ROOT, path), join(root, path));
+  buildModules(join(root, "dist"));
+  await bundleBullmq(join(root, "dist"));
+}
+
+async function mutate(root: string, edits: readonly Edit[]): Promise<void> {
+  cpSync(await installJob(), root, { recursive: true });
+  for (const edit of edits) {
+    const path = join(root, "dist", edit.file);
+    writeFileSync(path, applyEdit(readFileSync(path, "utf8"), edit));
+  }
+}

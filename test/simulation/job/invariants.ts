@@ -1,0 +1,209 @@
+/**
+ * The guarantees of the main job, checked against what its machines print, run and have on disk.
+ * Nothing here reads Redis, whose content is what the job itself believes.
+ *
+ * @module
+ */
+import assert from "node:assert/strict";
+
+import { LEASE_MS } from "../../../coordinator/host/leases.ts";
+import { FROZEN_MS } from "../../../coordinator/host/freeze_detector.ts";
+import type { RunResult } from "../../../coordinator/observe/run_result.ts";
+import { ABANDONED_MS } from "../../../coordinator/policy/hosted_robots.ts";
+import { BACKOFF_MS_MAX } from "../../../coordinator/policy/restart_policy.ts";
+import type { Simulation } from "../../../lab/simulator/mod.ts";
+import { sha256 } from "../../../lib/storage/write_atomically.ts";
+import { type ChildSettings, SETTINGS_VARIABLE } from "../../../robots/process/host_protocol.ts";
+import type { MachineReport } from "./machine_program.ts";
+import { COORDINATOR, isRedisDurable, type JobScenario, REDIS, SECRET } from "./scenario.ts";
+
+/** A robot process that is alive, even if it is frozen. */
+export interface RobotProcess extends ChildSettings {
+  readonly pid: number;
+}
+
+/** The fields of the logs that are checked. `robot` names a process, and `winner` one of its robots. */
+interface LogEntry {
+  readonly event?: string;
+  readonly robot: string;
+  readonly generation: number;
+  readonly winner: string;
+}
+
+/** The time that a BullMQ connection takes to notice that its peer has silently gone. */
+const DEAD_CONNECTION_MS = 15_000;
+
+/** The time after the last fault from which every robot must run exactly once, and stay where it is. */
+const RECOVERY_MS = DEAD_CONNECTION_MS + LEASE_MS + ABANDONED_MS + BACKOFF_MS_MAX;
+
+/** The time in which a host kills a frozen robot. Without /proc, it allows twice the usual time. */
+export const FREEZE_DETECTION_MS = 2 * FROZEN_MS + 3000;
+
+const SECRET_SHA256 = sha256(Buffer.from(SECRET));
+
+export class JobInvariants {
+  /** The coordinator's exit code, once it has exited by itself. */
+  exitCode: number | undefined;
+  /** The hosts that have joined the run and not yet exited. */
+  readonly joinedHosts = new Set<string>();
+  /** Whether the robots have been placed, and no fault from now on is a reason to restart one. */
+  areRobotsSpared = false;
+  readonly #sim: Simulation;
+  readonly #scenario: JobScenario;
+  /** The time at which the latest fault has ended, or will end. */
+  #calmFromMs = 0;
+  readonly #redisPid: number;
+  /** The robots that have won, by run ID. A coordinator that is started again may begin a new run. */
+  readonly #winners = new Map<string | undefined, Set<string>>();
+  /** Each `robot on host` that has written the file. */
+  readonly #writers = new Set<string>();
+  /** The run ID of each `host/robot/generation` that was seen. */
+  readonly #runIds = new Map<string, string | undefined>();
+  /** The highest generation of each robot process. */
+  readonly #generations = new Map<string, number>();
+  /** Whether a host has left the run because it had ended. */
+  #hostHasLeft = false;
+  /** The robot processes at the previous check, if the job had recovered by then. */
+  #settled: string | undefined;
+  readonly #files = new Map<string, MachineReport["files"]>();
+  #result: RunResult | undefined;
+  #lastMessage = "";
+
+  /** Redis must have started. */
+  constructor(sim: Simulation, scenario: JobScenario) {
+    this.#redisPid = sim.processes(REDIS)[0]!.pid;
+    this.#sim = sim;
+    this.#scenario = scenario;
+  }
+
+  /** The time since the last fault has ended. It is negative during a fault. */
+  get calmMs(): number {
+    return this.#sim.nowMs() - this.#calmFromMs;
+  }
+
+  /** Whether Redis has restarted with settings under which that can lose data. */
+  get mayHaveLostData(): boolean {
+    const pid = this.#sim.processes(REDIS)[0]?.pid;
+    return pid !== this.#redisPid && !isRedisDurable(this.#scenario);
+  }
+
+  /** Records a fault that starts now. */
+  disturb(forMs: number): void {
+    this.#calmFromMs = Math.max(this.#calmFromMs, this.#sim.nowMs() + forMs);
+  }
+
+  robots(): RobotProcess[] {
+    return [COORDINATOR, ...this.#scenario.hosts].flatMap((host) =>
+      this.#sim.processes(host).flatMap(({ pid, env }) => {
+        const settings = env[SETTINGS_VARIABLE];
+        return settings === undefined ? [] : { ...(JSON.parse(settings) as ChildSettings), pid };
+      }),
+    );
+  }
+
+  /** Checks a line of a machine's output, and returns its event, if it has one. */
+  onOutput(host: string, line: string): string | undefined {
+    if (!line.startsWith("{")) {
+      assert.doesNotMatch(line, /^\s+at |unexpected error/, `${host} has crashed: ${line}`);
+      if (host === COORDINATOR) this.#lastMessage = line;
+      return / seed \w+, /.test(line) ? "distributing" : undefined;
+    }
+    const entry = JSON.parse(line) as LogEntry;
+    const { event, robot } = entry;
+    assert.ok(event !== "robot-stderr", `${robot} has crashed: ${line}`);
+    if (event === undefined) this.#result = entry as unknown as RunResult;
+    else if (event === "robot-spawned") this.#onSpawn(entry);
+    else if (event === "winner") this.#onWin(host, entry);
+    else if (event === "written") this.#writers.add(`${entry.winner} on ${host}`);
+    else if (event === "host-started") this.joinedHosts.add(host);
+    else if (event === "host-ended" || line.includes("the run has ended")) this.#hostHasLeft = true;
+    else if ("files" in entry) this.#onReport(host, entry as unknown as MachineReport);
+    return event;
+  }
+
+  /** Checks that the robots run exactly once, evenly spread, and undisturbed, once faults are over. */
+  checkSupervision(): void {
+    const isRunning = this.#winners.size === 0 && this.exitCode === undefined;
+    if (this.calmMs < RECOVERY_MS || !isRunning) return void (this.#settled = undefined);
+    const robots = this.robots();
+    const placement = robots
+      .map(({ robot, host, pid }) => `${robot} on ${host} (${pid})`)
+      .join(", ");
+    const { groupCount, hosts } = this.#scenario;
+    const names = new Set(robots.map(({ robot }) => robot));
+    assert.ok(
+      names.size === groupCount && robots.length === groupCount,
+      `${groupCount} robot processes must run after the faults, but there are: ${placement}`,
+    );
+    assert.ok(
+      placement === (this.#settled ??= placement),
+      `a healthy robot was restarted: ${this.#settled} became ${placement}`,
+    );
+    const loads = hosts.map((name) => robots.filter(({ host }) => host === name).length);
+    assert.ok(Math.max(...loads) - Math.min(...loads) <= 1, `the load is uneven: ${placement}`);
+  }
+
+  /** Checks the coordinator's exit code and summary against what has really happened. */
+  checkOutcome(): void {
+    const result = this.#result;
+    const winners = [...this.#winners.values()].at(-1) ?? new Set();
+    const hasFailed = this.exitCode !== 0;
+    // As docs/robots/redis.md says, a win is lost if Redis loses it after its hosts have read it, but
+    // before the coordinator has. The coordinator must then not deny that a file may exist.
+    const isWinLost = this.#hostHasLeft && this.mayHaveLostData;
+    if (hasFailed && isWinLost && /no winner within|lost its outcome/.test(this.#lastMessage))
+      return this.#sim.count("wins that Redis lost");
+    assert.ok(
+      !hasFailed || (winners.size > 1 && this.#lastMessage.includes("claimed to be the winner")),
+      `the coordinator exits with ${this.exitCode}: ${this.#lastMessage}`,
+    );
+    assert.ok(result !== undefined, "the coordinator prints no summary");
+    const summary = JSON.stringify(result);
+    assert.ok(hasFailed === result.claims > 1, `the exit code contradicts ${summary}`);
+    assert.ok(result.claims <= winners.size, `the claims are untrue in ${summary}`);
+    assert.ok(winners.has(result.winner!), `the winner is untrue in ${summary}`);
+    assert.ok(result.sha256 === SECRET_SHA256, `the digest is untrue in ${summary}`);
+    assert.ok(result.bytes === SECRET.length, `the size is untrue in ${summary}`);
+    assert.ok(
+      String(result.copy) in this.#files.get(COORDINATOR)!,
+      `the copy is missing: ${summary}`,
+    );
+    const hosts = result.host === null ? [...this.#files.keys()] : [result.host];
+    const hasFile = (host: string): boolean =>
+      String(result.file) in this.#files.get(host)! &&
+      (hasFailed || this.#writers.has(`${result.winner} on ${host}`));
+    assert.ok(hosts.some(hasFile), `the winner's file is missing: ${summary}`);
+    // A start that fails before there is a process uses up a generation too, and counts.
+    const restarts = this.#generations
+      .values()
+      .reduce((sum, generation) => sum + generation - 1, 0);
+    assert.ok(result.restarts <= restarts, `there were ${restarts} restarts, not ${summary}`);
+  }
+
+  #onSpawn({ robot, generation }: LogEntry): void {
+    for (const each of this.robots())
+      this.#runIds.set(`${each.host}/${each.robot}/${each.generation}`, each.runId);
+    this.#generations.set(robot, Math.max(generation, this.#generations.get(robot) ?? 0));
+    assert.ok(
+      !this.areRobotsSpared || this.#winners.size > 0,
+      `the healthy robot ${robot} was restarted`,
+    );
+  }
+
+  #onWin(host: string, { robot, generation, winner }: LogEntry): void {
+    const runId = this.#runIds.get(`${host}/${robot}/${generation}`);
+    const winners = (this.#winners.get(runId) ?? new Set()).add(winner);
+    this.#winners.set(runId, winners);
+    assert.ok(winners.size === 1 || this.mayHaveLostData, `${[...winners].join(" and ")} both won`);
+  }
+
+  #onReport(host: string, { event, code, wasStopped, files }: MachineReport): void {
+    this.#files.set(host, files);
+    for (const [path, content] of Object.entries(files))
+      assert.ok(content === SECRET, `${path} on ${host} holds "${content}"`);
+    this.joinedHosts.delete(host);
+    if (event === "disk-read") return;
+    if (host !== COORDINATOR) assert.ok(!code, `the host ${host} exits with ${code}`);
+    else if (!wasStopped) this.exitCode = code!;
+  }
+}

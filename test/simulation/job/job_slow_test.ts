@@ -1,0 +1,70 @@
+/**
+ * Runs the shipped main job under seeded faults, and checks that the simulation finds the bugs that
+ * the job once had.
+ */
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { describe, expect, test } from "vitest";
+
+import { EARLY_CRASHES_MAX } from "../../../coordinator/policy/restart_policy.ts";
+import { simulate, type SimulationError } from "../../../lab/simulator/mod.ts";
+import { CAN_SIMULATE_REDIS } from "../../support/lockstep.ts";
+import { FIRST_SEED, IS_LONG, runs } from "../../support/runs.ts";
+import { installJob } from "./installation.ts";
+import { jobTest } from "./job.ts";
+import { JOB_MUTANTS } from "./mutants.ts";
+
+const MUTANT_SEEDS_MAX = 300;
+
+describe.runIf(CAN_SIMULATE_REDIS)("the main job", () => {
+  test("keeps its guarantees under seeded faults", async () => {
+    const options = { seed: FIRST_SEED, seeds: runs(4, 500) };
+    const { faultsFired, counters } = await simulate(options, jobTest(await installJob()));
+    expect(faultsFired).not.toEqual({});
+    expect(counters).not.toEqual({});
+  });
+
+  test("restarts a robot that keeps crashing with backoff, gives it up, and says so", async () => {
+    const directory = await installJob();
+    const {
+      runs: [run],
+    } = await simulate({}, async (sim) => {
+      const startsMs: number[] = [];
+      const lines: string[] = [];
+      const onOutput = (line: string): void => {
+        lines.push(line);
+        if (!/"robot-spawned","robot":"r1"/.test(line)) return;
+        startsMs.push(sim.nowMs());
+        sim.kill("a", (JSON.parse(line) as { pid: number }).pid);
+      };
+      const command =
+        "run --redis redis://redis --robots 2 --copies 1 --gossip-interval 1s --log-level debug";
+      await sim.redis("redis");
+      await sim.host("a", "./machine_program.ts", {
+        args: [join(directory, "bin/hearsay.mjs"), ...command.split(" ")],
+        readOnly: [directory],
+        onOutput,
+      });
+      while (!lines.at(-1)!.includes("command-exited")) await sim.sleep(1000);
+      assert.match(lines.at(-1)!, /"code":1/);
+      assert.match(lines.at(-2)!, /r1 has used up its restarts/);
+      return startsMs;
+    });
+    const startsMs = run!.result;
+    expect(startsMs).toHaveLength(EARLY_CRASHES_MAX + 1);
+    expect(startsMs.filter((atMs) => atMs < startsMs[0]! + 5000).length).toBeLessThanOrEqual(10);
+  });
+
+  test("can still be given each of its former bugs", async () => {
+    for (const { edits } of JOB_MUTANTS) await expect(installJob(edits)).resolves.toBeDefined();
+  });
+
+  test.runIf(IS_LONG).for(JOB_MUTANTS)("fails with the bug $name", async ({ edits, violation }) => {
+    const options = { seeds: MUTANT_SEEDS_MAX, shrink: false, out: false } as const;
+    const failed = simulate(options, jobTest(await installJob(edits)));
+    const error = (await failed.catch((thrown: unknown) => thrown)) as SimulationError;
+    expect(String(error.cause)).toMatch(violation);
+    // Without the bug, the same seed passes.
+    await simulate({ seed: error.seed }, jobTest(await installJob()));
+  });
+});

@@ -1,0 +1,59 @@
+/**
+ * The init process of a simulated machine. It runs the command in its arguments, and reports how the
+ * command exited and which results are on the disk, as a {@linkcode MachineReport} on stdout.
+ *
+ * Like a container with the policy `on-failure`, it starts the command again after a signal or a
+ * reboot, but not once the command has exited by itself.
+ *
+ * @module
+ */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import fs from "node:fs";
+import { resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+
+export interface MachineReport {
+  readonly event: "command-exited" | "disk-read";
+  readonly code?: number | null;
+  /** Whether the command was killed or asked to stop, and will be started again. */
+  readonly wasStopped?: boolean;
+  /** The content of each copy of the secret, by absolute path. */
+  readonly files: Readonly<Record<string, string>>;
+}
+
+/** Exists once the command has exited by itself. */
+const FINISHED_FILE = "finished";
+
+const RESTART_DELAY_MS = 1000;
+
+// The test asks for a last look at the disk with SIGUSR2. The timer keeps the machine up until then.
+process.on("SIGUSR2", () => report({ event: "disk-read" }));
+process.on("SIGHUP", () => {});
+setInterval(() => {}, 3_600_000);
+
+report({ event: "disk-read" });
+void supervise();
+
+async function supervise(): Promise<void> {
+  await sleep(Number(process.env["START_DELAY_MS"] ?? 0));
+  while (!fs.existsSync(FINISHED_FILE)) {
+    const command = spawn(process.execPath, process.argv.slice(2), { stdio: "inherit" });
+    // SIGHUP stands for `docker restart`.
+    process.removeAllListeners("SIGHUP").on("SIGHUP", () => command.kill("SIGTERM"));
+    const [code] = (await once(command, "exit")) as [number | null];
+    if (code !== null && !command.killed) {
+      fs.writeFileSync(FINISHED_FILE, "");
+      fs.fsyncSync(fs.openSync(".", "r"));
+    }
+    report({ event: "command-exited", code, wasStopped: code === null || command.killed });
+    await sleep(RESTART_DELAY_MS);
+  }
+}
+
+function report(fields: Omit<MachineReport, "files">): void {
+  const paths = fs.readdirSync(".", { recursive: true, encoding: "utf8" });
+  const copies = paths.filter((path) => /(^|\/)(secret|out)\.txt$/.test(path));
+  const files = copies.map((path) => [resolve(path), fs.readFileSync(path, "utf8")] as const);
+  console.log(JSON.stringify({ ...fields, files: Object.fromEntries(files) }));
+}

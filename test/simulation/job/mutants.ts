@@ -1,0 +1,53 @@
+/**
+ * Bugs that the main job once had, as edits of its compiled files that undo their fixes.
+ *
+ * @module
+ */
+import type { Edit } from "../mutants/mutant.ts";
+
+export interface JobMutant {
+  readonly name: string;
+  readonly edits: readonly Edit[];
+  /** Matches the violation that shows the bug. */
+  readonly violation: RegExp;
+}
+
+const MONITOR = "coordinator/monitor.js";
+const HOSTED_ROBOTS = "coordinator/policy/hosted_robots.js";
+
+export const JOB_MUTANTS: readonly JobMutant[] = [
+  {
+    // The coordinator forgets the win that it has read, and does not wait for Redis to read it again.
+    name: "won_run_reported_as_failed",
+    edits: [
+      { file: MONITOR, find: "this.#win ??= description?.win;", replace: "" },
+      {
+        file: MONITOR,
+        find: "await whileEnding(this.#context, this.#termination, describe)",
+        replace: "Promise.resolve()",
+      },
+    ],
+    violation: /exits with 1: .*no robot wrote the file/,
+  },
+  {
+    // A host does not watch the heartbeats of its robots.
+    name: "frozen_robot_not_restarted",
+    edits: [
+      {
+        file: "coordinator/host/robot_child.js",
+        find: "() => this.#killIfFrozen()",
+        replace: "() => {}",
+      },
+    ],
+    violation: /frozen robot process/,
+  },
+  {
+    // A host gives the others no time to write their leases back.
+    name: "redis_data_loss_kills_healthy_robots",
+    edits: [
+      { file: HOSTED_ROBOTS, find: "this.#options.nowMs() + forMs", replace: "-Infinity" },
+      { file: HOSTED_ROBOTS, find: "record.unheldSinceMs = undefined;", replace: ";" },
+    ],
+    violation: /healthy robot .* was restarted/,
+  },
+];
