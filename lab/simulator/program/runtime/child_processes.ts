@@ -32,7 +32,12 @@ import { privateBinding } from "./sockets.ts";
 
 /** The private members of `ChildProcess` that are used here. */
 export interface ChildInternals extends childProcess.ChildProcess {
-  _handle: { onexit?: OnExit; close(): void; kill(signal: number): number };
+  _handle: {
+    onexit?: OnExit;
+    asyncReset?(resource: object): void;
+    close(): void;
+    kill(signal: number): number;
+  };
   /** The `close` event is emitted once the exit and the ends of all pipes have been counted. */
   _closesNeeded: number;
   _closesGot: number;
@@ -70,6 +75,9 @@ const STARTUP_MS_MIN = 20;
 
 /** Time until a parent learns of an exit. It reads the child's last messages first, as on Linux. */
 const REAP_MS = 0.1;
+
+/** The async context in which this module was loaded, which belongs to no run. */
+const OUTER_CONTEXT = new AsyncResource("SimulatorModule");
 
 const DISCARD: Redirection = { write: () => true, shareWith: () => DISCARD };
 
@@ -172,7 +180,9 @@ class ChildHandle implements ProcessResource {
     this.#parent = parent;
     const native = subprocess._handle;
     this.#onExit = AsyncResource.bind(native.onexit!);
-    // A native handle that was never started is never freed, and would keep the whole run in memory.
+    // A native handle that was never started is never freed. Through its properties and its async
+    // context, it would keep the whole run in memory.
+    OUTER_CONTEXT.runInAsyncScope(() => native.asyncReset?.(native));
     for (const key of Reflect.ownKeys(native)) Reflect.deleteProperty(native, key);
     subprocess._handle = this;
     parent.resources.add(this);

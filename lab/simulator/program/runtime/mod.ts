@@ -177,7 +177,7 @@ const PRIVATE_APIS: readonly PrivateApi[] = [
   },
   {
     api:
-      "ChildProcess: spawn, _handle with onexit and kill, _closesNeeded, _closesGot; " +
+      "ChildProcess: spawn, _handle with onexit, kill and asyncReset, _closesNeeded, _closesGot; " +
       "process.binding('process_wrap')",
     reason: "Options such as timeout and maxBuffer are implemented above the handle.",
     async probe() {

@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
 import type { ProgramHostOptions, Simulation } from "../../../../lab/simulator/mod.ts";
 import { runProgram } from "../../../../lab/simulator/program/run.ts";
+import { heapBytes } from "../../../support/hostile.ts";
 import { outputOf, writeProgram } from "./programs.ts";
 
 /** A supervisor with the children `a` and `b`, which run `child`. It prints their exits. */
@@ -156,6 +157,14 @@ it("shares a file lock between the processes of a host, until its owner dies", a
     sim.sleep(500).then(() => sim.kill("app", a!)),
   );
   expect(outputOf(run)).toEqual(["a locks", "b waits", "a exited null SIGKILL", "b locks"]);
+});
+
+it("frees the memory of a run that had children", async () => {
+  const sizeBytes = 20_000_000;
+  const child = `export const data = globalThis.data = new Uint8Array(${sizeBytes}); ${IDLE}`;
+  const beforeBytes = heapBytes();
+  for (let i = 0; i < 5; i++) await supervise(child, () => {});
+  expect(heapBytes() - beforeBytes).toBeLessThan(5 * sizeBytes);
 });
 
 it.for<[string, (sim: Simulation) => unknown]>([
