@@ -74,6 +74,7 @@ async function main(): Promise<number> {
       .on("message", (message: ChildCommand) => dispatch(group, message));
     for (const message of backlog) dispatch(group, message);
     const end = await group.ended;
+    if (end.kind === "stopped" && end.isWon) send({ kind: "won" });
     await group.close();
     if (end.kind === "panic") return EXIT_PANIC;
     if (end.kind === "superseded") return EXIT_SUPERSEDED;

@@ -73,6 +73,8 @@ export type ChildMessage =
   | { readonly kind: "joined" }
   /** `error` is the latest error since the previous heartbeat, if any. */
   | { readonly kind: "heartbeat"; readonly error?: string | undefined }
+  /** The process is about to exit because the run was won, rather than stopped or failed. */
+  | { readonly kind: "won" }
   /** The process is about to exit because of `error`. */
   | { readonly kind: "failed"; readonly error: string };
 

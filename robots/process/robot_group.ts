@@ -32,7 +32,7 @@ const REPORT_MS_MAX = 1000;
 
 export type GroupEnd =
   /** The run ended or the process was asked to stop. */
-  | { readonly kind: "stopped" }
+  | { readonly kind: "stopped"; readonly isWon?: true }
   /** Another process has taken over this group. */
   | { readonly kind: "superseded"; readonly by: string }
   /** The group's only robot violated an invariant, and the evidence has been reported. */
@@ -215,6 +215,7 @@ export class RobotGroup {
     const { state, epoch, faultsVersion, slots } = poll;
     this.#lastContactMs = monotonicNowMs();
     if (slots !== this.#slots) this.#setSlots(slots);
+    if (state === "won") return this.#end.resolve({ kind: "stopped", isWon: true });
     if (hasEnded(state)) return this.stop();
     // A newer process runs this group. Exit without waiting for the host, which may be paused and
     // unable to stop this process.

@@ -511,13 +511,23 @@ describe("exits", () => {
     expect(backoff.mock.lastCall![0]).toBe(0);
   });
 
-  test("restarts a robot that has seen the run end, if Redis has lost that outcome", async () => {
+  test("restarts a robot that has seen a win, if Redis has lost that outcome", async () => {
     const { start, processes, reaches, store, redis, keys } = await setUp();
     await start(r1);
     await redis.del(keys.run);
+    processes[0]!.emit("message", { kind: "won" });
     processes[0]!.exit(EXIT_STOPPED);
     await reaches("running", 2);
     await eventually(async () => (await store.describe())?.state === "running");
+  });
+
+  test("stops a run again if Redis has lost the stop that a robot has seen", async () => {
+    const { host, start, processes, jobs, redis, keys } = await setUp();
+    await start(r1);
+    await redis.del(keys.run);
+    processes[0]!.exit(EXIT_STOPPED);
+    await host.ended;
+    expect([await redis.hget(keys.run, "state"), jobs()]).toEqual(["stopped", []]);
   });
 
   test("ends with a robot that has seen the run end, without waiting for its next poll", async () => {
