@@ -61,13 +61,13 @@ export class JobInvariants {
   readonly #runIds = new Map<string, string | undefined>();
   /** The highest generation of each robot process. */
   readonly #generations = new Map<string, number>();
-  /** Whether a host has left the run because it had ended. */
-  #hostHasLeft = false;
+  #hasHostLeftAfterWrite = false;
   /** The robot processes at the previous check, if the job had recovered by then. */
   #settled: string | undefined;
   readonly #files = new Map<string, MachineReport["files"]>();
   #result: RunResult | undefined;
-  #lastMessage = "";
+  /** The lines for the user that the latest coordinator has printed. */
+  #messages: string[] = [];
 
   /** Redis must have started. */
   constructor(sim: Simulation, scenario: JobScenario) {
@@ -105,7 +105,7 @@ export class JobInvariants {
   onOutput(host: string, line: string): string | undefined {
     if (!line.startsWith("{")) {
       assert.doesNotMatch(line, /^\s+at |unexpected error/, `${host} has crashed: ${line}`);
-      if (host === COORDINATOR) this.#lastMessage = line;
+      if (host === COORDINATOR) this.#messages.push(line);
       return / seed \w+, /.test(line) ? "distributing" : undefined;
     }
     const entry = JSON.parse(line) as LogEntry;
@@ -116,7 +116,8 @@ export class JobInvariants {
     else if (event === "winner") this.#onWin(host, entry);
     else if (event === "written") this.#writers.add(`${entry.winner} on ${host}`);
     else if (event === "host-started") this.joinedHosts.add(host);
-    else if (event === "host-ended" || line.includes("the run has ended")) this.#hostHasLeft = true;
+    else if (event === "host-ended" || line.includes("the run has ended"))
+      this.#hasHostLeftAfterWrite ||= this.#writers.size > 0;
     else if ("files" in entry) this.#onReport(host, entry as unknown as MachineReport);
     return event;
   }
@@ -145,39 +146,60 @@ export class JobInvariants {
 
   /** Checks the coordinator's exit code and summary against what has really happened. */
   checkOutcome(): void {
-    const result = this.#result;
     const winners = [...this.#winners.values()].at(-1) ?? new Set();
-    const hasFailed = this.exitCode !== 0;
-    // As docs/robots/redis.md says, a win is lost if Redis loses it after its hosts have read it, but
+    const message = this.#messages.at(-1) ?? "";
+    // As docs/robots/redis.md says, a win is lost if Redis loses it after hosts have read it, but
     // before the coordinator has. The coordinator must then not deny that a file may exist.
-    const isWinLost = this.#hostHasLeft && this.mayHaveLostData;
-    if (hasFailed && isWinLost && /no winner within|lost its outcome/.test(this.#lastMessage))
+    const isWinLost = this.#hasHostLeftAfterWrite && this.mayHaveLostData;
+    if (this.exitCode === 1 && isWinLost && /no winner within|lost its outcome/.test(message))
       return this.#sim.count("wins that Redis lost");
+    const isDoubleWin = winners.size > 1 && message.includes("claimed to be the winner");
     assert.ok(
-      !hasFailed || (winners.size > 1 && this.#lastMessage.includes("claimed to be the winner")),
-      `the coordinator exits with ${this.exitCode}: ${this.#lastMessage}`,
+      this.exitCode === (isDoubleWin ? 1 : 0),
+      `the coordinator exits with ${this.exitCode}: ${message}`,
     );
-    assert.ok(result !== undefined, "the coordinator prints no summary");
-    const summary = JSON.stringify(result);
-    assert.ok(hasFailed === result.claims > 1, `the exit code contradicts ${summary}`);
-    assert.ok(result.claims <= winners.size, `the claims are untrue in ${summary}`);
-    assert.ok(winners.has(result.winner!), `the winner is untrue in ${summary}`);
-    assert.ok(result.sha256 === SECRET_SHA256, `the digest is untrue in ${summary}`);
-    assert.ok(result.bytes === SECRET.length, `the size is untrue in ${summary}`);
-    assert.ok(
-      String(result.copy) in this.#files.get(COORDINATOR)!,
-      `the copy is missing: ${summary}`,
-    );
-    const hosts = result.host === null ? [...this.#files.keys()] : [result.host];
-    const hasFile = (host: string): boolean =>
-      String(result.file) in this.#files.get(host)! &&
-      (hasFailed || this.#writers.has(`${result.winner} on ${host}`));
-    assert.ok(hosts.some(hasFile), `the winner's file is missing: ${summary}`);
+    assert.ok(this.#result !== undefined, "the coordinator prints no summary");
+    for (const [field, isTrue] of Object.entries(this.#judge(this.#result, winners, isDoubleWin)))
+      assert.ok(isTrue, `${field} is untrue in the summary ${JSON.stringify(this.#result)}`);
+  }
+
+  /** Returns whether each field of the summary is true. Redis can lose events, so counts have a range. */
+  #judge(
+    result: RunResult,
+    winners: ReadonlySet<string>,
+    isDoubleWin: boolean,
+  ): Partial<Record<keyof RunResult, boolean>> {
+    const { groupCount, robotsPerProcess, isCoordinatorReplaced } = this.#scenario;
+    const countShown = (pattern: RegExp): number =>
+      new Set(this.#messages.flatMap((line) => pattern.exec(line)?.[0] ?? [])).size;
+    const isBetween = (min: number, value: number, max: number) => min <= value && value <= max;
     // A start that fails before there is a process uses up a generation too, and counts.
-    const restarts = this.#generations
-      .values()
-      .reduce((sum, generation) => sum + generation - 1, 0);
-    assert.ok(result.restarts <= restarts, `there were ${restarts} restarts, not ${summary}`);
+    const restartsMax = this.#generations.values().reduce((sum, last) => sum + last - 1, 0);
+    const writers = [...this.#files.keys()].filter((host) =>
+      this.#writers.has(`${result.winner} on ${host}`),
+    );
+    // Only the event of the write names the host. After a double win, it may be that of the other robot.
+    const hosts = result.host === null ? writers : [result.host];
+    return {
+      winner: winners.has(result.winner!),
+      claims:
+        isBetween(Math.max(1, countShown(/\S+ is the winner/)), result.claims, winners.size) &&
+        isDoubleWin === result.claims > 1,
+      host:
+        result.host === null
+          ? countShown(/ wrote /) === 0
+          : isDoubleWin || writers.includes(result.host),
+      file: hosts.some((host) => String(result.file) in this.#files.get(host)!),
+      copy: String(result.copy) in this.#files.get(COORDINATOR)!,
+      sha256: result.sha256 === SECRET_SHA256,
+      bytes: result.bytes === SECRET.length,
+      robots: result.robots === groupCount * robotsPerProcess,
+      robotsComplete: isBetween(0, result.robotsComplete, result.robotsStarted),
+      robotsStarted: isBetween(0, result.robotsStarted, result.robots),
+      restarts: isBetween(countShown(/\S+ was restarted/), result.restarts, restartsMax),
+      // A replacement takes the start time from Redis, whose clock may have jumped.
+      elapsedMs: isCoordinatorReplaced || isBetween(1, result.elapsedMs, this.#sim.nowMs()),
+    };
   }
 
   #onSpawn({ robot, generation }: LogEntry): void {
@@ -202,7 +224,9 @@ export class JobInvariants {
     for (const [path, content] of Object.entries(files))
       assert.ok(content === SECRET, `${path} on ${host} holds "${content}"`);
     this.joinedHosts.delete(host);
-    if (event === "disk-read") return;
+    if (host === COORDINATOR && this.exitCode === undefined && (event === "booted" || wasStopped))
+      this.#messages = [];
+    if (event === "booted") return;
     if (host !== COORDINATOR) assert.ok(!code, `the host ${host} exits with ${code}`);
     else if (!wasStopped) this.exitCode = code!;
   }

@@ -81,8 +81,10 @@ class JobRun {
       await this.#waitFor("robots still run", LEAVE_MS, () => invariants.robots().length === 0);
       await this.#waitFor("hosts still run", LEAVE_MS, haveHostsLeft);
     }
-    for (const name of this.#machines) sim.kill(name, this.#pidOf(name, "init")!, "SIGUSR2");
-    await sim.sleep(CHECK_INTERVAL_MS);
+    // The files that the summary names must be durable. Each machine reports them when it boots.
+    for (const name of this.#machines) sim.powerCut(name);
+    await Promise.all(this.#machines.map((name) => sim.restart(name)));
+    await sim.sleep(1);
     invariants.checkOutcome();
     for (const name of [...this.#machines, REDIS]) sim.crash(name);
   }

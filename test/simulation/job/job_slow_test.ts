@@ -1,6 +1,5 @@
 /**
- * Runs the shipped main job under seeded faults, and checks that the simulation finds the bugs that
- * the job once had.
+ * Runs the shipped main job under seeded faults, and checks that the simulation finds injected bugs.
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -55,7 +54,7 @@ describe.runIf(CAN_SIMULATE_REDIS)("the main job", () => {
     expect(startsMs.filter((atMs) => atMs < startsMs[0]! + 5000).length).toBeLessThanOrEqual(10);
   });
 
-  test("can still be given each of its former bugs", async () => {
+  test("can still be given each of the bugs", async () => {
     for (const { edits } of JOB_MUTANTS) await expect(installJob(edits)).resolves.toBeDefined();
   });
 

@@ -14,7 +14,7 @@ import { resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
 export interface MachineReport {
-  readonly event: "command-exited" | "disk-read";
+  readonly event: "booted" | "command-exited";
   readonly code?: number | null;
   /** Whether the command was killed or asked to stop, and will be started again. */
   readonly wasStopped?: boolean;
@@ -27,12 +27,11 @@ const FINISHED_FILE = "finished";
 
 const RESTART_DELAY_MS = 1000;
 
-// The test asks for a last look at the disk with SIGUSR2. The timer keeps the machine up until then.
-process.on("SIGUSR2", () => report({ event: "disk-read" }));
+// The machine stays up even while it runs no command.
 process.on("SIGHUP", () => {});
 setInterval(() => {}, 3_600_000);
 
-report({ event: "disk-read" });
+report({ event: "booted" });
 void supervise();
 
 async function supervise(): Promise<void> {

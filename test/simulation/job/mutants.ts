@@ -1,5 +1,5 @@
 /**
- * Bugs that the main job once had, as edits of its compiled files that undo their fixes.
+ * Bugs that the simulation must find, as edits of the compiled files. The job once had the first three.
  *
  * @module
  */
@@ -49,5 +49,17 @@ export const JOB_MUTANTS: readonly JobMutant[] = [
       { file: HOSTED_ROBOTS, find: "record.unheldSinceMs = undefined;", replace: ";" },
     ],
     violation: /healthy robot .* was restarted/,
+  },
+  {
+    name: "two_winners",
+    edits: [{ file: "robots/redis/winner_key.js", find: ', "NX")', replace: ")" }],
+    violation: /both won/,
+  },
+  {
+    name: "result_not_synced",
+    edits: [
+      { file: "lib/storage/write_atomically.js", find: "await syncFile(file);", replace: "" },
+    ],
+    violation: /\.txt on \w+ holds/,
   },
 ];
