@@ -62,6 +62,8 @@ export class EvidenceRecorder {
   readonly #errors = new Map<string, number>();
   readonly #requirements = new Map<string, number>();
   readonly #notes = new Set<string>();
+  /** Whether each Redis command that a program or client has sent has ever succeeded. */
+  readonly #redisCommands = new Map<string, boolean>();
   #workMsMin = 0;
 
   constructor(nowMs: () => number) {
@@ -83,6 +85,13 @@ export class EvidenceRecorder {
   recordError(host: string, error: string): void {
     const text = `${host}: ${error}`;
     this.#errors.set(text, (this.#errors.get(text) ?? 0) + 1);
+  }
+
+  /** Records a reply of a Redis host to `command`. `error` is the first word of an error reply. */
+  recordRedisReply(host: string, command: string, error: string | undefined): void {
+    if (error !== undefined) this.recordError(host, `Redis ${command} ${error}`);
+    if (host !== TEST_HOST)
+      this.#redisCommands.set(command, this.#redisCommands.get(command) || !error);
   }
 
   /** Makes the sweep inconclusive for `reason`, unless the condition is met in some seed. */
@@ -119,12 +128,14 @@ export class EvidenceRecorder {
   }
 
   /**
-   * Requires the clients to succeed with each HTTP method that they use. Clients under faults ignore
-   * errors, so nothing else would reveal a wrong port or path.
+   * Requires success with each HTTP method of the clients, and each Redis command. Clients under faults
+   * ignore errors, so nothing else would reveal a wrong port, path or password.
    */
   requireSuccess(): void {
     const advice =
       "correct the requests, send them from the test function if they must fail, or try more seeds";
+    for (const [command, hasSucceeded] of this.#redisCommands)
+      this.require(hasSucceeded, `Redis rejected every ${command} command; ${advice}`);
     for (const [name, { isClient, requestsByMethod }] of this.#hosts) {
       if (!isClient || requestsByMethod.size === 0) continue;
       for (const [method, { succeeded }] of requestsByMethod)

@@ -22,7 +22,13 @@ import {
   type LockstepOutput,
   LockstepServer,
 } from "./lockstep_server.ts";
-import { CommandDescriber, CommandReader, looksLikeInfo, readReplies } from "./resp.ts";
+import {
+  CommandDescriber,
+  CommandReader,
+  looksLikeInfo,
+  readReplies,
+  type RedisReply,
+} from "./resp.ts";
 
 /** Options of a Redis host. */
 export interface RedisHostOptions {
@@ -67,6 +73,12 @@ const REFUSED_COMMANDS: readonly (readonly [RegExp, string])[] = [
   [/^SCRIPT DEBUG (YES|SYNC)$/, "the Lua debugger"],
   [/^(DEBUG\b|MEMORY (DOCTOR|MALLOC-STATS|STATS)$)/, "access to the real process"],
 ];
+
+/** Matches the commands after which a connection no longer gets one reply for each command. */
+const IRREGULAR_REPLIES = /^([PS]?(UN)?SUBSCRIBE|MONITOR|CLIENT REPLY)\b/;
+
+/** Matches `COMMAND ERROR` of the attempts that a library makes, and for which it has a fallback. */
+const PROBES = /^(CLIENT|CLUSTER|COMMAND|CONFIG|INFO) |^AUTH ERR$| NOSCRIPT$/;
 
 const COMPILERS = ["cc", "gcc", "clang"];
 
@@ -141,6 +153,8 @@ interface RedisClient {
   /** The name of the client's host. */
   readonly host: string;
   readonly commands: CommandReader;
+  /** The names of the unanswered commands, or `undefined` once replies no longer match them. */
+  unanswered: string[] | undefined;
 }
 
 /** Connects one start of a real server to the network, clock and disk of a simulated process. */
@@ -192,6 +206,7 @@ class RedisBridge {
       socket,
       host: hostNameOf(this.#process, socket.remoteAddress!.replace(/^::ffff:/, ""))!,
       commands: new CommandReader(),
+      unanswered: [],
     };
     socket.setKeepAlive(this.#keepAliveMs > 0, this.#keepAliveMs).on("error", () => {});
     const number = this.#step({ kind: "open" }, client)?.opened;
@@ -207,11 +222,14 @@ class RedisBridge {
   }
 
   /** Adds a command to the trace, and refuses the run if the command would leave the simulation. */
-  #inspect({ host }: RedisClient, command: readonly string[]): void {
+  #inspect(client: RedisClient, command: readonly string[]): void {
+    const { host } = client;
     this.#command = this.#describer.describe(command);
     this.#print(`from ${host}: ${this.#command}`);
     for (const word of command) if (looksLikeInfo(word)) this.#lookalikes.add(word);
     const start = command.slice(0, 3).join(" ").toUpperCase();
+    if (IRREGULAR_REPLIES.test(start)) client.unanswered = undefined;
+    client.unanswered?.push(command[0]!.toUpperCase());
     const refusal = start.startsWith("CONFIG SET ")
       ? refusalOfSettings(command.slice(2))
       : refusalOfCommand(start);
@@ -226,10 +244,10 @@ class RedisBridge {
     this.#command = undefined;
     if (opening !== undefined) this.#clients.set(output.opened!, opening);
     for (const [number, chunks] of output.replies) {
-      const { socket, host } = this.#clients.get(number)!;
-      const { bytes, descriptions } = readReplies(Buffer.concat(chunks), this.#lookalikes);
-      socket.write(bytes);
-      for (const description of descriptions) this.#print(`to ${host}: ${description}`);
+      const client = this.#clients.get(number)!;
+      const { bytes, replies } = readReplies(Buffer.concat(chunks), this.#lookalikes);
+      client.socket.write(bytes);
+      for (const reply of replies) this.#record(client, reply);
     }
     for (const number of output.closed) {
       this.#clients.get(number)!.socket.destroySoon();
@@ -240,6 +258,14 @@ class RedisBridge {
     else
       this.#cancelTick = process.afterUnref(output.timeoutMs, () => this.#step({ kind: "tick" }));
     return output;
+  }
+
+  /** Adds a reply to the trace and to the evidence. */
+  #record({ host, unanswered }: RedisClient, { description, error, isPush }: RedisReply): void {
+    this.#print(`to ${host}: ${description}`);
+    const command = isPush ? undefined : unanswered?.shift();
+    if (command !== undefined && !PROBES.test(`${command} ${error}`))
+      this.#process.run.evidence.recordRedisReply(host, command, error);
   }
 
   /** Calls the real server. Its failure says nothing about the program, so it refuses the run. */

@@ -6,6 +6,14 @@
  */
 import { createHash } from "node:crypto";
 
+/** A reply of the server, or a message that it has pushed. */
+export interface RedisReply {
+  readonly description: string;
+  /** The first word of an error reply, such as `OOM`. */
+  readonly error: string | undefined;
+  readonly isPush: boolean;
+}
+
 /** A value at the start of a buffer. Strings have one character per byte. */
 interface RespValue {
   /** The byte that gives the type, such as `$` for a bulk string. */
@@ -22,6 +30,9 @@ const AGGREGATE_TYPES = "*~>%";
 /** Lengths at which the trace cuts off one string, and a whole command or reply. */
 const STRING_CHARS_MAX = 48;
 const LINE_CHARS_MAX = 240;
+
+/** A call of a script with more keys than this shows only their number. */
+const SCRIPT_KEYS_MAX = 3;
 
 /** Matches the first section and field of a reply to `INFO`. RESP3 puts a format before them. */
 const INFO_START =
@@ -69,6 +80,9 @@ export class CommandDescriber {
       this.#titles.set(createHash("sha1").update(script, "latin1").digest("hex"), words[index]);
     } else if (script !== undefined && command.startsWith("EVALSHA"))
       words[0] = this.#titles.get(script) ?? words[0]!;
+    // Libraries pass the same many keys to every call, which would crowd out the arguments.
+    const keyCount = command.startsWith("EVAL") ? Number(args[1]) : 0;
+    if (keyCount > SCRIPT_KEYS_MAX) words.splice(1, keyCount + 1, `(${keyCount} keys)`);
     return shorten([command, ...words].join(" "), LINE_CHARS_MAX);
   }
 }
@@ -86,15 +100,19 @@ export function looksLikeInfo(text: string): boolean {
 export function readReplies(
   bytes: Buffer,
   lookalikes?: ReadonlySet<string>,
-): { bytes: Buffer; descriptions: string[] } {
+): { bytes: Buffer; replies: RedisReply[] } {
   const text = bytes.toString("latin1");
   const values: RespValue[] = [];
   for (let value; (value = parse(text, values.at(-1)?.end ?? 0));) values.push(value);
-  const descriptions = values.map((value) => shorten(describe(value), LINE_CHARS_MAX));
-  if (!values.some(hasInfo)) return { bytes, descriptions };
+  const replies = values.map((value) => ({
+    description: shorten(describe(value), LINE_CHARS_MAX),
+    error: value.type === "-" ? stringsOf(value)[0]!.split(" ", 1)[0] : undefined,
+    isPush: value.type === ">",
+  }));
+  if (!values.some(hasInfo)) return { bytes, replies };
   const rest = text.slice(values.at(-1)!.end);
-  const replies = values.map((value) => withoutMachine(value, lookalikes));
-  return { bytes: Buffer.from(replies.join("") + rest, "latin1"), descriptions };
+  const cleaned = values.map((value) => withoutMachine(value, lookalikes));
+  return { bytes: Buffer.from(cleaned.join("") + rest, "latin1"), replies };
 }
 
 /** Returns the value at `start`, or `undefined` if it is incomplete. */

@@ -193,11 +193,12 @@ const PRIVATE_APIS: readonly PrivateApi[] = [
     api: "process._kill",
     reason: "process.kill checks its arguments and creates its errors above this function.",
     probe(simulated) {
-      simulated.escape = (message) => new Error(message);
+      // The real process does not exist on a simulated host, unless the pids happen to be equal.
+      const realPid = outside(() => process.pid);
       try {
-        return !process.kill(-1, 0);
+        return process.kill(realPid, 0) && realPid === simulated.pid;
       } catch (error) {
-        return String(error).includes("process.kill is simulated only");
+        return (error as NodeJS.ErrnoException).code === "ESRCH";
       }
     },
   },
@@ -315,6 +316,11 @@ function install(patches: Patches): void {
     patchSharedState(patches);
     syncBuiltinESMExports();
   } catch (error) {
+    // Jest gives tests a module system of its own, and says so when the real one is asked for.
+    if (/\bJest\b/.test(String(error)))
+      throw new UserError(
+        "hearsay/simulation cannot run in Jest; use node:test, vitest or hearsay sim",
+      );
     throw unsupported(`its built-ins cannot be patched (${String(error)})`);
   }
 }

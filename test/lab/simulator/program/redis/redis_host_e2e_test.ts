@@ -268,6 +268,38 @@ describe("the protocol", () => {
     ]);
   });
 
+  it("shows only the number of a script's many keys", async () => {
+    const { lines } = await withRedis((_, redis) =>
+      redis.eval("return 1", 4, "a", "b", "c", "d", "job"),
+    );
+    expect(lines.map(({ text }) => text)).toContain('from test: EVAL "return 1" (4 keys) job');
+  });
+
+  it.for<[string, Config]>([
+    ["INCR", { maxmemory: 1 }],
+    ["HELLO", { requirepass: "secret" }],
+  ])("is inconclusive if Redis rejects every %s of a client", async ([command, config]) => {
+    const count = (settings: Config) =>
+      simulate({ seeds: 2 }, async (sim) => {
+        await sim.redis("redis", { config: settings });
+        const client = sim.client("app", async () => {
+          const redis = await connect(sim);
+          for (let i = 0; i < 10; i++, await sim.sleep(200)) redis.incr("count").catch(() => {});
+          await redis
+            .set("text", "a")
+            .then(() => redis.incr("text"))
+            .catch(() => {});
+          redis.disconnect();
+        });
+        await Promise.all([client, sim.injectFaults({ durationMs: 2000, kinds: ["delay"] })]);
+      });
+    await expect(count(config)).rejects.toMatchObject({
+      code: "ERR_SIMULATION_INCONCLUSIVE",
+      message: expect.stringContaining(`Redis rejected every ${command} command`),
+    });
+    expect((await count({})).errors).toEqual({ "app: Redis INCR ERR": 2 });
+  });
+
   it("hides the real machine in INFO, also in RESP3, transactions and scripts", async () => {
     const info = "INFO everything";
     const script = `EVAL "return redis.call('info', 'cpu', 'memory'):sub(3)" 0`;
