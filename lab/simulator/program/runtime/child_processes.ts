@@ -79,6 +79,9 @@ const REAP_MS = 0.1;
 /** The async context in which this module was loaded, which belongs to no run. */
 const OUTER_CONTEXT = new AsyncResource("SimulatorModule");
 
+/** The events whose listeners make the IPC channel keep a child alive. */
+const CHANNEL_EVENTS = new Set<unknown>(["message", "disconnect"]);
+
 const DISCARD: Redirection = { write: () => true, shareWith: () => DISCARD };
 
 export function patchChildProcesses(patches: Patches): void {
@@ -151,10 +154,15 @@ function load(child: ProgramProcess, { file, args }: Command, channel?: ChannelE
     return child.end(1);
   }
   if (channel !== undefined) {
-    channel.reader.isReferenced = () =>
-      child.events.listenerCount("message") + child.events.listenerCount("disconnect") > 0;
+    channel.reader.isReferenced = false;
     // Here `process` is the child's own view, so the other processes do not get these properties.
     openChannel(process, channel);
+    const control = process.channel as unknown as Record<"refCounted" | "unrefCounted", () => void>;
+    child.events.on("newListener", (event) => CHANNEL_EVENTS.has(event) && control.refCounted());
+    child.events.on(
+      "removeListener",
+      (event) => CHANNEL_EVENTS.has(event) && control.unrefCounted(),
+    );
   }
   const { href } = pathToFileURL(file);
   child.isLoading = true;

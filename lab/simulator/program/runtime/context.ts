@@ -97,6 +97,8 @@ export interface Redirection {
 /** The pipe from which a child's stdin comes. */
 export interface InputSource {
   toStream(): Readable;
+  /** Takes up to `lengthMax` bytes. Returns `undefined` while a writer has the pipe open. */
+  readSync(lengthMax: number): Buffer | undefined;
   /** Opens the same source in another process. */
   shareWith(process: ProgramProcess): InputSource;
 }

@@ -131,10 +131,16 @@ export class FileOperations {
   }
 
   close(fd: number): void {
-    if (fd !== 1 && fd !== 2 && this.#descriptor("close", fd)) this.#open.delete(fd);
+    if (fd === 1 || fd === 2 || this.#isPipedStdin(fd)) return;
+    if (this.#descriptor("close", fd)) this.#open.delete(fd);
   }
 
   read(fd: number, buffer: ArrayBufferView, ...range: unknown[]): number {
+    if (this.#isPipedStdin(fd)) {
+      const { bytes, position } = parseRange(buffer, range);
+      if (position !== undefined) throw this.#escape("of stdin at a position is not simulated");
+      return this.#readStdin(bytes.length).copy(bytes);
+    }
     const open = this.#descriptor("read", fd);
     if (open.flags & O_WRONLY) throw systemError("EBADF", "read");
     if (open.entry === "directory") throw systemError("EISDIR", "read");
@@ -210,10 +216,13 @@ export class FileOperations {
 
   *readFile(target: Target, given?: Options | string): Steps<Buffer | string> {
     const options = parseOptions(given);
-    let bytes = Buffer.alloc(0);
+    let bytes: Buffer = Buffer.alloc(0);
     const read = (fd: number): void => {
-      bytes = Buffer.alloc(this.fstat(fd).size);
-      bytes = bytes.subarray(0, this.read(fd, bytes));
+      if (this.#isPipedStdin(fd)) bytes = this.#readStdin(Infinity);
+      else {
+        bytes = Buffer.alloc(this.fstat(fd).size);
+        bytes = bytes.subarray(0, this.read(fd, bytes));
+      }
     };
     yield* this.#withFile(target, options, [read]);
     return encode(bytes, options.encoding ?? "buffer");
@@ -560,6 +569,19 @@ export class FileOperations {
     const open = this.#open.get(fd);
     if (open === undefined) throw systemError("EBADF", syscall);
     return open;
+  }
+
+  #isPipedStdin(fd: number): boolean {
+    return fd === 0 && this.#process.input !== undefined;
+  }
+
+  /** A file operation cannot wait for another process, so all input must have been written. */
+  #readStdin(lengthMax: number): Buffer {
+    const bytes = this.#process.input!.readSync(lengthMax);
+    if (bytes !== undefined) return bytes;
+    throw this.#escape(
+      "of a pipe that is still open for writing is not simulated; read process.stdin",
+    );
   }
 
   #escape(problem: string): Error {

@@ -53,25 +53,22 @@ export class PipeWriter implements ProcessResource, Redirection {
   }
 
   toStream(): Writable {
-    return new Writable({
+    const stream = new Writable({
       write: (chunk: Buffer, _encoding, done) => done(this.write(chunk) ? null : brokenPipe()),
       destroy: (error, done) => {
         this.release();
         done(error);
       },
     });
+    // A writer never waits, so it never keeps its process alive.
+    return withSocketMethods(stream, this.#process, () => {});
   }
 }
 
 export class PipeReader implements ProcessResource, InputSource {
   readonly type = "PipeWrap";
-  /** Returns whether waiting for data keeps the process alive. */
-  isReferenced = (): boolean => true;
-  /** The `ref` and `unref` methods of the stream or channel. */
-  readonly references = {
-    ref: (): void => void (this.isReferenced = () => true),
-    unref: (): void => void (this.isReferenced = () => false),
-  };
+  /** Whether waiting for data keeps the process alive. */
+  isReferenced = true;
   readonly #pipe: Pipe;
   readonly #process: ProgramProcess;
   /** Receives the chunks that have arrived, or none at the end. It is set while reading. */
@@ -90,7 +87,7 @@ export class PipeReader implements ProcessResource, InputSource {
   }
 
   hasRef(): boolean {
-    return this.#onRead !== undefined && this.isReferenced();
+    return this.#onRead !== undefined && this.isReferenced;
   }
 
   release(): void {
@@ -102,6 +99,15 @@ export class PipeReader implements ProcessResource, InputSource {
   read(onRead: ((chunks: Buffer[]) => void) | undefined): void {
     this.#onRead = onRead;
     this.poll();
+  }
+
+  readSync(lengthMax: number): Buffer | undefined {
+    const { chunks, writers } = this.#pipe;
+    if (this.#process.hasExited) return Buffer.alloc(0);
+    if (writers.size > 0) return undefined;
+    const bytes = chunks.length === 1 ? chunks.pop()! : Buffer.concat(chunks.splice(0));
+    if (bytes.length > lengthMax) chunks.push(bytes.subarray(lengthMax));
+    return bytes.subarray(0, lengthMax);
   }
 
   /** Schedules a turn of the reading process if there is something to read. */
@@ -133,7 +139,7 @@ export class PipeReader implements ProcessResource, InputSource {
     });
     // A paused stdin lets its process exit.
     stream.on("pause", () => this.read(undefined)).on("resume", () => this.read(onRead));
-    return Object.assign(stream, this.references);
+    return withSocketMethods(stream, this.#process, (value) => (this.isReferenced = value));
   }
 
   #isReady(): boolean {
@@ -175,7 +181,10 @@ export function openChannel(target: ChannelTarget, end: ChannelEnd, onEnd?: () =
   /** Messages that arrived while there was no listener. */
   const unheard: unknown[] = [];
   const deliver = (message: unknown): void => {
-    if (target.listenerCount("message") > 0) target.emit("message", message, undefined);
+    const command = (message as { cmd?: unknown } | null)?.cmd;
+    if (typeof command === "string" && /^NODE_./s.test(command))
+      target.emit("internalMessage", message, undefined);
+    else if (target.listenerCount("message") > 0) target.emit("message", message, undefined);
     else unheard.push(message);
   };
   const send = (message: unknown, ...rest: unknown[]): boolean => {
@@ -202,7 +211,7 @@ export function openChannel(target: ChannelTarget, end: ChannelEnd, onEnd?: () =
     writer.release();
     process.nextTick(() => target.emit("disconnect"));
   };
-  Object.assign(target, { send, disconnect, connected: true, channel: reader.references });
+  Object.assign(target, { send, disconnect, connected: true, channel: controlOf(reader) });
   target.on("newListener", (event) => {
     if (event !== "message") return;
     process.nextTick(() => {
@@ -223,6 +232,42 @@ export function openChannel(target: ChannelTarget, end: ChannelEnd, onEnd?: () =
 export function brokenPipe(): Error {
   const error = codedError("EPIPE", "write EPIPE");
   return Object.assign(error, { errno: errnoOf("EPIPE"), syscall: "write" });
+}
+
+/** Creates the `channel` property. After a call of `ref` or `unref`, the count has no effect. */
+function controlOf(reader: PipeReader): object {
+  let count = 0;
+  let explicit: boolean | undefined;
+  return {
+    ref: () => void (reader.isReferenced = explicit = true),
+    unref: () => void (reader.isReferenced = explicit = false),
+    refCounted: () => void (reader.isReferenced = explicit ?? ++count > 0),
+    unrefCounted: () => void (reader.isReferenced = explicit ?? --count > 0),
+  };
+}
+
+/** Adds the methods of `net.Socket`, which is the class of a real pipe's stream. */
+function withSocketMethods<T extends object>(
+  stream: T,
+  owner: ProgramProcess,
+  setReferenced: (isReferenced: boolean) => void,
+): T {
+  const chainable = (action: () => void) => (): T => {
+    action();
+    return stream;
+  };
+  return Object.assign(stream, {
+    ref: chainable(() => setReferenced(true)),
+    unref: chainable(() => setReferenced(false)),
+    // These TCP options have no effect on a real pipe either.
+    setNoDelay: () => stream,
+    setKeepAlive: () => stream,
+    address: () => ({}),
+    setTimeout: (timeoutMs: number) => {
+      if (timeoutMs !== 0) throw owner.escape("setTimeout of a pipe is not simulated");
+      return stream;
+    },
+  });
 }
 
 function checkMessage(message: unknown): unknown {

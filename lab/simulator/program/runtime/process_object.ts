@@ -151,7 +151,7 @@ function patchOutput(patches: Patches): void {
         if (!system.hasExited) for (const line of lines) options.onOutput(line);
         done();
       };
-      return Object.assign(new Writable({ write }), { fd });
+      return Object.assign(new Writable({ write, destroy: stayOpen }), { fd });
     });
   }
   patches.localize(process, "stdin", ({ input }) =>
@@ -165,6 +165,12 @@ function patchOutput(patches: Patches): void {
           ? outside(() => real(...args))
           : process.local(newConsole)[name](...args),
       );
+}
+
+/** Keeps stdout or stderr usable after an error, as Node.js does, so that each write can fail. */
+function stayOpen(this: Writable, error: Error | null, done: (error: Error | null) => void): void {
+  done(error);
+  (this as Writable & { _undestroy(): void })._undestroy();
 }
 
 function newConsole(): Console {

@@ -84,6 +84,44 @@ const PROGRAMS: Record<string, readonly [string, string, string?]> = {
     process.channel[mode]?.();
     process.send("ready", () => mode === "disconnect" && process.disconnect());`,
   ],
+  "the counted references of a channel": [
+    `for (const calls of [["refCounted"], ["unrefCounted"], ["unrefCounted", "refCounted"], ["ref", "unrefCounted"], ["unref", "refCounted"]])
+      log(calls, await ended(fork(CHILD, calls)));`,
+    `process.on("message", () => {});
+    for (const call of process.argv.slice(2)) process.channel[call]();
+    setTimeout(() => process.exit(4), 100).unref();`,
+  ],
+  "messages that are reserved for Node.js": [
+    `await ended(fork(CHILD).on("message", (message) => log(message)).on("internalMessage", (message) => log("internal", message)));`,
+    `for (const message of [{ cmd: "NODE_x" }, { cmd: "NODE_" }, { cmd: ["NODE_x"] }, null]) process.send(message);`,
+  ],
+  "the socket methods of pipes": [
+    `const child = spawn(process.execPath, [CHILD]);
+    for (const pipe of child.stdio)
+      log(pipe.setNoDelay().setKeepAlive(true).setTimeout(0).ref().unref() === pipe, pipe.address());
+    child.on("exit", () => log("the child ended first")).unref();
+    log(String(await once(child.stdout.ref(), "data")));
+    child.stdout.unref();
+    process.on("exit", () => log(child.kill()));`,
+    `log("ready"); setTimeout(() => {}, 3000);`,
+  ],
+  "reading a closed stdin with node:fs": [
+    `for (const mode of ["file", "stream", "stdin"]) {
+      const child = spawn(process.execPath, [CHILD, mode]);
+      child.stdin.write("a");
+      child.stdin.end("bcd");
+      log(await Promise.all([text(child.stdout), ended(child)]));
+    }`,
+    `const start = Buffer.alloc(2);
+    const rest = { file: () => fs.readFileSync(0, "utf8"), stream: () => text(fs.createReadStream(null, { fd: 0 })), stdin: () => text(process.stdin) };
+    log(fs.readSync(0, start, 0, 1), String(start), await rest[process.argv[2]]());`,
+  ],
+  "console.log into a pipe that the parent has closed": [
+    `const child = spawn(process.execPath, [CHILD]);
+    child.stdout.destroy();
+    log(await ended(child));`,
+    `for (let i = 0; i < 5; i++) await sleep(20).then(() => log(i));`,
+  ],
   "piped, inherited and ignored streams": [
     `const child = spawn(process.execPath, [CHILD]);
     child.stdin.write("a");
@@ -210,6 +248,28 @@ const PROGRAMS: Record<string, readonly [string, string, string?]> = {
     `setTimeout(() => {}, 3000);`,
   ],
 };
+
+it.for([
+  ["fs.readFileSync(0)", /readFileSync of a pipe that is still open .* read process.stdin/],
+  ["fs.readSync(0, Buffer.alloc(1), 0, 1, 0)", /readSync of stdin at a position/],
+  ["process.stdin.setTimeout(1)", /setTimeout of a pipe/],
+] as const)("refuses %s in a child whose stdin is open", async ([code, message]) => {
+  const main = writeProgram({
+    "main.mjs": `${PRELUDE}fork(CHILD, { silent: true });`,
+    "child.mjs": `${PRELUDE}${code}`,
+  });
+  const { failure } = await runProgram((sim) => sim.host("a", main), { seed: "1" });
+  expect(String(failure?.error)).toMatch(message);
+});
+
+it("finds node whatever PATH is", async () => {
+  const main = writeProgram({
+    "main.mjs": `${PRELUDE}log(await ended(spawn("node", [CHILD], { env: { PATH: "/missing" } })));`,
+    "child.mjs": "",
+  });
+  const result = await runProgram((sim) => sim.host("a", main), { seed: "1" });
+  expect(outputOf(result)).toEqual(["[[0,null]]"]);
+});
 
 // The simulation follows Linux, so other systems are no reference for it.
 it.runIf(process.platform === "linux").for(Object.entries(PROGRAMS))(
