@@ -518,7 +518,8 @@ describe("exits", () => {
     processes[0]!.emit("message", { kind: "won" });
     processes[0]!.exit(EXIT_STOPPED);
     await reaches("running", 2);
-    await eventually(async () => (await store.describe())?.state === "running");
+    await eventually(async () => (await redis.hexists(keys.run, "state")) === 1);
+    expect((await store.describe())?.state).toBe("running");
   });
 
   test("stops a run again if Redis has lost the stop that a robot has seen", async () => {

@@ -172,7 +172,6 @@ export class JobInvariants {
     const { groupCount, robotsPerProcess, isCoordinatorReplaced } = this.#scenario;
     const countShown = (pattern: RegExp): number =>
       new Set(this.#messages.flatMap((line) => pattern.exec(line)?.[0] ?? [])).size;
-    const isBetween = (min: number, value: number, max: number) => min <= value && value <= max;
     // A start that fails before there is a process uses up a generation too, and counts.
     const restartsMax = this.#generations.values().reduce((sum, last) => sum + last - 1, 0);
     const writers = [...this.#files.keys()].filter((host) =>
@@ -230,4 +229,8 @@ export class JobInvariants {
     if (host !== COORDINATOR) assert.ok(!code, `the host ${host} exits with ${code}`);
     else if (!wasStopped) this.exitCode = code!;
   }
+}
+
+function isBetween(min: number, value: number, max: number): boolean {
+  return min <= value && value <= max;
 }

@@ -39,6 +39,23 @@ async function withRedis<T>(
   return { result: result as T, lines };
 }
 
+/** Simulates a client that increments a counter and ignores errors. One of its commands is wrong. */
+function countUnderFaults(config: Config) {
+  return simulate({ seeds: 2 }, async (sim) => {
+    await sim.redis("redis", { config });
+    const client = sim.client("app", async () => {
+      const redis = await connect(sim);
+      for (let i = 0; i < 10; i++, await sim.sleep(200)) redis.incr("count").catch(() => {});
+      await redis
+        .set("text", "a")
+        .then(() => redis.incr("text"))
+        .catch(() => {});
+      redis.disconnect();
+    });
+    await Promise.all([client, sim.injectFaults({ durationMs: 2000, kinds: ["delay"] })]);
+  });
+}
+
 /**
  * Sends each string on one connection, a second apart, and waits for each number of milliseconds.
  * Returns what the server has sent, which must be the same in two runs.
@@ -279,25 +296,11 @@ describe("the protocol", () => {
     ["INCR", { maxmemory: 1 }],
     ["HELLO", { requirepass: "secret" }],
   ])("is inconclusive if Redis rejects every %s of a client", async ([command, config]) => {
-    const count = (settings: Config) =>
-      simulate({ seeds: 2 }, async (sim) => {
-        await sim.redis("redis", { config: settings });
-        const client = sim.client("app", async () => {
-          const redis = await connect(sim);
-          for (let i = 0; i < 10; i++, await sim.sleep(200)) redis.incr("count").catch(() => {});
-          await redis
-            .set("text", "a")
-            .then(() => redis.incr("text"))
-            .catch(() => {});
-          redis.disconnect();
-        });
-        await Promise.all([client, sim.injectFaults({ durationMs: 2000, kinds: ["delay"] })]);
-      });
-    await expect(count(config)).rejects.toMatchObject({
+    await expect(countUnderFaults(config)).rejects.toMatchObject({
       code: "ERR_SIMULATION_INCONCLUSIVE",
       message: expect.stringContaining(`Redis rejected every ${command} command`),
     });
-    expect((await count({})).errors).toEqual({ "app: Redis INCR ERR": 2 });
+    expect((await countUnderFaults({})).errors).toEqual({ "app: Redis INCR ERR": 2 });
   });
 
   it("hides the real machine in INFO, also in RESP3, transactions and scripts", async () => {
