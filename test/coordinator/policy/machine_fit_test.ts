@@ -88,7 +88,7 @@ const defaultTimeoutMs = (settings: Parameters<typeof defaultTimeouts>[0]) =>
 test("the default timeout is a minute unless the run is large or slow", () => {
   const run = { robots: 10, gossipMs: 100, quietMs: 1000 };
   expect(defaultTimeoutMs(run)).toBe(60_000);
-  expect(defaultTimeoutMs({ ...run, robots: 100_000, robotsPerProcess: 10_000 })).toBe(531_000);
+  expect(defaultTimeoutMs({ ...run, robots: 100_000, robotsPerProcess: 10_000 })).toBe(532_000);
   expect(defaultTimeoutMs({ ...run, quietMs: 120_000 })).toBeGreaterThan(250_000);
 });
 

@@ -180,13 +180,15 @@ class JobRun {
 
   /** Requires a frozen robot to be gone once its host has had the time to notice it. */
   async #requireKill(host: string, pid: number): Promise<void> {
-    const isGone = (): boolean => this.#sim.processes(host).every((each) => each.pid !== pid);
+    const find = () => this.#sim.processes(host).find((each) => each.pid === pid);
     const { afterMs, durationMs } = this.#scenario.faults;
     // The host cannot watch its robots while it is paused itself.
     const pausesMs = this.#scenario.incidents.reduce((sum, { forMs }) => sum + forMs, 0);
     const endMs =
       Math.max(this.#sim.nowMs(), afterMs + durationMs) + pausesMs + FREEZE_DETECTION_MS;
-    while (!isGone()) {
+    for (let robot; (robot = find());) {
+      // No host can kill a robot whose own host has died. It must exit by itself once it runs again.
+      if (robot.ppid === 1) this.#sim.kill(host, pid, "SIGCONT");
       assert.ok(
         this.#sim.nowMs() < endMs,
         `the frozen robot process ${pid} on ${host} still exists`,
