@@ -24,6 +24,7 @@ test("only tests that are skipped on other systems use Linux's process file syst
   expect(paths, "use test/support/processes.ts").toEqual([
     // Its programs run in a simulation, which hides that file system on every system.
     "test/lab/simulator/program/probes_test.ts",
+    "test/lab/simulator/program/redis/lockstep_server_e2e_test.ts",
     "test/lib/platform/make_directories_test.ts",
   ]);
 });
