@@ -8,7 +8,7 @@ import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { RunMonitor } from "../../coordinator/monitor.ts";
 import { type Termination, whileEnding } from "../../coordinator/termination.ts";
 import { ObstacleDetector } from "../../coordinator/observe/obstacles.ts";
-import { STOP_REASON } from "../../coordinator/observe/run_result.ts";
+import { OUTCOME_LOST, STOP_REASON } from "../../coordinator/observe/run_result.ts";
 import type { RunWatcher } from "../../coordinator/observe/run_view.ts";
 import { RejectionDetector } from "../../coordinator/rejection_detector.ts";
 import type { RunContext } from "../../coordinator/setup.ts";
@@ -318,6 +318,13 @@ describe("the timeout", () => {
 });
 
 describe("the end", () => {
+  test("of a run whose outcome Redis has lost does not deny that a robot won", async () => {
+    const { store, ended, termination } = await setUp();
+    await store.end("stopped", { reason: OUTCOME_LOST });
+    await ended;
+    expect(termination).toEqual({ state: "stopped", interruption: OUTCOME_LOST });
+  });
+
   test("of a stopped run becomes a win if Redis has one by the final poll", async () => {
     const { store, ended, termination, monitor } = await setUp();
     await store.end("stopped", {});

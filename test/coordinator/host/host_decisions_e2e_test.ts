@@ -130,6 +130,14 @@ describe("joining a run", () => {
     await expect(host.start()).rejects.toThrow(/^run \S+ not found$/);
   });
 
+  test("lets its coordinator restore a run that Redis has lost", async () => {
+    const { host, store, redis, keys } = await setUp();
+    const run = (await store.describe())!;
+    await redis.del(keys.run);
+    await host.start(undefined, async () => (await store.restore(run, new Map())) !== undefined);
+    expect(host.isAvailable).toBe(true);
+  });
+
   test("ends without registering if the run is over", async () => {
     const { host, store, heartbeats } = await setUp();
     await store.end("stopped", {});

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { connect, whenReady } from "../../../robots/redis/connect.ts";
 import { KEY_PERMISSIONS } from "../../../robots/redis/keys.ts";
 import { checkRequirements } from "../../../coordinator/redis_server/requirements.ts";
-import { RedisRejectedError } from "../../../robots/redis/errors.ts";
+import { RedisRejectedError, RedisStalledError } from "../../../robots/redis/errors.ts";
 import { eventually } from "../../support/eventually.ts";
 import { freshRun, openRedis, startRedis } from "../../support/redis.ts";
 
@@ -41,6 +41,12 @@ test("passes without writing any keys when all requirements are met", async () =
   await checkRequirements(url, { run, connections: 100, bytes: 1e9 });
   const redis = await openRedis(url);
   expect(await redis.dbsize()).toBe(0);
+});
+
+test("reports a server that has just gone as an outage, which callers wait out", async () => {
+  const { url, stop } = await startRedis();
+  await stop();
+  await expect(checkRequirements(url, { run })).rejects.toBeInstanceOf(RedisStalledError);
 });
 
 test("fails if the server's maxclients limit is too low", async () => {
