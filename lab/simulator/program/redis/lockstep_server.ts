@@ -68,6 +68,12 @@ const HEADER_BYTES = 12;
 /** Real time after which a step counts as stuck. Steps take microseconds, and a start 20 ms. */
 const STUCK_SECONDS = 10;
 
+/**
+ * Turns off the parts of jemalloc that are random. They would move the server's objects, and it
+ * orders the clients that time out in the same millisecond by their address.
+ */
+const ALLOCATOR_OPTIONS = "cache_oblivious:false,dirty_decay_ms:-1,muzzy_decay_ms:-1";
+
 const LOG_FILE = "server.log";
 
 /** The settings that keep the server off the real network and stop it from forking. */
@@ -110,6 +116,9 @@ export class LockstepServer {
         ...env,
         LOCKSTEP_DIRECTORY: resolve(tmpdir(), "hearsay-lockstep-XXXXXX"),
         LOCKSTEP_STUCK_SECONDS: String(STUCK_SECONDS),
+        // The variable has a prefix if the allocator was built into the server.
+        MALLOC_CONF: ALLOCATOR_OPTIONS,
+        JE_MALLOC_CONF: ALLOCATOR_OPTIONS,
       },
       stdio: ["pipe", "ignore", "ignore"],
       // Ctrl-C must not reach the server, whose shutdown would become part of the run.

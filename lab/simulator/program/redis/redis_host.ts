@@ -243,7 +243,8 @@ class RedisBridge {
     const output = this.#callServer(() => this.#server.step(input));
     this.#command = undefined;
     if (opening !== undefined) this.#clients.set(output.opened!, opening);
-    for (const [number, chunks] of output.replies) {
+    // With another allocator than jemalloc, the order of simultaneous replies could vary.
+    for (const [number, chunks] of [...output.replies].sort(([a], [b]) => a - b)) {
       const client = this.#clients.get(number)!;
       const { bytes, replies } = readReplies(Buffer.concat(chunks), this.#lookalikes);
       client.socket.write(bytes);
