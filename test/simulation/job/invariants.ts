@@ -87,6 +87,18 @@ export class JobInvariants {
     return pid !== this.#redisPid && !isRedisDurable(this.#scenario);
   }
 
+  /**
+   * Whether Redis has lost a win after hosts had read it and left, but before the coordinator had. As
+   * docs/robots/redis.md says, the run may then be unable to finish, and the coordinator must say why.
+   */
+  get isWinLost(): boolean {
+    if (!this.#hasHostLeftAfterWrite || !this.mayHaveLostData || this.exitCode === 0) return false;
+    const message = this.#messages.at(-1) ?? "";
+    if (this.exitCode !== undefined) return /no winner within|lost its outcome/.test(message);
+    const obstacle = this.#messages.findLast((line) => /no host |the run can continue/.test(line));
+    return this.calmMs > RECOVERY_MS && obstacle?.includes("waiting for 'hearsay host") === true;
+  }
+
   /** Records a fault that starts now. */
   disturb(forMs: number): void {
     this.#calmFromMs = Math.max(this.#calmFromMs, this.#sim.nowMs() + forMs);
@@ -148,11 +160,6 @@ export class JobInvariants {
   checkOutcome(): void {
     const winners = [...this.#winners.values()].at(-1) ?? new Set();
     const message = this.#messages.at(-1) ?? "";
-    // As docs/robots/redis.md says, a win is lost if Redis loses it after hosts have read it, but
-    // before the coordinator has. The coordinator must then not deny that a file may exist.
-    const isWinLost = this.#hasHostLeftAfterWrite && this.mayHaveLostData;
-    if (this.exitCode === 1 && isWinLost && /no winner within|lost its outcome/.test(message))
-      return this.#sim.count("wins that Redis lost");
     const isDoubleWin = winners.size > 1 && message.includes("claimed to be the winner");
     assert.ok(
       this.exitCode === (isDoubleWin ? 1 : 0),

@@ -69,8 +69,9 @@ class JobRun {
     await this.#waitFor(
       "the run has not ended",
       FINISH_MS,
-      () => invariants.exitCode !== undefined,
+      () => invariants.exitCode !== undefined || invariants.isWinLost,
     );
+    const { isWinLost } = invariants;
     this.#waiting.clear();
     await Promise.all([healed, ...this.#incidents]);
     // Hosts restore a run that Redis has lost, and cannot know that it had ended.
@@ -85,7 +86,8 @@ class JobRun {
     for (const name of this.#machines) sim.powerCut(name);
     await Promise.all(this.#machines.map((name) => sim.restart(name)));
     await sim.sleep(1);
-    invariants.checkOutcome();
+    if (isWinLost) sim.count("wins that Redis lost");
+    else invariants.checkOutcome();
     for (const name of [...this.#machines, REDIS]) sim.crash(name);
   }
 
