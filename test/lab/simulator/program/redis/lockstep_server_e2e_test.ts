@@ -1,9 +1,15 @@
 /** Tests the real processes behind `sim.redis`: their setup, failures and cleanup. */
+import { execFileSync } from "node:child_process";
 import fs from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { findRedisExecutable } from "../../../../../coordinator/redis_server/find.ts";
 import { simulate, type SimulationError } from "../../../../../lab/simulator/mod.ts";
+import {
+  ENTROPY_BYTES,
+  type LockstepInstallation,
+  LockstepServer,
+} from "../../../../../lab/simulator/program/redis/lockstep_server.ts";
 import { cacheDirectory } from "../../../../../lib/platform/paths.ts";
 import { ROOT } from "../../../../../tools/entries.ts";
 import { ConsumerProject } from "../../../../support/consumer_project.ts";
@@ -98,6 +104,33 @@ async function startEndlessRun() {
   const server = pids.find((pid) => pids.includes(parentOf(pid)))!;
   return { running, TMPDIR, pids: { server, supervisor: parentOf(server) } };
 }
+
+// A simulation refuses DEBUG, and the order that depends on these addresses shows only rarely.
+it("places the server's objects at the same addresses in every run", () => {
+  const program = join(ROOT, "lab/simulator/program/redis/install.ts");
+  const installation = JSON.parse(
+    execFileSync(process.execPath, [program, "cc"]).toString(),
+  ) as LockstepInstallation;
+  const listAddresses = (): string[] => {
+    let nowMs = Date.UTC(2030, 0, 1);
+    const clock = { nowMs: () => nowMs, wallMs: () => nowMs };
+    const config = installation.version.includes(" 6.") ? {} : { "enable-debug-command": "yes" };
+    const options = { config, clock, files: new Map(), entropy: new Uint8Array(ENTROPY_BYTES) };
+    const server = new LockstepServer(installation, options);
+    onTestFinished(() => server.close());
+    server.step({ kind: "tick" });
+    return Array.from({ length: 400 }, (_, i) => {
+      nowMs += 100;
+      const client = server.step({ kind: "open" }).opened!;
+      const churn = `SETRANGE k${i % 37} ${(i * 7919) % 90_000} x\r\nUNLINK k${(i * 5) % 37}`;
+      const bytes = Buffer.from(`${churn}\r\nSET e${i} text\r\nDEBUG OBJECT e${i}\r\n`);
+      const { replies } = server.step({ kind: "data", client, bytes });
+      if (i % 3 > 0) server.step({ kind: "close", client });
+      return /at:\S+/.exec(Buffer.concat(replies.get(client)!).toString())![0];
+    });
+  };
+  expect(listAddresses()).toEqual(listAddresses());
+});
 
 describe("without Linux or a compiler", () => {
   const sentence =
