@@ -96,10 +96,13 @@ export async function expectDoubleWrite(run: HeldRun): Promise<void> {
 async function expectWriters(run: HeldRun, count: number): Promise<void> {
   const done = await run.running.finished;
   const result = resultOf(done);
-  expect(
-    { code: done.code, claims: result.claims, writers: run.logged("written").length },
-    done.stderr,
-  ).toEqual({ code: count === 1 ? 0 : 1, claims: count, writers: count });
+  // A winner whose announcement Redis has lost is restarted, and reports its file again.
+  const writers = new Set(run.logged("written").map((line) => /"winner":"(\w+)"/.exec(line)![1]));
+  expect({ code: done.code, claims: result.claims, writers: writers.size }, done.stderr).toEqual({
+    code: count === 1 ? 0 : 1,
+    claims: count,
+    writers: count,
+  });
   expect(await readFile(result.file!, "utf8")).toBe(SECRET);
   await expectStored(run, result);
 }
