@@ -123,8 +123,9 @@ it.runIf(IS_LONG)(
     await sleep(7000);
     await page.click("#start");
     await waitForText("#status", "Live");
-    // Progress is printed once a second, so this outlasts the usual quiet period.
-    await eventually(() => count("2 of 2 robots know") >= 4);
+    await eventually(() => count("2 of 2 robots know") > 0);
+    // No robot may win, even after several times the usual quiet period.
+    await sleep(3000);
     await waitForText("#rings", "2 of 2 know");
     expect(run.stdout()).toContain("no robot wins");
     expect(await page.textContent("aside")).toContain("no robot wins");
