@@ -213,8 +213,12 @@ function followPeer(state: ClockState, reading: ClockReading, report: ClockRepor
     return settlesJump || next.wall.kind === "steady" ? settle(next, reading) : next;
   }
 
-  const next = withPeerSkew(state, from, remote.skewMs + aheadMs);
-  if (!settlesJump && !takesPrecedence(remote, local)) return next;
+  const isAdopted = settlesJump || takesPrecedence(remote, local);
+  // Reports from before a suspension would look far behind the adopted clock, and could outvote it.
+  const isOutdated = isAdopted && state.wall.kind === "jumped";
+  const known = isOutdated ? { ...state, peerSkewsMs: new Map<string, number>() } : state;
+  const next = withPeerSkew(known, from, remote.skewMs + aheadMs);
+  if (!isAdopted) return next;
   // If a majority contradicts the adopted clock, `followMajority` corrects it before anyone reads it.
   return { ...step(next, reading, aheadMs), epoch: remote.epoch, originMs: remote.originMs };
 }

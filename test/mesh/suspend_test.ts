@@ -35,6 +35,7 @@ test.each(
     [
       [1, 3],
       [2, 3],
+      [5, 5],
     ],
     [
       [1, 1],
@@ -42,7 +43,6 @@ test.each(
       [2, 2],
       [2, 5],
       [3, 5],
-      [5, 5],
     ],
   ),
 )("after %i of %i nodes were suspended, old keys are gone and new keys live", (count, size) =>
