@@ -1,6 +1,7 @@
 /** Tests that a run reports the robots that actually take part. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { expect, test } from "vitest";
 
 import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
@@ -38,7 +39,9 @@ test.runIf(IS_LONG)(
     const running = startHearsay(["run", ...onSharedRedis(run, tempDirectory()), ...args]);
     startRemoteRobot(run, "--robot", "r1");
     const waiting = "1 of 2 robots know every word; waiting for 1 of 2 robots to start";
-    await eventually(() => running.stderr().split(waiting).length > 2);
+    await eventually(() => running.stderr().includes(waiting));
+    // Without the option, r1 would win within this time.
+    await sleep(1000);
     startRemoteRobot(run, "--robot", "r2");
     expect(resultOf(await running.finished)).toMatchObject({
       robots: 2,
