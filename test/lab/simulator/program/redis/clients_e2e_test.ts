@@ -61,25 +61,20 @@ it("ioredis, node-redis and BullMQ give the same hashes in two processes", async
   expect(second).toEqual(first);
 });
 
-it.runIf(IS_LONG)(
-  "they do so for 50 seeds beside busy loops, on Redis and Valkey",
-  async (test) => {
-    const products = ["Redis", "Valkey"];
-    const environments: NodeJS.ProcessEnv[] = [];
-    for (const product of products) {
-      const binary = await obtain(product);
-      test.skip(binary === undefined, `no source on this machine has ${product}`);
-      environments.push({ ...process.env, ...firstOnPath(binary!) });
-    }
-    const printAll = () => Promise.all(environments.map((env) => printHashes(50, env)));
-    const quiet = await printAll();
+it.runIf(IS_LONG).for(["Redis", "Valkey"])(
+  "they do so for 50 seeds beside busy loops, on %s",
+  async (product, test) => {
+    const binary = await obtain(product);
+    test.skip(binary === undefined, `no source on this machine has ${product}`);
+    const env = { ...process.env, ...firstOnPath(binary!) };
+    const quiet = await printHashes(50, env);
     for (const _ of [1, 2]) {
       const loop = spawn(process.execPath, ["--eval", BUSY_LOOP], { stdio: "ignore" });
       onTestFinished(() => void loop.kill("SIGKILL"));
     }
-    expect(await printAll()).toEqual(quiet);
-    expect(quiet.map(({ redis }) => redis.split(" ")[0])).toEqual(products);
-    for (const { hashes } of quiet) expect(new Set(Object.values(hashes).flat()).size).toBe(150);
+    expect(await printHashes(50, env)).toEqual(quiet);
+    expect(quiet.redis).toContain(product);
+    expect(new Set(Object.values(quiet.hashes).flat()).size).toBe(150);
   },
 );
 
