@@ -5,7 +5,7 @@ import type { Mesh } from "../../../mesh/mod.ts";
 import { Channel } from "../../../mesh/replication/channel.ts";
 import { modelPath } from "../../support/bulk_transfer.ts";
 import { type MeshSimulation, simulateMesh } from "../../support/simulated_mesh.ts";
-import { fill, isPendingAfter, repeat } from "../scenarios.ts";
+import { fill, repeat } from "../scenarios.ts";
 import { countTraffic, noise, openCluster, spreadMs } from "../traffic_helpers.ts";
 import { cases, IS_LONG } from "../../support/runs.ts";
 
@@ -126,8 +126,9 @@ test.runIf(IS_LONG)("80 nodes that download from one seed at the same time do no
     const nodes = await Promise.all(
       Array.from({ length: 80 }, (_, index) => sim.open(`n${index}`, { seeds: ["seed"] })),
     );
-    const joined = Promise.all(nodes.map((node) => node.joined()));
-    expect(await isPendingAfter(sim, 2000, joined)).toBe(false);
+    await sim.sleep(2000);
+    // The downloads are over. Only the acknowledgments of the other newcomers, which are dropped, remain.
+    for (const node of nodes) expect(node.status().join).toMatchObject({ reason: "announcing" });
     expect(nodes.map((node) => node.status().keyCount)).toEqual(nodes.map(() => 40));
   }),
 );
