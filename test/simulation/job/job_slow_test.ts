@@ -15,6 +15,9 @@ import { JOB_MUTANTS } from "./mutants.ts";
 
 const MUTANT_SEEDS_MAX = 300;
 
+/** A seed needs about three seconds of a core, which it shares with the other test files. */
+const MUTANT_OPTIONS = { timeout: MUTANT_SEEDS_MAX * 10_000 };
+
 describe.runIf(CAN_SIMULATE_REDIS)("the main job", () => {
   test("keeps its guarantees under seeded faults", async () => {
     const options = { seed: FIRST_SEED, seeds: runs(4, 500) };
@@ -58,12 +61,16 @@ describe.runIf(CAN_SIMULATE_REDIS)("the main job", () => {
     for (const { edits } of JOB_MUTANTS) await expect(installJob(edits)).resolves.toBeDefined();
   });
 
-  test.runIf(IS_LONG).for(JOB_MUTANTS)("fails with the bug $name", async ({ edits, violation }) => {
-    const options = { seeds: MUTANT_SEEDS_MAX, shrink: false, out: false } as const;
-    const failed = simulate(options, jobTest(await installJob(edits)));
-    const error = (await failed.catch((thrown: unknown) => thrown)) as SimulationError;
-    expect(String(error.cause)).toMatch(violation);
-    // Without the bug, the same seed passes.
-    await simulate({ seed: error.seed }, jobTest(await installJob()));
-  });
+  test.runIf(IS_LONG).for(JOB_MUTANTS)(
+    "fails with the bug $name",
+    MUTANT_OPTIONS,
+    async ({ edits, violation }, { signal }) => {
+      const options = { seeds: MUTANT_SEEDS_MAX, shrink: false, out: false, signal } as const;
+      const failed = simulate(options, jobTest(await installJob(edits)));
+      const error = (await failed.catch((thrown: unknown) => thrown)) as SimulationError;
+      expect(String(error.cause)).toMatch(violation);
+      // Without the bug, the same seed passes.
+      await simulate({ seed: error.seed }, jobTest(await installJob()));
+    },
+  );
 });
