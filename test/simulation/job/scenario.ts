@@ -70,9 +70,15 @@ const INCIDENT_MS_MAX = 6000;
 /** The longest stall that a host's robots must survive. It is well below the lease of 3 s. */
 const HARMLESS_STALL_MS_MAX = 1500;
 
-/** Draws a scenario. Two in five concentrate on one weak spot, which a random mix rarely reaches. */
+/** Draws a scenario. Three in five concentrate on a weak spot, which a random mix rarely reaches. */
 export function drawScenario(random: Random): JobScenario {
-  const focus = pick(random, [drawMix, drawMix, drawMix, drawHarmlessFaults, drawTroubledEnding]);
+  const focus = pick(random, [
+    drawMix,
+    drawMix,
+    drawFrozenRobot,
+    drawHarmlessFaults,
+    drawTroubledEnding,
+  ]);
   const scenario = focus(random);
   return { ...scenario, redisConfig: { ...scenario.redisConfig, hz: pick(random, [10, 100]) } };
 }
@@ -113,6 +119,18 @@ function drawMix(random: Random): JobScenario {
       hosts: [REDIS, ...(isCoordinatorReplaced ? machines : hosts)],
     },
   };
+}
+
+/** Adds a robot that freezes so early in a long run that the end of the run cannot remove it in time. */
+function drawFrozenRobot(random: Random): JobScenario {
+  const mix = drawMix(random);
+  const incident: Incident = {
+    kind: "freeze-robot",
+    phase: pick(random, ["robot-spawned", "robot-joined"]),
+    delayMs: randomBelow(random, 2000),
+    forMs: 0,
+  };
+  return { ...mix, quietMs: 30_000, incidents: [incident, ...mix.incidents.slice(1)] };
 }
 
 /** Draws faults that are no reason to restart a robot, so that any restart is a bug. */
