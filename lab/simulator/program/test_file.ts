@@ -11,11 +11,15 @@ import { PROGRAM_SCENARIO, type ProgramScenario } from "../experiment/program_re
 import { seedOf, type Series } from "../experiment/series.ts";
 import type { SimulateAsync } from "../experiment/trial.ts";
 import { CheckedRunner, isTestFunction } from "./checked_runner.ts";
+import { withRuntime } from "./runtime/mod.ts";
 import { ON_SIMULATE } from "./simulate.ts";
 import type { SimulationTest } from "./simulation.ts";
 
 const query = new URL(import.meta.url).searchParams;
 const runner = new CheckedRunner(await loadTest(query.get("path")!));
+
+// A runtime that cannot start is an error of the command. In a seed, it would count as a bug found.
+await withRuntime(() => Promise.resolve());
 
 export function scenarioOf(series: Series, number: number): ProgramScenario {
   return { ...PROGRAM_SCENARIO, seed: seedOf(series, number) };

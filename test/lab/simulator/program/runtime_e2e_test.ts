@@ -7,6 +7,7 @@ import { cases } from "../../../support/runs.ts";
 import { writeProgram } from "./programs.ts";
 
 const FIXTURES = join(import.meta.dirname, "fixtures/runtime");
+const HEARSAY = join(import.meta.dirname, "../../../../bin/hearsay.mjs");
 const SIMULATION_URL = new URL("../../../../lab/simulator/mod.ts", import.meta.url);
 
 function node(...args: string[]): Promise<{ stdout: string }> {
@@ -41,6 +42,19 @@ it.each(
   });
   const refusal = `hearsay/simulation does not support Node.js ${process.version}: .*${message}.*\n`;
   expect((await node(program)).stdout).toMatch(new RegExp(`^(${refusal}){2}true\n$`));
+});
+
+it("ends `hearsay sim` with an error, and no failed seed, if it cannot start", async () => {
+  const file = writeProgram({
+    "main.mjs": `import net from "node:net";
+      delete net.Server.prototype._listen2;
+      export default () => {};`,
+  });
+  await expect(node(HEARSAY, "sim", file)).rejects.toMatchObject({
+    code: 2,
+    stdout: "",
+    stderr: expect.stringContaining("does not support Node.js"),
+  });
 });
 
 it("leaves other code alone during a run, and restores every property after it", async () => {
