@@ -117,11 +117,11 @@ export async function setUpRun(
       isCanceled: isInterrupted,
       onProgress: (progress) => watcher.note(`storing the shares in Redis: ${progress}`),
     });
-    if (preview !== undefined) await attempt(() => store.setPreview(preview));
     return attempt(async () => {
       // Redis may have restarted without its data since the run was created.
       if ((await store.describe()) === undefined)
         await store.restore({ config, state: "dealing", startedAtMs: 0 }, shares);
+      if (preview !== undefined) await store.setPreview(preview);
       throwIfLeaving(store, termination);
       return store.open();
     });

@@ -130,10 +130,10 @@ describe("joining a run", () => {
     await expect(host.start()).rejects.toThrow(/^run \S+ not found$/);
   });
 
-  test("lets its coordinator restore a run that Redis has lost", async () => {
+  test.for(["the run", "the run's start"])("lets its coordinator restore %s", async (loss) => {
     const { host, store, redis, keys } = await setUp();
     const run = (await store.describe())!;
-    await redis.del(keys.run);
+    await (loss === "the run" ? redis.del(keys.run) : redis.hset(keys.run, "state", "dealing"));
     await host.start(undefined, async () => (await store.restore(run, new Map())) !== undefined);
     expect(host.isAvailable).toBe(true);
   });

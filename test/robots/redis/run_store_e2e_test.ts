@@ -256,6 +256,19 @@ test("restore() undoes a rollback within the run, which only the reconnect revea
   expect(await redis.exists(keys.complete)).toBe(0);
 });
 
+test("hasLostData() counts a reconnect that comes before its first call", async () => {
+  const creator = await freshStore();
+  const { redis, run, keys } = creator;
+  await creator.create(RUN_CONFIG);
+  const reader = new RunStore(redis, run);
+  await reader.describe();
+  redis.disconnect(true);
+  await new Promise((resolve) => redis.once("ready", resolve));
+
+  const epoch = (await redis.hget(keys.run, "epoch"))!;
+  expect([creator, reader].map((store) => store.hasLostData(epoch))).toEqual([true, true]);
+});
+
 test("never returns the data of an earlier run that has reappeared", async () => {
   const earlier = await freshStore();
   const { redis, keys, run } = earlier;
