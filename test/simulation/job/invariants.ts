@@ -61,6 +61,8 @@ export class JobInvariants {
   readonly #runIds = new Map<string, string | undefined>();
   /** The highest generation of each robot process. */
   readonly #generations = new Map<string, number>();
+  /** Each `robot event` that a host has logged since it joined the run. */
+  readonly #robotEvents = new Map<string, string[]>();
   #hasHostLeftAfterWrite = false;
   /** The robot processes at the previous check, if the job had recovered by then. */
   #settled: string | undefined;
@@ -127,7 +129,8 @@ export class JobInvariants {
     else if (event === "robot-spawned") this.#onSpawn(entry);
     else if (event === "winner") this.#onWin(host, entry);
     else if (event === "written") this.#writers.add(`${entry.winner} on ${host}`);
-    else if (event === "host-started") this.joinedHosts.add(host);
+    else if (event === "host-started") this.#onHostStart(host);
+    else if (event.startsWith("robot-")) this.#robotEvents.get(host)?.push(`${robot} ${event}`);
     else if (event === "host-ended" || line.includes("the run has ended"))
       this.#hasHostLeftAfterWrite ||= this.#writers.size > 0;
     else if ("files" in entry) this.#onReport(host, entry as unknown as MachineReport);
@@ -152,7 +155,9 @@ export class JobInvariants {
       placement === (this.#settled ??= placement),
       `a healthy robot was restarted: ${this.#settled} became ${placement}`,
     );
-    const loads = hosts.map((name) => robots.filter(({ host }) => host === name).length);
+    const loads = hosts
+      .filter((name) => !this.#isFailing(name))
+      .map((name) => robots.filter(({ host }) => host === name).length);
     assert.ok(Math.max(...loads) - Math.min(...loads) <= 1, `the load is uneven: ${placement}`);
   }
 
@@ -206,6 +211,20 @@ export class JobInvariants {
       // A replacement takes the start time from Redis, whose clock may have jumped.
       elapsedMs: isCoordinatorReplaced || isBetween(1, result.elapsedMs, this.#sim.nowMs()),
     };
+  }
+
+  /** Whether a host may leave robots to the others: one has died there twice, and it has said so. */
+  #isFailing(host: string): boolean {
+    const events = this.#robotEvents.get(host) ?? [];
+    return events.some((warning) => {
+      const robot = /^(\S+) robot-(cannot-start|keeps-crashing)$/.exec(warning)?.[1];
+      return events.filter((event) => event === `${robot} robot-ended`).length >= 2;
+    });
+  }
+
+  #onHostStart(host: string): void {
+    this.joinedHosts.add(host);
+    this.#robotEvents.set(host, []);
   }
 
   #onSpawn({ robot, generation }: LogEntry): void {

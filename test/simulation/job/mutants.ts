@@ -51,6 +51,18 @@ export const JOB_MUTANTS: readonly JobMutant[] = [
     violation: /healthy robot .* was restarted/,
   },
   {
+    // A host accepts no more robots after a single failed start.
+    name: "host_blamed_too_early",
+    edits: [
+      {
+        file: "coordinator/policy/robot_failures.js",
+        find: "FAILED_STARTS_MAX = 2",
+        replace: "FAILED_STARTS_MAX = 1",
+      },
+    ],
+    violation: /load is uneven/,
+  },
+  {
     name: "two_winners",
     edits: [{ file: "robots/redis/winner_key.js", find: ', "NX")', replace: ")" }],
     violation: /both won/,

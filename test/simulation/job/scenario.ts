@@ -92,7 +92,7 @@ function drawMix(random: Random): JobScenario {
   const drawIncident = (): Incident => {
     const kind = pick(random, INCIDENT_KINDS);
     const phase = pick(random, kind.endsWith("-robot") ? PHASES.slice(1, -1) : PHASES);
-    return { kind, phase, delayMs: Math.floor(2000 * random() ** 3), forMs: upTo(INCIDENT_MS_MAX) };
+    return { kind, phase, delayMs: drawDelayMs(random), forMs: upTo(INCIDENT_MS_MAX) };
   };
   const slow = machines.filter(() => random() < 0.3);
   return {
@@ -127,7 +127,7 @@ function drawFrozenRobot(random: Random): JobScenario {
   const incident: Incident = {
     kind: "freeze-robot",
     phase: pick(random, ["robot-spawned", "robot-joined"]),
-    delayMs: randomBelow(random, 2000),
+    delayMs: drawDelayMs(random),
     forMs: 0,
   };
   return { ...mix, quietMs: 30_000, incidents: [incident, ...mix.incidents.slice(1)] };
@@ -173,6 +173,11 @@ function drawTroubledEnding(random: Random): JobScenario {
     latenciesMs: { [COORDINATOR]: latencyMs },
     incidents: [incident],
   };
+}
+
+/** Draws the time from a phase to its incident. Most are short, because most phases are. */
+function drawDelayMs(random: Random): number {
+  return Math.floor(2000 * random() ** 3);
 }
 
 /** Returns the arguments of `hearsay` on each machine. */
