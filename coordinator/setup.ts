@@ -191,11 +191,22 @@ function hashTagsOf({ redis, run }: RunStore): number[] | undefined {
 }
 
 /** Creates the host for this machine's robots. Returns `undefined` with `--hosted 0`. */
-export function createHost({ options, redisUrl, logger, logFile }: RunContext): Host | undefined {
+export function createHost(context: RunContext): Host | undefined {
+  const { options, redisUrl, store, logger, logFile } = context;
   const { run, hostName: name, hosted: capacity, dir, logLevel } = options;
   if (capacity === 0) return undefined;
   const stderr = logFile?.fd ?? "inherit";
-  return new Host({ redisUrl, run, name, capacity, dir, logger, logLevel, stderr });
+  return new Host({
+    redisUrl,
+    run,
+    runId: store.id,
+    name,
+    capacity,
+    dir,
+    logger,
+    logLevel,
+    stderr,
+  });
 }
 
 /** Creates the external fault injectors without starting them. */

@@ -42,7 +42,11 @@ const PINNED = { capacity: 0, pinned: { robot: r1 } };
 const ELSEWHERE: RosterEntry = { host: "there", pid: 1, generation: 4, state: "running" };
 
 /** Creates a run, by default of one robot, and a host that has yet to start. */
-async function setUp(options: Partial<HostOptions> = {}, config: Partial<RunConfig> = {}) {
+async function setUp(
+  options: Partial<HostOptions> = {},
+  config: Partial<RunConfig> = {},
+  { knowsRunId = false } = {},
+) {
   const advance = stopClock();
   const processes = fakeProcesses();
   shortenInterval(RENEW_MS / 2);
@@ -62,7 +66,14 @@ async function setUp(options: Partial<HostOptions> = {}, config: Partial<RunConf
   const ensure = vi.spyOn(StartQueue.prototype, "ensure");
   const ensureFirst = vi.spyOn(StartQueue.prototype, "ensureFirst");
   const place = { redisUrl: redisUrl(), run, name: "here", dir: tempDirectory() };
-  const host = new Host({ ...place, logger, logLevel: "silent", capacity: 9, ...options });
+  const host = new Host({
+    ...place,
+    logger,
+    logLevel: "silent",
+    capacity: 9,
+    ...(knowsRunId && { runId: store.id }),
+    ...options,
+  });
   onTestFinished(() => host.close().then(() => queue.close()));
 
   const request = (robot: RobotId) => enqueue([{ robot, reason: "test" }]);
@@ -135,6 +146,20 @@ describe("joining a run", () => {
     const run = (await store.describe())!;
     await (loss === "the run" ? redis.del(keys.run) : redis.hset(keys.run, "state", "dealing"));
     await host.start(undefined, async () => (await store.restore(run, new Map())) !== undefined);
+    expect(host.isAvailable).toBe(true);
+  });
+
+  test.for(["is empty", "has an earlier run"])("waits for its run if Redis %s", async (loss) => {
+    const { host, store, redis, keys } = await setUp({}, {}, { knowsRunId: true });
+    const run = (await store.describe())!;
+    await (loss === "is empty"
+      ? redis.del(keys.run)
+      : redis.hset(keys.run, "id", "0000000000000001-old", "state", "won"));
+    const reads = vi.spyOn(RunStore.prototype, "describe");
+    const started = host.start();
+    await Promise.race([started, eventually(() => reads.mock.calls.length >= 2)]);
+    await store.restore(run, new Map());
+    await started;
     expect(host.isAvailable).toBe(true);
   });
 
