@@ -139,7 +139,8 @@ class JobRun {
     const isMortal = host !== COORDINATOR || this.#scenario.isCoordinatorReplaced;
     const signal = (pid: number | undefined, name: NodeJS.Signals): boolean =>
       pid !== undefined && sim.kill(host, pid, name);
-    sim.note(`incident: ${kind} on ${host} for ${forMs} ms, after ${phase}`);
+    const target = kind === "restart-redis" || kind === "isolate-coordinator" ? "" : ` on ${host}`;
+    sim.note(`incident: ${kind}${target}, after ${phase}`);
     sim.count(`incidents after ${phase}`);
     switch (kind) {
       case "kill-robot":
