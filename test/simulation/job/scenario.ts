@@ -164,12 +164,15 @@ function drawTroubledEnding(random: Random): JobScenario {
   const incident: Incident = {
     kind: pick(random, ["isolate-coordinator", "restart-redis"]),
     phase: "written",
-    delayMs: randomBelow(random, 4 * latencyMs),
-    forMs: 2000 + randomBelow(random, INCIDENT_MS_MAX),
+    delayMs: latencyMs + randomBelow(random, 3 * latencyMs),
+    forMs: 5000 + randomBelow(random, INCIDENT_MS_MAX),
   };
   return {
     ...mix,
-    quietMs: 1000,
+    // The coordinator must have finished its slow start, and be polling, when the run ends.
+    quietMs: 5000,
+    hostedGroupCount: 0,
+    faults: { ...mix.faults, durationMs: 1000 },
     latenciesMs: { [COORDINATOR]: latencyMs },
     incidents: [incident],
   };
