@@ -54,7 +54,8 @@ export async function collectResult(
     bytes = options.secret;
   }
   let copy = inPlace && own;
-  for (const path of [inPlace ? undefined : own, options.out]) {
+  // A file that is in place is only synced. The robot that left it may have been killed before it did.
+  for (const path of [own, options.out]) {
     if (path === undefined) continue;
     try {
       await writeAtomically(path, bytes, "coordinator");

@@ -7,9 +7,9 @@
 import { dirname } from "node:path";
 import { type FileSystem, hasErrorCode } from "../platform/file_system.ts";
 
-/** Makes the path to `directory` durable. */
-export async function syncAncestors(fileSystem: FileSystem, directory: string): Promise<void> {
-  for (const ancestor of ancestorsOf(directory))
+/** Makes the name of a file or directory durable, and the names of all directories above it. */
+export async function syncAncestors(fileSystem: FileSystem, path: string): Promise<void> {
+  for (const ancestor of ancestorsOf(path))
     await fileSystem.syncDirectory(ancestor).catch(ignoreUnsyncable);
 }
 

@@ -5,7 +5,7 @@
  */
 import { createHash, randomInt } from "node:crypto";
 import { mkdir, open, readdir, readFile, rename, rm, stat } from "node:fs/promises";
-import { basename, dirname, join } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { NODE_FILE_SYSTEM, syncFile } from "../platform/file_system.ts";
 import { syncAncestors } from "./ancestors.ts";
 
@@ -16,9 +16,10 @@ export function sha256(bytes: Uint8Array): string {
 }
 
 /**
- * Writes a file atomically: write a temporary file, fsync it, rename it, then fsync the directory.
- * Removes temporary files left by a previous process of the same `writer`. Only the owner can read
- * the file, because it may hold a secret. Does nothing if such a file already has the same content.
+ * Writes a file atomically and durably: write a temporary file, fsync it, rename it, then fsync every
+ * directory above it, since whoever created one may not have synced it. Removes temporary files left
+ * by a previous process of the same `writer`. Only the owner can read the file, because it may hold a
+ * secret. If such a file already has the same content, it is only made durable.
  *
  * @param canCommit Checked just before the rename. If it returns false, the write is abandoned.
  * @param halfway Called when half of the bytes are written, so that a crash can be injected there.
@@ -33,9 +34,8 @@ export async function writeAtomically(
   halfway?: () => Promise<void>,
 ): Promise<boolean> {
   const directory = dirname(path);
-  const created = await mkdir(directory, { recursive: true });
-  if (created !== undefined) await syncAncestors(NODE_FILE_SYSTEM, directory);
-  if (await isInPlace(path, bytes)) return true;
+  await mkdir(directory, { recursive: true });
+  if (await syncIfInPlace(path, bytes)) return true;
   const prefix = `.${basename(path)}.${writer}.`;
   for (const name of await readdir(directory)) {
     if (name.startsWith(prefix) && /^\d+\.tmp$/.test(name.slice(prefix.length)))
@@ -58,7 +58,7 @@ export async function writeAtomically(
     return false;
   }
   await rename(temporary, path);
-  await NODE_FILE_SYSTEM.syncDirectory(directory);
+  await syncAncestors(NODE_FILE_SYSTEM, resolve(path));
   return true;
 }
 
@@ -75,12 +75,17 @@ export async function removeTemporaryFiles(path: string): Promise<void> {
   }
 }
 
-async function isInPlace(path: string, bytes: Uint8Array): Promise<boolean> {
+/** Syncs a file that needs no rewriting, because its writer may have been killed before it did so. */
+async function syncIfInPlace(path: string, bytes: Uint8Array): Promise<boolean> {
   try {
     // Windows has no permission bits. A file inherits the access rights of its directory.
     const isOwnerOnly = process.platform === "win32" || ((await stat(path)).mode & 0o077) === 0;
-    return isOwnerOnly && (await readFile(path)).equals(bytes);
+    if (!isOwnerOnly || !(await readFile(path)).equals(bytes)) return false;
+    const existing = await open(path, "r+");
+    await syncFile(existing).finally(() => existing.close());
   } catch {
     return false;
   }
+  await syncAncestors(NODE_FILE_SYSTEM, resolve(path));
+  return true;
 }

@@ -6,7 +6,9 @@
 import { mkdir, readdir, readFile, stat, utimes, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { simulate } from "../../../lab/simulator/mod.ts";
 import { writeAtomically } from "../../../lib/storage/write_atomically.ts";
+import { writeProgram } from "../../lab/simulator/program/programs.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 
 test("writes the exact bytes, creates missing directories and leaves no temporary file", async () => {
@@ -15,6 +17,38 @@ test("writes the exact bytes, creates missing directories and leaves no temporar
   await writeAtomically(join(directory, "secret.txt"), bytes, "r1");
   expect(Uint8Array.from(await readFile(join(directory, "secret.txt")))).toEqual(bytes);
   expect(await readdir(directory)).toEqual(["secret.txt"]);
+});
+
+test.each([
+  ["nothing exists", ""],
+  ["another process has created its directories", `fs.mkdirSync("a/b", { recursive: true })`],
+  [
+    "another process has written it without syncing",
+    `fs.mkdirSync("a/b", { recursive: true }); fs.writeFileSync(path, "secret", { mode: 0o600 })`,
+  ],
+])("the file survives a power cut if %s beforehand", async (_, prepare) => {
+  const module = new URL("../../../lib/storage/write_atomically.ts", import.meta.url);
+  const main = writeProgram({
+    "main.mjs": `import fs from "node:fs";
+      import { writeAtomically } from "${module.href}";
+      const path = "a/b/secret.txt";
+      if (fs.existsSync("started")) console.log(fs.readFileSync(path, "utf8"));
+      else {
+        fs.writeFileSync("started", "");
+        fs.fsyncSync(fs.openSync("."));
+        ${prepare};
+        void writeAtomically(path, Buffer.from("secret"), "r1");
+      }`,
+  });
+  const lines: string[] = [];
+  await simulate({ seeds: 20, shrink: false, out: false }, async (sim) => {
+    await sim.host("a", main, { onOutput: (line) => void lines.push(line) });
+    await sim.sleep(1000);
+    sim.powerCut("a");
+    await sim.restart("a");
+    await sim.sleep(1);
+  });
+  expect(new Set(lines)).toEqual(new Set(["secret"]));
 });
 
 // Windows cannot replace a file that is open.

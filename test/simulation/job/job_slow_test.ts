@@ -7,10 +7,12 @@ import { describe, expect, test } from "vitest";
 
 import { EARLY_CRASHES_MAX } from "../../../coordinator/policy/restart_policy.ts";
 import { simulate, type SimulationError } from "../../../lab/simulator/mod.ts";
+import { writeProgram } from "../../lab/simulator/program/programs.ts";
 import { CAN_SIMULATE_REDIS } from "../../support/lockstep.ts";
 import { FIRST_SEED, IS_LONG, runs } from "../../support/runs.ts";
 import { installJob } from "./installation.ts";
 import { jobTest } from "./job.ts";
+import type { MachineReport } from "./machine_program.ts";
 import { JOB_MUTANTS } from "./mutants.ts";
 
 const MUTANT_SEEDS_MAX = 300;
@@ -55,6 +57,37 @@ describe.runIf(CAN_SIMULATE_REDIS)("the main job", () => {
     const startsMs = run!.result;
     expect(startsMs).toHaveLength(EARLY_CRASHES_MAX + 1);
     expect(startsMs.filter((atMs) => atMs < startsMs[0]! + 5000).length).toBeLessThanOrEqual(10);
+  });
+
+  test("makes a result durable that a killed winner has left in the coordinator's directory", async () => {
+    const directory = await installJob();
+    const path = "/data/runs/job/secret.txt";
+    const main = writeProgram({
+      "main.mjs": `import fs from "node:fs";
+        import "${new URL("machine_program.ts", import.meta.url).href}";
+        process.on("SIGUSR2", () => fs.writeFileSync("${path}", "secret", { mode: 0o600 }));`,
+    });
+    await simulate({ seeds: 2, shrink: false, out: false }, async (sim) => {
+      let last = "";
+      const common = ["--redis", "redis://redis", "--runs-dir", "runs"];
+      const start = (host: string, command: string, onOutput: (line: string) => void) =>
+        sim.host(host, main, {
+          args: [join(directory, "bin/hearsay.mjs"), ...command.split(" "), ...common],
+          readOnly: [directory],
+          onOutput,
+        });
+      await sim.redis("redis");
+      await start("a", "run --run job --secret secret --robots 1 --hosted 0", (line) => {
+        last = line;
+        if (/ seed \w+, /.test(line)) sim.kill("a", sim.processes("a")[0]!.pid, "SIGUSR2");
+      });
+      await start("b", "host job --wait 1m", () => {});
+      while (!last.includes("command-exited")) await sim.sleep(100);
+      sim.powerCut("a");
+      await sim.restart("a");
+      await sim.sleep(1);
+      assert.equal((JSON.parse(last) as MachineReport).files[path], "secret");
+    });
   });
 
   test("can still be given each of the bugs", async () => {
