@@ -150,7 +150,7 @@ describe("joining a run", () => {
   });
 
   test.for(["is empty", "has an earlier run"])("waits for its run if Redis %s", async (loss) => {
-    const { host, store, redis, keys } = await setUp({}, {}, { knowsRunId: true });
+    const { host, store, redis, keys, logged } = await setUp({}, {}, { knowsRunId: true });
     const run = (await store.describe())!;
     await (loss === "is empty"
       ? redis.del(keys.run)
@@ -161,6 +161,15 @@ describe("joining a run", () => {
     await store.restore(run, new Map());
     await started;
     expect(host.isAvailable).toBe(true);
+    expect(
+      logged("host-waiting").filter((entry) => JSON.stringify(entry).includes("lost the run")),
+    ).toHaveLength(1);
+  });
+
+  test("fails, so that its caller can look again, if a newer run has taken the name", async () => {
+    const { host, redis, keys } = await setUp({}, {}, { knowsRunId: true });
+    await redis.hset(keys.run, "id", "9999999999999999-new");
+    await expect(host.start()).rejects.toThrow("was replaced");
   });
 
   test("ends without registering if the run is over", async () => {
