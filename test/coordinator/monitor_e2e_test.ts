@@ -325,18 +325,21 @@ describe("the end", () => {
     expect(termination).toEqual({ state: "stopped", interruption: OUTCOME_LOST });
   });
 
-  test("of a run that was won before this coordinator attached survives data loss", async () => {
-    const { context, redis, keys, interrupt } = await setUp();
-    await interrupt();
-    const win = { robot: r1, file: WRITTEN.file };
-    const attached = { ...context, unfinished: { state: "won", win } } as unknown as RunContext;
-    const termination: Termination = {};
-    const monitor = new RunMonitor(attached, termination, () => {});
-    await redis.del(keys.run);
-    await monitor.waitForEnd();
-    await monitor.drainEvents(undefined, () => true);
-    expect([termination.state, monitor.tally.written]).toMatchObject(["won", { path: "/a" }]);
-  });
+  test.for(["an empty Redis", "a rollback"])(
+    "of a run that was won before this coordinator attached survives %s",
+    async (loss) => {
+      const { context, redis, keys, interrupt } = await setUp();
+      await interrupt();
+      const win = { robot: r1, file: WRITTEN.file };
+      const attached = { ...context, unfinished: { state: "won", win } } as unknown as RunContext;
+      const termination: Termination = {};
+      const monitor = new RunMonitor(attached, termination, () => {});
+      await (loss === "a rollback" ? redis.hset(keys.run, "epoch", "old") : redis.del(keys.run));
+      await monitor.waitForEnd();
+      await monitor.drainEvents(undefined, () => true);
+      expect([termination.state, monitor.tally.written]).toMatchObject(["won", { path: "/a" }]);
+    },
+  );
 
   test("of a stopped run becomes a win if Redis has one by the final poll", async () => {
     const { store, ended, termination, monitor } = await setUp();
