@@ -54,7 +54,7 @@ export async function collectResult(
     bytes = options.secret;
   }
   let copy = inPlace && own;
-  // A file that is in place is only synced. The robot that left it may have been killed before it did.
+  // The winner may have been killed before it synced its file, so even a correct one is synced here.
   for (const path of [own, options.out]) {
     if (path === undefined) continue;
     try {

@@ -5,26 +5,16 @@
  * @module
  */
 import { createWriteStream, type WriteStream } from "node:fs";
-import {
-  access,
-  constants,
-  mkdir,
-  readdir,
-  readFile,
-  rename,
-  rm,
-  stat,
-  writeFile,
-} from "node:fs/promises";
+import { access, constants, mkdir, readdir, readFile, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { makeDirectories } from "../lib/platform/make_directories.ts";
-import { removeTemporaryFiles } from "../lib/storage/write_atomically.ts";
+import { removeTemporaryFiles, writeAtomically } from "../lib/storage/write_atomically.ts";
 import type { HearsayEvent } from "../lib/events.ts";
 import { isRunName, type RunName } from "../robots/redis/keys.ts";
 import { resultDirectory } from "../robots/redis/result_directory.ts";
 import { UserError } from "../lib/platform/user_error.ts";
 
-/** File options for all results, because the evidence of an invariant violation quotes the secret. */
+/** File options for the event log, because the evidence of an invariant violation quotes the secret. */
 const OWNER_ONLY = { mode: 0o600 };
 
 export class RunDirectory {
@@ -95,16 +85,16 @@ export class RunDirectory {
 
   /** Writes run.json with the settings and, once known, the outcome. */
   async record(content: unknown): Promise<void> {
-    await writeFile(
-      join(this.path, "run.json"),
-      `${JSON.stringify(content, null, 2)}\n`,
-      OWNER_ONLY,
-    );
+    await this.#write("run.json", `${JSON.stringify(content, null, 2)}\n`);
   }
 
   /** Writes report.html. */
   async report(page: string): Promise<void> {
-    await writeFile(join(this.path, "report.html"), page, OWNER_ONLY);
+    await this.#write("report.html", page);
+  }
+
+  async #write(name: string, text: string): Promise<void> {
+    await writeAtomically(join(this.path, name), Buffer.from(text), "coordinator");
   }
 
   /**
@@ -143,7 +133,8 @@ export async function checkOutput(path: string): Promise<void> {
     if (existing !== undefined && !existing.isFile()) throw new Error("not a regular file");
     if ((await stat(dirname(path))).isFile())
       throw new Error(`${dirname(path)} is not a directory`);
-    await access(dirname(path), constants.W_OK | constants.X_OK);
+    // The writer also reads the directory, to sync it and to find its temporary files.
+    await access(dirname(path), constants.R_OK | constants.W_OK | constants.X_OK);
     await access(path, constants.W_OK).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== "ENOENT") throw error;
     });

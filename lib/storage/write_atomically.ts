@@ -17,7 +17,7 @@ export function sha256(bytes: Uint8Array): string {
 
 /**
  * Writes a file atomically and durably: write a temporary file, fsync it, rename it, then fsync every
- * directory above it, since whoever created one may not have synced it. Removes temporary files left
+ * directory in `path`, since whoever created one may not have synced it. Removes temporary files left
  * by a previous process of the same `writer`. Only the owner can read the file, because it may hold a
  * secret. If such a file already has the same content, it is only made durable.
  *
@@ -75,7 +75,10 @@ export async function removeTemporaryFiles(path: string): Promise<void> {
   }
 }
 
-/** Syncs a file that needs no rewriting, because its writer may have been killed before it did so. */
+/**
+ * Returns whether the file needs no rewriting. If so, syncs it, because the process that wrote it may
+ * have been killed before its own sync.
+ */
 async function syncIfInPlace(path: string, bytes: Uint8Array): Promise<boolean> {
   try {
     // Windows has no permission bits. A file inherits the access rights of its directory.

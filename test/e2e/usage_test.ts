@@ -108,6 +108,18 @@ describe("usage errors exit with code 2", () => {
     expect(done.code).toBe(2);
     expectOneLine(done, /permission denied/);
   });
+
+  test.skipIf(isRoot || process.platform === "win32")(
+    "rejects --out in an unreadable directory",
+    async () => {
+      const directory = tempDirectory();
+      await chmod(directory, 0o300);
+      const done = await hearsay(["run", "--out", join(directory, "out")]);
+      await chmod(directory, 0o700);
+      expect(done.code).toBe(2);
+      expectOneLine(done, /permission denied/);
+    },
+  );
 });
 
 describe("errors found after the arguments were parsed", () => {

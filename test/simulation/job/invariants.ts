@@ -67,6 +67,8 @@ export class JobInvariants {
   /** The robot processes at the previous check, if the job had recovered by then. */
   #settled: string | undefined;
   readonly #files = new Map<string, MachineReport["files"]>();
+  /** Whether the coordinator's disk has the report and the outcome of a run. */
+  #isRunRecorded = false;
   #result: RunResult | undefined;
   /** The lines for the user that the latest coordinator has printed. */
   #messages: string[] = [];
@@ -171,6 +173,7 @@ export class JobInvariants {
       `the coordinator exits with ${this.exitCode}: ${message}`,
     );
     assert.ok(this.#result !== undefined, "the coordinator prints no summary");
+    assert.ok(this.#isRunRecorded, "run.json or report.html is missing or incomplete");
     for (const [field, isTrue] of Object.entries(this.#judge(this.#result, winners, isDoubleWin)))
       assert.ok(isTrue, `${field} is untrue in the summary ${JSON.stringify(this.#result)}`);
   }
@@ -244,7 +247,8 @@ export class JobInvariants {
     assert.ok(winners.size === 1 || this.mayHaveLostData, `${[...winners].join(" and ")} both won`);
   }
 
-  #onReport(host: string, { event, code, wasStopped, files }: MachineReport): void {
+  #onReport(host: string, { event, code, wasStopped, files, recordedRuns }: MachineReport): void {
+    if (host === COORDINATOR) this.#isRunRecorded = recordedRuns.length > 0;
     this.#files.set(host, files);
     for (const [path, content] of Object.entries(files))
       assert.ok(content === SECRET, `${path} on ${host} holds "${content}"`);

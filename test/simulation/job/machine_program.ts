@@ -20,6 +20,8 @@ export interface MachineReport {
   readonly wasStopped?: boolean;
   /** The content of each copy of the secret, by absolute path. */
   readonly files: Readonly<Record<string, string>>;
+  /** The directories that have a complete report.html, and a run.json with the outcome. */
+  readonly recordedRuns: readonly string[];
 }
 
 /** Exists once the command has exited by itself. */
@@ -50,9 +52,16 @@ async function supervise(): Promise<void> {
   }
 }
 
-function report(fields: Omit<MachineReport, "files">): void {
+function report(fields: Omit<MachineReport, "files" | "recordedRuns">): void {
   const paths = fs.readdirSync(".", { recursive: true, encoding: "utf8" });
   const copies = paths.filter((path) => /(^|\/)(secret|out)\.txt$/.test(path));
   const files = copies.map((path) => [resolve(path), fs.readFileSync(path, "utf8")] as const);
-  console.log(JSON.stringify({ ...fields, files: Object.fromEntries(files) }));
+  const matches = (path: string, pattern: RegExp): boolean =>
+    paths.includes(path) && pattern.test(fs.readFileSync(path, "utf8"));
+  const recordedRuns = paths.filter(
+    (path) =>
+      matches(`${path}/report.html`, /<\/html>\s*$/) &&
+      matches(`${path}/run.json`, /"result":[^]*\n}\n$/),
+  );
+  console.log(JSON.stringify({ ...fields, files: Object.fromEntries(files), recordedRuns }));
 }
