@@ -186,13 +186,15 @@ function drawDelayMs(random: Random): number {
 /** Returns the arguments of `hearsay` on each machine. */
 export function commandsOf(scenario: JobScenario): Map<string, string[]> {
   const { groupCount, robotsPerProcess, hostedGroupCount, isCoordinatorReplaced } = scenario;
+  // A replacement reads the deadline from the clock of Redis, which faults can set hours ahead.
+  const timeout = isCoordinatorReplaced ? "24h" : "10m";
   const common = ["--redis", `redis://${REDIS}`, "--log-level", "debug"];
   const run = [
     ["run", "--run", "job", "--json", "--secret", SECRET, "--out", "out.txt", "--wait", "10m"],
     ["--robots", groupCount * robotsPerProcess, "--robots-per-process", robotsPerProcess],
     ["--hosted", hostedGroupCount * robotsPerProcess, "--quiet-period", `${scenario.quietMs}ms`],
     // The default limit leaves too little time for several restarts within a long quiet period.
-    scenario.quietMs > 10_000 ? ["--timeout", "10m"] : [],
+    scenario.quietMs > 10_000 ? ["--timeout", timeout] : [],
     [...scenario.flags, ...(isCoordinatorReplaced ? ["--again"] : []), ...common],
   ];
   const host = [
