@@ -45,12 +45,9 @@ export async function restoreClaim(
 }
 
 /** Ends the run on behalf of the robot that wrote the file. */
-export async function restoreOutcome(
-  store: RunStore,
-  written: Omit<WrittenFile, "host">,
-): Promise<void> {
-  const { robot, path, bytes, sha256 } = written;
-  const fields = { winner: robot, file: path, bytes, sha256 };
+export async function restoreOutcome(store: RunStore, written: WrittenFile): Promise<void> {
+  const { robot, host, path, bytes, sha256 } = written;
+  const fields = { winner: robot, host, file: path, bytes, sha256 };
   if (!(await store.end("won", fields)).changed) await store.correctOutcome(fields);
 }
 

@@ -56,7 +56,8 @@ export async function writeResults(
   const { options, config, startedAtMs, rules, directory } = context;
   const { tally } = observed;
   const { written } = tally;
-  const isWinnerHere = written !== undefined && isHostedHere(written.robot);
+  // The winner may have been restarted here after it wrote its file on another host.
+  const isWinnerHere = written?.host === options.hostName && isHostedHere(written.robot);
   const collected = written && (await collectResult(context, termination, written, isWinnerHere));
   const ending: RunEnding = {
     ...observed,

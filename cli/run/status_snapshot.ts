@@ -128,7 +128,7 @@ export async function takeSnapshot({ store, description }: OpenRun): Promise<Run
     obstacle: hasEnded(state) || coordinator === null ? null : (replay.tally.obstacle ?? null),
     winner: winner ?? null,
     file: fields["file"] ?? reportedFile ?? null,
-    host: written?.host || null,
+    host: fields["host"] || written?.host || null,
     faults: plan?.rules.map(describeRule) ?? ["invalid fault plan"],
     quarantined,
   };

@@ -420,7 +420,7 @@ export class RunTally {
     this.writtenAtMs ??= event.atMs ?? undefined;
     this.written = {
       robot: event.robot,
-      host: event.host || this.processOf(event.robot)!.host,
+      host: event.host ?? "",
       path: path ?? "",
       bytes: bytes ?? 0,
       sha256: sha256 ?? "",

@@ -12,7 +12,7 @@ import type { GroupContext } from "./context.ts";
 import { ResultPublisher, type ResultPublisherOptions } from "./publish_result.ts";
 import type { RobotInstance } from "./robot_instance.ts";
 
-type PublishingOptions = Pick<ResultPublisherOptions, "dir" | "onFailure">;
+type PublishingOptions = Pick<ResultPublisherOptions, "host" | "dir" | "onFailure">;
 
 export class GroupClaimant {
   readonly #context: GroupContext;

@@ -69,6 +69,7 @@ export interface PublishingFaults {
 }
 
 export interface ResultPublisherOptions extends InstanceContext {
+  readonly host: string;
   readonly dir: string;
   readonly read: () => Uint8Array;
   /** Called if the result does not match the secret's digest. The instance must exit. */
@@ -310,14 +311,14 @@ export class ResultPublisher {
   }
 
   async #announce(): Promise<void> {
-    const { store, robot, faults } = this.#options;
+    const { store, robot, host, faults } = this.#options;
     // Another robot may have become the winner since this robot wrote the file.
     if (this.#written === undefined || this.#steps.step !== "announce") return;
     faults?.()?.checkReachable();
     // On a new primary, this robot must claim the winner key again first.
     if (await this.#guard.hasFailedOver()) return;
     const { path, bytes, sha256: digest } = this.#written;
-    await store.end("won", { winner: robot, file: path, bytes, sha256: digest });
+    await store.end("won", { winner: robot, host, file: path, bytes, sha256: digest });
     this.#steps.announced();
   }
 

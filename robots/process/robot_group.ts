@@ -95,6 +95,7 @@ export class RobotGroup {
     this.#network = new GroupNetwork(context, blocking);
     this.#network.setPlan(activePlan.plan);
     this.#claimant = new GroupClaimant(context, {
+      host,
       dir,
       onFailure: (reason) => fail(new Error(reason)),
     });

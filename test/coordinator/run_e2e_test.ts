@@ -121,7 +121,13 @@ async function setUp(overrides: Partial<RunOptions> = {}) {
     upload: (text = SECRET) =>
       store.resultPieces.write(new Map([["secret.txt", Buffer.from(text)]])),
     announce: () =>
-      store.end("won", { winner: r1, file: file.path, bytes: file.bytes, sha256: file.sha256 }),
+      store.end("won", {
+        winner: r1,
+        host: "yonder",
+        file: file.path,
+        bytes: file.bytes,
+        sha256: file.sha256,
+      }),
   };
 }
 
@@ -437,6 +443,15 @@ describe("teardown", () => {
     });
     expect(await t.perform()).toMatchObject({ problems: [], result: { winner: r1 } });
     expect(t.notes).toEqual(["Redis is not responding; waiting up to 30 s"]);
+  });
+
+  test("locates the file of a winner that has since been restarted on this host", async () => {
+    vi.spyOn(Host.prototype, "start").mockResolvedValue();
+    vi.spyOn(Host.prototype, "hasStarted").mockReturnValue(true);
+    const t = await prepared({ hosted: 1 });
+    await t.report({ kind: "started", generation: 2, host: "here" });
+    await Promise.all([t.upload(), t.announce()]);
+    expect((await t.perform()).result).toMatchObject({ host: "yonder", file: t.file.path });
   });
 
   test("compares the winner key before it writes the results, even if Redis is slow", async () => {

@@ -290,16 +290,16 @@ describe("RunTally, event by event", () => {
     expect(groupTallyOf(events).processOf("r1")).toMatchObject(expected);
   });
 
-  test.for([
-    ["", "a"],
-    ["b", "b"],
-  ] as const)("locates a file reported from host %j on host %j", ([host, expected]) => {
-    const tally = groupTallyOf([
-      event("started", { host: "a" }),
-      event("written", { ...member, host }),
-    ]);
-    expect(tally.written?.host).toBe(expected);
-  });
+  test.for(["", "b"])(
+    "takes the host %j of a file from its event, because the robot may have moved",
+    (host) => {
+      const tally = groupTallyOf([
+        event("started", { host: "a" }),
+        event("written", { ...member, host }),
+      ]);
+      expect(tally.written?.host).toBe(host);
+    },
+  );
 
   test("keeps the 20 most recently reported warnings, with their sources", () => {
     const { warnings } = groupTallyOf([

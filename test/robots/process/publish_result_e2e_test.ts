@@ -81,6 +81,7 @@ async function setUp(config: Partial<RunConfig> = {}) {
       };
       const publisher = new ResultPublisher({
         ...context,
+        host: "here",
         dir,
         onFailure,
         onDigestMismatch,
@@ -122,6 +123,7 @@ describe("a publisher", () => {
       const { bytes, sha256 } = t.context.run.config.secret;
       expect((await t.store.describe())!.win).toEqual({
         robot: r1,
+        host: "here",
         file: { path: t.path, bytes, sha256 },
       });
       expect([readFileSync(t.path, "utf8"), await t.uploaded()]).toEqual([SECRET, SECRET]);
@@ -369,7 +371,7 @@ async function setUpGroup(config: Partial<RunConfig> = {}) {
   const t = await setUp({ robots: 3, robotsPerProcess: 2, ...config });
   const group = new GroupClaimant(
     { ...t.context, group: robotId("r1-r2") },
-    { dir: t.dir, onFailure: t.onFailure },
+    { host: "here", dir: t.dir, onFailure: t.onFailure },
   );
   onTestFinished(() => group.close());
   /** The robots that have begun to publish. */
