@@ -193,6 +193,14 @@ test("does not need a winner that has written the file or can lose the winner ke
   ).toBeUndefined();
 });
 
+test("asks for a host if Redis has lost the winner key and no other robot can win", () => {
+  const won: HearsayEvent[] = [{ kind: "winner", robot: "r3" }];
+  expect(diagnose([9, 9], { unattended: R3 }, { waitForAll: true }, won)?.reason).toMatch(
+    /^r3 is down and no host can take it over; --wait-for-all needs every robot; waiting for /,
+  );
+  expect(diagnose([9, 9], { unattended: R3 }, {}, won)).toBeUndefined();
+});
+
 test("names the error of a robot that cannot start, until it does", () => {
   const error: HearsayEvent = {
     kind: "hindered",
