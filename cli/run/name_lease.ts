@@ -96,7 +96,11 @@ export class NameLease {
     const previous = await findUnfinishedRun(this.#store);
     const canAttach = previous && conflictingSettings(settings, previous.config).length === 0;
     const timeoutMs = again || canAttach ? Math.max(waitMs, EXPIRY_WAIT_MS) : 0;
-    const take = (): Promise<boolean> => this.#leases.acquire(COORDINATOR, this.#holder);
+    const take = async (): Promise<boolean> => {
+      if (await this.#leases.acquire(COORDINATOR, this.#holder)) return true;
+      await this.#leases.holders([COORDINATOR], { limitsTtl: true });
+      return false;
+    };
     const taking = pollUntil(timeoutMs, take, (isTaken) => isTaken || isCanceled?.() === true);
     const isAcquired = await explainIfSlow(taking, () => {
       if (timeoutMs > 0) onWait?.(`waiting for the previous coordinator of ${run} to stop`);

@@ -30,6 +30,11 @@ if holder == false or holder == ARGV[1] then
 end
 return 0`;
 
+/** Lua script that returns the holder of a lease, and limits its TTL to `ARGV[1]` milliseconds. */
+const LIMIT_SCRIPT = `
+if redis.call('PTTL', KEYS[1]) > tonumber(ARGV[1]) then redis.call('PEXPIRE', KEYS[1], ARGV[1]) end
+return redis.call('GET', KEYS[1])`;
+
 const RELEASE_SCRIPT = `
 if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end
 return 0`;
@@ -74,10 +79,20 @@ export class Leases {
     await this.#redis.eval(RELEASE_SCRIPT, 1, this.#keys.lease(robot), holder);
   }
 
-  /** Returns the holder of each robot's lease, or `undefined` for a free lease. */
-  async holders(robots: readonly RobotId[]): Promise<Map<RobotId, string | undefined>> {
+  /**
+   * Returns the holder of each robot's lease, or `undefined` for a free lease.
+   *
+   * @param options.limitsTtl Whether to shorten any lease that would last beyond {@linkcode LEASE_MS}.
+   *   Redis stores the time of expiry, so setting its clock back extends the lease of a dead process.
+   */
+  async holders(
+    robots: readonly RobotId[],
+    { limitsTtl = false } = {},
+  ): Promise<Map<RobotId, string | undefined>> {
     const keys = robots.map((robot) => this.#keys.lease(robot));
-    const replies = await execEach(this.#redis, keys, (pipeline, key) => pipeline.get(key));
+    const replies = await execEach(this.#redis, keys, (pipeline, key) =>
+      limitsTtl ? pipeline.eval(LIMIT_SCRIPT, 1, key, LEASE_MS) : pipeline.get(key),
+    );
     return new Map(robots.map((robot, i) => [robot, (replies[i] as string | null) ?? undefined]));
   }
 }

@@ -32,6 +32,16 @@ test("grants a lease to exactly one of many callers, even when they retry", asyn
   expect(again).toEqual(got);
 });
 
+test("shortens a lease that a step of Redis's clock has extended, and no other", async () => {
+  const { leases, redis, keys } = await fixture();
+  await redis.set(keys.lease(R1), "a", "PX", 3_600_000);
+  await redis.set(keys.lease(R2), "b", "PX", LEASE_MS - 500);
+  const holders = await leases.holders([R1, R2, R3], { limitsTtl: true });
+  expect([...holders.values()]).toEqual(["a", "b", undefined]);
+  expect(await redis.pttl(keys.lease(R1))).toBeLessThanOrEqual(LEASE_MS);
+  expect(await redis.pttl(keys.lease(R2))).toBeLessThanOrEqual(LEASE_MS - 500);
+});
+
 test("lets another process acquire an expired lease", async () => {
   const { leases, redis, keys } = await fixture();
   await leases.acquire(R1, "a");
