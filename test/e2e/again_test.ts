@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { readdir } from "node:fs/promises";
 import { expect, test } from "vitest";
 
+import { COORDINATOR } from "../../robots/redis/keys.ts";
 import { openStore } from "../cli/fixture.ts";
 import { eventually } from "../support/eventually.ts";
 import { tempDirectory, hearsay, onSharedRedis, startHearsay } from "../support/hearsay.ts";
@@ -30,6 +31,8 @@ test("--again replaces a finished or crashed run but not an active one", async (
   const exited = once(activeRun.process, "exit");
   activeRun.process.kill("SIGKILL");
   await exited;
+  // The lease looks like this once the clock of Redis has been set back by an hour.
+  await store.redis.pexpire(store.keys.lease(COORDINATOR), 3_600_000);
   await store.redis.xadd(store.keys.quarantine, "*", "reason", "of the first run");
   for (const left of [0, 0]) {
     expect(await hearsay(["run", ...shared, ...QUICK, "--again"])).toMatchObject({ code: 0 });

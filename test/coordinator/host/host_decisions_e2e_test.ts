@@ -15,7 +15,7 @@ import { FreezeDetector } from "../../../coordinator/host/freeze_detector.ts";
 import { Host, type HostOptions } from "../../../coordinator/host/host.ts";
 import { HostRegistry } from "../../../coordinator/host/host_registry.ts";
 import { LeaseKeeper } from "../../../coordinator/host/lease_keeper.ts";
-import { Leases, RENEW_MS } from "../../../coordinator/host/leases.ts";
+import { LEASE_MS, Leases, RENEW_MS } from "../../../coordinator/host/leases.ts";
 import { RobotBundle } from "../../../coordinator/host/robot_bundle.ts";
 import { RobotChild } from "../../../coordinator/host/robot_child.ts";
 import { TickRelay } from "../../../coordinator/host/tick_relay.ts";
@@ -322,6 +322,14 @@ describe("starting robots", () => {
       "r5: initial start",
     ]);
     await reaches("running", 5);
+  });
+
+  test("limits a lease that would keep it from taking over a robot", async () => {
+    const { redis, keys, start, poll } = await setUp();
+    await redis.set(keys.lease(r1), "dead", "PX", 3_600_000);
+    await start();
+    await poll();
+    expect(await redis.pttl(keys.lease(r1))).toBeLessThanOrEqual(LEASE_MS);
   });
 
   test("neither takes over nor adds robots if it has no share", async () => {
