@@ -24,6 +24,9 @@ interface Change<T> {
 /**
  * A sorted list that supports rank queries.
  *
+ * The fields by which an item is sorted must be immutable. Changes are applied in batches, so the
+ * list may still read an item after it has been deleted.
+ *
  * @example
  * ```ts
  * import { Ranking } from "./ranking.ts";
@@ -143,13 +146,14 @@ export class Ranking<T> {
   #remove(item: T): void {
     const weight = this.#weigh(item);
     const at = this.#blockOf(item, weight);
-    const { items, weights } = this.#blocks[at]!;
+    const { items, weights } = this.#blocks[at] ?? { items: [], weights: [] };
     // Use `indexOf` to find the item among those of equal weight. Comparing references is faster
     // than calling `compare`, which has to load each item from memory.
     const index = items.indexOf(
       item,
       binarySearch(items.length, (i) => weights[i]! >= weight),
     );
+    if (index < 0) throw new Error("cannot remove an item that is not in the ranking");
     items.splice(index, 1);
     weights.splice(index, 1);
     if (items.length > 0) this.#updateLast(at);

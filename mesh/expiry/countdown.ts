@@ -20,6 +20,8 @@ export type Stage = "retained" | "pending" | "held" | "heldRenewed";
 /**
  * An expiry whose retention time decreases with the monotonic clock. Peers and snapshots receive
  * only the time that is left, as with the TTL of a cached DNS record.
+ *
+ * Queues are sorted by its times, so a new deadline or stage needs a new countdown.
  */
 export class Countdown implements Expiry {
   readonly entry: Entry;
@@ -28,16 +30,21 @@ export class Countdown implements Expiry {
   readonly deadlineMs: number;
   /** Monotonic time at which the retention ends. */
   readonly evictAtMs: number;
-  stage: Stage = "retained";
+  readonly stage: Stage;
   /** Whether the store's watchers have been told that the entry has expired. */
   isHidden = false;
   readonly #monotonicMs: () => number;
 
-  constructor(entry: Entry, expiry: Expiry, id: number, monotonicMs: () => number) {
-    this.entry = entry;
-    this.id = id;
-    this.deadlineMs = expiry.deadlineMs;
-    this.evictAtMs = monotonicMs() + expiry.retentionMs;
+  constructor(
+    fields: Pick<Countdown, "entry" | "id" | "deadlineMs" | "evictAtMs">,
+    stage: Stage,
+    monotonicMs: () => number,
+  ) {
+    this.entry = fields.entry;
+    this.id = fields.id;
+    this.deadlineMs = fields.deadlineMs;
+    this.evictAtMs = fields.evictAtMs;
+    this.stage = stage;
     this.#monotonicMs = monotonicMs;
   }
 

@@ -221,12 +221,7 @@ export class ExpiryIndex {
    */
   hold(prefix: string, siblings: readonly Entry[], entry: Entry, stage: Stage): void {
     const countdown = countdownOf(entry)!;
-    // The stage changes the time by which the queues are ordered.
-    this.#replaceLastSibling(prefix, lastToExpire(siblings), undefined);
-    this.#remove(countdown);
-    countdown.stage = stage;
-    this.#insert(countdown);
-    this.#replaceLastSibling(prefix, undefined, lastToExpire(siblings));
+    this.#replace(prefix, siblings, countdown, new Countdown(countdown, stage, this.#monotonicMs));
   }
 
   /**
@@ -237,7 +232,13 @@ export class ExpiryIndex {
   extend(prefix: string, siblings: readonly Entry[], entry: Entry, expiry: Expiry): boolean {
     const countdown = siblings.includes(entry) ? countdownOf(entry) : undefined;
     if (countdown === undefined) entry.expiry = expiry;
-    else this.#replace(prefix, siblings, countdown, expiry);
+    else
+      this.#replace(
+        prefix,
+        siblings,
+        countdown,
+        this.#createCountdown(entry, expiry, countdown.id),
+      );
     return countdown?.isHidden ?? false;
   }
 
@@ -262,18 +263,17 @@ export class ExpiryIndex {
     this.#insert(countdown);
   }
 
-  #createCountdown(entry: Entry, expiry: Expiry, id: number): Countdown {
-    const countdown = new Countdown(entry, expiry, id, this.#monotonicMs);
+  #createCountdown(entry: Entry, { deadlineMs, retentionMs }: Expiry, id: number): Countdown {
+    const evictAtMs = this.#monotonicMs() + retentionMs;
     // A value that a peer or an earlier process was already holding must not raise the peak.
     // Otherwise each restart would raise the limit on held values.
-    if (expiry.retentionMs <= 0 && isRenewable(entry)) countdown.stage = "pending";
-    return countdown;
+    const stage = retentionMs <= 0 && isRenewable(entry) ? "pending" : "retained";
+    return new Countdown({ entry, id, deadlineMs, evictAtMs }, stage, this.#monotonicMs);
   }
 
   /** Replaces a countdown, because the times by which the queues are ordered must not change. */
-  #replace(prefix: string, siblings: readonly Entry[], old: Countdown, expiry: Expiry): void {
+  #replace(prefix: string, siblings: readonly Entry[], old: Countdown, countdown: Countdown): void {
     const last = lastToExpire(siblings);
-    const countdown = this.#createCountdown(old.entry, expiry, old.id);
     countdown.isHidden = old.isHidden;
     old.entry.expiry = countdown;
     this.#remove(old);
