@@ -161,7 +161,9 @@ export class MeshStore {
       nowMs: environment.nowMs,
       roster: () => this.keys(ROSTER_PREFIX),
       isOnRoster: (node) => replica.index.get(ROSTER_PREFIX + node).length > 0,
-      enlist: () => this.#enlist(),
+      horizonOf: (node) => this.#horizonOf(node),
+      setHorizon: (node, horizonMs) => this.#setHorizon(node, horizonMs),
+      newestTimestampMs: () => this.#expiries.newestTimestampMs,
       onResult: () => this.#sweeper.sweepSoon(),
     });
     this.#sweeper = new ExpirySweeper(this.#expiries, this.rollCall, environment, {
@@ -254,7 +256,8 @@ export class MeshStore {
     checkKey(key);
     const encoded = encodeValue(value);
     // Every node that receives the value then also learns that this node may renew it.
-    if (options?.expiry !== undefined && key.startsWith(KIND.last)) this.rollCall.enlist();
+    if (options?.expiry !== undefined && key.startsWith(KIND.last))
+      this.rollCall.beforeWrite(this.#effects.nowMs());
     this.#replica.set(key, encoded, options);
     this.#afterWrite();
   }
@@ -420,11 +423,19 @@ export class MeshStore {
     );
   }
 
-  /** Writes this node's roster entry. The caller's write or sweep publishes it. */
-  #enlist(): void {
+  #horizonOf(id: string): number {
+    const horizons = this.#replica.index
+      .get(ROSTER_PREFIX + id)
+      .map(({ value }) => decodeValue(value));
+    const isStated = horizons.length > 0 && horizons.every((each) => typeof each === "number");
+    return isStated ? Math.max(...horizons) : Infinity;
+  }
+
+  /** Writes a roster entry. The caller's write or sweep publishes it. */
+  #setHorizon(id: string, horizonMs: number): void {
     const expiry = this.expiryAfter(ROSTER_TTL_MS);
-    this.#replica.set(ROSTER_PREFIX + this.#id, encodeValue(true), { expiry });
-    this.#effects.onEnlist();
+    this.#replica.set(ROSTER_PREFIX + id, encodeValue(Math.ceil(horizonMs)), { expiry });
+    if (id === this.#id) this.#effects.onEnlist();
     this.#effects.onWrite();
   }
 

@@ -11,6 +11,7 @@
  *           2, ID of the node that wrote the following entries
  *           3 (text value) or 4 (binary value), sequence number, time, key, value
  *           5, deadline and retention time of the next entry
+ *           6, deadline of the next entry, time since its retention ended
  * ```
  *
  * @module
@@ -26,7 +27,10 @@ export type EntryValue = string | Uint8Array;
 export interface Expiry {
   /** Time from which reads omit the entry, as an integer. Only a renewal can move it. */
   readonly deadlineMs: number;
-  /** Remaining time for which a replica must store the entry, whatever its wall clock shows. */
+  /**
+   * Remaining time for which a replica must store the entry, whatever its wall clock shows. It is
+   * negative if the entry has been stored for longer than that.
+   */
   readonly retentionMs: number;
 }
 
@@ -87,6 +91,7 @@ const NODE = 2;
 const TEXT_ENTRY = 3;
 const BYTES_ENTRY = 4;
 const EXPIRY = 5;
+const OVERDUE_EXPIRY = 6;
 
 /**
  * Returns a delta that has no changes and depends on every dot in `context`. Requests such as
@@ -162,8 +167,11 @@ function writeHeader(page: ByteWriter, { writer, requires, seq }: DeltaSection):
 
 function writeEntry(page: ByteWriter, entry: Entry): void {
   const { seq, key, value, expiry } = entry;
-  if (expiry !== undefined)
-    page.number(EXPIRY).number(expiry.deadlineMs).number(Math.ceil(expiry.retentionMs));
+  if (expiry !== undefined) {
+    const retentionMs = Math.ceil(expiry.retentionMs);
+    page.number(retentionMs < 0 ? OVERDUE_EXPIRY : EXPIRY);
+    page.number(expiry.deadlineMs).number(Math.abs(retentionMs));
+  }
   writeTime(page.number(typeof value === "string" ? TEXT_ENTRY : BYTES_ENTRY).number(seq), entry);
   if (typeof value === "string") page.text(key).text(value);
   else page.text(key).bytes(value);
@@ -211,7 +219,8 @@ function readItems(reader: ByteReader, section: GrowingSection): void {
   let expiry: Expiry | undefined;
   for (let kind = reader.number(); kind !== END; kind = reader.number()) {
     if (kind === NODE) node = readName(reader);
-    else if (kind === EXPIRY) expiry = readExpiry(reader);
+    else if (kind === EXPIRY) expiry = readExpiry(reader, 1);
+    else if (kind === OVERDUE_EXPIRY) expiry = readExpiry(reader, -1);
     else if (kind === REMOVED) {
       const first = reader.number();
       const last = first + reader.number();
@@ -235,8 +244,11 @@ function readItems(reader: ByteReader, section: GrowingSection): void {
   }
 }
 
-function readExpiry(reader: ByteReader): Expiry {
-  return { deadlineMs: reader.number(), retentionMs: Math.min(reader.number(), RETENTION_MS_MAX) };
+function readExpiry(reader: ByteReader, sign: 1 | -1): Expiry {
+  return {
+    deadlineMs: reader.number(),
+    retentionMs: sign * Math.min(reader.number(), RETENTION_MS_MAX),
+  };
 }
 
 function readName(reader: ByteReader): string {

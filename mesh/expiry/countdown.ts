@@ -12,7 +12,7 @@ import { Ranking } from "../../lib/ranking.ts";
  *
  * - `retained`: its retention time has not run out.
  * - `pending`: it has run out, and the entry waits for a roll call.
- * - `held`, `heldRenewed`: a roll call was incomplete, and an absent node may have renewed the entry.
+ * - `held`, `heldRenewed`: a node that was absent from the roll call may have renewed the entry.
  *   The second stage is for entries that have been renewed before, and so probably will be again.
  */
 export type Stage = "retained" | "pending" | "held" | "heldRenewed";
@@ -28,15 +28,20 @@ export class Countdown implements Expiry {
   /** A unique number that orders countdowns with equal times. */
   readonly id: number;
   readonly deadlineMs: number;
-  /** Monotonic time at which the retention ends. */
+  /**
+   * Monotonic time at which the retention ends, or at which the entry arrived if that is later. A
+   * roll call that began before the arrival says nothing about the entry.
+   */
   readonly evictAtMs: number;
+  /** Time for which other processes had already held the entry when it arrived. */
+  readonly overdueMs: number;
   readonly stage: Stage;
   /** Whether the store's watchers have been told that the entry has expired. */
   isHidden = false;
   readonly #monotonicMs: () => number;
 
   constructor(
-    fields: Pick<Countdown, "entry" | "id" | "deadlineMs" | "evictAtMs">,
+    fields: Pick<Countdown, "entry" | "id" | "deadlineMs" | "evictAtMs" | "overdueMs">,
     stage: Stage,
     monotonicMs: () => number,
   ) {
@@ -44,6 +49,7 @@ export class Countdown implements Expiry {
     this.id = fields.id;
     this.deadlineMs = fields.deadlineMs;
     this.evictAtMs = fields.evictAtMs;
+    this.overdueMs = fields.overdueMs;
     this.stage = stage;
     this.#monotonicMs = monotonicMs;
   }
@@ -54,7 +60,7 @@ export class Countdown implements Expiry {
   }
 
   get retentionMs(): number {
-    return Math.max(0, this.evictAtMs - this.#monotonicMs());
+    return this.evictAtMs - this.overdueMs - this.#monotonicMs();
   }
 }
 

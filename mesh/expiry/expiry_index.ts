@@ -58,9 +58,11 @@ export class ExpiryIndex {
   readonly #stages: Readonly<Record<Stage, CountdownQueue>> = {
     retained: new CountdownQueue(evictionTimeOf),
     pending: new CountdownQueue(evictionTimeOf),
-    held: new CountdownQueue(evictionTimeOf),
-    heldRenewed: new CountdownQueue(evictionTimeOf),
+    held: new CountdownQueue(retentionEndOf),
+    heldRenewed: new CountdownQueue(retentionEndOf),
   };
+  /** The countdowns of both held stages, in the order in which they are compared with a horizon. */
+  readonly #heldByTimestamp = new CountdownQueue(({ entry }) => entry.wallMs);
   /**
    * For each collection prefix, a queue with one countdown per key that will expire. A key can have
    * several concurrent writes (siblings) and exists until all of them have expired, so the queue
@@ -69,6 +71,7 @@ export class ExpiryIndex {
    */
   readonly #lastSiblings = new Map<string, CountdownQueue>();
   #addedCount = 0;
+  #newestTimestampMs = 0;
   /**
    * The number of entries that had been indexed when the view of the roll calls last changed. Only
    * those are held for an absent node, so a node that stays cut off holds no more than it had then.
@@ -87,6 +90,11 @@ export class ExpiryIndex {
   /** Number of entries that have ever been indexed. */
   get addedCount(): number {
     return this.#addedCount;
+  }
+
+  /** The latest timestamp of any renewable value that has ever been indexed. */
+  get newestTimestampMs(): number {
+    return this.#newestTimestampMs;
   }
 
   /** Number of entries that have not been evicted yet. */
@@ -164,28 +172,33 @@ export class ExpiryIndex {
   /**
    * Returns whether another roll call could release any value.
    *
-   * @param canComplete Returns whether no node is absent.
+   * @param expectedHorizonMs Returns the latest horizon of the nodes that are absent now.
    */
-  needsRollCall({ startedAtMs }: RollCallResult, canComplete: () => boolean): boolean {
+  needsRollCall({ startedAtMs }: RollCallResult, expectedHorizonMs: () => number): boolean {
     const { pending, held, heldRenewed } = this.#stages;
     if (pending.countDue(startedAtMs) < pending.size) return true;
     const heldSinceMs = Math.min(held.nextMs, heldRenewed.nextMs);
     if (heldSinceMs === Infinity) return false;
-    return heldSinceMs + HOLD_MS_MAX <= this.#monotonicMs() || canComplete();
+    if (heldSinceMs + HOLD_MS_MAX <= this.#monotonicMs()) return true;
+    return this.#heldByTimestamp.countDue(expectedHorizonMs()) < this.#heldByTimestamp.size;
   }
 
   /** Decides about up to `limit` entries of each stage whose retention time has run out. */
-  due(limit: number, { startedAtMs, isComplete, view }: RollCallResult): DueEntries {
+  due(limit: number, { startedAtMs, horizonMs, view }: RollCallResult): DueEntries {
     if (view !== this.#holdable.view) this.#holdable = { view, count: this.#addedCount };
     const { retained, pending, held, heldRenewed } = this.#stages;
-    const releasedUpToMs = isComplete ? startedAtMs : startedAtMs - HOLD_MS_MAX;
-    const evictable = [held, heldRenewed].flatMap((queue) => queue.due(releasedUpToMs, limit));
+    const released = [held, heldRenewed].flatMap((queue) =>
+      queue.due(startedAtMs - HOLD_MS_MAX, limit),
+    );
+    const evictable = [
+      ...new Set([...released, ...this.#heldByTimestamp.notDue(horizonMs, limit)]),
+    ];
     const due: DueEntries = { evictable, pending: [], held: [] };
     const intervals = Math.floor(this.#monotonicMs() / EVICTION_INTERVAL_MS);
     for (const entry of retained.due(intervals * EVICTION_INTERVAL_MS, limit))
       (isRenewable(entry) ? due.pending : evictable).push(entry);
     for (const entry of pending.due(startedAtMs, limit)) {
-      const isHeld = !isComplete && countdownOf(entry)!.id < this.#holdable.count;
+      const isHeld = entry.wallMs <= horizonMs && countdownOf(entry)!.id < this.#holdable.count;
       (isHeld ? due.held : evictable).push(entry);
     }
     return due;
@@ -261,14 +274,17 @@ export class ExpiryIndex {
     countdown.isHidden = countdown.hideAtMs <= nowMs;
     entry.expiry = countdown;
     this.#insert(countdown);
+    if (entry.wallMs > this.#newestTimestampMs && isRenewable(entry))
+      this.#newestTimestampMs = entry.wallMs;
   }
 
   #createCountdown(entry: Entry, { deadlineMs, retentionMs }: Expiry, id: number): Countdown {
-    const evictAtMs = this.#monotonicMs() + retentionMs;
+    const evictAtMs = this.#monotonicMs() + Math.max(0, retentionMs);
+    const overdueMs = retentionMs < 0 ? Math.floor(-retentionMs) : 0;
     // A value that a peer or an earlier process was already holding must not raise the peak.
     // Otherwise each restart would raise the limit on held values.
     const stage = retentionMs <= 0 && isRenewable(entry) ? "pending" : "retained";
-    return new Countdown({ entry, id, deadlineMs, evictAtMs }, stage, this.#monotonicMs);
+    return new Countdown({ entry, id, deadlineMs, evictAtMs, overdueMs }, stage, this.#monotonicMs);
   }
 
   /** Replaces a countdown, because the times by which the queues are ordered must not change. */
@@ -284,12 +300,14 @@ export class ExpiryIndex {
   #insert(countdown: Countdown): void {
     this.#queueOf(countdown).add(countdown);
     this.#stages[countdown.stage].add(countdown);
+    if (isInHeldStage(countdown)) this.#heldByTimestamp.add(countdown);
     this.#addBytes(countdown, renewableBytesOf(countdown.entry));
   }
 
   #remove(countdown: Countdown): void {
     this.#queueOf(countdown).delete(countdown);
     this.#stages[countdown.stage].delete(countdown);
+    if (isInHeldStage(countdown)) this.#heldByTimestamp.delete(countdown);
     this.#addBytes(countdown, -renewableBytesOf(countdown.entry));
   }
 
@@ -330,6 +348,14 @@ function hideTimeOf({ hideAtMs }: Countdown): number {
 
 function evictionTimeOf({ evictAtMs }: Countdown): number {
   return evictAtMs;
+}
+
+function retentionEndOf({ evictAtMs, overdueMs }: Countdown): number {
+  return evictAtMs - overdueMs;
+}
+
+function isInHeldStage({ stage }: Countdown): boolean {
+  return stage === "held" || stage === "heldRenewed";
 }
 
 /** Returns the estimated memory use of a renewable value, or 0 for any other entry. */

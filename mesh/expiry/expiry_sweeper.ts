@@ -23,9 +23,12 @@ const FIRST_CHECKPOINT_MS = 100;
 
 /**
  * Factor by which the uptime grows between checkpoints. A crash then forgets at most a fifth of the
- * uptime, and the first day needs about 60 small disk writes.
+ * uptime.
  */
 const CHECKPOINT_GROWTH = 1.25;
+
+/** Longest interval between checkpoints, so that a restart delays an eviction only by minutes. */
+const CHECKPOINT_INTERVAL_MS_MAX = 300_000;
 
 export interface ExpirySweeperEffects {
   /** Evicts or holds entries, and updates the index for them and for `outdatedKeys`. */
@@ -107,7 +110,10 @@ export class ExpirySweeper {
       const excess = index.excess(limit);
       if (excess.length > 0) this.#effects.evictExcess(excess);
       hasBacklog ||= excess.length >= limit;
-      if (index.needsRollCall(rollCall.result, () => rollCall.canComplete)) rollCall.start();
+      // In a large mesh, values that only wait for their roll call could otherwise reach the limit.
+      const isUrgent = index.heldBytes > index.heldBytesMax / 2;
+      if (index.needsRollCall(rollCall.result, () => rollCall.expectedHorizonMs))
+        rollCall.start(isUrgent);
     }
     this.#addedCountAtBacklog = hasBacklog ? index.addedCount : undefined;
     if (hasBacklog) this.#sweepWithin(0);
@@ -117,7 +123,10 @@ export class ExpirySweeper {
   #checkpointIfDue(): void {
     const uptimeMs = this.#environment.nowMs() - this.#startedAtMs;
     if (uptimeMs < this.#checkpointUptimeMs) return;
-    this.#checkpointUptimeMs = CHECKPOINT_GROWTH * uptimeMs;
+    this.#checkpointUptimeMs = Math.min(
+      CHECKPOINT_GROWTH * uptimeMs,
+      uptimeMs + CHECKPOINT_INTERVAL_MS_MAX,
+    );
     this.#effects.checkpoint();
   }
 }

@@ -60,6 +60,8 @@ export type Header =
       readonly requestId: number;
       readonly caller: string;
       readonly callee: string;
+      /** Digest of the caller's durable context. A callee with the same digest omits its heads. */
+      readonly digest: number;
     }
   /**
    * Like `heads`, but the recipient replies only once it has applied the sender's ephemeral entries,
@@ -140,10 +142,10 @@ export function decodeFrame(bytes: Uint8Array): Frame | undefined {
 function writeHeader(writer: ByteWriter, header: Header): void {
   writer.number(HEADER_KINDS.indexOf(header.kind));
   if (header.kind === "push") writer.text(header.root);
-  else if ("digest" in header) writer.number(header.digest);
   else if ("offset" in header) writer.number(header.offset);
   else if ("requestId" in header) writer.number(header.requestId);
   if ("caller" in header) writer.text(header.caller).text(header.callee);
+  if ("digest" in header) writer.number(header.digest);
   if (header.kind === "exchange") writer.fixed(header.liveHash);
   if (header.kind !== "pullReply") return;
   const { phase, hasData, liveHash } = header.status;
@@ -163,7 +165,10 @@ function readHeader(reader: ByteReader): Header | undefined {
   if (kind === "rollCall" || kind === "rollCallReply") {
     const caller = reader.text();
     const callee = reader.text();
-    return isNodeId(caller) && isNodeId(callee) ? { kind, requestId, caller, callee } : undefined;
+    const digest = reader.number();
+    return isNodeId(caller) && isNodeId(callee)
+      ? { kind, requestId, caller, callee, digest }
+      : undefined;
   }
   if (kind === "exchange") return { kind, requestId, liveHash: reader.fixed() };
   if (kind !== "pullReply") return kind && { kind, requestId };

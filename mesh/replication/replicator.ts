@@ -368,6 +368,7 @@ export class Replicator {
         requestId,
         caller: membership.self.id,
         callee,
+        digest: this.#replica.durable.context.digest,
       });
     };
     return new PeerConfirmations(environment, send, ROLL_CALL_RETRY_MS);
@@ -578,7 +579,10 @@ export class Replicator {
       return;
     }
     this.commit();
-    this.#sendContext([from], { ...header, kind: "rollCallReply" }, this.#replica.durable.heads);
+    const { context, heads } = this.#replica.durable;
+    // There can be one head for every node, which would make up most of the traffic.
+    const unseen = header.digest === context.digest ? new Map() : heads;
+    this.#sendContext([from], { ...header, kind: "rollCallReply" }, unseen);
   }
 
   #onRollCallReply({ from, pages }: ReplicationMessage, header: RollCallHeader): void {

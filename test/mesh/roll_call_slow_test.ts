@@ -10,6 +10,9 @@ import { countBytes, DIR, repeat } from "./scenarios.ts";
 
 const KEYS = Array.from({ length: 20 }, (_, index) => `session/${index}`);
 const TTL = { ttlMs: 15_000 };
+const MINUTE_MS = 60_000;
+const HOUR_MS = 60 * MINUTE_MS;
+const DAY_MS = 24 * HOUR_MS;
 
 /** The documented limit on held values, for a node whose unexpired values are much smaller. */
 const HELD_BYTES_MAX = 64 * 1024 * 1024;
@@ -59,6 +62,19 @@ class Deployment {
       for (let left = countPerSecond; left > 0; left--)
         this.get(name).map("churn").set(`${serial++}`, "x".repeat(valueBytes), { ttlMs: 1000 });
     });
+  }
+
+  async close(name: string): Promise<void> {
+    await this.get(name).close();
+    this.meshes.delete(name);
+  }
+
+  /** Lets time pass while all nodes are paused, which is much faster than simulating them. */
+  async skip(durationMs: number): Promise<void> {
+    for (const name of this.meshes.keys()) this.sim.process(name).pause();
+    await this.sim.sleep(durationMs);
+    for (const name of this.meshes.keys()) this.sim.process(name).resume();
+    await this.sim.sleep(5000);
   }
 
   get held(): number[] {
@@ -134,17 +150,127 @@ describe("keys that node a keeps renewing survive", () => {
   );
 });
 
-describe("expired values are freed", () => {
-  test.each<[string, Change, object]>([
+describe("keys that are written after a quiet period, and that node a keeps renewing, survive", () => {
+  test.each<[string, Change]>([
     [
-      "after a node has closed",
+      "a partition that lets node a receive them, but not announce that",
+      async (n) => {
+        n.sim.drop(({ from }) => from === "a");
+        await n.sim.sleep(100);
+        n.sim.partition(["a"]);
+        await n.start("b");
+      },
+    ],
+    ...[-2 * DAY_MS, 2 * DAY_MS].map((skewMs): [string, Change] => [
+      `a restart of the cut-off writer with a clock that is wrong by ${skewMs} ms`,
+      async (n) => {
+        await n.sim.sleep(100);
+        await n.cut("a");
+        n.sim.host("b").clockSkewMs = skewMs;
+        await n.start("b");
+        await n.sim.sleep(30_000);
+        n.sim.host("b").clockSkewMs = 0;
+      },
+    ]),
+  ])("%s", (_, fault) =>
+    simulateMesh(async (sim) => {
+      const nodes = await Deployment.open(sim, "ab", { dir: DIR, bootstrapExpect: 1 });
+      nodes.get("b").set("earlier", 1, TTL);
+      await sim.sleep(3000);
+      await nodes.skip(20 * MINUTE_MS);
+      repeat(sim, 5000, () => KEYS.forEach((key) => nodes.get("a").touch(key, TTL)));
+      for (const key of KEYS) nodes.get("b").set(key, 1, TTL);
+      await fault(nodes);
+      await sim.sleep(45_000);
+      sim.heal();
+      await sim.sleep(45_000);
+      for (const [name, mesh] of nodes.meshes) expect(mesh.size, name).toBe(KEYS.length);
+    }),
+  );
+});
+
+test("keys survive if a node returns from a long partition just long enough to fetch them", () =>
+  simulateMesh(async (sim) => {
+    const nodes = await Deployment.open(sim, "ab", { dir: DIR, bootstrapExpect: 1 });
+    const a = nodes.get("a");
+    const ttl = { ttlMs: 2 * MINUTE_MS };
+    a.set("earlier", 1, TTL);
+    await sim.sleep(3000);
+    await nodes.cut("a");
+    await sim.sleep(6 * MINUTE_MS);
+    for (const key of KEYS) nodes.get("b").set(key, 1, ttl);
+    sim.heal();
+    sim.drop(() => a.size > 0);
+    repeat(sim, 5000, () => KEYS.forEach((key) => a.touch(key, ttl)));
+    await sim.sleep(MINUTE_MS);
+    await nodes.start("b");
+    await sim.sleep(2 * MINUTE_MS);
+    sim.heal();
+    await sim.sleep(45_000);
+    expect([a.size, nodes.get("b").size]).toEqual([KEYS.length, KEYS.length]);
+  }));
+
+/** Leaves nodes a and b holding `KEYS` for a node that crashed over five minutes ago. */
+async function openAfterCrash(sim: MeshSimulation, options = {}): Promise<Deployment> {
+  const nodes = await Deployment.open(sim, "abc", options);
+  for (const key of KEYS) nodes.get("a").set(key, 1, TTL);
+  await sim.sleep(3000);
+  sim.kill("c");
+  nodes.meshes.delete("c");
+  await sim.sleep(20_000);
+  await nodes.skip(5 * MINUTE_MS);
+  return nodes;
+}
+
+describe("after a node has crashed for good", () => {
+  test.each<[string, Change]>([
+    ["nodes join and leave", (n) => (n.meshes.has("x") ? n.close("x") : n.start("x"))],
+    ["a node is replaced", (n) => n.close("b").then(() => n.start("b"))],
+    [
+      "partitions come and go",
       (n) =>
         n
-          .get("c")
-          .close()
-          .then(() => n.meshes.delete("c")),
-      {},
+          .cut("b")
+          .then(() => n.sim.sleep(10_000))
+          .then(() => n.sim.heal()),
     ],
+  ])("later values are freed although %s", (_, change) =>
+    simulateMesh(async (sim) => {
+      const nodes = await openAfterCrash(sim);
+      for (let round = 0; round < 5; round++) {
+        for (let index = 0; index < 200; index++) nodes.get("a").set(`${round}/${index}`, 1, TTL);
+        await sim.sleep(1000);
+        await change(nodes);
+        await sim.sleep(40_000);
+        expect(new Set(nodes.held)).toEqual(new Set([KEYS.length]));
+      }
+    }),
+  );
+
+  test.each([
+    ["get their data from a peer", {}],
+    ["load their data from disk", { dir: DIR }],
+  ])("values are held for one day in total by processes that %s", (_, options) =>
+    simulateMesh(
+      async (sim) => {
+        const nodes = await openAfterCrash(sim, options);
+        for (let round = 0; round < 3; round++) {
+          await nodes.skip(7.9 * HOUR_MS);
+          for (const name of "ab") await (await nodes.start(name)).joined();
+          await sim.sleep(20_000);
+        }
+        expect(nodes.held).toEqual([KEYS.length, KEYS.length]);
+        await nodes.skip(15 * MINUTE_MS);
+        expect(nodes.held).toEqual([0, 0]);
+      },
+      { timeLimitMs: 2 * DAY_MS },
+    ),
+  );
+});
+
+describe("expired values are freed", () => {
+  test.each<[string, Change, object]>([
+    ["after a node has closed", (n) => n.close("c"), {}],
     [
       "after a node has restarted from its directory under a new ID",
       (n) => n.start("c"),
@@ -267,3 +393,25 @@ function measureBytes(keyCount: number): Promise<number> {
 test("the traffic of roll calls does not depend on the number of keys that expire", async () => {
   expect(await measureBytes(10_000)).toBeLessThan(1.2 * (await measureBytes(100)));
 });
+
+test.each(cases([12], [50]))(
+  "each of %i nodes sends at most 2 kB/s while a key expires every second",
+  (count) =>
+    simulateMesh(async (sim) => {
+      const names = Array.from({ length: count }, (_, index) => `node-number-${index}`);
+      const [first] = await sim.openAll(names, { seeds: names.slice(0, 3) });
+      await sim.sleep(10_000);
+      for (let index = 0; index < 60; index++)
+        first!.set(`${index}`, 1, { ttlMs: 5000 + 1000 * index });
+      await sim.sleep(10_000);
+      const sentBytes = new Map<string, number>();
+      sim.drop(({ from, bytes }) => {
+        sentBytes.set(from, (sentBytes.get(from) ?? 0) + bytes.length);
+        return false;
+      });
+      await sim.sleep(50_000);
+      const bytesPerSecond = Math.max(...sentBytes.values()) / 50;
+      console.log(`The busiest of ${count} nodes sent ${bytesPerSecond} B/s.`);
+      expect(bytesPerSecond).toBeLessThan(2000);
+    }),
+);

@@ -63,8 +63,8 @@ const HEADERS: { readonly [K in Header["kind"]]: Header & { readonly kind: K } }
   barrierReply: { kind: "barrierReply", requestId: 303 },
   heads: { kind: "heads" },
   headsReply: { kind: "headsReply" },
-  rollCall: { kind: "rollCall", requestId: 303, caller: "a", callee: "b" },
-  rollCallReply: { kind: "rollCallReply", requestId: 303, caller: "a", callee: "b" },
+  rollCall: { kind: "rollCall", requestId: 303, caller: "a", callee: "b", digest: 305 },
+  rollCallReply: { kind: "rollCallReply", requestId: 303, caller: "a", callee: "b", digest: 305 },
   exchange: { kind: "exchange", requestId: 303, liveHash: 304 },
   exchangeReply: { kind: "exchangeReply", requestId: 303 },
   digest: { kind: "digest", digest: 305 },
@@ -116,7 +116,8 @@ function replicationSamples(): Samples {
   const frame = (type: Frame["type"], header: Header): string =>
     hex(encodeFrame({ ...ORIGIN, type, index: 1, header, page: BODY }));
   const { expiry: _, ...permanent } = ENTRY;
-  const entries = [ENTRY, { ...permanent, seq: 6, value: BODY }];
+  const overdue = { ...ENTRY, seq: 7, expiry: { deadlineMs: 310, retentionMs: -311 } };
+  const entries = [ENTRY, { ...permanent, seq: 6, value: BODY }, overdue];
   const [page] = encodeDelta([{ writer: "w", requires: 4, seq: 7, removed: [[1, 3]], entries }]);
   return {
     ...samplesOf("frame", ["page", "lastPage", "offer", "fetch"], (type) =>

@@ -26,7 +26,7 @@ import { CHECKSUM_BYTES, type ClusterKey, TAG_BYTES } from "./seal.ts";
  * Increase this for every change to the datagrams or the mesh messages in them, including additions.
  * test/mesh/wire_format_test.ts compares the formats with the fixtures of this version.
  */
-export const PROTOCOL_VERSION = 6;
+export const PROTOCOL_VERSION = 7;
 
 /**
  * The first handshake message. Protocol version 1 had no version field and used this number for

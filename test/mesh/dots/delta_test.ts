@@ -113,7 +113,7 @@ describe("DeltaDecoder", () => {
   });
 
   test("rejects an unknown item type", () => {
-    const pages = [4, 6].map((type) =>
+    const pages = [4, 7].map((type) =>
       new ByteWriter()
         .text("w")
         .raw(Uint8Array.of(0, 1, type, 1, 0, 0, 0, 0, 0, 0))

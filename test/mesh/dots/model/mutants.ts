@@ -130,9 +130,21 @@ export const ROLL_CALL_MUTANTS: readonly Mutant[] = inFile("mesh/expiry/roll_cal
   },
   {
     name: "loss-majority-suffices",
-    description: "A roll call is complete once most nodes have answered.",
-    find: "absentIds.length === 0 && this.#effects.hasJoined();",
-    replace: "absentIds.length <= answeredIds.length;",
+    description: "A roll call releases all values once most nodes have answered.",
+    find: "this.#latestHorizonOf(absentIds)",
+    replace: "this.#latestHorizonOf(absentIds.length > answeredIds.length ? absentIds : [])",
+  },
+  {
+    name: "loss-horizon-never-moves",
+    description: "A node does not announce that it has values beyond its horizon.",
+    find: "newestMs + HORIZON_MARGIN_MS <= this.#ownHorizonMs",
+    replace: "true",
+  },
+  {
+    name: "loss-write-passes-horizons",
+    description: "A write after a quiet period leaves the horizons of its recipients behind.",
+    find: "this.#raiseHorizon(id, timestampMs + HORIZON_MARGIN_MS);",
+    replace: "void id;",
   },
   {
     name: "loss-view-never-changes",

@@ -266,6 +266,8 @@ export class Node {
   readonly replica: MeshReplica;
   store: MeshStore;
   nowMs: number;
+  /** Error in this node's mesh time. It does not affect the deadlines of new values. */
+  skewMs = 0;
   readonly #id: string;
   readonly #peers: RollCallPeers;
   readonly #timers = new Set<{ readonly atMs: number; readonly action: () => void }>();
@@ -274,7 +276,7 @@ export class Node {
     this.#id = id;
     this.#peers = peers;
     this.nowMs = startMs;
-    const nowMs = (): number => this.nowMs;
+    const nowMs = (): number => this.nowMs + this.skewMs;
     this.replica = new MeshReplica({ id: "n", writer, owner: "n", nowMs, isAlive: () => false });
     this.store = this.#openStore();
   }
@@ -326,7 +328,7 @@ export class Node {
       this.replica,
       { nowMs, after, random: () => 0.5 },
       {
-        nowMs,
+        nowMs: () => this.nowMs + this.skewMs,
         ttlStartMs: nowMs,
         ...this.#peers,
         onEnlist: ignore,

@@ -1,6 +1,7 @@
 /**
  * Exhaustive check of roll calls. It runs the real `MeshStore` on three nodes that start with the same
- * expiring value, on the two sides of a partition.
+ * expiring value, on the two sides of a partition. One of them may write a second value, whose
+ * timestamp is beyond every horizon on the roster.
  *
  * No renewal is ever pushed, so a node can learn of one only through a roll call. The model supplies
  * the member lists: a process knows only the nodes that it has met, and notices late that one is gone.
@@ -12,6 +13,10 @@ import assert, { AssertionError } from "node:assert";
 import type { MemberStatus } from "../../../../mesh/membership/member.ts";
 import { CLEANUP_MS, KEY, Node } from "./renewal_search.ts";
 import type { SearchResult } from "./search.ts";
+
+const LATER_KEY = `${KEY}2`;
+const KEYS = [KEY, LATER_KEY];
+const HOUR_MS = 3_600_000;
 
 const TTL_MS = 3000;
 const RENEWAL_INTERVAL_MS = 1000;
@@ -30,6 +35,7 @@ const ACTIONS = [
   "crashes and is replaced",
   "closes",
   "gets a new neighbor",
+  "writes a later value",
 ] as const;
 
 type Step = readonly [index: number, action: (typeof ACTIONS)[number]];
@@ -52,7 +58,9 @@ export function searchRollCalls(depth: number): SearchResult {
     }
     if (path.length === depth) continue;
     // Only the passage of time can evict a value, so every full-length history ends with it.
-    const actions = path.length === depth - 1 ? ACTIONS.slice(0, 1) : ACTIONS;
+    const actions = ACTIONS.slice(0, path.length === depth - 1 ? 1 : undefined).filter(
+      (action) => action !== "writes a later value" || !cluster.hasLaterValue,
+    );
     for (const index of indexes)
       for (const action of actions) queue.push([...path, [index, action]]);
   }
@@ -72,6 +80,7 @@ interface Process {
 }
 
 class Cluster {
+  hasLaterValue = false;
   readonly #slots: (Process | undefined)[] = [];
   #nowMs = 0;
   #startCount = 0;
@@ -97,6 +106,7 @@ class Cluster {
     if (action === "changes sides") return void (process.isFar = !isFar);
     if (action === "gets a new neighbor")
       return this.#join(this.#add(this.#slots.length, newId, isFar));
+    if (action === "writes a later value") return this.#writeLaterValue(process);
     if (action === "closes") return this.#close(index);
     if (action === "crashes and is replaced") {
       this.#hasAbsentNode = true;
@@ -111,14 +121,17 @@ class Cluster {
   /** The specification: a sync never removes a value that any node still shows, and memory is freed. */
   healAndCheck(): void {
     const processes = this.#running;
-    const mustSurvive = processes.some(({ node }) => (node.store.ttlMs(KEY) ?? 0) > 2 * CLEANUP_MS);
+    const shownKeys = KEYS.filter((key) =>
+      processes.some(({ node }) => (node.store.ttlMs(key) ?? 0) > 2 * CLEANUP_MS),
+    );
     for (const process of processes) process.isFar = false;
     for (const durationMs of [0, CLEANUP_MS, CLEANUP_MS]) {
       for (const { node } of processes) node.advance(durationMs);
       for (const from of processes) for (const to of processes) sync(from, to);
     }
     for (const { id, node } of processes)
-      assert(node.values.length > 0 || !mustSurvive, `a renewed value is lost on ${id}`);
+      for (const key of shownKeys)
+        assert(node.store.get(key) !== undefined, `a renewed value is lost on ${id}`);
     if (this.#hasAbsentNode) return;
     this.#passTime(undefined);
     for (const { id, node } of processes)
@@ -164,6 +177,16 @@ class Cluster {
     for (const other of neighbors) sync(process, other);
   }
 
+  /** Pushes a new value to the writer's side, whose nodes do not push their new horizons. */
+  #writeLaterValue(process: Process): void {
+    const { node } = process;
+    this.hasLaterValue = true;
+    node.skewMs = HOUR_MS;
+    node.store.set(LATER_KEY, 1, { expiry: node.store.expiryAfter(TTL_MS) });
+    node.skewMs = 0;
+    for (const other of this.#neighborsOf(process)) sync(process, other);
+  }
+
   #close(index: number): void {
     const process = this.#slots[index]!;
     const neighbors = this.#neighborsOf(process);
@@ -187,7 +210,7 @@ class Cluster {
             setStatus(process, id, "dead");
         this.#answerRollCall(process);
       }
-      renewing?.node.store.touch(KEY, TTL_MS);
+      for (const key of KEYS) renewing?.node.store.touch(key, TTL_MS);
       for (const { node } of this.#running) node.advance(RENEWAL_INTERVAL_MS);
       this.#nowMs += RENEWAL_INTERVAL_MS;
     }
@@ -210,7 +233,8 @@ class Cluster {
 
 function setStatus({ members, node }: Process, id: string, status: MemberStatus): void {
   members.set(id, status);
-  node.store.rollCall.onMemberChange();
+  node.store.rollCall.onMemberChange({ id, status });
+  node.store.publish(id);
 }
 
 /** Syncs without tombstones, so that the receiver takes an evicted value for a deleted one. */

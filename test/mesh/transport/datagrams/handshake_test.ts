@@ -106,7 +106,7 @@ describe("refused handshakes", () => {
       });
       a.transport.reconnect("b", sim.address("b"));
       await sim.sleep(100);
-      const detail = "peer uses protocol version 9, this node uses version 6";
+      const detail = "peer uses protocol version 9, this node uses version 7";
       for (const { rejections } of [a, b])
         expect(rejections).toMatchObject([{ reason: "version", detail }]);
     }));
