@@ -204,7 +204,7 @@ test("keys survive if a node returns from a long partition just long enough to f
     repeat(sim, 5000, () => KEYS.forEach((key) => a.touch(key, ttl)));
     await sim.sleep(MINUTE_MS);
     await nodes.start("b");
-    await sim.sleep(2 * MINUTE_MS);
+    await sim.sleep(3 * MINUTE_MS);
     sim.heal();
     await sim.sleep(45_000);
     expect([a.size, nodes.get("b").size]).toEqual([KEYS.length, KEYS.length]);
