@@ -28,10 +28,15 @@ const DIRECTORIES = [
   "lab/",
   "apps/",
   "test/simulation/",
+  "test/mesh/dots/model/",
 ];
 
+/** The `code` of the error for a mutant that could not be loaded, and so has not been tested. */
+export const MUTANT_LOAD_ERROR = "ERR_MUTANT_LOAD";
+
 export class MutantLoader {
-  readonly #edits = new Map<string, readonly Edit[]>();
+  /** The edits that have yet to be applied, by the name of their mutant. */
+  readonly #pending = new Map<string, readonly Edit[]>();
 
   constructor() {
     registerHooks({
@@ -48,7 +53,7 @@ export class MutantLoader {
       load: (url, context, next) => {
         const queryAt = url.indexOf(QUERY);
         const edits =
-          queryAt < 0 ? [] : this.#editsOf(url.slice(queryAt + QUERY.length), url, queryAt);
+          queryAt < 0 ? [] : this.#takeEdits(url.slice(queryAt + QUERY.length), url, queryAt);
         if (edits.length === 0) return next(url, context);
         const source = readFileSync(fileURLToPath(url.slice(0, queryAt)), "utf8");
         return {
@@ -70,15 +75,35 @@ export class MutantLoader {
     return (await this.import<{ simulate: Simulate }>(file, name, edits)).simulate;
   }
 
-  /** Like {@linkcode load}, but for any module. `file` is relative to the project root. */
+  /**
+   * Like {@linkcode load}, but for any module. `file` is relative to the project root.
+   *
+   * @throws Error with the code {@linkcode MUTANT_LOAD_ERROR} unless the module loads with every
+   *   edit applied. An edit of a file that would only be imported later is rejected too, because
+   *   a failure to apply it during the test would look like the effect of the bug.
+   */
   async import<Module>(file: string, name: string, edits: readonly Edit[]): Promise<Module> {
-    this.#edits.set(name, edits);
-    return (await import(ROOT + file + QUERY + name)) as Module;
+    try {
+      if (this.#pending.has(name)) throw new Error("the name is already in use");
+      this.#pending.set(name, edits);
+      const module = (await import(ROOT + file + QUERY + name)) as Module;
+      const [unused] = this.#pending.get(name)!;
+      if (unused !== undefined) throw new Error(`importing ${file} did not reload ${unused.file}`);
+      return module;
+    } catch (cause) {
+      const error = new Error(`cannot load mutant ${name}: ${(cause as Error).message}`, { cause });
+      throw Object.assign(error, { code: MUTANT_LOAD_ERROR });
+    }
   }
 
-  #editsOf(name: string, url: string, queryAt: number): readonly Edit[] {
+  #takeEdits(name: string, url: string, queryAt: number): readonly Edit[] {
     const file = url.slice(ROOT.length, queryAt);
-    return (this.#edits.get(name) ?? []).filter((edit) => edit.file === file);
+    const edits = this.#pending.get(name) ?? [];
+    this.#pending.set(
+      name,
+      edits.filter((edit) => edit.file !== file),
+    );
+    return edits.filter((edit) => edit.file === file);
   }
 }
 

@@ -8,6 +8,7 @@ import { Worker } from "node:worker_threads";
 
 import type { ShrunkScenario } from "../../lab/simulator/experiment/shrink.ts";
 import type { RobotScenario } from "../../lab/simulator/robots/scenario.ts";
+import { MUTANT_LOAD_ERROR } from "./mutant_loader.ts";
 import type { Edit, Mutant } from "./mutants/mutant.ts";
 
 /** A request to test one mutant. */
@@ -56,7 +57,11 @@ const WORKERS = {
 /** A worker that does not respond within this time is assumed to be in an infinite loop. */
 const WORKER_TIMEOUT_MS = 600_000;
 
-/** Runs `tasks` in parallel and returns the results in task order. */
+/**
+ * Runs `tasks` in parallel and returns the results in task order.
+ *
+ * @throws Error if a mutant cannot be loaded. Such a mutant is neither caught nor a survivor.
+ */
 export async function runMutants(
   tasks: readonly Omit<MutantTask, "seeds" | "shrinkMs">[],
   { seeds, jobs, shrinkMs = 0, system = "secret", onResult }: RunMutantsOptions,
@@ -74,20 +79,29 @@ export async function runMutants(
     }
     await worker.end();
   };
-  await Promise.all(Array.from({ length: Math.min(jobs, tasks.length) }, work));
+  try {
+    await Promise.all(Array.from({ length: Math.min(jobs, tasks.length) }, work));
+  } finally {
+    // After an error, the other workers end with their current task.
+    next = tasks.length;
+  }
   return results;
 }
 
 class MutantWorker {
   readonly #worker: Worker;
   #settle: (result: MutantResult) => void = () => {};
+  #reject: (error: Error) => void = () => {};
   #name = "";
   hasFailed = false;
 
   constructor(entry: URL) {
     this.#worker = new Worker(entry);
     this.#worker.on("message", (result: MutantResult) => this.#settle(result));
-    this.#worker.on("error", (error) => this.#fail(String(error)));
+    this.#worker.on("error", (error: NodeJS.ErrnoException) => {
+      if (error.code === MUTANT_LOAD_ERROR) this.#reject(error);
+      else this.#fail(String(error));
+    });
   }
 
   async run(task: MutantTask): Promise<MutantResult> {
@@ -95,7 +109,8 @@ class MutantWorker {
     const waitMs = WORKER_TIMEOUT_MS + task.shrinkMs;
     const timer = setTimeout(() => this.#fail(`no response within ${waitMs} ms`), waitMs);
     try {
-      return await new Promise<MutantResult>((resolve) => {
+      return await new Promise<MutantResult>((resolve, reject) => {
+        this.#reject = reject;
         this.#settle = resolve;
         this.#worker.postMessage(task, []);
       });

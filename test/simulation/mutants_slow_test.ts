@@ -47,7 +47,6 @@ describe("mutant list", () => {
 
   test("each mutant's search string occurs exactly once in its source file", () => {
     for (const mutant of MUTANTS) {
-      expect(mutant.replace, mutant.name).not.toBe(mutant.find);
       for (const edit of editsOf(mutant)) {
         expect(() => applyEdit(source(edit.file), edit), mutant.name).not.toThrow();
       }
@@ -59,6 +58,26 @@ describe("mutant list", () => {
     expect(applyEdit("1 x 2", edit)).toBe("1 y 2");
     expect(() => applyEdit("x x", edit)).toThrow("a.ts: expected 1 match, got 2");
     expect(() => applyEdit("", edit)).toThrow("a.ts: expected 1 match, got 0");
+  });
+});
+
+describe("mutant loader", () => {
+  const valid = editsOf(MUTANTS[0]!);
+  const edit = { file: "lab/simulator/robots/simulate.ts", find: "@module", replace: "" };
+
+  test.each([
+    ["is in a file that is not imported", { file: "mesh/mod.ts" }, "did not reload mesh/mod.ts"],
+    ["does not match", { find: "no such text" }, "expected 1 match, got 0"],
+    ["changes nothing", { replace: edit.find }, "it changes nothing"],
+    ["breaks the syntax", { replace: "*/ )" }, "cannot load mutant broken"],
+  ])("fails the whole run if one edit %s", async (_, change, message) => {
+    const task = { name: "broken", edits: [...valid, { ...edit, ...change }], wire: false };
+    await expect(runMutants([task], { seeds: 1, jobs: 1 })).rejects.toThrow(message);
+  });
+
+  test("rejects a second mutant of the same name, which would get the cached modules", async () => {
+    const tasks = [valid, []].map((edits) => ({ name: "twice", edits, wire: false }));
+    await expect(runMutants(tasks, { seeds: 1, jobs: 1 })).rejects.toThrow("already in use");
   });
 });
 

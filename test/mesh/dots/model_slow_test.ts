@@ -27,10 +27,11 @@ test("every reachable state of three replicas matches the specification", async 
   expect(await modelCheck("--depth", String(runs(5, 6)))).toEqual([passed, passed, timed, timed]);
 });
 
-test.runIf(IS_NIGHTLY)("the search finds a counterexample for every planted bug", async () => {
-  expect(await modelCheck("--mutants")).toEqual(
-    [...MUTANTS, ...RENEWAL_MUTANTS, ...ROLL_CALL_MUTANTS].map(({ name }) =>
-      expect.stringMatching(`^${name}: \\d+ states, violation after`),
-    ),
+test("the search finds a counterexample for each planted bug", async () => {
+  // The bugs in roll calls show within a few steps, so they are cheap enough for the gate.
+  const mutants = [...(IS_NIGHTLY ? [...MUTANTS, ...RENEWAL_MUTANTS] : []), ...ROLL_CALL_MUTANTS];
+  const names = mutants.map(({ name }) => name);
+  expect(await modelCheck("--mutants", "--only", `^(${names.join("|")})$`)).toEqual(
+    names.map((name) => expect.stringMatching(`^${name}: \\d+ states, violation after`)),
   );
 });

@@ -3,7 +3,7 @@
  * violates the specification or a mutant survives.
  *
  * ```sh
- * npm run model-check -- [--depth 6] [--mutants]
+ * npm run model-check -- [--depth 6] [--mutants [--only REGEX]]
  * ```
  *
  * @module
@@ -12,6 +12,7 @@ import assert from "node:assert/strict";
 import { parseArgs } from "node:util";
 
 import { MutantLoader } from "../../../simulation/mutant_loader.ts";
+import { editsOf, type Mutant } from "../../../simulation/mutants/mutant.ts";
 import { MUTANTS, RENEWAL_MUTANTS, ROLL_CALL_MUTANTS } from "./mutants.ts";
 import { searchRenewals } from "./renewal_search.ts";
 import { Replica } from "./replica.ts";
@@ -25,13 +26,18 @@ const IMMEDIATE = { keys: ["x"], defersCommits: false };
 const DEFERRED = { keys: ["x"], defersCommits: true };
 
 const { values } = parseArgs({
-  options: { depth: { type: "string", default: "6" }, mutants: { type: "boolean" } },
+  options: {
+    depth: { type: "string", default: "6" },
+    mutants: { type: "boolean" },
+    only: { type: "string" },
+  },
 });
 const depth = Number(values.depth);
 assert(
   Number.isInteger(depth) && depth > 0,
   `depth must be a positive integer, got ${values.depth}`,
 );
+assert(values.mutants || values.only === undefined, "--only requires --mutants");
 if (values.mutants) await checkMutants();
 else checkRealCode();
 
@@ -54,10 +60,12 @@ function checkRealCode(): void {
 
 async function checkMutants(): Promise<void> {
   const loader = new MutantLoader();
-  for (const mutant of MUTANTS) {
-    const mutated = await loader.import<{ Replica: typeof Replica }>(REPLICA_MODULE, mutant.name, [
-      mutant,
-    ]);
+  for (const mutant of MUTANTS.filter(isSelected)) {
+    const mutated = await loader.import<{ Replica: typeof Replica }>(
+      REPLICA_MODULE,
+      mutant.name,
+      editsOf(mutant),
+    );
     // Start with the smaller search.
     let result = search(mutated.Replica, DEFERRED, depth - 2);
     if (result.violation === undefined) result = search(mutated.Replica, IMMEDIATE, depth);
@@ -68,17 +76,21 @@ async function checkMutants(): Promise<void> {
     [RENEWAL_MUTANTS, RENEWAL_MODULE, "searchRenewals", depth - 2],
     [ROLL_CALL_MUTANTS, ROLL_CALL_MODULE, "searchRollCalls", depth - 1],
   ] as const) {
-    for (const mutant of mutants) {
+    for (const mutant of mutants.filter(isSelected)) {
       const mutated = await loader.import<Record<typeof name, typeof searchRenewals>>(
         module,
         mutant.name,
-        [mutant],
+        editsOf(mutant),
       );
       const result = mutated[name](steps);
       report(mutant.name, result);
       if (result.violation === undefined) process.exitCode = 1;
     }
   }
+}
+
+function isSelected({ name }: Mutant): boolean {
+  return new RegExp(values.only ?? "").test(name);
 }
 
 function report(name: string, { states, violation }: SearchResult): void {
