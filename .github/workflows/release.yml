@@ -17,8 +17,6 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-          # The upgrade tests run earlier commits.
-          fetch-depth: 0
       - uses: actions/setup-node@v6
         with:
           node-version: "24"

@@ -82,12 +82,6 @@ const TOMBSTONE_SHARE = 1 / 4;
 const HEAP_SHARE = 1 / 8;
 
 /**
- * Starts the JSON of a session that has an anchor. Sessions that an earlier release left in a `dir`
- * have neither, and get both when they next change.
- */
-const ANCHORED = " ";
-
-/**
  * Stores sessions of up to 100 KiB in a mesh. Reads are local. A request that changes or destroys a
  * session is answered once the other servers have the change, or after `timeoutMs`. A server that is
  * new or was paused catches up before it answers. A destroyed session cannot be saved again.
@@ -247,10 +241,7 @@ export class MeshSessionStore extends Store {
 
   /** Returns the stored form of a session, if it is valid. */
   #jsonOf(id: string): string | undefined {
-    const hasAnchor = this.#anchors.has(id);
-    const json = this.#sessions.get(id);
-    const isValid = json?.startsWith(ANCHORED) ? hasAnchor : !this.#tombstones.has(id);
-    return isValid ? json : undefined;
+    return this.#anchors.has(id) ? this.#sessions.get(id) : undefined;
   }
 
   #load(id: string): SessionData | null {
@@ -275,19 +266,18 @@ export class MeshSessionStore extends Store {
     if (ttlMs <= 0) return this.#delete(id);
     const stored = this.#jsonOf(id);
     const hasAnchor = this.#anchors.has(id);
-    if (stored === undefined && !hasAnchor && StoredSession.idOf(session) === id) return;
+    if (!hasAnchor && StoredSession.idOf(session) === id) return;
     if (this.#tombstones.has(id))
       throw new InvalidValueError("cannot save session: its ID belongs to a destroyed session");
-    const json = ANCHORED + JSON.stringify(session);
+    const json = JSON.stringify(session);
     // With `resave`, a request that only reads a session saves it too. Writing the same data again
     // would undo a concurrent change.
     if (stored !== undefined && contentsOf(stored) === contentsOf(json))
       return this.#renew(id, ttlMs);
     const beforeBytes = this.#sessions.sizeBytes;
     this.#sessions.set(id, json, { ttlMs });
-    const isNew = stored === undefined && !hasAnchor;
     if (this.#sessions.sizeBytes > beforeBytes)
-      this.#checkSize(isNew ? this.#limit.bytes : this.#limit.bytesWithHeadroom);
+      this.#checkSize(hasAnchor ? this.#limit.bytesWithHeadroom : this.#limit.bytes);
     if (hasAnchor) this.#renewAnchor(id, ttlMs);
     else this.#anchors.set(id, true, anchorExpiry(ttlMs));
     StoredSession.mark(session, id);

@@ -25,15 +25,12 @@ const PREFIX = `r${SEPARATOR}`;
 const RENEWAL = "";
 const REVOCATION = "revoked";
 
-/** The expiry of a revocation. This code ignores it, but it makes an older release evict the entry. */
-const EXPIRED: Expiry = { deadlineMs: 0, retentionMs: 0 };
-
 /** Number of calls to {@linkcode Renewals.cleanUp} for which a revocation stays available to peers. */
 const REVOCATION_ROUNDS = 3;
 
 export interface RenewalEffects {
   /** Writes a durable entry that replaces the other entries of its key. */
-  write(key: string, value: string, expiry: Expiry): void;
+  write(key: string, value: string, expiry?: Expiry): void;
   /** Gives a stored value a later expiry. */
   extend(target: Entry, expiry: Expiry): void;
 }
@@ -163,7 +160,7 @@ export class Renewals {
       // Only a faulty peer writes a malformed key, or renews a dot that it has not seen.
       const isForged = dot === undefined || dot.seq > this.#store.context.get(dot.writer);
       if (isForged || rounds >= REVOCATION_ROUNDS) evictable.push(...entries);
-      else if (!isRevoked(entries)) this.#effects.write(key, REVOCATION, EXPIRED);
+      else if (!isRevoked(entries)) this.#effects.write(key, REVOCATION);
       this.#orphans.set(key, rounds + 1);
     }
     return evictable;

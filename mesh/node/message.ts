@@ -41,8 +41,7 @@ export function decodeOtherVersion(message: Uint8Array): OtherVersionMessage | u
   const from = reader.text();
   if (type === MEMBERSHIP || type % TYPE_COUNT !== MEMBERSHIP % TYPE_COUNT) return undefined;
   if (!reader.ok || !isNodeId(from)) return undefined;
-  // Messages had no version before version 3.
-  return { version: Math.floor(type / TYPE_COUNT) || 2, from, expectsReply: kind === SYNC };
+  return { version: Math.floor(type / TYPE_COUNT), from, expectsReply: kind === SYNC };
 }
 
 /** Prepends the type byte to a message body. */

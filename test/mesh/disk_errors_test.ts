@@ -84,7 +84,7 @@ test("open() refuses a journal with a flipped bit and leaves it untouched", () =
   }));
 
 test.each([
-  ["is malformed", [1, 2, 9, 9], StorageCorruptError],
+  ["is malformed", [2, 2, 9, 9], StorageCorruptError],
   ["has an unknown version", [99, 3], StorageVersionError],
 ])("open() releases the lock and the port if a record %s", (_, record, errorClass) =>
   simulateMesh(async (sim) => {

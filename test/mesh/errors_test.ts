@@ -162,7 +162,7 @@ test.each<[string, (dir: string) => void]>([
   [
     "record",
     (dir) =>
-      new FileDisk(dir).write("journal", ["\u0001 is the format version, but the rest is invalid"]),
+      new FileDisk(dir).write("journal", ["\u0002 is the format version, but the rest is invalid"]),
   ],
 ])(
   "open() throws StorageCorruptError and releases the directory lock if a journal %s is invalid",

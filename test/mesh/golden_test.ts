@@ -1,10 +1,10 @@
 /**
- * Tests that a data directory from an earlier release stays readable. Never regenerate a golden
- * directory; add another one when the format changes.
+ * Tests that a data directory of the current format stays readable. Regenerate a golden directory
+ * only together with a new format version.
  *
- * golden/v1 holds a snapshot followed by deltas. Nodes `a` (two generations) and `b` wrote it, with
- * overwrites, deletes, concurrent writes, a reset sum and an ephemeral key.
- * golden/v2 adds entries with the longest possible TTL, and the eviction of an expired one.
+ * golden/v2_collections holds a snapshot followed by deltas. Nodes `a` (two generations) and `b`
+ * wrote it, with overwrites, deletes, concurrent writes, a reset sum and an ephemeral key.
+ * golden/v2 holds entries with the longest possible TTL, and the eviction of an expired one.
  */
 import { cp } from "node:fs/promises";
 import { join } from "node:path";
@@ -13,9 +13,9 @@ import { expect, test } from "vitest";
 import { Mesh } from "../../mesh/mod.ts";
 import { tempDirectory } from "../support/hearsay.ts";
 
-test("a version 1 directory restores every collection type and accepts new writes", async () => {
+test("a version 2 directory restores every collection type and accepts new writes", async () => {
   const dir = tempDirectory();
-  await cp(join(import.meta.dirname, "golden/v1"), dir, { recursive: true });
+  await cp(join(import.meta.dirname, "golden/v2_collections"), dir, { recursive: true });
   for (const visits of [111, 112]) {
     await using mesh = await Mesh.open({ id: "a", dir });
     expect(Object.fromEntries(mesh.entries())).toEqual({

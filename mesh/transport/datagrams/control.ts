@@ -28,11 +28,7 @@ import { CHECKSUM_BYTES, type ClusterKey, TAG_BYTES } from "./seal.ts";
  */
 export const PROTOCOL_VERSION = 7;
 
-/**
- * The first handshake message. Protocol version 1 had no version field and used this number for
- * DATA. A version 1 node therefore responds with a HELLO of its own, which
- * {@linkcode isVersion1Hello} recognizes so that the mismatch can be reported.
- */
+/** The first handshake message. */
 export const HELLO = 3;
 export const HELLO_REPLY = 4;
 /** A request to repeat a HELLO with a cookie and padding. */
@@ -46,8 +42,6 @@ export const RESET = 7;
 export const REJECT_REASONS = ["version", "encryption", "cluster", "key", "identity"] as const;
 
 const HEAD_BYTES = 6;
-const VERSION_1_HELLO_PREFIX = Uint8Array.of(1, 0, 0, 0, 0);
-const VERSION_1_HELLO_BYTES_MIN = 44;
 
 /** A control datagram with a valid checksum. */
 export interface ControlDatagram {
@@ -88,13 +82,6 @@ export function hasValidMac({ body, bytes }: ControlDatagram, key: ClusterKey): 
   return (
     body.length >= TAG_BYTES &&
     timingSafeEqual(key.controlMac(bytes.subarray(0, -TAG_BYTES)), body.subarray(-TAG_BYTES))
-  );
-}
-
-export function isVersion1Hello(datagram: Uint8Array): boolean {
-  return (
-    datagram.length >= VERSION_1_HELLO_BYTES_MIN &&
-    VERSION_1_HELLO_PREFIX.every((byte, index) => datagram[index] === byte)
   );
 }
 

@@ -8,14 +8,7 @@
  *
  * @module
  */
-import {
-  decodeControl,
-  describeVersions,
-  encodeControl,
-  HELLO,
-  isVersion1Hello,
-  RESET,
-} from "./control.ts";
+import { decodeControl, encodeControl, HELLO, RESET } from "./control.ts";
 import type { HandshakeOptions } from "./handshake_options.ts";
 import { type EstablishedListener, Initiator } from "./initiator.ts";
 import { Responder } from "./responder.ts";
@@ -53,12 +46,6 @@ export class SessionLayer {
 
   receive(datagram: Uint8Array, source: string): Received {
     if (datagram[0] === DATA) return this.#receiveData(datagram, source);
-    if (isVersion1Hello(datagram))
-      this.#options.onRejected?.({
-        address: source,
-        reason: "version",
-        detail: describeVersions(1),
-      });
     return this.#receiveControl(datagram, source) ? "handshake" : "rejected";
   }
 

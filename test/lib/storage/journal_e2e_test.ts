@@ -117,7 +117,7 @@ describe.each(Object.entries(FILE_JOURNALS))("journal file recovery (%s)", (kind
   );
 
   it.each([
-    ["an older version", readGolden(1), "ERR_STORAGE_VERSION"],
+    ["an older version", Buffer.from("hearsay1"), "ERR_STORAGE_VERSION"],
     ["a newer version", Buffer.from("hearsay3"), "ERR_STORAGE_VERSION"],
     ["a truncated last frame", readGolden(2).subarray(0, -1), "ERR_STORAGE_CORRUPT"],
     [

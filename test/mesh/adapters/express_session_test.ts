@@ -223,20 +223,10 @@ test("a logout on a server that has missed the login takes effect once they meet
   expect([a.map("sessions:anchors").size, b.map("sessions:anchors").size]).toEqual([0, 0]);
 });
 
-test("a session of an earlier release, which has no anchor, is valid and can be destroyed", async () => {
-  const { a, store, other } = await openPair();
-  for (const id of ["kept", "changed", "destroyed"])
-    a.map("sessions").set(id, JSON.stringify(sessionOf({})), { ttlMs: HOUR_MS });
-  await store.set("changed", Object.assign((await store.get("changed"))!, { role: "guest" }));
-  const loaded = (await other.get("destroyed"))!;
-  await Promise.all([
-    store.destroy("destroyed"),
-    other.set("destroyed", Object.assign(loaded, { role: "guest" })),
-  ]);
-  expect(await other.all()).toMatchObject([
-    { id: "changed", role: "guest" },
-    { id: "kept", role: "admin" },
-  ]);
+test("a stored session without an anchor is not valid", async () => {
+  const { a, store } = await openPair();
+  a.map("sessions").set("id", JSON.stringify(sessionOf({})), { ttlMs: HOUR_MS });
+  expect([await store.get("id"), await store.length()]).toEqual([null, 0]);
 });
 
 test.each([

@@ -1,5 +1,5 @@
-/** Tests chat journal round trips and compatibility with earlier formats. */
-import { readFileSync } from "node:fs";
+/** Tests chat journal round trips and its file format. */
+import { readFileSync, writeFileSync } from "node:fs";
 import { cp } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it } from "vitest";
@@ -65,8 +65,9 @@ it("writes journals in the current file format", async () => {
   );
 });
 
-it("rejects a journal in the first file format", () => {
-  const directory = join(import.meta.dirname, "golden/first");
+it("rejects a journal of another format version", () => {
+  const directory = tempDirectory();
+  writeFileSync(join(directory, "chat"), "hearsay1");
   expect(() => [...readRecords(directory)]).toThrow('format version must be "2", got "1"');
 });
 

@@ -110,15 +110,6 @@ describe("refused handshakes", () => {
       for (const { rejections } of [a, b])
         expect(rejections).toMatchObject([{ reason: "version", detail }]);
     }));
-
-  test("reports a HELLO of version 1 without responding", () =>
-    simulateMesh(async (sim) => {
-      const a = await open(sim, "a");
-      inject(sim, Buffer.alloc(70).fill(1, 0, 1), "old", "a");
-      await sim.sleep(100);
-      expect(a.rejections).toMatchObject([{ address: sim.address("old"), reason: "version" }]);
-      expect(a.transport.stats().sentBytes).toBe(0);
-    }));
 });
 
 test("links that have recovered from an outage do not delay the next retransmission", () =>

@@ -405,7 +405,7 @@ describe("a mesh", () => {
     }));
 });
 
-test("streams are encoded as earlier builds of this protocol version expect", () =>
+test("streams are encoded as this protocol version specifies", () =>
   simulateMesh(async (sim) => {
     const { tap, ...pair } = await openPair(sim);
     await pair.sendFor(1000);
