@@ -13,7 +13,7 @@ import type { Reconcilable } from "./reconcilable.ts";
 
 /**
  * Numeric code of each strategy, sent as the first byte of every message. Never reassign a code to
- * another strategy. Code 4 is reserved: earlier releases used it for the `delta` strategy.
+ * another strategy.
  */
 export const STRATEGY_CODES = {
   auto: 1,

@@ -20,14 +20,7 @@ import { dirname, join, posix } from "node:path";
 import { Command } from "commander";
 import { type Address, bindAddress, LOOPBACK } from "../../cli/shared/values.ts";
 import { writeDeclarations } from "../build.ts";
-import {
-  DOCUMENTED_SOURCES,
-  findFiles,
-  MANIFEST,
-  ROOT,
-  runNpm,
-  withPublicImports,
-} from "../entries.ts";
+import { ENTRY_SOURCES, findFiles, MANIFEST, ROOT, runNpm, withPublicImports } from "../entries.ts";
 import { REPOSITORY_URL, withoutDeadLinks } from "../links.ts";
 import { buildPlayground, PLAYGROUND } from "./playground.ts";
 
@@ -155,7 +148,7 @@ function helpSections(words: readonly string[]): string[] {
 function writeApiReference(): SidebarItem[] {
   const types = join(SITE, ".cache/types");
   writeDeclarations(types);
-  const entries = Object.entries(DOCUMENTED_SOURCES).map(([entry, source]) => {
+  const entries = Object.entries(ENTRY_SOURCES).map(([entry, source]) => {
     const name = posix.join(MANIFEST.name, entry);
     // TypeDoc names a module after its file, unless the module's comment gives a name.
     const comment = withPublicImports(source, read(source)).split("@module")[0]!;

@@ -81,11 +81,6 @@ export function parseReplay<T>(text: string, { kind, schema }: ReplayFormat<T>):
   } catch (error) {
     return { ok: false, problem: `invalid JSON: ${(error as SyntaxError).message}` };
   }
-  if (isObject(content) && content["version"] === 1) {
-    const problem =
-      "version 1 replay files are no longer supported; rerun the seed to create a new one";
-    return { ok: false, problem };
-  }
   const fileKind = isObject(content) ? content["kind"] : undefined;
   if (fileKind !== kind && (fileKind === "scenario" || fileKind === "test"))
     return { ok: false, problem: `this file must be opened with ${COMMANDS[fileKind]} --replay` };

@@ -4,7 +4,6 @@
  * @module
  */
 import { z } from "zod";
-import { isObject } from "../../../lib/json.ts";
 import type { Json } from "../../checkers/history.ts";
 import { MODELS } from "../../checkers/transactions/models.ts";
 import { planSchema, replayFormat } from "../../simulator/experiment/replay_file.ts";
@@ -59,7 +58,7 @@ const planFields = z.strictObject({
  * Schema of a test plan. It restores the fields that JSON serialization dropped because they were
  * `undefined`.
  */
-const plan: z.ZodType<TestPlan> = z.preprocess(renameCheckMode, planFields).transform((given) => ({
+const plan: z.ZodType<TestPlan> = planFields.transform((given) => ({
   ...given,
   availability: given.availability,
   keyCount: given.keyCount,
@@ -99,10 +98,3 @@ export const TEST_REPLAY = replayFormat("test", {
 });
 
 export type TestReplay = z.infer<typeof TEST_REPLAY.schema>;
-
-/** Accepts files from earlier releases, in which `checkMode` was called `judgement`. */
-function renameCheckMode(fields: unknown): unknown {
-  if (!isObject(fields) || "checkMode" in fields) return fields;
-  const { judgement, ...others } = fields;
-  return { ...others, checkMode: judgement };
-}

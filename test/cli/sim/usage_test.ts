@@ -9,8 +9,6 @@ describe("hearsay sim usage errors", () => {
     [["--trace", "--seeds", "1..3"], /cannot use --trace with --seeds/],
     [["--report", "a.html", "--seeds", "1..3"], /cannot use --report with --seeds/],
     [["--fault-duration", "10ms"], /cannot use --fault-duration without faults/],
-    [["--system", "mesh", "--swarm"], /needs a clone .* npm run simulate -- mesh --seeds 100$/],
-    [["--system", "chat"], /needs a clone .* npm run simulate -- chat --seeds 100$/],
     [["--no-heal"], /cannot use --no-heal without faults/],
     [["--duplicate-count", "3"], /without --duplicate/],
     [["--gossip-interval", "1m", "--loss", "0.1"], /virtual time: the limit is 4,294 s/],

@@ -2,7 +2,6 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 
-import { PROGRAM_SCENARIO } from "../../../../lab/simulator/experiment/program_report.ts";
 import {
   parseReplay as parse,
   replayText,
@@ -54,20 +53,6 @@ test("round-trips a failing scenario through a replay file", () => {
   }
 });
 
-test.each([
-  ["simulate()", false, {}],
-  ["bank.sim.ts", true, { file: "bank.sim.ts", plan: { rules: [] } }],
-])("reads the earlier form of a program's scenario from %s", (system, hasPlan, expected) => {
-  const earlier = { ...DEFAULT_SCENARIO, system, seed: "7", program: { hasPlan, timeLimitMs: 5 } };
-  const parsed = parseReplay(withField("scenario", earlier));
-  expect(parsed.ok && parsed.replay.scenario).toEqual({
-    ...PROGRAM_SCENARIO,
-    seed: "7",
-    timeLimitMs: 5,
-    ...expected,
-  });
-});
-
 test("writes each skipped tick on its own line", () => {
   expect(textOf(SCENARIOS[1]!)).toContain('\n      {"robot":0,"tick":3}\n');
 });
@@ -80,16 +65,6 @@ test("writeReplay creates at most one missing parent directory", async () => {
   await expect(writeReplay(join(directory, "a", "b", "sim.json"), "text")).rejects.toThrow(
     /^cannot write the replay file .*ENOENT/,
   );
-});
-
-test("rejects version 1 replay files written by 'hearsay sim' or 'hearsay test'", () => {
-  const scenarioFields = { scenario: DEFAULT_SCENARIO, violation: VIOLATION, traceHash: TRACE };
-  for (const fields of [scenarioFields, { plan: {}, script: {} }]) {
-    expect(parseReplay(JSON.stringify({ version: 1, hearsay: "0.1.0", ...fields }))).toEqual({
-      ok: false,
-      problem: "version 1 replay files are no longer supported; rerun the seed to create a new one",
-    });
-  }
 });
 
 test.for([

@@ -88,18 +88,10 @@ describe("replay files", () => {
     expect(again.trace).toBe(trace);
   });
 
-  it("reads a file in which the check mode has its earlier name", () => {
-    const plan = { ...PLAN, checkMode: "strict" } as const;
-    const script = { operations: [], faultEvents: [] };
-    const file = { plan, script, trace: "0".repeat(16), module: "n.ts", anomaly: "lost" };
-    const text = replayText(TEST_REPLAY, file).replace('"checkMode"', '"judgement"');
-    expect(read(text).plan).toEqual(plan);
-  });
-
   it.each([
     ["{", /^invalid JSON/],
     ["{}", /^version must be 2/],
-    [`{"version":1,"plan":{},"script":{}}`, /^version 1 replay files are no longer supported/],
+    [`{"version":1,"plan":{},"script":{}}`, /^version must be 2, got 1$/],
     [`{"version":2,"kind":"scenario"}`, /^this file must be opened with hearsay sim --replay$/],
     [`{"version":2,"kind":"test","hearsay":"1"}`, /^trace must be .*, got undefined$/],
   ])("throws a one-line error for an invalid file: %s", (text, expected) => {
