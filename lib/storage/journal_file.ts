@@ -91,7 +91,7 @@ export class JournalFile {
     await this.#install();
   }
 
-  /** Closes and removes this replacement. If removal fails, the next open or snapshot retries. */
+  /** Closes and removes this replacement. If removal fails, the next snapshot retries. */
   async discard(): Promise<void> {
     await this.close();
     await this.#fileSystem.remove(temporaryPath(this.path)).catch(() => {});
@@ -115,9 +115,9 @@ export class JournalFile {
 
   async #recover(): Promise<void> {
     this.#writer = new RecordWriter(new RecordFile(this.path, this.#file).verify());
-    // The previous process may have been killed during a commit or a snapshot.
+    // The previous process may have been killed during a commit. If it left an unfinished snapshot,
+    // that stays until the next one, because the caller may yet refuse this directory's records.
     await this.#file.sync();
-    await this.#fileSystem.remove(temporaryPath(this.path));
   }
 
   /** Installs the first file of a journal, whose directory may be new. */
