@@ -65,6 +65,7 @@ export type { Member, MemberStatus } from "./membership/member.ts";
 export type { InputOf, Json, JsonInput, Value, MeshInput } from "./base/values.ts";
 export { valueSizeBytes } from "./base/values.ts";
 export { DEFAULT_CLUSTER } from "./transport/datagrams/handshake_options.ts";
+export type { MeshFaultPlan, MeshFaultRule } from "../lib/faults/mesh_plan.ts";
 export type { Platform } from "../lib/platform/platform.ts";
 export type { SendErrors } from "./discovery/diagnostics.ts";
 export type { SeedError, SeedStatus } from "./discovery/seed_status.ts";

@@ -16,7 +16,7 @@ import { NameBindings } from "./core/name_bindings.ts";
 import { type ChatRecord, isEvent } from "./core/record.ts";
 import { type ChatView, viewOf, type ViewOptions } from "./core/view.ts";
 import { generationName } from "../../lib/generation_name.ts";
-import type { FaultPlan } from "../../lib/faults/plan.ts";
+import { type MeshFaultPlan, parseMeshPlan } from "../../lib/faults/mesh_plan.ts";
 import { pluralize } from "../../lib/format.ts";
 import { newGeneration } from "../../lib/generation.ts";
 import { Mesh, type MeshLogger, type WaitOptions } from "../../mesh/mod.ts";
@@ -270,13 +270,13 @@ export class ChatNode implements AsyncDisposable {
     this.#replicator.isDropping = isDropping;
   }
 
-  get faults(): FaultPlan {
-    return this.#transport.faults.injector.plan;
+  get faults(): MeshFaultPlan {
+    return this.#transport.faults.injector.plan as MeshFaultPlan;
   }
 
   /** @throws InvalidValueError if the plan is invalid or has a rule that a transport cannot apply. */
-  setFaults(plan: FaultPlan): void {
-    this.#transport.faults.setPlan(plan);
+  setFaults(plan: MeshFaultPlan): void {
+    this.#transport.faults.setPlan(parseMeshPlan(plan, "faults"));
   }
 
   async close(): Promise<void> {

@@ -6,9 +6,7 @@
 import { type Command, Option } from "commander";
 import type { Chat } from "../../apps/chat/core/chat.ts";
 import { Moderator } from "../../apps/chat/core/moderation/moderator.ts";
-import { InvalidValueError } from "../../lib/errors.ts";
-import type { FaultPlan } from "../../lib/faults/plan.ts";
-import { checkTransportRules } from "../../lib/faults/transport_rules.ts";
+import { parseMeshPlan } from "../../lib/faults/mesh_plan.ts";
 import { withDeadline } from "../../lib/platform/deadline.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import type { MeshLogger } from "../../mesh/mod.ts";
@@ -99,13 +97,13 @@ export async function openChat(
   flags: ChatFlags,
   callbacks: { readonly onNotice: (line: string) => void; readonly onChange: () => void },
 ): Promise<ChatNode> {
-  const plan = checkChatPlan(await plannedFaults({ ...flags, gossipMs: GOSSIP_MS }));
+  const plan = await plannedFaults({ ...flags, gossipMs: GOSSIP_MS }, parseMeshPlan);
   const words =
     flags.blocklist === undefined ? undefined : new WordList(flags.blocklist, callbacks.onNotice);
   const moderator = (): Pick<Moderator, "check"> => words ?? new Moderator();
   const { dir } = flags;
   const node = await openNode(flags, { ...callbacks, dir, moderator });
-  node.setFaults(plan);
+  node.setFaults(parseMeshPlan(plan));
   const decision = await node.execute({ kind: "join", name: flags.as });
   if (decision.kind === "accepted") return node;
   await node.close();
@@ -126,20 +124,6 @@ export async function openNode(
     if (flags.redis !== undefined) throw error;
     throw listenProblem(error, flags.bind === undefined ? HOST : formatAddress(flags.bind));
   });
-}
-
-/**
- * Returns `plan` after checking that a chat's transport can apply all of its rules.
- *
- * @throws UserError (exit code 2) if it cannot.
- */
-export function checkChatPlan(plan: FaultPlan): FaultPlan {
-  try {
-    checkTransportRules(plan, "faults");
-    return plan;
-  } catch (error) {
-    throw error instanceof InvalidValueError ? new UserError(error.message, 2) : error;
-  }
 }
 
 /** Leaves the chat, waits for a peer to acknowledge the pending events, and closes the nodes. */

@@ -13,12 +13,13 @@ import {
 } from "../../apps/chat/core/view.ts";
 import { pluralize, formatList, quote } from "../../lib/format.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
+import { parseMeshPlan } from "../../lib/faults/mesh_plan.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import type { ChatNode } from "../../apps/chat/chat_node.ts";
 import { completenessText, gapText, presenceText } from "../../apps/chat/screen.ts";
 import { checkPlan } from "../../coordinator/nemesis/change_faults.ts";
 import { type FaultFlags, faultOptions, readPlan, rulesOf } from "../shared/fault_flags.ts";
-import { checkChatPlan, GOSSIP_MS } from "./open.ts";
+import { GOSSIP_MS } from "./open.ts";
 
 interface ShellCommand {
   readonly usage: string;
@@ -71,9 +72,9 @@ export const CHAT_COMMANDS: Readonly<Record<string, ShellCommand>> = {
         return shell.faults.length > 0 ? [...shell.faults] : ["no faults are active"];
       const isPlan = words.length === 1 && first !== "none";
       const plan = isPlan
-        ? await readPlan(first)
+        ? await readPlan(first, parseMeshPlan)
         : checkPlan({ rules: rulesOf(parseFaultFlags(words), GOSSIP_MS) }, "cannot apply faults");
-      shell.node.setFaults(checkChatPlan(plan));
+      shell.node.setFaults(parseMeshPlan(plan));
       return [];
     },
   },

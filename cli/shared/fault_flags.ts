@@ -12,7 +12,7 @@ import {
 } from "../../lib/faults/plan.ts";
 import { networkRules } from "../../lib/faults/network_rules.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { checkPlan } from "../../coordinator/nemesis/change_faults.ts";
+import { checkPlan, type PlanParser } from "../../coordinator/nemesis/change_faults.ts";
 import { readText } from "./read_input.ts";
 import { durationOption, rate, integerInRange } from "./values.ts";
 
@@ -104,10 +104,11 @@ export function rulesOf(flags: FaultFlags, gossipMs: number): Rule[] {
  */
 export async function plannedFaults(
   flags: FaultFlags & { readonly faults?: string; readonly gossipMs: number },
+  parse?: PlanParser,
 ): Promise<FaultPlan> {
   const rules = rulesOf(flags, flags.gossipMs);
   if (flags.faults === undefined) return { rules };
-  const plan = await readPlan(flags.faults);
+  const plan = await readPlan(flags.faults, parse);
   // The rules from the flags may take the plan over the limit on the number of rules.
   const combined = { ...plan, rules: [...rules, ...plan.rules] };
   return checkPlan(combined, `cannot use the fault plan ${flags.faults}`);
@@ -120,7 +121,7 @@ export async function plannedFaults(
  *   use the string form.
  * @throws UserError (exit code 2) if the plan is unreadable or invalid.
  */
-export async function readPlan(path: string): Promise<FaultPlan> {
+export async function readPlan(path: string, parse?: PlanParser): Promise<FaultPlan> {
   const isPlan = path.startsWith("{");
   const text = isPlan ? path : readText(path, "fault plan");
   let content: unknown;
@@ -130,5 +131,5 @@ export async function readPlan(path: string): Promise<FaultPlan> {
     const reason = `invalid JSON: ${(error as SyntaxError).message}`;
     throw new UserError(`cannot use the fault plan ${path}: ${reason}`, 2);
   }
-  return checkPlan(content, `cannot use the fault plan ${path}`);
+  return checkPlan(content, `cannot use the fault plan ${path}`, parse);
 }

@@ -6,7 +6,8 @@
 import { formatList } from "../../lib/format.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import { type FaultPlan, isPartitionRule, NO_FAULTS, robotsInPlan } from "../../lib/faults/plan.ts";
-import { tryParsePlan } from "../../lib/faults/parse_plan.ts";
+import { InvalidValueError } from "../../lib/errors.ts";
+import { parsePlan } from "../../lib/faults/parse_plan.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import type { RegisteredHost } from "../host/host_registry.ts";
 import { refuseProcessPauses } from "../host/pause.ts";
@@ -57,11 +58,22 @@ export function withoutPartitions(plan: FaultPlan): FaultPlan {
  *
  * @throws UserError (exit code 2) if the plan is invalid. The message starts with `action`.
  */
-export function checkPlan(content: unknown, action: string): FaultPlan {
-  const parsed = tryParsePlan(content);
-  if (parsed.ok) return parsed.plan;
-  throw new UserError(`${action}: ${parsed.problem}`, 2);
+export function checkPlan(
+  content: unknown,
+  action: string,
+  parse: PlanParser = parsePlan,
+): FaultPlan {
+  try {
+    return parse(content);
+  } catch (error) {
+    throw error instanceof InvalidValueError
+      ? new UserError(`${action}: ${error.message}`, 2)
+      : error;
+  }
 }
+
+/** A validator of plans, for a command that accepts only some of the rules. */
+export type PlanParser = (content: unknown) => FaultPlan;
 
 /**
  * Checks that all of `robots`, which may include ranges, belong to the run.

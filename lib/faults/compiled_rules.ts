@@ -190,6 +190,8 @@ class Groups {
   }
 
   drops({ from, to }: MessageContext): boolean {
-    return this.#groups.some((group) => group.has(from) !== group.has(to));
+    // A mesh contacts a seed by its `host:port`, before it knows the seed's ID and thus its group.
+    // The rule applies once the handshake has revealed that ID.
+    return this.#groups.some((group) => group.has(from) !== group.has(to)) && !to.includes(":");
   }
 }

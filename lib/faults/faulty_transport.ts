@@ -222,7 +222,7 @@ export class FaultyTransport implements Transport {
   #createInjector(input: FaultPlan): FaultInjector {
     const plan = parsePlan(input, "plan");
     if (!this.#allowUnappliedRules)
-      checkTransportRules(plan, "plan", { robots: this.#robots, hasLabels: this.#hasLabels });
+      checkTransportRules(plan, { robots: this.#robots, hasLabels: this.#hasLabels });
     return new FaultInjector(plan, this.#seed, this.#robots, this.#sharedSeed, LINKS_MAX);
   }
 

@@ -39,9 +39,15 @@ export type ParsedPlan =
  *
  * @param name The option or field that holds the plan. Paths in error messages start with it.
  * @param kinds The kinds of rules to accept.
+ * @param omittedFields Optional fields to reject, as if no rule had them.
  * @throws InvalidValueError if the plan is invalid. The message names the first invalid field.
  */
-export function parsePlan(input: unknown, name?: string, kinds = RULE_KINDS): FaultPlan {
+export function parsePlan(
+  input: unknown,
+  name?: string,
+  kinds = RULE_KINDS,
+  omittedFields: readonly string[] = [],
+): FaultPlan {
   const subject = name ?? "the plan";
   const prefix = name === undefined ? "" : `${name}.`;
   if (!isObject(input)) fail(subject, "an object with rules", input);
@@ -51,7 +57,9 @@ export function parsePlan(input: unknown, name?: string, kinds = RULE_KINDS): Fa
   const path = `${prefix}rules`;
   if (!Array.isArray(rules)) fail(path, "an array of rules", rules);
   if (rules.length > RULES_MAX) fail(path, `an array of at most ${RULES_MAX} rules`, rules);
-  const parsed = parseItems(path, rules, (itemPath, rule) => parseRule(itemPath, rule, kinds));
+  const parsed = parseItems(path, rules, (itemPath, rule) =>
+    parseRule(itemPath, rule, kinds, omittedFields),
+  );
   return { ...(seed !== undefined && { seed }), rules: parsed };
 }
 
@@ -83,11 +91,16 @@ export function decodePlan(json: string): FaultPlan | undefined {
   }
 }
 
-function parseRule(path: string, input: unknown, kinds: readonly RuleKind[]): Rule {
+function parseRule(
+  path: string,
+  input: unknown,
+  kinds: readonly RuleKind[],
+  omittedFields: readonly string[],
+): Rule {
   if (!isObject(input)) fail(path, "an object with a kind", input);
   const kind = parseKind(`${path}.kind`, input["kind"], kinds);
   const fields: RuleFields = RULE_DEFINITIONS[kind].fields;
-  const names = Object.keys(fields);
+  const names = Object.keys(fields).filter((name) => !omittedFields.includes(name));
   // Check the names first, so that a misspelled field is reported as such and not as a missing one.
   checkFieldNames(path, input, ["kind", ...names]);
   const values: Record<string, unknown> = { kind };
@@ -107,7 +120,8 @@ function parseKind(path: string, kind: unknown, kinds: readonly RuleKind[]): Rul
   if (kinds.includes(kind as RuleKind)) return kind as RuleKind;
   if (kind === "reset")
     throw new InvalidValueError(`${path} is "reset", which works only with sim.injectFaults`);
-  const suggestion = typeof kind === "string" ? nearest(kind, kinds) : undefined;
+  const isMisspelled = typeof kind === "string" && !Object.hasOwn(RULE_DEFINITIONS, kind);
+  const suggestion = isMisspelled ? nearest(kind, kinds) : undefined;
   if (suggestion !== undefined) fail(path, `a rule kind such as ${suggestion}`, kind);
   return fail(path, `one of ${kinds.join(", ")}`, kind);
 }
@@ -148,7 +162,7 @@ function parseNumber(path: string, value: unknown, { min, max, isInteger }: Numb
 function parseRobots(path: string, value: unknown, distinctMin?: number): string[] {
   const robots = Array.isArray(value) ? parseItems(path, value, parseRobot) : [];
   if (distinctMin === undefined) {
-    if (robots.length === 0) fail(path, "an array of at least one robot", value);
+    if (robots.length === 0) fail(path, "an array of at least one name", value);
   } else if (new RobotRanges(robots).length < distinctMin || hasOverlap(robots)) {
     fail(path, `an array of at least ${distinctMin} distinct robots`, value);
   }
@@ -157,12 +171,12 @@ function parseRobots(path: string, value: unknown, distinctMin?: number): string
 
 function parseRobot(path: string, value: unknown): string {
   if (typeof value === "string" && isNodeId(value)) return value;
-  return fail(path, 'a robot name (1 to 64 letters, digits, "_", "." or "-")', value);
+  return fail(path, 'a name (1 to 64 letters, digits, "_", "." or "-")', value);
 }
 
 function parseGroups(path: string, value: unknown): string[][] {
   const groups = Array.isArray(value) ? parseItems(path, value, parseRobots) : [];
-  if (groups.length === 0) fail(path, "an array of at least one group of robots", value);
+  if (groups.length === 0) fail(path, "an array of at least one group of names", value);
   if (hasOverlap(groups.flat())) fail(path, "disjoint groups", value);
   return groups;
 }

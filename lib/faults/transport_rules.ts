@@ -17,36 +17,26 @@ import {
 
 /** Information that some rules need from a transport. */
 interface TransportContext {
-  /** The robots among which random partitions are chosen. @default [] */
-  readonly robots?: readonly string[];
-  /** Whether messages have the labels that `carrying` filters read. @default false */
-  readonly hasLabels?: boolean;
+  /** The robots among which random partitions are chosen. */
+  readonly robots: readonly string[];
+  /** Whether messages have the labels that `carrying` filters read. */
+  readonly hasLabels: boolean;
 }
 
 /**
  * Checks that a transport can apply every rule of a valid plan.
  *
- * @param name The option that holds the plan. Paths in error messages start with it.
  * @throws InvalidValueError for the first rule that it cannot apply.
  */
-export function checkTransportRules(
-  plan: FaultPlan,
-  name: string,
-  context: TransportContext = {},
-): void {
+export function checkTransportRules(plan: FaultPlan, context: TransportContext): void {
   for (const [index, rule] of plan.rules.entries()) {
     const problem = findProblem(rule, context);
     if (problem !== undefined)
-      throw new InvalidValueError(
-        `cannot apply ${name}.rules[${index}] (${rule.kind}): ${problem}`,
-      );
+      throw new InvalidValueError(`cannot apply plan.rules[${index}] (${rule.kind}): ${problem}`);
   }
 }
 
-function findProblem(
-  rule: Rule,
-  { robots = [], hasLabels = false }: TransportContext,
-): string | undefined {
+function findProblem(rule: Rule, { robots, hasLabels }: TransportContext): string | undefined {
   if (!isMessageRule(rule) && !isPartitionRule(rule))
     return `a transport applies only message and partition rules; ${familyOf(rule.kind)} rules work with hearsay run and hearsay sim`;
   if ("carrying" in rule && !hasLabels)

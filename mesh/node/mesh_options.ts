@@ -5,8 +5,7 @@
  */
 import { isUint8Array } from "node:util/types";
 import { InvalidTypeError, InvalidValueError } from "../../lib/errors.ts";
-import { parsePlan } from "../../lib/faults/parse_plan.ts";
-import { checkTransportRules } from "../../lib/faults/transport_rules.ts";
+import { parseMeshPlan } from "../../lib/faults/mesh_plan.ts";
 import { quote } from "../../lib/format.ts";
 import { isNodeId } from "../../lib/ids.ts";
 import { NODE_PLATFORM } from "../../lib/platform/platform.ts";
@@ -144,7 +143,7 @@ export function checkOptions(options: MeshOptions, allowedNames = OPTION_NAMES):
   if (allowedNames === OPTION_NAMES && seedsAreWorkers(options)) checkWorkerOptions(options);
   else checkSeeds("peers", peers, options);
   if (logger !== undefined) checkLogger(logger);
-  if (faults !== undefined) checkTransportRules(parsePlan(faults, "faults"), "faults");
+  if (faults !== undefined) parseMeshPlan(faults, "faults");
   checkArray("keys must be an array of strings or Uint8Arrays", keys, isKey);
   if (typeof retry !== "object" || retry === null)
     throw new InvalidTypeError(`retry must be an object, got ${describeType(retry)}`);

@@ -8,7 +8,7 @@ import { InvalidValueError } from "../../lib/errors.ts";
 import { quote } from "../../lib/format.ts";
 import { type NodeId, nodeId } from "../../lib/ids.ts";
 import { FaultyTransport } from "../../lib/faults/faulty_transport.ts";
-import type { FaultPlan } from "../../lib/faults/plan.ts";
+import type { MeshFaultPlan } from "../../lib/faults/mesh_plan.ts";
 import { NODE_PLATFORM, type Platform } from "../../lib/platform/platform.ts";
 import type { AddressRecord } from "./datagrams/address_records.ts";
 import type { ClusterSecret, Keyring } from "./datagrams/keyring.ts";
@@ -153,13 +153,12 @@ export interface UdpOptions {
   /** Retransmission timeouts and retry limit. */
   readonly retry?: RetryOptions;
   /**
-   * Faults to inject into outgoing UDP and TCP traffic, for testing (see docs/simulator/faults.md). The plan
-   * may have only message and partition rules, without `carrying`, and random partitions must list
-   * their `robots`. Any other plan is rejected with `InvalidValueError`.
+   * Faults to inject into outgoing UDP and TCP traffic, for testing. A rule or field that
+   * {@linkcode MeshFaultPlan} does not have is rejected with `InvalidValueError`.
    *
    * @default none
    */
-  readonly faults?: FaultPlan;
+  readonly faults?: MeshFaultPlan;
   /** Clocks, randomness, network and disk, for simulation. @default the real operating system */
   readonly platform?: Platform;
 }
@@ -224,7 +223,7 @@ function parseHostPort(bind: string): { host?: string; port: number } {
 
 /** Returns a wrapper that applies a fault plan to outgoing datagrams and TCP frames. */
 function withFaults(
-  plan: FaultPlan,
+  plan: MeshFaultPlan,
   seed: string,
   platform: Platform,
 ): (datagrams: Transport) => Transport {

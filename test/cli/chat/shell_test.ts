@@ -47,7 +47,7 @@ it("refuses a fault plan with a rule that a chat cannot apply", async () => {
   });
   // Run the command after the simulation, because virtual time does not wait for a real file.
   expect(await shell.execute(`/faults ${file}`)).toEqual([
-    expect.stringContaining("cannot apply faults.rules[0] (crash)"),
+    expect.stringContaining("rules[0].kind must be one of loss,"),
   ]);
 });
 

@@ -14,8 +14,8 @@ import { testNode } from "../../../lab/testing/mod.ts";
 import { InvalidValueError, Mesh, MeshObserver } from "../../../mesh/mod.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 
-const LOSSY: FaultPlan = { rules: [{ kind: "loss", rate: 0.3 }] };
-const MISSPELLED = { rules: [{ kind: "los", rate: 0.3 }] } as unknown as FaultPlan;
+const LOSSY = { rules: [{ kind: "loss", rate: 0.3 }] } as const;
+const MISSPELLED = { rules: [{ kind: "los", rate: 0.3 }] } as never;
 
 function faultyTransport(plan: FaultPlan): FaultyTransport {
   return new FaultyTransport({ inner: new MemoryNetwork().transport("a"), plan, seed: "1" });
@@ -26,12 +26,12 @@ type EntryPoints = Record<string, (plan: FaultPlan) => unknown>;
 const TRANSPORTS: EntryPoints = {
   FaultyTransport: faultyTransport,
   "FaultyTransport.setPlan": (plan) => faultyTransport(LOSSY).setPlan(plan),
-  "Mesh.open": async (faults) => (await Mesh.open({ faults })).close(),
-  "MeshObserver.open": async (faults) => (await MeshObserver.open({ peers: [], faults })).close(),
 };
 
 const ENTRY_POINTS: EntryPoints = {
   ...TRANSPORTS,
+  "Mesh.open": (plan) => Mesh.open({ faults: plan as never }),
+  "MeshObserver.open": (plan) => MeshObserver.open({ peers: [], faults: plan as never }),
   simulate: (plan) => simulate({ ...DEFAULT_SCENARIO, plan }),
   injectFaults: (plan) =>
     simulateProgram({ out: false }, (sim) => sim.injectFaults({ durationMs: 300, plan })).catch(

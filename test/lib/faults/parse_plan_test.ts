@@ -129,7 +129,7 @@ describe("validation messages", () => {
     ],
     [
       { kind: "partition", groups: ["r1"] },
-      'rules[0].groups[0] must be an array of at least one robot, got "r1"',
+      'rules[0].groups[0] must be an array of at least one name, got "r1"',
     ],
     [
       { kind: "store-amnesia", everyMs: 5, toString: 1 },
@@ -145,19 +145,19 @@ describe("validation messages", () => {
     ],
     [
       { kind: "loss", rate: 0, from: ["r 1"] },
-      'rules[0].from[0] must be a robot name (1 to 64 letters, digits, "_", "." or "-"), got "r 1"',
+      'rules[0].from[0] must be a name (1 to 64 letters, digits, "_", "." or "-"), got "r 1"',
     ],
     [
       { kind: "loss", rate: 0, to: [] },
-      "rules[0].to must be an array of at least one robot, got []",
+      "rules[0].to must be an array of at least one name, got []",
     ],
     [
       { kind: "cut", from: ["r1"] },
-      "rules[0].to must be an array of at least one robot, got undefined",
+      "rules[0].to must be an array of at least one name, got undefined",
     ],
     [
       { kind: "partition", groups: [] },
-      "rules[0].groups must be an array of at least one group of robots, got []",
+      "rules[0].groups must be an array of at least one group of names, got []",
     ],
     [
       { kind: "partition", groups: [["r1"], ["r1"]] },
@@ -187,7 +187,7 @@ describe("validation messages", () => {
       { kind: "bridge", robots: ["r1", "r2", "r1"] },
       'rules[0].robots must be an array of at least 3 distinct robots, got ["r1","r2","r1"]',
     ],
-    [{ kind: "deaf" }, "rules[0].robots must be an array of at least one robot, got undefined"],
+    [{ kind: "deaf" }, "rules[0].robots must be an array of at least one name, got undefined"],
     [
       { kind: "throttle", messagesPerSec: 0 },
       "rules[0].messagesPerSec must be a number from 0.01 to 1000000, got 0",
