@@ -1,6 +1,7 @@
 /**
  * Simulates an ordinary week of a small service, with the default timers: sessions that expire,
- * scaling every hour under random IDs, and one rollout and one SIGKILL every day.
+ * scaling every hour under random IDs, and one rollout and one SIGKILL every day. It takes about
+ * 15 minutes, and `--silent=false` shows the result of each day.
  */
 import { expect, test } from "vitest";
 
@@ -131,8 +132,9 @@ test.runIf(IS_NIGHTLY)(
           const day = Math.floor(minute / MINUTES_PER_DAY);
           for (const { mesh } of service.servers)
             peaks[day] = Math.max(peaks[day]!, mesh.status().storage.entries);
+          if ((minute + 1) % MINUTES_PER_DAY === 0)
+            console.log(`Day ${day + 1}: at most ${peaks[day]} entries on a node.`);
         }
-        console.log(`Most entries on a node, by day: ${peaks.join(", ")}`);
         expect([...service.errors, ...sim.cluster.warnings]).toEqual([]);
         expect(Math.max(...peaks.slice(2))).toBeLessThanOrEqual(peaks[1]!);
         // A node stores the current sessions, and those that the latest crashed node had.
