@@ -123,6 +123,14 @@ export function countEntries(delta: Delta): number {
   return delta.reduce((sum, { entries }) => sum + entries.length, 0);
 }
 
+/**
+ * Copies a delta for another replica in the same process. Replicas must not share an entry, because
+ * each stores its own countdown in the entry and sorts by it.
+ */
+export function copyDelta(delta: Delta): Delta {
+  return delta.map((section) => ({ ...section, entries: section.entries.map(copyEntry) }));
+}
+
 /** Encodes a delta lazily. Always yields at least one page. */
 export function* encodeDelta(delta: Delta): Generator<Page, void> {
   const page = new ByteWriter(
@@ -255,4 +263,10 @@ function readName(reader: ByteReader): string {
   const name = reader.text();
   if (name.length > NAME_LENGTH_MAX) reader.fail();
   return name;
+}
+
+function copyEntry(entry: Entry): Entry {
+  if (entry.expiry === undefined) return { ...entry };
+  const { deadlineMs, retentionMs } = entry.expiry;
+  return { ...entry, expiry: { deadlineMs, retentionMs } };
 }

@@ -8,7 +8,14 @@
  *
  * @module
  */
-import { type Delta, encodeDelta, type Page, requiredContext, requirement } from "../dots/delta.ts";
+import {
+  copyDelta,
+  type Delta,
+  encodeDelta,
+  type Page,
+  requiredContext,
+  requirement,
+} from "../dots/delta.ts";
 import { omitKept, PartialDelta } from "../dots/partial_delta.ts";
 import type { VersionVector } from "../../lib/version_vector.ts";
 import type { Cancel, Environment } from "../../lib/environment.ts";
@@ -280,7 +287,7 @@ export class Replicator {
 
   /** Merges another node's {@linkcode snapshot} before this node starts. */
   restore(snapshot: Delta): void {
-    Array.from(this.#merge(this.#options.membership.self.id, snapshot));
+    Array.from(this.#merge(this.#options.membership.self.id, copyDelta(snapshot)));
   }
 
   /** Call it after member `id` has joined, failed, left or restarted. */

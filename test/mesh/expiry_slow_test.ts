@@ -1,6 +1,7 @@
 /** Tests `ttlMs` through the public API, in virtual time. */
 import { describe, expect, test } from "vitest";
 
+import { randomBelow, seededRandom } from "../../lib/random.ts";
 import { InvalidTypeError, InvalidValueError, Mesh } from "../../mesh/mod.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
 
@@ -111,6 +112,39 @@ describe("keys", () => {
       expect(mesh.get("k")).toBe(1);
       await sim.sleep(3200);
       expect(storedCount(mesh)).toBe(0);
+    }));
+
+  test("nodes that take over the same mesh expire and renew its keys independently", () =>
+    simulateMesh(async (sim) => {
+      const previous = await sim.open("a");
+      fill(previous, 3, 1000);
+      previous.touch("0", { ttlMs: 5000 });
+      await previous.close();
+      const takeOver = (host: string): Promise<Mesh> => {
+        const { platform } = sim.host(host).spawn();
+        return Mesh.open({ platform, bind: "0.0.0.0:1", insecure: true }, previous);
+      };
+      const meshes = await Promise.all([takeOver("b"), takeOver("c")]);
+      meshes[0].touch("1", { ttlMs: 5000 });
+      await sim.sleep(3000);
+      expect(meshes.map((mesh) => [...mesh.entries()].length)).toEqual([2, 1]);
+      await sim.sleep(5000);
+      expect(meshes.map(({ size }) => size)).toEqual([0, 0]);
+    }));
+
+  test("500 keys expire and are written again repeatedly, next to one that lives longer", () =>
+    simulateMesh(async (sim) => {
+      const meshes = await sim.openAll(["a", "b", "c"]);
+      const random = seededRandom("1");
+      for (let round = 0; round < 4; round++) {
+        for (let i = 0; i < 500; i++)
+          meshes[0].set(`key${i}`, i, { ttlMs: 5000 + randomBelow(random, 1000) });
+        for (let i = 0; i < 10; i++) {
+          meshes[0].set("status", i, { ttlMs: 60_000 });
+          await sim.sleep(1000);
+        }
+      }
+      for (const mesh of meshes) expect([mesh.size, ...mesh.entries()]).toEqual([1, ["status", 9]]);
     }));
 });
 
