@@ -94,7 +94,7 @@ export class SortedKeys {
       this.#remove(child, key);
       if (child.keys.length > 0) return;
       children.splice(index, 1);
-    }
+    } else if (keys[index] !== key) throw new Error("cannot delete a key that is not in the set");
     keys.splice(index, 1);
   }
 

@@ -35,3 +35,9 @@ test("an iteration ends although each step adds a later key", () => {
   for (const key of tree.from("").take(1000)) tree.add(`z${key}`);
   expect(tree.size).toBe(400);
 });
+
+test.each(["a", "c", "e"])("refuses to delete the absent key %s", (key) => {
+  const tree = new SortedKeys(["b", "d"]);
+  expect(() => tree.delete(key)).toThrow("cannot delete a key that is not in the set");
+  expect([tree.size, ...tree.from("")]).toEqual([2, "b", "d"]);
+});
