@@ -223,7 +223,8 @@ function read(map: ExpiringMap, key: string): number[] {
   return [map.get(key)].filter((value) => value !== undefined);
 }
 
-function mirrorOf(name: string, map: ExpiringMap): Mirror {
+/** Returns a copy of a map that follows its change events. */
+export function mirrorOf(name: string, map: ExpiringMap): Mirror {
   return new Mirror(name, {
     entries: () => map.entries(),
     watch: (listener) => map.onChange(({ key, value }) => listener(key, value)),

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type Random, randomBelow } from "../../../lib/random.ts";
+import { type Random, randomBelow, seededRandom } from "../../../lib/random.ts";
 import { Mesh } from "../../../mesh/mod.ts";
 import { simulateDeployment } from "../deployment/simulate_deployment.ts";
 import type {
@@ -17,6 +17,7 @@ import type {
 } from "../deployment/workload.ts";
 import { Administration } from "./administration.ts";
 import { removeMember } from "./api_checks.ts";
+import { simulateCache } from "./cache_workload.ts";
 import { MeshClient } from "./client.ts";
 import { ONLY_KEY } from "./collections.ts";
 import { ExpiryClient } from "./expiry_client.ts";
@@ -32,8 +33,14 @@ import { pick, UpdateGenerator } from "./updates.ts";
 
 export { scenarioOf } from "../deployment/deployment_scenario.ts";
 
-/** Runs one scenario. */
-export const simulate = simulateDeployment<MeshClient>((context) => new MeshWorkload(context));
+/** Runs one scenario, with the workload that its seed selects. */
+export const simulate: ReturnType<typeof simulateDeployment> = (scenario, options) =>
+  seededRandom(`${scenario.seed}:cache`)() < CACHE_PROBABILITY
+    ? simulateCache(scenario, options)
+    : simulateDeployment<MeshClient>((context) => new MeshWorkload(context))(scenario, options);
+
+/** Share of the seeds that run the workload of cache_workload.ts instead of the main one. */
+const CACHE_PROBABILITY = 0.125;
 
 /** Time that a node waits for `drain()` before an orderly shutdown. */
 const DRAIN_TIMEOUT_MS = 300;

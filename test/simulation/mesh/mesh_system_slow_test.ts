@@ -4,6 +4,7 @@
 import { expect, test } from "vitest";
 
 import { deploymentScenario } from "../deployment/deployment_scenario.ts";
+import { simulateCache } from "./cache_workload.ts";
 import { simulate } from "./mesh_system.ts";
 import { PROCEDURE_NAMES } from "../deployment/deployment.ts";
 import { IS_LONG, runs, seeds } from "../../support/runs.ts";
@@ -13,6 +14,11 @@ const NODES_MAX = runs(4, 8);
 test.each(seeds(6, 200))("keeps every guarantee with seed %s", async (seed) => {
   const nodes = 1 + (Number(seed) % NODES_MAX);
   const { violations } = await simulate(deploymentScenario(seed, { nodes }));
+  expect(violations).toEqual([]);
+});
+
+test.each(seeds(1, 20))("survives bursts of expiring keys with seed %s", async (seed) => {
+  const { violations } = await simulateCache(deploymentScenario(seed, { nodes: 3 }));
   expect(violations).toEqual([]);
 });
 

@@ -417,6 +417,18 @@ const READINESS_BUGS: readonly Mutant[] = [
 /** Bugs in the roll call before an eviction, which lose renewed keys or hold too much. */
 const EVICTION_BUGS: readonly Mutant[] = [
   {
+    name: "queued-sort-key-changes",
+    file: "mesh/expiry/expiry_index.ts",
+    find: "this.#replace(prefix, siblings, countdown, new Countdown(countdown, stage, this.#monotonicMs));",
+    replace: `this.#replaceLastSibling(prefix, lastToExpire(siblings), undefined);
+      this.#remove(countdown);
+      countdown.stage = stage;
+      this.#insert(countdown);
+      this.#replaceLastSibling(prefix, undefined, lastToExpire(siblings));`,
+    extraEdits: [{ file: "lib/ranking.ts", find: "if (index < 0)", replace: "if (false)" }],
+    description: "corrupts a queue of more than 128 expiring keys by changing a queued countdown",
+  },
+  {
     name: "evicts-without-roll-call",
     file: "mesh/expiry/expiry_index.ts",
     find: "(isRenewable(entry) ? due.pending : evictable).push(entry);",
