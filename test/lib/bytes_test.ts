@@ -230,3 +230,14 @@ test("orders byte arrays the same way as Buffer.compare", () => {
     { numRuns: 1_000 },
   );
 });
+
+test("encodes text of any length like Buffer, wherever its first non-ASCII character is", () => {
+  const ascii = fc.string({ maxLength: 200, size: "max" });
+  fc.assert(
+    fc.property(ascii, fc.constantFrom("", "é", "😀!"), (start, end) => {
+      const text = start + end;
+      expect(hex(utf8(text))).toBe(hex(Buffer.from(text)));
+      expect(new ByteReader(new ByteWriter().text(text).finish()).text()).toBe(text);
+    }),
+  );
+});

@@ -1,8 +1,11 @@
 /** Tests meshes and transports on paths that silently drop large datagrams. */
 import { expect, test } from "vitest";
-import { seededRandom } from "../../lib/random.ts";
+import { randomBelow, seededRandom, shuffle } from "../../lib/random.ts";
 import { randomize } from "../../lib/faults/corruption.ts";
 import type { Mesh } from "../../mesh/mod.ts";
+import { SliceAssembler, sliceBody } from "../../mesh/transport/datagrams/slices.ts";
+import { hex } from "../support/crdt_histories.ts";
+import { seedFor } from "../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
 
 const KEYS = [new Uint8Array(32).fill(7)];
@@ -82,3 +85,19 @@ test("large probes cause no suspicion when a limit appears", () =>
       nodes.some(({ peers }) => peers.some(({ status }) => status !== "alive"));
     expect(await sim.cluster.until(hasSuspect, 20_000)).toBe(false);
   }));
+
+test("reassembles shuffled slices, however many earlier bodies have stayed incomplete", () => {
+  const random = seededRandom(seedFor("slices"));
+  const assembler = new SliceAssembler();
+  for (let round = 0; round < 30; round++) {
+    const bodies = Array.from({ length: 20 }, () =>
+      Buffer.from(randomize(new Uint8Array(500 + randomBelow(random, 600)), random)),
+    );
+    const intact = new Set(bodies.filter(() => random() < 0.5));
+    const slices = bodies.flatMap((body) => sliceBody(body).slice(intact.has(body) ? 0 : 1));
+    const received = shuffle(slices, random).flatMap(
+      (slice) => assembler.add(slice.subarray(2)) ?? [],
+    );
+    expect(received.map(hex).sort()).toEqual(Array.from(intact, hex).sort());
+  }
+});

@@ -1,11 +1,13 @@
 /** Tests the journal on a simulated disk that crashes, corrupts data, fails and fills up. */
+import { crc32 } from "node:zlib";
 import { describe, expect, it } from "vitest";
 
 import { systemError } from "../../../lab/simulator/cluster/simulated_directories.ts";
 import type { SimulatedDisk } from "../../../lab/simulator/cluster/simulated_disk.ts";
+import { seededRandom, shuffle } from "../../../lib/random.ts";
 import { openJournal } from "../../../lib/storage/journal.ts";
 import type { Journal } from "../../../lib/storage/journal_contract.ts";
-import { runs } from "../../support/runs.ts";
+import { runs, seeds } from "../../support/runs.ts";
 import {
   createDisk,
   DIRECTORY,
@@ -165,3 +167,31 @@ it("leaves even a torn tail unchanged if nothing is appended", async () => {
   await store.read(disk);
   expect(disk.copy()).toEqual(image);
 });
+
+it.each(seeds(1, 20))(
+  "keeps records of any size through a full disk with seed %s",
+  async (seed) => {
+    const random = seededRandom(seed);
+    const disk = createDisk(seed);
+    const journal = await open(disk);
+    const records: Uint8Array[] = [];
+    // A flush can retry up to 16 MiB. Beyond that, only a snapshot repairs the journal.
+    for (const mebibytes of shuffle([0.1, 2, 17], random)) {
+      disk.capacityBytes = 0;
+      for (let left = mebibytes * 2 ** 20; left > 0; left -= records.at(-1)!.length) {
+        records.push(new Uint8Array(2 ** (21 * random())).fill(records.length));
+        journal.append(records.at(-1)!);
+        if (left === mebibytes * 2 ** 20) await expect(journal.flush()).rejects.toThrow("ENOSPC");
+      }
+      disk.capacityBytes = Infinity;
+      if (mebibytes > 16) {
+        await expect(journal.flush()).rejects.toThrow("ENOSPC");
+        await journal.snapshot(records);
+      }
+      await journal.flush();
+    }
+    disk.crash();
+    const stored = Array.from((await open(disk)).records, (record) => crc32(record));
+    expect(stored).toEqual(records.map((record) => crc32(record)));
+  },
+);

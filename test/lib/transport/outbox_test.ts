@@ -7,6 +7,8 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { Outbox, type OutboxBatch, type OutboxOptions } from "../../../lib/transport/outbox.ts";
+import { randomBelow, seededRandom } from "../../../lib/random.ts";
+import { seedFor } from "../../support/runs.ts";
 
 /** Maximum number of batches in flight. */
 const IN_FLIGHT_MAX = 2;
@@ -279,3 +281,27 @@ test("a stalled batch does not block later batches", async () => {
   }
   expect(textsOf(batches)).toEqual(["stuck", "0", "1", "2", "3", "4"]);
 });
+
+test.each([100, 100_000])(
+  "delivers what it accepts of bursts of up to %i-byte messages",
+  async (bytesMax) => {
+    const random = seededRandom(seedFor("bursts"));
+    const { outbox, batches, deliveries, losses } = fixture();
+    const source = new Uint8Array(bytesMax);
+    const accepted: Uint8Array[] = [];
+    while (losses.length < 1000) {
+      for (let left = randomBelow(random, 10_000); left > 0; left--) {
+        const bytes = source.subarray(randomBelow(random, bytesMax));
+        const lossCount = losses.length;
+        void outbox.add(bytes, undefined);
+        if (losses.length === lossCount) accepted.push(bytes);
+      }
+      deliveries[randomBelow(random, IN_FLIGHT_MAX)]?.complete();
+      await nextTurn();
+    }
+    for (await nextTurn(); deliveries.length > 0; await nextTurn()) deliveries[0]!.complete();
+    const sent = batches.flatMap(({ entries }) => entries.flatMap(({ messages }) => messages));
+    expect(sent.length).toBe(accepted.length);
+    expect(sent.findIndex((bytes, index) => bytes !== accepted[index])).toBe(-1);
+  },
+);

@@ -3,10 +3,12 @@ import type { SessionData } from "express-session";
 import type { Keyv } from "keyv";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 
+import { randomBelow, seededRandom } from "../../../lib/random.ts";
 import { MeshRateLimitStore } from "../../../mesh/adapters/express_rate_limit.ts";
 import { MeshSessionStore, SessionStoreFullError } from "../../../mesh/adapters/express_session.ts";
 import { createKeyv, MeshKeyvStore } from "../../../mesh/adapters/keyv.ts";
 import { InvalidValueError, type Mesh } from "../../../mesh/mod.ts";
+import { seeds } from "../../support/runs.ts";
 import { simulateMesh } from "../../support/simulated_mesh.ts";
 
 const LIMIT_BYTES = 1024 * 1024;
@@ -59,6 +61,33 @@ describe("the cache", () => {
       await cachePages(cache, "second", 50);
       expect(a.map("keyv").size).toBe(41);
     }));
+
+  test.each(seeds(1, 20))("shrinks in steps and keeps the newest of random keys, seed %s", (seed) =>
+    simulateMesh(async (sim) => {
+      const random = seededRandom(seed);
+      const mesh = await sim.open("a");
+      const written = new Set<string>();
+      const write = async (cache: Keyv, count: number): Promise<void> => {
+        for (let i = 0; i < count; i++) {
+          const key = String(randomBelow(random, 2000));
+          written.delete(key);
+          written.add(key);
+          await cache.set(key, "x".repeat(randomBelow(random, 20_000)));
+        }
+      };
+      await write(createKeyv(mesh), 1500);
+      // The headroom above this limit is more than one write evicts.
+      const sizeBytesMax = 6 * LIMIT_BYTES;
+      const cache = createKeyv(mesh, { sizeBytesMax });
+      const map = mesh.map("keyv");
+      await write(cache, 1);
+      expect(map.sizeBytes).toBeGreaterThan(sizeBytesMax);
+      await write(cache, 500);
+      expect(map.sizeBytes).toBeLessThanOrEqual(sizeBytesMax);
+      expect(map.sizeBytes).toBeGreaterThan(0.95 * sizeBytesMax);
+      expect(await cache.hasMany([...written].slice(-map.size))).not.toContain(false);
+    }),
+  );
 
   test("stays nearly full while all servers write at once", () =>
     simulateMesh(async (sim) => {

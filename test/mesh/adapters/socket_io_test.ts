@@ -3,11 +3,11 @@ import { createServer } from "node:http";
 import { Server, type Socket } from "socket.io";
 import { expect, onTestFinished, test } from "vitest";
 
-import { seededRandom } from "../../../lib/random.ts";
+import { randomBelow, seededRandom } from "../../../lib/random.ts";
 import { createAdapter, type MeshSocketIoOptions } from "../../../mesh/adapters/socket_io.ts";
 import { InvalidValueError, type Mesh } from "../../../mesh/mod.ts";
 import { BOUNDED_MS } from "../../support/eventually.ts";
-import { seeds } from "../../support/runs.ts";
+import { seedFor, seeds } from "../../support/runs.ts";
 import { simulateMesh } from "../../support/simulated_mesh.ts";
 
 /** Starts a server that answers the server-side event "name", and waits until it admits clients. */
@@ -60,12 +60,13 @@ test("does not wait for members without the server, its name or its namespace", 
 test("fetchSockets() returns more sockets than fit in one message", () =>
   simulateMesh(async (sim) => {
     const [a, b] = await Promise.all((await sim.openAll(["a", "b"])).map((mesh) => serverOn(mesh)));
-    for (let i = 0; i < 250; i++) {
+    const count = 250 + randomBelow(seededRandom(seedFor("sockets")), 100);
+    for (let i = 0; i < count; i++) {
       const socket = { id: `s${i}`, handshake: {}, rooms: [], data: "x".repeat(20_000) };
       b!.io.sockets.sockets.set(socket.id, socket as unknown as Socket);
       void b!.io.sockets.adapter.addAll(socket.id, new Set());
     }
-    expect(await a!.io.fetchSockets()).toHaveLength(250);
+    expect(await a!.io.fetchSockets()).toHaveLength(count);
   }));
 
 test("reports a request or reply that cannot be sent, and fails the request at once", () =>
