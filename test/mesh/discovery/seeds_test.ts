@@ -96,6 +96,15 @@ test("join() merges two running meshes although one address is dead", () =>
     await sim.until(() => a.get("key") === 1, 3000);
   }));
 
+test("join() waits for a slow seed although another address is this node's own", () =>
+  simulateMesh(async (sim) => {
+    const a = await sim.open("a");
+    (await sim.open("b")).set("key", 1);
+    sim.cluster.after(2000, sim.partition(["b"]));
+    await a.join([sim.address("a"), sim.address("b")]);
+    expect(a.get("key")).toBe(1);
+  }));
+
 test("join() rejects with the cause and keeps retrying", () =>
   simulateMesh(async (sim) => {
     const mesh = await sim.open("a");
