@@ -10,7 +10,7 @@ import { type Random, randomBelow } from "./random.ts";
  * Size of the generation range for each millisecond. A process picks a random value in the range,
  * so simultaneous starts are unlikely to collide.
  */
-export const GENERATIONS_PER_MS = 1024;
+const GENERATIONS_PER_MS = 1024;
 
 /**
  * Returns a generation number for a process that starts at `wallMs`.

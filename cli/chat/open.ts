@@ -180,7 +180,7 @@ function loggerOf({ peers }: TransportFlags, print: (line: string) => void): Mes
     ...logger,
     warn(fields: { readonly event?: string; readonly reason?: string }, message) {
       // The first participant is usable while it waits for a second, and its status line says so.
-      if (fields.event === "join_blocked") return;
+      if (fields.event === "join_blocked" || fields.event === "joined_from_disk") return;
       // Without --peers, the seeds are guesses, and most of them are expected not to respond.
       if (peers.length > 0 || fields.reason !== "timeout") logger.warn(fields, message);
     },

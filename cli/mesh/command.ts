@@ -114,10 +114,20 @@ async function runNode(words: readonly string[], flags: Flags): Promise<void> {
   const node = nodeArgumentsOf(words, flags);
   const { bootstrapExpect } = flags;
   let prompt: Prompt | undefined;
+  const logger = commandLogger((line) =>
+    prompt === undefined ? printNotice(line) : prompt.warn(line),
+  );
   const options: MeshOptions = {
     ...node,
     ...clusterOptionsOf(flags),
-    logger: commandLogger((line) => (prompt === undefined ? printNotice(line) : prompt.warn(line))),
+    logger: {
+      ...logger,
+      warn(fields: { readonly event?: string }, message) {
+        logger.warn(fields, message);
+        // A script, such as one that refreshes a backup, must not take stale data for the mesh's.
+        if (fields.event === "joined_from_disk" && !isInteractive(flags)) process.exitCode = 1;
+      },
+    },
     ...(bootstrapExpect !== undefined && { bootstrapExpect }),
     ...(flags.dir !== undefined && { dir: flags.dir }),
     ...(flags.loss !== undefined && { faults: { rules: [{ kind: "loss", rate: flags.loss }] } }),

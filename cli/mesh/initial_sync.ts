@@ -12,7 +12,7 @@ const POLL_MS = 20;
 
 /**
  * Waits until the node has the mesh's data or is closed. Unlike `joined()`, it does not wait for
- * every member to list the node, which takes seconds if one of them has just crashed.
+ * every member to list the node, which takes two seconds if one of them has just crashed.
  *
  * @returns The join state for which `shouldGiveUp` returned true, if there was one.
  */

@@ -153,6 +153,14 @@ export class Diagnostics {
     this.#warnOnce(message);
   }
 
+  /** Reports that the node has stopped waiting for other nodes, because it has data on disk. */
+  onJoinedFromDisk(silentSeeds: readonly string[]): void {
+    const silent = silentSeeds.slice(0, LOGGED_IDS_MAX);
+    const message = `joining with the data on disk, which may be stale, because ${silent.join(", ") || "some nodes"} did not answer; the data will be merged once they are reachable`;
+    this.#log("warn", "joined_from_disk", { silent }, message);
+    this.#warnOnce(message);
+  }
+
   /** Reports a `flush()` that is waiting for an unreachable peer. Many calls may wait at once. */
   onFlushStalled(): void {
     if (!this.#isDue("flush_stalled")) return;

@@ -56,6 +56,8 @@ export class SeedRecord {
   listedAtMs = 0;
   readonly #context: SeedContext;
   #id: string | undefined;
+  /** The time of the latest handshake, and the responder's member record at that time. */
+  #handshake: { readonly atMs: number; readonly member: Member | undefined } | undefined;
   #rejection: SeedError | undefined;
   /** Time since the record was added or last led to a live node. */
   #unreachedMs = 0;
@@ -88,6 +90,22 @@ export class SeedRecord {
     return this.isSelf || this.peerId !== undefined;
   }
 
+  /**
+   * Whether no node is known to be at this address. One that has just completed a handshake gets time
+   * to become a member, because on a slow link, further handshakes would displace its session.
+   */
+  get isMissing(): boolean {
+    if (this.isReached) return false;
+    const { environment, timeoutMs } = this.#context;
+    if (this.#handshake === undefined) return true;
+    const { atMs, member } = this.#handshake;
+    return member !== this.#context.memberOf(this.#id!) || environment.nowMs() - atMs > timeoutMs;
+  }
+
+  get unreachedMs(): number {
+    return this.#unreachedMs;
+  }
+
   get hasTimedOut(): boolean {
     return this.#hasTimedOut;
   }
@@ -118,10 +136,11 @@ export class SeedRecord {
     void this.#probe();
   }
 
-  connect(): void {
+  /** @param attemptsMax Limit on handshake attempts. Defaults to the transport's retry limit. */
+  connect(attemptsMax?: number): void {
     const { transport } = this.#context;
     if (transport.connect === undefined) this.#context.contact(this.address);
-    else transport.connect(this.address, this.#onConnected);
+    else transport.connect(this.address, this.#onConnected, attemptsMax);
   }
 
   onRejected(error: SeedError): void {
@@ -149,6 +168,10 @@ export class SeedRecord {
     if (isLate && id === this.#context.transport.self) this.#startTimeout();
     if (id !== this.#id) this.#unreachedMs = 0;
     this.#id = id;
+    this.#handshake = {
+      atMs: this.#context.environment.nowMs(),
+      member: this.#context.memberOf(id),
+    };
     this.#isDown = false;
     this.#rejection = undefined;
     this.#context.onChange();

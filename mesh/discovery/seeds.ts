@@ -21,10 +21,16 @@ const GRACE_FRACTION = 0.1;
 
 /** How often to contact and check the seeds while the node is trying to join the mesh. */
 const JOIN_INTERVAL_MS = 500;
-/** How often to check the seeds once the node has peers. A check uses no network. */
+/** How often to check the seeds, and to poll the missing ones, once the node has peers. */
 const CHECK_INTERVAL_MS = 1000;
 /** How often to contact the seeds once the node has peers. */
 const REJOIN_INTERVAL_MS = 30_000;
+
+/** Number of missing seeds that are polled, so that a long list of stale addresses stays cheap. */
+const POLLED_RECORDS_MAX = 3;
+
+/** Number of attempts of an urgent handshake. By default, they are all made within a second. */
+const URGENT_ATTEMPTS = 4;
 
 /** Number of seeds kept from earlier `add` calls, so that a changing list cannot pile up. */
 const ADDED_SEEDS_MAX = 64;
@@ -166,6 +172,24 @@ export class Seeds {
     if (this.#isStarted && exited.length > 0) this.#context.onChange();
   }
 
+  /** Contacts the seeds now, even if earlier handshakes are waiting for their next retry. */
+  contactNow(): void {
+    this.#contact([], URGENT_ATTEMPTS);
+  }
+
+  /**
+   * The seeds that went missing most recently, which get one handshake attempt at every check. A seed
+   * that has no seeds of its own is ready but empty after a restart, until another node finds it.
+   */
+  get #polledRecords(): SeedRecord[] {
+    // On a transport that routes by ID, the membership protocol pings the missing seeds.
+    if (this.#context.transport.connect === undefined) return [];
+    return this.#records
+      .filter(({ isMissing }) => isMissing)
+      .sort((a, b) => a.unreachedMs - b.unreachedMs)
+      .slice(0, POLLED_RECORDS_MAX);
+  }
+
   get #records(): SeedRecord[] {
     return [...this.#seeds.values()].flatMap(({ records }) => records);
   }
@@ -181,16 +205,23 @@ export class Seeds {
     const intervalMs = isJoining ? JOIN_INTERVAL_MS : CHECK_INTERVAL_MS;
     after(intervalMs, () => this.#tick(intervalMs));
     for (const seed of this.#seeds.values()) seed.tick(elapsedMs);
-    if (isJoining || nowMs() - this.#contactedAtMs >= REJOIN_INTERVAL_MS) this.#contact();
+    if (isJoining) this.#contact();
+    else {
+      const polled = this.#polledRecords;
+      for (const record of polled) record.connect(1);
+      if (nowMs() - this.#contactedAtMs >= REJOIN_INTERVAL_MS) this.#contact(polled);
+    }
     this.#diagnostics.onSeeds(this.statuses, isAlone);
     this.#context.onChange();
   }
 
-  #contact(): void {
+  /** Starts a handshake, with retries, with every missing seed that is not `excluded`. */
+  #contact(excluded: readonly SeedRecord[] = [], attemptsMax?: number): void {
     const { nowMs, random } = this.#context.environment;
     this.#contactedAtMs = nowMs();
     const reached = this.#records.filter(({ isReached }) => isReached);
-    for (const record of this.#records) if (!record.isReached) record.connect();
+    for (const record of this.#records)
+      if (!record.isReached && !excluded.includes(record)) record.connect(attemptsMax);
     // Also contact one address that has already responded, because behind a load balancer it can
     // lead to a different node. Contacting only one keeps idle traffic independent of the number of
     // records.
@@ -201,7 +232,9 @@ export class Seeds {
   onRejected(rejection: Rejection): void {
     const records = this.#records.filter(({ address }) => address === rejection.address);
     // An `identity` rejection comes from an attempt to reach a specific former member at this
-    // address. It is not a problem with the seed, where any node may respond.
+    // address. It is not a problem with the seed, where any node may respond. The seed has probably
+    // restarted under a new ID, so contact it without waiting for the failure detector.
+    if (rejection.reason === "identity") for (const record of records) record.connect(1);
     if (records.length === 0 || rejection.reason === "identity")
       return this.#diagnostics.onRejected(rejection);
     const error = rejectionError(rejection);

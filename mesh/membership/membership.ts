@@ -255,6 +255,11 @@ export class Membership {
     for (const { id } of this.sample(1)) this.#probes.probe(id);
   }
 
+  /** Contacts up to two members that have failed or left, in case they have restarted. */
+  reconnectNow(): void {
+    this.#reconnector.retryNow();
+  }
+
   /** Stops retrying a seed that turned out not to be a member. */
   removeSeed(id: string): void {
     this.#reconnector.remove(id);

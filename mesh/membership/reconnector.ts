@@ -103,6 +103,12 @@ export class Reconnector {
     if (this.#ticks % REAPED_INTERVAL_TICKS === 0) this.#reconnect(this.#reaped);
   }
 
+  /** Makes an attempt outside the schedule. */
+  retryNow(): void {
+    const members = [...this.#reaped, ...this.#table.inactivePeers.map(({ member }) => member)];
+    this.#reconnect(members);
+  }
+
   /** Contacts one older and one younger member, preferring those that failed recently. */
   #reconnect(members: readonly Member[]): void {
     const candidates = this.#withoutReplaced(members).sort(

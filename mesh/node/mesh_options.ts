@@ -48,7 +48,7 @@ export interface MeshOptions extends UdpOptions, MembershipOptions {
   readonly fanout?: number;
   /**
    * How long a node waits for seeds that do not respond, in milliseconds. After that, `join()` fails,
-   * and `joined()` can resolve through another seed or through `bootstrapExpect`.
+   * and `joined()` can resolve through another seed, `bootstrapExpect` or the data in `dir`.
    *
    * @default 5000
    */
@@ -56,7 +56,7 @@ export interface MeshOptions extends UdpOptions, MembershipOptions {
   /**
    * Number of live nodes, including this one, that may start a new mesh although a seed is silent,
    * like `bootstrap_expect` in Consul. With 1, the node starts alone after `seedTimeoutMs`. It has no
-   * effect on joining a running mesh.
+   * effect on joining a running mesh, and delays a node with data in `dir` only until `seedTimeoutMs`.
    *
    * If that many new nodes are cut off from the mesh together, they become ready without its data.
    * Leave the option unset, or make it larger than the number of nodes that a rollout starts at once.

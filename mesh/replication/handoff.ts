@@ -6,6 +6,7 @@
  */
 import type { Cancel, Environment } from "../../lib/environment.ts";
 import { NoPeerError } from "../base/errors.ts";
+import type { Seeds } from "../discovery/seeds.ts";
 import { isStaying } from "../membership/member.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { Replicator } from "./replicator.ts";
@@ -14,10 +15,20 @@ import type { Replicator } from "./replicator.ts";
 const NO_PEER_MS = 5000;
 
 /**
- * How long `drain()` continues while all live peers are leaving. They may know of a node that has
- * just joined, and gossip normally reports it within this time.
+ * How long `drain()` searches for a peer if none is staying. That is enough for a peer that has
+ * restarted to answer a handshake, and for leaving peers to report a node that has just joined. It is
+ * short because the last node of a mesh always waits this long.
  */
-const ALL_LEAVING_MS = 1000;
+const SEARCH_MS = 1000;
+
+/** How long the search lasts if a node has completed a handshake, but is not a member yet. */
+const EXTENDED_SEARCH_MS = 5000;
+
+/**
+ * Interval between two attempts to reach former members. On a slow link, it is longer, and so is the
+ * whole search. Too many handshakes within one round trip would displace each other's sessions.
+ */
+const SEARCH_INTERVAL_MS = 250;
 
 /** The result of `Mesh.drain()`. */
 export interface DrainResult {
@@ -32,6 +43,7 @@ export interface HandoffOptions {
   readonly after: Environment["after"];
   readonly membership: Membership;
   readonly replicator: Replicator;
+  readonly seeds: Seeds;
   /** Called when `flush()` keeps waiting for a peer that may become reachable. */
   readonly onFlushStalled: () => void;
 }
@@ -39,6 +51,9 @@ export interface HandoffOptions {
 export class Handoff {
   readonly #options: HandoffOptions;
   readonly #listeners = new Set<() => void>();
+  #hasHadPeers = false;
+  /** Whether a node that is not a member has completed a handshake during the search. */
+  #hasFoundNode = false;
 
   constructor(options: HandoffOptions) {
     this.#options = options;
@@ -46,7 +61,13 @@ export class Handoff {
 
   /** Call it whenever a member or seed changes. */
   update(): void {
+    this.#hasHadPeers ||= this.#options.membership.size > 1;
     for (const listener of this.#listeners) listener();
+  }
+
+  /** Call it when another node has completed a handshake. */
+  onHandshake(id: string): void {
+    if (!this.#options.membership.isReachable(id)) this.#hasFoundNode = true;
   }
 
   /** See `Mesh.flush()`. */
@@ -72,7 +93,7 @@ export class Handoff {
 
   /** See `Mesh.drain()`. */
   drain(resolve: (result: DrainResult) => void): Cancel | undefined {
-    const { after, membership, replicator } = this.#options;
+    const { membership, replicator } = this.#options;
     membership.startLeaving();
     const cancelRequest = replicator.confirm(() => resolve({ isHandedOff: true }));
     if (replicator.isEmpty) return cancelRequest;
@@ -82,8 +103,8 @@ export class Handoff {
       if (this.#hasStayingPeer || replicator.initialSync.awaitsSeeds) {
         cancelTimer?.();
         cancelTimer = undefined;
-      } else if (membership.size === 1) giveUp();
-      else cancelTimer ??= after(ALL_LEAVING_MS, giveUp);
+      } else if (!this.#hasHadPeers) giveUp();
+      else cancelTimer ??= this.#search(giveUp);
     };
     this.#listeners.add(check);
     check();
@@ -92,6 +113,23 @@ export class Handoff {
       cancelRequest();
       cancelTimer?.();
     };
+  }
+
+  /** Contacts the seeds and former members, because one without seeds cannot announce its restart. */
+  #search(onTimeout: () => void): Cancel {
+    const { after, membership, seeds } = this.#options;
+    let cancel: Cancel;
+    // Add up the intervals instead of reading the clock, so that a pause does not end the search.
+    const attempt = (elapsedMs: number): void => {
+      if (elapsedMs >= (this.#hasFoundNode ? EXTENDED_SEARCH_MS : SEARCH_MS)) return onTimeout();
+      const delayMs = SEARCH_INTERVAL_MS + membership.excessDelayMs;
+      cancel = after(delayMs, () => attempt(elapsedMs + SEARCH_INTERVAL_MS));
+      if (elapsedMs === 0) seeds.contactNow();
+      if (!this.#hasFoundNode) membership.reconnectNow();
+    };
+    this.#hasFoundNode = false;
+    cancel = after(0, () => attempt(0));
+    return () => cancel();
   }
 
   get #hasStayingPeer(): boolean {

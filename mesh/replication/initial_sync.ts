@@ -4,8 +4,8 @@
  *
  * @module
  */
-import type { Environment } from "../../lib/environment.ts";
-import { GENERATIONS_PER_MS } from "../../lib/generation.ts";
+import type { Cancel, Environment } from "../../lib/environment.ts";
+import { afterRunning } from "../discovery/seed_record.ts";
 import { isLive, JOINED_WITH_DATA, NO_DATA } from "../membership/member.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { Seeds } from "../discovery/seeds.ts";
@@ -13,9 +13,11 @@ import type { JoinStatus } from "./frame.ts";
 import {
   announcementStateOf,
   hasJoinedPeer,
+  isLargeMesh,
   type JoinFacts,
   type JoinState,
   joinStateOf,
+  obstacleOf,
   ownObstacleOf,
   type PeerProgress,
   peersToPull,
@@ -28,11 +30,12 @@ import type { SyncScheduler } from "./sync_scheduler.ts";
 /** Delay before pulling from the same peer again. */
 const RETRY_MS = 200;
 
-/** Number of members that are asked at a time whether they list this node. Each needs a handshake. */
-const ANNOUNCEMENTS_MAX = 4;
-
-/** Nodes count as starting together if they start within 30 seconds. A generation is a start time. */
-const SAME_START_GENERATIONS = 30_000 * GENERATIONS_PER_MS;
+/**
+ * How long a node that has the data waits for the members to acknowledge it. A member that has
+ * crashed never does, and detecting its failure can take a minute. The time is enough for a handshake
+ * and a check over any intercontinental link, with a few retries.
+ */
+const ANNOUNCEMENT_TIMEOUT_MS = 2000;
 
 /** The reasons to wait that end only when an operator starts a node or changes a setting. */
 const BLOCKING_REASONS = new Set(["refused", "seed-silent", "too-few-nodes", "peer-blocked"]);
@@ -49,14 +52,18 @@ export interface InitialSyncOptions {
   readonly isReceiving: () => boolean;
   /** Returns whether this node has yet to merge the data of an interrupted download. */
   readonly lacksData: () => boolean;
+  /** Returns whether this node has loaded the data of a mesh from its directory. */
+  readonly hasDiskData: () => boolean;
+  readonly onSynced: () => void;
   readonly onJoined: () => void;
+  /** Called if this node would still be waiting for other nodes without its data on disk. */
+  readonly onJoinedFromDisk: (silentSeeds: readonly string[]) => void;
   /** Called repeatedly after the seed timeout, while the node waits for an operator. */
   readonly onBlocked: (isRefused: boolean, message: string) => void;
 }
 
 export class InitialSync {
   readonly #options: InitialSyncOptions;
-  readonly #startedAtMs: number;
   readonly #progress = new Map<string, PeerProgress>();
   /** Whether this node has synced with a peer that has joined and has data. */
   #hasSource = false;
@@ -71,10 +78,10 @@ export class InitialSync {
   #isRefused = false;
   #dataTag = NO_DATA;
   #isUpdateScheduled = false;
+  #cancelAnnouncement: Cancel | undefined;
 
   constructor(options: InitialSyncOptions) {
     this.#options = options;
-    this.#startedAtMs = options.environment.nowMs();
   }
 
   get phase(): JoinStatus["phase"] {
@@ -147,14 +154,14 @@ export class InitialSync {
     const facts = this.#facts;
     const { membership, seeds, onBlocked } = this.#options;
     const join = this.#stateOf(facts);
-    this.#isSynced = join.state === "joined" || join.reason === "announcing";
+    if (!this.#isSynced && (join.state === "joined" || join.reason === "announcing"))
+      this.#onSynced(facts);
     membership.setJoinFlags(this.#isRefused, !this.#isSynced && this.#blocksPeers(facts));
     if (join.state === "joined") return this.#complete();
     if (seeds.hasTimedOut && BLOCKING_REASONS.has(join.reason))
       onBlocked(join.reason === "refused", join.message);
     // Do not ask during the sync, whose messages would have to compete with the handshakes.
-    if (this.#isSynced || join.reason === "cold-start") this.#announce(unawarePeers(facts));
-    if (this.#isSynced) return;
+    if (this.#isSynced) return this.#announce(facts);
     const [next] = peersToPull(facts);
     // A peer that does not reply may be behind a broken link.
     if (next !== undefined && this.#progressOf(next).pulls > 1 && !membership.isOverloaded)
@@ -173,12 +180,14 @@ export class InitialSync {
   onReply(peer: string, { phase, hasData, liveHash }: JoinStatus): void {
     if (this.#hasJoined) return;
     if (phase === "joined" && hasData) this.#hasSource = true;
-    const { membership, seeds, bootstrapExpect } = this.#options;
+    const { membership, seeds } = this.#options;
     // A peer that is still joining may know of a member with data that this node has not discovered
     // yet. Rely on its reply only if both have the same member list, or after the seed timeout.
     const knowsSameMembers = liveHash === membership.liveHash || seeds.hasTimedOut;
     const isConclusive =
-      phase === "syncing" ? knowsSameMembers : bootstrapExpect !== undefined && seeds.hasTimedOut;
+      phase === "syncing"
+        ? knowsSameMembers
+        : this.#bootstrapExpect !== undefined && seeds.hasTimedOut;
     if (this.#hasSource || phase === "joined" || isConclusive)
       this.#progressOf(peer).syncedPhase = phase;
     this.update();
@@ -206,23 +215,31 @@ export class InitialSync {
     this.onMemberChange();
   }
 
-  /** Asks some of the given peers whether they list this node. */
-  #announce(peers: readonly string[]): void {
-    const { environment, membership } = this.#options;
-    const { self, members, isOverloaded, excessDelayMs, reachability } = membership;
-    // Many nodes that start together can overload the network with their handshakes. The probes
-    // then get time to visit every member, because an equal member list also confirms this node.
-    const startedCount = members.filter(
-      (each) =>
-        isLive(each) && Math.abs(each.generation - self.generation) < SAME_START_GENERATIONS,
-    ).length;
-    const isCrowded = isOverloaded && startedCount > ANNOUNCEMENTS_MAX;
-    const uptimeMs = environment.nowMs() - this.#startedAtMs;
-    if (isCrowded && uptimeMs < 2 * startedCount * excessDelayMs) return;
-    // Start after this node's own ID, so that the nodes of a cold start do not all ask the same peers.
-    const later = peers.filter((id) => id > self.id);
-    for (const id of [...new Set([...later, ...peers])].slice(0, isCrowded ? 1 : ANNOUNCEMENTS_MAX))
-      reachability.check(id);
+  /** Asks the members whether they list this node. */
+  #announce(facts: JoinFacts): void {
+    const { isOverloaded, reachability } = this.#options.membership;
+    // A handshake with every member of a large mesh would sustain an overload, so gossip has to do.
+    if (isOverloaded && isLargeMesh(facts)) return;
+    for (const id of unawarePeers(facts)) reachability.check(id);
+  }
+
+  #onSynced(facts: JoinFacts): void {
+    const { environment, bootstrapExpect, seeds, onSynced, onJoinedFromDisk } = this.#options;
+    this.#isSynced = true;
+    onSynced();
+    if (obstacleOf({ ...facts, bootstrapExpect }) !== undefined) onJoinedFromDisk(seeds.unanswered);
+    this.#cancelAnnouncement = afterRunning(environment, ANNOUNCEMENT_TIMEOUT_MS, () =>
+      this.#complete(),
+    );
+  }
+
+  /**
+   * The number of nodes that may start without the others. A node with data on disk does not start an
+   * empty mesh. It is merely partitioned, so after the seed timeout it needs no other node.
+   */
+  get #bootstrapExpect(): number | undefined {
+    const { bootstrapExpect, hasDiskData, seeds } = this.#options;
+    return hasDiskData() && seeds.hasTimedOut ? 1 : bootstrapExpect;
   }
 
   /** Returns whether this node's peers must not start a new mesh yet. */
@@ -270,7 +287,7 @@ export class InitialSync {
     const { membership, partners, seeds, isReceiving, lacksData } = this.#options;
     return {
       refusal: this.#refusal,
-      bootstrapExpect: this.#options.bootstrapExpect,
+      bootstrapExpect: this.#bootstrapExpect,
       hasSource: this.#hasSource,
       isReceiving: isReceiving(),
       lacksData: lacksData(),
@@ -291,6 +308,7 @@ export class InitialSync {
 
   #complete(): void {
     this.#hasJoined = true;
+    this.#cancelAnnouncement?.();
     this.#progress.clear();
     this.#options.onJoined();
   }

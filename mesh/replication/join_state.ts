@@ -9,7 +9,8 @@
  *
  * If no peer has joined, the nodes start a new mesh together, which is called a *cold start*. A
  * silent seed may hold the data, so a cold start needs an answer from every seed, or else the number
- * of nodes that the `bootstrapExpect` option asks for.
+ * of nodes that the `bootstrapExpect` option asks for. A node that has the data of a mesh on disk
+ * waits for these only until the seed timeout.
  *
  * Two timers start with the node: the seed timeout (`seedTimeoutMs`, by default 5 s), and the grace
  * period, which is a tenth of it.
@@ -46,7 +47,7 @@ export type JoinState =
        * - `data-unreachable`: the mesh has data, but the members that may hold it are unreachable.
        * - `cold-start`: no existing mesh was found, and other nodes get a moment to appear.
        * - `announcing`: the data has arrived, but a live member has yet to confirm that it knows
-       *   this node.
+       *   this node. This lasts at most 2 seconds.
        */
       readonly reason:
         | "refused"
@@ -89,7 +90,7 @@ export interface JoinFacts {
    * key. It is `undefined` again once this node has synced with any peer that has joined.
    */
   readonly refusal: string | undefined;
-  /** The option of the same name. */
+  /** The option of the same name, or 1 after the seed timeout if this node has data on disk. */
   readonly bootstrapExpect: number | undefined;
   /** Whether this node has merged the reply of a source. */
   readonly hasSource: boolean;
@@ -147,7 +148,7 @@ export function joinStateOf(facts: JoinFacts): JoinState {
   if (seeds.pending.length > 0 && (!hasSource || seeds.isInGracePeriod))
     return waiting("seed-pending", `waiting for a response from ${listOf(seeds.pending)}`);
 
-  const obstacle = ownObstacleOf(facts) ?? peerObstacleOf(facts);
+  const obstacle = obstacleOf(facts);
   if (obstacle !== undefined) return obstacle;
 
   const unsynced = peersToPull(facts);
@@ -186,6 +187,11 @@ export function announcementStateOf(facts: JoinFacts): JoinState {
   return { state: "joined" };
 }
 
+/** Returns the reason why missing nodes rule out a cold start, if they do. */
+export function obstacleOf(facts: JoinFacts): JoinState | undefined {
+  return ownObstacleOf(facts) ?? peerObstacleOf(facts);
+}
+
 /** Returns the reason why this node's own seeds or settings rule out a cold start, if they do. */
 export function ownObstacleOf(facts: JoinFacts): JoinState | undefined {
   const { bootstrapExpect, members, livePeers, progress, seeds } = facts;
@@ -217,6 +223,11 @@ export function ownObstacleOf(facts: JoinFacts): JoinState | undefined {
   );
 }
 
+/** Returns whether the mesh is so large that contacting every member is expensive. */
+export function isLargeMesh({ livePeers }: JoinFacts): boolean {
+  return livePeers.length + 1 > SMALL_MESH_SIZE_MAX;
+}
+
 /** Returns the reachable peers that have not confirmed that they list this node. */
 export function unawarePeers({ reachablePeers, progress }: JoinFacts): string[] {
   return reachablePeers.filter((id) => !progress.get(id)?.listsThisNode);
@@ -240,7 +251,7 @@ export function peersToPull(facts: JoinFacts): string[] {
     reachable.has(id),
   );
   // While a cold start is ruled out, keep pulling to find out when one of the peers has joined.
-  const isBlocked = (facts.refusal ?? ownObstacleOf(facts) ?? peerObstacleOf(facts)) !== undefined;
+  const isBlocked = (facts.refusal ?? obstacleOf(facts)) !== undefined;
   const pullsOf = (id: string): number => progress.get(id)?.pulls ?? 0;
   return (isLargeMesh(facts) ? selectByTag(facts, peers) : peers)
     .filter((id) => isBlocked || completedPhaseOf(facts, id) === undefined)
@@ -296,10 +307,6 @@ function unreachableHolders({ members, livePeers, reachablePeers, progress }: Jo
     return livePeers.length === 0 && dataTag !== NO_DATA;
   });
   return holders.map(({ id }) => id);
-}
-
-function isLargeMesh({ livePeers }: JoinFacts): boolean {
-  return livePeers.length + 1 > SMALL_MESH_SIZE_MAX;
 }
 
 function haveSeedsJoined(facts: JoinFacts): boolean {

@@ -95,6 +95,7 @@ export interface ReplicatorOptions {
   readonly onMerged: (origin: string) => void;
   readonly onJoined: () => void;
   readonly onBlocked: (isRefused: boolean, message: string) => void;
+  readonly onJoinedFromDisk: (silentSeeds: readonly string[]) => void;
   readonly onDiskError: (error: Error) => void;
 }
 
@@ -159,6 +160,8 @@ export class Replicator {
       scheduler,
       isReceiving,
       lacksData: () => !this.#partial.isEmpty || replica.durable.size === 0,
+      hasDiskData: () => this.journal?.hasRestoredMesh ?? false,
+      onSynced: () => this.journal?.setProvisional(false),
     });
     this.antiEntropy = new AntiEntropy(environment, options.syncIntervalMs, {
       startRound: () => this.#sendDigest(partners.sample(1, environment.random), "digest"),
@@ -217,6 +220,7 @@ export class Replicator {
     if (delta.length === 0) return;
     // Without a journal, encode only as many pages as are pushed.
     const pages = this.journal === undefined ? encodeDelta(delta) : [...encodeDelta(delta)];
+    this.journal?.setProvisional(!this.initialSync.isSynced);
     if (!delta.every(isEphemeral)) this.journal?.append(recordsOf(delta, pages));
     this.antiEntropy.onLocalDigest(this.#replica.digest);
     this.#broadcaster.broadcast(this.#options.membership.self.id, pages);
@@ -604,6 +608,7 @@ export class Replicator {
     if (this.journal !== undefined && this.#replica.durable.isNew(durable)) {
       const records: Uint8Array[] = [];
       for (const record of recordsOf(delta, pages)) if (records.push(record) > 1) yield;
+      this.journal.setProvisional(!this.initialSync.isSynced);
       this.journal.appendReceived(records, durable);
     }
     const recordLag = this.#options.lag.start(durable, this.#replica.durable.context.versions);

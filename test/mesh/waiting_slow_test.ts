@@ -149,7 +149,8 @@ test("drain() resolves once no live peer remains", () =>
     a.set("x", 1);
     await a.drain();
     expect(a.status().alive).toBe(0);
-    expect(await durationMs(sim, a.drain())).toBeLessThan(1);
+    // Each call searches for a second, in case the peer has restarted.
+    expect(await durationMs(sim, a.drain())).toBeCloseTo(1000, -1);
   }));
 
 test("close() persists and pushes unflushed writes, and completes a pending flush() to disk", () =>

@@ -7,6 +7,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { Mesh } from "../../../mesh/mod.ts";
 import { tempDirectory, hearsay, startHearsay } from "../../support/hearsay.ts";
 import { waitForConvergence, MeshCommand, waitFor, startMesh } from "../../support/mesh_command.ts";
+import { IS_LONG } from "../../support/runs.ts";
 import { hearsayInProcess } from "../in_process.ts";
 
 const SILENT = { info() {}, warn() {}, error() {} };
@@ -174,6 +175,16 @@ test("exits with code 1 when a command is invalid or the seed peer does not resp
   expect(stdout).toMatch(/^unknown command "foo".*\nvalue must be JSON .* got Infinity\n$/);
   expect(stderr).toContain("hearsay: cannot sync: a seed does not respond");
   expect(stderr).toContain("set --bootstrap-expect to 1");
+});
+
+test.runIf(IS_LONG)("exits with code 1 if a script gets only the data on disk", async () => {
+  const dir = tempDirectory();
+  const earlier = await Mesh.open({ dir });
+  earlier.set("x", 1);
+  await earlier.close();
+  const { code, stderr } = await hearsay(["mesh", "--peers", "127.0.0.1:9", "--data-dir", dir]);
+  expect(code).toBe(1);
+  expect(stderr).toContain("joining with the data on disk");
 });
 
 test("with HEARSAY_BOOTSTRAP_EXPECT=1, starts a new mesh although the seed is silent", async () => {

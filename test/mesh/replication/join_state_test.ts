@@ -100,7 +100,7 @@ test.each<[string, string, Peer[], Changes]>([
   ["no seeds", "joined", [], { isEmpty: true, ...EARLY }],
   ["no seeds, but two expected nodes", "too-few-nodes", [], { isEmpty: true, bootstrapExpect: 2 }],
   ["a seed that has timed out", "seed-silent", [], SILENT_SEED],
-  ["the same, but data on disk", "seed-silent", [], { ...SILENT_SEED, lacksData: false }],
+  ["the same, and early writes", "seed-silent", [], { ...SILENT_SEED, lacksData: false }],
   ["the same, and a newcomer", "seed-silent", [NEWCOMER], SILENT_SEED],
   ["the same, and a peer that has joined", "joined", [JOINED_SEED], SILENT_SEED],
   [

@@ -15,7 +15,7 @@ const POLL_INTERVAL_MS = 500;
 const LOOKUP_INTERVAL_MS = 30_000;
 
 /**
- * Waits for a node to join. If none does because of retired nodes, corrects the configuration as the
+ * Waits for a node to join. If none does because of retired nodes and empty disks, corrects the configuration as the
  * nodes' messages say, and returns the nodes that need a restart for it.
  */
 export async function unblockColdStart<App>(

@@ -25,6 +25,9 @@ export const PROCEDURES: Readonly<
   "replace-behind-firewall": replaceBehindFirewall,
   "replace-overlapping": replaceOverlapping,
   "restart-with-new-id": restartWithNewId,
+  "restart-in-turn": restartInTurn,
+  "restart-without-one": restartWithoutOne,
+  "replace-after-crash": replaceAfterCrash,
   "pause-after-open": pauseAfterOpen,
   "scale-in": (operator) => scaleIn(operator, 0),
   "scale-in-while-joining": (operator) => scaleIn(operator, operator.pick([1, 2, 3])),
@@ -40,8 +43,11 @@ export const PROCEDURES: Readonly<
   "crash-during-overload": crashDuringOverload,
 };
 
-/** The procedures that consist of a fault, and get no random one on top. */
+/** The procedures that consist of a fault or have tight time limits, and get no random fault. */
 export const HAS_OWN_FAULTS: ReadonlySet<ProcedureName> = new Set([
+  "restart-in-turn",
+  "restart-without-one",
+  "replace-after-crash",
   "pause-after-open",
   "suspend",
   "flapping-link",
@@ -51,6 +57,12 @@ export const HAS_OWN_FAULTS: ReadonlySet<ProcedureName> = new Set([
 
 /** Time after which a rollout gives up on a new node. It is several seed timeouts. */
 const ROLLOUT_TIMEOUT_MS = 20_000;
+
+/** The documented time within which a restarted first node has the data again. */
+const REFILL_MS = 3000;
+
+/** The documented waits of `joined()` for a silent seed and a silent member, and time for the sync. */
+const JOIN_AFTER_CRASH_MS = 500 + 2000 + 1000;
 
 /** Pauses that are longer than the seed timeout. */
 const START_PAUSES_MS = [6000, 20_000];
@@ -148,6 +160,13 @@ async function replaceBehindFirewall<App>(operator: Operator<App>): Promise<void
     batch.map(({ host }) => host.name),
   );
   await operator.start(batch);
+  // What a node writes before it has ever joined is not the mesh's data, even after a restart.
+  for (const node of batch) {
+    if (node.config.dir === undefined || operator.pick([false, true])) continue;
+    operator.write(node);
+    await operator.stop(node);
+    await operator.start([node]);
+  }
   if (await operator.becomesReady(batch, ROLLOUT_TIMEOUT_MS))
     await operator.fail("readiness", "became ready although the members are silent", batch[0]);
   for (const node of batch) {
@@ -201,6 +220,66 @@ async function restartWithNewId<App>(operator: Operator<App>): Promise<void> {
   node.config = { ...node.config, id: `${node.config.id}-new` };
   await operator.join([node]);
   for (const member of operator.members) await operator.replicate(member);
+}
+
+/** Restarts the nodes one at a time. As in the tutorial, the first has no seeds and is the only seed. */
+async function restartInTurn<App>(operator: Operator<App>): Promise<void> {
+  const { cluster } = operator.context;
+  const old = operator.members;
+  const first = operator.create({ peers: SERVICE_PEERS });
+  const others = Array.from({ length: operator.pick([1, 2, 2, 4]) }, () =>
+    operator.create({ peers: [addressOf(first)] }),
+  );
+  for (const node of [first, ...others]) await operator.join([node]);
+  for (const node of old) await operator.handOff(node);
+  first.config = { ...first.config, peers: [] };
+  const suffix = operator.pick(["", "-new"]);
+  for (const node of [first, ...others]) {
+    operator.write(node);
+    await operator.handOff(node, []);
+    const written = operator.write();
+    const downMs = operator.pick([0, 1200, 8000]);
+    await cluster.sleep(downMs);
+    // A longer outage would take too long to simulate, but its effect is that the node is reaped.
+    if (downMs > 0)
+      for (const member of operator.members) operator.meshOf(member).removeMember(node.config.id);
+    node.config = { ...node.config, id: node.config.id + suffix };
+    // The first node is ready without the data, and so is a node that joins it before it is found.
+    await operator.startReady([node], new Map());
+    operator.members = [...operator.members, node];
+    const hasData = (): boolean => operator.has(node, written);
+    if (operator.pick([false, true]))
+      await operator.expect("readiness", "a restarted node stays empty", hasData, REFILL_MS);
+  }
+}
+
+/** Kills all members, and starts all but one, which their seeds or `bootstrapExpect` still include. */
+async function restartWithoutOne<App>(operator: Operator<App>): Promise<void> {
+  const gone = operator.pick(operator.members);
+  await operator.join([operator.create({ dir: DATA_DIRECTORY })]);
+  await operator.settle();
+  await Promise.all(operator.members.map((node) => operator.meshOf(node).flush()));
+  const bootstrapExpect = operator.pick([undefined, operator.members.length]);
+  const peers = bootstrapExpect === undefined ? operator.members.map(addressOf) : SERVICE_PEERS;
+  operator.crash(gone);
+  for (const node of operator.members) {
+    node.kill();
+    node.config = { ...node.config, ...operator.settings, peers, bootstrapExpect };
+  }
+  await operator.startReady(operator.members);
+}
+
+/** Starts a node while the members still list one that has crashed. */
+async function replaceAfterCrash<App>(operator: Operator<App>): Promise<void> {
+  await operator.grow(3);
+  // Each seed adds a round trip to the sync, so list only as many as the guide recommends.
+  const node = operator.create({ peers: operator.members.slice(0, 3).map(addressOf) });
+  operator.crash(operator.pick(operator.members));
+  await operator.start([node]);
+  if (!(await operator.becomesReady([node], JOIN_AFTER_CRASH_MS)))
+    await operator.fail("prompt_completion", "joined() waits for a crashed member", node);
+  await operator.awaitReady(node);
+  operator.members = [...operator.members, node];
 }
 
 /** Pauses a node that may start a mesh on its own, before any seed has had time to answer it. */

@@ -37,7 +37,7 @@ export type Guarantee =
   | "merge_rule_conflict"
   /** `joined()` waits for the data of a peer that has joined, or of every reachable seed. */
   | "joined_has_data"
-  /** A node starts a new mesh only once all its seeds have answered, or as `bootstrapExpect` allows. */
+  /** An empty node starts a mesh only once all its seeds have answered, or as `bootstrapExpect` allows. */
   | "readiness"
   /** A peer is reported as unreachable only while its link is broken. */
   | "reachability"

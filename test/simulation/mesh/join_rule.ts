@@ -28,12 +28,15 @@ export interface Join {
   /** The seeds on which no process has run since the newcomer started. */
   readonly absentSeeds: readonly string[];
   readonly bootstrapExpect: number | undefined;
+  /** Whether the node started with data on disk, and has since waited for the seed timeout. */
+  readonly mayJoinFromDisk: boolean;
   /** Whether the seed timeout has passed under faults, not counting the newcomer's own pauses. */
   readonly hasTimedOut: boolean;
 }
 
 export function checkJoin(join: Join, fail: Fail): void {
-  const { seen, peers, absentSeeds, bootstrapExpect, hasTimedOut } = join;
+  const { seen, peers, absentSeeds, hasTimedOut } = join;
+  const bootstrapExpect = join.mayJoinFromDisk ? 1 : join.bootstrapExpect;
   const isSource = ({ hasJoined, hasData, initial }: JoinPeer): boolean =>
     hasJoined && hasData && !findMissing(seen, initial);
   if (seen.size > 0 && peers.some(isSource)) return;

@@ -17,11 +17,21 @@ const RESTARTED: JoinPeer = { ...SEED, hasJoined: false };
 const NEWCOMER: JoinPeer = { ...RESTARTED, id: "new", initial: vector(), hasData: false };
 
 function check(overrides: Partial<Join>): string[] {
-  const join = { seen: vector(), peers: [], absentSeeds: [], hasTimedOut: false };
+  const join = {
+    seen: vector(),
+    peers: [],
+    absentSeeds: [],
+    hasTimedOut: false,
+    mayJoinFromDisk: false,
+  };
   return violated((fail) => checkJoin({ ...join, bootstrapExpect: undefined, ...overrides }, fail));
 }
 
 test.each<[string, Partial<Join>]>([
+  [
+    "the node has data on disk",
+    { absentSeeds: ["gone"], bootstrapExpect: 3, mayJoinFromDisk: true },
+  ],
   ["the cluster is new", { peers: [NEWCOMER] }],
   ["the seed's data has arrived", { seen: vector({ a: 2 }), peers: [NEWCOMER, SEED] }],
   [
@@ -44,6 +54,11 @@ test.each<[string, string, Partial<Join>]>([
   ["joined_has_data", "a seed has more data", { seen: vector({ a: 1 }), peers: [NEWCOMER, SEED] }],
   ["joined_has_data", "a cold start gives up on a seed", { peers: [RESTARTED], hasTimedOut: true }],
   ["joined_has_data", "a seed has not timed out", { peers: [SEED], bootstrapExpect: 1 }],
+  [
+    "joined_has_data",
+    "a node with data on disk skips a healthy seed",
+    { peers: [SEED], mayJoinFromDisk: true },
+  ],
   ["readiness", "a seed never ran", { absentSeeds: ["gone"], hasTimedOut: true }],
   ["readiness", "too few nodes ran", { peers: [NEWCOMER], bootstrapExpect: 3, hasTimedOut: true }],
 ])("reports %s if %s", (guarantee, _name, join) => {

@@ -262,6 +262,7 @@ export class MeshOracle {
     const ipOf = (node: number): string => cluster.host(robotName(node)).ip;
     const runningMs = (): number => cluster.nowMs() - (this.#pausedMs.get(index) ?? 0);
     const startedAtMs = runningMs();
+    const hasDiskData = client.markers.size > 0;
     const isNetworkHealthy = this.#hasHealed;
     const listedIps = seedIpsOf(cluster, options.peers);
     const peers = this.#trackPeers(client);
@@ -272,6 +273,7 @@ export class MeshOracle {
     // DNS may have changed in the meantime.
     const seedIps = seedIpsOf(cluster, options.peers).filter((ip) => listedIps.includes(ip));
     const runningIps = [client, ...peers()].map(({ node }) => ipOf(node.index));
+    const hasWaited = runningMs() - startedAtMs >= SEED_TIMEOUT_MS - 1;
     const join: Join = {
       seen: client.markers.read(),
       peers: peers().map((peer) => ({
@@ -283,7 +285,8 @@ export class MeshOracle {
       })),
       absentSeeds: seedIps.filter((ip) => !runningIps.includes(ip)),
       bootstrapExpect: options.bootstrapExpect,
-      hasTimedOut: !isNetworkHealthy && runningMs() - startedAtMs >= SEED_TIMEOUT_MS - 1,
+      mayJoinFromDisk: hasDiskData && hasWaited,
+      hasTimedOut: !isNetworkHealthy && hasWaited,
     };
     checkJoin(join, client.fail);
   }
