@@ -59,7 +59,6 @@ export class DatagramSocket implements DatagramMedium {
     this.#lookup = lookup;
     this.#advertised = advertised;
     this.isLocal = socket.isLoopback;
-    this.route(self, this.address);
   }
 
   /** Advertised address as `host:port`. */
@@ -102,7 +101,9 @@ export class DatagramSocket implements DatagramMedium {
       return SENT;
     }
     try {
-      const { host, port } = parseAddress(this.#routes.of(to));
+      const address = this.#routes.of(to);
+      // A fault may redirect a datagram to this node, which has no route.
+      const { host, port } = parseAddress(address === this.self ? this.address : address);
       if (!this.#isClosed) this.#socket.send(datagram, host, port);
     } catch (error) {
       // Treat an unusable address as packet loss. Throwing from a receive handler or timer would
