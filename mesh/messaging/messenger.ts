@@ -16,6 +16,7 @@ import {
 } from "../base/values.ts";
 import type { EntryValue } from "../dots/delta.ts";
 import type { Member, MemberEventKind } from "../membership/member.ts";
+import type { Membership } from "../membership/membership.ts";
 import {
   ACK,
   decodeMessageFrame,
@@ -39,6 +40,7 @@ export interface MeshMessage<V = Value> {
 }
 
 export interface MessengerOptions extends Omit<MessageReceiverOptions, "sendFrame" | "onMessage"> {
+  readonly membership: Membership;
   send(to: string, frame: Uint8Array): void;
 }
 

@@ -50,7 +50,7 @@ const BLOCKED = 16;
 
 export interface MessageReceiverOptions {
   readonly environment: Pick<Environment, "nowMs" | "after">;
-  readonly membership: Membership;
+  readonly membership: Pick<Membership, "self" | "memberOf" | "excessDelayMs">;
   readonly events: EventQueue;
   /** Whether the transport retransmits what the network loses. */
   readonly isReliable: boolean;

@@ -10,7 +10,7 @@ import { encodeMembership, PING } from "../../mesh/membership/membership_message
 import { MEMBERSHIP, withType } from "../../mesh/node/message.ts";
 import type { Mesh } from "../../mesh/mod.ts";
 import { heapBytes, mutateDatagram } from "../support/hostile.ts";
-import { runs } from "../support/runs.ts";
+import { runs, seedFor } from "../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
 import { createMemoryNetwork, openWithTransport } from "./membership/membership_helpers.ts";
 
@@ -76,9 +76,10 @@ test("keeps memory bounded and recovers after a flood of forged, corrupted and r
 
 test("a flood of forged members neither stops replication nor grows the member list without bound", () =>
   simulateMesh(async (sim) => {
+    const random = seededRandom(seedFor("forged members"));
     const nodes = await flood(sim, (seq) => {
       const sender = {
-        id: `x${seq}`,
+        id: `x${seq}`.padEnd(randomBelow(random, 30), "x"),
         generation: 1 + seq,
         incarnation: 0,
         address: "",

@@ -29,6 +29,10 @@ describe.runIf(IS_LONG).each(seeds(1, 10))("seed %s", (seed) => {
           }
           await sim.sleep(200 * random());
         }
+        // Commits must resume on their own after the disk has caught up. `replicated()` forces one.
+        model.set("last", source.subarray(0, 1));
+        a.set("last", model.get("last")!);
+        await sim.until(() => b.size === model.size);
         await a.replicated();
         await a.close();
         sim.partition(["a"]);

@@ -1,9 +1,10 @@
 /** Tests that a node evicts a value only after the other nodes have answered, and what that costs. */
 import { describe, expect, test } from "vitest";
 
+import { randomBelow, seededRandom } from "../../lib/random.ts";
 import type { Mesh } from "../../mesh/mod.ts";
 import { heapBytes } from "../support/hostile.ts";
-import { cases, IS_LONG } from "../support/runs.ts";
+import { cases, IS_LONG, seedFor } from "../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
 import { recordingLogger } from "./discovery/recording_logger.ts";
 import { countBytes, DIR, repeat } from "./scenarios.ts";
@@ -353,29 +354,61 @@ test.runIf(IS_LONG)(
     }),
 );
 
-test("at the limit, a node keeps renewed values and evicts those that were never renewed", () =>
-  simulateMesh(async (sim) => {
-    const nodes = await Deployment.open(sim, "ab");
-    for (const key of KEYS) nodes.get("a").set(key, 1, TTL);
-    repeat(sim, 5000, () => KEYS.forEach((key) => nodes.get("a").touch(key, TTL)));
-    await sim.sleep(6000);
-    await nodes.cut("a");
-    await sim.sleep(10_000);
-    // Each member change makes the values that node b has at that time worth holding.
-    for (let round = 0; round < 8; round++) {
-      for (let index = 0; index < 100; index++)
-        nodes.get("b").map("churn").set(`${round}/${index}`, "x".repeat(100_000), { ttlMs: 1000 });
-      const visitor = await sim.open(`v${round}`, { seeds: ["b"] });
-      await sim.sleep(3000);
-      await visitor.close();
-    }
-    expect(sim.cluster.warnings.map(({ message }) => message)).toContainEqual(
-      expect.stringContaining("held values have reached"),
-    );
-    sim.heal();
-    await sim.sleep(45_000);
-    expect([nodes.get("a").size, nodes.get("b").size]).toEqual([KEYS.length, KEYS.length]);
-  }));
+test.runIf(IS_LONG)(
+  "at the limit, a node keeps renewed values and evicts those that were never renewed",
+  () =>
+    simulateMesh(async (sim) => {
+      const random = seededRandom(seedFor("held limit"));
+      const nodes = await Deployment.open(sim, "ab");
+      for (const key of KEYS) nodes.get("a").set(key, 1, TTL);
+      repeat(sim, 5000, () => KEYS.forEach((key) => nodes.get("a").touch(key, TTL)));
+      await sim.sleep(6000);
+      await nodes.cut("a");
+      await sim.sleep(10_000);
+      // Each member change makes the values that node b has at that time worth holding.
+      for (let round = 0; round < 8; round++) {
+        for (let index = 0; index < 125; index++) {
+          const value = "x".repeat(60_000 + randomBelow(random, 40_000));
+          const ttlMs = 500 + randomBelow(random, 1000);
+          nodes.get("b").map("churn").set(`${round}/${index}`, value, { ttlMs });
+        }
+        const visitor = await sim.open(`v${round}`, { seeds: ["b"] });
+        await sim.sleep(3000);
+        await visitor.close();
+      }
+      expect(sim.cluster.warnings.map(({ message }) => message)).toContainEqual(
+        expect.stringContaining("held values have reached"),
+      );
+      expect(nodes.get("b").status().storage.heldBytes).toBeLessThanOrEqual(HELD_BYTES_MAX);
+      sim.heal();
+      await sim.sleep(45_000);
+      expect([nodes.get("a").size, nodes.get("b").size]).toEqual([KEYS.length, KEYS.length]);
+    }),
+);
+
+test.runIf(IS_LONG)(
+  "large short-lived values bring a roll call forward and stay below the limit",
+  () =>
+    simulateMesh(async (sim) => {
+      const random = seededRandom(seedFor("urgent roll call"));
+      // The roll calls of 13 nodes are normally 3 s apart, and 80 MB expire in that time.
+      const meshes = await sim.openAll("abcdefghijklm".split(""), { tcp: false });
+      await sim.sleep(5000);
+      let heldBytesPeak = 0;
+      repeat(sim, 50, () => {
+        heldBytesPeak = Math.max(heldBytesPeak, meshes[0]!.status().storage.heldBytes);
+      });
+      for (let index = 0; index < 1000; index++) {
+        const value = "x".repeat(60_000 + randomBelow(random, 40_000));
+        meshes[0]!.set(`${index}`, value, { ttlMs: 50 + randomBelow(random, 100) });
+        if (index % 10 === 9) await sim.sleep(30);
+      }
+      await sim.sleep(10_000);
+      expect(sim.cluster.warnings).toEqual([]);
+      expect(heldBytesPeak).toBeGreaterThan(0.4 * HELD_BYTES_MAX);
+      expect(heldBytesPeak).toBeLessThan(0.75 * HELD_BYTES_MAX);
+    }),
+);
 
 /** Returns the bytes that a node receives in the 20 seconds in which `keyCount` keys expire. */
 function measureBytes(keyCount: number): Promise<number> {

@@ -12,6 +12,7 @@ import {
   HELD_MESSAGES_MAX,
 } from "../../../lib/faults/faulty_transport.ts";
 import type { Rule } from "../../../lib/faults/plan.ts";
+import { randomBelow, seededRandom } from "../../../lib/random.ts";
 import {
   MESSAGE_BYTES_MAX,
   type MessageLabel,
@@ -20,6 +21,7 @@ import {
   TransportClosedError,
   type TransportHandlers,
 } from "../../../lib/transport/transport.ts";
+import { seedFor } from "../../support/runs.ts";
 import { ManualTimers } from "../../support/timers.ts";
 
 const A = robotId("a");
@@ -286,25 +288,25 @@ describe("delay", () => {
   });
 
   test("when the delay buffer is full, drops new messages and reports them as lost", async () => {
+    const random = seededRandom(seedFor("delay buffer"));
     const transport = createTransport({ kind: "delay", delayMs: 10 });
-    for (let i = 0; i < HELD_MESSAGES_MAX + 3; i++) void transport.send(B, BYTES);
-    expect(transport.heldCount).toBe(HELD_MESSAGES_MAX);
-    expect(losses).toEqual(Array(3).fill("1 to b: outbox-full"));
-    await transport.close();
-  });
-
-  test("drops a message that would overflow the delay buffer", async () => {
-    const transport = createTransport({ kind: "delay", delayMs: 10 });
-    const large = new Uint8Array(MESSAGE_BYTES_MAX);
-    const fit = HELD_BYTES_MAX / MESSAGE_BYTES_MAX;
-    for (let i = 0; i < fit; i++) void transport.send(B, large);
-    expect(losses).toEqual([]);
-    void transport.send(B, BYTES);
-    expect(losses).toEqual(["1 to b: outbox-full"]);
-    timers.advance(10);
-    void transport.send(B, BYTES);
-    expect(losses).toHaveLength(1);
-    expect(transport.heldCount).toBe(1);
+    const source = new Uint8Array(MESSAGE_BYTES_MAX);
+    // Large messages reach the byte limit, and then small ones reach the limit on their number.
+    for (const sizeBytesMax of [MESSAGE_BYTES_MAX, 50]) {
+      timers.advance(10);
+      let heldCount = 0;
+      let heldBytes = 0;
+      for (let lostCount = 0; lostCount < 20;) {
+        const sizeBytes = randomBelow(random, sizeBytesMax);
+        void transport.send(B, source.subarray(0, sizeBytes));
+        if (heldCount < HELD_MESSAGES_MAX && heldBytes + sizeBytes <= HELD_BYTES_MAX) {
+          heldCount += 1;
+          heldBytes += sizeBytes;
+        } else lostCount += 1;
+      }
+      expect(transport.heldCount).toBe(heldCount);
+      expect(losses.splice(0)).toEqual(Array(20).fill("1 to b: outbox-full"));
+    }
     await transport.close();
   });
 });

@@ -3,6 +3,8 @@ import { expect, test } from "vitest";
 
 import { SimulatedCluster } from "../../../lab/simulator/cluster/simulated_cluster.ts";
 import { LookupQueue } from "../../../lib/platform/lookup_queue.ts";
+import { seededRandom, shuffle } from "../../../lib/random.ts";
+import { seedFor } from "../../support/runs.ts";
 
 /** Runs `use` in virtual time and returns the name and start time of each lookup. */
 async function trace(use: (lookup: LookupQueue["lookup"]) => Promise<unknown>): Promise<string[]> {
@@ -39,4 +41,21 @@ test("skips a waiting lookup only if all of its callers have aborted", async () 
     Promise.allSettled([lookup("a"), lookup("b", signal), lookup("c", signal), lookup("c")]),
   );
   expect(started).toEqual(["a@0", "c@1"]);
+});
+
+test("remembers only the first 1,024 slow names", async () => {
+  const started: string[] = [];
+  const { lookup } = new LookupQueue(
+    (host) => {
+      started.push(host);
+      return Promise.resolve([]);
+    },
+    () => 5000 * started.length,
+  );
+  const hosts = Array.from({ length: 1100 }, (_, index) => String(index));
+  for (const host of hosts) await lookup(host);
+  shuffle(hosts, seededRandom(seedFor("slow names")));
+  await Promise.all(["first", ...hosts].map((host) => lookup(host)));
+  const remembered = hosts.filter((host) => Number(host) < 1024);
+  expect(started.slice(-1024)).toEqual(remembered);
 });

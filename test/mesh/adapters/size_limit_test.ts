@@ -8,7 +8,7 @@ import { MeshRateLimitStore } from "../../../mesh/adapters/express_rate_limit.ts
 import { MeshSessionStore, SessionStoreFullError } from "../../../mesh/adapters/express_session.ts";
 import { createKeyv, MeshKeyvStore } from "../../../mesh/adapters/keyv.ts";
 import { InvalidValueError, type Mesh } from "../../../mesh/mod.ts";
-import { seeds } from "../../support/runs.ts";
+import { seedFor, seeds } from "../../support/runs.ts";
 import { simulateMesh } from "../../support/simulated_mesh.ts";
 
 const LIMIT_BYTES = 1024 * 1024;
@@ -234,9 +234,10 @@ describe("the rate limiter", () => {
       const other = limiterOf(mesh, "other");
       flood(store, "early", 1000);
       for (let hit = 1; hit <= 10; hit++) expect(store.increment("ann").totalHits).toBe(hit);
-      flood(store, "late", 3 * 1024);
+      const forgottenCount = 1 + randomBelow(seededRandom(seedFor("local clients")), 4);
+      flood(store, "late", forgottenCount * 1024);
       store.decrement("ann");
-      expect(store.get("ann")?.totalHits).toBe(6);
+      expect(store.get("ann")?.totalHits).toBe(9 - forgottenCount);
       store.resetKey("ann");
       expect([store, other].map((each) => each.increment("ann").totalHits)).toEqual([1, 1]);
       store.resetAll();

@@ -1,8 +1,10 @@
 /** Tests discovery through DNS names with many records, `join()` and default IDs. */
 import { expect, test, vi } from "vitest";
 
+import { randomBelow, seededRandom, shuffle } from "../../../lib/random.ts";
 import { JoinError, Mesh } from "../../../mesh/mod.ts";
 import { openUdpTransport } from "../../../mesh/transport/udp/udp_transport.ts";
+import { IS_LONG, seedFor } from "../../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../../support/simulated_mesh.ts";
 import { DIR, durationMs } from "../scenarios.ts";
 
@@ -119,10 +121,37 @@ test("join() rejects with the cause and keeps retrying", () =>
 test("join() with ever-changing addresses keeps the configured seeds and a bounded list", () =>
   simulateMesh(async (sim) => {
     const mesh = await sim.open("a", { seeds: ["a"], seedTimeoutMs: 1 });
-    for (let i = 0; i < 100; i++) await mesh.join([`gone${i}.test:1`]).catch(() => {});
-    expect(mesh.status().seeds).toHaveLength(66);
+    const random = seededRandom(seedFor("added seeds"));
+    const added: string[] = [];
+    while (added.length < 100) {
+      const length = 1 + randomBelow(random, 5);
+      const addresses = Array.from({ length }, (_, i) => `gone${added.length + i}.test:1`);
+      await mesh.join(addresses).catch(() => {});
+      const kept = mesh.status().seeds.map(({ address }) => address);
+      expect(kept.slice(1)).toEqual([...added.slice(-64), ...addresses]);
+      added.push(...addresses);
+    }
     expect(mesh.status().seeds[0]).toMatchObject({ state: "self" });
   }));
+
+test.runIf(IS_LONG)("only the three seeds that went missing last are contacted every second", () =>
+  simulateMesh(async (sim) => {
+    const random = seededRandom(seedFor("polled seeds"));
+    const [, , ...others] = await sim.openAll(["a", "b", "c", "d", "e", "f", "g"]);
+    for (const mesh of shuffle(others, random)) {
+      await mesh.close();
+      await sim.sleep(2000 + randomBelow(random, 3000));
+    }
+    const contactSeconds = new Map(others.map(({ id }) => [id, new Set<number>()]));
+    sim.drop(({ from, to }) => {
+      if (from === "a") contactSeconds.get(to)?.add(Math.floor(sim.nowMs() / 1000));
+      return false;
+    });
+    await sim.sleep(60_000);
+    const isPolled = [...contactSeconds.values()].map(({ size }) => size >= 59);
+    expect(isPolled).toEqual([false, false, true, true, true]);
+  }),
+);
 
 test("a node without an ID gets a new one on each start and keeps the data in its directory", () =>
   simulateMesh(async (sim) => {

@@ -1,8 +1,10 @@
 /** Tests that an observer receives every member's events without affecting the mesh. */
 import { expect, test } from "vitest";
 
+import { randomBelow, seededRandom } from "../../../lib/random.ts";
 import { type ObservedEvent, MeshObserver, type MeshObserverOptions } from "../../../mesh/mod.ts";
 import { OBSERVER_LEASE_MS } from "../../../mesh/monitoring/observers.ts";
+import { IS_LONG, seedFor } from "../../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../../support/simulated_mesh.ts";
 
 interface Watcher {
@@ -105,3 +107,26 @@ test("the subscription of a killed observer expires", () =>
     await sim.sleep(2 * OBSERVER_LEASE_MS);
     expect([a.status().observers, a.peers]).toEqual([[], []]);
   }));
+
+test.runIf(IS_LONG)("a member reports to 16 observers, and to another once one has closed", () =>
+  simulateMesh(async (sim) => {
+    const random = seededRandom(seedFor("observers"));
+    const mesh = await sim.open("a");
+    const watchers: Watcher[] = [];
+    for (let index = 0; index < 18; index++) {
+      const { platform } = sim.host(`page${index}`).spawn();
+      watchers.push(await watch(sim, { bind: sim.address(`page${index}`), platform }));
+      await sim.sleep(200 * random());
+    }
+    for (const key of ["first", "second"]) {
+      await sim.sleep(2 * OBSERVER_LEASE_MS);
+      mesh.set(key, 1);
+      await sim.sleep(1000);
+      const served = watchers.filter(({ events }) =>
+        events.some(({ keys }) => keys?.includes(key)),
+      );
+      expect(served).toHaveLength(16);
+      await served[randomBelow(random, served.length)]!.observer.close();
+    }
+  }),
+);

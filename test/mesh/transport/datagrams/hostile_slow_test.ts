@@ -18,7 +18,7 @@ import { Keyring } from "../../../../mesh/transport/datagrams/keyring.ts";
 import type { Session } from "../../../../mesh/transport/datagrams/session.ts";
 import { SessionLayer } from "../../../../mesh/transport/datagrams/session_layer.ts";
 import { heapBytes, mutateDatagram } from "../../../support/hostile.ts";
-import { runs } from "../../../support/runs.ts";
+import { IS_LONG, runs, seedFor } from "../../../support/runs.ts";
 import { type UdpNode, UdpWorld } from "../../../support/udp_world.ts";
 
 const KEY = new Uint8Array(32).fill(7);
@@ -183,4 +183,28 @@ describe("without encryption", () => {
     // measured.
     expect(victim.received).toEqual([]);
   });
+});
+
+test.runIf(IS_LONG)("repeats its reply to a HELLO only for the latest 1,024 handshakes", () => {
+  const random = seededRandom(seedFor("replies"));
+  const world = new UdpWorld(seedFor("replies"));
+  const victim = world.join("v");
+  let lastSent: Uint8Array = new Uint8Array();
+  world.sniff = (datagram) => void (lastSent = datagram);
+  const replyTo = (hello: Uint8Array): string => {
+    victim.endpoint.receive(hello, "absent");
+    return String(lastSent);
+  };
+  const handshakes = Array.from({ length: 1025 + randomBelow(random, 50) }, (_, index) => {
+    const { endpoint } = world.join("x", { generation: String(index) });
+    endpoint.connect("absent");
+    const hello = lastSent;
+    const reply = replyTo(hello);
+    endpoint.close();
+    // At this rate, the victim does not ask for a cookie.
+    world.timers.advance(200 + randomBelow(random, 100));
+    return { hello, reply };
+  });
+  const newestFirst = handshakes.toReversed();
+  expect(newestFirst.findIndex(({ hello, reply }) => replyTo(hello) !== reply)).toBe(1024);
 });

@@ -2,10 +2,12 @@
 import { describe, expect, test } from "vitest";
 import type { Platform } from "../../../../lib/platform/platform.ts";
 import type { TcpSocket } from "../../../../lib/platform/tcp_port.ts";
+import { randomBelow, seededRandom } from "../../../../lib/random.ts";
 import type { SendOptions } from "../../../../lib/transport/transport.ts";
 import type { Mesh } from "../../../../mesh/mod.ts";
 import { openUdpTransport } from "../../../../mesh/transport/udp/udp_transport.ts";
 import { modelPath } from "../../../support/bulk_transfer.ts";
+import { seedFor } from "../../../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../../../support/simulated_mesh.ts";
 import { fill } from "../../scenarios.ts";
 import { noise } from "../../traffic_helpers.ts";
@@ -352,7 +354,12 @@ describe("a stranger", () => {
     simulateMesh(async (sim) => {
       const { a, b, ...pair } = await openPair(sim);
       const connect = await openStranger(sim);
-      const attempts = Array.from({ length: 200 }, () => connect(Uint8Array.of(1)));
+      const random = seededRandom(seedFor("strangers"));
+      const attempts = [];
+      while (attempts.length < 200) {
+        attempts.push(connect(Uint8Array.of(randomBelow(random, 256))));
+        if (random() < 0.05) await sim.sleep(20 * random());
+      }
       await sim.sleep(100);
       expect(b.process.usage.sockets).toBe(IDLE_SOCKETS + 64);
       await pair.sendFor(2100);
