@@ -158,7 +158,7 @@ export class Diagnostics {
     const silent = silentSeeds.slice(0, LOGGED_IDS_MAX);
     const message = `joining with the data on disk, which may be stale, because ${silent.join(", ") || "some nodes"} did not answer; the data will be merged once they are reachable`;
     this.#log("warn", "joined_from_disk", { silent }, message);
-    this.#warnOnce(message);
+    this.#warnOnce(message, Error);
   }
 
   /** Reports a `flush()` that is waiting for an unreachable peer. Many calls may wait at once. */

@@ -172,8 +172,9 @@ export class Seeds {
     if (this.#isStarted && exited.length > 0) this.#context.onChange();
   }
 
-  /** Contacts the seeds now, even if earlier handshakes are waiting for their next retry. */
+  /** Resolves and contacts the seeds now, even if earlier attempts are waiting for a retry. */
   contactNow(): void {
+    for (const seed of this.#seeds.values()) seed.resolveNow();
     this.#contact([], URGENT_ATTEMPTS);
   }
 

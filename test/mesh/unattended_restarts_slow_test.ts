@@ -111,6 +111,29 @@ describe("a rolling restart keeps the data", () => {
   });
 });
 
+describe("a first node that returns at a new address behind its DNS name gets the data", () => {
+  test.each([
+    ["from the drain of the only other node", 1],
+    ["within three seconds", 2],
+  ])("%s", (_, otherCount) =>
+    simulateMesh(async (sim) => {
+      const startFirst = (host: string): Promise<Mesh> => {
+        sim.cluster.dns.set("first", [sim.host(host).ip]);
+        return sim.open(host);
+      };
+      const old = await startFirst("old");
+      fill(old, KEY_COUNT);
+      const [other] = await sim.openAll(hostsOf(otherCount), { peers: ["first:7946"] });
+      await sim.sleep(40_000);
+      await old.close();
+      await sim.sleep(2000);
+      const restarted = await startFirst("new");
+      await (otherCount === 1 ? other!.drain() : sim.sleep(3000));
+      expect(restarted.size).toBe(KEY_COUNT);
+    }),
+  );
+});
+
 test("drain() finds a restarted former member that is not a seed", () =>
   simulateMesh(async (sim) => {
     const a = await sim.open("a");
