@@ -159,8 +159,8 @@ export class MeshStore {
     this.rollCall = new RollCall(id, {
       ...effects,
       nowMs: environment.nowMs,
-      roster: () => this.keys(ROSTER_PREFIX),
-      isOnRoster: (node) => replica.index.get(ROSTER_PREFIX + node).length > 0,
+      roster: () => this.keys(ROSTER_PREFIX).filter((node) => this.#isOnRoster(node)),
+      isOnRoster: (node) => this.#isOnRoster(node),
       horizonOf: (node) => this.#horizonOf(node),
       setHorizon: (node, horizonMs) => this.#setHorizon(node, horizonMs),
       newestTimestampMs: () => this.#expiries.newestTimestampMs,
@@ -423,18 +423,24 @@ export class MeshStore {
     );
   }
 
+  /** Ignores the writes of peers, which survive if the node closes at the same moment. */
+  #isOnRoster(id: string): boolean {
+    return this.#replica.index.get(ROSTER_PREFIX + id).some(({ node }) => node === id);
+  }
+
   #horizonOf(id: string): number {
     const horizons = this.#replica.index
       .get(ROSTER_PREFIX + id)
       .map(({ value }) => decodeValue(value));
-    const isStated = horizons.length > 0 && horizons.every((each) => typeof each === "number");
+    const isStated = this.#isOnRoster(id) && horizons.every((each) => typeof each === "number");
     return isStated ? Math.max(...horizons) : Infinity;
   }
 
   /** Writes a roster entry. The caller's write or sweep publishes it. */
   #setHorizon(id: string, horizonMs: number): void {
     const expiry = this.expiryAfter(ROSTER_TTL_MS);
-    this.#replica.set(ROSTER_PREFIX + id, encodeValue(Math.ceil(horizonMs)), { expiry });
+    const replaces = ({ node }: Entry): boolean => id === this.#id || node !== id;
+    this.#replica.set(ROSTER_PREFIX + id, encodeValue(Math.ceil(horizonMs)), { expiry, replaces });
     if (id === this.#id) this.#effects.onEnlist();
     this.#effects.onWrite();
   }

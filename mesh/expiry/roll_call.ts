@@ -11,8 +11,9 @@
  * replicated and persisted together with those values.
  *
  * The entry states the node's *horizon*: none of its values has a later timestamp. The node moves
- * its horizon ahead as newer values arrive, so the horizon of an absent node shows which values it
- * cannot have. Timestamps are only compared with this bound, so it holds even if they are wrong.
+ * its horizon ahead as newer values arrive, so values beyond it need not be held for that node.
+ * Timestamps are only compared with this bound, so it holds even if they are wrong. A peer may raise
+ * a horizon too, but only the node's own entry puts it on the roster.
  *
  * @module
  */
@@ -117,10 +118,10 @@ export class RollCall {
   }
 
   /** Call it whenever a member joins, leaves, fails or returns, and then publish the changes. */
-  onMemberChange({ id, status }: Pick<Member, "id" | "status">): void {
+  onMemberChange(member: Pick<Member, "id" | "status">): void {
     this.#memberChangeCount += 1;
-    // The member may have received values just before it was cut off, too late to announce them.
-    if (status === "dead") this.#raiseHorizon(id, this.#effects.newestTimestampMs());
+    // The member may have received values just before it failed or left, too late to announce them.
+    if (!isLive(member)) this.#raiseHorizon(member.id, this.#effects.newestTimestampMs());
   }
 
   /** Updates the roster for a value that this node is about to write, so that peers receive both. */

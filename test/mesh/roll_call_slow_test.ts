@@ -211,6 +211,26 @@ test("keys survive if a node returns from a long partition just long enough to f
     expect([a.size, nodes.get("b").size]).toEqual([KEYS.length, KEYS.length]);
   }));
 
+test("keys survive if a node fetches them in a short visit, and renews them offline", () =>
+  simulateMesh(async (sim) => {
+    const nodes = await Deployment.open(sim, "ab", { dir: DIR });
+    nodes.get("a").set("earlier", 1, TTL);
+    await sim.sleep(3000);
+    await nodes.close("a");
+    await nodes.skip(11 * MINUTE_MS);
+    for (const key of KEYS) nodes.get("b").set(key, 1, TTL);
+    await nodes.start("a");
+    await sim.sleep(800);
+    await nodes.close("a");
+    sim.partition(["a"]);
+    const a = await nodes.start("a");
+    repeat(sim, 5000, () => KEYS.forEach((key) => a.touch(key, TTL)));
+    await sim.sleep(30_000);
+    sim.heal();
+    await sim.sleep(45_000);
+    expect([a.size, nodes.get("b").size]).toEqual([KEYS.length, KEYS.length]);
+  }));
+
 /** Leaves nodes a and b holding `KEYS` for a node that crashed over five minutes ago. */
 async function openAfterCrash(sim: MeshSimulation, options = {}): Promise<Deployment> {
   const nodes = await Deployment.open(sim, "abc", options);
@@ -272,6 +292,15 @@ describe("after a node has crashed for good", () => {
 describe("expired values are freed", () => {
   test.each<[string, Change, object]>([
     ["after a node has closed", (n) => n.close("c"), {}],
+    [
+      "after a node has closed during the first write after a quiet period",
+      async (n) => {
+        await n.skip(6 * MINUTE_MS);
+        n.get("a").set("k", 1, TTL);
+        await n.close("c");
+      },
+      {},
+    ],
     [
       "after a node has restarted from its directory under a new ID",
       (n) => n.start("c"),

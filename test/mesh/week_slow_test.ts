@@ -1,7 +1,7 @@
 /**
  * Simulates an ordinary week of a small service, with the default timers: sessions that expire,
  * scaling every hour under random IDs, and one rollout and one SIGKILL every day. It takes about
- * 15 minutes, and `--silent=false` shows the result of each day.
+ * 20 minutes, and `--silent=false` shows the result of each day.
  */
 import { expect, test } from "vitest";
 

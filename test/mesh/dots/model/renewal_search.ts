@@ -277,7 +277,7 @@ export class Node {
     this.#peers = peers;
     this.nowMs = startMs;
     const nowMs = (): number => this.nowMs + this.skewMs;
-    this.replica = new MeshReplica({ id: "n", writer, owner: "n", nowMs, isAlive: () => false });
+    this.replica = new MeshReplica({ id, writer, owner: "n", nowMs, isAlive: () => false });
     this.store = this.#openStore();
   }
 
