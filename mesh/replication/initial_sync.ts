@@ -161,7 +161,8 @@ export class InitialSync {
     if (seeds.hasTimedOut && BLOCKING_REASONS.has(join.reason))
       onBlocked(join.reason === "refused", join.message);
     // Do not ask during the sync, whose messages would have to compete with the handshakes.
-    if (this.#isSynced) return this.#announce(facts);
+    if (this.#isSynced || join.reason === "cold-start") this.#announce(facts);
+    if (this.#isSynced) return;
     const [next] = peersToPull(facts);
     // A peer that does not reply may be behind a broken link.
     if (next !== undefined && this.#progressOf(next).pulls > 1 && !membership.isOverloaded)
