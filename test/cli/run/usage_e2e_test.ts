@@ -55,7 +55,7 @@ describe("usage errors exit with code 2", () => {
     [["faults", "demo", "partition"], /expected at least one group/],
     [["faults", "demo", "partition", "r1", "--one-way"], /needs two groups/],
     [["faults", "demo", "partition", "r1,r2", "r2"], /disjoint groups/],
-    [["faults", "demo", "partition", "r1,,r2"], /a robot name/],
+    [["faults", "demo", "partition", "r1,,r2"], /must be a name/],
     [["faults", "demo", "show", "--one-way"], /--one-way only applies to/],
     [["faults", "demo", "show", "--add"], /--add only applies to/],
   ];
