@@ -30,6 +30,12 @@ const EXTENDED_SEARCH_MS = 5000;
  */
 const SEARCH_INTERVAL_MS = 250;
 
+/**
+ * Limit on that interval, which ends any search within 20 seconds. One late ack can make the link
+ * look slow, and a node without peers gets no further acks to correct that.
+ */
+const SEARCH_INTERVAL_MS_MAX = 1000;
+
 /** The result of `Mesh.drain()`. */
 export interface DrainResult {
   /**
@@ -122,7 +128,10 @@ export class Handoff {
     // Add up the intervals instead of reading the clock, so that a pause does not end the search.
     const attempt = (elapsedMs: number): void => {
       if (elapsedMs >= (this.#hasFoundNode ? EXTENDED_SEARCH_MS : SEARCH_MS)) return onTimeout();
-      const delayMs = SEARCH_INTERVAL_MS + membership.excessDelayMs;
+      const delayMs = Math.min(
+        SEARCH_INTERVAL_MS + membership.excessDelayMs,
+        SEARCH_INTERVAL_MS_MAX,
+      );
       cancel = after(delayMs, () => attempt(elapsedMs + SEARCH_INTERVAL_MS));
       if (elapsedMs === 0) seeds.contactNow();
       if (!this.#hasFoundNode) membership.reconnectNow();

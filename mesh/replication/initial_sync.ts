@@ -170,8 +170,9 @@ export class InitialSync {
     const retryMs = next !== undefined && this.#progressOf(next).pulls === 0 ? 0 : RETRY_MS;
     if (next !== undefined || (facts.isReceiving && !facts.hasSource))
       this.#options.scheduler.schedule("join", {
-        // Pulls that are sent faster than they can be answered would sustain an overload.
-        delayMs: retryMs + membership.excessDelayMs,
+        // Pulls that are sent faster than they can be answered would sustain an overload. With a
+        // source, only one answer from each seed is missing, and a pause before each would add up.
+        delayMs: retryMs + (facts.hasSource ? 0 : membership.excessDelayMs),
         choosePeer: () => this.#startPull(),
         onEnd: () => this.update(),
       });
