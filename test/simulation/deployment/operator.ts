@@ -115,6 +115,7 @@ export class Operator<App> {
   expectFault(durationMs: number): void {
     this.#isHealthy = false;
     this.#faultEndMs = Math.max(this.#faultEndMs, this.context.cluster.nowMs() + durationMs);
+    this.#hooks.onFault?.(this.#faultEndMs);
   }
 
   pick<T>(choices: readonly T[]): T {

@@ -101,6 +101,8 @@ export interface ProcedureHooks<App> {
   writesOf(app: App): VersionVector;
   /** Compares a node's reads with the application's model. */
   checkReads(app: App): void;
+  /** Called when a procedure is to run under a fault, with the time at which the fault ends. */
+  onFault?(endMs: number): void;
 }
 
 /** An application, its clients and its oracle, for one run. Any exception is a violation. */

@@ -62,6 +62,7 @@ class MeshWorkload implements DeploymentWorkload<MeshClient> {
     },
     writesOf: ({ markers }) => markers.read(),
     checkReads: (app) => app.checkReads(),
+    onFault: (endMs) => void (this.#oracle.faultEndMs = endMs),
   };
   readonly #context: WorkloadContext<MeshClient>;
   readonly #oracle: MeshOracle;

@@ -27,6 +27,15 @@ test.runIf(IS_LONG)("does not mistake pushes to 29 peers for a busy loop", async
   expect(violations).toEqual([]);
 });
 
+test.runIf(IS_LONG).each([
+  ["joined() is prompt after one late ack", "153732968"],
+  ["drain() ends after one late ack", "153733122"],
+  ["nodes may join from disk during a procedure's partition", "153733068"],
+])("%s", async (_, seed) => {
+  const { violations } = await simulate(deploymentScenario(seed));
+  expect(violations).toEqual([]);
+});
+
 test.each(seeds(1, 20))("keeps its data through every procedure with seed %s", async (seed) => {
   const scenario = deploymentScenario(seed, { nodes: 2, faultsMs: 2000 });
   const { violations, counters } = await simulate({

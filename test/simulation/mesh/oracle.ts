@@ -57,6 +57,8 @@ export class MeshOracle {
   readonly #pausedAtMs = new Map<number, number>();
   readonly #pausedMs = new Map<number, number>();
   #hasHealed = false;
+  /** The time at which the latest fault of a procedure ends. */
+  faultEndMs = 0;
 
   constructor(context: WorkloadContext<MeshClient>) {
     this.#context = context;
@@ -263,7 +265,8 @@ export class MeshOracle {
     const runningMs = (): number => cluster.nowMs() - (this.#pausedMs.get(index) ?? 0);
     const startedAtMs = runningMs();
     const hasDiskData = client.markers.size > 0;
-    const isNetworkHealthy = this.#hasHealed;
+    // Only a node with data on disk may give up on its seeds during the short fault of a procedure.
+    const isNetworkHealthy = this.#hasHealed && !(hasDiskData && cluster.nowMs() < this.faultEndMs);
     const listedIps = seedIpsOf(cluster, options.peers);
     const peers = this.#trackPeers(client);
     const initial = new Map(peers().map((peer) => [peer, peer.observe()]));
