@@ -23,7 +23,7 @@ import {
 } from "./support/markdown.ts";
 import { createProgram } from "../cli/main.ts";
 import { SOURCES } from "./support/architecture.ts";
-import { IS_LONG } from "./support/runs.ts";
+import { byTier } from "./support/runs.ts";
 import { shellHazardsOf } from "./support/shell_hazards.ts";
 import { PUBLIC_MODULES } from "../tools/entries.ts";
 
@@ -153,9 +153,7 @@ it("docs/README.md lists every page", () => {
 });
 
 describe("examples in doc comments", () => {
-  // The package test runs the examples of the public modules against the installed package.
-  const paths = sourcePaths.filter((path) => IS_LONG || !PUBLIC_MODULES.includes(path));
-  const examples = paths.flatMap((path) =>
+  const examples = sourcePaths.flatMap((path) =>
     examplesOf(join(ROOT, path), read(path)).map((example) => [path, example] as const),
   );
 
@@ -163,20 +161,26 @@ describe("examples in doc comments", () => {
     expect(examples.length).toBeGreaterThan(0);
   });
 
-  it.each(examples)(
-    "the example in %s prints the documented output",
-    async (_path, { code, prints }) => {
-      const directory = tempDirectory();
-      // The examples of the adapters import the frameworks that they adapt.
-      symlinkSync(join(ROOT, "node_modules"), join(directory, "node_modules"));
-      const file = join(directory, "example.ts");
-      writeFileSync(file, code);
-      const options = { cwd: ROOT, timeout: EXAMPLE_TIMEOUT_MS };
-      const { stdout } = await promisify(execFile)(process.execPath, [file], options);
-      expect(normalizeOutput(stdout)).toBe(normalizeOutput(prints));
-      expect(prints).not.toBe("");
-    },
-  );
+  // The package test runs the examples of the public modules against the installed package.
+  const published = examples.filter(([path]) => PUBLIC_MODULES.includes(path));
+  const internal = examples.filter(([path]) => !PUBLIC_MODULES.includes(path));
+
+  for (const [rows, tier] of byTier(internal, published))
+    it.each(rows)(
+      "the example in %s prints the documented output",
+      tier,
+      async (_path, { code, prints }) => {
+        const directory = tempDirectory();
+        // The examples of the adapters import the frameworks that they adapt.
+        symlinkSync(join(ROOT, "node_modules"), join(directory, "node_modules"));
+        const file = join(directory, "example.ts");
+        writeFileSync(file, code);
+        const options = { cwd: ROOT, timeout: EXAMPLE_TIMEOUT_MS };
+        const { stdout } = await promisify(execFile)(process.execPath, [file], options);
+        expect(normalizeOutput(stdout)).toBe(normalizeOutput(prints));
+        expect(prints).not.toBe("");
+      },
+    );
 });
 
 describe("documentation parsers", () => {

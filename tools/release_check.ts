@@ -7,7 +7,7 @@
 import { spawn } from "node:child_process";
 import { randomInt } from "node:crypto";
 import { once } from "node:events";
-import { globSync, readFileSync } from "node:fs";
+import { globSync } from "node:fs";
 import { constants } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
@@ -20,6 +20,7 @@ const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 const MINUTE_MS = 60_000;
 const SIMULATE = "test/simulation/main.ts";
 const VITEST = [process.execPath, "node_modules/vitest/vitest.mjs", "run"];
+const LONG_TESTS = ["--tags-filter", "long and not nightly"];
 
 /** More seeds than a simulation can use, so that only its time budget ends it. */
 const SEEDS_MAX = 1_000_000_000;
@@ -66,7 +67,7 @@ const STEPS: readonly Step[] = [
 
 const HELP = `Usage: npm run test:release -- [options] [steps...]
 
-Run the release check, which takes about two hours on two cores, or some of its
+Run the release check, which takes about an hour on two cores, or some of its
 steps. A step that fails does not stop the later ones.
 
 Steps ("sweep" selects every sweep):
@@ -156,13 +157,12 @@ function stepsNamed(wanted: string): Step[] {
   return steps;
 }
 
-/** Returns a step that runs only files with long tests, because the gate has run all the others. */
+/** Returns a step that runs only the tests tagged `long`, because the gate has run the others. */
 function longTests(name: keyof typeof LONG_TEST_STEPS, summary: string): Step {
   const belongsHere = (path: string): boolean =>
-    Object.entries(LONG_TEST_STEPS).find(([, pattern]) => pattern.test(path))?.[0] === name &&
-    /\bIS_LONG\b|\bcases[<(]/.test(readFileSync(path, "utf8"));
+    Object.entries(LONG_TEST_STEPS).find(([, pattern]) => pattern.test(path))?.[0] === name;
   const files = () => globSync("test/**/*_test.ts").filter(belongsHere);
-  return { name, summary, run: () => execute([...VITEST, "--mode", "long", ...files()]) };
+  return { name, summary, run: () => execute([...VITEST, ...LONG_TESTS, ...files()]) };
 }
 
 function simulationSweep(name: string, command: readonly string[], budgetMs = MINUTE_MS): Step {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 
 import { tempDirectory } from "../support/hearsay.ts";
-import { cases } from "../support/runs.ts";
+import { byTier } from "../support/runs.ts";
 import { hearsayInProcess } from "./in_process.ts";
 import { createProgram } from "../../cli/main.ts";
 
@@ -101,16 +101,17 @@ const HUGE_ROWS = [
   [2, "mesh --key-file huge"],
 ] as const;
 
-test.each(cases(ROWS, HUGE_ROWS))("exit code %i: hearsay %s", async (expected, line) => {
-  const cwd = tempDirectory();
-  for (const [name, content] of Object.entries({ ...FILES, huge: "" }))
-    writeFileSync(join(cwd, name), content);
-  if (line.includes("huge")) truncateSync(join(cwd, "huge"), 520 * 2 ** 20);
-  mkdirSync(join(cwd, "empty"));
-  const { code, stdout, stderr } = await hearsayInProcess(line.split(" "), { cwd });
-  expect(stderr).not.toContain("unexpected error");
-  expect(code, stdout + stderr).toBe(expected);
-});
+for (const [rows, tier] of byTier(ROWS, HUGE_ROWS))
+  test.each(rows)("exit code %i: hearsay %s", tier, async (expected, line) => {
+    const cwd = tempDirectory();
+    for (const [name, content] of Object.entries({ ...FILES, huge: "" }))
+      writeFileSync(join(cwd, name), content);
+    if (line.includes("huge")) truncateSync(join(cwd, "huge"), 520 * 2 ** 20);
+    mkdirSync(join(cwd, "empty"));
+    const { code, stdout, stderr } = await hearsayInProcess(line.split(" "), { cwd });
+    expect(stderr).not.toContain("unexpected error");
+    expect(code, stdout + stderr).toBe(expected);
+  });
 
 test("the table covers every command", async () => {
   const names = (await createProgram()).commands.map((command) => command.name());

@@ -9,7 +9,6 @@ import { freshRun, redisUrl } from "../support/redis.ts";
 import type { Harness } from "./harness.ts";
 import { transportConformance } from "./transport_conformance.ts";
 import { BOUNDED_MS } from "../support/eventually.ts";
-import { cases } from "../support/runs.ts";
 
 /** Inbox capacity. It holds the bursts that the tests send, but is small enough to fill quickly. */
 const INBOX_ENTRIES_MAX = 1100;
@@ -17,7 +16,7 @@ const INBOX_ENTRIES_MAX = 1100;
 /** Maximum number of messages per stream entry when packing is enabled. */
 const ENTRY_MESSAGES_MAX = 64;
 
-for (const packing of cases([true], [false])) {
+for (const packing of [true, false]) {
   transportConformance(`Redis Streams, ${packing ? "packed" : "unpacked"}`, async () => {
     const keys = runKeys(freshRun());
     const clients: RedisClient[] = [];

@@ -14,7 +14,7 @@ import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
 import { eventually } from "../support/eventually.ts";
 import { hearsay, resultOf, startHearsay, tempDirectory } from "../support/hearsay.ts";
 import { freshRun, openRedis, startRedis } from "../support/redis.ts";
-import { cases, IS_LONG } from "../support/runs.ts";
+import { byTier, LONG } from "../support/runs.ts";
 
 /** A word of every secret in this file. */
 const WORD = "seven";
@@ -139,9 +139,8 @@ test("a won run leaves every message and event readable, but none of its words",
   expect((await read(store.keys.events, "text")).join()).toContain(`${winner} won`);
 });
 
-test.each(cases<NodeJS.Signals>(["SIGKILL"], ["SIGINT"]))(
-  "the secret is erased although the coordinator gets %s",
-  async (signal) => {
+for (const [rows, tier] of byTier<NodeJS.Signals>(["SIGKILL"], ["SIGINT"]))
+  test.each(rows)("the secret is erased although the coordinator gets %s", tier, async (signal) => {
     const { url, store, location, args } = await realRun();
     const coordinator = startHearsay([...args, "--hosted", "0", ...BLOCK_CLAIMS]);
     const host = startHearsay(["host", store.run, "--wait", "1m", ...location()]);
@@ -158,17 +157,13 @@ test.each(cases<NodeJS.Signals>(["SIGKILL"], ["SIGINT"]))(
     );
     await endRun(store, "stopped");
     expect(await keysWithWord(store)).toEqual([]);
-  },
-);
+  });
 
-test.runIf(IS_LONG)(
-  "the secret is erased although the run times out while Redis stalls",
-  async () => {
-    const { store, args } = await realRun();
-    const coordinator = startHearsay([...args, "--loss", "1", "--timeout", "8s"]);
-    await eventually(() => coordinator.stderr().includes("50% of words known"));
-    await store.redis.client("PAUSE", 22_000);
-    expect((await coordinator.finished).stderr).not.toContain("may still be in Redis");
-    expect(await keysWithWord(store)).toEqual([]);
-  },
-);
+test("the secret is erased although the run times out while Redis stalls", LONG, async () => {
+  const { store, args } = await realRun();
+  const coordinator = startHearsay([...args, "--loss", "1", "--timeout", "8s"]);
+  await eventually(() => coordinator.stderr().includes("50% of words known"));
+  await store.redis.client("PAUSE", 22_000);
+  expect((await coordinator.finished).stderr).not.toContain("may still be in Redis");
+  expect(await keysWithWord(store)).toEqual([]);
+});

@@ -16,6 +16,7 @@ import {
 } from "../../coordinator/run_directory.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { tempDirectory } from "../support/hearsay.ts";
+import { REQUIRES_POSIX } from "../support/requirements.ts";
 
 const RUN = "x" as RunName;
 
@@ -94,18 +95,15 @@ test("ignores calls to log() and close() once the directory is closed", async ()
 });
 
 // Windows may not remove a directory with an open file.
-test.skipIf(process.platform === "win32")(
-  "close() resolves even if the event log cannot be written",
-  async () => {
-    const directory = new RunDirectory(tempDirectory(), RUN);
-    const creating = directory.create();
-    await creating;
-    // The log file is opened asynchronously, so removing the directory now makes the open fail.
-    await rm(directory.path, { recursive: true });
-    directory.log({ kind: "sent", robot: "r1" });
-    await expect(directory.close()).resolves.toBeUndefined();
-  },
-);
+test("close() resolves even if the event log cannot be written", REQUIRES_POSIX, async () => {
+  const directory = new RunDirectory(tempDirectory(), RUN);
+  const creating = directory.create();
+  await creating;
+  // The log file is opened asynchronously, so removing the directory now makes the open fail.
+  await rm(directory.path, { recursive: true });
+  directory.log({ kind: "sent", robot: "r1" });
+  await expect(directory.close()).resolves.toBeUndefined();
+});
 
 test("rejects an existing run directory without modifying it", async () => {
   const dir = tempDirectory();
@@ -118,16 +116,13 @@ test("rejects an existing run directory without modifying it", async () => {
 });
 
 // Windows reports ENOENT instead of ENOTDIR.
-test.skipIf(process.platform === "win32")(
-  "reports why the directory cannot be created",
-  async () => {
-    const file = join(tempDirectory(), "file");
-    await writeFile(file, "");
-    expect(await errorMessage(new RunDirectory(join(file, "runs"), RUN).create())).toBe(
-      `cannot write ${file}/runs/x: a path component is not a directory`,
-    );
-  },
-);
+test("reports why the directory cannot be created", REQUIRES_POSIX, async () => {
+  const file = join(tempDirectory(), "file");
+  await writeFile(file, "");
+  expect(await errorMessage(new RunDirectory(join(file, "runs"), RUN).create())).toBe(
+    `cannot write ${file}/runs/x: a path component is not a directory`,
+  );
+});
 
 test("discard() removes the directory", async () => {
   const dir = tempDirectory();
@@ -217,13 +212,10 @@ test("newestRun() returns the valid run that started last", async () => {
   expect(await newestRun(dir)).toMatchObject({ run: "b", redisDirectory: "/private" });
 });
 
-test.skipIf(process.platform === "win32")(
-  "checkOutput() refuses a device, and a file as the parent",
-  async () => {
-    expect(await errorMessage(checkOutput("/dev/null"))).toContain("not a regular file");
-    const { filename } = import.meta;
-    expect(await errorMessage(checkOutput(join(filename, "x")))).toContain(
-      `${filename} is not a directory`,
-    );
-  },
-);
+test("checkOutput() refuses a device, and a file as the parent", REQUIRES_POSIX, async () => {
+  expect(await errorMessage(checkOutput("/dev/null"))).toContain("not a regular file");
+  const { filename } = import.meta;
+  expect(await errorMessage(checkOutput(join(filename, "x")))).toContain(
+    `${filename} is not a directory`,
+  );
+});

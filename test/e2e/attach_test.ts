@@ -12,7 +12,7 @@ import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { resultOf, type Running, startHearsay, tempDirectory } from "../support/hearsay.ts";
 import { freshRun, redisUrl } from "../support/redis.ts";
 import { startCluster } from "../support/redis_topologies.ts";
-import { cases, IS_LONG } from "../support/runs.ts";
+import { byTier, LONG } from "../support/runs.ts";
 
 const SECRET = "the coordinator is replaced, and the run goes on";
 const SETTINGS = ["--hosted", "0", "--robots", "2", "--quiet-period", "0", "--secret", SECRET];
@@ -60,32 +60,31 @@ async function end(running: Running, signal: NodeJS.Signals): Promise<number | n
   return (await running.finished).code;
 }
 
-test.for(
-  cases<[NodeJS.Signals, string]>(
-    [["SIGTERM", "server"]],
-    [
-      ["SIGKILL", "server"],
-      ["SIGTERM", "cluster"],
-    ],
-  ),
-)("continues the run after %s, on a Redis %s", async ([signal, topology]) => {
-  const t = await setUp(
-    ["--again"],
-    topology === "cluster" ? (await startCluster()).url : redisUrl(),
-  );
-  expect(await end(t.first, signal)).toBe(signal === "SIGTERM" ? 143 : null);
-  const second = t.coordinate();
-  await printed(second, "attached to run");
-  await t.unblock();
-  const { copy, seed } = await t.expectWin(second);
-  expect(readdirSync(dirname(copy!))).toContain("report.html");
-  // The run is finished now, so the same command starts a new one.
-  const third = t.coordinate();
-  await printed(third, ", seed ");
-  expect(third.stderr()).not.toContain(seed);
-  expect(await end(third, "SIGINT")).toBe(130);
-  expect(await t.store.runFields()).toMatchObject({ state: "stopped", erased: "1" });
-});
+for (const [rows, tier] of byTier<[NodeJS.Signals, string]>(
+  [["SIGTERM", "server"]],
+  [
+    ["SIGKILL", "server"],
+    ["SIGTERM", "cluster"],
+  ],
+))
+  test.for(rows)("continues the run after %s, on a Redis %s", tier, async ([signal, topology]) => {
+    const t = await setUp(
+      ["--again"],
+      topology === "cluster" ? (await startCluster()).url : redisUrl(),
+    );
+    expect(await end(t.first, signal)).toBe(signal === "SIGTERM" ? 143 : null);
+    const second = t.coordinate();
+    await printed(second, "attached to run");
+    await t.unblock();
+    const { copy, seed } = await t.expectWin(second);
+    expect(readdirSync(dirname(copy!))).toContain("report.html");
+    // The run is finished now, so the same command starts a new one.
+    const third = t.coordinate();
+    await printed(third, ", seed ");
+    expect(third.stderr()).not.toContain(seed);
+    expect(await end(third, "SIGINT")).toBe(130);
+    expect(await t.store.runFields()).toMatchObject({ state: "stopped", erased: "1" });
+  });
 
 test("refuses other settings, and collects a win from which only Redis is left", async () => {
   const t = await setUp([]);
@@ -100,44 +99,38 @@ test("refuses other settings, and collects a win from which only Redis is left",
   await t.expectWin(t.coordinate());
 });
 
-test.runIf(IS_LONG)(
-  "a frozen coordinator leaves the run and its directory to its replacement",
-  async () => {
-    const t = await setUp(["--runs-dir", tempDirectory()]);
-    const holder = await t.store.redis.get(t.store.keys.lease(COORDINATOR));
-    const pid = Number(holder!.split("/")[1]);
-    process.kill(pid, "SIGSTOP");
-    const second = t.coordinate();
-    await printed(second, "attached to run");
-    process.kill(pid, "SIGINT");
-    process.kill(pid, "SIGCONT");
-    expect((await t.first.finished).stderr).toContain("another coordinator took over");
-    await t.unblock();
-    await t.expectWin(second);
-  },
-);
+test("a frozen coordinator leaves the run and its directory to its replacement", LONG, async () => {
+  const t = await setUp(["--runs-dir", tempDirectory()]);
+  const holder = await t.store.redis.get(t.store.keys.lease(COORDINATOR));
+  const pid = Number(holder!.split("/")[1]);
+  process.kill(pid, "SIGSTOP");
+  const second = t.coordinate();
+  await printed(second, "attached to run");
+  process.kill(pid, "SIGINT");
+  process.kill(pid, "SIGCONT");
+  expect((await t.first.finished).stderr).toContain("another coordinator took over");
+  await t.unblock();
+  await t.expectWin(second);
+});
 
-test.runIf(IS_LONG)(
-  "lets the secret expire when all processes stop, and continues later",
-  async () => {
-    const t = await setUp(["--timeout", "10m"]);
-    const { redis, keys } = t.store;
-    await end(t.first, "SIGKILL");
-    await printed(t.host, "coordinator-absent");
-    expect(await end(t.host, "SIGTERM")).toBe(0);
-    for (const key of [keys.shares, keys.inbox(r1, await t.store.layout())]) {
-      expect(await redis.pttl(key)).toSatisfy((ms: number) => ms > 0 && ms <= RESULT_TTL_MS);
-      await redis.del(key);
-    }
-    const second = t.coordinate();
-    t.startHost();
-    await printed(second, "2 of 2 robots know every word");
-    await t.unblock();
-    await t.expectWin(second, 2);
-  },
-);
+test("lets the secret expire when all processes stop, and continues later", LONG, async () => {
+  const t = await setUp(["--timeout", "10m"]);
+  const { redis, keys } = t.store;
+  await end(t.first, "SIGKILL");
+  await printed(t.host, "coordinator-absent");
+  expect(await end(t.host, "SIGTERM")).toBe(0);
+  for (const key of [keys.shares, keys.inbox(r1, await t.store.layout())]) {
+    expect(await redis.pttl(key)).toSatisfy((ms: number) => ms > 0 && ms <= RESULT_TTL_MS);
+    await redis.del(key);
+  }
+  const second = t.coordinate();
+  t.startHost();
+  await printed(second, "2 of 2 robots know every word");
+  await t.unblock();
+  await t.expectWin(second, 2);
+});
 
-test.runIf(IS_LONG)("SIGTERM ends a run whose robots are all local", async () => {
+test("SIGTERM ends a run whose robots are all local", LONG, async () => {
   const t = await setUp(["--hosted", "2"]);
   expect(await end(t.first, "SIGTERM")).toBe(143);
   expect(await t.store.runFields()).toMatchObject({ state: "stopped", erased: "1" });

@@ -10,14 +10,14 @@ import { ChatUser } from "../support/chat_user.ts";
 import { eventually } from "../support/eventually.ts";
 import { freePorts } from "../support/free_ports.ts";
 import { startHearsay } from "../support/hearsay.ts";
-import { noPseudoTerminal } from "../support/pseudo_terminal.ts";
+import { requiresTerminal } from "../support/requirements.ts";
 
 /** Browser expression that returns the author and text of every table row. */
 const TRANSCRIPT = `[...document.querySelectorAll("#timelines tbody tr")].map((row) => [1, 2].map((i) => row.children[i].textContent))`;
 
 const SCROLL_TOP = `document.querySelector("#transcript").scrollTop`;
 
-describe.skipIf(noPseudoTerminal())("hearsay chat watch", () => {
+describe("hearsay chat watch", requiresTerminal(), () => {
   test("the page shows the same conversation as the terminal clients after network faults", async () => {
     const addresses = (await freePorts(2)).map((port) => `127.0.0.1:${port}`) as [string, string];
     const [one, two] = addresses;

@@ -8,10 +8,10 @@ import { ChatUser } from "../support/chat_user.ts";
 import { eventually } from "../support/eventually.ts";
 import { freePorts } from "../support/free_ports.ts";
 import { hearsay, startHearsay } from "../support/hearsay.ts";
-import { noPseudoTerminal } from "../support/pseudo_terminal.ts";
-import { IS_LONG } from "../support/runs.ts";
+import { requiresTerminal } from "../support/requirements.ts";
+import { LONG } from "../support/runs.ts";
 
-describe.skipIf(noPseudoTerminal())("hearsay chat in pseudo-terminals", () => {
+describe("hearsay chat in pseudo-terminals", requiresTerminal(), () => {
   test("the conversation converges despite message loss, duplication and a partition", async () => {
     const [one, two] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`) as [string, string];
     const alice = new ChatUser("--as", "alice", "--bind", one, "--peers", two);
@@ -61,7 +61,7 @@ describe.skipIf(noPseudoTerminal())("hearsay chat in pseudo-terminals", () => {
     }
   });
 
-  test.runIf(IS_LONG)("shows messages from `chat bots` and `chat say`", async () => {
+  test("shows messages from `chat bots` and `chat say`", LONG, async () => {
     const [port] = await freePorts(1);
     const address = `127.0.0.1:${port}`;
     const alice = new ChatUser("--as", "alice", "--bind", address);

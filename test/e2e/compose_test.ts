@@ -12,7 +12,7 @@ import { parse } from "yaml";
 import { runCommand } from "../../cli/run/run.ts";
 import { type Finished, tempDirectory, type Running, startHearsay } from "../support/hearsay.ts";
 import { eventually } from "../support/eventually.ts";
-import { IS_LONG } from "../support/runs.ts";
+import { LONG } from "../support/runs.ts";
 import { startNode } from "../support/redis_node.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
@@ -224,28 +224,25 @@ test("robot services start a coordinator if there is none, and leave Redis runni
   }
 });
 
-test.runIf(IS_LONG)("robot services exit if their coordinator rejects a setting", async () => {
+test("robot services exit if their coordinator rejects a setting", LONG, async () => {
   const { start } = await createProject({ HEARSAY_LOSS: "2" });
   const ends = await finishAll([start("robot"), start("robot")]);
   expect(ends).toMatchObject([{ code: 0 }, { code: 0 }]);
   expect(ends.map(({ stderr }) => stderr).join()).toContain("Expected a number from 0 to 1");
 });
 
-test.runIf(IS_LONG)(
-  "robot services stay for the run that replaces a dead coordinator's",
-  async () => {
-    const { start } = await createProject({ HEARSAY_ROBOTS: "1" });
-    const first = await startCoordinator(start, { HEARSAY_QUIET_PERIOD: "1h" });
-    const robot = start("robot", { HEARSAY_LOG_LEVEL: "info" });
-    await eventually(() => robot.stderr().includes("robot-joined"));
-    first.process.kill("SIGKILL");
-    const ends = await finishAll([start("coordinator"), robot]);
-    const logs = ends.map(({ stderr }) => stderr).join("\n");
-    expect(ends, logs).toMatchObject([{ code: 0 }, { code: 0 }]);
-  },
-);
+test("robot services stay for the run that replaces a dead coordinator's", LONG, async () => {
+  const { start } = await createProject({ HEARSAY_ROBOTS: "1" });
+  const first = await startCoordinator(start, { HEARSAY_QUIET_PERIOD: "1h" });
+  const robot = start("robot", { HEARSAY_LOG_LEVEL: "info" });
+  await eventually(() => robot.stderr().includes("robot-joined"));
+  first.process.kill("SIGKILL");
+  const ends = await finishAll([start("coordinator"), robot]);
+  const logs = ends.map(({ stderr }) => stderr).join("\n");
+  expect(ends, logs).toMatchObject([{ code: 0 }, { code: 0 }]);
+});
 
-test.runIf(IS_LONG)("the robot service of a second machine takes part in every run", async () => {
+test("the robot service of a second machine takes part in every run", LONG, async () => {
   const { start } = await createProject({ HEARSAY_ROBOTS: "2" });
   const robot = start("robot", { HEARSAY_REDIS: "redis://first-machine" });
   for (const up of [1, 2]) {
@@ -281,8 +278,9 @@ test("the robot and page services stay for the run of a restarted coordinator", 
   expect(await page.finished).toMatchObject({ code: 0 });
 });
 
-test.runIf(IS_LONG).for(["coordinator", "robot"] as const)(
+test.for(["coordinator", "robot"] as const)(
   "a %s service continues the run of a stopped coordinator, and then all services exit",
+  LONG,
   async (service) => {
     const { redis, start } = await createProject({
       HEARSAY_ROBOTS: "1",
@@ -302,15 +300,12 @@ test.runIf(IS_LONG).for(["coordinator", "robot"] as const)(
   },
 );
 
-test.runIf(IS_LONG)(
-  "the other robot services start over if the coordinating one is removed",
-  async () => {
-    const { start } = await createProject({ HEARSAY_ROBOTS: "2", HEARSAY_LOG_LEVEL: "info" });
-    const first = start("robot", { HEARSAY_QUIET_PERIOD: "1h" });
-    await eventually(() => first.stderr().includes("robot-joined"));
-    const second = start("robot");
-    await eventually(() => second.stderr().includes("robot-joined"));
-    first.process.kill("SIGTERM");
-    expect((await second.finished).stdout).toContain("reconstructed the secret");
-  },
-);
+test("the other robot services start over if the coordinating one is removed", LONG, async () => {
+  const { start } = await createProject({ HEARSAY_ROBOTS: "2", HEARSAY_LOG_LEVEL: "info" });
+  const first = start("robot", { HEARSAY_QUIET_PERIOD: "1h" });
+  await eventually(() => first.stderr().includes("robot-joined"));
+  const second = start("robot");
+  await eventually(() => second.stderr().includes("robot-joined"));
+  first.process.kill("SIGTERM");
+  expect((await second.finished).stdout).toContain("reconstructed the secret");
+});

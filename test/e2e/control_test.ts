@@ -11,7 +11,7 @@ import { eventually } from "../support/eventually.ts";
 import { tempDirectory, hearsay, onSharedRedis, startHearsay } from "../support/hearsay.ts";
 import { redisUrl } from "../support/redis.ts";
 import { hearsayInProcess } from "../cli/in_process.ts";
-import { IS_LONG } from "../support/runs.ts";
+import { LONG } from "../support/runs.ts";
 import { robotProcessesOf } from "../support/processes.ts";
 
 it("the web page can partition the network, kill and restart robots, and set the loss rate", async () => {
@@ -95,8 +95,9 @@ it("the web page can partition the network, kill and restart robots, and set the
   }
 });
 
-it.runIf(IS_LONG)(
+it(
   "runs until the user ends it, keeps its layout, runs again and exits cleanly on Ctrl-C",
+  LONG,
   async () => {
     const dir = tempDirectory();
     const run = startHearsay([
@@ -160,8 +161,9 @@ it.runIf(IS_LONG)(
   },
 );
 
-it.runIf(IS_LONG)(
+it(
   "explains a paused tick queue, and does not deny a winner with --quiet-period",
+  LONG,
   async () => {
     const at = onSharedRedis("control-ticks", tempDirectory());
     const run = startHearsay([

@@ -13,7 +13,8 @@ import { makeRun, openStore, r1 } from "../cli/fixture.ts";
 import { eventually } from "../support/eventually.ts";
 import { resultOf, startHearsay, tempDirectory } from "../support/hearsay.ts";
 import { freshRun, redisUrl } from "../support/redis.ts";
-import { cases, IS_LONG } from "../support/runs.ts";
+import { REQUIRES_POSIX } from "../support/requirements.ts";
+import { byTier, LONG } from "../support/runs.ts";
 import { slowLink } from "../../tools/slow_link.ts";
 
 /** Starts a run, by default of one robot. With `hostUrl`, a second machine hosts the robots. */
@@ -92,9 +93,8 @@ test("delivers --out after a win on another host", async () => {
   expect((await delivered()).file).toContain(hostDir);
 });
 
-test.each(cases(["at the write"], ["from the start"]))(
-  "delivers if the winner's directory is unusable %s",
-  async (when) => {
+for (const [rows, tier] of byTier(["at the write"], ["from the start"]))
+  test.each(rows)("delivers if the winner's directory is unusable %s", tier, async (when) => {
     const hostDir = tempDirectory();
     const name = freshRun();
     if (when === "from the start") writeFileSync(join(hostDir, name), "");
@@ -106,11 +106,10 @@ test.each(cases(["at the write"], ["from the start"]))(
     expect(stderr).toContain("the coordinator writes the result instead");
     expect(stderr).not.toContain("did not arrive");
     expect(stderr.includes("check --runs-dir")).toBe(when === "from the start");
-  },
-);
+  });
 
 // Opening a named pipe that has no writer blocks, as opening a file on a lost network drive does.
-test.skipIf(process.platform === "win32")("delivers if the winner's disk hangs", async () => {
+test("delivers if the winner's disk hangs", REQUIRES_POSIX, async () => {
   const hostDir = tempDirectory();
   const name = freshRun();
   mkdirSync(join(hostDir, name));
@@ -122,17 +121,19 @@ test.skipIf(process.platform === "win32")("delivers if the winner's disk hangs",
   expect((await host!.finished).code).toBe(0);
 });
 
-test.each(cases([1], [2]))(
-  "four robots in groups of %i exchange 1 MB at 5 Mbit/s without repeating themselves",
-  async (size) => {
-    using link = await slowLink(redisUrl(), 5);
-    const robots = `--robots 4 --robots-per-process ${size} --copies 1 --wait-for-all`;
-    const { delivered } = await start({ hostUrl: link.url, bytes: 1e6, robots });
-    expect(await delivered()).toMatchObject({ robotsComplete: 4, restarts: 0 });
-    // Each robot needs the file once. The rest allows for duplicates and for polling.
-    expect(link.bytes.down).toBeLessThan(2 * 4e6);
-  },
-);
+for (const [rows, tier] of byTier([1], [2]))
+  test.each(rows)(
+    "four robots in groups of %i exchange 1 MB at 5 Mbit/s without repeating themselves",
+    tier,
+    async (size) => {
+      using link = await slowLink(redisUrl(), 5);
+      const robots = `--robots 4 --robots-per-process ${size} --copies 1 --wait-for-all`;
+      const { delivered } = await start({ hostUrl: link.url, bytes: 1e6, robots });
+      expect(await delivered()).toMatchObject({ robotsComplete: 4, restarts: 0 });
+      // Each robot needs the file once. The rest allows for duplicates and for polling.
+      expect(link.bytes.down).toBeLessThan(2 * 4e6);
+    },
+  );
 
 test("a share that takes longer than any command may crosses the link once in each direction", async () => {
   using link = await slowLink(redisUrl(), 20);
@@ -142,8 +143,9 @@ test("a share that takes longer than any command may crosses the link once in ea
   expect(Math.max(link.bytes.up, link.bytes.down)).toBeLessThan(12e6);
 });
 
-test.runIf(IS_LONG).each(["robot", "host", "coordinator"])(
+test.each(["robot", "host", "coordinator"])(
   "leaves no secret in Redis if the %s dies during the upload",
+  LONG,
   async (victim) => {
     using link = await slowLink(redisUrl(), 5);
     const { store, run, host, delivered } = await start({ hostUrl: link.url, bytes: 4e6 });
@@ -158,18 +160,15 @@ test.runIf(IS_LONG).each(["robot", "host", "coordinator"])(
   },
 );
 
-test.runIf(IS_LONG)(
-  "another host completes the upload of a winner whose host is stopped",
-  async () => {
-    using link = await slowLink(redisUrl(), 5);
-    const { store, host, delivered } = await start({ hostUrl: link.url, bytes: 4e6 });
-    await eventually(async () => (await store.rosterEntry(r1)) !== undefined);
-    startHearsay(["host", store.run, "--runs-dir", tempDirectory(), "--redis", redisUrl()]);
-    await eventually(async () => (await store.resultPieces.count()) > 200);
-    host!.process.kill("SIGTERM");
-    expect(await delivered()).toMatchObject({ claims: 1, restarts: 1 });
-  },
-);
+test("another host completes the upload of a winner whose host is stopped", LONG, async () => {
+  using link = await slowLink(redisUrl(), 5);
+  const { store, host, delivered } = await start({ hostUrl: link.url, bytes: 4e6 });
+  await eventually(async () => (await store.rosterEntry(r1)) !== undefined);
+  startHearsay(["host", store.run, "--runs-dir", tempDirectory(), "--redis", redisUrl()]);
+  await eventually(async () => (await store.resultPieces.count()) > 200);
+  host!.process.kill("SIGTERM");
+  expect(await delivered()).toMatchObject({ claims: 1, restarts: 1 });
+});
 
 test("a robot that started without its share loads it once it has been restored", async () => {
   const { run, store } = await makeRun({ robots: 1 });
@@ -223,18 +222,21 @@ const HOST_PHASES = [
   WON,
 ];
 
-test.each(
-  cases<[string, number, string]>(
-    [["run", 3000, "dealing"]],
-    [
-      ...RUN_PHASES.map((trigger): [string, number, string] => ["run", 20_000, trigger]),
-      ...HOST_PHASES.map((trigger): [string, number, string] => ["host", 20_000, trigger]),
-    ],
-  ),
-)("%s survives a stall of %i ms at the first %j", async (command, stallMs, trigger) => {
-  const { url, hasStalled } = await stallAt(trigger, stallMs);
-  const { host, delivered } = await start(command === "run" ? { url } : { hostUrl: url });
-  await delivered();
-  expect((await host?.finished)?.code ?? 0, host?.stderr()).toBe(0);
-  expect(hasStalled()).toBe(true);
-});
+for (const [rows, tier] of byTier<[string, number, string]>(
+  [["run", 3000, "dealing"]],
+  [
+    ...RUN_PHASES.map((trigger): [string, number, string] => ["run", 20_000, trigger]),
+    ...HOST_PHASES.map((trigger): [string, number, string] => ["host", 20_000, trigger]),
+  ],
+))
+  test.each(rows)(
+    "%s survives a stall of %i ms at the first %j",
+    tier,
+    async (command, stallMs, trigger) => {
+      const { url, hasStalled } = await stallAt(trigger, stallMs);
+      const { host, delivered } = await start(command === "run" ? { url } : { hostUrl: url });
+      await delivered();
+      expect((await host?.finished)?.code ?? 0, host?.stderr()).toBe(0);
+      expect(hasStalled()).toBe(true);
+    },
+  );

@@ -16,22 +16,22 @@ import {
   startCluster,
   TOPOLOGIES,
 } from "../support/redis_topologies.ts";
-import { IS_LONG, concurrently } from "../support/runs.ts";
+import { concurrently, LONG } from "../support/runs.ts";
 
-const SHORT_SELECTION = new Set(["Sentinel demoted", "Cluster killed"]);
+const GATE_CASES = new Set(["Sentinel demoted", "Cluster killed"]);
 
-const CASES = Object.entries(TOPOLOGIES)
-  .flatMap(([topology, start]) => PRIMARY_FAULTS.map((fault) => [topology, fault, start] as const))
-  .filter(([topology, fault]) => IS_LONG || SHORT_SELECTION.has(`${topology} ${fault}`));
+for (const [topology, start] of Object.entries(TOPOLOGIES))
+  for (const fault of PRIMARY_FAULTS) {
+    const tier = GATE_CASES.has(`${topology} ${fault}`) ? {} : LONG;
+    test(`${topology}: one robot wins after the primary is ${fault}`, tier, () =>
+      concurrently(1, 5, async () => {
+        const deployment = await start();
+        await expectWinAfter(deployment, (keys) => deployment.failover(fault, keys.run));
+      }),
+    );
+  }
 
-test.each(CASES)("%s: one robot wins after the primary is %s", (_topology, fault, start) =>
-  concurrently(1, 5, async () => {
-    const deployment = await start();
-    await expectWinAfter(deployment, (keys) => deployment.failover(fault, keys.run));
-  }),
-);
-
-test.runIf(IS_LONG)("Cluster: one robot wins after resharding under traffic", () =>
+test("Cluster: one robot wins after resharding under traffic", LONG, () =>
   concurrently(1, 5, async () => {
     const cluster = await startCluster();
     await expectWinAfter(cluster, async (keys) => {

@@ -16,7 +16,7 @@ import type { PrivateServer } from "../../coordinator/redis_server/private_serve
 import { eventually } from "../support/eventually.ts";
 import { tempDirectory, hearsay, type Running, startHearsay } from "../support/hearsay.ts";
 import { freshRun, startRedis } from "../support/redis.ts";
-import { cases } from "../support/runs.ts";
+import { byTier } from "../support/runs.ts";
 import { hearsayInProcess } from "../cli/in_process.ts";
 
 const TEST_TIMEOUT_MS = 120_000;
@@ -114,29 +114,28 @@ test("the ACL documented in docs/robots/redis.md passes the requirements check",
   await expect(checkRequirements(url, { run: freshRun() })).resolves.toBeUndefined();
 });
 
-test.each(
-  cases<[string, [string, ...string[]], RegExp]>(
+for (const [rows, tier] of byTier<[string, [string, ...string[]], RegExp]>(
+  [
     [
-      [
-        "Redis runs out of memory",
-        ["CONFIG", "SET", "maxmemory", "1"],
-        /bytes \(maxmemory\) are in use/,
-      ],
+      "Redis runs out of memory",
+      ["CONFIG", "SET", "maxmemory", "1"],
+      /bytes \(maxmemory\) are in use/,
     ],
-    [["the Redis user is deleted", ["ACL", "DELUSER", "eve"], /invalid user name or password/]],
-  ),
-)(
-  "an active run fails well before its timeout when %s",
-  { timeout: TEST_TIMEOUT_MS },
-  async (_, command, reason) => {
-    const server = await startRedis();
-    await sendCommand(server, "ACL", "SETUSER", "eve", "on", ">hunter2", "~*", "+@all");
-    const running = await startConvergedRun(server.url.replace("//", "//eve:hunter2@"));
-    const beforeMs = performance.now();
-    await sendCommand(server, ...command);
-    const { code, stderr } = await running.finished;
-    expect(performance.now() - beforeMs).toBeLessThan(RUN_TIMEOUT_MS / 2);
-    expect(code).toBe(1);
-    expect(stderr.trim().split("\n").at(-1)).toMatch(reason);
-  },
-);
+  ],
+  [["the Redis user is deleted", ["ACL", "DELUSER", "eve"], /invalid user name or password/]],
+))
+  test.each(rows)(
+    "an active run fails well before its timeout when %s",
+    { ...tier, timeout: TEST_TIMEOUT_MS },
+    async (_, command, reason) => {
+      const server = await startRedis();
+      await sendCommand(server, "ACL", "SETUSER", "eve", "on", ">hunter2", "~*", "+@all");
+      const running = await startConvergedRun(server.url.replace("//", "//eve:hunter2@"));
+      const beforeMs = performance.now();
+      await sendCommand(server, ...command);
+      const { code, stderr } = await running.finished;
+      expect(performance.now() - beforeMs).toBeLessThan(RUN_TIMEOUT_MS / 2);
+      expect(code).toBe(1);
+      expect(stderr.trim().split("\n").at(-1)).toMatch(reason);
+    },
+  );

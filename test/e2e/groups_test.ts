@@ -18,7 +18,7 @@ import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
 import { eventually } from "../support/eventually.ts";
 import { onSharedRedis, resultOf, startHearsay, tempDirectory } from "../support/hearsay.ts";
 import { freshRun, openRedis, redisUrl, startRedis } from "../support/redis.ts";
-import { IS_LONG } from "../support/runs.ts";
+import { LONG } from "../support/runs.ts";
 import type { RunStatus } from "../../cli/run/status_snapshot.ts";
 
 const FIRST = robotId("r1-r10");
@@ -115,7 +115,7 @@ test("applies fault rules to one sender or receiver in a group, and resumes a pa
   expect(await finish()).toMatchObject({ robotsStarted: 20, robotsComplete: 20, claims: 1 });
 });
 
-test.runIf(IS_LONG)("--wait-for-all stops counting a group while its process is down", async () => {
+test("--wait-for-all stops counting a group while its process is down", LONG, async () => {
   const { store, finish } = await startRun("--wait-for-all");
   const completeCount = () => store.redis.hget(store.keys.complete, FIRST);
   await eventually(async () => (await completeCount()) === "10");
@@ -128,18 +128,15 @@ test.runIf(IS_LONG)("--wait-for-all stops counting a group while its process is 
   expect(await finish()).toMatchObject({ robotsComplete: 20, restarts: 1 });
 });
 
-test.runIf(IS_LONG)(
-  "a host takes over the group of a `hearsay robot` that was killed",
-  async () => {
-    const { target, waitForEvent, finish } = await startRun("--hosted", "0", "--wait-for-all");
-    const robot = startHearsay(["robot", ...target, "--robot", "r15"]);
-    await waitForEvent({ robot: SECOND, robotsStarted: 10 });
-    robot.process.kill("SIGKILL");
-    startHearsay(["host", ...target]);
-    await waitForEvent({ robot: SECOND, generation: 2, robotsStarted: 10 });
-    expect(await finish()).toMatchObject({ robots: 20, robotsComplete: 20, claims: 1 });
-  },
-);
+test("a host takes over the group of a `hearsay robot` that was killed", LONG, async () => {
+  const { target, waitForEvent, finish } = await startRun("--hosted", "0", "--wait-for-all");
+  const robot = startHearsay(["robot", ...target, "--robot", "r15"]);
+  await waitForEvent({ robot: SECOND, robotsStarted: 10 });
+  robot.process.kill("SIGKILL");
+  startHearsay(["host", ...target]);
+  await waitForEvent({ robot: SECOND, generation: 2, robotsStarted: 10 });
+  expect(await finish()).toMatchObject({ robots: 20, robotsComplete: 20, claims: 1 });
+});
 
 test("refuses to start more processes than fit the machine and names the option", async () => {
   const { code, stderr } = await startHearsay([

@@ -20,7 +20,7 @@ import {
 import { freshRun, openRedis, redisUrl } from "../support/redis.ts";
 import { makeRun, openStore, r1, r2, r3 } from "../cli/fixture.ts";
 import { hearsayInProcess } from "../cli/in_process.ts";
-import { IS_LONG } from "../support/runs.ts";
+import { LONG } from "../support/runs.ts";
 import { robotProcessesOf } from "../support/processes.ts";
 
 /**
@@ -91,7 +91,7 @@ test("another host takes over a paused host's robots, and the old robot processe
   expect(robotProcessesOf(run)).toEqual([]);
 });
 
-test.runIf(IS_LONG)("a run succeeds when host clocks are ten minutes ahead or behind", async () => {
+test("a run succeeds when host clocks are ten minutes ahead or behind", LONG, async () => {
   const {
     run,
     coordinator,
@@ -186,7 +186,7 @@ test("a stopped host with --add-robot leaves the initial robots and the winner t
   expect([...(await store.roster()).keys()].sort()).toEqual([r1, r3]);
 });
 
-test.runIf(IS_LONG)("hosts that wait for a run start with equal shares", async () => {
+test("hosts that wait for a run start with equal shares", LONG, async () => {
   const run = freshRun();
   const location = ["--redis", redisUrl(), "--runs-dir", tempDirectory()];
   const hosts = [1, 2, 3].map(() => startHearsay(["host", run, "--repeat", ...location]));
@@ -197,53 +197,47 @@ test.runIf(IS_LONG)("hosts that wait for a run start with equal shares", async (
   expect(hosts.map(({ stderr }) => stderr().match(/robot-joined/g)?.length)).toEqual([2, 2, 2]);
 });
 
-test.runIf(IS_LONG)(
-  "a host ends a run that overruns its timeout without a coordinator",
-  async () => {
-    const { run, store } = await makeRun({ config: { timeoutMs: 1, quietMs: 3_600_000 } });
-    const host = startHearsay([
-      "host",
-      run,
-      "--repeat",
-      "--redis",
-      redisUrl(),
-      "--runs-dir",
-      tempDirectory(),
-    ]);
-    await eventually(() => host.stderr().includes("the run has ended"));
-    expect(await store.runFields()).toMatchObject({
-      state: "failed",
-      reason: "the coordinator did not end the run within 1 ms",
-    });
-  },
-);
+test("a host ends a run that overruns its timeout without a coordinator", LONG, async () => {
+  const { run, store } = await makeRun({ config: { timeoutMs: 1, quietMs: 3_600_000 } });
+  const host = startHearsay([
+    "host",
+    run,
+    "--repeat",
+    "--redis",
+    redisUrl(),
+    "--runs-dir",
+    tempDirectory(),
+  ]);
+  await eventually(() => host.stderr().includes("the run has ended"));
+  expect(await store.runFields()).toMatchObject({
+    state: "failed",
+    reason: "the coordinator did not end the run within 1 ms",
+  });
+});
 
-test.runIf(IS_LONG)(
-  "with --coordinate, a host yields to a coordinator that was only slow",
-  async () => {
-    const run = freshRun();
-    const { redis, keys } = await openStore(run);
-    const host = startHearsay([
-      "host",
-      run,
-      "--coordinate",
-      "--redis",
-      redisUrl(),
-      "--runs-dir",
-      tempDirectory(),
-    ]);
-    await eventually(
-      async () => (await redis.exists(keys.lease(robotId("standby-coordinator")))) === 1,
-    );
-    await redis.set(keys.lease(robotId("coordinator")), "slow/1/token");
-    await makeRun({ run, robots: 1 });
-    const { code, stderr } = await host.finished;
-    expect(code).toBe(0);
-    expect(stderr).not.toContain("hearsay: ");
-  },
-);
+test("with --coordinate, a host yields to a coordinator that was only slow", LONG, async () => {
+  const run = freshRun();
+  const { redis, keys } = await openStore(run);
+  const host = startHearsay([
+    "host",
+    run,
+    "--coordinate",
+    "--redis",
+    redisUrl(),
+    "--runs-dir",
+    tempDirectory(),
+  ]);
+  await eventually(
+    async () => (await redis.exists(keys.lease(robotId("standby-coordinator")))) === 1,
+  );
+  await redis.set(keys.lease(robotId("coordinator")), "slow/1/token");
+  await makeRun({ run, robots: 1 });
+  const { code, stderr } = await host.finished;
+  expect(code).toBe(0);
+  expect(stderr).not.toContain("hearsay: ");
+});
 
-test.runIf(IS_LONG)("one host reports the outcome if the coordinating host has died", async () => {
+test("one host reports the outcome if the coordinating host has died", LONG, async () => {
   const run = freshRun();
   const { redis, keys } = await openStore(run);
   const args = ["--coordinate", "--redis", redisUrl(), "--runs-dir", tempDirectory()];

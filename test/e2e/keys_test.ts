@@ -6,7 +6,7 @@ import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { tempDirectory, startHearsay } from "../support/hearsay.ts";
 import { freshRun, openRedis, startRedis } from "../support/redis.ts";
 import { startCluster } from "../support/redis_topologies.ts";
-import { IS_LONG } from "../support/runs.ts";
+import { LONG } from "../support/runs.ts";
 import { hearsayInProcess } from "../cli/in_process.ts";
 
 test("a run creates the documented Redis keys and sets their expiry, and `hearsay clean` removes them all", async () => {
@@ -124,9 +124,9 @@ test("a run creates the documented Redis keys and sets their expiry, and `hearsa
   expect(await redis.info("commandstats")).not.toContain("cmdstat_scan");
 });
 
-test.runIf(IS_LONG)(
+test(
   "on a cluster, the keys of a killed run expire and can be cleaned",
-  { timeout: 5 * BOUNDED_MS },
+  { ...LONG, timeout: 5 * BOUNDED_MS },
   async () => {
     const { url, shards } = await startCluster();
     const run = freshRun();

@@ -15,7 +15,7 @@ import {
   startHearsay,
 } from "../support/hearsay.ts";
 import { freshRun } from "../support/redis.ts";
-import { IS_LONG } from "../support/runs.ts";
+import { LONG } from "../support/runs.ts";
 import { isAlive, robotProcessesOf } from "../support/processes.ts";
 
 const sha256 = (bytes: Uint8Array): string => createHash("sha256").update(bytes).digest("hex");
@@ -37,34 +37,30 @@ test("completes a run cleanly when robots are killed at random", async () => {
   expect(robotProcessesOf(run)).toEqual([]);
 });
 
-test.runIf(IS_LONG)(
-  "warns but still runs when the --kill-every interval is too short",
-  async () => {
-    const args = [
-      "--robots",
-      "2",
-      "--kill-every",
-      "250ms",
-      "--quiet-period",
-      "5s",
-      "--timeout",
-      "1s",
-      "--json",
-    ];
-    const done = await hearsay(["run", ...onSharedRedis(freshRun(), tempDirectory()), ...args]);
-    const hopeless =
-      "warning: no robot can win: --quiet-period 5s is not shorter than --timeout 1s";
-    expect(done.stderr.match(/warning: .*/g)).toEqual([
-      expect.stringMatching(
-        /--kill-every 250ms, the 2 robots have an average uptime of 500 ms.*at least 500ms$/,
-      ),
-      // A run prints its own warnings when they occur, and again at the end.
-      hopeless,
-      hopeless,
-    ]);
-    expect(resultOf(done).winner).toBeNull();
-  },
-);
+test("warns but still runs when the --kill-every interval is too short", LONG, async () => {
+  const args = [
+    "--robots",
+    "2",
+    "--kill-every",
+    "250ms",
+    "--quiet-period",
+    "5s",
+    "--timeout",
+    "1s",
+    "--json",
+  ];
+  const done = await hearsay(["run", ...onSharedRedis(freshRun(), tempDirectory()), ...args]);
+  const hopeless = "warning: no robot can win: --quiet-period 5s is not shorter than --timeout 1s";
+  expect(done.stderr.match(/warning: .*/g)).toEqual([
+    expect.stringMatching(
+      /--kill-every 250ms, the 2 robots have an average uptime of 500 ms.*at least 500ms$/,
+    ),
+    // A run prints its own warnings when they occur, and again at the end.
+    hopeless,
+    hopeless,
+  ]);
+  expect(resultOf(done).winner).toBeNull();
+});
 
 test("sending SIGKILL to the coordinator also stops the robots and private Redis server", async () => {
   const run = freshRun();

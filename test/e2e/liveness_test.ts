@@ -10,7 +10,7 @@ import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { onSharedRedis, resultOf, startHearsay, tempDirectory } from "../support/hearsay.ts";
 import { freshRun, redisUrl } from "../support/redis.ts";
-import { IS_LONG } from "../support/runs.ts";
+import { LONG } from "../support/runs.ts";
 
 const ISOLATE_R2 = [
   "--faults",
@@ -87,7 +87,7 @@ test("`status` knows the robots' progress after Redis has lost their events", as
   expect((await statusOf(run)).robotsComplete).toBe(1);
 });
 
-test.runIf(IS_LONG)("counts a robot again after it and its host were frozen", async () => {
+test("counts a robot again after it and its host were frozen", LONG, async () => {
   const { host, printed, status } = await startRun(...BLOCK_CLAIMS);
   await printed("2 of 2 robots know every word");
   const frozen = (await status()).robots.find(({ holder }) => holder?.includes(`/${host.pid}/`))!;
@@ -102,7 +102,7 @@ test.runIf(IS_LONG)("counts a robot again after it and its host were frozen", as
   expect((await status()).unattended).toEqual([]);
 });
 
-test.runIf(IS_LONG)("names a winner that vanished before it wrote the file", async () => {
+test("names a winner that vanished before it wrote the file", LONG, async () => {
   const run = freshRun();
   const shared = ["--redis", redisUrl(), "--runs-dir", tempDirectory()];
   const faults = JSON.stringify({ rules: [{ kind: "write-error", rate: 1 }] });
@@ -120,8 +120,9 @@ test.runIf(IS_LONG)("names a winner that vanished before it wrote the file", asy
   expect(resultOf(await coordinator.finished).claims).toBe(1);
 });
 
-test.runIf(IS_LONG).for(["SIGKILL", "SIGTERM"] as const)(
+test.for(["SIGKILL", "SIGTERM"] as const)(
   "does not count a robot as complete if its host got %s just before the win",
+  LONG,
   async (signal) => {
     const { run, coordinator, host, printed, status } = await startRun(...BLOCK_CLAIMS);
     await printed("2 of 2 robots know every word");
@@ -137,19 +138,17 @@ test.runIf(IS_LONG).for(["SIGKILL", "SIGTERM"] as const)(
   },
 );
 
-test.runIf(IS_LONG)(
-  "`status` notices a dead host although the coordinator is dead too",
-  async () => {
-    const { coordinator, printed, status } = await startRun(...BLOCK_CLAIMS);
-    await printed("2 of 2 robots know every word");
-    coordinator.process.kill("SIGKILL");
-    await eventually(async () => (await status()).robotsComplete === 1);
-    expect((await status()).unattended).toHaveLength(1);
-  },
-);
+test("`status` notices a dead host although the coordinator is dead too", LONG, async () => {
+  const { coordinator, printed, status } = await startRun(...BLOCK_CLAIMS);
+  await printed("2 of 2 robots know every word");
+  coordinator.process.kill("SIGKILL");
+  await eventually(async () => (await status()).robotsComplete === 1);
+  expect((await status()).unattended).toHaveLength(1);
+});
 
-test.runIf(IS_LONG).for([[["--wait-for-all"]], [[]]])(
+test.for([[["--wait-for-all"]], [[]]])(
   "fails without waiting for the timeout if a needed robot has used up its restarts %j",
+  LONG,
   async ([flags]) => {
     const { run, coordinator, host, status } = await startRun(...ISOLATE_R2, ...flags!);
     const [lost] = (await status()).robots.filter(({ holder }) =>

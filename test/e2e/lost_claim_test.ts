@@ -5,7 +5,7 @@
  */
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
-import { pipeline, Transform } from "node:stream";
+import { pipeline } from "node:stream";
 import { expect, onTestFinished, test } from "vitest";
 
 import { runKeys } from "../../robots/redis/keys.ts";
@@ -14,29 +14,24 @@ import { BLOCK_CLAIMS } from "../support/blocked_run.ts";
 import { expectDoubleWrite, expectOneWinner, HeldRun } from "../support/held_run.ts";
 import { LOOPBACK } from "../support/redis_node.ts";
 import { type Shard, startReplicatedPair } from "../support/redis_topologies.ts";
-import { IS_LONG, concurrently } from "../support/runs.ts";
+import { concurrently, LONG } from "../support/runs.ts";
 
 /** Substrings that identify the winner's requests. */
 const CLAIM = '"claimant"';
 const WRITE_REPORT = "\r\nwritten\r\n";
 const ANNOUNCEMENT = "\r\nwon\r\n";
 
-test.runIf(IS_LONG)(
-  "reports a double write if robots win on both the old and the new primary",
-  () =>
-    concurrently(1, 5, async () => {
-      const { run, proxy, shard } = await runUntil(CLAIM, 2);
-      // A loaded machine can miss the grace period, so only the long test relies on it.
-      proxy.rejectsAnnouncements = !IS_LONG;
-      await run.waitFor(() => run.logged("written").length === 2);
-      proxy.disconnectWinner();
-      await run.waitForAll("written", shard.replica.redis, runKeys(run.name));
-      proxy.rejectsAnnouncements = false;
-      await expectDoubleWrite(run);
-    }),
+test("reports a double write if robots win on both the old and the new primary", LONG, () =>
+  concurrently(1, 5, async () => {
+    const { run, proxy, shard } = await runUntil(CLAIM, 2);
+    await run.waitFor(() => run.logged("written").length === 2);
+    proxy.disconnectWinner();
+    await run.waitForAll("written", shard.replica.redis, runKeys(run.name));
+    await expectDoubleWrite(run);
+  }),
 );
 
-test.runIf(IS_LONG)("the only robot restores its claim and report if both are lost", () =>
+test("the only robot restores its claim and report if both are lost", LONG, () =>
   concurrently(1, 5, async () => {
     const { run, proxy } = await runUntil(CLAIM, 1);
     proxy.disconnectWinnerAt(WRITE_REPORT);
@@ -53,13 +48,11 @@ test("one robot writes if the primary fails before the claim is confirmed", () =
   }));
 
 // Runs only in test:long, because a busy machine may not reconnect within FAILOVER_GRACE_MS.
-test.runIf(IS_LONG)(
-  "one robot writes if the winner ends the run on the old primary and exits",
-  () =>
-    concurrently(1, 5, async () => {
-      const { run } = await runUntil(ANNOUNCEMENT, 2);
-      await expectOneWinner(run);
-    }),
+test("one robot writes if the winner ends the run on the old primary and exits", LONG, () =>
+  concurrently(1, 5, async () => {
+    const { run } = await runUntil(ANNOUNCEMENT, 2);
+    await expectOneWinner(run);
+  }),
 );
 
 /**
@@ -92,8 +85,6 @@ class SplitBrainProxy {
 
   /** Resolves when the primary responds to the trigger. */
   readonly split = this.#split.promise;
-  /** Whether to make the script that ends the run fail, which keeps the run open. */
-  rejectsAnnouncements = false;
 
   constructor(shard: Shard, trigger: string) {
     this.#shard = shard;
@@ -120,18 +111,10 @@ class SplitBrainProxy {
     });
   }
 
-  #rewrite(data: Buffer): Buffer {
-    if (!this.rejectsAnnouncements || !data.includes(ANNOUNCEMENT)) return data;
-    return Buffer.from(data.toString("latin1").replaceAll("redis.call", "redis.fail"), "latin1");
-  }
-
   #forward(client: Socket): void {
     const { port } = this.#winner === undefined ? this.#shard.primary : this.#shard.replica;
     const upstream = connect({ port, host: LOOPBACK, noDelay: true });
-    const requests = new Transform({
-      transform: (data: Buffer, _encoding, done) => done(null, this.#rewrite(data)),
-    });
-    pipeline(client, requests, upstream, client, () => {});
+    pipeline(client, upstream, client, () => {});
     this.#clients.push(client);
     client.on("data", (data) => {
       if (this.#winner !== undefined || !data.includes(this.#trigger)) return;

@@ -9,7 +9,7 @@ import { eventually } from "../support/eventually.ts";
 import { freePorts } from "../support/free_ports.ts";
 import { tempDirectory } from "../support/hearsay.ts";
 import { waitFor } from "../support/mesh_command.ts";
-import { IS_LONG } from "../support/runs.ts";
+import { LONG } from "../support/runs.ts";
 
 const PROGRAM = join(import.meta.dirname, "../support/mesh_counter.ts");
 
@@ -56,35 +56,32 @@ class Counter {
   }
 }
 
-test.runIf(IS_LONG)(
-  "persistent nodes lose no acknowledged writes when killed repeatedly",
-  async () => {
-    const ports = await freePorts(3);
-    const directory = tempDirectory();
-    const options = ["a", "b", "c"].map((id, i) => ({
-      id,
-      bind: ports[i]!,
-      peers: ports.toSpliced(i, 1).map((port) => `127.0.0.1:${port}`),
-      dir: join(directory, id),
-    }));
-    const counters = options.map((each) => new Counter(each));
-    await Promise.all(counters.map((counter) => counter.runAndKill(67)));
-    expect(counters.map(({ lost }) => lost)).toEqual([0, 0, 0]);
+test("persistent nodes lose no acknowledged writes when killed repeatedly", LONG, async () => {
+  const ports = await freePorts(3);
+  const directory = tempDirectory();
+  const options = ["a", "b", "c"].map((id, i) => ({
+    id,
+    bind: ports[i]!,
+    peers: ports.toSpliced(i, 1).map((port) => `127.0.0.1:${port}`),
+    dir: join(directory, id),
+  }));
+  const counters = options.map((each) => new Counter(each));
+  await Promise.all(counters.map((counter) => counter.runAndKill(67)));
+  expect(counters.map(({ lost }) => lost)).toEqual([0, 0, 0]);
 
-    const meshes = await Promise.all(options.map((each) => Mesh.open(each)));
-    onTestFinished(async () => void (await Promise.all(meshes.map((mesh) => mesh.close()))));
-    for (const [i, mesh] of meshes.entries())
-      expect(mesh.get(mesh.id)).toBeGreaterThanOrEqual(counters[i]!.acknowledged);
-    await waitFor(async () => {
-      const states = meshes.map((mesh) => [[...mesh.entries()], mesh.counter("writes").value]);
-      expect(states).toEqual([states[0], states[0], states[0]]);
-      expect(meshes[0]!.status()).toMatchObject({ keyCount: 3, alive: 2 });
-    });
-    const written = meshes[0]!.counter("writes").value;
-    expect(written).toBeGreaterThanOrEqual(sum(counters.map(({ acknowledged }) => acknowledged)));
-    expect(written).toBeLessThanOrEqual(sum(counters.map(({ attempted }) => attempted)));
-  },
-);
+  const meshes = await Promise.all(options.map((each) => Mesh.open(each)));
+  onTestFinished(async () => void (await Promise.all(meshes.map((mesh) => mesh.close()))));
+  for (const [i, mesh] of meshes.entries())
+    expect(mesh.get(mesh.id)).toBeGreaterThanOrEqual(counters[i]!.acknowledged);
+  await waitFor(async () => {
+    const states = meshes.map((mesh) => [[...mesh.entries()], mesh.counter("writes").value]);
+    expect(states).toEqual([states[0], states[0], states[0]]);
+    expect(meshes[0]!.status()).toMatchObject({ keyCount: 3, alive: 2 });
+  });
+  const written = meshes[0]!.counter("writes").value;
+  expect(written).toBeGreaterThanOrEqual(sum(counters.map(({ acknowledged }) => acknowledged)));
+  expect(written).toBeLessThanOrEqual(sum(counters.map(({ attempted }) => attempted)));
+});
 
 function sum(numbers: readonly number[]): number {
   return numbers.reduce((total, number) => total + number, 0);

@@ -10,11 +10,11 @@ import { freePorts } from "../support/free_ports.ts";
 import { tempDirectory } from "../support/hearsay.ts";
 import { waitFor } from "../support/mesh_command.ts";
 import { blocksOf } from "../support/markdown.ts";
-import { cases } from "../support/runs.ts";
+import { byTier } from "../support/runs.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 const PAGES = ["examples", "deployment", "development"].map((name) => `docs/mesh/${name}.md`);
-const SIGNALS = cases<NodeJS.Signals>(["SIGINT"], ["SIGTERM"]);
+const SIGNALS = byTier<NodeJS.Signals>(["SIGINT"], ["SIGTERM"]);
 
 /** Returns the first example in the guides that starts with `prefix`. */
 function exampleOf(prefix: string): string {
@@ -150,28 +150,29 @@ test("presence.mjs lists users across servers and drops a crashed server's users
   await expectCleanExit(servers[1]!, "SIGTERM");
 });
 
-test.each(SIGNALS)("workers.mjs shares a counter, and persists it on %s", async (signal) => {
-  const [port] = await freePorts(1);
-  const program = new ExampleProgram("workers.mjs", { 3000: String(port) });
-  const primary = program.start([]);
-  const visitsByNode = new Map<string, number>();
-  const request = async (method: string): Promise<void> => {
-    // The primary balances connections, not requests.
-    const headers = { connection: "close" };
-    const response = await fetch(`http://127.0.0.1:${port}`, { method, headers });
-    const { node, visits } = (await response.json()) as { node: string; visits: number };
-    visitsByNode.set(node, visits);
-  };
-  await waitFor(() => request("GET"));
-  await request("POST");
-  await waitFor(async () => {
-    await request("GET");
-    expect([...visitsByNode.values()]).toEqual([1, 1]);
+for (const [rows, tier] of SIGNALS)
+  test.each(rows)("workers.mjs shares a counter, and persists it on %s", tier, async (signal) => {
+    const [port] = await freePorts(1);
+    const program = new ExampleProgram("workers.mjs", { 3000: String(port) });
+    const primary = program.start([]);
+    const visitsByNode = new Map<string, number>();
+    const request = async (method: string): Promise<void> => {
+      // The primary balances connections, not requests.
+      const headers = { connection: "close" };
+      const response = await fetch(`http://127.0.0.1:${port}`, { method, headers });
+      const { node, visits } = (await response.json()) as { node: string; visits: number };
+      visitsByNode.set(node, visits);
+    };
+    await waitFor(() => request("GET"));
+    await request("POST");
+    await waitFor(async () => {
+      await request("GET");
+      expect([...visitsByNode.values()]).toEqual([1, 1]);
+    });
+    await request("POST");
+    await expectCleanExit(primary, signal);
+    expect(await program.readPersisted("data", (mesh) => mesh.counter("visits").value)).toBe(2);
   });
-  await request("POST");
-  await expectCleanExit(primary, signal);
-  expect(await program.readPersisted("data", (mesh) => mesh.counter("visits").value)).toBe(2);
-});
 
 test("bridge.mjs syncs keys between two meshes and catches up on deletions after a restart", async () => {
   const [office, shop] = (await Promise.all(
@@ -204,10 +205,14 @@ test("bridge.mjs syncs keys between two meshes and catches up on deletions after
   await Promise.all(hasLeft);
 });
 
-test.each(SIGNALS)("the graceful shutdown starts on %s and ignores more signals", async (first) => {
-  await using peer = await Mesh.open();
-  const [port] = await freePorts(1);
-  const program = `import { createServer } from "node:http";
+for (const [rows, tier] of SIGNALS)
+  test.each(rows)(
+    "the graceful shutdown starts on %s and ignores more signals",
+    tier,
+    async (first) => {
+      await using peer = await Mesh.open();
+      const [port] = await freePorts(1);
+      const program = `import { createServer } from "node:http";
     import { Mesh } from "hearsay";
     const mesh = await Mesh.open({ peers: ["${peer.status().address}"] });
     await mesh.joined();
@@ -218,44 +223,48 @@ test.each(SIGNALS)("the graceful shutdown starts on %s and ignores more signals"
     const close = server.close.bind(server);
     server.close = (callback) => (mesh.counter("shutdowns").add(1), close(callback));
     ${exampleOf("const stopSignal")}`;
-  const child = new ExampleProgram("server.mjs", {}, program).start([]);
-  // A request in progress holds the shutdown until the other signals have been sent.
-  const response = await waitFor(() => fetch(`http://127.0.0.1:${port}`));
-  child.kill(first);
-  await waitFor(async () => expect(peer.counter("shutdowns").value).toBe(1));
-  const ends = Promise.all([once(child, "exit"), departureFrom(peer), response.text()]);
-  child.kill("SIGINT");
-  child.kill("SIGTERM");
-  peer.publish("respond", null);
-  expect((await ends)[0]).toEqual([0, null]);
-  expect([peer.counter("shutdowns").value, peer.get("last write")]).toEqual([1, true]);
-});
+      const child = new ExampleProgram("server.mjs", {}, program).start([]);
+      // A request in progress holds the shutdown until the other signals have been sent.
+      const response = await waitFor(() => fetch(`http://127.0.0.1:${port}`));
+      child.kill(first);
+      await waitFor(async () => expect(peer.counter("shutdowns").value).toBe(1));
+      const ends = Promise.all([once(child, "exit"), departureFrom(peer), response.text()]);
+      child.kill("SIGINT");
+      child.kill("SIGTERM");
+      peer.publish("respond", null);
+      expect((await ends)[0]).toEqual([0, null]);
+      expect([peer.counter("shutdowns").value, peer.get("last write")]).toEqual([1, true]);
+    },
+  );
 
-test.each(SIGNALS)("the booking server hands off its bookings on %s", async (signal) => {
-  await using peer = await Mesh.open();
-  const [port] = await freePorts(1);
-  const source = readFileSync(join(ROOT, "docs/examples/booking/server.mjs"), "utf8")
-    .replace('bind: "0.0.0.0:7946", peers', `peers: ["${peer.status().address}"]`)
-    .replace("listen(80)", `listen(${port}, "127.0.0.1")`);
-  const child = new ExampleProgram("server.mjs", {}, source).start([]);
-  await waitFor(async () => expect(peer.peers).toHaveLength(1));
-  await waitFor(() => fetch(`http://127.0.0.1:${port}/7`, { method: "POST" }));
-  await expectCleanExit(child, signal);
-  expect(peer.get("7")).toBe("booked");
-});
+for (const [rows, tier] of SIGNALS)
+  test.each(rows)("the booking server hands off its bookings on %s", tier, async (signal) => {
+    await using peer = await Mesh.open();
+    const [port] = await freePorts(1);
+    const source = readFileSync(join(ROOT, "docs/examples/booking/server.mjs"), "utf8")
+      .replace('bind: "0.0.0.0:7946", peers', `peers: ["${peer.status().address}"]`)
+      .replace("listen(80)", `listen(${port}, "127.0.0.1")`);
+    const child = new ExampleProgram("server.mjs", {}, source).start([]);
+    await waitFor(async () => expect(peer.peers).toHaveLength(1));
+    await waitFor(() => fetch(`http://127.0.0.1:${port}/7`, { method: "POST" }));
+    await expectCleanExit(child, signal);
+    expect(peer.get("7")).toBe("booked");
+  });
 
-test.each(SIGNALS)(
-  "mesh.mjs keeps its node across reloads, and closes it on %s",
-  async (signal) => {
-    // Each query makes Node evaluate the module again, as a development server does after an edit.
-    const server = `for (const version of [1, 2, 3]) {
+for (const [rows, tier] of SIGNALS)
+  test.each(rows)(
+    "mesh.mjs keeps its node across reloads, and closes it on %s",
+    tier,
+    async (signal) => {
+      // Each query makes Node evaluate the module again, as a development server does after an edit.
+      const server = `for (const version of [1, 2, 3]) {
       const { mesh } = await import("./mesh.mjs?" + version);
       mesh.counter("loads").add(1);
     }
     process.kill(process.pid, "${signal}");`;
-    const program = new ExampleProgram("server.mjs", {}, server);
-    program.write("mesh.mjs", exampleOf("// mesh.mjs\n"));
-    expect(await once(program.start([]), "exit")).toEqual([0, null]);
-    expect(await program.readPersisted("data", (mesh) => mesh.counter("loads").value)).toBe(3);
-  },
-);
+      const program = new ExampleProgram("server.mjs", {}, server);
+      program.write("mesh.mjs", exampleOf("// mesh.mjs\n"));
+      expect(await once(program.start([]), "exit")).toEqual([0, null]);
+      expect(await program.readPersisted("data", (mesh) => mesh.counter("loads").value)).toBe(3);
+    },
+  );

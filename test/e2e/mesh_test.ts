@@ -13,7 +13,7 @@ import {
   waitFor,
   startMesh,
 } from "../support/mesh_command.ts";
-import { IS_LONG } from "../support/runs.ts";
+import { LONG } from "../support/runs.ts";
 
 const LOSS = ["--loss", "0.3"];
 
@@ -39,8 +39,9 @@ test("three nodes converge under 30% packet loss", async () => {
   });
 });
 
-test.runIf(IS_LONG)(
+test(
   "two nodes that declared each other dead merge their writes after the partition heals",
+  LONG,
   async () => {
     const nodes = await startMesh(["a", "b"]);
     const [a, b] = nodes as [MeshCommand, MeshCommand];
@@ -63,22 +64,19 @@ test.runIf(IS_LONG)(
   },
 );
 
-test.runIf(IS_LONG)(
-  "five nodes converge without data loss after random writes and partitions",
-  async () => {
-    const nodes = await startMesh(["a", "b", "c", "d", "e"], ...LOSS);
-    const endMs = performance.now() + WRITE_PHASE_MS;
-    const written = await Promise.all(nodes.map((node) => writeUntil(endMs, node, nodes)));
-    await Promise.all(nodes.map((node) => node.request("heal")));
-    const expected = Object.assign({}, ...written) as Entries;
-    expect(Object.keys(expected).length).toBeGreaterThan(nodes.length);
-    await waitFor(async () => {
-      const all = Object.entries(await waitForConvergence(nodes));
-      const own = all.filter(([key]) => !key.startsWith("all/"));
-      expect(Object.fromEntries(own)).toEqual(expected);
-    });
-  },
-);
+test("five nodes converge without data loss after random writes and partitions", LONG, async () => {
+  const nodes = await startMesh(["a", "b", "c", "d", "e"], ...LOSS);
+  const endMs = performance.now() + WRITE_PHASE_MS;
+  const written = await Promise.all(nodes.map((node) => writeUntil(endMs, node, nodes)));
+  await Promise.all(nodes.map((node) => node.request("heal")));
+  const expected = Object.assign({}, ...written) as Entries;
+  expect(Object.keys(expected).length).toBeGreaterThan(nodes.length);
+  await waitFor(async () => {
+    const all = Object.entries(await waitForConvergence(nodes));
+    const own = all.filter(([key]) => !key.startsWith("all/"));
+    expect(Object.fromEntries(own)).toEqual(expected);
+  });
+});
 
 /**
  * Makes a node write and delete random keys, with occasional partitions. Some keys are shared with

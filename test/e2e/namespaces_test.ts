@@ -10,7 +10,7 @@ import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { resultOf, startHearsay, tempDirectory } from "../support/hearsay.ts";
 import { missingNamespaceSupport, NetworkNamespace } from "../support/network_namespaces.ts";
 import { freshRun, redisBinary } from "../support/redis.ts";
-import { IS_LONG } from "../support/runs.ts";
+import { LONG } from "../support/runs.ts";
 
 const SECRET = Array.from({ length: 60 }, (_, i) => `word${i}`).join(" ");
 const PROCESSES = 6;
@@ -22,7 +22,7 @@ const POLLING = { timeout: 2 * BOUNDED_MS, interval: 100 };
  */
 const HOLD_GOSSIP = ["--copies", "1", "--loss", "1"];
 
-describe.runIf(IS_LONG)("one host takes over from a partitioned and a killed host", () => {
+describe("one host takes over from a partitioned and a killed host", LONG, () => {
   test.for([1, 50])("with --robots-per-process %i", async (groupSize, { skip }) => {
     const reason = missingNamespaceSupport();
     skip(reason !== undefined, reason);

@@ -18,7 +18,7 @@ import { eventually } from "../support/eventually.ts";
 import { tempDirectory, onSharedRedis, resultOf, startHearsay } from "../support/hearsay.ts";
 import { freshRun, openRedis, redisUrl } from "../support/redis.ts";
 import { hearsayInProcess } from "../cli/in_process.ts";
-import { IS_LONG } from "../support/runs.ts";
+import { LONG } from "../support/runs.ts";
 import { isStopped, robotProcessesOf } from "../support/processes.ts";
 
 const sha256 = (bytes: Uint8Array): string => createHash("sha256").update(bytes).digest("hex");
@@ -176,21 +176,18 @@ function stretch(rule: Rule, factor: number): Rule {
   };
 }
 
-test.runIf(IS_LONG)(
-  "every kind of fault rule fires in a real run, and the result is correct",
-  async () => {
-    expect(EVERY_KIND.map(({ kind }) => kind)).toEqual(RULE_KINDS);
-    const left = new Set<string>(RULE_KINDS);
-    // Robots that start slowly can miss a rule's time window, so retry with a stretched schedule.
-    for (let times = 1; left.size > 0 && times <= STRETCH_MAX; times *= 2) {
-      const { fired } = await waitForSuccess(
-        await startRun(EVERY_KIND.map((rule) => stretch(rule, times))),
-      );
-      for (const [i, kind] of RULE_KINDS.entries()) if (fired[i]! > 0) left.delete(kind);
-    }
-    expect([...left]).toEqual([]);
-  },
-);
+test("every kind of fault rule fires in a real run, and the result is correct", LONG, async () => {
+  expect(EVERY_KIND.map(({ kind }) => kind)).toEqual(RULE_KINDS);
+  const left = new Set<string>(RULE_KINDS);
+  // Robots that start slowly can miss a rule's time window, so retry with a stretched schedule.
+  for (let times = 1; left.size > 0 && times <= STRETCH_MAX; times *= 2) {
+    const { fired } = await waitForSuccess(
+      await startRun(EVERY_KIND.map((rule) => stretch(rule, times))),
+    );
+    for (const [i, kind] of RULE_KINDS.entries()) if (fired[i]! > 0) left.delete(kind);
+  }
+  expect([...left]).toEqual([]);
+});
 
 test("the winner recovers from crashes during the claim and the file write", async () => {
   const crashAtWrite: Rule = { kind: "crash-at-write", times: 1 };
@@ -229,8 +226,9 @@ test("the winner recovers from crashes during the claim and the file write", asy
   expect([...files]).toEqual([partialFile, partialFile, "secret.txt"]);
 });
 
-test.runIf(IS_LONG)(
+test(
   "a crash-amnesia rule deletes a robot's words but never the last copy of a word",
+  LONG,
   async () => {
     // Keep the winner from writing the output file until every robot has crashed several times.
     const run = await startRun([
@@ -259,7 +257,7 @@ test.runIf(IS_LONG)(
   },
 );
 
-test.runIf(IS_LONG)("a run succeeds despite a store outage and backward clock jumps", async () => {
+test("a run succeeds despite a store outage and backward clock jumps", LONG, async () => {
   const rules: Rule[] = [
     { kind: "store-outage", everyMs: 10_000, forMs: 9999, untilMs: 4000 },
     { kind: "clock-jump", everyMs: 200, jumpMs: -3_600_000 },

@@ -12,10 +12,10 @@ import { unblockClaims } from "../support/blocked_run.ts";
 import { hearsay } from "../support/hearsay.ts";
 import { expectOneWinner, HeldRun } from "../support/held_run.ts";
 import { startRedis } from "../support/redis.ts";
-import { IS_LONG } from "../support/runs.ts";
+import { LONG } from "../support/runs.ts";
 import { robotProcessesOf } from "../support/processes.ts";
 
-describe.runIf(IS_LONG)("a run wins and leaves nothing behind", () => {
+describe("a run wins and leaves nothing behind", LONG, () => {
   test("after CLIENT KILL every 100 ms for 60 s", async () => {
     const { url } = await startRedis();
     await expectCleanWinAfter(url, async (redis) => {

@@ -12,7 +12,7 @@ import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { tempDirectory, resultOf, type Running, startHearsay } from "../support/hearsay.ts";
 import { freshRun, startRedis } from "../support/redis.ts";
-import { IS_LONG, runs } from "../support/runs.ts";
+import { LONG, runs } from "../support/runs.ts";
 
 /** Starts a run that uses a dedicated Redis server and cannot finish until it is unblocked. */
 async function startRun(run: RunName): Promise<{ server: PrivateServer; running: Running }> {
@@ -89,20 +89,17 @@ test("a run survives a 5 s Redis pause, CLIENT KILL and a restart that loses all
   await expectSuccess(running);
 });
 
-test.runIf(IS_LONG)(
-  "a run survives a 5 s Redis pause right after the secret is distributed",
-  async () => {
-    const run = freshRun();
-    const server = await startRedis();
-    const redis = connect(server.url);
-    await eventually(() => redis.status === "ready");
-    const args = ["--robots", "2", "--quiet-period", "500ms", "--redis", server.url, "--json"];
-    const running = startHearsay(["run", "--run", run, "--runs-dir", tempDirectory(), ...args]);
-    await eventually(async () => (await redis.hget(runKeys(run).run, "state")) === "running");
-    await pauseForFiveSeconds(server);
-    redis.disconnect();
-    const done = await running.finished;
-    expect(done.code, done.stderr).toBe(0);
-    expect(resultOf(done).claims).toBe(1);
-  },
-);
+test("a run survives a 5 s Redis pause right after the secret is distributed", LONG, async () => {
+  const run = freshRun();
+  const server = await startRedis();
+  const redis = connect(server.url);
+  await eventually(() => redis.status === "ready");
+  const args = ["--robots", "2", "--quiet-period", "500ms", "--redis", server.url, "--json"];
+  const running = startHearsay(["run", "--run", run, "--runs-dir", tempDirectory(), ...args]);
+  await eventually(async () => (await redis.hget(runKeys(run).run, "state")) === "running");
+  await pauseForFiveSeconds(server);
+  redis.disconnect();
+  const done = await running.finished;
+  expect(done.code, done.stderr).toBe(0);
+  expect(resultOf(done).claims).toBe(1);
+});

@@ -6,14 +6,15 @@ import { RunStore } from "../../robots/redis/run_store.ts";
 import { openWatched, startChromium } from "../../tools/chromium.ts";
 import { eventually } from "../support/eventually.ts";
 import { tempDirectory, onSharedRedis } from "../support/hearsay.ts";
-import { startInTerminal, noPseudoTerminal } from "../support/pseudo_terminal.ts";
+import { startInTerminal } from "../support/pseudo_terminal.ts";
 import { freshRun, openRedis } from "../support/redis.ts";
+import { requiresTerminal } from "../support/requirements.ts";
 
 const SHIM = join(import.meta.dirname, "../../bin/hearsay.mjs");
 
 const SECRET = "<img/src=x> \u001b[2J 日本語";
 
-describe.skipIf(noPseudoTerminal())("hearsay run --watch", () => {
+describe("hearsay run --watch", requiresTerminal(), () => {
   it("waits for a browser to connect and keeps serving the page until Ctrl-C", async () => {
     const run = freshRun();
     const dir = tempDirectory();

@@ -8,14 +8,14 @@ import { eventually } from "../support/eventually.ts";
 import { freePorts } from "../support/free_ports.ts";
 import { tempDirectory, type Running, skewedClock } from "../support/hearsay.ts";
 import { startScores } from "../support/scores_nodes.ts";
-import { IS_LONG } from "../support/runs.ts";
+import { LONG } from "../support/runs.ts";
 
 const HOUR_MS = 3_600_000;
 
-test.runIf(IS_LONG).each([
+test.each([
   ["ahead", HOUR_MS],
   ["behind", -HOUR_MS],
-])("the latest write wins when one node's clock is an hour %s", async (_, aheadMs) => {
+])("the latest write wins when one node's clock is an hour %s", LONG, async (_, aheadMs) => {
   const ports = await freePorts(3);
   const directories = ports.map(() => tempDirectory());
   const start = (i: number, skewMs: number): Promise<Running> => {

@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from "vitest";
 
 import { eventually } from "../support/eventually.ts";
 import { freePorts } from "../support/free_ports.ts";
-import { IS_LONG } from "../support/runs.ts";
+import { LONG } from "../support/runs.ts";
 import { startScores } from "../support/scores_nodes.ts";
 
 const read = async (port: number, path: string): Promise<string> =>
@@ -63,7 +63,7 @@ test("after SIGTERM, serves every open connection once more, and hands the write
   expect(Object.keys(JSON.parse(await read(newPort, "/state"))).sort()).toEqual(players);
 });
 
-test.runIf(IS_LONG)("warns about a peer that stops without leaving", async () => {
+test("warns about a peer that stops without leaving", LONG, async () => {
   const [first = "", second = ""] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
   const survivor = await startScores(["--bind", first]);
   const victim = await startScores(["--bind", second, "--peers", first]);

@@ -12,7 +12,7 @@ import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { resultOf, type Running, startHearsay, tempDirectory } from "../support/hearsay.ts";
 import { freshRun, openRedis, startRedis } from "../support/redis.ts";
 import { startCluster } from "../support/redis_topologies.ts";
-import { IS_LONG } from "../support/runs.ts";
+import { LONG } from "../support/runs.ts";
 
 const OLD_SECRET = "six words of the earlier run";
 const SECRET = "the secret has six other words";
@@ -109,44 +109,38 @@ test("ignores the words, events, robots and winner of an earlier run", async () 
   await expectCleanWin(running);
 });
 
-test.runIf(IS_LONG)(
-  "survives a finished run's snapshot with a separate --repeat host",
-  async () => {
-    const { url, run, store, start, startRun, rollBack } = await fixture();
-    const args = ["--robots", "2", "--hosted", "0"];
-    start("host", run, "--hosted", "2", "--repeat");
-    expect((await startRun(OLD_SECRET, ...args).finished).code).toBe(0);
-    await store.redis.save();
-    const running = startRun(SECRET, ...args, ...BLOCK_CLAIMS);
-    await printed(running, "2 of 2 robots know every word");
-    await rollBack();
-    await eventually(async () => (await store.redis.hget(store.keys.run, "state")) === "running");
-    await unblockClaims(url, run);
-    await expectCleanWin(running);
-  },
-);
+test("survives a finished run's snapshot with a separate --repeat host", LONG, async () => {
+  const { url, run, store, start, startRun, rollBack } = await fixture();
+  const args = ["--robots", "2", "--hosted", "0"];
+  start("host", run, "--hosted", "2", "--repeat");
+  expect((await startRun(OLD_SECRET, ...args).finished).code).toBe(0);
+  await store.redis.save();
+  const running = startRun(SECRET, ...args, ...BLOCK_CLAIMS);
+  await printed(running, "2 of 2 robots know every word");
+  await rollBack();
+  await eventually(async () => (await store.redis.hget(store.keys.run, "state")) === "running");
+  await unblockClaims(url, run);
+  await expectCleanWin(running);
+});
 
-test.runIf(IS_LONG)(
-  "keeps the fault plan and generations that are newer than the snapshot",
-  async () => {
-    const { url, run, store, start, startRun, rollBack } = await fixture();
-    const running = startRun(SECRET, "--robots", "2", ...BLOCK_CLAIMS);
-    await printed(running, "2 of 2 robots know every word");
-    await store.redis.save();
-    await start("faults", run, "set", "--loss", "0.25", "--add").finished;
-    await start("kill", run, "r1").finished;
-    await eventually(() => running.stderr().split("r1 knows every word").length === 3);
-    await rollBack();
-    await eventually(async () =>
-      (await store.redis.hget(store.keys.faults, "inWords"))!.includes("25%"),
-    );
-    await eventually(async () => (await store.lastGeneration(R1)) === 2);
-    await unblockClaims(url, run);
-    await expectCleanWin(running, 1);
-  },
-);
+test("keeps the fault plan and generations that are newer than the snapshot", LONG, async () => {
+  const { url, run, store, start, startRun, rollBack } = await fixture();
+  const running = startRun(SECRET, "--robots", "2", ...BLOCK_CLAIMS);
+  await printed(running, "2 of 2 robots know every word");
+  await store.redis.save();
+  await start("faults", run, "set", "--loss", "0.25", "--add").finished;
+  await start("kill", run, "r1").finished;
+  await eventually(() => running.stderr().split("r1 knows every word").length === 3);
+  await rollBack();
+  await eventually(async () =>
+    (await store.redis.hget(store.keys.faults, "inWords"))!.includes("25%"),
+  );
+  await eventually(async () => (await store.lastGeneration(R1)) === 2);
+  await unblockClaims(url, run);
+  await expectCleanWin(running, 1);
+});
 
-test.runIf(IS_LONG)("a waiting host does not rejoin a run that a snapshot revives", async () => {
+test("a waiting host does not rejoin a run that a snapshot revives", LONG, async () => {
   const { url, run, store, start, startRun, rollBack } = await fixture();
   const args = ["--robots", "2", "--hosted", "0"];
   const host = start("host", run, "--hosted", "2", "--repeat");
@@ -162,9 +156,9 @@ test.runIf(IS_LONG)("a waiting host does not rejoin a run that a snapshot revive
   expect(host.stderr().match(/"host-started"/g)).toHaveLength(2);
 });
 
-test.runIf(IS_LONG)(
+test(
   "survives a cluster failover to a replica that still has an earlier run",
-  { timeout: 5 * BOUNDED_MS },
+  { ...LONG, timeout: 5 * BOUNDED_MS },
   async () => {
     const cluster = await startCluster();
     const run = freshRun();

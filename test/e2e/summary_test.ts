@@ -14,15 +14,16 @@ import {
   tempDirectory,
 } from "../support/hearsay.ts";
 import { freshRun, redisUrl } from "../support/redis.ts";
-import { IS_LONG } from "../support/runs.ts";
+import { LONG } from "../support/runs.ts";
 
 function startRemoteRobot(run: string, ...args: string[]): void {
   const host = ["--host-name", "yonder", "--runs-dir", tempDirectory()];
   startHearsay(["robot", run, "--repeat", "--redis", redisUrl(), ...host, ...args]);
 }
 
-test.runIf(IS_LONG)(
+test(
   "--wait-for-all reports a missing robot and holds the winner until it is complete",
+  LONG,
   async () => {
     const run = freshRun();
     // Both robots start with every word, so the first would otherwise win on its own.

@@ -12,7 +12,7 @@ import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
 import { eventually } from "../support/eventually.ts";
 import { resultOf, startHearsay, tempDirectory } from "../support/hearsay.ts";
 import { freshRun, redisUrl, startRedis } from "../support/redis.ts";
-import { IS_LONG } from "../support/runs.ts";
+import { LONG } from "../support/runs.ts";
 
 /** Returns an environment in which robot processes first run `code`, with `robot` and `generation`. */
 function inRobots(code: string): Record<string, string> {
@@ -68,7 +68,7 @@ test("restarts robots that freeze while starting or running, but no paused or he
   expect((await finish()).restarts).toBe(2);
 });
 
-test.runIf(IS_LONG)("restarts a winner in an endless loop, with timer ticks", async () => {
+test("restarts a winner in an endless loop, with timer ticks", LONG, async () => {
   const faults = JSON.stringify({ rules: [{ kind: "write-error", rate: 1 }] });
   const { store, printed, finish } = await startRun(
     ["--robots", "1", "--ticks", "timer", "--faults", faults],
@@ -81,8 +81,9 @@ test.runIf(IS_LONG)("restarts a winner in an endless loop, with timer ticks", as
   expect(await finish()).toMatchObject({ restarts: 1, claims: 1 });
 });
 
-test.runIf(IS_LONG).for(["Redis", "the host", "the machine"] as const)(
+test.for(["Redis", "the host", "the machine"] as const)(
   "restarts no robot after a long pause of %s",
+  LONG,
   async (subject) => {
     const server = await startRedis();
     const { store, coordinator, printed, finish } = await startRun(
@@ -138,7 +139,7 @@ test("does not blame a host for the crashes of a fault plan", async () => {
   expect(done.stderr).not.toContain("keeps crashing");
 });
 
-test.runIf(IS_LONG)("fails with the error of a robot that never starts", async () => {
+test("fails with the error of a robot that never starts", LONG, async () => {
   const { coordinator } = await startRun(
     ["--robots", "1"],
     inRobots('throw new TypeError("oops");'),
@@ -161,14 +162,11 @@ test("names a mistyped variable, a quiet period beyond the timeout and a dead co
   await shows(/^coordinator absent/m);
 });
 
-test.runIf(IS_LONG)(
-  "says that it is waiting for Redis, even if only warnings are logged",
-  async () => {
-    const env = { HEARSAY_REDIS: "redis://127.0.0.1:1", HEARSAY_LOG_LEVEL: "warn" };
-    const host = startHearsay(["host", "demo", "--repeat"], { env });
-    const run = startHearsay(["run", "--again", "--json"], { env });
-    await eventually(() => host.stderr().includes("host-waiting"));
-    expect(host.stderr()).toContain("cannot reach Redis");
-    await eventually(() => run.stderr().includes("retrying: cannot reach Redis"));
-  },
-);
+test("says that it is waiting for Redis, even if only warnings are logged", LONG, async () => {
+  const env = { HEARSAY_REDIS: "redis://127.0.0.1:1", HEARSAY_LOG_LEVEL: "warn" };
+  const host = startHearsay(["host", "demo", "--repeat"], { env });
+  const run = startHearsay(["run", "--again", "--json"], { env });
+  await eventually(() => host.stderr().includes("host-waiting"));
+  expect(host.stderr()).toContain("cannot reach Redis");
+  await eventually(() => run.stderr().includes("retrying: cannot reach Redis"));
+});

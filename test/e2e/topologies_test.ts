@@ -11,65 +11,71 @@ import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { type Running, startHearsay, tempDirectory } from "../support/hearsay.ts";
 import { freshRun, openRedis } from "../support/redis.ts";
 import { startCluster, startSentinel } from "../support/redis_topologies.ts";
-import { cases, IS_LONG } from "../support/runs.ts";
+import { byTier, LONG } from "../support/runs.ts";
 
 const password = "hunter2";
 const TIMEOUT = { timeout: 5 * BOUNDED_MS };
 
-test.for(
-  cases<{ name: string; deploy: typeof startCluster | typeof startSentinel }>(
-    [{ name: "the plain address of a cluster node", deploy: startCluster }],
-    [{ name: "Sentinel", deploy: startSentinel }],
-  ),
-)("commands work with a password and TLS on $name", TIMEOUT, async ({ deploy }, context) => {
-  const tls = createSelfSignedCertificate(context);
-  const { url } = await deploy({ password, tls });
-  const env = {
-    HEARSAY_REDIS: url.replace(/,.*\?cluster$/, ""),
-    HEARSAY_REDIS_CA: tls.cert,
-    HEARSAY_RUNS_DIR: tempDirectory(),
-    HEARSAY_TIMEOUT: `${TIMEOUT.timeout}ms`,
-  };
-  const start = (line: string, ...args: string[]) =>
-    startHearsay([...line.split(" "), ...args], { env });
-  const name = freshRun();
-  const run = start(
-    `run --run ${name} --robots 3 --hosted 2 --quiet-period 300ms`,
-    ...BLOCK_CLAIMS,
+for (const [rows, tier] of byTier<{
+  name: string;
+  deploy: typeof startCluster | typeof startSentinel;
+}>(
+  [{ name: "the plain address of a cluster node", deploy: startCluster }],
+  [{ name: "Sentinel", deploy: startSentinel }],
+))
+  test.for(rows)(
+    "commands work with a password and TLS on $name",
+    { ...tier, ...TIMEOUT },
+    async ({ deploy }, context) => {
+      const tls = createSelfSignedCertificate(context);
+      const { url } = await deploy({ password, tls });
+      const env = {
+        HEARSAY_REDIS: url.replace(/,.*\?cluster$/, ""),
+        HEARSAY_REDIS_CA: tls.cert,
+        HEARSAY_RUNS_DIR: tempDirectory(),
+        HEARSAY_TIMEOUT: `${TIMEOUT.timeout}ms`,
+      };
+      const start = (line: string, ...args: string[]) =>
+        startHearsay([...line.split(" "), ...args], { env });
+      const name = freshRun();
+      const run = start(
+        `run --run ${name} --robots 3 --hosted 2 --quiet-period 300ms`,
+        ...BLOCK_CLAIMS,
+      );
+      await waitForOutput(run, `run ${name}`);
+      const robot = start(`robot ${name}`);
+      await waitForOutput(run, "3 of 3 robots know every word");
+      expect(await outputOf(start(`status ${name}`))).toContain("r3");
+
+      const inspect = start(`inspect ${name} --stream inbox --count 0 --follow --json`);
+      for (const id of ["r1", "r2", "r3"]) await waitForOutput(inspect, `"robot":"${id}"`);
+      inspect.process.kill("SIGTERM");
+      await outputOf(inspect);
+
+      const watch = start(`watch ${name} --port 0`);
+      await waitForOutput(watch, "http://");
+      watch.process.kill("SIGTERM");
+      await watch.finished;
+
+      const redis = connect(url, { env, commandTimeoutMs: BOUNDED_MS });
+      onTestFinished(() => close(redis));
+      await whenReady(redis, BOUNDED_MS);
+      const store = new RunStore(redis, name);
+      const layout = await store.layout();
+      const inboxes = (await store.slots()).map((slot) => store.keys.inbox(slot, layout));
+      const owners = new Set(inboxes.map((inbox) => primaryOf(redis, inbox)));
+      expect(owners.size, "every shard holds an inbox").toBe(primaries(redis).length);
+      await store.setFaults({ rules: [] });
+      expect(await outputOf(run)).toContain("is the winner");
+      await outputOf(robot);
+
+      await outputOf(start(`clean ${name}`));
+      for (const primary of primaries(redis)) expect(await primary.keys("*")).toEqual([]);
+    },
   );
-  await waitForOutput(run, `run ${name}`);
-  const robot = start(`robot ${name}`);
-  await waitForOutput(run, "3 of 3 robots know every word");
-  expect(await outputOf(start(`status ${name}`))).toContain("r3");
-
-  const inspect = start(`inspect ${name} --stream inbox --count 0 --follow --json`);
-  for (const id of ["r1", "r2", "r3"]) await waitForOutput(inspect, `"robot":"${id}"`);
-  inspect.process.kill("SIGTERM");
-  await outputOf(inspect);
-
-  const watch = start(`watch ${name} --port 0`);
-  await waitForOutput(watch, "http://");
-  watch.process.kill("SIGTERM");
-  await watch.finished;
-
-  const redis = connect(url, { env, commandTimeoutMs: BOUNDED_MS });
-  onTestFinished(() => close(redis));
-  await whenReady(redis, BOUNDED_MS);
-  const store = new RunStore(redis, name);
-  const layout = await store.layout();
-  const inboxes = (await store.slots()).map((slot) => store.keys.inbox(slot, layout));
-  const owners = new Set(inboxes.map((inbox) => primaryOf(redis, inbox)));
-  expect(owners.size, "every shard holds an inbox").toBe(primaries(redis).length);
-  await store.setFaults({ rules: [] });
-  expect(await outputOf(run)).toContain("is the winner");
-  await outputOf(robot);
-
-  await outputOf(start(`clean ${name}`));
-  for (const primary of primaries(redis)) expect(await primary.keys("*")).toEqual([]);
-});
 
 // `kill` and `stop` have deadlines of a few seconds, which a loaded machine can miss.
-test.runIf(IS_LONG)("host, kill, faults and stop work on a cluster", async () => {
+test("host, kill, faults and stop work on a cluster", LONG, async () => {
   const { url, shards } = await startCluster();
   const env = { HEARSAY_REDIS: url, HEARSAY_RUNS_DIR: tempDirectory() };
   const start = (line: string, ...args: string[]) =>

@@ -13,7 +13,7 @@ import { hearsay, type Running, startHearsay } from "../support/hearsay.ts";
 import { blocksOf, patternOf } from "../support/markdown.ts";
 import { waitFor } from "../support/mesh_command.ts";
 import { redisBinary } from "../support/redis.ts";
-import { IS_LONG } from "../support/runs.ts";
+import { LONG } from "../support/runs.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 
@@ -84,7 +84,7 @@ async function waitForOutput(tutorial: Tutorial, output: () => string): Promise<
 }
 
 // The gate runs these commands in the smoke test and in control_test.ts, with fewer robots.
-test.runIf(IS_LONG)("the robots survive the tutorial's partition and crash", async (context) => {
+test("the robots survive the tutorial's partition and crash", LONG, async (context) => {
   if (cliOf(redisBinary()) === undefined) context.skip("requires redis-cli");
   const tutorial = new Tutorial("robots");
   await expectRun(tutorial);
@@ -116,10 +116,7 @@ test.runIf(IS_LONG)("the robots survive the tutorial's partition and crash", asy
 
 test("the simulator prints what its tutorial shows", async () => {
   const tutorial = new Tutorial("simulator");
-  await expectOnScreen(tutorial, 0);
-  // Each of the remaining steps takes seconds.
-  if (!IS_LONG) return;
-  for (const exitCode of [0, 1, 1]) await expectOnScreen(tutorial, exitCode);
+  for (const exitCode of [0, 0, 1, 1]) await expectOnScreen(tutorial, exitCode);
   expect(tutorial.isFinished).toBe(true);
 });
 
@@ -132,15 +129,23 @@ test("the simulator's guide shows the end of the README's trace, which fits the 
   expect(lines.join("\n")).toMatch(patternOf(blocksOf(guide, ["text"])[0]!.trimEnd()));
 });
 
-test("the workbench finds the tutorial's bug and accepts the fix", async () => {
+/** Follows the workbench tutorial up to its slow steps. */
+async function expectBugFoundAndFixed(): Promise<Tutorial> {
   const tutorial = new Tutorial("workbench");
   tutorial.saveFile();
   await expectRun(tutorial);
   await expectRun(tutorial, 1);
   tutorial.saveFile();
   await expectRun(tutorial);
-  // The remaining steps run ten seeds, and Python in real time.
-  if (!IS_LONG) return;
+  return tutorial;
+}
+
+test("the workbench finds the tutorial's bug and accepts the fix", async () => {
+  await expectBugFoundAndFixed();
+});
+
+test("the workbench tutorial's ten seeds and Python node pass", LONG, async () => {
+  const tutorial = await expectBugFoundAndFixed();
   await expectRun(tutorial);
   tutorial.saveFile();
   await expectRun(tutorial);

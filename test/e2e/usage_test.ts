@@ -10,10 +10,8 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { type Finished, tempDirectory, hearsay, onSharedRedis } from "../support/hearsay.ts";
 import { freshRun, redisUrl, startRedis } from "../support/redis.ts";
 import { hearsayInProcess } from "../cli/in_process.ts";
-import { IS_LONG } from "../support/runs.ts";
-
-/** Root bypasses file permissions, so "permission denied" cannot be tested as root. */
-const isRoot = process.getuid?.() === 0;
+import { REQUIRES_PERMISSIONS } from "../support/requirements.ts";
+import { LONG } from "../support/runs.ts";
 
 function expectOneLine({ stderr, stdout }: Finished, line: RegExp): void {
   expect(stdout).toBe("");
@@ -66,8 +64,9 @@ describe("usage errors exit with code 2", () => {
     expectOneLine(done, /'7' from env 'HEARSAY_LOSS'.*from 0 to 1/);
   });
 
-  test.runIf(IS_LONG)(
+  test(
     "parses 1 and 0 as booleans in environment variables and rejects invalid values",
+    LONG,
     async () => {
       const quick = [
         "run",
@@ -100,7 +99,7 @@ describe("usage errors exit with code 2", () => {
     expectOneLine(done, /rules\[0\]\.rate must be a number from 0 to 1, got 3/);
   });
 
-  test.skipIf(isRoot)("rejects an unreadable secret file", async () => {
+  test("rejects an unreadable secret file", REQUIRES_PERMISSIONS, async () => {
     const file = join(tempDirectory(), "secret");
     await writeFile(file, "secret");
     await chmod(file, 0);
@@ -109,17 +108,14 @@ describe("usage errors exit with code 2", () => {
     expectOneLine(done, /permission denied/);
   });
 
-  test.skipIf(isRoot || process.platform === "win32")(
-    "rejects --out in an unreadable directory",
-    async () => {
-      const directory = tempDirectory();
-      await chmod(directory, 0o300);
-      const done = await hearsay(["run", "--out", join(directory, "out")]);
-      await chmod(directory, 0o700);
-      expect(done.code).toBe(2);
-      expectOneLine(done, /permission denied/);
-    },
-  );
+  test("rejects --out in an unreadable directory", REQUIRES_PERMISSIONS, async () => {
+    const directory = tempDirectory();
+    await chmod(directory, 0o300);
+    const done = await hearsay(["run", "--out", join(directory, "out")]);
+    await chmod(directory, 0o700);
+    expect(done.code).toBe(2);
+    expectOneLine(done, /permission denied/);
+  });
 });
 
 describe("errors found after the arguments were parsed", () => {

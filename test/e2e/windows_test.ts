@@ -9,6 +9,7 @@ import { BLOCK_CLAIMS } from "../support/blocked_run.ts";
 import { eventually } from "../support/eventually.ts";
 import { hearsay, onSharedRedis, startHearsay, tempDirectory } from "../support/hearsay.ts";
 import { freshRun, openRedis, redisUrl } from "../support/redis.ts";
+import { REQUIRES_POSIX } from "../support/requirements.ts";
 
 const IS_WINDOWS = process.platform === "win32";
 const IMITATION = new URL("../support/as_windows.mjs", import.meta.url).href;
@@ -125,7 +126,7 @@ function startRun(...faults: readonly string[]) {
 }
 
 // These tests need a coordinator on another system.
-describe.skipIf(IS_WINDOWS)("a Windows host", () => {
+describe("a Windows host", REQUIRES_POSIX, () => {
   test("refuses to join a run that pauses processes", async () => {
     expect(await startRun("--faults", PAUSES).host.finished).toMatchObject(REFUSAL);
   });

@@ -7,7 +7,7 @@ import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts"
 import { recordEvents } from "./membership/membership_helpers.ts";
 import { fill } from "./scenarios.ts";
 import { openCluster } from "./traffic_helpers.ts";
-import { cases, IS_LONG } from "../support/runs.ts";
+import { byTier, LONG } from "../support/runs.ts";
 
 /** An idle node sends a probe and an ack per second, and occasionally its member list. */
 const IDLE_DATAGRAMS_PER_SECOND_MAX = 3;
@@ -62,29 +62,29 @@ async function expectIdle(sim: MeshSimulation, nodes: Mesh[], queue: Bottleneck)
   throw new Error("the mesh is not idle after two minutes");
 }
 
-test.each(
-  cases(
-    [
-      [50, 750, Infinity],
-      [20, 150, Infinity],
-    ],
-    [
-      [50, 750, 200],
-      [50, 400, Infinity],
-      [50, 400, 200],
-      [100, 1500, Infinity],
-    ],
-  ),
-)(
-  "%i nodes behind %i datagrams/s and a queue of up to %d ms form a mesh and become idle",
-  (size, datagramsPerSecond, queueMsMax) =>
-    simulateMesh(async (sim) => {
-      const bottleneck = new Bottleneck(sim, datagramsPerSecond, queueMsMax);
-      await expectIdle(sim, await openInTurn(sim, size), bottleneck);
-    }),
-);
+for (const [rows, tier] of byTier(
+  [
+    [50, 750, Infinity],
+    [20, 150, Infinity],
+  ],
+  [
+    [50, 750, 200],
+    [50, 400, Infinity],
+    [50, 400, 200],
+    [100, 1500, Infinity],
+  ],
+))
+  test.each(rows)(
+    "%i nodes behind %i datagrams/s and a queue of up to %d ms form a mesh and become idle",
+    tier,
+    (size, datagramsPerSecond, queueMsMax) =>
+      simulateMesh(async (sim) => {
+        const bottleneck = new Bottleneck(sim, datagramsPerSecond, queueMsMax);
+        await expectIdle(sim, await openInTurn(sim, size), bottleneck);
+      }),
+  );
 
-test.runIf(IS_LONG)("no member fails when a bottleneck appears later and stalls for 8 s", () =>
+test("no member fails when a bottleneck appears later and stalls for 8 s", LONG, () =>
   simulateMesh(async (sim) => {
     const nodes = await openInTurn(sim, 50);
     await sim.sleep(60_000);

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 
 import { measureChurn, REPLACEMENTS_PER_HOUR } from "./churn.ts";
-import { IS_LONG } from "../support/runs.ts";
+import { LONG } from "../support/runs.ts";
 
 const REPLACEMENTS = REPLACEMENTS_PER_HOUR;
 
@@ -12,8 +12,9 @@ const GENERATION_BYTES_MAX = 64;
 /** Lower bound on the encoded size of the counter contribution that each generation leaves. */
 const CONTRIBUTION_BYTES = 40;
 
-test.runIf(IS_LONG)(
+test(
   `work, idle traffic and state stay bounded while ${6 * REPLACEMENTS} nodes are replaced`,
+  LONG,
   async () => {
     const [second, last] = await measureChurn(REPLACEMENTS);
     expect(last).toMatchObject({ presenceKeys: 5, starts: 5 + 6 * REPLACEMENTS });

@@ -8,7 +8,7 @@ import { describe, test } from "vitest";
 import { randomize } from "../../lib/faults/corruption.ts";
 import { type Random, randomBelow, seededRandom, shuffle } from "../../lib/random.ts";
 import type { Mesh } from "../../mesh/mod.ts";
-import { IS_LONG, IS_NIGHTLY, seedFor, seeds } from "../support/runs.ts";
+import { FIRST_SEED, LONG, NIGHTLY, seedFor, seeds } from "../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
 import { type CollectionModel, type Listener, MODELS } from "./collection_models.ts";
 import { DIR } from "./scenarios.ts";
@@ -47,11 +47,16 @@ describe.each(Object.keys(MODELS))("%s", (name) => {
   const expectMatch = (seed: string, keyCount: number): Promise<void> =>
     simulateMesh((sim) => new ModelRun(sim, name, seed, keyCount).run(), { seed });
 
-  test.each(seeds(1, 20))("reads and events match the model with seed %s", (seed) =>
-    expectMatch(seed, IS_LONG || name === "default map" ? KEY_COUNT_LARGE : KEY_COUNT_SMALL),
+  test("reads and events match the model with few keys", () =>
+    expectMatch(String(FIRST_SEED), KEY_COUNT_SMALL));
+
+  test.each(seeds(1, 20))(
+    "reads and events match the model with seed %s",
+    name === "default map" ? {} : LONG,
+    (seed) => expectMatch(seed, KEY_COUNT_LARGE),
   );
 
-  test.runIf(IS_NIGHTLY)("reads and events match the model with 30,000 keys", () =>
+  test("reads and events match the model with 30,000 keys", NIGHTLY, () =>
     expectMatch(seedFor("huge"), 30_000),
   );
 });

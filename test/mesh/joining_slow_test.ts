@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 
 import type { Mesh } from "../../mesh/mod.ts";
-import { IS_LONG, seeds } from "../support/runs.ts";
+import { LONG, seeds } from "../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
 import { countBytes, DIR, durationMs, fill, isPendingAfter, limitBandwidth } from "./scenarios.ts";
 
@@ -297,7 +297,7 @@ test.each([
   }),
 );
 
-test.runIf(IS_LONG)("a newcomer does not start a timer for each member that it discovers", () =>
+test("a newcomer does not start a timer for each member that it discovers", LONG, () =>
   simulateMesh(async (sim) => {
     const ids = Array.from({ length: 30 }, (_, i) => `n${i}`);
     await sim.openAll(ids, { seeds: ["n0"] });

@@ -5,14 +5,14 @@
 import { describe, expect, test } from "vitest";
 
 import { randomBelow, seededRandom, shuffle } from "../../lib/random.ts";
-import { IS_LONG, seeds } from "../support/runs.ts";
+import { LONG, seeds } from "../support/runs.ts";
 import { simulateMesh } from "../support/simulated_mesh.ts";
 import { DIR } from "./scenarios.ts";
 import { noise } from "./traffic_helpers.ts";
 
 const MIB = 1024 * 1024;
 
-describe.runIf(IS_LONG).each(seeds(1, 10))("seed %s", (seed) => {
+describe.each(seeds(1, 10))("seed %s", LONG, (seed) => {
   test.each([true, false])("bursts of large values reach a peer and the disk (tcp: %s)", (tcp) =>
     simulateMesh(
       async (sim) => {

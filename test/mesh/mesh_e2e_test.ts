@@ -6,6 +6,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { Mesh, type MeshOptions, type PeerEvent } from "../../mesh/mod.ts";
 import { MemoryNetwork } from "../../lib/transport/memory_network.ts";
 import { tempDirectory } from "../support/hearsay.ts";
+import { REQUIRES_POSIX } from "../support/requirements.ts";
 
 const WAIT_OPTIONS = { timeout: 60_000, interval: 20 };
 
@@ -254,11 +255,9 @@ test("a throwing listener does not prevent other listeners from running", async 
   expect(printed).toBe("x\nlistener failed\n".repeat(2));
 });
 
-test.skipIf(process.platform === "win32")(
-  "flush() rewrites the journal after a write failure",
-  async () => {
-    const printed = await runWithMesh(
-      `process.on("SIGXFSZ", () => {});
+test("flush() rewrites the journal after a write failure", REQUIRES_POSIX, async () => {
+  const printed = await runWithMesh(
+    `process.on("SIGXFSZ", () => {});
     const large = new Uint8Array(100 * 1024);
     for (let i = 0; i < 3; i++) mesh.set(String(i), large);
     console.log(await mesh.flush().catch(({ code }) => code));
@@ -268,12 +267,11 @@ test.skipIf(process.platform === "win32")(
     const again = await Mesh.open({ id: "a", dir: process.argv[1] });
     console.log([...again.entries()].join(" "));
     await again.close();`,
-      // Limit the file size to 200 KiB.
-      "ulimit -f 400; exec",
-    );
-    expect(printed).toBe("EFBIG\nundefined\n0,0 1,1 2,2\n");
-  },
-);
+    // Limit the file size to 200 KiB.
+    "ulimit -f 400; exec",
+  );
+  expect(printed).toBe("EFBIG\nundefined\n0,0 1,1 2,2\n");
+});
 
 test("a closed mesh does not keep the process alive", async () => {
   const module = new URL("../../mesh/mod.ts", import.meta.url).href;

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import type { MessageOutcome } from "../../lib/faults/outcome.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
 import { countBytes, durationMs, fill, isPendingAfter, repeat } from "./scenarios.ts";
-import { IS_LONG } from "../support/runs.ts";
+import { LONG } from "../support/runs.ts";
 
 const BYTES_PER_MS = 100;
 const QUEUE_MS_MAX = 200;
@@ -27,7 +27,7 @@ function addBottleneck(sim: MeshSimulation): void {
   });
 }
 
-test.runIf(IS_LONG)("queueing delay does not cause a retransmission storm", () =>
+test("queueing delay does not cause a retransmission storm", LONG, () =>
   simulateMesh(async (sim) => {
     const [a] = await sim.openAll(["a", "b"]);
     const sentBytes = countBytes(sim, "b");
@@ -38,7 +38,7 @@ test.runIf(IS_LONG)("queueing delay does not cause a retransmission storm", () =
   }),
 );
 
-test.runIf(IS_LONG)("overwrites that exceed the bandwidth do not build up a backlog", () =>
+test("overwrites that exceed the bandwidth do not build up a backlog", LONG, () =>
   simulateMesh(async (sim) => {
     const [a] = await sim.openAll(["a", "b"]);
     addBottleneck(sim);

@@ -17,7 +17,7 @@ import { SendQueue } from "../../mesh/transport/datagrams/send_queue.ts";
 import { GossipClient } from "../../mesh/transport/http/gossip_client.ts";
 import { PostMedium } from "../../mesh/transport/http/post_medium.ts";
 import { type BoundPort, DatagramSocket } from "../../mesh/transport/udp/datagram_socket.ts";
-import { IS_LONG, seedFor } from "../support/runs.ts";
+import { LONG, seedFor } from "../support/runs.ts";
 import { simulateMesh } from "../support/simulated_mesh.ts";
 import { createMemoryNetwork, openWithTransport } from "./membership/membership_helpers.ts";
 import { noise } from "./traffic_helpers.ts";
@@ -97,7 +97,7 @@ test("a transfer table over either limit drops the least recently used transfers
   expect(table.usedWithin(0)).toEqual(model);
 });
 
-test.runIf(IS_LONG)("a receiver that buffers 128 MiB stops waiting for missing frames", () => {
+test("a receiver that buffers 128 MiB stops waiting for missing frames", LONG, () => {
   const random = seededRandom(seedFor("buffered frames"));
   const receive = createReceiver();
   let bufferedBytes = 0;
@@ -236,8 +236,9 @@ test("a socket with over 10,000 routes forgets old ones, but not the route to it
   expect([portOf("old"), portOf("self")]).toEqual([undefined, 1]);
 });
 
-test.runIf(IS_LONG)(
+test(
   "the HTTP transport posts every datagram although it drops 10,000 outboxes",
+  LONG,
   async () => {
     const random = seededRandom(seedFor("outboxes"));
     const client = new GossipClient({

@@ -8,7 +8,7 @@ import {
   type Mesh,
   MeshClosedError,
 } from "../../mesh/mod.ts";
-import { cases, runs } from "../support/runs.ts";
+import { byTier, runs } from "../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
 
 const DAY_MS = 86_400_000;
@@ -184,36 +184,35 @@ describe("a renewed key", () => {
       expect([restarted, c].map(storedCount)).toEqual([0, 0]);
     }));
 
-  test.each(
-    cases(
-      [
-        ["is cut off", 30_000],
-        ["is paused", 30_000],
-        ["restarts while cut off", 30_000],
-        ["restarts without seeds while cut off", 30_000],
-      ] as [string, number][],
-      [["is cut off", 1_800_000]],
-    ),
-  )("survives on all nodes if one %s for %i ms", (fault, durationMs) =>
-    simulateMesh(async (sim) => {
-      const meshes = await openWithKey(sim);
-      if (fault === "is paused") sim.process("c").pause();
-      else sim.partition(["c"]);
-      if (fault.startsWith("restarts")) {
-        await meshes[2].flush();
-        sim.kill("c");
-        meshes[2] = await sim.open("c", fault.includes("seeds") ? { dir: "/data" } : DURABLE);
-      }
-      await keepAlive(sim, meshes[0], durationMs);
-      if (fault === "is paused") sim.process("c").resume();
-      expect([meshes[2].get("k"), meshes[2].map("").size]).toEqual([undefined, 0]);
-      sim.heal();
-      await keepAlive(sim, meshes[0], runs(20_000, 70_000));
-      expect(meshes.map((mesh) => mesh.get("k"))).toEqual([1, 1, 1]);
-      await sim.sleep(5200);
-      expect(meshes.map(storedCount)).toEqual([0, 0, 0]);
-    }),
-  );
+  for (const [rows, tier] of byTier<[string, number]>(
+    [
+      ["is cut off", 30_000],
+      ["is paused", 30_000],
+      ["restarts while cut off", 30_000],
+      ["restarts without seeds while cut off", 30_000],
+    ] as [string, number][],
+    [["is cut off", 1_800_000]],
+  ))
+    test.each(rows)("survives on all nodes if one %s for %i ms", tier, (fault, durationMs) =>
+      simulateMesh(async (sim) => {
+        const meshes = await openWithKey(sim);
+        if (fault === "is paused") sim.process("c").pause();
+        else sim.partition(["c"]);
+        if (fault.startsWith("restarts")) {
+          await meshes[2].flush();
+          sim.kill("c");
+          meshes[2] = await sim.open("c", fault.includes("seeds") ? { dir: "/data" } : DURABLE);
+        }
+        await keepAlive(sim, meshes[0], durationMs);
+        if (fault === "is paused") sim.process("c").resume();
+        expect([meshes[2].get("k"), meshes[2].map("").size]).toEqual([undefined, 0]);
+        sim.heal();
+        await keepAlive(sim, meshes[0], runs(20_000, 70_000));
+        expect(meshes.map((mesh) => mesh.get("k"))).toEqual([1, 1, 1]);
+        await sim.sleep(5200);
+        expect(meshes.map(storedCount)).toEqual([0, 0, 0]);
+      }),
+    );
 
   test("survives a partition of a node whose peers have crashed and been replaced", () =>
     simulateMesh(async (sim) => {

@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import { randomBelow, seededRandom } from "../../lib/random.ts";
 import type { Mesh } from "../../mesh/mod.ts";
 import { heapBytes } from "../support/hostile.ts";
-import { cases, IS_LONG, seedFor } from "../support/runs.ts";
+import { byTier, LONG, seedFor } from "../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
 import { recordingLogger } from "./discovery/recording_logger.ts";
 import { countBytes, DIR, repeat } from "./scenarios.ts";
@@ -90,65 +90,64 @@ function cutLink(sim: MeshSimulation, one: string, other: string): void {
 }
 
 describe("keys that node a keeps renewing survive", () => {
-  test.each(
-    cases<[string, string, Change, object]>(
+  for (const [rows, tier] of byTier<[string, string, Change, object]>(
+    [
+      ["a restart in the minority", "abcde", (n) => n.cut("de").then(() => n.start("e")), {}],
       [
-        ["a restart in the minority", "abcde", (n) => n.cut("de").then(() => n.start("e")), {}],
-        [
-          "a reboot of the whole minority",
-          "abcde",
-          (n) => n.cut("de").then(() => Promise.all([n.start("d"), n.start("e")])),
-          { dir: DIR, bootstrapExpect: 1 },
-        ],
-        ["a new node beside a cut-off one", "abc", (n) => n.cut("cx").then(() => n.start("x")), {}],
-        ["a partition with a in the minority", "abc", (n) => n.cut("a"), {}],
-        [
-          "a cut-off node that keeps writing and forgets its peers",
-          "abc",
-          (n) => n.cut("c").then(() => n.churn("c", 20)),
-          { reapTimeoutMs: 2000 },
-        ],
-        [
-          "the loss of a node that could reach only one peer",
-          "abc",
-          async (n) => {
-            cutLink(n.sim, "a", "c");
-            await n.sim.sleep(30_000);
-            cutLink(n.sim, "a", "b");
-          },
-          {},
-        ],
+        "a reboot of the whole minority",
+        "abcde",
+        (n) => n.cut("de").then(() => Promise.all([n.start("d"), n.start("e")])),
+        { dir: DIR, bootstrapExpect: 1 },
+      ],
+      ["a new node beside a cut-off one", "abc", (n) => n.cut("cx").then(() => n.start("x")), {}],
+      ["a partition with a in the minority", "abc", (n) => n.cut("a"), {}],
+      [
+        "a cut-off node that keeps writing and forgets its peers",
+        "abc",
+        (n) => n.cut("c").then(() => n.churn("c", 20)),
+        { reapTimeoutMs: 2000 },
       ],
       [
-        [
-          "two new nodes beside a cut-off one",
-          "abc",
-          (n) => n.cut("cxy").then(() => Promise.all([n.start("x"), n.start("y")])),
-          {},
-        ],
-        [
-          "a restart without peers",
-          "ab",
-          (n) => n.cut("b").then(() => n.start("b", { seeds: [] })),
-          { dir: DIR },
-        ],
+        "the loss of a node that could reach only one peer",
+        "abc",
+        async (n) => {
+          cutLink(n.sim, "a", "c");
+          await n.sim.sleep(30_000);
+          cutLink(n.sim, "a", "b");
+        },
+        {},
       ],
-    ),
-  )("%s", (_, names, fault, options) =>
-    simulateMesh(async (sim) => {
-      const nodes = await Deployment.open(sim, names, options);
-      // The writer is on the far side, so only its own roster entry shows that node a has the keys.
-      for (const key of KEYS) nodes.get(names.at(-1)!).set(key, 1, TTL);
-      await sim.sleep(100);
-      repeat(sim, 5000, () => KEYS.forEach((key) => nodes.get("a").touch(key, TTL)));
-      await sim.sleep(3000);
-      await fault(nodes);
-      await sim.sleep(45_000);
-      sim.heal();
-      await sim.sleep(45_000);
-      for (const [name, mesh] of nodes.meshes) expect(mesh.size, name).toBe(KEYS.length);
-    }),
-  );
+    ],
+    [
+      [
+        "two new nodes beside a cut-off one",
+        "abc",
+        (n) => n.cut("cxy").then(() => Promise.all([n.start("x"), n.start("y")])),
+        {},
+      ],
+      [
+        "a restart without peers",
+        "ab",
+        (n) => n.cut("b").then(() => n.start("b", { seeds: [] })),
+        { dir: DIR },
+      ],
+    ],
+  ))
+    test.each(rows)("%s", tier, (_, names, fault, options) =>
+      simulateMesh(async (sim) => {
+        const nodes = await Deployment.open(sim, names, options);
+        // The writer is on the far side, so only its own roster entry shows that node a has the keys.
+        for (const key of KEYS) nodes.get(names.at(-1)!).set(key, 1, TTL);
+        await sim.sleep(100);
+        repeat(sim, 5000, () => KEYS.forEach((key) => nodes.get("a").touch(key, TTL)));
+        await sim.sleep(3000);
+        await fault(nodes);
+        await sim.sleep(45_000);
+        sim.heal();
+        await sim.sleep(45_000);
+        for (const [name, mesh] of nodes.meshes) expect(mesh.size, name).toBe(KEYS.length);
+      }),
+    );
 });
 
 describe("keys that are written after a quiet period, and that node a keeps renewing, survive", () => {
@@ -354,8 +353,9 @@ test("a node that only reads for a moment leaves no record behind", () =>
     expect(a.status().storage.generations).toBe(1);
   }));
 
-test.runIf(IS_LONG)(
+test(
   "held values stay within their limit through 100 crashes under new IDs, with a warning",
+  LONG,
   () =>
     simulateMesh(async (sim) => {
       const { logger, linesOf } = recordingLogger();
@@ -383,8 +383,9 @@ test.runIf(IS_LONG)(
     }),
 );
 
-test.runIf(IS_LONG)(
+test(
   "at the limit, a node keeps renewed values and evicts those that were never renewed",
+  LONG,
   () =>
     simulateMesh(async (sim) => {
       const random = seededRandom(seedFor("held limit"));
@@ -415,28 +416,26 @@ test.runIf(IS_LONG)(
     }),
 );
 
-test.runIf(IS_LONG)(
-  "large short-lived values bring a roll call forward and stay below the limit",
-  () =>
-    simulateMesh(async (sim) => {
-      const random = seededRandom(seedFor("urgent roll call"));
-      // The roll calls of 13 nodes are normally 3 s apart, and 80 MB expire in that time.
-      const meshes = await sim.openAll("abcdefghijklm".split(""), { tcp: false });
-      await sim.sleep(5000);
-      let heldBytesPeak = 0;
-      repeat(sim, 50, () => {
-        heldBytesPeak = Math.max(heldBytesPeak, meshes[0]!.status().storage.heldBytes);
-      });
-      for (let index = 0; index < 1000; index++) {
-        const value = "x".repeat(60_000 + randomBelow(random, 40_000));
-        meshes[0]!.set(`${index}`, value, { ttlMs: 50 + randomBelow(random, 100) });
-        if (index % 10 === 9) await sim.sleep(30);
-      }
-      await sim.sleep(10_000);
-      expect(sim.cluster.warnings).toEqual([]);
-      expect(heldBytesPeak).toBeGreaterThan(0.4 * HELD_BYTES_MAX);
-      expect(heldBytesPeak).toBeLessThan(0.75 * HELD_BYTES_MAX);
-    }),
+test("large short-lived values bring a roll call forward and stay below the limit", LONG, () =>
+  simulateMesh(async (sim) => {
+    const random = seededRandom(seedFor("urgent roll call"));
+    // The roll calls of 13 nodes are normally 3 s apart, and 80 MB expire in that time.
+    const meshes = await sim.openAll("abcdefghijklm".split(""), { tcp: false });
+    await sim.sleep(5000);
+    let heldBytesPeak = 0;
+    repeat(sim, 50, () => {
+      heldBytesPeak = Math.max(heldBytesPeak, meshes[0]!.status().storage.heldBytes);
+    });
+    for (let index = 0; index < 1000; index++) {
+      const value = "x".repeat(60_000 + randomBelow(random, 40_000));
+      meshes[0]!.set(`${index}`, value, { ttlMs: 50 + randomBelow(random, 100) });
+      if (index % 10 === 9) await sim.sleep(30);
+    }
+    await sim.sleep(10_000);
+    expect(sim.cluster.warnings).toEqual([]);
+    expect(heldBytesPeak).toBeGreaterThan(0.4 * HELD_BYTES_MAX);
+    expect(heldBytesPeak).toBeLessThan(0.75 * HELD_BYTES_MAX);
+  }),
 );
 
 /** Returns the bytes that a node receives in the 20 seconds in which `keyCount` keys expire. */
@@ -456,24 +455,26 @@ test("the traffic of roll calls does not depend on the number of keys that expir
   expect(await measureBytes(10_000)).toBeLessThan(1.2 * (await measureBytes(100)));
 });
 
-test.each(cases([12], [50]))(
-  "each of %i nodes sends at most 2 kB/s while a key expires every second",
-  (count) =>
-    simulateMesh(async (sim) => {
-      const names = Array.from({ length: count }, (_, index) => `node-number-${index}`);
-      const [first] = await sim.openAll(names, { seeds: names.slice(0, 3) });
-      await sim.sleep(10_000);
-      for (let index = 0; index < 60; index++)
-        first!.set(`${index}`, 1, { ttlMs: 5000 + 1000 * index });
-      await sim.sleep(10_000);
-      const sentBytes = new Map<string, number>();
-      sim.drop(({ from, bytes }) => {
-        sentBytes.set(from, (sentBytes.get(from) ?? 0) + bytes.length);
-        return false;
-      });
-      await sim.sleep(50_000);
-      const bytesPerSecond = Math.max(...sentBytes.values()) / 50;
-      console.log(`The busiest of ${count} nodes sent ${bytesPerSecond} B/s.`);
-      expect(bytesPerSecond).toBeLessThan(2000);
-    }),
-);
+for (const [rows, tier] of byTier([12], [50]))
+  test.each(rows)(
+    "each of %i nodes sends at most 2 kB/s while a key expires every second",
+    tier,
+    (count) =>
+      simulateMesh(async (sim) => {
+        const names = Array.from({ length: count }, (_, index) => `node-number-${index}`);
+        const [first] = await sim.openAll(names, { seeds: names.slice(0, 3) });
+        await sim.sleep(10_000);
+        for (let index = 0; index < 60; index++)
+          first!.set(`${index}`, 1, { ttlMs: 5000 + 1000 * index });
+        await sim.sleep(10_000);
+        const sentBytes = new Map<string, number>();
+        sim.drop(({ from, bytes }) => {
+          sentBytes.set(from, (sentBytes.get(from) ?? 0) + bytes.length);
+          return false;
+        });
+        await sim.sleep(50_000);
+        const bytesPerSecond = Math.max(...sentBytes.values()) / 50;
+        console.log(`The busiest of ${count} nodes sent ${bytesPerSecond} B/s.`);
+        expect(bytesPerSecond).toBeLessThan(2000);
+      }),
+  );

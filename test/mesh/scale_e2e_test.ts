@@ -5,11 +5,8 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 
 import { eventually } from "../support/eventually.ts";
-import { IS_LONG, runs } from "../support/runs.ts";
+import { byTier } from "../support/runs.ts";
 import type { ScaleReport } from "./scale_program.ts";
-
-const NODE_COUNT = runs(IS_LONG ? 30 : 5, 100);
-const SURVIVOR_COUNT = runs(2, 5);
 
 const TEST_MS = 600_000;
 
@@ -25,24 +22,25 @@ async function startNode(seeds: readonly string[]) {
   return node;
 }
 
-test(
-  `${NODE_COUNT} processes form a mesh, replicate a write from each, and scale in to ${SURVIVOR_COUNT}`,
-  async () => {
-    const seed = await startNode([]);
-    const others = Array.from({ length: NODE_COUNT - 1 }, () => startNode([seed.report.address]));
-    const nodes = [seed, ...(await Promise.all(others))];
-    await eventually(() => nodes.every(({ report }) => report.alive === NODE_COUNT - 1));
-    for (const { child } of nodes) child.send("write");
-    await eventually(() => nodes.every(({ report }) => report.keyCount === NODE_COUNT));
-    // The seed is among the nodes that leave. Each of them writes one more key first.
-    const leaving = nodes.slice(0, -SURVIVOR_COUNT);
-    const survivors = nodes.slice(-SURVIVOR_COUNT);
-    for (const { child } of leaving) child.send("leave");
-    for (const { exited } of leaving) expect((await exited)[0]).toBe(0);
-    await eventually(() => survivors.every(({ report }) => report.alive === SURVIVOR_COUNT - 1));
-    const keyCount = NODE_COUNT + leaving.length;
-    await eventually(() => survivors.every(({ report }) => report.keyCount === keyCount));
-    expect(nodes.flatMap(({ report }) => report.failed)).toEqual([]);
-  },
-  TEST_MS,
-);
+for (const [rows, tier] of byTier<[number, number]>([[5, 2]], [[30, 2]], [[100, 5]]))
+  test.each(rows)(
+    "%i processes form a mesh, replicate a write from each, and scale in to %i",
+    { ...tier, timeout: TEST_MS },
+    async (nodeCount, survivorCount) => {
+      const seed = await startNode([]);
+      const others = Array.from({ length: nodeCount - 1 }, () => startNode([seed.report.address]));
+      const nodes = [seed, ...(await Promise.all(others))];
+      await eventually(() => nodes.every(({ report }) => report.alive === nodeCount - 1));
+      for (const { child } of nodes) child.send("write");
+      await eventually(() => nodes.every(({ report }) => report.keyCount === nodeCount));
+      // The seed is among the nodes that leave. Each of them writes one more key first.
+      const leaving = nodes.slice(0, -survivorCount);
+      const survivors = nodes.slice(-survivorCount);
+      for (const { child } of leaving) child.send("leave");
+      for (const { exited } of leaving) expect((await exited)[0]).toBe(0);
+      await eventually(() => survivors.every(({ report }) => report.alive === survivorCount - 1));
+      const keyCount = nodeCount + leaving.length;
+      await eventually(() => survivors.every(({ report }) => report.keyCount === keyCount));
+      expect(nodes.flatMap(({ report }) => report.failed)).toEqual([]);
+    },
+  );

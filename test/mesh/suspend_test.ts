@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 
 import type { Mesh } from "../../mesh/mod.ts";
-import { cases } from "../support/runs.ts";
+import { byTier } from "../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
 import { recordingLogger } from "./discovery/recording_logger.ts";
 
@@ -30,33 +30,35 @@ async function expectSteady(sim: MeshSimulation, nodes: Mesh[], hasOld: boolean)
   }
 }
 
-test.each(
-  cases(
-    [
-      [1, 3],
-      [2, 3],
-      [5, 5],
-    ],
-    [
-      [1, 1],
-      [1, 2],
-      [2, 2],
-      [2, 5],
-      [3, 5],
-    ],
-  ),
-)("after %i of %i nodes were suspended, old keys are gone and new keys live", (count, size) =>
-  simulateMesh(async (sim) => {
-    const nodes = await openWithKey(sim, size);
-    const sleepers = nodes.slice(0, count);
-    for (const { id } of sleepers) sim.process(id).suspend();
-    await sim.sleep(10 * MINUTE_MS);
-    for (const { id } of sleepers) sim.process(id).resume();
-    sleepers[0]!.set("new", 2, { ttlMs: MINUTE_MS });
-    await expectSteady(sim, nodes, false);
-    await sim.until(() => nodes.every((mesh) => mesh.get("new") === 2), 30_000);
-  }),
-);
+for (const [rows, tier] of byTier(
+  [
+    [1, 3],
+    [2, 3],
+    [5, 5],
+  ],
+  [
+    [1, 1],
+    [1, 2],
+    [2, 2],
+    [2, 5],
+    [3, 5],
+  ],
+))
+  test.each(rows)(
+    "after %i of %i nodes were suspended, old keys are gone and new keys live",
+    tier,
+    (count, size) =>
+      simulateMesh(async (sim) => {
+        const nodes = await openWithKey(sim, size);
+        const sleepers = nodes.slice(0, count);
+        for (const { id } of sleepers) sim.process(id).suspend();
+        await sim.sleep(10 * MINUTE_MS);
+        for (const { id } of sleepers) sim.process(id).resume();
+        sleepers[0]!.set("new", 2, { ttlMs: MINUTE_MS });
+        await expectSteady(sim, nodes, false);
+        await sim.until(() => nodes.every((mesh) => mesh.get("new") === 2), 30_000);
+      }),
+  );
 
 test("a slightly fast wall clock does not lengthen a TTL after a suspension", () =>
   simulateMesh(async (sim) => {
@@ -87,20 +89,22 @@ test("reports from before the suspension do not take the lost time back", () =>
     await expectSteady(sim, [a!], false);
   }));
 
-test.each(cases([2], [3, 5]))(
-  "a wall clock that is set ahead in a mesh of %i hides keys only there, for 100 ms and a round trip",
-  (size) =>
-    simulateMesh(async (sim) => {
-      const [a, ...others] = await openWithKey(sim, size);
-      const events: unknown[] = [];
-      for (const mesh of others) mesh.on("change", (change) => events.push(change));
-      sim.host("a").clockSkewMs = 365 * 24 * 60 * MINUTE_MS;
-      expect(a!.get("old")).toBeUndefined();
-      await sim.sleep(120);
-      await expectSteady(sim, [a!, ...others], true);
-      expect(events).toEqual([]);
-    }),
-);
+for (const [rows, tier] of byTier([2], [3, 5]))
+  test.each(rows)(
+    "a wall clock that is set ahead in a mesh of %i hides keys only there, for 100 ms and a round trip",
+    tier,
+    (size) =>
+      simulateMesh(async (sim) => {
+        const [a, ...others] = await openWithKey(sim, size);
+        const events: unknown[] = [];
+        for (const mesh of others) mesh.on("change", (change) => events.push(change));
+        sim.host("a").clockSkewMs = 365 * 24 * 60 * MINUTE_MS;
+        expect(a!.get("old")).toBeUndefined();
+        await sim.sleep(120);
+        await expectSteady(sim, [a!, ...others], true);
+        expect(events).toEqual([]);
+      }),
+  );
 
 test.each([1, 3])(
   "reading the time in a mesh of %i has no effect on what follows",

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 
 import { randomBelow, seededRandom } from "../../lib/random.ts";
 import type { Mesh, MeshOptions } from "../../mesh/mod.ts";
-import { cases, seeds } from "../support/runs.ts";
+import { byTier, seeds } from "../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
 import { recordingLogger } from "./discovery/recording_logger.ts";
 import { countBytes, DIR, durationMs, fill, isPendingAfter } from "./scenarios.ts";
@@ -149,20 +149,23 @@ test("drain() finds a restarted former member that is not a seed", () =>
   }));
 
 describe.each(["close", "kill"] as const)("after a %s of the first node", (stop) => {
-  const rollouts = cases([0, 45_000], [300, 3000, 8000, 900_000]).flatMap((downMs) =>
-    cases([3], [2, 5]).flatMap((size) =>
-      cases([true], [false]).map((hasNewIds) => ({ downMs, size, hasNewIds })),
-    ),
+  const all = [0, 45_000, 300, 3000, 8000, 900_000].flatMap((downMs) =>
+    [3, 2, 5].flatMap((size) => [true, false].map((hasNewIds) => ({ downMs, size, hasNewIds }))),
   );
+  const typical = all.filter(
+    ({ downMs, size, hasNewIds }) => [0, 45_000].includes(downMs) && size === 3 && hasNewIds,
+  );
+  const others = all.filter((rollout) => !typical.includes(rollout));
 
-  test.each(rollouts)("it has the data within 3 s of its restart, with %o", (changes) =>
-    simulateMesh(async (sim) => {
-      const { nodes, restart } = await deploy(sim, { ...DEFAULTS, ...changes, stop });
-      await restart(0);
-      await sim.sleep(3000);
-      expect(nodes[0]!.size).toBe(KEY_COUNT);
-    }),
-  );
+  for (const [rows, tier] of byTier(typical, others))
+    test.each(rows)("it has the data within 3 s of its restart, with %o", tier, (changes) =>
+      simulateMesh(async (sim) => {
+        const { nodes, restart } = await deploy(sim, { ...DEFAULTS, ...changes, stop });
+        await restart(0);
+        await sim.sleep(3000);
+        expect(nodes[0]!.size).toBe(KEY_COUNT);
+      }),
+    );
 });
 
 test("a seed that stays down costs each node under 200 bytes per second, and no further logs", () =>

@@ -8,7 +8,7 @@ import { expect, test } from "vitest";
 
 import { randomBelow, seededRandom } from "../../lib/random.ts";
 import type { Mesh } from "../../mesh/mod.ts";
-import { IS_NIGHTLY, seedFor } from "../support/runs.ts";
+import { NIGHTLY, seedFor } from "../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
 
 const MINUTE_MS = 60_000;
@@ -113,35 +113,33 @@ async function operate(service: Service, minute: number): Promise<void> {
   }
 }
 
-test.runIf(IS_NIGHTLY)(
-  "a week loses no confirmed write, and storage stops growing on the second day",
-  () =>
-    simulateMesh(
-      async (sim) => {
-        const service = new Service(sim);
-        while (service.servers.length < 3) await service.add();
-        const startMs = sim.nowMs();
-        const sleepUntil = (minute: number): Promise<void> =>
-          sim.sleep(startMs + minute * MINUTE_MS - sim.nowMs());
-        const peaks = Array.from({ length: 7 }, () => 0);
-        for (let minute = 0; minute < 7 * MINUTES_PER_DAY; minute++) {
-          await sleepUntil(minute);
-          await service.serve(minute);
-          await operate(service, minute % MINUTES_PER_DAY);
-          await sleepUntil(minute + 0.9);
-          service.check(minute);
-          const day = Math.floor(minute / MINUTES_PER_DAY);
-          for (const { mesh } of service.servers)
-            peaks[day] = Math.max(peaks[day]!, mesh.status().storage.entries);
-          if ((minute + 1) % MINUTES_PER_DAY === 0)
-            console.log(`Day ${day + 1}: at most ${peaks[day]} entries on a node.`);
-        }
-        expect([...service.errors, ...sim.cluster.warnings]).toEqual([]);
-        // Daily peaks differ by a few entries in both directions.
-        expect(Math.max(...peaks.slice(2))).toBeLessThanOrEqual(peaks[1]! + LOGINS_PER_MINUTE);
-        // A node stores the current sessions, and those that the latest crashed node had.
-        expect(peaks[1]).toBeLessThan(3 * TTL_MINUTES * LOGINS_PER_MINUTE);
-      },
-      { seed: seedFor("week"), timeLimitMs: 8 * MINUTES_PER_DAY * MINUTE_MS },
-    ),
+test("a week loses no confirmed write, and storage stops growing on the second day", NIGHTLY, () =>
+  simulateMesh(
+    async (sim) => {
+      const service = new Service(sim);
+      while (service.servers.length < 3) await service.add();
+      const startMs = sim.nowMs();
+      const sleepUntil = (minute: number): Promise<void> =>
+        sim.sleep(startMs + minute * MINUTE_MS - sim.nowMs());
+      const peaks = Array.from({ length: 7 }, () => 0);
+      for (let minute = 0; minute < 7 * MINUTES_PER_DAY; minute++) {
+        await sleepUntil(minute);
+        await service.serve(minute);
+        await operate(service, minute % MINUTES_PER_DAY);
+        await sleepUntil(minute + 0.9);
+        service.check(minute);
+        const day = Math.floor(minute / MINUTES_PER_DAY);
+        for (const { mesh } of service.servers)
+          peaks[day] = Math.max(peaks[day]!, mesh.status().storage.entries);
+        if ((minute + 1) % MINUTES_PER_DAY === 0)
+          console.log(`Day ${day + 1}: at most ${peaks[day]} entries on a node.`);
+      }
+      expect([...service.errors, ...sim.cluster.warnings]).toEqual([]);
+      // Daily peaks differ by a few entries in both directions.
+      expect(Math.max(...peaks.slice(2))).toBeLessThanOrEqual(peaks[1]! + LOGINS_PER_MINUTE);
+      // A node stores the current sessions, and those that the latest crashed node had.
+      expect(peaks[1]).toBeLessThan(3 * TTL_MINUTES * LOGINS_PER_MINUTE);
+    },
+    { seed: seedFor("week"), timeLimitMs: 8 * MINUTES_PER_DAY * MINUTE_MS },
+  ),
 );

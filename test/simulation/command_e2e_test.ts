@@ -8,7 +8,7 @@ import type { Rule } from "../../lib/faults/plan.ts";
 import { type CommandResult, runInProcess } from "../cli/in_process.ts";
 import { enterTempDirectory, planFile, sim } from "../cli/sim/fixture.ts";
 import { tempDirectory } from "../support/hearsay.ts";
-import { cases, IS_LONG } from "../support/runs.ts";
+import { byTier, LONG } from "../support/runs.ts";
 import { simulateCommand } from "./command.ts";
 
 const VOLATILE_COUNTER = new URL("deployment/volatile_counter.ts", import.meta.url);
@@ -32,8 +32,9 @@ function traceHashOf({ stdout }: { readonly stdout: string }): string {
   return /"traceHash":"(\w{16})"/.exec(stdout)![1]!;
 }
 
-test.runIf(IS_LONG).each(["mesh", "chat"])(
+test.each(["mesh", "chat"])(
   "%s has the same trace across processes, worker counts and recording",
+  LONG,
   async (system) => {
     const out = `${enterTempDirectory()}/failure.json`;
     const args = [system, "--nodes", "3", "--fault-duration", "8s", "--json"];
@@ -85,20 +86,21 @@ const HOST_RULES: Rule[] = [
   { kind: "clock-freeze", everyMs: 1000, forMs: 500 },
 ];
 
-test.each(cases(["chat"], ["mesh"]))("%s runs crash, pause and clock rules", async (system) => {
-  // With this seed, every rule finds its target running at least once.
-  const args = [system, "--seed", "9", "--nodes", "3", "--fault-duration", "4s", "--trace"];
-  const { code, stdout } = await simulate([...args, "--faults", planFile({ rules: HOST_RULES })]);
-  for (const effect of [
-    "loses its directory",
-    "power-cut",
-    " pauses",
-    "r1 has a clock skew of 5000 ms",
-  ])
-    expect(stdout).toContain(effect);
-  // Exit code 0 also means that every rule fired.
-  expect(code).toBe(0);
-});
+for (const [rows, tier] of byTier(["chat"], ["mesh"]))
+  test.each(rows)("%s runs crash, pause and clock rules", tier, async (system) => {
+    // With this seed, every rule finds its target running at least once.
+    const args = [system, "--seed", "9", "--nodes", "3", "--fault-duration", "4s", "--trace"];
+    const { code, stdout } = await simulate([...args, "--faults", planFile({ rules: HOST_RULES })]);
+    for (const effect of [
+      "loses its directory",
+      "power-cut",
+      " pauses",
+      "r1 has a clock skew of 5000 ms",
+    ])
+      expect(stdout).toContain(effect);
+    // Exit code 0 also means that every rule fired.
+    expect(code).toBe(0);
+  });
 
 test("keeps a crash rule that causes a failure, and replays it", async () => {
   enterTempDirectory();
@@ -145,7 +147,7 @@ test("is inconclusive if no client operation ran", async () => {
   expect(code).toBe(3);
 });
 
-test.runIf(IS_LONG)("runs the scores server", async () => {
+test("runs the scores server", LONG, async () => {
   expect((await spawnScript(["scores", "--seed", "3"])).stdout).toContain(
     "operations acknowledged",
   );

@@ -8,7 +8,7 @@ import { describe, expect, test } from "vitest";
 import { runMutants, type MutantResult, taskOf } from "./mutant_runner.ts";
 import { MUTANTS } from "./mutants/all.ts";
 import { applyEdit, editsOf, SETUPS } from "./mutants/mutant.ts";
-import { IS_NIGHTLY, runs } from "../support/runs.ts";
+import { NIGHTLY, runs } from "../support/runs.ts";
 
 /**
  * Maximum number of seeds to try per mutant. Most mutants are caught within ten seeds, but the
@@ -102,7 +102,7 @@ describe("mutation testing", () => {
     );
   });
 
-  test.runIf(IS_NIGHTLY)("reduces failing runs to at most 3 robots and 20 events", async () => {
+  test("reduces failing runs to at most 3 robots and 20 events", NIGHTLY, async () => {
     const names = ["replica-omits-last-word", "robot-does-not-wait", "claim-loser-writes"];
     const few = MUTANTS.filter(({ name }) => names.includes(name));
     const tasks = few.map((mutant) => taskOf(mutant, editsOf(mutant)));

@@ -7,7 +7,7 @@ import { eventually } from "../support/eventually.ts";
 import { freePorts } from "../support/free_ports.ts";
 import { hearsay, tempDirectory } from "../support/hearsay.ts";
 import { startMesh } from "../support/mesh_command.ts";
-import { noPseudoTerminal } from "../support/pseudo_terminal.ts";
+import { requiresTerminal } from "../support/requirements.ts";
 import { startScores } from "../support/scores_nodes.ts";
 
 test("the simulator runs 10 seeds without an invariant violation", async () => {
@@ -48,7 +48,7 @@ test("a score written to one server can be read from another", async () => {
   expect(JSON.parse(await readState())).toMatchObject({ alice: { score: 100 } });
 });
 
-test.skipIf(noPseudoTerminal())("a chat message reaches a second participant", async () => {
+test("a chat message reaches a second participant", requiresTerminal(), async () => {
   const address = `127.0.0.1:${(await freePorts(1))[0]}`;
   const alice = new ChatUser("--as", "alice", "--bind", address);
   await alice.waitFor("has joined");

@@ -9,10 +9,11 @@ import { chownSync, globSync, mkdtempSync, realpathSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { onTestFinished } from "vitest";
+import { onTestFinished, type TestOptions } from "vitest";
 import { findOnPath } from "../../lib/platform/executable.ts";
 import { eventually } from "./eventually.ts";
 import { freePorts } from "./free_ports.ts";
+import { requires } from "./requirements.ts";
 
 /** Debian keeps the server's programs off PATH. */
 const INITDB: string | undefined =
@@ -21,11 +22,11 @@ const INITDB: string | undefined =
 /** The user and group ID of `nobody`. PostgreSQL refuses to run as root. */
 const NOBODY = 65_534;
 
-/** Returns why PostgreSQL is unavailable, or `undefined` if it is available. */
-export function noPostgres(): string | undefined {
-  if (process.platform === "win32") return "the server cannot be stopped with a signal on Windows";
-  return INITDB === undefined ? "PostgreSQL's initdb not found" : undefined;
-}
+/** Options for tests that start a server. On Windows, it could not be stopped with a signal. */
+export const REQUIRES_POSTGRES: TestOptions = requires(
+  "PostgreSQL's initdb on a POSIX system",
+  INITDB !== undefined && process.platform !== "win32",
+);
 
 /** Starts a server on loopback and returns its URL. It is stopped and removed after the test. */
 export async function startPostgres(): Promise<string> {

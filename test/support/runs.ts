@@ -1,31 +1,33 @@
 /**
  * Selects which tests run, how large they are and which seeds they use.
  *
- * | command | long tests | sizes | first seed |
+ * | command | tests | sizes | first seed |
  * |---|---|---|---|
- * | the gate | no | small | 1 |
- * | `npm run test:long` | yes | small | 1 |
- * | `npm run test:nightly` | yes | full | new |
+ * | the gate | those without a tag | small | 1 |
+ * | `npm run test:long` | those tagged `long` | small | 1 |
+ * | `npm run test:nightly` | all, including those tagged `nightly` | full | new |
  *
  * `HEARSAY_TEST_SEED` sets the first seed of any of them.
  *
  * @module
  */
-import { inject } from "vitest";
+import { inject, type TestOptions } from "vitest";
 
 declare module "vitest" {
   interface ProvidedContext {
-    isLong: boolean;
-    isNightly: boolean;
+    isFullSize: boolean;
     firstSeed: number;
   }
 }
 
-/** Whether the long tests run. `test.runIf(IS_LONG)` keeps a test out of the gate. */
-export const IS_LONG: boolean = inject("isLong");
+/** Options that move a test or suite from the gate to `npm run test:long`. */
+export const LONG: TestOptions = { tags: ["long"] };
 
-/** Whether tests run at full size. `test.runIf(IS_NIGHTLY)` keeps one out of the release check. */
-export const IS_NIGHTLY: boolean = inject("isNightly");
+/** Options that leave a test or suite to `npm run test:nightly`. */
+export const NIGHTLY: TestOptions = { tags: ["nightly"] };
+
+/** Whether tests run at full size, as they do nightly. */
+export const IS_FULL_SIZE: boolean = inject("isFullSize");
 
 /** The seed from which randomized tests start. */
 export const FIRST_SEED: number = inject("firstSeed");
@@ -38,12 +40,27 @@ export const HAS_FIXED_SEEDS: boolean = FIRST_SEED === 1;
 
 /** Returns `many` at full size and `few` otherwise. `few` must be enough to catch simple bugs. */
 export function runs(few: number, many: number): number {
-  return IS_NIGHTLY ? many : few;
+  return IS_FULL_SIZE ? many : few;
 }
 
-/** Returns the test cases `always`, followed by `onlyLong` if the long tests run. */
-export function cases<T>(always: readonly T[], onlyLong: readonly T[]): T[] {
-  return IS_LONG ? [...always, ...onlyLong] : [...always];
+/**
+ * Pairs each list of test cases with the options of its tier, because Vitest cannot tag single rows
+ * of a table.
+ *
+ * ```ts
+ * for (const [rows, tier] of byTier([3], [5, 7])) test.each(rows)("with %i nodes", tier, check);
+ * ```
+ */
+export function byTier<T>(
+  gate: readonly T[],
+  long: readonly T[],
+  nightly: readonly T[] = [],
+): [rows: readonly T[], tier: TestOptions][] {
+  return [
+    [gate, {}],
+    [long, LONG],
+    [nightly, NIGHTLY],
+  ];
 }
 
 /** Returns `runs(few, many)` consecutive seeds, starting at `FIRST_SEED`. */

@@ -7,7 +7,8 @@ import { findOnPath } from "../../lib/platform/executable.ts";
 import { launchFirstWorking } from "../../tools/chromium.ts";
 import { tempDirectory } from "../support/hearsay.ts";
 import { cacheDirectory } from "../../lib/platform/paths.ts";
-import { IS_LONG } from "../support/runs.ts";
+import { requires, REQUIRES_LINUX } from "../support/requirements.ts";
+import { LONG } from "../support/runs.ts";
 
 async function select(path: string, cache: string) {
   const { browser, options } = await launchFirstWorking({ ...process.env, PATH: path }, cache);
@@ -19,8 +20,9 @@ function writeScript(path: string, body: string): void {
   writeFileSync(path, `#!/bin/sh\n${body}\n`, { mode: 0o755 });
 }
 
-test.skipIf(process.platform !== "linux")(
+test(
   "prefers a Chromium on PATH to a download, and skips one that cannot render a page",
+  REQUIRES_LINUX,
   async () => {
     const { executablePath, env = {} } = await select(process.env["PATH"]!, cacheDirectory());
     const variables = ["LD_LIBRARY_PATH", "FONTCONFIG_FILE"]
@@ -38,8 +40,9 @@ test.skipIf(process.platform !== "linux")(
 );
 
 // This test downloads the browser twice. It matters most where Debian's Chromium is installed.
-test.runIf(IS_LONG && findOnPath("apt-get", process.env) !== undefined)(
+test(
   "unpacks a complete browser, and replaces one that lacks its data files",
+  { ...LONG, ...requires("apt-get", findOnPath("apt-get", process.env) !== undefined) },
   async () => {
     const bin = tempDirectory();
     const cache = tempDirectory();

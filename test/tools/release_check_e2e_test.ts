@@ -8,11 +8,10 @@ import { describe, expect, test } from "vitest";
 import { eventually } from "../support/eventually.ts";
 import { tempDirectory } from "../support/hearsay.ts";
 import { isAlive } from "../support/processes.ts";
+import { REQUIRES_POSIX } from "../support/requirements.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 
-/** Joined at run time, so that the real release check does not find long tests in this file. */
-const LONG_TEST = ["IS", "LONG"].join("_");
 const PRINT_CALL = `console.log("called:", ...process.argv.slice(2), process.env.HEARSAY_TEST_SEED)`;
 
 function start(args: readonly string[], gate = "#!/bin/sh") {
@@ -26,11 +25,10 @@ function start(args: readonly string[], gate = "#!/bin/sh") {
     "bin/hearsay.mjs": PRINT_CALL,
     "test/simulation/main.ts": PRINT_CALL,
     "node_modules/vitest/vitest.mjs": PRINT_CALL,
-    "test/e2e/gate_only_test.ts": "",
-    "test/e2e/failover_test.ts": LONG_TEST,
-    "test/mesh/churn_slow_test.ts": LONG_TEST,
-    "test/mesh/scale_e2e_test.ts": LONG_TEST,
-    "test/tools/package_e2e_test.ts": LONG_TEST,
+    "test/e2e/failover_test.ts": "",
+    "test/mesh/churn_slow_test.ts": "",
+    "test/mesh/scale_e2e_test.ts": "",
+    "test/tools/package_e2e_test.ts": "",
   })) {
     mkdirSync(dirname(join(root, path)), { recursive: true });
     writeFileSync(join(root, path), content, { mode: 0o755 });
@@ -46,7 +44,7 @@ function start(args: readonly string[], gate = "#!/bin/sh") {
 
 const callOf = (output: string) => /^called: .* --duration .*/m.exec(output)![0];
 
-describe.skipIf(process.platform === "win32")("the release check", () => {
+describe("the release check", REQUIRES_POSIX, () => {
   test("runs each file with long tests once, and continues after a failed step", async () => {
     const { code, output } = await start(["--duration", "1ms"], "#!/bin/sh\nexit 1").finished;
     expect(code).toBe(1);
@@ -56,6 +54,7 @@ describe.skipIf(process.platform === "win32")("the release check", () => {
       "test/tools/package_e2e_test.ts",
       "test/mesh/scale_e2e_test.ts",
     ]);
+    expect(output.match(/--tags-filter long and not nightly test/g)).toHaveLength(4);
     expect(output).toMatch(/^gate +FAILED +\d.*\nprocesses +passed +\d/m);
     expect(output).toMatch(/Repeat what failed:\nnpm run test:release -- gate\n$/);
   });

@@ -17,7 +17,7 @@ import { eventually } from "../../support/eventually.ts";
 import { freePorts } from "../../support/free_ports.ts";
 import { startHearsay, tempDirectory } from "../../support/hearsay.ts";
 import { missingNamespaceSupport, NetworkNamespace } from "../../support/network_namespaces.ts";
-import { IS_LONG } from "../../support/runs.ts";
+import { LONG } from "../../support/runs.ts";
 import { send, nextMillisecond, openCluster, openScores } from "../../support/scores_cluster.ts";
 
 test("replicates over HTTPS with a shared self-signed certificate", async (context) => {
@@ -201,9 +201,9 @@ async function fetchIn({ name }: NetworkNamespace, path: string): Promise<string
   return (await promisify(execFile)("ip", args)).stdout;
 }
 
-test.runIf(IS_LONG)(
+test(
   "a node that starts before its machine has an address becomes ready only afterward",
-  { timeout: 150_000 },
+  { ...LONG, timeout: 150_000 },
   async ({ skip }) => {
     const missing = missingNamespaceSupport();
     skip(missing !== undefined, missing);

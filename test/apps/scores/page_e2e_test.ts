@@ -12,7 +12,7 @@ import { eventually } from "../../support/eventually.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { send, openCluster, openScores } from "../../support/scores_cluster.ts";
 import { ScoresProxy } from "../../support/scores_proxy.ts";
-import { IS_LONG } from "../../support/runs.ts";
+import { LONG } from "../../support/runs.ts";
 
 let browser: Browser;
 
@@ -91,8 +91,9 @@ test("reopens the event stream after a proxy responds with 502", async () => {
   expect(proxy.subscribers).toBe(1);
 });
 
-test.runIf(IS_LONG)(
+test(
   "eventually shows a score when events and queries are routed to different nodes",
+  LONG,
   async () => {
     const [a, b] = await openCluster(2);
     const proxy = await ScoresProxy.open((path) => (path === "/events" ? a : b));
@@ -126,8 +127,9 @@ test("CSRF protection works behind a proxy that rewrites the Host header", async
   expect((await send(node, "GET /state")).text).not.toContain("Mallory");
 });
 
-test.runIf(IS_LONG)(
+test(
   "closes the event stream while the tab is hidden and reports request timeouts",
+  LONG,
   async () => {
     const node = await openScores();
     const proxy = await ScoresProxy.open(() => node);
@@ -219,23 +221,20 @@ test("the widest score and a whole long name fit in a 320-pixel viewport", async
   await expectFitsWithWideFont(page);
 });
 
-test.runIf(IS_LONG)(
-  "removes a stopped peer from the list and reports a local disk failure",
-  async () => {
-    const dir = tempDirectory();
-    const a = await openScores({ dir });
-    const peers = [new URL(a.url).host];
-    const b = await openScores({ id: "node2", dir: tempDirectory(), peers });
-    const { page } = await openWatched(browser);
-    await page.goto(a.url);
-    await waitForText(page, "#nodes", "node2");
-    await b.close();
-    await eventually(async () => !(await page.textContent("#nodes"))!.includes("node2"));
-    expect(await page.textContent("#state")).toBe("0 players, live from node1");
-    rmSync(dir, { recursive: true });
-    await send(a, "POST /update?playerId=Eve&score=1");
-    await waitForText(page, "#state", "node1 is failing");
-    mkdirSync(dir);
-    await waitForText(page, "#state", "live from node1");
-  },
-);
+test("removes a stopped peer from the list and reports a local disk failure", LONG, async () => {
+  const dir = tempDirectory();
+  const a = await openScores({ dir });
+  const peers = [new URL(a.url).host];
+  const b = await openScores({ id: "node2", dir: tempDirectory(), peers });
+  const { page } = await openWatched(browser);
+  await page.goto(a.url);
+  await waitForText(page, "#nodes", "node2");
+  await b.close();
+  await eventually(async () => !(await page.textContent("#nodes"))!.includes("node2"));
+  expect(await page.textContent("#state")).toBe("0 players, live from node1");
+  rmSync(dir, { recursive: true });
+  await send(a, "POST /update?playerId=Eve&score=1");
+  await waitForText(page, "#state", "node1 is failing");
+  mkdirSync(dir);
+  await waitForText(page, "#state", "live from node1");
+});

@@ -8,6 +8,7 @@ import { NODE_PLATFORM } from "../../../lib/platform/platform.ts";
 import { Mesh } from "../../../mesh/mod.ts";
 import { eventually } from "../../support/eventually.ts";
 import { hearsay, tempDirectory } from "../../support/hearsay.ts";
+import { requires } from "../../support/requirements.ts";
 import { runs } from "../../support/runs.ts";
 import { hearsayInProcess } from "../in_process.ts";
 
@@ -80,17 +81,21 @@ test("'members' lists every member, but not the nodes of earlier commands", asyn
     expect(JSON.parse((await ask(seed, "members", "--json")).stdout)).toEqual(expected);
 });
 
-test.runIf(HAS_IPV6)("connects through a name that has only an IPv6 address", async () => {
-  const file = join(tempDirectory(), "key");
-  writeFileSync(file, "a key that is long enough\n");
-  await using node = await Mesh.open({ keys: ["a key that is long enough"], bind: "[::1]:0" });
-  node.set("color", "blue");
-  const lookup = vi.spyOn(NODE_PLATFORM, "lookup").mockResolvedValue(["::1"]);
-  onTestFinished(() => lookup.mockRestore());
-  const seed = node.status().address.replace("[::1]", "app.internal");
-  const args = ["mesh", "get", "color", "--peers", seed, "--key-file", file];
-  expect(await hearsayInProcess(args)).toMatchObject({ code: 0, stdout: "blue\n" });
-});
+test(
+  "connects through a name that has only an IPv6 address",
+  requires("IPv6", HAS_IPV6),
+  async () => {
+    const file = join(tempDirectory(), "key");
+    writeFileSync(file, "a key that is long enough\n");
+    await using node = await Mesh.open({ keys: ["a key that is long enough"], bind: "[::1]:0" });
+    node.set("color", "blue");
+    const lookup = vi.spyOn(NODE_PLATFORM, "lookup").mockResolvedValue(["::1"]);
+    onTestFinished(() => lookup.mockRestore());
+    const seed = node.status().address.replace("[::1]", "app.internal");
+    const args = ["mesh", "get", "color", "--peers", seed, "--key-file", file];
+    expect(await hearsayInProcess(args)).toMatchObject({ code: 0, stdout: "blue\n" });
+  },
+);
 
 test("'get' and 'set' do not wait for a member that has just crashed", async () => {
   // The long interval keeps the seed from noticing the crash.

@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { Mesh } from "../../../mesh/mod.ts";
 import { tempDirectory, hearsay, startHearsay } from "../../support/hearsay.ts";
 import { waitForConvergence, MeshCommand, waitFor, startMesh } from "../../support/mesh_command.ts";
-import { IS_LONG } from "../../support/runs.ts";
+import { LONG } from "../../support/runs.ts";
 import { hearsayInProcess } from "../in_process.ts";
 
 const SILENT = { info() {}, warn() {}, error() {} };
@@ -177,7 +177,7 @@ test("exits with code 1 when a command is invalid or the seed peer does not resp
   expect(stderr).toContain("set --bootstrap-expect to 1");
 });
 
-test.runIf(IS_LONG)("exits with code 1 if a script gets only the data on disk", async () => {
+test("exits with code 1 if a script gets only the data on disk", LONG, async () => {
   const dir = tempDirectory();
   const earlier = await Mesh.open({ dir });
   earlier.set("x", 1);

@@ -4,11 +4,12 @@ import { expect, onTestFinished, test } from "vitest";
 
 import { Mesh } from "../../../mesh/mod.ts";
 import { eventually } from "../../support/eventually.ts";
-import { noPseudoTerminal, startInTerminal } from "../../support/pseudo_terminal.ts";
+import { startInTerminal } from "../../support/pseudo_terminal.ts";
+import { requiresTerminal } from "../../support/requirements.ts";
 
 const SHIM = join(import.meta.dirname, "../../../bin/hearsay.mjs");
 
-test.skipIf(noPseudoTerminal())("leaves the mesh when the terminal is closed", async () => {
+test("leaves the mesh when the terminal is closed", requiresTerminal(), async () => {
   await using peer = await Mesh.open({ id: "peer" });
   const events: string[] = [];
   peer.on("peer", ({ kind }) => events.push(kind));
@@ -23,7 +24,7 @@ test.skipIf(noPseudoTerminal())("leaves the mesh when the terminal is closed", a
   expect(events.at(-1)).toBe("left");
 });
 
-test.skipIf(noPseudoTerminal())("exits cleanly if a peer leaves after Ctrl-C", async () => {
+test("exits cleanly if a peer leaves after Ctrl-C", requiresTerminal(), async () => {
   await using peer = await Mesh.open({ id: "peer" });
   const command = [process.execPath, SHIM, "mesh", "a", "0", "--peers", peer.status().address];
   const terminal = startInTerminal(command, { columns: 80, rows: 24 });

@@ -18,7 +18,8 @@ import { eventually } from "../../support/eventually.ts";
 import { tempDirectory, hearsay, type Running, startHearsay } from "../../support/hearsay.ts";
 import { freshRun, redisUrl, startRedis } from "../../support/redis.ts";
 import { command, makeRun, message, addToInbox, r1, r2, SECRET } from "../fixture.ts";
-import { IS_LONG } from "../../support/runs.ts";
+import { requires } from "../../support/requirements.ts";
+import { LONG } from "../../support/runs.ts";
 
 /**
  * Settings that prevent the run from finishing during a test: a robot must be idle for an hour
@@ -130,20 +131,17 @@ test("a new process inherits a killed robot's name and share of the secret", asy
   );
 });
 
-test.runIf(IS_LONG)(
-  "replaces a robot that died on another host once the lease expires",
-  async () => {
-    const { run, store } = await makeRun({ robots: 1, config: LONG_QUIET_PERIOD });
-    const first = startRobot(run, "--host-name", "box-a");
-    await waitForStart(store, r1, first);
-    await killHard(first);
-    const second = startRobot(run, "--host-name", "box-b");
-    await waitForStart(store, r1, second);
-    expect(await store.slots()).toEqual(["r1"]);
-  },
-);
+test("replaces a robot that died on another host once the lease expires", LONG, async () => {
+  const { run, store } = await makeRun({ robots: 1, config: LONG_QUIET_PERIOD });
+  const first = startRobot(run, "--host-name", "box-a");
+  await waitForStart(store, r1, first);
+  await killHard(first);
+  const second = startRobot(run, "--host-name", "box-b");
+  await waitForStart(store, r1, second);
+  expect(await store.slots()).toEqual(["r1"]);
+});
 
-test.runIf(IS_LONG)("joins as an extra robot when all slots are taken", async () => {
+test("joins as an extra robot when all slots are taken", LONG, async () => {
   const { run, store } = await makeRun({ robots: 1, config: LONG_QUIET_PERIOD });
   const first = startRobot(run);
   await waitForStart(store, r1, first);
@@ -195,23 +193,27 @@ test("a BullMQ job restarts a killed robot on its own host, ahead of jobs that n
   expect(await rosterOf(store, r1)).toMatchObject({ generation: 1 });
 });
 
-test.runIf(CAN_UNSHARE)("robots with the same host name and PID take different slots", async () => {
-  const { run, store } = await makeRun({ robots: 2, config: LONG_QUIET_PERIOD });
-  const args = [
-    "robot",
-    run,
-    "--host-name",
-    "clone",
-    "--runs-dir",
-    tempDirectory(),
-    "--redis",
-    redisUrl(),
-  ];
-  for (const robot of [r1, r2]) {
-    await waitForStart(store, robot, startHearsay(args, { launcher: ["unshare", ...UNSHARE] }));
-  }
-  expect(await startJobs(store)).toEqual(["r1: initial start", "r2: initial start"]);
-});
+test(
+  "robots with the same host name and PID take different slots",
+  requires("PID namespaces", CAN_UNSHARE),
+  async () => {
+    const { run, store } = await makeRun({ robots: 2, config: LONG_QUIET_PERIOD });
+    const args = [
+      "robot",
+      run,
+      "--host-name",
+      "clone",
+      "--runs-dir",
+      tempDirectory(),
+      "--redis",
+      redisUrl(),
+    ];
+    for (const robot of [r1, r2]) {
+      await waitForStart(store, robot, startHearsay(args, { launcher: ["unshare", ...UNSHARE] }));
+    }
+    expect(await startJobs(store)).toEqual(["r1: initial start", "r2: initial start"]);
+  },
+);
 
 test("quarantines the message and restarts the robot when a message violates an invariant", async () => {
   const { run, store } = await makeRun({ config: LONG_QUIET_PERIOD });
@@ -234,7 +236,7 @@ test("--wait waits for the run to be created", async () => {
   expect((await store.describe())?.state).toBe("won");
 });
 
-test.runIf(IS_LONG)("--wait waits for Redis to start", async () => {
+test("--wait waits for Redis to start", LONG, async () => {
   const run = freshRun();
   const { port, stop } = await startRedis();
   await stop();

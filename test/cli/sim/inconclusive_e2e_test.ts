@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 
-import { cases } from "../../support/runs.ts";
+import { byTier } from "../../support/runs.ts";
 import { sim, writeTempFile } from "./fixture.ts";
 
 describe.each([
@@ -39,21 +39,20 @@ const report = async (...flags: string[]) =>
   };
 
 describe("flags such as --loss", () => {
-  test.each(
-    cases(
-      [["--loss", "0.7"]],
-      [
-        ["--corrupt", "0.7"],
-        ["--saturate", "0.7"],
-        ["--delay", "500ms"],
-      ],
-    ),
-  )("%s %s slows convergence down", async (...flags) => {
-    const plain = await report();
-    const faulty = await report(...flags);
-    expect(faulty.rounds.median).toBeGreaterThanOrEqual(2 * plain.rounds.median);
-    expect(faulty.faultsEndMs).toBeNull();
-  });
+  for (const [rows, tier] of byTier(
+    [["--loss", "0.7"]],
+    [
+      ["--corrupt", "0.7"],
+      ["--saturate", "0.7"],
+      ["--delay", "500ms"],
+    ],
+  ))
+    test.each(rows)("%s %s slows convergence down", tier, async (...flags) => {
+      const plain = await report();
+      const faulty = await report(...flags);
+      expect(faulty.rounds.median).toBeGreaterThanOrEqual(2 * plain.rounds.median);
+      expect(faulty.faultsEndMs).toBeNull();
+    });
 
   test("end at --fault-duration, and the summary says so", async () => {
     const { stdout } = await sim(["--loss", "0.7", "--fault-duration", "1.5s"]);

@@ -5,12 +5,9 @@ import { describe, expect, onTestFinished, test } from "vitest";
 
 import { eventually } from "../../support/eventually.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
-import {
-  startInTerminal,
-  noPseudoTerminal,
-  type PseudoTerminal,
-} from "../../support/pseudo_terminal.ts";
+import { startInTerminal, type PseudoTerminal } from "../../support/pseudo_terminal.ts";
 import { hearsayInProcess } from "../in_process.ts";
+import { requiresTerminal } from "../../support/requirements.ts";
 
 const SHIM = join(import.meta.dirname, "../../../bin/hearsay.mjs");
 
@@ -22,7 +19,7 @@ function simOnTerminal(...args: string[]): { terminal: PseudoTerminal; text: () 
   return { terminal, text: () => terminal.chunks.map(({ text }) => text).join("") };
 }
 
-describe.skipIf(noPseudoTerminal() !== undefined)("hearsay sim on a terminal", () => {
+describe("hearsay sim on a terminal", requiresTerminal(), () => {
   test("Ctrl-C prints partial results and a command to resume", async () => {
     const { terminal, text } = simOnTerminal("--seeds", "5..9000000", "--swarm", "--words", "8");
     await eventually(() => /\d+ of 8,999,996 seeds · [\d,.]+ seeds\/s · .* left/.test(text()));

@@ -9,7 +9,7 @@ import { wrapLine } from "../../../ui/terminal/wrap.ts";
 import { eventually } from "../../support/eventually.ts";
 import { type Finished, tempDirectory, hearsay, startHearsay } from "../../support/hearsay.ts";
 import { hearsayInProcess } from "../in_process.ts";
-import { IS_LONG } from "../../support/runs.ts";
+import { LONG } from "../../support/runs.ts";
 import { isAlive } from "../../support/processes.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
@@ -296,16 +296,13 @@ describe("Maelstrom-compatible flags", () => {
 });
 
 describe("misbehaving modules", () => {
-  it.runIf(IS_LONG)(
-    "terminates the test and reports which node is stuck in an infinite loop",
-    async () => {
-      const { code, stderr } = await runTestOnSource(
-        `export default (node) => node.on("echo", () => { for (;;); });`,
-      );
-      expect(code).not.toBe(0);
-      expect(stderr).toContain("n0 has blocked the event loop");
-    },
-  );
+  it("terminates the test and reports which node is stuck in an infinite loop", LONG, async () => {
+    const { code, stderr } = await runTestOnSource(
+      `export default (node) => node.on("echo", () => { for (;;); });`,
+    );
+    expect(code).not.toBe(0);
+    expect(stderr).toContain("n0 has blocked the event loop");
+  });
 
   it("reports a livelock when virtual time cannot advance", async () => {
     const { code, stdout } = await runTestOnSource(

@@ -5,6 +5,7 @@ import {
   FreezeDetector,
   type ProcessActivity,
 } from "../../../coordinator/host/freeze_detector.ts";
+import { REQUIRES_LINUX } from "../../support/requirements.ts";
 
 test.for<[string, (check: number) => ProcessActivity, number]>([
   ["stopped", () => ({ state: "T", cpuMs: 500 }), 10],
@@ -27,7 +28,7 @@ test.for<[string, (check: number) => ProcessActivity, number]>([
   }
 });
 
-test.runIf(process.platform === "linux")("reads the state and CPU time of a process", () => {
+test("reads the state and CPU time of a process", REQUIRES_LINUX, () => {
   const { user, system } = process.threadCpuUsage();
   expect(activityOf(process.pid)).toEqual({
     state: "R",

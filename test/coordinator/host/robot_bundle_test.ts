@@ -7,6 +7,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
 import { RobotBundle } from "../../../coordinator/host/robot_bundle.ts";
 import { prepareRobotProgram, robotProgram } from "../../../coordinator/host/robot_program.ts";
+import { REQUIRES_PERMISSIONS } from "../../support/requirements.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 
@@ -104,14 +105,11 @@ describe("RobotBundle build failures", () => {
     await expect(new RobotBundle(root).build()).rejects.toThrow("EEXIST");
   });
 
-  test.skipIf(process.platform === "win32" || process.getuid?.() === 0)(
-    "fails to build when the repository is read-only",
-    async () => {
-      await chmod(root, 0o555);
-      await expect(new RobotBundle(root).build()).rejects.toThrow("EACCES");
-      await chmod(root, 0o755);
-    },
-  );
+  test("fails to build when the repository is read-only", REQUIRES_PERMISSIONS, async () => {
+    await chmod(root, 0o555);
+    await expect(new RobotBundle(root).build()).rejects.toThrow("EACCES");
+    await chmod(root, 0o755);
+  });
 });
 
 describe("robotProgram", () => {

@@ -9,12 +9,12 @@ import { tempDirectory, onSharedRedis } from "../../support/hearsay.ts";
 import { eventually } from "../../support/eventually.ts";
 import {
   startInTerminal,
-  noPseudoTerminal,
   type PseudoTerminal,
   type PseudoTerminalOptions,
 } from "../../support/pseudo_terminal.ts";
 import { freshRun } from "../../support/redis.ts";
 import { Screen } from "../../../tools/screen.ts";
+import { requiresTerminal } from "../../support/requirements.ts";
 
 const SHIM = join(import.meta.dirname, "../../../bin/hearsay.mjs");
 const COLUMNS = 90;
@@ -55,7 +55,7 @@ const LINES = [
   /^ health {5}\d+ restarts? · \d+ violations? · \d+ quarantined$/,
 ];
 
-describe.skipIf(noPseudoTerminal())("hearsay run on a terminal", () => {
+describe("hearsay run on a terminal", requiresTerminal(), () => {
   test("redraws cleanly, logs to a file and prints the result last", async () => {
     const run = freshRun();
     const dir = tempDirectory();

@@ -7,6 +7,7 @@ import { expect, test } from "vitest";
 import { installInCache } from "../../../coordinator/redis_server/cache.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { fakeProcesses } from "../fakes.ts";
+import { REQUIRES_POSIX } from "../../support/requirements.ts";
 
 function install(cache: string): Promise<void> {
   fakeProcesses();
@@ -18,10 +19,10 @@ function install(cache: string): Promise<void> {
 }
 
 // Redis is never installed into the cache on Windows, which cannot rename over a directory.
-test.skipIf(process.platform === "win32").for([
+test.for([
   ["working", "old"],
   ["broken", "new"],
-] as const)("given a %s copy, keeps the %s one", async ([state, kept]) => {
+] as const)("given a %s copy, keeps the %s one", REQUIRES_POSIX, async ([state, kept]) => {
   const cache = tempDirectory();
   mkdirSync(join(cache, "redis", state, "old"), { recursive: true });
   await install(cache);

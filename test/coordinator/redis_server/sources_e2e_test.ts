@@ -35,7 +35,7 @@ import { eventually } from "../../support/eventually.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { isAlive } from "../../support/processes.ts";
 import { openRedis, redisBinary } from "../../support/redis.ts";
-import { IS_LONG } from "../../support/runs.ts";
+import { LONG } from "../../support/runs.ts";
 
 const OLD_SERVER = "echo Redis server v=6.0.16 sha=00000000:0";
 /** A tool that never finishes. It records the PID of its child next to itself. */
@@ -427,7 +427,7 @@ it("uses the same image as docker-compose.yml", () => {
   expect(compose).toContain(`image: ${basename(REDIS_IMAGE)}`);
 });
 
-describe.runIf(IS_LONG)("real sources", () => {
+describe("real sources", LONG, () => {
   it.for(["apt-get", "micromamba", "make"])(
     "gets a server and a client with %s",
     async (tool, context) => {

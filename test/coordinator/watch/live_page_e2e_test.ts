@@ -8,7 +8,7 @@ import type { PageServer } from "../../../ui/web/http_server.ts";
 import { openWatched, startChromium } from "../../../tools/chromium.ts";
 import { monotonicNowMs } from "../../../lib/platform/clock.ts";
 import { eventually } from "../../support/eventually.ts";
-import { IS_LONG } from "../../support/runs.ts";
+import { LONG } from "../../support/runs.ts";
 
 function emptyMetadata(): { endS: number; services: []; faults: [] } {
   return { endS: 0, services: [], faults: [] };
@@ -59,8 +59,9 @@ const RUN_AGE_MS = 250_000;
 /** A message count that exceeds the server's history limit. */
 const MESSAGE_COUNT = 200_000;
 
-it.runIf(IS_LONG)(
+it(
   "keeps showing the latest events when the server trims its history or restarts",
+  LONG,
   async () => {
     const startedAtMs = monotonicNowMs() - RUN_AGE_MS;
     const start = async (port: number): Promise<{ live: LiveRun; server: PageServer }> => {

@@ -8,7 +8,8 @@ import { test, vi } from "vitest";
 
 import { type Random, randomBelow, seededRandom, shuffle } from "../../../lib/random.ts";
 import { freePorts } from "../../support/free_ports.ts";
-import { IS_LONG, seeds } from "../../support/runs.ts";
+import { REQUIRES_POSIX } from "../../support/requirements.ts";
+import { byTier, seeds } from "../../support/runs.ts";
 import { IN_MEMORY, NODE_IDS, PERSISTENT, ProcessCluster } from "./process_cluster.ts";
 
 /** Long enough for the failure detector to declare a node dead. */
@@ -18,30 +19,34 @@ const FAULTS = [killOneNode, pauseOneNode, killDuringPartition, restartStaleNode
 
 vi.setConfig({ maxConcurrency: availableParallelism() });
 
-test.skipIf(process.platform === "win32").concurrent.for(seeds(IS_LONG ? 3 : 1, 20))(
-  "nothing is lost, resurrected or counted twice despite kills, pauses, partitions and outages (seed %s)",
-  async (seed, { expect }) => {
-    const random = seededRandom(seed);
-    await using cluster = new ProcessCluster(
-      await freePorts(NODE_IDS.length),
-      seededRandom(`clients ${seed}`),
-    );
-    cluster.start(NODE_IDS);
-    await cluster.waitForFlushes(NODE_IDS);
-    for (const inject of shuffle([...FAULTS], random)) {
-      await inject(cluster, random);
+const SEEDS = seeds(3, 20);
+
+for (const [rows, tier] of byTier(SEEDS.slice(0, 1), SEEDS.slice(1)))
+  test.concurrent.for(rows)(
+    "nothing is lost, resurrected or counted twice despite kills, pauses, partitions and outages (seed %s)",
+    { ...tier, ...REQUIRES_POSIX },
+    async (seed, { expect }) => {
+      const random = seededRandom(seed);
+      await using cluster = new ProcessCluster(
+        await freePorts(NODE_IDS.length),
+        seededRandom(`clients ${seed}`),
+      );
+      cluster.start(NODE_IDS);
       await cluster.waitForFlushes(NODE_IDS);
-    }
-    const state = await cluster.converge();
-    const { operations, flushed, deleted } = cluster.oracle;
-    console.log(
-      `seed ${seed}: ${flushed.size} of ${operations.length} operations flushed, ${deleted.size} keys deleted`,
-    );
-    expect([...cluster.oracle.findViolations(state)]).toEqual([]);
-    expect(flushed.size / operations.length).toBeGreaterThan(0.9);
-    expect(deleted.size).toBeGreaterThan(10);
-  },
-);
+      for (const inject of shuffle([...FAULTS], random)) {
+        await inject(cluster, random);
+        await cluster.waitForFlushes(NODE_IDS);
+      }
+      const state = await cluster.converge();
+      const { operations, flushed, deleted } = cluster.oracle;
+      console.log(
+        `seed ${seed}: ${flushed.size} of ${operations.length} operations flushed, ${deleted.size} keys deleted`,
+      );
+      expect([...cluster.oracle.findViolations(state)]).toEqual([]);
+      expect(flushed.size / operations.length).toBeGreaterThan(0.9);
+      expect(deleted.size).toBeGreaterThan(10);
+    },
+  );
 
 async function killOneNode(cluster: ProcessCluster, random: Random): Promise<void> {
   const id = pick(NODE_IDS, random);

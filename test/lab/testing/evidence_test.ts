@@ -101,11 +101,12 @@ describe.each<[CheckOptions["model"], update: Call, read: Call, before: unknown,
     expect(valid).toBe("unknown");
   });
 
-  test.runIf(model !== CELL)("is unknown if no read or no update was attempted", async () => {
-    const reads = await check(model, [[read, input, before]]);
-    const updates = await check(model, [[update, argument, argument]]);
-    expect([reads.valid, updates.valid]).toEqual(["unknown", "unknown"]);
-  });
+  if (model !== CELL)
+    test("is unknown if no read or no update was attempted", async () => {
+      const reads = await check(model, [[read, input, before]]);
+      const updates = await check(model, [[update, argument, argument]]);
+      expect([reads.valid, updates.valid]).toEqual(["unknown", "unknown"]);
+    });
 
   test("is unknown if only a read before the first update succeeded", async () => {
     const { valid, isolationLevel } = await check(model, [

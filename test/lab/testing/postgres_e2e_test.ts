@@ -5,9 +5,9 @@ import { expect, onTestFinished, test } from "vitest";
 import { ROOT } from "../../../tools/entries.ts";
 import { ConsumerProject } from "../../support/consumer_project.ts";
 import { blocksOf } from "../../support/markdown.ts";
-import { noPostgres, startPostgres } from "../../support/postgres.ts";
+import { REQUIRES_POSTGRES, startPostgres } from "../../support/postgres.ts";
 
-test.skipIf(noPostgres())("the guide identifies PostgreSQL's isolation levels", async () => {
+test("the guide identifies PostgreSQL's isolation levels", REQUIRES_POSTGRES, async () => {
   const url = await startPostgres();
   const project = await ConsumerProject.install("pg@8.23.1");
   onTestFinished(() => project.remove());

@@ -3,7 +3,8 @@ import { describe, expect, test } from "vitest";
 import { testNode, type TestNodeOptions } from "../../../lab/testing/mod.ts";
 import { eventually } from "../../support/eventually.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
-import { IS_LONG } from "../../support/runs.ts";
+import { REQUIRES_POSIX } from "../../support/requirements.ts";
+import { LONG } from "../../support/runs.ts";
 
 /** An echo node that creates a file named after its PID. A shell starts quickly even under load. */
 const SCRIPT = String.raw`: > "$0/$$"
@@ -80,7 +81,7 @@ describe.concurrent("a request that times out during a partial line", () => {
     expect(explanation).not.toContain("newline");
   });
 
-  test.runIf(IS_LONG)("is only a timeout if the node finishes the line later", async () => {
+  test("is only a timeout if the node finishes the line later", LONG, async () => {
     const slow = `(text, n) => n > 2 ? write("\\n" + text + "\\n") : write(text)`;
     const { explanation } = await testEcho(
       `(text, n) => n > 3 ? write(text + "\\n") : (${slow})(text, n)`,
@@ -118,7 +119,7 @@ function testBroadcast(
   return testNode(process.execPath, { ...plan, args: ["-e", source], ...options });
 }
 
-test.runIf(IS_LONG)("names a flood that outlasts the faults, and does not pass it", async () => {
+test("names a flood that outlasts the faults, and does not pass it", LONG, async () => {
   const faults = { rules: [{ kind: "loss", rate: 0.01 }] } as const;
   const { valid, anomalies } = await testBroadcast("forward()", 5000, { faults });
   expect(valid).not.toBe(true);
@@ -131,7 +132,7 @@ test("stops nodes that forward every message forever", async () => {
   expect(anomalies[0]?.what).toMatch(/^message flood: .*"type":"broadcast"/);
 });
 
-test.runIf(IS_LONG)("does not take chatty nodes for a flood", async () => {
+test("does not take chatty nodes for a flood", LONG, async () => {
   const chatty = "if (!seen.has(message)) setInterval(forward, 10)";
   const { valid, explanation } = await testBroadcast(chatty, 8000);
   expect(valid, explanation).toBe(true);
@@ -152,7 +153,7 @@ function testBulky(onInit: string, options: Partial<TestNodeOptions>) {
 }
 
 describe("a node with unread input", () => {
-  test.runIf(process.platform !== "win32")("is not blamed for a pause", async () => {
+  test("is not blamed for a pause", REQUIRES_POSIX, async () => {
     const rules = [{ kind: "pause", everyMs: 2500, forMs: 2500, robots: ["n1"] }] as const;
     const { valid, explanation } = await testBulky("", { faults: { rules } });
     expect(valid, explanation).not.toBe(false);
@@ -175,7 +176,7 @@ test.each([
   expect(explanation).toContain("n0 floods stdout with output that is not messages");
 });
 
-test.runIf(IS_LONG)("counts the responses of a node that repeats them forever", async () => {
+test("counts the responses of a node that repeats them forever", LONG, async () => {
   const spin = `(text) => { process.stdin.pause(); const more = () => process.stdout.write((text + "\\n").repeat(100), more); more(); }`;
   const { anomalies } = await testEcho(spin, { timeLimitMs: 600_000 });
   expect(anomalies[0]?.what).toMatch(/the nodes sent [\d,]{5,} messages to clients .*echo_ok/);

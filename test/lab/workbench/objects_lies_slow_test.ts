@@ -8,7 +8,7 @@ import type { Content, NodeProgram } from "../../../lab/node/node.ts";
 import { checkHistory } from "../../../lab/testing/mod.ts";
 import { DEFAULT_PLAN, type TestPlan } from "../../../lab/workbench/plan.ts";
 import { testInVirtualTime } from "../../../lab/workbench/run/run_test.ts";
-import { IS_LONG, runs, seeds } from "../../support/runs.ts";
+import { runs, seeds } from "../../support/runs.ts";
 import broadcast from "./correct/broadcast.ts";
 import echo from "./correct/echo.ts";
 import gCounter from "./correct/g_counter.ts";
@@ -180,8 +180,7 @@ const FALSE_FAILURES = DEFINITE_CODES.slice(0, runs(1, Infinity)).flatMap((code)
   ).map(([name, type, anomaly]): Lie => [name, type, `reports error ${code}`, anomaly, deny(code)]),
 );
 
-/** The gate tries every fourth lie. */
-const LIES = [...WRONG_RESPONSES, ...FALSE_FAILURES].filter((_, at) => IS_LONG || at % 4 === 0);
+const LIES = [...WRONG_RESPONSES, ...FALSE_FAILURES];
 
 /** Runs a workload and asserts that checking its history again gives the same verdict. */
 async function run(workload: Name, program: NodeProgram, changes: Partial<TestPlan>) {

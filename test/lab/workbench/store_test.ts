@@ -5,14 +5,16 @@ import { describe, expect, test } from "vitest";
 
 import { fileName, listRuns, openStore } from "../../../lab/workbench/store.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
+import { REQUIRES_POSIX } from "../../support/requirements.ts";
 
 const NOW = new Date("2026-11-20T20:13:03.123Z");
 const ECHO = { workload: "echo", seed: "7" } as const;
 
 describe("openStore", () => {
   // On Windows, the link is an absolute junction, which test/e2e/windows_test.ts covers.
-  test.skipIf(process.platform === "win32")(
+  test(
     "creates a <workload>/<time>-<seed> directory and points the 'latest' link to it",
+    REQUIRES_POSIX,
     async () => {
       const dir = tempDirectory();
       const run = await openStore(dir, ECHO, NOW);

@@ -6,6 +6,7 @@ import { SimulatedDisk } from "../../../lab/simulator/cluster/simulated_disk.ts"
 import { seededRandom } from "../../../lib/random.ts";
 import { NODE_FILE_SYSTEM } from "../../../lib/platform/file_system.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
+import { REQUIRES_POSIX } from "../../support/requirements.ts";
 
 describe.each([
   ["real", NODE_FILE_SYSTEM],
@@ -31,34 +32,28 @@ describe.each([
   });
 
   // Windows cannot replace a file that is open.
-  it.skipIf(process.platform === "win32")(
-    "keeps handles attached to their files across a rename",
-    async () => {
-      const { directory, a, b } = await createPaths();
-      const files = [await fileSystem.create(a), await fileSystem.create(b)];
-      await fileSystem.rename(a, b);
-      await fileSystem.syncDirectory(directory);
-      await files[0]!.write(0, Uint8Array.of(1));
-      files.push(await fileSystem.open(b));
-      expect(files.map((file) => file.size())).toEqual([1, 0, 1]);
-      expect(files.map((file) => file.isRemoved())).toEqual([false, true, false]);
-      for (const file of files) await file.close();
-    },
-  );
+  it("keeps handles attached to their files across a rename", REQUIRES_POSIX, async () => {
+    const { directory, a, b } = await createPaths();
+    const files = [await fileSystem.create(a), await fileSystem.create(b)];
+    await fileSystem.rename(a, b);
+    await fileSystem.syncDirectory(directory);
+    await files[0]!.write(0, Uint8Array.of(1));
+    files.push(await fileSystem.open(b));
+    expect(files.map((file) => file.size())).toEqual([1, 0, 1]);
+    expect(files.map((file) => file.isRemoved())).toEqual([false, true, false]);
+    for (const file of files) await file.close();
+  });
 
   // Windows uses other codes.
-  it.skipIf(process.platform === "win32")(
-    "rejects invalid paths with system error codes",
-    async () => {
-      const { directory, a, b } = await createPaths();
-      await (await fileSystem.create(a)).close();
-      await expect(fileSystem.create(a)).rejects.toMatchObject({ code: "EEXIST" });
-      await expect(fileSystem.create(join(a, "c"))).rejects.toMatchObject({ code: "ENOTDIR" });
-      await expect(fileSystem.open(directory)).rejects.toMatchObject({ code: "EISDIR" });
-      for (const path of [a, b]) await fileSystem.remove(path);
-      await expect(fileSystem.open(a)).rejects.toMatchObject({ code: "ENOENT" });
-    },
-  );
+  it("rejects invalid paths with system error codes", REQUIRES_POSIX, async () => {
+    const { directory, a, b } = await createPaths();
+    await (await fileSystem.create(a)).close();
+    await expect(fileSystem.create(a)).rejects.toMatchObject({ code: "EEXIST" });
+    await expect(fileSystem.create(join(a, "c"))).rejects.toMatchObject({ code: "ENOTDIR" });
+    await expect(fileSystem.open(directory)).rejects.toMatchObject({ code: "EISDIR" });
+    for (const path of [a, b]) await fileSystem.remove(path);
+    await expect(fileSystem.open(a)).rejects.toMatchObject({ code: "ENOENT" });
+  });
 
   it("grants a directory lock to one holder at a time", async () => {
     const { directory } = await createPaths();

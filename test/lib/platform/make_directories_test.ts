@@ -5,11 +5,13 @@ import { describe, expect, it } from "vitest";
 
 import { makeDirectories } from "../../../lib/platform/make_directories.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
+import { REQUIRES_LINUX, REQUIRES_POSIX } from "../../support/requirements.ts";
 
 describe("makeDirectories()", () => {
   // Windows has no permission bits.
-  it.skipIf(process.platform === "win32")(
+  it(
     "creates missing directories with the given mode and accepts existing ones",
+    REQUIRES_POSIX,
     () => {
       const path = join(tempDirectory(), "a", "b", "c");
       for (let i = 0; i < 2; i++) makeDirectories(path, 0o700);
@@ -25,11 +27,8 @@ describe("makeDirectories()", () => {
     );
   });
 
-  it.runIf(process.platform === "linux")(
-    "throws instead of hanging when asked to create a directory in /proc",
-    () => {
-      expect(() => makeDirectories("/proc/nope/below")).toThrow("ENOENT");
-      expect(() => makeDirectories("/proc/self/nope")).toThrow("ENOENT");
-    },
-  );
+  it("throws instead of hanging when asked to create a directory in /proc", REQUIRES_LINUX, () => {
+    expect(() => makeDirectories("/proc/nope/below")).toThrow("ENOENT");
+    expect(() => makeDirectories("/proc/self/nope")).toThrow("ENOENT");
+  });
 });

@@ -10,6 +10,7 @@ import { simulate } from "../../../lab/simulator/mod.ts";
 import { writeAtomically } from "../../../lib/storage/write_atomically.ts";
 import { writeProgram } from "../../lab/simulator/program/programs.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
+import { REQUIRES_POSIX } from "../../support/requirements.ts";
 
 test("writes the exact bytes, creates missing directories and leaves no temporary file", async () => {
   const directory = join(tempDirectory(), "a", "b");
@@ -52,26 +53,23 @@ test.each([
 });
 
 // Windows cannot replace a file that is open.
-test.skipIf(process.platform === "win32")(
-  "a concurrent reader never sees a partial file",
-  async () => {
-    const path = join(tempDirectory(), "secret.txt");
-    const versions = ["a", "b"].map((letter) => Buffer.alloc(4 * 1024 * 1024, letter));
-    await writeAtomically(path, versions[0]!, "r1");
-    const written = new AbortController();
-    const seen = new Set<string>();
-    const reading = (async () => {
-      while (!written.signal.aborted) {
-        const found = await readFile(path);
-        seen.add(`${versions.findIndex((bytes) => bytes.equals(found))}`);
-      }
-    })();
-    for (let i = 1; i <= 10; i++) await writeAtomically(path, versions[i % 2]!, "r1");
-    written.abort();
-    await reading;
-    expect([...seen].sort()).toEqual(["0", "1"]);
-  },
-);
+test("a concurrent reader never sees a partial file", REQUIRES_POSIX, async () => {
+  const path = join(tempDirectory(), "secret.txt");
+  const versions = ["a", "b"].map((letter) => Buffer.alloc(4 * 1024 * 1024, letter));
+  await writeAtomically(path, versions[0]!, "r1");
+  const written = new AbortController();
+  const seen = new Set<string>();
+  const reading = (async () => {
+    while (!written.signal.aborted) {
+      const found = await readFile(path);
+      seen.add(`${versions.findIndex((bytes) => bytes.equals(found))}`);
+    }
+  })();
+  for (let i = 1; i <= 10; i++) await writeAtomically(path, versions[i % 2]!, "r1");
+  written.abort();
+  await reading;
+  expect([...seen].sort()).toEqual(["0", "1"]);
+});
 
 test("does not rewrite a file that already has the same content", async () => {
   const path = join(tempDirectory(), "secret.txt");
@@ -84,8 +82,9 @@ test("does not rewrite a file that already has the same content", async () => {
 });
 
 // Windows has no permission bits.
-test.skipIf(process.platform === "win32")(
+test(
   "restricts an existing file to its owner, even if it has the same content",
+  REQUIRES_POSIX,
   async () => {
     const path = join(tempDirectory(), "secret.txt");
     await writeFile(path, "secret", { mode: 0o644 });

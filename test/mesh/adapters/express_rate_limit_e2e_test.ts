@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { ENDLESS_WINDOW_MS, RateLimitCluster, SERVERS } from "../../../bench/rate_limit_cluster.ts";
 import { BOUNDED_MS, eventually } from "../../support/eventually.ts";
 import { waitFor } from "../../support/mesh_command.ts";
-import { IS_LONG } from "../../support/runs.ts";
+import { LONG } from "../../support/runs.ts";
 
 const LIMIT = 3;
 
@@ -53,20 +53,17 @@ test("admits the limit once per side of a partition, and counts every hit after 
   await expectHits("fay", SERVERS * (LIMIT + 1));
 });
 
-test.runIf(IS_LONG)(
-  "frees all counts and admits the client again after the window ends",
-  async () => {
-    const brief = new RateLimitCluster();
-    onTestFinished(() => brief.stop());
-    await brief.start({ limit: 1, windowMs: 500 });
-    await brief.exhaust("ann", 10);
-    await brief.hit(0, "bob", "?refund");
-    await eventually(async () =>
-      (await brief.executeOnAll({ kind: "status" })).every(
-        // Each server announces its size limit in one entry.
-        ({ storedEntries }) => storedEntries === SERVERS,
-      ),
-    );
-    expect((await brief.hit(0, "ann")).status).toBe(200);
-  },
-);
+test("frees all counts and admits the client again after the window ends", LONG, async () => {
+  const brief = new RateLimitCluster();
+  onTestFinished(() => brief.stop());
+  await brief.start({ limit: 1, windowMs: 500 });
+  await brief.exhaust("ann", 10);
+  await brief.hit(0, "bob", "?refund");
+  await eventually(async () =>
+    (await brief.executeOnAll({ kind: "status" })).every(
+      // Each server announces its size limit in one entry.
+      ({ storedEntries }) => storedEntries === SERVERS,
+    ),
+  );
+  expect((await brief.hit(0, "ann")).status).toBe(200);
+});

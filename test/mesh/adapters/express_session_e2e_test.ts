@@ -10,7 +10,8 @@ import {
   SessionCluster,
 } from "../../../bench/sessions_cluster.ts";
 import type { SessionServerSettings } from "../../../bench/sessions_peer.ts";
-import { cases, runs } from "../../support/runs.ts";
+import { REQUIRES_POSIX } from "../../support/requirements.ts";
+import { byTier, runs } from "../../support/runs.ts";
 
 async function start(settings?: SessionServerSettings): Promise<SessionCluster> {
   const cluster = new SessionCluster(settings);
@@ -19,23 +20,27 @@ async function start(settings?: SessionServerSettings): Promise<SessionCluster> 
   return cluster;
 }
 
-test.each(cases([{ loss: 0 }], [{ loss: 0.1 }]))(
-  "at a loss rate of $loss, no read undoes a write, and every server knows a login",
-  async (settings) => {
-    const cluster = await start(settings);
-    const count = runs(10, 100);
-    expect(await countUndone(cluster, count, "/logout", LOGGED_OUT)).toBe(0);
-    expect(await countUndone(cluster, count, "/set-role/guest", "guest")).toBe(0);
-    expect(await countLoggedOut(cluster, 2 * count)).toBe(0);
-  },
-);
+for (const [rows, tier] of byTier([{ loss: 0 }], [{ loss: 0.1 }]))
+  test.each(rows)(
+    "at a loss rate of $loss, no read undoes a write, and every server knows a login",
+    tier,
+    async (settings) => {
+      const cluster = await start(settings);
+      const count = runs(10, 100);
+      expect(await countUndone(cluster, count, "/logout", LOGGED_OUT)).toBe(0);
+      expect(await countUndone(cluster, count, "/set-role/guest", "guest")).toBe(0);
+      expect(await countLoggedOut(cluster, 2 * count)).toBe(0);
+    },
+  );
 
-test.skipIf(process.platform === "win32").each(cases([8000], [1200, 3000, 30_000]))(
-  "a server that was paused for %i ms accepts no session that has ended meanwhile",
-  async (pauseMs) => {
-    expect(await countUndoneByPause(await start(), 20, pauseMs)).toBe(0);
-  },
-);
+for (const [rows, tier] of byTier([8000], [1200, 3000, 30_000]))
+  test.each(rows)(
+    "a server that was paused for %i ms accepts no session that has ended meanwhile",
+    { ...tier, ...REQUIRES_POSIX },
+    async (pauseMs) => {
+      expect(await countUndoneByPause(await start(), 20, pauseMs)).toBe(0);
+    },
+  );
 
 test("replacing all servers under traffic loses no session and revives none", async () => {
   const cluster = await start();

@@ -9,7 +9,7 @@ import { expect, onTestFinished, test } from "vitest";
 
 import { ConsumerProject, pack } from "../../support/consumer_project.ts";
 import { freePorts } from "../../support/free_ports.ts";
-import { IS_NIGHTLY } from "../../support/runs.ts";
+import { NIGHTLY } from "../../support/runs.ts";
 
 const MINUTES = 15;
 
@@ -46,55 +46,49 @@ while (process.connected) {
 await mesh.drain();
 await mesh.close();`;
 
-test.runIf(IS_NIGHTLY)(
-  "a cache with mixed TTLs throws no error and keeps a flat heap",
-  async () => {
-    const output = mkdtempSync(join(tmpdir(), "hearsay-package-"));
-    onTestFinished(() => rmSync(output, { recursive: true }));
-    const project = await ConsumerProject.install((await pack(output))[1], "keyv");
-    onTestFinished(() => project.remove());
-    project.write("server.js", SERVER);
-    const addresses = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
-    const servers: ChildProcess[] = [];
-    const crashed = new AbortController();
-    const { signal } = crashed;
-    // As in the tutorial, the first server has no seeds.
-    const start = async (index: number): Promise<void> => {
-      const args = [addresses[index]!, ...addresses.slice(0, index)];
-      const env = { IS_FIRST: servers.length === 0 ? "1" : "" };
-      const server = fork(join(project.directory, "server.js"), args, {
-        execArgv: ["--expose-gc"],
-        env,
-      });
-      onTestFinished(() => void server.kill("SIGKILL"));
-      server.on(
-        "exit",
-        (code) => code === 0 || crashed.abort(`server ${index} exited with ${code}`),
-      );
-      servers[index] = server;
-      await once(server, "message", { signal });
-    };
-    for (const index of addresses.keys()) await start(index);
+test("a cache with mixed TTLs throws no error and keeps a flat heap", NIGHTLY, async () => {
+  const output = mkdtempSync(join(tmpdir(), "hearsay-package-"));
+  onTestFinished(() => rmSync(output, { recursive: true }));
+  const project = await ConsumerProject.install((await pack(output))[1], "keyv");
+  onTestFinished(() => project.remove());
+  project.write("server.js", SERVER);
+  const addresses = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+  const servers: ChildProcess[] = [];
+  const crashed = new AbortController();
+  const { signal } = crashed;
+  // As in the tutorial, the first server has no seeds.
+  const start = async (index: number): Promise<void> => {
+    const args = [addresses[index]!, ...addresses.slice(0, index)];
+    const env = { IS_FIRST: servers.length === 0 ? "1" : "" };
+    const server = fork(join(project.directory, "server.js"), args, {
+      execArgv: ["--expose-gc"],
+      env,
+    });
+    onTestFinished(() => void server.kill("SIGKILL"));
+    server.on("exit", (code) => code === 0 || crashed.abort(`server ${index} exited with ${code}`));
+    servers[index] = server;
+    await once(server, "message", { signal });
+  };
+  for (const index of addresses.keys()) await start(index);
 
-    const heapsMb: number[] = [];
-    for (let minute = 1; minute <= MINUTES; minute++) {
-      await sleep(60_000, undefined, { signal });
-      let heapBytes = 0;
-      for (const server of servers) {
-        server.send("report");
-        const [report] = (await once(server, "message", { signal })) as [{ heapBytes: number }];
-        expect(report).toMatchObject({ first: "kept" });
-        heapBytes = Math.max(heapBytes, report.heapBytes);
-      }
-      heapsMb.push(heapBytes / 1e6);
-      if (!ROLLOUT_MINUTES.has(minute)) continue;
-      for (const [index, server] of servers.entries()) {
-        server.disconnect();
-        await once(server, "exit", { signal });
-        await start(index);
-      }
+  const heapsMb: number[] = [];
+  for (let minute = 1; minute <= MINUTES; minute++) {
+    await sleep(60_000, undefined, { signal });
+    let heapBytes = 0;
+    for (const server of servers) {
+      server.send("report");
+      const [report] = (await once(server, "message", { signal })) as [{ heapBytes: number }];
+      expect(report).toMatchObject({ first: "kept" });
+      heapBytes = Math.max(heapBytes, report.heapBytes);
     }
-    console.log(`Largest heap in MB, by minute: ${heapsMb.map((mb) => mb.toFixed(1)).join(", ")}`);
-    expect(Math.max(...heapsMb)).toBeLessThan(1.25 * Math.max(...heapsMb.slice(0, 3)));
-  },
-);
+    heapsMb.push(heapBytes / 1e6);
+    if (!ROLLOUT_MINUTES.has(minute)) continue;
+    for (const [index, server] of servers.entries()) {
+      server.disconnect();
+      await once(server, "exit", { signal });
+      await start(index);
+    }
+  }
+  console.log(`Largest heap in MB, by minute: ${heapsMb.map((mb) => mb.toFixed(1)).join(", ")}`);
+  expect(Math.max(...heapsMb)).toBeLessThan(1.25 * Math.max(...heapsMb.slice(0, 3)));
+});

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 
 import type { Simulation } from "../../../lab/simulator/mod.ts";
 import type { Rule } from "../../../lib/faults/plan.ts";
-import { cases, IS_LONG, seeds } from "../../support/runs.ts";
+import { byTier, LONG, seeds } from "../../support/runs.ts";
 import { simulateCluster, type SocketIoCluster } from "./socket_io_cluster.ts";
 
 const HOSTS = ["a", "b", "c"];
@@ -35,12 +35,13 @@ async function whileCutOff(sim: Simulation, host: string, action: () => Promise<
 }
 
 describe("closes the connections of a server", () => {
-  test.each(cases([18_000], [40_000]))("that was paused for %i ms, and no others", (pauseMs) =>
-    expectClosed(["c"], async (cluster) => {
-      await cluster.broadcastEvery(500);
-      await cluster.pause("c", pauseMs);
-    }),
-  );
+  for (const [rows, tier] of byTier([18_000], [40_000]))
+    test.each(rows)("that was paused for %i ms, and no others", tier, (pauseMs) =>
+      expectClosed(["c"], async (cluster) => {
+        await cluster.broadcastEvery(500);
+        await cluster.pause("c", pauseMs);
+      }),
+    );
 
   test("on every transport and namespace, so that the clients reconnect, and reports it", async () => {
     const outcome = await simulateCluster(["a", "b"], async (cluster, sim) => {
@@ -58,38 +59,37 @@ describe("closes the connections of a server", () => {
     });
   });
 
-  test.runIf(IS_LONG)(
-    "whose link stays broken, in time at first and then less and less often",
-    async () => {
-      const timesMs = await simulateCluster(HOSTS, async (cluster, sim) => {
-        const faults = inject(sim, 100_000, { kind: "cut", from: ["a"], to: ["c"] });
-        const startMs = sim.nowMs();
-        await cluster.run("a", "every/500");
-        await faults;
-        return cluster.closed.map(({ server, closedAtMs }) => [server.host, closedAtMs - startMs]);
-      });
-      expect(timesMs.map(([host]) => host)).toEqual(["c", "c", "c", "c"]);
-      expect(timesMs[0]![1]).toBeLessThan(DETECTION_MS_MAX);
-    },
-  );
+  test("whose link stays broken, in time at first and then less and less often", LONG, async () => {
+    const timesMs = await simulateCluster(HOSTS, async (cluster, sim) => {
+      const faults = inject(sim, 100_000, { kind: "cut", from: ["a"], to: ["c"] });
+      const startMs = sim.nowMs();
+      await cluster.run("a", "every/500");
+      await faults;
+      return cluster.closed.map(({ server, closedAtMs }) => [server.host, closedAtMs - startMs]);
+    });
+    expect(timesMs.map(([host]) => host)).toEqual(["c", "c", "c", "c"]);
+    expect(timesMs[0]![1]).toBeLessThan(DETECTION_MS_MAX);
+  });
 
-  test.each(cases<"crash" | "stop">(["crash"], ["stop"]))(
-    "that missed the only broadcast of a server whose start and %s it missed too",
-    (end) =>
-      expectClosed(
-        ["b"],
-        async (cluster, sim) => {
-          await whileCutOff(sim, "b", async () => {
-            await cluster.start("c", ["a"]);
-            await cluster.run("c", "broadcast");
-            await sim.sleep(20);
-            await cluster[end]("c");
-          });
-          await sim.sleep(10_000);
-        },
-        ["a", "b"],
-      ),
-  );
+  for (const [rows, tier] of byTier<"crash" | "stop">(["crash"], ["stop"]))
+    test.each(rows)(
+      "that missed the only broadcast of a server whose start and %s it missed too",
+      tier,
+      (end) =>
+        expectClosed(
+          ["b"],
+          async (cluster, sim) => {
+            await whileCutOff(sim, "b", async () => {
+              await cluster.start("c", ["a"]);
+              await cluster.run("c", "broadcast");
+              await sim.sleep(20);
+              await cluster[end]("c");
+            });
+            await sim.sleep(10_000);
+          },
+          ["a", "b"],
+        ),
+    );
 
   test("whose only peer crashed during its pause", () =>
     expectClosed(
@@ -104,13 +104,13 @@ describe("closes the connections of a server", () => {
       ["a", "b"],
     ));
 
-  test.runIf(IS_LONG)("that missed a socketsLeave()", () =>
+  test("that missed a socketsLeave()", LONG, () =>
     expectClosed(["c"], (cluster, sim) =>
       whileCutOff(sim, "c", () => cluster.run("a", "socketsLeave")),
     ),
   );
 
-  test.runIf(IS_LONG)("whose queue was full", () =>
+  test("whose queue was full", LONG, () =>
     expectClosed(["b"], (cluster) => cluster.run("a", "flood"), ["a", "b"]),
   );
 
@@ -125,20 +125,18 @@ describe("closes the connections of a server", () => {
 });
 
 describe("closes no connection", () => {
-  test.runIf(IS_LONG)(
-    "after a long pause or a partition in which only dispensable messages were lost",
-    () =>
-      expectClosed([], async (cluster, sim) => {
-        await cluster.run("a", "oversized");
-        await whileCutOff(sim, "c", async () => {
-          await cluster.run("a", "volatile");
-          await cluster.run("a", "fetchSockets");
-        });
-        await sim.sleep(20_000);
-        await cluster.pause("c", 18_000);
-        await sim.sleep(10_000);
-        await cluster.run("a", "broadcast");
-      }),
+  test("after a long pause or a partition in which only dispensable messages were lost", LONG, () =>
+    expectClosed([], async (cluster, sim) => {
+      await cluster.run("a", "oversized");
+      await whileCutOff(sim, "c", async () => {
+        await cluster.run("a", "volatile");
+        await cluster.run("a", "fetchSockets");
+      });
+      await sim.sleep(20_000);
+      await cluster.pause("c", 18_000);
+      await sim.sleep(10_000);
+      await cluster.run("a", "broadcast");
+    }),
   );
 
   test("of a server that starts just after a crash, and admits its clients in a second", async () => {
@@ -213,8 +211,9 @@ async function applyFaults(cluster: SocketIoCluster, sim: Simulation, faults: re
   await loss;
 }
 
-test.runIf(IS_LONG).each(seeds(1, 100))(
+test.each(seeds(1, 100))(
   "stalls, replacements and loss disconnect no one (seed %s)",
+  LONG,
   async (seed) => {
     const outcome = await simulateCluster(
       HOSTS,
@@ -228,22 +227,19 @@ test.runIf(IS_LONG).each(seeds(1, 100))(
   },
 );
 
-test.runIf(IS_LONG).each(seeds(2, 100))(
-  "random faults leave no silent gap (seed %s)",
-  async (seed) => {
-    const outcome = await simulateCluster(
-      HOSTS,
-      async (cluster, sim) => {
-        await applyFaults(cluster, sim, FAULTS);
-        const violations = await cluster.check();
-        const needless = cluster.closedWithoutCause.map((each) => [
-          each.server.host,
-          each.closedAtMs,
-        ]);
-        return { violations, needless };
-      },
-      seed,
-    );
-    expect(outcome).toEqual({ violations: [], needless: [] });
-  },
-);
+test.each(seeds(2, 100))("random faults leave no silent gap (seed %s)", LONG, async (seed) => {
+  const outcome = await simulateCluster(
+    HOSTS,
+    async (cluster, sim) => {
+      await applyFaults(cluster, sim, FAULTS);
+      const violations = await cluster.check();
+      const needless = cluster.closedWithoutCause.map((each) => [
+        each.server.host,
+        each.closedAtMs,
+      ]);
+      return { violations, needless };
+    },
+    seed,
+  );
+  expect(outcome).toEqual({ violations: [], needless: [] });
+});

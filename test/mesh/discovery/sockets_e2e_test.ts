@@ -11,7 +11,7 @@ import { expect, test } from "vitest";
 import { Mesh, type MeshOptions } from "../../../mesh/mod.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { missingNamespaceSupport, NetworkNamespace } from "../../support/network_namespaces.ts";
-import { IS_LONG } from "../../support/runs.ts";
+import { LONG } from "../../support/runs.ts";
 import type { PodReport } from "./pod_program.ts";
 
 const WAIT = { timeout: 60_000 };
@@ -144,8 +144,9 @@ test(
   TEST_MS,
 );
 
-test.runIf(IS_LONG)(
+test(
   "nodes that start before their machines have an address keep replicating after their seed leaves",
+  { ...LONG, timeout: TEST_MS },
   async ({ skip }) => {
     const missing = missingNamespaceSupport();
     skip(missing !== undefined, missing);
@@ -163,11 +164,11 @@ test.runIf(IS_LONG)(
     a!.child.stdin.write("later\n");
     await expect.poll(() => b!.keys.has("later"), WAIT).toBe(true);
   },
-  TEST_MS,
 );
 
-test.runIf(IS_LONG)(
+test(
   "nodes whose first interface is a link-local metadata network reach each other",
+  { ...LONG, timeout: TEST_MS },
   async ({ skip }) => {
     const missing = missingNamespaceSupport();
     skip(missing !== undefined, missing);
@@ -191,11 +192,11 @@ test.runIf(IS_LONG)(
     }
     for (const pod of pods) expect((await pod.report(["key"])).confirmedCount).toBe(2);
   },
-  TEST_MS,
 );
 
-test.runIf(IS_LONG)(
+test(
   "a rollout stops while the new pod's firewall drops UDP, and then finishes with all data",
+  { ...LONG, timeout: TEST_MS },
   async ({ skip }) => {
     const missing = missingNamespaceSupport();
     skip(missing !== undefined, missing);
@@ -230,5 +231,4 @@ test.runIf(IS_LONG)(
       await oldPod.stop();
     }
   },
-  TEST_MS,
 );

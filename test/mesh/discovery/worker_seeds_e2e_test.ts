@@ -7,7 +7,8 @@ import { expect, onTestFinished, test } from "vitest";
 
 import { InvalidValueError, Mesh, type MeshOptions } from "../../../mesh/mod.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
-import { IS_LONG } from "../../support/runs.ts";
+import { requires } from "../../support/requirements.ts";
+import { LONG } from "../../support/runs.ts";
 import type { WorkerReport } from "./worker_program.ts";
 
 const WAIT = { timeout: 30_000 };
@@ -87,20 +88,17 @@ test.each([
   for (const worker of workers) await expectReport(worker, { join: "joined", keys: ["a", "b"] });
 });
 
-test.runIf(IS_LONG)(
-  "workers start a new mesh if the old one dies while it sends the data",
-  async () => {
-    const directory = tempDirectory();
-    const faults = { rules: [{ kind: "delay", delayMs: 100 }] };
-    const options = { OPTIONS: JSON.stringify({ faults }), BALLAST_KEYS: "400" };
-    const old = await start(directory, "old", options);
-    await expectReport(old, { keys: ["old"] });
-    const workers = await Promise.all(["a", "b"].map((key) => start(directory, key)));
-    for (const worker of workers) await expectReport(worker, { join: "receiving" });
-    await stop(old, "SIGKILL");
-    for (const worker of workers) await expectReport(worker, { keys: ["a", "b"] });
-  },
-);
+test("workers start a new mesh if the old one dies while it sends the data", LONG, async () => {
+  const directory = tempDirectory();
+  const faults = { rules: [{ kind: "delay", delayMs: 100 }] };
+  const options = { OPTIONS: JSON.stringify({ faults }), BALLAST_KEYS: "400" };
+  const old = await start(directory, "old", options);
+  await expectReport(old, { keys: ["old"] });
+  const workers = await Promise.all(["a", "b"].map((key) => start(directory, key)));
+  for (const worker of workers) await expectReport(worker, { join: "receiving" });
+  await stop(old, "SIGKILL");
+  for (const worker of workers) await expectReport(worker, { keys: ["a", "b"] });
+});
 
 test("the registry recovers from its deletion, and from a process ID that was reused", async () => {
   const directory = tempDirectory();
@@ -114,12 +112,16 @@ test("the registry recovers from its deletion, and from a process ID that was re
   expect(await reportOf(await start(directory, "new"))).toMatchObject({ seedCount: 0 });
 });
 
-test.runIf(process.geteuid?.() === 0)("rejects a registry that another user owns", async () => {
-  const directory = tempDirectory();
-  await stop(await start(directory, "a"), "SIGKILL");
-  chownSync(registryIn(directory), 1, 1);
-  await expect(start(directory, "b")).rejects.toThrow("another user owns it");
-});
+test(
+  "rejects a registry that another user owns",
+  requires("root", process.geteuid?.() === 0),
+  async () => {
+    const directory = tempDirectory();
+    await stop(await start(directory, "a"), "SIGKILL");
+    chownSync(registryIn(directory), 1, 1);
+    await expect(start(directory, "b")).rejects.toThrow("another user owns it");
+  },
+);
 
 test.each<[MeshOptions, string]>([
   [{}, "this process is not a node:cluster worker"],

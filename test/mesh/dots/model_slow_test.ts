@@ -2,10 +2,12 @@
  * Runs the exhaustive check in a child process, because mutants need Node's own module loader.
  */
 import { execFile } from "node:child_process";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 
-import { IS_NIGHTLY, runs } from "../../support/runs.ts";
+import { applyEdit, editsOf } from "../../simulation/mutants/mutant.ts";
+import { NIGHTLY, runs } from "../../support/runs.ts";
 import { MUTANTS, RENEWAL_MUTANTS, ROLL_CALL_MUTANTS } from "./model/mutants.ts";
 
 function modelCheck(...args: string[]): Promise<string[]> {
@@ -27,11 +29,24 @@ test("every reachable state of three replicas matches the specification", async 
   expect(await modelCheck("--depth", String(runs(5, 6)))).toEqual([passed, passed, timed, timed]);
 });
 
-test("the search finds a counterexample for each planted bug", async () => {
-  // The bugs in roll calls show within a few steps, so they are cheap enough for the gate.
-  const mutants = [...(IS_NIGHTLY ? [...MUTANTS, ...RENEWAL_MUTANTS] : []), ...ROLL_CALL_MUTANTS];
-  const names = mutants.map(({ name }) => name);
+const ALL_MUTANTS = [...MUTANTS, ...RENEWAL_MUTANTS, ...ROLL_CALL_MUTANTS];
+
+async function expectCounterexamples(names: readonly string[]): Promise<void> {
   expect(await modelCheck("--mutants", "--only", `^(${names.join("|")})$`)).toEqual(
     names.map((name) => expect.stringMatching(`^${name}: \\d+ states, violation after`)),
   );
+}
+
+test("the search finds a counterexample for bugs that show within a few steps", () =>
+  expectCounterexamples(["loss-roster-ignored", "leak-departed-member-awaited"]));
+
+test("the search finds a counterexample for each planted bug", NIGHTLY, () =>
+  expectCounterexamples(ALL_MUTANTS.map(({ name }) => name)),
+);
+
+test.each(ALL_MUTANTS)("$name applies to the current source", (mutant) => {
+  for (const edit of editsOf(mutant)) {
+    const source = readFileSync(new URL(`../../../${edit.file}`, import.meta.url), "utf8");
+    expect(applyEdit(source, edit)).not.toBe(source);
+  }
 });

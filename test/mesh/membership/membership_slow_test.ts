@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 
 import { seededRandom } from "../../../lib/random.ts";
 import type { MemberStatus, Mesh } from "../../../mesh/mod.ts";
-import { cases, runs, seeds } from "../../support/runs.ts";
+import { byTier, runs, seeds } from "../../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../../support/simulated_mesh.ts";
 import {
   areConnected,
@@ -97,24 +97,26 @@ test.each([
   }
 });
 
-test.each(cases([20], [50]))(
-  "all of %i members suspect a crashed one at once, and give it the full timeout",
-  (count) =>
-    simulateMesh(async (sim) => {
-      const [crashed, ...survivors] = await startMesh(sim, count);
-      await sim.sleep(10_000);
-      const countSeeing = (status: MemberStatus): number =>
-        survivors.filter(({ peers }) => peers.some((peer) => peer.status === status)).length;
-      const failures = survivors.map(recordEvents);
-      sim.kill(crashed!.id);
-      await sim.until(() => countSeeing("suspect") > 0);
-      // This is also memberlist's minimum timeout.
-      await sim.sleep(4000 * Math.log10(count) - 100);
-      expect(failures.flat()).toEqual([]);
-      await sim.sleep(200);
-      expect(countSeeing("dead")).toBe(count - 1);
-    }),
-);
+for (const [rows, tier] of byTier([20], [50]))
+  test.each(rows)(
+    "all of %i members suspect a crashed one at once, and give it the full timeout",
+    tier,
+    (count) =>
+      simulateMesh(async (sim) => {
+        const [crashed, ...survivors] = await startMesh(sim, count);
+        await sim.sleep(10_000);
+        const countSeeing = (status: MemberStatus): number =>
+          survivors.filter(({ peers }) => peers.some((peer) => peer.status === status)).length;
+        const failures = survivors.map(recordEvents);
+        sim.kill(crashed!.id);
+        await sim.until(() => countSeeing("suspect") > 0);
+        // This is also memberlist's minimum timeout.
+        await sim.sleep(4000 * Math.log10(count) - 100);
+        expect(failures.flat()).toEqual([]);
+        await sim.sleep(200);
+        expect(countSeeing("dead")).toBe(count - 1);
+      }),
+  );
 
 // All nodes share one heap, and each holds about 5 kB per member. 1,000 nodes would exceed Node's
 // default heap limit.

@@ -8,8 +8,8 @@ import { describe, expect, test } from "vitest";
 import { EARLY_CRASHES_MAX } from "../../../coordinator/policy/restart_policy.ts";
 import { simulate, type SimulationError } from "../../../lab/simulator/mod.ts";
 import { writeProgram } from "../../lab/simulator/program/programs.ts";
-import { CAN_SIMULATE_REDIS } from "../../support/lockstep.ts";
-import { FIRST_SEED, IS_LONG, runs } from "../../support/runs.ts";
+import { REQUIRES_SIM_REDIS } from "../../support/requirements.ts";
+import { FIRST_SEED, NIGHTLY, runs } from "../../support/runs.ts";
 import { installJob } from "./installation.ts";
 import { jobTest } from "./job.ts";
 import type { MachineReport } from "./machine_program.ts";
@@ -20,7 +20,7 @@ const MUTANT_SEEDS_MAX = 300;
 /** A seed needs about three seconds of a core, which it shares with the other test files. */
 const MUTANT_OPTIONS = { timeout: MUTANT_SEEDS_MAX * 10_000 };
 
-describe.runIf(CAN_SIMULATE_REDIS)("the main job", () => {
+describe("the main job", REQUIRES_SIM_REDIS, () => {
   test("keeps its guarantees under seeded faults", async () => {
     const options = { seed: FIRST_SEED, seeds: runs(4, 500) };
     const { faultsFired, counters } = await simulate(options, jobTest(await installJob()));
@@ -94,9 +94,9 @@ describe.runIf(CAN_SIMULATE_REDIS)("the main job", () => {
     for (const { edits } of JOB_MUTANTS) await expect(installJob(edits)).resolves.toBeDefined();
   });
 
-  test.runIf(IS_LONG).for(JOB_MUTANTS)(
+  test.for(JOB_MUTANTS)(
     "fails with the bug $name",
-    MUTANT_OPTIONS,
+    { ...NIGHTLY, ...MUTANT_OPTIONS },
     async ({ edits, violation }, { signal }) => {
       const options = { seeds: MUTANT_SEEDS_MAX, shrink: false, out: false, signal } as const;
       const failed = simulate(options, jobTest(await installJob(edits)));

@@ -7,7 +7,7 @@ import { deploymentScenario } from "../deployment/deployment_scenario.ts";
 import { simulateCache } from "./cache_workload.ts";
 import { simulate } from "./mesh_system.ts";
 import { PROCEDURE_NAMES } from "../deployment/deployment.ts";
-import { IS_LONG, runs, seeds } from "../../support/runs.ts";
+import { LONG, runs, seeds } from "../../support/runs.ts";
 
 const NODES_MAX = runs(4, 8);
 
@@ -22,16 +22,16 @@ test.each(seeds(1, 20))("survives bursts of expiring keys with seed %s", async (
   expect(violations).toEqual([]);
 });
 
-test.runIf(IS_LONG)("does not mistake pushes to 29 peers for a busy loop", async () => {
+test("does not mistake pushes to 29 peers for a busy loop", LONG, async () => {
   const { violations } = await simulate(deploymentScenario("1798440660000118"));
   expect(violations).toEqual([]);
 });
 
-test.runIf(IS_LONG).each([
+test.each([
   ["joined() is prompt after one late ack", "153732968"],
   ["drain() ends after one late ack", "153733122"],
   ["nodes may join from disk during a procedure's partition", "153733068"],
-])("%s", async (_, seed) => {
+])("%s", LONG, async (_, seed) => {
   const { violations } = await simulate(deploymentScenario(seed));
   expect(violations).toEqual([]);
 });

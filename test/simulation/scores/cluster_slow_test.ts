@@ -9,7 +9,7 @@ import { runProgram } from "../../../lab/simulator/program/run.ts";
 import { applyEdit, type Edit } from "../mutants/mutant.ts";
 import { SOURCES } from "../../support/architecture.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
-import { FIRST_SEED, IS_NIGHTLY } from "../../support/runs.ts";
+import { FIRST_SEED, NIGHTLY } from "../../support/runs.ts";
 import simulateScores from "./cluster.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
@@ -94,23 +94,17 @@ test("keeps every acknowledged score during faults and a rolling replacement", a
   expect(Math.max(...fired)).toBeGreaterThan(0);
 });
 
-test.runIf(IS_NIGHTLY)(
-  "passes 300 seeds, which cover every merge rule and JSON peers",
-  async () => {
-    const { counters } = await simulate(
-      { seed: FIRST_SEED, seeds: 300, out: false },
-      simulateScores,
-    );
-    for (const kind of ["--merge last", "--merge max", "--merge sum", "a JSON peer"])
-      expect(counters[`seeds with ${kind}`], kind).toBeGreaterThan(30);
-  },
-);
+test("passes 300 seeds, which cover every merge rule and JSON peers", NIGHTLY, async () => {
+  const { counters } = await simulate({ seed: FIRST_SEED, seeds: 300, out: false }, simulateScores);
+  for (const kind of ["--merge last", "--merge max", "--merge sum", "a JSON peer"])
+    expect(counters[`seeds with ${kind}`], kind).toBeGreaterThan(30);
+});
 
 test.each(MUTANTS)("the search string for $bug occurs once", (mutant) => {
   expect(() => mutatedSource(mutant)).not.toThrow();
 });
 
-test.runIf(IS_NIGHTLY).each(MUTANTS)("finds $bug", async (mutant) => {
+test.each(MUTANTS)("finds $bug", NIGHTLY, async (mutant) => {
   const root = tempDirectory();
   for (const path of [...SOURCES, "bin", "package.json"])
     cpSync(join(ROOT, path), join(root, path), { recursive: true });

@@ -10,7 +10,7 @@ import {
   LOG_CONFIGS,
   measureLog,
 } from "../../../tools/docs/choices_page.ts";
-import { IS_LONG } from "../../support/runs.ts";
+import { LONG } from "../../support/runs.ts";
 
 const PAGE = readFileSync(join(import.meta.dirname, "../../../docs/workbench/glomers.md"), "utf8");
 
@@ -19,8 +19,9 @@ const PAGE = readFileSync(join(import.meta.dirname, "../../../docs/workbench/glo
  */
 const FAST_CONFIGS = ["hub, 440 ms, --slack 25ms", "hub, 1700 ms, --slack 20ms"];
 
-it.runIf(IS_LONG).each(FAST_CONFIGS)(
+it.each(FAST_CONFIGS)(
   "the documented results for %s match a new measurement",
+  LONG,
   async (label) => {
     const choice = BROADCAST_CONFIGS.find((each) => each.label === label);
     expect(PAGE).toContain(
@@ -29,15 +30,10 @@ it.runIf(IS_LONG).each(FAST_CONFIGS)(
   },
 );
 
-it.runIf(IS_LONG)(
-  "the documented results for the '--ack all' option match a new measurement",
-  async () => {
-    const choice = LOG_CONFIGS.find(
-      ({ args, periodMs }) => args.includes("all") && periodMs === 20,
-    );
-    expect(PAGE).toContain(`\n| ${(await measureLog(choice!)).join(" | ")} |\n`);
-  },
-);
+it("the documented results for the '--ack all' option match a new measurement", LONG, async () => {
+  const choice = LOG_CONFIGS.find(({ args, periodMs }) => args.includes("all") && periodMs === 20);
+  expect(PAGE).toContain(`\n| ${(await measureLog(choice!)).join(" | ")} |\n`);
+});
 
 it("every configuration has a table row", () => {
   for (const { label } of BROADCAST_CONFIGS) expect(PAGE).toContain(`\n| ${label} | `);

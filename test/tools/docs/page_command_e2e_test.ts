@@ -7,21 +7,24 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { describe, expect, test } from "vitest";
-import { cases } from "../../support/runs.ts";
+import { byTier } from "../../support/runs.ts";
 
-describe.each(cases(["experiments"], ["reconciliation"]))("npm run %s", (name) => {
-  const script = join(import.meta.dirname, `../../../tools/docs/${name}.ts`);
+for (const [rows, tier] of byTier(["experiments"], ["reconciliation"]))
+  describe.each(rows)("npm run %s", tier, (name) => {
+    const script = join(import.meta.dirname, `../../../tools/docs/${name}.ts`);
 
-  test("prints usage with --help", async () => {
-    const { stdout } = await promisify(execFile)(process.execPath, [script, "--help"]);
-    expect(stdout).toContain(`npm run ${name}`);
-    expect(stdout).toContain("--quick");
-  });
+    test("prints usage with --help", async () => {
+      const { stdout } = await promisify(execFile)(process.execPath, [script, "--help"]);
+      expect(stdout).toContain(`npm run ${name}`);
+      expect(stdout).toContain("--quick");
+    });
 
-  test("exits with code 2 and a one-line error on an unknown option", async () => {
-    await expect(promisify(execFile)(process.execPath, [script, "--fast"])).rejects.toMatchObject({
-      code: 2,
-      stderr: expect.stringMatching(new RegExp(`^${name}: .*--fast.*\\n$`)),
+    test("exits with code 2 and a one-line error on an unknown option", async () => {
+      await expect(promisify(execFile)(process.execPath, [script, "--fast"])).rejects.toMatchObject(
+        {
+          code: 2,
+          stderr: expect.stringMatching(new RegExp(`^${name}: .*--fast.*\\n$`)),
+        },
+      );
     });
   });
-});

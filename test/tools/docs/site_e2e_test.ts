@@ -20,7 +20,7 @@ import { ROOT } from "../../../tools/entries.ts";
 import { expectAccessible } from "../../support/accessibility.ts";
 import { eventually } from "../../support/eventually.ts";
 import { freePorts } from "../../support/free_ports.ts";
-import { IS_LONG } from "../../support/runs.ts";
+import { LONG } from "../../support/runs.ts";
 
 const SCRIPT = join(ROOT, "tools/docs/site.ts");
 const OUTPUT = join(ROOT, "tools/site/.vitepress/dist");
@@ -36,7 +36,7 @@ const PAGES = [
   "404.html",
 ];
 
-describe.runIf(IS_LONG)("the documentation site", () => {
+describe("the documentation site", LONG, () => {
   let browser: Browser;
   let home: string;
 

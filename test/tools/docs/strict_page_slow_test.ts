@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 
 import { strictPage } from "../../../tools/docs/strict_page.ts";
-import { IS_LONG } from "../../support/runs.ts";
+import { LONG } from "../../support/runs.ts";
 
-it.runIf(IS_LONG)("docs/results/strict.md matches the output of npm run strict", () => {
+it("docs/results/strict.md matches the output of npm run strict", LONG, () => {
   expect(readFileSync(join(import.meta.dirname, "../../../docs/results/strict.md"), "utf8")).toBe(
     strictPage(),
   );

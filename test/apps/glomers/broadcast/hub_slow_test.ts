@@ -15,7 +15,7 @@ import {
   runTrial,
 } from "./broadcast_trial.ts";
 import { withoutDisk } from "../disks.ts";
-import { IS_LONG, runs } from "../../../support/runs.ts";
+import { LONG, runs } from "../../../support/runs.ts";
 
 /** The cluster is small so that many seeds can be run and faults often hit the hub. */
 const SMALL: Plan = { nodes: names(9), rate: 40, timeLimitMs: 5000, args: ["--epoch=200ms"] };
@@ -174,18 +174,22 @@ describe("hub broadcast", () => {
     },
   );
 
-  it.runIf(IS_LONG).each([
+  it.each([
     ["3d", ["--epoch=409ms", "--answer-delay=10ms"], 6],
     ["3e", ["--epoch=1.6s"], 3],
-  ])("converges within ten seconds under heavy message loss: %s", async (_, args, messagesMax) => {
-    const expectations = parseExpectations(`servers.msgs-per-op<=${messagesMax}`);
-    for (let seed = 7000; seed < 7006; seed++) {
-      const plan = { args, faults: badLinks(0.3), expectations, seed: String(seed) };
-      const { outcome } = await runTrial(program, plan);
-      expect({ seed, problems: outcome.problems }).toEqual({ seed, problems: [] });
-      expect(outcome.valid).toBe(true);
-    }
-  });
+  ])(
+    "converges within ten seconds under heavy message loss: %s",
+    LONG,
+    async (_, args, messagesMax) => {
+      const expectations = parseExpectations(`servers.msgs-per-op<=${messagesMax}`);
+      for (let seed = 7000; seed < 7006; seed++) {
+        const plan = { args, faults: badLinks(0.3), expectations, seed: String(seed) };
+        const { outcome } = await runTrial(program, plan);
+        expect({ seed, problems: outcome.problems }).toEqual({ seed, problems: [] });
+        expect(outcome.valid).toBe(true);
+      }
+    },
+  );
 
   it("accepts a broadcast whose `message` field is null but rejects one that omits the field", () => {
     const node = createNonHubNode([]);

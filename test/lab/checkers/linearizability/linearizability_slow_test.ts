@@ -17,7 +17,7 @@ import type {
 import { checkLinearizability } from "../../../../lab/checkers/linearizability/linearizability.ts";
 import { casRegister } from "../../../../lab/checkers/register_model.ts";
 import { anyHistory, prefixOf, isLinearizable, step } from "./brute_force.ts";
-import { IS_LONG } from "../../../support/runs.ts";
+import { LONG } from "../../../support/runs.ts";
 
 const model = casRegister();
 const verdict = (history: readonly HistoryEvent[]) =>
@@ -423,8 +423,9 @@ describe("search limits", () => {
     expect(steps).toBeLessThan(150_000);
   });
 
-  test.runIf(IS_LONG)(
+  test(
     "reaches the correct verdict on valid and invalid histories of 200,000 operations",
+    LONG,
     () => {
       const history: HistoryEvent[] = [];
       for (let i = 0; i < 50_000; i++) {

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { checkListAppend } from "../../../../lab/checkers/transactions/list_append.ts";
 import { checkRwRegister } from "../../../../lab/checkers/transactions/rw_register.ts";
 import { ORACLE_MODELS, loadCases } from "./oracle.ts";
-import { IS_LONG } from "../../../support/runs.ts";
+import { LONG } from "../../../support/runs.ts";
 
 const WORKLOADS = [
   ["txn_list_append", checkListAppend],
@@ -57,7 +57,7 @@ describe.each(WORKLOADS)("%s", (name, check) => {
     }
   });
 
-  test.runIf(IS_LONG)("strict mode differs from compat mode only in the expected ways", () => {
+  test("strict mode differs from compat mode only in the expected ways", LONG, () => {
     const differences: Record<string, number> = {};
     for (const { history } of cases) {
       for (const model of ORACLE_MODELS) {

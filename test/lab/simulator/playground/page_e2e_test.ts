@@ -16,7 +16,8 @@ import { buildPlayground } from "../../../../tools/docs/playground.ts";
 import { MANIFEST } from "../../../../tools/entries.ts";
 import { expectAccessible, expectFitsWithWideFont } from "../../../support/accessibility.ts";
 import { eventually } from "../../../support/eventually.ts";
-import { cases, IS_LONG } from "../../../support/runs.ts";
+import { requires } from "../../../support/requirements.ts";
+import { byTier, LONG } from "../../../support/runs.ts";
 
 const ROOT = join(import.meta.dirname, "../../../..");
 
@@ -79,34 +80,37 @@ async function runInShell(command: string): Promise<SimReport> {
 }
 
 describe("playground", () => {
-  it.each(
-    cases(
-      [
-        "seed=it's&robots=20&words=9&fanout=2&exchange=pull&loss=30&duplicate=20&delayMs=35",
-        "robots=12&words=3&cut=100-700&kill=r3:150-400&kill=r9:200-&exchange=push&delayMs=0",
-      ],
-      [
-        "seed=7",
-        "robots=20&loss=90",
-        "robots=300&words=2&seed=3&loss=10",
-        "robots=20&words=20&finding=merkle&loss=10&cut=100-400",
-      ],
-    ),
-  )("produces the same trace as the command line shown on the page: %s", async (settings) => {
-    const { page, errors } = await open(settings);
-    // Playback would compete with the command for the processor.
-    await pauseAtStart(page);
-    const command = (await page.textContent("#command"))!;
-    const report = await runInShell(command);
-    expect(await page.textContent("#trace")).toBe(`trace ${report.traceHash}`);
-    const [, messages] = /; ([\d,]+) messages/.exec((await page.textContent("#window"))!)!;
-    expect(Number(messages!.replace(",", ""))).toBe(report.messages);
-    expect(await page.textContent("#result")).toContain(
-      report.rounds === null ? "does not converge" : `converges in ${report.rounds.max} rounds`,
+  for (const [rows, tier] of byTier(
+    [
+      "seed=it's&robots=20&words=9&fanout=2&exchange=pull&loss=30&duplicate=20&delayMs=35",
+      "robots=12&words=3&cut=100-700&kill=r3:150-400&kill=r9:200-&exchange=push&delayMs=0",
+    ],
+    [
+      "seed=7",
+      "robots=20&loss=90",
+      "robots=300&words=2&seed=3&loss=10",
+      "robots=20&words=20&finding=merkle&loss=10&cut=100-400",
+    ],
+  ))
+    it.each(rows)(
+      "produces the same trace as the command line shown on the page: %s",
+      tier,
+      async (settings) => {
+        const { page, errors } = await open(settings);
+        // Playback would compete with the command for the processor.
+        await pauseAtStart(page);
+        const command = (await page.textContent("#command"))!;
+        const report = await runInShell(command);
+        expect(await page.textContent("#trace")).toBe(`trace ${report.traceHash}`);
+        const [, messages] = /; ([\d,]+) messages/.exec((await page.textContent("#window"))!)!;
+        expect(Number(messages!.replace(",", ""))).toBe(report.messages);
+        expect(await page.textContent("#result")).toContain(
+          report.rounds === null ? "does not converge" : `converges in ${report.rounds.max} rounds`,
+        );
+        expect(report.violations).toEqual([]);
+        expect(errors).toEqual([]);
+      },
     );
-    expect(report.violations).toEqual([]);
-    expect(errors).toEqual([]);
-  });
 
   it("shows the word spreading from one robot to all ten", async () => {
     const { page, errors } = await open("robots=10&lesson=1");
@@ -136,8 +140,9 @@ describe("playground", () => {
   });
 
   // With a homepage, the link leads to the site instead.
-  it.runIf(MANIFEST.homepage === undefined)(
+  it(
     "the documentation link keeps the settings",
+    requires("a package without a homepage", MANIFEST.homepage === undefined),
     async () => {
       const { page, errors } = await open("robots=5&seed=4");
       const settings = page.url();
@@ -274,7 +279,7 @@ describe("playground", () => {
     expect(errors).toEqual([]);
   });
 
-  it.runIf(IS_LONG)("gives each compared run its own color and command", async () => {
+  it("gives each compared run its own color and command", LONG, async () => {
     const { page } = await open("exchange=all&loss=20&lesson=2");
     await page.locator(".ring .name").nth(2).waitFor();
     const colors = `new Set([...document.querySelectorAll(".ring .name")].map((name) => getComputedStyle(name).color)).size`;
@@ -302,8 +307,9 @@ describe("playground", () => {
     expect(errors).toEqual([]);
   });
 
-  it.runIf(IS_LONG)(
+  it(
     "shows 'Simulating…' during a large run and cancels the run when the URL changes",
+    LONG,
     async () => {
       const { page, errors } = await openWatched(browser);
       await page.goto(`${pageUrl}#robots=1000&words=100&finding=all&loss=50`);

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { ROOT } from "../../../../tools/entries.ts";
 import { ConsumerProject } from "../../../support/consumer_project.ts";
-import { IS_LONG } from "../../../support/runs.ts";
+import { LONG } from "../../../support/runs.ts";
 import { PACKAGE_USES, type PackageUse, PRELUDE } from "./package_uses.ts";
 
 const INSTALL_TIMEOUT_MS = 600_000;
@@ -41,7 +41,7 @@ it("the guide's table lists the uses that are tested", () => {
   expect(table!.trimEnd()).toBe(PACKAGE_USES.map(rowOf).join("\n"));
 });
 
-describe.runIf(IS_LONG)("a simulation of", () => {
+describe("a simulation of", LONG, () => {
   let installed: ConsumerProject;
 
   beforeAll(async () => {

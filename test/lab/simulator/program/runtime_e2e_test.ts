@@ -3,7 +3,7 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, it } from "vitest";
-import { cases } from "../../../support/runs.ts";
+import { byTier } from "../../../support/runs.ts";
 import { writeProgram } from "./programs.ts";
 
 const FIXTURES = join(import.meta.dirname, "fixtures/runtime");
@@ -14,35 +14,38 @@ function node(...args: string[]): Promise<{ stdout: string }> {
   return promisify(execFile)(process.execPath, args);
 }
 
-it.each(
-  cases<[api: string, change: string, message: string]>(
+for (const [rows, tier] of byTier<[api: string, change: string, message: string]>(
+  [
     [
-      [
-        "behaves differently",
-        `const { _storeHeader } = http.OutgoingMessage.prototype;
+      "behaves differently",
+      `const { _storeHeader } = http.OutgoingMessage.prototype;
         http.OutgoingMessage.prototype._storeHeader = function (...args) {
           this.sendDate = true;
           _storeHeader.apply(this, args);
           this._header = this._header.replace(/Date: .*/, "Date: today");
         };`,
-        "_storeHeader.* has changed",
-      ],
+      "_storeHeader.* has changed",
     ],
-    [["is missing", "delete net.Server.prototype._listen2;", "its built-ins cannot be patched"]],
-  ),
-)("refuses every simulation if a private API %s", async (_, change, message) => {
-  const program = writeProgram({
-    "main.mjs": `import http from "node:http";
+  ],
+  [["is missing", "delete net.Server.prototype._listen2;", "its built-ins cannot be patched"]],
+))
+  it.each(rows)(
+    "refuses every simulation if a private API %s",
+    tier,
+    async (_, change, message) => {
+      const program = writeProgram({
+        "main.mjs": `import http from "node:http";
       import net from "node:net";
       ${change}
       const [{ simulate }, { now }] = [await import("${SIMULATION_URL.href}"), Date];
       for (let i = 0; i < 2; i++)
         await simulate({}, () => console.log("ran")).catch((error) => console.log(error.message));
       console.log(Date.now === now);`,
-  });
-  const refusal = `hearsay/simulation does not support Node.js ${process.version}: .*${message}.*\n`;
-  expect((await node(program)).stdout).toMatch(new RegExp(`^(${refusal}){2}true\n$`));
-});
+      });
+      const refusal = `hearsay/simulation does not support Node.js ${process.version}: .*${message}.*\n`;
+      expect((await node(program)).stdout).toMatch(new RegExp(`^(${refusal}){2}true\n$`));
+    },
+  );
 
 it("ends `hearsay sim` with an error, and no failed seed, if it cannot start", async () => {
   const file = writeProgram({

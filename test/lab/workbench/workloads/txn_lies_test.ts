@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { ERROR_CODES, type ErrorName } from "../../../../lab/node/message.ts";
 import { checkHistory } from "../../../../lab/workbench/history/check_history.ts";
 import { testNode } from "../../../../lab/testing/test_node.ts";
-import { cases, seeds } from "../../../support/runs.ts";
+import { seeds } from "../../../support/runs.ts";
 import { execute, type Operation } from "../parts/transactions.ts";
 
 type State = Record<string, unknown>;
@@ -64,10 +64,7 @@ const LIES: readonly Lie[] = [
   ],
   ["omits a step from the response", (steps, state) => commit(steps.slice(1), state)],
   ["reorders the steps", (steps, state) => commit(steps.toReversed(), state)],
-  ...cases(DEFINITE.slice(-1), DEFINITE.slice(0, -1)).map((error): Lie => [
-    `commits but reports ${error}`,
-    commitAndFail(error),
-  ]),
+  ...DEFINITE.map((error): Lie => [`commits but reports ${error}`, commitAndFail(error)]),
 ];
 
 const LIST_LIES: readonly Lie[] = [

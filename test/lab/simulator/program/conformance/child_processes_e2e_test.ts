@@ -4,6 +4,7 @@ import { promisify } from "node:util";
 import { expect, it } from "vitest";
 import { runProgram } from "../../../../../lab/simulator/program/run.ts";
 import { outputOf, writeProgram } from "../programs.ts";
+import { REQUIRES_LINUX } from "../../../../support/requirements.ts";
 
 /** The start of every script. `log` prints JSON, and `ended` resolves with the arguments of `close`. */
 const PRELUDE = `import { execFile, fork, spawn } from "node:child_process";
@@ -272,8 +273,9 @@ it("finds node whatever PATH is", async () => {
 });
 
 // The simulation follows Linux, so other systems are no reference for it.
-it.runIf(process.platform === "linux").for(Object.entries(PROGRAMS))(
+it.for(Object.entries(PROGRAMS))(
   "prints the same as Node.js for %s",
+  REQUIRES_LINUX,
   async ([, [parent, child, grandchild = ""]]) => {
     const main = writeProgram({
       "main.mjs": `${PRELUDE}${parent}`,

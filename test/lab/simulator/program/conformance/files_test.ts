@@ -10,6 +10,7 @@ import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { expect, it, onTestFinished } from "vitest";
 import { runProgram } from "../../../../../lab/simulator/program/run.ts";
+import { REQUIRES_LINUX } from "../../../../support/requirements.ts";
 import { seeds } from "../../../../support/runs.ts";
 
 /** Returns the absolute path of a name in an empty directory. */
@@ -26,7 +27,7 @@ const FORMS: Record<string, Call> = {
 
 function conforms(name: string, check: (at: At) => Promise<void>): void {
   // The simulation follows Linux, so other systems are no reference for it.
-  it.runIf(process.platform === "linux")(`${name}: on the real file system`, async () => {
+  it(`${name}: on the real file system`, REQUIRES_LINUX, async () => {
     const directory = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), "hearsay-files-")));
     onTestFinished(() => fs.rmSync(directory, { recursive: true }));
     await expect(check((file) => join(directory, file))).resolves.toBeUndefined();

@@ -8,6 +8,7 @@ import { once } from "node:events";
 import type { AddressInfo, Server } from "node:net";
 import { expect, it } from "vitest";
 import { simulate, type SimulationTest } from "../../../../../lab/simulator/mod.ts";
+import { REQUIRES_LINUX } from "../../../../support/requirements.ts";
 import { FIRST_SEED, runs } from "../../../../support/runs.ts";
 
 /** Where the two sides of a case run. They may share variables and promises, but not sockets. */
@@ -36,7 +37,7 @@ export function conforms(
   { isLocal = false } = {},
 ): void {
   // The simulation follows Linux, so other systems are no reference for it.
-  it.runIf(process.platform === "linux")(`${name}: on the real loopback interface`, async () => {
+  it(`${name}: on the real loopback interface`, REQUIRES_LINUX, async () => {
     await expect(check(LOOPBACK)).resolves.toBeUndefined();
   });
 

@@ -16,11 +16,9 @@ import {
 } from "../../../../../lab/simulator/mod.ts";
 import { ROOT } from "../../../../../tools/entries.ts";
 import { ConsumerProject } from "../../../../support/consumer_project.ts";
-import { CAN_SIMULATE_REDIS, skipUnlessRedisCanBeSimulated } from "../../../../support/lockstep.ts";
-import { IS_LONG } from "../../../../support/runs.ts";
+import { REQUIRES_SIM_REDIS } from "../../../../support/requirements.ts";
+import { LONG } from "../../../../support/runs.ts";
 import { firstOnPath } from "./servers.ts";
-
-skipUnlessRedisCanBeSimulated();
 
 const PRINT_HASHES = join(import.meta.dirname, "../fixtures/redis/print_hashes.ts");
 
@@ -55,14 +53,19 @@ async function obtain(product: string): Promise<RedisBinary | undefined> {
   return undefined;
 }
 
-it("ioredis, node-redis and BullMQ give the same hashes in two processes", async () => {
-  const [first, second] = await Promise.all([printHashes(2), printHashes(2)]);
-  expect(new Set(Object.values(first.hashes).flat()).size).toBe(6);
-  expect(second).toEqual(first);
-});
+it(
+  "ioredis, node-redis and BullMQ give the same hashes in two processes",
+  REQUIRES_SIM_REDIS,
+  async () => {
+    const [first, second] = await Promise.all([printHashes(2), printHashes(2)]);
+    expect(new Set(Object.values(first.hashes).flat()).size).toBe(6);
+    expect(second).toEqual(first);
+  },
+);
 
-it.runIf(IS_LONG).for(["Redis", "Valkey"])(
+it.for(["Redis", "Valkey"])(
   "they do so for 50 seeds beside busy loops, on %s",
+  { ...LONG, ...REQUIRES_SIM_REDIS },
   async (product, test) => {
     const binary = await obtain(product);
     test.skip(binary === undefined, `no source on this machine has ${product}`);
@@ -132,7 +135,7 @@ async function receiveMessages(sim: Simulation, library: string): Promise<void> 
   await Promise.all([publisher.disconnect(), subscriber.close()]);
 }
 
-describe.runIf(IS_LONG && CAN_SIMULATE_REDIS)("a published bug", () => {
+describe("a published bug", { ...LONG, ...REQUIRES_SIM_REDIS }, () => {
   const BUGS = [
     {
       // The rest of a half-answered pipeline is queued again after a reconnect, but never sent.

@@ -15,8 +15,8 @@ import { ROOT } from "../../../../../tools/entries.ts";
 import { ConsumerProject } from "../../../../support/consumer_project.ts";
 import { BOUNDED_MS, eventually } from "../../../../support/eventually.ts";
 import { hearsay, startHearsay, tempDirectory } from "../../../../support/hearsay.ts";
-import { skipUnlessRedisCanBeSimulated } from "../../../../support/lockstep.ts";
-import { cases, IS_LONG } from "../../../../support/runs.ts";
+import { REQUIRES_SIM_REDIS } from "../../../../support/requirements.ts";
+import { byTier, LONG } from "../../../../support/runs.ts";
 import { writeProgram } from "../programs.ts";
 import { firstOnPath } from "./servers.ts";
 
@@ -149,9 +149,7 @@ describe("without Linux or a compiler", () => {
   });
 });
 
-describe("setup", () => {
-  skipUnlessRedisCanBeSimulated();
-
+describe("setup", REQUIRES_SIM_REDIS, () => {
   it("compiles the library on first use into a cache whose path has a space", async () => {
     const project = await ConsumerProject.install();
     onTestFinished(() => project.remove());
@@ -187,9 +185,7 @@ describe("setup", () => {
   });
 });
 
-describe("a replay file", () => {
-  skipUnlessRedisCanBeSimulated();
-
+describe("a replay file", REQUIRES_SIM_REDIS, () => {
   it("of simulate records the server's version, and a replay says if it differs", async () => {
     const path = join(tempDirectory(), "replay.json");
     await fail({ out: path });
@@ -211,9 +207,7 @@ describe("a replay file", () => {
   });
 });
 
-describe("the real server", () => {
-  skipUnlessRedisCanBeSimulated();
-
+describe("the real server", REQUIRES_SIM_REDIS, () => {
   it("leaves no process, file, descriptor or zombie after many starts", async () => {
     const directory = tempDirectory();
     vi.stubEnv("TMPDIR", directory);
@@ -227,39 +221,41 @@ describe("the real server", () => {
     await eventually(() => countResources() <= before, BOUNDED_MS);
   });
 
-  it.runIf(IS_LONG).for([200, 201])(
-    "refuses the run if %i descriptors are too few",
-    async (limit) => {
-      const file = writeTest(`for (let i = 0; i < 120; i++) net.connect(6379, "redis");
+  it.for([200, 201])("refuses the run if %i descriptors are too few", LONG, async (limit) => {
+    const file = writeTest(`for (let i = 0; i < 120; i++) net.connect(6379, "redis");
       await sim.sleep(1000);`);
-      const launcher = ["sh", "-c", `ulimit -n ${limit} && exec "$@"`, "sh"];
-      expect(await hearsay(["sim", file], { launcher })).toMatchObject({
-        code: 2,
-        stderr: expect.stringContaining("having this many connections is not simulated"),
-      });
-    },
-  );
-
-  it.for(cases(["SIGKILL"], ["SIGINT"]))("is removed after %s to the simulator", async (signal) => {
-    const { running, TMPDIR } = await startEndlessRun();
-    process.kill(running.pid, signal);
-    await running.finished;
-    await expectNothingLeft(TMPDIR);
+    const launcher = ["sh", "-c", `ulimit -n ${limit} && exec "$@"`, "sh"];
+    expect(await hearsay(["sim", file], { launcher })).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining("having this many connections is not simulated"),
+    });
   });
 
-  it.runIf(IS_LONG).for([
+  for (const [rows, tier] of byTier(["SIGKILL"], ["SIGINT"]))
+    it.for(rows)("is removed after %s to the simulator", tier, async (signal) => {
+      const { running, TMPDIR } = await startEndlessRun();
+      process.kill(running.pid, signal);
+      await running.finished;
+      await expectNothingLeft(TMPDIR);
+    });
+
+  it.for([
     ["server", "SIGKILL", "the server was ended by signal 9"],
     ["supervisor", "SIGKILL", "the server was killed from outside the simulation"],
     ["server", "SIGSTOP", "the server did not respond for 10 s of real time"],
-  ] as const)("ends the run with an error if the %s gets %s", async ([target, signal, message]) => {
-    const { running, TMPDIR, pids } = await startEndlessRun();
-    process.kill(pids[target], signal);
-    const stderr = expect.stringContaining(message);
-    expect(await running.finished).toMatchObject({ code: 2, stderr });
-    await expectNothingLeft(TMPDIR);
-  });
+  ] as const)(
+    "ends the run with an error if the %s gets %s",
+    LONG,
+    async ([target, signal, message]) => {
+      const { running, TMPDIR, pids } = await startEndlessRun();
+      process.kill(pids[target], signal);
+      const stderr = expect.stringContaining(message);
+      expect(await running.finished).toMatchObject({ code: 2, stderr });
+      await expectNothingLeft(TMPDIR);
+    },
+  );
 
-  it.runIf(IS_LONG)("ends the run with an error if a script never returns", async () => {
+  it("ends the run with an error if a script never returns", LONG, async () => {
     const TMPDIR = tempDirectory();
     const file = writeTest(`await send("EVAL 'while true do end' 0");`);
     expect(await hearsay(["sim", file], { env: { TMPDIR } })).toMatchObject({

@@ -8,9 +8,7 @@ import {
   type Simulation,
 } from "../../../../../lab/simulator/mod.ts";
 import { runProgram } from "../../../../../lab/simulator/program/run.ts";
-import { skipUnlessRedisCanBeSimulated } from "../../../../support/lockstep.ts";
-
-skipUnlessRedisCanBeSimulated();
+import { REQUIRES_SIM_REDIS } from "../../../../support/requirements.ts";
 
 type Config = NonNullable<RedisHostOptions["config"]>;
 
@@ -103,7 +101,7 @@ async function lostMs(appendfsync: string, durationMs: number, seed: string): Pr
   return (await withRedis(test, { config: { appendfsync }, seed })).result;
 }
 
-describe("time", () => {
+describe("time", REQUIRES_SIM_REDIS, () => {
   it("expires a key after its virtual lifetime, and notifies subscribers", async () => {
     const config = { "notify-keyspace-events": "Ex" };
     await withRedis(
@@ -159,7 +157,7 @@ describe("time", () => {
   });
 });
 
-describe("faults", () => {
+describe("faults", REQUIRES_SIM_REDIS, () => {
   it.for(["partition", "pause"])("a %s delays a reply until it ends", async (fault) => {
     await withRedis(async (sim, redis) => {
       if (fault === "pause") sim.pause("redis");
@@ -265,7 +263,7 @@ describe("faults", () => {
   });
 });
 
-describe("the protocol", () => {
+describe("the protocol", REQUIRES_SIM_REDIS, () => {
   it("shows commands, scripts and replies readably in the trace", async () => {
     const { lines } = await withRedis(async (_, redis) => {
       const hash = String(await redis.script("LOAD", "-- Renews a lease\nreturn {1, false}"));
@@ -376,7 +374,7 @@ describe("the protocol", () => {
   });
 });
 
-describe("refusals", () => {
+describe("refusals", REQUIRES_SIM_REDIS, () => {
   it.for([
     ["replicaof", "other 6379", "replication"],
     ["cluster-enabled", "yes", "Redis Cluster"],
