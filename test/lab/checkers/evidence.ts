@@ -16,7 +16,7 @@ const KINDS = [
 /**
  * Returns the oracle's verdict, or `unknown` if `checkHistory` rightly says that some kind of
  * operation was attempted and never succeeded, or that no update was tested.
- * test/lab/testing/evidence_test.ts checks when it must.
+ * test/lab/testing/evidence_slow_test.ts checks when it must.
  */
 export function allowingNoEvidence(
   expected: Verdict,
