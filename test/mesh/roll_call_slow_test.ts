@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import { randomBelow, seededRandom } from "../../lib/random.ts";
 import type { Mesh } from "../../mesh/mod.ts";
 import { heapBytes } from "../support/hostile.ts";
-import { byTier, LONG, seedFor } from "../support/runs.ts";
+import { byTier, LONG, NIGHTLY, seedFor } from "../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
 import { recordingLogger } from "./discovery/recording_logger.ts";
 import { countBytes, DIR, repeat } from "./scenarios.ts";
@@ -355,7 +355,7 @@ test("a node that only reads for a moment leaves no record behind", () =>
 
 test(
   "held values stay within their limit through 100 crashes under new IDs, with a warning",
-  LONG,
+  NIGHTLY,
   () =>
     simulateMesh(async (sim) => {
       const { logger, linesOf } = recordingLogger();
