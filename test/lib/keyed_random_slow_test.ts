@@ -6,7 +6,6 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { hash32, KeyedRandom } from "../../lib/random.ts";
-import { LONG } from "../support/runs.ts";
 
 type Key = readonly [number, number, number, number];
 
@@ -167,7 +166,7 @@ describe.each(POSITIONS)(
       }
     }
 
-    test("distributes the high and low bits of each draw uniformly", LONG, () => {
+    test("distributes the high and low bits of each draw uniformly", () => {
       for (const { others, keyOf } of streams()) {
         const draws = new KeyedRandom(`bins of ${others}`);
         for (const nth of [0, 1, 2]) {
@@ -182,7 +181,7 @@ describe.each(POSITIONS)(
       }
     });
 
-    test("shows no correlation between nearby keys or consecutive draws", LONG, () => {
+    test("shows no correlation between nearby keys or consecutive draws", () => {
       for (const { others, keyOf } of streams()) {
         const draws = new KeyedRandom(`pairs of ${others}`);
         const first = (count: number) => drawNumbers(draws, keyOf(count), 1)[0]!;

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 
 import type { Mesh } from "../../mesh/mod.ts";
-import { byTier, runs } from "../support/runs.ts";
+import { runs } from "../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
 import { DIR, durationMs, fill } from "./scenarios.ts";
 
@@ -24,20 +24,16 @@ async function start(sim: MeshSimulation, seedsOf: (id: string) => string[]): Pr
   return [...new Set(await counts)];
 }
 
-for (const [rows, tier] of byTier([true], [false]))
-  test.each(rows)(
-    "empty nodes join by the seed timeout (seed lists itself: %s)",
-    tier,
-    (listsItself) =>
-      simulateMesh(
-        async (sim) => {
-          expect(await start(sim, (id) => (id === "n0" && !listsItself ? [] : ["n0"]))).toEqual([
-            0,
-          ]);
-        },
-        { latencyMs: runs(50, 1) },
-      ),
-  );
+test.each([true, false])(
+  "empty nodes join by the seed timeout (seed lists itself: %s)",
+  (listsItself) =>
+    simulateMesh(
+      async (sim) => {
+        expect(await start(sim, (id) => (id === "n0" && !listsItself ? [] : ["n0"]))).toEqual([0]);
+      },
+      { latencyMs: runs(50, 1) },
+    ),
+);
 
 test("all nodes have the data of the two that restart from disk", () =>
   simulateMesh(async (sim) => {

@@ -8,7 +8,7 @@ import { describe, test } from "vitest";
 import { randomize } from "../../lib/faults/corruption.ts";
 import { type Random, randomBelow, seededRandom, shuffle } from "../../lib/random.ts";
 import type { Mesh } from "../../mesh/mod.ts";
-import { FIRST_SEED, LONG, NIGHTLY, seedFor, seeds } from "../support/runs.ts";
+import { NIGHTLY, seedFor, seeds } from "../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
 import { type CollectionModel, type Listener, MODELS } from "./collection_models.ts";
 import { DIR } from "./scenarios.ts";
@@ -22,7 +22,7 @@ const TICK_MS = 1000;
 /** Whole ticks in a TTL. The longest outlasts most runs. */
 const TTL_TICKS = [0, 1, 3, 5, 5, 20, 60];
 
-/** The number of keys. The gate uses the larger one only for the default map. */
+/** The numbers of keys. The larger one makes the indexes split their blocks. */
 const KEY_COUNT_SMALL = 300;
 const KEY_COUNT_LARGE = 2600;
 
@@ -47,14 +47,10 @@ describe.each(Object.keys(MODELS))("%s", (name) => {
   const expectMatch = (seed: string, keyCount: number): Promise<void> =>
     simulateMesh((sim) => new ModelRun(sim, name, seed, keyCount).run(), { seed });
 
-  test("reads and events match the model with few keys", () =>
-    expectMatch(String(FIRST_SEED), KEY_COUNT_SMALL));
-
-  test.each(seeds(1, 20))(
-    "reads and events match the model with seed %s",
-    name === "default map" ? {} : LONG,
-    (seed) => expectMatch(seed, KEY_COUNT_LARGE),
-  );
+  test.each(seeds(1, 20))("reads and events match the model with seed %s", async (seed) => {
+    await expectMatch(seed, KEY_COUNT_SMALL);
+    await expectMatch(seed, KEY_COUNT_LARGE);
+  });
 
   test("reads and events match the model with 30,000 keys", NIGHTLY, () =>
     expectMatch(seedFor("huge"), 30_000),

@@ -8,7 +8,7 @@ import type { Mesh } from "../../mesh/mod.ts";
 import { encodeRecords } from "../../mesh/replication/replica_journal.ts";
 import { KIND, prefixOf } from "../../mesh/base/values.ts";
 import { openJournal } from "../../lib/storage/journal.ts";
-import { byTier, runs } from "../support/runs.ts";
+import { runs } from "../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
 import { countBytes, DIR, durationMs, IDLE_MS, isPendingAfter } from "./scenarios.ts";
 
@@ -67,37 +67,34 @@ test.each([{ ephemeral: false }, { ephemeral: true }])(
     }),
 );
 
-for (const [rows, tier] of byTier(["kill"], ["close"]))
-  test.each(rows)(
-    "ephemeral keys do not accumulate when servers stop by %s and return under new names",
-    tier,
-    (method) =>
-      simulateMesh(async (sim) => {
-        const servers: Mesh[] = [];
-        const start = async (id: string): Promise<void> => {
-          const mesh = await sim.open(id, { seeds: servers.map((server) => server.id) });
-          for (let user = 0; user < 200; user++)
-            mesh.set(`${id}/${user}`, true, { ephemeral: true });
-          servers.push(mesh);
-          await sim.sleep(20_000);
-        };
-        for (const id of ["web-a", "web-b", "web-c"]) await start(id);
-        const joinBytes = await measureJoinBytes(sim, "before", "web-a");
-        for (let round = 0; round < 18; round++) {
-          const oldest = servers.shift()!;
-          if (method === "close") await oldest.close();
-          else sim.kill(oldest.id);
-          await start(`web-${round}`);
-        }
-        for (const mesh of servers)
-          expect(mesh.status().storage).toMatchObject({
-            entries: 600,
-            tombstones: 0,
-            generations: 0,
-          });
-        expect(await measureJoinBytes(sim, "after", "web-17")).toBeLessThan(1.5 * joinBytes);
-      }),
-  );
+test.each(["kill", "close"])(
+  "ephemeral keys do not accumulate when servers stop by %s and return under new names",
+  (method) =>
+    simulateMesh(async (sim) => {
+      const servers: Mesh[] = [];
+      const start = async (id: string): Promise<void> => {
+        const mesh = await sim.open(id, { seeds: servers.map((server) => server.id) });
+        for (let user = 0; user < 200; user++) mesh.set(`${id}/${user}`, true, { ephemeral: true });
+        servers.push(mesh);
+        await sim.sleep(20_000);
+      };
+      for (const id of ["web-a", "web-b", "web-c"]) await start(id);
+      const joinBytes = await measureJoinBytes(sim, "before", "web-a");
+      for (let round = 0; round < 18; round++) {
+        const oldest = servers.shift()!;
+        if (method === "close") await oldest.close();
+        else sim.kill(oldest.id);
+        await start(`web-${round}`);
+      }
+      for (const mesh of servers)
+        expect(mesh.status().storage).toMatchObject({
+          entries: 600,
+          tombstones: 0,
+          generations: 0,
+        });
+      expect(await measureJoinBytes(sim, "after", "web-17")).toBeLessThan(1.5 * joinBytes);
+    }),
+);
 
 test("only generations that write leave state behind, and each increment counts once", () =>
   simulateMesh(async (sim) => {

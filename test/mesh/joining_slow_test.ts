@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 
 import type { Mesh } from "../../mesh/mod.ts";
-import { LONG, seeds } from "../support/runs.ts";
+import { seeds } from "../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
 import { countBytes, DIR, durationMs, fill, isPendingAfter, limitBandwidth } from "./scenarios.ts";
 
@@ -297,7 +297,7 @@ test.each([
   }),
 );
 
-test("a newcomer does not start a timer for each member that it discovers", LONG, () =>
+test("a newcomer does not start a timer for each member that it discovers", () =>
   simulateMesh(async (sim) => {
     const ids = Array.from({ length: 30 }, (_, i) => `n${i}`);
     await sim.openAll(ids, { seeds: ["n0"] });
@@ -308,8 +308,7 @@ test("a newcomer does not start a timer for each member that it discovers", LONG
     newcomer.on("peer", () => pendingTimers.push(sim.process("newcomer").usage.timers));
     await sim.until(() => pendingTimers.length === ids.length);
     expect(Math.max(...pendingTimers)).toBeLessThan(ids.length);
-  }),
-);
+  }));
 
 test("a node joins a running mesh at once even if the mesh is empty", () =>
   simulateMesh(async (sim) => {

@@ -4,7 +4,6 @@ import { expect, test } from "vitest";
 import type { MessageOutcome } from "../../lib/faults/outcome.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
 import { countBytes, durationMs, fill, isPendingAfter, repeat } from "./scenarios.ts";
-import { LONG } from "../support/runs.ts";
 
 const BYTES_PER_MS = 100;
 const QUEUE_MS_MAX = 200;
@@ -27,7 +26,7 @@ function addBottleneck(sim: MeshSimulation): void {
   });
 }
 
-test("queueing delay does not cause a retransmission storm", LONG, () =>
+test("queueing delay does not cause a retransmission storm", () =>
   simulateMesh(async (sim) => {
     const [a] = await sim.openAll(["a", "b"]);
     const sentBytes = countBytes(sim, "b");
@@ -35,18 +34,16 @@ test("queueing delay does not cause a retransmission storm", LONG, () =>
     repeat(sim, 10, () => fill(a, 1, 4000));
     await sim.sleep(10_000);
     expect(sentBytes()).toBeLessThan(3 * 10_000 * BYTES_PER_MS);
-  }),
-);
+  }));
 
-test("overwrites that exceed the bandwidth do not build up a backlog", LONG, () =>
+test("overwrites that exceed the bandwidth do not build up a backlog", () =>
   simulateMesh(async (sim) => {
     const [a] = await sim.openAll(["a", "b"]);
     addBottleneck(sim);
     repeat(sim, 50, () => fill(a, 1, 20_000));
     await sim.sleep(15_000);
     expect(await durationMs(sim, a.flush())).toBeLessThan(15_000);
-  }),
-);
+  }));
 
 test("later flushes do not starve a flush while the peer is always behind", () =>
   simulateMesh(async (sim) => {

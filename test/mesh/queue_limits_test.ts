@@ -17,7 +17,7 @@ import { SendQueue } from "../../mesh/transport/datagrams/send_queue.ts";
 import { GossipClient } from "../../mesh/transport/http/gossip_client.ts";
 import { PostMedium } from "../../mesh/transport/http/post_medium.ts";
 import { type BoundPort, DatagramSocket } from "../../mesh/transport/udp/datagram_socket.ts";
-import { LONG, seedFor } from "../support/runs.ts";
+import { seedFor } from "../support/runs.ts";
 import { simulateMesh } from "../support/simulated_mesh.ts";
 import { createMemoryNetwork, openWithTransport } from "./membership/membership_helpers.ts";
 import { noise } from "./traffic_helpers.ts";
@@ -97,7 +97,7 @@ test("a transfer table over either limit drops the least recently used transfers
   expect(table.usedWithin(0)).toEqual(model);
 });
 
-test("a receiver that buffers 128 MiB stops waiting for missing frames", LONG, () => {
+test("a receiver that buffers 128 MiB stops waiting for missing frames", () => {
   const random = seededRandom(seedFor("buffered frames"));
   const receive = createReceiver();
   let bufferedBytes = 0;
@@ -236,25 +236,21 @@ test("a socket with over 10,000 routes forgets old ones, but not the route to it
   expect([portOf("old"), portOf("self")]).toEqual([undefined, 1]);
 });
 
-test(
-  "the HTTP transport posts every datagram although it drops 10,000 outboxes",
-  LONG,
-  async () => {
-    const random = seededRandom(seedFor("outboxes"));
-    const client = new GossipClient({
-      address: "http://127.0.0.1:1",
-      keys: () => [],
-      onRejected() {},
-    });
-    const posted: string[] = [];
-    client.post = (from, datagrams) => {
-      posted.push(...datagrams.map(() => from));
-      return Promise.resolve({ kind: "reply", from, datagrams: [] });
-    };
-    const medium = new PostMedium(nodeId("self"), client);
-    const ids = Array.from({ length: 12_000 }, () => `n${randomBelow(random, 100_000)}`);
-    await Promise.all(ids.map((id) => medium.send(nodeId(id), Uint8Array.of(1))));
-    await medium.close();
-    expect(posted.sort()).toEqual(ids.sort());
-  },
-);
+test("the HTTP transport posts every datagram although it drops 10,000 outboxes", async () => {
+  const random = seededRandom(seedFor("outboxes"));
+  const client = new GossipClient({
+    address: "http://127.0.0.1:1",
+    keys: () => [],
+    onRejected() {},
+  });
+  const posted: string[] = [];
+  client.post = (from, datagrams) => {
+    posted.push(...datagrams.map(() => from));
+    return Promise.resolve({ kind: "reply", from, datagrams: [] });
+  };
+  const medium = new PostMedium(nodeId("self"), client);
+  const ids = Array.from({ length: 12_000 }, () => `n${randomBelow(random, 100_000)}`);
+  await Promise.all(ids.map((id) => medium.send(nodeId(id), Uint8Array.of(1))));
+  await medium.close();
+  expect(posted.sort()).toEqual(ids.sort());
+});

@@ -190,7 +190,7 @@ describe("a renewed key", () => {
       ["is paused", 30_000],
       ["restarts while cut off", 30_000],
       ["restarts without seeds while cut off", 30_000],
-    ] as [string, number][],
+    ],
     [["is cut off", 1_800_000]],
   ))
     test.each(rows)("survives on all nodes if one %s for %i ms", tier, (fault, durationMs) =>

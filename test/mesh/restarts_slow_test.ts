@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 
 import { Mesh } from "../../mesh/mod.ts";
-import { byTier, runs } from "../support/runs.ts";
+import { runs } from "../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
 import { DIR, expectConvergence, fill, IDLE_MS, writeEverywhere } from "./scenarios.ts";
 
@@ -26,11 +26,9 @@ function deletableEntries(mesh: Mesh): unknown[] {
   return [...mesh.entries(), ...mesh.valueSet("set").values(), ...merged];
 }
 
-for (const [suiteRows, suiteTier] of byTier<"close" | "kill" | "powerCut">(
-  ["powerCut"],
-  ["close", "kill"],
-))
-  describe.each(suiteRows)("when nodes stop by %s", suiteTier, (method) => {
+describe.each<"close" | "kill" | "powerCut">(["powerCut", "close", "kill"])(
+  "when nodes stop by %s",
+  (method) => {
     async function stop(sim: MeshSimulation, ...meshes: Mesh[]): Promise<void> {
       for (const mesh of meshes) {
         if (method === "close") await mesh.close();
@@ -38,31 +36,29 @@ for (const [suiteRows, suiteTier] of byTier<"close" | "kill" | "powerCut">(
       }
     }
 
-    for (const [rows, tier] of byTier(["abc", "cba"], ["bac", "acb"]))
-      test.each(rows)(
-        "a write that only one disk holds survives the restart order %s",
-        tier,
-        (order) =>
-          simulateMesh(async (sim) => {
-            const a = await open(sim, "a");
-            const b = await open(sim, "b");
-            const c = await open(sim, "c");
-            writeEverywhere(a, 1);
-            await sim.sleep(2000);
-            await stop(sim, b);
-            writeEverywhere(a, 10);
-            await a.flush();
-            await stop(sim, a, c);
-            const restarted = [];
-            for (const id of order) {
-              restarted.push(await open(sim, id));
-              await sim.sleep(8000);
-            }
-            await expectConvergence(sim, restarted, [1, 10]);
-            await stop(sim, ...restarted);
-            await expectConvergence(sim, [await open(sim, "c")], [1, 10]);
-          }),
-      );
+    test.each(["abc", "cba", "bac", "acb"])(
+      "a write that only one disk holds survives the restart order %s",
+      (order) =>
+        simulateMesh(async (sim) => {
+          const a = await open(sim, "a");
+          const b = await open(sim, "b");
+          const c = await open(sim, "c");
+          writeEverywhere(a, 1);
+          await sim.sleep(2000);
+          await stop(sim, b);
+          writeEverywhere(a, 10);
+          await a.flush();
+          await stop(sim, a, c);
+          const restarted = [];
+          for (const id of order) {
+            restarted.push(await open(sim, id));
+            await sim.sleep(8000);
+          }
+          await expectConvergence(sim, restarted, [1, 10]);
+          await stop(sim, ...restarted);
+          await expectConvergence(sim, [await open(sim, "c")], [1, 10]);
+        }),
+    );
 
     test("increments count once even if the writer's generations never meet the same peers", () =>
       simulateMesh(async (sim) => {
@@ -135,7 +131,8 @@ for (const [suiteRows, suiteTier] of byTier<"close" | "kill" | "powerCut">(
         await returned.joined();
         expect([a, returned].flatMap(deletableEntries)).toEqual([]);
       }));
-  });
+  },
+);
 
 test.each(["b", "copy"])(
   "an old backup that is restored as node %s neither loses nor repeats writes",

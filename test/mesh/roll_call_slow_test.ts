@@ -90,64 +90,59 @@ function cutLink(sim: MeshSimulation, one: string, other: string): void {
 }
 
 describe("keys that node a keeps renewing survive", () => {
-  for (const [rows, tier] of byTier<[string, string, Change, object]>(
+  test.each<[string, string, Change, object]>([
+    ["a restart in the minority", "abcde", (n) => n.cut("de").then(() => n.start("e")), {}],
     [
-      ["a restart in the minority", "abcde", (n) => n.cut("de").then(() => n.start("e")), {}],
-      [
-        "a reboot of the whole minority",
-        "abcde",
-        (n) => n.cut("de").then(() => Promise.all([n.start("d"), n.start("e")])),
-        { dir: DIR, bootstrapExpect: 1 },
-      ],
-      ["a new node beside a cut-off one", "abc", (n) => n.cut("cx").then(() => n.start("x")), {}],
-      ["a partition with a in the minority", "abc", (n) => n.cut("a"), {}],
-      [
-        "a cut-off node that keeps writing and forgets its peers",
-        "abc",
-        (n) => n.cut("c").then(() => n.churn("c", 20)),
-        { reapTimeoutMs: 2000 },
-      ],
-      [
-        "the loss of a node that could reach only one peer",
-        "abc",
-        async (n) => {
-          cutLink(n.sim, "a", "c");
-          await n.sim.sleep(30_000);
-          cutLink(n.sim, "a", "b");
-        },
-        {},
-      ],
+      "a reboot of the whole minority",
+      "abcde",
+      (n) => n.cut("de").then(() => Promise.all([n.start("d"), n.start("e")])),
+      { dir: DIR, bootstrapExpect: 1 },
+    ],
+    ["a new node beside a cut-off one", "abc", (n) => n.cut("cx").then(() => n.start("x")), {}],
+    ["a partition with a in the minority", "abc", (n) => n.cut("a"), {}],
+    [
+      "a cut-off node that keeps writing and forgets its peers",
+      "abc",
+      (n) => n.cut("c").then(() => n.churn("c", 20)),
+      { reapTimeoutMs: 2000 },
     ],
     [
-      [
-        "two new nodes beside a cut-off one",
-        "abc",
-        (n) => n.cut("cxy").then(() => Promise.all([n.start("x"), n.start("y")])),
-        {},
-      ],
-      [
-        "a restart without peers",
-        "ab",
-        (n) => n.cut("b").then(() => n.start("b", { seeds: [] })),
-        { dir: DIR },
-      ],
+      "the loss of a node that could reach only one peer",
+      "abc",
+      async (n) => {
+        cutLink(n.sim, "a", "c");
+        await n.sim.sleep(30_000);
+        cutLink(n.sim, "a", "b");
+      },
+      {},
     ],
-  ))
-    test.each(rows)("%s", tier, (_, names, fault, options) =>
-      simulateMesh(async (sim) => {
-        const nodes = await Deployment.open(sim, names, options);
-        // The writer is on the far side, so only its own roster entry shows that node a has the keys.
-        for (const key of KEYS) nodes.get(names.at(-1)!).set(key, 1, TTL);
-        await sim.sleep(100);
-        repeat(sim, 5000, () => KEYS.forEach((key) => nodes.get("a").touch(key, TTL)));
-        await sim.sleep(3000);
-        await fault(nodes);
-        await sim.sleep(45_000);
-        sim.heal();
-        await sim.sleep(45_000);
-        for (const [name, mesh] of nodes.meshes) expect(mesh.size, name).toBe(KEYS.length);
-      }),
-    );
+    [
+      "two new nodes beside a cut-off one",
+      "abc",
+      (n) => n.cut("cxy").then(() => Promise.all([n.start("x"), n.start("y")])),
+      {},
+    ],
+    [
+      "a restart without peers",
+      "ab",
+      (n) => n.cut("b").then(() => n.start("b", { seeds: [] })),
+      { dir: DIR },
+    ],
+  ])("%s", (_, names, fault, options) =>
+    simulateMesh(async (sim) => {
+      const nodes = await Deployment.open(sim, names, options);
+      // The writer is on the far side, so only its own roster entry shows that node a has the keys.
+      for (const key of KEYS) nodes.get(names.at(-1)!).set(key, 1, TTL);
+      await sim.sleep(100);
+      repeat(sim, 5000, () => KEYS.forEach((key) => nodes.get("a").touch(key, TTL)));
+      await sim.sleep(3000);
+      await fault(nodes);
+      await sim.sleep(45_000);
+      sim.heal();
+      await sim.sleep(45_000);
+      for (const [name, mesh] of nodes.meshes) expect(mesh.size, name).toBe(KEYS.length);
+    }),
+  );
 });
 
 describe("keys that are written after a quiet period, and that node a keeps renewing, survive", () => {

@@ -32,14 +32,14 @@ async function expectSteady(sim: MeshSimulation, nodes: Mesh[], hasOld: boolean)
 
 for (const [rows, tier] of byTier(
   [
+    [1, 1],
+    [2, 2],
     [1, 3],
     [2, 3],
     [5, 5],
   ],
   [
-    [1, 1],
     [1, 2],
-    [2, 2],
     [2, 5],
     [3, 5],
   ],
@@ -89,22 +89,20 @@ test("reports from before the suspension do not take the lost time back", () =>
     await expectSteady(sim, [a!], false);
   }));
 
-for (const [rows, tier] of byTier([2], [3, 5]))
-  test.each(rows)(
-    "a wall clock that is set ahead in a mesh of %i hides keys only there, for 100 ms and a round trip",
-    tier,
-    (size) =>
-      simulateMesh(async (sim) => {
-        const [a, ...others] = await openWithKey(sim, size);
-        const events: unknown[] = [];
-        for (const mesh of others) mesh.on("change", (change) => events.push(change));
-        sim.host("a").clockSkewMs = 365 * 24 * 60 * MINUTE_MS;
-        expect(a!.get("old")).toBeUndefined();
-        await sim.sleep(120);
-        await expectSteady(sim, [a!, ...others], true);
-        expect(events).toEqual([]);
-      }),
-  );
+test.each([2, 3, 5])(
+  "a wall clock that is set ahead in a mesh of %i hides keys only there, for 100 ms and a round trip",
+  (size) =>
+    simulateMesh(async (sim) => {
+      const [a, ...others] = await openWithKey(sim, size);
+      const events: unknown[] = [];
+      for (const mesh of others) mesh.on("change", (change) => events.push(change));
+      sim.host("a").clockSkewMs = 365 * 24 * 60 * MINUTE_MS;
+      expect(a!.get("old")).toBeUndefined();
+      await sim.sleep(120);
+      await expectSteady(sim, [a!, ...others], true);
+      expect(events).toEqual([]);
+    }),
+);
 
 test.each([1, 3])(
   "reading the time in a mesh of %i has no effect on what follows",

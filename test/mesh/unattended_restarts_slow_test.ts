@@ -149,15 +149,15 @@ test("drain() finds a restarted former member that is not a seed", () =>
   }));
 
 describe.each(["close", "kill"] as const)("after a %s of the first node", (stop) => {
-  const all = [0, 45_000, 300, 3000, 8000, 900_000].flatMap((downMs) =>
-    [3, 2, 5].flatMap((size) => [true, false].map((hasNewIds) => ({ downMs, size, hasNewIds }))),
-  );
-  const typical = all.filter(
-    ({ downMs, size, hasNewIds }) => [0, 45_000].includes(downMs) && size === 3 && hasNewIds,
-  );
-  const others = all.filter((rollout) => !typical.includes(rollout));
+  const rolloutsAfter = (...downtimesMs: number[]) =>
+    downtimesMs.flatMap((downMs) =>
+      [2, 3, 5].flatMap((size) => [true, false].map((hasNewIds) => ({ downMs, size, hasNewIds }))),
+    );
 
-  for (const [rows, tier] of byTier(typical, others))
+  for (const [rows, tier] of byTier(
+    rolloutsAfter(0, 300, 3000, 8000, 45_000),
+    rolloutsAfter(900_000),
+  ))
     test.each(rows)("it has the data within 3 s of its restart, with %o", tier, (changes) =>
       simulateMesh(async (sim) => {
         const { nodes, restart } = await deploy(sim, { ...DEFAULTS, ...changes, stop });

@@ -4,7 +4,6 @@ import { describe, expect, test } from "vitest";
 import { SCORE_RULES, type ScoreRule } from "../../apps/scores/core/shared_scores.ts";
 import { ScoresService } from "../../apps/scores/service.ts";
 import type { Mesh } from "../../mesh/mod.ts";
-import { byTier } from "../support/runs.ts";
 import { ScoresClient } from "../support/scores_client.ts";
 import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts";
 
@@ -33,80 +32,79 @@ function serve(mesh: Mesh, merge: ScoreRule): ScoresClient {
   return ScoresClient.of(new ScoresService(mesh, mesh.status().address, { peers: [], merge }));
 }
 
-for (const [rows, tier] of byTier([YEAR_MS], [-YEAR_MS]))
-  describe.each(rows)("after a node that was off by %i ms", tier, (skewMs) => {
-    test("log entries have the right time, and concurrent ones are ordered by it", () =>
-      simulateMesh(async (sim) => {
-        const [a, b] = await sim.openAll(["a", "b"]);
-        await sim.sleep(5000);
-        await visit(sim, skewMs, (mesh) => mesh.log("l").append("wrong"));
-        sim.partition(["a"]);
-        const expected: object[] = [{ value: "wrong" }];
-        for (const [value, mesh] of [b, b, b, a].entries()) {
-          expected.push({ value, atMs: Math.trunc(mesh.nowMs()) });
-          mesh.log("l").append(value);
-          await sim.sleep(100);
-        }
-        sim.heal();
-        await sim.sleep(5000);
-        for (const mesh of [a, b]) expect([...mesh.log("l").entries()]).toMatchObject(expected);
-      }));
+describe.each([YEAR_MS, -YEAR_MS])("after a node that was off by %i ms", (skewMs) => {
+  test("log entries have the right time, and concurrent ones are ordered by it", () =>
+    simulateMesh(async (sim) => {
+      const [a, b] = await sim.openAll(["a", "b"]);
+      await sim.sleep(5000);
+      await visit(sim, skewMs, (mesh) => mesh.log("l").append("wrong"));
+      sim.partition(["a"]);
+      const expected: object[] = [{ value: "wrong" }];
+      for (const [value, mesh] of [b, b, b, a].entries()) {
+        expected.push({ value, atMs: Math.trunc(mesh.nowMs()) });
+        mesh.log("l").append(value);
+        await sim.sleep(100);
+      }
+      sim.heal();
+      await sim.sleep(5000);
+      for (const mesh of [a, b]) expect([...mesh.log("l").entries()]).toMatchObject(expected);
+    }));
 
-    test("the later of two concurrent writes wins, even if only one writer saw that node", () =>
-      simulateMesh(async (sim) => {
-        const [a, , c] = await sim.openAll(["a", "b", "c"]);
-        await sim.sleep(5000);
-        sim.partition(["c"]);
-        await visit(sim, skewMs, (mesh) => mesh.set("k", "wrong"));
-        for (const mesh of [a, c]) {
-          for (const key of ["k", "other"]) mesh.set(key, mesh.id);
-          await sim.sleep(100);
-        }
-        sim.heal();
-        await sim.sleep(20_000);
-        expect(Object.fromEntries(a.entries())).toEqual({ k: "c", other: "c" });
-      }));
+  test("the later of two concurrent writes wins, even if only one writer saw that node", () =>
+    simulateMesh(async (sim) => {
+      const [a, , c] = await sim.openAll(["a", "b", "c"]);
+      await sim.sleep(5000);
+      sim.partition(["c"]);
+      await visit(sim, skewMs, (mesh) => mesh.set("k", "wrong"));
+      for (const mesh of [a, c]) {
+        for (const key of ["k", "other"]) mesh.set(key, mesh.id);
+        await sim.sleep(100);
+      }
+      sim.heal();
+      await sim.sleep(20_000);
+      expect(Object.fromEntries(a.entries())).toEqual({ k: "c", other: "c" });
+    }));
 
-    test("a write still wins over that node's ephemeral value", () =>
-      simulateMesh(async (sim) => {
-        const [a] = await sim.openAll(["a", "b"]);
-        await sim.sleep(5000);
-        sim.host("wrong").clockSkewMs = skewMs;
-        const wrong = await sim.open("wrong", { seeds: ["a"] });
-        wrong.set("k", "wrong", { ephemeral: true });
-        await sim.until(() => a.get("k") === "wrong");
-        a.set("k", "a", { ephemeral: true });
-        await sim.sleep(2000);
-        expect([a.get("k"), wrong.get("k")]).toEqual(["a", "a"]);
-      }));
+  test("a write still wins over that node's ephemeral value", () =>
+    simulateMesh(async (sim) => {
+      const [a] = await sim.openAll(["a", "b"]);
+      await sim.sleep(5000);
+      sim.host("wrong").clockSkewMs = skewMs;
+      const wrong = await sim.open("wrong", { seeds: ["a"] });
+      wrong.set("k", "wrong", { ephemeral: true });
+      await sim.until(() => a.get("k") === "wrong");
+      a.set("k", "a", { ephemeral: true });
+      await sim.sleep(2000);
+      expect([a.get("k"), wrong.get("k")]).toEqual(["a", "a"]);
+    }));
 
-    test("that node can return with a corrected clock, and deadlines and sums are right", () =>
-      simulateMesh(async (sim) => {
-        const [a, b] = await sim.openAll(["a", "b"]);
-        await sim.sleep(5000);
-        await visit(sim, skewMs, (mesh) => add(mesh, 1000));
-        sim.host("wrong").clockSkewMs = 0;
-        const corrected = await sim.open("wrong", { seeds: ["a"] });
-        await corrected.joined();
-        for (const mesh of [a, corrected]) add(mesh, 10_000);
-        await sim.sleep(9500);
-        expect([b.map("hits", { merge: "sum" }).get("k"), b.status().alive]).toEqual([2, 2]);
-        await sim.sleep(600);
-        expect(b.map("hits", { merge: "sum" }).has("k")).toBe(false);
-      }));
+  test("that node can return with a corrected clock, and deadlines and sums are right", () =>
+    simulateMesh(async (sim) => {
+      const [a, b] = await sim.openAll(["a", "b"]);
+      await sim.sleep(5000);
+      await visit(sim, skewMs, (mesh) => add(mesh, 1000));
+      sim.host("wrong").clockSkewMs = 0;
+      const corrected = await sim.open("wrong", { seeds: ["a"] });
+      await corrected.joined();
+      for (const mesh of [a, corrected]) add(mesh, 10_000);
+      await sim.sleep(9500);
+      expect([b.map("hits", { merge: "sum" }).get("k"), b.status().alive]).toEqual([2, 2]);
+      await sim.sleep(600);
+      expect(b.map("hits", { merge: "sum" }).has("k")).toBe(false);
+    }));
 
-    test.each(SCORE_RULES)("the next score has the right timestamp with --merge %s", (merge) =>
-      simulateMesh(async (sim) => {
-        const [a] = await sim.openAll(["a", "b"]);
-        const client = serve(a, merge);
-        await sim.sleep(5000);
-        await visit(sim, skewMs, (mesh) => serve(mesh, merge).submit("eve", 1));
-        const timestamp = BigInt(Math.trunc(a.nowMs())) * 1_000_000n;
-        await client.submit("eve", 2);
-        expect((await client.leaderboard()).players).toMatchObject([{ timestamp }]);
-      }),
-    );
-  });
+  test.each(SCORE_RULES)("the next score has the right timestamp with --merge %s", (merge) =>
+    simulateMesh(async (sim) => {
+      const [a] = await sim.openAll(["a", "b"]);
+      const client = serve(a, merge);
+      await sim.sleep(5000);
+      await visit(sim, skewMs, (mesh) => serve(mesh, merge).submit("eve", 1));
+      const timestamp = BigInt(Math.trunc(a.nowMs())) * 1_000_000n;
+      await client.submit("eve", 2);
+      expect((await client.leaderboard()).players).toMatchObject([{ timestamp }]);
+    }),
+  );
+});
 
 test("a wall clock that is set back on an isolated node does not move its only peer's time", () =>
   simulateMesh(async (sim) => {

@@ -71,25 +71,23 @@ describe("closes the connections of a server", () => {
     expect(timesMs[0]![1]).toBeLessThan(DETECTION_MS_MAX);
   });
 
-  for (const [rows, tier] of byTier<"crash" | "stop">(["crash"], ["stop"]))
-    test.each(rows)(
-      "that missed the only broadcast of a server whose start and %s it missed too",
-      tier,
-      (end) =>
-        expectClosed(
-          ["b"],
-          async (cluster, sim) => {
-            await whileCutOff(sim, "b", async () => {
-              await cluster.start("c", ["a"]);
-              await cluster.run("c", "broadcast");
-              await sim.sleep(20);
-              await cluster[end]("c");
-            });
-            await sim.sleep(10_000);
-          },
-          ["a", "b"],
-        ),
-    );
+  test.each<"crash" | "stop">(["crash", "stop"])(
+    "that missed the only broadcast of a server whose start and %s it missed too",
+    (end) =>
+      expectClosed(
+        ["b"],
+        async (cluster, sim) => {
+          await whileCutOff(sim, "b", async () => {
+            await cluster.start("c", ["a"]);
+            await cluster.run("c", "broadcast");
+            await sim.sleep(20);
+            await cluster[end]("c");
+          });
+          await sim.sleep(10_000);
+        },
+        ["a", "b"],
+      ),
+  );
 
   test("whose only peer crashed during its pause", () =>
     expectClosed(
@@ -104,11 +102,10 @@ describe("closes the connections of a server", () => {
       ["a", "b"],
     ));
 
-  test("that missed a socketsLeave()", LONG, () =>
+  test("that missed a socketsLeave()", () =>
     expectClosed(["c"], (cluster, sim) =>
       whileCutOff(sim, "c", () => cluster.run("a", "socketsLeave")),
-    ),
-  );
+    ));
 
   test("whose queue was full", LONG, () =>
     expectClosed(["b"], (cluster) => cluster.run("a", "flood"), ["a", "b"]),
@@ -125,7 +122,7 @@ describe("closes the connections of a server", () => {
 });
 
 describe("closes no connection", () => {
-  test("after a long pause or a partition in which only dispensable messages were lost", LONG, () =>
+  test("after a long pause or a partition in which only dispensable messages were lost", () =>
     expectClosed([], async (cluster, sim) => {
       await cluster.run("a", "oversized");
       await whileCutOff(sim, "c", async () => {
@@ -136,8 +133,7 @@ describe("closes no connection", () => {
       await cluster.pause("c", 18_000);
       await sim.sleep(10_000);
       await cluster.run("a", "broadcast");
-    }),
-  );
+    }));
 
   test("of a server that starts just after a crash, and admits its clients in a second", async () => {
     const outcome = await simulateCluster(["a", "b"], async (cluster, sim) => {

@@ -4,7 +4,7 @@ import { expect, test, vi } from "vitest";
 import { randomBelow, seededRandom, shuffle } from "../../../lib/random.ts";
 import { JoinError, Mesh } from "../../../mesh/mod.ts";
 import { openUdpTransport } from "../../../mesh/transport/udp/udp_transport.ts";
-import { LONG, seedFor } from "../../support/runs.ts";
+import { seedFor } from "../../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../../support/simulated_mesh.ts";
 import { DIR, durationMs } from "../scenarios.ts";
 
@@ -134,7 +134,7 @@ test("join() with ever-changing addresses keeps the configured seeds and a bound
     expect(mesh.status().seeds[0]).toMatchObject({ state: "self" });
   }));
 
-test("only the three seeds that went missing last are contacted every second", LONG, () =>
+test("only the three seeds that went missing last are contacted every second", () =>
   simulateMesh(async (sim) => {
     const random = seededRandom(seedFor("polled seeds"));
     const [, , ...others] = await sim.openAll(["a", "b", "c", "d", "e", "f", "g"]);
@@ -150,8 +150,7 @@ test("only the three seeds that went missing last are contacted every second", L
     await sim.sleep(60_000);
     const isPolled = [...contactSeconds.values()].map(({ size }) => size >= 59);
     expect(isPolled).toEqual([false, false, true, true, true]);
-  }),
-);
+  }));
 
 test("a node without an ID gets a new one on each start and keeps the data in its directory", () =>
   simulateMesh(async (sim) => {

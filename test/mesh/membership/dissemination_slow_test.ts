@@ -7,7 +7,7 @@ import { modelPath } from "../../support/bulk_transfer.ts";
 import { type MeshSimulation, simulateMesh } from "../../support/simulated_mesh.ts";
 import { fill, repeat } from "../scenarios.ts";
 import { countTraffic, noise, openCluster, spreadMs } from "../traffic_helpers.ts";
-import { byTier, LONG } from "../../support/runs.ts";
+import { LONG } from "../../support/runs.ts";
 
 /** Traffic per subscriber for a 100-byte value with a Redis hash and pub/sub. */
 const REDIS_BYTES = 290;
@@ -29,26 +29,24 @@ async function measure(
   return { bytes: traffic() / count / (nodes.length - 1), delayMs };
 }
 
-for (const [rows, tier] of byTier([5, 6], [20]))
-  test.each(rows)(
-    "%i nodes are quiet when idle, and receive a write once, in one hop",
-    tier,
-    (size) =>
-      simulateMesh(
-        async (sim) => {
-          const nodes = await openCluster(sim, size);
-          const traffic = countTraffic(sim);
-          await sim.sleep(4000);
-          expect(traffic() / 4 / size).toBeLessThan(600);
-          // The first writes may need handshakes.
-          expect((await measure(sim, nodes, { count: size })).delayMs).toBeLessThan(100);
-          const { bytes, delayMs } = await measure(sim, nodes);
-          expect(bytes).toBeLessThan(1.2 * REDIS_BYTES);
-          expect(delayMs).toBeLessThan(2.5);
-        },
-        { latencyMs: 1 },
-      ),
-  );
+test.each([5, 6, 20])(
+  "%i nodes are quiet when idle, and receive a write once, in one hop",
+  (size) =>
+    simulateMesh(
+      async (sim) => {
+        const nodes = await openCluster(sim, size);
+        const traffic = countTraffic(sim);
+        await sim.sleep(4000);
+        expect(traffic() / 4 / size).toBeLessThan(600);
+        // The first writes may need handshakes.
+        expect((await measure(sim, nodes, { count: size })).delayMs).toBeLessThan(100);
+        const { bytes, delayMs } = await measure(sim, nodes);
+        expect(bytes).toBeLessThan(1.2 * REDIS_BYTES);
+        expect(delayMs).toBeLessThan(2.5);
+      },
+      { latencyMs: 1 },
+    ),
+);
 
 test("sustained single writes are batched", () =>
   simulateMesh(async (sim) => {

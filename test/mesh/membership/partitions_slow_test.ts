@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 
 import { seededRandom } from "../../../lib/random.ts";
 import type { Mesh } from "../../../mesh/mod.ts";
-import { byTier, runs, seeds } from "../../support/runs.ts";
+import { runs, seeds } from "../../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../../support/simulated_mesh.ts";
 import { areConnected, recordEvents } from "./membership_helpers.ts";
 
@@ -104,25 +104,23 @@ test.each([
     }),
 );
 
-for (const [rows, tier] of byTier([0, 20_000], [2000, 120_000, 700_000]))
-  test.each(rows)(
-    "does not adopt an unrelated mesh that takes over a member's address %i ms after its death",
-    tier,
-    (delayMs) =>
-      simulateMesh(async (sim) => {
-        const keys = [new Uint8Array(32).fill(7)];
-        const [shop] = await sim.openAll(["a", "b"], { seeds: ["a"], keys });
-        shop.set("database", "shop");
-        await sim.sleep(3000);
-        const events = recordEvents(shop);
-        sim.kill("b");
-        await sim.sleep(delayMs);
-        const blog = await sim.open("b", { id: "blog", keys });
-        blog.set("database", "blog");
-        await sim.sleep(60_000);
-        expect([shop.get("database"), events, blog.peers]).toEqual(["shop", ["b failed"], []]);
-      }),
-  );
+test.each([0, 20_000, 2000, 120_000, 700_000])(
+  "does not adopt an unrelated mesh that takes over a member's address %i ms after its death",
+  (delayMs) =>
+    simulateMesh(async (sim) => {
+      const keys = [new Uint8Array(32).fill(7)];
+      const [shop] = await sim.openAll(["a", "b"], { seeds: ["a"], keys });
+      shop.set("database", "shop");
+      await sim.sleep(3000);
+      const events = recordEvents(shop);
+      sim.kill("b");
+      await sim.sleep(delayMs);
+      const blog = await sim.open("b", { id: "blog", keys });
+      blog.set("database", "blog");
+      await sim.sleep(60_000);
+      expect([shop.get("database"), events, blog.peers]).toEqual(["shop", ["b failed"], []]);
+    }),
+);
 
 test.each(seeds(1, 6))(
   "suspicions by many members that cannot hear a minority cause no false death in it (seed %s)",

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { randomBelow, seededRandom } from "../../../lib/random.ts";
 import { type ObservedEvent, MeshObserver, type MeshObserverOptions } from "../../../mesh/mod.ts";
 import { OBSERVER_LEASE_MS } from "../../../mesh/monitoring/observers.ts";
-import { LONG, seedFor } from "../../support/runs.ts";
+import { seedFor } from "../../support/runs.ts";
 import { type MeshSimulation, simulateMesh } from "../../support/simulated_mesh.ts";
 
 interface Watcher {
@@ -108,7 +108,7 @@ test("the subscription of a killed observer expires", () =>
     expect([a.status().observers, a.peers]).toEqual([[], []]);
   }));
 
-test("a member reports to 16 observers, and to another once one has closed", LONG, () =>
+test("a member reports to 16 observers, and to another once one has closed", () =>
   simulateMesh(async (sim) => {
     const random = seededRandom(seedFor("observers"));
     const mesh = await sim.open("a");
@@ -128,5 +128,4 @@ test("a member reports to 16 observers, and to another once one has closed", LON
       expect(served).toHaveLength(16);
       await served[randomBelow(random, served.length)]!.observer.close();
     }
-  }),
-);
+  }));

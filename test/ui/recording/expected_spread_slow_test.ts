@@ -6,7 +6,7 @@ import { expectationOf } from "../../../ui/recording/run_metadata.ts";
 import { DEFAULT_SCENARIO, type RobotScenario } from "../../../lab/simulator/robots/scenario.ts";
 import { simulate } from "../../../lab/simulator/robots/simulate.ts";
 import type { Rule } from "../../../lib/faults/plan.ts";
-import { byTier, seeds } from "../../support/runs.ts";
+import { seeds } from "../../support/runs.ts";
 
 const PERIODS = 20;
 
@@ -38,37 +38,28 @@ function simulateMeanShares(scenario: RobotScenario, runs: readonly string[]): n
 
 describe("asynchronous spread model", () => {
   const delay: Rule = { kind: "delay", delayMs: 20, jitterMs: 20 };
-  for (const [rows, tier] of byTier<[string, Partial<RobotScenario>]>(
-    [
-      ["push-pull", {}],
-      ["loss", { plan: { rules: [{ kind: "loss", rate: 0.3 }, delay] } }],
-    ],
-    [
-      ["delay", { plan: { rules: [delay] } }],
-      ["push", { exchange: "push", plan: { rules: [delay] } }],
-      ["pull", { exchange: "pull", plan: { rules: [delay] } }],
-      ["fanout 3", { fanout: 3, plan: { rules: [delay] } }],
-    ],
-  ))
-    it.each(rows)(
-      "predicts the simulated fraction of known words to within 0.1: %s",
-      tier,
-      (_, overrides) => {
-        const scenario = {
-          ...DEFAULT_SCENARIO,
-          robots: 100,
-          words: 1,
-          // Start with several copies of each word, because the model ignores random variation in the
-          // first rounds.
-          copies: 5,
-          faultsMs: 2000,
-          convergenceRoundsMax: 200,
-          ...overrides,
-        };
-        const shares = expectedShares(expectationOf(scenario), PERIODS);
-        const real = simulateMeanShares(scenario, seeds(30, 300));
-        const differences = real.map((share, i) => Math.abs(share - shares[i / EXPECTED_STEP]!));
-        expect(Math.max(...differences)).toBeLessThan(0.1);
-      },
-    );
+  it.each<[string, Partial<RobotScenario>]>([
+    ["push-pull", {}],
+    ["loss", { plan: { rules: [{ kind: "loss", rate: 0.3 }, delay] } }],
+    ["delay", { plan: { rules: [delay] } }],
+    ["push", { exchange: "push", plan: { rules: [delay] } }],
+    ["pull", { exchange: "pull", plan: { rules: [delay] } }],
+    ["fanout 3", { fanout: 3, plan: { rules: [delay] } }],
+  ])("predicts the simulated fraction of known words to within 0.1: %s", (_, overrides) => {
+    const scenario = {
+      ...DEFAULT_SCENARIO,
+      robots: 100,
+      words: 1,
+      // Start with several copies of each word, because the model ignores random variation in the
+      // first rounds.
+      copies: 5,
+      faultsMs: 2000,
+      convergenceRoundsMax: 200,
+      ...overrides,
+    };
+    const shares = expectedShares(expectationOf(scenario), PERIODS);
+    const real = simulateMeanShares(scenario, seeds(30, 300));
+    const differences = real.map((share, i) => Math.abs(share - shares[i / EXPECTED_STEP]!));
+    expect(Math.max(...differences)).toBeLessThan(0.1);
+  });
 });

@@ -16,7 +16,7 @@ import {
   trial,
 } from "../../../lab/workbench/parts/trial.ts";
 import { NodeHarness, nextTurn } from "../../../lab/node/fixture.ts";
-import { byTier, seeds } from "../../../support/runs.ts";
+import { seeds } from "../../../support/runs.ts";
 
 const LANES = "../../../apps/glomers/kafka/lanes";
 
@@ -77,32 +77,30 @@ describe("kafka-lanes workload", () => {
     }
   });
 
-  for (const [rows, tier] of byTier([3], [2, 5, 7]))
-    it.each(rows)(
-      "keeps the message count bounded on %i nodes with lossy links and no batching",
-      tier,
-      async (size) => {
-        for (const ack of ["local", "all"])
-          for (const loss of [0.1, 0.3])
-            for (const seed of seeds(1, 3)) {
-              const { outcome } = await trial(LANES, {
-                workload: "kafka",
-                nodes: nodes(size),
-                concurrency: 2 * size,
-                rate: 300,
-                timeLimitMs: 5000,
-                latency: { meanMs: 10, distribution: "constant" },
-                args: ["--ack", ack, "--batch-interval", "0"],
-                faults: badLinks(loss),
-                seed,
-              });
-              expect({ seed, problems: outcome.problems }).toEqual({ seed, problems: [] });
-              // Allow for one message to each peer per update, plus responses and retransmissions.
-              const limit = size * size;
-              expect(outcome.net.servers.msgCount / outcome.stats.count).toBeLessThan(limit);
-            }
-      },
-    );
+  it.each([3, 2, 5, 7])(
+    "keeps the message count bounded on %i nodes with lossy links and no batching",
+    async (size) => {
+      for (const ack of ["local", "all"])
+        for (const loss of [0.1, 0.3])
+          for (const seed of seeds(1, 3)) {
+            const { outcome } = await trial(LANES, {
+              workload: "kafka",
+              nodes: nodes(size),
+              concurrency: 2 * size,
+              rate: 300,
+              timeLimitMs: 5000,
+              latency: { meanMs: 10, distribution: "constant" },
+              args: ["--ack", ack, "--batch-interval", "0"],
+              faults: badLinks(loss),
+              seed,
+            });
+            expect({ seed, problems: outcome.problems }).toEqual({ seed, problems: [] });
+            // Allow for one message to each peer per update, plus responses and retransmissions.
+            const limit = size * size;
+            expect(outcome.net.servers.msgCount / outcome.stats.count).toBeLessThan(limit);
+          }
+    },
+  );
 
   it.each([
     ["local", 0.1],

@@ -18,7 +18,7 @@ import { Keyring } from "../../../../mesh/transport/datagrams/keyring.ts";
 import type { Session } from "../../../../mesh/transport/datagrams/session.ts";
 import { SessionLayer } from "../../../../mesh/transport/datagrams/session_layer.ts";
 import { heapBytes, mutateDatagram } from "../../../support/hostile.ts";
-import { LONG, runs, seedFor } from "../../../support/runs.ts";
+import { runs, seedFor } from "../../../support/runs.ts";
 import { type UdpNode, UdpWorld } from "../../../support/udp_world.ts";
 
 const KEY = new Uint8Array(32).fill(7);
@@ -185,7 +185,7 @@ describe("without encryption", () => {
   });
 });
 
-test("repeats its reply to a HELLO only for the latest 1,024 handshakes", LONG, () => {
+test("repeats its reply to a HELLO only for the latest 1,024 handshakes", () => {
   const random = seededRandom(seedFor("replies"));
   const world = new UdpWorld(seedFor("replies"));
   const victim = world.join("v");
