@@ -33,7 +33,7 @@ jobs:
           expect .version "${GITHUB_REF_NAME#v}"
           expect .repository.url "git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
       - run: npm run test:release
-      - run: npm run package -- "$RUNNER_TEMP/packages"
+      - run: npm run build -- "$RUNNER_TEMP/packages"
       - uses: actions/upload-artifact@v5
         with:
           name: packages

@@ -248,7 +248,7 @@ simulation() {
   build=$(block "docker build")
   run=$(block "docker run")
   grep -qxF "$(grep -o 'FROM .*' <<<"$build")" Dockerfile || fail "the guide has another Node image"
-  npm run --silent package -- "$scratch"
+  npm run --silent build -- "$scratch"
   mkdir "$scratch/project"
   cd "$scratch/project"
   echo '{}' >package.json

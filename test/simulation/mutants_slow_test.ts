@@ -1,6 +1,6 @@
 /**
  * Tests that the simulator's checkers catch injected bugs. For the full run with 10,000 seeds and
- * shrinking, use `node test/simulation/run_mutants.ts`.
+ * shrinking, use `npm run docs:mutants`.
  */
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";

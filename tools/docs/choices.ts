@@ -1,5 +1,5 @@
 /**
- * `npm run choices`: measures different configurations of the broadcast and replicated log
+ * `npm run docs:choices`: measures different configurations of the broadcast and replicated log
  * programs, and regenerates the tables and chart in docs/workbench/glomers.md. It runs in virtual
  * time, so the results are deterministic.
  *
@@ -19,7 +19,7 @@ import { pageCommand, type PageDirectory } from "./page_command.ts";
 const ABOUT =
   "Compare configurations of the broadcast and replicated log programs, and update docs/workbench/glomers.md.";
 
-await pageCommand("choices", ABOUT, measure, "docs");
+await pageCommand("docs:choices", ABOUT, measure, "docs");
 
 async function measure(quick: boolean, directory: PageDirectory | undefined): Promise<void> {
   const choices = quick ? 2 : Infinity;

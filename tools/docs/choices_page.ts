@@ -190,10 +190,10 @@ export function withChoices(
   logLines: readonly string[][],
 ): string {
   const table = markdownTable(BROADCAST_HEAD, broadcasts.map(broadcastCells));
-  const changed = replaceGeneratedSection(page, "npm run choices, broadcast", table);
+  const changed = replaceGeneratedSection(page, "npm run docs:choices, broadcast", table);
   return replaceGeneratedSection(
     changed,
-    "npm run choices, logs",
+    "npm run docs:choices, logs",
     markdownTable(LOG_HEAD, logLines),
   );
 }

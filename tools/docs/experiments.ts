@@ -1,5 +1,5 @@
 /**
- * `npm run experiments`: measures rumor spreading and regenerates the charts and tables of
+ * `npm run docs:experiments`: measures rumor spreading and regenerates the charts and tables of
  * docs/results/theory.md. The output is deterministic.
  *
  * @module
@@ -12,7 +12,7 @@ import { runTrials, trialKey } from "./theory_trials.ts";
 
 const ABOUT = "Measure the speed and message cost of rumor spreading for docs/results/theory.md.";
 
-await pageCommand("experiments", ABOUT, (quick, directory) => {
+await pageCommand("docs:experiments", ABOUT, (quick, directory) => {
   const plan = quick ? QUICK_PLAN : FULL_PLAN;
   const results = runTrials(trialsOf(plan), (trial, { rounds, payloads }) => {
     const summary = `${rounds.toFixed(1)} rounds, ${payloads.toFixed(2)} payload messages per robot`;

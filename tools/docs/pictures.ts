@@ -2,7 +2,7 @@
  * Regenerates the screenshots in docs/images/ with a headless browser.
  *
  * ```sh
- * npm run pictures
+ * npm run docs:pictures
  * ```
  *
  * @module

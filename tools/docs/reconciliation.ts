@@ -1,5 +1,5 @@
 /**
- * `npm run reconciliation`: measures the cost of each strategy and regenerates the chart and tables
+ * `npm run docs:reconciliation`: measures the cost of each strategy and regenerates the chart and tables
  * of docs/results/reconciliation.md. The output is deterministic.
  *
  * @module
@@ -18,7 +18,7 @@ import {
 
 const ABOUT = `Measure the bytes and round trips of each reconciliation strategy for docs/results/reconciliation.md.`;
 
-await pageCommand("reconciliation", ABOUT, (quick, directory) => {
+await pageCommand("docs:reconciliation", ABOUT, (quick, directory) => {
   const plan = quick ? QUICK_PLAN : FULL_PLAN;
   const results = [...measureStrategies(plan, (step) => process.stderr.write(`${step}\n`))];
   process.stdout.write(`${reconciliationTables(results)}\n`);

@@ -56,7 +56,11 @@ export function reconciliationChart(results: readonly StrategyCost[]): string {
 }
 
 export function withReconciliationTables(page: string, results: readonly StrategyCost[]): string {
-  return replaceGeneratedSection(page, "npm run reconciliation", reconciliationTables(results));
+  return replaceGeneratedSection(
+    page,
+    "npm run docs:reconciliation",
+    reconciliationTables(results),
+  );
 }
 
 /** Returns a Markdown table of overhead and round trips for each replica size. */

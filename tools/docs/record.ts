@@ -1,6 +1,6 @@
 /**
  * Records a real run in a pseudoterminal and saves it as docs/images/live.svg, the animation in the
- * README. Run with `node tools/docs/record.ts`. Requires `script` from util-linux.
+ * README. Run with `npm run docs:animations`. Requires `script` from util-linux.
  *
  * @module
  */

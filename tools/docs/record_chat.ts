@@ -1,6 +1,6 @@
 /**
  * Records two chat clients during a gap, a partition and a worker crash as docs/images/chat.svg.
- * Run with `node tools/docs/record_chat.ts`. Requires `script` from util-linux.
+ * Run with `npm run docs:animations`. Requires `script` from util-linux.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * `npm run strict`: regenerates docs/results/strict.md, which lists the recorded histories on which strict
+ * `npm run docs:strict`: regenerates docs/results/strict.md, which lists the recorded histories on which strict
  * and compat mode disagree.
  *
  * @module

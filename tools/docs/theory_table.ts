@@ -85,7 +85,7 @@ export function comparisons(plan: Plan, results: TrialResults): Comparison[] {
  * @throws Error if the page has no section markers.
  */
 export function withTables(page: string, plan: Plan, results: TrialResults): string {
-  return replaceGeneratedSection(page, "npm run experiments", tablesOf(plan, results));
+  return replaceGeneratedSection(page, "npm run docs:experiments", tablesOf(plan, results));
 }
 
 /** Returns the tables and a summary line as Markdown. */

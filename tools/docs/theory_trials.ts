@@ -1,5 +1,5 @@
 /**
- * Runs the rumor-spreading trials for `npm run experiments`.
+ * Runs the rumor-spreading trials for `npm run docs:experiments`.
  *
  * @module
  */

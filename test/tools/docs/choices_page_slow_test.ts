@@ -15,7 +15,7 @@ import { LONG } from "../../support/runs.ts";
 const PAGE = readFileSync(join(import.meta.dirname, "../../../docs/workbench/glomers.md"), "utf8");
 
 /**
- * Configurations that are fast enough to measure in a test. `npm run choices` measures all of them.
+ * Configurations that are fast enough to measure in a test. `npm run docs:choices` measures all of them.
  */
 const FAST_CONFIGS = ["hub, 440 ms, --slack 25ms", "hub, 1700 ms, --slack 20ms"];
 

@@ -10,12 +10,12 @@ import { describe, expect, test } from "vitest";
 import { byTier } from "../../support/runs.ts";
 
 for (const [rows, tier] of byTier(["experiments"], ["reconciliation"]))
-  describe.each(rows)("npm run %s", tier, (name) => {
+  describe.each(rows)("npm run docs:%s", tier, (name) => {
     const script = join(import.meta.dirname, `../../../tools/docs/${name}.ts`);
 
     test("prints usage with --help", async () => {
       const { stdout } = await promisify(execFile)(process.execPath, [script, "--help"]);
-      expect(stdout).toContain(`npm run ${name}`);
+      expect(stdout).toContain(`npm run docs:${name}`);
       expect(stdout).toContain("--quick");
     });
 
@@ -23,7 +23,7 @@ for (const [rows, tier] of byTier(["experiments"], ["reconciliation"]))
       await expect(promisify(execFile)(process.execPath, [script, "--fast"])).rejects.toMatchObject(
         {
           code: 2,
-          stderr: expect.stringMatching(new RegExp(`^${name}: .*--fast.*\\n$`)),
+          stderr: expect.stringMatching(new RegExp(`^docs:${name}: .*--fast.*\\n$`)),
         },
       );
     });

@@ -6,7 +6,7 @@ import { expect, it } from "vitest";
 import { strictPage } from "../../../tools/docs/strict_page.ts";
 import { LONG } from "../../support/runs.ts";
 
-it("docs/results/strict.md matches the output of npm run strict", LONG, () => {
+it("docs/results/strict.md matches the output of npm run docs:strict", LONG, () => {
   expect(readFileSync(join(import.meta.dirname, "../../../docs/results/strict.md"), "utf8")).toBe(
     strictPage(),
   );
