@@ -43,7 +43,7 @@ const OTHER_FLAGS = [
   "--volumes",
 ];
 
-const pages = globSync(["*.md", "{bench,cli,entries,mesh}/*.md", "docs/**/*.md"], { cwd: ROOT });
+const pages = globSync(["*.md", "{bench,cli,mesh}/*.md", "docs/**/*.md"], { cwd: ROOT });
 const sourcePaths = globSync(`{${SOURCES.join()}}/**/*.ts`, { cwd: ROOT });
 const sources = [...sourcePaths, ...globSync(["bin/*.mjs", "vitest.config.ts"], { cwd: ROOT })]
   .map(read)

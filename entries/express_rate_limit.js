@@ -1,1 +1,0 @@
-export * from "#express_rate_limit";

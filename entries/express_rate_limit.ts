@@ -1,1 +1,0 @@
-export * from "../mesh/adapters/express_rate_limit.ts";

@@ -1,1 +1,0 @@
-export * from "../mesh/transport/http/http_transport.ts";

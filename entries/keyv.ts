@@ -1,1 +1,0 @@
-export * from "../mesh/adapters/keyv.ts";

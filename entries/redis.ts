@@ -1,1 +1,0 @@
-export * from "../robots/transport/redis_streams.ts";

@@ -1,1 +1,0 @@
-export * from "../lab/simulator/mod.ts";

@@ -1,1 +1,0 @@
-export * from "#socket_io";

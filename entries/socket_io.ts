@@ -1,1 +1,0 @@
-export * from "../mesh/adapters/socket_io.ts";

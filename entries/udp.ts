@@ -1,1 +1,0 @@
-export * from "../mesh/transport/udp/udp_transport.ts";
