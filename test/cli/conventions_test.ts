@@ -55,7 +55,7 @@ async function parseLine(line: string): Promise<Command> {
   const words = (line.match(/"[^"]*"|'[^']*'|\S+/g) ?? []).map((word) =>
     word.replace(/^(["'])(.*)\1$/, "$2"),
   );
-  const parser = await createProgram(words[0]);
+  const parser = await createProgram(words);
   let selected: Command | undefined;
   for (const command of withDescendants(parser).slice(1))
     command.action(() => void (selected = command));

@@ -1,4 +1,4 @@
-/** Tests the errors and colors that several commands have in common. */
+/** Tests the errors, colors and startup that several commands have in common. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
@@ -91,4 +91,23 @@ test.each([
   const cwd = directoryWith({ "results/.keep": "" });
   const { code, stderr } = await hearsayInProcess(line.split(" "), { cwd });
   expect({ code, stderr }).toEqual({ code: 2, stderr: expect.stringContaining(problem) });
+});
+
+test.each([
+  [[], []],
+  [["--help"], []],
+  [["-h"], []],
+  [["help"], []],
+  [["--version"], []],
+  [["help", "check"], ["check"]],
+])("hearsay with the arguments %j loads only the commands %j", async (args, expected) => {
+  const cwd = directoryWith({
+    "trace.cjs": `require("node:module").registerHooks({
+      load(url, context, next) { console.log(url); return next(url, context); },
+    });`,
+  });
+  const { stdout } = await hearsay(args, { cwd, env: { NODE_OPTIONS: "--require ./trace.cjs" } });
+  expect(stdout).toContain("/cli/main.ts");
+  const directories = stdout.match(/(?<=\/cli\/)(?!shared)\w+(?=\/\w+\.ts$)/gm);
+  expect([...new Set(directories)]).toEqual(expected);
 });

@@ -23,10 +23,13 @@ declare module "vitest" {
 
 /** Starts the Redis server that the tests share, and returns a function that stops it. */
 export default async function setup(project: TestProject): Promise<() => Promise<void>> {
-  // `--help` loads every command and fills the compile cache. The servers that tests kill never
-  // write to that cache, so each of them would otherwise compile its sources again.
-  const shim = join(import.meta.dirname, "../../bin/hearsay.mjs");
-  const compiled = promisify(execFile)(process.execPath, [shim, "--help"]);
+  // Load every command to fill the compile cache. The servers that tests kill never write to that
+  // cache, so each of them would otherwise compile its sources again.
+  const loadAll = 'import("./cli/main.ts").then((cli) => cli.createProgram())';
+  const compiled = promisify(execFile)(process.execPath, ["--eval", loadAll], {
+    cwd: join(import.meta.dirname, "../.."),
+    env: { NODE_COMPILE_CACHE: ".cache/compile", ...process.env },
+  });
   const found = findRedis({
     env: {
       ...process.env,
