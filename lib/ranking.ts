@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { binarySearch } from "./binary_search.ts";
 
 /** Larger blocks make updates slower; smaller blocks make rank lookups slower. */
 const BLOCK_ITEMS_MAX = 128;
@@ -187,16 +188,4 @@ export class Ranking<T> {
     const other = weights[i]!;
     return other === weight ? this.#compare(items[i]!, item) < 0 : other < weight;
   }
-}
-
-/** Returns the first index that satisfies the monotonic `predicate`, or `length` if none does. */
-function binarySearch(length: number, predicate: (index: number) => boolean): number {
-  let from = 0;
-  let to = length;
-  while (from < to) {
-    const middle = (from + to) >>> 1;
-    if (predicate(middle)) to = middle;
-    else from = middle + 1;
-  }
-  return from;
 }

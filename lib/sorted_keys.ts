@@ -124,6 +124,7 @@ function emptyLeaf(): TreeNode {
  * index of the last key that does not sort after `key`, or -1 if there is none.
  */
 function floorIndex({ keys, children }: TreeNode, key: string): number {
+  // With `binarySearch`, adding and deleting 30,000 keys in random order takes 9% more CPU time.
   let low = children === undefined ? 0 : 1;
   for (let high = keys.length; low < high;) {
     const middle = (low + high) >>> 1;

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { binarySearch } from "../../lib/binary_search.ts";
 import type { Json } from "./history.ts";
 
 /**
@@ -62,14 +63,7 @@ export class SubsetSums {
   }
 
   #firstNotBelow(value: number): number {
-    let low = 0;
-    let high = this.ranges.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.ranges[middle]![1] < value) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return binarySearch(this.ranges.length, (i) => this.ranges[i]![1] >= value);
   }
 }
 

@@ -6,6 +6,7 @@
  *
  * @module
  */
+import { binarySearch } from "../../lib/binary_search.ts";
 
 export interface Arrival {
   readonly id: string;
@@ -43,15 +44,9 @@ export class ArrivalOrder {
       const id = this.#initialAt(index);
       if (!this.#removed.has(id)) return { id, position: index + 1 };
     }
-    let low = 0;
-    let high = this.#later.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.#later[middle]!.position > position) high = middle;
-      else low = middle + 1;
-    }
-    while (low < this.#later.length && this.#removed.has(this.#later[low]!.id)) low += 1;
-    return this.#later[low];
+    let next = binarySearch(this.#later.length, (i) => this.#later[i]!.position > position);
+    while (next < this.#later.length && this.#removed.has(this.#later[next]!.id)) next += 1;
+    return this.#later[next];
   }
 
   /** Appends an ID and returns its position. */

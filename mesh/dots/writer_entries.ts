@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { binarySearch } from "../../lib/binary_search.ts";
 import type { Delta, Entry, SeqRange } from "./delta.ts";
 
 /** Entries are stored in blocks, so that a removal moves at most this many others. */
@@ -50,7 +51,8 @@ export class WriterEntries {
     const found: Entry[] = [];
     for (let at = this.#blockOf(first); at < this.#blocks.length; at++) {
       const { entries, lastSeq } = this.#blocks[at]!;
-      const start = found.length > 0 ? 0 : lowerBound(entries, first, ({ seq }) => seq);
+      const start =
+        found.length > 0 ? 0 : binarySearch(entries.length, (i) => entries[i]!.seq >= first);
       for (let i = start; i < entries.length; i++) {
         // Comparing `lastSeq` first avoids loading each entry of a long range from memory.
         if (lastSeq > last && entries[i]!.seq > last) break;
@@ -62,7 +64,7 @@ export class WriterEntries {
   }
 
   #blockOf(seq: number): number {
-    return lowerBound(this.#blocks, seq, ({ lastSeq }) => lastSeq);
+    return binarySearch(this.#blocks.length, (i) => this.#blocks[i]!.lastSeq >= seq);
   }
 
   /** Drops a block if it is empty, or joins it to the previous one if both are sparse. */
@@ -116,17 +118,6 @@ export function removalOf(entries: readonly Entry[]): Delta {
 
 /** Returns whether one of the sorted, disjoint `ranges` contains `seq`. */
 export function rangesInclude(ranges: readonly SeqRange[], seq: number): boolean {
-  const range = ranges[lowerBound(ranges, seq, ([, last]) => last)];
+  const range = ranges[binarySearch(ranges.length, (i) => ranges[i]![1] >= seq)];
   return range !== undefined && range[0] <= seq;
-}
-
-/** Returns the index of the first item whose sequence number is at least `seq`. */
-function lowerBound<T>(items: readonly T[], seq: number, seqOf: (item: T) => number): number {
-  let low = 0;
-  for (let high = items.length; low < high;) {
-    const middle = (low + high) >>> 1;
-    if (seqOf(items[middle]!) < seq) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { binarySearch } from "../../../lib/binary_search.ts";
 import { type ChatEvent, signedText } from "./event.ts";
 import type { Projection } from "./projection.ts";
 
@@ -42,12 +43,5 @@ export function lowerBound(
 ): number {
   const last = events.at(-1);
   if (last === undefined || compare(last, event) < 0) return events.length;
-  let low = 0;
-  let high = events.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (compare(events[middle]!, event) < 0) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return binarySearch(events.length, (i) => compare(events[i]!, event) >= 0);
 }

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { binarySearch } from "../../../lib/binary_search.ts";
 
 /** Maximum messages per key in a poll response. */
 export const POLLED_PER_KEY_MAX = 100;
@@ -52,7 +53,7 @@ export class KeyLogs {
     for (const [key, from] of offsets) {
       const log = this.#logs.get(key);
       if (log === undefined || log.at(-1)![0] < from) continue;
-      const start = lowerBound(log, from);
+      const start = binarySearch(log.length, (i) => log[i]![0] >= from);
       const records = log.slice(start, start + Math.min(remaining, POLLED_PER_KEY_MAX));
       polled.push([key, records]);
       remaining -= records.length;
@@ -83,16 +84,4 @@ export class KeyLogs {
     const known = keys.filter((key) => this.#committed.has(key));
     return Object.fromEntries(known.map((key) => [key, this.committed(key)]));
   }
-}
-
-/** Returns the index of the first record at or above `offset`. */
-function lowerBound(log: readonly LogPosition[], offset: number): number {
-  let low = 0;
-  let high = log.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (log[middle]![0] < offset) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { binarySearch } from "../../../lib/binary_search.ts";
 import { type CheckMode, errorNameOf, type Json, type Operation } from "../history.ts";
 import { canonical, identityOf, isList, isRecord, same } from "../json_values.ts";
 import { appendAccesses } from "./appends.ts";
@@ -58,14 +59,8 @@ function entryWithLookahead(
     )
     .sort();
   const isPrefixOfResult = (text: string): boolean => {
-    let low = 0;
-    let high = results.length;
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (results[middle]! < text) low = middle + 1;
-      else high = middle;
-    }
-    return results[low]?.startsWith(text) ?? false;
+    const index = binarySearch(results.length, (i) => results[i]! >= text);
+    return results[index]?.startsWith(text) ?? false;
   };
   // The search continues from the first such value, whose extensions cannot be returned either.
   return {

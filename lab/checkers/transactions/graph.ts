@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { binarySearch } from "../../../lib/binary_search.ts";
 
 export const WW = 1;
 export const WR = 2;
@@ -210,14 +211,10 @@ export interface Graph {
 
 /** Returns the relation mask of the edge from `from` to `to`, or 0 if there is no edge. */
 export function relationsBetween(graph: Graph, from: number, to: number): number {
-  let low = graph.start[from]!;
-  let high = graph.start[from + 1]!;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (graph.to[middle]! < to) low = middle + 1;
-    else high = middle;
-  }
-  return low < graph.start[from + 1]! && graph.to[low] === to ? graph.relations[low]! : 0;
+  const start = graph.start[from]!;
+  const end = graph.start[from + 1]!;
+  const edge = start + binarySearch(end - start, (i) => graph.to[start + i]! >= to);
+  return edge < end && graph.to[edge] === to ? graph.relations[edge]! : 0;
 }
 
 /**

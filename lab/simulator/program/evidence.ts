@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { binarySearch } from "../../../lib/binary_search.ts";
 import { NS_PER_MS } from "../../clock/clock.ts";
 import type { Evidence, FaultCounts, RequestCounts } from "../core/outcome.ts";
 
@@ -298,11 +299,6 @@ function totalOf(counts: readonly RequestCounts[]): Mutable<RequestCounts> {
 
 /** Returns whether one of the ascending times is after `fromMs` and before `untilMs`. */
 function hasTimeBetween(timesMs: readonly number[], fromMs: number, untilMs: number): boolean {
-  let low = 0;
-  for (let high = timesMs.length; low < high;) {
-    const middle = (low + high) >> 1;
-    if (timesMs[middle]! > fromMs) high = middle;
-    else low = middle + 1;
-  }
-  return low < timesMs.length && timesMs[low]! < untilMs;
+  const next = binarySearch(timesMs.length, (i) => timesMs[i]! > fromMs);
+  return next < timesMs.length && timesMs[next]! < untilMs;
 }

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { binarySearch } from "../../../lib/binary_search.ts";
 import type { JsonNumber } from "../../../lib/json.ts";
 import type { HistoryEvent, Json, ProcessId } from "../../checkers/history.ts";
 import { isList } from "../../checkers/json_values.ts";
@@ -71,12 +72,6 @@ function watermarksOf(history: readonly HistoryEvent[]): ReadonlyMap<string, rea
 
 /** Returns when the log was first seen to extend past `offset`. */
 function passedNs(watermarks: readonly Watermark[], offset: JsonNumber): number {
-  let low = 0;
-  let high = watermarks.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (watermarks[middle]!.offset > offset) high = middle;
-    else low = middle + 1;
-  }
-  return watermarks[low]?.atNs ?? Infinity;
+  const index = binarySearch(watermarks.length, (i) => watermarks[i]!.offset > offset);
+  return watermarks[index]?.atNs ?? Infinity;
 }
