@@ -170,7 +170,10 @@ test("a stopped host with --add-robot leaves the initial robots and the winner t
   const { run, store } = await makeRun({ robots: 1, config: { quietMs: 3_600_000 } });
   for (const robot of [r2, r3])
     await store.addRobot(robot, { host: "", pid: 0, generation: 0, state: "restarting" });
-  await store.redis.set(store.keys.winner, JSON.stringify({ claimant: r3, boot: 1, digest: "" }));
+  await store.redis.set(
+    store.keys.winner,
+    JSON.stringify({ claimant: r3, generation: 1, digest: "" }),
+  );
   const host = startHearsay([
     "host",
     run,

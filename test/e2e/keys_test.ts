@@ -82,7 +82,7 @@ test("a run creates the documented Redis keys and sets their expiry, and `hearsa
   expect(JSON.parse(roster["r1"]!)).toEqual({
     host: expect.any(String),
     pid: expect.any(Number),
-    boot: 1,
+    generation: 1,
     state: "running",
   });
   const [, event] = await redis.xrange(key("events"), "-", "+", "COUNT", 2);
@@ -107,7 +107,7 @@ test("a run creates the documented Redis keys and sets their expiry, and `hearsa
   await eventually(async () => (await redis.exists(key("winner"))) === 1);
   expect(JSON.parse((await redis.get(key("winner")))!)).toEqual({
     claimant: expect.stringMatching(/^r[1-4]$/),
-    boot: 1,
+    generation: 1,
     digest: expect.stringMatching(/^[0-9a-f]{64}$/),
   });
   expect((await running.finished).code).toBe(0);

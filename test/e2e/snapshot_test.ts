@@ -93,7 +93,7 @@ test("ignores the words, events, robots and winner of an earlier run", async () 
   await eventually(async () => (await inboxSizes(store, [R1])).get(R1)! > 2).finally(() =>
     process.kill(pid, "SIGKILL"),
   );
-  await redis.set(keys.winner, JSON.stringify({ claimant: "r3", boot: 1, digest: "old" }));
+  await redis.set(keys.winner, JSON.stringify({ claimant: "r3", generation: 1, digest: "old" }));
   await redis.hset(keys.generations, "r2", 9);
   await redis.save();
   earlier.process.kill("SIGINT");

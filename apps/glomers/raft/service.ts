@@ -48,11 +48,8 @@ const RESEND_MS = 250;
 /** Maximum pending requests per node, which bounds memory use. */
 const WAITING_MAX = 10_000;
 
-/**
- * Name of the file that stores this node's restart count. Changing it would break compatibility
- * with existing data.
- */
-const GENERATION_FILE = "lives";
+/** Name of the file that stores this node's restart count. */
+const GENERATION_FILE = "generation";
 
 /** Upper bound for the timing options. */
 const WAIT_MS_MAX = 60_000;

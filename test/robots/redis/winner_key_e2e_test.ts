@@ -64,14 +64,14 @@ test("readWinner() returns undefined until a robot has won", async () => {
   expect(await readWinner(await open(), runKeys(freshRun()))).toBeUndefined();
 });
 
-test.each(["junk", "null", "7", "{}", '{"claimant":"r 1","boot":1,"digest":""}'])(
+test.each(["junk", "null", "7", "{}", '{"claimant":"r 1","generation":1,"digest":""}'])(
   "claimWinner() throws when the winner key holds the invalid value %s",
   async (junk) => {
     const keys = runKeys(freshRun());
     const redis = await open();
     await redis.set(keys.winner, junk);
     await expect(claimWinner(redis, keys, claimOf("r1"))).rejects.toThrow(
-      `Redis key ${keys.winner} must hold a JSON object with the fields "claimant", "boot" and "digest", got ${JSON.stringify(junk)}`,
+      `Redis key ${keys.winner} must hold a JSON object with the fields "claimant", "generation" and "digest", got ${JSON.stringify(junk.slice(0, 40))}`,
     );
   },
 );
