@@ -19,6 +19,9 @@ const INLINED_PACKAGES = ["protobufjs", "pure-rand"];
 /** Matches the project's own modules, by their path from the root. */
 const SOURCE_PATH = /^(mesh|lib|proto)\b/;
 
+/** The checkers share this module with the mesh, and must not load the mesh's chunk for it. */
+const BINARY_SEARCH = join(ROOT, "lib/binary_search.ts");
+
 const INPUT_OPTIONS: InputOptions = {
   cwd: ROOT,
   platform: "node",
@@ -41,7 +44,10 @@ export async function bundleMesh(outRoot: string): Promise<void> {
   // A module goes into the first chunk that matches, so `hearsay/crdt` and `hearsay/node` load no
   // more code than they import.
   const groups = [
-    { name: "common", test: (path: string) => crdt.has(path) && node.has(path) },
+    {
+      name: "common",
+      test: (path: string) => (crdt.has(path) && node.has(path)) || path === BINARY_SEARCH,
+    },
     { name: "crdt", test: (path: string) => crdt.has(path) },
     { name: "node", test: (path: string) => node.has(path) },
     { name: "mesh" },
