@@ -16,6 +16,7 @@ import {
 import type { ResponseSchema } from "../../../../lab/workbench/workloads/response_schema.ts";
 import { MalformedResponseError } from "../../../../lab/workbench/workload.ts";
 import type { Body } from "../../../../lab/node/message.ts";
+import { LONG } from "../../../support/runs.ts";
 
 const common = { type: "read_ok", in_reply_to: 1 };
 
@@ -109,7 +110,8 @@ test("rejects a deeply nested value without overflowing the stack", () => {
   expect(validationError({ ...common, value }, { value: integer })).toMatch(/got \[+…$/);
 });
 
-test("validates an array of 100,000 items in under 10 ms of CPU time", () => {
+// This stays out of the gate, because `npm run coverage` slows the loop down beyond the limit.
+test("validates an array of 100,000 items in under 10 ms of CPU time", LONG, () => {
   const messages = Array.from({ length: 100_000 }, (_, at) => at);
   let fastestMs = Infinity;
   for (let round = 0; round < 20; round++) {
