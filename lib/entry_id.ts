@@ -59,7 +59,3 @@ export function writeId(writer: ByteWriter, { high, low }: EntryId): void {
 export function readId(reader: ByteReader): EntryId {
   return { high: reader.fixed(), low: reader.fixed() };
 }
-
-export function hexOf({ high, low }: EntryId): string {
-  return high.toString(16).padStart(8, "0") + low.toString(16).padStart(8, "0");
-}

@@ -10,41 +10,26 @@ import type { Journal } from "./journal_contract.ts";
 export class DiskJournal implements Journal {
   readonly #disk: Disk;
   readonly #name: string;
-  readonly #isBuffered: boolean;
-  #buffered: Uint8Array[] = [];
 
-  /**
-   * @param isBuffered If true, `append` buffers records until `flush`, so a crash loses unflushed
-   *   records as it can with a real file. If false (the default), `append` writes immediately and
-   *   throws if the disk fails.
-   */
-  constructor(disk: Disk, name: string, isBuffered = false) {
+  constructor(disk: Disk, name: string) {
     this.#disk = disk;
     this.#name = name;
-    this.#isBuffered = isBuffered;
   }
 
   get records(): Iterable<Uint8Array> {
     return this.#disk.records(this.#name);
   }
 
+  /** Writes the record immediately, and throws if the disk fails. */
   append(record: Uint8Array): void {
-    if (this.#isBuffered) this.#buffered.push(record);
-    else this.#disk.append(this.#name, record);
+    this.#disk.append(this.#name, record);
   }
 
-  async flush(): Promise<void> {
-    const buffered = this.#buffered;
-    this.#buffered = [];
-    if (buffered.length > 0) this.#disk.append(this.#name, ...buffered);
-  }
+  async flush(): Promise<void> {}
 
   async snapshot(records: Iterable<Uint8Array>): Promise<void> {
-    this.#buffered = [];
     this.#disk.write(this.#name, records);
   }
 
-  async close(): Promise<void> {
-    await this.flush();
-  }
+  async close(): Promise<void> {}
 }

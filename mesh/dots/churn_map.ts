@@ -18,11 +18,6 @@ export class ChurnMap<K, V extends object> {
   readonly #slots = new Map<K, V | undefined>();
   /** Keys deleted since the last batch was freed. Some of them may have been set again. */
   readonly #deleted = new Set<K>();
-  #size = 0;
-
-  get size(): number {
-    return this.#size;
-  }
 
   get(key: K): V | undefined {
     return this.#slots.get(key);
@@ -33,14 +28,12 @@ export class ChurnMap<K, V extends object> {
   }
 
   set(key: K, value: V): void {
-    if (!this.has(key)) this.#size += 1;
     this.#slots.set(key, value);
   }
 
   /** Deletes `key` and returns whether it was present. */
   delete(key: K): boolean {
     if (!this.has(key)) return false;
-    this.#size -= 1;
     this.#slots.set(key, undefined);
     this.#deleted.add(key);
     if (this.#deleted.size > VACANT_SHARE_MAX * this.#slots.size) {
@@ -48,10 +41,5 @@ export class ChurnMap<K, V extends object> {
       this.#deleted.clear();
     }
     return true;
-  }
-
-  /** Iterates over the entries in no particular order. */
-  *[Symbol.iterator](): Generator<[K, V], void> {
-    for (const [key, value] of this.#slots) if (value !== undefined) yield [key, value];
   }
 }

@@ -5,8 +5,8 @@
  */
 import { expect, test } from "vitest";
 import { utf8 } from "../../lib/bytes.ts";
-import { entryId, hexOf, mix32 } from "../../lib/entry_id.ts";
-import { stateDigest } from "../support/crdt_laws.ts";
+import { entryId, mix32 } from "../../lib/entry_id.ts";
+import { hexOf, stateDigest } from "../support/crdt_laws.ts";
 import { GSet } from "../../crdt/types/g_set.ts";
 import { randomBelow, seededRandom } from "../../lib/random.ts";
 

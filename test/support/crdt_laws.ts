@@ -8,7 +8,7 @@ import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { equalBytes } from "../../lib/bytes.ts";
 import { type Entries, encodeState, joinState } from "../../crdt/types/entries.ts";
-import { entryId, hexOf } from "../../lib/entry_id.ts";
+import { type EntryId, entryId } from "../../lib/entry_id.ts";
 import { type Random, randomBelow, seededRandom } from "../../lib/random.ts";
 import {
   Group,
@@ -383,4 +383,9 @@ export function stateDigest(state: Entries): string {
     low ^= id.low;
   }
   return hexOf({ high: high >>> 0, low: low >>> 0 });
+}
+
+/** Formats an ID as 16 hex digits. */
+export function hexOf({ high, low }: EntryId): string {
+  return high.toString(16).padStart(8, "0") + low.toString(16).padStart(8, "0");
 }

@@ -37,7 +37,6 @@ export class SimulatedProcesses {
   readonly #policies = new Map<number, RestartPolicy>();
   /** Downtime after the next crash, for each crash-looping robot. */
   readonly #downMs = new Map<number, number>();
-  #activeCount = 0;
   #startCount = 0;
 
   constructor(options: SimulatedProcessesOptions) {
@@ -48,10 +47,6 @@ export class SimulatedProcesses {
   /** Total number of process starts. */
   get startCount(): number {
     return this.#startCount;
-  }
-
-  get allActive(): boolean {
-    return this.#activeCount === this.#states.length;
   }
 
   isAlive(robot: number): boolean {
@@ -67,7 +62,6 @@ export class SimulatedProcesses {
     const { population, observer, faults, onStart, wheel } = this.#options;
     population.begin(robot, nowUs, faults.clockMs(robot, nowUs));
     this.#states[robot] = UP;
-    this.#activeCount += 1;
     this.#startCount += 1;
     const generation = population.generations[robot]!;
     observer.started(robot, generation);
@@ -121,7 +115,6 @@ export class SimulatedProcesses {
     const { population, observer, onResume } = this.#options;
     if (this.#states[robot] !== PAUSED || population.generations[robot] !== generation) return;
     this.#states[robot] = UP;
-    this.#activeCount += 1;
     observer.resumed(robot);
     onResume(robot, nowUs);
   }
@@ -163,14 +156,12 @@ export class SimulatedProcesses {
   #pause(robot: number, forMs: number, rule: number, nowUs: number): void {
     const { wheel, observer, population } = this.#options;
     this.#states[robot] = PAUSED;
-    this.#activeCount -= 1;
     observer.paused(robot, rule);
     wheel.schedule(nowUs + us(forMs), EVENT.resume, robot, population.generations[robot]!);
   }
 
   #end(robot: number, panicked: boolean, reason: string, rule: number | undefined): void {
     const { population, observer, onExit } = this.#options;
-    if (this.#states[robot] === UP) this.#activeCount -= 1;
     this.#states[robot] = DOWN;
     observer.ended(robot, panicked, reason, rule);
     onExit(robot);

@@ -1,8 +1,8 @@
 /** Tests that EntryIndex stays consistent with the CRDT that it indexes. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { entryId, hexOf } from "../../../lib/entry_id.ts";
-import { stateDigest } from "../../support/crdt_laws.ts";
+import { entryId } from "../../../lib/entry_id.ts";
+import { hexOf, stateDigest } from "../../support/crdt_laws.ts";
 import { GSet } from "../../../crdt/types/g_set.ts";
 import { LwwMap } from "../../../crdt/types/lww_map.ts";
 import { EntryIndex } from "../../../crdt/reconcile/entry_index.ts";

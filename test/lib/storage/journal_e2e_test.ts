@@ -70,16 +70,6 @@ describe.each(Object.entries(JOURNALS))("Journal (%s)", (_kind, open) => {
   });
 });
 
-it("a buffered journal loses unflushed records on restart", async () => {
-  const open = JOURNALS["buffered memory"]!;
-  const directory = tempDirectory();
-  const journal = await open(directory);
-  add(journal, "1");
-  await journal.flush();
-  add(journal, "2");
-  expect(await recover(open, directory)).toEqual(["1"]);
-});
-
 /** Golden files. Never regenerate them; add one for each new format version. */
 function readGolden(version: number): Buffer {
   return readFileSync(join(import.meta.dirname, "golden", `version_${version}`));

@@ -32,5 +32,4 @@ function memoryOf(directory: string): MemoryDisk {
 export const JOURNALS: Readonly<Record<string, Open>> = {
   ...FILE_JOURNALS,
   memory: async (directory) => new DiskJournal(memoryOf(directory), "journal"),
-  "buffered memory": async (directory) => new DiskJournal(memoryOf(directory), "journal", true),
 };

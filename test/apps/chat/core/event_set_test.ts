@@ -10,8 +10,8 @@ import { encodeEntry, EventSet, HASH_BYTES } from "../../../../apps/chat/core/ev
 import { Identity, verifyEvent } from "../../../../apps/chat/core/identity.ts";
 import { encodeRecord } from "../../../../apps/chat/core/record.ts";
 import { Sha256RangeSession } from "../../../../apps/chat/replication/sha256_range_session.ts";
-import { entryId, hexOf } from "../../../../lib/entry_id.ts";
-import { stateDigest } from "../../../support/crdt_laws.ts";
+import { entryId } from "../../../../lib/entry_id.ts";
+import { hexOf, stateDigest } from "../../../support/crdt_laws.ts";
 import { generationName } from "../../../../lib/generation_name.ts";
 import { Reconcilable } from "../../../../crdt/reconcile/reconcilable.ts";
 
