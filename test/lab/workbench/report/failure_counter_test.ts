@@ -8,6 +8,7 @@ import type { HistoryEvent, Json } from "../../../../lab/checkers/history.ts";
 import { checkRun } from "../../../../lab/workbench/report/verdict.ts";
 import type { MessageEvent, RunRecord } from "../../../../lab/workbench/record/record.ts";
 import { reportLines } from "../../../../lab/workbench/report/failure_lines.ts";
+import { StaleReadLog } from "../../../../lab/workbench/services/stale_reads.ts";
 import { pnCounter } from "../../../../lab/workbench/workloads/counters.ts";
 import { testNode } from "../../../../lab/testing/mod.ts";
 import staleCounter from "../broken/g_counter_stale_reads.ts";
@@ -20,7 +21,7 @@ import { operation, NO_TRAFFIC, recordOf, messageEvents } from "../fixtures.ts";
 function explain(
   history: readonly HistoryEvent[],
   events: readonly MessageEvent[] = [],
-  more: Pick<RunRecord, "faultEvents"> = { faultEvents: [] },
+  more: Partial<Pick<RunRecord, "faultEvents" | "staleReads">> = {},
 ): string[] {
   const record = recordOf({ history, plan: { workload: "pn-counter" }, ...more });
   const outcome = checkRun(record, NO_TRAFFIC, pnCounter(record.plan), "0");
@@ -111,4 +112,15 @@ test("says that seq-kv served an old value, and omits a partition that dropped n
     ),
   );
   expect(explanation).not.toContain("meanwhile");
+});
+
+test("blames an old seq-kv value only until the node requests that key again", () => {
+  const history = [...adds, ...good, ...final(1, 20_020, 2)];
+  const log = new StaleReadLog();
+  log.record("n1", "sum", { served: 2, latest: 4 }, 5e9);
+  log.record("n0", "sum", undefined, 6e9);
+  log.record("n1", "other", undefined, 6e9);
+  expect(explain(history, [], { staleReads: log.reads })).toContainEqual(expect.stringContaining("2 instead of 4"));
+  log.record("n1", "sum", undefined, 7e9);
+  expect(explain(history, [], { staleReads: log.reads })).toEqual(summary);
 });
