@@ -282,6 +282,29 @@ describe("conflicting merge rules", () => {
     }));
 });
 
+test("reports a merge function that throws on a remote write, and keeps replicating", () =>
+  simulateMesh(async (sim) => {
+    const [a, b] = await sim.openAll(["a", "b"]);
+    const cause = new Error("cannot merge");
+    const merge = (): number => {
+      throw cause;
+    };
+    const local = a.map<number>("scores", { merge });
+    const remote = b.map<number>("scores", { merge });
+    const errors: Error[] = [];
+    a.on("error", (error) => errors.push(error));
+    local.onChange(() => {});
+    await concurrently(
+      sim,
+      () => local.add("ann", 1),
+      () => remote.add("ann", 2),
+      () => remote.add("bob", 3),
+    );
+    expect(errors).toEqual([expect.any(MergeRuleConflictError)]);
+    expect(errors[0]!.cause).toBe(cause);
+    expect(local.get("bob")).toBe(3);
+  }));
+
 test("every collection accepts an interface as its value type", () =>
   simulateMesh(async (sim) => {
     interface User {

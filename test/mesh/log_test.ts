@@ -145,3 +145,17 @@ test("entries that a fast clock hid at a restart are read once when the clock is
     await sim.until(() => read(a, "").length > 1);
     expect(read(a, "")).toEqual(["permanent", "expiring"]);
   }));
+
+test("a cursor survives trimming most of the entries that preceded the log's opening", () =>
+  simulateMesh(async (sim) => {
+    const [a, b] = await sim.openAll(["a", "b"]);
+    for (let value = 0; value < 10; value++) a.log("jobs").append(value);
+    await sim.sleep(1000);
+    const { cursor } = b
+      .log("jobs")
+      .entries()
+      .find(({ value }) => value === 7)!;
+    b.log("jobs").trim({ maxLength: 4 });
+    expect(read(b, cursor)).toEqual([8, 9]);
+    expect(read(b, "")).toEqual([6, 7, 8, 9]);
+  }));

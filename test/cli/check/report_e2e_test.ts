@@ -50,6 +50,18 @@ it("check draws the longest valid prefix, its states and only one offending oper
   expect(await textsOf(".offending text")).toEqual(["× read 2"]);
 });
 
+it("check lists the transactions of a cycle", async () => {
+  const file = join(tempDirectory(), "check.html");
+  const history =
+    op("txn", "[[:append 1 1] [:r 2 nil]]", "[[:append 1 1] [:r 2 [1]]]") +
+    op("txn", "[[:append 2 1] [:r 1 nil]]", "[[:append 2 1] [:r 1 [1]]]");
+  await check(`list-append --consistency-models serializable --report ${file}`, history);
+  const { page } = await openWatched(browser);
+  await page.goto(pathToFileURL(file).href);
+  const rows = await page.locator("ol.cycle").first().locator("li code").allTextContents();
+  expect(rows).toEqual([expect.stringContaining("append"), expect.stringContaining("append")]);
+});
+
 it("a failed test names a report that opens with the shrunk case and its replay command", async () => {
   const cwd = tempDirectory();
   const module = join(import.meta.dirname, "../../lab/workbench/broken/lin_kv_stale_reads.ts");

@@ -30,6 +30,30 @@ async function runTest(...args: string[]): Promise<Finished & { readonly cwd: st
 
 const correctNode = (name: string): string => join(NODES, "correct", `${name}.ts`);
 
+it.each([
+  ["--log-net-send", ["send"]],
+  ["--log-net-recv", ["lost (loss)", "recv"]],
+])("%s logs only %j", async (flag, events) => {
+  const flags = "-w broadcast --node-count 2 --time-limit 2 --loss 0.5 --seed 1".split(" ");
+  const { stderr } = await runTest("--module", correctNode("broadcast"), ...flags, flag);
+  const lines = stderr.matchAll(/^\d+\.\d{6} (.+?) \d+ \w+ -> \w+ \{.*\}$/gm);
+  expect(new Set(lines.map(([, event]) => event))).toEqual(new Set(events));
+});
+
+it("--log-stderr prints the lines of each node without control characters", async () => {
+  const file = join(tempDirectory(), "node.mjs");
+  writeFileSync(
+    file,
+    `export default (node) => node.on("echo", ({ body }) => {
+    node.log("hello\\x07");
+    return { echo: body.echo };
+  });`,
+  );
+  const { stderr } = await runTest("--module", file, ...ECHO, "--log-stderr");
+  expect(stderr).toMatch(/^n0: .*hello/m);
+  expect(stderr).not.toContain("\x07");
+});
+
 describe("a violation that only strict mode rejects", () => {
   const args = [
     "--module",

@@ -1,7 +1,10 @@
 /** Tests how `simulate` runs seeds, and how it reports, shrinks and replays a failure. */
 import assert from "node:assert/strict";
+import crypto from "node:crypto";
+import dgram from "node:dgram";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import v8 from "node:v8";
 import { describe, expect, test, vi } from "vitest";
 import {
   InvalidTypeError,
@@ -239,4 +242,41 @@ describe("history checkers", () => {
     );
     expect(message).toContain("timeoutMs");
   });
+});
+
+test("the seed determines randomFill(), which stays in its range, and heap statistics", async () => {
+  const first = await simulate({ seed: 1 }, sampleMachine);
+  const second = await simulate({ seed: 1 }, sampleMachine);
+  expect(first.runs[0]!.result.words.map(Boolean)).toEqual([false, true, true, false]);
+  expect(second.runs[0]!.result).toEqual(first.runs[0]!.result);
+});
+
+async function sampleMachine() {
+  const words = new Uint32Array(4);
+  await new Promise((resolve) => crypto.randomFill(words, 1, 2, resolve));
+  return { words: [...words], heap: v8.getHeapStatistics() };
+}
+
+test("setLatency() delays one direction until heal()", async () => {
+  const { runs } = await simulate({ seed: 1 }, async (sim) => {
+    const delaysS: number[] = [];
+    const bind = () =>
+      dgram
+        .createSocket("udp4", (sentMs) =>
+          delaysS.push(Math.round((Date.now() - Number(sentMs)) / 1000)),
+        )
+        .bind(80);
+    const send = async (from: string, to: string) => {
+      await sim.client(from, () => dgram.createSocket("udp4").send(`${Date.now()}`, 80, to));
+      await sim.sleep(5000);
+    };
+    for (const name of ["a", "b"]) await sim.client(name, bind);
+    sim.setLatency(3000, "a", "b");
+    await send("a", "b");
+    await send("b", "a");
+    sim.heal();
+    await send("a", "b");
+    return delaysS;
+  });
+  expect(runs[0]!.result).toEqual([3, 0, 0]);
 });

@@ -120,7 +120,9 @@ test("blames an old seq-kv value only until the node requests that key again", (
   log.record("n1", "sum", { served: 2, latest: 4 }, 5e9);
   log.record("n0", "sum", undefined, 6e9);
   log.record("n1", "other", undefined, 6e9);
-  expect(explain(history, [], { staleReads: log.reads })).toContainEqual(expect.stringContaining("2 instead of 4"));
+  expect(explain(history, [], { staleReads: log.reads })).toContainEqual(
+    expect.stringContaining("2 instead of 4"),
+  );
   log.record("n1", "sum", undefined, 7e9);
   expect(explain(history, [], { staleReads: log.reads })).toEqual(summary);
 });

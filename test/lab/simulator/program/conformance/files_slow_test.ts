@@ -92,6 +92,10 @@ for (const [form, call] of Object.entries(FORMS)) {
       const stats = fs.statSync(path);
       assert.deepEqual([stats.mode & 0o777, stats.uid, stats.gid], [0o772, uid, gid]);
       assert.deepEqual([stats.atimeMs, stats.mtime.getTime()], [1500, 2250]);
+      await call("lchown", path, -1, gid);
+      await call("lutimes", path, 3, 2.25);
+      const link = fs.lstatSync(path);
+      assert.deepEqual([link.uid, link.gid, link.atimeMs], [uid, gid, 3000]);
     }
     const big = (await call("stat", at("file"), { bigint: true })) as fs.BigIntStats;
     assert.deepEqual([big.size, big.mtimeMs, big.mtimeNs], [3n, 2250n, 2_250_000_000n]);

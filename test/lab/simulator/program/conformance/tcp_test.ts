@@ -40,6 +40,18 @@ conforms("a connection emits its events in order and reports both addresses", as
   assert.deepEqual(accepted, connected.toReversed());
 });
 
+conforms("a client binds to a local address only if its host has it", async (peers) => {
+  const server = net.createServer((socket) => socket.end(socket.remoteAddress!));
+  const port = await peers.server(() => listen(server, peers.serverIp));
+  await peers.client(async () => {
+    const from = (localAddress: string) =>
+      net.connect({ host: peers.serverIp, port, localAddress });
+    assert.ok((await record(from(peers.clientIp))).includes(`data ${peers.clientIp}`));
+    await assert.rejects(once(from("203.0.113.1"), "connect"), { code: "EADDRNOTAVAIL" });
+  });
+  await peers.server(() => server.close());
+});
+
 conforms("a half-closed connection still carries data in the other direction", async (peers) => {
   const [received, answered] = await connect(
     peers,

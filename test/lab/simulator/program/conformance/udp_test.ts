@@ -38,6 +38,10 @@ conforms("a connected socket receives only from its peer", async (peers) => {
     client.connect(port, peers.serverIp, () => client.send("hello"));
     assert.equal(String(await next(client, "message")), "peer");
     assert.deepEqual(client.remoteAddress(), { address: peers.serverIp, family: "IPv4", port });
+    client.disconnect();
+    client.send("hello", port, peers.serverIp);
+    assert.equal(String(await next(client, "message")), "stranger");
+    assert.equal(String(await next(client, "message")), "peer");
     client.close();
   });
   await peers.server(() => [server.close(), stranger.close()]);
