@@ -19,7 +19,6 @@ import { beforeEach, expect, it } from "vitest";
 
 import { findOnPath } from "../../lib/platform/executable.ts";
 import { tempDirectory } from "../support/hearsay.ts";
-import { byTier } from "../support/runs.ts";
 
 const CONDA = 'while [ "$1" != --prefix ]; do shift; done; cp -R "$FIXTURE/package" "$2"';
 
@@ -87,16 +86,14 @@ it("downloads nothing if the installed Node.js version is supported", () => {
   expect(prepare()).toMatchObject({ status: 0, stderr: "" });
 });
 
-for (const [rows, tier] of byTier(["micromamba"], ["mamba", "conda"]))
-  it.each(rows)(
-    "downloads Node from conda-forge rather than npm if %s is on PATH",
-    tier,
-    (client) => {
-      writeScript(`path/${client}`, CONDA);
-      expect(prepare().stderr).toContain(`Using Node v26.0.0 (conda-forge via ${client})`);
-      expect(linkTarget()).toContain(join(root, ".cache/node"));
-    },
-  );
+it.each(["micromamba", "mamba", "conda"])(
+  "downloads Node from conda-forge rather than npm if %s is on PATH",
+  (client) => {
+    writeScript(`path/${client}`, CONDA);
+    expect(prepare().stderr).toContain(`Using Node v26.0.0 (conda-forge via ${client})`);
+    expect(linkTarget()).toContain(join(root, ".cache/node"));
+  },
+);
 
 it.each([
   ["fails", "echo offline >&2; exit 1", "offline"],

@@ -5,7 +5,6 @@ import { expect, test } from "vitest";
 
 import { eventually } from "../support/eventually.ts";
 import { hearsay, startHearsay, tempDirectory } from "../support/hearsay.ts";
-import { byTier } from "../support/runs.ts";
 import { hearsayInProcess } from "./in_process.ts";
 
 const BROKEN = "export default () => {\n  // The next line is wrong.\n  let x = = 1;\n};\n";
@@ -28,22 +27,20 @@ const SYNTAX_ERRORS = [TEST, "node", "sim", "check - --model"].flatMap((command)
   ]),
 );
 
-for (const [rows, tier] of byTier(SYNTAX_ERRORS.slice(0, 2), SYNTAX_ERRORS.slice(2)))
-  test.each(rows)(
-    "hearsay %s %s locates the syntax error at %s",
-    tier,
-    async (command, file, location) => {
-      const files = ["mjs", "js", "ts"].flatMap((type) => [
-        [`lib/broken.${type}`, BROKEN],
-        [`imports_${type}.mjs`, `export { default } from "./lib/broken.${type}";`],
-      ]);
-      const cwd = directoryWith(Object.fromEntries(files) as Record<string, string>);
-      const { code, stderr } = await hearsay([...command.split(" "), file], { cwd });
-      expect(code).toBe(2);
-      expect(stderr).toMatch(/^hearsay: .*SyntaxError.*\n$/);
-      expect(stderr).toContain(`(${location})`);
-    },
-  );
+test.each(SYNTAX_ERRORS)(
+  "hearsay %s %s locates the syntax error at %s",
+  async (command, file, location) => {
+    const files = ["mjs", "js", "ts"].flatMap((type) => [
+      [`lib/broken.${type}`, BROKEN],
+      [`imports_${type}.mjs`, `export { default } from "./lib/broken.${type}";`],
+    ]);
+    const cwd = directoryWith(Object.fromEntries(files) as Record<string, string>);
+    const { code, stderr } = await hearsay([...command.split(" "), file], { cwd });
+    expect(code).toBe(2);
+    expect(stderr).toMatch(/^hearsay: .*SyntaxError.*\n$/);
+    expect(stderr).toContain(`(${location})`);
+  },
+);
 
 test.each([
   "check history.jsonl --model register",

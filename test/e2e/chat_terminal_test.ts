@@ -10,21 +10,19 @@ import { eventually } from "../support/eventually.ts";
 import { freePorts } from "../support/free_ports.ts";
 import { startInTerminal } from "../support/pseudo_terminal.ts";
 import { requiresTerminal } from "../support/requirements.ts";
-import { byTier } from "../support/runs.ts";
 
 const SHIM = join(import.meta.dirname, "../../bin/hearsay.mjs");
 
 describe("ChatTerminal", requiresTerminal(), () => {
-  for (const [rows, tier] of byTier([1], [0, 4]))
-    test.each(rows)("runs in a terminal with %i columns", tier, async (columns) => {
-      const [port] = await freePorts(1);
-      const command = [process.execPath, SHIM, "chat", "--bind", `127.0.0.1:${port}`];
-      const terminal = startInTerminal(command, { columns, rows: columns });
-      onTestFinished(() => terminal.kill());
-      await eventually(() => terminal.chunks.some(({ text }) => text.includes(" > ")));
-      terminal.type("/help\r/quit\r");
-      expect(await terminal.ended).toBe(0);
-    });
+  test.each([1, 0, 4])("runs in a terminal with %i columns", async (columns) => {
+    const [port] = await freePorts(1);
+    const command = [process.execPath, SHIM, "chat", "--bind", `127.0.0.1:${port}`];
+    const terminal = startInTerminal(command, { columns, rows: columns });
+    onTestFinished(() => terminal.kill());
+    await eventually(() => terminal.chunks.some(({ text }) => text.includes(" > ")));
+    terminal.type("/help\r/quit\r");
+    expect(await terminal.ended).toBe(0);
+  });
 
   test.each([
     ["/quit", "/quit\r"],

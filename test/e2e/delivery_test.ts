@@ -14,7 +14,7 @@ import { eventually } from "../support/eventually.ts";
 import { resultOf, startHearsay, tempDirectory } from "../support/hearsay.ts";
 import { freshRun, redisUrl } from "../support/redis.ts";
 import { REQUIRES_POSIX } from "../support/requirements.ts";
-import { byTier, LONG } from "../support/runs.ts";
+import { byTier, everyNth, LONG } from "../support/runs.ts";
 import { slowLink } from "../../tools/slow_link.ts";
 
 /** Starts a run, by default of one robot. With `hostUrl`, a second machine hosts the robots. */
@@ -222,13 +222,14 @@ const HOST_PHASES = [
   WON,
 ];
 
-for (const [rows, tier] of byTier<[string, number, string]>(
-  [["run", 3000, "dealing"]],
-  [
-    ...RUN_PHASES.map((trigger): [string, number, string] => ["run", 20_000, trigger]),
-    ...HOST_PHASES.map((trigger): [string, number, string] => ["host", 20_000, trigger]),
-  ],
-))
+type Stall = [command: string, stallMs: number, trigger: string];
+
+const LONG_STALLS = [
+  ...RUN_PHASES.map((trigger): Stall => ["run", 20_000, trigger]),
+  ...HOST_PHASES.map((trigger): Stall => ["host", 20_000, trigger]),
+];
+
+for (const [rows, tier] of byTier<Stall>([["run", 3000, "dealing"]], ...everyNth(6, LONG_STALLS)))
   test.each(rows)(
     "%s survives a stall of %i ms at the first %j",
     tier,

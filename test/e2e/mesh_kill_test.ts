@@ -9,7 +9,7 @@ import { eventually } from "../support/eventually.ts";
 import { freePorts } from "../support/free_ports.ts";
 import { tempDirectory } from "../support/hearsay.ts";
 import { waitFor } from "../support/mesh_command.ts";
-import { LONG } from "../support/runs.ts";
+import { LONG, runs } from "../support/runs.ts";
 
 const PROGRAM = join(import.meta.dirname, "../support/mesh_counter.ts");
 
@@ -66,7 +66,7 @@ test("persistent nodes lose no acknowledged writes when killed repeatedly", LONG
     dir: join(directory, id),
   }));
   const counters = options.map((each) => new Counter(each));
-  await Promise.all(counters.map((counter) => counter.runAndKill(67)));
+  await Promise.all(counters.map((counter) => counter.runAndKill(runs(8, 67))));
   expect(counters.map(({ lost }) => lost)).toEqual([0, 0, 0]);
 
   const meshes = await Promise.all(options.map((each) => Mesh.open(each)));

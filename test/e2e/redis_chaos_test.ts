@@ -12,23 +12,26 @@ import { unblockClaims } from "../support/blocked_run.ts";
 import { hearsay } from "../support/hearsay.ts";
 import { expectOneWinner, HeldRun } from "../support/held_run.ts";
 import { startRedis } from "../support/redis.ts";
-import { LONG } from "../support/runs.ts";
+import { LONG, runs } from "../support/runs.ts";
 import { robotProcessesOf } from "../support/processes.ts";
 
+const KILL_SECONDS = runs(15, 60);
+const RESTART_COUNT = runs(5, 20);
+
 describe("a run wins and leaves nothing behind", LONG, () => {
-  test("after CLIENT KILL every 100 ms for 60 s", async () => {
+  test(`after CLIENT KILL every 100 ms for ${KILL_SECONDS} s`, async () => {
     const { url } = await startRedis();
     await expectCleanWinAfter(url, async (redis) => {
-      for (let round = 0; round < 600; round++) {
+      for (let round = 0; round < 10 * KILL_SECONDS; round++) {
         await Promise.all([redis.call("CLIENT", "KILL", "TYPE", "normal"), sleep(100)]);
       }
     });
   });
 
-  test("after 20 restarts that lose all data", async () => {
+  test(`after ${RESTART_COUNT} restarts that lose all data`, async () => {
     let server = await startRedis();
     await expectCleanWinAfter(server.url, async (redis, run) => {
-      for (let restart = 0; restart < 20; restart++) {
+      for (let restart = 0; restart < RESTART_COUNT; restart++) {
         process.kill(server.pid, "SIGKILL");
         await server.exited;
         server = await startRedis({ port: server.port });

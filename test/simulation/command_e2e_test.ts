@@ -8,7 +8,7 @@ import type { Rule } from "../../lib/faults/plan.ts";
 import { type CommandResult, runInProcess } from "../cli/in_process.ts";
 import { enterTempDirectory, planFile, sim } from "../cli/sim/fixture.ts";
 import { tempDirectory } from "../support/hearsay.ts";
-import { byTier, LONG } from "../support/runs.ts";
+import { LONG } from "../support/runs.ts";
 import { simulateCommand } from "./command.ts";
 
 const VOLATILE_COUNTER = new URL("deployment/volatile_counter.ts", import.meta.url);
@@ -86,21 +86,20 @@ const HOST_RULES: Rule[] = [
   { kind: "clock-freeze", everyMs: 1000, forMs: 500 },
 ];
 
-for (const [rows, tier] of byTier(["chat"], ["mesh"]))
-  test.each(rows)("%s runs crash, pause and clock rules", tier, async (system) => {
-    // With this seed, every rule finds its target running at least once.
-    const args = [system, "--seed", "9", "--nodes", "3", "--fault-duration", "4s", "--trace"];
-    const { code, stdout } = await simulate([...args, "--faults", planFile({ rules: HOST_RULES })]);
-    for (const effect of [
-      "loses its directory",
-      "power-cut",
-      " pauses",
-      "r1 has a clock skew of 5000 ms",
-    ])
-      expect(stdout).toContain(effect);
-    // Exit code 0 also means that every rule fired.
-    expect(code).toBe(0);
-  });
+test.each(["chat", "mesh"])("%s runs crash, pause and clock rules", async (system) => {
+  // With this seed, every rule finds its target running at least once.
+  const args = [system, "--seed", "9", "--nodes", "3", "--fault-duration", "4s", "--trace"];
+  const { code, stdout } = await simulate([...args, "--faults", planFile({ rules: HOST_RULES })]);
+  for (const effect of [
+    "loses its directory",
+    "power-cut",
+    " pauses",
+    "r1 has a clock skew of 5000 ms",
+  ])
+    expect(stdout).toContain(effect);
+  // Exit code 0 also means that every rule fired.
+  expect(code).toBe(0);
+});
 
 test("keeps a crash rule that causes a failure, and replays it", async () => {
   enterTempDirectory();

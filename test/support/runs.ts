@@ -63,6 +63,11 @@ export function byTier<T>(
   ];
 }
 
+/** Splits a large table for `byTier` into every `n`th row and the remaining rows. */
+export function everyNth<T>(n: number, rows: readonly T[]): [sample: T[], rest: T[]] {
+  return [rows.filter((_, index) => index % n === 0), rows.filter((_, index) => index % n !== 0)];
+}
+
 /** Returns `runs(few, many)` consecutive seeds, starting at `FIRST_SEED`. */
 export function seeds(few: number, many: number): string[] {
   return Array.from({ length: runs(few, many) }, (_, i) => String(FIRST_SEED + i));

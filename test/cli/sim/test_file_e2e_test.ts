@@ -5,7 +5,7 @@ import { expect, test, vi } from "vitest";
 
 import { simulate, type SimulationTest, type SimulationError } from "../../../lab/simulator/mod.ts";
 import leaseTest from "../../lab/simulator/program/fixtures/lease_sim.ts";
-import { byTier, runs } from "../../support/runs.ts";
+import { runs } from "../../support/runs.ts";
 import { enterTempDirectory, sim } from "./fixture.ts";
 
 const LEASE = join(import.meta.dirname, "../../lab/simulator/program/fixtures/lease_sim.ts");
@@ -125,27 +125,22 @@ test("is inconclusive if no seeded fault fires", async () => {
   });
 });
 
-for (const [rows, tier] of byTier(
+test.each([
+  ["export default { create() {} };", "default export must be the test function"],
   [
-    ["export default { create() {} };", "default export must be the test function"],
-    [
-      `import { simulate } from "${ENTRY}"; simulate({}, () => {}); export default () => {};`,
-      "calls simulate()",
-    ],
+    `import { simulate } from "${ENTRY}"; simulate({}, () => {}); export default () => {};`,
+    "calls simulate()",
   ],
-  [
-    [`import { simulate } from "${ENTRY}"; await simulate({}, () => {});`, "calls simulate()"],
-    ["export const x = 7;", "got undefined"],
-    ["export default function* () {}", "GeneratorFunction"],
-    ["throw new Error('no');", "import failed: Error: no (test.mjs:1)"],
-  ],
-))
-  test.each(rows)("rejects the module %j with one line", tier, async (source, problem) => {
-    const { code, stderr } = await sim([writeTest(source)]);
-    expect(stderr).toMatch(/^cannot load the test test\.mjs: .*\n$/);
-    expect(stderr).toContain(problem);
-    expect(code).toBe(2);
-  });
+  [`import { simulate } from "${ENTRY}"; await simulate({}, () => {});`, "calls simulate()"],
+  ["export const x = 7;", "got undefined"],
+  ["export default function* () {}", "GeneratorFunction"],
+  ["throw new Error('no');", "import failed: Error: no (test.mjs:1)"],
+])("rejects the module %j with one line", async (source, problem) => {
+  const { code, stderr } = await sim([writeTest(source)]);
+  expect(stderr).toMatch(/^cannot load the test test\.mjs: .*\n$/);
+  expect(stderr).toContain(problem);
+  expect(code).toBe(2);
+});
 
 test.each(["--robots 3", "--swarm", "--loss 0.1", "--report a.html", "--no-heal"])(
   "rejects %s, which has no effect on a test file",

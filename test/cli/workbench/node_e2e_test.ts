@@ -9,30 +9,26 @@ import { PROGRAMS } from "../../../apps/glomers/programs.ts";
 import { tempDirectory, hearsay } from "../../support/hearsay.ts";
 import { INIT, startNode, startNodeFile, writeModule } from "../../lab/node/fixture.ts";
 import { hearsayInProcess } from "../in_process.ts";
-import { byTier } from "../../support/runs.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 
 describe("program arguments", () => {
-  for (const [rows, tier] of byTier<[string, string[], string[]]>(
-    [["passes arguments before and after --", ["a", "--", "--help"], ["a", "--help"]]],
-    [
-      ["passes arguments that follow the file", ["a", "b"], ["a", "b"]],
-      ["passes arguments after --", ["--", "--fast", "-x"], ["--fast", "-x"]],
-      ["passes unknown options through", ["--fast", "7"], ["--fast", "7"]],
-      ["passes an empty list when there are no arguments", [], []],
-    ],
-  ))
-    it.each(rows)("%s", tier, async (_how, given, args) => {
-      const node = startNode(
-        'export default (node) => node.send("c1", { type: "args", args: node.args });',
-        ...given,
-      );
-      node.send(INIT);
-      node.child.stdin.end();
-      expect(await node.closed).toBe(0);
-      expect(node.bodies()[0]).toEqual({ type: "args", args });
-    });
+  it.each<[string, string[], string[]]>([
+    ["passes arguments before and after --", ["a", "--", "--help"], ["a", "--help"]],
+    ["passes arguments that follow the file", ["a", "b"], ["a", "b"]],
+    ["passes arguments after --", ["--", "--fast", "-x"], ["--fast", "-x"]],
+    ["passes unknown options through", ["--fast", "7"], ["--fast", "7"]],
+    ["passes an empty list when there are no arguments", [], []],
+  ])("%s", async (_how, given, args) => {
+    const node = startNode(
+      'export default (node) => node.send("c1", { type: "args", args: node.args });',
+      ...given,
+    );
+    node.send(INIT);
+    node.child.stdin.end();
+    expect(await node.closed).toBe(0);
+    expect(node.bodies()[0]).toEqual({ type: "args", args });
+  });
 
   it("prints usage and examples for --help", async () => {
     const { code, stdout } = await hearsayInProcess(["node", "--help"]);

@@ -11,6 +11,7 @@ import {
   type TestNodeOptions,
 } from "../../../lab/testing/mod.ts";
 import linKvProxy from "../workbench/correct/lin_kv_proxy.ts";
+import { requires } from "../../support/requirements.ts";
 
 type Call = readonly [f: string, input: unknown, output?: unknown];
 
@@ -101,12 +102,15 @@ describe.each<[CheckOptions["model"], update: Call, read: Call, before: unknown,
     expect(valid).toBe("unknown");
   });
 
-  if (model !== CELL)
-    test("is unknown if no read or no update was attempted", async () => {
+  test(
+    "is unknown if no read or no update was attempted",
+    requires("a built-in model", model !== CELL),
+    async () => {
       const reads = await check(model, [[read, input, before]]);
       const updates = await check(model, [[update, argument, argument]]);
       expect([reads.valid, updates.valid]).toEqual(["unknown", "unknown"]);
-    });
+    },
+  );
 
   test("is unknown if only a read before the first update succeeded", async () => {
     const { valid, isolationLevel } = await check(model, [

@@ -48,26 +48,27 @@ describe.each([2000, 10_000])("in a test of %i ms", (timeLimitMs) => {
       expect({ seed, valid }).toEqual({ seed, valid: false });
     }
   });
+});
 
-  // In the shorter test, too few requests remain for each of the four faults.
-  if (timeLimitMs > 2000)
-    test("all nemesis faults together are exercised", async () => {
-      const nemesis = ["partition", "one-way", "kill", "pause"] as const;
-      for (const seed of seeds(3, 100)) {
-        const { valid, evidence } = await testNode(gossiping, {
-          ...options,
-          nodeCount: 5,
-          nemesis,
-          seed,
-        });
-        const missed = evidence.faults
-          .filter(({ hitCount }) => hitCount === 0)
-          .map(({ fault }) => fault);
-        // The only node that a one-way partition mutes may be down.
-        expect([[], ["one-way"]]).toContainEqual(missed);
-        expect({ seed, valid }).toEqual({ seed, valid: missed.length === 0 || "unknown" });
-      }
+// In a shorter test, too few requests would remain for each of the four faults.
+test("all nemesis faults together are exercised", async () => {
+  const nemesis = ["partition", "one-way", "kill", "pause"] as const;
+  for (const seed of seeds(3, 100)) {
+    const { valid, evidence } = await testNode(gossiping, {
+      workload: "unique-ids",
+      rate: 50,
+      timeLimitMs: 10_000,
+      nodeCount: 5,
+      nemesis,
+      seed,
     });
+    const missed = evidence.faults
+      .filter(({ hitCount }) => hitCount === 0)
+      .map(({ fault }) => fault);
+    // The only node that a one-way partition mutes may be down.
+    expect([[], ["one-way"]]).toContainEqual(missed);
+    expect({ seed, valid }).toEqual({ seed, valid: missed.length === 0 || "unknown" });
+  }
 });
 
 describe.each(["kill", "pause"] as const)("echo under %s", (fault) => {

@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from "vitest";
 
 import { Peer } from "../../../bench/peer.ts";
 import { eventually } from "../../support/eventually.ts";
-import { LONG } from "../../support/runs.ts";
+import { byTier, LONG } from "../../support/runs.ts";
 import type { Flood, FloodReply, FloodRequest } from "./flood_program.ts";
 
 const MIB = 1024 * 1024;
@@ -65,18 +65,24 @@ test("survives large keys and values in all adapters at once", async () => {
   await expectHealthy(servers);
 });
 
-test.each<[string, Flood]>([
-  ["large entries in all adapters", LARGE],
-  ["tiny cache entries", { ...TINY, targets: ["cache"], count: 20_000 }],
-  ["tiny sessions", { ...TINY, targets: ["sessions"], count: 20_000 }],
-  ["rate limit keys", { ...TINY, targets: ["limiter"], count: 50_000 }],
-  ["tiny entries in all adapters", TINY],
-  ["short TTLs", { ...LARGE, count: 600, valueLength: 20_000, ttlMs: 50 }],
-])("survives %s", LONG, async (_, flood) => {
-  const servers = await startServers();
-  await send(servers, flood);
-  await expectHealthy(servers);
-});
+for (const [rows, tier] of byTier<[string, Flood]>(
+  [],
+  [
+    ["large entries in all adapters", LARGE],
+    ["tiny cache entries", { ...TINY, targets: ["cache"], count: 20_000 }],
+    ["short TTLs", { ...LARGE, count: 600, valueLength: 20_000, ttlMs: 50 }],
+  ],
+  [
+    ["tiny sessions", { ...TINY, targets: ["sessions"], count: 20_000 }],
+    ["rate limit keys", { ...TINY, targets: ["limiter"], count: 50_000 }],
+    ["tiny entries in all adapters", TINY],
+  ],
+))
+  test.each(rows)("survives %s", tier, async (_, flood) => {
+    const servers = await startServers();
+    await send(servers, flood);
+    await expectHealthy(servers);
+  });
 
 test.each([3_600_000, 50])(
   "survives a flood with a TTL of %i ms while a server is frozen",
@@ -92,19 +98,17 @@ test.each([3_600_000, 50])(
   },
 );
 
-test.each<[string, Flood]>([
-  ["large", LARGE],
-  ["tiny", TINY],
-])(
-  "survives healing after %s entries have filled three sides of a partition",
-  LONG,
-  async (_, flood) => {
-    const servers = await startServers();
-    await ask(servers, { kind: "partition" });
-    await send(servers, flood);
-    await ask(servers, { kind: "heal" });
-    await expectHealthy(servers, 1 / 4);
-    for (const { cachedCount } of await ask(servers, { kind: "sync" }))
-      expect(cachedCount).toBeGreaterThan(0);
-  },
-);
+for (const [rows, tier] of byTier<[string, Flood]>([], [["large", LARGE]], [["tiny", TINY]]))
+  test.each(rows)(
+    "survives healing after %s entries have filled three sides of a partition",
+    tier,
+    async (_, flood) => {
+      const servers = await startServers();
+      await ask(servers, { kind: "partition" });
+      await send(servers, flood);
+      await ask(servers, { kind: "heal" });
+      await expectHealthy(servers, 1 / 4);
+      for (const { cachedCount } of await ask(servers, { kind: "sync" }))
+        expect(cachedCount).toBeGreaterThan(0);
+    },
+  );

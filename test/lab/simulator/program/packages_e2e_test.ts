@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { ROOT } from "../../../../tools/entries.ts";
 import { ConsumerProject } from "../../../support/consumer_project.ts";
-import { LONG } from "../../../support/runs.ts";
+import { byTier, everyNth, LONG } from "../../../support/runs.ts";
 import { PACKAGE_USES, type PackageUse, PRELUDE } from "./package_uses.ts";
 
 const INSTALL_TIMEOUT_MS = 600_000;
@@ -51,33 +51,34 @@ describe("a simulation of", LONG, () => {
 
   afterAll(() => installed.remove());
 
-  it.for(PACKAGE_USES.map((each) => [rowOf(each), each] as const))("%s", async ([, each]) => {
-    const { source, typescript, files, refusal } = each;
-    const project = installed.fresh();
-    project.write(typescript ? "main.mts" : "main.mjs", PRELUDE + source);
-    if (typescript !== undefined) {
-      const tsc = join(ROOT, "node_modules/typescript/bin/tsc");
-      const compiled = await project.run("node", tsc, ...TSC_FLAGS.split(" "), "main.mts");
-      expect(compiled).toMatchObject({ code: 0 });
-    }
+  for (const [uses, tier] of byTier([], ...everyNth(6, PACKAGE_USES)))
+    it.for(uses.map((each) => [rowOf(each), each] as const))("%s", tier, async ([, each]) => {
+      const { source, typescript, files, refusal } = each;
+      const project = installed.fresh();
+      project.write(typescript ? "main.mts" : "main.mjs", PRELUDE + source);
+      if (typescript !== undefined) {
+        const tsc = join(ROOT, "node_modules/typescript/bin/tsc");
+        const compiled = await project.run("node", tsc, ...TSC_FLAGS.split(" "), "main.mts");
+        expect(compiled).toMatchObject({ code: 0 });
+      }
 
-    mkdirSync(join(project.directory, "real"));
-    for (const [name, text] of Object.entries(files ?? {})) project.write(`real/${name}`, text);
-    const enter = "data:text/javascript,process.chdir('real')";
-    const real = await project.run("node", "--import", enter, "main.mjs");
-    expect(real).toMatchObject({ code: 0, stdout: expect.stringMatching(/^result /m) });
+      mkdirSync(join(project.directory, "real"));
+      for (const [name, text] of Object.entries(files ?? {})) project.write(`real/${name}`, text);
+      const enter = "data:text/javascript,process.chdir('real')";
+      const real = await project.run("node", "--import", enter, "main.mjs");
+      expect(real).toMatchObject({ code: 0, stdout: expect.stringMatching(/^result /m) });
 
-    const main = typescript === "source" ? "main.mts" : "main.mjs";
-    project.write("test.mjs", testSource(main, files, /^result .*/m.exec(real.stdout)![0]));
-    // Each command also runs its seed twice, and compares the traces.
-    const simulate = () =>
-      project.run("node", join(ROOT, "bin/hearsay.mjs"), "sim", "test.mjs", "--json");
-    const first = await simulate();
-    if (refusal !== undefined) {
-      expect(first).toMatchObject({ code: 2, stderr: expect.stringContaining(refusal[0]) });
-      return;
-    }
-    expect(first.code, first.stdout + first.stderr).toBe(0);
-    expect(hashOf((await simulate()).stdout)).toBe(hashOf(first.stdout));
-  });
+      const main = typescript === "source" ? "main.mts" : "main.mjs";
+      project.write("test.mjs", testSource(main, files, /^result .*/m.exec(real.stdout)![0]));
+      // Each command also runs its seed twice, and compares the traces.
+      const simulate = () =>
+        project.run("node", join(ROOT, "bin/hearsay.mjs"), "sim", "test.mjs", "--json");
+      const first = await simulate();
+      if (refusal !== undefined) {
+        expect(first).toMatchObject({ code: 2, stderr: expect.stringContaining(refusal[0]) });
+        return;
+      }
+      expect(first.code, first.stdout + first.stderr).toBe(0);
+      expect(hashOf((await simulate()).stdout)).toBe(hashOf(first.stdout));
+    });
 });

@@ -17,13 +17,15 @@ import {
 import { ROOT } from "../../../../../tools/entries.ts";
 import { ConsumerProject } from "../../../../support/consumer_project.ts";
 import { REQUIRES_SIM_REDIS } from "../../../../support/requirements.ts";
-import { LONG } from "../../../../support/runs.ts";
+import { LONG, runs } from "../../../../support/runs.ts";
 import { firstOnPath } from "./servers.ts";
 
 const PRINT_HASHES = join(import.meta.dirname, "../fixtures/redis/print_hashes.ts");
 
 /** Spins until the test ends it, its parent has gone, or ten minutes have passed. */
 const BUSY_LOOP = `while (process.ppid === ${process.pid} && performance.now() < 600_000);`;
+
+const BUSY_SEED_COUNT = runs(4, 50);
 
 async function printHashes(seeds: number, env = process.env) {
   const args = [PRINT_HASHES, String(seeds)];
@@ -64,20 +66,20 @@ it(
 );
 
 it.for(["Redis", "Valkey"])(
-  "they do so for 50 seeds beside busy loops, on %s",
+  `they do so for ${BUSY_SEED_COUNT} seeds beside busy loops, on %s`,
   { ...LONG, ...REQUIRES_SIM_REDIS },
   async (product, test) => {
     const binary = await obtain(product);
     test.skip(binary === undefined, `no source on this machine has ${product}`);
     const env = { ...process.env, ...firstOnPath(binary!) };
-    const quiet = await printHashes(50, env);
+    const quiet = await printHashes(BUSY_SEED_COUNT, env);
     for (const _ of [1, 2]) {
       const loop = spawn(process.execPath, ["--eval", BUSY_LOOP], { stdio: "ignore" });
       onTestFinished(() => void loop.kill("SIGKILL"));
     }
-    expect(await printHashes(50, env)).toEqual(quiet);
+    expect(await printHashes(BUSY_SEED_COUNT, env)).toEqual(quiet);
     expect(quiet.redis).toContain(product);
-    expect(new Set(Object.values(quiet.hashes).flat()).size).toBe(150);
+    expect(new Set(Object.values(quiet.hashes).flat()).size).toBe(3 * BUSY_SEED_COUNT);
   },
 );
 
