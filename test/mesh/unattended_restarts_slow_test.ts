@@ -148,12 +148,13 @@ test("drain() finds a restarted former member that is not a seed", () =>
     expect(await durationMs(sim, a.drain())).toBeCloseTo(1000, -2);
   }));
 
-describe.each(["close", "kill"] as const)("after a %s of the first node", (stop) => {
-  const rolloutsAfter = (...downtimesMs: number[]) =>
-    downtimesMs.flatMap((downMs) =>
-      [2, 3, 5].flatMap((size) => [true, false].map((hasNewIds) => ({ downMs, size, hasNewIds }))),
-    );
+function rolloutsAfter(...downtimesMs: number[]) {
+  return downtimesMs.flatMap((downMs) =>
+    [2, 3, 5].flatMap((size) => [true, false].map((hasNewIds) => ({ downMs, size, hasNewIds }))),
+  );
+}
 
+describe.each(["close", "kill"] as const)("after a %s of the first node", (stop) => {
   for (const [rows, tier] of byTier(
     rolloutsAfter(0, 300, 3000, 8000, 45_000),
     rolloutsAfter(900_000),

@@ -1,5 +1,5 @@
 /** A smoke test of `MeshSessionStore`. express_session_store_slow_test.ts tests the details. */
-import type { SessionData } from "express-session";
+import session from "express-session";
 import { expect, test } from "vitest";
 
 import { MeshSessionStore } from "../../../mesh/adapters/express_session.ts";
@@ -11,7 +11,7 @@ test("a login and a logout reach the other server", async () => {
   await b.joined();
   const first = new MeshSessionStore(a);
   const second = new MeshSessionStore(b);
-  await first.set("id", { cookie: { originalMaxAge: null }, role: "admin" } as SessionData);
+  await first.set("id", { cookie: new session.Cookie(), role: "admin" });
   expect(await second.get("id")).toMatchObject({ role: "admin" });
   await second.destroy("id");
   expect(await first.get("id")).toBeNull();
