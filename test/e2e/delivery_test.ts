@@ -216,7 +216,7 @@ const HOST_PHASES = [
   "hearsay-cli",
   "MULTI",
   "hearsay-host",
-  ":boots",
+  ":generations",
   "r1/9",
   "secret.txt/9",
   WON,

@@ -43,7 +43,7 @@ test("a run creates the documented Redis keys and sets their expiry, and `hearsa
     [key("roster")]: "hash",
     [key("hosts")]: "hash",
     [key("shares")]: "hash",
-    [key("boots")]: "hash",
+    [key("generations")]: "hash",
     [key("faults")]: "hash",
     [key("events")]: "stream",
     [key("lease:{r1}")]: "string",

@@ -89,7 +89,7 @@ expect_default_secret() {
   grep -q "gossip is enough to reconstruct" "$results/secret.txt" || fail "wrong secret"
 }
 identity() { echo "$(redis hget hearsay:demo:run id) $(redis hget hearsay:demo:run config | sed 's/.*"seed":"\([^"]*\)".*/\1/')"; }
-count_starts() { redis hvals hearsay:demo:boots | awk '{ n += $1 } END { print n }'; }
+count_starts() { redis hvals hearsay:demo:generations | awk '{ n += $1 } END { print n }'; }
 is_balanced() { # Checks that all robot processes run, spread evenly over exactly $1 host pods.
   local roster loads
   roster=$(redis hvals hearsay:demo:roster)
