@@ -1,7 +1,7 @@
 /**
  * Tests that a run survives a failover or resharding that strikes before any claim. By default, one
- * run tests Sentinel and one tests Cluster. `npm run test:long` tests every combination, and
- * `npm run test:nightly` does so with five concurrent runs.
+ * run tests Sentinel and one tests Cluster. `npm run test:long` tests the other combinations, and
+ * `npm run test:nightly` tests each with five concurrent runs.
  */
 import { test } from "vitest";
 

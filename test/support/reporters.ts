@@ -5,7 +5,7 @@
  */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Reporter, TestCase, TestModule } from "vitest/node";
+import type { Reporter, TestCase, TestModule, TestSpecification, TestSuite } from "vitest/node";
 
 /** Selects the tests of the gate, in the syntax of `--tags-filter`. */
 export const GATE_FILTER = "not long and not nightly";
@@ -38,13 +38,22 @@ export class TimeReporter implements Reporter {
 
 /**
  * Counts the skipped tests by reason. It names those that this machine cannot run, because nothing
- * else will run them here.
+ * else will run them here. It also fails a run that selects no test, which Vitest would pass.
  */
 export class SkipReporter implements Reporter {
-  onTestRunEnd(modules: readonly TestModule[]): void {
-    const skipped = modules.flatMap((file) => [...file.children.allTests("skipped")]);
-    if (skipped.length === 0) return;
-    const groups = [...Map.groupBy(skipped, (test) => statedReasonOf(test) ?? exclusionOf(test))];
+  #selectsLines = false;
+
+  onTestRunStart(specifications: readonly TestSpecification[]): void {
+    this.#selectsLines = specifications.some(({ testLines }) => (testLines?.length ?? 0) > 0);
+  }
+
+  onTestRunEnd(modules: readonly TestModule[], _errors: unknown, outcome: string): void {
+    const all = modules.flatMap((file) => [...file.children.allTests()]);
+    const skipped = all.filter((test) => test.result().state === "skipped");
+    if (skipped.length === 0 || outcome === "interrupted") return;
+    const reasonOf = (test: TestCase): string =>
+      statedReasonOf(test) ?? exclusionOf(test, this.#selectsLines);
+    const groups = [...Map.groupBy(skipped, reasonOf)];
     const lines = ["Skipped tests:"];
     for (const [reason, tests] of groups.sort(([, a], [, b]) => b.length - a.length)) {
       lines.push(`${String(tests.length).padStart(7)}  ${reason}`);
@@ -58,6 +67,10 @@ export class SkipReporter implements Reporter {
         lines.push(...names.map((name) => `${" ".repeat(13)}${name}`));
       }
     }
+    if (outcome === "passed" && skipped.length === all.length && !skipped.some(statedReasonOf)) {
+      lines.push("FAILED: this command selects no test");
+      process.exitCode = 1;
+    }
     process.stdout.write(`${lines.join("\n")}\n`);
   }
 }
@@ -69,13 +82,18 @@ function statedReasonOf(test: TestCase): string | undefined {
 }
 
 /** Returns why a test that states no reason was left out of this run. */
-function exclusionOf({ tags, options, module, project: { config } }: TestCase): string {
-  if (options.mode === "run" && !module.ok()) return "a hook failed";
+function exclusionOf(test: TestCase, selectsLines: boolean): string {
+  const { config } = test.project;
+  if (test.options.mode === "run") return hasFailedHook(test.parent) ? "a hook failed" : NO_REASON;
   if (config.tagsFilter?.[0] === GATE_FILTER) {
-    const tag = config.tags.findLast(({ name }) => tags.includes(name));
+    const tag = config.tags.findLast(({ name }) => test.tags.includes(name));
     if (tag !== undefined) return `tagged ${tag.name}, ${tag.description}`;
   } else if (config.tagsFilter !== undefined) return NOT_SELECTED;
-  return config.testNamePattern === undefined ? NO_REASON : NOT_SELECTED;
+  return selectsLines || config.testNamePattern !== undefined ? NOT_SELECTED : NO_REASON;
+}
+
+function hasFailedHook(suite: TestSuite | TestModule): boolean {
+  return suite.errors().length > 0 || (suite.type === "suite" && hasFailedHook(suite.parent));
 }
 
 function secondsOf(file: TestModule): number {

@@ -1,4 +1,4 @@
-/** Runs the test scripts of package.json, with the real configuration, on a project of one file. */
+/** Runs the test scripts of package.json, with the real configuration, on a tiny project. */
 import { execFile } from "node:child_process";
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -13,6 +13,7 @@ const FILES = {
   "bin/setup.mjs": "",
   "lib/half.ts": "export function used() { return 1; }\nexport function unused() { return 2; }",
   "mesh/never_loaded.ts": "export function unused() { return 3; }",
+  "test/quick_test.ts": 'import { test } from "vitest"; test("quick", () => {});',
   "test/sample_test.ts": `import { appendFileSync } from "node:fs";
     import { describe, test } from "vitest";
     import { used } from "../lib/half.ts";
@@ -27,7 +28,7 @@ const FILES = {
     test("counts", requires("a CPU", true), used);`,
 };
 
-async function runScript(name: string) {
+async function runScript(name: string, filter = "sample_test") {
   const cwd = tempDirectory();
   for (const [path, content] of Object.entries(FILES)) {
     mkdirSync(dirname(join(cwd, path)), { recursive: true });
@@ -37,7 +38,7 @@ async function runScript(name: string) {
     cpSync(join(ROOT, path), join(cwd, path));
   for (const path of ["node_modules", "test/support"])
     symlinkSync(join(ROOT, path), join(cwd, path));
-  const args = ["run", name, "--", "sample_test", "--no-cache"];
+  const args = ["run", name, "--", filter, "--no-cache"];
   const env = { PATH: process.env["PATH"], NO_COLOR: "1" };
   const { stdout } = await promisify(execFile)("npm", args, { cwd, env });
   return { stdout, ran: readFileSync(join(cwd, "ran.txt"), "utf8").trim() };
@@ -65,6 +66,13 @@ describe("npm run", REQUIRES_POSIX, () => {
     ["test:nightly", "gate long nightly both"],
   ])("%s runs the tests: %s", async (script, expected) => {
     expect((await runScript(script)).ran).toBe(expected);
+  });
+
+  test("test:long fails if it selects no test", async () => {
+    await expect(runScript("test:long", "quick_test")).rejects.toMatchObject({
+      code: 1,
+      stdout: expect.stringContaining("selects no test"),
+    });
   });
 
   test("coverage counts by directory, including files that no test loads", async () => {

@@ -11,7 +11,6 @@ import {
   type TestNodeOptions,
 } from "../../../lab/testing/mod.ts";
 import linKvProxy from "../workbench/correct/lin_kv_proxy.ts";
-import { requires } from "../../support/requirements.ts";
 
 type Call = readonly [f: string, input: unknown, output?: unknown];
 
@@ -43,7 +42,9 @@ const CELL: Model = {
 
 const txn = (...step: unknown[]): unknown[] => [step];
 
-describe.each<[CheckOptions["model"], update: Call, read: Call, before: unknown, after: unknown]>([
+type ModelRow = [CheckOptions["model"], update: Call, read: Call, before: unknown, after: unknown];
+
+const BUILT_IN_MODELS: ModelRow[] = [
   ["register", ["write", 1], ["read", null], null, 1],
   ["cas-register", ["cas", [null, 1]], ["read", null], null, 1],
   ["kv", ["append", "a"], ["get", null], null, "a"],
@@ -79,68 +80,73 @@ describe.each<[CheckOptions["model"], update: Call, read: Call, before: unknown,
     txn("r", "x", null),
     txn("r", "x", [1]),
   ],
-  [CELL, ["store", 1], ["load", null], null, 1],
-])("the model %s", (model, [update, argument], [read, input], before, after) => {
-  test.each([false, true])(
-    "is unknown if every update threw (definite: %s)",
-    async (isDefinite) => {
-      const calls: Call[] = [
-        [update, argument, THROWS],
-        [read, input, before],
-      ];
-      const { valid, explanation } = await check(model, calls, isDefinite);
-      expect(valid).toBe("unknown");
-      expect(explanation).toContain('1 ended with error "syntax error"');
-    },
-  );
+];
 
-  test("is unknown if every read threw", async () => {
-    const { valid } = await check(model, [
-      [update, argument, argument],
-      [read, input, THROWS],
-    ]);
-    expect(valid).toBe("unknown");
-  });
-
-  test(
-    "is unknown if no read or no update was attempted",
-    requires("a built-in model", model !== CELL),
-    async () => {
+describe.each(BUILT_IN_MODELS)(
+  "the model %s",
+  (model, [update, argument], [read, input], before) => {
+    test("is unknown if no read or no update was attempted", async () => {
       const reads = await check(model, [[read, input, before]]);
       const updates = await check(model, [[update, argument, argument]]);
       expect([reads.valid, updates.valid]).toEqual(["unknown", "unknown"]);
-    },
-  );
-
-  test("is unknown if only a read before the first update succeeded", async () => {
-    const { valid, isolationLevel } = await check(model, [
-      [read, input, before],
-      [update, argument, argument],
-      [read, input, THROWS],
-    ]);
-    // The reads and updates of a user's model cannot be told apart.
-    expect(valid).toBe(model === CELL || "unknown");
-    expect(isolationLevel ?? null).toBeNull();
-  });
-
-  test("is valid if a read observed an indeterminate update", async () => {
-    const calls: Call[] = [
-      [read, input, before],
-      [update, argument, THROWS],
-      [read, input, after],
-    ];
-    expect(await check(model, calls)).toMatchObject({
-      valid: true,
-      warnings: [],
-      evidence: {
-        okCount: 2,
-        failCount: 0,
-        indeterminateCount: 1,
-        commonestError: { text: 'error "syntax error"', count: 1 },
-      },
     });
-  });
-});
+  },
+);
+
+describe.each<ModelRow>([...BUILT_IN_MODELS, [CELL, ["store", 1], ["load", null], null, 1]])(
+  "the model %s",
+  (model, [update, argument], [read, input], before, after) => {
+    test.each([false, true])(
+      "is unknown if every update threw (definite: %s)",
+      async (isDefinite) => {
+        const calls: Call[] = [
+          [update, argument, THROWS],
+          [read, input, before],
+        ];
+        const { valid, explanation } = await check(model, calls, isDefinite);
+        expect(valid).toBe("unknown");
+        expect(explanation).toContain('1 ended with error "syntax error"');
+      },
+    );
+
+    test("is unknown if every read threw", async () => {
+      const { valid } = await check(model, [
+        [update, argument, argument],
+        [read, input, THROWS],
+      ]);
+      expect(valid).toBe("unknown");
+    });
+
+    test("is unknown if only a read before the first update succeeded", async () => {
+      const { valid, isolationLevel } = await check(model, [
+        [read, input, before],
+        [update, argument, argument],
+        [read, input, THROWS],
+      ]);
+      // The reads and updates of a user's model cannot be told apart.
+      expect(valid).toBe(model === CELL || "unknown");
+      expect(isolationLevel ?? null).toBeNull();
+    });
+
+    test("is valid if a read observed an indeterminate update", async () => {
+      const calls: Call[] = [
+        [read, input, before],
+        [update, argument, THROWS],
+        [read, input, after],
+      ];
+      expect(await check(model, calls)).toMatchObject({
+        valid: true,
+        warnings: [],
+        evidence: {
+          okCount: 2,
+          failCount: 0,
+          indeterminateCount: 1,
+          commonestError: { text: 'error "syntax error"', count: 1 },
+        },
+      });
+    });
+  },
+);
 
 test("a valid history gets a warning if one of its operations never succeeded", async () => {
   const calls: Call[] = [
