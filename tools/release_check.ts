@@ -67,7 +67,7 @@ const STEPS: readonly Step[] = [
 
 const HELP = `Usage: npm run test:release -- [options] [steps...]
 
-Run the release check, which takes about an hour on two cores, or some of its
+Run the release check, which takes about 90 minutes on two cores, or some of its
 steps. A step that fails does not stop the later ones.
 
 Steps ("sweep" selects every sweep):
