@@ -44,8 +44,8 @@ async function runScript(name: string, filter = "sample_test") {
   return { stdout, ran: readFileSync(join(cwd, "ran.txt"), "utf8").trim() };
 }
 
-describe("npm run", REQUIRES_POSIX, () => {
-  test("test runs no tagged test, and says why it skipped each", async () => {
+describe("the scripts", REQUIRES_POSIX, () => {
+  test("npm test runs no tagged test, and says why it skipped each", async () => {
     const { stdout, ran } = await runScript("test");
     expect(ran).toBe("gate");
     expect(stdout).toContain("2 passed | 5 skipped");
