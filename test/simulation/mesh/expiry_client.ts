@@ -77,6 +77,10 @@ export class ExpiryClient {
     this.#offsetMs = mesh.nowMs() - context.cluster.nowMs();
     for (const rule of EXPIRY_RULES)
       this.#maps[rule].onChange((change) => this.#changes.push({ rule, change }));
+    // A process can store a renewable value, write its roster entry and stop between two polls.
+    client.markers.onAdvance((seen) => {
+      for (const model of keys) model.recordWitness(client.writer, seen);
+    });
     this.#polledView = this.#view();
     this.#checkReads(this.#polledView, "expiry after a restart");
     this.#poll();

@@ -80,12 +80,19 @@ export class ExpiringKey {
     return this.#writes.filter((write) => !isPermanent(write)).length;
   }
 
+  /** Adds `writer` to the witnesses if `seen` includes a write that can be renewed. */
+  recordWitness(writer: string, seen: VersionVector): void {
+    if (this.rule !== "last" || this.witnesses.has(writer)) return;
+    if (this.#writes.some((write) => !isPermanent(write) && includes(seen, write.transaction)))
+      this.witnesses.add(writer);
+  }
+
   /** Records a node's view, and finds the writes that any node may have evicted by now. */
   observe(writer: string, { seen, trueMs }: ExpiryView): void {
     if (this.rule !== "last") return;
+    this.recordWitness(writer, seen);
     const views = [...this.#seenBy.values(), seen];
     for (const write of this.#writes) {
-      if (!isPermanent(write) && includes(seen, write.transaction)) this.witnesses.add(writer);
       if (write.hasLapsed || trueMs < write.lifetime.reclaimAtMs) continue;
       write.hasLapsed =
         write.renewals.every(({ reclaimAtMs }) => trueMs >= reclaimAtMs) ||

@@ -31,6 +31,7 @@ test.each([
   ["joined() is prompt after one late ack", "153732968"],
   ["drain() ends after one late ack", "153733122"],
   ["nodes may join from disk during a procedure's partition", "153733068"],
+  ["a process may join the roster and stop between two polls", "279764631527"],
 ])("%s", LONG, async (_, seed) => {
   const { violations } = await simulate(deploymentScenario(seed));
   expect(violations).toEqual([]);

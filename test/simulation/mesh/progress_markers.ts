@@ -32,6 +32,11 @@ export class ProgressMarkers {
     return seen;
   }
 
+  /** Calls `listener` with the progress of one writer whenever its sequence number changes. */
+  onAdvance(listener: (seen: VersionVector) => void): void {
+    this.#seqs.onChange(({ key, value }) => listener(new Map([[key, value ?? 0]])));
+  }
+
   mark({ writer, seq }: Transaction, kind: "write" | "delete"): void {
     if (kind === "delete" && this.#spares.delete(writer)) return;
     this.#seqs.set(writer, seq);
