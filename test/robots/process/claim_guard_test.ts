@@ -85,7 +85,7 @@ test("a robot that lost detects a promotion after an outage", async () => {
   const waiting = guard.waitForFailover();
   await vi.advanceTimersByTimeAsync(60_000);
   primary.id = "second";
-  await vi.runAllTimersAsync();
+  await vi.advanceTimersByTimeAsync(1000);
   expect(await waiting).toBe(true);
 });
 
@@ -96,7 +96,7 @@ test.each(["first", "second"])("checks once more when closed (primary: %s)", asy
   await vi.advanceTimersByTimeAsync(1);
   primary.id = id;
   guard.close();
-  await vi.runAllTimersAsync();
+  await vi.advanceTimersByTimeAsync(1000);
   expect(await waiting).toBe(id === "second");
 });
 
@@ -120,6 +120,7 @@ test.each<[string, number, (guard: ClaimGuard) => Promise<unknown>]>([
   await guard.claim(win);
   state.mockRejectedValue(new Error("connection refused"));
   const startMs = performance.now();
-  await Promise.all([wait(guard), vi.runAllTimersAsync()]);
-  expect(performance.now() - startMs).toBe(durationMs);
+  const elapsedMs = wait(guard).then(() => performance.now() - startMs);
+  await vi.advanceTimersByTimeAsync(2 * FAILOVER_GRACE_MS);
+  expect(await elapsedMs).toBe(durationMs);
 });
