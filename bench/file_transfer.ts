@@ -10,7 +10,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import type { RunResult } from "../coordinator/observe/run_result.ts";
+import type { RunResult } from "../coordinator/results/run_result.ts";
 import { slowLink } from "../tools/slow_link.ts";
 import { median } from "../tools/statistics.ts";
 import { atMost, type BenchContext, type Benchmark, type Measurement } from "./benchmark.ts";

@@ -13,7 +13,7 @@ import {
   type ReplicationState,
 } from "../robots/redis/replication.ts";
 import type { RunStore } from "../robots/redis/run_store.ts";
-import type { RunTally } from "./observe/run_tally.ts";
+import type { RunTally } from "./progress/run_tally.ts";
 import { restoreClaim, restoreOutcome } from "./reconcile_winner.ts";
 
 /** Interval between checks. A failover itself takes several times as long. */

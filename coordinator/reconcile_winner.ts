@@ -10,7 +10,7 @@ import { retryFor } from "../lib/platform/deadline.ts";
 import { FAILOVER_GRACE_MS } from "../robots/redis/replication.ts";
 import type { RunStore, StoredWin } from "../robots/redis/run_store.ts";
 import { claimWinner, readWinner } from "../robots/redis/winner_key.ts";
-import type { RunTally, WrittenFile } from "./observe/run_tally.ts";
+import type { RunTally, WrittenFile } from "./progress/run_tally.ts";
 
 /**
  * Adds the winner stored in Redis to `tally`, and writes back what Redis has lost. If the records

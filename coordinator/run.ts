@@ -11,12 +11,12 @@ import { hasEnded } from "../robots/redis/run_config.ts";
 import { expireRunKeys } from "../robots/redis/run_keyspace.ts";
 import type { FaultPlan } from "../lib/faults/plan.ts";
 import { FailoverWatcher } from "./failover_watcher.ts";
-import { RunMonitor } from "./monitor.ts";
+import { RunMonitor } from "./lifecycle/monitor.ts";
 import type { Nemeses } from "./nemesis/nemesis.ts";
-import type { RunOutcome } from "./observe/run_view.ts";
-import { explainInfeasibility } from "./observe/feasibility.ts";
+import type { RunOutcome } from "./terminal/run_view.ts";
+import { explainInfeasibility } from "./progress/feasibility.ts";
 import { reconcileWinner } from "./reconcile_winner.ts";
-import { RunReport } from "./report.ts";
+import { RunReport } from "./results/report.ts";
 import {
   createHost,
   createNemeses,
@@ -24,9 +24,14 @@ import {
   type RunContext,
   type RunInputs,
   setUpRun,
-} from "./setup.ts";
-import { closeRun, storeInterruption, writeResults } from "./teardown.ts";
-import { isLeaving, type Termination, throwIfLeaving, whileEnding } from "./termination.ts";
+} from "./lifecycle/setup.ts";
+import { closeRun, storeInterruption, writeResults } from "./lifecycle/teardown.ts";
+import {
+  isLeaving,
+  type Termination,
+  throwIfLeaving,
+  whileEnding,
+} from "./lifecycle/termination.ts";
 
 const EVENTS_MISSING =
   "Redis no longer had the earliest events when this coordinator attached, so the counts, the time to converge and the report cover only the later part of the run";

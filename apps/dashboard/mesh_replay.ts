@@ -8,7 +8,7 @@ import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { ObservedEvent } from "../../mesh/mod.ts";
 import type { LiveFeed } from "../../ui/web/live_feed.ts";
 import type { FaultMetadata } from "../../ui/web/client/run.ts";
-import { LiveRun } from "../../coordinator/watch/live_run.ts";
+import { LiveRun } from "../../coordinator/page/live_run.ts";
 import type { MeshView } from "./mesh_monitor.ts";
 
 /** Number of past partitions that the replay keeps, which bounds the size of its metadata. */

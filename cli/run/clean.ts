@@ -15,7 +15,11 @@ import { UserError } from "../../lib/platform/user_error.ts";
 import { commandOnRun, type RunFlags, waitingFor, unknownRun, withStore } from "./open_run.ts";
 import { jsonOption } from "../shared/shared_options.ts";
 import { endRun } from "./stop.ts";
-import { describeHolders, heldRobots, waitForLeases } from "./wait_for_leases.ts";
+import {
+  describeHolders,
+  heldRobots,
+  waitForLeases,
+} from "../../coordinator/host/wait_for_leases.ts";
 import { formatThousands } from "../../lib/format.ts";
 
 interface Flags extends RunFlags {

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Command } from "commander";
-import { readKeptResults } from "../../coordinator/kept_results.ts";
+import { readKeptResults } from "../../coordinator/results/kept_results.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { hasEnded } from "../../robots/redis/run_config.ts";

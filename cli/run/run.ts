@@ -10,20 +10,20 @@ import { ownCommand } from "../../lib/platform/own_command.ts";
 import { RUNS_FROM_SOURCE } from "../../lib/platform/paths.ts";
 import { CHUNK_BYTES_MAX, SECRET_BYTES_MAX } from "../../robots/secret/split.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
-import { checkRequirements, runRequirements } from "../../coordinator/redis_server/requirements.ts";
+import { checkRequirements, runRequirements } from "../../redis_server/requirements.ts";
 import { HEALTHY_MS, killEveryMsMin } from "../../coordinator/policy/restart_policy.ts";
 import {
   checkOutput,
   currentTimestamp,
   repeatDirectoryName,
-} from "../../coordinator/run_directory.ts";
+} from "../../coordinator/results/run_directory.ts";
 import { prepareRobotProgram } from "../../coordinator/host/robot_program.ts";
 import { defaultTimeouts } from "../../coordinator/policy/machine_fit.ts";
 import { DEFAULT_SECRET, type RunOptions } from "../../coordinator/options.ts";
 import { BULLMQ_PERIOD_MS_MIN } from "../../coordinator/bullmq/ticks.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import type { RunWatcher } from "../../coordinator/observe/run_view.ts";
-import { makeWatcher } from "../../coordinator/observe/watcher.ts";
+import type { RunDisplay } from "../../coordinator/terminal/run_view.ts";
+import { createDisplay } from "../../coordinator/terminal/display.ts";
 import { refuseProcessPauses } from "../../coordinator/host/pause.ts";
 import { canPauseProcesses } from "../../lib/platform/signal_process.ts";
 import { checkPlan } from "../../coordinator/nemesis/change_faults.ts";
@@ -33,7 +33,7 @@ import {
   faultPlanOption,
   plannedFaults,
 } from "../shared/fault_flags.ts";
-import { defaultChunkBytes } from "../../coordinator/shares.ts";
+import { defaultChunkBytes } from "../../coordinator/lifecycle/shares.ts";
 import { discoverHosts, discoverRobots } from "./discover.ts";
 import { healthBindOption, serveHealth } from "./health.ts";
 import { readInput } from "../shared/read_input.ts";
@@ -273,8 +273,8 @@ async function perform(flags: Flags, command: Command): Promise<void> {
   };
   const json = flags.json === true || booleanFromEnv("HEARSAY_JSON");
   const live = flags.live && !booleanFromEnv("HEARSAY_NO_LIVE");
-  const createWatcher = (): RunWatcher => makeWatcher({ json, live });
-  const startupWatcher = createWatcher();
+  const newDisplay = (): RunDisplay => createDisplay({ json, live });
+  const startupDisplay = newDisplay();
   if (options.out !== undefined) await checkOutput(options.out);
   // The bundler works in other threads while Redis starts. The host waits for it to finish.
   if (options.hosted > 0) void prepareRobotProgram();
@@ -282,11 +282,11 @@ async function perform(flags: Flags, command: Command): Promise<void> {
   await serveHealth(flags.healthBind, () => isReady);
   const allowDownload =
     flags.downloadRedis === true || booleanFromEnv("HEARSAY_DOWNLOAD_REDIS") || RUNS_FROM_SOURCE;
-  const note = (line: string): void => startupWatcher.note(line);
+  const note = (line: string): void => startupDisplay.note(line);
   // With --again, retry until Redis is ready. Docker Compose uses this flag, and it starts Redis at
   // the same time as this command.
   const retry = new RetryUntil(flags.waitMs ?? (again ? REDIS_STARTUP_TIMEOUT_MS : 0), (reason) =>
-    startupWatcher.note(`retrying: ${reason}`),
+    startupDisplay.note(`retrying: ${reason}`),
   );
   const redis = await retry.untilDone(() =>
     outlastOutage(() => findRedisWith(options.redisUrl, note, allowDownload), { onWait: note }),
@@ -310,22 +310,22 @@ async function perform(flags: Flags, command: Command): Promise<void> {
       waitMs: flags.waitMs,
       json,
       listen,
-      createWatcher,
+      newDisplay,
       reproduce: (settings) => reproductionOptions(command, settings),
-      announce: (watcher, settings, isAttached) => {
-        watcher.note(
+      announce: (display, settings, isAttached) => {
+        display.note(
           `${isAttached ? "attached to " : ""}run ${settings.run}, seed ${settings.seed}, ${redis.source}`,
         );
         if (settings.robotsPerProcess !== flags.robotsPerProcess)
-          watcher.note(describeLayout(settings));
+          display.note(describeLayout(settings));
         isReady = true;
         if (options.keepResults)
-          watcher.note(
+          display.note(
             `after the run, fetch the results with: ${ownCommand()} export ${options.run} | tar -xvf -`,
           );
         if (redis.access?.cliCommand)
-          watcher.note(`inspect Redis with: ${redis.access.cliCommand}`);
-        for (const warning of redis.warnings) watcher.note(`warning: ${warning}`);
+          display.note(`inspect Redis with: ${redis.access.cliCommand}`);
+        for (const warning of redis.warnings) display.note(`warning: ${warning}`);
         warnOnFrequentKills(options);
       },
     });

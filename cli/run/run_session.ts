@@ -3,21 +3,21 @@
  *
  * @module
  */
-import { adoptSettings } from "../../coordinator/attach.ts";
+import { adoptSettings } from "../../coordinator/lifecycle/attach.ts";
 import { newHolder } from "../../coordinator/host/leases.ts";
-import { printOutcome } from "../../coordinator/observe/outcome.ts";
-import { STOP_REASON } from "../../coordinator/observe/run_result.ts";
-import type { RunWatcher } from "../../coordinator/observe/run_view.ts";
+import { printOutcome } from "../../coordinator/terminal/summary.ts";
+import { STOP_REASON } from "../../coordinator/results/run_result.ts";
+import type { RunDisplay } from "../../coordinator/terminal/run_view.ts";
 import type { RunOptions } from "../../coordinator/options.ts";
 import { Run } from "../../coordinator/run.ts";
-import { repeatDirectoryName } from "../../coordinator/run_directory.ts";
-import type { SessionCommand, WatchedRun } from "../../coordinator/watch/watch_run.ts";
+import { repeatDirectoryName } from "../../coordinator/results/run_directory.ts";
+import type { SessionCommand, RunPage } from "../../coordinator/page/run_page.ts";
 import type { ListenOptions } from "../../ui/web/http_server.ts";
 import { pollUntil } from "../../lib/platform/deadline.ts";
 import { makeLogger } from "../../lib/platform/logger.ts";
 import { onSignals, signalExitCode } from "../shared/signals.ts";
 import { DAY_MS } from "../shared/values.ts";
-import { NameLease } from "./name_lease.ts";
+import { NameLease } from "../../coordinator/lifecycle/name_lease.ts";
 import { explainError } from "../../robots/redis/errors.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
@@ -35,9 +35,9 @@ export interface RunSessionInputs {
   readonly json: boolean;
   /** Address of the web page, or `undefined` to serve none. */
   readonly listen: ListenOptions | undefined;
-  readonly createWatcher: () => RunWatcher;
+  readonly newDisplay: () => RunDisplay;
   /** Prints the introductory notes of a run once its name is reserved. */
-  readonly announce: (watcher: RunWatcher, options: RunOptions, isAttached: boolean) => void;
+  readonly announce: (display: RunDisplay, options: RunOptions, isAttached: boolean) => void;
   /** Builds the command line that reproduces a run, once its settings are final. */
   readonly reproduce: (options: RunOptions) => Pick<RunOptions, "command" | "hidesSecret">;
 }
@@ -45,7 +45,7 @@ export interface RunSessionInputs {
 export class RunSession {
   readonly #inputs: RunSessionInputs;
   #run: Run | undefined;
-  #page: WatchedRun | undefined;
+  #page: RunPage | undefined;
   #signal: NodeJS.Signals | undefined;
   /** Exit code of a run that a signal cut short. */
   #abortCode: number | undefined;
@@ -92,8 +92,8 @@ export class RunSession {
   }
 
   async #performRun(settings: RunOptions, again: boolean, startedAtMs: number): Promise<boolean> {
-    const { redisUrl, json, createWatcher, announce, reproduce } = this.#inputs;
-    const watcher = createWatcher();
+    const { redisUrl, json, newDisplay, announce, reproduce } = this.#inputs;
+    const display = newDisplay();
     const logger = makeLogger(settings.logLevel, { run: settings.run, host: settings.hostName });
     const isEndless = settings.control === true && settings.quietMs >= DAY_MS;
     const holder = newHolder(settings.hostName);
@@ -104,32 +104,32 @@ export class RunSession {
       again,
       waitMs: this.#inputs.waitMs,
       isCanceled: () => this.#isInterrupted,
-      onWait: (message) => watcher.note(message),
+      onWait: (message) => display.note(message),
     });
     try {
       const { unfinished } = name;
       const adopted = unfinished ? adoptSettings(settings, unfinished.config) : settings;
       const options = { ...adopted, ...reproduce(adopted) };
-      const run = new Run({ options, redisUrl, watcher, logger, unfinished });
+      const run = new Run({ options, redisUrl, display, logger, unfinished });
       this.#run = run;
       if (this.#signal !== undefined) this.#onSignal(this.#signal);
       await run.prepare(async (directory) => {
-        announce(watcher, options, unfinished !== undefined);
-        if (this.#page === undefined) await this.#openPage(directory, watcher);
+        announce(display, options, unfinished !== undefined);
+        if (this.#page === undefined) await this.#openPage(directory, display);
         else {
           this.#page.follow(directory);
           this.#command = undefined;
         }
         if (options.control) {
           if (isEndless)
-            watcher.note("with --control, no robot wins unless you set --quiet-period (try 10s)");
-          watcher.note("end the run on the page, or press Ctrl-C to exit");
+            display.note("with --control, no robot wins unless you set --quiet-period (try 10s)");
+          display.note("end the run on the page, or press Ctrl-C to exit");
         }
         return this.#page?.url;
       });
       const findConflict = (): string[] =>
         isEndless || !run.infeasibility ? [] : [run.infeasibility];
-      for (const conflict of findConflict()) watcher.note(`warning: ${conflict}`);
+      for (const conflict of findConflict()) display.note(`warning: ${conflict}`);
       const outcome = await run.perform();
       // Repeat the warning next to the failure, since the first one has long scrolled away.
       const warnings = [
@@ -148,24 +148,24 @@ export class RunSession {
     }
   }
 
-  async #openPage(directory: string, watcher: RunWatcher): Promise<void> {
+  async #openPage(directory: string, display: RunDisplay): Promise<void> {
     const { options, redisUrl, listen } = this.#inputs;
     if (listen === undefined) return;
     // Most runs have no page, and start sooner without the web server.
-    const { watchRun } = await import("../../coordinator/watch/watch_run.ts");
+    const { openRunPage } = await import("../../coordinator/page/run_page.ts");
     const { run, control = false } = options;
     const onSessionCommand = (command: SessionCommand): void => this.#onCommand(command);
     const pageOptions = { run, redisUrl, control, directory, ...listen };
     try {
-      this.#page = await watchRun({ ...pageOptions, ...(control && { onSessionCommand }) });
+      this.#page = await openRunPage({ ...pageOptions, ...(control && { onSessionCommand }) });
     } catch (error) {
       // A paused run can be started only on the page. Otherwise, the page is optional.
       if (control) throw error;
-      return watcher.note(`warning: ${explainError(error)}`);
+      return display.note(`warning: ${explainError(error)}`);
     }
     const { url, viewers } = this.#page;
-    if (control || !process.stdout.isTTY) return watcher.note(`live at ${url}`);
-    watcher.note(`live at ${url} (waiting briefly for you to open it)`);
+    if (control || !process.stdout.isTTY) return display.note(`live at ${url}`);
+    display.note(`live at ${url} (waiting briefly for you to open it)`);
     await pollUntil(VIEWER_TIMEOUT_MS, async () => this.#isInterrupted || viewers() > 0, Boolean);
   }
 

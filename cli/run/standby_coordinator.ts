@@ -15,7 +15,7 @@ import { close, connect } from "../../robots/redis/connect.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import { readWinner } from "../../robots/redis/winner_key.ts";
 import { discoverHosts } from "./discover.ts";
-import { REPLACED_REASON } from "./name_lease.ts";
+import { REPLACED_REASON } from "../../coordinator/lifecycle/name_lease.ts";
 import { COORDINATOR } from "../../robots/redis/keys.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 

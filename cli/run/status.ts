@@ -14,7 +14,7 @@ import {
 } from "../../lib/format.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { hasEnded } from "../../robots/redis/run_config.ts";
-import { describeObstacle } from "../../coordinator/observe/progress_text.ts";
+import { describeObstacle } from "../../coordinator/progress/progress_text.ts";
 import { printable } from "../../ui/terminal/printable.ts";
 import { type RobotStatus, type RunStatus, takeSnapshot } from "./status_snapshot.ts";
 import { type Cell, type Column, styled, table } from "../../ui/terminal/table.ts";

@@ -6,10 +6,10 @@
 import type { RobotId } from "../../lib/ids.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
-import { needsCoordinator } from "../../coordinator/attach.ts";
-import { inboxSizes } from "../../coordinator/observe/backlogs.ts";
-import { findVanished } from "../../coordinator/observe/liveness.ts";
-import { RunTally } from "../../coordinator/observe/run_tally.ts";
+import { needsCoordinator } from "../../coordinator/lifecycle/attach.ts";
+import { inboxSizes } from "../../coordinator/progress/backlogs.ts";
+import { findVanished } from "../../coordinator/progress/liveness.ts";
+import { RunTally } from "../../coordinator/progress/run_tally.ts";
 import { Leases } from "../../coordinator/host/leases.ts";
 import { eventOf } from "../../robots/redis/event_stream.ts";
 import { primaryOf } from "../../robots/redis/client.ts";
@@ -28,7 +28,7 @@ import { COORDINATOR } from "../../robots/redis/keys.ts";
 import type { OpenRun } from "./open_run.ts";
 import { sortRobots } from "../../coordinator/host/robot_order.ts";
 import { scanEntries } from "../../robots/redis/scan_stream.ts";
-import { knownFraction } from "../../coordinator/observe/footer.ts";
+import { knownFraction } from "../../coordinator/terminal/footer.ts";
 
 /** Status of one robot, or of a group that shares a process. Unknown or missing values are `null`. */
 export interface RobotStatus {

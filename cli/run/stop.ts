@@ -4,7 +4,7 @@
  * @module
  */
 import type { Command } from "commander";
-import { eraseSecret } from "../../coordinator/erase_secret.ts";
+import { eraseSecret } from "../../coordinator/host/erase_secret.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { groupSize } from "../../robots/redis/robot_groups.ts";
@@ -19,7 +19,7 @@ import {
   heldRobots,
   LEASE_RELEASE_TIMEOUT_MS,
   waitForLeases,
-} from "./wait_for_leases.ts";
+} from "../../coordinator/host/wait_for_leases.ts";
 import { formatDuration, formatThousands } from "../../lib/format.ts";
 
 interface Flags extends RunFlags {

@@ -13,11 +13,11 @@ import {
   recordedRun,
   type RecordedRun,
   readRunRecord,
-} from "../../coordinator/run_directory.ts";
+} from "../../coordinator/results/run_directory.ts";
 import type { ListenOptions } from "../../ui/web/http_server.ts";
-import { serveReport } from "../../coordinator/watch/serve_report.ts";
+import { serveReport } from "../../coordinator/page/serve_report.ts";
 import { watchMesh } from "../../apps/dashboard/watch_mesh.ts";
-import { watchRun } from "../../coordinator/watch/watch_run.ts";
+import { openRunPage } from "../../coordinator/page/run_page.ts";
 import { InvalidValueError } from "../../lib/errors.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import {
@@ -191,7 +191,7 @@ async function showRun(run: RunName, flags: Flags): Promise<void> {
   }
   await withRun(run, flags, async ({ store, redis: { url: redisUrl } }) => {
     const directory = await findDirectory();
-    const page = await watchRun({ run, redisUrl, port, host, allowedHosts, control, directory });
+    const page = await openRunPage({ run, redisUrl, port, host, allowedHosts, control, directory });
     const closing = new AbortController();
     const followLaterRuns = async (): Promise<void> => {
       for (let shownId = store.id; !closing.signal.aborted; await sleep(RETRY_DELAY_MS)) {

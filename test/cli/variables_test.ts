@@ -43,7 +43,10 @@ test("accepts every variable of the commands, the sources and the Compose files"
     ...options.flatMap(({ envVar }) => envVar ?? []),
     ...commands.flatMap(variablesOf),
   ];
-  const files = globSync(["{apps,bin,cli,coordinator,lab,lib,robots}/**/*.{ts,mjs}", "*.yml"]);
+  const files = globSync([
+    "{apps,bin,cli,coordinator,lab,lib,redis_server,robots}/**/*.{ts,mjs}",
+    "*.yml",
+  ]);
   const mentioned = files.flatMap(
     (file) => readFileSync(file, "utf8").match(/HEARSAY_(?!SOME_NAME)[A-Z_]+/g) ?? [],
   );

@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 
 import { FailoverWatcher } from "../../coordinator/failover_watcher.ts";
-import { RunTally } from "../../coordinator/observe/run_tally.ts";
+import { RunTally } from "../../coordinator/progress/run_tally.ts";
 import { PROMOTION_HOLD_MS, Replication } from "../../robots/redis/replication.ts";
 import { makeRun } from "../cli/fixture.ts";
 import { eventually } from "../support/eventually.ts";

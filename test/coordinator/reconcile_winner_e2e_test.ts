@@ -1,7 +1,7 @@
 /** Tests that the result, the winner key and the run's hash agree after Redis loses one of them. */
 import { expect, test, vi } from "vitest";
 
-import { RunTally } from "../../coordinator/observe/run_tally.ts";
+import { RunTally } from "../../coordinator/progress/run_tally.ts";
 import { reconcileWinner } from "../../coordinator/reconcile_winner.ts";
 import { robotId } from "../../lib/ids.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";

@@ -3,14 +3,14 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { join } from "node:path";
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 
-import { conflictingSettings, findUnfinishedRun } from "../../coordinator/attach.ts";
+import { conflictingSettings, findUnfinishedRun } from "../../coordinator/lifecycle/attach.ts";
 import { Host } from "../../coordinator/host/host.ts";
-import { STOP_REASON } from "../../coordinator/observe/run_result.ts";
-import type { RunView } from "../../coordinator/observe/run_view.ts";
+import { STOP_REASON } from "../../coordinator/results/run_result.ts";
+import type { RunView } from "../../coordinator/terminal/run_view.ts";
 import type { RunOptions } from "../../coordinator/options.ts";
 import { Run } from "../../coordinator/run.ts";
-import { RunDirectory } from "../../coordinator/run_directory.ts";
-import { createRunConfig } from "../../coordinator/shares.ts";
+import { RunDirectory } from "../../coordinator/results/run_directory.ts";
+import { createRunConfig } from "../../coordinator/lifecycle/shares.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
@@ -55,7 +55,7 @@ async function setUp(overrides: Partial<RunOptions> = {}) {
     ...overrides,
   };
   const [notes, views]: [string[], RunView[]] = [[], []];
-  const watcher = {
+  const display = {
     note: (line: string) => void notes.push(line),
     update: (view: RunView) => void views.push(view),
     close: vi.fn<() => void>(),
@@ -63,7 +63,7 @@ async function setUp(overrides: Partial<RunOptions> = {}) {
   const store = await openStore(name);
   const unfinished = await findUnfinishedRun(store);
   const logger = makeLogger("error", {});
-  const run = new Run({ options, redisUrl: redisUrl(), watcher, logger, unfinished });
+  const run = new Run({ options, redisUrl: redisUrl(), display, logger, unfinished });
   const { redis, keys } = store;
   const file = { path: join(dir, "remote.txt"), bytes: secret.length, sha256: sha256(secret) };
   const report = (...events: Omit<HearsayEvent, "robot">[]) =>
@@ -93,7 +93,7 @@ async function setUp(overrides: Partial<RunOptions> = {}) {
     store,
     notes,
     views,
-    watcher,
+    display,
     file,
     out,
     report,
@@ -179,7 +179,7 @@ describe("setup", () => {
     if (state === "dealing") await t.store.create(RUN_CONFIG);
     await expect(t.prepare(() => Promise.reject(new Error(cause)))).rejects.toThrow("is in use");
     expect([await t.state(), existsSync(t.local())]).toEqual([state, false]);
-    expect(t.watcher.close).toHaveBeenCalledOnce();
+    expect(t.display.close).toHaveBeenCalledOnce();
   });
 
   test("a host waits for the shares for as long as pieces keep arriving", async () => {
@@ -390,7 +390,7 @@ describe("teardown", () => {
     expect(read(t.local("events.jsonl"))).toContain('"written"');
     expect(await redis.exists(keys.result)).toBe(0);
     expect(await redis.pttl(keys.faults)).toBeGreaterThan(0);
-    expect(t.watcher.close).toHaveBeenCalledOnce();
+    expect(t.display.close).toHaveBeenCalledOnce();
   });
 
   test.each([

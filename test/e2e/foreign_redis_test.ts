@@ -8,11 +8,8 @@ import { expect, test } from "vitest";
 
 import { connect, whenReady } from "../../robots/redis/connect.ts";
 import { runKeys } from "../../robots/redis/keys.ts";
-import {
-  checkRequirements,
-  requiredCommands,
-} from "../../coordinator/redis_server/requirements.ts";
-import type { PrivateServer } from "../../coordinator/redis_server/private_server.ts";
+import { checkRequirements, requiredCommands } from "../../redis_server/requirements.ts";
+import type { PrivateServer } from "../../redis_server/private_server.ts";
 import { eventually } from "../support/eventually.ts";
 import { tempDirectory, hearsay, type Running, startHearsay } from "../support/hearsay.ts";
 import { freshRun, startRedis } from "../support/redis.ts";

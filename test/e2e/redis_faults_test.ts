@@ -5,7 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { expect, test } from "vitest";
 
 import { connect } from "../../robots/redis/connect.ts";
-import type { PrivateServer } from "../../coordinator/redis_server/private_server.ts";
+import type { PrivateServer } from "../../redis_server/private_server.ts";
 import { EventReader } from "../../robots/redis/event_stream.ts";
 import { runKeys, type RunName } from "../../robots/redis/keys.ts";
 import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";

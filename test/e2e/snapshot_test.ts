@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { robotId } from "../../lib/ids.ts";
 import { whenReady } from "../../robots/redis/connect.ts";
 import { runKeys } from "../../robots/redis/keys.ts";
-import { inboxSizes } from "../../coordinator/observe/backlogs.ts";
+import { inboxSizes } from "../../coordinator/progress/backlogs.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";

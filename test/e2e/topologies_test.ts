@@ -1,7 +1,7 @@
 /** Tests the commands against Sentinel and Cluster. See failover_test.ts for failures. */
 import { expect, onTestFinished, test, vi } from "vitest";
 
-import { probe } from "../../coordinator/redis_server/probe.ts";
+import { probe } from "../../redis_server/probe.ts";
 import { primaries, primaryOf } from "../../robots/redis/client.ts";
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";

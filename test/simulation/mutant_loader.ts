@@ -22,6 +22,7 @@ const QUERY = "?mutant=";
 const DIRECTORIES = [
   "robots/",
   "coordinator/",
+  "redis_server/",
   "lib/",
   "mesh/",
   "crdt/",

@@ -9,8 +9,8 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import type { TestProject } from "vitest/node";
 
-import type { RedisBinary } from "../../coordinator/redis_server/binary.ts";
-import { findRedis } from "../../coordinator/redis_server/find.ts";
+import type { RedisBinary } from "../../redis_server/binary.ts";
+import { findRedis } from "../../redis_server/find.ts";
 
 declare module "vitest" {
   interface ProvidedContext {

@@ -7,7 +7,7 @@
 import { readFile } from "node:fs/promises";
 import { expect, vi } from "vitest";
 
-import type { RunResult } from "../../coordinator/observe/run_result.ts";
+import type { RunResult } from "../../coordinator/results/run_result.ts";
 import type { RedisClient } from "../../robots/redis/client.ts";
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import type { RunKeys } from "../../robots/redis/keys.ts";

@@ -6,7 +6,7 @@
 import { randomBytes } from "node:crypto";
 import { inject, onTestFinished } from "vitest";
 
-import type { RedisBinary } from "../../coordinator/redis_server/binary.ts";
+import type { RedisBinary } from "../../redis_server/binary.ts";
 import type { RedisClient } from "../../robots/redis/client.ts";
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import { isRunName, type RunName } from "../../robots/redis/keys.ts";
@@ -14,7 +14,7 @@ import {
   type PrivateServer,
   type PrivateServerOptions,
   startPrivateServer,
-} from "../../coordinator/redis_server/private_server.ts";
+} from "../../redis_server/private_server.ts";
 import { BOUNDED_MS } from "./eventually.ts";
 
 /**

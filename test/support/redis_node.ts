@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { Redis } from "ioredis";
 import { onTestFinished } from "vitest";
 
-import { spawnGuarded } from "../../coordinator/redis_server/guard.ts";
+import { spawnGuarded } from "../../redis_server/guard.ts";
 import { tlsOptions } from "../../robots/redis/tls.ts";
 import { freePorts } from "./free_ports.ts";
 import { redisBinary } from "./redis.ts";

@@ -13,7 +13,7 @@ import {
   type RedisConnectOptions,
   whenReady,
 } from "../../../robots/redis/connect.ts";
-import { probe } from "../../../coordinator/redis_server/probe.ts";
+import { probe } from "../../../redis_server/probe.ts";
 import { UserError } from "../../../lib/platform/user_error.ts";
 import { createSelfSignedCertificate } from "../../support/certificate.ts";
 import { BOUNDED_MS, eventually } from "../../support/eventually.ts";

@@ -16,7 +16,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 
-import { installInCache } from "../../../coordinator/redis_server/cache.ts";
+import { installInCache } from "../../../redis_server/cache.ts";
 import { buildModules } from "../../../tools/build.ts";
 import { bundleBullmq } from "../../../tools/bundle_bullmq.ts";
 import { findFiles, ROOT } from "../../../tools/entries.ts";
@@ -28,7 +28,11 @@ const CACHE = join(ROOT, ".cache/job");
 const FILES = ["package.json", "bin/hearsay.mjs", "bin/runtime.mjs"];
 
 /** Everything that the main job is built from. */
-const SOURCES = ["{cli,coordinator,lib,proto,robots,ui}/**/*.*", "package-lock.json", ...FILES];
+const SOURCES = [
+  "{cli,coordinator,lib,proto,redis_server,robots,ui}/**/*.*",
+  "package-lock.json",
+  ...FILES,
+];
 
 /** Age at which the build of other sources is removed. No sweep that uses it runs this long. */
 const STALE_MS = 24 * 3_600_000;

@@ -12,7 +12,7 @@ export interface JobMutant {
   readonly violation: RegExp;
 }
 
-const MONITOR = "coordinator/monitor.js";
+const MONITOR = "coordinator/lifecycle/monitor.js";
 const HOSTED_ROBOTS = "coordinator/policy/hosted_robots.js";
 
 export const JOB_MUTANTS: readonly JobMutant[] = [

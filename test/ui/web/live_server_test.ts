@@ -3,8 +3,8 @@ import { request } from "node:http";
 import { afterEach, describe, expect, it } from "vitest";
 
 import { LiveFeed } from "../../../ui/web/live_feed.ts";
-import { LiveRun } from "../../../coordinator/watch/live_run.ts";
-import { serveRun } from "../../../coordinator/watch/live_page.ts";
+import { LiveRun } from "../../../coordinator/page/live_run.ts";
+import { serveRun } from "../../../coordinator/page/live_page.ts";
 import type { PageServer } from "../../../ui/web/http_server.ts";
 import { monotonicNowMs } from "../../../lib/platform/clock.ts";
 import { UserError } from "../../../lib/platform/user_error.ts";

@@ -6,9 +6,9 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { environmentOf, type RedisBinary } from "../../../../../coordinator/redis_server/binary.ts";
-import { REDIS_SOURCES } from "../../../../../coordinator/redis_server/sources.ts";
-import { runTool } from "../../../../../coordinator/redis_server/tool.ts";
+import { environmentOf, type RedisBinary } from "../../../../../redis_server/binary.ts";
+import { REDIS_SOURCES } from "../../../../../redis_server/sources.ts";
+import { runTool } from "../../../../../redis_server/tool.ts";
 import {
   simulate,
   type Simulation,

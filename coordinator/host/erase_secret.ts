@@ -1,0 +1,121 @@
+/**
+ * Erases a hidden secret from Redis once its run has ended. The coordinator, every host and
+ * `hearsay stop` each do so, because any of them may be the only one left. Afterward, the scripts
+ * that store shares, messages and the result refuse late writes. Events and quarantine entries need
+ * no erasing, because robots never put hidden words there.
+ *
+ * @module
+ */
+import { sleep } from "../../lib/platform/deadline.ts";
+import { ownCommand } from "../../lib/platform/own_command.ts";
+import { explainError, OUTAGE_MS_MAX, type OutageOptions } from "../../robots/redis/errors.ts";
+import { COORDINATOR, KEY_TTL_MS, RESULT_TTL_MS } from "../../robots/redis/keys.ts";
+import { execEach } from "../../robots/redis/pipeline.ts";
+import { hasEnded } from "../../robots/redis/run_config.ts";
+import { readRunIndex } from "../../robots/redis/run_keyspace.ts";
+import type { RunStore } from "../../robots/redis/run_store.ts";
+import { ERASE_INBOX_SCRIPT } from "../../robots/transport/inbox_scripts.ts";
+import { LEASE_MS } from "./leases.ts";
+
+/** Number of inboxes per round trip. Rewriting a full history blocks Redis for about 10 ms. */
+const INBOXES_PER_BATCH = 10;
+
+const LEASE_POLL_MS = 100;
+
+/** Runs the command in ARGV[2] on KEYS[2], unless a run other than ARGV[1] has the name by now. */
+const IF_CURRENT_SCRIPT = `
+if redis.call('HGET', KEYS[1], 'id') == ARGV[1] then redis.call(ARGV[2], KEYS[2], unpack(ARGV, 3)) end`;
+
+/** Equivalent to `PEXPIRE key ttl LT`, which Redis 6.2 lacks. */
+const SHORTEN_TTL_SCRIPT = `
+local ttl = redis.call('PTTL', KEYS[1])
+if ttl == -1 or ttl > tonumber(ARGV[1]) then redis.call('PEXPIRE', KEYS[1], ARGV[1]) end`;
+
+/**
+ * Deletes the shares, the bodies of all messages, and a result that no coordinator will fetch. Does
+ * nothing unless the run has ended and its secret is hidden. Idempotent.
+ *
+ * @param patience If given, waits up to {@linkcode OUTAGE_MS_MAX} for an unresponsive coordinator
+ *   before deleting the result, or lets the result expire if a replacement may fetch it. By default,
+ *   waits for the duration of a lease.
+ * @throws Error if Redis is unavailable.
+ */
+export async function eraseSecret(store: RunStore, patience?: OutageOptions): Promise<void> {
+  const run = await store.describe();
+  if (!run?.config.isSecretHidden || !hasEnded(run.state) || (await store.isReplaced())) return;
+  const { redis, keys, id = "" } = store;
+  const ifCurrent = (command: string, key: string, ...args: string[]): Promise<unknown> =>
+    redis.eval(IF_CURRENT_SCRIPT, 2, keys.run, key, id, command, ...args);
+  await ifCurrent("UNLINK", keys.shares);
+  const { placement, slots } = await readRunIndex(store);
+  const hasHistory = Number((placement.robotsPerProcess ?? 1) === 1);
+  for (let at = 0; at < slots.length; at += INBOXES_PER_BATCH) {
+    // Once another process has finished, the name may be cleaned or reused at any time.
+    const [storedId, erased] = await redis.hmget(keys.run, "id", "erased");
+    if (storedId !== id || erased !== null) break;
+    const batch = slots.slice(at, at + INBOXES_PER_BATCH);
+    const inboxes = batch.map((slot) => keys.inbox(slot, placement));
+    await execEach(redis, inboxes, (steps, inbox, i) => {
+      const state = keys.delivery(batch[i]!, placement);
+      steps.eval(ERASE_INBOX_SCRIPT, 2, inbox, state, id, KEY_TTL_MS, hasHistory);
+    });
+  }
+  await ifCurrent("HSET", keys.run, "erased", "1");
+  if (run.state === "won" && patience && run.config.outlivesCoordinator) return;
+  if (run.state !== "won" || (await isResultAbandoned(store, patience)))
+    await ifCurrent("UNLINK", keys.result);
+}
+
+/**
+ * Makes a hidden secret expire after the run's timeout. Call it when leaving a run that has no
+ * coordinator, because no process may be left to erase it. A replacement renews the expiry.
+ *
+ * @throws Error if Redis is unavailable.
+ */
+export async function expireSecret(store: RunStore): Promise<void> {
+  const run = await store.describe();
+  if (!run?.config.isSecretHidden || (await store.isReplaced())) return;
+  const { redis, keys } = store;
+  if (await redis.hexists(keys.run, "erased")) return;
+  const { placement, slots } = await readRunIndex(store);
+  const messages = slots.flatMap((slot) => [
+    keys.inbox(slot, placement),
+    keys.delivery(slot, placement),
+  ]);
+  const ttlMs = Math.min(Math.max(Math.ceil(run.config.timeoutMs), RESULT_TTL_MS), KEY_TTL_MS);
+  await execEach(redis, [keys.shares, ...messages], (steps, key) =>
+    steps.eval(SHORTEN_TTL_SCRIPT, 1, key, ttlMs),
+  );
+}
+
+/** Tells the user what to do after {@linkcode eraseSecret} has failed. */
+export function eraseWarning(run: string, error: unknown): string {
+  return `warning: the secret may still be in Redis (${explainError(error)}); erase it with '${ownCommand()} stop ${run}'`;
+}
+
+/**
+ * Checks whether Redis has a result whose coordinator has died. Only a renewal of the lease proves
+ * that the coordinator is alive: the lease remains for a while after a crash, and it can expire
+ * while Redis is stalled.
+ */
+async function isResultAbandoned(
+  { redis, keys }: RunStore,
+  patience?: OutageOptions,
+): Promise<boolean> {
+  const waitMs = patience ? OUTAGE_MS_MAX : LEASE_MS;
+  let previousTtlMs = Infinity;
+  // Count polls instead of time, so that a Redis stall does not make the coordinator look dead.
+  for (let ms = 0; ms < waitMs; ms += LEASE_POLL_MS) {
+    const ttlMs = await redis.pttl(keys.lease(COORDINATOR));
+    if (ttlMs > previousTtlMs || (await redis.exists(keys.result)) === 0) return false;
+    // The result expires by itself.
+    if (patience?.isCanceled?.()) return false;
+    if (ms === LEASE_MS)
+      patience?.onWait?.(
+        `waiting up to ${waitMs / 1000} s for the coordinator to fetch the result`,
+      );
+    previousTtlMs = ttlMs;
+    await sleep(LEASE_POLL_MS);
+  }
+  return true;
+}

@@ -1,0 +1,90 @@
+/**
+ * Builds a run's configuration and splits the secret into shares. Performs no I/O.
+ *
+ * @module
+ */
+import type { RobotId } from "../../lib/ids.ts";
+import { seededRandom } from "../../lib/random.ts";
+import { encodeUpdate } from "../../robots/secret/codec.ts";
+import { assignWords } from "../../robots/secret/distribute.ts";
+import { splitChunks, splitWords, WORDS_MAX } from "../../robots/secret/split.ts";
+import { robotName } from "../../lib/ids.ts";
+import type { RunConfig } from "../../robots/redis/run_config.ts";
+import type { RunOptions } from "../options.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
+import { VERSION } from "../../lib/platform/version.ts";
+import { sha256 } from "../../lib/storage/write_atomically.ts";
+
+/** Size above which a secret is split into chunks, because the overhead per word would dominate. */
+const WORD_SPLIT_BYTES_MAX = 64 * 1024;
+
+/** Default chunk size. A 1 MB secret spreads at least three times faster than as words. */
+const CHUNK_BYTES_DEFAULT = 4096;
+
+/** Chooses the chunk size for a secret, or returns `undefined` to split it into words. */
+export function defaultChunkBytes(secretBytes: number): number | undefined {
+  return secretBytes > WORD_SPLIT_BYTES_MAX ? CHUNK_BYTES_DEFAULT : undefined;
+}
+
+export function splitSecret({ secret, chunkBytes }: RunOptions): Uint8Array[] {
+  return chunkBytes === undefined ? splitWords(secret) : splitChunks(secret, chunkBytes);
+}
+
+/**
+ * Distributes `words` among the run's initial robots and encodes each robot's share for storage in
+ * Redis. A robot that gets no words has no share, which is most robots in a large run.
+ */
+export function createShares(
+  words: readonly Uint8Array[],
+  { robots, copies, seed }: RunConfig,
+): Map<RobotId, Uint8Array> {
+  const assignments = assignWords(words.length, robots, copies, seededRandom(`${seed}:deal`));
+  return new Map(
+    [...assignments]
+      .sort(([a], [b]) => a - b)
+      .map(([i, indexes]) => {
+        const share = indexes.map((index) => ({ index, value: words[index]! }));
+        return [robotName(i), encodeUpdate(share)];
+      }),
+  );
+}
+
+/**
+ * Builds the configuration shared by all processes of the run.
+ *
+ * @throws UserError if the secret has too many words.
+ */
+export function createRunConfig(options: RunOptions, wordCount: number): RunConfig {
+  if (wordCount > WORDS_MAX) {
+    throw new UserError(
+      `the secret must have at most ${WORDS_MAX} words, got ${wordCount}; increase --chunk-bytes to split the secret into fewer, larger pieces`,
+      2,
+    );
+  }
+  const { seed, robots, copies, gossipMs, quietMs, timeoutMs, inboxMax } = options;
+  const { exchange, fanout, ticks, directory, secret } = options;
+  return {
+    version: VERSION,
+    seed,
+    robots,
+    robotsPerProcess: options.robotsPerProcess,
+    copies,
+    gossipMs,
+    quietMs,
+    timeoutMs,
+    idleTimeoutMs: options.idleTimeoutMs,
+    inboxMax,
+    exchange,
+    fanout,
+    ticks,
+    directory,
+    waitForAll: options.waitForAll,
+    startsPaused: options.startsPaused,
+    isSecretHidden: !options.showSecret,
+    outlivesCoordinator: options.outlivesCoordinator,
+    chunkBytes: options.chunkBytes,
+    killEveryMs: options.killEveryMs,
+    faultsSha256: sha256(Buffer.from(JSON.stringify(options.faults))),
+    secret: { wordCount, bytes: secret.length, sha256: sha256(secret) },
+  };
+}

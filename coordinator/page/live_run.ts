@@ -1,0 +1,205 @@
+/**
+ * Converts the events of an active run into data blocks for the live web page and counters for
+ * Prometheus.
+ *
+ * @module
+ */
+import { isDeepStrictEqual } from "node:util";
+import { networkOf, type NetworkFaults } from "../../lib/faults/network_rules.ts";
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
+import type { HearsayEvent } from "../../lib/events.ts";
+import { EventRecording, type EventRecordingOptions } from "../../ui/recording/event_recording.ts";
+import { groupOf } from "../../robots/redis/robot_groups.ts";
+import { describeObstacle } from "../progress/progress_text.ts";
+import { RunTally, warningOf } from "../progress/run_tally.ts";
+import type { RunMetadata } from "../../ui/web/client/run.ts";
+import type { KnownWordsRecord, PageSecret } from "../../ui/web/client/panel_data.ts";
+import type { LiveFeed } from "../../ui/web/live_feed.ts";
+import { formatDuration } from "../../lib/format.ts";
+
+/**
+ * How long events are buffered so that late arrivals can be put in order. Robots report five times
+ * a second.
+ */
+const REORDER_WINDOW_MS = 500;
+
+const FLUSH_MS = 100;
+
+/**
+ * The page warns about stale data after this long without events. Normally, several events arrive
+ * each second.
+ */
+const STALE_AFTER_MS = 5000;
+
+export interface LiveRunOptions extends EventRecordingOptions {
+  readonly feed: LiveFeed;
+  readonly title: string;
+  /** The secret that the page shows filling in. A mesh has none. */
+  readonly secret?: PageSecret;
+  /** Whether the robots are waiting for the Start button. @default false */
+  readonly isPaused?: boolean;
+  /** Returns the run's current metadata. */
+  readonly metadata: (recording: EventRecording) => Omit<RunMetadata, "nodes">;
+}
+
+/** Metadata sent to browsers at the start and whenever it changes, such as when a robot joins. */
+export interface LiveMetadata {
+  readonly title: string;
+  readonly metadata: RunMetadata;
+  /** Whether the browser should discard everything it received earlier. */
+  readonly isFresh: boolean;
+  readonly isPaused: boolean;
+  /** Network faults that apply to all links. */
+  readonly network: NetworkFaults;
+}
+
+/** Whether events are arriving, and if not, whether paused tick queues explain it. */
+type Silence = "none" | "ticks-paused" | "unexplained";
+
+export class LiveRun {
+  readonly tally: RunTally;
+  readonly #options: LiveRunOptions;
+  readonly #recording: EventRecording;
+  readonly #timer: NodeJS.Timeout;
+  /** Inputs to the last metadata message, used for change detection. */
+  #sentInputs: readonly unknown[] = [];
+  /** The latest published record of each node. */
+  readonly #knownWords = new Map<string, KnownWordsRecord>();
+  #ending: string | undefined;
+  #lastEventMs = monotonicNowMs();
+  #ticksPausedAtMs = -Infinity;
+  #silence: Silence = "none";
+  /** Time at which the retained event history begins. */
+  #historyStartMs: number;
+
+  constructor(options: LiveRunOptions) {
+    this.#options = options;
+    this.#recording = new EventRecording(options);
+    this.tally = new RunTally(options.names, options.layout);
+    this.#historyStartMs = options.startedAtMs;
+    this.#sendMetadata(true, monotonicNowMs() - REORDER_WINDOW_MS);
+    this.#timer = setInterval(
+      () => this.#flush(monotonicNowMs() - REORDER_WINDOW_MS),
+      FLUSH_MS,
+    ).unref();
+  }
+
+  /** Description of the outcome, or `undefined` while the run is active. */
+  get ending(): string | undefined {
+    return this.#ending;
+  }
+
+  onEvent(event: HearsayEvent): void {
+    this.#lastEventMs = monotonicNowMs();
+    this.#recording.apply(event);
+    this.tally.apply(event);
+    if (this.#options.secret === undefined) return;
+    if (event.kind === "stuck" || warningOf(event) !== undefined) this.#publishWarnings();
+    this.#publishKnownWords(event);
+  }
+
+  /** Notes that Redis has just shown all tick queues as paused. Robots then have nothing to report. */
+  onTicksPaused(): void {
+    this.#ticksPausedAtMs = monotonicNowMs();
+  }
+
+  /** Sends the metadata again with the next block, after a change that no event announces. */
+  onMetadataChange(): void {
+    this.#sentInputs = [];
+  }
+
+  /** Flushes the remaining events and sends the outcome to browsers. */
+  end(outcome: string): void {
+    if (this.#ending !== undefined) return;
+    this.#ending = outcome;
+    this.close();
+    this.#flush(monotonicNowMs());
+    this.#options.feed.publish("over", outcome);
+  }
+
+  /** Stops publishing without announcing an outcome. */
+  close(): void {
+    clearInterval(this.#timer);
+  }
+
+  /** Tells browsers which words a node's reporting robot knows, whenever that changes. */
+  #publishKnownWords({ kind, robot, atMs, knownWords }: HearsayEvent): void {
+    if (!knownWords && kind !== "died" && kind !== "winner") return;
+    const { feed, layout, secret, startedAtMs } = this.#options;
+    const node = layout === undefined ? robot : groupOf(layout, robot);
+    const before = this.#knownWords.get(node);
+    if (kind === "died" && robot !== node && robot !== before?.robot) return;
+    if (kind !== "died" && before?.isWinner) return;
+    const record: KnownWordsRecord = {
+      atS: Math.max(0, (atMs ?? 0) - startedAtMs) / 1000,
+      node,
+      robot: knownWords?.robot || robot,
+      isWinner: kind === "winner",
+      count: kind === "winner" ? secret!.wordCount : (knownWords?.count ?? 0),
+      bitset: [...(knownWords?.bitset ?? [])],
+    };
+    if (isDeepStrictEqual({ ...before, atS: record.atS }, record)) return;
+    this.#knownWords.set(node, record);
+    feed.publish("words", record);
+  }
+
+  #publishWarnings(): void {
+    const { feed, startedAtMs } = this.#options;
+    const warnings = [...this.tally.warnings].map(
+      ([warning, atMs]) => `Warning at ${formatDuration(atMs - startedAtMs)}: ${warning}`,
+    );
+    const { obstacle } = this.tally;
+    if (obstacle !== undefined) warnings.push(describeObstacle(obstacle, "The run "));
+    feed.publish("warnings", warnings);
+  }
+
+  #flush(untilMs: number): void {
+    const { feed, startedAtMs } = this.#options;
+    if (untilMs < startedAtMs) return;
+    if (feed.isFull || this.#recording.isTruncated) {
+      feed.clearHistory();
+      this.#recording.restart(untilMs);
+      this.#historyStartMs = untilMs;
+      this.#sendMetadata(true, untilMs);
+    }
+    const block = this.#recording.take(untilMs);
+    // Send changed metadata first, because event blocks refer to robots by their index in the
+    // metadata.
+    if (this.#metadataInputs().some((each, i) => each !== this.#sentInputs[i]))
+      this.#sendMetadata(false, untilMs);
+    const { messages, restarts, missing } = this.tally;
+    const figures = { sent: messages.sent, lost: messages.lost, restarts, missing };
+    feed.publish("block", { untilS: (untilMs - startedAtMs) / 1000, block, figures });
+    const staleBeforeMs = monotonicNowMs() - STALE_AFTER_MS;
+    const reason = this.#ticksPausedAtMs < staleBeforeMs ? "unexplained" : "ticks-paused";
+    const silence = this.#lastEventMs < staleBeforeMs ? reason : "none";
+    if (silence !== this.#silence) feed.publish("silence", silence);
+    this.#silence = silence;
+  }
+
+  #sendMetadata(isFresh: boolean, untilMs: number): void {
+    const { feed, title, metadata, startedAtMs, secret, isPaused = false } = this.#options;
+    const { nodeMetadata, plans } = this.#recording;
+    this.#sentInputs = this.#metadataInputs();
+    const knownFromS = (this.#historyStartMs - startedAtMs) / 1000;
+    const endS = Math.max(0, untilMs - startedAtMs) / 1000;
+    const all = { ...metadata(this.#recording), ...nodeMetadata, knownFromS, endS };
+    const network = networkOf(plans.last);
+    feed.publish("metadata", {
+      title,
+      metadata: all,
+      isFresh,
+      isPaused,
+      network,
+    } satisfies LiveMetadata);
+    if (!isFresh || secret === undefined) return;
+    feed.publish("secret", secret);
+    for (const record of this.#knownWords.values()) feed.publish("words", record);
+    this.#publishWarnings();
+  }
+
+  #metadataInputs(): readonly unknown[] {
+    const { names, gossipStartMs, firstMessageMs, plans } = this.#recording;
+    return [names.length, gossipStartMs, firstMessageMs, plans.last];
+  }
+}

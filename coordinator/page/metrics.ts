@@ -1,0 +1,51 @@
+/**
+ * Exposes a run's aggregate metrics in the Prometheus text format.
+ *
+ * @module
+ */
+import { groupSize } from "../../robots/redis/robot_groups.ts";
+import type { RunTally } from "../progress/run_tally.ts";
+import { formatMetric } from "../../lib/platform/prometheus.ts";
+
+/** Formats a run's counters as Prometheus metrics. @param isOver Whether the run has ended. */
+export function metricsText(tally: RunTally, isOver: boolean): string {
+  const robots = [...tally.robots.values()];
+  const total = robots.reduce((sum, robot) => sum + robot.total * robot.started, 0);
+  const reporting = tally.robots.keys().reduce((sum, slot) => sum + groupSize(slot), 0);
+  return [
+    formatMetric("up", "gauge", "Whether the run is active.", isOver ? 0 : 1),
+    formatMetric("robots", "gauge", "Robots that have reported an event.", reporting),
+    formatMetric("robots_complete", "gauge", "Robots that know every word.", tally.complete),
+    formatMetric(
+      "known_ratio",
+      "gauge",
+      "Fraction of words known across all robots.",
+      tally.knownWords / (total || 1),
+    ),
+    // Use separate metrics instead of labels, because the categories overlap: a delayed message may
+    // also be delivered.
+    ...Object.entries({ ...tally.messages }).map(([what, count]) =>
+      formatMetric(`messages_${what}_total`, "counter", `Messages that were ${what}.`, count),
+    ),
+    formatMetric(
+      "update_messages_total",
+      "counter",
+      "Messages sent that carried words.",
+      tally.payloadMessages,
+    ),
+    formatMetric("ticks_total", "counter", "Gossip ticks.", tally.ticks),
+    formatMetric("restarts_total", "counter", "Robot restarts.", tally.restarts),
+    formatMetric(
+      "invariant_violations_total",
+      "counter",
+      "Invariant violations.",
+      tally.violations,
+    ),
+    formatMetric(
+      "quarantined_messages_total",
+      "counter",
+      "Quarantined messages.",
+      tally.quarantined,
+    ),
+  ].join("");
+}

@@ -1,0 +1,174 @@
+/**
+ * Reads the events of one run from Redis and publishes them to the live page's feed.
+ *
+ * @module
+ */
+import { resolve } from "node:path";
+import { pluralize } from "../../lib/format.ts";
+import type { HearsayEvent } from "../../lib/events.ts";
+import { REPORTED_WORDS_MAX } from "../../robots/process/event_reporter.ts";
+import { retryFor, sleep } from "../../lib/platform/deadline.ts";
+import type { EventReader } from "../../robots/redis/event_stream.ts";
+import { groupNames } from "../../robots/redis/robot_groups.ts";
+import { hasEnded } from "../../robots/redis/run_config.ts";
+import type { RunDescription, RunStore } from "../../robots/redis/run_store.ts";
+import { buildRealRunMetadata } from "../../ui/recording/run_metadata.ts";
+import type { LiveFeed } from "../../ui/web/live_feed.ts";
+import type { PageSecret } from "../../ui/web/client/panel_data.ts";
+import { Liveness } from "../progress/liveness.ts";
+import type { RunTally } from "../progress/run_tally.ts";
+import { LiveRun } from "./live_run.ts";
+import { RedisProbe } from "./redis_probe.ts";
+
+const READ_MS = 100;
+
+/** How long to try to read the words of the secret. After that, the page masks them. */
+const PREVIEW_TIMEOUT_MS = 2000;
+
+/**
+ * How long to wait for the robots' final events after the run ends. A timeout is needed because a
+ * killed robot sends no final event.
+ */
+const FINAL_REPORTS_TIMEOUT_MS = 10_000;
+
+/**
+ * Number of event stream reads between polls of the run's state. Polling is needed because no event
+ * is emitted when another process stops the run.
+ */
+const READS_PER_STATE_POLL = 10;
+
+export interface RunFollowerOptions {
+  readonly store: RunStore;
+  readonly redisUrl: string;
+  readonly reader: EventReader;
+  readonly feed: LiveFeed;
+  /** Local directory that will contain the run's report. */
+  readonly directory: string | undefined;
+}
+
+/** Follows a run from construction until the run ends or the follower is closed. */
+export class RunFollower {
+  readonly #closing = new AbortController();
+  readonly #finished: Promise<void>;
+  readonly #options: RunFollowerOptions;
+  #live: LiveRun | undefined;
+  #liveness: Liveness | undefined;
+  /** The events read so far, as long as the run is paused. */
+  #pausedEvents: HearsayEvent[] | undefined;
+
+  constructor(options: RunFollowerOptions) {
+    this.#options = options;
+    this.#finished = this.#follow();
+  }
+
+  /** The run's state, or `undefined` until it has started. */
+  get live(): LiveRun | undefined {
+    return this.#live;
+  }
+
+  /** Stops reading. If the run has ended, publishes its remaining events and outcome first. */
+  close(): Promise<void> {
+    this.#closing.abort();
+    return this.#finished;
+  }
+
+  async #follow(): Promise<void> {
+    const { store, feed, directory, redisUrl } = this.#options;
+    const started = await waitForStart(store, this.#closing.signal);
+    if (started === undefined) return;
+    const preview = await retryFor(PREVIEW_TIMEOUT_MS, () => store.preview()).catch(() => {});
+    const { wordCount } = started.config.secret;
+    const shownCount = Math.min(wordCount, REPORTED_WORDS_MAX);
+    const secret = { wordCount, shownCount, words: preview ?? null };
+    this.#show(started, secret);
+    const probe = new RedisProbe(redisUrl, store, started.config, feed, () =>
+      this.#live?.onTicksPaused(),
+    );
+    const hasRunEnded = await this.#forwardEvents(secret);
+    await probe.close();
+    const live = this.#live!;
+    if (!hasRunEnded) return live.close();
+    const end = describeEnd(live.tally);
+    live.end(
+      directory === undefined
+        ? end
+        : `${end}; the full report is in ${resolve(directory, "report.html")}`,
+    );
+  }
+
+  /** Shows the run from its start. The end of a pause moves the start, and so calls this again. */
+  #show({ config, startedAtMs, isPaused = false }: RunDescription, secret: PageSecret): void {
+    const { store, feed } = this.#options;
+    this.#live?.close();
+    feed.clearHistory();
+    this.#live = new LiveRun({
+      feed,
+      title: `${store.run}: ${pluralize(config.robots, "robot")}, seed ${config.seed}`,
+      names: groupNames(config),
+      layout: config,
+      startedAtMs,
+      isPaused,
+      secret,
+      metadata: (recording) => buildRealRunMetadata(config, recording, config.timeoutMs),
+    });
+    this.#liveness = new Liveness(store, this.#live.tally);
+    for (const event of this.#pausedEvents ?? []) this.#live.onEvent(event);
+    this.#pausedEvents = isPaused ? [] : undefined;
+  }
+
+  /** Forwards events until the run ends (returns true) or the follower closes (returns false). */
+  async #forwardEvents(secret: PageSecret): Promise<boolean> {
+    const { store } = this.#options;
+    const { signal } = this.#closing;
+    for (let turn = 0; ; turn++) {
+      await this.#read();
+      const isPaused = this.#pausedEvents !== undefined;
+      if (turn % READS_PER_STATE_POLL > 0 && !signal.aborted && !isPaused) continue;
+      const description = await store.describe().catch(() => undefined);
+      if (isPaused && description && !description.isPaused) this.#show(description, secret);
+      if (hasEnded(description?.state)) break;
+      if (signal.aborted) return false;
+      // The coordinator reports vanished robots too, but it may be dead itself.
+      const events = await this.#liveness!.check().catch(() => []);
+      for (const event of events) this.#live!.onEvent(event);
+    }
+    const endMs = performance.now() + FINAL_REPORTS_TIMEOUT_MS;
+    const hasRunningRobots = (): boolean =>
+      !signal.aborted && [...this.#live!.tally.robots.values()].some(({ stopped }) => !stopped);
+    while ((await this.#read()) > 0 || (hasRunningRobots() && performance.now() < endMs));
+    return true;
+  }
+
+  /** Forwards the next events and returns their number. */
+  async #read(): Promise<number> {
+    // During a Redis outage the page simply receives no updates.
+    const events = await this.#options.reader
+      .read(READ_MS)
+      .catch(() => sleep(READ_MS).then(() => []));
+    for (const event of events) this.#live!.onEvent(event);
+    this.#pausedEvents?.push(...events);
+    return events.length;
+  }
+}
+
+function describeEnd({ winner, written, violations }: RunTally): string {
+  const win = written === undefined ? `${winner} won but did not write the file` : `${winner} won`;
+  const end = winner === undefined ? "The run ended without a winner" : win;
+  return violations === 0 ? end : `${end}, with ${pluralize(violations, "invariant violation")}`;
+}
+
+/**
+ * Waits until the secret has been distributed to the robots. Returns `undefined` if `signal` is
+ * aborted first.
+ */
+async function waitForStart(
+  store: RunStore,
+  signal: AbortSignal,
+): Promise<RunDescription | undefined> {
+  while (!signal.aborted) {
+    const description = await store.describe().catch(() => undefined);
+    if (description !== undefined && description.state !== "dealing") return description;
+    await sleep(READ_MS);
+  }
+  return undefined;
+}

@@ -1,0 +1,58 @@
+/**
+ * Keeps a run's result files in Redis for `hearsay export`. A coordinator in a Kubernetes Job needs
+ * this, because its files disappear with its pod, and a volume could tie it to one node.
+ *
+ * @module
+ */
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { KEY_TTL_MS } from "../../robots/redis/keys.ts";
+import { PieceStore, type PieceTransferOptions } from "../../robots/redis/piece_store.ts";
+import { execAll } from "../../robots/redis/pipeline.ts";
+import { RESULT_FILE } from "../../robots/redis/result_directory.ts";
+import type { RunStore } from "../../robots/redis/run_store.ts";
+
+/** The file that is uploaded last, so that its presence shows that the others are complete. */
+const LAST_FILE = "run.json";
+
+/** The files that every run has, even without a winner. */
+const REPORT_FILES = ["report.html", LAST_FILE];
+
+/**
+ * Uploads the results of a run that has ended.
+ *
+ * @param secretPath Path of the verified secret, or `null` if no robot won.
+ * @throws Error if a file is missing or Redis does not accept it.
+ */
+export async function keepResults(
+  store: RunStore,
+  directory: string,
+  secretPath: string | null,
+  transfer: Required<Omit<PieceTransferOptions, "isCanceled">>,
+): Promise<void> {
+  const files = new Map<string, Uint8Array>();
+  if (secretPath !== null) files.set(RESULT_FILE, await readFile(secretPath));
+  for (const name of REPORT_FILES) files.set(name, await readFile(join(directory, name)));
+  await transfer.attempt(async () => {
+    if (await store.isReplaced()) throw new Error("another run has taken over the name");
+    // An earlier coordinator of this run may have uploaded part of a different report.
+    await store.redis.unlink(store.keys.files);
+  });
+  await filesOf(store).write(files, transfer);
+}
+
+/** Downloads the files by name. Returns `undefined` unless Redis has all that were uploaded. */
+export async function readKeptResults(store: RunStore): Promise<Map<string, Buffer> | undefined> {
+  const files = await filesOf(store).read([RESULT_FILE, ...REPORT_FILES]);
+  return files.has(LAST_FILE) && !(await store.isReplaced()) ? files : undefined;
+}
+
+function filesOf(store: RunStore): PieceStore<string> {
+  return new PieceStore(
+    store,
+    store.keys.files,
+    KEY_TTL_MS,
+    async (queue) => (await execAll(queue(store.redis.pipeline())))[0],
+    { outlivesRun: true },
+  );
+}

@@ -1,0 +1,126 @@
+/**
+ * Builds a run's report.html, with the outcome and a replay of the robots' events.
+ *
+ * @module
+ */
+import { pluralize, formatThousands, formatDuration } from "../../lib/format.ts";
+import { familyOf, type FaultPlan } from "../../lib/faults/plan.ts";
+import type { HearsayEvent } from "../../lib/events.ts";
+import { buildRealRunMetadata } from "../../ui/recording/run_metadata.ts";
+import { EventRecording } from "../../ui/recording/event_recording.ts";
+import { shellQuote } from "../../ui/terminal/printable.ts";
+import type { RunResult } from "./run_result.ts";
+import type { RunConfig } from "../../robots/redis/run_config.ts";
+import type { RunOptions } from "../options.ts";
+import { reportPage } from "../../ui/web/report_page.ts";
+
+/**
+ * Placeholder for `--secret-file` in the reproduction command, used if no result file was written.
+ */
+const SECRET_PLACEHOLDER = "secret.txt";
+
+export interface RunReportOptions extends Pick<
+  RunOptions,
+  "command" | "hidesSecret" | "killEveryMs" | "faults" | "hasKeptFaults"
+> {
+  readonly config: RunConfig;
+  readonly names: readonly string[];
+}
+
+export class RunReport {
+  /** Additional sentences to show below the verdict. */
+  readonly remarks: string[] = [];
+  readonly #options: RunReportOptions;
+  #recording: EventRecording | undefined;
+  /** Events from before the start time was known, that is, while the run was paused. */
+  readonly #earlyEvents: HearsayEvent[] = [];
+
+  constructor(options: RunReportOptions) {
+    this.#options = options;
+  }
+
+  get lastPlan(): FaultPlan | undefined {
+    return this.#recording?.plans.last;
+  }
+
+  /** Sets the start time, on the same clock as the events. Only the first call has an effect. */
+  start(startedAtMs: number): void {
+    const options = this.#options;
+    this.#recording ??= new EventRecording({ ...options, startedAtMs, layout: options.config });
+    for (const event of this.#earlyEvents.splice(0)) this.#recording.apply(event);
+  }
+
+  onEvent(event: HearsayEvent): void {
+    if (this.#recording === undefined) this.#earlyEvents.push(event);
+    else this.#recording.apply(event);
+  }
+
+  page(result: RunResult, problems: readonly string[]): Promise<string> {
+    const recording = this.#recording;
+    if (recording === undefined) throw new Error("cannot render the report: call start() first");
+    const { config } = this.#options;
+    const { winner, elapsedMs, convergedMs, messages, restarts } = result;
+    const block = recording.take();
+    const metadata = buildRealRunMetadata(config, recording, elapsedMs);
+    const { messageCount, isGrouped } = recording;
+    const samplingNote = `The diagrams omit some of the ${pluralize(messages.sent, "message")} because busy robots report only a sample.`;
+    return reportPage({
+      kind: "runReport",
+      title: `${result.run}: ${pluralize(config.robots, "robot")}, seed ${result.seed}`,
+      isGood: problems.length === 0,
+      verdict:
+        winner === null
+          ? "No winner"
+          : `${winner} won${problems.length > 0 ? ", but the run failed" : ""}`,
+      remarks: [
+        ...problems,
+        ...this.remarks,
+        ...(!isGrouped && messageCount < messages.sent ? [samplingNote] : []),
+        ...this.#reproductionCaveats(result),
+      ],
+      figures: [
+        ["robots started", formatThousands(result.robotsStarted)],
+        ["complete", formatThousands(result.robotsComplete)],
+        ["time to converge", convergedMs === null ? "never" : formatDuration(convergedMs)],
+        ["duration", formatDuration(elapsedMs)],
+        ["messages sent", formatThousands(messages.sent)],
+        ["lost", formatThousands(messages.lost)],
+        ["restarts", formatThousands(restarts)],
+      ],
+      command: this.#command(result),
+      metadata: { ...metadata, ...recording.nodeMetadata },
+      blocks: [block],
+    });
+  }
+
+  #command({ copy }: RunResult): string {
+    const { config, hidesSecret, command = `hearsay run --seed ${config.seed}` } = this.#options;
+    // Have the command read the secret from the run's output file, so that the report does not
+    // reveal the secret.
+    return hidesSecret
+      ? `${command} --secret-file ${shellQuote(copy ?? SECRET_PLACEHOLDER)}`
+      : command;
+  }
+
+  /** Lists the caveats to show next to the command that reproduces the run. */
+  #reproductionCaveats({ copy, restarts }: RunResult): string[] {
+    const { hidesSecret, killEveryMs, faults, hasKeptFaults } = this.#options;
+    const hasKills =
+      killEveryMs !== undefined || faults.rules.some(({ kind }) => familyOf(kind) === "process");
+    const hasChanged = hasKeptFaults || this.#recording?.plans.hasChanged;
+    const interventions = [
+      ...(hasChanged ? ["the fault plan was changed"] : []),
+      ...(restarts > 0 && !hasKills ? ["robots crashed or were killed or moved"] : []),
+    ];
+    return [
+      ...(interventions.length > 0
+        ? [
+            `During the run, ${interventions.join(" and ")}. The command below does not reproduce these events.`,
+          ]
+        : []),
+      ...(hidesSecret && copy === null
+        ? [`To reproduce the run, first write the secret to ${SECRET_PLACEHOLDER}.`]
+        : []),
+    ];
+  }
+}

@@ -1,0 +1,239 @@
+/**
+ * A run's results directory, `<dir>/<run>/`, with run.json, events.jsonl, report.html and the
+ * winner's secret.txt.
+ *
+ * @module
+ */
+import { createWriteStream, type WriteStream } from "node:fs";
+import { access, constants, mkdir, readdir, readFile, rename, rm, stat } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { makeDirectories } from "../../lib/platform/make_directories.ts";
+import { removeTemporaryFiles, writeAtomically } from "../../lib/storage/write_atomically.ts";
+import type { HearsayEvent } from "../../lib/events.ts";
+import { isRunName, type RunName } from "../../robots/redis/keys.ts";
+import { resultDirectory } from "../../robots/redis/result_directory.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
+
+/** File options for the event log, because the evidence of an invariant violation quotes the secret. */
+const OWNER_ONLY = { mode: 0o600 };
+
+export class RunDirectory {
+  readonly path: string;
+  #events: WriteStream | undefined;
+  #created = false;
+
+  constructor(dir: string, run: RunName, directory?: string) {
+    this.path = resultDirectory(dir, run, directory);
+  }
+
+  /**
+   * Creates the directory.
+   *
+   * @throws UserError if it is not writable or belongs to an earlier run.
+   */
+  async create(): Promise<void> {
+    try {
+      makeDirectories(dirname(this.path));
+      await mkdir(this.path);
+      this.#created = true;
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === "EEXIST") {
+        throw new UserError(
+          `cannot start: the run name is in use (${this.path} already exists); pass --again to replace the existing run, choose another name with --run, or remove the directory`,
+        );
+      }
+      throw notWritable(this.path, error);
+    }
+    this.#openEventLog();
+  }
+
+  /**
+   * Opens the directory for a replacement coordinator, and creates it if necessary. An existing event
+   * log is renamed, because it may have events that Redis has trimmed, and may still be open.
+   *
+   * @throws UserError if it is not writable.
+   */
+  async reopen(): Promise<void> {
+    try {
+      makeDirectories(this.path);
+      await access(this.path, constants.W_OK);
+      const earlier = join(this.path, `events-${currentTimestamp()}.jsonl`);
+      if ((await readdir(this.path)).includes("events.jsonl"))
+        await rename(join(this.path, "events.jsonl"), earlier);
+    } catch (error) {
+      throw notWritable(this.path, error);
+    }
+    this.#openEventLog();
+  }
+
+  #openEventLog(): void {
+    this.#events = createWriteStream(join(this.path, "events.jsonl"), OWNER_ONLY);
+    // Failing to write the event log must not end the run. Only the winner's file is essential.
+    this.#events.on("error", () => {});
+  }
+
+  /** Removes the directory of a run that failed to start. */
+  async discard(): Promise<void> {
+    await this.close();
+    if (!this.#created) return;
+    await rm(this.path, { recursive: true, force: true });
+  }
+
+  log(event: HearsayEvent): void {
+    this.#events?.write(`${JSON.stringify(event, bytesAsBase64)}\n`);
+  }
+
+  /** Writes run.json with the settings and, once known, the outcome. */
+  async record(content: unknown): Promise<void> {
+    await this.#write("run.json", `${JSON.stringify(content, null, 2)}\n`);
+  }
+
+  /** Writes report.html. */
+  async report(page: string): Promise<void> {
+    await this.#write("report.html", page);
+  }
+
+  async #write(name: string, text: string): Promise<void> {
+    await writeAtomically(join(this.path, name), Buffer.from(text), "coordinator");
+  }
+
+  /**
+   * Closes the event log and removes partial files left by crashed robots. Call it after all robots
+   * have stopped.
+   */
+  async close(): Promise<void> {
+    if (this.#events === undefined) return;
+    await this.closeEventLog();
+    await removeTemporaryFiles(join(this.path, "secret.txt")).catch(() => {});
+  }
+
+  /** Closes only the event log, which is safe while robots are running. */
+  async closeEventLog(): Promise<void> {
+    const events = this.#events;
+    this.#events = undefined;
+    if (events === undefined) return;
+    await new Promise<void>((done) => {
+      events.end(() => done());
+      events.once("error", () => done());
+    });
+  }
+}
+
+/**
+ * Checks in advance that the winner will be able to write `path`.
+ *
+ * @throws UserError if it is not writable.
+ */
+export async function checkOutput(path: string): Promise<void> {
+  try {
+    const existing = await stat(path).catch(() => undefined);
+    if (existing?.isDirectory()) throw new Error("is a directory");
+    // Accept only regular files. The atomic rename would replace a device file, and writing to a
+    // pipe would block the winning robot.
+    if (existing !== undefined && !existing.isFile()) throw new Error("not a regular file");
+    if ((await stat(dirname(path))).isFile())
+      throw new Error(`${dirname(path)} is not a directory`);
+    // The writer also reads the directory, to sync it and to find its temporary files.
+    await access(dirname(path), constants.R_OK | constants.W_OK | constants.X_OK);
+    await access(path, constants.W_OK).catch((error: NodeJS.ErrnoException) => {
+      if (error.code !== "ENOENT") throw error;
+    });
+  } catch (error) {
+    throw notWritable(path, error);
+  }
+}
+
+/** Returns a directory name with a timestamp, so that a repeated run keeps earlier results. */
+export function repeatDirectoryName(run: RunName): string {
+  return `${run}-${currentTimestamp()}`;
+}
+
+/** Formats the current time for use in sortable names, such as `20261218T041733.123`. */
+export function currentTimestamp(): string {
+  return new Date().toISOString().replaceAll(/[-:Z]/g, "");
+}
+
+/** Run metadata read from run.json. */
+export interface RecordedRun {
+  readonly run: RunName;
+  /** Start time in ISO 8601 format. */
+  readonly startedAt: string;
+  readonly directory: string;
+  /** The run's Redis URL, which CLI commands use when `--redis` is not given. */
+  readonly redis: string;
+  /** Directory that holds the password of the run's private Redis server, if it has one. */
+  readonly redisDirectory?: string;
+  readonly hasEnded: boolean;
+}
+
+/** Finds the most recent run with this name whose run.json contains a Redis URL. */
+export async function recordedRun(dir: string, run: RunName): Promise<RecordedRun | undefined> {
+  const directories = await readdir(dir).catch((): string[] => []);
+  // Directories of repeated runs end in a timestamp, so the newest sorts last.
+  const own = directories.filter((name) => name === run || name.startsWith(`${run}-`)).sort();
+  for (const directory of own.reverse()) {
+    const recorded = await readRunRecord(join(dir, directory));
+    if (recorded?.run === run) return recorded;
+  }
+  return undefined;
+}
+
+/** Finds the most recently started run in `dir`. */
+export async function newestRun(dir: string): Promise<RecordedRun | undefined> {
+  const directories = await readdir(dir).catch((): string[] => []);
+  const runs = await Promise.all(
+    directories.map((directory) => readRunRecord(join(dir, directory))),
+  );
+  return runs
+    .filter((run) => run !== undefined)
+    .reduce<RecordedRun | undefined>(
+      (newest, run) => (newest === undefined || run.startedAt > newest.startedAt ? run : newest),
+      undefined,
+    );
+}
+
+/**
+ * Reads run.json. Returns `undefined` for an unrelated directory or a run that is still starting.
+ */
+export async function readRunRecord(directory: string): Promise<RecordedRun | undefined> {
+  try {
+    const content = await readFile(join(directory, "run.json"), "utf8");
+    const record = JSON.parse(content) as Record<string, unknown>;
+    const { run, redis, redisDirectory, startedAt, result } = record;
+    if (typeof run !== "string" || !isRunName(run) || typeof redis !== "string") return undefined;
+    return {
+      run,
+      directory,
+      redis,
+      ...(typeof redisDirectory === "string" && { redisDirectory }),
+      startedAt: String(startedAt),
+      hasEnded: result !== undefined,
+    };
+  } catch {
+    return undefined;
+  }
+}
+
+function notWritable(path: string, error: unknown): UserError {
+  const { code, message } = error as NodeJS.ErrnoException;
+  return new UserError(`cannot write ${path}: ${REASONS[code ?? ""] ?? message}`, 2);
+}
+
+const REASONS: Record<string, string> = {
+  EACCES: "permission denied",
+  ENOENT: "the parent directory does not exist",
+  ENOTDIR: "a path component is not a directory",
+  EROFS: "the file system is read-only",
+  ENOSPC: "the disk is full",
+};
+
+function bytesAsBase64(_: string, value: unknown): unknown {
+  if (value instanceof Uint8Array) return Buffer.from(value).toString("base64");
+  // `JSON.stringify` calls `toJSON` before this replacer, so a Buffer arrives as a plain object
+  // with `type` and `data` fields.
+  const buffer = value as { type?: unknown; data?: unknown } | null;
+  if (buffer?.type === "Buffer" && Array.isArray(buffer.data)) {
+    return Buffer.from(buffer.data as number[]).toString("base64");
+  }
+  return value;
+}

@@ -1,0 +1,166 @@
+/**
+ * Computes the result of a run and checks it for problems. Performs no I/O.
+ *
+ * @module
+ */
+import { describeDown, formatRobotCount } from "../progress/progress_text.ts";
+import type { MessageCounts, RunTally } from "../progress/run_tally.ts";
+import type { SecretManifest } from "../../robots/redis/run_config.ts";
+import { formatDuration, pluralize } from "../../lib/format.ts";
+
+/** The interruption that is recorded when the user stops a run. */
+export const STOP_REASON = "stopped before any robot won";
+
+/** The reason with which a host stops a run that it knows to have ended, if Redis has revived it. */
+export const OUTCOME_LOST =
+  "the run had ended, but Redis lost its outcome; if a robot won, its file is on its host";
+
+/** The output of `hearsay run --json`. Times are in milliseconds since the run started. */
+export interface RunResult {
+  readonly run: string;
+  readonly seed: string;
+  /** Number of robots configured with `--robots`. */
+  readonly robots: number;
+  /** Number of robots that started. It exceeds `robots` if additional robots joined. */
+  readonly robotsStarted: number;
+  /** Number of robots that knew the whole secret when the run ended. */
+  readonly robotsComplete: number;
+  /** The robots, or groups, that had died and were not running again when the run ended. */
+  readonly down: readonly string[];
+  readonly winner: string | null;
+  /** Name of the winner's host. */
+  readonly host: string | null;
+  /** The result on the winner's host, or null if the winner could not write it there. */
+  readonly file: string | null;
+  /** The verified result on the coordinator's machine: `--out`, or else in the results directory. */
+  readonly copy: string | null;
+  readonly bytes: number | null;
+  readonly sha256: string | null;
+  readonly elapsedMs: number;
+  /** Time until all of the initial robots knew the whole secret, or null if that never happened. */
+  readonly convergedMs: number | null;
+  readonly messages: MessageCounts;
+  /** Number of sent messages that carried words of the secret. */
+  readonly payloadMessages: number;
+  readonly ticks: number;
+  readonly restarts: number;
+  readonly violations: number;
+  readonly quarantined: number;
+  readonly claims: number;
+}
+
+/** The outcome of bringing the winner's file to the coordinator. */
+export interface CollectedResult {
+  /** Path of the verified file on this machine. */
+  readonly copy?: string | undefined;
+  readonly problems: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+export interface RunEnding {
+  readonly run: string;
+  readonly seed: string;
+  readonly robots: number;
+  readonly secret: SecretManifest;
+  readonly tally: RunTally;
+  readonly startedAtMs: number;
+  readonly endedAtMs: number;
+  /** Why the run ended early, such as a timeout, signal or stop command. */
+  readonly interruption?: string;
+  /** Whether the run was meant to continue until the user stopped it. @default false */
+  readonly expectsStop?: boolean;
+  /** Number of times fault injection deleted the winner key. @default 0 */
+  readonly deletedClaims?: number;
+  readonly collected?: CollectedResult | undefined;
+  /** Whether the coordinator hosted the winner. @default false */
+  readonly isWinnerHere?: boolean;
+}
+
+export function resultOf(ending: RunEnding): RunResult {
+  const { run, seed, robots, tally, startedAtMs, endedAtMs } = ending;
+  const { written, convergedAtMs } = tally;
+  const copy = ending.collected?.copy ?? null;
+  return {
+    run,
+    seed,
+    robots,
+    robotsStarted: tally.started,
+    robotsComplete: tally.complete,
+    down: tally.down,
+    winner: tally.winner ?? null,
+    host: written?.host || null,
+    file: ending.isWinnerHere ? copy : written?.path || null,
+    copy,
+    bytes: written?.bytes ?? null,
+    sha256: written?.sha256 ?? null,
+    elapsedMs: Math.round(endedAtMs - startedAtMs),
+    convergedMs: convergedAtMs === undefined ? null : Math.round(convergedAtMs - startedAtMs),
+    messages: { ...tally.messages },
+    payloadMessages: tally.payloadMessages,
+    ticks: tally.ticks,
+    restarts: tally.restarts,
+    violations: tally.violations,
+    quarantined: tally.quarantined,
+    claims: tally.claims,
+  };
+}
+
+/**
+ * Explains why a run timed out. If a robot won but could not finish, the explanation includes the
+ * reason that the robot reported.
+ */
+export function explainTimeout(tally: RunTally, timeoutMs: number): string {
+  const crashes = [...tally.crashErrors.values()].slice(-1).map(({ text }) => text);
+  return [describeTimeout(tally, timeoutMs), ...crashes].join("; ");
+}
+
+function describeTimeout(tally: RunTally, timeoutMs: number): string {
+  const prefix = `timed out after ${formatDuration(timeoutMs)}`;
+  if (tally.winner !== undefined) {
+    const reason = tally.processOf(tally.winner)?.blockedReason || "did not finish";
+    return `${prefix}: ${tally.winner} won but ${reason}`;
+  }
+  for (const [name, { blockedReason }] of tally.robots) {
+    if (blockedReason) return `${prefix}: ${name} ${blockedReason}`;
+  }
+  const knew = `no winner within ${formatDuration(timeoutMs)}: ${formatRobotCount(tally.complete, tally)} knew every word`;
+  const [startError] = tally.startErrors.values();
+  if (startError !== undefined) return `${knew}; ${startError}`;
+  // The run has ended, so it is no longer waiting for anything.
+  const cause = tally.obstacle?.replace(/; waiting for .*/, "") ?? describeDown(tally);
+  const restarts =
+    tally.obstacle === undefined &&
+    tally.restarts > 0 &&
+    `robots lost their words in ${pluralize(tally.restarts, "restart")}`;
+  const progress = [knew, restarts, cause].filter(Boolean).join("; ");
+  if (tally.missing === 0) return progress;
+  return `${progress}; ${formatRobotCount(tally.missing, tally)} never started (add robots with 'hearsay host' or 'hearsay robot', or lower --robots)`;
+}
+
+/** Lists the problems of a finished run, most important first. An empty list means success. */
+export function problemsOf(ending: RunEnding): string[] {
+  const { tally, secret, interruption, collected } = ending;
+  const problems: string[] = [];
+  const isExpected = ending.expectsStop === true && interruption === STOP_REASON;
+  if (interruption !== undefined && !isExpected) problems.push(interruption);
+  if (tally.claims > 1 + (ending.deletedClaims ?? 0)) problems.push(describeClaims(tally));
+  const { written } = tally;
+  if (written === undefined) {
+    if (interruption === undefined) problems.push("no robot wrote the file");
+  } else if (written.sha256 !== secret.sha256) {
+    problems.push(`${written.path} has sha256 ${written.sha256}, expected ${secret.sha256}`);
+  }
+  problems.push(...(collected?.problems ?? []));
+  if (tally.violations > 0) {
+    const last = tally.violationReasons.at(-1);
+    problems.push(`${tally.violations} invariant violation(s), most recently: ${last}`);
+  }
+  return problems;
+}
+
+function describeClaims({ claims, writers }: RunTally): string {
+  const problem = `${claims} robots claimed to be the winner`;
+  if (writers.size < 2) return problem;
+  const names = [...writers].sort().join(" and ");
+  return `${problem}; double write: ${names} each wrote the file because Redis lost the winner key`;
+}

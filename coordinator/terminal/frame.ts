@@ -1,0 +1,170 @@
+/**
+ * Renders one frame of the live view, sized to the terminal. Performs no I/O.
+ *
+ * @module
+ */
+import type { RunState } from "../../robots/redis/run_config.ts";
+import { describeMissing } from "../progress/progress_text.ts";
+import type { RunView } from "./run_view.ts";
+import {
+  convergenceLine,
+  describeNextStep,
+  describePause,
+  faultLines,
+  healthLines,
+  messageLines,
+  type SpreadOptions,
+} from "./footer.ts";
+import { pluralize, formatDuration } from "../../lib/format.ts";
+import type { Glyphs } from "../../ui/terminal/glyphs.ts";
+import {
+  clipLine,
+  justify,
+  type TerminalLine,
+  type TextStyle,
+  span,
+  wrapItems,
+} from "../../ui/terminal/line.ts";
+import { plainText } from "../../ui/terminal/text.ts";
+import { type RevealedWords, secretLines } from "./secret_lines.ts";
+import { robotLines, robotRows } from "./robot_rows.ts";
+
+export interface FrameOptions extends SpreadOptions {
+  /** Height of the terminal in lines. */
+  readonly lines: number;
+  readonly nowMs: number;
+  /** The last line that was printed above the frame. It is repeated if it has scrolled away. */
+  readonly lastNote?: string | undefined;
+  readonly revealed?: RevealedWords | undefined;
+}
+
+/**
+ * Minimum height of the robot table: a header, two robots and a summary line. On a short terminal,
+ * other sections are hidden to leave this much space.
+ */
+const TABLE_LINES_MIN = 4;
+
+/** Height of the table for the default ten robots. More rows use only the space that is left. */
+const TABLE_LINES_PREFERRED = 11;
+
+/** Terminal lines that the section showing the secret gets before the robot table may grow. */
+const SECRET_LINES_MIN = 3;
+
+/** Maximum height of that section, which is enough for its heading and the whole default secret. */
+const SECRET_LINES_MAX = 7;
+
+const NOTICE_LINES_MAX = 3;
+
+const STATE_STYLES: Record<RunState, TextStyle> = {
+  dealing: "cyan",
+  running: "cyan",
+  won: "green",
+  stopped: "yellow",
+  failed: "red",
+};
+
+/** Renders the sections in a fixed order. The least important ones shrink or go first. */
+export function frame(view: RunView, options: FrameOptions): TerminalLine[] {
+  const { columns, glyphs, lines: linesMax, revealed } = options;
+  const rows = robotRows(view);
+  const secret = (lines: number): TerminalLine[] =>
+    secretLines(view, revealed, { columns, lines, glyphs });
+  const secretHeight = secret(SECRET_LINES_MAX).length;
+  // The title and the knowledge line are always shown.
+  let free = linesMax - 2;
+  /** Reserves up to `wanted` lines, and returns how many were available. */
+  const reserve = (wanted: number): number => {
+    const lines = Math.max(0, Math.min(wanted, free));
+    free -= lines;
+    return lines;
+  };
+  const fit = (lines: TerminalLine[]): TerminalLine[] => lines.slice(0, reserve(lines.length));
+  const allHealth = healthLines(view, columns, glyphs);
+  const { violations, quarantined, claims } = view.tally;
+
+  let tableLines = reserve(Math.min(rows.length + 1, TABLE_LINES_MIN));
+  const notices = noticeLines(view, columns);
+  // Keep a line free for notices, so that the table does not move when one appears.
+  const noticeLineCount = reserve(Math.max(1, notices.length));
+  let secretLineCount = reserve(Math.min(secretHeight, SECRET_LINES_MIN));
+  const problems = violations + quarantined > 0 || claims > 1 ? fit(allHealth) : undefined;
+  tableLines += reserve(Math.min(rows.length + 1, TABLE_LINES_PREFERRED) - tableLines);
+  secretLineCount += reserve(secretHeight - secretLineCount);
+  const messages = fit(messageLines(view, columns, glyphs));
+  const settings = fit([settingsLine(view, columns, glyphs)]);
+  const health = problems ?? fit(allHealth);
+  const faults = fit(faultLines(view, glyphs));
+  const gap = fit([[]]);
+  tableLines += reserve(rows.length + 1 - tableLines);
+  const note = view.pageUrl === undefined ? options.lastNote : `live at ${view.pageUrl}`;
+  const hint = (free === 0 && note) || describeNextStep(view);
+  if (notices.length === 0) notices.push(hint ? [span(` ${hint}`, "dim")] : []);
+
+  return [
+    titleLine(view, options),
+    ...settings,
+    ...notices.slice(0, noticeLineCount),
+    ...robotLines(rows, { columns, lines: tableLines, glyphs }),
+    ...gap,
+    convergenceLine(view, options),
+    ...messages,
+    ...faults,
+    ...health,
+    // The secret comes last, so that it stays on the screen above the summary.
+    ...secret(secretLineCount),
+  ]
+    .slice(0, linesMax)
+    .map((line) => clipLine(line, columns, glyphs.ellipsis));
+}
+
+function titleLine(
+  { run, config, state, startedAtMs, isPaused }: RunView,
+  options: FrameOptions,
+): TerminalLine {
+  const left = [
+    span(" hearsay", "bold"),
+    span(`  ${run}`),
+    span(`${options.glyphs.separator}seed ${config.seed}`, "dim"),
+  ];
+  if (isPaused && state === "running")
+    return justify(left, [span("paused ", "yellow")], options.columns);
+  const stateText = state ?? "Redis unavailable";
+  const style = state === undefined ? "red" : STATE_STYLES[state];
+  const right = [span(stateText, style), span(`  ${clockText(options.nowMs - startedAtMs)} `)];
+  return justify(left, right, options.columns);
+}
+
+/** Renders as many of the settings as fit on one line. */
+function settingsLine({ config }: RunView, columns: number, { separator }: Glyphs): TerminalLine {
+  const { robots, exchange, gossipMs, fanout, copies, quietMs } = config;
+  const parts = [
+    pluralize(robots, "robot"),
+    `${exchange} with ${pluralize(fanout, "peer")} every ${formatDuration(gossipMs)}`,
+    `quiet ${formatDuration(quietMs)}`,
+    `${copies} ${copies === 1 ? "copy" : "copies"} per word`,
+  ].map((part) => span(part, "dim"));
+  return [span(" "), ...wrapItems(parts, columns - 1, separator)[0]!];
+}
+
+/** Renders what the run is waiting for, and the latest warning. */
+function noticeLines(view: RunView, columns: number): TerminalLine[] {
+  const { tally, startedAtMs } = view;
+  const [warning, atMs = 0] = [...tally.warnings].at(-1) ?? [];
+  const notices = [
+    describePause(view),
+    describeMissing(tally),
+    warning && `warning at ${formatDuration(atMs - startedAtMs)}: ${warning}`,
+  ].filter((notice) => notice !== undefined);
+  return notices.flatMap((notice) => {
+    const words = plainText(notice)
+      .split(" ")
+      .map((word) => span(word, "yellow"));
+    const lines = wrapItems(words, columns - 1, " ").slice(0, NOTICE_LINES_MAX);
+    return lines.map((line) => [span(" "), ...line]);
+  });
+}
+
+/** Formats the running clock with a fixed precision, so that its digits stay in place. */
+function clockText(timeMs: number): string {
+  return `${(Math.max(0, timeMs) / 1000).toFixed(1)} s`;
+}

@@ -1,0 +1,122 @@
+/** Tests in virtual time how the live page follows a run from before its start to its outcome. */
+import { resolve } from "node:path";
+import { expect, test, vi } from "vitest";
+
+import { Liveness } from "../../../coordinator/progress/liveness.ts";
+import { LiveRun } from "../../../coordinator/page/live_run.ts";
+import { RunFollower } from "../../../coordinator/page/run_follower.ts";
+import type { HearsayEvent } from "../../../lib/events.ts";
+import { sleep } from "../../../lib/platform/deadline.ts";
+import { EventReader } from "../../../robots/redis/event_stream.ts";
+import type { RunConfig } from "../../../robots/redis/run_config.ts";
+import { LiveFeed } from "../../../ui/web/live_feed.ts";
+import { makeRun } from "../../cli/fixture.ts";
+import { redisUrl } from "../../support/redis.ts";
+import { advance, useVirtualTime } from "../../support/virtual_time.ts";
+
+const STARTED: HearsayEvent = { kind: "started", robot: "r1", generation: 1 };
+const SENT: HearsayEvent = { ...STARTED, kind: "sent" };
+
+/** Prepares a follower that reads one of the queued `events` at a time. */
+async function setUp(config: Partial<RunConfig> = {}) {
+  const { store } = await makeRun({ robots: 1, config });
+  useVirtualTime();
+  const feed = new LiveFeed();
+  const { calls } = vi.spyOn(feed, "publish").mock;
+  const events: HearsayEvent[] = [];
+  const reader = new EventReader(store.redis, store.keys);
+  const read = vi.spyOn(reader, "read").mockImplementation(async (blockMs) => {
+    if (events.length === 0) await sleep(blockMs);
+    return events.splice(0, 1);
+  });
+  const wait = async (reads: number) => {
+    for (let i = 0; i < reads; i++) await advance(store.redis, 100);
+  };
+  return {
+    store,
+    feed,
+    events,
+    read,
+    wait,
+    check: vi.spyOn(Liveness.prototype, "check").mockResolvedValue([]),
+    published: (name: string) => calls.filter(([each]) => each === name).map(([, value]) => value),
+    follow: async (directory?: string) => {
+      const follower = new RunFollower({ store, feed, reader, directory, redisUrl: redisUrl() });
+      await advance(store.redis);
+      return follower;
+    },
+    close: (follower: RunFollower) => Promise.all([follower.close(), wait(3)]),
+  };
+}
+
+test("shows a run once its secret is distributed, and can be closed before that", async () => {
+  const { store, follow, wait, close, published } = await setUp();
+  await store.redis.hset(store.keys.run, "state", "dealing");
+  await close(await follow());
+  const follower = await follow();
+  expect(follower.live).toBeUndefined();
+  await store.setPreview(["one"]);
+  await store.open();
+  await wait(1);
+  await close(follower);
+  expect(published("secret")).toEqual([{ wordCount: 8, shownCount: 8, words: ["one"] }]);
+  expect(published("metadata")).toMatchObject([
+    { title: `${store.run}: 1 robot, seed test`, isPaused: false },
+  ]);
+  expect(published("redis")).toHaveLength(1);
+  expect(published("over")).toEqual([]);
+});
+
+test("survives a failed read, and looks for vanished robots once a second", async () => {
+  const { follow, wait, close, check, read } = await setUp();
+  const died: HearsayEvent = { ...STARTED, kind: "died" };
+  const onEvent = vi.spyOn(LiveRun.prototype, "onEvent");
+  check.mockResolvedValue([died]);
+  read.mockRejectedValueOnce(new Error("timed out"));
+  const follower = await follow();
+  await wait(15);
+  await close(follower);
+  expect(onEvent.mock.calls).toEqual([[died], [died]]);
+});
+
+test("starts over when a pause ends, and keeps the earlier events", async () => {
+  const { store, feed, events, follow, wait, close, published } = await setUp({
+    startsPaused: true,
+  });
+  events.push(SENT);
+  const follower = await follow();
+  const resets = [vi.spyOn(follower.live!, "close"), vi.spyOn(feed, "clearHistory")];
+  await store.unpause();
+  await wait(1);
+  expect(published("metadata")[0]).toMatchObject({ isPaused: true });
+  expect(published("metadata").at(-1)).toMatchObject({ isPaused: false });
+  await close(follower);
+  expect(follower.live!.tally.messages.sent).toBe(1);
+  for (const reset of resets) expect(reset).toHaveBeenCalledOnce();
+});
+
+test.each<[HearsayEvent["kind"][], string | undefined, string]>([
+  [[], undefined, "The run ended without a winner"],
+  [["winner"], undefined, "r1 won but did not write the file"],
+  [["invariant-violated", "written"], undefined, "r1 won, with 1 invariant violation"],
+  [["written"], "out", `r1 won; the full report is in ${resolve("out/report.html")}`],
+])("describes the outcome after the events %j", async (kinds, directory, outcome) => {
+  const { store, events, follow, close, published } = await setUp();
+  await store.end("stopped");
+  events.push(STARTED, SENT, ...kinds.map((kind) => ({ ...STARTED, kind })));
+  await close(await follow(directory));
+  expect(published("over")).toEqual([outcome]);
+});
+
+test.each([
+  [[STARTED], 100],
+  [[STARTED, { ...STARTED, kind: "stopped" as const }], 1],
+])("waits at most 10 s for the last report of each robot: %j", async (reports, idleReads) => {
+  const { store, events, follow, wait, read } = await setUp();
+  await store.end("stopped");
+  events.push(...reports);
+  const follower = await follow();
+  await wait(idleReads + 2);
+  expect(read).toHaveBeenCalledTimes(reports.length + idleReads);
+  await follower.close();
+});

@@ -1,0 +1,93 @@
+/** Tests the verdict, remarks and reproduction command of a run's report. */
+import { expect, it } from "vitest";
+
+import { resultOf, type RunResult } from "../../../coordinator/results/run_result.ts";
+import { RunTally } from "../../../coordinator/progress/run_tally.ts";
+import { RunReport, type RunReportOptions } from "../../../coordinator/results/report.ts";
+import { robotId } from "../../../lib/ids.ts";
+import { EventBuffer } from "../../../lib/events.ts";
+import { RUN_CONFIG } from "../../support/run_config.ts";
+
+it.each([
+  [5, false],
+  [50, true],
+])("adds a note only if messages were sampled (sent: %i, note: %s)", async (count, hasNote) => {
+  const names = ["r1", "r2"];
+  const sender = new EventBuffer(robotId("r1"), 1, "host");
+  for (let i = 0; i < count; i++) {
+    sender.add("sent", 1100, { messageId: `r1-1-${i}`, peer: robotId("r2") });
+  }
+  const tally = new RunTally(names);
+  const report = new RunReport({
+    config: RUN_CONFIG,
+    names,
+    command: "",
+    faults: { rules: [] },
+    killEveryMs: undefined,
+  });
+  report.start(1000);
+  for (const event of sender.drain()) {
+    tally.apply(event);
+    report.onEvent(event);
+  }
+  const times = { startedAtMs: 1000, endedAtMs: 3000 };
+  const result = resultOf({
+    run: "x",
+    seed: "7",
+    robots: 2,
+    secret: RUN_CONFIG.secret,
+    tally,
+    ...times,
+  });
+  const text = `The diagrams omit some of the ${count} messages`;
+  expect((await report.page(result, [])).includes(text)).toBe(hasNote);
+});
+
+const OPTIONS: RunReportOptions = {
+  config: RUN_CONFIG,
+  names: ["r1", "r2"],
+  faults: { rules: [] },
+  killEveryMs: undefined,
+};
+
+/** Renders the report of a run that r1 has won, and returns the markup above the player. */
+async function render(
+  options: Partial<RunReportOptions>,
+  fields: Partial<RunResult>,
+  problems: string[] = [],
+): Promise<string> {
+  const report = new RunReport({ ...OPTIONS, ...options });
+  const tally = new RunTally(OPTIONS.names);
+  const result = resultOf({ ...RUN_CONFIG, run: "x", tally, startedAtMs: 0, endedAtMs: 1 });
+  expect(() => report.page(result, [])).toThrow("call start() first");
+  report.start(0);
+  const page = await report.page({ ...result, winner: "r1", ...fields }, problems);
+  return /<h1 class.*?<\/pre>/s.exec(page)![0];
+}
+
+it("gives the verdict", async () => {
+  expect(await render({}, {})).toMatch(/class="">r1 won<.*<dd>never</s);
+  expect(await render({}, {}, ["oops"])).toContain('"failed">r1 won, but the run failed<');
+  expect(await render({}, { winner: null })).toContain(">No winner<");
+});
+
+it.each<[Partial<RunReportOptions>, Partial<RunResult>, string[]]>([
+  [{}, {}, []],
+  [{}, { restarts: 1 }, ["robots crashed or were killed or moved"]],
+  [{ killEveryMs: 5 }, { restarts: 1 }, []],
+  [{ faults: { rules: [{ kind: "loss", rate: 1 }] } }, { restarts: 1 }, ["were killed"]],
+  [{ hasKeptFaults: true }, {}, ["the fault plan was changed"]],
+  [{ hidesSecret: true }, {}, ["first write the secret to secret.txt"]],
+  [{ hidesSecret: true }, { copy: "/a" }, []],
+])("says what the command does not reproduce for %j and %j", async (options, fields, texts) => {
+  const remarks = (await render(options, fields)).match(/<p>.*?<\/p>/g) ?? [];
+  expect(remarks).toEqual(texts.map((text) => expect.stringContaining(text)));
+});
+
+it("keeps the events from before the start", () => {
+  const report = new RunReport(OPTIONS);
+  const plan = { rules: [{ kind: "loss", rate: 1 }] };
+  report.onEvent({ kind: "planned", robot: "", reason: JSON.stringify(plan) });
+  report.start(0);
+  expect(report.lastPlan).toEqual(plan);
+});

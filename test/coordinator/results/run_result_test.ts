@@ -1,0 +1,189 @@
+/**
+ * Tests how a run's result and problems are computed.
+ *
+ * @module
+ */
+import { expect, test } from "vitest";
+import { RunTally } from "../../../coordinator/progress/run_tally.ts";
+import {
+  explainTimeout,
+  problemsOf,
+  resultOf,
+  type RunEnding,
+} from "../../../coordinator/results/run_result.ts";
+import type { HearsayEvent } from "../../../lib/events.ts";
+
+const SHA = "a".repeat(64);
+const OTHER_SHA = "b".repeat(64);
+const FILE = { path: "/runs/x/secret.txt", bytes: 99, sha256: SHA };
+
+const claim: HearsayEvent = { kind: "winner", robot: "r2", count: 1, atMs: 1500 };
+const unwritable: HearsayEvent = {
+  kind: "hindered",
+  robot: "r2",
+  reason: "cannot write /x: ENOENT",
+};
+const unclaimable: HearsayEvent = {
+  kind: "hindered",
+  robot: "r1",
+  reason: 'cannot claim: got "junk"',
+};
+const written: HearsayEvent = { kind: "written", robot: "r2", count: 1, atMs: 1600, file: FILE };
+
+function ending(events: readonly HearsayEvent[], rest: Partial<RunEnding> = {}): RunEnding {
+  const tally = new RunTally(["r1", "r2"]);
+  for (const event of events) tally.apply(event);
+  const secret = { wordCount: 9, bytes: 99, sha256: SHA };
+  const times = { startedAtMs: 1000, endedAtMs: 3000.4 };
+  return { run: "x", seed: "7", robots: 2, secret, tally, ...times, ...rest };
+}
+
+test("reports no problems when there is one winner and its file is correct", () => {
+  expect(problemsOf(ending([claim, written]))).toEqual([]);
+});
+
+test("reports the winner, the output file and the timings", () => {
+  const robots = ["r1", "r2"].map((robot, i): HearsayEvent => {
+    return {
+      kind: "converged",
+      robot,
+      generation: 1,
+      count: 1,
+      known: 9,
+      total: 9,
+      atMs: 1200 + i,
+    };
+  });
+  expect(resultOf(ending([...robots, claim, written]))).toMatchObject({
+    run: "x",
+    seed: "7",
+    robots: 2,
+    winner: "r2",
+    file: FILE.path,
+    bytes: 99,
+    sha256: SHA,
+    elapsedMs: 2000,
+    convergedMs: 201,
+    claims: 1,
+  });
+});
+
+test("allows one extra winner each time a fault deletes the winner key", () => {
+  const other: HearsayEvent = { ...claim, robot: "r1" };
+  const events = [other, claim, written];
+  expect(problemsOf(ending(events))).toEqual(["2 robots claimed to be the winner"]);
+  expect(problemsOf(ending(events, { deletedClaims: 1 }))).toEqual([]);
+  // The winner is the robot that wrote the file.
+  expect(resultOf(ending(events)).winner).toBe("r2");
+});
+
+test("sets the winner fields to null when no robot won", () => {
+  expect(resultOf(ending([]))).toMatchObject({
+    winner: null,
+    file: null,
+    bytes: null,
+    sha256: null,
+    convergedMs: null,
+    claims: 0,
+  });
+});
+
+test("returns exactly the documented fields", () => {
+  const names =
+    "run seed robots robotsStarted robotsComplete down winner host file copy bytes sha256 elapsedMs convergedMs messages payloadMessages ticks restarts violations quarantined claims";
+  expect(Object.keys(resultOf(ending([]))).sort()).toEqual(names.split(" ").sort());
+  expect(Object.keys(resultOf(ending([])).messages).sort()).toEqual(
+    ["sent", "delivered", "lost", "duplicated", "delayed", "corrupted", "rejected"].sort(),
+  );
+});
+
+test.each<[string, RunEnding, RegExp]>([
+  ["a missing file", ending([]), /^no robot wrote the file$/],
+  [
+    "having two winners",
+    ending([claim, { ...claim, robot: "r1" }, written]),
+    /^2 robots claimed to be the winner$/,
+  ],
+  [
+    "a result file with the wrong digest",
+    ending([claim, { ...written, file: { ...FILE, sha256: OTHER_SHA } }]),
+    /has sha256 b+, expected a+$/,
+  ],
+  [
+    "an invariant violation",
+    ending([
+      claim,
+      written,
+      { kind: "invariant-violated", robot: "r1", count: 1, reason: "a word must never change" },
+    ]),
+    /^1 invariant violation\(s\), most recently: a word must never change$/,
+  ],
+])("reports %s as a problem", (_name, run, problem) => {
+  expect(problemsOf(run)).toEqual([expect.stringMatching(problem)]);
+});
+
+const crashing: HearsayEvent = {
+  kind: "hindered",
+  robot: "r2",
+  host: "mars",
+  reason: "warning: keeps crashing on host mars: frozen",
+};
+
+test.each<[string, readonly HearsayEvent[], RegExp]>([
+  [
+    "no robot started",
+    [],
+    /^no winner within 4 s: 0 of 2 robots knew every word; 2 of 2 robots never started/,
+  ],
+  ["the winner could not write", [claim, unwritable], /: r2 won but cannot write \/x: ENOENT$/],
+  [
+    "the winner's first attempt to claim the winner key failed",
+    [{ ...unwritable, reason: "cannot claim: no Redis" }, claim],
+    /: r2 won but did not finish$/,
+  ],
+  [
+    "the winner kept crashing",
+    [claim, crashing, { kind: "restarted", robot: "r2", host: "mars" }],
+    /: r2 won but did not finish; r2 keeps crashing on host mars: frozen$/,
+  ],
+  [
+    "the winner had left the host on which it crashed",
+    [claim, crashing, { kind: "restarted", robot: "r2", host: "venus" }],
+    /: r2 won but did not finish$/,
+  ],
+  ["a robot kept crashing", [crashing], /; r2 keeps crashing on host mars: frozen$/],
+  ["no robot could claim", [unclaimable], /: r1 cannot claim: got "junk"$/],
+  [
+    "the winner and another robot were both blocked",
+    [unclaimable, claim, unwritable],
+    /: r2 won but cannot write/,
+  ],
+])("reports the cause of a timeout when %s", (_name, events, reason) => {
+  const { tally } = ending(events);
+  const late = explainTimeout(tally, 4000);
+  expect(late).toMatch(reason);
+  expect(late).toContain("4 s");
+});
+
+test("an interrupted run lists the interruption first and does not report the missing output file", () => {
+  const interruption = "no winner within 60000 ms: 1 of 2 robots knew every word";
+  expect(problemsOf(ending([], { interruption }))).toEqual([interruption]);
+  const violated: HearsayEvent = { kind: "invariant-violated", robot: "r1", count: 1, reason: "x" };
+  expect(problemsOf(ending([violated], { interruption }))).toEqual([
+    interruption,
+    "1 invariant violation(s), most recently: x",
+  ]);
+});
+
+test("reports a double write if two robots wrote the file", () => {
+  const tally = new RunTally(["r1", "r2"]);
+  const secret = { sha256: "abc", bytes: 3, wordCount: 1 };
+  for (const robot of ["r2", "r1", "r2"]) {
+    tally.apply({ kind: "winner", robot });
+    tally.apply({ kind: "written", robot, file: { path: "secret.txt", bytes: 3, sha256: "abc" } });
+  }
+  const settings = { run: "demo", seed: "1", robots: 2, startedAtMs: 0, endedAtMs: 1 };
+  expect(problemsOf({ ...settings, secret, tally })).toEqual([
+    expect.stringContaining("double write: r1 and r2"),
+  ]);
+});

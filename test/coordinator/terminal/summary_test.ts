@@ -1,0 +1,156 @@
+/** Tests the summary printed at the end of a run. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test, vi } from "vitest";
+import { ASCII, UNICODE } from "../../../ui/terminal/glyphs.ts";
+import { copyLines, outcomeLines, printOutcome } from "../../../coordinator/terminal/summary.ts";
+import type { RunOutcome } from "../../../coordinator/terminal/run_view.ts";
+import type { RunResult } from "../../../coordinator/results/run_result.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
+
+const DIRECTORY = join(process.cwd(), "runs", "demo");
+
+const RESULT: RunResult = {
+  run: "demo",
+  seed: "5eed",
+  robots: 10,
+  robotsStarted: 9,
+  robotsComplete: 8,
+  down: [],
+  host: "yonder",
+  winner: "r7",
+  file: join(DIRECTORY, "secret.txt"),
+  copy: null,
+  bytes: 1448,
+  sha256: "ab".repeat(32),
+  elapsedMs: 2345,
+  convergedMs: 1234,
+  messages: {
+    sent: 1234,
+    delivered: 1000,
+    lost: 234,
+    duplicated: 1,
+    delayed: 2,
+    corrupted: 0,
+    rejected: 0,
+  },
+  payloadMessages: 99,
+  ticks: 100,
+  restarts: 1,
+  violations: 0,
+  quarantined: 0,
+  claims: 1,
+};
+
+function draw(outcome: Partial<RunOutcome>, glyphs = UNICODE): string[] {
+  const complete = {
+    result: RESULT,
+    problems: [],
+    hasRemoteRobots: false,
+    neverFired: [],
+    warnings: [],
+    directory: DIRECTORY,
+    ...outcome,
+  };
+  return outcomeLines(complete, 2999.6, glyphs).map((line) =>
+    line.map(({ text }) => text).join(""),
+  );
+}
+
+test("formats the summary of a successful run", () => {
+  expect(draw({})).toEqual([
+    "",
+    " ✓ r7 reconstructed the secret",
+    "   winner     r7",
+    `   file       ${join("runs/demo/secret.txt")} (1,448 bytes)`,
+    `   sha256     ${"ab".repeat(32)}`,
+    "   time       2.35 s (3 s total)",
+    "   converged  after 1.23 s",
+    "   messages   1,234 sent · 1,000 delivered",
+    "   faults     234 lost · 1 duplicated · 2 delayed",
+    "   robots     10 configured · 9 started · 8 complete · 1 restart",
+    "   health     0 violations · 0 quarantined",
+    `   report     ${join("runs/demo/report.html")}`,
+  ]);
+});
+
+test("does not call the time of a coordinator that attached late the total", () => {
+  expect(draw({ result: { ...RESULT, elapsedMs: 34_000 } })).toContain(
+    "   time       34 s (3 s with this coordinator)",
+  );
+});
+
+test("lists the faults that hit processes", () => {
+  expect(draw({ processFaults: [["crash", 5]] })).toContain(
+    "   faults     234 lost · 1 duplicated · 2 delayed · ×5 crash",
+  );
+});
+
+test("wraps the counts of a large run at 80 columns", () => {
+  const counts = { robots: 100_000, robotsStarted: 100_000, robotsComplete: 100_000 };
+  for (const line of draw({ result: { ...RESULT, ...counts } }))
+    expect(line.length).toBeLessThan(80);
+});
+
+test("formats the summary of a failed run", () => {
+  const nothing = { winner: null, file: null, bytes: null, sha256: null, convergedMs: null };
+  const lines = draw({ result: { ...RESULT, ...nothing }, problems: ["no winner"] });
+  expect(lines).toContain(" ✗ the run failed");
+  expect(lines).toContain("   winner     none");
+  expect(lines).toContain("   file       none");
+  expect(lines).toContain("   sha256     none");
+  expect(lines).toContain("   converged  never (at least one robot was always missing words)");
+});
+
+test("outputs only ASCII characters when the ASCII glyph set is selected", () => {
+  expect(draw({}, ASCII).join("\n")).toMatch(/^[\x20-\x7e\n]*$/);
+});
+
+test("prints an absolute path for a file outside the working directory", () => {
+  const lines = draw({ result: { ...RESULT, file: "/elsewhere/copy" } });
+  expect(lines).toContain("   file       /elsewhere/copy (1,448 bytes)");
+});
+
+test("prints the host and the full path of the file when robots ran on other hosts", () => {
+  expect(draw({ hasRemoteRobots: true })).toContain(
+    `   file       ${RESULT.file} on host yonder (1,448 bytes)`,
+  );
+});
+
+test("in Compose, names the project from which to copy the results", () => {
+  const flags = { problems: [], neverFired: [], warnings: [], hasRemoteRobots: true };
+  const outcome = { ...flags, result: RESULT, directory: "/data/demo" };
+  expect(copyLines(outcome, undefined)).toEqual([]);
+  expect(copyLines(outcome, "other").flatMap((line) => line.map(({ text }) => text))).toEqual([
+    "   Copy the results:",
+    "   docker compose -p other cp robot:/data/demo .",
+  ]);
+});
+
+test("mentions a copy only if it is another file, and a stop only if there is no file", () => {
+  expect(draw({ result: { ...RESULT, copy: "/out" } })).toContain("   copy       /out");
+  expect(draw({ result: { ...RESULT, copy: RESULT.file } })).toEqual(draw({}));
+  expect(draw({ result: { ...RESULT, file: null } })).toContain(" ✓ the run was stopped");
+});
+
+test.for([
+  [30, [], false],
+  [40, [], true],
+  [30, ["no winner"], true],
+] as const)(
+  "points to a log of level %i after the problems %j: %s",
+  ([level, problems, isShown]) => {
+    const directory = tempDirectory();
+    writeFileSync(join(directory, "log.jsonl"), JSON.stringify({ level }));
+    const stdout = vi.spyOn(process.stdout, "write").mockReturnValue(true);
+    const stderr = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+    const flags = { neverFired: [], warnings: [], hasRemoteRobots: false };
+    printOutcome({ ...flags, result: RESULT, directory, problems }, { json: true, wallMs: 1 });
+    expect(stdout).toHaveBeenCalledWith(`${JSON.stringify(RESULT)}\n`);
+    expect(stderr.mock.calls.join().includes("the log is in")).toBe(isShown);
+  },
+);
+
+test("does not list a report that could not be written", () => {
+  expect(draw({ isReportMissing: true }).at(-1)).toBe("   report     none");
+});
