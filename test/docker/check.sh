@@ -33,15 +33,15 @@ eventually() { # Retries a command until it succeeds.
 }
 hearsay() { compose exec -T robot hearsay "$@"; }
 redis() { compose exec -T redis redis-cli "$@"; }
-has_started() { [ "$(redis hlen hearsay:demo:roster)" = "$1" ]; }
-has_attached() { [ "$(redis hget hearsay:demo:run term)" = 2 ]; }
+has_started() { [ "$(redis hlen 'hearsay:{demo}:roster')" = "$1" ]; }
+has_attached() { [ "$(redis hget 'hearsay:{demo}:run' term)" = 2 ]; }
 start_jobs() { # Prints the data of the completed start jobs.
   redis eval "local jobs = redis.call('ZRANGE', KEYS[1] .. 'completed', 0, -1)
     for i, id in ipairs(jobs) do jobs[i] = redis.call('HGET', KEYS[1] .. id, 'data') end
     return jobs" 1 '{hearsay:demo}:supervision:'
 }
 has_jobs() { [ "$(start_jobs | grep -c "$2")" -ge "$1" ]; }
-count_hosts() { redis hvals hearsay:demo:roster | grep -o '"host":"[^"]*"' | sort -u | wc -l; }
+count_hosts() { redis hvals 'hearsay:{demo}:roster' | grep -o '"host":"[^"]*"' | sort -u | wc -l; }
 expect_winner() { grep -q "reconstructed the secret" "$log" || fail "no winner"; }
 expect_robots() { grep -Eq "robots +$1" "$log" || fail "the summary does not match: $1"; }
 win() { # Runs `up` and expects a winner. $1 names the step; further arguments go to `up`.
@@ -140,10 +140,10 @@ supervision() {
 
   step "a restarted coordinator continues the run with the same containers"
   local id
-  id=$(redis hget hearsay:demo:run id)
+  id=$(redis hget 'hearsay:{demo}:run' id)
   compose restart coordinator
   eventually has_attached
-  [ "$(redis hget hearsay:demo:run id)" = "$id" ] || fail "the run started over"
+  [ "$(redis hget 'hearsay:{demo}:run' id)" = "$id" ] || fail "the run started over"
   eventually has_started 2
 }
 
@@ -165,7 +165,7 @@ robots_only() {
 
   compose down
   HEARSAY_REDIS_PASSWORD=$PASSWORD win "the robots start Redis if it is down" --scale robot=1 robot
-  [[ "$(redis get hearsay:demo:winner)" == *claimant* ]] || fail "redis-cli does not log in"
+  [[ "$(redis get 'hearsay:{demo}:winner')" == *claimant* ]] || fail "redis-cli does not log in"
 
   step "no robot container coordinates while the coordinator service is slow"
   compose down

@@ -287,14 +287,14 @@ test.for(["coordinator", "robot"] as const)(
       HEARSAY_LOG_LEVEL: "info",
     });
     const first = await startCoordinator(start);
-    await redis.redis.set("hearsay:demo:winner", "junk");
+    await redis.redis.set("hearsay:{demo}:winner", "junk");
     const robot = start("robot");
     await eventually(() => robot.stderr().includes("robot-joined"));
     first.process.kill("SIGTERM");
     await first.finished;
     const second = start(service);
     await eventually(() => (second.stdout() + second.stderr()).includes("attached to run demo"));
-    await redis.redis.del("hearsay:demo:winner");
+    await redis.redis.del("hearsay:{demo}:winner");
     expect(await finishAll([second, robot])).toMatchObject([{ code: 0 }, { code: 0 }]);
     expect(second.stdout()).toContain("reconstructed the secret");
   },

@@ -66,7 +66,7 @@ it("the web page can partition the network, kill and restart robots, and set the
     await eventually(async () => /r1killed/.test((await page.textContent("#restart-jobs"))!));
     expect(await page.textContent("#tick-queues")).toMatch(/ticks-1.*\d+running$/);
     expect(await page.textContent("#inboxes")).toMatch(/^(r\d \d+){4}$/);
-    expect(await page.textContent("#winner-key")).toBe("GET hearsay:control:winner\n(nil)");
+    expect(await page.textContent("#winner-key")).toBe("GET hearsay:{control}:winner\n(nil)");
     const feed = fetch(new URL("events", page.url())).then((response) => response.text());
 
     await page.evaluate(

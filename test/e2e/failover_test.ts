@@ -50,7 +50,7 @@ async function expectWinAfter(
   disrupt: (keys: RunKeys) => Promise<void>,
 ): Promise<void> {
   const run = new HeldRun(deployment.url);
-  const keys = runKeys(run.name, { isCluster: "shards" in deployment });
+  const keys = runKeys(run.name);
   const { redis } = deployment.shardOf(keys.run).primary;
   await run.waitForAll("ticked", redis, keys);
   await run.waitFor(async () => (await redis.hexists(keys.run, "replicationId")) === 1);

@@ -156,7 +156,7 @@ test("a process reads far less than the names of all robots when it joins a larg
   const target = ["--redis", url, "--runs-dir", tempDirectory()];
   const flags = "--run big --robots 100000 --robots-per-process 1000 --hosted 0".split(" ");
   const run = startHearsay(["run", ...flags, ...target]);
-  await eventually(async () => (await redis.hget("hearsay:big:run", "state")) === "running");
+  await eventually(async () => (await redis.hget("hearsay:{big}:run", "state")) === "running");
   run.process.kill("SIGKILL");
   await run.finished;
   await redis.config("RESETSTAT");

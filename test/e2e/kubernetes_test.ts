@@ -157,16 +157,16 @@ test("the pods' commands answer their probes, complete a run and export its resu
   expect(readdirSync(results).sort()).toEqual(["report.html", "run.json", "secret.txt"]);
   expect(readFileSync(join(results, "secret.txt"))).toEqual(secret);
   expect(statSync(join(results, "secret.txt")).mode & 0o777).toBe(0o600);
-  expect(await redis.pttl("hearsay:demo:files")).toBeGreaterThan(0);
+  expect(await redis.pttl("hearsay:{demo}:files")).toBeGreaterThan(0);
 
   // An interrupted upload lacks its last file.
-  await redis.hdel("hearsay:demo:files", "run.json");
+  await redis.hdel("hearsay:{demo}:files", "run.json");
   expect(await hearsayInProcess(["export", "demo"], { env })).toMatchObject({
     code: 1,
     stdout: "",
   });
   await hearsayInProcess(["clean", "demo"], { env });
-  expect(await redis.exists("hearsay:demo:files")).toBe(0);
+  expect(await redis.exists("hearsay:{demo}:files")).toBe(0);
 
   await redis.config("SET", "requirepass", "other");
   await redis.call("CLIENT", "KILL", "TYPE", "normal");

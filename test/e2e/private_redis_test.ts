@@ -26,7 +26,7 @@ test("the private Redis requires a password that only the owner's commands have"
     "a password is required",
   );
   const command = /inspect Redis with: (.*)/.exec(run.stderr())![1]!;
-  const state = execFileSync("sh", ["-c", `${command} hget hearsay:demo:run state`]);
+  const state = execFileSync("sh", ["-c", `${command} hget hearsay:{demo}:run state`]);
   expect(String(state)).toBe("running\n");
   const serverDirectory = dirname(command.replace(/^sh /, ""));
   expect(statSync(serverDirectory).mode & 0o077).toBe(0);

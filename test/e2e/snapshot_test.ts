@@ -162,7 +162,7 @@ test(
   async () => {
     const cluster = await startCluster();
     const run = freshRun();
-    const keys = runKeys(run, { isCluster: true });
+    const keys = runKeys(run);
     const env = { HEARSAY_REDIS: cluster.url, HEARSAY_RUNS_DIR: tempDirectory() };
     const args = `run --run ${run} --again --robots 2 --quiet-period 0 --json --secret`.split(" ");
     expect((await startHearsay([...args, OLD_SECRET], { env }).finished).code).toBe(0);

@@ -135,7 +135,7 @@ describe("a Windows host", REQUIRES_POSIX, () => {
     const { run } = startRun(...BLOCK_CLAIMS);
     const redis = await openRedis();
     await eventually(async () =>
-      (await redis.hvals(`hearsay:${run}:roster`)).join().includes("running"),
+      (await redis.hvals(`hearsay:{${run}}:roster`)).join().includes("running"),
     );
     const args = ["faults", run, "set", PAUSES, "--redis", redisUrl()];
     expect(await hearsayInProcess(args)).toMatchObject(REFUSAL);

@@ -88,11 +88,11 @@ expect_default_secret() {
   fetch
   grep -q "gossip is enough to reconstruct" "$results/secret.txt" || fail "wrong secret"
 }
-identity() { echo "$(redis hget hearsay:demo:run id) $(redis hget hearsay:demo:run config | sed 's/.*"seed":"\([^"]*\)".*/\1/')"; }
-count_starts() { redis hvals hearsay:demo:generations | awk '{ n += $1 } END { print n }'; }
+identity() { echo "$(redis hget 'hearsay:{demo}:run' id) $(redis hget 'hearsay:{demo}:run' config | sed 's/.*"seed":"\([^"]*\)".*/\1/')"; }
+count_starts() { redis hvals 'hearsay:{demo}:generations' | awk '{ n += $1 } END { print n }'; }
 is_balanced() { # Checks that all robot processes run, spread evenly over exactly $1 host pods.
   local roster loads
-  roster=$(redis hvals hearsay:demo:roster)
+  roster=$(redis hvals 'hearsay:{demo}:roster')
   loads=$(sed 's/.*"host":"\([^"]*\)".*/\1/' <<<"$roster" | sort | uniq -c)
   ! grep -qv '"state":"running"' <<<"$roster" &&
     [ "$(count <<<"$loads")" = "$1" ] &&
@@ -163,13 +163,13 @@ section_basics() {
 
   step "without Redis, hosts are not ready but stay alive, and the run continues afterward"
   run_again "$HOLD"
-  eventually prints running redis hget hearsay:demo:run state
+  eventually prints running redis hget 'hearsay:{demo}:run' state
   eventually is_balanced 2
   kubectl scale deployment/hearsay-redis --replicas 0
   kubectl wait pods -l app=hearsay-host --for condition=Ready=false --timeout ${TIMEOUT_SECONDS}s
   kubectl scale deployment/hearsay-redis --replicas 1
   roll_out $HOSTS
-  eventually prints '^1$' redis exists hearsay:demo:faults
+  eventually prints '^1$' redis exists 'hearsay:{demo}:faults'
   hearsay faults demo clear
   expect_default_secret
   expect "host restarts" "$(pods hearsay-host ..restartCount | sort -u)" 0

@@ -28,7 +28,8 @@ test("a killed robot is restarted, and exactly one robot wins and writes the sec
   writeFileSync(plan, JSON.stringify({ rules: [{ kind: "partition", groups: [["r1"]] }] }));
   const options = ["--robots", "3", "--copies", "1", "--secret", SECRET, "--faults", plan];
   const coordinator = startHearsay(["run", ...onSharedRedis(run, directory), ...options, "--json"]);
-  const readR1 = async () => JSON.parse((await redis.hget(`hearsay:${run}:roster`, "r1")) ?? "{}");
+  const readR1 = async () =>
+    JSON.parse((await redis.hget(`hearsay:{${run}}:roster`, "r1")) ?? "{}");
   await eventually(async () => (await readR1()).state === "running");
   await eventually(async () => (await redis.keys(`{hearsay:${run}}:ticks-*`)).length > 0);
   process.kill((await readR1()).pid, "SIGKILL");
@@ -39,6 +40,6 @@ test("a killed robot is restarted, and exactly one robot wins and writes the sec
   const result = resultOf(finished);
   expect(result).toMatchObject({ claims: 1, violations: 0 });
   expect(result.restarts).toBeGreaterThan(0);
-  expect(JSON.parse((await redis.get(`hearsay:${run}:winner`))!).claimant).toBe(result.winner);
+  expect(JSON.parse((await redis.get(`hearsay:{${run}}:winner`))!).claimant).toBe(result.winner);
   expect(readFileSync(result.file!, "utf8")).toBe(SECRET);
 });

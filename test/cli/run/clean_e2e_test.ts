@@ -45,7 +45,7 @@ test("preserves unrelated keys and the keys of similarly named runs", async () =
   ).flat();
   const foreign = [
     `hearsay:${run}`,
-    `x:hearsay:${run}:run`,
+    `x:hearsay:{${run}}:run`,
     `{hearsay:${run}}`,
     `HEARSAY:${run}:a`,
   ];

@@ -50,7 +50,7 @@ describe("runKeys", () => {
     // Resharding leaves each shard with many small ranges of slots.
     const shardOf = (key: string): string => String((hashSlot(key) >> 5) % layout.shards);
     const placement = { ...layout, hashTags: chooseHashTags(run, layout.shards, shardOf) };
-    const clusterKeys = runKeys(run, { isCluster: true });
+    const clusterKeys = runKeys(run);
     const groups = groupNames(layout);
     const inboxes = groups.map((group) => clusterKeys.inbox(group, placement));
     const queues = groups.map((_, i) => clusterKeys.tickQueue(i + 1, placement).prefix);
@@ -66,7 +66,7 @@ describe("runKeys", () => {
     for (let i = 0; i < 50; i++) {
       const run = `run-${i}` as RunName;
       const placement = { robots: shards, hashTags: chooseHashTags(run, shards, shardOf) };
-      const clusterKeys = runKeys(run, { isCluster: true });
+      const clusterKeys = runKeys(run);
       const inboxes = groupNames(placement).map((group) => clusterKeys.inbox(group, placement));
       expect(new Set(inboxes.map(shardOf)).size, run).toBe(shards);
     }
