@@ -6,8 +6,9 @@
  */
 import { connect } from "node:net";
 
+import { isProgramError } from "../../lib/errors.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { sleep } from "../../lib/platform/deadline.ts";
+import { DeadlineExceededError, sleep } from "../../lib/platform/deadline.ts";
 
 /** The oldest Redis version that supports XAUTOCLAIM and exclusive stream ranges. */
 export const REDIS_VERSION_MIN = "6.2";
@@ -24,6 +25,12 @@ export class ReadOnlyReplicaError extends RedisRejectedError {}
 /** Thrown when a server that is known to exist does not answer, as a frozen or restarting one does. */
 export class RedisStalledError extends UserError {}
 
+/** Thrown when a wait for an unavailable Redis has been given up. */
+class RedisUnavailableError extends UserError {}
+
+/** Thrown when Redis refuses a write because the writer's attempt is over. See attempt.ts. */
+export class AttemptOverError extends UserError {}
+
 /**
  * How long a step that a run depends on waits for an unavailable Redis. It covers a failover, the
  * fork of a large server or the migration of a virtual machine.
@@ -34,7 +41,7 @@ const OUTAGE_RETRY_MS = 100;
 
 /** Errors of a connection that is silent or lost, and replies of a server that will recover. */
 const OUTAGE =
-  /timed out|timeout|not ready|not connected|isn't (writeable|ready)|max retries|Connection is closed|Command aborted|slots cache|startup nodes|redirections|sentinels are unreachable|\bE(CONN|PIPE|TIMEDOUT|HOSTUNREACH|NETUNREACH)|^(LOADING|BUSY|CLUSTERDOWN|TRYAGAIN|MOVED|ASK) /i;
+  /timed out|timeout|not ready|not connected|isn't (writeable|ready)|max retries|Connection is closed|Command aborted|slots cache|startup nodes|redirections|sentinels are unreachable|cannot reach the Redis Cluster node|slots allocation group|socket disconnected|\bE(CONN|PIPE|TIMEDOUT|HOST|NET|NOTFOUND|AI_AGAIN|ADDRNOTAVAIL)|^(LOADING|BUSY|CLUSTERDOWN|TRYAGAIN|MOVED|ASK) /i;
 
 /** The errors with which ioredis reports a lost or silent connection in terms of its own internals. */
 const CLIENT_OUTAGE =
@@ -98,7 +105,9 @@ export function rejectionReason(error: unknown): string | undefined {
   if (!(error instanceof Error)) return undefined;
   const [line = ""] = error.message.split("\n", 1);
   if (/^NOPERM|ACL failure in script/.test(line)) return `missing ACL permission: ${line}`;
-  return REJECTIONS.find(([pattern]) => pattern.test(line))?.[1];
+  // Redis 6.2 puts the position in the script before the error of a command.
+  const reply = line.replace(/^ERR Error running script.*?: -/, "");
+  return REJECTIONS.find(([pattern]) => pattern.test(reply))?.[1];
 }
 
 export const NOT_RESPONDING = "Redis is not responding";
@@ -125,9 +134,29 @@ export function isDemotion(error: Error): boolean {
 }
 
 /** Checks whether `error` means that a Redis that was reachable is unavailable for the moment. */
-function isOutage(error: unknown): error is Error {
+export function isOutage(error: unknown): error is Error {
+  if (isProgramError(error)) return false;
   if (error instanceof UserError) return error instanceof RedisStalledError;
   return error instanceof Error && (OUTAGE.test(error.message) || isDemotion(error));
+}
+
+/**
+ * Handles the error of a step that a loop repeats, or that the run can do without. It ignores only
+ * what the coordinator detects and reports by itself: Redis does not answer, refuses service, or no
+ * longer has the attempt.
+ *
+ * @throws Any other `error`, such as a TypeError.
+ */
+export function ignoreOutage(error: unknown): undefined {
+  // A transaction fails with EXECABORT, and carries the errors of its commands.
+  const [cause = error] = (error as { previousErrors?: unknown[] } | null)?.previousErrors ?? [];
+  const isKnown = [
+    AttemptOverError,
+    RedisUnavailableError,
+    RedisRejectedError,
+    DeadlineExceededError,
+  ].some((type) => cause instanceof type);
+  if (!isKnown && !isOutage(cause) && rejectionReason(cause) === undefined) throw error;
 }
 
 export interface OutageOptions {
@@ -160,7 +189,7 @@ export async function outlastOutage<T>(
       }
       if (isCanceled?.() || performance.now() >= (endMs ?? Infinity)) {
         const prefix = error instanceof UserError ? "" : "Redis is not responding: ";
-        throw new UserError(outageReason(error) ?? prefix + error.message);
+        throw new RedisUnavailableError(outageReason(error) ?? prefix + error.message);
       }
       if (endMs === undefined)
         onWait?.(`Redis is not responding; waiting up to ${OUTAGE_MS_MAX / 1000} s`);
