@@ -95,7 +95,6 @@ export class RobotPool {
       robot,
       generation: this.#generation,
       host: "bench",
-      shareCount: 1,
       dir: tmpdir(),
       logLevel: "error",
     };

@@ -107,10 +107,7 @@ export class Run {
     try {
       if (context.isResumed) await this.#resume(context, monitor, nemeses, report);
       failovers.start();
-      await host?.start(
-        () => termination.skipsWaits === true,
-        () => monitor.restore(),
-      );
+      await host?.start(() => termination.skipsWaits === true);
       // In a resumed run, the hosts enqueue jobs for the robots that have no process.
       if (!context.isResumed) await enqueueStartJobs(context);
       const hadEnded = hasEnded(context.unfinished?.state);

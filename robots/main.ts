@@ -47,12 +47,8 @@ async function main(): Promise<number> {
     ]);
     const options = { group: robot, generation, host, dir, blocking, logger };
     const group = await retryFor(READY_TIMEOUT_MS, () => {
-      // Do not wait for shares that fault injection has deleted since this process was spawned.
-      const deleted = backlog.filter((message) => "forget" in message && message.forget);
-      const shareCount = settings.shareCount - deleted.length;
       return RobotGroup.load({
         ...options,
-        shareCount,
         onInjectedCrash: () => send({ kind: "failed", error: INJECTED_CRASH }),
         store: new RunStore(commands, run, settings.runId),
       }).catch((error: unknown) => {
@@ -74,7 +70,6 @@ async function main(): Promise<number> {
       .on("message", (message: ChildCommand) => dispatch(group, message));
     for (const message of backlog) dispatch(group, message);
     const end = await group.ended;
-    if (end.kind === "stopped" && end.isWon) send({ kind: "won" });
     await group.close();
     if (end.kind === "panic") return EXIT_PANIC;
     if (end.kind === "superseded") return EXIT_SUPERSEDED;

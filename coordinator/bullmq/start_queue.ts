@@ -89,10 +89,6 @@ export class StartQueue {
    * @throws Error if Redis does not respond in time.
    */
   async ensure(requests: readonly StartRequest[]): Promise<void> {
-    await this.#add(requests);
-  }
-
-  #add(requests: readonly StartRequest[]): Promise<Job<StartRequest>[]> {
     // BullMQ stores this limit only once, and would use 10,000 after Redis has lost its data.
     const { meta } = queueKeys(this.#queue.qualifiedName);
     this.#redis.hset(meta, "opts.maxLenEvents", QUEUE_EVENTS_MAX).catch(() => {});
@@ -108,18 +104,7 @@ export class StartQueue {
         },
       })),
     );
-    return withDeadline(added, ENQUEUE_TIMEOUT_MS, "enqueuing start jobs");
-  }
-
-  /**
-   * Enqueues a job like {@linkcode ensure}, and moves it to the front of the queue. A host that
-   * accepts only one robot needs this, because the jobs that it declines stay at the front.
-   */
-  async ensureFirst(request: StartRequest): Promise<void> {
-    const [job] = await this.#add([request]);
-    // The job may have finished in the meantime.
-    const moved = job!.changePriority({ lifo: true }).catch(() => {});
-    await withDeadline(moved, ENQUEUE_TIMEOUT_MS, "moving a start job");
+    await withDeadline(added, ENQUEUE_TIMEOUT_MS, "enqueuing start jobs");
   }
 
   async close(): Promise<void> {

@@ -4,7 +4,6 @@
  * @module
  */
 import type { RedisClient } from "../../robots/redis/client.ts";
-import type { RobotId } from "../../lib/ids.ts";
 import type { HostLoad } from "../policy/fair_share.ts";
 import { HostLiveness } from "../policy/host_liveness.ts";
 import { KEY_TTL_MS, type RunKeys } from "../../robots/redis/keys.ts";
@@ -40,8 +39,6 @@ export interface RegisteredHost extends HostLoad {
   readonly name: string;
   /** The lowest number, from 1, that no other host held when this host registered. */
   readonly number: number;
-  /** The only robot that the host runs, if it is pinned to one. Its capacity is then 0. */
-  readonly robot?: RobotId;
   /** Whether the host's system can pause a process. @default true */
   readonly canPause?: boolean;
 }
@@ -49,7 +46,7 @@ export interface RegisteredHost extends HostLoad {
 export class HostRegistry {
   readonly #redis: RedisClient;
   readonly #keys: RunKeys;
-  #self: Omit<RegisteredHost, "number">;
+  readonly #self: Omit<RegisteredHost, "number">;
   readonly #hosts = new HostLiveness(LEASE_MS);
   #beat = 0;
   #number = 0;
@@ -64,11 +61,6 @@ export class HostRegistry {
   /** This host's number as of the last heartbeat, or 0 before the first one. */
   get number(): number {
     return this.#number;
-  }
-
-  /** Announces from the next heartbeat on that this host runs only `robot`. */
-  pin(robot: RobotId): void {
-    this.#self = { ...this.#self, robot };
   }
 
   /** Sends a heartbeat and returns all live hosts, including this one, in order of arrival. */

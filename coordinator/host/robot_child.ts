@@ -60,7 +60,6 @@ export class RobotChild {
   readonly #options: RobotChildOptions;
   readonly #freeze: FreezeDetector;
   #hasJoined = false;
-  #hasSeenWin = false;
   #wasFrozen = false;
   #startErrors = 0;
   #error: string | undefined;
@@ -111,11 +110,6 @@ export class RobotChild {
   /** Whether the process has started its robots. */
   get hasJoined(): boolean {
     return this.#hasJoined;
-  }
-
-  /** Whether the process has found that the run was won. */
-  get hasSeenWin(): boolean {
-    return this.#hasSeenWin;
   }
 
   /**
@@ -170,8 +164,7 @@ export class RobotChild {
     if (message.kind === "joined") {
       this.#hasJoined = true;
       this.#options.onJoined();
-    } else if (message.kind === "won") this.#hasSeenWin = true;
-    else if (message.kind === "failed") this.#error = message.error;
+    } else if (message.kind === "failed") this.#error = message.error;
     // A single error is normal while Redis restarts or fails over.
     else if (message.error !== undefined && !this.#hasJoined && ++this.#startErrors > 1)
       this.#options.onStartError(summarizeError(message.error));

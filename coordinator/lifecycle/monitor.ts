@@ -342,8 +342,7 @@ export class RunMonitor {
     for (const [id, json] of Object.entries(hosts)) {
       const host = JSON.parse(json) as RegisteredHost & { beat: number };
       if (!this.#hosts.isAlive(id, host.beat, this.#supervisedMs)) continue;
-      // A host that is pinned to a robot has room for that one only.
-      capacity += host.robot === undefined ? host.capacity : 1;
+      capacity += host.capacity;
     }
     const isFailed = (slot: RobotId): boolean => roster?.get(slot)?.state === "failed";
     const isQueuePaused = paused !== null;

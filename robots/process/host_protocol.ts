@@ -21,11 +21,6 @@ export interface ChildSettings {
   /** The robot, or group of robots, to run. */
   readonly robot: RobotId;
   readonly generation: number;
-  /**
-   * Number of shares of the secret that were assigned to the robots. If Redis has lost any, the
-   * process waits until they are restored.
-   */
-  readonly shareCount: number;
   readonly host: string;
   readonly dir: string;
   readonly logLevel: LogLevel;
@@ -50,7 +45,7 @@ export interface ControlCommand {
    */
   readonly forMs?: number;
   /**
-   * Whether hosts must permanently delete their copies of the robot's share of the secret.
+   * Whether the process must permanently delete its copy of the robot's share of the secret.
    *
    * @default false
    */
@@ -73,8 +68,6 @@ export type ChildMessage =
   | { readonly kind: "joined" }
   /** `error` is the latest error since the previous heartbeat, if any. */
   | { readonly kind: "heartbeat"; readonly error?: string | undefined }
-  /** The process is about to exit because the run was won, rather than stopped or failed. */
-  | { readonly kind: "won" }
   /** The process is about to exit because of `error`. */
   | { readonly kind: "failed"; readonly error: string };
 

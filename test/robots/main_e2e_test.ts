@@ -28,7 +28,6 @@ function spawnRobot({ run, redis, keys }: RunStore) {
     run,
     robot: r1,
     generation: 1,
-    shareCount: 1,
     host: "here",
     dir: "",
     logLevel: "error",

@@ -183,15 +183,6 @@ test("keeps the limit on its events after Redis loses its data", async () => {
   expect(await redis.pttl(meta!)).toBeGreaterThan(0);
 });
 
-test("ensureFirst() moves a waiting job to the front", async () => {
-  const { queue, host } = fixture();
-  await queue.ensure(requests(R1, R2, LAST));
-  await queue.ensureFirst({ robot: R2, reason: "test" });
-  const { requested } = host();
-  await eventually(() => requested.length > 0);
-  expect(requested[0]).toBe(R2);
-});
-
 test("a full worker returns the job and pauses for a while, and cannot be woken once closed", async () => {
   const { url } = await startRedis();
   const { queue, host } = fixture(url);

@@ -15,7 +15,7 @@ import { FreezeDetector } from "../../../coordinator/host/freeze_detector.ts";
 import { Host, type HostOptions } from "../../../coordinator/host/host.ts";
 import { HostRegistry } from "../../../coordinator/host/host_registry.ts";
 import { LeaseKeeper } from "../../../coordinator/host/lease_keeper.ts";
-import { LEASE_MS, Leases, RENEW_MS } from "../../../coordinator/host/leases.ts";
+import { LEASE_MS, RENEW_MS } from "../../../coordinator/host/leases.ts";
 import { RobotBundle } from "../../../coordinator/host/robot_bundle.ts";
 import { RobotChild } from "../../../coordinator/host/robot_child.ts";
 import { TickRelay } from "../../../coordinator/host/tick_relay.ts";
@@ -38,7 +38,6 @@ import { redisUrl } from "../../support/redis.ts";
 import { fakeProcesses, recordLogs, shortenInterval, stopClock } from "../fakes.ts";
 
 const LONG_MS = 3_600_000;
-const PINNED = { capacity: 0, pinned: { robot: r1 } };
 const ELSEWHERE: RosterEntry = { host: "there", pid: 1, generation: 4, state: "running" };
 
 /** Creates a run, by default of one robot, and a host that has yet to start. */
@@ -64,7 +63,6 @@ async function setUp(
   const queue = new StartQueue({ prefix: keys.bull, redisUrl: redisUrl(), logger });
   const enqueue = queue.ensure.bind(queue);
   const ensure = vi.spyOn(StartQueue.prototype, "ensure");
-  const ensureFirst = vi.spyOn(StartQueue.prototype, "ensureFirst");
   const place = { redisUrl: redisUrl(), run, name: "here", dir: tempDirectory() };
   const host = new Host({
     ...place,
@@ -109,13 +107,13 @@ async function setUp(
     start: async (...robots: RobotId[]) => {
       await host.start();
       for (const robot of robots) {
-        if (options.pinned === undefined) await request(robot);
+        await request(robot);
         await reaches("running", 1, robot);
       }
     },
     /** Lists the distinct start jobs that the host has enqueued. */
     jobs: () => {
-      const requests = [...ensure.mock.calls.flat(2), ...ensureFirst.mock.calls.flat()];
+      const requests = [...ensure.mock.calls.flat(2)];
       return [...new Set(requests.map(({ robot, reason }) => `${robot}: ${reason}`))];
     },
     /** Lists the texts of the run's events after one more poll. */
@@ -135,43 +133,6 @@ async function setUp(
 }
 
 describe("joining a run", () => {
-  test("fails if the run does not exist", async () => {
-    const { host, redis, keys } = await setUp();
-    await redis.del(keys.run);
-    await expect(host.start()).rejects.toThrow(/^run \S+ not found$/);
-  });
-
-  test.for(["the run", "the run's start"])("lets its coordinator restore %s", async (loss) => {
-    const { host, store, redis, keys } = await setUp();
-    const run = (await store.describe())!;
-    await (loss === "the run" ? redis.del(keys.run) : redis.hset(keys.run, "state", "dealing"));
-    await host.start(undefined, async () => (await store.restore(run, new Map())) !== undefined);
-    expect(host.isAvailable).toBe(true);
-  });
-
-  test.for(["is empty", "has an earlier run"])("waits for its run if Redis %s", async (loss) => {
-    const { host, store, redis, keys, logged } = await setUp({}, {}, { knowsRunId: true });
-    const run = (await store.describe())!;
-    await (loss === "is empty"
-      ? redis.del(keys.run)
-      : redis.hset(keys.run, "id", "0000000000000001-old", "state", "won"));
-    const reads = vi.spyOn(RunStore.prototype, "describe");
-    const started = host.start();
-    await Promise.race([started, eventually(() => reads.mock.calls.length >= 2)]);
-    await store.restore(run, new Map());
-    await started;
-    expect(host.isAvailable).toBe(true);
-    expect(
-      logged("host-waiting").filter((entry) => JSON.stringify(entry).includes("lost the run")),
-    ).toHaveLength(1);
-  });
-
-  test("fails, so that its caller can look again, if a newer run has taken the name", async () => {
-    const { host, redis, keys } = await setUp({}, {}, { knowsRunId: true });
-    await redis.hset(keys.run, "id", "9999999999999999-new");
-    await expect(host.start()).rejects.toThrow("was replaced");
-  });
-
   test("ends without registering if the run is over", async () => {
     const { host, store, heartbeats } = await setUp();
     await store.end("stopped", {});
@@ -249,7 +210,7 @@ describe("starting robots", () => {
     expect(host.hasStarted(r1, undefined)).toBe(false);
     await start(r1);
     const child = processes[0]!;
-    expect(child.settings).toMatchObject({ robot: r1, runId: store.id, shareCount: 1 });
+    expect(child.settings).toMatchObject({ robot: r1, runId: store.id });
     expect(child.options.stdio![1]).toBe(7);
     expect(await store.rosterEntry(r1)).toMatchObject({ host: "here", pid: child.pid });
     expect([host.hasStarted(r1, 1), host.hasStarted(r1, 2)]).toEqual([true, false]);
@@ -258,14 +219,6 @@ describe("starting robots", () => {
     expect(await events()).toEqual([]);
     expect(onJoined.mock.calls).toEqual([[r1, 1]]);
     expect(logged("robot-stderr")).toMatchObject([{ text: "note" }]);
-  });
-
-  test("does not cache a large share", async () => {
-    const { store, redis, keys, start, processes } = await setUp();
-    await redis.del(keys.shares);
-    await store.storeShares(new Map([[r1, new Uint8Array(40_000)]]));
-    await start(r1);
-    expect(processes[0]!.settings.shareCount).toBe(0);
   });
 
   test("discards a job for a robot that is not in the run", async () => {
@@ -288,20 +241,18 @@ describe("starting robots", () => {
     await reaches("running", 1);
   });
 
-  test.for([
-    ["it is full", { capacity: 0 }, {}],
-    ["another host is pinned to the robot", {}, { robot: r2 }],
-    ["it is pinned to another robot", PINNED, {}],
-  ] as const)("declines a job if %s", async ([, options, other]) => {
-    const { start, request, addHost, processes } = await setUp(options, { robots: 2 });
-    vi.spyOn(StartQueue.prototype, "ensureFirst").mockResolvedValue();
-    const decline = vi.spyOn(Job.prototype, "moveToWait");
-    await addHost({ capacity: 0, ...other });
-    await start();
-    await request(r2);
-    await eventually(() => decline.mock.calls.length + processes.length > 0);
-    expect(processes).toEqual([]);
-  });
+  test.for([["it is full", { capacity: 0 }, {}]] as const)(
+    "declines a job if %s",
+    async ([, options, other]) => {
+      const { start, request, addHost, processes } = await setUp(options, { robots: 2 });
+      const decline = vi.spyOn(Job.prototype, "moveToWait");
+      await addHost({ capacity: 0, ...other });
+      await start();
+      await request(r2);
+      await eventually(() => decline.mock.calls.length + processes.length > 0);
+      expect(processes).toEqual([]);
+    },
+  );
 
   test("takes over abandoned robots, except those that have failed", async () => {
     const { store, start, poll, jobs, reaches } = await setUp({}, { robots: 5 });
@@ -421,19 +372,6 @@ describe("commands", () => {
     platform.mockRestore();
     expect(await events()).toEqual([expect.stringContaining("cannot inject pauses: host here")]);
   });
-
-  test("restores the run after data loss, without the shares that it must forget", async () => {
-    const { host, store, redis, keys, start, poll } = await setUp({}, { robots: 2 });
-    await start(r1, r2);
-    host.execute({ command: "resume", robot: r1 });
-    host.execute({ command: "resume", robot: r2, forget: true });
-    await redis.del(keys.run, keys.shares, keys.roster);
-    await poll();
-    await eventually(async () => (await store.sharePieces.count()) > 0);
-    expect([...(await store.shares([r1, r2])).keys()]).toEqual([r1]);
-    expect((await store.roster()).size).toBe(2);
-    expect((await store.describe())?.state).toBe("running");
-  });
 });
 
 /** Starts r1 of two robots next to another host, and returns a function that crashes r1. */
@@ -441,7 +379,7 @@ async function setUpCrashes(options: Partial<HostOptions>, other: object) {
   const t = await setUp(options, { robots: 2 });
   await t.addHost(other);
   await t.start(r1);
-  const ended = vi.fn<(failure: string | undefined) => void>();
+  const ended = vi.fn<() => void>();
   void t.host.ended.then(ended);
   const crash = async (times: number, { joins = true, error = "no memory", code = 3 } = {}) => {
     for (let i = 0; i < times; i++) {
@@ -506,40 +444,22 @@ describe("exits", () => {
     expect(offers).toEqual([undefined, undefined, undefined, 1]);
   });
 
-  test.each([
-    ["keeps crashing", 3, true],
-    ["cannot start", 2, false],
-  ])("gives up a pinned robot that %s if another host has room", async (problem, times, joins) => {
-    const { host, crash, ended, redis, keys, warnings } = await setUpCrashes(PINNED, {
-      capacity: 2,
-    });
-    await crash(times - 1, { joins });
-    expect(ended).not.toHaveBeenCalled();
-    await crash(1, { joins });
-    expect(ended.mock.lastCall?.[0]).toContain(`${problem} on host here: no memory; another host`);
-    expect(await warnings()).toEqual([expect.stringMatching(/on host here: no memory$/)]);
-    await host.close();
-    expect(await redis.exists(keys.lease(r1))).toBe(0);
-  });
-
-  test.each([
-    [PINNED, { capacity: 1 }],
-    [PINNED, { capacity: 0, robot: r2 }],
-    [PINNED, { capacity: 9, provenCapacity: 1 }],
-    [{ capacity: 1 }, { capacity: 1 }],
-  ])("keeps a crashing robot and asks for a host, as %j next to %j", async (options, other) => {
-    const { crash, ended, warnings } = await setUpCrashes(options, other);
-    await crash(4);
-    expect(ended).not.toHaveBeenCalled();
-    expect(await warnings()).toEqual([
-      expect.stringMatching(/keeps crashing on host here: no memory; no healthy host has room/),
-    ]);
-  });
+  test.each([[{ capacity: 1 }, { capacity: 1 }]])(
+    "keeps a crashing robot and asks for a host, as %j next to %j",
+    async (options, other) => {
+      const { crash, ended, warnings } = await setUpCrashes(options, other);
+      await crash(4);
+      expect(ended).not.toHaveBeenCalled();
+      expect(await warnings()).toEqual([
+        expect.stringMatching(/keeps crashing on host here: no memory; no healthy host has room/),
+      ]);
+    },
+  );
 
   test.each([{ error: INJECTED_CRASH }, { code: EXIT_PANIC }])(
     "does not blame the machine for %j",
     async (exit) => {
-      const { crash, ended, warnings } = await setUpCrashes(PINNED, { capacity: 2 });
+      const { crash, ended, warnings } = await setUpCrashes({ capacity: 1 }, { capacity: 2 });
       await crash(3, exit);
       expect([ended.mock.calls, await warnings()]).toEqual([[], []]);
     },
@@ -561,26 +481,6 @@ describe("exits", () => {
     expect(backoff.mock.lastCall![0]).toBe(0);
   });
 
-  test("restarts a robot that has seen a win, if Redis has lost that outcome", async () => {
-    const { start, processes, reaches, store, redis, keys } = await setUp();
-    await start(r1);
-    await redis.del(keys.run);
-    processes[0]!.emit("message", { kind: "won" });
-    processes[0]!.exit(EXIT_STOPPED);
-    await reaches("running", 2);
-    await eventually(async () => (await redis.hexists(keys.run, "state")) === 1);
-    expect((await store.describe())?.state).toBe("running");
-  });
-
-  test("stops a run again if Redis has lost the stop that a robot has seen", async () => {
-    const { host, start, processes, jobs, redis, keys } = await setUp();
-    await start(r1);
-    await redis.del(keys.run);
-    processes[0]!.exit(EXIT_STOPPED);
-    await host.ended;
-    expect([await redis.hget(keys.run, "state"), jobs()]).toEqual(["stopped", []]);
-  });
-
   test("ends with a robot that has seen the run end, without waiting for its next poll", async () => {
     vi.spyOn(LeaseKeeper.prototype, "start").mockReturnValue();
     const { host, start, processes, jobs, store } = await setUp();
@@ -599,38 +499,6 @@ describe("exits", () => {
     await eventually(async () => (await redis.hexists(keys.run, "state")) === 1);
     expect((await store.describe())?.state).toBe("running");
   });
-
-  test("uses up no generation for an attempt that fails while loading the shares", async () => {
-    const { start, backoff, request, store } = await setUp();
-    backoff.mockReturnValue(0);
-    await start();
-    vi.spyOn(RunStore.prototype, "shares").mockRejectedValueOnce(new Error("Command timed out"));
-    await request(r1);
-    await eventually(async () => (await store.rosterEntry(r1))?.state === "running");
-    expect(await store.lastGeneration(r1)).toBe(1);
-  });
-
-  test.for([
-    ["Command timed out", undefined],
-    ["no memory", 0],
-  ] as const)(
-    "some time after two starts failed with %j, its proven capacity is %j",
-    async ([error, capacity]) => {
-      const { start, backoff, request, poll, heartbeats } = await setUp();
-      backoff.mockReturnValueOnce(0).mockReturnValue(LONG_MS);
-      await start();
-      vi.spyOn(RunStore.prototype, "shares").mockRejectedValue(new Error(error));
-      await request(r1);
-      await eventually(async () => {
-        await request(r1);
-        return heartbeats.mock.lastCall![1] === 0;
-      });
-      await poll(10_000);
-      expect(heartbeats.mock.lastCall![1]).toBe(0);
-      await poll(21_000);
-      expect(heartbeats.mock.lastCall![1]).toBe(capacity);
-    },
-  );
 
   test("gives up on a robot that it cannot spawn, and continues with the others", async () => {
     const { host, start, backoff, request, reaches, logged, jobs, redis, keys } = await setUp(
@@ -746,64 +614,6 @@ describe("a host that stops during the run", () => {
     await request(r1);
     await reaches("running", 1);
     expect(host.robots).toEqual([r1]);
-  });
-});
-
-describe("a pinned host", () => {
-  test("refuses a robot that another process runs", async () => {
-    const { host, redis, keys } = await setUp(PINNED);
-    await redis.set(keys.lease(r1), "there/1");
-    await expect(host.start()).rejects.toThrow("already in use by there/1");
-  });
-
-  test("announces its robot and keeps the lease across a restart", async () => {
-    const { start, processes, reaches, jobs, redis, keys, poll } = await setUp(PINNED);
-    const release = vi.spyOn(Leases.prototype, "release");
-    await start(r1);
-    processes[0]!.exit(3);
-    await reaches("running", 2);
-    expect(jobs()).toEqual(["r1: initial start", "r1: exit code 3"]);
-    expect(release).not.toHaveBeenCalled();
-    expect(await redis.hvals(keys.hosts)).toEqual([expect.stringContaining('"robot":"r1"')]);
-    vi.spyOn(StartQueue.prototype, "ensureFirst").mockClear();
-    await poll();
-    expect(jobs()).toEqual([]);
-  });
-
-  test("starts a robot that is new to the run", async () => {
-    const { host, start } = await setUp({ capacity: 0, pinned: { robot: r3 } });
-    await start(r3);
-    expect(host.robots).toEqual([r3]);
-  });
-
-  test("releases the lease of a robot that it has not started", async () => {
-    const { host, redis, keys } = await setUp({ capacity: 0, pinned: { robot: undefined } });
-    vi.spyOn(StartQueue.prototype, "ensureFirst").mockResolvedValue();
-    await host.start();
-    expect(await redis.get(keys.lease(r1))).toMatch("here/");
-    await host.close();
-    expect(await redis.get(keys.lease(r1))).toBeNull();
-  });
-
-  test("names the process that has taken its lease", async () => {
-    const { host, start, redis, keys, logged } = await setUp(PINNED);
-    await start(r1);
-    await redis.set(keys.lease(r1), "there/1");
-    expect(await host.ended).toMatch(/^robot r1 in run \S+ was taken over by there\/1$/);
-    expect(logged("lease-lost")[0]).toMatchObject({ robot: r1 });
-  });
-
-  test.for([
-    [EXIT_SUPERSEDED, "was taken over by another process"],
-    [3, "crashed too often and is not restarted (exit code 3)"],
-  ] as const)("ends for good after a final exit with code %i", async ([code, message]) => {
-    const { host, start, processes, backoff, poll, jobs } = await setUp(PINNED);
-    backoff.mockReturnValue(undefined);
-    await start(r1);
-    processes[0]!.exit(code);
-    expect(await host.ended).toContain(message);
-    await poll();
-    expect(jobs()).toEqual(["r1: initial start"]);
   });
 });
 

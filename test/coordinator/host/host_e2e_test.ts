@@ -9,7 +9,6 @@ import { Host, type HostOptions } from "../../../coordinator/host/host.ts";
 import { makeLogger } from "../../../lib/platform/logger.ts";
 import { sleep } from "../../../lib/platform/deadline.ts";
 import { Leases, LEASE_MS } from "../../../coordinator/host/leases.ts";
-import { RestartPolicy } from "../../../coordinator/policy/restart_policy.ts";
 import { RunStore } from "../../../robots/redis/run_store.ts";
 import { eventually } from "../../support/eventually.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
@@ -94,16 +93,13 @@ test("reports an error that precedes the spawn, and starts the robot once it is 
   expect((await testRun.store.rosterEntry(r1))?.generation).toBe(1);
 });
 
-test("reports a failure to spawn, and gives up when the restarts are used up", async () => {
+test("reports a failure to spawn", async () => {
   const testRun = await endlessRun(1);
   const { execPath } = process;
   onTestFinished(() => void (process.execPath = execPath));
   process.execPath = "missing-node";
-  const host = await startHost(testRun, { capacity: 0, pinned: { robot: r1 } });
+  await startHost(testRun);
   await waitForWarning(testRun, "r1 cannot start on host here: spawn missing-node ENOENT");
-  vi.spyOn(RestartPolicy.prototype, "recordCrash").mockReturnValue(undefined);
-  expect(await host.ended).toContain("is not restarted (spawn missing-node ENOENT)");
-  expect((await testRun.store.rosterEntry(r1))?.state).toBe("failed");
 });
 
 test("reports an error that the robot keeps retrying", async () => {
