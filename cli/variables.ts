@@ -25,7 +25,7 @@ const SETTINGS = `
   .split(/\s+/);
 
 /** Variables that hearsay, its Compose files or its tests set for their own processes. */
-const INTERNAL = /^HEARSAY_(COMPOSE_PROJECT|NODE|ROBOT_SETTINGS|SHIM|TEST_\w+)$/;
+const INTERNAL = /^HEARSAY_(COMPOSE_PROJECT|LEASE_HOLDER|NODE|ROBOT_SETTINGS|SHIM|TEST_\w+)$/;
 
 /** Matches `NAME=value` for what Kubernetes injects for a service named `hearsay` or `hearsay-…`. */
 const SERVICE_LINK = /^\w+_(SERVICE_(HOST|PORT)|PORT_\d+_(TCP|UDP|SCTP)|PORT=(tcp|udp|sctp):)/;

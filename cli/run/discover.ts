@@ -33,9 +33,8 @@ async function countAddresses(hostname: string): Promise<number> {
     const records = await lookup(hostname, { all: true, family: 4 });
     return new Set(records.map(({ address }) => address)).size;
   } catch (error) {
-    const remedy = process.env["HEARSAY_COMPOSE_PROJECT"]
-      ? "no robot container is running, so start the next run with 'docker compose up'"
-      : "start the robots first, or set --robots (HEARSAY_ROBOTS)";
-    throw new UserError(`cannot discover robots: ${(error as Error).message}; ${remedy}`);
+    throw new UserError(
+      `cannot discover robots: ${(error as Error).message}; start the robots first, or set --robots (HEARSAY_ROBOTS)`,
+    );
   }
 }

@@ -96,7 +96,8 @@ export class RunSession {
     const display = newDisplay();
     const logger = makeLogger(settings.logLevel, { run: settings.run, host: settings.hostName });
     const isEndless = settings.control === true && settings.quietMs >= DAY_MS;
-    const holder = newHolder(settings.hostName);
+    // An elected host has already acquired the lease for this process.
+    const holder = process.env["HEARSAY_LEASE_HOLDER"] ?? newHolder(settings.hostName);
     const name = await NameLease.acquire({
       redisUrl,
       settings,

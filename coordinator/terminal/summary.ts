@@ -111,11 +111,13 @@ export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs
 /** Returns the command that copies the results out of a Compose project's volume, if there is one. */
 export function copyLines(outcome: RunOutcome, project: string | undefined): TerminalLine[] {
   if (project === undefined) return [];
-  const { directory } = outcome;
+  const { directory, hasRemoteRobots } = outcome;
   const option = project === "hearsay" ? "" : ` -p ${project}`;
   return [
     [],
     [span("   Copy the results:", "dim")],
+    // The live service runs the robots itself, so there may be no container to copy from.
+    ...(hasRemoteRobots ? [] : [[span(`   docker compose${option} create --no-recreate robot`)]]),
     [span(`   docker compose${option} cp robot:${shellQuote(directory)} .`)],
   ];
 }

@@ -101,7 +101,7 @@ spec:
               hex=$(printf %s "$REDISCLI_AUTH" | od -An -v -tx1 | tr -d ' \n' | sed 's/../\\x&/g')
               exec redis-server - <<END
               requirepass "${hex:?the password is empty}"
-              # Running processes restore their state after a restart, so nothing is persisted.
+              # A restart begins a new attempt of the run anyway, so nothing is persisted.
               save ""
               # Refuse writes, which the run reports, before the container's limit is reached.
               maxmemory 1500mb

@@ -2,6 +2,7 @@
  * Checks that docker-compose.yml is consistent with the Dockerfile and the CLI, and runs its
  * commands without Docker. test/docker/check.sh tests it with a real Docker engine.
  */
+import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { readdir, readFile } from "node:fs/promises";
@@ -10,6 +11,8 @@ import { describe, expect, it, test } from "vitest";
 import { parse } from "yaml";
 
 import { runCommand } from "../../cli/run/run.ts";
+import type { RunName } from "../../robots/redis/keys.ts";
+import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
 import { type Finished, tempDirectory, type Running, startHearsay } from "../support/hearsay.ts";
 import { eventually } from "../support/eventually.ts";
 import { LONG } from "../support/runs.ts";
@@ -20,7 +23,7 @@ const ROOT = join(import.meta.dirname, "../..");
 type Variables = Readonly<Record<string, string>>;
 
 interface Service {
-  readonly command: readonly string[];
+  readonly command: string;
   readonly environment?: Record<string, string | null>;
   readonly volumes?: readonly string[];
   readonly ports?: readonly string[];
@@ -28,7 +31,7 @@ interface Service {
 }
 
 interface Compose {
-  readonly services: Record<"redis" | "coordinator" | "robot" | "page", Service>;
+  readonly services: Record<"redis" | "live" | "robot" | "page", Service>;
 }
 
 function compose(): Compose {
@@ -89,20 +92,13 @@ describe("docker-compose.yml", () => {
   });
 
   it("leaves the default timeout to the coordinator", () => {
-    expect(services.coordinator.environment).toMatchObject({ HEARSAY_TIMEOUT: null });
+    expect(services.robot.environment).toMatchObject({ HEARSAY_TIMEOUT: null });
   });
 
   it("mounts the results volume at the image's output directory", () => {
-    for (const { volumes } of [services.coordinator, services.robot]) {
+    for (const { volumes } of [services.live, services.robot]) {
       expect(volumes).toEqual([`results:${imageEnvironment()["HEARSAY_RUNS_DIR"]}`]);
     }
-  });
-
-  it("starts the robot containers before the coordinator counts them", () => {
-    expect(services.coordinator).toMatchObject({
-      environment: { HEARSAY_DISCOVER: "robot", HEARSAY_ROBOTS: null },
-      depends_on: expect.arrayContaining(["robot"]),
-    });
   });
 
   it("passes every run option to the coordinator as an environment variable", () => {
@@ -130,9 +126,11 @@ describe("docker-compose.yml", () => {
       .filter((name) => !others.includes(name));
     const variables = settings.map((name) => `HEARSAY_${name.replaceAll("-", "_").toUpperCase()}`);
     variables.push("HEARSAY_REDIS_PASSWORD", "HEARSAY_COMPOSE_PROJECT");
-    for (const { environment } of [services.coordinator, services.robot]) {
-      expect(Object.keys(environment!).sort()).toEqual(variables.sort());
-    }
+    expect(Object.keys(services.robot.environment!).sort()).toEqual(variables.sort());
+    expect(services.robot.environment).toEqual({
+      ...services.live.environment,
+      HEARSAY_DISCOVER: "robot",
+    });
   });
 
   it("all Dockerfile COPY sources exist and are not excluded by .dockerignore", () => {
@@ -155,7 +153,7 @@ async function createProject(settings: Variables) {
   const redis = await startNode("standalone", {});
   await redis.redis.config("SET", "requirepass", PASSWORD);
   const directory = tempDirectory();
-  const start = (name: "coordinator" | "robot" | "page", more: Variables = {}): Running => {
+  const start = (name: "live" | "robot" | "page", more: Variables = {}): Running => {
     const variables: Variables = {
       COMPOSE_PROJECT_NAME: "hearsay",
       HEARSAY_REDIS_PASSWORD: PASSWORD,
@@ -167,47 +165,63 @@ async function createProject(settings: Variables) {
       variable,
       value === null ? (variables[variable] ?? "") : interpolate(value, variables),
     ]);
-    // Substitute local settings for the Compose network, its DNS and the volume.
+    // Substitute local settings for the Compose network, its DNS and its mounts.
     const local = {
       HEARSAY_REDIS: `redis://127.0.0.1:${redis.port}`,
-      HEARSAY_DISCOVER: "127.0.0.1",
+      ...("HEARSAY_DISCOVER" in environment && { HEARSAY_DISCOVER: "127.0.0.1" }),
       HEARSAY_RUNS_DIR: directory,
+      HEARSAY_FAULTS: variables["HEARSAY_FAULTS"] ?? "",
     };
-    const args = command.map((word) =>
-      interpolate(word, variables).replace("0.0.0.0", "127.0.0.1"),
-    );
+    const args = interpolate(command, variables).replace("0.0.0.0", "127.0.0.1").trim().split(" ");
     return startHearsay(args, { env: { ...Object.fromEntries(env), ...local }, cwd: directory });
   };
   return { directory, redis, start };
 }
 
-/** Waits until the coordinator holds the run's name, so that no robot service starts its own. */
-async function startCoordinator(
-  start: (name: "coordinator", more: Variables) => Running,
-  more: Variables = {},
-): Promise<Running> {
-  const coordinator = start("coordinator", more);
-  await eventually(() => (coordinator.stdout() + coordinator.stderr()).includes("run demo, seed"));
-  return coordinator;
+/** Starts two robot services, whose run cannot be won before `release` is called. */
+async function startHeldRun() {
+  const {
+    redis: { redis },
+    start,
+  } = await createProject({
+    HEARSAY_ROBOTS: "2",
+    HEARSAY_LOG_LEVEL: "info",
+    HEARSAY_FAULTS: BLOCK_CLAIMS[1],
+  });
+  const robots = [start("robot"), start("robot")];
+  await eventually(() => robots.every(({ stderr }) => stderr().includes("robot-joined")));
+  const leader = robots.find((robot) => outputOf([robot]).includes("run demo, seed"))!;
+  const follower = robots.find((robot) => robot !== leader)!;
+  const release = () =>
+    unblockClaims(
+      `redis://:${encodeURIComponent(PASSWORD)}@127.0.0.1:${redis.options.port}`,
+      "demo" as RunName,
+    );
+  return { redis, robots, leader, follower, release };
 }
+
+/** Waits for the coordinator that a robot service has started, and returns its process ID. */
+async function coordinatorPidOf({ process: { pid } }: Running): Promise<number> {
+  let found = 0;
+  await eventually(() => {
+    const { stdout } = spawnSync("pgrep", ["-P", `${pid}`, "-f", "run --run demo"]);
+    return (found = Number(stdout.toString())) > 0;
+  });
+  return found;
+}
+
+const outputOf = (services: readonly Running[]): string =>
+  services.map(({ stdout, stderr }) => stdout() + stderr()).join("");
 
 const finishAll = (services: readonly Running[]): Promise<Finished[]> =>
   Promise.all(services.map(({ finished }) => finished));
 
-test("the coordinator and robot services complete a run with any password, and exit", async () => {
-  const { start } = await createProject({ HEARSAY_ROBOTS: "2" });
-  const first = await startCoordinator(start);
-  const [robot, coordinator] = await finishAll([start("robot"), first]);
-  expect([robot, coordinator]).toMatchObject([{ code: 0, stdout: "" }, { code: 0 }]);
-  expect(coordinator!.stdout).toMatch(/docker compose cp robot:\S+demo-\S+ \.\n/);
-});
-
-test("robot services start a coordinator if there is none, and leave Redis running", async () => {
+test("robot services elect one coordinator, complete a run with any password, and exit", async () => {
   const { directory, redis, start } = await createProject({ HEARSAY_ROBOTS: "2" });
   const alone = await finishAll([start("robot"), start("robot")]);
   expect(alone).toMatchObject([{ code: 0 }, { code: 0 }]);
   expect(await redis.redis.xlen("hearsay:demo:inbox:{r1}")).toBeGreaterThan(0);
-  expect(alone.map(({ stderr }) => stderr).join()).not.toContain("died");
+  expect(alone.map(({ stderr }) => stderr).join()).not.toContain("host-started");
   const summaries = alone.map(({ stdout }) => stdout).filter(Boolean);
   expect(summaries).toEqual([expect.stringContaining("reconstructed the secret")]);
 
@@ -228,46 +242,37 @@ test("robot services exit if their coordinator rejects a setting", LONG, async (
   const { start } = await createProject({ HEARSAY_LOSS: "2" });
   const ends = await finishAll([start("robot"), start("robot")]);
   expect(ends).toMatchObject([{ code: 0 }, { code: 0 }]);
-  expect(ends.map(({ stderr }) => stderr).join()).toContain("Expected a number from 0 to 1");
-});
-
-test("robot services stay for the run that replaces a dead coordinator's", LONG, async () => {
-  const { start } = await createProject({ HEARSAY_ROBOTS: "1" });
-  const first = await startCoordinator(start, { HEARSAY_QUIET_PERIOD: "1h" });
-  const robot = start("robot", { HEARSAY_LOG_LEVEL: "info" });
-  await eventually(() => robot.stderr().includes("robot-joined"));
-  first.process.kill("SIGKILL");
-  const ends = await finishAll([start("coordinator"), robot]);
-  const logs = ends.map(({ stderr }) => stderr).join("\n");
-  expect(ends, logs).toMatchObject([{ code: 0 }, { code: 0 }]);
+  expect(
+    ends
+      .map(({ stderr }) => stderr)
+      .join()
+      .match(/Expected a number from 0 to 1/g),
+  ).toHaveLength(1);
 });
 
 test("the robot service of a second machine takes part in every run", LONG, async () => {
-  const { start } = await createProject({ HEARSAY_ROBOTS: "2" });
-  const robot = start("robot", { HEARSAY_REDIS: "redis://first-machine" });
+  const { start } = await createProject({ HEARSAY_ROBOTS: "2", HEARSAY_QUIET_PERIOD: "3s" });
+  const remote = start("robot", { HEARSAY_REDIS: "redis://first-machine" });
   for (const up of [1, 2]) {
-    expect(await start("coordinator").finished, `up ${up}`).toMatchObject({ code: 0 });
+    expect((await start("robot").finished).stdout).toContain("reconstructed the secret");
+    expect(remote.stderr().match(/host-started/g)).toHaveLength(up);
   }
-  robot.process.kill("SIGTERM");
-  expect(await robot.finished).toMatchObject({ code: 0, stdout: "" });
+  remote.process.kill("SIGTERM");
+  expect(await remote.finished).toMatchObject({ code: 0, stdout: "" });
 });
 
-test("the robot and page services stay for the run of a restarted coordinator", async () => {
+test("the live service completes a run, and the page service shows the latest", async () => {
   const { start } = await createProject({ HEARSAY_ROBOTS: "1", HEARSAY_PAGE_PORT: "0" });
   const page = start("page");
   await eventually(() => page.stderr().includes("waiting: run demo not found"));
-  const first = await startCoordinator(start, {
-    HEARSAY_QUIET_PERIOD: "1h",
-    HEARSAY_SEED: "first",
-  });
-  const robot = start("robot", { HEARSAY_LOG_LEVEL: "info" });
-  await eventually(
-    () => robot.stderr().includes("robot-joined") && page.stdout().includes("live at"),
-  );
-  first.process.kill("SIGTERM");
+  const first = start("live", { HEARSAY_QUIET_PERIOD: "1h", HEARSAY_SEED: "first" });
+  await eventually(() => page.stdout().includes("live at"));
+  first.process.kill("SIGINT");
   await first.finished;
-  const ends = await finishAll([start("coordinator", { HEARSAY_SEED: "second" }), robot]);
-  expect(ends).toMatchObject([{ code: 0 }, { code: 0 }]);
+  expect(await start("live", { HEARSAY_SEED: "second" }).finished).toMatchObject({
+    code: 0,
+    stdout: expect.stringMatching(/compose create .*robot\n +docker compose cp robot:/),
+  });
 
   const { body } = await fetch(new URL("events", /http\S+/.exec(page.stdout())![0]));
   let shown = "";
@@ -278,34 +283,73 @@ test("the robot and page services stay for the run of a restarted coordinator", 
   expect(await page.finished).toMatchObject({ code: 0 });
 });
 
-test.for(["coordinator", "robot"] as const)(
-  "a %s service continues the run of a stopped coordinator, and then all services exit",
-  LONG,
-  async (service) => {
-    const { redis, start } = await createProject({
-      HEARSAY_ROBOTS: "1",
-      HEARSAY_LOG_LEVEL: "info",
-    });
-    const first = await startCoordinator(start);
-    await redis.redis.set("hearsay:{demo}:winner", "junk");
-    const robot = start("robot");
-    await eventually(() => robot.stderr().includes("robot-joined"));
-    first.process.kill("SIGTERM");
-    await first.finished;
-    const second = start(service);
-    await eventually(() => (second.stdout() + second.stderr()).includes("attached to run demo"));
-    await redis.redis.del("hearsay:{demo}:winner");
-    expect(await finishAll([second, robot])).toMatchObject([{ code: 0 }, { code: 0 }]);
-    expect(second.stdout()).toContain("reconstructed the secret");
-  },
-);
+describe("the election", LONG, () => {
+  it.each(["SIGTERM", "SIGKILL", "SIGSTOP"] as const)(
+    "continues the run after %s of the coordinating container",
+    async (signal) => {
+      const { redis, robots, leader, follower, release } = await startHeldRun();
+      const id = await redis.hget("hearsay:{demo}:run", "id");
+      // Docker sends SIGTERM only to a container's first process.
+      const pids = [leader.process.pid!];
+      if (signal !== "SIGTERM") pids.unshift(await coordinatorPidOf(leader));
+      for (const pid of pids) process.kill(pid, signal);
+      await eventually(() => outputOf([follower]).includes("attached to run demo"));
+      if (signal === "SIGSTOP") for (const pid of pids) process.kill(pid, "SIGCONT");
+      await release();
+      await finishAll(robots);
+      expect(outputOf(robots).match(/reconstructed the secret/g)).toHaveLength(1);
+      expect(await redis.hget("hearsay:{demo}:run", "id")).toBe(id);
+    },
+  );
 
-test("the other robot services start over if the coordinating one is removed", LONG, async () => {
-  const { start } = await createProject({ HEARSAY_ROBOTS: "2", HEARSAY_LOG_LEVEL: "info" });
-  const first = start("robot", { HEARSAY_QUIET_PERIOD: "1h" });
-  await eventually(() => first.stderr().includes("robot-joined"));
-  const second = start("robot");
-  await eventually(() => second.stderr().includes("robot-joined"));
-  first.process.kill("SIGTERM");
-  expect((await second.finished).stdout).toContain("reconstructed the secret");
+  it("ends the run if all containers are stopped, as by Ctrl-C", async () => {
+    const { redis, robots } = await startHeldRun();
+    for (const robot of robots) robot.process.kill("SIGTERM");
+    expect(await finishAll(robots)).toMatchObject([{ code: 0 }, { code: 0 }]);
+    expect(await redis.hget("hearsay:{demo}:run", "state")).toBe("stopped");
+  });
+
+  it("keeps its coordinator when Redis loses the lease and the run", async () => {
+    const { redis, robots, leader, follower, release } = await startHeldRun();
+    await redis.flushall();
+    await eventually(async () => (await redis.hget("hearsay:{demo}:run", "state")) === "running");
+    await release();
+    expect(await finishAll(robots)).toMatchObject([{ code: 0 }, { code: 0 }]);
+    expect(leader.stdout()).toContain("reconstructed the secret");
+    expect(outputOf([follower])).not.toContain("run demo, seed");
+  });
+
+  it("waits for a coordinator that is slow to load", async () => {
+    const { start } = await createProject({ HEARSAY_ROBOTS: "2" });
+    const leader = start("robot");
+    const pid = await coordinatorPidOf(leader);
+    process.kill(pid, "SIGSTOP");
+    const follower = start("robot");
+    // This warning comes later than an election would.
+    await eventually(() => /host-waiting|run demo, seed/.test(outputOf([follower])));
+    process.kill(pid, "SIGCONT");
+    expect(await finishAll([leader, follower])).toMatchObject([
+      { code: 0, stdout: expect.stringContaining("reconstructed the secret") },
+      { code: 0, stdout: "" },
+    ]);
+  });
+
+  it("replaces a killed coordinator, but not forever", async () => {
+    const { start } = await createProject({ HEARSAY_QUIET_PERIOD: "1h" });
+    const robot = start("robot");
+    for (const kills of [1, 2, 3]) {
+      await eventually(() => outputOf([robot]).match(/run demo, seed/g)?.length === kills);
+      process.kill(await coordinatorPidOf(robot), kills === 1 ? "SIGTERM" : "SIGKILL");
+    }
+    expect((await robot.finished).stderr).toContain("killed by SIGKILL; giving up after 3 starts");
+  });
+
+  it("replaces an abandoned run that has other settings", async () => {
+    const { start } = await createProject({ HEARSAY_ROBOTS: "1" });
+    const first = start("robot", { HEARSAY_QUIET_PERIOD: "1h", HEARSAY_LOG_LEVEL: "info" });
+    await eventually(() => first.stderr().includes("robot-joined"));
+    for (const pid of [await coordinatorPidOf(first), first.process.pid!])
+      process.kill(pid, "SIGKILL");
+    expect((await start("robot").finished).stdout).toContain("reconstructed the secret");
+  });
 });

@@ -7,7 +7,7 @@ import type { RunStatus } from "../../cli/run/status_snapshot.ts";
 import { sendControl } from "../../coordinator/host/control.ts";
 import { readRunIndex } from "../../robots/redis/run_keyspace.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
-import { type RobotId, robotId } from "../../lib/ids.ts";
+import type { RobotId } from "../../lib/ids.ts";
 import type { FaultPlan } from "../../lib/faults/plan.ts";
 import { eventually } from "../support/eventually.ts";
 import {
@@ -18,7 +18,7 @@ import {
   startHearsay,
 } from "../support/hearsay.ts";
 import { freshRun, openRedis, redisUrl } from "../support/redis.ts";
-import { makeRun, openStore, r1, r2, r3 } from "../cli/fixture.ts";
+import { makeRun, r1, r2, r3 } from "../cli/fixture.ts";
 import { hearsayInProcess } from "../cli/in_process.ts";
 import { LONG } from "../support/runs.ts";
 import { robotProcessesOf } from "../support/processes.ts";
@@ -216,43 +216,4 @@ test("a host ends a run that overruns its timeout without a coordinator", LONG, 
     state: "failed",
     reason: "the coordinator did not end the run within 1 ms",
   });
-});
-
-test("with --coordinate, a host yields to a coordinator that was only slow", LONG, async () => {
-  const run = freshRun();
-  const { redis, keys } = await openStore(run);
-  const host = startHearsay([
-    "host",
-    run,
-    "--coordinate",
-    "--redis",
-    redisUrl(),
-    "--runs-dir",
-    tempDirectory(),
-  ]);
-  await eventually(
-    async () => (await redis.exists(keys.lease(robotId("standby-coordinator")))) === 1,
-  );
-  await redis.set(keys.lease(robotId("coordinator")), "slow/1/token");
-  await makeRun({ run, robots: 1 });
-  const { code, stderr } = await host.finished;
-  expect(code).toBe(0);
-  expect(stderr).not.toContain("hearsay: ");
-});
-
-test("one host reports the outcome if the coordinating host has died", LONG, async () => {
-  const run = freshRun();
-  const { redis, keys } = await openStore(run);
-  const args = ["--coordinate", "--redis", redisUrl(), "--runs-dir", tempDirectory()];
-  const env = { HEARSAY_ROBOTS: "3", HEARSAY_QUIET_PERIOD: "5s" };
-  const hosts = [1, 2, 3].map(() => startHearsay(["host", run, ...args], { env }));
-  await eventually(() => hosts.every(({ stderr }) => stderr().includes("host-started")));
-  for (const lease of ["standby-coordinator", "coordinator"]) {
-    const holder = await redis.get(keys.lease(robotId(lease)));
-    process.kill(Number(holder!.split("/")[1]), "SIGKILL");
-  }
-  const stderr = (await Promise.all(hosts.map((host) => host.finished)))
-    .map((done) => done.stderr)
-    .join("");
-  expect(stderr.match(/the coordinator of run \S+ died.* r\d won/g)).toHaveLength(1);
 });

@@ -1,0 +1,201 @@
+/**
+ * Leader election for `hearsay host --coordinate`. The hosts compete for the coordinator's lease, and
+ * the winner passes it to a child process that runs `hearsay run`. If the lease becomes free before
+ * the run is finished, the next winner's coordinator attaches to the run.
+ *
+ * Docker Compose gets its coordinator this way. A separate service would have to be a dependency of
+ * the robots, so it would start before it can count them, and `up robot` would not show its output.
+ *
+ * @module
+ */
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { join } from "node:path";
+import { robotId } from "../../lib/ids.ts";
+import { pollUntil, sleep } from "../../lib/platform/deadline.ts";
+import { PACKAGE_ROOT } from "../../lib/platform/paths.ts";
+import { close, connect } from "../../robots/redis/connect.ts";
+import { ignoreOutage } from "../../robots/redis/errors.ts";
+import { COORDINATOR, type RunName } from "../../robots/redis/keys.ts";
+import { RunStore } from "../../robots/redis/run_store.ts";
+import { printNotice } from "../../ui/terminal/wrap.ts";
+import { needsCoordinator } from "../lifecycle/attach.ts";
+import { LEASE_MS, Leases, newHolder, RENEW_MS } from "./leases.ts";
+
+/**
+ * How many consecutive polls must find the lease free, and no new host, before a host takes it.
+ * Meanwhile, the remaining containers start, or a coordinator renews a lease that Redis has lost.
+ */
+const VACANT_POLLS = LEASE_MS / RENEW_MS;
+
+/** How many coordinators a host starts. One that runs out of memory would be killed every time. */
+const STARTS_MAX = 3;
+
+/** The exit code of a coordinator that has left its run to a replacement after SIGTERM. */
+const DETACHED_EXIT_CODE = 143;
+
+/** How long a signal may take to reach all hosts, and then how long they have to answer. */
+const HANDOVER_MS = 3 * RENEW_MS;
+
+/** How long a message remains for hosts that are frozen or disconnected. */
+const MESSAGE_TTL_MS = 60_000;
+
+/** A message to all hosts. One key holds the latest, so a new host erases that of an earlier run. */
+type Message = `arrived:${string}` | "resigning" | "accepted" | "finished";
+
+export interface ElectionOptions {
+  readonly redisUrl: string;
+  readonly run: RunName;
+  readonly hostName: string;
+  /** The directory for the results of runs. */
+  readonly dir: string;
+}
+
+export class Election {
+  /** Resolves once the run is finished or this host has withdrawn, and its coordinator has exited. */
+  readonly ended: Promise<void>;
+  readonly #options: ElectionOptions;
+  readonly #store: RunStore;
+  readonly #leases: Leases;
+  readonly #holder: string;
+  readonly #messageKey: string;
+  readonly #withdrawal = Promise.withResolvers<NodeJS.Signals>();
+  #isOver = false;
+  /** The ID of a run that was already finished when this host arrived. */
+  #earlierRunId: string | undefined;
+  /** The message at the previous poll, or `undefined` before this host has announced itself. */
+  #message: Message | null | undefined;
+  #vacantPolls = 0;
+  #starts = 0;
+
+  constructor(options: ElectionOptions) {
+    const redis = connect(options.redisUrl, { role: "commands", name: "hearsay-election" });
+    this.#options = options;
+    this.#store = new RunStore(redis, options.run);
+    this.#leases = new Leases(redis, this.#store.keys);
+    this.#holder = newHolder(options.hostName);
+    this.#messageKey = this.#store.keys.lease(robotId("election"));
+    this.ended = this.#campaign().finally(() => close(redis));
+  }
+
+  /**
+   * Leaves the election. If this host runs the coordinator, SIGTERM hands the run over to another
+   * host. The run ends if there is none, or after any other signal.
+   */
+  withdraw(signal: NodeJS.Signals): void {
+    this.#isOver = true;
+    this.#withdrawal.resolve(signal);
+  }
+
+  async #campaign(): Promise<void> {
+    while (!this.#isOver) {
+      const isElected = await this.#poll().catch((error: unknown) => {
+        this.#vacantPolls = 0;
+        return ignoreOutage(error);
+      });
+      if (!this.#isOver) await (isElected ? this.#lead() : sleep(RENEW_MS));
+    }
+  }
+
+  /** Returns whether this host has acquired the lease. */
+  async #poll(): Promise<boolean> {
+    const fields = await this.#store.runFields();
+    const finishedRunId = needsCoordinator(fields) ? undefined : fields["id"];
+    if (this.#message === undefined) {
+      this.#earlierRunId = finishedRunId;
+      await this.#send(`arrived:${this.#holder}`);
+    }
+    const holders = await this.#leases.holders([COORDINATOR], { limitsTtl: true });
+    const isVacant = holders.get(COORDINATOR) === undefined;
+    const message = await this.#receive();
+    this.#vacantPolls = isVacant && message === this.#message ? this.#vacantPolls + 1 : 0;
+    this.#message = message;
+
+    const hasFinished = finishedRunId !== undefined && finishedRunId !== this.#earlierRunId;
+    // A coordinator that replaces a run stops it first, so the run's state alone is not enough.
+    if (message === "finished" || (hasFinished && this.#vacantPolls > 1)) this.#isOver = true;
+    if (this.#isOver) return false;
+    if (message === "resigning") await this.#send("accepted");
+    return this.#vacantPolls >= VACANT_POLLS && this.#leases.acquire(COORDINATOR, this.#holder);
+  }
+
+  /** Runs a coordinator until it exits, and tells the other hosts unless they must replace it. */
+  async #lead(): Promise<void> {
+    const child = this.#spawnCoordinator();
+    const exited = once(child, "exit");
+    const [isDeposed, hasSuccessor, [code, killedBy]] = await Promise.all([
+      this.#holdLease(child, exited),
+      this.#forwardWithdrawal(child, exited),
+      exited,
+    ]);
+    this.#vacantPolls = 0;
+    if (isDeposed) return;
+    const signal = code === DETACHED_EXIT_CODE ? "SIGTERM" : killedBy;
+    if (signal !== null && !this.#isOver) {
+      this.#isOver = ++this.#starts >= STARTS_MAX;
+      const action = this.#isOver ? `giving up after ${STARTS_MAX} starts` : "electing another";
+      printNotice(`the coordinator of run ${this.#options.run} was killed by ${signal}; ${action}`);
+    } else this.#isOver = true;
+    // A coordinator that rejects a setting leaves no trace in Redis.
+    if (this.#isOver && !hasSuccessor) await this.#send("finished").catch(ignoreOutage);
+    await this.#leases.release(COORDINATOR, this.#holder).catch(ignoreOutage);
+  }
+
+  #spawnCoordinator(): ChildProcess {
+    const { redisUrl, run, hostName, dir } = this.#options;
+    const args = ["run", "--run", run, "--again", "--hosted", "0", "--no-live"];
+    return spawn(process.execPath, [join(PACKAGE_ROOT, "bin/hearsay.mjs"), ...args], {
+      env: {
+        ...process.env,
+        HEARSAY_REDIS: redisUrl,
+        HEARSAY_RUNS_DIR: dir,
+        HEARSAY_HOST_NAME: hostName,
+        HEARSAY_LEASE_HOLDER: this.#holder,
+      },
+      stdio: ["ignore", "inherit", "inherit"],
+    });
+  }
+
+  /**
+   * Renews the lease, however long the coordinator takes to load. Returns whether another host was
+   * elected while this one was frozen or disconnected.
+   */
+  async #holdLease(child: ChildProcess, exited: Promise<unknown>): Promise<boolean> {
+    const own = new Map([[COORDINATOR, this.#holder]]);
+    for (;;) {
+      const hasExited = (await Promise.race([exited, sleep(RENEW_MS)])) !== undefined;
+      const lost = await this.#leases.renew(own).catch(ignoreOutage);
+      if (lost?.length || (await this.#receive().catch(ignoreOutage)) === "finished") {
+        // The coordinator could otherwise wait for the lease, and then start a second run.
+        child.kill("SIGKILL");
+        return true;
+      }
+      if (hasExited) return false;
+    }
+  }
+
+  /** Stops the coordinator if this host withdraws. Returns whether another host continues the run. */
+  async #forwardWithdrawal(child: ChildProcess, exited: Promise<unknown>): Promise<boolean> {
+    const signal = await Promise.race([this.#withdrawal.promise, exited.then(() => undefined)]);
+    // On Windows, any signal would kill the coordinator, which gets Ctrl-C from the console anyway.
+    if (signal === undefined || process.platform === "win32") return false;
+    const hasSuccessor = signal === "SIGTERM" && (await this.#findSuccessor().catch(ignoreOutage));
+    child.kill(hasSuccessor ? "SIGTERM" : "SIGINT");
+    return hasSuccessor === true;
+  }
+
+  /** Asks whether any host remains, because Compose sends SIGTERM both for Ctrl-C and to scale down. */
+  async #findSuccessor(): Promise<boolean> {
+    await sleep(HANDOVER_MS);
+    await this.#send("resigning");
+    return pollUntil(HANDOVER_MS, async () => (await this.#receive()) === "accepted", Boolean);
+  }
+
+  async #send(message: Message): Promise<void> {
+    await this.#store.redis.set(this.#messageKey, message, "PX", MESSAGE_TTL_MS);
+  }
+
+  async #receive(): Promise<Message | null> {
+    return (await this.#store.redis.get(this.#messageKey)) as Message | null;
+  }
+}
