@@ -13,40 +13,20 @@ import { parse } from "yaml";
 import { runCommand } from "../../cli/run/run.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
+import {
+  containerOf,
+  IMAGE_ENVIRONMENT,
+  interpolate,
+  type Service,
+  SERVICES,
+  type Variables,
+} from "../support/compose.ts";
 import { type Finished, tempDirectory, type Running, startHearsay } from "../support/hearsay.ts";
 import { eventually } from "../support/eventually.ts";
 import { LONG } from "../support/runs.ts";
 import { startNode } from "../support/redis_node.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
-
-type Variables = Readonly<Record<string, string>>;
-
-interface Service {
-  readonly command: string;
-  readonly environment?: Record<string, string | null>;
-  readonly volumes?: readonly string[];
-  readonly ports?: readonly string[];
-  readonly extends?: { readonly file: string; readonly service: string };
-}
-
-interface Compose {
-  readonly services: Record<"redis" | "live" | "robot" | "page", Service>;
-}
-
-function compose(): Compose {
-  const source = readFileSync(join(ROOT, "docker-compose.yml"), "utf8");
-  return parse(source, { merge: true }) as Compose;
-}
-
-/** Expands `${NAME}`, `${NAME:-default}` and `${NAME:+alternative}` as Compose does. */
-function interpolate(text: string, variables: Variables = {}): string {
-  const expression = /\$\{(\w+)(?::([-+])([^}]*))?\}/g;
-  return text.replaceAll(expression, (_, name: string, sign?: string, word: string = "") => {
-    const value = variables[name] ?? "";
-    return sign === "+" ? value && word : value || word;
-  });
-}
 
 /** Returns a service with the settings that it inherits through `extends`. */
 function resolve(service: Service, variables: Variables): Service {
@@ -57,15 +37,8 @@ function resolve(service: Service, variables: Variables): Service {
   return { ...services[interpolate(service.extends.service, variables)], ...service };
 }
 
-/** Returns the environment variables that the Dockerfile sets. */
-function imageEnvironment(): Record<string, string> {
-  const dockerfile = readFileSync(join(ROOT, "Dockerfile"), "utf8");
-  const [, dir] = /HEARSAY_RUNS_DIR=(\S+)/.exec(dockerfile)!;
-  return { HEARSAY_RUNS_DIR: dir! };
-}
-
 describe("docker-compose.yml", () => {
-  const { services } = compose();
+  const services = SERVICES;
 
   it.each(Object.entries(services))(
     "runs %s from a pinned image with minimal privileges",
@@ -97,7 +70,7 @@ describe("docker-compose.yml", () => {
 
   it("mounts the results volume at the image's output directory", () => {
     for (const { volumes } of [services.live, services.robot]) {
-      expect(volumes).toEqual([`results:${imageEnvironment()["HEARSAY_RUNS_DIR"]}`]);
+      expect(volumes).toEqual([`results:${IMAGE_ENVIRONMENT.HEARSAY_RUNS_DIR}`]);
     }
   });
 
@@ -155,25 +128,20 @@ async function createProject(settings: Variables) {
   const directory = tempDirectory();
   const start = (name: "live" | "robot" | "page", more: Variables = {}): Running => {
     const variables: Variables = {
-      COMPOSE_PROJECT_NAME: "hearsay",
       HEARSAY_REDIS_PASSWORD: PASSWORD,
       ...settings,
       ...more,
     };
-    const { environment = {}, command } = resolve(compose().services[name], variables);
-    const env = Object.entries(environment).map(([variable, value]) => [
-      variable,
-      value === null ? (variables[variable] ?? "") : interpolate(value, variables),
-    ]);
+    const { args, env } = containerOf(name, variables);
     // Substitute local settings for the Compose network, its DNS and its mounts.
     const local = {
       HEARSAY_REDIS: `redis://127.0.0.1:${redis.port}`,
-      ...("HEARSAY_DISCOVER" in environment && { HEARSAY_DISCOVER: "127.0.0.1" }),
+      ...("HEARSAY_DISCOVER" in env && { HEARSAY_DISCOVER: "127.0.0.1" }),
       HEARSAY_RUNS_DIR: directory,
       HEARSAY_FAULTS: variables["HEARSAY_FAULTS"] ?? "",
     };
-    const args = interpolate(command, variables).replace("0.0.0.0", "127.0.0.1").trim().split(" ");
-    return startHearsay(args, { env: { ...Object.fromEntries(env), ...local }, cwd: directory });
+    const localArgs = args.map((arg) => arg.replace("0.0.0.0", "127.0.0.1"));
+    return startHearsay(localArgs, { env: { ...env, ...local }, cwd: directory });
   };
   return { directory, redis, start };
 }
