@@ -8,7 +8,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-SECTIONS=(basics supervision robots_only page host_network scale cluster two_machines simulation)
+SECTIONS=(basics supervision election redis_restart robots_only page host_network scale cluster two_machines simulation)
 # Contains every character that is special in a URL, a shell or a Compose file.
 PASSWORD=$'Zx9%41k @:/#?"\'$HOME\\'
 
@@ -34,7 +34,15 @@ eventually() { # Retries a command until it succeeds.
 hearsay() { compose exec -T robot hearsay "$@"; }
 redis() { compose exec -T redis redis-cli "$@"; }
 has_started() { [ "$(redis hlen 'hearsay:{demo}:roster')" = "$1" ]; }
-has_attached() { [ "$(redis hget 'hearsay:{demo}:run' term)" = 2 ]; }
+has_attached() { [ "$(redis hget 'hearsay:{demo}:run' term)" = "$1" ]; }
+attempt_id() { redis hget 'hearsay:{demo}:run' id; }
+elected() { redis get 'hearsay:demo:lease:{coordinator}' | cut -d / -f 1; } # Prints a container ID.
+has_exited() { [ -z "$(compose ps --quiet robot)" ]; }
+hold() { # Makes every claim of the winner key fail, so that a run lasts until its faults are cleared.
+  echo '{"rules":[{"kind":"store-outage","everyMs":100,"forMs":100}]}' >"$scratch/hold.json"
+  chmod a+r "$scratch/hold.json"
+  export HEARSAY_FAULTS=$scratch/hold.json HEARSAY_TIMEOUT=10m
+}
 start_jobs() { # Prints the data of the completed start jobs.
   redis eval "local jobs = redis.call('ZRANGE', KEYS[1] .. 'completed', 0, -1)
     for i, id in ipairs(jobs) do jobs[i] = redis.call('HGET', KEYS[1] .. id, 'data') end
@@ -42,7 +50,7 @@ start_jobs() { # Prints the data of the completed start jobs.
 }
 has_jobs() { [ "$(start_jobs | grep -c "$2")" -ge "$1" ]; }
 count_hosts() { redis hvals 'hearsay:{demo}:roster' | grep -o '"host":"[^"]*"' | sort -u | wc -l; }
-expect_winner() { grep -q "reconstructed the secret" "$log" || fail "no winner"; }
+expect_winner() { [ "$(grep -c "reconstructed the secret" "$log")" = 1 ] || fail "not exactly one winner"; }
 expect_robots() { grep -Eq "robots +$1" "$log" || fail "the summary does not match: $1"; }
 win() { # Runs `up` and expects a winner. $1 names the step; further arguments go to `up`.
   step "$1"
@@ -50,16 +58,22 @@ win() { # Runs `up` and expects a winner. $1 names the step; further arguments g
   expect_winner
 }
 finish() { # Waits for a detached run and expects a winner.
-  compose logs --follow coordinator | tee "$log"
+  eventually has_exited
+  compose logs robot | tee "$log"
   expect_winner
 }
-copy_results() { # Runs the command that the summary printed, and checks the copy.
+copy_results() { # Runs the commands that the summary printed, and checks the copy. $1 is the input, if any.
   local command
+  if command=$(grep -o 'docker compose create .*' "$log"); then $command; fi
   command=$(grep -o 'docker compose .*cp robot:.* \.' "$log") || fail "no copy command"
   $command
   local directory=${command##*/}
   mv "${directory% .}" "$scratch/copy"
-  grep -q "gossip is enough to reconstruct" "$scratch/copy/secret.txt" || fail "no secret in the copy"
+  if [ $# = 1 ]; then
+    cmp "$1" "$scratch/copy/secret.txt" || fail "the copy differs from the input"
+  else
+    grep -q "gossip is enough to reconstruct" "$scratch/copy/secret.txt" || fail "no secret in the copy"
+  fi
   [ -s "$scratch/copy/report.html" ] || fail "no report in the copy"
   [ -n "$(find "$scratch/copy/secret.txt" -perm 600)" ] || fail "others can read the copy"
   rm -r "$scratch/copy"
@@ -79,6 +93,7 @@ basics() {
   [ "$(compose run --rm -T --entrypoint id robot -u)" -gt 0 ] || fail "robot runs as root"
   export HEARSAY_ROBOTS=3
   win "second up"
+  compose down
   for attempt in first second; do
     step "$attempt run of the live service"
     compose run --rm -T live 2>&1 | tee "$log"
@@ -113,7 +128,7 @@ supervision() {
   step "a BullMQ job restarts a killed robot process"
   eventually hearsay kill demo r1
   eventually has_jobs 1 '"robot":"r1","reason":"killed by SIGKILL"'
-  compose exec -T --index 2 robot sh -c 'kill -9 "$(pidof -s node)"'
+  docker exec "$(compose ps --quiet robot | grep -v "^$(elected)" | tail -n 1)" sh -c 'kill -9 "$(pidof -s node)"'
   eventually has_jobs 2 "killed by SIGKILL"
 
   step "the other containers take over from two that were killed"
@@ -137,20 +152,60 @@ supervision() {
   step "scaling down removes that robot"
   compose up --detach --scale robot=2 robot
   eventually has_started 2
+}
 
-  step "a restarted coordinator continues the run with the same containers"
-  local id
-  id=$(redis hget 'hearsay:{demo}:run' id)
-  compose restart coordinator
-  eventually has_attached
-  [ "$(redis hget 'hearsay:{demo}:run' id)" = "$id" ] || fail "the run started over"
-  eventually has_started 2
+election() {
+  local id container action term=1
+  hold
+  compose up --detach --scale robot=4
+  eventually has_started 4
+  id=$(attempt_id)
+  for action in stop kill pause; do
+    step "another container continues the run after 'docker $action' of the elected one"
+    container=$(elected)
+    docker "$action" "$container"
+    eventually has_attached $((++term))
+  done
+  docker unpause "$container"
+  hearsay faults demo clear
+  finish
+  [ "$(attempt_id)" = "$id" ] || fail "the run started over"
+  copy_results
+
+  step "Ctrl-C ends the run"
+  compose down
+  compose up --detach redis
+  docker compose up robot >"$log" 2>&1 &
+  eventually has_started 10
+  # A background job ignores SIGINT, and Compose treats SIGTERM in the same way.
+  kill $(pgrep -P $!)
+  wait $! || true
+  cat "$log"
+  eventually has_exited
+  [ "$(redis hget 'hearsay:{demo}:run' state)" = stopped ] || fail "the run was not stopped"
+}
+
+redis_restart() {
+  step "a restart of Redis starts a new attempt, which delivers an identical file"
+  head -c 300000 /dev/urandom >"$scratch/input"
+  chmod a+r "$scratch/input"
+  export HEARSAY_SECRET_FILE=$scratch/input
+  hold
+  compose up --detach --scale robot=3
+  eventually has_started 3
+  docker restart hearsay-redis-1
+  eventually has_started 3
+  hearsay faults demo clear
+  finish
+  grep -q "starting attempt 2" "$log" || fail "the new attempt was not reported"
+  [ "$(grep -c "run demo, seed" "$log")" = 1 ] || fail "there were two coordinators"
+  copy_results "$scratch/input"
 }
 
 robots_only() {
   compose up --detach --wait redis
   [ "$(redis set mine kept 2>&1)" = OK ] || fail "redis-cli does not work without a password"
-  win "up without the coordinator service" --scale robot=5 robot
+  win "up of only the robots" --scale robot=5 robot
   expect_robots "5 configured"
   copy_results
 
@@ -167,14 +222,13 @@ robots_only() {
   HEARSAY_REDIS_PASSWORD=$PASSWORD win "the robots start Redis if it is down" --scale robot=1 robot
   [[ "$(redis get 'hearsay:{demo}:winner')" == *claimant* ]] || fail "redis-cli does not log in"
 
-  step "no robot container coordinates while the coordinator service is slow"
+  step "naming both services shows the result too"
   compose down
-  compose up --detach --scale robot=2
-  docker pause hearsay-coordinator-1
-  sleep 20
-  docker unpause hearsay-coordinator-1
-  finish
-  if compose logs robot | grep "run demo, seed"; then fail "there were two coordinators"; fi
+  compose up --scale robot=2 redis robot >"$log" 2>&1 &
+  eventually grep "Copy the results" "$log"
+  compose stop
+  wait $!
+  expect_winner
 }
 
 page() {

@@ -161,17 +161,25 @@ section_basics() {
   fetch
   [ ! -e "$results/secret.txt" ] || fail "the secret of the earlier run was exported"
 
-  step "without Redis, hosts are not ready but stay alive, and the run continues afterward"
-  run_again "$HOLD"
+  step "without Redis, hosts are not ready but stay alive, and a new attempt follows"
+  head -c 300000 /dev/urandom >"$scratch/input"
+  kubectl create secret generic hearsay-input --from-file "secret=$scratch/input"
+  run_again "$HOLD" HEARSAY_SECRET_FILE=/input/secret
   eventually prints running redis hget 'hearsay:{demo}:run' state
   eventually is_balanced 2
+  run=$(identity)
   kubectl scale deployment/hearsay-redis --replicas 0
   kubectl wait pods -l app=hearsay-host --for condition=Ready=false --timeout ${TIMEOUT_SECONDS}s
   kubectl scale deployment/hearsay-redis --replicas 1
   roll_out $HOSTS
-  eventually prints '^1$' redis exists 'hearsay:{demo}:faults'
+  eventually prints running redis hget 'hearsay:{demo}:run' state
+  expect seed "$(identity | cut -d ' ' -f 2)" "${run#* }"
   hearsay faults demo clear
-  expect_default_secret
+  await_job Complete
+  kubectl logs $JOB --tail 30
+  fetch
+  cmp "$scratch/input" "$results/secret.txt"
+  grep -q '"attempts": 2' "$results/run.json" || fail "the result does not report two attempts"
   expect "host restarts" "$(pods hearsay-host ..restartCount | sort -u)" 0
   remove
 }
