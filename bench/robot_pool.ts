@@ -64,9 +64,9 @@ export class RobotPool {
     const times = { gossipMs: GOSSIP_MS, quietMs: DAY_MS, timeoutMs: DAY_MS, inboxMax: 1024 };
     const modes = { exchange: "push-pull", ticks: "timer" } as const;
     await store.create({ ...common, ...times, ...modes, secret });
-    await store.setFaults(NO_FAULTS);
+    await store.faults.set(NO_FAULTS);
     const word = Uint8Array.of(120);
-    await store.storeShares(
+    await store.shares.write(
       new Map(
         Array.from({ length: robots }, (_, index) => [
           slotName(index),

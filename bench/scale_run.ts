@@ -100,7 +100,9 @@ export class ScaleRun {
   robotPids(): Promise<number[]> {
     return this.#waitFor("the robots to start", async () => {
       const run = await this.#store.describe();
-      const pids = [...(await this.#store.roster()).values()].map(({ pid }) => pid).filter(Boolean);
+      const pids = [...(await this.#store.roster.all()).values()]
+        .map(({ pid }) => pid)
+        .filter(Boolean);
       return run !== undefined && pids.length === groupCount(run.config) && pids;
     });
   }

@@ -1,13 +1,29 @@
 /**
  * Entry point of a robot process spawned by a host. Exits when the IPC channel to the host closes.
  *
+ * A gossip tick takes this path:
+ *
+ * 1. BullMQ schedules it (coordinator/bullmq/ticks.ts), and the host relays it to this process over
+ *    IPC (coordinator/host/tick_relay.ts).
+ * 2. `dispatch` passes it through process/robot_group.ts and process/group_members.ts to each
+ *    robot's process/robot_instance.ts.
+ * 3. `Robot.tick` in engine/robot.ts picks peers and decides what to tell them.
+ * 4. In process/group_network.ts, the fault layer drops, duplicates or delays each message.
+ * 5. transport/redis_streams.ts appends the survivors to the peer's inbox with XADD. The peer reads
+ *    them (transport/stream_reader.ts), and `Robot.receive` merges the words and replies.
+ *
+ * A robot that has the whole secret claims the winner key with SETNX and writes the file
+ * (process/publish_result.ts). If this process dies, a BullMQ job restarts it
+ * (coordinator/bullmq/start_queue.ts).
+ *
  * @module
  */
 import { logDestination, makeLogger } from "../lib/platform/logger.ts";
 import { retryFor } from "../lib/platform/deadline.ts";
 import { close, connect, whenReady } from "./redis/connect.ts";
-import { outageReason } from "./redis/errors.ts";
+import { AttemptOverError, outageReason } from "./redis/errors.ts";
 import { RunStore } from "./redis/run_store.ts";
+import { GroupNetwork } from "./process/group_network.ts";
 import { RobotGroup } from "./process/robot_group.ts";
 import {
   type ChildCommand,
@@ -45,18 +61,20 @@ async function main(): Promise<number> {
       whenReady(commands, READY_TIMEOUT_MS),
       whenReady(blocking, READY_TIMEOUT_MS),
     ]);
-    const options = { group: robot, generation, host, dir, blocking, logger };
+    const options = { group: robot, generation, host, dir, logger };
     const group = await retryFor(READY_TIMEOUT_MS, () => {
       return RobotGroup.load({
         ...options,
         onInjectedCrash: () => send({ kind: "failed", error: INJECTED_CRASH }),
+        createNetwork: (context) => new GroupNetwork(context, blocking),
         store: new RunStore(commands, run, settings.runId),
       }).catch((error: unknown) => {
-        if (isProgramError(error)) return error;
+        if (isProgramError(error) || error instanceof AttemptOverError) return error;
         onError(error);
         throw error;
       });
     });
+    if (group instanceof AttemptOverError) return EXIT_STOPPED;
     if (group instanceof Error) throw group;
     let terminated = false;
     process.on("SIGTERM", () => {

@@ -6,18 +6,18 @@
 import { ownCommand } from "../../lib/platform/own_command.ts";
 import { type Command, Option } from "commander";
 import { removeRunKeys } from "../../robots/redis/run_keyspace.ts";
-import { sleep } from "../../lib/platform/deadline.ts";
-import type { RunName } from "../../robots/redis/keys.ts";
+import { pollUntil, sleep } from "../../lib/platform/deadline.ts";
+import { COORDINATOR, type RunName } from "../../robots/redis/keys.ts";
 import { RENEW_MS } from "../../coordinator/host/leases.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
-import { hasEnded } from "../../robots/redis/run_config.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { commandOnRun, type RunFlags, waitingFor, unknownRun, withStore } from "./open_run.ts";
 import { jsonOption } from "../shared/shared_options.ts";
-import { endRun } from "./stop.ts";
+import { endRun } from "../../coordinator/host/erase_secret.ts";
 import {
   describeHolders,
   heldRobots,
+  LEASE_RELEASE_TIMEOUT_MS,
   waitForLeases,
 } from "../../coordinator/host/wait_for_leases.ts";
 import { formatThousands } from "../../lib/format.ts";
@@ -53,24 +53,29 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
 }
 
 /**
- * Ensures that the run has ended. Otherwise, its robots and hosts would re-create the keys after
- * they were deleted.
+ * Ensures that the run has ended. Otherwise, its coordinator would take the deletion for data loss,
+ * and start another attempt.
  */
 async function ensureEnded(store: RunStore, force: boolean): Promise<void> {
   const { run } = store;
   const description = await store.describe();
   const held = await heldRobots(store);
-  if (description !== undefined && !hasEnded(description.state)) {
+  if (description !== undefined && description.end === undefined) {
     if (held.size > 0 && !force) {
       throw new UserError(
         `cannot clean ${run}: the run is still ${description.state} and has active robots: ${describeHolders(held)}; stop the run with '${ownCommand()} stop ${run}' or pass --force`,
       );
     }
-    await endRun(store, "stopped by hearsay clean");
+    await endRun(store, { cause: "stopped", reason: "stopped by hearsay clean" });
     // Give idle hosts time to notice that the run has ended. A fixed delay is needed because these
     // hosts have no leases to wait for.
     await sleep(RENEW_MS);
   }
+  const isCoordinated = (): Promise<number> => store.redis.exists(store.keys.lease(COORDINATOR));
+  await waitingFor(
+    "the coordinator to exit",
+    pollUntil(LEASE_RELEASE_TIMEOUT_MS, isCoordinated, (count) => count === 0),
+  );
   const left = held.size > 0 ? await waitingFor("the robots to exit", waitForLeases(store)) : held;
   if (left.size > 0 && !force) {
     throw new UserError(

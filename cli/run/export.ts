@@ -7,7 +7,6 @@ import type { Command } from "commander";
 import { readKeptResults } from "../../coordinator/results/kept_results.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
-import { hasEnded } from "../../robots/redis/run_config.ts";
 import { commandOnRun, type OpenRun, type RunFlags, withRun } from "./open_run.ts";
 
 const BLOCK_BYTES = 512;
@@ -34,11 +33,11 @@ Exit codes: 0 the archive was written; 1 Redis has no results for the run;
     });
 }
 
-async function archiveOf({ store, description: { config, state } }: OpenRun): Promise<Buffer> {
+async function archiveOf({ store, description: { config, end } }: OpenRun): Promise<Buffer> {
   const { run } = store;
   const files = await readKeptResults(store);
   if (files === undefined) {
-    const reason = hasEnded(state)
+    const reason = end
       ? "it was started without --keep-results, or its coordinator has not stored the results yet"
       : "it has not ended yet";
     throw new UserError(`cannot export run ${run}: ${reason}`);

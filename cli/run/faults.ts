@@ -97,7 +97,7 @@ async function perform(run: RunName, action: Action, args: string[], flags: Flag
   const change = await changeOf(action, args, flags);
   await withRun(run, flags, async ({ store }) => {
     const plan =
-      change === undefined ? (await store.faults()).plan : await changeFaults(store, change);
+      change === undefined ? (await store.faults.get()).plan : await changeFaults(store, change);
     printFaultPlan(run, plan ?? NO_FAULTS, HEADINGS[action], flags);
   });
 }

@@ -117,7 +117,7 @@ async function sourcesOf({ store, description }: OpenRun, flags: Flags): Promise
     const isHidden = (entry: StreamEntry): boolean =>
       description.config.isSecretHidden === true || !entry.isOfRun(store.id);
     for (const robot of flags.robot === undefined
-      ? await store.slots()
+      ? await store.roster.slots()
       : [groupOf(description.config, flags.robot)]) {
       const record = (entry: StreamEntry): StreamRecord =>
         inboxRecord(robot, entry, codec, isHidden(entry));

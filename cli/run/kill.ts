@@ -116,9 +116,9 @@ async function kill(
 async function readSnapshot(store: RunStore, robot: RobotId): Promise<RobotSnapshot> {
   const group = groupOf(await store.layout(), robot);
   const [entry, holders, restarts, { state }] = await Promise.all([
-    store.rosterEntry(group),
+    store.roster.get(group),
     new Leases(store.redis, store.keys).holders([group]),
-    group === robot ? 0 : store.lastGeneration(robot),
+    group === robot ? 0 : store.roster.lastGeneration(robot),
     store.poll(),
   ]);
   return {

@@ -6,7 +6,7 @@
 import { adoptSettings } from "../../coordinator/lifecycle/attach.ts";
 import { newHolder } from "../../coordinator/host/leases.ts";
 import { printOutcome } from "../../coordinator/terminal/summary.ts";
-import { STOP_REASON } from "../../coordinator/results/run_result.ts";
+import { STOPPED } from "../../coordinator/results/run_result.ts";
 import type { RunDisplay } from "../../coordinator/terminal/run_view.ts";
 import type { RunOptions } from "../../coordinator/options.ts";
 import { Run } from "../../coordinator/run.ts";
@@ -185,7 +185,7 @@ export class RunSession {
     // A double click must not stop the repeat that its first click is starting.
     if (this.#command === "again") return;
     this.#command = command;
-    this.#run?.interrupt(STOP_REASON);
+    this.#run?.interrupt(STOPPED);
     if (command === "again") this.#wakeup.resolve();
   }
 
@@ -193,7 +193,10 @@ export class RunSession {
     this.#signal = signal;
     const { outlivesCoordinator, control } = this.#inputs.options;
     if (signal === "SIGTERM" && outlivesCoordinator) this.#run?.detach();
-    else this.#run?.interrupt(control ? STOP_REASON : `interrupted by ${signal}`);
+    else
+      this.#run?.interrupt(
+        control ? STOPPED : { cause: "interrupted", reason: `interrupted by ${signal}` },
+      );
     this.#wakeup.resolve();
   }
 }

@@ -102,14 +102,15 @@ export async function takeSnapshot({ store, description }: OpenRun): Promise<Run
     robotsOf(store, config, replay, hasEnded(state)),
     store.runFields(),
     readWinner(redis, keys),
-    store.faults(),
+    store.faults.get(),
     redis.xlen(keys.quarantine),
     redis.get(keys.lease(COORDINATOR)),
   ]);
-  // The run records its file only when it ends. After a failover, the `written` event may come from
-  // a robot whose claim was lost.
+  // The run records its file only when it ends. The `written` event may come from a robot whose
+  // claim was deleted.
   const { written } = replay.tally;
   const reportedFile = written?.robot === winner?.claimant ? written?.path : undefined;
+  const win = description.end?.cause === "won" ? description.end.win : undefined;
   return {
     run: store.run,
     state,
@@ -118,7 +119,7 @@ export async function takeSnapshot({ store, description }: OpenRun): Promise<Run
     config,
     reason: fields["reason"] ?? null,
     coordinator,
-    needsCoordinator: needsCoordinator(fields),
+    needsCoordinator: needsCoordinator(description),
     startErrors: [...replay.tally.startErrors.values()],
     robots,
     robotsStarted: replay.tally.started,
@@ -126,7 +127,10 @@ export async function takeSnapshot({ store, description }: OpenRun): Promise<Run
     knownFraction: knownFraction({ tally: replay.tally, config }),
     unattended: hasEnded(state) ? [] : findUnattendedRobots(robots),
     obstacle: hasEnded(state) || coordinator === null ? null : (replay.tally.obstacle ?? null),
-    winner: winner ?? null,
+    // If Redis lost the attempt after the write, only the outcome names the winner.
+    winner:
+      winner ??
+      (win ? { claimant: win.robot as RobotId, generation: 0, digest: win.file.sha256 } : null),
     file: fields["file"] ?? reportedFile ?? null,
     host: fields["host"] || written?.host || null,
     faults: plan?.rules.map(describeRule) ?? ["invalid fault plan"],
@@ -141,9 +145,9 @@ async function robotsOf(
   ended: boolean,
 ): Promise<RobotStatus[]> {
   const { redis, keys } = store;
-  const names = sortRobots(await store.slots());
+  const names = sortRobots(await store.roster.slots());
   const [roster, holders, backlogs] = await Promise.all([
-    store.roster(),
+    store.roster.all(),
     new Leases(redis, keys).holders(names),
     inboxSizes(store, names),
   ]);

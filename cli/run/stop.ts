@@ -4,7 +4,7 @@
  * @module
  */
 import type { Command } from "commander";
-import { eraseSecret } from "../../coordinator/host/erase_secret.ts";
+import { endRun } from "../../coordinator/host/erase_secret.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { groupSize } from "../../robots/redis/robot_groups.ts";
@@ -76,8 +76,15 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
 
 async function stop(store: RunStore): Promise<Stopped> {
   const robots = countRobots(await heldRobots(store));
-  const before = await endRun(store, "stopped by hearsay stop");
+  const before = await endRun(store, { cause: "stopped", reason: "stopped by hearsay stop" });
   const left = await waitingFor("the robots to exit", waitForLeases(store));
+  if (
+    (await store.describe())?.state === "lost" &&
+    (await store.describeLatest())?.end === undefined
+  )
+    throw new UserError(
+      `cannot confirm that run ${store.run} has stopped: Redis has just lost it, and its coordinator may start another attempt; repeat this command`,
+    );
   // The coordinator normally restarts the expiry at the end, but it may have died.
   await expireRunKeys(store);
   return { before, robots, left };
@@ -86,11 +93,4 @@ async function stop(store: RunStore): Promise<Stopped> {
 /** Counts the robots behind a set of leases, each of which covers one group. */
 function countRobots(leases: ReadonlyMap<RobotId, string>): number {
   return leases.keys().reduce((sum, group) => sum + groupSize(group), 0);
-}
-
-/** Stops a run and erases a hidden secret. If the run had already ended, returns its final state. */
-export async function endRun(store: RunStore, reason: string): Promise<RunState | undefined> {
-  const { changed, state } = await store.end("stopped", { reason });
-  await eraseSecret(store);
-  return changed ? undefined : state;
 }

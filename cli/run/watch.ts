@@ -29,6 +29,7 @@ import {
 } from "../shared/mesh_flags.ts";
 import { commandLogger, withFlagNames } from "../shared/mesh_logger.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
+import { ignoreOutage } from "../../robots/redis/errors.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 import { RETRY_DELAY_MS, RetryUntil } from "./retry_until.ts";
@@ -196,7 +197,7 @@ async function showRun(run: RunName, flags: Flags): Promise<void> {
     const followLaterRuns = async (): Promise<void> => {
       for (let shownId = store.id; !closing.signal.aborted; await sleep(RETRY_DELAY_MS)) {
         const latest = new RunStore(store.redis, run);
-        const { state = "dealing" } = (await latest.describe().catch(() => undefined)) ?? {};
+        const { state = "dealing" } = (await latest.describe().catch(ignoreOutage)) ?? {};
         if (state === "dealing" || latest.id === shownId) continue;
         shownId = latest.id;
         await page.unfollow();

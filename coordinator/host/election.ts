@@ -99,8 +99,8 @@ export class Election {
 
   /** Returns whether this host has acquired the lease. */
   async #poll(): Promise<boolean> {
-    const fields = await this.#store.runFields();
-    const finishedRunId = needsCoordinator(fields) ? undefined : fields["id"];
+    const run = await this.#store.describeLatest();
+    const finishedRunId = run && !needsCoordinator(run) ? run.id : undefined;
     if (this.#message === undefined) {
       this.#earlierRunId = finishedRunId;
       await this.#send(`arrived:${this.#holder}`);

@@ -1,5 +1,5 @@
 /**
- * Erases a hidden secret from Redis once its run has ended. The coordinator, every host and
+ * Erases a hidden secret from Redis once its attempt is over. The coordinator, every host and
  * `hearsay stop` each do so, because any of them may be the only one left. Afterward, the scripts
  * that store shares, messages and the result refuse late writes. Events and quarantine entries need
  * no erasing, because robots never put hidden words there.
@@ -8,13 +8,14 @@
  */
 import { sleep } from "../../lib/platform/deadline.ts";
 import { ownCommand } from "../../lib/platform/own_command.ts";
-import { explainError, OUTAGE_MS_MAX, type OutageOptions } from "../../robots/redis/errors.ts";
+import { explainError } from "../../robots/redis/errors.ts";
 import { COORDINATOR, KEY_TTL_MS, RESULT_TTL_MS } from "../../robots/redis/keys.ts";
 import { execEach } from "../../robots/redis/pipeline.ts";
-import { hasEnded } from "../../robots/redis/run_config.ts";
+import { groupNames } from "../../robots/redis/robot_groups.ts";
+import { hasEnded, type RunEnd, type RunState } from "../../robots/redis/run_config.ts";
 import { readRunIndex } from "../../robots/redis/run_keyspace.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
-import { ERASE_INBOX_SCRIPT } from "../../robots/transport/inbox_scripts.ts";
+import { DISCARD_INBOX_SCRIPT, ERASE_INBOX_SCRIPT } from "../../robots/transport/inbox_scripts.ts";
 import { LEASE_MS } from "./leases.ts";
 
 /** Number of inboxes per round trip. Rewriting a full history blocks Redis for about 10 ms. */
@@ -33,37 +34,47 @@ if ttl == -1 or ttl > tonumber(ARGV[1]) then redis.call('PEXPIRE', KEYS[1], ARGV
 
 /**
  * Deletes the shares, the bodies of all messages, and a result that no coordinator will fetch. Does
- * nothing unless the run has ended and its secret is hidden. Idempotent.
+ * nothing unless the attempt is over and its secret is hidden. Idempotent.
  *
- * @param patience If given, waits up to {@linkcode OUTAGE_MS_MAX} for an unresponsive coordinator
- *   before deleting the result, or lets the result expire if a replacement may fetch it. By default,
- *   waits for the duration of a lease.
+ * @param options With `keepsResult`, the result of a won run stays. By default, it is deleted unless
+ *   a coordinator renews its lease in time.
  * @throws Error if Redis is unavailable.
  */
-export async function eraseSecret(store: RunStore, patience?: OutageOptions): Promise<void> {
+export async function eraseSecret(store: RunStore, { keepsResult = false } = {}): Promise<void> {
   const run = await store.describe();
-  if (!run?.config.isSecretHidden || !hasEnded(run.state) || (await store.isReplaced())) return;
+  if (!run?.config.isSecretHidden || !hasEnded(run.state)) return;
+  const { config, state } = run;
   const { redis, keys, id = "" } = store;
   const ifCurrent = (command: string, key: string, ...args: string[]): Promise<unknown> =>
     redis.eval(IF_CURRENT_SCRIPT, 2, keys.run, key, id, command, ...args);
   await ifCurrent("UNLINK", keys.shares);
-  const { placement, slots } = await readRunIndex(store);
-  const hasHistory = Number((placement.robotsPerProcess ?? 1) === 1);
+  const slots = [
+    ...new Set([...(await readRunIndex(store)).slots, ...groupNames(config), ...store.roster.seen]),
+  ];
+  const hasHistory = Number((config.robotsPerProcess ?? 1) === 1);
   for (let at = 0; at < slots.length; at += INBOXES_PER_BATCH) {
     // Once another process has finished, the name may be cleaned or reused at any time.
     const [storedId, erased] = await redis.hmget(keys.run, "id", "erased");
-    if (storedId !== id || erased !== null) break;
+    const isLost = state === "lost" || storedId !== id;
+    if (!isLost && erased !== null) break;
     const batch = slots.slice(at, at + INBOXES_PER_BATCH);
-    const inboxes = batch.map((slot) => keys.inbox(slot, placement));
-    await execEach(redis, inboxes, (steps, inbox, i) => {
-      const state = keys.delivery(batch[i]!, placement);
-      steps.eval(ERASE_INBOX_SCRIPT, 2, inbox, state, id, KEY_TTL_MS, hasHistory);
-    });
+    const inboxes = batch.map((slot) => keys.inbox(slot, config));
+    const script = isLost ? DISCARD_INBOX_SCRIPT : ERASE_INBOX_SCRIPT;
+    await execEach(redis, inboxes, (steps, inbox, i) =>
+      steps.eval(script, 2, inbox, keys.delivery(batch[i]!, config), id, KEY_TTL_MS, hasHistory),
+    );
   }
-  await ifCurrent("HSET", keys.run, "erased", "1");
-  if (run.state === "won" && patience && run.config.outlivesCoordinator) return;
-  if (run.state !== "won" || (await isResultAbandoned(store, patience)))
+  // The inboxes of a lost attempt do not refuse late messages, so each host must check them.
+  if (state !== "lost") await ifCurrent("HSET", keys.run, "erased", "1");
+  if (state !== "won" || (!keepsResult && (await isResultAbandoned(store))))
     await ifCurrent("UNLINK", keys.result);
+}
+
+/** Stops a run and erases a hidden secret. If the run had already ended, returns its final state. */
+export async function endRun(store: RunStore, end: RunEnd): Promise<RunState | undefined> {
+  const { changed, state } = await store.end(end);
+  await eraseSecret(store);
+  return changed ? undefined : state;
 }
 
 /**
@@ -88,6 +99,11 @@ export async function expireSecret(store: RunStore): Promise<void> {
   );
 }
 
+/** Calls {@linkcode expireSecret} unless a coordinator holds its lease. */
+export async function expireIfUnattended(store: RunStore): Promise<void> {
+  if ((await store.redis.exists(store.keys.lease(COORDINATOR))) === 0) await expireSecret(store);
+}
+
 /** Tells the user what to do after {@linkcode eraseSecret} has failed. */
 export function eraseWarning(run: string, error: unknown): string {
   return `warning: the secret may still be in Redis (${explainError(error)}); erase it with '${ownCommand()} stop ${run}'`;
@@ -98,22 +114,12 @@ export function eraseWarning(run: string, error: unknown): string {
  * that the coordinator is alive: the lease remains for a while after a crash, and it can expire
  * while Redis is stalled.
  */
-async function isResultAbandoned(
-  { redis, keys }: RunStore,
-  patience?: OutageOptions,
-): Promise<boolean> {
-  const waitMs = patience ? OUTAGE_MS_MAX : LEASE_MS;
+async function isResultAbandoned({ redis, keys }: RunStore): Promise<boolean> {
   let previousTtlMs = Infinity;
   // Count polls instead of time, so that a Redis stall does not make the coordinator look dead.
-  for (let ms = 0; ms < waitMs; ms += LEASE_POLL_MS) {
+  for (let ms = 0; ms < LEASE_MS; ms += LEASE_POLL_MS) {
     const ttlMs = await redis.pttl(keys.lease(COORDINATOR));
     if (ttlMs > previousTtlMs || (await redis.exists(keys.result)) === 0) return false;
-    // The result expires by itself.
-    if (patience?.isCanceled?.()) return false;
-    if (ms === LEASE_MS)
-      patience?.onWait?.(
-        `waiting up to ${waitMs / 1000} s for the coordinator to fetch the result`,
-      );
     previousTtlMs = ttlMs;
     await sleep(LEASE_POLL_MS);
   }

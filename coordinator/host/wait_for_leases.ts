@@ -16,7 +16,7 @@ import { sortRobots } from "./robot_order.ts";
 export const LEASE_RELEASE_TIMEOUT_MS = 2500 + LEASE_MS + 1000;
 
 export async function heldRobots(store: RunStore): Promise<Map<RobotId, string>> {
-  const robots = sortRobots(await store.slots());
+  const robots = sortRobots(await store.roster.slots());
   const holders = await new Leases(store.redis, store.keys).holders(robots);
   return new Map([...holders].flatMap(([robot, holder]) => (holder ? [[robot, holder]] : [])));
 }

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { sha256, writeAtomically } from "../../lib/storage/write_atomically.ts";
 import { RESULT_TTL_MS } from "../../robots/redis/keys.ts";
 import { RESULT_FILE } from "../../robots/redis/result_directory.ts";
-import { type Termination, throwIfLeaving, whileEnding } from "./termination.ts";
+import { ignoreOutage } from "../../robots/redis/errors.ts";
 import type { CollectedResult } from "../results/run_result.ts";
 import type { WrittenFile } from "../progress/run_tally.ts";
 import type { RunContext } from "./setup.ts";
@@ -21,7 +21,6 @@ import type { RunContext } from "./setup.ts";
  */
 export async function collectResult(
   context: RunContext,
-  termination: Termination,
   written: WrittenFile,
   isHostedHere: boolean,
 ): Promise<CollectedResult> {
@@ -42,8 +41,8 @@ export async function collectResult(
   let bytes =
     inPlace ??
     verified(await readIfSized(written.path, secret.bytes)) ??
-    verified(await download(context, termination));
-  throwIfLeaving(context.store, termination);
+    verified(await download(context));
+  context.termination.throwIfLeaving(context.store);
   if (bytes === undefined) {
     if (isHostedHere && written.path === own) {
       return { problems: [`${own} is missing or does not have sha256 ${secret.sha256}`], warnings };
@@ -81,24 +80,22 @@ async function readIfSized(path: string, bytes: number): Promise<Uint8Array | un
   }
 }
 
-async function download(
-  context: RunContext,
-  termination: Termination,
-): Promise<Uint8Array | undefined> {
-  const { store, display, logger } = context;
+async function download(context: RunContext): Promise<Uint8Array | undefined> {
+  const { store, display, logger, termination } = context;
   let isLong = false;
   try {
-    const values = await store.resultPieces.read([RESULT_FILE], {
-      attempt: (step) => whileEnding(context, termination, step),
-      isCanceled: () => isLong && termination.skipsWaits === true,
+    const values = await store.result.read([RESULT_FILE], {
+      retry: termination.retry,
+      isCanceled: () => isLong && termination.skipsWaits,
       onProgress: (progress) => {
         isLong = true;
         display.note(`fetching the result from Redis: ${progress}`);
-        store.redis.pexpire(store.keys.result, RESULT_TTL_MS).catch(() => {});
+        store.redis.pexpire(store.keys.result, RESULT_TTL_MS).catch(ignoreOutage);
       },
     });
     return values.get(RESULT_FILE);
   } catch (error) {
+    ignoreOutage(error);
     logger.warn({ event: "result-download-failed", error: String(error) });
     return undefined;
   }

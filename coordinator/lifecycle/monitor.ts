@@ -1,13 +1,13 @@
 /**
- * Monitors a run: reads its events and state, updates the view, notices dead robots, enforces the
- * timeout, and restores the run if Redis loses its data.
+ * Monitors an attempt: reads its events and state, updates the view, notices dead robots, and
+ * enforces the timeout.
  *
  * @module
  */
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
 import { appendEvents, EventReader } from "../../robots/redis/event_stream.ts";
-import { hasEnded, type RunState } from "../../robots/redis/run_config.ts";
+import type { RunEnd, RunState, StoredWin } from "../../robots/redis/run_config.ts";
 import { isTransferProgress } from "../../robots/redis/piece_store.ts";
 import { queueKeys } from "../../robots/redis/keys.ts";
 import { expireRunKeys } from "../../robots/redis/run_keyspace.ts";
@@ -22,13 +22,13 @@ import { findVanished, Liveness } from "../progress/liveness.ts";
 import { ObstacleDetector, type SupervisionState } from "../progress/obstacles.ts";
 import { HostLiveness } from "../policy/host_liveness.ts";
 import { Backlogs } from "../progress/backlogs.ts";
-import { explainTimeout, OUTCOME_LOST, STOP_REASON } from "../results/run_result.ts";
+import { explainTimeout, STOPPED } from "../results/run_result.ts";
 import { RunTally } from "../progress/run_tally.ts";
 import { RejectionDetector } from "./rejection_detector.ts";
 import type { RunContext } from "./setup.ts";
-import { type Termination, whileEnding } from "./termination.ts";
-import type { StoredWin } from "../../robots/redis/run_store.ts";
-import { applyWin, restoreClaim, restoreOutcome } from "../reconcile_winner.ts";
+import { ignoreOutage, NOT_RESPONDING } from "../../robots/redis/errors.ts";
+import { runDeadlineMs } from "../policy/run_deadline.ts";
+import type { RunDescription } from "../../robots/redis/run_store.ts";
 
 const POLL_MS = 100;
 
@@ -43,7 +43,7 @@ const DRAIN_TIMEOUT_MS = 3000;
 
 /**
  * How long a winner that has written its file may make no progress before the coordinator ends the
- * run for it. It exceeds the time for which a winner keeps the run open after a failover.
+ * run for it.
  */
 const SILENT_WINNER_MS = 15_000;
 
@@ -54,19 +54,23 @@ const SILENT_WINNER_MS = 15_000;
 const CATCH_UP_MS = 10_000;
 
 interface PollResult {
-  /** The run's state, or `undefined` if Redis is unavailable or has lost the run's data. */
-  readonly state: RunState | undefined;
+  /** The attempt, or `undefined` if Redis is unavailable. */
+  readonly run: Pick<RunDescription, "state" | "end"> | undefined;
   readonly eventCount: number;
-  readonly redisUnavailable: boolean;
 }
 
-/** Polls Redis for one run and aggregates its events in `tally`. */
+/** The sources from which a monitor learns about its attempt, besides the store. */
+export interface MonitorSources {
+  readonly reader: Pick<EventReader, "read">;
+  readonly obstacles: Pick<ObstacleDetector, "diagnose">;
+}
+
+/** Polls Redis for one attempt and aggregates its events in `tally`. */
 export class RunMonitor {
   readonly tally: RunTally;
   readonly #context: RunContext;
-  readonly #termination: Termination;
   readonly #onEvent: (event: HearsayEvent) => void;
-  readonly #reader: EventReader;
+  readonly #reader: MonitorSources["reader"];
   readonly #backlogs: Backlogs | undefined;
   readonly #liveness: Liveness;
   readonly #hosts = new HostLiveness(LEASE_MS);
@@ -75,8 +79,8 @@ export class RunMonitor {
    * stalls its own host, which would look dead on a real clock.
    */
   #supervisedMs = 0;
-  readonly #obstacles: ObstacleDetector;
-  /** The obstacle that the event stream holds, or `undefined` if Redis may have lost it. */
+  readonly #obstacles: MonitorSources["obstacles"];
+  /** The obstacle that the event stream holds, or `undefined` if that is unknown. */
   #reportedObstacle: string | undefined = "";
   #endedAtMs = Infinity;
   /** When a part of the secret last reached a robot or Redis. */
@@ -85,8 +89,6 @@ export class RunMonitor {
   #progressAtMs = -Infinity;
   /** The most words that each robot has known, and the stages that its transfers have reached. */
   readonly #highWaterMarks = new Map<string, number>();
-  /** The number of pieces of shares in Redis at the latest check. */
-  #sharePieces = Infinity;
   /** When the monitor was last suspended, cut off from Redis or behind the event stream. */
   #behindAtMs = -Infinity;
   /** When the monitor noticed that the default timeout had passed. */
@@ -95,24 +97,27 @@ export class RunMonitor {
   #win: StoredWin | undefined;
   /** The number of pieces that the winner has uploaded, and since when. */
   #upload: { readonly pieces: number; readonly sinceMs: number } | undefined;
+  /** What was wrong with Redis when this monitor timed the run out, or an empty string. */
+  #timeoutCause: string | undefined;
   #isPaused: boolean;
 
   constructor(
     context: RunContext,
-    termination: Termination,
     onEvent: (event: HearsayEvent) => void,
+    sources?: MonitorSources,
   ) {
     const { slots, store, blocking, display } = context;
     this.tally = new RunTally(slots, context.config);
     this.#context = context;
     this.#liveness = new Liveness(store, this.tally);
     const { config, shares } = context;
-    this.#obstacles = new ObstacleDetector({ run: store.run, config, tally: this.tally, shares });
-    this.#isPaused = store.isPaused;
-    this.#win = context.unfinished?.win;
-    this.#termination = termination;
+    this.#obstacles =
+      sources?.obstacles ??
+      new ObstacleDetector({ run: store.run, config, tally: this.tally, shares });
+    this.#isPaused = store.isPaused && context.firstStartedAtMs === undefined;
+    if (context.unfinished?.end?.cause === "won") this.#win = context.unfinished.end.win;
     this.#onEvent = onEvent;
-    this.#reader = new EventReader(blocking, store.keys, store);
+    this.#reader = sources?.reader ?? new EventReader(blocking, store.keys, store);
     if (display.wantsBacklogs) this.#backlogs = new Backlogs(store);
   }
 
@@ -122,16 +127,28 @@ export class RunMonitor {
   }
 
   /**
+   * The outcome of a run that has ended, according to the events read so far. A run whose file is
+   * written counts as won, whatever else has ended it.
+   */
+  get outcome(): RunEnd {
+    const { written } = this.tally;
+    if (written !== undefined) return { cause: "won", win: { ...written, file: written } };
+    if (this.#win !== undefined) return { cause: "won", win: this.#win };
+    return this.#timeoutCause === undefined
+      ? this.#context.termination.end!
+      : this.#describeTimeout();
+  }
+
+  /**
    * Reads the events from before this coordinator attached, without displaying them. Returns whether
    * Redis still had all of them.
    */
   async replay(): Promise<boolean> {
     let first: HearsayEvent | undefined;
     const untilMs = monotonicNowMs();
-    while (this.#termination.interruption === undefined) {
-      const events = await whileEnding(this.#context, this.#termination, () =>
-        this.#reader.read(1),
-      );
+    const { termination } = this.#context;
+    while (!termination.isOver) {
+      const events = await termination.retry(() => this.#reader.read(1));
       for (const event of events) this.#apply(event);
       first ??= events[0];
       if ((events.at(-1)?.atMs ?? Infinity) >= untilMs) break;
@@ -142,63 +159,49 @@ export class RunMonitor {
     return first?.kind === "planned";
   }
 
-  /** Polls until the run ends, times out or is interrupted, and returns the end time. */
-  async waitForEnd(): Promise<number> {
-    const { redisUrl, store } = this.#context;
-    const termination = this.#termination;
-    const interrupt = (reason: string): void => void (termination.interruption ??= reason);
-    const rejections = new RejectionDetector(redisUrl, store.run, (reason) => {
-      termination.skipsWaits = true;
-      interrupt(reason);
-    });
+  /** Polls until the run has ended, the attempt is lost, or this coordinator must leave. */
+  async waitForEnd(): Promise<void> {
+    const { redisUrl, store, config, termination } = this.#context;
+    const rejections = new RejectionDetector(redisUrl, store.run, (reason) =>
+      termination.settle({ cause: "error", reason }, { skipsWaits: true }),
+    );
     let renewAtMs = monotonicNowMs() + RENEW_EXPIRY_MS;
     let checkAtMs = 0;
-    while (termination.interruption === undefined) {
+    for (let isLost = false; !isLost && !termination.isOver;) {
       const polledAtMs = monotonicNowMs();
-      if (polledAtMs >= renewAtMs) {
-        renewAtMs = monotonicNowMs() + RENEW_EXPIRY_MS;
-        // If Redis is unavailable, there are many more attempts before a key expires.
-        expireRunKeys(store).catch(() => {});
-      }
-      const { state, redisUnavailable } = await this.#poll();
+      const { run } = await this.#poll();
+      if (store.isDeposed) break;
       rejections.check(this.tally);
-      if (state === "stopped") {
-        const fields = await store.runFields().catch(() => undefined);
-        interrupt(fields?.["reason"] === OUTCOME_LOST ? OUTCOME_LOST : STOP_REASON);
-      }
-      if (hasEnded(state)) {
-        termination.state = state;
-        break;
-      }
-      if (state === undefined || redisUnavailable) this.#liveness.reset();
-      else if (monotonicNowMs() >= checkAtMs) {
+      // Only a rollback can undo the opening of the attempt.
+      isLost = run?.state === "lost" || run?.state === "dealing";
+      if (run === undefined) this.#liveness.reset();
+      else if (run.end) termination.settle(run.end.cause === "stopped" ? STOPPED : run.end);
+      else if (isLost) {
+        // Another attempt could only write the same file again.
+        if (this.tally.written ?? this.#win) termination.settle(this.outcome);
+      } else if (monotonicNowMs() >= renewAtMs) {
+        renewAtMs = monotonicNowMs() + RENEW_EXPIRY_MS;
+        // If Redis is unavailable, there are many more tries before a key expires.
+        await expireRunKeys(store).catch(ignoreOutage);
+      } else if (monotonicNowMs() >= checkAtMs) {
         checkAtMs = monotonicNowMs() + SUPERVISION_MS;
-        // The next poll reports whether Redis is unavailable.
-        await this.#checkSupervision().catch(() => {});
-        await this.#checkWinner().catch(() => {});
+        await this.#checkSupervision().catch(ignoreOutage);
+        await this.#checkWinner().catch(ignoreOutage);
       }
       const nowMs = monotonicNowMs();
-      if (redisUnavailable || nowMs - polledAtMs >= CATCH_UP_MS) this.#behindAtMs = nowMs;
-      if (this.#hasTimedOut(nowMs) && termination.interruption === undefined) {
-        const outage = redisUnavailable ? "Redis is not responding" : undefined;
-        termination.timeout = { redisProblem: rejections.reason ?? outage };
-        // Redis is worth waiting for only if it may hold a win, or a secret that must be erased.
-        const isNeeded = this.tally.complete > 0 || this.#context.config.isSecretHidden === true;
-        termination.skipsWaits ||= redisUnavailable && !isNeeded;
-        this.#updateTimeoutReason();
-      }
+      if (run === undefined || nowMs - polledAtMs >= CATCH_UP_MS) this.#behindAtMs = nowMs;
+      if (!this.#hasTimedOut(nowMs) || termination.isOver) continue;
+      this.#timeoutCause = rejections.reason ?? (run === undefined ? NOT_RESPONDING : "");
+      // Redis is worth waiting for only if it may hold a win, or a secret that must be erased.
+      const isNeeded = this.tally.complete > 0 || config.isSecretHidden === true;
+      termination.settle(this.#describeTimeout(), { skipsWaits: run === undefined && !isNeeded });
     }
     this.#endedAtMs = monotonicNowMs();
-    if (termination.state === undefined && !termination.isDetaching) {
-      await whileEnding(this.#context, termination, () => this.#endForWinner()).catch(() => {});
-    }
-    return this.#endedAtMs;
   }
 
   /**
    * Reads the robots' final events. The wait for remote robots is bounded, because a killed robot
-   * never reports that it stopped. A run whose file turns out to be written counts as won, whatever
-   * else has ended it.
+   * never reports that it stopped.
    *
    * @param hostClosed Resolves once the local robots have flushed their events and exited.
    * @param isHostedHere Checks whether a robot's latest process was started by this coordinator.
@@ -211,50 +214,23 @@ export class RunMonitor {
     const hasRemoteRobots = (): boolean =>
       [...this.tally.robots].some(([robot, { stopped }]) => !stopped && !isHostedHere(robot));
     await hostClosed;
-    const describe = (): Promise<unknown> => this.#context.store.describe();
-    await whileEnding(this.#context, this.#termination, describe).catch(() => {});
+    const { store, termination } = this.#context;
+    await termination.retry(() => store.describe()).catch(ignoreOutage);
     do {
       const { eventCount } = await this.#poll();
       if (eventCount === 0 && !hasRemoteRobots()) break;
     } while (monotonicNowMs() < deadlineMs);
-    await this.#reportFinalDeaths(isHostedHere).catch(() => {});
-    applyWin(this.tally, this.#win);
-    if (this.tally.written !== undefined) {
-      Object.assign(this.#termination, {
-        state: "won",
-        interruption: undefined,
-        timeout: undefined,
-      });
-    }
-    this.#updateTimeoutReason();
-  }
-
-  /**
-   * Restores the run in Redis after data loss. This includes the secret shares of robots that have
-   * not started yet. Returns `false` if another run or coordinator has taken over.
-   */
-  async restore(): Promise<boolean> {
-    const { store, config, startedAtMs, shares, preview, unfinished } = this.#context;
-    const { state = unfinished?.win ? "won" : "running" } = this.#termination;
-    this.#liveness.reset();
-    this.#reportedObstacle = undefined;
-    // The tally would ignore a robot that restarted with a generation that it has had before.
-    const generations = new Map(
-      this.tally.robots.entries().map(([slot, { generation }]) => [slot as RobotId, generation]),
-    );
-    const epoch = await store.restore({ config, state, startedAtMs }, shares, async () => {
-      await store.restoreGenerations(generations);
-      await restoreClaim(store, this.tally);
-      // A snapshot may show the run as running, although its robots have left after the win.
-      if (this.#win) await restoreOutcome(store, { ...this.#win, ...this.#win.file });
-      if (preview !== undefined) await store.setPreview(preview);
-    });
-    return epoch !== undefined;
+    await this.#reportFinalDeaths(isHostedHere).catch(ignoreOutage);
+    const win = this.#win;
+    if (win === undefined || win.robot === this.tally.written?.robot) return;
+    const atMs = monotonicNowMs();
+    this.tally.apply({ kind: "winner", robot: win.robot, atMs });
+    this.tally.apply({ kind: "written", ...win, atMs });
   }
 
   #hasTimedOut(nowMs: number): boolean {
-    const { config, startedAtMs } = this.#context;
-    if (this.#isPaused || nowMs < startedAtMs + this.#timeoutMs()) {
+    const { config } = this.#context;
+    if (nowMs < this.#deadlineMs()) {
       this.#overdueSinceMs = undefined;
       return false;
     }
@@ -264,15 +240,21 @@ export class RunMonitor {
     return nowMs - this.#overdueSinceMs >= config.idleTimeoutMs;
   }
 
-  /** Returns the time after the start at which the run ends unless it makes more progress. */
-  #timeoutMs(): number {
-    const { config, startedAtMs } = this.#context;
-    const { idleTimeoutMs } = config;
-    if (idleTimeoutMs === undefined) return config.timeoutMs;
-    const idleAfter = (atMs: number): number => Math.max(0, atMs - startedAtMs) + idleTimeoutMs;
-    // Robots that keep crashing could repeat their work forever, so activity alone has a limit.
-    const activityLimitMs = Math.min(config.timeoutMs, idleAfter(this.#activityAtMs));
-    return Math.max(activityLimitMs, idleAfter(this.#progressAtMs));
+  #deadlineMs(): number {
+    const { config, startedAtMs, firstStartedAtMs = startedAtMs } = this.#context;
+    return runDeadlineMs(config, {
+      startedAtMs,
+      earlierAttemptsMs: startedAtMs - firstStartedAtMs,
+      isPaused: this.#isPaused,
+      activityAtMs: this.#activityAtMs,
+      progressAtMs: this.#progressAtMs,
+    });
+  }
+
+  #describeTimeout(): RunEnd {
+    const { startedAtMs, firstStartedAtMs = startedAtMs } = this.#context;
+    const timeout = explainTimeout(this.tally, Math.round(this.#deadlineMs() - firstStartedAtMs));
+    return { cause: "timeout", reason: [timeout, this.#timeoutCause].filter(Boolean).join("; ") };
   }
 
   #apply(event: HearsayEvent): void {
@@ -296,46 +278,33 @@ export class RunMonitor {
   async #checkSupervision(): Promise<void> {
     await this.#publish(await this.#liveness.check());
     const supervision = await this.#readSupervision();
-    // After data loss, any process may restore shares, so only Redis knows how far they have come.
-    const { sharePieces } = supervision;
-    if (sharePieces > this.#sharePieces) this.#recordActivity("shares", sharePieces);
-    this.#sharePieces = sharePieces;
     const { reason = "", isFatal } = this.#obstacles.diagnose(supervision, monotonicNowMs()) ?? {};
     if (reason !== this.#reportedObstacle && (reason !== "" || this.tally.obstacle !== undefined)) {
       await this.#publish([{ kind: "stuck", robot: "", reason, atMs: monotonicNowMs() }]);
       this.#reportedObstacle = reason;
     }
-    if (!isFatal || this.#termination.interruption !== undefined) return;
-    Object.assign(this.#termination, { interruption: reason, isHopeless: true });
+    if (isFatal) this.#context.termination.settle({ cause: "hopeless", reason });
   }
 
   /** Ends the run if the winner has written its file, and has since died or frozen. */
   async #checkWinner(): Promise<void> {
     if (this.tally.written === undefined) return;
-    const pieces = await this.#context.store.resultPieces.count();
+    const pieces = await this.#context.store.result.count();
     if (pieces !== this.#upload?.pieces) this.#upload = { pieces, sinceMs: monotonicNowMs() };
-    if (monotonicNowMs() - this.#upload.sinceMs >= SILENT_WINNER_MS) await this.#endForWinner();
-  }
-
-  /** Marks the run as won if the holder of the winner key has written its file. */
-  async #endForWinner(): Promise<void> {
-    const { store } = this.#context;
-    if (await store.isReplaced()) return;
-    const written = await restoreClaim(store, this.tally);
-    if (written !== undefined) await restoreOutcome(store, written);
+    if (monotonicNowMs() - this.#upload.sinceMs >= SILENT_WINNER_MS)
+      this.#context.termination.settle(this.outcome);
   }
 
   async #readSupervision(): Promise<Required<SupervisionState>> {
     const { store } = this.#context;
     const { unheld, heldCount } = this.#liveness;
-    const [hosts, roster, claim, paused, { plan = NO_FAULTS }, sharePieces] = await Promise.all([
+    const [hosts, roster, claim, paused, { plan = NO_FAULTS }] = await Promise.all([
       store.redis.hgetall(store.keys.hosts),
-      unheld.length > 0 ? store.roster() : undefined,
+      unheld.length > 0 ? store.roster.all() : undefined,
       // A robot can die between setting the winner key and reporting it.
       unheld.length > 0 ? readWinner(store.redis, store.keys) : undefined,
       unheld.length > 0 ? store.redis.hget(queueKeys(store.keys.startQueue).meta, "paused") : null,
-      store.faults(),
-      store.sharePieces.count(),
+      store.faults.get(),
     ]);
     this.#supervisedMs += SUPERVISION_MS;
     let capacity = 0;
@@ -354,7 +323,6 @@ export class RunMonitor {
       plan,
       isQueuePaused,
       claimant: claim?.claimant,
-      sharePieces,
     };
   }
 
@@ -381,33 +349,33 @@ export class RunMonitor {
   }
 
   async #poll(): Promise<PollResult> {
-    const { store, slots } = this.#context;
+    const { slots } = this.#context;
     // Ignore a failure to read events. The run's state is polled over a separate connection, which
     // may still work.
-    const page = await this.#reader.read(POLL_MS).catch(() => sleep(POLL_MS));
+    const page = await this.#reader.read(POLL_MS).catch(ignoreOutage);
     if (page === undefined || page.length >= PAGE_ENTRIES) this.#behindAtMs = monotonicNowMs();
     const events = page ?? [];
-    let state: RunState | undefined;
-    try {
-      for (const event of events) this.#apply(event);
-      void this.#backlogs?.refresh(new Set([...slots, ...this.tally.robots.keys()]));
-      const description = await store.describe();
-      if (this.#isPaused && description !== undefined && !description.isPaused) {
-        this.#isPaused = false;
-        this.#context.startedAtMs = description.startedAtMs;
-      }
-      state = description?.state;
-      this.#win ??= description?.win;
-      if (!hasEnded(state) && store.hasLostData(description?.epoch)) await this.restore();
-      this.#updateView(state, events);
-      return { state, eventCount: events.length, redisUnavailable: false };
-    } catch {
-      // The winner cannot make progress while Redis is unavailable.
-      this.#upload = undefined;
-      this.#updateView(undefined, events);
-      await sleep(POLL_MS);
-      return { state, eventCount: events.length, redisUnavailable: true };
+    for (const event of events) this.#apply(event);
+    void this.#backlogs?.refresh(new Set([...slots, ...this.tally.robots.keys()]));
+    const run = await this.#readState().catch(ignoreOutage);
+    // The winner cannot make progress while Redis is unavailable.
+    if (run === undefined) this.#upload = undefined;
+    this.#updateView(run?.state, events);
+    if (page === undefined || run === undefined) await sleep(POLL_MS);
+    return { run, eventCount: events.length };
+  }
+
+  async #readState(): Promise<PollResult["run"]> {
+    const { store } = this.#context;
+    // The roster names the inboxes that must be deleted if the attempt is lost.
+    const [run] = await Promise.all([store.describe(), store.roster.pollSlots()]);
+    if (run === undefined) return { state: "lost" };
+    if (this.#isPaused && !run.isPaused) {
+      this.#isPaused = false;
+      this.#context.startedAtMs = run.startedAtMs;
     }
+    if (run.end?.cause === "won") this.#win ??= run.end.win;
+    return run;
   }
 
   #updateView(state: RunState | undefined, events: readonly HearsayEvent[]): void {
@@ -425,16 +393,5 @@ export class RunMonitor {
       isPaused: this.#isPaused,
     };
     display.update({ ...view, ...(this.#backlogs && { backlogs: this.#backlogs.sizes }) }, events);
-  }
-
-  /**
-   * Updates the timeout message based on the events read so far. Does nothing if the run did not
-   * time out.
-   */
-  #updateTimeoutReason(): void {
-    const { timeout } = this.#termination;
-    if (timeout === undefined) return;
-    const cause = timeout.redisProblem === undefined ? "" : `; ${timeout.redisProblem}`;
-    this.#termination.interruption = `${explainTimeout(this.tally, this.#timeoutMs())}${cause}`;
   }
 }

@@ -14,15 +14,13 @@ import { RunStore } from "../../robots/redis/run_store.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { conflictingSettings, findUnfinishedRun, type UnfinishedRun } from "./attach.ts";
 import type { RunOptions } from "../options.ts";
-import { endRun } from "../../cli/run/stop.ts";
+import { endRun } from "../host/erase_secret.ts";
+import { removeRunKeys } from "../../robots/redis/run_keyspace.ts";
 import { describeHolders, waitForLeases } from "../host/wait_for_leases.ts";
-import { type OutageOptions, outlastOutage } from "../../robots/redis/errors.ts";
+import { ignoreOutage, type OutageOptions, outlastOutage } from "../../robots/redis/errors.ts";
 
 /** How long to wait for the lease of a dead coordinator to expire. */
 const EXPIRY_WAIT_MS = 2 * LEASE_MS;
-
-/** The reason that is stored in an unfinished run when `--again` replaces it. */
-export const REPLACED_REASON = "the coordinator died and a new run reused the name";
 
 export interface NameLeaseOptions extends OutageOptions {
   readonly redisUrl: string;
@@ -76,8 +74,8 @@ export class NameLease {
 
   async release(): Promise<void> {
     clearInterval(this.#renewal);
-    // Ignore errors: if Redis is unavailable, the lease will expire on its own.
-    await this.#leases.release(COORDINATOR, this.#holder).catch(() => {});
+    // If Redis is unavailable, the lease will expire on its own.
+    await this.#leases.release(COORDINATOR, this.#holder).catch(ignoreOutage);
     await close(this.#client);
   }
 
@@ -89,7 +87,7 @@ export class NameLease {
     onWait,
   }: NameLeaseOptions): Promise<void> {
     const { run } = settings;
-    const previous = await findUnfinishedRun(this.#store);
+    const previous = await findUnfinishedRun(this.#store, settings.dir);
     const canAttach = previous && conflictingSettings(settings, previous.config).length === 0;
     const timeoutMs = again || canAttach ? Math.max(waitMs, EXPIRY_WAIT_MS) : 0;
     const take = async (): Promise<boolean> => {
@@ -109,14 +107,14 @@ export class NameLease {
       );
     }
     const own = new Map([[COORDINATOR, this.#holder]]);
-    const renew = (): void => void this.#leases.renew(own).catch(() => {});
+    const renew = (): void => void this.#leases.renew(own).catch(ignoreOutage);
     renew();
     this.#renewal = setInterval(renew, RENEW_MS);
   }
 
   async #handlePreviousRun({ settings, again, onWait }: NameLeaseOptions): Promise<void> {
     const { run } = settings;
-    const previous = await findUnfinishedRun(this.#store);
+    const previous = await findUnfinishedRun(this.#store, settings.dir);
     if (previous !== undefined) {
       const conflicts = conflictingSettings(settings, previous.config).join(", ");
       if (conflicts === "") return void (this.#unfinished = previous);
@@ -139,14 +137,16 @@ export class NameLease {
    */
   async #removePreviousRun(): Promise<void> {
     const { run } = this.#store;
-    if ((await this.#store.describe()) === undefined) return this.#store.supersede();
-    await endRun(this.#store, REPLACED_REASON);
+    await endRun(this.#store, {
+      cause: "replaced",
+      reason: "the coordinator died and a new run reused the name",
+    });
     const left = await waitForLeases(this.#store);
     if (left.size > 0) {
       throw new UserError(
         `cannot start: robots of the previous run ${run} are still running: ${describeHolders(left)}`,
       );
     }
-    await this.#store.supersede();
+    await removeRunKeys(this.#store);
   }
 }

@@ -1,9 +1,9 @@
 /**
- * Sets up a run: reserves its name, distributes the shares of the secret, and creates the local
- * host and the fault injectors.
+ * Sets up each attempt of a run: creates it in Redis and distributes the shares of the secret.
  *
  * @module
  */
+import { isDeepStrictEqual } from "node:util";
 import { join } from "node:path";
 import { Cluster } from "ioredis";
 import { ownCommand } from "../../lib/platform/own_command.ts";
@@ -18,25 +18,29 @@ import type { Logger } from "../../lib/platform/logger.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import { groupNames } from "../../robots/redis/robot_groups.ts";
-import type { RunConfig } from "../../robots/redis/run_config.ts";
+import type { LostAttempt, RunConfig } from "../../robots/redis/run_config.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import { redactRedisUrl } from "../../robots/redis/url.ts";
-import { CoordinatorStore, type UnfinishedRun } from "./attach.ts";
-import { INITIAL_START, StartQueue } from "../bullmq/start_queue.ts";
+import type { UnfinishedRun } from "./attach.ts";
+import { CoordinatorStore } from "./coordinator_store.ts";
+import { LEASE_MS } from "../host/leases.ts";
+import { runDeadlineMs } from "../policy/run_deadline.ts";
+import { describeLoss } from "../results/run_result.ts";
 import { eraseSecret, eraseWarning, expireSecret } from "../host/erase_secret.ts";
-import { Host } from "../host/host.ts";
-import { isLeaving, type Termination, throwIfLeaving } from "./termination.ts";
-import { Nemeses } from "../nemesis/nemesis.ts";
+import type { Termination } from "./termination.ts";
 import { LogFile } from "../results/log_file.ts";
 import { previewSecret } from "../terminal/secret_lines.ts";
 import type { RunDisplay } from "../terminal/run_view.ts";
 import type { RunOptions } from "../options.ts";
 import { RunDirectory } from "../results/run_directory.ts";
 import { createRunConfig, createShares, splitSecret } from "./shares.ts";
-import { explainError, outlastOutage } from "../../robots/redis/errors.ts";
+import { explainError, ignoreAttemptOver, ignoreOutage } from "../../robots/redis/errors.ts";
 
 /** How long to wait for the expected hosts. Containers can be slow to start on a busy machine. */
 const HOSTS_TIMEOUT_MS = 30_000;
+
+/** Limit on the attempts of a run. A rolling upgrade of Redis costs two or three. */
+const ATTEMPTS_MAX = 10;
 
 /** The options and dependencies that the caller provides for a run. */
 export interface RunInputs {
@@ -48,14 +52,11 @@ export interface RunInputs {
   readonly unfinished?: UnfinishedRun | undefined;
 }
 
-/** The data and open resources of a run that has been set up. */
+/** The data and open resources of one attempt of a run. */
 export interface RunContext extends RunInputs {
   readonly config: RunConfig;
   readonly slots: readonly RobotId[];
-  /**
-   * Each robot's initial share of the secret, cached so that it can be restored after Redis loses
-   * its data.
-   */
+  /** Each robot's initial share of the secret, unless fault injection has deleted it. */
   readonly shares: Map<RobotId, Uint8Array>;
   /** The first words of the secret as printable text, or `undefined` if the secret is hidden. */
   readonly preview: readonly string[] | undefined;
@@ -65,7 +66,12 @@ export interface RunContext extends RunInputs {
   readonly rules: readonly string[];
   /** Start time on the `monotonicNowMs` clock. The monitor moves it when a paused run starts. */
   startedAtMs: number;
-  /** Whether an earlier coordinator started the run. @default false */
+  /** When the first attempt started to gossip, if this is a later one. */
+  readonly firstStartedAtMs?: number | undefined;
+  /** The attempts before this one. */
+  readonly lostAttempts: readonly LostAttempt[];
+  readonly termination: Termination;
+  /** Whether an earlier coordinator started the attempt. @default false */
   readonly isResumed?: boolean;
   /** The fault plan that was active when this coordinator attached. */
   readonly inheritedFaults?: FaultPlan | undefined;
@@ -91,7 +97,7 @@ export async function setUpRun(
   termination: Termination,
 ): Promise<RunContext> {
   const { options, redisUrl, display, unfinished } = inputs;
-  const isInterrupted = (): boolean => termination.interruption !== undefined;
+  const { retry } = termination;
   const { run, hostName: host, logLevel, faults } = options;
   const words = splitSecret(options);
   const settings = createRunConfig(options, words.length);
@@ -101,36 +107,12 @@ export async function setUpRun(
   const commands = connect(redisUrl, { role: "commands", name: "hearsay-run" });
   const blocking = connect(redisUrl, { role: "blocking", name: "hearsay-watch" });
   const store = new CoordinatorStore(commands, run, unfinished?.id);
-  const onWait = (message: string): void => display.note(message);
-  const attempt = <T>(step: () => Promise<T>): Promise<T> =>
-    outlastOutage(step, { isCanceled: isInterrupted, onWait });
-  const distribute = async (config: RunConfig): Promise<number> => {
-    await waitForHosts(store, inputs, isInterrupted);
-    await attempt(async () => {
-      if (await store.isReplaced()) return;
-      if (!unfinished || (await store.faults()).version === undefined)
-        await store.setFaults(faults);
-    });
-    await store.storeShares(shares, {
-      attempt,
-      isCanceled: isInterrupted,
-      onProgress: (progress) => display.note(`storing the shares in Redis: ${progress}`),
-    });
-    return attempt(async () => {
-      // Redis may have restarted without its data since the run was created.
-      if ((await store.describe()) === undefined)
-        await store.restore({ config, state: "dealing", startedAtMs: 0 }, shares);
-      if (preview !== undefined) await store.setPreview(preview);
-      throwIfLeaving(store, termination);
-      return store.open();
-    });
-  };
   try {
     await (unfinished ? directory.reopen() : directory.create());
-    await attempt(() => Promise.all([whenReady(commands), whenReady(blocking)]));
+    await retry(() => Promise.all([whenReady(commands), whenReady(blocking)]));
     const config = unfinished?.config ?? { ...settings, hashTags: hashTagsOf(store) };
-    if (unfinished) await attempt(() => store.takeOver());
-    else if (!(await attempt(() => store.create(config)))) {
+    if (unfinished) await retry(() => store.takeOver()).catch(ignoreAttemptOver);
+    else if (!(await retry(() => store.create(config)))) {
       throw new UserError(
         `cannot start: the run name is in use (${run} exists in Redis); pass --again to replace the existing run, remove it with '${ownCommand()} clean ${run}', or choose another name with --run`,
       );
@@ -140,9 +122,10 @@ export async function setUpRun(
         ? new LogFile(join(directory.path, "log.jsonl"), logLevel, { run, host })
         : undefined;
     const pageUrl = await beforeStart(directory.path);
-    const found = unfinished && ((await attempt(() => store.describe())) ?? unfinished);
+    const found = unfinished && ((await retry(() => store.describe())) ?? unfinished);
     const isResumed = found !== undefined && found.state !== "dealing";
-    const startedAtMs = isResumed ? found.startedAtMs : await distribute(config);
+    const startedAtMs = found?.startedAtMs || monotonicNowMs();
+    const stored = unfinished && (await retry(() => store.faults.get()));
     const context: RunContext = {
       ...inputs,
       logger: logFile?.logger ?? inputs.logger,
@@ -153,25 +136,30 @@ export async function setUpRun(
       pageUrl,
       rules: faults.rules.map(describeRule),
       startedAtMs,
+      firstStartedAtMs: found?.earlierAttemptsMs
+        ? startedAtMs - found.earlierAttemptsMs
+        : undefined,
+      lostAttempts: found?.lostAttempts ?? [],
+      termination,
       isResumed,
-      inheritedFaults: unfinished && (await attempt(() => store.faults())).plan,
+      inheritedFaults: stored?.version === undefined ? undefined : stored.plan,
       store,
       blocking,
       directory,
       logFile,
     };
-    await directory.record(runSettings(context));
+    await (isResumed ? directory.record(runSettings(context)) : distribute(context));
     return context;
   } catch (error) {
     // Without an ID, the name belongs to another run.
-    const isLeft = store.id !== undefined && (unfinished || isLeaving(store, termination));
-    if (isLeft) await expireSecret(store).catch(() => {});
+    const isLeft = store.id !== undefined && (unfinished || termination.isLeaving(store));
+    if (isLeft) await expireSecret(store).catch(ignoreOutage);
     // Hosts may be waiting for the shares.
     else if (store.id !== undefined)
       await store
-        .end("failed", { reason: explainError(error) })
+        .conclude({ cause: "error", reason: explainError(error) }, settings, [])
         .then(() => eraseSecret(store))
-        .then(() => store.finish())
+        .then(() => store.acknowledge())
         .catch((cause: unknown) => {
           if (settings.isSecretHidden) display.note(eraseWarning(run, cause));
         });
@@ -182,63 +170,108 @@ export async function setUpRun(
   }
 }
 
+/**
+ * Replaces a lost attempt with one that has the same seed, results directory and deadline. Returns
+ * `undefined` if the run has ended instead.
+ *
+ * @param faults The plan that was last active.
+ * @throws UserError if another coordinator has taken over, or Redis stays unavailable.
+ */
+export async function createNextAttempt(
+  lost: RunContext,
+  faults: FaultPlan,
+): Promise<RunContext | undefined> {
+  const { options, config, termination, display, logger } = lost;
+  const { retry } = termination;
+  const nowMs = monotonicNowMs();
+  const firstStartedAtMs = lost.store.isPaused
+    ? undefined
+    : (lost.firstStartedAtMs ?? lost.startedAtMs);
+  const cause = await retry(() => lost.store.causeOfLoss());
+  const lostAttempts = [
+    ...lost.lostAttempts,
+    { cause, endedAtMs: Math.round(nowMs - (firstStartedAtMs ?? nowMs)) },
+  ];
+  if (lostAttempts.length >= ATTEMPTS_MAX)
+    termination.settle({
+      cause: "hopeless",
+      reason: `${describeLoss(cause)}; giving up after ${ATTEMPTS_MAX} attempts`,
+    });
+  await retry(async () => {
+    // The user may have stopped the run while the local robots were exiting.
+    const end = (await lost.store.describe())?.end;
+    if (end !== undefined) termination.settle(end);
+    termination.throwIfLeaving(lost.store);
+    if (!termination.isOver) await lost.store.discard();
+  });
+  if (termination.end !== undefined) return undefined;
+
+  await lost.directory.reopen();
+  const store = new CoordinatorStore(lost.store.redis, options.run);
+  while (!(await retry(() => store.create(config, { lostAttempts, after: lost.store })))) {
+    // Either another coordinator was faster, or Redis has loaded its snapshot once more.
+    await retry(() => lost.store.describe());
+    termination.throwIfLeaving(lost.store);
+    await retry(() => lost.store.discard());
+  }
+  const number = lostAttempts.length + 1;
+  display.note(`${describeLoss(cause)}; starting attempt ${number}`);
+  logger.info({ event: "attempt-started", number, cause });
+  const hasKeptFaults = options.hasKeptFaults || !isDeepStrictEqual(faults, options.faults);
+  return {
+    ...lost,
+    options: { ...options, faults, hasKeptFaults },
+    rules: faults.rules.map(describeRule),
+    shares: createShares(splitSecret(options), config),
+    store,
+    startedAtMs: nowMs,
+    firstStartedAtMs,
+    lostAttempts,
+    unfinished: undefined,
+    isResumed: false,
+    inheritedFaults: undefined,
+  };
+}
+
+/**
+ * Stores the fault plan and the shares, opens the attempt, and writes run.json. If Redis loses the
+ * attempt meanwhile, the monitor notices that with its first poll.
+ */
+export async function distribute(context: RunContext): Promise<void> {
+  const { options, config, store, shares, preview, termination, display, firstStartedAtMs } =
+    context;
+  const { retry } = termination;
+  // The run's clock starts with the first attempt, and keeps running between attempts.
+  const isOverdue = (nowMs: number): boolean =>
+    nowMs >= runDeadlineMs(config, { startedAtMs: firstStartedAtMs ?? nowMs, progressAtMs: nowMs });
+  const isCanceled = (): boolean => termination.isOver || isOverdue(monotonicNowMs());
+  try {
+    await waitForHosts(context, isCanceled);
+    if (context.inheritedFaults === undefined && !(await retry(() => store.isReplaced())))
+      await retry(() => store.faults.set(options.faults));
+    await store.shares.write(shares, {
+      retry,
+      isCanceled,
+      onProgress: (progress) => display.note(`storing the shares in Redis: ${progress}`),
+    });
+    context.startedAtMs = await retry(async () => {
+      if (preview !== undefined) await store.setPreview(preview);
+      await store.describe();
+      termination.throwIfLeaving(store);
+      return store.open(firstStartedAtMs);
+    });
+  } catch (error) {
+    ignoreAttemptOver(error);
+    context.startedAtMs = monotonicNowMs();
+  }
+  await context.directory.record(runSettings(context));
+}
+
 /** Chooses hash tags from a cluster's slot map. Returns `undefined` for any other Redis. */
 function hashTagsOf({ redis, run }: RunStore): number[] | undefined {
   if (!(redis instanceof Cluster)) return undefined;
   const shards = new Set(redis.slots.flatMap((addresses) => addresses.slice(0, 1)));
   return chooseHashTags(run, shards.size, (key) => ownerOf(redis, key));
-}
-
-/** Creates the host for this machine's robots. Returns `undefined` with `--hosted 0`. */
-export function createHost(context: RunContext): Host | undefined {
-  const { options, redisUrl, store, logger, logFile } = context;
-  const { run, hostName: name, hosted: capacity, dir, logLevel } = options;
-  if (capacity === 0) return undefined;
-  const stderr = logFile?.fd ?? "inherit";
-  return new Host({
-    redisUrl,
-    run,
-    runId: store.id,
-    name,
-    capacity,
-    dir,
-    logger,
-    logLevel,
-    stderr,
-  });
-}
-
-/** Creates the external fault injectors without starting them. */
-export function createNemeses(context: RunContext, host: Host | undefined): Nemeses {
-  const { options, store, config, slots, shares, logger } = context;
-  return new Nemeses({
-    slots,
-    store,
-    config,
-    elapsedMs: () => (store.isPaused ? 0 : monotonicNowMs() - context.startedAtMs),
-    killEveryMs: options.killEveryMs,
-    host,
-    onShareDeleted: (robot) => void shares.delete(robot),
-    logger,
-  });
-}
-
-/** Enqueues a job to start each of the initial robots. Any host may process these jobs. */
-export async function enqueueStartJobs({
-  store,
-  slots,
-  redisUrl,
-  logger,
-}: RunContext): Promise<void> {
-  const queue = new StartQueue({ prefix: store.keys.bull, logger, redisUrl });
-  try {
-    await queue.ensure(slots.map((robot) => ({ robot, reason: INITIAL_START })));
-  } catch (error) {
-    // This error is not fatal: after a short delay, hosts start any robot that has no lease.
-    logger.warn({ event: "start-jobs-failed", error: String(error) });
-  } finally {
-    await queue.close();
-  }
 }
 
 /**
@@ -264,14 +297,17 @@ export function runSettings(context: RunContext): Record<string, unknown> {
 
 /** Waits for the expected hosts to register, so that each starts only its own share of the robots. */
 async function waitForHosts(
-  { redis, keys }: RunStore,
-  { options: { expectedHosts = 0 }, display }: RunInputs,
-  isInterrupted: () => boolean,
+  { store, options: { expectedHosts = 0 }, lostAttempts, termination, display }: RunContext,
+  isCanceled: () => boolean,
 ): Promise<void> {
   if (expectedHosts === 0) return;
-  const countHosts = (): Promise<number> => redis.hlen(keys.hosts).catch(() => 0);
-  const isDone = (hosts: number): boolean => hosts >= expectedHosts || isInterrupted();
-  const hosts = await explainIfSlow(pollUntil(HOSTS_TIMEOUT_MS, countHosts, isDone), () =>
+  // Hosts cannot register with a lost attempt, and the fence then ends the wait.
+  const countHosts = async (): Promise<number> =>
+    Number(await termination.retry(() => store.write("HLEN", store.keys.hosts)));
+  const isDone = (hosts: number): boolean => hosts >= expectedHosts || isCanceled();
+  // After the first attempt, the hosts are either running or gone.
+  const timeoutMs = lostAttempts.length === 0 ? HOSTS_TIMEOUT_MS : LEASE_MS;
+  const hosts = await explainIfSlow(pollUntil(timeoutMs, countHosts, isDone), () =>
     display.note(`waiting for the hosts to register (${expectedHosts} expected)`),
   );
   if (isDone(hosts)) return;

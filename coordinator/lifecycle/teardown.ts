@@ -1,5 +1,5 @@
 /**
- * Tears down a run: stores its final state, verifies and writes the results, and releases resources.
+ * Tears down a run: verifies and writes the results, acknowledges them, and releases resources.
  *
  * @module
  */
@@ -11,56 +11,32 @@ import type { RunStore } from "../../robots/redis/run_store.ts";
 import { collectResult } from "./collect_result.ts";
 import { eraseSecret, eraseWarning, expireSecret } from "../host/erase_secret.ts";
 import { keepResults } from "../results/kept_results.ts";
-import { isLeaving, type Termination, whileEnding } from "./termination.ts";
 import { problemsOf, resultOf, type RunEnding } from "../results/run_result.ts";
 import type { RunOutcome } from "../terminal/run_view.ts";
-import type { RunReport } from "../results/report.ts";
-import { type RunContext, runSettings } from "./setup.ts";
+import type { ActiveAttempt } from "./active_attempt.ts";
+import { runSettings } from "./setup.ts";
 
 /** Time limit for setting the keys' expiry, so that an unresponsive Redis cannot block the exit. */
 const EXPIRE_TIMEOUT_MS = 10_000;
 
-/** How long to wait for discovered hosts to leave. A host that was killed never does. */
-const HOSTS_EXIT_TIMEOUT_MS = 3000;
-
-/**
- * Marks an interrupted run as stopped or failed in Redis, which makes its robots exit. If a robot won
- * in the meantime, the win stands and the interruption is cleared from `termination`.
- */
-export async function storeInterruption(store: RunStore, termination: Termination): Promise<void> {
-  const { interruption: reason, timeout, isHopeless } = termination;
-  if (reason === undefined) {
-    // Hosts fail a run that has been without a coordinator for too long.
-    if (termination.state === "failed")
-      termination.interruption = (await store.runFields().catch(() => undefined))?.["reason"];
-    return;
-  }
-  termination.state = timeout === undefined && !isHopeless ? "stopped" : "failed";
-  try {
-    const { state } = await store.end(termination.state, { reason });
-    termination.state = state;
-    if (state === "won") termination.interruption = termination.timeout = undefined;
-  } catch {
-    // Redis is unavailable. Robots and hosts will exit when their own timeouts expire.
-  }
-}
+/** How long hosts have to read the acknowledgment. A host that was killed never does. */
+const HOSTS_EXIT_TIMEOUT_MS = 2000;
 
 /** Collects the winner's file, and writes run.json and report.html. */
-export async function writeResults(
-  context: RunContext,
-  termination: Termination,
-  report: RunReport,
-  isHostedHere: (robot: string) => boolean,
-  observed: Pick<RunEnding, "tally" | "endedAtMs" | "interruption" | "deletedClaims">,
-): Promise<RunOutcome> {
-  const { options, config, startedAtMs, rules, directory } = context;
-  const { tally } = observed;
+export async function writeResults(attempt: ActiveAttempt): Promise<RunOutcome> {
+  const { context, report, endedAtMs, deletedClaims } = attempt;
+  const { options, config, startedAtMs, rules, directory, lostAttempts } = context;
+  const { tally, outcome: end } = attempt.monitor;
   const { written } = tally;
   // The winner may have been restarted here after it wrote its file on another host.
-  const isWinnerHere = written?.host === options.hostName && isHostedHere(written.robot);
-  const collected = written && (await collectResult(context, termination, written, isWinnerHere));
+  const isWinnerHere = written?.host === options.hostName && attempt.isHostedHere(written.robot);
+  const collected = written && (await collectResult(context, written, isWinnerHere));
   const ending: RunEnding = {
-    ...observed,
+    tally,
+    end,
+    endedAtMs,
+    deletedClaims,
+    lostAttempts,
     run: options.run,
     seed: config.seed,
     robots: config.robots,
@@ -87,14 +63,14 @@ export async function writeResults(
   });
   if (options.keepResults) {
     await keepResults(context.store, directory.path, result.copy, {
-      attempt: (step) => whileEnding(context, termination, step),
+      retry: (step) => afterOutcome(attempt, step),
       onProgress: (progress) => context.display.note(`storing the results in Redis: ${progress}`),
     }).catch((error: unknown) => {
       problems.push(`cannot keep the results in Redis: ${explainError(error)}`);
     });
   }
   const hasRemoteRobots = [...tally.robots].some(
-    ([robot, { generation }]) => generation > 0 && !isHostedHere(robot),
+    ([robot, { generation }]) => generation > 0 && !attempt.isHostedHere(robot),
   );
   return {
     result,
@@ -110,15 +86,21 @@ export async function writeResults(
 
 /**
  * Cleans up the run, unless it is left to another coordinator, and closes the files, view and
- * connections. Returns whether the run is finished.
+ * connections.
+ *
+ * @throws UserError if the run is left to another coordinator.
  */
-export async function closeRun(context: RunContext, termination: Termination): Promise<boolean> {
-  const { config, directory, display, store, blocking, logFile, logger } = context;
-  if (!isLeaving(store, termination)) await cleanUp(context, termination);
+export async function closeRun(attempt: ActiveAttempt): Promise<void> {
+  const { config, directory, display, store, blocking, logFile, logger, termination } =
+    attempt.context;
+  await attempt.close();
+  if (!termination.isLeaving(store)) await cleanUp(attempt);
   // This is decided last, because a coordinator that is being evicted may lose its files.
-  const isFinished = !isLeaving(store, termination);
-  const lastStep = (): Promise<void> => (isFinished ? store.finish() : expireSecret(store));
-  await whileEnding(context, termination, lastStep).catch((error: unknown) => {
+  const isFinished = !termination.isLeaving(store);
+  const lastStep = isFinished
+    ? afterOutcome(attempt, () => store.acknowledge()).then(() => waitForHostsToLeave(store))
+    : termination.retry(() => expireSecret(store));
+  await lastStep.catch((error: unknown) => {
     logger.warn({ event: "run-close-failed", error: String(error) });
     if (config.isSecretHidden && !isFinished) display.note(eraseWarning(store.run, error));
   });
@@ -126,35 +108,36 @@ export async function closeRun(context: RunContext, termination: Termination): P
   display.close();
   await Promise.all([close(store.redis), close(blocking)]);
   logFile?.close();
-  return isFinished;
+  if (!isFinished) termination.throwIfLeaving(store);
 }
 
 /** Erases a hidden secret and renews the keys' expiry. */
-async function cleanUp(context: RunContext, termination: Termination): Promise<void> {
-  const { config, display, store, logger } = context;
-  if (context.options.expectedHosts) {
-    // Outlast the hosts. Otherwise, the next Compose command could find their containers still
-    // running and not start them again.
-    const countHosts = (): Promise<number> => store.redis.hlen(store.keys.hosts).catch(() => 0);
-    await pollUntil(HOSTS_EXIT_TIMEOUT_MS, countHosts, (hosts) => hosts === 0);
-  }
+async function cleanUp(attempt: ActiveAttempt): Promise<void> {
+  const { config, display, store, logger } = attempt.context;
   try {
-    await whileEnding(context, termination, async () => {
-      if (!config.isSecretHidden) return;
-      // Redis may have been unavailable when the run ended.
-      const { state, interruption: reason } = termination;
-      await store.end(
-        state === "won" || state === "stopped" ? state : "failed",
-        reason ? { reason } : {},
-      );
-      // The uploaded result stays until the run is marked as finished.
-      await eraseSecret(store, { isCanceled: () => true });
-    }).catch((error: unknown) => {
-      if (config.isSecretHidden) display.note(eraseWarning(store.run, error));
-      throw error;
-    });
-    await withDeadline(expireRunKeys(store), EXPIRE_TIMEOUT_MS, "setting the expiry of the keys");
+    // The uploaded result stays until the outcome is acknowledged.
+    if (config.isSecretHidden)
+      await afterOutcome(attempt, () => eraseSecret(store, { keepsResult: true }));
   } catch (error) {
-    logger.warn({ event: "key-expiry-failed", error: String(error) });
+    return display.note(eraseWarning(store.run, error));
   }
+  await withDeadline(
+    expireRunKeys(store),
+    EXPIRE_TIMEOUT_MS,
+    "setting the expiry of the keys",
+  ).catch((error: unknown) => logger.warn({ event: "key-expiry-failed", error: String(error) }));
+}
+
+/** Keeps hosts from waiting in vain if Redis is stopped or cleaned as soon as this process exits. */
+async function waitForHostsToLeave({ redis, keys }: RunStore): Promise<void> {
+  await pollUntil(
+    HOSTS_EXIT_TIMEOUT_MS,
+    () => redis.hlen(keys.hosts),
+    (hosts) => hosts === 0,
+  );
+}
+
+/** Performs a step that needs the outcome in Redis, and repeats both after an outage. */
+function afterOutcome<T>(attempt: ActiveAttempt, step: () => Promise<T>): Promise<T> {
+  return attempt.context.termination.retry(() => attempt.storeOutcome().then(step));
 }

@@ -31,7 +31,7 @@ export async function changeFaults(
 ): Promise<FaultPlan> {
   const [description, { plan: current = NO_FAULTS }] = await Promise.all([
     store.describe(),
-    store.faults(),
+    store.faults.get(),
   ]);
   if (description === undefined || hasEnded(description.state)) {
     throw new UserError(
@@ -44,7 +44,7 @@ export async function changeFaults(
     const { name, canPause = true } = JSON.parse(heartbeat) as RegisteredHost;
     if (!canPause) refuseProcessPauses(plan, description.config, name);
   }
-  await store.setFaults(plan);
+  await store.faults.set(plan);
   return plan;
 }
 
@@ -86,7 +86,7 @@ async function checkRobots(
   robots: readonly string[],
   action: string,
 ): Promise<RobotId[]> {
-  const members = sortRobots(await store.slots());
+  const members = sortRobots(await store.roster.slots());
   const known = new RobotRanges(members);
   const unknown = robots.map((name) => known.findMissing(name)).find(Boolean);
   if (unknown === undefined) return robots as RobotId[];
@@ -100,7 +100,7 @@ export async function checkRobotOrGroup(
   name: string,
   action: string,
 ): Promise<RobotId> {
-  const slots = await store.slots();
+  const slots = await store.roster.slots();
   if (slots.includes(name as RobotId)) return name as RobotId;
   if (new RobotRanges([name]).length > 1) {
     const groups = sortRobots(slots.filter((slot) => groupSize(slot) > 1));

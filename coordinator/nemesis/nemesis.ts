@@ -60,7 +60,7 @@ export class Nemeses {
       everyMs,
       budget: this.#budget,
       random: seededRandom(`${config.seed}:nemesis${this.#seedSuffix}`),
-      victims: async () => host?.robots ?? [...(await store.roster()).keys()],
+      victims: async () => host?.robots ?? [...(await store.roster.all()).keys()],
       kill: async (robot) => {
         if (store.isPaused || (await store.isReplaced())) return;
         const command = { command: "kill", robot } as const;
@@ -71,7 +71,7 @@ export class Nemeses {
 
   /** Passes an event to the fault injector. Call this for every event of the run. */
   onEvent(event: HearsayEvent): void {
-    // After a failover, the winner must stay up for several seconds before it can end the run.
+    // Once the file is written, a kill could only delay its upload.
     this.#isWritten ||= event.kind === "written";
     if (this.#isWritten) this.#stopKilling?.();
     this.#budget.onEvent(event);

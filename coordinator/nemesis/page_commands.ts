@@ -59,7 +59,7 @@ export async function executePageCommand(store: RunStore, input: unknown): Promi
         : ({ command: "resume" } as const);
     return sendControl(store.redis, store.keys, { ...control, robot });
   }
-  const slots = sortRobots(await store.slots());
+  const slots = sortRobots(await store.roster.slots());
   await changeFaults(store, (plan) => {
     if (request.kind === "heal") return withoutPartitions(plan);
     if (request.kind === "network") return withNetwork(plan, request);

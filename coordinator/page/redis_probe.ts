@@ -91,7 +91,7 @@ export class RedisProbe {
 
   async #read(): Promise<RedisState> {
     const { redis, keys } = this.#store;
-    const slots = sortRobots(await this.#store.slots());
+    const slots = sortRobots(await this.#store.roster.slots());
     const supervision = this.#queue({ prefix: keys.bull, name: START_QUEUE });
     const [sizes, tickQueues, isPaused, waiting, restartJobs, winner] = await Promise.all([
       inboxSizes(this.#store, slots),

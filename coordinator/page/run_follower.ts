@@ -10,7 +10,7 @@ import { REPORTED_WORDS_MAX } from "../../robots/process/event_reporter.ts";
 import { retryFor, sleep } from "../../lib/platform/deadline.ts";
 import type { EventReader } from "../../robots/redis/event_stream.ts";
 import { groupNames } from "../../robots/redis/robot_groups.ts";
-import { hasEnded } from "../../robots/redis/run_config.ts";
+import { ignoreOutage } from "../../robots/redis/errors.ts";
 import type { RunDescription, RunStore } from "../../robots/redis/run_store.ts";
 import { buildRealRunMetadata } from "../../ui/recording/run_metadata.ts";
 import type { LiveFeed } from "../../ui/web/live_feed.ts";
@@ -44,6 +44,8 @@ export interface RunFollowerOptions {
   readonly feed: LiveFeed;
   /** Local directory that will contain the run's report. */
   readonly directory: string | undefined;
+  /** Called if another attempt has replaced the one that this follower reads, and it has stopped. */
+  readonly onNextAttempt?: () => void;
 }
 
 /** Follows a run from construction until the run ends or the follower is closed. */
@@ -55,10 +57,13 @@ export class RunFollower {
   #liveness: Liveness | undefined;
   /** The events read so far, as long as the run is paused. */
   #pausedEvents: HearsayEvent[] | undefined;
+  #isSuperseded = false;
 
   constructor(options: RunFollowerOptions) {
     this.#options = options;
-    this.#finished = this.#follow();
+    this.#finished = this.#follow().then(() => {
+      if (this.#isSuperseded && !this.#closing.signal.aborted) options.onNextAttempt?.();
+    });
   }
 
   /** The run's state, or `undefined` until it has started. */
@@ -74,9 +79,9 @@ export class RunFollower {
 
   async #follow(): Promise<void> {
     const { store, feed, directory, redisUrl } = this.#options;
-    const started = await waitForStart(store, this.#closing.signal);
+    const started = await this.#waitForStart();
     if (started === undefined) return;
-    const preview = await retryFor(PREVIEW_TIMEOUT_MS, () => store.preview()).catch(() => {});
+    const preview = await retryFor(PREVIEW_TIMEOUT_MS, () => store.preview()).catch(ignoreOutage);
     const { wordCount } = started.config.secret;
     const shownCount = Math.min(wordCount, REPORTED_WORDS_MAX);
     const secret = { wordCount, shownCount, words: preview ?? null };
@@ -118,19 +123,18 @@ export class RunFollower {
 
   /** Forwards events until the run ends (returns true) or the follower closes (returns false). */
   async #forwardEvents(secret: PageSecret): Promise<boolean> {
-    const { store } = this.#options;
     const { signal } = this.#closing;
     for (let turn = 0; ; turn++) {
       await this.#read();
       const isPaused = this.#pausedEvents !== undefined;
       if (turn % READS_PER_STATE_POLL > 0 && !signal.aborted && !isPaused) continue;
-      const description = await store.describe().catch(() => undefined);
+      const description = await this.#describe();
       if (isPaused && description && !description.isPaused) this.#show(description, secret);
-      if (hasEnded(description?.state)) break;
-      if (signal.aborted) return false;
+      if (description?.end) break;
+      if (signal.aborted || this.#isSuperseded) return false;
       // The coordinator reports vanished robots too, but it may be dead itself.
-      const events = await this.#liveness!.check().catch(() => []);
-      for (const event of events) this.#live!.onEvent(event);
+      const events = await this.#liveness!.check().catch(ignoreOutage);
+      for (const event of events ?? []) this.#live!.onEvent(event);
     }
     const endMs = performance.now() + FINAL_REPORTS_TIMEOUT_MS;
     const hasRunningRobots = (): boolean =>
@@ -139,12 +143,31 @@ export class RunFollower {
     return true;
   }
 
+  /** Waits until the secret has been distributed. Returns `undefined` if there is nothing to show. */
+  async #waitForStart(): Promise<RunDescription | undefined> {
+    while (!this.#closing.signal.aborted && !this.#isSuperseded) {
+      const description = await this.#describe();
+      if (description?.state === "running" || description?.end) return description;
+      await sleep(READ_MS);
+    }
+    return undefined;
+  }
+
+  /** Reads the attempt and, if it is lost, looks for the next. Returns `undefined` in an outage. */
+  async #describe(): Promise<RunDescription | undefined> {
+    const { store } = this.#options;
+    const description = await store.describe().catch(ignoreOutage);
+    if (description?.state !== "lost") return description;
+    const latest = await store.describeLatest().catch(ignoreOutage);
+    this.#isSuperseded = latest !== undefined && latest.id !== store.id;
+    return description;
+  }
+
   /** Forwards the next events and returns their number. */
   async #read(): Promise<number> {
     // During a Redis outage the page simply receives no updates.
-    const events = await this.#options.reader
-      .read(READ_MS)
-      .catch(() => sleep(READ_MS).then(() => []));
+    const events = await this.#options.reader.read(READ_MS).catch(ignoreOutage);
+    if (events === undefined) return sleep(READ_MS).then(() => 0);
     for (const event of events) this.#live!.onEvent(event);
     this.#pausedEvents?.push(...events);
     return events.length;
@@ -155,20 +178,4 @@ function describeEnd({ winner, written, violations }: RunTally): string {
   const win = written === undefined ? `${winner} won but did not write the file` : `${winner} won`;
   const end = winner === undefined ? "The run ended without a winner" : win;
   return violations === 0 ? end : `${end}, with ${pluralize(violations, "invariant violation")}`;
-}
-
-/**
- * Waits until the secret has been distributed to the robots. Returns `undefined` if `signal` is
- * aborted first.
- */
-async function waitForStart(
-  store: RunStore,
-  signal: AbortSignal,
-): Promise<RunDescription | undefined> {
-  while (!signal.aborted) {
-    const description = await store.describe().catch(() => undefined);
-    if (description !== undefined && description.state !== "dealing") return description;
-    await sleep(READ_MS);
-  }
-  return undefined;
 }

@@ -92,10 +92,17 @@ export async function openRunPage({
       ...address,
     });
     const follow = (reportDirectory: string | undefined): void => {
-      // A store is bound to the first run that it reads, and would report a successor as stopped.
+      // A store is bound to the first attempt that it reads.
       store = new RunStore(commands, run);
       const reader = new EventReader(blocking, store.keys, store);
-      follower = new RunFollower({ store, redisUrl, reader, feed, directory: reportDirectory });
+      follower = new RunFollower({
+        store,
+        redisUrl,
+        reader,
+        feed,
+        directory: reportDirectory,
+        onNextAttempt: () => follow(reportDirectory),
+      });
     };
     follow(directory);
     return {

@@ -8,7 +8,6 @@ import { type FaultPlan, isPartitionRule } from "../../lib/faults/plan.ts";
 import { formatList, pluralize } from "../../lib/format.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import { ownCommand } from "../../lib/platform/own_command.ts";
-import { pieceCount } from "../../robots/redis/piece_store.ts";
 import { groupNames, groupOf } from "../../robots/redis/robot_groups.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import { secretCodec } from "../../robots/secret/codec.ts";
@@ -54,8 +53,6 @@ export interface SupervisionState {
   readonly isQueuePaused?: boolean;
   /** The robot that the winner key names. It is needed only if a process is missing. */
   readonly claimant?: RobotId | undefined;
-  /** The number of pieces of shares that Redis has. @default all */
-  readonly sharePieces?: number;
 }
 
 interface DiagnosedRun {
@@ -93,18 +90,10 @@ export class ObstacleDetector {
   diagnose(supervision: SupervisionState, nowMs: number): Obstacle | undefined {
     const { unattended, failed, plan, claimant } = supervision;
     const { config, tally } = this.#run;
-    const restore = this.#describeRestore(supervision);
-    const isStalled = this.#trackProgress(plan, restore !== undefined, nowMs);
+    const isStalled = this.#trackProgress(plan, nowMs);
     const silent = isStalled ? this.#findSilent(nowMs) : [];
     const winner = claimant ?? tally.winner;
-    // If Redis has lost the key of a winner that is gone, the run needs a new winner.
-    const isWinLost =
-      winner !== undefined &&
-      claimant === undefined &&
-      tally.written === undefined &&
-      unattended.includes(groupOf(config, winner));
-    if (winner !== undefined && !isWinLost)
-      return this.#diagnoseWinner(winner, supervision, silent);
+    if (winner !== undefined) return this.#diagnoseWinner(winner, supervision, silent);
     // Robots added after the start hold no share of the secret, so the run can finish without them.
     const lost = failed.filter((slot) => this.#initialSlots.has(slot));
     const absent = unattended.filter((slot) => this.#initialSlots.has(slot));
@@ -129,7 +118,7 @@ export class ObstacleDetector {
     }
     const isBlocked = config.waitForAll ? tally.complete < config.robots : tally.complete === 0;
     if (!isStalled || !isBlocked || tally.missing > 0) return undefined;
-    const transfer = restore ?? describeLoading(tally);
+    const transfer = describeLoading(tally);
     if (transfer !== undefined) return { reason: `${NO_PROGRESS}${transfer}`, isFatal: false };
     const faults = plan.rules.map(describeRule).join("; ") || "none";
     const cause = silent.length > 0 ? `${describeSilence(silent)}; ` : "";
@@ -153,14 +142,6 @@ export class ObstacleDetector {
     return (
       nowMs - period.sinceMs >= STALL_MS_MAX && restarts > RESTARTS_PER_STRAGGLER_MAX * stragglers
     );
-  }
-
-  #describeRestore({ sharePieces = Infinity }: SupervisionState): string | undefined {
-    const total = this.#run.shares
-      .values()
-      .reduce((sum, { length }) => sum + pieceCount(length), 0);
-    if (sharePieces >= total) return undefined;
-    return `Redis lost the shares; ${Math.floor((100 * sharePieces) / total)}% restored so far`;
   }
 
   /** Only the robot that holds the winner key may write the file and end the run. */
@@ -212,12 +193,12 @@ export class ObstacleDetector {
   }
 
   /** Returns whether gossip has stalled. */
-  #trackProgress(plan: FaultPlan, isRestoring: boolean, nowMs: number): boolean {
+  #trackProgress(plan: FaultPlan, nowMs: number): boolean {
     const { robots, knownWords, ticks, started } = this.#run.tally;
     const known = robots.values().reduce((most, robot) => Math.max(most, robot.known), 0);
     if (known !== this.#best.known) this.#best = { known, sinceMs: nowMs };
-    // A stall under earlier faults, or during a restore, says nothing about the current faults.
-    const causes = JSON.stringify([plan.rules, isRestoring]);
+    // A stall under earlier faults says nothing about the current faults.
+    const causes = JSON.stringify(plan.rules);
     if (knownWords !== this.#progress.knownWords || causes !== this.#progress.causes) {
       this.#progress = { knownWords, causes, sinceMs: nowMs, ticks };
     }

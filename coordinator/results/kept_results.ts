@@ -8,7 +8,6 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { KEY_TTL_MS } from "../../robots/redis/keys.ts";
 import { PieceStore, type PieceTransferOptions } from "../../robots/redis/piece_store.ts";
-import { execAll } from "../../robots/redis/pipeline.ts";
 import { RESULT_FILE } from "../../robots/redis/result_directory.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 
@@ -33,10 +32,10 @@ export async function keepResults(
   const files = new Map<string, Uint8Array>();
   if (secretPath !== null) files.set(RESULT_FILE, await readFile(secretPath));
   for (const name of REPORT_FILES) files.set(name, await readFile(join(directory, name)));
-  await transfer.attempt(async () => {
+  await transfer.retry(async () => {
     if (await store.isReplaced()) throw new Error("another run has taken over the name");
     // An earlier coordinator of this run may have uploaded part of a different report.
-    await store.redis.unlink(store.keys.files);
+    await store.write("UNLINK", store.keys.files);
   });
   await filesOf(store).write(files, transfer);
 }
@@ -48,11 +47,5 @@ export async function readKeptResults(store: RunStore): Promise<Map<string, Buff
 }
 
 function filesOf(store: RunStore): PieceStore<string> {
-  return new PieceStore(
-    store,
-    store.keys.files,
-    KEY_TTL_MS,
-    async (queue) => (await execAll(queue(store.redis.pipeline())))[0],
-    { outlivesRun: true },
-  );
+  return new PieceStore(store, store.keys.files, KEY_TTL_MS, { outlivesRun: true });
 }

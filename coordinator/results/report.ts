@@ -4,12 +4,12 @@
  * @module
  */
 import { pluralize, formatThousands, formatDuration } from "../../lib/format.ts";
-import { familyOf, type FaultPlan } from "../../lib/faults/plan.ts";
+import { familyOf } from "../../lib/faults/plan.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import { buildRealRunMetadata } from "../../ui/recording/run_metadata.ts";
 import { EventRecording } from "../../ui/recording/event_recording.ts";
 import { shellQuote } from "../../ui/terminal/printable.ts";
-import type { RunResult } from "./run_result.ts";
+import { describeLostAttempts, type RunResult } from "./run_result.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import type { RunOptions } from "../options.ts";
 import { reportPage } from "../../ui/web/report_page.ts";
@@ -37,10 +37,6 @@ export class RunReport {
 
   constructor(options: RunReportOptions) {
     this.#options = options;
-  }
-
-  get lastPlan(): FaultPlan | undefined {
-    return this.#recording?.plans.last;
   }
 
   /** Sets the start time, on the same clock as the events. Only the first call has an effect. */
@@ -75,6 +71,11 @@ export class RunReport {
       remarks: [
         ...problems,
         ...this.remarks,
+        ...(result.attempts > 1
+          ? [
+              `This report shows attempt ${result.attempts}; ${describeLostAttempts(result).join("; ")}.`,
+            ]
+          : []),
         ...(!isGrouped && messageCount < messages.sent ? [samplingNote] : []),
         ...this.#reproductionCaveats(result),
       ],

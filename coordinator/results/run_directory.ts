@@ -48,12 +48,13 @@ export class RunDirectory {
   }
 
   /**
-   * Opens the directory for a replacement coordinator, and creates it if necessary. An existing event
-   * log is renamed, because it may have events that Redis has trimmed, and may still be open.
+   * Opens the directory for a new attempt or coordinator, and creates it if necessary. An existing
+   * event log is renamed, because it may have events that Redis lacks, and may still be open.
    *
    * @throws UserError if it is not writable.
    */
   async reopen(): Promise<void> {
+    await this.closeEventLog();
     try {
       makeDirectories(this.path);
       await access(this.path, constants.W_OK);

@@ -5,17 +5,16 @@
  */
 import { describeDown, formatRobotCount } from "../progress/progress_text.ts";
 import type { MessageCounts, RunTally } from "../progress/run_tally.ts";
-import type { SecretManifest } from "../../robots/redis/run_config.ts";
+import type { LostAttempt, RunEnd, SecretManifest } from "../../robots/redis/run_config.ts";
 import { formatDuration, pluralize } from "../../lib/format.ts";
 
-/** The interruption that is recorded when the user stops a run. */
-export const STOP_REASON = "stopped before any robot won";
+/** The outcome of a run that the user has stopped. */
+export const STOPPED: RunEnd = { cause: "stopped", reason: "stopped before any robot won" };
 
-/** The reason with which a host stops a run that it knows to have ended, if Redis has revived it. */
-export const OUTCOME_LOST =
-  "the run had ended, but Redis lost its outcome; if a robot won, its file is on its host";
-
-/** The output of `hearsay run --json`. Times are in milliseconds since the run started. */
+/**
+ * The output of `hearsay run --json`. Counts and times, in milliseconds since the start, describe
+ * the last attempt.
+ */
 export interface RunResult {
   readonly run: string;
   readonly seed: string;
@@ -47,6 +46,10 @@ export interface RunResult {
   readonly violations: number;
   readonly quarantined: number;
   readonly claims: number;
+  /** Number of attempts, which is 1 unless Redis has lost some. */
+  readonly attempts: number;
+  /** Why each attempt before the last one ended. */
+  readonly lostAttempts: readonly LostAttempt[];
 }
 
 /** The outcome of bringing the winner's file to the coordinator. */
@@ -65,8 +68,9 @@ export interface RunEnding {
   readonly tally: RunTally;
   readonly startedAtMs: number;
   readonly endedAtMs: number;
-  /** Why the run ended early, such as a timeout, signal or stop command. */
-  readonly interruption?: string;
+  readonly end: RunEnd;
+  /** @default none */
+  readonly lostAttempts?: readonly LostAttempt[];
   /** Whether the run was meant to continue until the user stopped it. @default false */
   readonly expectsStop?: boolean;
   /** Number of times fault injection deleted the winner key. @default 0 */
@@ -77,7 +81,7 @@ export interface RunEnding {
 }
 
 export function resultOf(ending: RunEnding): RunResult {
-  const { run, seed, robots, tally, startedAtMs, endedAtMs } = ending;
+  const { run, seed, robots, tally, startedAtMs, endedAtMs, lostAttempts = [] } = ending;
   const { written, convergedAtMs } = tally;
   const copy = ending.collected?.copy ?? null;
   return {
@@ -102,7 +106,24 @@ export function resultOf(ending: RunEnding): RunResult {
     violations: tally.violations,
     quarantined: tally.quarantined,
     claims: tally.claims,
+    attempts: lostAttempts.length + 1,
+    lostAttempts,
   };
+}
+
+/** Says why an attempt ended without an outcome. */
+export function describeLoss(cause: LostAttempt["cause"]): string {
+  return cause === "server-changed"
+    ? "Redis restarted or failed over"
+    : "Redis lost the run's data";
+}
+
+/** Returns a sentence for each lost attempt. */
+export function describeLostAttempts({ lostAttempts }: RunResult): string[] {
+  return lostAttempts.map(
+    ({ cause, endedAtMs }, i) =>
+      `attempt ${i + 1} ended at ${formatDuration(endedAtMs)}: ${describeLoss(cause)}`,
+  );
 }
 
 /**
@@ -139,14 +160,14 @@ function describeTimeout(tally: RunTally, timeoutMs: number): string {
 
 /** Lists the problems of a finished run, most important first. An empty list means success. */
 export function problemsOf(ending: RunEnding): string[] {
-  const { tally, secret, interruption, collected } = ending;
+  const { tally, secret, end, collected } = ending;
   const problems: string[] = [];
-  const isExpected = ending.expectsStop === true && interruption === STOP_REASON;
-  if (interruption !== undefined && !isExpected) problems.push(interruption);
+  const isExpected = ending.expectsStop === true && end.cause === "stopped";
+  if (end.cause !== "won" && !isExpected) problems.push(end.reason);
   if (tally.claims > 1 + (ending.deletedClaims ?? 0)) problems.push(describeClaims(tally));
   const { written } = tally;
   if (written === undefined) {
-    if (interruption === undefined) problems.push("no robot wrote the file");
+    if (end.cause === "won") problems.push("no robot wrote the file");
   } else if (written.sha256 !== secret.sha256) {
     problems.push(`${written.path} has sha256 ${written.sha256}, expected ${secret.sha256}`);
   }
@@ -162,5 +183,5 @@ function describeClaims({ claims, writers }: RunTally): string {
   const problem = `${claims} robots claimed to be the winner`;
   if (writers.size < 2) return problem;
   const names = [...writers].sort().join(" and ");
-  return `${problem}; double write: ${names} each wrote the file because Redis lost the winner key`;
+  return `${problem}; double write: ${names} each wrote the file because the winner key was deleted`;
 }

@@ -61,6 +61,7 @@ const STATE_STYLES: Record<RunState, TextStyle> = {
   won: "green",
   stopped: "yellow",
   failed: "red",
+  lost: "yellow",
 };
 
 /** Renders the sections in a fixed order. The least important ones shrink or go first. */

@@ -6,6 +6,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { shellQuote } from "../../ui/terminal/printable.ts";
+import { describeLostAttempts } from "../results/run_result.ts";
 import type { RunOutcome } from "./run_view.ts";
 import { pluralize, formatList, formatThousands, formatDuration } from "../../lib/format.ts";
 import type { Glyphs } from "../../ui/terminal/glyphs.ts";
@@ -89,6 +90,10 @@ export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs
       ? [field("copy", displayPath(result.copy))]
       : []),
     field("sha256", result.sha256 ?? "none"),
+    ...(result.attempts > 1
+      ? [field("attempts", `${result.attempts}; the figures below describe the last one`)]
+      : []),
+    ...describeLostAttempts(result).map((line) => field("", line)),
     field(
       "time",
       `${formatDuration(result.elapsedMs)} (${formatDuration(wallMs)} ${wallMs < result.elapsedMs ? "with this coordinator" : "total"})`,

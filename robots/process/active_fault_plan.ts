@@ -38,8 +38,7 @@ export async function activatePlan(
     get startedAtMs() {
       return run.startedAtMs;
     },
-    redis: store.redis,
-    keys: store.keys,
+    attempt: store,
     fired: (rule, count) => {
       reporter.record("faulted", { count, reason: reasons[rule] });
     },

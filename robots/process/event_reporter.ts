@@ -168,7 +168,7 @@ export class EventReporter extends EventBuffer {
     if (last && knowledge) {
       const { robot, known } = knowledge;
       // Repeat the progress in every batch. An observer may have missed the last change, because
-      // Redis lost or trimmed it, or may have presumed the robot dead.
+      // Redis trimmed it, or may have presumed the robot dead.
       if (!last.total) Object.assign(last, { known: known.count, total: known.size });
       last.knownWords = {
         robot,

@@ -62,11 +62,6 @@ export class GroupClaimant {
     if (winner !== undefined && winner.id !== this.#current?.robot) this.#publishAs(winner);
   }
 
-  /** Restores the claim after Redis has lost its data. */
-  async reassert(): Promise<void> {
-    await this.#current?.publisher.reassert();
-  }
-
   async close(): Promise<void> {
     this.#closed = true;
     await this.#current?.publisher.close();

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { RedisClient } from "../redis/client.ts";
+import type { Attempt } from "../redis/attempt.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import { FaultyClocks } from "../../lib/faults/faulty_clocks.ts";
 import { LifecycleFaults } from "../../lib/faults/lifecycle_faults.ts";
@@ -15,7 +15,7 @@ import { TickFaults } from "../../lib/faults/tick_faults.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
 import type { ClaimOutcome } from "../secret/winner_protocol.ts";
-import type { RunKeys } from "../redis/keys.ts";
+import { ignoreOutage } from "../redis/errors.ts";
 import type { PublishingFaults } from "./publish_result.ts";
 import type { RobotList } from "../../lib/robot_list.ts";
 
@@ -41,8 +41,7 @@ export interface GroupFaultsOptions {
   readonly robots: RobotList;
   /** Start time of the run; see `RunDescription`. */
   readonly startedAtMs: number;
-  readonly redis: RedisClient;
-  readonly keys: RunKeys;
+  readonly attempt: Attempt;
   readonly fired: (rule: number, count: number) => void;
   /** Announces an injected crash and flushes buffered events. Rejects if Redis is unavailable. */
   readonly report: () => Promise<void>;
@@ -173,7 +172,8 @@ export class RobotFaults implements PublishingFaults {
    * @throws Error if Redis is unavailable, in which case the process keeps running.
    */
   async #maybeCrash(shouldCrash: (lifecycle: LifecycleFaults) => boolean): Promise<void> {
-    const { plan, seed, robots, redis, keys, fired, report } = this.#group.options;
+    const { plan, seed, robots, attempt, fired, report } = this.#group.options;
+    const { redis, keys } = attempt;
     const crashRules = plan.rules.flatMap(({ kind }, rule) =>
       kind === "crash-at-claim" || kind === "crash-at-write" ? [rule] : [],
     );
@@ -192,10 +192,13 @@ export class RobotFaults implements PublishingFaults {
       return;
     // The same rule may fire on two robots at once. Only the robot that increments the counter
     // first will crash.
-    if ((await redis.hincrby(keys.faults, this.#crashCountField(due), 1)) !== before[due]! + 1)
+    if (
+      (await attempt.write("HINCRBY", keys.faults, this.#crashCountField(due), 1)) !==
+      before[due]! + 1
+    )
       return;
     fired(due, 1);
-    await report().catch(() => {});
+    await report().catch(ignoreOutage);
     process.kill(process.pid, "SIGKILL");
     await new Promise(() => {});
   }

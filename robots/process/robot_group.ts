@@ -7,7 +7,6 @@
 import type { RobotId } from "../../lib/ids.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { Logger } from "../../lib/platform/logger.ts";
-import type { RedisClient } from "../redis/client.ts";
 import { groupCount, groupSize, membersOf } from "../redis/robot_groups.ts";
 import { NumberedRoster } from "../redis/robot_names.ts";
 import { hasEnded } from "../redis/run_config.ts";
@@ -17,9 +16,9 @@ import type { GroupContext } from "./context.ts";
 import { EventReporter } from "./event_reporter.ts";
 import { GroupClaimant } from "./group_claimant.ts";
 import { GroupMembers, type GroupMembersOptions, loadShares } from "./group_members.ts";
-import { GroupNetwork } from "./group_network.ts";
+import type { GroupNetwork } from "./group_network.ts";
 import type { ControlCommand } from "./host_protocol.ts";
-import { isProgramError } from "../../lib/errors.ts";
+import { AttemptOverError, explainError, ignoreOutage } from "../redis/errors.ts";
 
 /** Polling interval for the run state, peer list and fault plan. */
 const POLL_MS = 250;
@@ -32,12 +31,12 @@ const REPORT_MS_MAX = 1000;
 
 export type GroupEnd =
   /** The run ended or the process was asked to stop. */
-  | { readonly kind: "stopped"; readonly isWon?: true }
+  | { readonly kind: "stopped" }
   /** Another process has taken over this group. */
   | { readonly kind: "superseded"; readonly by: string }
   /** The group's only robot violated an invariant, and the evidence has been reported. */
   | { readonly kind: "panic"; readonly reason: string }
-  /** The transport failed permanently, or Redis stayed unreachable past the run's timeout. */
+  /** The transport or the disk failed permanently. */
   | { readonly kind: "failed"; readonly error: unknown };
 
 export interface RobotGroupOptions extends Pick<GroupContext, "onInjectedCrash"> {
@@ -45,25 +44,16 @@ export interface RobotGroupOptions extends Pick<GroupContext, "onInjectedCrash">
   readonly store: RunStore;
   readonly group: RobotId;
   readonly generation: number;
-  /** Number of shares of the secret that must be in Redis for loading to succeed. @default 0 */
-  readonly shareCount?: number;
   readonly host: string;
   /** Results directory. The winner writes `<dir>/<run>/secret.txt`. */
   readonly dir: string;
-  readonly blocking: RedisClient;
+  /** Connects the robots to their inbox and their peers. */
+  readonly createNetwork: (context: GroupContext) => GroupNetwork;
   readonly logger: Logger;
 }
 
-/** The robots' data in Redis, which the process writes back after data loss. */
-type StoredMembers = Pick<GroupMembersOptions, "shares" | "restarts"> & {
-  /** Number of pieces that Redis had when the shares were last read. */
-  sharePieces: number;
-};
-
 export class RobotGroup {
   readonly #context: GroupContext;
-  readonly #host: string;
-  readonly #stored: StoredMembers;
   readonly #network: GroupNetwork;
   readonly #members: GroupMembers;
   readonly #claimant: GroupClaimant;
@@ -73,26 +63,22 @@ export class RobotGroup {
   #slots: readonly RobotId[] | undefined;
   #polling = false;
   #pollError: string | undefined;
-  #isFetchingShares = false;
   #isPaused: boolean;
-  #lastContactMs = monotonicNowMs();
 
   /** Resolves when the group has ended. The caller must still call `close()`. */
   readonly ended: Promise<GroupEnd> = this.#end.promise;
 
   private constructor(
-    { host, dir, blocking }: RobotGroupOptions,
+    { host, dir, createNetwork }: RobotGroupOptions,
     context: GroupContext,
-    stored: StoredMembers,
+    stored: Pick<GroupMembersOptions, "shares" | "restarts">,
     activePlan: ActivePlan,
   ) {
     const fail = (error: unknown): void => this.#end.resolve({ kind: "failed", error });
     this.#context = context;
-    this.#host = host;
-    this.#stored = stored;
     this.#isPaused = context.run.isPaused === true;
     this.#activePlan = activePlan;
-    this.#network = new GroupNetwork(context, blocking);
+    this.#network = createNetwork(context);
     this.#network.setPlan(activePlan.plan);
     this.#claimant = new GroupClaimant(context, {
       host,
@@ -120,27 +106,23 @@ export class RobotGroup {
   /**
    * Loads the run configuration, the robots' shares and the fault plan from Redis.
    *
-   * @throws Error if the run does not exist or its data cannot be read.
+   * @throws AttemptOverError if Redis does not have the attempt.
+   * @throws Error if its data cannot be read.
    */
   static async load(options: RobotGroupOptions): Promise<RobotGroup> {
-    const { store, group, generation, shareCount = 0, host, logger, onInjectedCrash } = options;
+    const { store, group, generation, host, logger, onInjectedCrash } = options;
     const members = membersOf(group);
-    const [run, sharePieces, restarts, faults] = await Promise.all([
-      store.describeOpen(),
-      store.sharePieces.count(),
-      store.lastGenerations(groupSize(group) > 1 ? members : []),
-      store.faults(),
+    const [run, restarts, faults] = await Promise.all([
+      store.describe(),
+      store.roster.lastGenerations(groupSize(group) > 1 ? members : []),
+      store.faults.get(),
     ]);
-    if (run === undefined) throw new Error(`run ${store.run} not found`);
+    if (run === undefined) throw new AttemptOverError(`run ${store.run} not found`);
     const reporter = new EventReporter(store, group, generation, host);
     const shares = await loadShares({ store, reporter, group, generation }, members);
-    // The shares of a run that has ended may have been erased. The first poll then stops the group.
-    if (shares.size < shareCount && !hasEnded((await store.poll()).state)) {
-      throw new Error(`cannot find robot ${group}'s share of the secret in Redis`);
-    }
     const context = { store, run, group, generation, reporter, logger, onInjectedCrash };
     const activePlan = await activatePlan(faults.version, faults.plan, context);
-    return new RobotGroup(options, context, { shares, sharePieces, restarts }, activePlan);
+    return new RobotGroup(options, context, { shares, restarts }, activePlan);
   }
 
   /** Starts the robots. With BullMQ ticks, the caller must call {@linkcode tick}. */
@@ -152,7 +134,7 @@ export class RobotGroup {
     const report = (): void => {
       if (monotonicNowMs() - reportedAtMs < (this.#network.windows?.spacingMs ?? 0)) return;
       reportedAtMs = monotonicNowMs();
-      reporter.send().catch(() => {});
+      reporter.send().catch(ignoreOutage);
     };
     this.#members.start();
     if (!this.#isPaused) this.#members.unpause();
@@ -187,24 +169,19 @@ export class RobotGroup {
     await Promise.all([this.#claimant.close(), this.#network.close()]);
     const { known, total } = this.#members.progress();
     reporter.record("stopped", { alone: true, fields: { known, total } });
-    await reporter.send().catch(() => {});
+    await reporter.send().catch(ignoreOutage);
   }
 
   async #poll(): Promise<void> {
     if (this.#polling) return;
     this.#polling = true;
     try {
-      await this.#synchronize();
+      await this.#synchronize().catch(ignoreOutage);
     } catch (error) {
-      // The monitor reports an outage of Redis, which causes all other errors.
-      if (isProgramError(error) && error.message !== this.#pollError) {
-        this.#pollError = error.message;
-        const reason = `warning: cannot follow the run: ${error.message}`;
-        this.#context.reporter.record("hindered", { reason });
-      }
-      const silentMs = monotonicNowMs() - this.#lastContactMs;
-      if (silentMs > this.#context.run.config.timeoutMs)
-        this.#end.resolve({ kind: "failed", error });
+      // The robots can still gossip, and the user may yet repair a key that was edited by hand.
+      const reason = `warning: cannot follow the run: ${explainError(error)}`;
+      if (reason !== this.#pollError) this.#context.reporter.record("hindered", { reason });
+      this.#pollError = reason;
     } finally {
       this.#polling = false;
     }
@@ -212,19 +189,18 @@ export class RobotGroup {
 
   async #synchronize(): Promise<void> {
     const { store, group, generation } = this.#context;
-    const [poll, lastGeneration] = await Promise.all([store.poll(), store.lastGeneration(group)]);
-    const { state, epoch, faultsVersion, slots } = poll;
-    this.#lastContactMs = monotonicNowMs();
+    const [poll, lastGeneration] = await Promise.all([
+      store.poll(),
+      store.roster.lastGeneration(group),
+    ]);
+    const { state, faultsVersion, slots } = poll;
     if (slots !== this.#slots) this.#setSlots(slots);
-    if (state === "won") return this.#end.resolve({ kind: "stopped", isWon: true });
     if (hasEnded(state)) return this.stop();
     // A newer process runs this group. Exit without waiting for the host, which may be paused and
     // unable to stop this process.
     if (lastGeneration > generation) {
       return this.#end.resolve({ kind: "superseded", by: "another process" });
     }
-    if (store.hasLostData(epoch)) await this.#restoreAfterDataLoss();
-    void this.#fetchRestoredShares(poll.sharePieces);
     if (faultsVersion !== undefined && faultsVersion !== this.#activePlan.version) {
       await this.#reloadPlan();
     }
@@ -252,7 +228,7 @@ export class RobotGroup {
 
   /** Loads the new fault plan. If it is invalid (edited by hand), the current plan stays active. */
   async #reloadPlan(): Promise<void> {
-    const { version, plan } = await this.#context.store.faults();
+    const { version, plan } = await this.#context.store.faults.get();
     if (plan === undefined) {
       this.#context.logger.warn({ event: "plan-refused", version });
       this.#activePlan = { ...this.#activePlan, version };
@@ -261,32 +237,5 @@ export class RobotGroup {
     this.#activePlan = await activatePlan(version, plan, this.#context);
     this.#network.setPlan(plan);
     this.#members.setFaults(this.#activePlan.faults);
-  }
-
-  /** Looks for missing shares whenever the stored pieces change, without holding up the polls. */
-  async #fetchRestoredShares(sharePieces: number): Promise<void> {
-    if (this.#isFetchingShares || sharePieces === this.#stored.sharePieces) return;
-    this.#isFetchingShares = true;
-    try {
-      await this.#members.fetchMissingShares();
-      this.#stored.sharePieces = sharePieces;
-    } catch {
-      // The next poll tries again.
-    } finally {
-      this.#isFetchingShares = false;
-    }
-  }
-
-  async #restoreAfterDataLoss(): Promise<void> {
-    const { store, run, group, generation } = this.#context;
-    const { shares, restarts } = this.#stored;
-    // Redis may now have other pieces, even if their number is the same.
-    this.#stored.sharePieces = -1;
-    await store.restore({ ...run, state: "running" }, shares, async () => {
-      const entry = { host: this.#host, pid: process.pid, generation, state: "running" } as const;
-      await store.addRobot(group, entry);
-      await store.restoreGenerations(new Map([[group, generation], ...restarts]));
-      await this.#claimant.reassert();
-    });
   }
 }

@@ -10,7 +10,7 @@ export type RedisClient = Redis | Cluster;
 
 /**
  * Returns the connection to the primary that owns `key`. Use it for commands without a key, such as
- * INFO, TIME and WAIT, which a cluster client would send to a random node. The connection does not
+ * INFO and TIME, which a cluster client would send to a random node. The connection does not
  * follow redirections, so look it up again for each use.
  *
  * @throws Error if the owner is unknown, as it can be during a cluster failover.
@@ -29,19 +29,6 @@ export function primaries(redis: RedisClient): Redis[] {
   // `nodes("master")` would silently omit a primary whose connection has closed.
   const owners = new Set(redis.slots.flatMap((addresses) => addresses.slice(0, 1)));
   return [...owners].map((address) => nodeAt(redis, address));
-}
-
-/** Calls `listener` whenever the client may have switched to another server for `key`. */
-export function onPrimaryChange(redis: RedisClient, key: string, listener: () => void): void {
-  redis.on("ready", listener);
-  if (!(redis instanceof Cluster)) return;
-  // A cluster client stays ready while a single shard fails over.
-  let owner = ownerOf(redis, key);
-  redis.on("refresh", () => {
-    const previous = owner;
-    owner = ownerOf(redis, key);
-    if (owner !== previous) listener();
-  });
 }
 
 /** Returns the Redis Cluster hash slot of `key`, from 0 to 16383. */

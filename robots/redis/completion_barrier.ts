@@ -33,12 +33,12 @@ export class CompletionBarrier {
   }
 
   /**
-   * Stores how many of a group's robots know the whole secret. Repeat the call on every poll, so
-   * that the count recovers from data loss. Ignores groups that the barrier does not wait for.
+   * Stores how many of a group's robots know the whole secret. Ignores groups that the barrier does
+   * not wait for.
    */
   async report(group: RobotId, complete: number): Promise<void> {
-    const { redis, keys } = this.#store;
-    if (this.#groups.has(group)) await redis.eval(REPORT_SCRIPT, 1, keys.complete, group, complete);
+    if (!this.#groups.has(group)) return;
+    await this.#store.eval(REPORT_SCRIPT, [this.#store.keys.complete], [group, complete]);
   }
 
   /** Discards the count of a group whose process has died. */

@@ -159,6 +159,11 @@ export function ignoreOutage(error: unknown): undefined {
   if (!isKnown && !isOutage(cause) && rejectionReason(cause) === undefined) throw error;
 }
 
+/** Handles the error of a write whose caller notices the loss of the attempt with its next poll. */
+export function ignoreAttemptOver(error: unknown): undefined {
+  if (!(error instanceof AttemptOverError)) throw error;
+}
+
 export interface OutageOptions {
   /** Ends the wait early. */
   readonly isCanceled?: () => boolean;

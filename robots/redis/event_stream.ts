@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { onPrimaryChange, primaryOf, type RedisClient } from "./client.ts";
+import { primaryOf, type RedisClient } from "./client.ts";
 import { decodeEvent, encodeEvent, type HearsayEvent } from "../../lib/events.ts";
 import { pluralize } from "../../lib/format.ts";
 import type { RobotId } from "../../lib/ids.ts";
@@ -12,7 +12,7 @@ import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { execAll } from "./pipeline.ts";
 import { KEY_TTL_MS, type RunKeys } from "./keys.ts";
 import { fetchRedisOffsetMs, entryTimeMs } from "./redis_clock.ts";
-import { compareIds, newestId, nextEntries } from "./scan_stream.ts";
+import { nextEntries } from "./scan_stream.ts";
 
 /** Maximum length of the event stream: enough for a typical run, and about 25 MB at most. */
 export const EVENTS_MAX = 100_000;
@@ -31,7 +31,7 @@ const TEXT_LENGTH_MAX = 300;
 /**
  * Appends events in order. Their timestamps must come from {@linkcode monotonicNowMs}.
  *
- * @param runId Lets readers tell these events from those of another run with the same name.
+ * @param runId Lets readers tell these events from those of another attempt or run.
  */
 export async function appendEvents(
   redis: RedisClient,
@@ -94,19 +94,17 @@ export class EventReader {
   readonly #redis: RedisClient;
   readonly #keys: RunKeys;
   readonly #run: { readonly id: string | undefined } | undefined;
-  #firstId: string | undefined;
   #lastId = "0-0";
   #offsetMs: number | undefined;
 
   /**
    * @param redis A dedicated client for blocking reads.
-   * @param run The run's store. If given, the events of other runs with the same name are skipped.
+   * @param run The run's store. If given, the events of other attempts and runs are skipped.
    */
   constructor(redis: RedisClient, keys: RunKeys, run?: { readonly id: string | undefined }) {
     this.#run = run;
     this.#redis = redis;
     this.#keys = keys;
-    onPrimaryChange(redis, keys.events, () => void this.resynchronize().catch(() => {}));
   }
 
   /** Returns the next events, or an empty array if none arrive within `blockMs`. */
@@ -117,33 +115,8 @@ export class EventReader {
     const after = new Map([[this.#keys.events, this.#lastId]]);
     const [[, entries] = ["", []]] = await nextEntries(this.#redis, after, blockMs);
     const own = entries.filter((entry) => entry.isOfRun(this.#run?.id));
-    this.#firstId ??= own[0]?.id;
     this.#lastId = entries.at(-1)?.id ?? this.#lastId;
     return own.flatMap((entry) => eventOf(entry, offsetMs) ?? []);
-  }
-
-  /**
-   * Rewinds to the start of the stream if its entry IDs have gone backward. IDs are based on the
-   * server's clock, so this can happen when Redis comes back empty with an earlier time. If a
-   * failover lost only the newest entries, continues from the end instead of repeating the others.
-   * The reader calls this method after each reconnect or failover.
-   */
-  async resynchronize(): Promise<void> {
-    this.#offsetMs = undefined;
-    const newest = await newestId(this.#redis, this.#keys.events);
-    if (compareIds(newest, this.#lastId) >= 0 || this.#firstId === undefined) return;
-    if (await this.#isSameStream(this.#firstId)) this.#lastId = newest;
-    else [this.#firstId, this.#lastId] = [undefined, "0-0"];
-  }
-
-  /** Checks that the stream still has its first entry, or is long enough to have trimmed it. */
-  async #isSameStream(firstId: string): Promise<boolean> {
-    const { events } = this.#keys;
-    const [first, length] = await Promise.all([
-      this.#redis.xrange(events, firstId, firstId),
-      this.#redis.xlen(events),
-    ]);
-    return first.length > 0 || length >= EVENTS_MAX;
   }
 }
 

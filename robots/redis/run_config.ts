@@ -63,13 +63,48 @@ export interface SecretManifest {
 
 /**
  * State of a run: `dealing` while the secret is being distributed, then `running`, and finally
- * `won`, `stopped` or `failed`.
+ * `won`, `stopped` or `failed`. `lost` ends only the current attempt; see attempt.ts.
  */
-export type RunState = "dealing" | "running" | "won" | "stopped" | "failed";
+export type RunState = "dealing" | "running" | "won" | "stopped" | "failed" | "lost";
 
-/** Checks whether `state` is terminal. */
+/** Checks whether an attempt in this state is over. */
 export function hasEnded(state: RunState | undefined): boolean {
-  return state === "won" || state === "stopped" || state === "failed";
+  return state !== undefined && state !== "dealing" && state !== "running";
+}
+
+/** Maps each cause for which a run can end without a winner to the resulting state. */
+export const END_STATES = {
+  /** The user gave a command, on the page or with `hearsay stop`. */
+  stopped: "stopped",
+  /** The coordinator received a signal. */
+  interrupted: "stopped",
+  /** A new run is about to take the name. */
+  replaced: "stopped",
+  timeout: "failed",
+  /** Nothing could make the run finish. */
+  hopeless: "failed",
+  error: "failed",
+} as const;
+
+/** The outcome of a run. Programs decide by `cause`; `reason` is a sentence for the user. */
+export type RunEnd =
+  | { readonly cause: "won"; readonly win?: StoredWin }
+  | { readonly cause: keyof typeof END_STATES; readonly reason: string };
+
+export interface StoredWin {
+  readonly robot: string;
+  /** Name of the host on which the robot wrote the file, or an empty string if unknown. */
+  readonly host: string;
+  /** The path is empty if the winner could not write, and left that to the coordinator. */
+  readonly file: { readonly path: string; readonly bytes: number; readonly sha256: string };
+}
+
+/** An attempt that ended without an outcome. */
+export interface LostAttempt {
+  /** Whether another Redis process has taken over the control keys, or else data has disappeared. */
+  readonly cause: "server-changed" | "data-lost";
+  /** When the coordinator noticed the loss, in milliseconds since the first attempt started. */
+  readonly endedAtMs: number;
 }
 
 export interface RosterEntry {

@@ -67,25 +67,18 @@ export async function expireRunKeys(
   );
 }
 
-/** Deletes the inboxes and queues in `index`, and returns the number of keys deleted. */
+/** Deletes the inboxes, queues and leases in `index`, and returns the number of keys deleted. */
 export async function removeDataKeys(keyspace: Keyspace, index: RunIndex): Promise<number> {
   const { lasting, transient } = await listDataKeys(keyspace, index);
-  return unlink(keyspace.redis, [...lasting, ...transient]);
-}
-
-/** Deletes the leases of the robots in `index`, and returns their number. */
-export function removeLeases({ redis, keys }: Keyspace, { slots }: RunIndex): Promise<number> {
-  return unlink(
-    redis,
-    slots.map((slot) => keys.lease(slot)),
-  );
+  const leases = index.slots.map((slot) => keyspace.keys.lease(slot));
+  return unlink(keyspace.redis, [...lasting, ...transient, ...leases]);
 }
 
 /** Deletes all keys of the run, and returns their number. */
 export async function removeRunKeys(keyspace: Keyspace): Promise<number> {
   const { redis, keys } = keyspace;
   const index = await readRunIndex(keyspace);
-  const removed = (await removeDataKeys(keyspace, index)) + (await removeLeases(keyspace, index));
+  const removed = await removeDataKeys(keyspace, index);
   // The index goes last, so that an interrupted deletion can be repeated.
   return removed + (await redis.unlink(...controlKeys(keys)));
 }

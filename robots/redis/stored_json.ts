@@ -1,11 +1,17 @@
 /**
- * Encodes and decodes the JSON values stored in Redis.
+ * Encodes and decodes the values stored in Redis.
  *
  * @module
  */
 import { isNodeId } from "../../lib/ids.ts";
 import type { Claim } from "../secret/winner_protocol.ts";
-import type { RosterEntry, RunConfig } from "./run_config.ts";
+import {
+  END_STATES,
+  type RosterEntry,
+  type RunConfig,
+  type RunEnd,
+  type RunState,
+} from "./run_config.ts";
 
 export function encodeRunConfig(config: RunConfig): string {
   return JSON.stringify(config);
@@ -13,6 +19,29 @@ export function encodeRunConfig(config: RunConfig): string {
 
 export function decodeRunConfig(json: string): RunConfig {
   return JSON.parse(json) as RunConfig;
+}
+
+/** Returns the fields in which a run's hash holds its outcome. */
+export function encodeRunEnd(end: RunEnd): Record<string, string | number> & { state: RunState } {
+  if (end.cause !== "won") return { state: END_STATES[end.cause], ...end };
+  if (end.win === undefined) return { state: "won" };
+  const { path, bytes, sha256 } = end.win.file;
+  return { state: "won", winner: end.win.robot, host: end.win.host, file: path, bytes, sha256 };
+}
+
+/** Returns the outcome in a run's hash, if it has one. A user may have set only the state. */
+export function decodeRunEnd(fields: Record<string, string | undefined>): RunEnd | undefined {
+  const { state, winner, host = "", file: path = "", bytes, sha256 } = fields;
+  if (state === "won") {
+    if (!winner || !sha256) return { cause: "won" };
+    return {
+      cause: "won",
+      win: { robot: winner, host, file: { path, bytes: Number(bytes), sha256 } },
+    };
+  }
+  if (state !== "stopped" && state !== "failed") return undefined;
+  const { cause = state === "stopped" ? state : "error", reason = state } = fields;
+  return { cause: cause as keyof typeof END_STATES, reason };
 }
 
 export function encodeRosterEntry({ host, pid, generation, state }: RosterEntry): string {

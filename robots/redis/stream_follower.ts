@@ -8,6 +8,7 @@ import { sleep } from "../../lib/platform/deadline.ts";
 import type { StreamEntry } from "../transport/stream_entry.ts";
 import { hashSlot, type RedisClient } from "./client.ts";
 import { close, connect, whenReady } from "./connect.ts";
+import { ignoreOutage } from "./errors.ts";
 import { nextEntries } from "./scan_stream.ts";
 import { parseRedisUrl } from "./url.ts";
 
@@ -63,8 +64,8 @@ export class StreamFollower {
           positions.set(key, entries.at(-1)!.id);
           for (const entry of entries) this.#onEntry(key, entry);
         }
-      } catch {
-        // Redis is temporarily unavailable, or the follower was closed.
+      } catch (error) {
+        ignoreOutage(error);
         if (!this.#isClosed) await sleep(BLOCK_MS);
       }
     }

@@ -141,6 +141,15 @@ end
 redis.call('HSET', state, 'erased', run, 'cursor', stored[2] or '0-0', 'historyEntries', stored[3] or 0)
 for _, key in ipairs(KEYS) do redis.call('PEXPIRE', key, ttl) end`;
 
+/**
+ * Deletes the inbox if it has a message of the lost attempt ARGV[1]. The next attempt may already
+ * use the inbox, and gossip makes up for the messages that it loses.
+ */
+export const DISCARD_INBOX_SCRIPT = `
+for _, entry in ipairs(redis.call('XRANGE', KEYS[1], '-', '+')) do
+  if entry[2][#entry[2] - 2] == ARGV[1] then return redis.call('UNLINK', KEYS[1], KEYS[2]) end
+end`;
+
 /** Returns the number of unread entries. */
 export const COUNT_UNREAD_SCRIPT = `
 return math.max(0, redis.call('XLEN', KEYS[1]) - (redis.call('HGET', KEYS[2], 'historyEntries') or 0))`;

@@ -74,7 +74,7 @@ export async function makeRun(shape: RunShape = {}): Promise<TestRun> {
     );
     shares.set(robotId(`r${i + 1}`), encodeUpdate(words));
   }
-  await store.storeShares(shares);
+  await store.shares.write(shares);
   await store.open();
   return { run, store, leases: new Leases(store.redis, store.keys) };
 }

@@ -4,30 +4,28 @@ import { join } from "node:path";
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 
 import { conflictingSettings, findUnfinishedRun } from "../../coordinator/lifecycle/attach.ts";
+import { readKeptResults } from "../../coordinator/results/kept_results.ts";
 import { Host } from "../../coordinator/host/host.ts";
-import { STOP_REASON } from "../../coordinator/results/run_result.ts";
+import { STOPPED } from "../../coordinator/results/run_result.ts";
 import type { RunView } from "../../coordinator/terminal/run_view.ts";
 import type { RunOptions } from "../../coordinator/options.ts";
 import { Run } from "../../coordinator/run.ts";
-import { RunDirectory } from "../../coordinator/results/run_directory.ts";
 import { createRunConfig } from "../../coordinator/lifecycle/shares.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
-import { sleep } from "../../lib/platform/deadline.ts";
 import { makeLogger } from "../../lib/platform/logger.ts";
 import { sha256 } from "../../lib/storage/write_atomically.ts";
 import { appendEvents } from "../../robots/redis/event_stream.ts";
 import { controlKeys, queueKeys } from "../../robots/redis/keys.ts";
-import { RunStore } from "../../robots/redis/run_store.ts";
 import { claimWinner } from "../../robots/redis/winner_key.ts";
-import { openStore, r1, r2, SECRET, WORDS } from "../cli/fixture.ts";
+import { openStore, r1, r2, r3, SECRET, WORDS } from "../cli/fixture.ts";
 import { eventually } from "../support/eventually.ts";
 import { tempDirectory } from "../support/hearsay.ts";
-import { freshRun, redisUrl } from "../support/redis.ts";
+import { freshRun, redisUrl, startRedis } from "../support/redis.ts";
 import { RUN_CONFIG } from "../support/run_config.ts";
 
 const TIMEOUT_MS = 600_000;
-const TIMED_OUT = new Error("Command timed out");
+const SIGINT = { cause: "interrupted", reason: "interrupted by SIGINT" } as const;
 const STALE = SECRET.toUpperCase();
 
 afterEach(() => void vi.restoreAllMocks());
@@ -60,10 +58,11 @@ async function setUp(overrides: Partial<RunOptions> = {}) {
     update: (view: RunView) => void views.push(view),
     close: vi.fn<() => void>(),
   };
-  const store = await openStore(name);
-  const unfinished = await findUnfinishedRun(store);
+  const url = options.redisUrl ?? redisUrl();
+  let store = await openStore(name, url);
+  const unfinished = await findUnfinishedRun(store, options.dir);
   const logger = makeLogger("error", {});
-  const run = new Run({ options, redisUrl: redisUrl(), display, logger, unfinished });
+  const run = new Run({ options, redisUrl: url, display, logger, unfinished });
   const { redis, keys } = store;
   const file = { path: join(dir, "remote.txt"), bytes: secret.length, sha256: sha256(secret) };
   const report = (...events: Omit<HearsayEvent, "robot">[]) =>
@@ -110,24 +109,25 @@ async function setUp(overrides: Partial<RunOptions> = {}) {
     perform() {
       const outcome = run.perform();
       onTestFinished(async () => {
-        run.interrupt("the test has ended");
+        run.interrupt(STOPPED);
         await outcome.catch(() => {});
       });
       return outcome;
     },
-    claim: (claimant = r1) =>
-      claimWinner(redis, keys, { claimant, generation: 1, digest: file.sha256 }),
+    claim: (claimant = r1) => claimWinner(store, { claimant, generation: 1, digest: file.sha256 }),
     write: () => report({ kind: "winner" }, { kind: "written", file }, { kind: "stopped" }),
-    upload: (text = SECRET) =>
-      store.resultPieces.write(new Map([["secret.txt", Buffer.from(text)]])),
-    announce: () =>
-      store.end("won", {
-        winner: r1,
-        host: "yonder",
-        file: file.path,
-        bytes: file.bytes,
-        sha256: file.sha256,
-      }),
+    upload: (text = SECRET) => store.result.write(new Map([["secret.txt", Buffer.from(text)]])),
+    announce: () => store.end({ cause: "won", win: { robot: r1, host: "yonder", file } }),
+    /** Waits for another attempt to open, in which the test then plays the robots. */
+    async nextAttempt() {
+      await eventually(async () => {
+        const { id, state } = await store.runFields();
+        return id !== store.id && state === "running";
+      });
+      store = await openStore(name, url);
+      await store.describe();
+      return store;
+    },
   };
 }
 
@@ -141,16 +141,15 @@ const read = (path: string) => readFileSync(path, "utf8");
 
 describe("setup", () => {
   test.each([true, false])(
-    "stores the run although each step times out once (shown: %s)",
+    "stores the run although Redis drops the connection (shown: %s)",
     async (showSecret) => {
-      for (const step of ["create", "setFaults", "setPreview", "open"] as const)
-        vi.spyOn(RunStore.prototype, step).mockRejectedValueOnce(TIMED_OUT);
-      const { store, ...t } = await prepared({ showSecret });
+      const { store, ...t } = await setUp({ showSecret, redisUrl: (await startRedis()).url });
+      await t.prepare(() => store.redis.client("KILL", "TYPE", "NORMAL"));
       void t.perform();
       expect(t.notes[0]).toBe("Redis is not responding; waiting up to 30 s");
       expect(await t.state()).toBe("running");
-      expect((await store.shares([r1, r2])).size).toBe(2);
-      expect((await store.faults()).plan?.rules).toHaveLength(1);
+      expect((await store.shares.read([r1, r2])).size).toBe(2);
+      expect((await store.faults.get()).plan?.rules).toHaveLength(1);
       expect((await store.preview()) !== undefined).toBe(showSecret);
       expect(JSON.parse(read(t.local("run.json")))).toMatchObject({
         id: store.id,
@@ -160,16 +159,6 @@ describe("setup", () => {
       expect(await store.redis.llen(queueKeys(store.keys.startQueue).jobLists[0]!)).toBe(2);
     },
   );
-
-  test("recognizes its own run after the reply to its creation was lost", async () => {
-    const store = await openStore(freshRun());
-    const send = store.redis.eval.bind(store.redis);
-    vi.spyOn(store.redis, "eval").mockImplementationOnce((...args) =>
-      send(...args).then(() => Promise.reject(TIMED_OUT)),
-    );
-    await expect(store.create(RUN_CONFIG)).rejects.toBe(TIMED_OUT);
-    expect([await store.create(RUN_CONFIG), await store.create(RUN_CONFIG)]).toEqual([true, false]);
-  });
 
   test.each([
     ["the name is in use", "dealing"],
@@ -185,7 +174,6 @@ describe("setup", () => {
   test("a host waits for the shares for as long as pieces keep arriving", async () => {
     const { store, skip, local } = await setUp();
     await store.create(RUN_CONFIG);
-    const polls = vi.spyOn(RunStore.prototype, "describe");
     const host = new Host({
       redisUrl: redisUrl(),
       run: store.run,
@@ -195,6 +183,7 @@ describe("setup", () => {
       logger: makeLogger("error", {}),
       logLevel: "error",
     });
+    const polls = vi.spyOn(host.store, "describe");
     onTestFinished(() => host.close());
     const failure = host.start().catch(String);
     for (const piece of [1, 2, 3]) {
@@ -209,15 +198,8 @@ describe("setup", () => {
 
   test("does not reopen a run that was stopped meanwhile", async () => {
     const t = await setUp();
-    await t.prepare(() => t.store.end("stopped"));
-    expect((await t.perform()).problems).toEqual([STOP_REASON]);
-  });
-
-  test("re-creates a run that Redis lost meanwhile", async () => {
-    const t = await setUp();
-    await t.prepare(() => t.store.redis.del(t.store.keys.run));
-    expect(await t.store.describe()).toMatchObject({ state: "running" });
-    void t.perform();
+    await t.prepare(() => t.store.end({ cause: "stopped", reason: "stopped by the test" }));
+    expect((await t.perform()).problems).toEqual(["stopped before any robot won"]);
   });
 
   test.each([
@@ -239,9 +221,19 @@ describe("setup", () => {
 });
 
 describe("the monitor", () => {
+  test("fails the run on a programming error instead of taking it for an outage", async () => {
+    const t = await prepared();
+    const error = new TypeError("timeoutMs is not a function");
+    vi.spyOn(t.display, "update").mockImplementationOnce(() => {
+      throw error;
+    });
+    await expect(t.perform()).rejects.toBe(error);
+    expect(await t.state()).toBe("failed");
+  });
+
   test("stores the first interruption", async () => {
     const t = await prepared();
-    for (const reason of ["first", "second"]) t.run.interrupt(reason);
+    for (const reason of ["first", "second"]) t.run.interrupt({ ...SIGINT, reason });
     expect((await t.perform()).problems).toEqual(["first"]);
     expect(await t.store.runFields()).toMatchObject({ state: "stopped", reason: "first" });
   });
@@ -296,25 +288,15 @@ describe("the monitor", () => {
   });
 
   test("blames an unavailable Redis for a timeout, without waiting for it", async () => {
-    const t = await prepared();
-    vi.spyOn(RunStore.prototype, "describe").mockRejectedValue(TIMED_OUT);
+    const server = await startRedis();
+    const t = await prepared({ redisUrl: server.url });
+    const outcome = t.perform();
+    await t.polled();
+    await server.stop();
+    await t.polled();
     t.skip(TIMEOUT_MS);
-    expect((await t.perform()).problems).toEqual([
-      expect.stringMatching(/; Redis is not responding$/),
-    ]);
+    expect((await outcome).problems).toEqual([expect.stringMatching(/; Redis is not responding$/)]);
     expect(t.notes).toEqual([]);
-  });
-
-  test("restores the run after data loss", async () => {
-    const { store, ...t } = await prepared();
-    await t.report({ kind: "stopped", generation: 4 });
-    void t.perform();
-    await t.polled();
-    await store.redis.del(...controlKeys(store.keys));
-    await t.polled();
-    await eventually(async () => (await store.shares([r1, r2])).size === 2);
-    expect([await t.state(), await store.lastGeneration(r1)]).toEqual(["running", 4]);
-    expect(await store.preview()).toHaveLength(WORDS.length);
   });
 
   test.each([
@@ -337,7 +319,7 @@ describe("the monitor", () => {
   test("fails the run if its winner has used up its restarts", async () => {
     const t = await prepared();
     await t.claim();
-    await t.store.setRoster(r1, { host: "yonder", pid: 1, generation: 9, state: "failed" });
+    await t.store.roster.set(r1, { host: "yonder", pid: 1, generation: 9, state: "failed" });
     expect((await t.perform()).problems).toEqual([
       expect.stringContaining("r1 has won but has not written"),
     ]);
@@ -358,6 +340,146 @@ describe("the monitor", () => {
     t.skip(15_000);
     expect((await outcome).problems).toEqual([]);
     expect([await t.state(), read(t.out)]).toEqual(["won", SECRET]);
+  });
+});
+
+describe("a lost attempt", () => {
+  type Setup = Awaited<ReturnType<typeof setUp>>;
+  const flush = ({ store }: Setup) => store.redis.del(controlKeys(store.keys));
+  const restart = ({ store }: Setup) => store.redis.hset(store.keys.run, "server", "earlier");
+
+  test("is followed by one with the same shares, the current faults and no old messages", async () => {
+    const t = await prepared();
+    const { redis, keys } = t.store;
+    const shares = await t.store.shares.read([r1, r2]);
+    const outcome = t.perform();
+    await t.store.faults.set({ rules: [] });
+    await t.store.roster.add(r3, { host: "h", pid: 1, generation: 1, state: "running" });
+    await redis.xadd(keys.inbox(r3), "*", "body", "words");
+    await t.report({ kind: "winner" });
+    await t.polled();
+    await flush(t);
+    const next = await t.nextAttempt();
+    expect(await next.shares.read([r1, r2])).toEqual(shares);
+    expect([(await next.faults.get()).plan, await redis.exists(keys.inbox(r3))]).toEqual([
+      { rules: [] },
+      0,
+    ]);
+    for (const step of [t.upload, t.announce]) await step();
+    expect(await outcome).toMatchObject({
+      problems: [],
+      warnings: [],
+      result: { claims: 1, attempts: 2, lostAttempts: [{ cause: "data-lost" }] },
+    });
+    expect(t.notes).toEqual(["Redis lost the run's data; starting attempt 2"]);
+    expect([read(t.out), JSON.parse(read(t.local("run.json"))).id]).toEqual([SECRET, next.id]);
+    expect(read(t.local("report.html"))).toContain("This report shows attempt 2");
+  });
+
+  test("is replaced if the loss comes before the hosts have registered", async () => {
+    const t = await setUp({ expectedHosts: 1 });
+    await t.prepare(() => flush(t));
+    void t.perform();
+    expect(await (await t.nextAttempt()).shares.count()).toBe(2);
+  });
+
+  test("uses up part of the timeout, also for a replacement coordinator", async () => {
+    const t = await prepared();
+    const detached = t.perform();
+    await t.polled();
+    t.skip(0.6 * TIMEOUT_MS);
+    await flush(t);
+    await t.nextAttempt();
+    t.run.detach();
+    await expect(detached).rejects.toThrow("continues without");
+    const second = await prepared({ run: t.store.run });
+    second.skip(0.4 * TIMEOUT_MS + 1000);
+    expect(await second.perform()).toMatchObject({
+      problems: [expect.stringContaining("no winner within 10 min")],
+      result: { attempts: 2 },
+    });
+  });
+
+  test("fails the run if it is the tenth", async () => {
+    const t = await prepared();
+    const outcome = t.perform();
+    for (let attempt = 1; attempt < 10; attempt++) await flush(t).then(() => t.nextAttempt());
+    await flush(t);
+    expect(await outcome).toMatchObject({
+      problems: ["Redis lost the run's data; giving up after 10 attempts"],
+      result: { attempts: 10 },
+    });
+    expect(await t.state()).toBe("failed");
+  });
+
+  test.for([true, false])("passes on whether the run is paused: %s", async (isPaused) => {
+    const t = await prepared({ startsPaused: true });
+    void t.perform();
+    if (!isPaused) await t.store.unpause();
+    await t.polled();
+    await flush(t);
+    const next = await t.nextAttempt();
+    await t.polled();
+    expect([next.isPaused, t.views.at(-1)?.isPaused]).toEqual([isPaused, isPaused]);
+  });
+
+  test("is noticed after a rollback, even if the user may not run INFO", async () => {
+    const t = await setUp({ redisUrl: (await startRedis()).url });
+    const { redis, keys } = t.store;
+    await redis.acl("SETUSER", "default", "-info");
+    await t.prepare();
+    void t.perform();
+    const snapshot = await redis.dumpBuffer(keys.run);
+    await t.polled();
+    await redis.restore(keys.run, 0, snapshot, "REPLACE");
+    expect(await (await t.nextAttempt()).runFields()).toMatchObject({ server: "" });
+  });
+
+  test("is not repeated once the file is written, and its results can be exported", async () => {
+    const t = await prepared({ keepResults: true });
+    const outcome = t.perform();
+    await t.write();
+    await t.polled();
+    await flush(t);
+    expect(await outcome).toMatchObject({ problems: [], result: { winner: r1, attempts: 1 } });
+    expect(await t.store.describe()).toMatchObject({ state: "won", isReported: true });
+    expect((await readKeptResults(t.store))?.get("secret.txt")?.toString()).toBe(SECRET);
+  });
+
+  test.for(["Ctrl-C", "stop"])("is not repeated after %s", async (cause) => {
+    const t = await prepared();
+    await (cause === "stop"
+      ? restart(t).then(() => t.store.end(STOPPED))
+      : flush(t).then(() => t.run.interrupt(SIGINT)));
+    expect((await t.perform()).result.attempts).toBe(1);
+    expect(await t.state()).toBe("stopped");
+  });
+
+  test("is not taken for a newer run, and a newer run is not taken for a loss", async () => {
+    const t = await prepared();
+    const { redis, keys } = t.store;
+    const outcome = t.perform();
+    await redis.hset(keys.run, { id: "from a snapshot", createdAtMs: 1, state: "won" });
+    await t.nextAttempt();
+    await redis.hset(keys.run, { id: "newer", createdAtMs: 2 * Date.now() });
+    await expect(outcome).rejects.toThrow("another coordinator took over");
+    expect(await t.store.runFields()).toMatchObject({ id: "newer", state: "running" });
+  });
+
+  test("is followed up by a replacement coordinator, unless its run has ended since", async () => {
+    const first = await prepared();
+    first.run.detach();
+    await expect(first.perform()).rejects.toThrow("continues without");
+    await restart(first);
+    const { redis, keys, run } = first.store;
+    const snapshot = await redis.dumpBuffer(keys.run);
+    const second = await prepared({ run });
+    const outcome = second.perform();
+    await second.nextAttempt();
+    second.run.interrupt(SIGINT);
+    expect((await outcome).result.lostAttempts).toMatchObject([{ cause: "server-changed" }]);
+    await redis.restore(keys.run, 0, snapshot, "REPLACE");
+    expect(await findUnfinishedRun(first.store, second.options.dir)).toBeUndefined();
   });
 });
 
@@ -427,41 +549,31 @@ describe("teardown", () => {
     await t.upload();
     await t[step]();
     if (cause === "timeout") t.skip(TIMEOUT_MS);
-    else t.run.interrupt("interrupted by SIGINT");
+    else t.run.interrupt(SIGINT);
     expect(await t.perform()).toMatchObject({ problems: [], warnings: [] });
     expect([await t.state(), read(t.out)]).toEqual(["won", SECRET]);
   });
 
   test("reports a win without its events, although Redis never answers again", async () => {
-    const t = await prepared();
+    const server = await startRedis();
+    const t = await prepared({ redisUrl: server.url });
     await t.announce();
-    const description = await t.store.describe();
-    vi.spyOn(RunStore.prototype, "describe").mockImplementation(() => {
-      if (t.views.length === 0) return Promise.resolve(description);
-      t.skip(10_000);
-      return Promise.reject(TIMED_OUT);
+    vi.spyOn(t.display, "update").mockImplementationOnce(() => {
+      process.kill(server.pid, "SIGKILL");
+      const timer = setInterval(() => t.skip(10_000), 100);
+      onTestFinished(() => clearInterval(timer));
     });
     expect(await t.perform()).toMatchObject({ problems: [], result: { winner: r1 } });
     expect(t.notes).toEqual(["Redis is not responding; waiting up to 30 s"]);
   });
 
   test("locates the file of a winner that has since been restarted on this host", async () => {
-    vi.spyOn(Host.prototype, "start").mockResolvedValue();
-    vi.spyOn(Host.prototype, "hasStarted").mockReturnValue(true);
-    const t = await prepared({ hosted: 1 });
-    await t.report({ kind: "started", generation: 2, host: "here" });
-    await Promise.all([t.upload(), t.announce()]);
-    expect((await t.perform()).result).toMatchObject({ host: "yonder", file: t.file.path });
-  });
-
-  test("compares the winner key before it writes the results, even if Redis is slow", async () => {
-    const t = await prepared();
-    writeFileSync(t.file.path, SECRET);
-    await Promise.all([t.claim(r2), t.write(), t.announce()]);
-    vi.spyOn(RunStore.prototype, "isReplaced").mockImplementation(() =>
-      sleep(500).then(() => false),
-    );
-    expect((await t.perform()).problems).toEqual(["2 robots claimed to be the winner"]);
+    const t = await prepared({ hosted: 2, robots: 1, copies: 1, quietMs: TIMEOUT_MS });
+    const outcome = t.perform();
+    await eventually(() => t.views.at(-1)?.tally.started === 1);
+    await t.upload();
+    await t.announce();
+    expect((await outcome).result).toMatchObject({ host: "yonder", file: t.file.path });
   });
 
   test("waits for the last events of a remote robot", async () => {
@@ -491,22 +603,21 @@ describe("a replacement coordinator", () => {
     expect(await first.state()).toBe("dealing");
     void (await prepared({ ...HIDDEN, run: first.store.run })).perform();
     expect(await first.state()).toBe("running");
-    expect((await first.store.shares([r1, r2])).size).toBe(2);
+    expect((await first.store.shares.read([r1, r2])).size).toBe(2);
   });
 
-  test("keeps the faults and the deadline, and restores the shares and their expiry", async () => {
+  test("keeps the faults and the deadline, and renews the expiry of the shares", async () => {
     const { store, same } = await detached();
     const { redis, keys } = store;
     expect(await redis.pttl(keys.shares)).toBeLessThanOrEqual(TIMEOUT_MS);
-    await store.setFaults({ rules: [] });
-    await redis.hdel(keys.shares, r1);
+    await store.faults.set({ rules: [] });
     await redis.hincrbyfloat(keys.run, "startedAtMs", -TIMEOUT_MS / 2);
     const second = await prepared(same);
     expect(second.run.faults).toEqual({ rules: [] });
     const outcome = second.perform();
     await second.polled();
-    expect((await store.faults()).plan).toEqual({ rules: [] });
-    expect((await store.shares([r1, r2])).size).toBe(2);
+    expect((await store.faults.get()).plan).toEqual({ rules: [] });
+    expect((await store.shares.read([r1, r2])).size).toBe(2);
     expect(await redis.pttl(keys.shares)).toBeGreaterThan(TIMEOUT_MS);
     second.skip(TIMEOUT_MS / 2);
     expect((await outcome).problems[0]).toContain("no winner within");
@@ -520,37 +631,35 @@ describe("a replacement coordinator", () => {
         kind: "stopped",
       });
       if (isTrimmed) await store.redis.xtrim(store.keys.events, "MAXLEN", 101);
-      await store.end("failed", { reason: "overdue" });
+      await store.end({ cause: "timeout", reason: "overdue" });
       const second = await prepared(same);
       const { result, problems, warnings } = await second.perform();
       expect([result.messages.sent, problems]).toEqual([isTrimmed ? 100 : 2500, ["overdue"]]);
       expect(warnings.join().includes("earliest events")).toBe(isTrimmed);
-      expect(await findUnfinishedRun(store)).toBeUndefined();
+      expect(await findUnfinishedRun(store, "")).toBeUndefined();
     },
   );
 
   test("collects the result again if its predecessor was terminated while writing it", async () => {
     const first = await prepared(HIDDEN);
     for (const step of [first.claim, first.write, first.upload, first.announce]) await step();
-    vi.spyOn(RunDirectory.prototype, "report").mockImplementationOnce(async () =>
-      first.run.detach(),
-    );
+    // The coordinator reads --out once it has downloaded the result.
+    vi.spyOn(first.options, "out", "get").mockImplementation(() => void first.run.detach());
     await expect(first.perform()).rejects.toThrow(DETACHED);
     const second = await prepared({ ...HIDDEN, run: first.store.run });
     expect(await second.perform()).toMatchObject({ problems: [], warnings: [] });
     expect(read(second.out)).toBe(SECRET);
   });
 
-  test("is not disturbed by its predecessor, even after Redis has lost the term", async () => {
+  test("is not disturbed by its predecessor", async () => {
     const first = await prepared(HIDDEN);
     const { redis, keys, run } = first.store;
     const second = await prepared({ ...HIDDEN, run, dir: first.local("..") });
     void second.perform();
-    await redis.hdel(keys.run, "term");
     await second.polled();
-    first.run.interrupt("interrupted by SIGINT");
+    first.run.interrupt(SIGINT);
     await expect(first.perform()).rejects.toThrow("another coordinator took over");
-    expect(await findUnfinishedRun(first.store)).toMatchObject({ state: "running" });
+    expect(await findUnfinishedRun(first.store, "")).toMatchObject({ state: "running" });
     expect(await redis.pttl(keys.shares)).toBeGreaterThan(TIMEOUT_MS);
     expect(readdirSync(first.local()).filter((name) => name.startsWith("events"))).toHaveLength(2);
   });
@@ -560,8 +669,8 @@ describe("a replacement coordinator", () => {
     const second = await setUp(same);
     await expect(second.prepare(() => Promise.reject(new Error("busy")))).rejects.toThrow("busy");
     expect(await state()).toBe("running");
-    await store.end("stopped");
-    expect(await findUnfinishedRun(store)).toBeUndefined();
+    await store.end({ cause: "stopped", reason: "stopped by the test" });
+    expect(await findUnfinishedRun(store, "")).toBeUndefined();
   });
 
   test.each<[Partial<RunOptions>, string[]]>([

@@ -95,7 +95,7 @@ test("refuses other settings, and collects a win from which only Redis is left",
   await t.unblock();
   await t.host.finished;
   expect(await t.store.redis.exists(t.store.keys.shares)).toBe(0);
-  rmSync((await t.store.describe())!.win!.file.path);
+  rmSync((await t.store.runFields())["file"]!);
   await t.expectWin(t.coordinate());
 });
 

@@ -7,7 +7,7 @@ import { type AddressInfo, connect, createServer } from "node:net";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 
-import { endRun } from "../../cli/run/stop.ts";
+import { endRun } from "../../coordinator/host/erase_secret.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
 import { makeRun, openStore, r1 } from "../cli/fixture.ts";
 import { eventually } from "../support/eventually.ts";
@@ -149,13 +149,14 @@ test.each(["robot", "host", "coordinator"])(
   async (victim) => {
     using link = await slowLink(redisUrl(), 5);
     const { store, run, host, delivered } = await start({ hostUrl: link.url, bytes: 4e6 });
-    await eventually(async () => (await store.resultPieces.count()) > 200);
-    const robot = await store.rosterEntry(r1);
+    await eventually(async () => (await store.result.count()) > 200);
+    const robot = await store.roster.get(r1);
     process.kill({ robot, host, coordinator: run }[victim]!.pid, "SIGKILL");
     await (victim === "coordinator" ? host!.finished : delivered());
     expect((await store.poll()).state).toBe("won");
     // Without a coordinator, the result waits for a replacement until it expires.
-    if (victim === "coordinator") await endRun(store, "stopped");
+    if (victim === "coordinator")
+      await endRun(store, { cause: "stopped", reason: "stopped by the test" });
     expect(await store.redis.exists(store.keys.result, store.keys.shares)).toBe(0);
   },
 );
@@ -163,16 +164,16 @@ test.each(["robot", "host", "coordinator"])(
 test("another host completes the upload of a winner whose host is stopped", LONG, async () => {
   using link = await slowLink(redisUrl(), 5);
   const { store, host, delivered } = await start({ hostUrl: link.url, bytes: 4e6 });
-  await eventually(async () => (await store.rosterEntry(r1)) !== undefined);
+  await eventually(async () => (await store.roster.get(r1)) !== undefined);
   startHearsay(["host", store.run, "--runs-dir", tempDirectory(), "--redis", redisUrl()]);
-  await eventually(async () => (await store.resultPieces.count()) > 200);
+  await eventually(async () => (await store.result.count()) > 200);
   host!.process.kill("SIGTERM");
   expect(await delivered()).toMatchObject({ claims: 1, restarts: 1 });
 });
 
 test("a robot that started without its share loads it once it has been restored", async () => {
   const { run, store } = await makeRun({ robots: 1 });
-  const shares = await store.shares([r1]);
+  const shares = await store.shares.read([r1]);
   await store.redis.del(store.keys.shares);
   const host = startHearsay([
     "host",
@@ -185,7 +186,7 @@ test("a robot that started without its share loads it once it has been restored"
     "info",
   ]);
   await eventually(() => host.stderr().includes("robot-joined"));
-  await store.storeShares(shares);
+  await store.shares.write(shares);
   await host.finished;
   expect((await store.poll()).state).toBe("won");
 });

@@ -66,7 +66,7 @@ test("restarts one robot after a kill or poison message, and all after a process
   const { store, waitForEvent, finish } = await startRun();
   await waitForEvent({ robot: FIRST, robotsComplete: 10 });
   await waitForEvent({ robot: SECOND, robotsComplete: 10 });
-  const { pid } = (await store.rosterEntry(FIRST))!;
+  const { pid } = (await store.roster.get(FIRST))!;
 
   await sendControl(store.redis, store.keys, { command: "kill", robot: r1 });
   await waitForEvent({ kind: "restarted", robot: r1, generation: 2 });
@@ -81,10 +81,10 @@ test("restarts one robot after a kill or poison message, and all after a process
   });
   await store.redis.xadd(store.keys.inbox(FIRST), "*", "to", r2, "body", body);
   await waitForEvent({ kind: "restarted", robot: r2, generation: 2 });
-  expect(await store.rosterEntry(FIRST)).toMatchObject({ pid, generation: 1 });
+  expect(await store.roster.get(FIRST)).toMatchObject({ pid, generation: 1 });
 
   // The new process must let r2 finish, although another robot would claim first.
-  await claimWinner(store.redis, store.keys, {
+  await claimWinner(store, {
     claimant: r2,
     generation: 2,
     digest: sha256(Buffer.from(SECRET)),
@@ -120,7 +120,7 @@ test("--wait-for-all stops counting a group while its process is down", LONG, as
   const completeCount = () => store.redis.hget(store.keys.complete, FIRST);
   await eventually(async () => (await completeCount()) === "10");
   // Freeze the process first, so that none of its reports is in flight when it dies.
-  process.kill((await store.rosterEntry(FIRST))!.pid, "SIGSTOP");
+  process.kill((await store.roster.get(FIRST))!.pid, "SIGSTOP");
   await sendControl(store.redis, store.keys, { command: "kill", robot: FIRST, forMs: 600_000 });
   await eventually(async () => (await completeCount()) === "0");
   await sendControl(store.redis, store.keys, { command: "resume", robot: FIRST });

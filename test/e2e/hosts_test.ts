@@ -58,7 +58,7 @@ async function startRun(...more: string[]) {
   };
   /** Lists the robots running on a host. */
   const robotsOn = async (host: string): Promise<RobotId[]> =>
-    [...(await store.roster())].flatMap(([robot, entry]) =>
+    [...(await store.roster.all())].flatMap(([robot, entry]) =>
       entry.host === host && entry.state === "running" ? [robot] : [],
     );
   return { run, coordinator, store, startHost, on: robotsOn };
@@ -80,7 +80,7 @@ test("another host takes over a paused host's robots, and the old robot processe
   earth.process.kill("SIGSTOP");
   await eventually(async () => (await robotsOn("mars")).length === 4);
   await eventually(() => robotProcessesOf(run).length === 4);
-  await store.setFaults({ rules: [] });
+  await store.faults.set({ rules: [] });
   const done = await coordinator.finished;
   expect(done.code, done.stderr).toBe(0);
   const { restarts, claims, file } = resultOf(done);
@@ -105,10 +105,10 @@ test("a run succeeds when host clocks are ten minutes ahead or behind", LONG, as
     await eventually(async () => (await robotsOn(name)).length === 2);
     // A killed robot must restart promptly, on any host.
     const [victim] = await robotsOn(name);
-    const { generation } = (await store.rosterEntry(victim!))!;
+    const { generation } = (await store.roster.get(victim!))!;
     await sendControl(store.redis, store.keys, { command: "kill", robot: victim! });
     await eventually(async () => {
-      const now = await store.rosterEntry(victim!);
+      const now = await store.roster.get(victim!);
       return now?.state === "running" && now.generation > generation;
     });
   }
@@ -121,7 +121,7 @@ test("a run succeeds when host clocks are ten minutes ahead or behind", LONG, as
         known !== null && known === total && tickAgeMs !== null && Math.abs(tickAgeMs) < 60_000,
     );
   });
-  await store.setFaults({ rules: [] });
+  await store.faults.set({ rules: [] });
   const done = await coordinator.finished;
   expect(done.code, done.stderr).toBe(0);
   const { convergedMs, elapsedMs } = resultOf(done);
@@ -146,7 +146,7 @@ test("a run finishes on the remaining host after the coordinator is killed", asy
   await eventually(async () => (await robotsOn("venus")).length === 2);
   coordinator.process.kill("SIGKILL");
   await eventually(async () => (await robotsOn("venus")).length === 4);
-  await store.setFaults({ rules: [] });
+  await store.faults.set({ rules: [] });
   expect((await venus.finished).code).toBe(0);
   const { config, state } = (await store.describe())!;
   expect(state).toBe("won");
@@ -159,17 +159,17 @@ test("with --add-robot, a host that would stand by adds a robot until it is stop
   const extra = startHost("extra", 4, {}, "--add-robot");
   await eventually(async () => (await robotsOn("extra")).length > 0);
   expect(await robotsOn("extra")).toEqual(["r2"]);
-  expect((await store.rosterEntry(r1))?.generation).toBe(1);
+  expect((await store.roster.get(r1))?.generation).toBe(1);
   extra.process.kill("SIGTERM");
   await extra.finished;
-  expect(await store.slots()).toEqual([r1]);
+  expect(await store.roster.slots()).toEqual([r1]);
   expect((await readRunIndex(store)).slots).toEqual(["r1", "r2"]);
 });
 
 test("a stopped host with --add-robot leaves the initial robots and the winner to others", async () => {
   const { run, store } = await makeRun({ robots: 1, config: { quietMs: 3_600_000 } });
   for (const robot of [r2, r3])
-    await store.addRobot(robot, { host: "", pid: 0, generation: 0, state: "restarting" });
+    await store.roster.add(robot, { host: "", pid: 0, generation: 0, state: "restarting" });
   await store.redis.set(
     store.keys.winner,
     JSON.stringify({ claimant: r3, generation: 1, digest: "" }),
@@ -186,7 +186,7 @@ test("a stopped host with --add-robot leaves the initial robots and the winner t
   await eventually(() => host.stderr().match(/robot-joined/g)?.length === 3);
   host.process.kill("SIGTERM");
   await host.finished;
-  expect([...(await store.roster()).keys()].sort()).toEqual([r1, r3]);
+  expect([...(await store.roster.all()).keys()].sort()).toEqual([r1, r3]);
 });
 
 test("hosts that wait for a run start with equal shares", LONG, async () => {

@@ -67,7 +67,7 @@ test("says that a killed robot cannot restart while the supervision queue is pau
   });
   onTestFinished(() => queue.close());
   await queue.pause();
-  process.kill((await store.rosterEntry(robotId("r1")))!.pid, "SIGKILL");
+  process.kill((await store.roster.get(robotId("r1")))!.pid, "SIGKILL");
   await eventually(() => coordinator.stderr().includes("cannot finish"));
   expect(coordinator.stderr()).toContain("the supervision queue is paused, so r1 cannot start");
 
@@ -158,7 +158,7 @@ test.for([[["--wait-for-all"]], [[]]])(
     await host.finished;
     // Reaching the limit by crashing would take a minute.
     const store = await openStore(run);
-    await store.setRoster(robotId(lost!.robot), {
+    await store.roster.set(robotId(lost!.robot), {
       host: "",
       pid: 1,
       generation: 1,

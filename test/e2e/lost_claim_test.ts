@@ -69,7 +69,7 @@ async function runUntil(
   await run.waitForAll("hindered", shard.replica.redis, runKeys(run.name));
   await shard.replica.redis.replicaof("NO", "ONE");
   for (const { redis } of [shard.replica, shard.primary]) {
-    await new RunStore(redis, run.name).setFaults({ rules: [] });
+    await new RunStore(redis, run.name).faults.set({ rules: [] });
   }
   await proxy.split;
   return { run, proxy, shard };

@@ -38,7 +38,7 @@ describe("one host takes over from a partitioned and a killed host", LONG, () =>
     mars.namespace.partition();
     venus.namespace.killProcesses();
     await expect.poll(() => processesByHost(store), POLLING).toEqual({ earth: PROCESSES });
-    await store.setFaults({ rules: [] });
+    await store.faults.set({ rules: [] });
 
     const done = await coordinator.finished;
     expect(done.code, done.stderr).toBe(0);
@@ -95,7 +95,7 @@ async function startRedisIn({ launcher: [path, ...args] }: NetworkNamespace): Pr
 
 async function processesByHost(store: RunStore): Promise<Record<string, number>> {
   const counts: Record<string, number> = {};
-  for (const { host, state } of (await store.roster()).values()) {
+  for (const { host, state } of (await store.roster.all()).values()) {
     if (state === "running") counts[host] = (counts[host] ?? 0) + 1;
   }
   return counts;

@@ -88,7 +88,7 @@ test("a robot quarantines a conflicting forged update and restarts once", async 
   const { run, directory, running, redis, store, unblock } = await startRun();
   const { config } = (await store.describe())!;
   const codec = secretCodec(config.secret.wordCount);
-  const known = codec.decodeUpdate((await store.shares([victim])).get(victim)!)![0]!;
+  const known = codec.decodeUpdate((await store.shares.read([victim])).get(victim)!)![0]!;
   const from = robotId("mallory");
   const forged = {
     from,

@@ -49,7 +49,7 @@ async function openStore(run: RunName): Promise<RunStore> {
 /** Returns the run's store once all four robots have registered. */
 async function waitForRobots(run: RunName): Promise<RunStore> {
   const store = await openStore(run);
-  await eventually(async () => (await store.roster()).size === 4);
+  await eventually(async () => (await store.roster.all()).size === 4);
   return store;
 }
 
@@ -200,7 +200,7 @@ test("the winner recovers from crashes during the claim and the file write", asy
   ]);
   const store = await waitForRobots(run.run);
   await eventually(async () => {
-    const { state, generation } = (await store.rosterEntry(robotId("r1")))!;
+    const { state, generation } = (await store.roster.get(robotId("r1")))!;
     return state === "restarting" || generation > 1;
   });
   // The partial file exists only until the winner restarts, so polling could miss it.
@@ -209,7 +209,7 @@ test("the winner recovers from crashes during the claim and the file write", asy
     if (file?.includes("secret.txt")) files.add(file);
   });
   onTestFinished(() => watcher.close());
-  await store.setFaults({ rules: [crashAtWrite] });
+  await store.faults.set({ rules: [crashAtWrite] });
   const { result, events, fired } = await waitForSuccess(run);
   await eventually(() => files.has("secret.txt"));
   expect(fired.slice(0, 2)).toEqual([1, 1]);
@@ -248,8 +248,7 @@ test(
     expect(left.length).toBeLessThan(4);
     // Simulate Redis data loss, which makes every process write its state back to Redis.
     await store.redis.hdel(store.keys.run, "epoch");
-    await eventually(async () => (await store.describe())?.epoch !== undefined);
-    await store.setFaults({ rules: [] });
+    await store.faults.set({ rules: [] });
     const { result } = await waitForSuccess(run);
     expect(await holders()).toEqual(left);
     expect(new Set(await words()).size).toBe(config.secret.wordCount);
@@ -302,13 +301,13 @@ test("replacing the fault plan resumes paused robots and restarts killed ones", 
   };
   const crash: Rule = { kind: "crash", everyMs: 200, downMs: 60_000, robots: [r2] };
   await faults(waiting, crash, ...longPauses(r1));
-  const { pid } = (await store.rosterEntry(r1))!;
+  const { pid } = (await store.roster.get(r1))!;
   await eventually(() => isStopped(pid));
-  await eventually(async () => (await store.rosterEntry(r2))?.state === "restarting");
+  await eventually(async () => (await store.roster.get(r2))?.state === "restarting");
   await faults(waiting);
   await eventually(() => !isStopped(pid));
-  await eventually(async () => (await store.rosterEntry(r2))?.state === "running");
-  expect((await store.rosterEntry(r1))!.pid).toBe(pid);
+  await eventually(async () => (await store.roster.get(r2))?.state === "running");
+  expect((await store.roster.get(r1))!.pid).toBe(pid);
   await faults({ kind: "delay", delayMs: 1 });
   const { events } = await waitForSuccess(started);
   const injected = events.filter(
@@ -321,7 +320,7 @@ test("a paused robot exits when its host is killed", async () => {
   const r1 = robotId("r1");
   const { run, running } = await startRun([...longPauses(r1), { kind: "write-error", rate: 1 }]);
   const store = await waitForRobots(run);
-  const { pid } = (await store.rosterEntry(r1))!;
+  const { pid } = (await store.roster.get(r1))!;
   await eventually(() => isStopped(pid));
   running.process.kill("SIGKILL");
   await eventually(() => robotProcessesOf(run).length === 0);

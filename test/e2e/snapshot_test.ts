@@ -86,9 +86,9 @@ test("ignores the words, events, robots and winner of an earlier run", async () 
     "--exchange",
     "push",
   );
-  await eventually(async () => (await store.rosterEntry(R1)) !== undefined);
+  await eventually(async () => (await store.roster.get(R1)) !== undefined);
   // No host has room for r3, so its start job stays queued. Words pile up in the inbox of r1.
-  const { pid } = (await store.rosterEntry(R1))!;
+  const { pid } = (await store.roster.get(R1))!;
   process.kill(pid, "SIGSTOP");
   await eventually(async () => (await inboxSizes(store, [R1])).get(R1)! > 2).finally(() =>
     process.kill(pid, "SIGKILL"),
@@ -135,7 +135,7 @@ test("keeps the fault plan and generations that are newer than the snapshot", LO
   await eventually(async () =>
     (await store.redis.hget(store.keys.faults, "inWords"))!.includes("25%"),
   );
-  await eventually(async () => (await store.lastGeneration(R1)) === 2);
+  await eventually(async () => (await store.roster.lastGeneration(R1)) === 2);
   await unblockClaims(url, run);
   await expectCleanWin(running, 1);
 });

@@ -56,7 +56,7 @@ test("restarts robots that freeze while starting or running, but no paused or he
   await sendControl(store.redis, store.keys, { command: "pause", robot: r2, forMs: 600_000 });
   // The paused robot must be silent for longer than the frozen one.
   await sleep(2000);
-  freeze((await store.rosterEntry(r1))!.pid);
+  freeze((await store.roster.get(r1))!.pid);
   for (const robot of ["r1", "r4"]) await printed(`${robot} was restarted`);
   await printed("warning: r1: its process was frozen");
   const queue = store.keys.startQueue;
@@ -77,7 +77,7 @@ test("restarts a winner in an endless loop, with timer ticks", LONG, async () =>
     ),
   );
   await printed("r1 is the winner");
-  process.kill((await store.rosterEntry(r1))!.pid, "SIGUSR2");
+  process.kill((await store.roster.get(r1))!.pid, "SIGUSR2");
   expect(await finish()).toMatchObject({ restarts: 1, claims: 1 });
 });
 
@@ -92,7 +92,7 @@ test.for(["Redis", "the host", "the machine"] as const)(
       server.url,
     );
     await printed("r1 knows every word");
-    const all = [coordinator.pid, server.pid, (await store.rosterEntry(r1))!.pid];
+    const all = [coordinator.pid, server.pid, (await store.roster.get(r1))!.pid];
     const pids = { Redis: [server.pid], "the host": [coordinator.pid], "the machine": all }[
       subject
     ];

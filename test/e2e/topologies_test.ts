@@ -62,10 +62,10 @@ for (const [rows, tier] of byTier<{
       await whenReady(redis, BOUNDED_MS);
       const store = new RunStore(redis, name);
       const layout = await store.layout();
-      const inboxes = (await store.slots()).map((slot) => store.keys.inbox(slot, layout));
+      const inboxes = (await store.roster.slots()).map((slot) => store.keys.inbox(slot, layout));
       const owners = new Set(inboxes.map((inbox) => primaryOf(redis, inbox)));
       expect(owners.size, "every shard holds an inbox").toBe(primaries(redis).length);
-      await store.setFaults({ rules: [] });
+      await store.faults.set({ rules: [] });
       expect(await outputOf(run)).toContain("is the winner");
       await outputOf(robot);
 

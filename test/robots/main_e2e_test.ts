@@ -78,7 +78,7 @@ test("reports a missing share until it is forgotten, then runs the queued comman
 
 test.each<[number, string, (store: RunStore) => Promise<unknown>]>([
   [EXIT_PANIC, "a forged word", (store) => addToInbox(store, r1, [message(r2, FORGED_WORDS)])],
-  [EXIT_SUPERSEDED, "a newer generation", (store) => store.nextGeneration(r1, 1)],
+  [EXIT_SUPERSEDED, "a newer generation", (store) => store.roster.nextGeneration(r1)],
 ])("exits with code %i because of %s", async (code, _, prepare) => {
   const { store } = await makeRun();
   await prepare(store);

@@ -21,7 +21,7 @@ export async function unblockClaims(url: string, run: RunName): Promise<void> {
   const redis = connect(url, { commandTimeoutMs: BOUNDED_MS });
   try {
     await whenReady(redis, BOUNDED_MS);
-    await new RunStore(redis, run).setFaults({ rules: [] });
+    await new RunStore(redis, run).faults.set({ rules: [] });
   } finally {
     redis.disconnect();
   }

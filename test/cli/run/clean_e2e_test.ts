@@ -80,7 +80,7 @@ test("fails and deletes nothing if robots are still running", async () => {
   );
   expect({ code, stdout }).toEqual({ code: 1, stdout: "" });
   expect((await store.describe())?.state).toBe("running");
-  expect((await store.shares([r1])).get(r1)).toBeDefined();
+  expect((await store.shares.read([r1])).get(r1)).toBeDefined();
 });
 
 test("--force stops the run and waits for all leases to be released before deleting keys", async () => {
@@ -90,7 +90,7 @@ test("--force stops the run and waits for all leases to be released before delet
   const result = command("clean", run, "--force");
   await eventually(async () => (await store.describe())?.state === "stopped");
   await waitForLeasePolls(3);
-  expect((await store.shares([r1])).get(r1)).toBeDefined();
+  expect((await store.shares.read([r1])).get(r1)).toBeDefined();
   await leases.release(r1, "box/1");
   expect((await result).stdout).toMatch(/^removed \d+ keys of/);
   expect(await store.redis.keys(`*${run}*`)).toEqual([]);
@@ -100,10 +100,10 @@ test("waits until no leases remain before deleting a finished run's keys", async
   const { run, store, leases } = await makeRun();
   await leases.acquire(r1, "box/1");
   await store.redis.persist(store.keys.lease(r1));
-  await store.end("won");
+  await store.end({ cause: "won" });
   const result = command("clean", run);
   await waitForLeasePolls(3);
-  expect((await store.shares([r1])).get(r1)).toBeDefined();
+  expect((await store.shares.read([r1])).get(r1)).toBeDefined();
   await leases.release(r1, "box/1");
   expect(await result).toMatchObject({ code: 0, stderr: "" });
   expect(await store.redis.keys(`*${run}*`)).toEqual([]);

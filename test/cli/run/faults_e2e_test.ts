@@ -7,20 +7,20 @@ import { tempDirectory } from "../../support/hearsay.ts";
 import { command, type TestRun, makeRun, output } from "../fixture.ts";
 
 async function planOf({ store }: TestRun): Promise<FaultPlan> {
-  return (await store.faults()).plan!;
+  return (await store.faults.get()).plan!;
 }
 
 test("prints the current fault plan when no action is given", async () => {
   const testRun = await makeRun();
   expect(await output("faults", testRun.run)).toBe("no faults\n");
-  await testRun.store.setFaults({ rules: [{ kind: "loss", rate: 0.5, from: ["r1"] }] });
+  await testRun.store.faults.set({ rules: [{ kind: "loss", rate: 0.5, from: ["r1"] }] });
   expect(await output("faults", testRun.run, "show")).toBe("drop 50% of messages from r1\n");
 });
 
 test("'set' replaces the fault plan with rules built from its flags", async () => {
   const testRun = await makeRun();
-  await testRun.store.setFaults({ rules: [{ kind: "truncate", rate: 1 }] });
-  const { version } = await testRun.store.faults();
+  await testRun.store.faults.set({ rules: [{ kind: "truncate", rate: 1 }] });
+  const { version } = await testRun.store.faults.get();
   const flags =
     "--loss 0.1 --duplicate 0.2 --duplicate-count 3 --delay 5ms --reorder 0.3 --corrupt 0.4 --truncate 0.5 --saturate 0.6";
   const stdout = await output("faults", testRun.run, "set", ...flags.split(" "));
@@ -40,7 +40,7 @@ test("'set' replaces the fault plan with rules built from its flags", async () =
     "deliver 20% of messages 3 times",
   ]);
   // The version must change, because robots use it to detect a new fault plan.
-  expect((await testRun.store.faults()).version).not.toBe(version);
+  expect((await testRun.store.faults.get()).version).not.toBe(version);
 });
 
 test("'set' combines the rules from a plan file with those from flags", async () => {
@@ -54,7 +54,7 @@ test("'set' combines the rules from a plan file with those from flags", async ()
 
 test("'set --add' keeps the existing fault rules and seed", async () => {
   const testRun = await makeRun();
-  await testRun.store.setFaults({ seed: "s", rules: [{ kind: "loss", rate: 0.5 }] });
+  await testRun.store.faults.set({ seed: "s", rules: [{ kind: "loss", rate: 0.5 }] });
   await output("faults", testRun.run, "set", "--add", "--corrupt", "0.1");
   expect(await planOf(testRun)).toEqual({
     seed: "s",
@@ -68,7 +68,7 @@ test("'set --add' keeps the existing fault rules and seed", async () => {
 test("'partition' adds rules, 'heal' removes only those rules, and 'clear' removes all rules", async () => {
   const testRun = await makeRun({ robots: 4 });
   const loss = { kind: "loss" as const, rate: 0.5 };
-  await testRun.store.setFaults({ rules: [loss] });
+  await testRun.store.faults.set({ rules: [loss] });
   await output("faults", testRun.run, "partition", "r1,r2", "r3,r4");
   const stdout = await output("faults", testRun.run, "partition", "r1", "r2,r3", "--one-way");
   expect(stdout).toBe(
@@ -123,7 +123,7 @@ test("fails and leaves the current plan unchanged if the new plan names an unkno
 
 test("rejects changes to the fault plan after the run has ended", async () => {
   const testRun = await makeRun();
-  await testRun.store.end("won");
+  await testRun.store.end({ cause: "won" });
   const { code, stderr } = await command("faults", testRun.run, "clear");
   expect(stderr).toBe(
     `hearsay: cannot change the fault plan of run ${testRun.run}: the run is not active (state: won)\n`,
@@ -135,7 +135,7 @@ test("rejects changes to the fault plan after the run has ended", async () => {
 test("rejects a change that would exceed the maximum number of fault rules", async () => {
   const testRun = await makeRun();
   const rules = Array.from({ length: 256 }, () => ({ kind: "loss" as const, rate: 0.5 }));
-  await testRun.store.setFaults({ rules });
+  await testRun.store.faults.set({ rules });
   const { code, stderr } = await command("faults", testRun.run, "partition", "r1");
   expect(stderr).toMatch(/an array of at most 256 rules/);
   expect(code).toBe(2);

@@ -111,7 +111,7 @@ describe("inboxes", () => {
 describe("events", () => {
   test("--robot includes the events of the robot's group", async () => {
     const { run, store } = await makeRun({ robots: 4, config: { robotsPerProcess: 2 } });
-    await store.setRoster("r3-r4" as RobotId, {
+    await store.roster.set("r3-r4" as RobotId, {
       host: "a",
       pid: 1,
       generation: 1,
@@ -256,7 +256,7 @@ test("--follow streams entries from existing and newly joined robots until Ctrl-
   await eventually(() => following.stdout().includes("count 41"));
   const r7 = "r7" as RobotId;
   await addToInbox(store, r7, [message(r1, words)]);
-  await store.setRoster(r7, { host: "box", pid: 1, generation: 1, state: "running" });
+  await store.roster.set(r7, { host: "box", pid: 1, generation: 1, state: "running" });
   await eventually(() => following.stdout().includes("r7  from r1"));
   await appendEvents(store.redis, store.keys, [{ kind: "ticked", robot: "r2", count: 42 }]);
   await eventually(() => following.stdout().includes("count 42"));

@@ -20,7 +20,7 @@ const entry = (generation: number, state: RosterEntry["state"]): RosterEntry => 
 /** Creates a run in which r1 is running on a remote host. */
 async function createHostedRun(): Promise<TestRun> {
   const testRun = await makeRun();
-  await testRun.store.setRoster(r1, entry(1, "running"));
+  await testRun.store.roster.set(r1, entry(1, "running"));
   await testRun.leases.acquire(r1, "box/1");
   // No host renews this lease, so remove its expiry.
   await testRun.store.redis.persist(testRun.store.keys.lease(r1));
@@ -40,12 +40,12 @@ describe("kill", () => {
     const result = command("kill", testRun.run, "r1");
     await waitForKillCommand(testRun);
     expect(await reader.read()).toEqual([{ command: "kill", robot: "r1" }]);
-    await testRun.store.setRoster(r1, entry(1, "restarting"));
+    await testRun.store.roster.set(r1, entry(1, "restarting"));
     await testRun.leases.release(r1, "box/1");
     // A busy host, or the backoff, can delay the restart for seconds.
     await waitForLeasePolls(40);
     await testRun.leases.acquire(r1, "box/1");
-    await testRun.store.setRoster(r1, entry(2, "running"));
+    await testRun.store.roster.set(r1, entry(2, "running"));
     expect(await result).toEqual({
       code: 0,
       stdout:
@@ -59,11 +59,11 @@ describe("kill", () => {
     const testRun = await makeRun({ config: { robotsPerProcess: 2, gossipMs: BOUNDED_MS } });
     const { store, run } = testRun;
     const group = robotId("r1-r2");
-    await store.setRoster(group, entry(1, "running"));
+    await store.roster.set(group, entry(1, "running"));
     await store.redis.set(store.keys.lease(group), "box/1");
     const result = command("kill", run, "r2");
     await waitForKillCommand(testRun);
-    await store.nextGeneration(r2, 0);
+    await store.roster.nextGeneration(r2);
     expect((await result).stdout).toContain("restarted in process 101 on box, generation 2");
   });
 
@@ -71,8 +71,8 @@ describe("kill", () => {
     const testRun = await createHostedRun();
     const result = command("kill", testRun.run, "r1");
     await waitForKillCommand(testRun);
-    await testRun.store.setRoster(r1, entry(1, "restarting"));
-    await testRun.store.end("won");
+    await testRun.store.roster.set(r1, entry(1, "restarting"));
+    await testRun.store.end({ cause: "won" });
     expect((await result).stdout).toBe(
       "killed r1 (process 101 on box, generation 1); the run has ended\n",
     );
@@ -82,7 +82,7 @@ describe("kill", () => {
     const testRun = await createHostedRun();
     const result = command("kill", testRun.run, "r1", "--json");
     await waitForKillCommand(testRun);
-    await testRun.store.setRoster(r1, entry(1, "failed"));
+    await testRun.store.roster.set(r1, entry(1, "failed"));
     expect(JSON.parse((await result).stdout)).toMatchObject({
       run: testRun.run,
       robot: "r1",
@@ -119,7 +119,7 @@ describe("kill", () => {
 
   test("kill exits with an error if the run has already ended", async () => {
     const testRun = await createHostedRun();
-    await testRun.store.end("stopped");
+    await testRun.store.end({ cause: "stopped", reason: "stopped by the test" });
     const { code, stderr } = await command("kill", testRun.run, "r1");
     expect(stderr).toBe(
       `hearsay: cannot kill r1: run ${testRun.run} is not active (state: stopped)\n`,
@@ -149,7 +149,7 @@ describe("stop", () => {
     "does not modify a run whose state is already %s",
     async (state) => {
       const testRun = await makeRun();
-      await testRun.store.end(state, { reason: "original reason" });
+      await testRun.store.redis.hset(testRun.store.keys.run, { state, reason: "original reason" });
       const { code, stdout } = await command("stop", testRun.run);
       expect(stdout).toBe(`run ${testRun.run} has already ended: ${state}\n`);
       expect(code).toBe(0);

@@ -37,7 +37,7 @@ function startRobot(run: string, ...more: string[]): Running {
 }
 
 async function rosterOf(store: RunStore, robot: RobotId): Promise<RosterEntry | undefined> {
-  return (await store.roster()).get(robot);
+  return (await store.roster.all()).get(robot);
 }
 
 async function eventsOf({ redis, keys }: RunStore): Promise<HearsayEvent[]> {
@@ -138,7 +138,7 @@ test("replaces a robot that died on another host once the lease expires", LONG, 
   await killHard(first);
   const second = startRobot(run, "--host-name", "box-b");
   await waitForStart(store, r1, second);
-  expect(await store.slots()).toEqual(["r1"]);
+  expect(await store.roster.slots()).toEqual(["r1"]);
 });
 
 test("joins as an extra robot when all slots are taken", LONG, async () => {
@@ -154,7 +154,7 @@ test("joins as an extra robot when all slots are taken", LONG, async () => {
     ({ robot, kind }) => robot === "r2" && kind === "started",
   );
   expect(started?.known).toBe(0);
-  expect((await store.shares([r2])).get(r2)).toBeUndefined();
+  expect((await store.shares.read([r2])).get(r2)).toBeUndefined();
 });
 
 test("exits with an error when another process takes over the robot's lease", async () => {
@@ -177,7 +177,9 @@ test("a BullMQ job restarts a killed robot on its own host, ahead of jobs that n
     logger: makeLogger("silent"),
   });
   onTestFinished(() => queue.close());
-  await queue.ensure((await store.slots()).map((robot) => ({ robot, reason: "initial start" })));
+  await queue.ensure(
+    (await store.roster.slots()).map((robot) => ({ robot, reason: "initial start" })),
+  );
   const r8 = robotId("r8");
   const any = startRobot(run);
   const last = startRobot(run, "--robot", r8, "--host-name", "last");
@@ -277,22 +279,22 @@ describe("--robot", () => {
 
 test("exits without joining when the run has ended", async () => {
   const { run, store } = await makeRun();
-  await store.end("won");
+  await store.end({ cause: "won" });
   const { code } = await command("robot", run, "--log-level", "silent");
   expect(code).toBe(0);
-  expect(await store.roster()).toEqual(new Map());
+  expect(await store.roster.all()).toEqual(new Map());
 });
 
 test("restores the robot's state in Redis after Redis loses its data", async () => {
   const { url } = await startRedis();
   const { run, store, leases } = await makeRun({ url, config: LONG_QUIET_PERIOD });
-  await store.nextGeneration(r1, 4);
+  await store.roster.nextGeneration(r1);
   const robot = startRobot(run, "--redis", url);
   await waitForStart(store, r1, robot);
   await store.redis.flushall();
   await eventually(async () => (await rosterOf(store, r1))?.state === "running");
   await eventually(async () => (await leases.holders([r1])).get(r1) !== undefined);
-  await eventually(async () => (await store.shares([r1])).get(r1) !== undefined);
+  await eventually(async () => (await store.shares.read([r1])).get(r1) !== undefined);
   await eventually(async () => (await store.redis.hget(store.keys.generations, "r1")) === "6");
   const { code } = await hearsay(["stop", run, "--redis", url]);
   expect(code).toBe(0);

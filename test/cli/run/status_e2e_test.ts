@@ -28,13 +28,13 @@ import {
 async function makeBusyRun(): Promise<TestRun> {
   const testRun = await makeRun({ robots: 3 });
   const { store, leases } = testRun;
-  await store.setRoster(r1, { host: "box-a", pid: 11, generation: 3, state: "running" });
+  await store.roster.set(r1, { host: "box-a", pid: 11, generation: 3, state: "running" });
   await leases.acquire(r1, "box-a/10");
   // No host renews this lease, so remove its expiry.
   await store.redis.persist(store.keys.lease(r1));
-  await store.setRoster(r2, { host: "box-b", pid: 12, generation: 1, state: "running" });
+  await store.roster.set(r2, { host: "box-b", pid: 12, generation: 1, state: "running" });
   const r4 = "r4" as typeof r1;
-  await store.setRoster(r4, { host: "box-a", pid: 14, generation: 1, state: "restarting" });
+  await store.roster.set(r4, { host: "box-a", pid: 14, generation: 1, state: "restarting" });
   await addToInbox(store, r2, [message(r1, [{ index: 0, value: WORDS[0]! }])]);
   await addToInbox(store, r2, [message(r1, [{ index: 0, value: WORDS[0]! }])]);
   const started: HearsayEvent = { kind: "started", robot: "r1", generation: 3, known: 5, total: 8 };
@@ -47,7 +47,7 @@ async function makeBusyRun(): Promise<TestRun> {
   await appendEvents(store.redis, store.keys, [started, ticked]);
   const quarantined = { robot: r1, reason: "bad", source: "1-0", evidence: Buffer.from("x") };
   await quarantine(store.redis, store.keys, quarantined);
-  await store.setFaults({ rules: [{ kind: "loss", rate: 0.25 }] });
+  await store.faults.set({ rules: [{ kind: "loss", rate: 0.25 }] });
   return testRun;
 }
 
@@ -139,7 +139,7 @@ test.for([
   { robot: r2, text: "has not written its file yet" },
 ])("prints $text for winner r1 after a written event from $robot", async ({ robot, text }) => {
   const { run, store } = await makeRun();
-  await claimWinner(store.redis, store.keys, { claimant: r1, generation: 1, digest: "abc" });
+  await claimWinner(store, { claimant: r1, generation: 1, digest: "abc" });
   await appendEvents(store.redis, store.keys, [
     { kind: "written", robot, file: { path: "/tmp/x" } },
   ]);
@@ -149,8 +149,11 @@ test.for([
 describe("status of a finished run", () => {
   test("prints the winner and its output file, and shows no warnings", async () => {
     const { run, store } = await makeBusyRun();
-    await claimWinner(store.redis, store.keys, { claimant: r3, generation: 2, digest: "abc" });
-    await store.end("won", { file: "/tmp/secret.txt" });
+    await claimWinner(store, { claimant: r3, generation: 2, digest: "abc" });
+    await store.end({
+      cause: "won",
+      win: { robot: "r1", host: "", file: { path: "/tmp/secret.txt", bytes: 1, sha256: "ab" } },
+    });
     const stdout = await output("status", run);
     expect(stdout).toContain("winner      r3 (generation 2), sha256 abc, wrote /tmp/secret.txt");
     expect(stdout).toMatch(/r2 .* stopped /);
@@ -165,20 +168,20 @@ describe("status of a finished run", () => {
     const stdout = await output("status", run);
     expect(stdout).toContain(`${run}, stopped by hearsay stop, started `);
     expect(stdout).toContain("winner      none\n");
-    await claimWinner(store.redis, store.keys, { claimant: r1, generation: 1, digest: "abc" });
+    await claimWinner(store, { claimant: r1, generation: 1, digest: "abc" });
     expect(await output("status", run)).toContain("did not write its file\n");
   });
 
   test("prints the failure reason", async () => {
     const { run, store } = await makeRun();
-    await store.end("failed", { reason: "no winner within 10 ms" });
+    await store.end({ cause: "timeout", reason: "no winner within 10 ms" });
     expect(await output("status", run)).toContain(", failed (no winner within 10 ms), started ");
   });
 });
 
 test("escapes terminal control sequences", async () => {
   const { run, store } = await makeRun({ robots: 1 });
-  await store.setRoster(r1, { host: "\u001b[2Jbox", pid: 1, generation: 1, state: "running" });
+  await store.roster.set(r1, { host: "\u001b[2Jbox", pid: 1, generation: 1, state: "running" });
   const { stdout } = await command("status", run);
   expect(stdout).toContain(String.raw`\u{1b}[2Jbox`);
   expect(stdout).not.toContain("\u001b");

@@ -1,12 +1,11 @@
 /** Tests that an ended run leaves its conversation in Redis, but no part of a hidden secret. */
 import { expect, onTestFinished, test } from "vitest";
 
-import { eraseSecret } from "../../../coordinator/host/erase_secret.ts";
+import { endRun, eraseSecret } from "../../../coordinator/host/erase_secret.ts";
 import { inboxSizes } from "../../../coordinator/progress/backlogs.ts";
 import type { RobotId } from "../../../lib/ids.ts";
 import { connect } from "../../../robots/redis/connect.ts";
-import { endRun } from "../../../cli/run/stop.ts";
-import { COORDINATOR, RESULT_TTL_MS } from "../../../robots/redis/keys.ts";
+import { controlKeys, COORDINATOR, RESULT_TTL_MS } from "../../../robots/redis/keys.ts";
 import { RunStore } from "../../../robots/redis/run_store.ts";
 import { RedisStreamsTransport } from "../../../robots/transport/redis_streams.ts";
 import { makeRun, openStore, output, r1, type RunShape } from "../../cli/fixture.ts";
@@ -55,9 +54,9 @@ async function filledRun(config: RunShape["config"] = {}) {
     body: Buffer.from(WORD.repeat(n)),
   }));
   const write = async (): Promise<void> => {
-    for (const slot of await store.slots()) await transport.append(slot, entries);
-    await store.storeShares(new Map([[r1, Buffer.from(WORD)]]));
-    await store.resultPieces.write(new Map([["file", Buffer.from(WORD)]]));
+    for (const slot of await store.roster.slots()) await transport.append(slot, entries);
+    await store.shares.write(new Map([[r1, Buffer.from(WORD)]]));
+    await store.result.write(new Map([["file", Buffer.from(WORD)]]));
   };
   await write();
   return { url, store, write };
@@ -80,7 +79,7 @@ test("stop erases a hidden secret for good, and keeps the readable fields", asyn
 test("empties the inboxes of groups", async () => {
   const { store } = await filledRun({ robotsPerProcess: 6 });
   const group = "r1-r6" as RobotId;
-  await store.end("failed");
+  await store.end({ cause: "error", reason: "failed by the test" });
   await eraseSecret(store);
   expect(await keysWithWord(store)).toEqual([]);
   expect(await store.redis.xlen(store.keys.inbox(group))).toBe(0);
@@ -89,20 +88,44 @@ test("empties the inboxes of groups", async () => {
 
 test("keeps a secret that may be shown, and the secret of a newer run", async () => {
   const shown = (await filledRun({ isSecretHidden: false })).store;
-  await shown.end("stopped");
+  await shown.end({ cause: "stopped", reason: "stopped by the test" });
   await eraseSecret(shown);
   expect(await keysWithWord(shown)).toEqual(EVERYWHERE);
   const { store } = await filledRun();
-  await eraseSecret(new RunStore(store.redis, store.run, "0000000000000001-earlier"));
+  await eraseSecret(new RunStore(store.redis, store.run, "earlier"));
   expect(await keysWithWord(store)).toEqual(EVERYWHERE);
 });
 
+test.for(["its server has changed", "its control keys are gone"])(
+  "erases an attempt if %s",
+  async (loss) => {
+    const { store, write } = await filledRun();
+    const { redis, keys } = store;
+    await store.roster.add("guest" as RobotId, {
+      host: "h",
+      pid: 1,
+      generation: 1,
+      state: "running",
+    });
+    await write();
+    const next = keys.inbox("r2" as RobotId);
+    await redis.del(next, keys.delivery("r2" as RobotId));
+    await redis.xadd(next, "*", "run", "the next attempt", "body", "");
+    await (loss.includes("server")
+      ? redis.hset(keys.run, "server", "other")
+      : redis.del(controlKeys(keys)));
+    await eraseSecret(store);
+    expect([await keysWithWord(store), await redis.xlen(next)]).toEqual([[], 1]);
+  },
+);
+
 test("keeps the result for a coordinator that comes back, but not for a dead one", async () => {
   const { store } = await filledRun();
-  await store.end("won");
+  await store.end({ cause: "won" });
   const renew = () => void store.redis.set(store.keys.lease(COORDINATOR), "a", "PX", 60_000);
-  await eraseSecret(store, { isCanceled: () => true });
-  await eraseSecret(store, { onWait: renew });
+  await eraseSecret(store, { keepsResult: true });
+  setTimeout(renew, 300);
+  await eraseSecret(store);
   expect(await store.redis.exists(store.keys.lease(COORDINATOR))).toBe(1);
   expect(await keysWithWord(store)).toEqual(["result"]);
   await store.redis.del(store.keys.lease(COORDINATOR));
@@ -131,7 +154,7 @@ test("a won run leaves every message and event readable, but none of its words",
       ([, fields]) => fields[fields.indexOf(name) + 1]!,
     );
   const ids = await Promise.all(
-    (await store.slots()).map((slot) => read(store.keys.inbox(slot), "ids")),
+    (await store.roster.slots()).map((slot) => read(store.keys.inbox(slot), "ids")),
   );
   const { messages, winner } = resultOf(done);
   expect(ids.flat().join(" ").split(" ").length).toBeGreaterThanOrEqual(messages.delivered);
@@ -149,13 +172,17 @@ for (const [rows, tier] of byTier<NodeJS.Signals>(["SIGKILL"], ["SIGINT"]))
     await coordinator.finished;
     await store.redis.del(store.keys.lease(COORDINATOR));
     await unblockClaims(url, store.run);
+    if (signal === "SIGKILL") {
+      await eventually(() => host.stderr().includes("waiting up to 1 min for a coordinator"));
+      host.process.kill("SIGTERM");
+    }
     expect(await host.finished).toMatchObject({ code: 0 });
     // The result waits for a replacement coordinator until it expires or the user stops the run.
     expect(await keysWithWord(store)).toEqual(signal === "SIGKILL" ? ["result"] : []);
     expect(await store.redis.pttl(store.keys.result)).toSatisfy(
       (ms: number) => ms !== -1 && ms <= RESULT_TTL_MS,
     );
-    await endRun(store, "stopped");
+    await endRun(store, { cause: "stopped", reason: "stopped by the test" });
     expect(await keysWithWord(store)).toEqual([]);
   });
 

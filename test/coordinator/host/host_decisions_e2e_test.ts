@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { RosterStore } from "../../../robots/redis/roster_store.ts";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Job } from "bullmq";
@@ -77,7 +78,7 @@ async function setUp(
   const request = (robot: RobotId) => enqueue([{ robot, reason: "test" }]);
   const reaches = (state: string, generation: number, robot = r1) =>
     eventually(async () => {
-      const entry = await store.rosterEntry(robot);
+      const entry = await store.roster.get(robot);
       if (entry?.state !== state || entry.generation !== generation) return false;
       // Until the start job has completed, BullMQ would discard the next one as a duplicate.
       return (await redis.llen(`${keys.startQueue}:active`)) === 0;
@@ -135,7 +136,7 @@ async function setUp(
 describe("joining a run", () => {
   test("ends without registering if the run is over", async () => {
     const { host, store, heartbeats } = await setUp();
-    await store.end("stopped", {});
+    await store.end({ cause: "stopped", reason: "stopped by the test" });
     await host.start();
     expect(await host.ended).toBeUndefined();
     expect(heartbeats).not.toHaveBeenCalled();
@@ -145,7 +146,7 @@ describe("joining a run", () => {
     const { host, store, redis, keys, advance, heartbeats } = await setUp();
     await redis.hset(keys.run, "state", "dealing");
     heartbeats.mockImplementation(async () => {
-      await store.storeShares(new Map([[r2, Uint8Array.of(1)]]));
+      await store.shares.write(new Map([[r2, Uint8Array.of(1)]]));
       advance(40_000);
       return [];
     });
@@ -172,7 +173,7 @@ describe("joining a run", () => {
 
   test("refuses a plan with pauses on Windows", async () => {
     const { host, store } = await setUp();
-    await store.setFaults({ rules: [{ kind: "pause", everyMs: 1000, forMs: 100 }] });
+    await store.faults.set({ rules: [{ kind: "pause", everyMs: 1000, forMs: 100 }] });
     vi.spyOn(process, "platform", "get").mockReturnValue("win32");
     onTestFinished(() => void vi.restoreAllMocks());
     await expect(host.start()).rejects.toThrow("cannot inject pauses");
@@ -212,7 +213,7 @@ describe("starting robots", () => {
     const child = processes[0]!;
     expect(child.settings).toMatchObject({ robot: r1, runId: store.id });
     expect(child.options.stdio![1]).toBe(7);
-    expect(await store.rosterEntry(r1)).toMatchObject({ host: "here", pid: child.pid });
+    expect(await store.roster.get(r1)).toMatchObject({ host: "here", pid: child.pid });
     expect([host.hasStarted(r1, 1), host.hasStarted(r1, 2)]).toEqual([true, false]);
     child.report({ kind: "joined" });
     child.stderr.write("note");
@@ -256,10 +257,10 @@ describe("starting robots", () => {
 
   test("takes over abandoned robots, except those that have failed", async () => {
     const { store, start, poll, jobs, reaches } = await setUp({}, { robots: 5 });
-    await store.setRoster(r1, ELSEWHERE);
-    await store.setRoster(r2, { ...ELSEWHERE, state: "stopped" });
-    await store.setRoster(r3, { ...ELSEWHERE, state: "failed" });
-    await store.setRoster(robotId("r4"), { ...ELSEWHERE, generation: 0 });
+    await store.roster.set(r1, ELSEWHERE);
+    await store.roster.set(r2, { ...ELSEWHERE, state: "stopped" });
+    await store.roster.set(r3, { ...ELSEWHERE, state: "failed" });
+    await store.roster.set(robotId("r4"), { ...ELSEWHERE, generation: 0 });
     const wake = vi.spyOn(StartWorker.prototype, "wake");
     await start();
     await poll();
@@ -400,7 +401,7 @@ describe("exits", () => {
   test("restarts a crashed robot with a new generation, even if Redis has lost it", async () => {
     const { start, processes, reaches, events, jobs, logged, redis, keys } = await setUp();
     await start(r1);
-    const setRoster = vi.spyOn(RunStore.prototype, "setRoster").mockResolvedValueOnce();
+    const setRoster = vi.spyOn(RosterStore.prototype, "set").mockResolvedValueOnce();
     await redis.del(keys.generations, keys.roster);
     processes[0]!.exit(3);
     await reaches("running", 2);
@@ -485,7 +486,7 @@ describe("exits", () => {
     vi.spyOn(LeaseKeeper.prototype, "start").mockReturnValue();
     const { host, start, processes, jobs, store } = await setUp();
     await start(r1);
-    await store.end("won");
+    await store.end({ cause: "won" });
     processes[0]!.exit(EXIT_STOPPED);
     expect([await host.ended, jobs()]).toEqual([undefined, []]);
   });
@@ -507,7 +508,7 @@ describe("exits", () => {
     );
     backoff.mockReturnValueOnce(LONG_MS).mockReturnValue(undefined);
     const failure = vi
-      .spyOn(RunStore.prototype, "nextGeneration")
+      .spyOn(RosterStore.prototype, "nextGeneration")
       .mockRejectedValue(new Error("no"));
     await start();
     await request(r1);
@@ -530,7 +531,7 @@ describe("exits", () => {
     await start(r1);
     const isOverdue = ending === "overdue";
     if (isOverdue) advance(71_000);
-    else await store.end("stopped", {});
+    else await store.end({ cause: "stopped", reason: "stopped by the test" });
     expect(await host.ended).toBeUndefined();
     expect(logged("run-overdue")).toHaveLength(Number(isOverdue));
     expect(stopPolling).toHaveBeenCalledTimes(Number(isOverdue));
@@ -552,7 +553,7 @@ describe("exits", () => {
     await redis.set(keys.lease(r3), "there/1");
     await closed;
     expect(processes.map(({ signalCode }) => signalCode)).toEqual([null, "SIGKILL", null]);
-    expect((await store.rosterEntry(r3))?.state).toBe("running");
+    expect((await store.roster.get(r3))?.state).toBe("running");
     expect(await redis.exists(keys.hosts, keys.lease(r1), keys.lease(r2))).toBe(0);
     expect(backoff).not.toHaveBeenCalled();
     for (const close of closes) expect(close).toHaveBeenCalled();
@@ -586,7 +587,7 @@ describe("a host that stops during the run", () => {
 
   test("hands over a robot that it was about to spawn", async () => {
     const { host, start, request, redis, keys, processes } = await setUp();
-    vi.spyOn(RunStore.prototype, "nextGeneration").mockImplementation(async () => {
+    vi.spyOn(RosterStore.prototype, "nextGeneration").mockImplementation(async () => {
       void host.close();
       return 1;
     });
@@ -600,7 +601,7 @@ describe("a host that stops during the run", () => {
   test("enqueues nothing if the run has just ended", async () => {
     const { host, start, store, jobs } = await setUp();
     await start(r1);
-    await store.end("won");
+    await store.end({ cause: "won" });
     await host.close();
     expect(jobs()).toEqual([]);
   });
@@ -637,13 +638,13 @@ describe("a host that adds a robot", () => {
     ["active", ["r1", "r2"]],
     ["over", ["r1", "r2", "r3"]],
   ] as const)("leaves a run that is %s with the robots %j", async ([state, expected]) => {
-    const { host, store, redis, keys, start } = await setUp({ addsRobot: true });
-    for (const robot of [r2, r3]) await store.addRobot(robot, { ...ELSEWHERE, generation: 0 });
+    const { host, store, start } = await setUp({ addsRobot: true });
+    for (const robot of [r2, r3]) await store.roster.add(robot, { ...ELSEWHERE, generation: 0 });
     await start(r1, r2, r3);
-    await claimWinner(redis, keys, { claimant: r2, generation: 1, digest: "ab" });
-    if (state === "over") await store.end("won", {});
+    await claimWinner(store, { claimant: r2, generation: 1, digest: "ab" });
+    if (state === "over") await store.end({ cause: "won" });
     await host.close();
-    expect([...(await store.roster()).keys()].sort()).toEqual(expected);
-    expect((await store.rosterEntry(r1))?.state).toBe("stopped");
+    expect([...(await store.roster.all()).keys()].sort()).toEqual(expected);
+    expect((await store.roster.get(r1))?.state).toBe("stopped");
   });
 });

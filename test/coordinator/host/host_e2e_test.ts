@@ -3,13 +3,13 @@
  *
  * @module
  */
+import { RosterStore } from "../../../robots/redis/roster_store.ts";
 import { Queue } from "bullmq";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Host, type HostOptions } from "../../../coordinator/host/host.ts";
 import { makeLogger } from "../../../lib/platform/logger.ts";
 import { sleep } from "../../../lib/platform/deadline.ts";
 import { Leases, LEASE_MS } from "../../../coordinator/host/leases.ts";
-import { RunStore } from "../../../robots/redis/run_store.ts";
 import { eventually } from "../../support/eventually.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { redisUrl } from "../../support/redis.ts";
@@ -38,7 +38,7 @@ async function fixture() {
   const { store, leases } = testRun;
   const host = await startHost(testRun);
   const isIn = (robot: typeof r1, state: string, generation: number) => async () => {
-    const entry = await store.rosterEntry(robot);
+    const entry = await store.roster.get(robot);
     return entry?.state === state && entry.generation === generation;
   };
   for (const robot of [r1, r2]) await eventually(isIn(robot, "running", 1));
@@ -84,13 +84,13 @@ test("a host that loses a robot's lease stops the robot and does not restart it"
 test("reports an error that precedes the spawn, and starts the robot once it is gone", async () => {
   const testRun = await endlessRun(1);
   const failure = vi
-    .spyOn(RunStore.prototype, "nextGeneration")
+    .spyOn(RosterStore.prototype, "nextGeneration")
     .mockRejectedValue(new RangeError("too many"));
   await startHost(testRun);
   await waitForWarning(testRun, "r1 cannot start on host here: too many");
   failure.mockRestore();
   await eventually(async () => (await command("status", testRun.run)).stderr === "");
-  expect((await testRun.store.rosterEntry(r1))?.generation).toBe(1);
+  expect((await testRun.store.roster.get(r1))?.generation).toBe(1);
 });
 
 test("reports a failure to spawn", async () => {
@@ -105,17 +105,17 @@ test("reports a failure to spawn", async () => {
 test("reports an error that the robot keeps retrying", async () => {
   const testRun = await endlessRun(1);
   await testRun.store.redis.del(testRun.store.keys.shares);
-  await testRun.store.storeShares(new Map([[r1, Uint8Array.of(0xff)]]));
+  await testRun.store.shares.write(new Map([[r1, Uint8Array.of(0xff)]]));
   await startHost(testRun);
   await waitForWarning(testRun, "r1 cannot start on host here: ");
-  expect(await testRun.store.rosterEntry(r1)).toMatchObject({ generation: 1, state: "running" });
+  expect(await testRun.store.roster.get(r1)).toMatchObject({ generation: 1, state: "running" });
 });
 
 test("renews the lease during a slow start, and spawns nothing if it loses the lease", async () => {
   const testRun = await endlessRun(1);
   const { redis, keys } = testRun.store;
   const generation = Promise.withResolvers<number>();
-  vi.spyOn(RunStore.prototype, "nextGeneration").mockReturnValue(generation.promise);
+  vi.spyOn(RosterStore.prototype, "nextGeneration").mockReturnValue(generation.promise);
   const renew = vi.spyOn(Leases.prototype, "renew");
   const host = await startHost(testRun);
   await eventually(() => renew.mock.lastCall![0].has(r1));

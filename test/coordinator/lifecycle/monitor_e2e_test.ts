@@ -5,21 +5,19 @@
  */
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 
-import { RunMonitor } from "../../../coordinator/lifecycle/monitor.ts";
-import { type Termination, whileEnding } from "../../../coordinator/lifecycle/termination.ts";
-import { ObstacleDetector } from "../../../coordinator/progress/obstacles.ts";
-import { OUTCOME_LOST, STOP_REASON } from "../../../coordinator/results/run_result.ts";
+import { type MonitorSources, RunMonitor } from "../../../coordinator/lifecycle/monitor.ts";
+import { Termination } from "../../../coordinator/lifecycle/termination.ts";
+import { STOPPED } from "../../../coordinator/results/run_result.ts";
 import type { RunDisplay } from "../../../coordinator/terminal/run_view.ts";
-import { RejectionDetector } from "../../../coordinator/lifecycle/rejection_detector.ts";
 import type { RunContext } from "../../../coordinator/lifecycle/setup.ts";
 import type { HearsayEvent } from "../../../lib/events.ts";
 import { monotonicNowMs } from "../../../lib/platform/clock.ts";
 import { sleep } from "../../../lib/platform/deadline.ts";
-import { EventReader } from "../../../robots/redis/event_stream.ts";
-import type { RunConfig } from "../../../robots/redis/run_config.ts";
+import type { RunConfig, RunEnd } from "../../../robots/redis/run_config.ts";
 import { claimWinner } from "../../../robots/redis/winner_key.ts";
 import { makeRun, r1, r2 } from "../../cli/fixture.ts";
 import { eventually } from "../../support/eventually.ts";
+import { redisUrl } from "../../support/redis.ts";
 import { stopClock } from "../fakes.ts";
 import { merged } from "../terminal/views.ts";
 
@@ -28,6 +26,8 @@ const WRITTEN: HearsayEvent = {
   robot: r1,
   file: { path: "/a", bytes: 9, sha256: "ab" },
 };
+
+const reasonOf = (end: RunEnd | undefined) => (end?.cause === "won" ? undefined : end?.reason);
 
 const upload = (percent: number): HearsayEvent => ({
   kind: "hindered",
@@ -41,29 +41,33 @@ async function setUp(settings: Partial<RunConfig> = {}, idleTimeoutMs?: number) 
   const { store } = await makeRun({ config: { ...settings, idleTimeoutMs } });
   const { redis, keys } = store;
   const pending: HearsayEvent[] = [];
-  const read = vi
-    .spyOn(EventReader.prototype, "read")
-    .mockImplementation(() => sleep(1).then(() => pending.splice(0)));
-  const diagnose = vi.spyOn(ObstacleDetector.prototype, "diagnose").mockReturnValue(undefined);
-  const checkRejections = vi.spyOn(RejectionDetector.prototype, "check").mockReturnValue();
+  const read = vi.fn<MonitorSources["reader"]["read"]>(() =>
+    sleep(1).then(() => pending.splice(0)),
+  );
+  const diagnose = vi.fn<MonitorSources["obstacles"]["diagnose"]>();
+  const termination = new Termination(() => {});
   const update = vi.fn<RunDisplay["update"]>();
   const context = {
     ...(await store.describe()),
     store,
+    termination,
+    redisUrl: redisUrl(),
     blocking: redis,
     slots: [r1, r2],
-    shares: await store.shares([r1, r2]),
+    shares: await store.shares.read([r1, r2]),
     preview: ["one"],
     display: { update, note: () => {}, wantsBacklogs: true },
     startedAtMs: monotonicNowMs(),
   } as unknown as RunContext;
-  const termination: Termination = {};
   const seen: HearsayEvent[] = [];
-  const monitor = new RunMonitor(context, termination, (event) => seen.push(event));
+  const monitor = new RunMonitor(context, (event) => seen.push(event), {
+    reader: { read },
+    obstacles: { diagnose },
+  });
   let hasEnded = false;
   const ended = monitor.waitForEnd().finally(() => (hasEnded = true));
   const interrupt = async () => {
-    termination.interruption ??= "interrupted";
+    termination.settle(STOPPED);
     await ended;
   };
   onTestFinished(interrupt);
@@ -78,7 +82,8 @@ async function setUp(settings: Partial<RunConfig> = {}, idleTimeoutMs?: number) 
     (await redis.xrange(keys.events, "-", "+")).map(
       ([, fields]) => fields[fields.indexOf("text") + 1],
     );
-  const failRedis = () => vi.spyOn(store, "describe").mockRejectedValue(new Error("down"));
+  const failRedis = () =>
+    vi.spyOn(store, "describe").mockRejectedValue(new Error("Command timed out"));
   await poll();
   return {
     store,
@@ -92,7 +97,6 @@ async function setUp(settings: Partial<RunConfig> = {}, idleTimeoutMs?: number) 
     read,
     update,
     diagnose,
-    checkRejections,
     advance,
     interrupt,
     poll,
@@ -103,13 +107,12 @@ async function setUp(settings: Partial<RunConfig> = {}, idleTimeoutMs?: number) 
 
 describe("polling", () => {
   test.for(["running", undefined])("passes events on while the state is %s", async (state) => {
-    const { poll, failRedis, update, seen, monitor, checkRejections } = await setUp();
+    const { poll, failRedis, update, seen, monitor } = await setUp();
     if (state === undefined) failRedis();
     const event = merged(r1, 8, 8);
     await poll(0, event);
     expect([seen, monitor.tally.complete]).toEqual([[event], 1]);
     expect(update).toHaveBeenCalledWith(expect.objectContaining({ state }), [event]);
-    expect(checkRejections).toHaveBeenCalled();
     await eventually(() => update.mock.lastCall![0].backlogs?.size === 2);
   });
 
@@ -123,25 +126,6 @@ describe("polling", () => {
       await poll(11_000);
       await eventually(async () => (await redis.pttl(keys.shares)) > 0);
     }
-  });
-
-  test("restores the claim of a robot that has written its file after data loss", async () => {
-    const { poll, redis, keys } = await setUp();
-    await poll(0, WRITTEN);
-    await redis.del(keys.run, keys.winner);
-    await poll();
-    expect(await redis.get(keys.winner)).toContain('"r1"');
-  });
-
-  test("restores the run, its generations and its obstacle after data loss", async () => {
-    const { poll, store, redis, keys, diagnose, published } = await setUp();
-    diagnose.mockReturnValue({ reason: "blocked", isFatal: false });
-    await poll(600, merged(r1, 1, 8, { generation: 3 }));
-    await redis.del(keys.run, keys.events);
-    await poll();
-    await poll(600);
-    expect([await store.preview(), await store.lastGeneration(r1)]).toEqual([["one"], 3]);
-    expect(await published()).toEqual(["the run cannot finish: blocked"]);
   });
 });
 
@@ -159,7 +143,7 @@ describe("supervision", () => {
       "the run can finish again",
       "the run cannot finish: fatal",
     ]);
-    expect(termination).toEqual({ interruption: "fatal", isHopeless: true });
+    expect(termination.end).toEqual({ cause: "hopeless", reason: "fatal" });
   });
 
   test("reports a robot without a lease, but does not count the time of an outage", async () => {
@@ -178,7 +162,6 @@ describe("supervision", () => {
   test.for([
     [{ capacity: 0 }, [r1, r2]],
     [{ capacity: 1 }, []],
-    [{ capacity: 0, robot: r1 }, []],
   ] as const)(
     "a host with %j leaves %j unattended until it falls silent",
     async ([host, unattended]) => {
@@ -202,8 +185,8 @@ describe("supervision", () => {
     const { poll, store, redis, keys, diagnose } = await setUp();
     await redis.hset(keys.hosts, "a", JSON.stringify({ capacity: 2, beat: 1 }));
     await redis.hset(`${keys.startQueue}:meta`, "paused", 1);
-    await store.setRoster(r2, { host: "a", pid: 1, generation: 1, state: "failed" });
-    await claimWinner(redis, keys, { claimant: r1, generation: 1, digest: "ab" });
+    await store.roster.set(r2, { host: "a", pid: 1, generation: 1, state: "failed" });
+    await claimWinner(store, { claimant: r1, generation: 1, digest: "ab" });
     await poll(2000);
     expect(diagnose.mock.lastCall![0]).toMatchObject({
       unattended: [r1],
@@ -222,9 +205,9 @@ describe("the timeout", () => {
     await store.unpause();
     await poll();
     await poll(30_000);
-    expect([monitor.isPaused, termination]).toEqual([false, {}]);
+    expect([monitor.isPaused, termination.isOver]).toEqual([false, false]);
     await poll(40_000);
-    expect(termination.interruption).toMatch(/^no winner within 1 min: .*--robots\)$/);
+    expect(reasonOf(termination.end)).toMatch(/^no winner within 1 min: .*--robots\)$/);
     expect(termination.skipsWaits).toBe(false);
   });
 
@@ -232,9 +215,9 @@ describe("the timeout", () => {
     const { poll, termination } = await setUp({}, 10_000);
     await poll(8000, merged(r1, 1, 8));
     await poll(8000, { kind: "ticked", robot: r1 });
-    expect(termination).toEqual({});
+    expect(termination.end).toBeUndefined();
     await poll(4000);
-    expect(termination.interruption).toContain("no winner within 1");
+    expect(reasonOf(termination.end)).toContain("no winner within 1");
   });
 
   test.for<[string, number | undefined, (step: number) => HearsayEvent, boolean]>([
@@ -246,24 +229,12 @@ describe("the timeout", () => {
   ])("%s", async ([, idleTimeoutMs, event, hasTimedOut]) => {
     const { poll, termination } = await setUp({}, idleTimeoutMs);
     for (const step of [1, 2, 3]) await poll(18_000, event(step));
-    expect(termination).toEqual({});
+    expect(termination.end).toBeUndefined();
     await poll(9000, event(4));
     await poll(9000);
-    expect(termination.timeout !== undefined).toBe(hasTimedOut);
+    expect(termination.isOver).toBe(hasTimedOut);
     for (const ms of [9000, 9000, 4000]) await poll(ms);
-    expect(termination.timeout).toBeDefined();
-  });
-
-  test("is exceeded while any process restores shares", async () => {
-    const { poll, termination, redis, keys } = await setUp({ timeoutMs: 10_000 }, 10_000);
-    for (const piece of [1, 2, 3]) {
-      await redis.hset(keys.shares, `r1/${piece}`, "");
-      await poll(8000);
-    }
-    await poll(8000);
-    expect(termination).toEqual({});
-    await poll(3000);
-    expect(termination.timeout).toBeDefined();
+    expect(termination.end?.cause).toBe("timeout");
   });
 
   test("leaves a coordinator 10 s to catch up after each suspension", async () => {
@@ -272,9 +243,9 @@ describe("the timeout", () => {
     await poll(9000, merged(r1, 1, 8));
     await poll(600_000);
     await poll(9000);
-    expect(termination).toEqual({});
+    expect(termination.end).toBeUndefined();
     await poll(2000);
-    expect(termination.timeout).toBeDefined();
+    expect(termination.end?.cause).toBe("timeout");
   });
 
   test.for(["an outage", "failed reads", "a backlog"])(
@@ -283,12 +254,12 @@ describe("the timeout", () => {
       const { poll, termination, read, failRedis } = await setUp({}, 15_000);
       const page = Array.from({ length: 1000 }, (): HearsayEvent => ({ kind: "sent", robot: r1 }));
       if (cause === "an outage") failRedis();
-      else if (cause === "failed reads") read.mockRejectedValue(new Error("down"));
+      else if (cause === "failed reads") read.mockRejectedValue(new Error("Command timed out"));
       else read.mockResolvedValue(page);
       for (const ms of [8000, 8000, 7000, 7000]) await poll(ms);
-      expect(termination).toEqual({});
+      expect(termination.end).toBeUndefined();
       await poll(2000);
-      expect(termination.timeout).toBeDefined();
+      expect(termination.end?.cause).toBe("timeout");
     },
   );
 
@@ -303,54 +274,51 @@ describe("the timeout", () => {
       failRedis();
       await poll(0, merged(r1, known, 8));
       await poll(61_000);
-      expect(termination.interruption).toMatch(/; Redis is not responding$/);
+      expect(reasonOf(termination.end)).toMatch(/; Redis is not responding$/);
       expect(termination.skipsWaits).toBe(skipsWaits);
     },
   );
 
   test("is explained with the events that arrive afterward", async () => {
-    const { poll, termination, monitor } = await setUp();
+    const { poll, monitor } = await setUp();
     await poll(61_000);
     await poll(0, merged(r1, 8, 8));
     await monitor.drainEvents(undefined, () => true);
-    expect(termination.interruption).toContain("1 of 2 robots knew every word");
+    expect(reasonOf(monitor.outcome)).toContain("1 of 2 robots knew every word");
   });
 });
 
 describe("the end", () => {
-  test("of a run whose outcome Redis has lost does not deny that a robot won", async () => {
-    const { store, ended, termination } = await setUp();
-    await store.end("stopped", { reason: OUTCOME_LOST });
-    await ended;
-    expect(termination).toEqual({ state: "stopped", interruption: OUTCOME_LOST });
-  });
-
   test.for(["an empty Redis", "a rollback"])(
     "of a run that was won before this coordinator attached survives %s",
     async (loss) => {
       const { context, redis, keys, interrupt } = await setUp();
       await interrupt();
       const win = { robot: r1, file: WRITTEN.file };
-      const attached = { ...context, unfinished: { state: "won", win } } as unknown as RunContext;
-      const termination: Termination = {};
-      const monitor = new RunMonitor(attached, termination, () => {});
-      await (loss === "a rollback" ? redis.hset(keys.run, "epoch", "old") : redis.del(keys.run));
+      const termination = new Termination(() => {});
+      const attached = {
+        ...context,
+        termination,
+        unfinished: { end: { cause: "won", win } },
+      } as unknown as RunContext;
+      const monitor = new RunMonitor(attached, () => {});
+      await (loss === "a rollback" ? redis.hset(keys.run, "server", "old") : redis.del(keys.run));
       await monitor.waitForEnd();
       await monitor.drainEvents(undefined, () => true);
-      expect([termination.state, monitor.tally.written]).toMatchObject(["won", { path: "/a" }]);
+      expect([termination.end?.cause, monitor.tally.written]).toMatchObject([
+        "won",
+        { path: "/a" },
+      ]);
     },
   );
 
-  test("of a stopped run becomes a win if Redis has one by the final poll", async () => {
-    const { store, ended, termination, monitor } = await setUp();
-    await store.end("stopped", {});
-    expect(await ended).toBeCloseTo(monotonicNowMs(), -4);
-    expect(termination).toEqual({ state: "stopped", interruption: STOP_REASON });
-    const hostClosed = sleep(50).then(() =>
-      store.correctOutcome({ winner: r2, file: "/a", bytes: 9, sha256: "ab" }),
-    );
-    await monitor.drainEvents(hostClosed, () => true);
-    expect([termination, monitor.tally.winner]).toEqual([{ state: "won" }, r2]);
+  test("of a stopped run becomes a win if a robot turns out to have written the file", async () => {
+    const { store, ended, monitor, poll } = await setUp();
+    await store.end({ cause: "stopped", reason: "stopped by the test" });
+    await ended;
+    expect(monitor.outcome).toEqual(STOPPED);
+    await monitor.drainEvents(poll(0, WRITTEN), () => true);
+    expect(monitor.outcome).toMatchObject({ cause: "won", win: { robot: r1 } });
   });
 
   test("comes when the winner has uploaded nothing for 15 s while Redis was available", async () => {
@@ -358,28 +326,17 @@ describe("the end", () => {
     await poll(20_000);
     await poll(600, WRITTEN);
     await poll(10_000);
-    vi.spyOn(store.resultPieces, "count").mockResolvedValue(1);
+    vi.spyOn(store.result, "count").mockResolvedValue(1);
     await poll(10_000);
     const failure = failRedis();
     await poll();
     failure.mockRestore();
     for (const ms of [10_000, 10_000, 0]) await poll(ms);
-    expect(termination).toEqual({});
+    expect(termination.end).toBeUndefined();
     await poll(6000);
     await ended;
-    expect(termination).toEqual({ state: "won" });
+    expect(termination.end?.cause).toBe("won");
   });
-
-  test.for([false, true])(
-    "of an interrupted run stores its win (replaced: %s)",
-    async (isReplaced) => {
-      const { poll, store, interrupt } = await setUp();
-      await poll(0, WRITTEN);
-      vi.spyOn(store, "isReplaced").mockResolvedValue(isReplaced);
-      await interrupt();
-      expect((await store.describe())?.state).toBe(isReplaced ? "running" : "won");
-    },
-  );
 
   test.for([
     { kind: "ticked", isLocal: true, reads: 1, down: [] },
@@ -401,11 +358,11 @@ describe("the end", () => {
   );
 
   test("waits for Redis until a step has failed", async () => {
-    const { context, termination } = await setUp();
+    const termination = new Termination(() => {});
     const step = vi.fn<() => Promise<void>>();
     for (const message of ["timed out", "broken", "timed out"])
       step.mockRejectedValueOnce(new Error(message));
-    await expect(whileEnding(context, termination, step)).rejects.toThrow("broken");
-    await expect(whileEnding(context, termination, step)).rejects.toThrow("not responding");
+    await expect(termination.retry(step)).rejects.toThrow("broken");
+    await expect(termination.retry(step)).rejects.toThrow("not responding");
   });
 });

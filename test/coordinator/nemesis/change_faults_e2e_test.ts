@@ -19,5 +19,5 @@ test.each([
 ] as const)("refuses %j and keeps the current plan", async (rule, problem) => {
   const { store } = await makeRun();
   await expect(changeFaults(store, () => ({ rules: [rule] }))).rejects.toThrow(problem);
-  expect((await store.faults()).version).toBeUndefined();
+  expect((await store.faults.get()).version).toBeUndefined();
 });

@@ -4,8 +4,6 @@ import { expect, test, vi } from "vitest";
 import { ControlReader } from "../../../coordinator/host/control.ts";
 import type { Host } from "../../../coordinator/host/host.ts";
 import { Nemeses, type NemesesOptions } from "../../../coordinator/nemesis/nemesis.ts";
-import { FaultNemesis } from "../../../coordinator/nemesis/planned_faults.ts";
-import { makeLogger } from "../../../lib/platform/logger.ts";
 import { makeRun, r1 } from "../../cli/fixture.ts";
 import { RUN_CONFIG } from "../../support/run_config.ts";
 import { advance, useVirtualTime } from "../../support/virtual_time.ts";
@@ -14,7 +12,7 @@ const KILL = { command: "kill", robot: r1 };
 
 async function setUp(options: Partial<NemesesOptions> = {}, startsPaused = false) {
   const { store } = await makeRun({ config: { startsPaused } });
-  await store.setRoster(r1, { host: "h", pid: 1, generation: 1, state: "running" });
+  await store.roster.set(r1, { host: "h", pid: 1, generation: 1, state: "running" });
   const control = new ControlReader(store.redis, store.keys);
   await control.read();
   useVirtualTime();
@@ -26,7 +24,7 @@ async function setUp(options: Partial<NemesesOptions> = {}, startsPaused = false
     slots: [r1],
     elapsedMs: () => 0,
     onShareDeleted() {},
-    logger: makeLogger("silent"),
+    onError: (error) => expect.unreachable(String(error)),
     ...options,
   });
   nemeses.start();
@@ -35,12 +33,10 @@ async function setUp(options: Partial<NemesesOptions> = {}, startsPaused = false
 
 test("kills through Redis, except while too many are down or after the result is written", async () => {
   const { nemeses, nextCommands } = await setUp();
-  const onEvent = vi.spyOn(FaultNemesis.prototype, "onEvent");
   for (const kind of ["started", "died", "ticked", "written"] as const) {
     nemeses.onEvent({ kind, robot: r1 });
     expect(await nextCommands(), kind).toEqual(kind === "died" || kind === "written" ? [] : [KILL]);
   }
-  expect(onEvent).toHaveBeenCalledTimes(4);
 });
 
 test("kills a local robot directly, and cancels both timers on stop()", async () => {

@@ -7,10 +7,10 @@ import { makeRun, r1, r3 } from "../../cli/fixture.ts";
 test("a repeated cut adds one partition and keeps the other rules", async () => {
   const { store } = await makeRun({ robots: 4, config: { robotsPerProcess: 2 } });
   const planned = { kind: "partition", groups: [[r3]] } as const;
-  await store.setFaults({ rules: [planned] });
+  await store.faults.set({ rules: [planned] });
   await executePageCommand(store, { kind: "cut" });
   await executePageCommand(store, { kind: "cut" });
-  const { plan } = await store.faults();
+  const { plan } = await store.faults.get();
   expect(plan?.rules).toEqual([planned, { kind: "partition", groups: [["r1-r2"]] }]);
 });
 
@@ -19,7 +19,7 @@ test("healing removes a cut and keeps the network faults", async () => {
   await executePageCommand(store, { kind: "cut" });
   await executePageCommand(store, { kind: "network", loss: 0.5, duplicate: 0, delayMs: 0 });
   await executePageCommand(store, { kind: "heal" });
-  expect((await store.faults()).plan?.rules).toEqual([{ kind: "loss", rate: 0.5 }]);
+  expect((await store.faults.get()).plan?.rules).toEqual([{ kind: "loss", rate: 0.5 }]);
 });
 
 test.each([r1, "r1-r2"])("kills %s for 30 s, or until it is revived", async (robot) => {
@@ -48,6 +48,6 @@ test.each([
   [{ kind: "cut" }, "the run is not active (state: stopped)"],
 ])("rejects %j in a stopped run", async (command, problem) => {
   const { store } = await makeRun();
-  await store.end("stopped");
+  await store.end({ cause: "stopped", reason: "stopped by the test" });
   await expect(executePageCommand(store, command)).rejects.toThrow(problem);
 });

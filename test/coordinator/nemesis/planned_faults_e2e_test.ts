@@ -8,7 +8,6 @@ import { FaultNemesis } from "../../../coordinator/nemesis/planned_faults.ts";
 import { type ControlCommand, ControlReader } from "../../../coordinator/host/control.ts";
 import { claimWinner } from "../../../robots/redis/winner_key.ts";
 import { type RobotId, robotId } from "../../../lib/ids.ts";
-import { makeLogger } from "../../../lib/platform/logger.ts";
 import { describeRule } from "../../../lib/faults/describe.ts";
 import type { Rule } from "../../../lib/faults/plan.ts";
 import { monotonicNowMs } from "../../../lib/platform/clock.ts";
@@ -26,8 +25,8 @@ const ENTRY = { host: "h", pid: 1, generation: 1, state: "running" } as const;
 /** Starts a fault injector for a run with two running robots and records its commands. */
 async function fixture(...rules: Rule[]) {
   const { store } = await makeRun();
-  for (const robot of [R1, R2]) await store.setRoster(robot, ENTRY);
-  await store.setFaults({ rules });
+  for (const robot of [R1, R2]) await store.roster.set(robot, ENTRY);
+  await store.faults.set({ rules });
   const { config } = (await store.describe())!;
   const commands: ControlCommand[] = [];
   const deletedShares: RobotId[] = [];
@@ -39,7 +38,7 @@ async function fixture(...rules: Rule[]) {
     elapsedMs: () => monotonicNowMs() - startedAtMs,
     executeLocally: (command) => command.robot !== REMOTE && commands.push(command) > 0,
     onShareDeleted: (robot) => void deletedShares.push(robot),
-    logger: makeLogger("silent"),
+    onError: (error) => expect.unreachable(String(error)),
   });
   const control = new ControlReader(store.redis, store.keys);
   await control.read();
@@ -70,9 +69,9 @@ test("includes the description of the triggering rule in kill and pause commands
 
 test("a power-cut rule kills all running robots and skips those that are already down", async () => {
   const { commands, store, runUntil } = await fixture();
-  await store.setRoster(R2, { ...ENTRY, state: "restarting" });
-  await store.addRobot(robotId("zoe"), ENTRY);
-  await store.setFaults({ rules: [{ kind: "power-cut", everyMs: 300, downMs: 9 }] });
+  await store.roster.set(R2, { ...ENTRY, state: "restarting" });
+  await store.roster.add(robotId("zoe"), ENTRY);
+  await store.faults.set({ rules: [{ kind: "power-cut", everyMs: 300, downMs: 9 }] });
   await runUntil(() => commands.length >= 2);
   // The robot that joined after the run started is killed too.
   expect(commands.slice(0, 2).map(({ robot }) => robot)).toEqual([R1, "zoe"]);
@@ -90,50 +89,45 @@ test("never pauses an already paused robot, and resumes robots when the fault pl
   await runUntil(() => commands.filter(({ command }) => command === "kill").length >= 3);
   await runUntil(() => commands.some(({ command }) => command === "pause"));
   expect(commands.filter(({ command }) => command === "pause")).toHaveLength(1);
-  await store.setFaults({ rules: [] });
+  await store.faults.set({ rules: [] });
   await runUntil(() => commands.filter(({ command }) => command === "resume").length === 2);
   // Both the paused and the killed robot are resumed.
   expect(commands.slice(-2).map(({ robot }) => robot)).toEqual([R1, R2]);
   commands.length = 0;
-  await store.setFaults({ rules: [] });
+  await store.faults.set({ rules: [] });
   await runFor(300);
   expect(commands).toEqual([]);
 });
 
 test("deletes a robot's share of the secret only if other copies exist", async () => {
   const rule: Rule = { kind: "crash-amnesia", everyMs: 100, downMs: 5000, robots: [R1] };
-  const { commands, store, deletedShares, control, runFor, runUntil } = await fixture(rule);
+  const { commands, store, deletedShares, runFor, runUntil } = await fixture(rule);
   // Wait for the rule to fire at least twice. The robot's share of the secret must not be deleted,
   // because no other robot has its words.
   await runFor(300);
   expect(await store.redis.hlen(store.keys.shares)).toBe(2);
-  const share = (await store.shares([R1])).get(R1)!;
+  const share = (await store.shares.read([R1])).get(R1)!;
   await store.redis.hset(store.keys.shares, "r3", Buffer.from(share));
   await runUntil(() => deletedShares.length > 0);
   expect(deletedShares[0]).toBe(R1);
-  await runUntil(async () => (await store.shares([R1])).get(R1) === undefined);
-  let received: ControlCommand[] = [];
-  await runUntil(async () => (received = await control.read()).length > 0);
+  await runUntil(async () => (await store.shares.read([R1])).get(R1) === undefined);
   const reason = describeRule(rule);
-  expect(received[0]).toEqual({ command: "kill", robot: R1, forMs: 5000, forget: true, reason });
-  await store.setFaults({ rules: [] });
+  expect(commands[0]).toEqual({ command: "kill", robot: R1, forMs: 5000, forget: true, reason });
+  await store.faults.set({ rules: [] });
   await runFor(300);
-  expect(commands).toEqual([{ command: "resume", robot: R1 }]);
+  expect(commands.at(-1)).toEqual({ command: "resume", robot: R1 });
 });
 
-test("a store-amnesia rule simulates Redis data loss only after a robot has won", async () => {
+test("a store-amnesia rule deletes the winner key only after a robot has won", async () => {
   const { store, nemesis, runFor, runUntil } = await fixture({
     kind: "store-amnesia",
     everyMs: 100,
   });
-  const { epoch } = (await store.describe())!;
   await runFor(300);
   expect(nemesis.deletedClaims).toBe(0);
-  expect((await store.describe())!.epoch).toBe(epoch);
-  await claimWinner(store.redis, store.keys, { claimant: R1, generation: 1, digest: "d" });
+  await claimWinner(store, { claimant: R1, generation: 1, digest: "d" });
   await runUntil(() => nemesis.deletedClaims === 1);
   expect(await store.redis.exists(store.keys.winner)).toBe(0);
-  expect((await store.describe())!.epoch).toBeUndefined();
   // Expect one `planned` event and one `faulted` event.
   expect(await store.redis.xlen(store.keys.events)).toBe(2);
 });
@@ -143,7 +137,7 @@ test("a crash-loop rule kills a robot after each restart, up to the configured n
   const { commands, nemesis, store, runFor, runUntil } = await fixture(rule);
   await runUntil(() => commands.length === 1);
   for (const generation of [2, 3, 4]) {
-    await store.setRoster(R1, { ...ENTRY, generation });
+    await store.roster.set(R1, { ...ENTRY, generation });
     // A duplicate event must not count as another start.
     for (let i = 0; i < 2; i++) nemesis.onEvent({ kind: "started", robot: R1, generation });
     nemesis.onEvent({ kind: "started", robot: R2, generation });
@@ -188,7 +182,7 @@ test("sends the commands for a robot on another host through Redis", async () =>
     downMs: 5,
     robots: [REMOTE],
   });
-  await store.addRobot(REMOTE, ENTRY);
+  await store.roster.add(REMOTE, ENTRY);
   await runFor(500);
   expect((await control.read())[0]).toMatchObject({ command: "kill", robot: REMOTE });
 });
@@ -210,8 +204,8 @@ test.each([
   nemesis.onEvent({ kind: "ticked", robot: R1, generation: 3 });
   if (change === "the robot restarts")
     nemesis.onEvent({ kind: "started", robot: R1, generation: 3 });
-  if (change === "the robot is down") await store.setRoster(R1, { ...ENTRY, state: "restarting" });
-  if (change === "the plan changes") await store.setFaults({ rules: [] });
+  if (change === "the robot is down") await store.roster.set(R1, { ...ENTRY, state: "restarting" });
+  if (change === "the plan changes") await store.faults.set({ rules: [] });
   await runFor(4000);
   expect(commands.filter(({ reason }) => reason === describeRule(rule))).toHaveLength(kills);
 });
@@ -219,10 +213,10 @@ test.each([
 test("a power cut sends one command to each process that it affects", async () => {
   const { commands, store, runFor } = await fixture();
   const groups = ["r1-r500000", "r500001-r1000000"].map(robotId);
-  vi.spyOn(store, "slots").mockResolvedValue(groups);
-  for (const group of groups) await store.setRoster(group, ENTRY);
+  vi.spyOn(store.roster, "slots").mockResolvedValue(groups);
+  for (const group of groups) await store.roster.set(group, ENTRY);
   const once = { everyMs: 100, untilMs: 100, downMs: 9 };
-  await store.setFaults({ rules: [{ kind: "power-cut", ...once, robots: ["r1-r600000"] }] });
+  await store.faults.set({ rules: [{ kind: "power-cut", ...once, robots: ["r1-r600000"] }] });
   await runFor(500);
   expect(commands.map(({ robot }) => robot)).toEqual(["r1-r500000", "r500001-r600000"]);
 });
@@ -246,7 +240,7 @@ test("a resumed nemesis repeats no fault, and knows the effects of the earlier o
   nemesis.onEvent({ kind: "started", robot: R1, generation: 4 });
   await runFor(300);
   expect([commands, deletedShares, nemesis.deletedClaims]).toEqual([[], [R2], 1]);
-  await store.setFaults({ rules: [] });
+  await store.faults.set({ rules: [] });
   await runFor(300);
   expect(commands).toEqual([{ command: "resume", robot: R2 }]);
 });

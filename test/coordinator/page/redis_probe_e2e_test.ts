@@ -105,7 +105,7 @@ test("lists the six newest restart jobs with their outcomes", async () => {
 
 test("without viewers, reads only a last snapshot when it is closed", async () => {
   const { store, feed, probe, listeners, addHost } = await setUp();
-  const reads = vi.spyOn(store, "slots");
+  const reads = vi.spyOn(store.roster, "slots");
   const publish = vi.spyOn(feed, "publish");
   const closeQueue = vi.spyOn(Queue.prototype, "close");
   await addHost(1);

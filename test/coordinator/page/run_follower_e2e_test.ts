@@ -102,7 +102,7 @@ test.each<[HearsayEvent["kind"][], string | undefined, string]>([
   [["written"], "out", `r1 won; the full report is in ${resolve("out/report.html")}`],
 ])("describes the outcome after the events %j", async (kinds, directory, outcome) => {
   const { store, events, follow, close, published } = await setUp();
-  await store.end("stopped");
+  await store.end({ cause: "stopped", reason: "stopped by the test" });
   events.push(STARTED, SENT, ...kinds.map((kind) => ({ ...STARTED, kind })));
   await close(await follow(directory));
   expect(published("over")).toEqual([outcome]);
@@ -113,7 +113,7 @@ test.each([
   [[STARTED, { ...STARTED, kind: "stopped" as const }], 1],
 ])("waits at most 10 s for the last report of each robot: %j", async (reports, idleReads) => {
   const { store, events, follow, wait, read } = await setUp();
-  await store.end("stopped");
+  await store.end({ cause: "stopped", reason: "stopped by the test" });
   events.push(...reports);
   const follower = await follow();
   await wait(idleReads + 2);

@@ -1,10 +1,9 @@
 /** Tests the live page's server over HTTP: its controls, the change of runs and the shutdown. */
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 
 import { type SessionCommand, openRunPage } from "../../../coordinator/page/run_page.ts";
-import { RunStore } from "../../../robots/redis/run_store.ts";
-import { LiveFeed } from "../../../ui/web/live_feed.ts";
-import { makeRun, openStore } from "../../cli/fixture.ts";
+import { removeRunKeys } from "../../../robots/redis/run_keyspace.ts";
+import { makeRun } from "../../cli/fixture.ts";
 import { eventually } from "../../support/eventually.ts";
 import { freshRun, openRedis, redisUrl, startRedis } from "../../support/redis.ts";
 
@@ -47,26 +46,29 @@ test.each([
     expect(texts.map((text) => page.includes(text))).toEqual([control, hasSession, hasHint]);
     expect(page.match(/id="status"/g)).toHaveLength(1);
     expect(commands).toEqual(hasSession ? ["end"] : []);
-    expect((await store.faults()).plan!.rules).toHaveLength(control ? 1 : 0);
+    expect((await store.faults.get()).plan!.rules).toHaveLength(control ? 1 : 0);
     expect((await stream).includes("event: shutdown")).toBe(hasSession);
   },
 );
 
-test("follows a new run with the same name to its own outcome", async () => {
-  const { run } = await makeRun();
-  const { calls } = vi.spyOn(LiveFeed.prototype, "publish").mock;
-  const count = (name: string) => calls.filter(([each]) => each === name).length;
+test.for(["a new run", "the next attempt"])("follows %s to its own outcome", async (successor) => {
+  const { run, store: first } = await makeRun();
   const server = await openRunPage({ ...OPTIONS, run, redisUrl: redisUrl() });
+  let feed = "";
+  const { body } = await fetch(new URL("events", server.url));
+  const closed = body!
+    .pipeThrough(new TextDecoderStream())
+    .pipeTo(new WritableStream({ write: (text) => void (feed += text) }));
+  const count = (name: string) => feed.split(`event: ${name}\n`).length - 1;
   await eventually(() => count("secret") === 1);
-  await server.unfollow();
-  await (await openStore(run)).supersede();
+  if (successor === "a new run") await server.unfollow();
+  await removeRunKeys(first);
   const { store } = await makeRun({ run });
-  server.follow(undefined);
-  await server.unfollow();
-  expect([count("secret"), count("over")]).toEqual([2, 0]);
-  await store.end("stopped");
-  server.follow(undefined);
-  await server.close();
+  if (successor === "a new run") server.follow(undefined);
+  await eventually(() => count("secret") === 2);
+  expect(count("over")).toBe(0);
+  await store.end({ cause: "stopped", reason: "stopped by the test" });
+  await Promise.all([server.close(), closed]);
   expect(count("over")).toBe(1);
 });
 
@@ -81,10 +83,11 @@ test("leaves no connection open after closing, or if the run does not exist", as
 });
 
 test("tells the viewer when a command fails because of an outage", async () => {
-  const { run } = await makeRun();
-  const server = await openRunPage({ ...OPTIONS, run, redisUrl: redisUrl() });
+  const redis = await startRedis();
+  const { run } = await makeRun({ url: redis.url });
+  const server = await openRunPage({ ...OPTIONS, run, redisUrl: redis.url });
   onTestFinished(() => server.close());
-  vi.spyOn(RunStore.prototype, "setFaults").mockRejectedValueOnce(new Error("Command timed out"));
+  await redis.stop();
   const response = await fetch(new URL("commands", server.url), {
     method: "POST",
     headers: { "content-type": "application/json" },

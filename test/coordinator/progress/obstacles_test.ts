@@ -238,15 +238,6 @@ const LOADING: HearsayEvent = {
   reason: "is loading its share: 5% of 2 MB",
 };
 
-test("does not blame the faults while shares are being restored or loaded", () => {
-  expect(diagnose([6, 6], { sharePieces: 2 })?.reason).toBe(
-    "no progress: Redis lost the shares; 66% restored so far",
-  );
-  expect(diagnose([6, 6], { sharePieces: 3 }, {}, [LOADING])?.reason).toBe(
-    "no progress: r3 is loading its share",
-  );
-});
-
 test.for<[HearsayEvent, boolean, string?]>([
   [ticked("r3", 0), true],
   [{ kind: "restarted", robot: "r3" }, true],
@@ -273,19 +264,6 @@ test("the timeout message counts the restarts, unless there is an obstacle", () 
   expect(explainTimeout(tally, 5)).toMatch(/word; robots lost their words in 1 restart$/);
   tally.apply({ kind: "stuck", robot: "", reason: "a cause" });
   expect(explainTimeout(tally, 5)).toMatch(/word; a cause$/);
-});
-
-test("does not blame the faults for a stall right after a restore", () => {
-  const config = { ...RUN_CONFIG, robots: 1 };
-  const tally = new RunTally(groupNames(config), config);
-  const shares = new Map([[robotId("r1"), Uint8Array.of(1)]]);
-  const detector = new ObstacleDetector({ run: "demo", config, tally, shares });
-  const isStalled = [0, 0, 1, 1].map((sharePieces, i) => {
-    tally.apply(ticked("r1", 3));
-    const supervision = { unattended: [], failed: [], plan: NO_FAULTS, sharePieces };
-    return detector.diagnose(supervision, i * 60_000) !== undefined;
-  });
-  expect(isStalled).toEqual([false, true, false, true]);
 });
 
 test.for([

@@ -35,7 +35,16 @@ function ending(events: readonly HearsayEvent[], rest: Partial<RunEnding> = {}):
   for (const event of events) tally.apply(event);
   const secret = { wordCount: 9, bytes: 99, sha256: SHA };
   const times = { startedAtMs: 1000, endedAtMs: 3000.4 };
-  return { run: "x", seed: "7", robots: 2, secret, tally, ...times, ...rest };
+  return {
+    run: "x",
+    seed: "7",
+    robots: 2,
+    secret,
+    tally,
+    end: { cause: "won" },
+    ...times,
+    ...rest,
+  };
 }
 
 test("reports no problems when there is one winner and its file is correct", () => {
@@ -65,6 +74,8 @@ test("reports the winner, the output file and the timings", () => {
     elapsedMs: 2000,
     convergedMs: 201,
     claims: 1,
+    attempts: 1,
+    lostAttempts: [],
   });
 });
 
@@ -167,12 +178,13 @@ test.each<[string, readonly HearsayEvent[], RegExp]>([
 
 test("an interrupted run lists the interruption first and does not report the missing output file", () => {
   const interruption = "no winner within 60000 ms: 1 of 2 robots knew every word";
-  expect(problemsOf(ending([], { interruption }))).toEqual([interruption]);
-  const violated: HearsayEvent = { kind: "invariant-violated", robot: "r1", count: 1, reason: "x" };
-  expect(problemsOf(ending([violated], { interruption }))).toEqual([
+  expect(problemsOf(ending([], { end: { cause: "timeout", reason: interruption } }))).toEqual([
     interruption,
-    "1 invariant violation(s), most recently: x",
   ]);
+  const violated: HearsayEvent = { kind: "invariant-violated", robot: "r1", count: 1, reason: "x" };
+  expect(
+    problemsOf(ending([violated], { end: { cause: "timeout", reason: interruption } })),
+  ).toEqual([interruption, "1 invariant violation(s), most recently: x"]);
 });
 
 test("reports a double write if two robots wrote the file", () => {
@@ -183,7 +195,7 @@ test("reports a double write if two robots wrote the file", () => {
     tally.apply({ kind: "written", robot, file: { path: "secret.txt", bytes: 3, sha256: "abc" } });
   }
   const settings = { run: "demo", seed: "1", robots: 2, startedAtMs: 0, endedAtMs: 1 };
-  expect(problemsOf({ ...settings, secret, tally })).toEqual([
+  expect(problemsOf({ ...settings, secret, tally, end: { cause: "won" } })).toEqual([
     expect.stringContaining("double write: r1 and r2"),
   ]);
 });

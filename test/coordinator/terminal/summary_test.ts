@@ -40,6 +40,8 @@ const RESULT: RunResult = {
   violations: 0,
   quarantined: 0,
   claims: 1,
+  attempts: 1,
+  lostAttempts: [],
 };
 
 function draw(outcome: Partial<RunOutcome>, glyphs = UNICODE): string[] {

@@ -63,11 +63,11 @@ export async function makeProcess(name = "r1", config: Partial<RunConfig> = {}, 
   };
 }
 
-/** Disconnects all robots from their inboxes, so that the test decides what they receive. */
-export function interceptNetwork() {
+/** Disconnects the robots from their inbox, so that the test decides what they receive. */
+export function interceptNetwork(network: GroupNetwork) {
   const sent: { from: string; to: string; hasRequest: boolean }[] = [];
-  const start = vi.spyOn(GroupNetwork.prototype, "start").mockReturnValue();
-  vi.spyOn(GroupNetwork.prototype, "send").mockImplementation((to, _, { from, request }) => {
+  const start = vi.spyOn(network, "start").mockReturnValue();
+  vi.spyOn(network, "send").mockImplementation((to, _, { from, request }) => {
     sent.push({ from, to, hasRequest: request !== undefined });
   });
   return {

@@ -5,7 +5,6 @@
  */
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import type { ClaimOutcome } from "../../../robots/secret/winner_protocol.ts";
-import { runKeys } from "../../../robots/redis/keys.ts";
 import {
   GroupFaults,
   type GroupFaultsOptions,
@@ -15,7 +14,7 @@ import { type RobotId, robotId } from "../../../lib/ids.ts";
 import type { Rule } from "../../../lib/faults/plan.ts";
 import { monotonicNowMs } from "../../../lib/platform/clock.ts";
 import { eventually } from "../../support/eventually.ts";
-import { freshRun, openRedis } from "../../support/redis.ts";
+import { makeRun } from "../../cli/fixture.ts";
 import { useVirtualTime } from "../../support/virtual_time.ts";
 
 const [R1, R2] = ["r1", "r2"].map(robotId) as [
@@ -26,8 +25,8 @@ const [R1, R2] = ["r1", "r2"].map(robotId) as [
 afterEach(() => void vi.restoreAllMocks());
 
 async function fixture(...rules: Rule[]) {
-  const redis = await openRedis();
-  const keys = runKeys(freshRun());
+  const { store } = await makeRun();
+  const { redis, keys } = store;
   const fired: number[] = rules.map(() => 0);
   const make = ({
     robot = R1,
@@ -40,8 +39,7 @@ async function fixture(...rules: Rule[]) {
       seed: "7",
       robots: [...new Set([R1, R2, robot])],
       startedAtMs: monotonicNowMs(),
-      redis,
-      keys,
+      attempt: store,
       fired: (rule, count) => (fired[rule]! += count),
       report: async () => {},
       ...more,

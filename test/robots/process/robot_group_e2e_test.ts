@@ -1,38 +1,41 @@
-/** Tests in virtual time how a robot process loads, follows and restores its run, and why it ends. */
+/** Tests in virtual time how a robot process loads and follows its run, and why it ends. */
 import { describe, expect, test, vi } from "vitest";
 
 import type { EventKind } from "../../../lib/events.ts";
 import type { FaultPlan } from "../../../lib/faults/plan.ts";
 import { robotId } from "../../../lib/ids.ts";
-import { EventReporter } from "../../../robots/process/event_reporter.ts";
-import { GroupClaimant } from "../../../robots/process/group_claimant.ts";
-import { GroupMembers } from "../../../robots/process/group_members.ts";
-import { GroupNetwork } from "../../../robots/process/group_network.ts";
-import { type GroupEnd, RobotGroup } from "../../../robots/process/robot_group.ts";
+import {
+  type GroupEnd,
+  RobotGroup,
+  type RobotGroupOptions,
+} from "../../../robots/process/robot_group.ts";
 import { eventOf } from "../../../robots/redis/event_stream.ts";
 import { groupSize } from "../../../robots/redis/robot_groups.ts";
 import type { RunConfig } from "../../../robots/redis/run_config.ts";
 import { newestEntries } from "../../../robots/redis/scan_stream.ts";
-import { LinkWindows } from "../../../robots/secret/flow_control.ts";
 import { r1, r2 } from "../../cli/fixture.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
 import { advance } from "../../support/virtual_time.ts";
 import { ALL_WORDS, FORGED_WORDS, interceptNetwork, LARGE_SECRET, makeProcess } from "./fixture.ts";
 
 const POLL_MS = 250;
-const LOSSY: FaultPlan = { rules: [{ kind: "loss", rate: 0.5 }] };
+const LOSSY: FaultPlan = { rules: [{ kind: "tick-loss", rate: 1 }] };
 
 async function setUp(name = "r1", config: Partial<RunConfig> = {}) {
-  const { store, context, blocking, logs } = await makeProcess(name, {
+  const { store, context, network, logs } = await makeProcess(name, {
     robotsPerProcess: groupSize(name),
     ...config,
   });
   const { redis, keys } = store;
-  await store.nextGeneration(context.group, 0);
+  await store.roster.nextGeneration(context.group);
   const ends: GroupEnd[] = [];
-  const load = (shareCount = 0) =>
-    RobotGroup.load({ ...context, blocking, shareCount, host: "here", dir: "" });
+  const dir = tempDirectory();
+  const createNetwork = vi.fn<RobotGroupOptions["createNetwork"]>(() => network);
+  const load = () => RobotGroup.load({ ...context, createNetwork, host: "here", dir });
   return {
-    ...interceptNetwork(),
+    ...interceptNetwork(network),
+    network,
+    reporter: () => createNetwork.mock.lastCall![0].reporter,
     store,
     logs,
     ends,
@@ -55,20 +58,17 @@ async function setUp(name = "r1", config: Partial<RunConfig> = {}) {
 }
 
 describe("loading", () => {
-  test("needs the run, and its share unless the run has ended", async () => {
-    const { store, load } = await setUp();
-    await load(1);
-    await store.redis.del(store.keys.shares);
-    await expect(load(1)).rejects.toThrow("cannot find robot r1's share");
-    await store.end("stopped");
-    await load(1);
-    await store.redis.del(store.keys.run);
-    await expect(load()).rejects.toThrow(`run ${store.run} not found`);
+  test("stops at once if the attempt is lost, and writes nothing back", async () => {
+    const { store, start, ends } = await setUp();
+    const { run, shares } = store.keys;
+    await store.redis.del(run, shares);
+    await start();
+    expect([ends, await store.redis.exists(run, shares)]).toEqual([[{ kind: "stopped" }], 0]);
   });
 
   test("reports the progress of a slow download", async () => {
     const { store, load, poll, reported } = await setUp();
-    vi.spyOn(store, "shares").mockImplementation(async (_, options) => {
+    vi.spyOn(store.shares, "read").mockImplementation(async (_, options) => {
       for (const progress of ["10%", "20%"]) options!.onProgress!(progress);
       return new Map();
     });
@@ -90,18 +90,15 @@ describe("loading", () => {
 
 describe("reporting", () => {
   test("reports its start at once and its stop last, and then leaves Redis alone", async () => {
-    const { store, start, poll, reported, sent } = await setUp("r1-r2");
-    const closes = [
-      vi.spyOn(GroupNetwork.prototype, "close"),
-      vi.spyOn(GroupClaimant.prototype, "close"),
-    ];
+    const { store, start, poll, reported, sent, network } = await setUp("r1-r2");
+    const close = vi.spyOn(network, "close");
     const group = await start();
     expect(await reported("started")).toMatchObject([
       { robotsStarted: 2, knownWords: { robot: r1, count: 2 } },
     ]);
     await group.close();
     expect(await reported("stopped")).toMatchObject([{ known: 2, total: 8 }]);
-    for (const close of closes) expect(close).toHaveBeenCalled();
+    expect(close).toHaveBeenCalled();
     const polls = vi.spyOn(store, "poll");
     group.tick();
     await poll();
@@ -113,10 +110,10 @@ describe("reporting", () => {
     ["r1", 500, 2],
     ["r1-r6000", 0, 4],
   ])("%s with a spacing of %i ms reports %i times in 1.2 s", async (name, spacingMs, times) => {
-    const { store, start } = await setUp(name, { secret: LARGE_SECRET });
-    vi.spyOn(LinkWindows.prototype, "spacingMs", "get").mockReturnValue(spacingMs);
+    const { store, start, network, reporter } = await setUp(name, { secret: LARGE_SECRET });
+    vi.spyOn(network.windows!, "spacingMs", "get").mockReturnValue(spacingMs);
     await start();
-    const send = vi.spyOn(EventReporter.prototype, "send");
+    const send = vi.spyOn(reporter(), "send");
     await advance(store.redis, 1200);
     expect(send).toHaveBeenCalledTimes(times);
   });
@@ -143,11 +140,10 @@ describe("following the run", () => {
 
   test("waits while the run is paused, and schedules faults from the end of the pause", async () => {
     const { store, start, poll, sent } = await setUp("r1-r2", { startsPaused: true });
-    await store.setFaults({
+    await store.faults.set({
       rules: [{ kind: "tick-loss", rate: 1, robots: [r1], untilMs: 600_000 }],
     });
     await store.redis.hincrbyfloat(store.keys.run, "startedAtMs", -600_000);
-    const unpause = vi.spyOn(GroupMembers.prototype, "unpause");
     const group = await start();
     group.tick();
     expect(sent).toEqual([]);
@@ -155,14 +151,18 @@ describe("following the run", () => {
     await poll(2);
     group.tick();
     expect(sent).toMatchObject([{ from: r2 }]);
-    expect(unpause).toHaveBeenCalledOnce();
   });
 
   test("adds a robot that joins to its peers, once", async () => {
-    const { store, start, poll, sent } = await setUp("r1", { robots: 1 });
+    const { store, start, poll, sent, network } = await setUp("r1", { robots: 1 });
     const group = await start();
-    const setPeers = vi.spyOn(GroupNetwork.prototype, "setPeers");
-    await store.addRobot(robotId("guest"), { host: "h", pid: 1, generation: 1, state: "running" });
+    const setPeers = vi.spyOn(network, "setPeers");
+    await store.roster.add(robotId("guest"), {
+      host: "h",
+      pid: 1,
+      generation: 1,
+      state: "running",
+    });
     await poll(2);
     group.tick();
     expect(sent).toMatchObject([{ to: "guest" }]);
@@ -170,29 +170,27 @@ describe("following the run", () => {
   });
 
   test("applies each fault plan once, and warns once about an invalid one", async () => {
-    const { store, start, poll, logs } = await setUp();
-    const setPlan = vi.spyOn(GroupNetwork.prototype, "setPlan");
-    const setFaults = vi.spyOn(GroupMembers.prototype, "setFaults");
-    await start();
-    await store.setFaults(LOSSY);
+    const { store, start, poll, logs, network, sent } = await setUp();
+    const setPlan = vi.spyOn(network, "setPlan");
+    const group = await start();
+    await store.faults.set(LOSSY);
     await poll(2);
     await store.redis.hset(store.keys.faults, { version: "edited", plan: "{" });
     await poll(2);
     expect(setPlan.mock.calls).toEqual([[{ rules: [] }], [LOSSY]]);
-    expect(setFaults).toHaveBeenCalledOnce();
+    group.tick();
+    expect(sent).toEqual([]);
     expect(logs).toMatchObject([{ event: "plan-refused", version: "edited" }]);
   });
 
-  test("tells the claimant about complete and killed robots", async () => {
-    const { start, poll, deliver } = await setUp("r1-r2");
-    const polls = vi.spyOn(GroupClaimant.prototype, "poll");
-    const remove = vi.spyOn(GroupClaimant.prototype, "remove");
+  test("counts complete robots for --wait-for-all until they are killed", async () => {
+    const { store, start, poll, deliver } = await setUp("r1-r2", { waitForAll: true });
     const group = await start();
+    const count = () => poll().then(() => store.redis.hget(store.keys.complete, "r1-r2"));
     deliver(r1, ALL_WORDS);
-    await poll();
+    expect(await count()).toBe("1");
     group.execute({ command: "kill", robot: r1 });
-    expect(polls.mock.calls).toEqual([[0], [1]]);
-    expect(remove.mock.calls).toMatchObject([[{ id: r1 }]]);
+    expect(await count()).toBe("0");
   });
 
   test("starts no poll while the previous one is unanswered", async () => {
@@ -204,63 +202,14 @@ describe("following the run", () => {
   });
 });
 
-describe("data loss", () => {
-  test("writes back its shares, roster entry, generations and claim", async () => {
-    const { store, start, poll } = await setUp("r1-r4");
-    const { redis, keys } = store;
-    const reassert = vi.spyOn(GroupClaimant.prototype, "reassert");
-    const fetch = vi.spyOn(GroupMembers.prototype, "fetchMissingShares");
-    await store.nextGeneration(r2, 6);
-    await start();
-    await redis.del(keys.run, keys.generations);
-    await poll(2);
-    expect((await store.poll()).state).toBe("running");
-    expect(await store.rosterEntry(robotId("r1-r4"))).toMatchObject({ pid: process.pid });
-    expect(await redis.hgetall(keys.generations)).toEqual({ "r1-r4": "1", r2: "7" });
-    expect(reassert).toHaveBeenCalledOnce();
-    expect(fetch).toHaveBeenCalledOnce();
-    await redis.del(keys.run, keys.shares);
-    await poll();
-    expect(await redis.hlen(keys.shares)).toBe(4);
-  });
-
-  test("looks for missing shares after the pieces change, until one attempt succeeds", async () => {
-    const { store, start, poll } = await setUp();
-    const first = Promise.withResolvers<void>();
-    const fetch = vi
-      .spyOn(GroupMembers.prototype, "fetchMissingShares")
-      .mockReturnValueOnce(first.promise);
-    await start();
-    expect(fetch).not.toHaveBeenCalled();
-    await store.redis.hdel(store.keys.shares, r2);
-    await poll(2);
-    expect(fetch).toHaveBeenCalledOnce();
-    first.reject(new Error("timed out"));
-    await poll(2);
-    expect(fetch).toHaveBeenCalledTimes(2);
-  });
-});
-
 describe("ending", () => {
   test.each(["stopped", "superseded"])("ends when it is %s", async (kind) => {
     const { store, start, poll, ends } = await setUp();
     await start();
     expect(ends).toEqual([]);
-    await (kind === "stopped" ? store.end("won") : store.nextGeneration(r1, 1));
+    await (kind === "stopped" ? store.end({ cause: "won" }) : store.roster.nextGeneration(r1));
     await poll();
     expect(ends).toMatchObject([{ kind }]);
-  });
-
-  test("fails once Redis has been silent for the run's timeout", async () => {
-    const { store, start, poll, ends } = await setUp("r1", { timeoutMs: 2 * POLL_MS });
-    await start();
-    await poll();
-    const error = new Error("timed out");
-    vi.spyOn(store, "poll").mockRejectedValue(error);
-    await poll(2);
-    expect(ends).toEqual([]);
-    await poll();
-    expect(ends).toEqual([{ kind: "failed", error }]);
   });
 
   test.each([

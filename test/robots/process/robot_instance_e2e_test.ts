@@ -39,7 +39,7 @@ async function setUp(config: Partial<RunConfig> = {}) {
   return {
     ...parts,
     ...services,
-    ...interceptNetwork(),
+    ...interceptNetwork(parts.network),
     robot,
     handled: () => ({ ticks: count("ticked"), messages: count("received") }),
     quarantined: () => newestEntries(store.redis, store.keys.quarantine, 10),

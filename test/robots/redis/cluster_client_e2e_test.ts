@@ -3,7 +3,7 @@ import type { Cluster } from "ioredis";
 import { expect, onTestFinished, test, vi } from "vitest";
 
 import { retryFor } from "../../../lib/platform/deadline.ts";
-import { hashSlot, onPrimaryChange, primaries, primaryOf } from "../../../robots/redis/client.ts";
+import { hashSlot, primaries, primaryOf } from "../../../robots/redis/client.ts";
 import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
 import { execEach } from "../../../robots/redis/pipeline.ts";
 import { BOUNDED_MS, eventually } from "../../support/eventually.ts";
@@ -35,11 +35,8 @@ test("routes commands to the owner of each key, before and after resharding", as
   for (const key of KEYS) {
     expect(primaryOf(redis, key).options.port).toBe(cluster.shardOf(key).primary.port);
   }
-  let hasMoved = false;
-  onPrimaryChange(redis, "a", () => void (hasMoved = true));
   await cluster.reshard("a");
   expect(await increment()).toEqual([2, 4, 6, 8]);
-  await eventually(() => hasMoved);
 });
 
 test("rejects a pending command when its primary dies, and then uses the new primary", async () => {

@@ -4,14 +4,9 @@
  * @module
  */
 import type { RedisClient } from "../../../robots/redis/client.ts";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { close, connect, type RedisRole, whenReady } from "../../../robots/redis/connect.ts";
-import {
-  appendEvents,
-  EventReader,
-  EVENTS_MAX,
-  quarantine,
-} from "../../../robots/redis/event_stream.ts";
+import { appendEvents, EventReader, quarantine } from "../../../robots/redis/event_stream.ts";
 import { runKeys } from "../../../robots/redis/keys.ts";
 import { robotId } from "../../../lib/ids.ts";
 import type { HearsayEvent } from "../../../lib/events.ts";
@@ -88,61 +83,6 @@ test("throws when events cannot be appended to the stream", async () => {
   await expect(appendEvents(redis, keys, sent(1, 3))).rejects.toThrow(Error);
 });
 
-test("resynchronize() keeps the read position when no data was lost", async () => {
-  const { redis, keys, reader } = await fixture();
-  await appendEvents(redis, keys, sent(1, 2));
-  await reader.read(1);
-  await reader.resynchronize();
-  expect(await reader.read(1)).toEqual([]);
-  await appendEvents(redis, keys, sent(3, 1));
-  await reader.resynchronize();
-  expect(countsOf(await reader.read(1))).toEqual([3]);
-});
-
-test("resynchronize() repeats no events if only the newest were lost", async () => {
-  const { redis, keys, reader } = await fixture();
-  await appendEvents(redis, keys, sent(1, 2));
-  const lost = await redis.xadd(keys.events, "*", "garbage", "not replicated");
-  await reader.read(1);
-  await redis.xdel(keys.events, lost!);
-  await reader.resynchronize();
-  await appendEvents(redis, keys, sent(3, 1));
-  expect(countsOf(await reader.read(1))).toEqual([3]);
-});
-
-test("resynchronize() repeats no events of a full stream that has trimmed its first entry", async () => {
-  const { redis, blocking, keys, reader } = await fixture();
-  const trimmed = await redis.xadd(keys.events, "*", "garbage", "trimmed");
-  await appendEvents(redis, keys, sent(1, 2));
-  const lost = await redis.xadd(keys.events, "*", "garbage", "not replicated");
-  await reader.read(1);
-  await redis.xdel(keys.events, trimmed!, lost!);
-  vi.spyOn(blocking, "xlen").mockResolvedValue(EVENTS_MAX);
-  await reader.resynchronize();
-  expect(await reader.read(1)).toEqual([]);
-});
-
-test("resynchronize() resets the cursor after Redis loses its data", async () => {
-  const { redis, keys, reader } = await fixture();
-  await redis.xadd(keys.events, "99999999999999-5", "garbage", "from a clock that was ahead");
-  await reader.read(1);
-  await redis.del(keys.events);
-  await appendEvents(redis, keys, sent(1, 2));
-  expect(await reader.read(1)).toEqual([]);
-  await reader.resynchronize();
-  expect(countsOf(await reader.read(1))).toEqual([1, 2]);
-});
-
-test("resynchronize() resets the read position when the stream no longer exists", async () => {
-  const { redis, keys, reader } = await fixture();
-  await redis.xadd(keys.events, "99999999999999-5", "garbage", "from a clock that was ahead");
-  await reader.read(1);
-  await redis.del(keys.events);
-  await reader.resynchronize();
-  await appendEvents(redis, keys, sent(1, 2));
-  expect(countsOf(await reader.read(1))).toEqual([1, 2]);
-});
-
 test("stores the exact bytes of a quarantined message", async () => {
   const { redis, keys } = await fixture();
   const evidence = Uint8Array.from({ length: 256 }, (_, i) => i);
@@ -195,16 +135,4 @@ test("describes each event in its text field", async () => {
   expect(rows.map(([, fields]) => fields[fields.indexOf("text") + 1])).toEqual(
     table.map(([, text]) => text),
   );
-});
-
-test("resynchronize() misses no events whose IDs are below those that were lost", async () => {
-  const { redis, keys, reader } = await fixture();
-  await appendEvents(redis, keys, sent(1, 2));
-  const replicated = await redis.dumpBuffer(keys.events);
-  await redis.xadd(keys.events, `${Date.now() + 3_600_000}-0`, "garbage", "not replicated");
-  await reader.read(1);
-  await redis.restore(keys.events, 0, replicated, "REPLACE");
-  await reader.resynchronize();
-  await appendEvents(redis, keys, sent(3, 1));
-  expect(countsOf(await reader.read(1))).toEqual([3]);
 });

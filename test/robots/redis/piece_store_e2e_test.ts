@@ -7,12 +7,10 @@ import { primaryOf } from "../../../robots/redis/client.ts";
 import { RESULT_TTL_MS } from "../../../robots/redis/keys.ts";
 import { PIECE_BYTES } from "../../../robots/redis/piece_store.ts";
 import { expireRunKeys } from "../../../robots/redis/run_keyspace.ts";
-import { RunStore } from "../../../robots/redis/run_store.ts";
+import type { RunStore } from "../../../robots/redis/run_store.ts";
 import { openStore, r1, r2 } from "../../cli/fixture.ts";
-import { eventually } from "../../support/eventually.ts";
-import { freshRun, redisUrl } from "../../support/redis.ts";
+import { freshRun } from "../../support/redis.ts";
 import { RUN_CONFIG } from "../../support/run_config.ts";
-import { slowLink } from "../../../tools/slow_link.ts";
 
 const SHARE = randomBytes(50 * PIECE_BYTES + 1);
 const SHARES = new Map([[r1, SHARE]]);
@@ -25,13 +23,13 @@ async function createStore(url?: string): Promise<RunStore> {
 
 const bytesSent = ({ redis, keys }: RunStore) => primaryOf(redis, keys.run).stream.bytesWritten;
 const hasShare = async (store: RunStore) =>
-  SHARE.equals((await store.shares([r1])).get(r1) ?? Buffer.of());
+  SHARE.equals((await store.shares.read([r1])).get(r1) ?? Buffer.of());
 
 /** Returns options that run `action` before the given round trip. */
 function before(trip: number, action: () => unknown) {
   let trips = 0;
   return {
-    async attempt<T>(step: () => Promise<T>): Promise<T> {
+    async retry<T>(step: () => Promise<T>): Promise<T> {
       if (++trips === trip) await action();
       return step();
     },
@@ -43,46 +41,44 @@ test.each([0, 1, PIECE_BYTES - 1, PIECE_BYTES, PIECE_BYTES + 1, 3 * PIECE_BYTES]
   async (bytes) => {
     const store = await createStore();
     const shares = new Map([r1, r2].map((robot) => [robot, randomBytes(bytes)]));
-    await store.storeShares(shares);
-    expect(await store.shares([r1, robotName(7), r2])).toEqual(shares);
+    await store.shares.write(shares);
+    expect(await store.shares.read([r1, robotName(7), r2])).toEqual(shares);
   },
 );
 
 test("hides a partial upload, resumes it, and does not repeat a complete one", async () => {
   const store = await createStore();
-  await store.storeShares(SHARES);
+  await store.shares.write(SHARES);
   await store.redis.hdel(store.keys.shares, "r1/48", "r1/49", "r1/50");
-  expect((await store.sharePieces.sizes([r1])).size).toBe(0);
+  expect((await store.shares.sizes([r1])).size).toBe(0);
   const start = bytesSent(store);
-  await store.storeShares(SHARES);
-  await store.restore((await store.describe())!, SHARES);
+  await store.shares.write(SHARES);
+  await store.shares.write(SHARES);
   expect(bytesSent(store) - start).toBeLessThan(4 * PIECE_BYTES);
   expect(await hasShare(store)).toBe(true);
 });
 
 test("repairs data loss during an upload, and returns nothing after one during a download", async () => {
   const store = await createStore();
-  await store.storeShares(
+  await store.shares.write(
     SHARES,
     before(4, () => store.redis.del(store.keys.shares)),
   );
   expect(await hasShare(store)).toBe(true);
   const losePiece = before(3, () => store.redis.hdel(store.keys.shares, "r1/40"));
-  expect((await store.shares([r1], losePiece)).size).toBe(0);
+  expect((await store.shares.read([r1], losePiece)).size).toBe(0);
 });
 
-test.each(["won", "stopped", "failed", "replaced", "canceled", "forgotten"] as const)(
+test.each(["won", "stopped", "error", "canceled"] as const)(
   "stops an upload when it is %s",
   async (cause) => {
     const store = await createStore();
     const shares = new Map(SHARES);
     const options = before(2, () => {
-      if (cause === "replaced") return new RunStore(store.redis, store.run).supersede();
-      if (cause === "forgotten") return shares.clear();
-      return cause === "canceled" || store.end(cause);
+      return cause === "canceled" || store.end({ cause, reason: "" });
     });
-    await store.storeShares(shares, { ...options, isCanceled: () => cause === "canceled" });
-    expect(await store.sharePieces.count()).toBe(0);
+    await store.shares.write(shares, { ...options, isCanceled: () => cause === "canceled" });
+    expect(await store.shares.count()).toBe(0);
   },
 );
 
@@ -103,37 +99,25 @@ test.each([
       return send(...args);
     });
     const progress: string[] = [];
-    await store.storeShares(SHARES, { onProgress: (text) => progress.push(text) });
-    expect(spy.mock.calls.map((args) => args.filter((arg) => Buffer.isBuffer(arg)).length)).toEqual(
-      batches,
-    );
+    await store.shares.write(SHARES, { onProgress: (text) => progress.push(text) });
+    expect(
+      spy.mock.calls.slice(1, -1).map((args) => args.filter((arg) => Buffer.isBuffer(arg)).length),
+    ).toEqual(batches);
     expect(progress.slice(0, 2)).toEqual(notes);
   },
 );
 
 test("reports the progress of a resumed upload and of a download against the whole size", async () => {
   const store = await createStore();
-  await store.storeShares(SHARES);
+  await store.shares.write(SHARES);
   await store.redis.hdel(store.keys.shares, "r1/40");
   vi.useFakeTimers({ toFake: ["performance"] });
   onTestFinished(() => void vi.useRealTimers());
   const onProgress = vi.fn<(text: string) => void>();
   const slow = () => ({ ...before(2, () => vi.advanceTimersByTime(4000)), onProgress });
-  await store.storeShares(SHARES, slow());
-  await store.shares([r1], slow());
+  await store.shares.write(SHARES, slow());
+  await store.shares.read([r1], slow());
   expect(onProgress.mock.calls).toEqual([["81% of 0.2 MB"], ["1% of 0.2 MB"]]);
-});
-
-test("restore() returns before a long upload ends, and is due again if that fails", async () => {
-  using link = await slowLink(redisUrl(), 0.8);
-  const store = await createStore(link.url);
-  const run = (await store.describe())!;
-  vi.spyOn(store, "storeShares").mockRejectedValueOnce(new Error("Command timed out"));
-  expect(store.hasLostData(await store.restore(run, SHARES))).toBe(true);
-  expect(store.hasLostData(await store.restore(run, SHARES))).toBe(false);
-  expect(link.bytes.up).toBeLessThan(SHARE.length);
-  const direct = await openStore(store.run);
-  await eventually(() => hasShare(direct));
 });
 
 test.each([0, 1000])(
@@ -142,21 +126,21 @@ test.each([0, 1000])(
     const store = await createStore();
     const robots = Array.from({ length: 150_000 }, (_, i) => robotName(i));
     const last = robots.at(-1)!;
-    await store.storeShares(new Map([[last, Buffer.of(1)]]));
-    await store.nextGeneration(last, 4);
+    await store.shares.write(new Map([[last, Buffer.of(1)]]));
+    await store.roster.nextGeneration(last);
     const filler = Array.from({ length: others }, (_, i) => [`other${i}`, "1"]).flat();
     for (const key of others > 0 ? [store.keys.shares, store.keys.generations] : [])
       await store.redis.hset(key, ...filler);
-    const batches = vi.spyOn(store.redis, "pipeline");
-    expect([...(await store.shares(robots)).keys()]).toEqual([last]);
-    expect([...(await store.lastGenerations(robots))]).toEqual([[last, 5]]);
-    expect(batches).toHaveBeenCalledTimes(others > 0 ? 301 : 3);
+    const batches = vi.spyOn(store.redis, "sendCommand");
+    expect([...(await store.shares.read(robots)).keys()]).toEqual([last]);
+    expect([...(await store.roster.lastGenerations(robots))]).toEqual([[last, 1]]);
+    expect(batches).toHaveBeenCalledTimes(others > 0 ? 303 : 7);
   },
 );
 
 test("an uploaded result keeps its short expiry", async () => {
   const store = await createStore();
-  await store.resultPieces.write(SHARES);
+  await store.result.write(SHARES);
   await expireRunKeys(store);
   expect(await store.redis.pttl(store.keys.result)).toSatisfy(
     (ms: number) => ms > 0 && ms <= RESULT_TTL_MS,

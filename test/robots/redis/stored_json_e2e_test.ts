@@ -5,34 +5,34 @@
  */
 import { expect, test } from "vitest";
 import { claimWinner, readWinner } from "../../../robots/redis/winner_key.ts";
-import { openStore, r1, r2 } from "../../cli/fixture.ts";
+import { makeRun, openStore, r1, r2 } from "../../cli/fixture.ts";
 import { freshRun } from "../../support/redis.ts";
 import { RUN_CONFIG } from "../../support/run_config.ts";
 
 test("stores the winner's claim as JSON", async () => {
-  const { redis, keys } = await openStore(freshRun());
+  const { store } = await makeRun();
+  const { redis, keys } = store;
   const claim = { claimant: r1, generation: 3, digest: "ab" };
-  await claimWinner(redis, keys, claim);
+  await claimWinner(store, claim);
   expect(await redis.get(keys.winner)).toBe('{"claimant":"r1","generation":3,"digest":"ab"}');
   expect(await readWinner(redis, keys)).toEqual(claim);
 });
 
 test("stores a roster entry as JSON", async () => {
-  const store = await openStore(freshRun());
+  const { store } = await makeRun();
   const entry = { host: "box", pid: 7, generation: 3, state: "running" } as const;
-  await store.setRoster(r1, entry);
-  await store.addRobot(r2, entry);
+  await store.roster.set(r1, entry);
+  await store.roster.add(r2, entry);
   const json = '{"host":"box","pid":7,"generation":3,"state":"running"}';
   expect(await store.redis.hgetall(store.keys.roster)).toEqual({ r1: json, r2: json });
-  expect(await store.rosterEntry(r1)).toEqual(entry);
-  expect((await store.roster()).get(r2)).toEqual(entry);
+  expect(await store.roster.get(r1)).toEqual(entry);
+  expect((await store.roster.all()).get(r2)).toEqual(entry);
 });
 
-test.each(["create", "restore"])("%s() stores the configuration as JSON", async (method) => {
+test("stores the configuration as JSON", async () => {
   const store = await openStore(freshRun());
   const config = { ...RUN_CONFIG, directory: "demo-2" };
-  if (method === "create") await store.create(config);
-  else await store.restore({ config, state: "running", startedAtMs: 0 }, new Map());
+  await store.create(config);
   expect(await store.redis.hget(store.keys.run, "config")).toBe(
     '{"version":"0.1.0","seed":"7","robots":2,"copies":2,"gossipMs":100,"quietMs":1000,' +
       '"timeoutMs":60000,"inboxMax":1024,"exchange":"push-pull","fanout":1,"ticks":"bullmq",' +

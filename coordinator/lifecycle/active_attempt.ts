@@ -1,0 +1,177 @@
+/**
+ * Starts and stops what a coordinator runs during one attempt: its host, the fault injectors, the
+ * monitor and the recording for the report.
+ *
+ * @module
+ */
+import type { HearsayEvent } from "../../lib/events.ts";
+import { decodePlan } from "../../lib/faults/parse_plan.ts";
+import type { FaultPlan } from "../../lib/faults/plan.ts";
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
+import { explainError, ignoreAttemptOver, ignoreOutage } from "../../robots/redis/errors.ts";
+import { groupOf } from "../../robots/redis/robot_groups.ts";
+import { expireRunKeys } from "../../robots/redis/run_keyspace.ts";
+import { INITIAL_START, StartQueue } from "../bullmq/start_queue.ts";
+import { Host } from "../host/host.ts";
+import { Nemeses } from "../nemesis/nemesis.ts";
+import { RunReport } from "../results/report.ts";
+import { RunMonitor } from "./monitor.ts";
+import type { RunContext } from "./setup.ts";
+
+const EVENTS_MISSING =
+  "Redis no longer had the earliest events when this coordinator attached, so the counts, the time to converge and the report cover only the later part of the run";
+
+export class ActiveAttempt {
+  readonly context: RunContext;
+  readonly monitor: RunMonitor;
+  readonly report: RunReport;
+  /** The fault plan that was last active. */
+  faults: FaultPlan;
+  /** When gossip ended, on the `monotonicNowMs` clock. */
+  endedAtMs = 0;
+  #host: Host | undefined;
+  #nemeses: Nemeses | undefined;
+  #lastEventAtMs = 0;
+
+  constructor(context: RunContext) {
+    const { options, config, slots } = context;
+    this.context = context;
+    this.faults = context.inheritedFaults ?? options.faults;
+    this.report = new RunReport({ ...options, config, names: slots });
+    this.monitor = new RunMonitor(context, (event) => this.#onEvent(event));
+  }
+
+  /** Number of times that fault injection deleted the winner key. */
+  get deletedClaims(): number {
+    return this.#nemeses?.deletedClaims ?? 0;
+  }
+
+  /**
+   * Starts the robots and the faults, and waits until the run has ended or the attempt is lost.
+   *
+   * @throws UserError if the run is left to another coordinator.
+   */
+  async gossip(): Promise<"ended" | "lost"> {
+    const { store, termination, isResumed, unfinished } = this.context;
+    const fail = (error: unknown): void =>
+      termination.settle({ cause: "error", reason: explainError(error) });
+    const host = (this.#host = createHost(this.context));
+    host?.ended.catch(fail);
+    const nemeses = (this.#nemeses = createNemeses(this.context, host));
+    if (isResumed) await this.#resume(nemeses);
+    await host?.start(() => termination.skipsWaits).catch(ignoreAttemptOver);
+    // In a resumed run, the hosts enqueue jobs for the robots that have no process.
+    if (!isResumed) await enqueueStartJobs(this.context);
+    if (!unfinished?.end) nemeses.start();
+
+    await this.monitor.waitForEnd();
+    const lastKnownAtMs =
+      this.monitor.tally.writtenAtMs ?? Math.max(this.#lastEventAtMs, this.context.startedAtMs);
+    this.endedAtMs = unfinished?.end ? lastKnownAtMs : monotonicNowMs();
+    await nemeses.stop();
+    termination.throwIfLeaving(store);
+    if (termination.isOver) return "ended";
+    await host?.close();
+    return "lost";
+  }
+
+  /**
+   * Stores the outcome, which stops the robots on all hosts, and reads their final events.
+   *
+   * @throws UserError if the run is left to another coordinator.
+   */
+  async finish(): Promise<void> {
+    const { store, termination, startedAtMs } = this.context;
+    await termination.retry(() => this.storeOutcome()).catch(ignoreOutage);
+    await this.monitor.drainEvents(this.#host?.close(), (robot) => this.isHostedHere(robot));
+    termination.throwIfLeaving(store);
+    this.report.start(startedAtMs);
+  }
+
+  /** Makes sure that Redis has the outcome, which it may lose at any time. */
+  storeOutcome(): Promise<void> {
+    const { store, config, lostAttempts } = this.context;
+    return store.conclude(this.monitor.outcome, config, lostAttempts);
+  }
+
+  /** Checks whether this coordinator started a robot's latest process. Machines may share a name. */
+  isHostedHere(robot: string): boolean {
+    const generation = this.monitor.tally.processOf(robot)?.generation;
+    return this.#host?.hasStarted(groupOf(this.context.config, robot), generation) ?? false;
+  }
+
+  /** Stops the faults and the local robots. Idempotent. */
+  async close(): Promise<void> {
+    await this.#nemeses?.stop();
+    await this.#host?.close();
+  }
+
+  #onEvent(event: HearsayEvent): void {
+    const { directory, startedAtMs } = this.context;
+    this.#lastEventAtMs = Math.max(this.#lastEventAtMs, event.atMs ?? 0);
+    if (event.kind === "planned") this.faults = decodePlan(event.reason ?? "") ?? this.faults;
+    this.#nemeses?.onEvent(event);
+    directory.log(event);
+    if (!this.monitor.isPaused) this.report.start(startedAtMs);
+    this.report.onEvent(event);
+  }
+
+  /** Rebuilds what the previous coordinator knew from the run's events. */
+  async #resume(nemeses: Nemeses): Promise<void> {
+    const { store, termination } = this.context;
+    await termination.retry(() => expireRunKeys(store));
+    await termination.retry(() => nemeses.resume(store.term));
+    if (await this.monitor.replay()) return;
+    this.monitor.tally.apply({ kind: "hindered", robot: "", reason: `warning: ${EVENTS_MISSING}` });
+    this.report.remarks.push(`${EVENTS_MISSING}.`);
+  }
+}
+
+/** Creates the host for this machine's robots. Returns `undefined` with `--hosted 0`. */
+function createHost(context: RunContext): Host | undefined {
+  const { options, redisUrl, store, logger, logFile } = context;
+  const { run, hostName: name, hosted: capacity, dir, logLevel } = options;
+  if (capacity === 0) return undefined;
+  const stderr = logFile?.fd ?? "inherit";
+  return new Host({
+    redisUrl,
+    run,
+    runId: store.id,
+    name,
+    capacity,
+    dir,
+    logger,
+    logLevel,
+    stderr,
+  });
+}
+
+/** Creates the external fault injectors without starting them. */
+function createNemeses(context: RunContext, host: Host | undefined): Nemeses {
+  const { options, store, config, slots, shares, termination } = context;
+  return new Nemeses({
+    slots,
+    store,
+    config,
+    elapsedMs: () => (store.isPaused ? 0 : monotonicNowMs() - context.startedAtMs),
+    killEveryMs: options.killEveryMs,
+    host,
+    onShareDeleted: (robot) => void shares.delete(robot),
+    onError: (error) =>
+      termination.settle({ cause: "error", reason: `cannot inject faults: ${String(error)}` }),
+  });
+}
+
+/** Enqueues a job to start each of the initial robots. Any host may process these jobs. */
+async function enqueueStartJobs({ store, slots, redisUrl, logger }: RunContext): Promise<void> {
+  const queue = new StartQueue({ prefix: store.keys.bull, logger, redisUrl });
+  try {
+    await queue.ensure(slots.map((robot) => ({ robot, reason: INITIAL_START })));
+  } catch (error) {
+    ignoreOutage(error);
+    // This error is not fatal: after a short delay, hosts start any robot that has no lease.
+    logger.warn({ event: "start-jobs-failed", error: String(error) });
+  } finally {
+    await queue.close();
+  }
+}

@@ -1,0 +1,136 @@
+/**
+ * The writes that only a coordinator performs: taking over, replacing a lost attempt, and
+ * acknowledging the outcome.
+ *
+ * @module
+ */
+import { ATTEMPT_FUNCTIONS } from "../../robots/redis/attempt.ts";
+import type { LostAttempt, RunConfig, RunEnd } from "../../robots/redis/run_config.ts";
+import { removeDataKeys, removeRunKeys } from "../../robots/redis/run_keyspace.ts";
+import { type RunDescription, RunStore } from "../../robots/redis/run_store.ts";
+import { encodeRunEnd } from "../../robots/redis/stored_json.ts";
+
+/**
+ * Counts a heartbeat of the attempt ARGV[1], and returns who has the name. A count below ARGV[2]
+ * reveals a rollback even if the user may not run INFO. A server that is full may refuse the write,
+ * but the error of a demoted primary must reach the client, which then reconnects.
+ */
+const HEARTBEAT_SCRIPT = `${ATTEMPT_FUNCTIONS}
+local id, state, beat = unpack(redis.call('HMGET', KEYS[1], 'id', 'state', 'beat'))
+if id == ARGV[1] and isActive(state) then
+  if tonumber(beat or 0) < tonumber(ARGV[2]) then redis.call('HSET', KEYS[1], 'state', 'lost') end
+  local reply = redis.pcall('HINCRBY', KEYS[1], 'beat', 1)
+  if type(reply) == 'table' and string.find(reply.err, 'READONLY') then return reply end
+end
+return redis.call('HMGET', KEYS[1], 'id', 'beat', 'term', 'createdAtMs')`;
+
+/** Raises the term, which is 1 until a second coordinator attaches. */
+const TAKE_OVER_SCRIPT = `
+redis.call('HSETNX', KEYS[1], 'term', 1)
+return redis.call('HINCRBY', KEYS[1], 'term', 1)`;
+
+/** Replaces the outcome of a run that was ended while its winner was writing the file. */
+const CORRECT_OUTCOME_SCRIPT = `
+redis.call('HDEL', KEYS[1], 'cause', 'reason')
+redis.call('HSET', KEYS[1], unpack(ARGV))`;
+
+const ACKNOWLEDGE_SCRIPT = `
+redis.call('UNLINK', KEYS[2])
+redis.call('HSET', KEYS[1], 'reported', 1)`;
+
+/**
+ * A coordinator's access to one attempt. As in Raft, each coordinator has a higher term than the one
+ * before. Once there is a higher term or a later attempt, the store is deposed, and no longer ends
+ * or erases anything. The coordinator's lease cannot serve this purpose, because it also expires
+ * while Redis is stalled.
+ */
+export class CoordinatorStore extends RunStore {
+  #term = 1;
+  #beat = 0;
+  #isDeposed = false;
+
+  /** The position of this coordinator among those of the attempt, from 1. */
+  get term(): number {
+    return this.#term;
+  }
+
+  /** Whether an earlier call has found that another coordinator has taken over. */
+  get isDeposed(): boolean {
+    return this.#isDeposed;
+  }
+
+  /** Deposes the earlier coordinators. The caller must hold the coordinator's lease. */
+  async takeOver(): Promise<void> {
+    await super.describe();
+    // A lost attempt refuses the write. It has no terms, as its successor deposes the others.
+    this.#term = Infinity;
+    this.#term = Number(await this.eval(TAKE_OVER_SCRIPT, [this.keys.run]));
+  }
+
+  /** Finds out why this attempt is lost. */
+  async causeOfLoss(): Promise<LostAttempt["cause"]> {
+    const server = await this.redis.eval(
+      `${ATTEMPT_FUNCTIONS}\nreturn serverId()`,
+      1,
+      this.keys.run,
+    );
+    return server === this.origin.server ? "data-lost" : "server-changed";
+  }
+
+  /** Deletes what remains of this lost attempt, and any earlier one that a snapshot has revived. */
+  async discard(): Promise<void> {
+    await this.roster.slots();
+    // Inboxes on other shards survive the loss of the index.
+    const index = { placement: await this.layout(), slots: [...this.roster.seen], queues: [] };
+    await removeDataKeys(this, index);
+    await removeRunKeys(this);
+  }
+
+  /**
+   * Stores the outcome, unless the run has one. A win replaces any other. If Redis has lost the
+   * attempt, the outcome is stored by itself, because hosts wait for it. Idempotent.
+   */
+  async conclude(
+    end: RunEnd,
+    config: RunConfig,
+    lostAttempts: readonly LostAttempt[],
+  ): Promise<void> {
+    if (await this.#sendHeartbeat()) return;
+    const { state } = await this.end(end);
+    if (state === "lost") {
+      if (await super.isReplaced()) await removeRunKeys(this);
+      await this.create(config, { end, lostAttempts, after: this });
+    } else if (end.cause === "won" && state !== "won") {
+      await this.eval(
+        CORRECT_OUTCOME_SCRIPT,
+        [this.keys.run],
+        Object.entries(encodeRunEnd(end)).flat(),
+      );
+    }
+  }
+
+  /** Records that the outcome has been reported. Hosts then leave, and no coordinator attaches. */
+  async acknowledge(): Promise<void> {
+    if (!this.#isDeposed) await this.eval(ACKNOWLEDGE_SCRIPT, [this.keys.run, this.keys.result]);
+  }
+
+  override async describe(): Promise<RunDescription | undefined> {
+    const [, run] = await Promise.all([this.#sendHeartbeat(), super.describe()]);
+    return run;
+  }
+
+  override async isReplaced(): Promise<boolean> {
+    return (await Promise.all([super.isReplaced(), this.#sendHeartbeat()])).includes(true);
+  }
+
+  /** Returns whether this coordinator has been deposed. */
+  async #sendHeartbeat(): Promise<boolean> {
+    if (this.id === undefined) return false;
+    const reply = await this.redis.eval(HEARTBEAT_SCRIPT, 1, this.keys.run, this.id, this.#beat);
+    const [id, beat, term, createdAtMs] = reply as (string | null)[];
+    if (id === this.id) this.#beat = Number(beat);
+    const isLater =
+      id === this.id ? Number(term) > this.#term : Number(createdAtMs) > this.origin.createdAtMs;
+    return (this.#isDeposed ||= isLater);
+  }
+}

@@ -1,0 +1,53 @@
+/**
+ * Stores the active fault plan of an attempt.
+ *
+ * @module
+ */
+import { randomUUID } from "node:crypto";
+import { describeRule } from "../../lib/faults/describe.ts";
+import { decodePlan } from "../../lib/faults/parse_plan.ts";
+import { type FaultPlan, NO_FAULTS } from "../../lib/faults/plan.ts";
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
+import type { Attempt } from "./attempt.ts";
+import { appendEvents } from "./event_stream.ts";
+
+interface StoredFaults {
+  readonly version: string | undefined;
+  /** The plan, or `undefined` if the stored plan is invalid. */
+  readonly plan: FaultPlan | undefined;
+}
+
+export class FaultStore {
+  readonly #attempt: Attempt;
+  #latest: StoredFaults = { version: undefined, plan: NO_FAULTS };
+
+  constructor(attempt: Attempt) {
+    this.#attempt = attempt;
+  }
+
+  /** Returns the version of the active plan, which changes with each call of {@linkcode set}. */
+  async version(): Promise<string | undefined> {
+    return (await this.#attempt.redis.hget(this.#attempt.keys.faults, "version")) ?? undefined;
+  }
+
+  /** Returns the active plan. A known version is not read again, so polling is cheap. */
+  async get(): Promise<StoredFaults> {
+    const { redis, keys } = this.#attempt;
+    const known = this.#latest.version;
+    if (known !== undefined && known === (await this.version())) return this.#latest;
+    const [version, json] = await redis.hmget(keys.faults, "version", "plan");
+    if (version) this.#latest = { version, plan: json ? decodePlan(json) : NO_FAULTS };
+    return this.#latest;
+  }
+
+  /** Activates a plan and emits a `planned` event. Robots pick up the plan within a second. */
+  async set(plan: FaultPlan): Promise<void> {
+    const { redis, keys } = this.#attempt;
+    const json = JSON.stringify(plan);
+    const inWords = plan.rules.map(describeRule).join("; ");
+    const fields = Object.entries({ version: randomUUID(), plan: json, inWords }).flat();
+    await this.#attempt.write("HSET", keys.faults, ...fields);
+    const event = { kind: "planned", robot: "", reason: json, atMs: monotonicNowMs() } as const;
+    await appendEvents(redis, keys, [event], this.#attempt.id);
+  }
+}
