@@ -14,6 +14,7 @@ import type { RobotId } from "../../lib/ids.ts";
 import type { Logger } from "../../lib/platform/logger.ts";
 import { withDeadline } from "../../lib/platform/deadline.ts";
 import { close, connect } from "../../robots/redis/connect.ts";
+import { ignoreOutage } from "../../robots/redis/errors.ts";
 import { queueKeys, START_QUEUE } from "../../robots/redis/keys.ts";
 
 /** Number of jobs that one host processes concurrently. */
@@ -91,7 +92,7 @@ export class StartQueue {
   async ensure(requests: readonly StartRequest[]): Promise<void> {
     // BullMQ stores this limit only once, and would use 10,000 after Redis has lost its data.
     const { meta } = queueKeys(this.#queue.qualifiedName);
-    this.#redis.hset(meta, "opts.maxLenEvents", QUEUE_EVENTS_MAX).catch(() => {});
+    const limited = this.#redis.hset(meta, "opts.maxLenEvents", QUEUE_EVENTS_MAX);
     const added = this.#queue.addBulk(
       requests.map((data) => ({
         name: `start ${data.robot}`,
@@ -104,12 +105,13 @@ export class StartQueue {
         },
       })),
     );
-    await withDeadline(added, ENQUEUE_TIMEOUT_MS, "enqueuing start jobs");
+    await withDeadline(Promise.all([limited, added]), ENQUEUE_TIMEOUT_MS, "enqueuing start jobs");
   }
 
   async close(): Promise<void> {
-    await withDeadline(this.#queue.close(), CLOSE_TIMEOUT_MS, "closing a queue").catch(() => {});
-    await close(this.#redis);
+    await withDeadline(this.#queue.close(), CLOSE_TIMEOUT_MS, "closing a queue")
+      .catch(ignoreOutage)
+      .finally(() => close(this.#redis));
   }
 }
 
@@ -168,7 +170,8 @@ export class StartWorker {
   async close(): Promise<void> {
     this.#isClosed = true;
     // Wait for active jobs to finish so that their locks are released.
-    await withDeadline(this.#worker.close(), CLOSE_TIMEOUT_MS, "closing a worker").catch(() => {});
-    await close(this.#redis);
+    await withDeadline(this.#worker.close(), CLOSE_TIMEOUT_MS, "closing a worker")
+      .catch(ignoreOutage)
+      .finally(() => close(this.#redis));
   }
 }

@@ -12,6 +12,7 @@
  */
 import { type Job, Queue, Worker } from "bullmq";
 import type { RedisClient } from "../../robots/redis/client.ts";
+import { isProgramError } from "../../lib/errors.ts";
 import { withDeadline } from "../../lib/platform/deadline.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { Logger } from "../../lib/platform/logger.ts";
@@ -56,6 +57,8 @@ export interface TicksOptions {
   readonly onTick: (dueAtMs: number) => void;
   /** Called with a sentence for the user when the queue is paused or the local timer takes over. */
   readonly onWarning: (warning: string) => void;
+  /** Called with an error that replacing the clients cannot repair, such as a TypeError. */
+  readonly onError: (error: Error) => void;
   readonly logger: Logger;
 }
 
@@ -68,6 +71,7 @@ interface TickClients {
 
 export class Ticks {
   readonly #options: TicksOptions;
+  readonly #connect: typeof connectClients;
   #clients: TickClients | undefined;
   #watchdog: NodeJS.Timeout | undefined;
   #fallback: NodeJS.Timeout | undefined;
@@ -85,7 +89,9 @@ export class Ticks {
   #isPaused = false;
   #closed = false;
 
-  constructor(options: TicksOptions) {
+  /** @param connectToQueue Creates the clients, at the start and for each repair. */
+  constructor(options: TicksOptions, connectToQueue = connectClients) {
+    this.#connect = connectToQueue;
     this.#options = options;
   }
 
@@ -100,40 +106,27 @@ export class Ticks {
   /**
    * Removes the scheduler and closes the clients. Finishes in bounded time even if Redis is
    * unavailable.
+   *
+   * @param options.ownsQueue If false, the scheduler remains, because another host may depend on it.
    */
-  async close(): Promise<void> {
+  async close({ ownsQueue = true } = {}): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
     for (const timer of [this.#watchdog, this.#fallback, this.#catchUp]) clearInterval(timer);
     const clients = this.#clients;
     if (clients === undefined) return;
-    const removed = clients.queue.removeJobScheduler(SCHEDULER);
-    await withDeadline(removed, CLOSE_TIMEOUT_MS, "removing the scheduler").catch(() => {});
+    if (ownsQueue) {
+      const removed = clients.queue.removeJobScheduler(SCHEDULER);
+      await withDeadline(removed, CLOSE_TIMEOUT_MS, "removing the scheduler").catch(this.#onError);
+    }
     await this.#closeClients(clients);
   }
 
-  #createClients(): TickClients {
-    const { prefix, queue: name, redisUrl, logger } = this.#options;
-    const redis = connect(redisUrl, { role: "bullmq", name: "hearsay-bullmq" });
-    const queue = new Queue(name, {
-      prefix,
-      connection: redis,
-      streams: { events: { maxLen: 10 } },
-    });
-    const worker = new Worker(name, async (job) => this.#tick(dueTimeMs(job)), {
-      prefix,
-      connection: redis,
-      // Skip BullMQ's check for stalled jobs, because only this process handles tick jobs and it
-      // handles them synchronously.
-      skipStalledCheck: true,
-      skipLockRenewal: true,
-      // Long-poll timeout in seconds. Keep it short so that a hung read is detected quickly.
-      drainDelay: 1,
-    });
-    queue.on("error", (error) => logger.debug({ event: "ticks-error", error: error.message }));
-    worker.on("error", (error) => logger.debug({ event: "ticks-error", error: error.message }));
-    return { queue, worker, redis };
-  }
+  /** The watchdog repairs and reports whatever Redis or BullMQ does to the queue. */
+  readonly #onError = (error: unknown): void => {
+    if (isProgramError(error)) this.#options.onError(error);
+    else this.#options.logger.debug({ event: "ticks-error", error: String(error) });
+  };
 
   async #schedule({ queue }: TickClients): Promise<void> {
     // Remove any existing scheduler first, because BullMQ would otherwise reuse its next run time.
@@ -215,7 +208,8 @@ export class Ticks {
       this.#roundTripMs = Math.min(monotonicNowMs() - sentAtMs, OVERDUE_THRESHOLD_MS);
       if (isPaused) return "paused";
       return schedulers > 0 ? "scheduled" : "unscheduled";
-    } catch {
+    } catch (error) {
+      this.#onError(error);
       return "unreachable";
     }
   }
@@ -254,17 +248,50 @@ export class Ticks {
   /** New clients also restore the queue's limit on events, which Redis loses with its data. */
   async #replaceClients(): Promise<void> {
     if (this.#clients !== undefined) void this.#closeClients(this.#clients);
-    this.#clients = this.#createClients();
+    this.#clients = this.#connect(
+      this.#options,
+      (job) => this.#tick(dueTimeMs(job)),
+      this.#onError,
+    );
     const scheduled = this.#schedule(this.#clients);
     // If this fails, the watchdog will try again.
-    await withDeadline(scheduled, SCHEDULE_TIMEOUT_MS, "creating the scheduler").catch(() => {});
+    await withDeadline(scheduled, SCHEDULE_TIMEOUT_MS, "creating the scheduler").catch(
+      this.#onError,
+    );
   }
 
   async #closeClients({ queue, worker, redis }: TickClients): Promise<void> {
     const closing = Promise.all([worker.close(true), queue.close()]);
-    await withDeadline(closing, CLOSE_TIMEOUT_MS, "closing the tick clients").catch(() => {});
+    await withDeadline(closing, CLOSE_TIMEOUT_MS, "closing the tick clients").catch(this.#onError);
     await close(redis);
   }
+}
+
+function connectClients(
+  options: TicksOptions,
+  onJob: (job: Job) => void,
+  onError: (error: Error) => void,
+): TickClients {
+  const { prefix, queue: name, redisUrl } = options;
+  const redis = connect(redisUrl, { role: "bullmq", name: "hearsay-bullmq" });
+  const queue = new Queue(name, {
+    prefix,
+    connection: redis,
+    streams: { events: { maxLen: 10 } },
+  });
+  const worker = new Worker(name, async (job) => onJob(job), {
+    prefix,
+    connection: redis,
+    // Skip BullMQ's check for stalled jobs, because only this process handles tick jobs and it
+    // handles them synchronously.
+    skipStalledCheck: true,
+    skipLockRenewal: true,
+    // Long-poll timeout in seconds. Keep it short so that a hung read is detected quickly.
+    drainDelay: 1,
+  });
+  queue.on("error", onError);
+  worker.on("error", onError);
+  return { queue, worker, redis };
 }
 
 /**

@@ -20,6 +20,7 @@ export interface HostTicksOptions {
   readonly logger: Logger;
   readonly robots: () => readonly RobotChild[];
   readonly onWarning: (warning: string) => void;
+  readonly onError: (error: unknown) => void;
 }
 
 /** Passes the ticks of a host's BullMQ queue to its robots, unless they use their own timers. */
@@ -28,31 +29,34 @@ export class HostTicks {
   readonly #relay = new TickRelay<RobotChild>((child) => child.tick());
   #ticks: Ticks | undefined;
   #hostNumber = 0;
+  #isClosed = false;
 
   constructor(options: HostTicksOptions) {
     this.#options = options;
   }
 
   /** Starts the ticks, or moves them to another queue if the host's number has changed. */
-  follow(hostNumber: number): void {
-    const { store, config, redisUrl, logger, robots, onWarning } = this.#options;
+  async follow(hostNumber: number): Promise<void> {
+    const { store, config, robots, onError } = this.#options;
     if (config.ticks !== "bullmq" || hostNumber === this.#hostNumber) return;
-    this.#hostNumber = hostNumber;
-    void this.#ticks?.close();
     const { prefix, name: queue } = store.keys.tickQueue(hostNumber, config);
-    // If Redis is unavailable, the store registers the queue when it restores the run.
-    store.registerQueue(prefix, queue).catch(() => {});
+    await store.registerQueue(prefix, queue);
+    if (this.#isClosed || hostNumber === this.#hostNumber) return;
+    this.#hostNumber = hostNumber;
+    this.#ticks?.close({ ownsQueue: false }).catch(onError);
     const everyMs = config.gossipMs;
     const onTick = (dueAtMs: number): void => this.#relay.spread(robots(), dueAtMs, everyMs);
-    this.#ticks = new Ticks({ prefix, redisUrl, logger, queue, everyMs, onTick, onWarning });
+    this.#ticks = new Ticks({ ...this.#options, prefix, queue, everyMs, onTick });
     // Do not await this call, because BullMQ blocks during a Redis outage. If it fails, the
     // watchdog restarts the ticks.
-    this.#ticks.start().catch(() => {});
+    this.#ticks.start().catch(onError);
   }
 
-  async close(): Promise<void> {
+  /** See {@linkcode Ticks.close}. */
+  async close(options: { readonly ownsQueue: boolean }): Promise<void> {
+    this.#isClosed = true;
     this.#relay.close();
-    await this.#ticks?.close();
+    await this.#ticks?.close(options);
   }
 }
 

@@ -8,6 +8,7 @@
 import type { RobotId } from "../../lib/ids.ts";
 import type { Cancel, Environment } from "../../lib/environment.ts";
 import { RestartPolicy } from "./restart_policy.ts";
+import { BLAME_MS_MIN } from "./robot_failures.ts";
 
 /**
  * How long a robot can go without a lease before a host considers it abandoned and enqueues a start
@@ -53,9 +54,9 @@ export interface HostedRobot<Process extends RobotProcess> {
    * delayed BullMQ job would depend on the clocks of two machines.
    */
   cancelTimer?: Cancel;
-  readonly restartPolicy: RestartPolicy;
-  /** The robot's highest generation number (start count) known to this host. */
-  generation: number;
+  restartPolicy: RestartPolicy;
+  /** Time at which the robot last exited on this host. */
+  exitedAtMs: number;
   /** Minimum downtime requested by a kill command. */
   downMs: number;
   /** Time at which the robot was first seen without a lease. */
@@ -89,7 +90,7 @@ export class HostedRobots<Process extends RobotProcess> {
         robot,
         state: "absent",
         restartPolicy: new RestartPolicy(),
-        generation: 0,
+        exitedAtMs: -Infinity,
         downMs: 0,
       };
       this.#records.set(robot, record);
@@ -134,11 +135,15 @@ export class HostedRobots<Process extends RobotProcess> {
    * Decides whether to accept a request to start a robot. If the result is `start`, the caller must
    * acquire the lease and then call `started` or `notStarted`.
    */
-  request(robot: RobotId): "start" | "running" | "full" | "ended" {
-    if (this.#isOver) return "ended";
+  request(robot: RobotId): "start" | "running" | "full" {
+    if (this.#isOver) return "full";
     const record = this.recordOf(robot);
     if (record.state !== "absent") return "running";
     if (this.spareCapacity <= 0) return "full";
+    // Otherwise, a bad host that is tried again from time to time would use up the restarts of a
+    // robot that runs well elsewhere.
+    if (this.#options.nowMs() - record.exitedAtMs >= BLAME_MS_MIN)
+      record.restartPolicy = new RestartPolicy();
     record.state = "starting";
     return "start";
   }
@@ -172,6 +177,7 @@ export class HostedRobots<Process extends RobotProcess> {
     const { state, downMs, restartPolicy } = record;
     record.cancelTimer?.();
     [record.state, record.child, record.downMs] = ["absent", undefined, 0];
+    record.exitedAtMs = this.#options.nowMs();
     if (this.#isOver || state === "superseded") return undefined;
     const { random, after } = this.#options;
     const backoffMs = state === "leaving" ? 0 : restartPolicy.recordCrash(uptimeMs, random);
@@ -204,8 +210,8 @@ export class HostedRobots<Process extends RobotProcess> {
   }
 
   /**
-   * Suspends takeovers and migrations for `forMs`. After an outage or data loss, Redis lacks the
-   * leases and robots of healthy hosts until they have written them back.
+   * Suspends takeovers and migrations for `forMs`. After an outage, Redis lacks the leases and
+   * heartbeats of healthy hosts until they have renewed them.
    */
   awaitRecovery(forMs: number): void {
     this.#recoveringUntilMs = this.#options.nowMs() + forMs;

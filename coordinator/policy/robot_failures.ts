@@ -2,10 +2,11 @@
  * Tracks the failures of the robots on one host, and decides when the machine may be to blame and
  * which of them to report. A group of robots in one process counts as one robot here.
  *
+ * Failures count within a sliding window, like the restart intensity of an Erlang supervisor.
+ *
  * @module
  */
 import type { RobotId } from "../../lib/ids.ts";
-import { NOT_RESPONDING } from "../../robots/redis/errors.ts";
 
 /**
  * Number of consecutive failed starts of a robot after which the host reports the error and leaves
@@ -19,88 +20,81 @@ const FAILED_STARTS_MAX = 2;
  */
 const CRASHES_MAX = 3;
 
+/** How long a failure counts. It covers several freezes, or starts that time out after 30 s. */
+const WINDOW_MS = 120_000;
+
 /**
- * Time after which a host accepts robots again if their starts failed because Redis did not respond.
- * A host without robots could never show that its link has recovered. Each attempt takes a robot
- * from a healthy host, so attempts must be rare.
+ * How long after its latest failure a host accepts robots again. Without robots, it could never show
+ * that it has recovered. Each trial costs a healthy robot its progress, so the time doubles whenever
+ * a trial fails.
  */
-const OUTAGE_RETRY_MS = 30_000;
+export const BLAME_MS_MIN = 20_000;
+const BLAME_MS_MAX = 600_000;
 
 /** Whether a process failed before it had joined the run, or afterward. */
 export type RobotFailureKind = "start" | "crash";
 
-export interface RepeatedFailure {
-  readonly robot: RobotId;
-  readonly kind: RobotFailureKind;
-  readonly cause: string;
-}
-
 interface FailureHistory {
-  readonly counts: Record<RobotFailureKind, number>;
+  /** Times of the failures within the window. */
+  timesMs: number[];
+  blameMs: number;
+  blamedUntilMs: number;
   /** The warning that was last reported, so that retries do not repeat it. */
-  readonly warnings: Partial<Record<RobotFailureKind, string | undefined>>;
-  /** The time at which the failed starts are forgotten, if an outage caused the latest one. */
-  retryAtMs?: number | undefined;
-  pending?: RepeatedFailure | undefined;
+  warning?: string | undefined;
 }
 
 export class RobotFailures {
-  readonly #histories = new Map<RobotId, FailureHistory>();
+  readonly #nowMs: () => number;
+  readonly #histories: Record<RobotFailureKind, Map<RobotId, FailureHistory>> = {
+    start: new Map(),
+    crash: new Map(),
+  };
 
-  /** The repeated failures that the host has not handled yet, at most one per robot. */
-  get pending(): RepeatedFailure[] {
-    return [...this.#histories.values()].flatMap(({ pending }) => pending ?? []);
+  constructor(nowMs: () => number) {
+    this.#nowMs = nowMs;
   }
 
   /** Counts a failure, and returns whether the robot has now failed repeatedly. */
-  record(robot: RobotId, kind: RobotFailureKind, cause: string, nowMs: number): boolean {
-    const history = this.#historyOf(robot);
-    if (kind === "start")
-      history.retryAtMs = cause.includes(NOT_RESPONDING) ? nowMs + OUTAGE_RETRY_MS : undefined;
-    const isRepeated =
-      ++history.counts[kind] >= (kind === "start" ? FAILED_STARTS_MAX : CRASHES_MAX);
-    if (isRepeated) history.pending = { robot, kind, cause };
-    return isRepeated;
-  }
-
-  /** Removes a failure from {@linkcode pending}. */
-  acknowledge(robot: RobotId): void {
-    this.#historyOf(robot).pending = undefined;
+  record(robot: RobotId, kind: RobotFailureKind): boolean {
+    const nowMs = this.#nowMs();
+    const history = this.#historyOf(robot, kind);
+    history.timesMs = [...history.timesMs.filter((atMs) => nowMs - atMs < WINDOW_MS), nowMs];
+    if (history.timesMs.length < (kind === "start" ? FAILED_STARTS_MAX : CRASHES_MAX)) return false;
+    const trustedMs = nowMs - history.blamedUntilMs;
+    if (trustedMs >= WINDOW_MS) {
+      history.blameMs = BLAME_MS_MIN;
+      history.warning = undefined;
+    } else if (trustedMs >= 0) history.blameMs = Math.min(2 * history.blameMs, BLAME_MS_MAX);
+    history.blamedUntilMs = nowMs + history.blameMs;
+    return true;
   }
 
   /** Forgets the failed starts of a robot that has joined the run. Its crashes still count. */
   joined(robot: RobotId): void {
-    this.#historyOf(robot).counts.start = 0;
-    this.setWarning(robot, "start", undefined);
-  }
-
-  /** Forgets the failed starts that were due to an outage some time ago. */
-  expire(nowMs: number): void {
-    for (const { counts, retryAtMs = Infinity } of this.#histories.values()) {
-      if (nowMs >= retryAtMs) counts.start = 0;
-    }
+    this.#histories.start.delete(robot);
   }
 
   /** Records the latest warning about a robot, and returns whether it differs from the one before. */
   setWarning(robot: RobotId, kind: RobotFailureKind, warning: string | undefined): boolean {
-    const { warnings } = this.#historyOf(robot);
-    const isNew = warnings[kind] !== warning;
-    warnings[kind] = warning;
+    const history = this.#historyOf(robot, kind);
+    const isNew = history.warning !== warning;
+    history.warning = warning;
     return isNew;
   }
 
-  /** Returns the number of healthy robots among `running`, if any robot has failed repeatedly. */
+  /** Returns the number of healthy robots among `running`, while the host is blamed for any robot. */
   provenCapacity(running: readonly RobotId[]): number | undefined {
-    const isFailing = this.#histories
-      .values()
-      .some(({ counts }) => counts.start >= FAILED_STARTS_MAX || counts.crash >= CRASHES_MAX);
-    if (!isFailing) return undefined;
-    return running.filter((robot) => this.#historyOf(robot).counts.crash < CRASHES_MAX).length;
+    const { start, crash } = this.#histories;
+    const isBlamed = (history?: FailureHistory): boolean =>
+      history !== undefined && this.#nowMs() < history.blamedUntilMs;
+    if (![...start.values(), ...crash.values()].some(isBlamed)) return undefined;
+    return running.filter((robot) => !isBlamed(crash.get(robot))).length;
   }
 
-  #historyOf(robot: RobotId): FailureHistory {
-    const history = this.#histories.get(robot) ?? { counts: { start: 0, crash: 0 }, warnings: {} };
-    this.#histories.set(robot, history);
+  #historyOf(robot: RobotId, kind: RobotFailureKind): FailureHistory {
+    const histories = this.#histories[kind];
+    const history = histories.get(robot) ?? { timesMs: [], blameMs: 0, blamedUntilMs: -Infinity };
+    histories.set(robot, history);
     return history;
   }
 }

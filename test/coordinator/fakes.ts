@@ -29,10 +29,21 @@ export function stopClock(): (byMs: number) => void {
 
 /** Makes the intervals of `periodMs` that start from now on fire every few milliseconds. */
 export function shortenInterval(periodMs: number): void {
+  replaceIntervals([periodMs, 5]);
+}
+
+/** Changes the periods of the intervals that start from now on. Each pair maps an old period to a new one. */
+export function replaceIntervals(...pairs: [number, number][]) {
+  const periodsMs = new Map(pairs);
   const original = setInterval;
-  vi.spyOn(globalThis, "setInterval").mockImplementation((action, ms) =>
-    original(action, ms === periodMs ? 5 : ms),
-  );
+  const { mock } = vi
+    .spyOn(globalThis, "setInterval")
+    .mockImplementation((action, ms) => original(action, periodsMs.get(ms!) ?? ms));
+  return {
+    set: (oldMs: number, newMs: number) => void periodsMs.set(oldMs, newMs),
+    /** Runs the newest interval that asked for `periodMs`. */
+    fireLatest: (periodMs: number) => mock.calls.findLast(([, ms]) => ms === periodMs)![0](),
+  };
 }
 
 /** Returns a logger, and a function that lists its entries for an event. */

@@ -130,11 +130,11 @@ test("--wait-for-all stops counting a group while its process is down", LONG, as
 
 test("a host takes over the group of a `hearsay robot` that was killed", LONG, async () => {
   const { target, waitForEvent, finish } = await startRun("--hosted", "0", "--wait-for-all");
-  const robot = startHearsay(["robot", ...target, "--robot", "r15"]);
-  await waitForEvent({ robot: SECOND, robotsStarted: 10 });
+  const robot = startHearsay(["robot", ...target]);
+  await waitForEvent({ robot: FIRST, robotsStarted: 10 });
   robot.process.kill("SIGKILL");
   startHearsay(["host", ...target]);
-  await waitForEvent({ robot: SECOND, generation: 2, robotsStarted: 10 });
+  await waitForEvent({ robot: FIRST, generation: 2, robotsStarted: 10 });
   expect(await finish()).toMatchObject({ robots: 20, robotsComplete: 20, claims: 1 });
 });
 

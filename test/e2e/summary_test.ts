@@ -16,9 +16,9 @@ import {
 import { freshRun, redisUrl } from "../support/redis.ts";
 import { LONG } from "../support/runs.ts";
 
-function startRemoteRobot(run: string, ...args: string[]): void {
+function startRemoteRobot(run: string): void {
   const host = ["--host-name", "yonder", "--runs-dir", tempDirectory()];
-  startHearsay(["robot", run, "--repeat", "--redis", redisUrl(), ...host, ...args]);
+  startHearsay(["robot", run, "--repeat", "--redis", redisUrl(), ...host]);
 }
 
 test(
@@ -38,12 +38,12 @@ test(
       "--json",
     ];
     const running = startHearsay(["run", ...onSharedRedis(run, tempDirectory()), ...args]);
-    startRemoteRobot(run, "--robot", "r1");
+    startRemoteRobot(run);
     const waiting = "1 of 2 robots know every word; waiting for 1 of 2 robots to start";
     await eventually(() => running.stderr().includes(waiting));
     // Without the option, r1 would win within this time.
     await sleep(1000);
-    startRemoteRobot(run, "--robot", "r2");
+    startRemoteRobot(run);
     expect(resultOf(await running.finished)).toMatchObject({
       robots: 2,
       robotsStarted: 2,

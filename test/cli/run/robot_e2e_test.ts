@@ -4,18 +4,16 @@ import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Queue } from "bullmq";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 
 import { scanEntries } from "../../../robots/redis/scan_stream.ts";
 import { entryTimeMs } from "../../../robots/redis/redis_clock.ts";
 import type { RunStore } from "../../../robots/redis/run_store.ts";
 import type { RosterEntry } from "../../../robots/redis/run_config.ts";
-import { StartQueue } from "../../../coordinator/bullmq/start_queue.ts";
-import { type RobotId, robotId } from "../../../lib/ids.ts";
-import { makeLogger } from "../../../lib/platform/logger.ts";
+import type { RobotId } from "../../../lib/ids.ts";
 import { decodeEvent, type HearsayEvent } from "../../../lib/events.ts";
 import { eventually } from "../../support/eventually.ts";
-import { tempDirectory, hearsay, type Running, startHearsay } from "../../support/hearsay.ts";
+import { tempDirectory, type Running, startHearsay } from "../../support/hearsay.ts";
 import { freshRun, redisUrl, startRedis } from "../../support/redis.ts";
 import { command, makeRun, message, addToInbox, r1, r2, SECRET } from "../fixture.ts";
 import { requires } from "../../support/requirements.ts";
@@ -106,11 +104,11 @@ test("exits cleanly and releases its lease on SIGTERM", async () => {
 });
 
 test("a new process inherits a killed robot's name and share of the secret", async () => {
-  const { run, store } = await makeRun({ robots: 2, config: LONG_QUIET_PERIOD });
+  const { run, store } = await makeRun({ robots: 1, config: LONG_QUIET_PERIOD });
   const first = startRobot(run, "--host-name", "box");
   await waitForStart(store, r1, first);
   await killHard(first);
-  await store.redis.del(store.keys.lease(r1));
+  await store.redis.del(store.keys.lease(r1), store.keys.hosts);
   const second = startRobot(run, "--host-name", "box");
   await waitForStart(store, r1, second);
   expect(await rosterOf(store, r1)).toEqual({
@@ -126,7 +124,7 @@ test("a new process inherits a killed robot's name and share of the secret", asy
   ]);
   await eventually(async () =>
     (await eventsOf(store)).some(
-      ({ kind, generation, known }) => kind === "started" && generation === 2 && known === 4,
+      ({ kind, generation, known }) => kind === "started" && generation === 2 && known === 8,
     ),
   );
 });
@@ -157,42 +155,17 @@ test("joins as an extra robot when all slots are taken", LONG, async () => {
   expect((await store.shares.read([r2])).get(r2)).toBeUndefined();
 });
 
-test("exits with an error when another process takes over the robot's lease", async () => {
+test("hosts only one robot, and a BullMQ job restarts it after a kill", async () => {
   const { run, store } = await makeRun({ config: LONG_QUIET_PERIOD });
-  const robot = startRobot(run);
-  await waitForStart(store, r1, robot);
-  await store.redis.set(store.keys.lease(r1), "thief/1");
-  const { code, stderr } = await robot.finished;
-  expect(code).toBe(1);
-  expect(stderr).toContain(`hearsay: robot r1 in run ${run} was taken over by thief/1\n`);
-  expect(await store.redis.get(store.keys.lease(r1))).toBe("thief/1");
-  expect(await rosterOf(store, r1)).toMatchObject({ state: "running" });
-});
-
-test("a BullMQ job restarts a killed robot on its own host, ahead of jobs that no host accepts", async () => {
-  const { run, store } = await makeRun({ robots: 8, config: LONG_QUIET_PERIOD });
-  const queue = new StartQueue({
-    prefix: store.keys.bull,
-    redisUrl: redisUrl(),
-    logger: makeLogger("silent"),
-  });
-  onTestFinished(() => queue.close());
-  await queue.ensure(
-    (await store.roster.slots()).map((robot) => ({ robot, reason: "initial start" })),
-  );
-  const r8 = robotId("r8");
-  const any = startRobot(run);
-  const last = startRobot(run, "--robot", r8, "--host-name", "last");
-  await Promise.all([waitForStart(store, r1, any), waitForStart(store, r8, last)]);
-  expect(await command("kill", run, r8)).toMatchObject({ code: 0, stderr: "" });
+  await waitForStart(store, r1, startRobot(run));
+  await waitForStart(store, r2, startRobot(run));
+  expect(await command("kill", run, r2)).toMatchObject({ code: 0, stderr: "" });
   await eventually(async () => (await startJobs(store)).length === 3);
   expect(await startJobs(store)).toEqual([
     "r1: initial start",
-    "r8: initial start",
-    "r8: killed by SIGKILL",
+    "r2: initial start",
+    "r2: killed by SIGKILL",
   ]);
-  expect(await rosterOf(store, r8)).toMatchObject({ host: "last", generation: 2 });
-  expect(await rosterOf(store, r1)).toMatchObject({ generation: 1 });
 });
 
 test(
@@ -218,8 +191,8 @@ test(
 );
 
 test("quarantines the message and restarts the robot when a message violates an invariant", async () => {
-  const { run, store } = await makeRun({ config: LONG_QUIET_PERIOD });
-  const robot = startRobot(run, "--robot", "r1");
+  const { run, store } = await makeRun({ robots: 1, config: LONG_QUIET_PERIOD });
+  const robot = startRobot(run);
   await waitForStart(store, r1, robot);
   await addToInbox(store, r1, [message(r2, [{ index: 0, value: Buffer.from("forged ") }])]);
   await eventually(async () => (await startJobs(store)).includes("r1: exit code 70"));
@@ -252,29 +225,9 @@ test("--wait waits for Redis to start", LONG, async () => {
 
 test("exits cleanly on SIGTERM while waiting for a run", async () => {
   const robot = startRobot(freshRun(), "--wait", "1h");
-  await eventually(() => robot.stderr().includes("robot-waiting"));
+  await eventually(() => robot.stderr().includes("host-waiting"));
   robot.process.kill("SIGTERM");
   expect((await robot.finished).code).toBe(0);
-});
-
-describe("--robot", () => {
-  test("fails when another process is already running the requested robot", async () => {
-    const { run, store } = await makeRun();
-    // Set the lease without a TTL, so that it cannot expire while the command starts.
-    await store.redis.set(store.keys.lease(r1), "there/1");
-    expect(await command("robot", run, "--robot", "r1")).toEqual({
-      code: 1,
-      stdout: "",
-      stderr: `hearsay: cannot start robot r1 in run ${run}: the robot name is already in use by there/1\n`,
-    });
-  });
-
-  test("fails when the run has no robot with the requested name", async () => {
-    const { run } = await makeRun();
-    expect((await command("robot", run, "--robot", "r9")).stderr).toBe(
-      `hearsay: cannot run r9: run ${run} has no robot r9 (robots: r1, r2)\n`,
-    );
-  });
 });
 
 test("exits without joining when the run has ended", async () => {
@@ -283,20 +236,4 @@ test("exits without joining when the run has ended", async () => {
   const { code } = await command("robot", run, "--log-level", "silent");
   expect(code).toBe(0);
   expect(await store.roster.all()).toEqual(new Map());
-});
-
-test("restores the robot's state in Redis after Redis loses its data", async () => {
-  const { url } = await startRedis();
-  const { run, store, leases } = await makeRun({ url, config: LONG_QUIET_PERIOD });
-  await store.roster.nextGeneration(r1);
-  const robot = startRobot(run, "--redis", url);
-  await waitForStart(store, r1, robot);
-  await store.redis.flushall();
-  await eventually(async () => (await rosterOf(store, r1))?.state === "running");
-  await eventually(async () => (await leases.holders([r1])).get(r1) !== undefined);
-  await eventually(async () => (await store.shares.read([r1])).get(r1) !== undefined);
-  await eventually(async () => (await store.redis.hget(store.keys.generations, "r1")) === "6");
-  const { code } = await hearsay(["stop", run, "--redis", url]);
-  expect(code).toBe(0);
-  expect((await robot.finished).code).toBe(0);
 });

@@ -2,16 +2,12 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 
 import { freshRun } from "../../support/redis.ts";
 import { command, makeRun } from "../fixture.ts";
 
 const COMMANDS_REQUIRING_RUN = ["robot", "status", "inspect", "faults", "stop", "export", "clean"];
-
-beforeAll(() => {
-  delete process.env["HEARSAY_ROBOT"];
-});
 
 function expectOneLine(stderr: string): void {
   expect(stderr).toMatch(/^hearsay: [^\n]+\n$/);
@@ -35,7 +31,7 @@ describe("usage errors exit with code 2", () => {
     [["status", "demo", "more"], /too many arguments/],
     [["kill", "demo"], /missing required argument 'robot'/],
     [["kill", "demo", "r 1"], /A robot name must be/],
-    [["robot", "demo", "--robot", "a b"], /A robot name must be/],
+    [["inspect", "demo", "--robot", "a b"], /A robot name must be/],
     [["robot", "demo", "--host-name", "a/b"], /--host-name.*'a\/b'.*A host name must be/],
     [["host", "demo", "--host-name", ""], /A host name must be/],
     [["robot", "demo", "--wait", "soon"], /Expected a duration/],

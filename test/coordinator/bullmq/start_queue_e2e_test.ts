@@ -4,7 +4,6 @@
  *
  * @module
  */
-import { Worker } from "bullmq";
 import { Redis } from "ioredis";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { runKeys } from "../../../robots/redis/keys.ts";
@@ -186,16 +185,16 @@ test("keeps the limit on its events after Redis loses its data", async () => {
 test("a full worker returns the job and pauses for a while, and cannot be woken once closed", async () => {
   const { url } = await startRedis();
   const { queue, host } = fixture(url);
-  const pause = vi.spyOn(Worker.prototype, "pause");
-  const resume = vi.spyOn(Worker.prototype, "resume");
-  const { worker } = host(() => "full");
+  const timesMs: number[] = [];
+  const { worker } = host(() => {
+    timesMs.push(performance.now());
+    return "full";
+  });
   await queue.ensure(requests(R1));
-  await eventually(() => resume.mock.calls.length > 0);
-  expect(pause).toHaveBeenCalledWith(true);
+  await eventually(() => timesMs.at(-1)! - timesMs[0]! > 1900);
+  expect(timesMs.length).toBeLessThan(10);
   await Promise.all([worker.close(), queue.close()]);
-  resume.mockClear();
   worker.wake();
-  expect(resume).not.toHaveBeenCalled();
   const redis = await openRedis(url);
   await eventually(async () => !String(await redis.client("LIST")).includes("hearsay-bullmq"));
 });

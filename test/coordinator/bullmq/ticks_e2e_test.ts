@@ -6,7 +6,7 @@
 import { once } from "node:events";
 import { type AddressInfo, createConnection, createServer } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Queue, Worker } from "bullmq";
+import { type Job, Queue } from "bullmq";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { close, connect } from "../../../robots/redis/connect.ts";
 import { runKeys } from "../../../robots/redis/keys.ts";
@@ -15,19 +15,25 @@ import { makeLogger } from "../../../lib/platform/logger.ts";
 import { BOUNDED_MS, eventually } from "../../support/eventually.ts";
 import { freshRun, openRedis, redisUrl, startRedis } from "../../support/redis.ts";
 
-async function fixture(everyMs: number, url = redisUrl()) {
+type Connect = NonNullable<ConstructorParameters<typeof Ticks>[1]>;
+
+async function fixture(everyMs: number, url = redisUrl(), connect?: Connect) {
   const prefix = runKeys(freshRun()).bull;
   const dueTimes: number[] = [];
   const warnings: string[] = [];
-  const ticks = new Ticks({
-    prefix,
-    queue: "ticks-test",
-    everyMs,
-    redisUrl: url,
-    onTick: (dueAtMs) => void dueTimes.push(dueAtMs),
-    onWarning: (warning) => void warnings.push(warning),
-    logger: makeLogger("silent"),
-  });
+  const ticks = new Ticks(
+    {
+      onError: (error) => expect.unreachable(error.message),
+      prefix,
+      queue: "ticks-test",
+      everyMs,
+      redisUrl: url,
+      onTick: (dueAtMs) => void dueTimes.push(dueAtMs),
+      onWarning: (warning) => void warnings.push(warning),
+      logger: makeLogger("silent"),
+    },
+    connect,
+  );
   onTestFinished(() => ticks.close());
   await ticks.start();
   return { prefix, dueTimes, warnings, ticks };
@@ -111,6 +117,7 @@ test("tick queues in the same run have independent intervals", async () => {
   const both = [100, 1000].map(
     (everyMs, i) =>
       new Ticks({
+        onError: (error) => expect.unreachable(error.message),
         prefix: run.bull,
         queue: `ticks-${i}`,
         everyMs,
@@ -229,25 +236,17 @@ test.for([
 ])(
   "the watchdog handles five seconds without a job from a queue that is $state",
   async ({ state, ...expected }) => {
-    vi.useFakeTimers({ toFake: ["setInterval", "clearInterval", "performance"] });
-    onTestFinished(() => void vi.useRealTimers());
-    // The watchdog runs in virtual time, so it must not wait for real replies.
-    const scheduledAtMs: number[] = [];
-    vi.spyOn(Queue.prototype, "removeJobScheduler").mockResolvedValue(true);
-    vi.spyOn(Queue.prototype, "upsertJobScheduler").mockImplementation(async () => {
-      scheduledAtMs.push(performance.now());
-      throw new Error("no job is scheduled");
-    });
-    vi.spyOn(Queue.prototype, "getJobSchedulersCount").mockResolvedValue(
+    const { dueTimes, warnings, upsert, isPaused } = await manualJobs(
       Number(state === "scheduled"),
     );
-    const isPaused = vi.spyOn(Queue.prototype, "isPaused").mockResolvedValue(state === "paused");
+    const repairsAtMs: number[] = [];
+    upsert.mockImplementation(async () => void repairsAtMs.push(performance.now()));
+    isPaused.mockResolvedValue(state === "paused");
     if (state === "unreachable") isPaused.mockRejectedValue(new Error("down"));
-    const { dueTimes, warnings } = await fixture(100);
     // The watchdog counts from its first check, at 200 ms.
     await vi.advanceTimersByTimeAsync(5000);
     expect({
-      repairsAtMs: scheduledAtMs.slice(1),
+      repairsAtMs,
       timerTicks: dueTimes.length,
       warningCount: warnings.length,
     }).toEqual(expected);
@@ -255,22 +254,30 @@ test.for([
 );
 
 /** Starts ticks of 100 ms in virtual time. The test, instead of Redis, delivers the jobs. */
-async function manualJobs() {
+async function manualJobs(schedulers = 0) {
+  const redis = await openRedis();
   vi.useFakeTimers({ toFake: ["setInterval", "clearInterval", "performance"] });
   onTestFinished(() => void vi.useRealTimers());
-  const run = vi.spyOn(Worker.prototype, "run").mockResolvedValue();
-  const remove = vi.spyOn(Queue.prototype, "removeJobScheduler").mockResolvedValue(true);
-  const upsert = vi
-    .spyOn(Queue.prototype, "upsertJobScheduler")
-    .mockRejectedValue(new Error("no job"));
-  vi.spyOn(Queue.prototype, "getJobSchedulersCount").mockResolvedValue(0);
-  const isPaused = vi.spyOn(Queue.prototype, "isPaused").mockResolvedValue(false);
-  const started = await fixture(100);
-  const worker = run.mock.contexts[0] as { processFn(job: object): Promise<void> };
+  const remove = vi.fn<Queue["removeJobScheduler"]>().mockResolvedValue(true);
+  const upsert = vi.fn<(...args: Parameters<Queue["upsertJobScheduler"]>) => Promise<void>>();
+  const isPaused = vi.fn<Queue["isPaused"]>().mockResolvedValue(false);
+  const queue = {
+    removeJobScheduler: remove,
+    upsertJobScheduler: upsert,
+    getJobSchedulersCount: async () => schedulers,
+    isPaused,
+    close() {},
+  };
+  const worker = { close: vi.fn<() => void>() };
+  const connect = vi.fn<Connect>(
+    () => ({ queue, worker, redis }) as unknown as ReturnType<Connect>,
+  );
+  const started = await fixture(100, redisUrl(), connect);
+  const [, onJob] = connect.mock.lastCall!;
   /** Delivers a job, and returns the number of ticks until `forMs` later. */
   const deliver = async (dueAtMs: number, forMs: number) => {
     const before = started.dueTimes.length;
-    await worker.processFn({ timestamp: dueAtMs - 30, opts: { delay: 30 } });
+    onJob({ timestamp: dueAtMs - 30, opts: { delay: 30 } } as Job);
     await vi.advanceTimersByTimeAsync(forMs);
     return started.dueTimes.length - before;
   };
@@ -304,7 +311,6 @@ test("handles a second interruption like the first", async () => {
 
 test("probes once at a time, and allows for the round trip before it repairs", async () => {
   const { deliver, worker, upsert, remove, isPaused } = await manualJobs();
-  const closeWorker = vi.spyOn(Worker.prototype, "close");
   const reply = Promise.withResolvers<boolean>();
   isPaused.mockReturnValue(reply.promise);
   await deliver(0, 400);
@@ -316,6 +322,6 @@ test("probes once at a time, and allows for the round trip before it repairs", a
   expect(upsert).toHaveBeenCalledTimes(1);
   await vi.advanceTimersByTimeAsync(200);
   expect([upsert.mock.calls.length, remove.mock.calls.length]).toEqual([2, 2]);
-  expect(closeWorker.mock.contexts).toContain(worker);
+  expect(worker.close).toHaveBeenCalledOnce();
   expect(upsert.mock.lastCall![2]?.opts).toEqual({ removeOnComplete: true, removeOnFail: true });
 });

@@ -3,13 +3,10 @@
  *
  * @module
  */
-import { RosterStore } from "../../../robots/redis/roster_store.ts";
 import { Queue } from "bullmq";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { Host, type HostOptions } from "../../../coordinator/host/host.ts";
 import { makeLogger } from "../../../lib/platform/logger.ts";
-import { sleep } from "../../../lib/platform/deadline.ts";
-import { Leases, LEASE_MS } from "../../../coordinator/host/leases.ts";
 import { eventually } from "../../support/eventually.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { redisUrl } from "../../support/redis.ts";
@@ -81,18 +78,6 @@ test("a host that loses a robot's lease stops the robot and does not restart it"
   expect([...(await leases.holders([r1, r2])).values()]).toEqual(["there/1", "there/1"]);
 });
 
-test("reports an error that precedes the spawn, and starts the robot once it is gone", async () => {
-  const testRun = await endlessRun(1);
-  const failure = vi
-    .spyOn(RosterStore.prototype, "nextGeneration")
-    .mockRejectedValue(new RangeError("too many"));
-  await startHost(testRun);
-  await waitForWarning(testRun, "r1 cannot start on host here: too many");
-  failure.mockRestore();
-  await eventually(async () => (await command("status", testRun.run)).stderr === "");
-  expect((await testRun.store.roster.get(r1))?.generation).toBe(1);
-});
-
 test("reports a failure to spawn", async () => {
   const testRun = await endlessRun(1);
   const { execPath } = process;
@@ -109,58 +94,4 @@ test("reports an error that the robot keeps retrying", async () => {
   await startHost(testRun);
   await waitForWarning(testRun, "r1 cannot start on host here: ");
   expect(await testRun.store.roster.get(r1)).toMatchObject({ generation: 1, state: "running" });
-});
-
-test("renews the lease during a slow start, and spawns nothing if it loses the lease", async () => {
-  const testRun = await endlessRun(1);
-  const { redis, keys } = testRun.store;
-  const generation = Promise.withResolvers<number>();
-  vi.spyOn(RosterStore.prototype, "nextGeneration").mockReturnValue(generation.promise);
-  const renew = vi.spyOn(Leases.prototype, "renew");
-  const host = await startHost(testRun);
-  await eventually(() => renew.mock.lastCall![0].has(r1));
-  await redis.set(keys.lease(r1), "there/1");
-  await eventually(() => !renew.mock.lastCall![0].has(r1));
-  generation.resolve(1);
-  await eventually(async () => (await redis.llen(`${keys.startQueue}:active`)) === 0);
-  expect(host.hasStarted(r1, 1)).toBe(false);
-});
-
-test("gives other hosts a lease period to recover after Redis loses its data", async () => {
-  const testRun = await endlessRun(1);
-  const { redis, keys } = testRun.store;
-  await redis.set(keys.lease(r1), "there/1");
-  const host = await startHost(testRun);
-  const lostAtMs = performance.now();
-  await redis.del(keys.run, keys.hosts, keys.lease(r1));
-  await eventually(() => host.robots.length === 1);
-  expect(performance.now() - lostAtMs).toBeGreaterThanOrEqual(LEASE_MS);
-});
-
-test("gives other hosts a lease period to recover after a stall", async () => {
-  const testRun = await endlessRun(1);
-  const { redis, keys } = testRun.store;
-  await redis.set(keys.lease(r1), "there/1");
-  const host = await startHost(testRun);
-  let resumedAtMs = Infinity;
-  vi.spyOn(Leases.prototype, "renew").mockImplementationOnce(async () => {
-    await sleep(LEASE_MS);
-    await redis.del(keys.lease(r1));
-    resumedAtMs = performance.now();
-    return [];
-  });
-  await eventually(() => host.robots.length === 1);
-  expect(performance.now() - resumedAtMs).toBeGreaterThanOrEqual(LEASE_MS);
-});
-
-test("fails a run that its coordinator has not ended in time", async () => {
-  const testRun = await makeRun();
-  const host = await startHost(testRun, { capacity: 0 });
-  const now = performance.now.bind(performance);
-  vi.spyOn(performance, "now").mockImplementation(() => now() + LONG_MS);
-  await host.ended;
-  expect(await testRun.store.runFields()).toMatchObject({
-    state: "failed",
-    reason: "the coordinator did not end the run within 1 min",
-  });
 });

@@ -88,7 +88,7 @@ test("starts and restarts nothing after the end", () => {
   robots.end();
   expect([robots.exited(running, 0), robots.request(r3), advance(60_000)]).toEqual([
     undefined,
-    "ended",
+    "full",
     [],
   ]);
 });
@@ -153,3 +153,18 @@ test("considers a host dead once its heartbeat counter has stood still for the l
   expect([50, 149, 150].map((nowMs) => hosts.isAlive("a", 7, nowMs))).toEqual([true, true, false]);
   expect([150, 249, 250].map((nowMs) => hosts.isAlive("a", 1, nowMs))).toEqual([true, true, false]);
 });
+
+test.for([
+  [5000, true],
+  [20_000, false],
+] as const)(
+  "whether failed starts %i ms apart use up the restarts: %s",
+  ([intervalMs, givesUp]) => {
+    const { robots, start, advance } = fixture(1);
+    const results = Array.from({ length: 16 }, () => {
+      advance(intervalMs);
+      return robots.exited(start(r1), 0);
+    });
+    expect(results.includes("failed")).toBe(givesUp);
+  },
+);

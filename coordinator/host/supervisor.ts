@@ -1,0 +1,382 @@
+/**
+ * Supervises the robot processes of one host: processes start jobs, spawns robots, renews their
+ * leases, and restarts robots that die or freeze. It also enqueues start jobs for robots without a
+ * lease, so a run recovers from the loss of a host within seconds.
+ *
+ * @module
+ */
+import type { HearsayEvent } from "../../lib/events.ts";
+import type { RobotId } from "../../lib/ids.ts";
+import { after, monotonicNowMs } from "../../lib/platform/clock.ts";
+import type { Logger, LogLevel } from "../../lib/platform/logger.ts";
+import { ownCommand } from "../../lib/platform/own_command.ts";
+import { canPauseProcesses } from "../../lib/platform/signal_process.ts";
+import { seededRandom } from "../../lib/random.ts";
+import {
+  type ControlCommand,
+  EXIT_PANIC,
+  EXIT_STOPPED,
+  EXIT_SUPERSEDED,
+  INJECTED_CRASH,
+} from "../../robots/process/host_protocol.ts";
+import { CompletionBarrier } from "../../robots/redis/completion_barrier.ts";
+import { AttemptOverError, explainError, ignoreOutage } from "../../robots/redis/errors.ts";
+import { appendEvents } from "../../robots/redis/event_stream.ts";
+import { groupOf } from "../../robots/redis/robot_groups.ts";
+import type { RosterEntry, RunConfig } from "../../robots/redis/run_config.ts";
+import type { RunStore } from "../../robots/redis/run_store.ts";
+import { INITIAL_START, type StartOutcome, type StartRequest } from "../bullmq/start_queue.ts";
+import { type HostedRobot, HostedRobots, STOP_TIMEOUT_MS } from "../policy/hosted_robots.ts";
+import { type RobotFailureKind, RobotFailures } from "../policy/robot_failures.ts";
+import { CANNOT_START, HOST_STOPPED, KEEPS_CRASHING, MOVED } from "../progress/run_tally.ts";
+import { Leases } from "./leases.ts";
+import { cannotPauseMessage } from "./pause.ts";
+import { type ChildExit, describeExit, RobotChild, summarizeError } from "./robot_child.ts";
+
+export interface RobotSupervisorOptions {
+  readonly redisUrl: string;
+  /** Display name of this machine. */
+  readonly name: string;
+  /** Called when a robot process has started gossiping. */
+  readonly onJoined?: (robot: RobotId, generation: number) => void;
+  /** Results directory. */
+  readonly dir: string;
+  readonly logger: Logger;
+  readonly logLevel: LogLevel;
+  /** File descriptor for the robots' logs. @default "inherit" */
+  readonly stderr?: number | "inherit";
+}
+
+/** The services of the host that a supervisor works for. */
+interface SupervisingHost {
+  /** The identity under which the host holds leases. */
+  readonly id: string;
+  readonly store: RunStore;
+  readonly config: RunConfig;
+  readonly enqueue: (requests: readonly StartRequest[]) => Promise<void>;
+  /** Checks whether the healthy hosts other than this one have room for all but `kept` robots. */
+  readonly othersHaveRoom: (kept: number) => boolean;
+  readonly onAttemptOver: () => void;
+  /** Receives the errors of work that nobody awaits. */
+  readonly onError: (error: unknown) => void;
+}
+
+type ProcessIdentity = Pick<RobotChild, "robot" | "generation" | "pid">;
+
+export class RobotSupervisor {
+  readonly robots: HostedRobots<RobotChild>;
+  readonly #options: RobotSupervisorOptions;
+  readonly #host: SupervisingHost;
+  readonly #store: RunStore;
+  readonly #leases: Leases;
+  readonly #barrier: CompletionBarrier;
+  readonly #failures = new RobotFailures(monotonicNowMs);
+  /** The reason for each robot's next start job. */
+  readonly #startReasons = new Map<RobotId, string>();
+  /** The latest process that this host started for each robot, even if it has exited. */
+  readonly #lastChildren = new Map<RobotId, RobotChild>();
+  /** Roster entries that Redis has not confirmed. {@linkcode refresh} sends them again. */
+  readonly #unconfirmed = new Map<RobotId, RosterEntry>();
+
+  constructor(options: RobotSupervisorOptions, host: SupervisingHost) {
+    this.#options = options;
+    this.#host = host;
+    this.#store = host.store;
+    this.#leases = new Leases(host.store.redis, host.store.keys);
+    this.#barrier = new CompletionBarrier(host.store, host.config);
+    this.robots = new HostedRobots({
+      nowMs: monotonicNowMs,
+      random: seededRandom(host.id),
+      after,
+      // If Redis is unavailable, a host will restart the robot once its lease expires.
+      requeue: (robot) => void this.#requeue(robot).catch(host.onError),
+    });
+  }
+
+  /** The number of healthy robots here while others keep failing, or else `undefined`. */
+  get provenCapacity(): number | undefined {
+    const running = this.robots.children.flatMap((child) => (child.hasJoined ? child.robot : []));
+    return this.#failures.provenCapacity(running);
+  }
+
+  /** Checks whether the latest process that this host started for `group` has this generation. */
+  hasStarted(group: RobotId, generation: number | undefined): boolean {
+    return generation !== undefined && this.#lastChildren.get(group)?.generation === generation;
+  }
+
+  /** Starts a robot, if this host has room for it and can acquire its lease. */
+  async start(robot: RobotId): Promise<StartOutcome> {
+    const decision = this.robots.request(robot);
+    if (decision !== "start") return decision;
+    const record = this.robots.recordOf(robot);
+    try {
+      if (!(await this.#leases.acquire(robot, this.#host.id))) return "running";
+      this.robots.leaseAcquired(record);
+      if (await this.#spawn(record)) return "started";
+    } catch (error) {
+      if (!(error instanceof AttemptOverError)) {
+        if (record.state === "loading")
+          await this.#spawnFailed(record, summarizeError(explainError(error)));
+        throw error;
+      }
+      this.#host.onAttemptOver();
+    } finally {
+      this.robots.notStarted(record);
+    }
+    await this.#leases.release(robot, this.#host.id);
+    return "full";
+  }
+
+  /** Executes a command. Returns `false` if the robot is not running on this host. */
+  execute(control: ControlCommand): boolean {
+    const { command, robot, forMs = 0, reason } = control;
+    const record = this.robots.recordOf(groupOf(this.#host.config, robot));
+    const child = record.child;
+    if (child === undefined) return command === "resume" && this.robots.restart(record);
+    // Avoid reporting a second fault for a process that is already dying.
+    if (child.isKilled) return true;
+    if (robot !== record.robot) {
+      child.forward(control);
+      return true;
+    }
+    // A plan with pauses is refused earlier, unless it was activated while this host was joining.
+    if (command === "pause" && !canPauseProcesses()) {
+      this.warn("pause-unsupported", cannotPauseMessage(this.#options.name));
+      return true;
+    }
+    if (command === "pause") child.pause(forMs);
+    else if (command === "resume") child.resume();
+    else {
+      record.downMs = forMs;
+      child.kill();
+    }
+    if (reason !== undefined) {
+      void this.#report({ kind: "faulted", robot, generation: child.generation, reason });
+    }
+    return true;
+  }
+
+  /** Renews the leases, gives up those that another host has taken, and updates the roster. */
+  async refresh(): Promise<void> {
+    const held = new Map(this.robots.held.map((robot) => [robot, this.#host.id]));
+    for (const robot of await this.#leases.renew(held)) {
+      this.#options.logger.warn({ event: "lease-lost", robot });
+      this.robots.leaseLost(robot);
+    }
+    await Promise.all([...this.#unconfirmed].map(([robot, entry]) => this.#save(robot, entry)));
+  }
+
+  /**
+   * Enqueues start jobs for abandoned robots. A robot is abandoned once its lease has gone
+   * unclaimed for a while. Does nothing if this host is at capacity.
+   */
+  async enqueueAbandonedRobots(robots: readonly RobotId[]): Promise<void> {
+    if (this.robots.spareCapacity <= 0) return;
+    const holders = await this.#leases.holders(robots, { limitsTtl: true });
+    const abandoned = this.robots.abandoned(holders);
+    if (abandoned.length === 0) return;
+    const roster = await this.#store.roster.all();
+    const requests = abandoned
+      .filter((robot) => roster.get(robot)?.state !== "failed")
+      .map((robot) => ({ robot, reason: reasonForTakeover(roster.get(robot)) }));
+    if (requests.length > 0) await this.#host.enqueue(requests);
+  }
+
+  /** Logs a warning about this host, and reports it to the run's observers. */
+  warn(event: string, warning: string): void {
+    this.#options.logger.warn({ event, warning });
+    void this.#report({ kind: "hindered", robot: "", reason: `warning: ${warning}` });
+  }
+
+  /**
+   * Stops all robots and releases their leases.
+   *
+   * @param isNeeded Decides whether another host must take over a robot that has stopped.
+   */
+  async stop(isNeeded: (robot: RobotId) => Promise<boolean>): Promise<void> {
+    // A robot that has noticed the end of the run and exited still has its lease.
+    const held = [...new Set([...this.robots.held, ...this.#lastChildren.keys()])];
+    this.robots.end();
+    // If Redis is unavailable, the other hosts take over once the leases have expired.
+    await Promise.all(
+      held.map((robot) => this.#handOver(robot, isNeeded).catch(this.#host.onError)),
+    );
+  }
+
+  async #handOver(robot: RobotId, isNeeded: (robot: RobotId) => Promise<boolean>): Promise<void> {
+    const { name, logger } = this.#options;
+    const { child } = this.robots.recordOf(robot);
+    child?.stop();
+    await child?.exited.finally(after(STOP_TIMEOUT_MS, () => child.kill()));
+    if ((await this.#leases.holders([robot])).get(robot) !== this.#host.id) return;
+    const last = this.#lastChildren.get(robot);
+    if (last !== undefined) await this.#updateRoster(last, "stopped");
+    if (!(await isNeeded(robot))) return this.#leases.release(robot, this.#host.id);
+    await this.#barrier.withdraw(robot);
+    if (child !== undefined) {
+      const { generation } = child;
+      await this.#report({ kind: "died", robot, generation, reason: HOST_STOPPED });
+    }
+    this.#startReasons.set(robot, `host ${name} left`);
+    await this.#requeue(robot);
+    logger.info({ event: "robot-handed-over", robot });
+  }
+
+  /** Returns `false` if the host has stopped or has lost the lease in the meantime. */
+  async #spawn(record: HostedRobot<RobotChild>): Promise<boolean> {
+    const { redisUrl, name, dir, logLevel, logger, stderr = "inherit" } = this.#options;
+    const { run, id: runId } = this.#store;
+    const { robot } = record;
+    const isCanceled = (): boolean => this.robots.isOver || record.state === "superseded";
+    await this.#barrier.withdraw(robot);
+    if (isCanceled()) return false;
+    // This step comes last, so that a retry of the other does not look like a restart.
+    const generation = await this.#store.roster.nextGeneration(robot);
+    if (isCanceled()) return false;
+    const settings = { redisUrl, run, runId, robot, generation, host: name, dir, logLevel };
+    const child = new RobotChild(settings, {
+      logFd: stderr === "inherit" ? 2 : stderr,
+      onJoined: () => {
+        this.#failures.joined(robot);
+        this.#options.onJoined?.(robot, generation);
+      },
+      onStartError: (error) => this.#reportStartError(robot, error),
+      onStderr: (text) => logger.warn({ event: "robot-stderr", robot, generation, text }),
+    });
+    this.robots.started(record, child);
+    this.#lastChildren.set(robot, child);
+    child.exited.then((exit) => this.#exited(record, child, exit)).catch(this.#host.onError);
+    logger.debug({ event: "robot-spawned", robot, generation, pid: child.pid });
+    await this.#updateRoster(child, "running");
+    if (generation > 1) await this.#report({ kind: "restarted", robot, generation });
+    return true;
+  }
+
+  async #exited(
+    record: HostedRobot<RobotChild>,
+    child: RobotChild,
+    exit: ChildExit,
+  ): Promise<void> {
+    const { robot, generation } = child;
+    const { code, signal, uptimeMs, wasFrozen } = exit;
+    // A robot exits cleanly on its own only when it has detected that the attempt is over.
+    if (code === EXIT_STOPPED && record.state === "running" && !this.robots.isOver)
+      this.#host.onAttemptOver();
+    if (code === EXIT_SUPERSEDED) this.robots.leaseLost(robot);
+    const isMoving = record.state === "leaving";
+    const hasCrashed = record.state === "running" && (wasFrozen || !child.isKilled);
+    const hasFailedToStart = hasCrashed && !child.hasJoined;
+    const next = this.robots.exited(record, hasFailedToStart ? 0 : uptimeMs);
+    if (next === undefined) return;
+    const cause = isMoving ? MOVED : describeExit(exit);
+    this.#startReasons.set(robot, cause);
+    // These crashes would happen on any machine.
+    const isInevitable = exit.error === INJECTED_CRASH || code === EXIT_PANIC;
+    if (hasFailedToStart) this.#countFailedStart(robot, cause);
+    else if (hasCrashed && !isInevitable) this.#countCrash(robot, cause);
+    if (wasFrozen) {
+      const warning = "its process was frozen, so its host killed it";
+      void this.#report({ kind: "hindered", robot, generation, reason: `warning: ${warning}` });
+    }
+    this.#barrier.withdraw(robot).catch(this.#host.onError);
+    const reason = isMoving ? cause : (signal ?? `exit code ${code}`);
+    void this.#report({ kind: "died", robot, generation, reason });
+    if (next === "failed") return this.#giveUp(child, cause);
+    const status = { code, signal, cause, uptimeMs: Math.round(uptimeMs) };
+    this.#options.logger.info({
+      event: "robot-ended",
+      robot,
+      generation,
+      ...status,
+      delayMs: next,
+    });
+    await this.#updateRoster(child, "restarting");
+  }
+
+  /** Handles a start that failed before there was a process, with the same backoff as a crash. */
+  async #spawnFailed(record: HostedRobot<RobotChild>, error: string): Promise<void> {
+    const { robot } = record;
+    const next = this.robots.exited(record, 0);
+    this.#startReasons.set(robot, error);
+    this.#countFailedStart(robot, error);
+    if (next !== "failed") return;
+    const generation = (await this.#store.roster.get(robot))?.generation ?? 0;
+    await this.#giveUp({ robot, generation, pid: 0 }, error);
+  }
+
+  #countFailedStart(robot: RobotId, error: string): void {
+    if (this.#failures.record(robot, "start")) this.#reportStartError(robot, error);
+  }
+
+  #countCrash(robot: RobotId, cause: string): void {
+    if (!this.#failures.record(robot, "crash")) return;
+    let warning = `${KEEPS_CRASHING} on host ${this.#options.name}: ${cause}`;
+    if (!this.#host.othersHaveRoom(this.provenCapacity!))
+      warning += `; no healthy host has room, so run '${ownCommand()} host ${this.#store.run}' on another machine`;
+    if (this.#warnOnce(robot, "crash", warning))
+      this.#options.logger.warn({ event: "robot-keeps-crashing", robot, warning });
+  }
+
+  #reportStartError(robot: RobotId, error: string): void {
+    if (this.#warnOnce(robot, "start", `${CANNOT_START} on host ${this.#options.name}: ${error}`))
+      this.#options.logger.error({ event: "robot-cannot-start", robot, error });
+  }
+
+  /** Reports a warning unless it repeats the previous one. Returns whether it is new. */
+  #warnOnce(robot: RobotId, kind: RobotFailureKind, warning: string): boolean {
+    if (!this.#failures.setWarning(robot, kind, warning)) return false;
+    void this.#report({ kind: "hindered", robot, reason: `warning: ${warning}` }).then((isSent) => {
+      // If Redis is unavailable, the next failure is reported instead.
+      if (!isSent) this.#failures.setWarning(robot, kind, undefined);
+    });
+    return true;
+  }
+
+  /** Marks a robot as failed, after which no host restarts it. */
+  async #giveUp(last: ProcessIdentity, cause: string): Promise<void> {
+    const { robot, generation } = last;
+    this.#options.logger.error({ event: "robot-given-up", robot, generation, cause });
+    await this.#updateRoster(last, "failed");
+    await this.#leases.release(robot, this.#host.id);
+  }
+
+  /** Releases a robot's lease and enqueues a job, so that any host with room can start it. */
+  async #requeue(robot: RobotId): Promise<void> {
+    await this.#leases.release(robot, this.#host.id);
+    await this.#host.enqueue([{ robot, reason: this.#startReasons.get(robot)! }]);
+  }
+
+  #updateRoster(
+    { robot, pid, generation }: ProcessIdentity,
+    state: RosterEntry["state"],
+  ): Promise<void> {
+    return this.#save(robot, { host: this.#options.name, pid, generation, state }).catch(
+      ignoreOutage,
+    );
+  }
+
+  async #save(robot: RobotId, entry: RosterEntry): Promise<void> {
+    this.#unconfirmed.set(robot, entry);
+    await this.#store.roster.set(robot, entry);
+    if (this.#unconfirmed.get(robot) === entry) this.#unconfirmed.delete(robot);
+  }
+
+  /** Returns whether Redis has stored the event. Never rejects. */
+  async #report(fields: HearsayEvent): Promise<boolean> {
+    const { redis, keys, id } = this.#store;
+    const event = { ...fields, host: this.#options.name, count: 1, atMs: monotonicNowMs() };
+    try {
+      await appendEvents(redis, keys, [event], id);
+      return true;
+    } catch (error) {
+      this.#host.onError(error);
+      return false;
+    }
+  }
+}
+
+/** Explains why a robot without a lease needs a process, given its last roster entry. */
+function reasonForTakeover(entry: RosterEntry | undefined): string {
+  if (entry === undefined || entry.generation === 0) return INITIAL_START;
+  return `host ${entry.host} ${entry.state === "stopped" ? "left" : "lost"}`;
+}
