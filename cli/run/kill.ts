@@ -91,7 +91,7 @@ async function kill(
     throw new UserError(`cannot kill ${robot}: the robot is not running`);
   if (before.holder === undefined)
     throw new UserError(`cannot kill ${robot}: its host ${before.entry.host} is not responding`);
-  await sendControl(store.redis, store.keys, { command: "kill", robot });
+  await sendControl(store, { command: "kill", robot });
   const poll = (): Promise<RobotSnapshot> => readSnapshot(store, robot);
   // The kill of a robot that shares its process shows only when a tick restarts the robot.
   const { config } = description;

@@ -7,8 +7,8 @@
 import type { RedisClient } from "../../robots/redis/client.ts";
 import { isNodeId } from "../../lib/ids.ts";
 import { DELAY_MS_MAX } from "../../lib/faults/plan.ts";
-import { KEY_TTL_MS, type RunKeys } from "../../robots/redis/keys.ts";
-import { execAll } from "../../robots/redis/pipeline.ts";
+import type { RunKeys } from "../../robots/redis/keys.ts";
+import type { Attempt } from "../../robots/redis/attempt.ts";
 import { newestId } from "../../robots/redis/scan_stream.ts";
 import type { ControlCommand } from "../../robots/process/host_protocol.ts";
 
@@ -20,10 +20,9 @@ const STREAM_LENGTH_MAX = 1000;
 
 export type { ControlCommand };
 
-/** Sends a command to the process that runs the robot. */
+/** Sends a command to the process that runs the robot. @throws AttemptOverError */
 export async function sendControl(
-  redis: RedisClient,
-  keys: RunKeys,
+  attempt: Attempt,
   { command, robot, forMs = 0, forget = false, reason = "" }: ControlCommand,
 ): Promise<void> {
   const bound = ["MAXLEN", "~", STREAM_LENGTH_MAX] as const;
@@ -31,8 +30,7 @@ export async function sendControl(
   if (forMs > 0) fields.push("forMs", String(forMs));
   if (forget) fields.push("forget", "1");
   if (reason !== "") fields.push("reason", reason);
-  const steps = redis.pipeline().xadd(keys.control, ...bound, "*", ...fields);
-  await execAll(steps.pexpire(keys.control, KEY_TTL_MS));
+  await attempt.write("XADD", attempt.keys.control, ...bound, "*", ...fields);
 }
 
 export class ControlReader {

@@ -3,10 +3,10 @@
  *
  * @module
  */
-import type { RedisClient } from "../../robots/redis/client.ts";
+import type { Attempt } from "../../robots/redis/attempt.ts";
 import type { HostLoad } from "../policy/fair_share.ts";
 import { HostLiveness } from "../policy/host_liveness.ts";
-import { KEY_TTL_MS, type RunKeys } from "../../robots/redis/keys.ts";
+import { KEY_TTL_MS } from "../../robots/redis/keys.ts";
 import { LEASE_MS } from "./leases.ts";
 
 /**
@@ -44,17 +44,15 @@ export interface RegisteredHost extends HostLoad {
 }
 
 export class HostRegistry {
-  readonly #redis: RedisClient;
-  readonly #keys: RunKeys;
+  readonly #attempt: Attempt;
   readonly #self: Omit<RegisteredHost, "number">;
   readonly #hosts = new HostLiveness(LEASE_MS);
   #beat = 0;
   #number = 0;
   #arrival: number | undefined;
 
-  constructor(redis: RedisClient, keys: RunKeys, self: Omit<RegisteredHost, "number">) {
-    this.#redis = redis;
-    this.#keys = keys;
+  constructor(attempt: Attempt, self: Omit<RegisteredHost, "number">) {
+    this.#attempt = attempt;
     this.#self = self;
   }
 
@@ -74,7 +72,8 @@ export class HostRegistry {
       arrival: this.#arrival,
       beat: this.#beat,
     });
-    const reply = await this.#redis.eval(ANNOUNCE_SCRIPT, 1, this.#keys.hosts, ownId, heartbeat);
+    const { hosts } = this.#attempt.keys;
+    const reply = await this.#attempt.eval(ANNOUNCE_SCRIPT, [hosts], [ownId, heartbeat]);
     const fields = reply as string[];
     const alive: RegisteredHost[] = [];
     const dead: string[] = [];
@@ -87,11 +86,12 @@ export class HostRegistry {
     }
     // Remove the hosts that appear to be dead. If one was only slow, its next heartbeat registers
     // it again.
-    if (dead.length > 0) await this.#redis.hdel(this.#keys.hosts, ...dead);
+    if (dead.length > 0) await this.#attempt.write("HDEL", hosts, ...dead);
     return alive.sort((a, b) => (a.arrival ?? 0) - (b.arrival ?? 0));
   }
 
+  /** Needs no fence, because no other attempt has a host with this ID. */
   async deregister(): Promise<void> {
-    await this.#redis.hdel(this.#keys.hosts, this.#self.id);
+    await this.#attempt.redis.hdel(this.#attempt.keys.hosts, this.#self.id);
   }
 }

@@ -64,7 +64,7 @@ export class Nemeses {
       kill: async (robot) => {
         if (store.isPaused || (await store.isReplaced())) return;
         const command = { command: "kill", robot } as const;
-        if (!this.#executeLocally(command)) await sendControl(store.redis, store.keys, command);
+        if (!this.#executeLocally(command)) await sendControl(store, command);
       },
     });
   }

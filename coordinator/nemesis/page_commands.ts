@@ -57,7 +57,7 @@ export async function executePageCommand(store: RunStore, input: unknown): Promi
       request.kind === "kill"
         ? ({ command: "kill", forMs: DOWN_MS } as const)
         : ({ command: "resume" } as const);
-    return sendControl(store.redis, store.keys, { ...control, robot });
+    return sendControl(store, { ...control, robot });
   }
   const slots = sortRobots(await store.roster.slots());
   await changeFaults(store, (plan) => {

@@ -68,7 +68,7 @@ test("restarts one robot after a kill or poison message, and all after a process
   await waitForEvent({ robot: SECOND, robotsComplete: 10 });
   const { pid } = (await store.roster.get(FIRST))!;
 
-  await sendControl(store.redis, store.keys, { command: "kill", robot: r1 });
+  await sendControl(store, { command: "kill", robot: r1 });
   await waitForEvent({ kind: "restarted", robot: r1, generation: 2 });
 
   const forged = message(r3, [{ index: 0, value: Buffer.from("forged") }]);
@@ -104,14 +104,14 @@ test("applies fault rules to one sender or receiver in a group, and resumes a pa
   const { store, waitForEvent, finish } = await startRun(...args);
   await waitForEvent({ robot: FIRST, kind: "corrupted" });
   await waitForEvent({ robot: FIRST, robotsStarted: 10, robotsComplete: 9 });
-  await sendControl(store.redis, store.keys, {
+  await sendControl(store, {
     command: "pause",
     robot: r3,
     forMs: 600_000,
     reason: "test",
   });
   await waitForEvent({ kind: "faulted", reason: "test" });
-  await sendControl(store.redis, store.keys, { command: "resume", robot: r3 });
+  await sendControl(store, { command: "resume", robot: r3 });
   expect(await finish()).toMatchObject({ robotsStarted: 20, robotsComplete: 20, claims: 1 });
 });
 
@@ -121,9 +121,9 @@ test("--wait-for-all stops counting a group while its process is down", LONG, as
   await eventually(async () => (await completeCount()) === "10");
   // Freeze the process first, so that none of its reports is in flight when it dies.
   process.kill((await store.roster.get(FIRST))!.pid, "SIGSTOP");
-  await sendControl(store.redis, store.keys, { command: "kill", robot: FIRST, forMs: 600_000 });
+  await sendControl(store, { command: "kill", robot: FIRST, forMs: 600_000 });
   await eventually(async () => (await completeCount()) === "0");
-  await sendControl(store.redis, store.keys, { command: "resume", robot: FIRST });
+  await sendControl(store, { command: "resume", robot: FIRST });
   await eventually(async () => (await completeCount()) === "10");
   expect(await finish()).toMatchObject({ robotsComplete: 20, restarts: 1 });
 });

@@ -106,7 +106,7 @@ test("a run succeeds when host clocks are ten minutes ahead or behind", LONG, as
     // A killed robot must restart promptly, on any host.
     const [victim] = await robotsOn(name);
     const { generation } = (await store.roster.get(victim!))!;
-    await sendControl(store.redis, store.keys, { command: "kill", robot: victim! });
+    await sendControl(store, { command: "kill", robot: victim! });
     await eventually(async () => {
       const now = await store.roster.get(victim!);
       return now?.state === "running" && now.generation > generation;

@@ -53,7 +53,7 @@ test("restarts robots that freeze while starting or running, but no paused or he
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 300_000);`);
   const { store, printed, finish } = await startRun(["--robots", "4", ...BLOCK_CLAIMS], env);
   for (const robot of [r1, r2, r3]) await printed(`${robot} knows every word`);
-  await sendControl(store.redis, store.keys, { command: "pause", robot: r2, forMs: 600_000 });
+  await sendControl(store, { command: "pause", robot: r2, forMs: 600_000 });
   // The paused robot must be silent for longer than the frozen one.
   await sleep(2000);
   freeze((await store.roster.get(r1))!.pid);

@@ -61,6 +61,13 @@ async function startJobs({ keys, redis }: RunStore): Promise<string[]> {
   return (await queue.getCompleted()).map(({ data }) => `${data.robot}: ${data.reason}`).sort();
 }
 
+/** Acknowledges the win as a coordinator would, and returns the command's exit status. */
+async function finish(store: RunStore, { finished }: Running): Running["finished"] {
+  await eventually(async () => (await store.poll()).state === "won");
+  await store.write("HSET", store.keys.run, "reported", 1);
+  return finished;
+}
+
 async function killHard({ process: child }: Running): Promise<void> {
   const exited = once(child, "exit");
   child.kill("SIGKILL");
@@ -73,9 +80,8 @@ test("single robots reconstruct the secret and exit when the run ends", async ()
   const robots = [1, 2].map(() =>
     startHearsay(["robot", run, "--runs-dir", dir, "--redis", redisUrl()]),
   );
-  const ends = await Promise.all(robots.map(({ finished }) => finished));
+  const ends = await Promise.all(robots.map((robot) => finish(store, robot)));
   expect(ends.map(({ code }) => code)).toEqual([0, 0]);
-  expect((await store.describe())?.state).toBe("won");
   expect(await readFile(join(dir, run, "secret.txt"), "utf8")).toBe(SECRET);
   expect((await rosterOf(store, r1))?.state).toBe("stopped");
   expect((await rosterOf(store, r2))?.state).toBe("stopped");
@@ -83,9 +89,8 @@ test("single robots reconstruct the secret and exit when the run ends", async ()
 
 test("creates no tick queue when gossip is scheduled by a local timer", async () => {
   const { run, store } = await makeRun({ robots: 1, config: { ticks: "timer", gossipMs: 2 } });
-  const { code } = await startRobot(run).finished;
+  const { code } = await finish(store, startRobot(run));
   expect(code).toBe(0);
-  expect((await store.describe())?.state).toBe("won");
   expect(await store.redis.keys(`${store.keys.bull}:ticks*`)).toEqual([]);
 });
 
@@ -207,8 +212,7 @@ test("--wait waits for the run to be created", async () => {
   const robot = startRobot(run, "--wait", "1m");
   await eventually(() => robot.stderr().includes(`run ${run} not found`));
   const { store } = await makeRun({ run, robots: 1 });
-  expect((await robot.finished).code).toBe(0);
-  expect((await store.describe())?.state).toBe("won");
+  expect((await finish(store, robot)).code).toBe(0);
 });
 
 test("--wait waits for Redis to start", LONG, async () => {
@@ -219,8 +223,8 @@ test("--wait waits for Redis to start", LONG, async () => {
   const robot = startRobot(run, "--wait", "1m", "--redis", url);
   await eventually(() => robot.stderr().includes("cannot reach Redis"));
   await startRedis({ port });
-  await makeRun({ run, robots: 1, url });
-  expect((await robot.finished).code).toBe(0);
+  const { store } = await makeRun({ run, robots: 1, url });
+  expect((await finish(store, robot)).code).toBe(0);
 });
 
 test("exits cleanly on SIGTERM while waiting for a run", async () => {

@@ -5,17 +5,16 @@
  */
 import { expect, test } from "vitest";
 import { ControlReader, sendControl } from "../../../coordinator/host/control.ts";
-import { runKeys } from "../../../robots/redis/keys.ts";
 import { robotId } from "../../../lib/ids.ts";
 import { DELAY_MS_MAX } from "../../../lib/faults/plan.ts";
-import { freshRun, openRedis } from "../../support/redis.ts";
+import { makeRun } from "../../cli/fixture.ts";
+import { AttemptOverError } from "../../../robots/redis/errors.ts";
 
 async function fixture() {
-  const redis = await openRedis();
-  const keys = runKeys(freshRun());
-  const kill = (robot: string) =>
-    sendControl(redis, keys, { command: "kill", robot: robotId(robot) });
-  return { redis, keys, kill, reader: new ControlReader(redis, keys) };
+  const { store } = await makeRun();
+  const { redis, keys } = store;
+  const kill = (robot: string) => sendControl(store, { command: "kill", robot: robotId(robot) });
+  return { store, redis, keys, kill, reader: new ControlReader(redis, keys) };
 }
 
 test("returns only the commands sent since the previous read, in order", async () => {
@@ -57,13 +56,13 @@ test("ignores malformed entries in the control stream", async () => {
 });
 
 test("round-trips the optional fields and sanitizes out-of-range durations", async () => {
-  const { redis, keys, reader } = await fixture();
+  const { store, redis, keys, reader } = await fixture();
   await reader.read();
   const robot = robotId("r1");
   const pause = { command: "pause", robot, forMs: 0.5, reason: "stop r1" } as const;
   const forget = { command: "kill", robot, forMs: 100, forget: true } as const;
-  for (const command of [pause, forget]) await sendControl(redis, keys, command);
-  await sendControl(redis, keys, { command: "resume", robot });
+  for (const command of [pause, forget]) await sendControl(store, command);
+  await sendControl(store, { command: "resume", robot });
   for (const forMs of ["1e99", "-5", "soon"]) {
     await redis.xadd(keys.control, "*", "command", "pause", "robot", "r1", "forMs", forMs);
   }
@@ -77,15 +76,11 @@ test("round-trips the optional fields and sanitizes out-of-range durations", asy
   ]);
 });
 
-test("keeps reading commands after Redis loses its data", async () => {
-  const { redis, keys, kill, reader } = await fixture();
-  await reader.read();
-  await kill("r1");
-  await reader.read();
-  await redis.del(keys.control);
-  expect(await reader.read()).toEqual([]);
-  await kill("r2");
-  expect(await reader.read()).toEqual([{ command: "kill", robot: "r2" }]);
+test("sends no command to a later attempt", async () => {
+  const { redis, keys, kill } = await fixture();
+  await redis.hset(keys.run, "id", "next");
+  await expect(kill("r1")).rejects.toThrow(AttemptOverError);
+  expect(await redis.exists(keys.control)).toBe(0);
 });
 
 test("a command sent while read() is in progress is delivered exactly once", async () => {

@@ -388,12 +388,12 @@ describe("commands", () => {
   });
 
   test("forwards a command for a member of a group, and ignores one for another host", async () => {
-    const { start, redis, keys, poll, processes, logged } = await setUp(
+    const { start, store, poll, processes, logged } = await setUp(
       {},
       { robots: 3, robotsPerProcess: 2 },
     );
     await start(robotId("r1-r2"));
-    for (const robot of [r3, r2]) await sendControl(redis, keys, { command: "kill", robot });
+    for (const robot of [r3, r2]) await sendControl(store, { command: "kill", robot });
     await poll();
     expect(processes).toMatchObject([
       { killed: false, commands: [{ command: "kill", robot: r2 }] },

@@ -6,18 +6,18 @@
 import { expect, test } from "vitest";
 import { close } from "../../../robots/redis/connect.ts";
 import { HostRegistry } from "../../../coordinator/host/host_registry.ts";
-import { runKeys } from "../../../robots/redis/keys.ts";
 import { LEASE_MS } from "../../../coordinator/host/leases.ts";
-import { freshRun, openRedis } from "../../support/redis.ts";
+import { makeRun } from "../../cli/fixture.ts";
+import { AttemptOverError } from "../../../robots/redis/errors.ts";
 
 async function fixture(...hosts: string[]) {
-  const redis = await openRedis();
-  const keys = runKeys(freshRun());
+  const { store } = await makeRun();
+  const { redis, keys } = store;
   return {
     redis,
     keys,
     registries: hosts.map(
-      (id, i) => new HostRegistry(redis, keys, { id, name: "clone", capacity: 10 * (i + 1) }),
+      (id, i) => new HostRegistry(store, { id, name: "clone", capacity: 10 * (i + 1) }),
     ),
   };
 }
@@ -80,12 +80,11 @@ test("removes a deregistered host immediately and lets it rejoin", async () => {
   expect(await liveHosts(a, 0)).toEqual(["a/1", "b/2"]);
 });
 
-test("re-registers after Redis loses its data", async () => {
-  const { redis, keys, registries } = await fixture("a/1");
-  await liveHosts(registries[0]!, 0);
-  await redis.del(keys.hosts);
-  expect(await liveHosts(registries[0]!, 1)).toEqual(["a/1"]);
-  expect(await redis.hkeys(keys.hosts)).toEqual(["a/1"]);
+test("does not register with a later attempt", async () => {
+  const { redis, keys, registries } = await fixture("a");
+  await redis.hset(keys.run, "id", "next");
+  await expect(registries[0]!.announce(0)).rejects.toThrow(AttemptOverError);
+  expect(await redis.exists(keys.hosts)).toBe(0);
 });
 
 test("announce() throws if the Redis connection is closed", async () => {
