@@ -39,11 +39,10 @@ export const EVENT_KINDS = [
   "quiescent",
   /** A robot won by setting the winner key in Redis. */
   "winner",
-  /**
-   * A robot that has the whole secret could not claim the winner key, or the winner could not write
-   * the result file.
-   */
+  /** A robot is held up by a long transfer, or cannot claim the winner key or write the file. */
   "hindered",
+  /** A robot, host or coordinator has a problem that the user should know of. */
+  "warning",
   /** The winner has written the result file. */
   "written",
   /** A message conflicted with the robot's state. */
@@ -83,13 +82,38 @@ export const EVENT_KINDS = [
 
 export type EventKind = (typeof EVENT_KINDS)[number];
 
+/** The type of an event's `reason`. Code branches on this, never on the wording. */
+export type EventCause =
+  /** `died`: inferred from an expired lease, and revoked if the process reports again. */
+  | "host-gone"
+  /** `died`: a stopping host has left the robot to the others. */
+  | "host-stopped"
+  /** `died`: stopped to balance the hosts. */
+  | "moved"
+  /** `hindered`: a transfer of the shares or of the result has reached `fraction`. */
+  | "loading"
+  | "uploading"
+  /** `hindered`: a step of publishing the result has failed, and is being retried. */
+  | "cannot-claim"
+  | "cannot-write"
+  | "cannot-announce"
+  /** `warning`: a robot fails repeatedly on the reporting host. */
+  | "cannot-start"
+  | "keeps-crashing"
+  /** `stuck`: the obstacle may pass without help, as a long delay does. */
+  | "no-progress";
+
 /**
  * An event reported by a robot or host. Omitted numeric fields default to 0 and omitted string
  * fields to "". `atMs` uses the local clock.
  */
-export type HearsayEvent = Omit<hearsay.v1.Event.$Properties, "kind" | "robot" | "$unknowns"> & {
+export type HearsayEvent = Omit<
+  hearsay.v1.Event.$Properties,
+  "kind" | "robot" | "cause" | "$unknowns"
+> & {
   kind: EventKind;
   robot: string;
+  cause?: EventCause;
 };
 
 /**

@@ -35,7 +35,6 @@ import {
   EXIT_STOPPED,
   EXIT_TERMINATED,
   HEARTBEAT_MS,
-  INJECTED_CRASH,
   LOG_FD,
   SETTINGS_VARIABLE,
 } from "./process/host_protocol.ts";
@@ -65,7 +64,7 @@ async function main(): Promise<number> {
     const group = await retryFor(READY_TIMEOUT_MS, () => {
       return RobotGroup.load({
         ...options,
-        onInjectedCrash: () => send({ kind: "failed", error: INJECTED_CRASH }),
+        onInjectedCrash: () => send({ kind: "injected-crash" }),
         createNetwork: (context) => new GroupNetwork(context, blocking),
         store: new RunStore(commands, run, settings.runId),
       }).catch((error: unknown) => {

@@ -14,7 +14,6 @@ import {
 } from "../../lib/format.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { hasEnded } from "../../robots/redis/run_config.ts";
-import { describeObstacle } from "../../coordinator/progress/progress_text.ts";
 import { printable } from "../../ui/terminal/printable.ts";
 import { type RobotStatus, type RunStatus, takeSnapshot } from "./status_snapshot.ts";
 import { type Cell, type Column, styled, table } from "../../ui/terminal/table.ts";
@@ -115,7 +114,7 @@ function warningsOf({ run, state, coordinator, unattended, obstacle }: RunStatus
       `the run cannot start without its coordinator: repeat its command, or end the run with \`${ownCommand()} stop ${run}\`, which also erases a hidden secret`,
     ];
   }
-  if (obstacle !== null) return [describeObstacle(printable(obstacle), "the run ")];
+  if (obstacle !== null) return [printable(obstacle)];
   if (unattended.length === 0) return [];
   const names = formatList(unattended);
   return [

@@ -9,6 +9,7 @@ import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { needsCoordinator } from "../../coordinator/lifecycle/attach.ts";
 import { inboxSizes } from "../../coordinator/progress/backlogs.ts";
 import { findVanished } from "../../coordinator/progress/liveness.ts";
+import { describeObstacle } from "../../coordinator/progress/progress_text.ts";
 import { RunTally } from "../../coordinator/progress/run_tally.ts";
 import { Leases } from "../../coordinator/host/leases.ts";
 import { eventOf } from "../../robots/redis/event_stream.ts";
@@ -126,7 +127,10 @@ export async function takeSnapshot({ store, description }: OpenRun): Promise<Run
     robotsComplete: replay.tally.complete,
     knownFraction: knownFraction({ tally: replay.tally, config }),
     unattended: hasEnded(state) ? [] : findUnattendedRobots(robots),
-    obstacle: hasEnded(state) || coordinator === null ? null : (replay.tally.obstacle ?? null),
+    obstacle:
+      hasEnded(state) || coordinator === null || replay.tally.obstacle === undefined
+        ? null
+        : describeObstacle(replay.tally.obstacle, "the run "),
     // If Redis lost the attempt after the write, only the outcome names the winner.
     winner:
       winner ??

@@ -46,6 +46,8 @@ export interface ChildExit {
   readonly uptimeMs: number;
   /** Whether the process was killed because it had stopped sending heartbeats. */
   readonly wasFrozen: boolean;
+  /** Whether the process killed itself because the fault plan said so. */
+  readonly wasInjected: boolean;
   /** The error that ended the process, if it is known. */
   readonly error: string | undefined;
 }
@@ -61,6 +63,7 @@ export class RobotChild {
   readonly #freeze: FreezeDetector;
   #hasJoined = false;
   #wasFrozen = false;
+  #wasInjected = false;
   #startErrors = 0;
   #error: string | undefined;
   #stderr = "";
@@ -96,7 +99,14 @@ export class RobotChild {
         // Earlier output, such as a warning, does not explain a kill.
         const error = summarizeError(this.#error ?? (signal === "SIGKILL" ? "" : this.#stderr));
         const uptimeMs = monotonicNowMs() - spawnedAtMs;
-        resolve({ code, signal, uptimeMs, wasFrozen: this.#wasFrozen, error: error || undefined });
+        resolve({
+          code,
+          signal,
+          uptimeMs,
+          wasFrozen: this.#wasFrozen,
+          wasInjected: this.#wasInjected,
+          error: error || undefined,
+        });
       };
       this.#process.once("close", end);
       this.#process.once("exit", () => setTimeout(end, OUTPUT_TIMEOUT_MS).unref());
@@ -165,6 +175,7 @@ export class RobotChild {
       this.#hasJoined = true;
       this.#options.onJoined();
     } else if (message.kind === "failed") this.#error = message.error;
+    else if (message.kind === "injected-crash") this.#wasInjected = true;
     // A single error is normal while Redis restarts or fails over.
     else if (message.error !== undefined && !this.#hasJoined && ++this.#startErrors > 1)
       this.#options.onStartError(summarizeError(message.error));
@@ -183,8 +194,9 @@ export class RobotChild {
 }
 
 /** Says why a process ended, such as `killed by SIGKILL`. */
-export function describeExit({ code, signal, wasFrozen, error }: ChildExit): string {
+export function describeExit({ code, signal, wasFrozen, wasInjected, error }: ChildExit): string {
   if (wasFrozen) return "frozen";
+  if (wasInjected) return "killed by an injected fault";
   return error ?? (signal === null ? `exit code ${code}` : `killed by ${signal}`);
 }
 

@@ -17,7 +17,6 @@ import {
   EXIT_PANIC,
   EXIT_STOPPED,
   EXIT_SUPERSEDED,
-  INJECTED_CRASH,
 } from "../../robots/process/host_protocol.ts";
 import { CompletionBarrier } from "../../robots/redis/completion_barrier.ts";
 import { AttemptOverError, explainError, ignoreOutage } from "../../robots/redis/errors.ts";
@@ -28,7 +27,6 @@ import type { RunStore } from "../../robots/redis/run_store.ts";
 import { INITIAL_START, type StartOutcome, type StartRequest } from "../bullmq/start_queue.ts";
 import { type HostedRobot, HostedRobots, STOP_TIMEOUT_MS } from "../policy/hosted_robots.ts";
 import { type RobotFailureKind, RobotFailures } from "../policy/robot_failures.ts";
-import { CANNOT_START, HOST_STOPPED, KEEPS_CRASHING, MOVED } from "../progress/run_tally.ts";
 import { Leases } from "./leases.ts";
 import { cannotPauseMessage } from "./pause.ts";
 import { type ChildExit, describeExit, RobotChild, summarizeError } from "./robot_child.ts";
@@ -185,7 +183,7 @@ export class RobotSupervisor {
   /** Logs a warning about this host, and reports it to the run's observers. */
   warn(event: string, warning: string): void {
     this.#options.logger.warn({ event, warning });
-    void this.#report({ kind: "hindered", robot: "", reason: `warning: ${warning}` });
+    void this.#report({ kind: "warning", robot: "", reason: warning });
   }
 
   /**
@@ -215,7 +213,8 @@ export class RobotSupervisor {
     await this.#barrier.withdraw(robot);
     if (child !== undefined) {
       const { generation } = child;
-      await this.#report({ kind: "died", robot, generation, reason: HOST_STOPPED });
+      const reason = "its host was stopped";
+      await this.#report({ kind: "died", robot, generation, cause: "host-stopped", reason });
     }
     this.#startReasons.set(robot, `host ${name} left`);
     await this.#requeue(robot);
@@ -268,19 +267,25 @@ export class RobotSupervisor {
     const hasFailedToStart = hasCrashed && !child.hasJoined;
     const next = this.robots.exited(record, hasFailedToStart ? 0 : uptimeMs);
     if (next === undefined) return;
-    const cause = isMoving ? MOVED : describeExit(exit);
+    const cause = isMoving ? "moved to balance the hosts" : describeExit(exit);
     this.#startReasons.set(robot, cause);
     // These crashes would happen on any machine.
-    const isInevitable = exit.error === INJECTED_CRASH || code === EXIT_PANIC;
+    const isInevitable = exit.wasInjected || code === EXIT_PANIC;
     if (hasFailedToStart) this.#countFailedStart(robot, cause);
     else if (hasCrashed && !isInevitable) this.#countCrash(robot, cause);
     if (wasFrozen) {
       const warning = "its process was frozen, so its host killed it";
-      void this.#report({ kind: "hindered", robot, generation, reason: `warning: ${warning}` });
+      void this.#report({ kind: "warning", robot, generation, reason: warning });
     }
     this.#barrier.withdraw(robot).catch(this.#host.onError);
     const reason = isMoving ? cause : (signal ?? `exit code ${code}`);
-    void this.#report({ kind: "died", robot, generation, reason });
+    void this.#report({
+      kind: "died",
+      robot,
+      generation,
+      reason,
+      ...(isMoving && { cause: "moved" }),
+    });
     if (next === "failed") return this.#giveUp(child, cause);
     const status = { code, signal, cause, uptimeMs: Math.round(uptimeMs) };
     this.#options.logger.info({
@@ -310,7 +315,7 @@ export class RobotSupervisor {
 
   #countCrash(robot: RobotId, cause: string): void {
     if (!this.#failures.record(robot, "crash")) return;
-    let warning = `${KEEPS_CRASHING} on host ${this.#options.name}: ${cause}`;
+    let warning = `keeps crashing on host ${this.#options.name}: ${cause}`;
     if (!this.#host.othersHaveRoom(this.provenCapacity!))
       warning += `; no healthy host has room, so run '${ownCommand()} host ${this.#store.run}' on another machine`;
     if (this.#warnOnce(robot, "crash", warning))
@@ -318,14 +323,15 @@ export class RobotSupervisor {
   }
 
   #reportStartError(robot: RobotId, error: string): void {
-    if (this.#warnOnce(robot, "start", `${CANNOT_START} on host ${this.#options.name}: ${error}`))
+    if (this.#warnOnce(robot, "start", `cannot start on host ${this.#options.name}: ${error}`))
       this.#options.logger.error({ event: "robot-cannot-start", robot, error });
   }
 
   /** Reports a warning unless it repeats the previous one. Returns whether it is new. */
   #warnOnce(robot: RobotId, kind: RobotFailureKind, warning: string): boolean {
     if (!this.#failures.setWarning(robot, kind, warning)) return false;
-    void this.#report({ kind: "hindered", robot, reason: `warning: ${warning}` }).then((isSent) => {
+    const cause = kind === "start" ? "cannot-start" : "keeps-crashing";
+    void this.#report({ kind: "warning", robot, cause, reason: warning }).then((isSent) => {
       // If Redis is unavailable, the next failure is reported instead.
       if (!isSent) this.#failures.setWarning(robot, kind, undefined);
     });

@@ -122,7 +122,7 @@ export class ActiveAttempt {
     await termination.retry(() => expireRunKeys(store));
     await termination.retry(() => nemeses.resume(store.term));
     if (await this.monitor.replay()) return;
-    this.monitor.tally.apply({ kind: "hindered", robot: "", reason: `warning: ${EVENTS_MISSING}` });
+    this.monitor.tally.apply({ kind: "warning", robot: "", reason: EVENTS_MISSING });
     this.report.remarks.push(`${EVENTS_MISSING}.`);
   }
 }

@@ -8,7 +8,6 @@ import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
 import { appendEvents, EventReader } from "../../robots/redis/event_stream.ts";
 import type { RunEnd, RunState, StoredWin } from "../../robots/redis/run_config.ts";
-import { isTransferProgress } from "../../robots/redis/piece_store.ts";
 import { queueKeys } from "../../robots/redis/keys.ts";
 import { expireRunKeys } from "../../robots/redis/run_keyspace.ts";
 import { PAGE_ENTRIES } from "../../robots/redis/scan_stream.ts";
@@ -260,11 +259,11 @@ export class RunMonitor {
   #apply(event: HearsayEvent): void {
     this.tally.apply(event);
     this.#onEvent(event);
-    const reason = event.reason ?? "";
-    const known = event.knownSum || (event.known ?? 0);
-    if (this.#endedAtMs !== Infinity || (event.kind !== "merged" && !isTransferProgress(reason)))
-      return;
-    this.#recordActivity(`${event.robot} ${reason}`, known);
+    if (this.#endedAtMs !== Infinity) return;
+    const { kind, robot, cause, knownSum, known, fraction } = event;
+    if (kind === "merged") this.#recordActivity(robot, knownSum || (known ?? 0));
+    else if (cause === "loading" || cause === "uploading")
+      this.#recordActivity(`${robot} ${cause}`, fraction ?? 0);
   }
 
   #recordActivity(key: string, level: number): void {
@@ -278,10 +277,15 @@ export class RunMonitor {
   async #checkSupervision(): Promise<void> {
     await this.#publish(await this.#liveness.check());
     const supervision = await this.#readSupervision();
-    const { reason = "", isFatal } = this.#obstacles.diagnose(supervision, monotonicNowMs()) ?? {};
-    if (reason !== this.#reportedObstacle && (reason !== "" || this.tally.obstacle !== undefined)) {
-      await this.#publish([{ kind: "stuck", robot: "", reason, atMs: monotonicNowMs() }]);
-      this.#reportedObstacle = reason;
+    const { isFatal, ...obstacle } = this.#obstacles.diagnose(supervision, monotonicNowMs()) ?? {
+      reason: "",
+      isFatal: false,
+    };
+    const { reason } = obstacle;
+    const report = reason && JSON.stringify(obstacle);
+    if (report !== this.#reportedObstacle && (report !== "" || this.tally.obstacle !== undefined)) {
+      await this.#publish([{ kind: "stuck", robot: "", ...obstacle, atMs: monotonicNowMs() }]);
+      this.#reportedObstacle = report;
     }
     if (isFatal) this.#context.termination.settle({ cause: "hopeless", reason });
   }
@@ -356,7 +360,11 @@ export class RunMonitor {
     if (page === undefined || page.length >= PAGE_ENTRIES) this.#behindAtMs = monotonicNowMs();
     const events = page ?? [];
     for (const event of events) this.#apply(event);
-    void this.#backlogs?.refresh(new Set([...slots, ...this.tally.robots.keys()]));
+    this.#backlogs
+      ?.refresh(new Set([...slots, ...this.tally.robots.keys()]))
+      .catch((error) =>
+        this.#context.termination.settle({ cause: "error", reason: String(error) }),
+      );
     const run = await this.#readState().catch(ignoreOutage);
     // The winner cannot make progress while Redis is unavailable.
     if (run === undefined) this.#upload = undefined;

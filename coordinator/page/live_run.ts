@@ -11,7 +11,7 @@ import type { HearsayEvent } from "../../lib/events.ts";
 import { EventRecording, type EventRecordingOptions } from "../../ui/recording/event_recording.ts";
 import { groupOf } from "../../robots/redis/robot_groups.ts";
 import { describeObstacle } from "../progress/progress_text.ts";
-import { RunTally, warningOf } from "../progress/run_tally.ts";
+import { RunTally } from "../progress/run_tally.ts";
 import type { RunMetadata } from "../../ui/web/client/run.ts";
 import type { KnownWordsRecord, PageSecret } from "../../ui/web/client/panel_data.ts";
 import type { LiveFeed } from "../../ui/web/live_feed.ts";
@@ -94,7 +94,7 @@ export class LiveRun {
     this.#recording.apply(event);
     this.tally.apply(event);
     if (this.#options.secret === undefined) return;
-    if (event.kind === "stuck" || warningOf(event) !== undefined) this.#publishWarnings();
+    if (event.kind === "stuck" || event.kind === "warning") this.#publishWarnings();
     this.#publishKnownWords(event);
   }
 

@@ -4,6 +4,7 @@
  * @module
  */
 import { isNodeId, type RobotId } from "../../lib/ids.ts";
+import { isProgramError } from "../../lib/errors.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import { execEach } from "../../robots/redis/pipeline.ts";
 import { COUNT_UNREAD_SCRIPT } from "../../robots/transport/inbox_scripts.ts";
@@ -36,7 +37,7 @@ export class Backlogs {
     return this.#sizes;
   }
 
-  /** Refreshes the inbox sizes, at most once every `REFRESH_MS`. Never rejects. */
+  /** Refreshes the inbox sizes, at most once every `REFRESH_MS`. Rejects only for a bug. */
   async refresh(robots: Iterable<string>): Promise<void> {
     const nowMs = performance.now();
     if (this.#refreshing || nowMs - this.#refreshedAtMs < REFRESH_MS) return;
@@ -44,8 +45,9 @@ export class Backlogs {
     this.#refreshedAtMs = nowMs;
     try {
       this.#sizes = await inboxSizes(this.#store, [...robots].filter(isNodeId));
-    } catch {
-      // Keep the stale counts while Redis is unavailable.
+    } catch (error) {
+      // The counts are only for display, so stale ones must do while Redis cannot provide them.
+      if (isProgramError(error)) throw error;
     } finally {
       this.#refreshing = false;
     }

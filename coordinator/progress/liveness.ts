@@ -10,7 +10,7 @@ import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { execEach } from "../../robots/redis/pipeline.ts";
 import { groupNames } from "../../robots/redis/robot_groups.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
-import { HOST_GONE, type RobotTally, type RunTally } from "./run_tally.ts";
+import type { RobotTally, RunTally } from "./run_tally.ts";
 
 /**
  * How long a lease must stay free, and its robot silent. Leases also expire during a Redis outage,
@@ -39,7 +39,7 @@ export class Liveness {
     return [...this.#freeSinceMs].flatMap(([slot, sinceMs]) => (sinceMs <= beforeMs ? slot : []));
   }
 
-  /** Restarts the grace period. Call it when Redis has been unavailable or has lost its data. */
+  /** Restarts the grace period. Call it when Redis has been unavailable. */
   reset(): void {
     this.#freeSinceMs.clear();
   }
@@ -101,7 +101,14 @@ function deathsAmong(
   return slots.flatMap((slot) => {
     const robot = tally.robots.get(slot);
     if (robot === undefined || tally.isDown(slot) || !isSuspect(robot, slot)) return [];
-    return { kind: "died", robot: slot, generation: robot.generation, reason: HOST_GONE, atMs };
+    return {
+      kind: "died",
+      robot: slot,
+      generation: robot.generation,
+      cause: "host-gone",
+      reason: "its host is gone",
+      atMs,
+    };
   });
 }
 

@@ -11,8 +11,8 @@ import { ownCommand } from "../../lib/platform/own_command.ts";
 import { groupNames, groupOf } from "../../robots/redis/robot_groups.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import { secretCodec } from "../../robots/secret/codec.ts";
-import { describeLoading, isPlural, NO_PROGRESS } from "./progress_text.ts";
-import type { RunTally } from "./run_tally.ts";
+import { describeLoading, isPlural } from "./progress_text.ts";
+import type { ReportedObstacle, RunTally } from "./run_tally.ts";
 
 /** How long the best robot must have learned nothing before the missing words are counted. */
 const SETTLED_MS = 1000;
@@ -35,7 +35,7 @@ const STALL_MS_MAX = 30_000;
 const NEARLY_ALL_FRACTION = 0.99;
 const RESTARTS_PER_STRAGGLER_MAX = 3;
 
-export interface Obstacle {
+export interface Obstacle extends ReportedObstacle {
   /** A sentence for the user. */
   readonly reason: string;
   /** Whether neither a new host nor a change of the fault plan could help. */
@@ -119,11 +119,11 @@ export class ObstacleDetector {
     const isBlocked = config.waitForAll ? tally.complete < config.robots : tally.complete === 0;
     if (!isStalled || !isBlocked || tally.missing > 0) return undefined;
     const transfer = describeLoading(tally);
-    if (transfer !== undefined) return { reason: `${NO_PROGRESS}${transfer}`, isFatal: false };
+    if (transfer !== undefined) return { cause: "no-progress", reason: transfer, isFatal: false };
     const faults = plan.rules.map(describeRule).join("; ") || "none";
     const cause = silent.length > 0 ? `${describeSilence(silent)}; ` : "";
-    const reason = `${NO_PROGRESS}the robots have stopped learning words (${cause}faults: ${faults})`;
-    return { reason, isFatal: false };
+    const reason = `the robots have stopped learning words (${cause}faults: ${faults})`;
+    return { cause: "no-progress", reason, isFatal: false };
   }
 
   #isHeldUpByRestarts(nowMs: number): boolean {
@@ -163,7 +163,11 @@ export class ObstacleDetector {
     }
     if (unattended.includes(slot)) return this.#waitForHost([slot], effect, supervision);
     if (!silent.includes(slot)) return undefined;
-    return { reason: `${NO_PROGRESS}${describeSilence([slot])}; ${effect}`, isFatal: false };
+    return {
+      cause: "no-progress",
+      reason: `${describeSilence([slot])}; ${effect}`,
+      isFatal: false,
+    };
   }
 
   #waitForHost(
@@ -175,11 +179,11 @@ export class ObstacleDetector {
       const reason = `the supervision queue is paused, so ${formatList(slots)} cannot start; ${effect}`;
       return { reason, isFatal: false };
     }
-    // It is normal to start the coordinator before any host.
-    const prefix = this.#run.tally.robots.size === 0 ? NO_PROGRESS : "";
-    const remedy = `waiting for '${ownCommand()} host ${this.#run.run}' on any machine`;
     return {
-      reason: `${prefix}${this.#describeAbsence(slots)}; ${effect}; ${remedy}`,
+      // It is normal to start the coordinator before any host.
+      ...(this.#run.tally.robots.size === 0 && { cause: "no-progress" }),
+      reason: `${this.#describeAbsence(slots)}; ${effect}`,
+      remedy: `waiting for '${ownCommand()} host ${this.#run.run}' on any machine`,
       isFatal: false,
     };
   }

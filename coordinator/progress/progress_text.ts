@@ -5,19 +5,20 @@
  */
 import { formatList, formatThousands } from "../../lib/format.ts";
 import { groupSize } from "../../robots/redis/robot_groups.ts";
-import type { RunTally } from "./run_tally.ts";
+import type { ReportedObstacle, RunTally } from "./run_tally.ts";
 
 /** Formats a count relative to all robots of the run: `8 of 10 robots`. */
 export function formatRobotCount(count: number, tally: RunTally): string {
   return `${formatThousands(count)} of ${formatThousands(tally.expected)} robots`;
 }
 
-/** Starts the reason of an obstacle that may pass without help, such as a long delay. */
-export const NO_PROGRESS = "no progress: ";
-
-/** Turns an obstacle's reason into a sentence. `subject`, such as `the run `, is optional. */
-export function describeObstacle(reason: string, subject = ""): string {
-  return reason.startsWith(NO_PROGRESS) ? reason : `${subject}cannot finish: ${reason}`;
+/** Turns an obstacle into a sentence. `subject`, such as `the run `, is optional. */
+export function describeObstacle(
+  { cause, reason, remedy }: ReportedObstacle,
+  subject = "",
+): string {
+  const verdict = cause === "no-progress" ? "no progress" : `${subject}cannot finish`;
+  return `${verdict}: ${reason}${remedy ? `; ${remedy}` : ""}`;
 }
 
 /** Says why the run cannot finish or is waiting, or returns `undefined` if all is well. */

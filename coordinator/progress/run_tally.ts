@@ -46,11 +46,8 @@ export interface RobotTally {
   reportedAtMs: number;
   /** Whether the robot's current process has reported that it stopped. */
   stopped: boolean;
-  /**
-   * Reason why the robot's current process cannot start, claim the winner key or write the file.
-   * Empty if the robot is not blocked.
-   */
-  blockedReason: string;
+  /** Why the robot's current process cannot start, claim the winner key or write the file. */
+  hindrance?: Pick<HearsayEvent, "cause" | "reason"> | undefined;
 }
 
 export interface WrittenFile {
@@ -68,30 +65,14 @@ const VIOLATIONS_KEPT_MAX = 20;
 /** Maximum number of distinct warnings to keep. Older ones are discarded. */
 const WARNINGS_KEPT_MAX = 20;
 
-/** Returns the text of a `hindered` event whose reason starts with `warning: `. */
-export function warningOf({ kind, reason, robot, host }: HearsayEvent): string | undefined {
-  const text = kind === "hindered" ? /^warning: (.*)/s.exec(reason ?? "")?.[1] : undefined;
+/** The fields of a `stuck` event that describe the obstacle. */
+export type ReportedObstacle = Pick<HearsayEvent, "cause" | "reason" | "remedy">;
+
+/** Returns the text of a `warning` event, preceded by its source. */
+export function warningOf({ reason, robot, host }: HearsayEvent): string {
   const source = robot || (host && `host ${host}`);
-  return text !== undefined && source ? `${source}: ${text}` : text;
+  return source ? `${source}: ${reason}` : (reason ?? "");
 }
-
-/**
- * Reason of a `died` event that an observer has inferred from an expired lease. Unlike a reported
- * death, it is revoked if the process reports again.
- */
-export const HOST_GONE = "its host is gone";
-
-/** Reason of a `died` event for a process that its host has stopped so that another host runs it. */
-export const MOVED = "moved to balance the hosts";
-
-/** Reason of a `died` event for a process that a stopping host has left to the other hosts. */
-export const HOST_STOPPED = "its host was stopped";
-
-/** Begins the warning with which a host reports a robot that fails to start. */
-export const CANNOT_START = "cannot start";
-
-/** Begins the warning with which a host reports a robot that has crashed there repeatedly. */
-export const KEEPS_CRASHING = "keeps crashing";
 
 export class RunTally {
   readonly messages: MessageCounts = {
@@ -132,7 +113,7 @@ export class RunTally {
   written: WrittenFile | undefined;
   writtenAtMs: number | undefined;
   /** Why the run cannot finish at the moment, according to its coordinator. */
-  obstacle: string | undefined;
+  obstacle: ReportedObstacle | undefined;
   /** Time at which all of the initial robots first knew the whole secret. */
   convergedAtMs: number | undefined;
   /** Number of robots that have reported their progress, including those that joined later. */
@@ -199,20 +180,15 @@ export class RunTally {
 
   /** Returns whether a process is in the middle of a long download of its shares. */
   isLoading(slot: string): boolean {
-    return this.robots.get(slot)?.blockedReason.startsWith("is loading its share") === true;
+    return this.robots.get(slot)?.hindrance?.cause === "loading";
   }
 
   apply(event: HearsayEvent): void {
-    const warning = warningOf(event);
-    if (warning?.startsWith(`${event.robot}: ${CANNOT_START}`))
-      this.startErrors.set(event.robot, warning.replace(":", ""));
-    if (warning?.startsWith(`${event.robot}: ${KEEPS_CRASHING}`))
-      this.crashErrors.set(event.robot, { host: event.host, text: warning.replace(":", "") });
+    if (event.kind === "warning") return this.#recordWarning(event);
     if (event.kind === "restarted" && event.host !== this.crashErrors.get(event.robot)?.host)
       this.crashErrors.delete(event.robot);
-    if (warning !== undefined) return this.#recordWarning(warning, event.atMs ?? 0);
-    if (event.kind === "stuck") this.obstacle = event.reason || undefined;
-    // Plan changes and the warnings of hosts concern no robot.
+    if (event.kind === "stuck") this.obstacle = event.reason ? event : undefined;
+    // Plan changes and obstacles concern no robot.
     if (event.robot === "" || this.#isDuplicate(event)) return;
     const count = event.count ?? 1;
     const slot = groupOf(this.#layout, event.robot);
@@ -265,22 +241,21 @@ export class RunTally {
       case "winner":
         this.claimants.add(event.robot);
         this.winner ??= event.robot;
-        robot.blockedReason = "";
+        robot.hindrance = undefined;
         break;
       case "hindered":
-        if (isMember || (event.generation ?? 0) === robot.generation)
-          robot.blockedReason = event.reason ?? "";
+        if (isMember || (event.generation ?? 0) === robot.generation) robot.hindrance = event;
         break;
       case "written":
         this.#recordFile(event);
-        robot.blockedReason = "";
+        robot.hindrance = undefined;
         break;
       case "stopped":
         // Ignore late events that the robot sent before its latest restart.
         robot.stopped ||= !isMember && (event.generation ?? 0) === robot.generation;
         break;
       case "started":
-        if (!isMember && event.generation === robot.generation) robot.blockedReason = "";
+        if (!isMember && event.generation === robot.generation) robot.hindrance = undefined;
         break;
       case "died":
       case "merged":
@@ -325,7 +300,7 @@ export class RunTally {
       lamport: 0,
       reportedAtMs: 0,
     };
-    const robot = { host: "", generation: 0, ...counters, stopped: false, blockedReason: "" };
+    const robot = { host: "", generation: 0, ...counters, stopped: false };
     this.robots.set(slot, robot);
     return robot;
   }
@@ -344,7 +319,7 @@ export class RunTally {
         knownWords: undefined,
         complete: 0,
         stopped: false,
-        blockedReason: "",
+        hindrance: undefined,
       });
     }
     if (event.kind !== "died") robot.reportedAtMs = event.atMs ?? 0;
@@ -355,7 +330,7 @@ export class RunTally {
     // No event marks the end of a download that began after the start.
     const hasLoaded = progress && (progress.known > robot.known || progress.complete > 0);
     if ((hasLoaded || event.kind === "died") && this.isLoading(event.robot))
-      robot.blockedReason = "";
+      robot.hindrance = undefined;
     if (progress)
       Object.assign(robot, progress, { started: Math.max(robot.started, progress.started) });
     if (progress) this.startErrors.delete(event.robot);
@@ -369,8 +344,8 @@ export class RunTally {
     this.#addToTotals(event.robot, robot, 1);
   }
 
-  #recordDeath({ robot, generation, reason }: HearsayEvent): void {
-    if (reason === HOST_GONE) {
+  #recordDeath({ robot, generation, cause }: HearsayEvent): void {
+    if (cause === "host-gone") {
       if (this.#deadGenerations.get(robot) !== generation) this.#presumedDead.add(robot);
     } else {
       // Once the result is written, the run is ending and an exit no longer affects its progress.
@@ -404,9 +379,14 @@ export class RunTally {
     if (reason) this.fired.set(reason, (this.fired.get(reason) ?? 0) + count);
   }
 
-  #recordWarning(warning: string, atMs: number): void {
+  #recordWarning(event: HearsayEvent): void {
+    const { robot, host, cause, reason, atMs } = event;
+    if (cause === "cannot-start") this.startErrors.set(robot, `${robot} ${reason}`);
+    if (cause === "keeps-crashing")
+      this.crashErrors.set(robot, { host, text: `${robot} ${reason}` });
+    const warning = warningOf(event);
     this.warnings.delete(warning);
-    this.warnings.set(warning, atMs);
+    this.warnings.set(warning, atMs ?? 0);
     const [oldest] = this.warnings.keys();
     if (this.warnings.size > WARNINGS_KEPT_MAX) this.warnings.delete(oldest!);
   }

@@ -138,17 +138,17 @@ export function explainTimeout(tally: RunTally, timeoutMs: number): string {
 function describeTimeout(tally: RunTally, timeoutMs: number): string {
   const prefix = `timed out after ${formatDuration(timeoutMs)}`;
   if (tally.winner !== undefined) {
-    const reason = tally.processOf(tally.winner)?.blockedReason || "did not finish";
+    const reason = tally.processOf(tally.winner)?.hindrance?.reason || "did not finish";
     return `${prefix}: ${tally.winner} won but ${reason}`;
   }
-  for (const [name, { blockedReason }] of tally.robots) {
-    if (blockedReason) return `${prefix}: ${name} ${blockedReason}`;
+  for (const [name, { hindrance }] of tally.robots) {
+    if (hindrance) return `${prefix}: ${name} ${hindrance.reason}`;
   }
   const knew = `no winner within ${formatDuration(timeoutMs)}: ${formatRobotCount(tally.complete, tally)} knew every word`;
   const [startError] = tally.startErrors.values();
   if (startError !== undefined) return `${knew}; ${startError}`;
-  // The run has ended, so it is no longer waiting for anything.
-  const cause = tally.obstacle?.replace(/; waiting for .*/, "") ?? describeDown(tally);
+  // The run has ended, so the obstacle's remedy no longer applies.
+  const cause = tally.obstacle?.reason ?? describeDown(tally);
   const restarts =
     tally.obstacle === undefined &&
     tally.restarts > 0 &&

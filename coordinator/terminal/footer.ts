@@ -42,10 +42,9 @@ export function describeNextStep({ state, tally, config }: RunView): string | un
   if (tally.written !== undefined) return `waiting for ${tally.winner} to deliver the result`;
   if (tally.winner !== undefined) return `waiting for ${tally.winner} to write the file`;
   if (tally.complete < (config.waitForAll ? config.robots : 1)) return undefined;
-  const isBlockedAt = (step: string): boolean =>
-    tally.robots.values().some(({ blockedReason }) => blockedReason.startsWith(`cannot ${step}`));
-  if (isBlockedAt("claim")) return "waiting for a claim to succeed";
-  if (isBlockedAt("write")) return "waiting for a writable directory";
+  const causes = new Set(tally.robots.values().map(({ hindrance }) => hindrance?.cause));
+  if (causes.has("cannot-claim")) return "waiting for a claim to succeed";
+  if (causes.has("cannot-write")) return "waiting for a writable directory";
   return `waiting for ${formatDuration(config.quietMs)} of quiet`;
 }
 

@@ -17,7 +17,7 @@ import { hasEnded } from "../../robots/redis/run_config.ts";
 import type { RunView, RunDisplay } from "./run_view.ts";
 import { ASCII } from "../../ui/terminal/glyphs.ts";
 import { renderLine } from "../../ui/terminal/line.ts";
-import { HOST_STOPPED, MOVED, warningOf } from "../progress/run_tally.ts";
+import { warningOf } from "../progress/run_tally.ts";
 import { secretLines, WordRevealer } from "./secret_lines.ts";
 import { plainText } from "../../ui/terminal/text.ts";
 import { printText } from "../../ui/terminal/wrap.ts";
@@ -70,20 +70,18 @@ export class PlainView implements RunDisplay {
 
   #print(view: RunView, event: HearsayEvent): void {
     const { robot, kind } = event;
-    const warning = warningOf(event);
-    if (warning !== undefined) return this.#line(view, `warning: ${warning}`);
+    if (kind === "warning") return this.#line(view, `warning: ${warningOf(event)}`);
     // A group emits `converged` repeatedly. The progress line counts its robots instead.
     if (kind === "converged" && groupSize(robot) === 1)
       this.#line(view, `${robot} knows every word`);
     else if (kind === "winner") this.#line(view, `${robot} is the winner`);
     else if (kind === "hindered") this.#line(view, `${robot} ${event.reason}`);
     else if (kind === "stuck")
-      this.#line(view, event.reason ? describeObstacle(event.reason) : "the run can continue");
+      this.#line(view, event.reason ? describeObstacle(event) : "the run can continue");
     else if (kind === "written" && event.file?.path)
       this.#line(view, `${robot} wrote ${event.file?.path}`);
-    else if (kind === "died" && event.reason === MOVED)
-      this.#line(view, `${robot} is moving to another host`);
-    else if (kind === "died" && event.reason === HOST_STOPPED)
+    else if (event.cause === "moved") this.#line(view, `${robot} is moving to another host`);
+    else if (event.cause === "host-stopped")
       this.#line(view, `${robot} is leaving host ${event.host}, which was stopped`);
     else if (kind === "died" && view.tally.isDown(robot)) this.#line(view, `${robot} is down`);
     else if (countsMemberRestarts(event))

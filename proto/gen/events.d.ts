@@ -33,6 +33,9 @@ export namespace hearsay {
             robotsComplete: number;
             knownWords?: (hearsay.v1.KnownWords.$Properties|null);
             knownSum: number;
+            cause: string;
+            remedy: string;
+            fraction: number;
             static encode(m: hearsay.v1.Event.$Properties, w?: $protobuf.Writer): $protobuf.Writer;
             static decode(r: ($protobuf.Reader|Uint8Array), l?: number): hearsay.v1.Event & hearsay.v1.Event.$Shape;
         }
@@ -62,6 +65,9 @@ export namespace hearsay {
                 robotsComplete?: (number|null);
                 knownWords?: (hearsay.v1.KnownWords.$Properties|null);
                 knownSum?: (number|null);
+                cause?: (string|null);
+                remedy?: (string|null);
+                fraction?: (number|null);
                 $unknowns?: Uint8Array[];
             }
             type $Shape = hearsay.v1.Event.$Properties;

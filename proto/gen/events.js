@@ -54,6 +54,9 @@ export const hearsay = $root.hearsay = (() => {
              * @property {number|null} [robotsComplete] Event robotsComplete
              * @property {hearsay.v1.KnownWords.$Properties|null} [knownWords] Event knownWords
              * @property {number|null} [knownSum] Event knownSum
+             * @property {string|null} [cause] Event cause
+             * @property {string|null} [remedy] Event remedy
+             * @property {number|null} [fraction] Event fraction
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -274,6 +277,30 @@ export const hearsay = $root.hearsay = (() => {
             Event.prototype.knownSum = 0;
 
             /**
+             * Event cause.
+             * @member {string} cause
+             * @memberof hearsay.v1.Event
+             * @instance
+             */
+            Event.prototype.cause = "";
+
+            /**
+             * Event remedy.
+             * @member {string} remedy
+             * @memberof hearsay.v1.Event
+             * @instance
+             */
+            Event.prototype.remedy = "";
+
+            /**
+             * Event fraction.
+             * @member {number} fraction
+             * @memberof hearsay.v1.Event
+             * @instance
+             */
+            Event.prototype.fraction = 0;
+
+            /**
              * Encodes the specified Event message. Does not implicitly {@link hearsay.v1.Event.verify|verify} messages.
              * @function encode
              * @memberof hearsay.v1.Event
@@ -343,6 +370,12 @@ export const hearsay = $root.hearsay = (() => {
                     $root.hearsay.v1.KnownWords.encode(m.knownWords, w.uint32(/* id 23, wireType 2 =*/186).fork(), q + 1).ldelim();
                 if (m.knownSum != null && $Object.hasOwnProperty.call(m, "knownSum") && !$Object.is(m.knownSum, 0))
                     w.uint32(/* id 24, wireType 1 =*/193).double(m.knownSum);
+                if (m.cause != null && $Object.hasOwnProperty.call(m, "cause") && m.cause !== "")
+                    w.uint32(/* id 25, wireType 2 =*/202).string(m.cause);
+                if (m.remedy != null && $Object.hasOwnProperty.call(m, "remedy") && m.remedy !== "")
+                    w.uint32(/* id 26, wireType 2 =*/210).string(m.remedy);
+                if (m.fraction != null && $Object.hasOwnProperty.call(m, "fraction") && !$Object.is(m.fraction, 0))
+                    w.uint32(/* id 27, wireType 1 =*/217).double(m.fraction);
                 if (m.$unknowns != null && $Object.hasOwnProperty.call(m, "$unknowns"))
                     for (var i = 0; i < m.$unknowns.length; ++i)
                         w.raw(m.$unknowns[i]);
@@ -579,6 +612,33 @@ export const hearsay = $root.hearsay = (() => {
                                 m.knownSum = v;
                             else
                                 delete m.knownSum;
+                            continue;
+                        }
+                    case 25: {
+                            if (u !== 2)
+                                break;
+                            if ((v = r.stringVerify()).length)
+                                m.cause = v;
+                            else
+                                delete m.cause;
+                            continue;
+                        }
+                    case 26: {
+                            if (u !== 2)
+                                break;
+                            if ((v = r.stringVerify()).length)
+                                m.remedy = v;
+                            else
+                                delete m.remedy;
+                            continue;
+                        }
+                    case 27: {
+                            if (u !== 1)
+                                break;
+                            if (!$Object.is(v = r.double(), 0))
+                                m.fraction = v;
+                            else
+                                delete m.fraction;
                             continue;
                         }
                     }

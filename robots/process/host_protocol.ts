@@ -68,11 +68,10 @@ export type ChildMessage =
   | { readonly kind: "joined" }
   /** `error` is the latest error since the previous heartbeat, if any. */
   | { readonly kind: "heartbeat"; readonly error?: string | undefined }
+  /** The process is about to kill itself because the fault plan says so. */
+  | { readonly kind: "injected-crash" }
   /** The process is about to exit because of `error`. */
   | { readonly kind: "failed"; readonly error: string };
-
-/** The error of a process that kills itself because the fault plan says so. */
-export const INJECTED_CRASH = "killed by an injected fault";
 
 /** Interval between heartbeats. */
 export const HEARTBEAT_MS = 1000;

@@ -19,6 +19,7 @@ import type { Claim, ClaimOutcome } from "../secret/winner_protocol.ts";
 import { claimWinner } from "../redis/winner_key.ts";
 import type { InstanceContext } from "./context.ts";
 import { sha256, writeAtomically } from "../../lib/storage/write_atomically.ts";
+import type { EventCause, HearsayEvent } from "../../lib/events.ts";
 import { isProgramError } from "../../lib/errors.ts";
 import type { StoredWin } from "../redis/run_config.ts";
 import { AttemptOverError, explainError, ignoreOutage, outlastOutage } from "../redis/errors.ts";
@@ -119,21 +120,30 @@ export class ResultPublisher {
       const problem = await waitForDisk(findWriteProblem(this.#directory, secret.length));
       if (problem !== undefined) throw new Error(problem);
     };
-    await this.#retry(`write to ${this.#directory}`, checkDirectory, WRITE_TRIES_MAX);
+    await this.#retry(
+      "cannot-write",
+      `write to ${this.#directory}`,
+      checkDirectory,
+      WRITE_TRIES_MAX,
+    );
 
     if (!(await this.#claim(claim))) return;
     const file = await this.#write(secret, claim.digest);
     if (file === undefined) return;
     // Send the buffered events first, because observers stop reading events once the run has ended.
-    await this.#retry("report", () => reporter.send());
-    await this.#retry("announce", () => this.#announce(file));
+    await this.#retry("cannot-announce", "report", () => reporter.send());
+    await this.#retry("cannot-announce", "announce", () => this.#announce(file));
   }
 
   /** Tries to set the winner key, and returns whether this robot holds it. */
   async #claim(claim: Claim): Promise<boolean> {
     const { store, faults, reporter, logger } = this.#options;
     const send = (): Promise<ClaimOutcome> => claimWinner(store, claim);
-    const outcome = await this.#retry("claim", () => faults?.()?.claim(send) ?? send());
+    const outcome = await this.#retry(
+      "cannot-claim",
+      "claim",
+      () => faults?.()?.claim(send) ?? send(),
+    );
     if (outcome === undefined || outcome === "lost") return false;
     // Report the win even after a restart, since the previous process may not have done so.
     reporter.record("winner", { alone: true, fields: { reason: claim.digest } });
@@ -180,13 +190,16 @@ export class ResultPublisher {
     const tryWrite = (): Promise<boolean> =>
       waitForDisk((pending ??= write().finally(() => (pending = undefined))));
     for (let round = 0; round < WRITE_ROUNDS_MAX; round++) {
-      if ((await this.#retry(`write ${path}`, tryWrite, WRITE_TRIES_MAX)) !== undefined)
+      if (
+        (await this.#retry("cannot-write", `write ${path}`, tryWrite, WRITE_TRIES_MAX)) !==
+        undefined
+      )
         return path;
       if (this.#closed) return undefined;
       const reason = this.#lastRetryReason;
       // An injected write error tests the retries, as in the simulator, so it is not bypassed.
       if (!hasReachedDisk || !(await this.#upload(secret))) continue;
-      this.#reportRetry(`warning: ${reason}; the coordinator writes the result instead`);
+      this.#report("warning", `${reason}; the coordinator writes the result instead`);
       return "";
     }
     onFailure(`${robot} won but cannot write ${path}`);
@@ -212,8 +225,11 @@ export class ResultPublisher {
     };
     try {
       if (!(await hasCoordinator())) return false;
-      const onProgress = (progress: string): void =>
-        this.#reportRetry(`is uploading the result: ${progress}`);
+      const onProgress = (progress: string, fraction: number): void =>
+        this.#report("hindered", `is uploading the result: ${progress}`, {
+          cause: "uploading",
+          fraction,
+        });
       await store.result.write(new Map([[RESULT_FILE, secret]]), {
         retry,
         isCanceled,
@@ -224,7 +240,7 @@ export class ResultPublisher {
       if (this.#closed) return false;
     } catch (error) {
       if (error instanceof AttemptOverError) throw error;
-      this.#reportRetry(`warning: cannot upload the result: ${(error as Error).message}`);
+      this.#report("warning", `cannot upload the result: ${(error as Error).message}`);
     }
     // Delete the pieces. If they have filled Redis, it would refuse the write that ends the run.
     await store.write("UNLINK", keys.result).catch(ignoreOutage);
@@ -242,6 +258,7 @@ export class ResultPublisher {
    * publisher is closed, which happens at the latest when the run times out.
    */
   async #retry<T>(
+    cause: EventCause,
     step: string,
     perform: () => Promise<T>,
     triesMax = Infinity,
@@ -254,7 +271,7 @@ export class ResultPublisher {
         if (error instanceof AttemptOverError || isProgramError(error)) throw error;
         const reason = `cannot ${step}: ${explainError(error)}`;
         if (reason !== this.#lastRetryReason) logger.warn({ event: "publish-retry", reason });
-        this.#reportRetry(reason);
+        this.#report("hindered", reason, { cause });
         if (error instanceof DiskStalledError) break;
         await sleep(RETRY_MS);
       }
@@ -263,9 +280,9 @@ export class ResultPublisher {
   }
 
   /** Reports why a step is not done yet, skipping consecutive duplicates. */
-  #reportRetry(reason: string): void {
+  #report(kind: "hindered" | "warning", reason: string, details: Partial<HearsayEvent> = {}): void {
     if (reason === this.#lastRetryReason) return;
     this.#lastRetryReason = reason;
-    this.#options.reporter.record("hindered", { alone: true, fields: { reason } });
+    this.#options.reporter.record(kind, { alone: true, fields: { ...details, reason } });
   }
 }

@@ -179,8 +179,8 @@ export class RobotGroup {
       await this.#synchronize().catch(ignoreOutage);
     } catch (error) {
       // The robots can still gossip, and the user may yet repair a key that was edited by hand.
-      const reason = `warning: cannot follow the run: ${explainError(error)}`;
-      if (reason !== this.#pollError) this.#context.reporter.record("hindered", { reason });
+      const reason = `cannot follow the run: ${explainError(error)}`;
+      if (reason !== this.#pollError) this.#context.reporter.record("warning", { reason });
       this.#pollError = reason;
     } finally {
       this.#polling = false;

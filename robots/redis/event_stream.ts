@@ -142,14 +142,13 @@ function sentenceOf(event: HearsayEvent): string {
   const subject = robot || (host ? `host ${host}` : "the run");
   // The reason of this event is the plan as JSON, which is meant for programs.
   if (kind === "planned") return `${subject} has a new fault plan`;
-  if (kind === "hindered" && reason) {
-    const warning = /^warning: (.*)/s.exec(reason)?.[1];
-    return warning === undefined ? `${subject} ${reason}` : `warning: ${subject}: ${warning}`;
-  }
-  return `${subject} ${predicateOf(event)}${reason ? `: ${reason}` : ""}`;
+  if (kind === "warning") return `warning: ${subject}: ${reason}`;
+  if (kind === "hindered" && reason) return `${subject} ${reason}`;
+  const details = [reason, event.remedy].filter(Boolean).join("; ");
+  return `${subject} ${predicateOf(event)}${details && `: ${details}`}`;
 }
 
-function predicateOf({ kind, count, peers, reason, file }: HearsayEvent): string {
+function predicateOf({ kind, count, peers, cause, reason, file }: HearsayEvent): string {
   const counted = (noun: string, preposition = "to"): string =>
     pluralize(count ?? 1, noun) + (peers?.length ? ` ${preposition} ${peers.join(", ")}` : "");
   switch (kind) {
@@ -183,6 +182,7 @@ function predicateOf({ kind, count, peers, reason, file }: HearsayEvent): string
     case "faulted":
       return "was hit by a fault";
     case "stuck":
+      if (cause === "no-progress") return "makes no progress";
       return reason ? "cannot finish" : "can finish again";
     default:
       return kind;

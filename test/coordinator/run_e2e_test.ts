@@ -258,7 +258,7 @@ describe("the monitor", () => {
     const t = await prepared({ idleTimeoutMs: 120_000 });
     const outcome = t.perform();
     for (const event of [
-      { kind: "hindered", reason: "is loading its share: 40% of 1.5 MB" },
+      { kind: "hindered", cause: "loading", reason: "is loading its share: 40% of 1.5 MB" },
       { kind: "merged" },
       { kind: "stopped" },
     ] as const) {
@@ -311,7 +311,7 @@ describe("the monitor", () => {
     void t.perform();
     await eventually(() => {
       t.skip(500);
-      return reason.test(t.views.at(-1)?.tally.obstacle ?? "");
+      return reason.test(t.views.at(-1)?.tally.obstacle?.reason ?? "");
     });
     expect(await t.state()).toBe("running");
   });

@@ -18,7 +18,6 @@ import {
   EXIT_STOPPED,
   EXIT_SUPERSEDED,
   HEARTBEAT_MS,
-  INJECTED_CRASH,
 } from "../../../robots/process/host_protocol.ts";
 import type { RosterEntry, RunConfig } from "../../../robots/redis/run_config.ts";
 import { COORDINATOR } from "../../../robots/redis/keys.ts";
@@ -418,12 +417,14 @@ async function setUpCrashes(options: Partial<HostOptions>, other: object) {
   await t.start(r1);
   const ended = vi.fn<() => void>();
   void t.host.ended.then(ended);
-  const crash = async (times: number, { joins = true, error = "no memory", code = 3 } = {}) => {
+  const crash = async (times: number, { joins = true, isInjected = false, code = 3 } = {}) => {
     for (let i = 0; i < times; i++) {
       const child = t.processes.at(-1)!;
       const generation = t.processes.length;
       if (joins) child.report({ kind: "joined" });
-      child.report({ kind: "failed", error });
+      child.report(
+        isInjected ? { kind: "injected-crash" } : { kind: "failed", error: "no memory" },
+      );
       child.exit(code);
       await t.poll();
       t.host.execute({ command: "resume", robot: r1 });
@@ -516,7 +517,7 @@ describe("exits", () => {
     ]);
   });
 
-  test.each([{ error: INJECTED_CRASH }, { code: EXIT_PANIC }])(
+  test.each([{ isInjected: true }, { code: EXIT_PANIC }])(
     "does not blame the machine for %j",
     async (exit) => {
       const { crash, ended, warnings } = await setUpCrashes({ capacity: 1 }, { capacity: 2 });

@@ -57,6 +57,7 @@ test.for([
     signal,
     uptimeMs: 700,
     wasFrozen: false,
+    wasInjected: false,
     error,
   });
   child.stop();
@@ -133,6 +134,13 @@ test.for([
   [{ signal: "SIGKILL" }, "killed by SIGKILL"],
   [{ signal: "SIGKILL", wasFrozen: true }, "frozen"],
 ] as const)("describes the exit %j", ([exit, expected]) => {
-  const defaults = { code: null, signal: null, uptimeMs: 0, wasFrozen: false, error: undefined };
+  const defaults = {
+    code: null,
+    signal: null,
+    uptimeMs: 0,
+    wasFrozen: false,
+    wasInjected: false,
+    error: undefined,
+  };
   expect(describeExit({ ...defaults, ...exit })).toBe(expected);
 });

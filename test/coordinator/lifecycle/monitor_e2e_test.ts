@@ -32,7 +32,8 @@ const reasonOf = (end: RunEnd | undefined) => (end?.cause === "won" ? undefined 
 const upload = (percent: number): HearsayEvent => ({
   kind: "hindered",
   robot: r1,
-  reason: `is uploading the result: ${percent}% of 16 MB`,
+  cause: "uploading",
+  fraction: percent / 100,
 });
 
 /** Starts to monitor a run of two robots and eight words, which times out after a minute. */

@@ -86,7 +86,7 @@ test("announces five seconds of silence, its explanation and its end", () => {
 
 test("lists the warnings, and an obstacle while it lasts", () => {
   const { live, published, startedAtMs } = setUp({ secret });
-  live.onEvent({ kind: "hindered", robot: "r1", reason: "warning: slow", atMs: startedAtMs + 250 });
+  live.onEvent({ kind: "warning", robot: "r1", reason: "slow", atMs: startedAtMs + 250 });
   live.onEvent({ kind: "stuck", robot: "", reason: "r1 is down" });
   live.onEvent({ kind: "stuck", robot: "" });
   const warning = "Warning at 250 ms: r1: slow";

@@ -6,7 +6,7 @@ import {
 } from "../../../coordinator/progress/obstacles.ts";
 import { describeDown, describeObstacle } from "../../../coordinator/progress/progress_text.ts";
 import { explainTimeout } from "../../../coordinator/results/run_result.ts";
-import { HOST_GONE, RunTally } from "../../../coordinator/progress/run_tally.ts";
+import { RunTally } from "../../../coordinator/progress/run_tally.ts";
 import { createShares } from "../../../coordinator/lifecycle/shares.ts";
 import type { HearsayEvent } from "../../../lib/events.ts";
 import { type FaultPlan, NO_FAULTS } from "../../../lib/faults/plan.ts";
@@ -25,7 +25,7 @@ const ticked = (robot: string, known: number): HearsayEvent => ({
   total: 9,
   count: 100,
 });
-const GONE: HearsayEvent = { kind: "died", robot: "r3", generation: 1, reason: HOST_GONE };
+const GONE: HearsayEvent = { kind: "died", robot: "r3", generation: 1, cause: "host-gone" };
 
 /** Diagnoses three robots with three words each, after r1 and r2 have long known `known` words. */
 function diagnose(
@@ -59,8 +59,9 @@ function diagnose(
 test("counts only the words that no live robot has learned", () => {
   expect(diagnose([7, 7], { unattended: R3 })).toEqual({
     reason: expect.stringMatching(
-      /^r3 is down and no host can take it over; it holds the only copy of 2 words; waiting for /,
+      /^r3 is down and no host can take it over; it holds the only copy of 2 words$/,
     ),
+    remedy: expect.stringContaining("host demo"),
     isFatal: false,
   });
 });
@@ -82,7 +83,7 @@ test("gives up on a failed robot's words only once the others have exchanged the
 test("names the faults if gossip stalls although every word is available", () => {
   const obstacle = diagnose([6, 6], { unattended: R3, plan: PARTITION }, { copies: 2 });
   // The stall may pass, so the views must not say that the run cannot finish.
-  expect(describeObstacle(obstacle!.reason)).toMatch(
+  expect(describeObstacle(obstacle!)).toMatch(
     /^no progress: the robots have stopped learning words \(faults: .*r1/,
   );
 });
@@ -94,21 +95,22 @@ test("does not count the words that a robot other than the best one has learned"
     ]),
   );
   expect(none?.reason).toContain("the only copy of 3 words");
-  expect(all?.reason).toMatch(/^no progress: /);
+  expect(all?.cause).toBe("no-progress");
 });
 
 test("names a process that has stopped reporting", () => {
   const frozen = { ...ticked("r2", 3), count: 0, atMs: 0 };
   expect(diagnose([3], {}, {}, [frozen])?.reason).toContain("(r2 has stopped reporting; faults");
   expect(diagnose([9], {}, {}, [frozen, { ...frozen, kind: "winner" }])?.reason).toBe(
-    "no progress: r2 has stopped reporting; r2 has won but has not written the file",
+    "r2 has stopped reporting; r2 has won but has not written the file",
   );
 });
 
 test("needs the robot that holds the winner key, although others have the whole secret", () => {
   const claimant = R3[0];
   expect(diagnose([9, 9], { unattended: R3, claimant })).toEqual({
-    reason: expect.stringMatching(/^r3 is down .*; r3 has won but has not written the file; wait/),
+    reason: expect.stringMatching(/^r3 is down .*; r3 has won but has not written the file$/),
+    remedy: expect.stringContaining("host demo"),
     isFatal: false,
   });
   expect(diagnose([9, 9], { failed: R3, claimant })?.isFatal).toBe(true);
@@ -130,7 +132,7 @@ test("the timeout message names the obstacle, or else the robots that are down",
   const tally = new RunTally(["r3"]);
   for (const event of [ticked("r3", 9), GONE]) tally.apply(event);
   expect(explainTimeout(tally, 5)).toMatch(/0 of 1 robots knew every word; r3 is down$/);
-  tally.apply({ kind: "stuck", robot: "", reason: "a cause; waiting for a host" });
+  tally.apply({ kind: "stuck", robot: "", reason: "a cause", remedy: "add a host" });
   expect(explainTimeout(tally, 5)).toMatch(/knew every word; a cause$/);
 });
 
@@ -147,10 +149,7 @@ test("reports a stall only after every robot has started and has had 20 rounds",
     const events = ["r1", "r2"].map((robot) => ({ ...ticked(robot, 6), count, atMs: 60_000 }));
     return diagnose([], {}, {}, events)?.reason;
   });
-  expect(reasons).toEqual([
-    undefined,
-    "no progress: the robots have stopped learning words (faults: none)",
-  ]);
+  expect(reasons).toEqual([undefined, "the robots have stopped learning words (faults: none)"]);
   expect(diagnose([6], {})).toBeUndefined();
 });
 
@@ -191,24 +190,15 @@ test("does not need a winner that has written the file or can lose the winner ke
   const plan: FaultPlan = { rules: [{ kind: "store-amnesia", everyMs: 1000 }] };
   expect(diagnose([9, 9], lost, {}, [{ kind: "written", robot: "r3" }])).toBeUndefined();
   expect(diagnose([9, 9], { ...lost, plan })).toBeUndefined();
-  expect(
-    diagnose([9, 9], { failed: R3, unattended: R3 }, {}, [{ kind: "winner", robot: "r3" }]),
-  ).toBeUndefined();
-});
-
-test("asks for a host if Redis has lost the winner key and no other robot can win", () => {
-  const won: HearsayEvent[] = [{ kind: "winner", robot: "r3" }];
-  expect(diagnose([9, 9], { unattended: R3 }, { waitForAll: true }, won)?.reason).toMatch(
-    /^r3 is down and no host can take it over; --wait-for-all needs every robot; waiting for /,
-  );
-  expect(diagnose([9, 9], { unattended: R3 }, {}, won)).toBeUndefined();
+  expect(diagnose([9, 9], { failed: R3 }, {}, [{ kind: "winner", robot: "r3" }])).toBeUndefined();
 });
 
 test("names the error of a robot that cannot start, until it does", () => {
   const error: HearsayEvent = {
-    kind: "hindered",
+    kind: "warning",
     robot: "r3",
-    reason: "warning: cannot start on host a: oops",
+    cause: "cannot-start",
+    reason: "cannot start on host a: oops",
   };
   expect(diagnose([6, 6], { failed: R3 }, {}, [error])?.reason).toMatch(/; r3 cannot .*: oops$/);
   const tally = new RunTally(["r3"]);
@@ -235,6 +225,7 @@ const LOADING: HearsayEvent = {
   kind: "hindered",
   robot: "r3",
   generation: 2,
+  cause: "loading",
   reason: "is loading its share: 5% of 2 MB",
 };
 

@@ -1,6 +1,6 @@
 /** Tests how RunTally aggregates events. */
 import { describe, expect, test } from "vitest";
-import { HOST_GONE, type RobotTally, RunTally } from "../../../coordinator/progress/run_tally.ts";
+import { type RobotTally, RunTally } from "../../../coordinator/progress/run_tally.ts";
 import type { HearsayEvent } from "../../../lib/events.ts";
 import { merged } from "../terminal/views.ts";
 
@@ -78,12 +78,12 @@ describe("RunTally", () => {
     expect(tally.convergedAtMs).toBe(7);
   });
 
-  test("clears blockedReason only when the robot makes progress or restarts", () => {
+  test("clears a hindrance only when the robot makes progress or restarts", () => {
     const hindered = { kind: "hindered", robot: "r1", reason: "cannot claim" } as const;
     const blockedReason = (...events: HearsayEvent[]): string | undefined =>
-      tallyOf({ ...hindered, generation: 1 }, ...events).robots.get("r1")?.blockedReason;
+      tallyOf({ ...hindered, generation: 1 }, ...events).robots.get("r1")?.hindrance?.reason ?? "";
     const first = merged("r1", 20, 20, { generation: 1 });
-    expect(tallyOf(first, { ...hindered, generation: 1 }).robots.get("r1")?.blockedReason).toBe(
+    expect(tallyOf(first, { ...hindered, generation: 1 }).robots.get("r1")?.hindrance?.reason).toBe(
       "cannot claim",
     );
     expect(blockedReason({ kind: "ticked", robot: "r1", generation: 1 })).toBe("cannot claim");
@@ -160,10 +160,10 @@ describe("RunTally with a dead process", () => {
       0,
       [
         { kind: "written", robot: "r1" },
-        { ...died, reason: HOST_GONE },
+        { ...died, cause: "host-gone" },
       ],
     ],
-    ["a report from a process presumed dead", 5, [{ ...died, reason: HOST_GONE }, converged]],
+    ["a report from a process presumed dead", 5, [{ ...died, cause: "host-gone" }, converged]],
     ["a restart", 5, [died, { ...converged, generation: 2 }]],
     ["a late report of the death", 5, [{ ...converged, generation: 2 }, died]],
     ["an exit at the end of the run", 5, [{ kind: "written", robot: "r1" }, died]],
@@ -195,13 +195,12 @@ describe("RunTally, event by event", () => {
     generation: 1,
     ...fields,
   });
-  const warning = (text: string, fields = {}) =>
-    event("hindered", { reason: `warning: ${text}`, ...fields });
+  const warning = (text: string, fields = {}) => event("warning", { reason: text, ...fields });
   const member = { robot: "r2" };
   const second = { generation: 2 };
   const progress = event("merged", PROGRESS);
   const blocked = event("hindered", { reason: "full" });
-  const gone = event("died", { reason: HOST_GONE });
+  const gone = event("died", { cause: "host-gone" });
   const stuck = event("stuck", { robot: "", reason: "split" });
 
   function groupTallyOf(events: HearsayEvent[]): RunTally {
@@ -214,7 +213,7 @@ describe("RunTally, event by event", () => {
     ["payloads", [event("sent", { payloads: 2 })], { payloadMessages: 2 }],
     ["quarantined messages", [event("quarantined", { count: 2 })], { quarantined: 2 }],
     ["repeated events once", [1, 2, 2, 1].map((seq) => event("ticked", { seq })), { ticks: 2 }],
-    ["an obstacle", [stuck], { obstacle: "split", robots: new Map() }],
+    ["an obstacle", [stuck], { obstacle: { reason: "split" }, robots: new Map() }],
     ["the end of an obstacle", [stuck, { ...stuck, reason: "" }], { obstacle: undefined }],
     ["the restart of a member", [event("restarted", { ...member, ...second })], { restarts: 1 }],
     [
@@ -240,12 +239,12 @@ describe("RunTally, event by event", () => {
     ],
     [
       "a start error",
-      [warning("cannot start: no"), warning("other")],
+      [warning("cannot start: no", { cause: "cannot-start" }), warning("other")],
       { startErrors: new Map([[GROUP, "r1-r3 cannot start: no"]]) },
     ],
     [
       "the end of a start error",
-      [warning("cannot start: no"), progress],
+      [warning("cannot start: no", { cause: "cannot-start" }), progress],
       { startErrors: new Map() },
     ],
     [
@@ -283,9 +282,17 @@ describe("RunTally, event by event", () => {
       [event("started", second), event("stopped")],
       { stopped: false },
     ],
-    ["a member is blocked", [{ ...blocked, ...member, ...second }], { blockedReason: "full" }],
-    ["a delayed start", [blocked, event("started")], { blockedReason: "" }],
-    ["the start of a member", [blocked, event("started", member)], { blockedReason: "full" }],
+    [
+      "a member is blocked",
+      [{ ...blocked, ...member, ...second }],
+      { hindrance: { reason: "full" } },
+    ],
+    ["a delayed start", [blocked, event("started")], { hindrance: undefined }],
+    [
+      "the start of a member",
+      [blocked, event("started", member)],
+      { hindrance: { reason: "full" } },
+    ],
   ])("describes a process after %s", ([, events, expected]) => {
     expect(groupTallyOf(events).processOf("r1")).toMatchObject(expected);
   });

@@ -134,10 +134,11 @@ test.each<[string, RunEnding, RegExp]>([
 });
 
 const crashing: HearsayEvent = {
-  kind: "hindered",
+  kind: "warning",
   robot: "r2",
   host: "mars",
-  reason: "warning: keeps crashing on host mars: frozen",
+  cause: "keeps-crashing",
+  reason: "keeps crashing on host mars: frozen",
 };
 
 test.each<[string, readonly HearsayEvent[], RegExp]>([

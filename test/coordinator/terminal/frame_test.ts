@@ -102,9 +102,9 @@ describe("frame", () => {
   });
 
   test("wraps the latest warning and tells the user how to start a paused run", () => {
-    const reason = `warning: the tick queue ${"is very slow ".repeat(6)}today`;
+    const reason = `the tick queue ${"is very slow ".repeat(6)}today`;
     const atMs = STARTED_AT_MS + 1500;
-    const events = [{ kind: "hindered", robot: "", host: "vm", reason, atMs }] as const;
+    const events = [{ kind: "warning", robot: "", host: "vm", reason, atMs }] as const;
     const lines = draw({ ...viewOf({ known: [1], events }), isPaused: true, pageUrl: "http://a/" });
     expect(lines[0]).toMatch(/ paused$/);
     expect(lines[2]).toBe(" paused: set faults if you like, and press Start at http://a/");

@@ -2,7 +2,7 @@
 import { Writable } from "node:stream";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { PlainView } from "../../../coordinator/terminal/plain_view.ts";
-import type { HearsayEvent } from "../../../lib/events.ts";
+import type { EventCause, HearsayEvent } from "../../../lib/events.ts";
 import { STARTED_AT_MS, viewOf, type ViewOptions } from "./views.ts";
 
 beforeEach(() => {
@@ -49,15 +49,17 @@ test("shows the first words that a large group learns", () => {
 test.each<[HearsayEvent, string]>([
   [{ kind: "converged", robot: "r1" }, "r1 knows every word"],
   [{ kind: "winner", robot: "r1" }, "r1 is the winner"],
-  [{ kind: "hindered", robot: "r1", reason: "warning: slow" }, "warning: r1: slow"],
+  [{ kind: "warning", robot: "r1", reason: "slow" }, "warning: r1: slow"],
   [{ kind: "stuck", robot: "", reason: "split" }, "cannot finish: split"],
+  [
+    { kind: "stuck", robot: "", cause: "no-progress", reason: "a", remedy: "b" },
+    "no progress: a; b",
+  ],
+  [{ kind: "hindered", robot: "r1", reason: "warning: only words" }, "r1 warning: only words"],
   [{ kind: "stuck", robot: "" }, "the run can continue"],
   [{ kind: "hindered", robot: "r1", reason: "cannot write /a: full" }, "r1 cannot write /a: full"],
   [{ kind: "written", robot: "r1", file: { path: "/a/b" } }, "r1 wrote /a/b"],
-  [
-    { kind: "died", robot: "r1", reason: "moved to balance the hosts" },
-    "r1 is moving to another host",
-  ],
+  [{ kind: "died", robot: "r1", cause: "moved" }, "r1 is moving to another host"],
   [{ kind: "restarted", robot: "r1", generation: 2 }, "r1 was restarted (generation 2)"],
   [{ kind: "restarted", robot: "r1-r9", seq: 1, count: 2 }, "r1-r9 restarted 2 more robots"],
   [{ kind: "invariant-violated", robot: "r1", reason: "other\u001b[2J word" }, "r1: other word"],
@@ -91,8 +93,11 @@ test.for<[ViewOptions, string]>([
   expect(lines()).toEqual([`   0.0 s  ${line}`]);
 });
 
-function hindered(reason: string): ViewOptions {
-  return { known: [20], events: [{ kind: "hindered", robot: "r1", generation: 1, reason }] };
+function hindered(cause: EventCause): ViewOptions {
+  return {
+    known: [20],
+    events: [{ kind: "hindered", robot: "r1", generation: 1, cause, reason: "any text" }],
+  };
 }
 
 test.for<[ViewOptions, string]>([
@@ -104,9 +109,9 @@ test.for<[ViewOptions, string]>([
     { known: [20], events: [{ kind: "written", robot: "r1" }] },
     "waiting for r1 to deliver the result",
   ],
-  [hindered("cannot claim: outage"), "waiting for a claim to succeed"],
-  [hindered("cannot write to /a: full"), "waiting for a writable directory"],
-  [hindered("is loading its share: 5% of 8 MB"), "waiting for 1 s of quiet"],
+  [hindered("cannot-claim"), "waiting for a claim to succeed"],
+  [hindered("cannot-write"), "waiting for a writable directory"],
+  [hindered("loading"), "waiting for 1 s of quiet"],
 ])("ends the progress line with what the run waits for (%#)", ([options, ending]) => {
   const { view, lines } = setUp();
   view.update(viewOf(options), []);

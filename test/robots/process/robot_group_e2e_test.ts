@@ -69,14 +69,14 @@ describe("loading", () => {
   test("reports the progress of a slow download", async () => {
     const { store, load, poll, reported } = await setUp();
     vi.spyOn(store.shares, "read").mockImplementation(async (_, options) => {
-      for (const progress of ["10%", "20%"]) options!.onProgress!(progress);
+      for (const progress of ["10%", "20%"]) options!.onProgress!(progress, 0);
       return new Map();
     });
     await load();
     await poll();
     expect(await reported("hindered")).toMatchObject([
-      { reason: "is loading its share: 10%" },
-      { reason: "is loading its share: 20%" },
+      { cause: "loading", reason: "is loading its share: 10%" },
+      { cause: "loading", reason: "is loading its share: 20%" },
     ]);
   });
 
@@ -125,7 +125,7 @@ describe("following the run", () => {
     await start();
     vi.spyOn(store, "poll").mockRejectedValue(new RangeError("Maximum call stack size exceeded"));
     await poll(4);
-    expect(await reported("hindered")).toMatchObject([{ reason: expect.stringMatching(/stack/) }]);
+    expect(await reported("warning")).toMatchObject([{ reason: expect.stringMatching(/stack/) }]);
   });
 
   test.each([

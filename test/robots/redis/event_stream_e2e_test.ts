@@ -118,7 +118,7 @@ test("describes each event in its text field", async () => {
     [{ kind: "ticked", robot, count: 2 }, "r1 ran 2 gossip rounds"],
     [{ kind: "winner", robot, host: "box" }, "r1 won"],
     [{ kind: "written", robot, file: { path: "/x" } }, "r1 wrote /x"],
-    [{ kind: "hindered", robot: "", host: "box", reason: "warning: x" }, "warning: host box: x"],
+    [{ kind: "warning", robot: "", host: "box", reason: "x" }, "warning: host box: x"],
     [{ kind: "hindered", robot, reason: "cannot claim: why" }, "r1 cannot claim: why"],
     [{ kind: "planned", robot: "", reason: '{"rules":[]}' }, "the run has a new fault plan"],
     [{ kind: "stuck", robot: "", reason: "why" }, "the run cannot finish: why"],

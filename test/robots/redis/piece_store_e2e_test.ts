@@ -117,7 +117,10 @@ test("reports the progress of a resumed upload and of a download against the who
   const slow = () => ({ ...before(2, () => vi.advanceTimersByTime(4000)), onProgress });
   await store.shares.write(SHARES, slow());
   await store.shares.read([r1], slow());
-  expect(onProgress.mock.calls).toEqual([["81% of 0.2 MB"], ["1% of 0.2 MB"]]);
+  expect(onProgress.mock.calls).toEqual([
+    ["81% of 0.2 MB", 0.81],
+    ["1% of 0.2 MB", 0.01],
+  ]);
 });
 
 test.each([0, 1000])(
