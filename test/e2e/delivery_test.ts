@@ -9,7 +9,7 @@ import { expect, onTestFinished, test } from "vitest";
 
 import { endRun } from "../../coordinator/host/erase_secret.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
-import { makeRun, openStore, r1 } from "../cli/fixture.ts";
+import { openStore, r1 } from "../cli/fixture.ts";
 import { eventually } from "../support/eventually.ts";
 import { resultOf, startHearsay, tempDirectory } from "../support/hearsay.ts";
 import { freshRun, redisUrl } from "../support/redis.ts";
@@ -169,26 +169,6 @@ test("another host completes the upload of a winner whose host is stopped", LONG
   await eventually(async () => (await store.result.count()) > 200);
   host!.process.kill("SIGTERM");
   expect(await delivered()).toMatchObject({ claims: 1, restarts: 1 });
-});
-
-test("a robot that started without its share loads it once it has been restored", async () => {
-  const { run, store } = await makeRun({ robots: 1 });
-  const shares = await store.shares.read([r1]);
-  await store.redis.del(store.keys.shares);
-  const host = startHearsay([
-    "host",
-    run,
-    "--runs-dir",
-    tempDirectory(),
-    "--redis",
-    redisUrl(),
-    "--log-level",
-    "info",
-  ]);
-  await eventually(() => host.stderr().includes("robot-joined"));
-  await store.shares.write(shares);
-  await host.finished;
-  expect((await store.poll()).state).toBe("won");
 });
 
 const WON = "\r\nwon\r\n";

@@ -2,10 +2,15 @@
  * Tests that a run on a restricted external Redis server either succeeds or fails early with a
  * one-line error.
  */
+import { once } from "node:events";
 import { readFileSync } from "node:fs";
+import { type AddressInfo, createConnection, createServer } from "node:net";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { pipeline } from "node:stream";
+import { expect, onTestFinished, test } from "vitest";
 
+import { CommandReader } from "../../lab/simulator/program/redis/resp.ts";
+import { hashSlot } from "../../robots/redis/client.ts";
 import { connect, whenReady } from "../../robots/redis/connect.ts";
 import { runKeys } from "../../robots/redis/keys.ts";
 import { checkRequirements, requiredCommands } from "../../redis_server/requirements.ts";
@@ -100,6 +105,32 @@ test(
     expect(await deniedRequests(server)).toEqual(["client|getname"]);
   },
 );
+
+// A sharded service behind one endpoint looks like a single server, but answers CROSSSLOT.
+test("the keys of every script share a hash slot, even if Redis is not a cluster", async () => {
+  const { port } = await startRedis();
+  const keyLists: string[][] = [];
+  const proxy = createServer({ noDelay: true }, (client) => {
+    const reader = new CommandReader();
+    pipeline(
+      client,
+      createConnection({ port, host: "127.0.0.1", noDelay: true }),
+      client,
+      () => {},
+    );
+    client.on("data", (data: Buffer) => {
+      for (const [name, , keyCount, ...rest] of reader.read(data))
+        if (/^eval/i.test(name!)) keyLists.push(rest.slice(0, Number(keyCount)));
+    });
+  });
+  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => void proxy.close());
+  const url = `redis://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+  const { code, stderr } = await hearsay(args(url, "--secret", "a b c d", "--quiet-period", "0"));
+  expect(code, stderr).toBe(0);
+  expect(keyLists).not.toEqual([]);
+  expect(keyLists.filter((keys) => new Set(keys.map(hashSlot)).size > 1)).toEqual([]);
+});
 
 test("the ACL documented in docs/robots/redis.md passes the requirements check", async () => {
   const page = readFileSync(join(import.meta.dirname, "../../docs/robots/redis.md"), "utf8");

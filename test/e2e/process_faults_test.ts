@@ -246,8 +246,6 @@ test(
     await eventually(() => Date.now() > startedAtMs + 4200);
     const left = await holders();
     expect(left.length).toBeLessThan(4);
-    // Simulate Redis data loss, which makes every process write its state back to Redis.
-    await store.redis.hdel(store.keys.run, "epoch");
     await store.faults.set({ rules: [] });
     const { result } = await waitForSuccess(run);
     expect(await holders()).toEqual(left);

@@ -1,5 +1,6 @@
 /**
- * Tests that ticks resume and the run succeeds after Redis restarts, hangs or drops connections.
+ * Tests that an attempt continues after Redis hangs or drops connections, and that a restart of Redis
+ * starts a new attempt, unless the run has ended.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, test } from "vitest";
@@ -11,7 +12,9 @@ import { runKeys, type RunName } from "../../robots/redis/keys.ts";
 import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { tempDirectory, resultOf, type Running, startHearsay } from "../support/hearsay.ts";
-import { freshRun, startRedis } from "../support/redis.ts";
+import { HELD_PHASES, HeldRun, keysWithWords } from "../support/held_run.ts";
+import { robotProcessesOf } from "../support/processes.ts";
+import { freshRun, openRedis, startRedis } from "../support/redis.ts";
 import { LONG, runs } from "../support/runs.ts";
 
 /** Starts a run that uses a dedicated Redis server and cannot finish until it is unblocked. */
@@ -59,11 +62,11 @@ async function expectSuccess(running: Running): Promise<void> {
   const done = await running.finished;
   expect(done.code, done.stderr).toBe(0);
   const result = resultOf(done);
-  expect(result.claims).toBe(1);
+  expect(result).toMatchObject({ claims: 1, attempts: 1 });
   expect(result.restarts, `expected no restarts: ${done.stderr}`).toBe(0);
 }
 
-test("a run survives a 5 s Redis pause, CLIENT KILL and a restart that loses all data", async () => {
+test("an attempt survives a 5 s Redis pause and CLIENT KILL", async () => {
   const run = freshRun();
   const { server, running } = await startRun(run);
   const expectTick = async (after: string): Promise<void> =>
@@ -82,9 +85,6 @@ test("a run survives a 5 s Redis pause, CLIENT KILL and a restart that loses all
   }
   redis.disconnect();
 
-  await server.stop();
-  await startRedis({ port: server.port });
-  await expectTick("restart");
   await unblockClaims(server.url, run);
   await expectSuccess(running);
 });
@@ -103,3 +103,60 @@ test("a run survives a 5 s Redis pause right after the secret is distributed", L
   expect(done.code, done.stderr).toBe(0);
   expect(resultOf(done).claims).toBe(1);
 });
+
+for (const [data, appendonly] of [
+  ["with", "yes"],
+  ["without", "no"],
+] as const) {
+  for (const phase of HELD_PHASES) {
+    const tier = data === "without" && phase === "during gossip" ? {} : LONG;
+    test(`a second attempt wins if Redis restarts ${data} its data ${phase}`, tier, async () => {
+      const server = await startRestartable(appendonly);
+      const run = new HeldRun(server.url, phase);
+      await run.waitForAttempt(await openRedis(server.url));
+      await server.kill();
+      await run.waitForAttempt(await server.restart());
+      await run.release();
+      expect((await run.expectResult(2)).lostAttempts).toMatchObject([{ cause: "server-changed" }]);
+    });
+  }
+
+  test(
+    `a run that Ctrl-C ended during an outage stays ended when Redis returns ${data} its data`,
+    data === "without" ? {} : LONG,
+    async () => {
+      const server = await startRestartable(appendonly);
+      const run = new HeldRun(server.url, "during gossip", ["--repeat"]);
+      await run.waitForAttempt(await openRedis(server.url));
+      await server.kill();
+      run.coordinator.process.kill("SIGINT");
+      expect((await run.coordinator.finished).code).toBe(130);
+
+      const redis = await server.restart();
+      await eventually(() => robotProcessesOf(run.name).length === 0, BOUNDED_MS);
+      await eventually(async () => (await keysWithWords(redis)).length === 0, BOUNDED_MS);
+      run.host.process.kill("SIGTERM");
+      await run.host.finished;
+      expect(run.logged("host-started")).toHaveLength(1);
+      expect(await keysWithWords(redis)).toEqual([]);
+      expect(await redis.exists(run.keys.run)).toBe(Number(data === "with"));
+    },
+  );
+}
+
+/** Starts a server that persists either every write or none. `restart` returns a new connection. */
+async function startRestartable(appendonly: "yes" | "no") {
+  const extraArgs = ["--dir", tempDirectory(), "--appendonly", appendonly];
+  const { url, port, pid, exited } = await startRedis({ extraArgs });
+  return {
+    url,
+    async kill() {
+      process.kill(pid, "SIGKILL");
+      await exited;
+    },
+    async restart() {
+      await startRedis({ port, extraArgs });
+      return openRedis(url);
+    },
+  };
+}

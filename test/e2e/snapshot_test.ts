@@ -1,4 +1,4 @@
-/** Tests that a run survives a Redis restart from an outdated snapshot. */
+/** Tests that a new attempt wins after Redis restarts from an outdated snapshot. */
 import { readFile } from "node:fs/promises";
 import { expect, test } from "vitest";
 
@@ -58,7 +58,12 @@ function printed(running: Running, text: string): Promise<unknown> {
   return eventually(() => running.stderr().includes(text));
 }
 
-async function expectCleanWin(running: Running, restarts = 0): Promise<void> {
+/** Waits until the robots have converged in two attempts. */
+function convergedAgain(running: Running): Promise<void> {
+  return eventually(() => /starting attempt 2[^]*2 of 2 robots know/.test(running.stderr()));
+}
+
+async function expectCleanWin(running: Running, attempts = 2): Promise<void> {
   const done = await running.finished;
   expect(done.code, done.stderr).toBe(0);
   const result = resultOf(done);
@@ -67,7 +72,8 @@ async function expectCleanWin(running: Running, restarts = 0): Promise<void> {
     violations: 0,
     quarantined: 0,
     robotsStarted: 2,
-    restarts,
+    restarts: 0,
+    attempts,
   });
   expect(await readFile(result.file!, "utf8")).toBe(SECRET);
 }
@@ -102,9 +108,7 @@ test("ignores the words, events, robots and winner of an earlier run", async () 
   const running = startRun(SECRET, "--robots", "2", ...BLOCK_CLAIMS);
   await printed(running, "2 of 2 robots know every word");
   await rollBack();
-  await eventually(
-    async () => (await redis.hget(keys.faults, "inWords"))?.includes("store") ?? false,
-  );
+  await convergedAgain(running);
   await unblockClaims(url, run);
   await expectCleanWin(running);
 });
@@ -118,12 +122,12 @@ test("survives a finished run's snapshot with a separate --repeat host", LONG, a
   const running = startRun(SECRET, ...args, ...BLOCK_CLAIMS);
   await printed(running, "2 of 2 robots know every word");
   await rollBack();
-  await eventually(async () => (await store.redis.hget(store.keys.run, "state")) === "running");
+  await convergedAgain(running);
   await unblockClaims(url, run);
   await expectCleanWin(running);
 });
 
-test("keeps the fault plan and generations that are newer than the snapshot", LONG, async () => {
+test("keeps a fault plan that is newer than the snapshot", LONG, async () => {
   const { url, run, store, start, startRun, rollBack } = await fixture();
   const running = startRun(SECRET, "--robots", "2", ...BLOCK_CLAIMS);
   await printed(running, "2 of 2 robots know every word");
@@ -132,12 +136,10 @@ test("keeps the fault plan and generations that are newer than the snapshot", LO
   await start("kill", run, "r1").finished;
   await eventually(() => running.stderr().split("r1 knows every word").length === 3);
   await rollBack();
-  await eventually(async () =>
-    (await store.redis.hget(store.keys.faults, "inWords"))!.includes("25%"),
-  );
-  await eventually(async () => (await store.roster.lastGeneration(R1)) === 2);
+  await convergedAgain(running);
+  expect(await store.redis.hget(store.keys.faults, "inWords")).toContain("25%");
   await unblockClaims(url, run);
-  await expectCleanWin(running, 1);
+  await expectCleanWin(running);
 });
 
 test("a waiting host does not rejoin a run that a snapshot revives", LONG, async () => {
@@ -152,7 +154,7 @@ test("a waiting host does not rejoin a run that a snapshot revives", LONG, async
   await printed(host, "the run has ended");
   await rollBack();
   // With one copy of each word, neither robot can win before the other has started.
-  await expectCleanWin(startRun(SECRET, ...args, "--copies", "1"));
+  await expectCleanWin(startRun(SECRET, ...args, "--copies", "1"), 1);
   expect(host.stderr().match(/"host-started"/g)).toHaveLength(2);
 });
 
@@ -174,7 +176,7 @@ test(
     const running = startHearsay([...args, SECRET, ...BLOCK_CLAIMS], { env });
     await printed(running, "2 of 2 robots know every word");
     await cluster.failover("killed", keys.run);
-    await eventually(async () => (await replica.redis.hget(keys.run, "state")) === "running");
+    await convergedAgain(running);
     await unblockClaims(cluster.url, run);
     const done = await running.finished;
     expect(done.code, done.stderr).toBe(0);

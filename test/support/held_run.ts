@@ -1,121 +1,140 @@
 /**
- * A small run for tests that inject Redis faults. It is cheap enough to run several at once, and a
- * fault plan holds it before the first claim until the test calls `unblockClaims`.
+ * A small run with a hidden secret and a separate host, for tests that inject Redis faults. It is
+ * cheap enough to run several at once, and a fault plan holds it until the test releases it.
  *
  * @module
  */
-import { readFile } from "node:fs/promises";
+import { globSync, readFileSync } from "node:fs";
 import { expect, vi } from "vitest";
 
 import type { RunResult } from "../../coordinator/results/run_result.ts";
-import type { RedisClient } from "../../robots/redis/client.ts";
-import { close, connect, whenReady } from "../../robots/redis/connect.ts";
-import type { RunKeys } from "../../robots/redis/keys.ts";
-import { RunStore } from "../../robots/redis/run_store.ts";
-import { readWinner } from "../../robots/redis/winner_key.ts";
-import type { EventKind } from "../../lib/events.ts";
-import { BOUNDED_MS } from "./eventually.ts";
+import { primaries, type RedisClient } from "../../robots/redis/client.ts";
+import { runKeys } from "../../robots/redis/keys.ts";
+import { unblockClaims } from "./blocked_run.ts";
 import { resultOf, type Running, startHearsay, tempDirectory } from "./hearsay.ts";
-import { freshRun } from "./redis.ts";
+import { freshRun, openRedis } from "./redis.ts";
 
-/**
- * Arguments that isolate r1, which has words that no other robot has. The other robots keep
- * gossiping, and the run can be won only if gossip still works after the test's faults.
- */
-const ISOLATE_R1 = [
-  "--faults",
-  JSON.stringify({ rules: ["deaf", "mute"].map((kind) => ({ kind, robots: ["r1"] })) }),
-];
+/** The fault rules that hold a run in each phase. */
+const HOLDS = {
+  // Only r1 has its words, so the run can be won only if gossip still works after the test's faults.
+  "during gossip": ["deaf", "mute"].map((kind) => ({ kind, robots: ["r1"] })),
+  "just after the claim": [{ kind: "write-error", rate: 1 }],
+};
 
-const SECRET = "the primary may fail,\n  but the file is the same\tbyte for byte";
-const SETTINGS = [
-  "--copies",
-  "1",
-  "--gossip-interval",
-  "250ms",
-  "--quiet-period",
-  "300ms",
-  "--json",
-  "--log-level",
-  "info",
-];
+export type HeldPhase = keyof typeof HOLDS;
+export const HELD_PHASES = Object.keys(HOLDS) as HeldPhase[];
+
+/** A part of every word, by which any of them can be found in Redis. */
+const MARKER = "fish";
+const SECRET = "swordfish catfish,\n  dogfish goldfish\tstarfish sunfish";
+const ROBOTS = 3;
+const SETTINGS = `--robots ${ROBOTS} --hosted 0 --copies 1 --gossip-interval 250ms --quiet-period 300ms --json`;
 const POLLING = { timeout: 300_000, interval: 100 };
 
 export class HeldRun {
   readonly name = freshRun();
-  readonly url: string;
-  readonly #robots: number;
-  readonly running: Running;
+  readonly keys = runKeys(this.name);
+  readonly coordinator: Running;
+  readonly host: Running;
+  readonly #url: string;
+  readonly #phase: HeldPhase;
+  readonly #hostDirectory = tempDirectory();
+  /** The IDs of the attempts that the test has seen in Redis. */
+  readonly #attempts = new Set<string>();
 
-  /** @param faults Arguments that keep the run from finishing. */
-  constructor(url: string, robots = 3, faults: readonly string[] = ISOLATE_R1) {
-    this.url = url;
-    this.#robots = robots;
-    const location = ["--run", this.name, "--redis", url, "--runs-dir", tempDirectory()];
-    const job = ["--secret", SECRET, "--robots", String(robots)];
-    this.running = startHearsay(["run", ...location, ...job, ...SETTINGS, ...faults]);
+  constructor(url: string, phase: HeldPhase = "during gossip", hostArgs = ["--wait", "5m"]) {
+    this.#url = url;
+    this.#phase = phase;
+    const start = (args: string[], directory: string): Running =>
+      startHearsay([...args, "--redis", url, "--runs-dir", directory, "--log-level", "info"]);
+    const job = ["--secret", SECRET, "--faults", JSON.stringify({ rules: HOLDS[phase] })];
+    const settings = [...job, ...SETTINGS.split(" ")];
+    this.coordinator = start(["run", "--run", this.name, ...settings], tempDirectory());
+    this.host = start(["host", this.name, ...hostArgs], this.#hostDirectory);
   }
 
-  /** Returns the log entries for `event`. Logs do not pass through Redis, so none can be lost. */
+  /** Returns the host's log entries for `event`. They do not pass through Redis, so none is lost. */
   logged(event: string): string[] {
-    const lines = this.running.stderr().split("\n");
+    const lines = this.host.stderr().split("\n");
     return lines.filter((line) => line.includes(`"event":"${event}"`));
   }
 
-  /** Polls until `check` returns true. Fails with the run's log if the run exits first. */
+  /** Polls until `check` returns true. Fails with the logs if the coordinator exits first. */
   async waitFor(check: () => boolean | Promise<boolean>): Promise<void> {
     await vi.waitUntil(() => {
-      if (this.running.process.exitCode !== null) {
-        throw new Error(`the run exited early: ${this.running.stderr()}`);
-      }
+      if (this.coordinator.process.exitCode !== null)
+        throw new Error(`the run exited early: ${this.#logs}`);
       return check();
     }, POLLING);
   }
 
-  /** Waits until `redis` holds an event of the given kind from every robot. */
-  waitForAll(kind: EventKind, redis: RedisClient, keys: RunKeys): Promise<void> {
-    return this.waitFor(async () => {
-      const entries = await redis.xrange(keys.events, "-", "+");
-      const robots = entries.flatMap(([, fields]) => (fields[1] === kind ? [fields[3]] : []));
-      return new Set(robots).size === this.#robots;
+  /** Waits until a new attempt is held. `redis` is a connection to the server with the control keys. */
+  async waitForAttempt(redis: RedisClient): Promise<void> {
+    const { keys } = this;
+    await this.waitFor(async () => {
+      const [id, state] = await redis.hmget(keys.run, "id", "state");
+      if (!id || state !== "running" || this.#attempts.has(id)) return false;
+      this.#attempts.add(id);
+      return true;
     });
+    await this.waitFor(async () => {
+      if (this.#phase === "just after the claim") return (await redis.exists(keys.winner)) === 1;
+      const entries = await redis.xrange(keys.events, "-", "+");
+      const robots = entries.flatMap(([, fields]) => (fields[1] === "ticked" ? [fields[3]] : []));
+      return new Set(robots).size === ROBOTS;
+    });
+    expect(await keysWithWords(redis)).toContain(keys.shares);
   }
-}
 
-/** Checks that the run succeeds and that exactly one robot writes the file. */
-export async function expectOneWinner(run: HeldRun): Promise<void> {
-  await expectWriters(run, 1);
-}
+  /** Lets the current attempt finish. */
+  release(): Promise<void> {
+    return unblockClaims(this.#url, this.name);
+  }
 
-/** Checks that two robots write the file and that the run fails for that reason. */
-export async function expectDoubleWrite(run: HeldRun): Promise<void> {
-  await expectWriters(run, 2);
-  expect(run.running.stderr()).toMatch(/the run failed: .*double write: r\d and r\d/);
-}
+  /**
+   * Checks that both commands succeed, that every file is identical to the secret, and that no shard
+   * has any of its words afterward.
+   *
+   * @param writers The number of robots that write the file, in all attempts together.
+   */
+  async expectResult(attempts: number, writers = 1): Promise<RunResult> {
+    const done = await this.coordinator.finished;
+    expect(done.code, this.#logs).toBe(0);
+    const result = resultOf(done);
+    expect(result, this.#logs).toMatchObject({ attempts, claims: 1, violations: 0 });
+    expect(result.lostAttempts).toHaveLength(attempts - 1);
+    expect((await this.host.finished).code, this.#logs).toBe(0);
+    expect(this.logged("written"), this.#logs).toHaveLength(writers);
+    const files = globSync(`${this.#hostDirectory}/*/secret.txt`);
+    for (const path of [result.file!, result.copy!, ...files])
+      expect(readFileSync(path, "utf8")).toBe(SECRET);
 
-async function expectWriters(run: HeldRun, count: number): Promise<void> {
-  const done = await run.running.finished;
-  const result = resultOf(done);
-  // A winner whose announcement Redis has lost is restarted, and reports its file again.
-  const writers = new Set(run.logged("written").map((line) => /"winner":"(\w+)"/.exec(line)![1]));
-  expect({ code: done.code, claims: result.claims, writers: writers.size }, done.stderr).toEqual({
-    code: count === 1 ? 0 : 1,
-    claims: count,
-    writers: count,
-  });
-  expect(await readFile(result.file!, "utf8")).toBe(SECRET);
-  await expectStored(run, result);
-}
-
-async function expectStored(run: HeldRun, { winner, file, sha256 }: RunResult): Promise<void> {
-  const redis = connect(run.url, { commandTimeoutMs: BOUNDED_MS });
-  try {
-    await whenReady(redis, BOUNDED_MS);
-    const store = new RunStore(redis, run.name);
-    const claim = await readWinner(redis, store.keys);
+    const redis = await openRedis(this.#url);
+    const { winner, file, sha256 } = result;
+    const claim: unknown = JSON.parse((await redis.get(this.keys.winner))!);
     expect(claim).toMatchObject({ claimant: winner, digest: sha256 });
-    expect(await store.runFields()).toMatchObject({ state: "won", winner, file, sha256 });
-  } finally {
-    await close(redis);
+    expect(await redis.hgetall(this.keys.run)).toMatchObject({
+      state: "won",
+      winner,
+      file,
+      sha256,
+    });
+    expect(await keysWithWords(redis)).toEqual([]);
+    return result;
   }
+
+  get #logs(): string {
+    return this.coordinator.stderr() + this.host.stderr();
+  }
+}
+
+/** Returns the keys, on any shard, that contain a word of a held run's secret. */
+export async function keysWithWords(redis: RedisClient): Promise<string[]> {
+  const found: string[] = [];
+  for (const server of primaries(redis)) {
+    await server.config("SET", "rdbcompression", "no");
+    for (const key of await server.keys("*"))
+      if ((await server.dumpBuffer(key))?.includes(MARKER)) found.push(key);
+  }
+  return found;
 }
