@@ -34,6 +34,17 @@ const SOURCES = [
   ...FILES,
 ];
 
+/**
+ * A simulated name has only one address, but a Compose service has one for each container. With this
+ * edit, the name `robot` resolves to the machines in the variable `DNS_robot`.
+ */
+const SERVICE_DNS: Edit = {
+  file: "cli/run/discover.js",
+  find: 'import { lookup } from "node:dns/promises";',
+  replace: `import dns from "node:dns/promises";
+    const lookup = (name) => Promise.all(process.env["DNS_" + name].split(",").map((each) => dns.lookup(each)));`,
+};
+
 /** Age at which the build of other sources is removed. No sweep that uses it runs this long. */
 const STALE_MS = 24 * 3_600_000;
 
@@ -43,7 +54,7 @@ const STALE_MS = 24 * 3_600_000;
  * @param edits Changes to the compiled files below dist/, which inject a bug.
  */
 export async function installJob(edits: readonly Edit[] = []): Promise<string> {
-  const hash = createHash("sha256").update(JSON.stringify(edits));
+  const hash = createHash("sha256").update(JSON.stringify([SERVICE_DNS, ...edits]));
   for (const path of findFiles(SOURCES).sort()) hash.update(readFileSync(join(ROOT, path)));
   const directory = join(CACHE, hash.digest("hex").slice(0, 16));
   if (existsSync(directory)) return directory;
@@ -62,10 +73,15 @@ async function build(root: string): Promise<void> {
   for (const path of FILES) cpSync(join(ROOT, path), join(root, path));
   buildModules(join(root, "dist"));
   await bundleBullmq(join(root, "dist"));
+  applyEdits(root, [SERVICE_DNS]);
 }
 
 async function mutate(root: string, edits: readonly Edit[]): Promise<void> {
   cpSync(await installJob(), root, { recursive: true });
+  applyEdits(root, edits);
+}
+
+function applyEdits(root: string, edits: readonly Edit[]): void {
   for (const edit of edits) {
     const path = join(root, "dist", edit.file);
     writeFileSync(path, applyEdit(readFileSync(path, "utf8"), edit));

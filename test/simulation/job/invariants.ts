@@ -1,6 +1,6 @@
 /**
  * The guarantees of the main job, checked against what its machines print, run and have on disk.
- * Nothing here reads Redis, whose content is what the job itself believes.
+ * attempts.ts has those that concern Redis.
  *
  * @module
  */
@@ -14,8 +14,16 @@ import { BACKOFF_MS_MAX } from "../../../coordinator/policy/restart_policy.ts";
 import type { Simulation } from "../../../lab/simulator/mod.ts";
 import { sha256 } from "../../../lib/storage/write_atomically.ts";
 import { type ChildSettings, SETTINGS_VARIABLE } from "../../../robots/process/host_protocol.ts";
+import { AttemptInvariants } from "./attempts.ts";
 import type { MachineReport } from "./machine_program.ts";
-import { COORDINATOR, isRedisDurable, type JobScenario, REDIS, SECRET } from "./scenario.ts";
+import {
+  COORDINATOR,
+  isRedisDurable,
+  type JobScenario,
+  machinesOf,
+  SECRET,
+  type UserAction,
+} from "./scenario.ts";
 
 /** A robot process that is alive, even if it is frozen. */
 export interface RobotProcess extends ChildSettings {
@@ -39,22 +47,37 @@ const RECOVERY_MS = DEAD_CONNECTION_MS + LEASE_MS + ABANDONED_MS + BACKOFF_MS_MA
 /** The time in which a host kills a frozen robot. Without /proc, it allows twice the usual time. */
 export const FREEZE_DETECTION_MS = 2 * FROZEN_MS + 3000;
 
+/** The time in which a coordinator on a slow link reads a `stop`, or a host the end of the run. */
+const READ_MS = 2000;
+
+/** The documented limit of a run's attempts. */
+const ATTEMPTS_MAX = 10;
+
 const SECRET_SHA256 = sha256(Buffer.from(SECRET));
 
+/** A summary, and the lines for the user that the coordinator on `host` has printed around it. */
+interface Summary {
+  readonly host: string;
+  readonly result: RunResult;
+  readonly messages: readonly string[];
+}
+
 export class JobInvariants {
-  /** The coordinator's exit code, once it has exited by itself. */
-  exitCode: number | undefined;
-  /** The hosts that have joined the run and not yet exited. */
-  readonly joinedHosts = new Set<string>();
+  readonly attempts: AttemptInvariants;
+  /** The time at which each host last joined an attempt, unless it has exited since. */
+  readonly joinedHosts = new Map<string, number>();
   /** Whether the robots have been placed, and no fault from now on is a reason to restart one. */
   areRobotsSpared = false;
   readonly #sim: Simulation;
   readonly #scenario: JobScenario;
   /** The time at which the latest fault has ended, or will end. */
   #calmFromMs = 0;
-  readonly #redisPid: number;
-  /** The robots that have won, by run ID. A coordinator that is started again may begin a new run. */
-  readonly #winners = new Map<string | undefined, Set<string>>();
+  /** The exit code of each command that will not be started again. */
+  readonly #exitCodes = new Map<string, number>();
+  /** Each `host/pid` that has been a coordinator. */
+  readonly #coordinators = new Set<string>();
+  /** The user's request to end the run, and the time at which it had succeeded. */
+  #request: { action: UserAction; atMs: number; doneAtMs?: number } | undefined;
   /** Each `robot on host` that has written the file. */
   readonly #writers = new Set<string>();
   /** The run ID of each `host/robot/generation` that was seen. */
@@ -63,19 +86,21 @@ export class JobInvariants {
   readonly #generations = new Map<string, number>();
   /** Each `robot event` that a host has logged since it joined the run. */
   readonly #robotEvents = new Map<string, string[]>();
-  #hasHostLeftAfterWrite = false;
   /** The robot processes at the previous check, if the job had recovered by then. */
   #settled: string | undefined;
   readonly #files = new Map<string, MachineReport["files"]>();
-  /** Whether the coordinator's disk has the report and the outcome of a run. */
-  #isRunRecorded = false;
-  #result: RunResult | undefined;
-  /** The lines for the user that the latest coordinator has printed. */
-  #messages: string[] = [];
+  /** The number of runs whose report and outcome are on each machine's disk. */
+  readonly #recordCounts = new Map<string, number>();
+  #summary: Summary | undefined;
+  /** The lines for the user that each machine has printed since its coordinator started. */
+  readonly #messages = new Map<string, string[]>();
+  /** The time of the latest write of the file, or of the user's request to end the run. */
+  #endingFromMs = 0;
+  /** Whether a command has been killed or restarted since the first win. */
+  #isEndingDisturbed = false;
 
-  /** Redis must have started. */
   constructor(sim: Simulation, scenario: JobScenario) {
-    this.#redisPid = sim.processes(REDIS)[0]!.pid;
+    this.attempts = new AttemptInvariants(sim);
     this.#sim = sim;
     this.#scenario = scenario;
   }
@@ -85,22 +110,41 @@ export class JobInvariants {
     return this.#sim.nowMs() - this.#calmFromMs;
   }
 
-  /** Whether Redis has restarted with settings under which that can lose data. */
-  get mayHaveLostData(): boolean {
-    const pid = this.#sim.processes(REDIS)[0]?.pid;
-    return pid !== this.#redisPid && !isRedisDurable(this.#scenario);
+  /** Whether the user's command has returned. `docker compose up` waits for every container. */
+  get hasEnded(): boolean {
+    const { platform, hosts } = this.#scenario;
+    if (platform !== "compose") return this.#exitCodes.has(COORDINATOR);
+    const isIdle = (host: string): boolean => this.#sim.processes(host).length === 1;
+    return hosts.every(
+      (host) => this.#exitCodes.has(host) || (this.#request?.action === "ctrl-c" && isIdle(host)),
+    );
   }
 
-  /**
-   * Whether Redis has lost a win after hosts had read it and left, but before the coordinator had. As
-   * docs/robots/redis.md says, the run may then be unable to finish, and the coordinator must say why.
-   */
-  get isWinLost(): boolean {
-    if (!this.#hasHostLeftAfterWrite || !this.mayHaveLostData || this.exitCode === 0) return false;
-    const message = this.#messages.at(-1) ?? "";
-    if (this.exitCode !== undefined) return /no winner within|lost its outcome/.test(message);
-    const obstacle = this.#messages.findLast((line) => /no host |the run can continue/.test(line));
-    return this.calmMs > RECOVERY_MS && obstacle?.includes("waiting for 'hearsay host") === true;
+  /** Whether the user has ended the run a while ago. A `stop` that Redis lost at once does not count. */
+  get #isEndedByUser(): boolean {
+    const { action, atMs, doneAtMs = Infinity } = this.#request ?? {};
+    if (this.#sim.nowMs() < doneAtMs + READ_MS) return false;
+    if (action === "ctrl-c" || isRedisDurable(this.#scenario)) return true;
+    return this.attempts.crashCount(atMs, doneAtMs + READ_MS) === 0;
+  }
+
+  /** Records that the user tries to end the run. Returns a function to call if that succeeds. */
+  request(action: UserAction): () => void {
+    const atMs = this.#sim.nowMs();
+    this.#request = { action, atMs };
+    if (this.#writers.size === 0) this.#endingFromMs = atMs;
+    return () => void (this.#request = { action, atMs, doneAtMs: this.#sim.nowMs() });
+  }
+
+  /** Returns the machines on which a coordinator runs. */
+  findCoordinators(): string[] {
+    return machinesOf(this.#scenario).filter((host) => {
+      const found = this.#sim.processes(host).find(({ argv }) => argv[2] === "run");
+      if (found === undefined) return false;
+      if (!this.#coordinators.has(`${host}/${found.pid}`)) this.#messages.set(host, []);
+      this.#coordinators.add(`${host}/${found.pid}`);
+      return true;
+    });
   }
 
   /** Records a fault that starts now. */
@@ -109,7 +153,7 @@ export class JobInvariants {
   }
 
   robots(): RobotProcess[] {
-    return [COORDINATOR, ...this.#scenario.hosts].flatMap((host) =>
+    return machinesOf(this.#scenario).flatMap((host) =>
       this.#sim.processes(host).flatMap(({ pid, env }) => {
         const settings = env[SETTINGS_VARIABLE];
         return settings === undefined ? [] : { ...(JSON.parse(settings) as ChildSettings), pid };
@@ -119,29 +163,23 @@ export class JobInvariants {
 
   /** Checks a line of a machine's output, and returns its event, if it has one. */
   onOutput(host: string, line: string): string | undefined {
-    if (!line.startsWith("{")) {
-      assert.doesNotMatch(line, /^\s+at |unexpected error/, `${host} has crashed: ${line}`);
-      if (host === COORDINATOR) this.#messages.push(line);
-      return / seed \w+, /.test(line) ? "distributing" : undefined;
-    }
+    if (!line.startsWith("{")) return this.#onMessage(host, line);
     const entry = JSON.parse(line) as LogEntry;
     const { event, robot } = entry;
     assert.ok(event !== "robot-stderr", `${robot} has crashed: ${line}`);
-    if (event === undefined) this.#result = entry as unknown as RunResult;
+    if (event === undefined) this.#onSummary(host, entry as unknown as RunResult);
     else if (event === "robot-spawned") this.#onSpawn(entry);
     else if (event === "winner") this.#onWin(host, entry);
-    else if (event === "written") this.#writers.add(`${entry.winner} on ${host}`);
+    else if (event === "written") this.#onWrite(host, entry);
     else if (event === "host-started") this.#onHostStart(host);
     else if (event.startsWith("robot-")) this.#robotEvents.get(host)?.push(`${robot} ${event}`);
-    else if (event === "host-ended" || line.includes("the run has ended"))
-      this.#hasHostLeftAfterWrite ||= this.#writers.size > 0;
     else if ("files" in entry) this.#onReport(host, entry as unknown as MachineReport);
     return event;
   }
 
   /** Checks that the robots run exactly once, evenly spread, and undisturbed, once faults are over. */
   checkSupervision(): void {
-    const isRunning = this.#winners.size === 0 && this.exitCode === undefined;
+    const isRunning = !this.attempts.hasWinner && !this.hasEnded && this.#request === undefined;
     if (this.calmMs < RECOVERY_MS || !isRunning) return void (this.#settled = undefined);
     const robots = this.robots();
     const placement = robots
@@ -165,46 +203,89 @@ export class JobInvariants {
 
   /** Checks the coordinator's exit code and summary against what has really happened. */
   checkOutcome(): void {
-    const winners = [...this.#winners.values()].at(-1) ?? new Set();
-    const message = this.#messages.at(-1) ?? "";
-    const isDoubleWin = winners.size > 1 && message.includes("claimed to be the winner");
     assert.ok(
-      this.exitCode === (isDoubleWin ? 1 : 0),
-      `the coordinator exits with ${this.exitCode}: ${message}`,
+      this.attempts.runCount <= this.#coordinators.size,
+      "a coordinator has changed its seed",
     );
-    assert.ok(this.#result !== undefined, "the coordinator prints no summary");
-    assert.ok(this.#isRunRecorded, "run.json or report.html is missing or incomplete");
-    for (const [field, isTrue] of Object.entries(this.#judge(this.#result, winners, isDoubleWin)))
-      assert.ok(isTrue, `${field} is untrue in the summary ${JSON.stringify(this.#result)}`);
+    const summary = this.#summary;
+    const message = this.#messages.get(summary?.host ?? COORDINATOR)?.at(-1) ?? "";
+    // Compose does not show the exit code of the coordinator.
+    const code = this.#exitCodes.get(COORDINATOR);
+    if (code === undefined ? !summary?.result.copy : code !== 0)
+      return assert.ok(
+        this.#mayFail(code, message),
+        `the coordinator exits with ${code ?? "no result"}: ${message}`,
+      );
+    assert.ok(summary !== undefined, "the coordinator prints no summary");
+    assert.ok(
+      this.#recordCounts.get(summary.host),
+      "run.json or report.html is missing or incomplete",
+    );
+    for (const verdicts of [this.attempts.judge(summary.result), this.#judge(summary)])
+      for (const [field, isTrue] of Object.entries(verdicts))
+        assert.ok(isTrue, `${field} is untrue in the summary ${JSON.stringify(summary.result)}`);
+  }
+
+  /**
+   * Checks that Redis has no word of a hidden secret.
+   *
+   * @param hasSurvivor Whether a host has outlived both the coordinator and the faults.
+   */
+  checkErasure(hasSurvivor: boolean): void {
+    const { isSecretHidden, platform, redisConfig } = this.#scenario;
+    if (!isSecretHidden) return;
+    // Kubernetes passes --keep-results.
+    const keys = this.attempts.keysWithWords.filter(
+      (key) => platform !== "kubernetes" || !key.endsWith(":files"),
+    );
+    if (keys.length === 0) return;
+    const hasWarned = [...this.#messages.values()]
+      .flat()
+      .some((line) => line.includes("may still be in Redis"));
+    const mayBeUndone =
+      "appendfsync" in redisConfig && this.attempts.crashCount(this.#endingFromMs) > 0;
+    assert.ok(
+      (hasWarned && !hasSurvivor) || mayBeUndone,
+      `hidden words stay in ${keys.join(", ")}`,
+    );
+    this.#sim.count("secrets that no process could erase");
+  }
+
+  /** Whether the run may end without a result: the user has ended it, or it has no attempts left. */
+  #mayFail(code: number | undefined, message: string): boolean {
+    const action = this.#request?.action;
+    this.#sim.count(`runs ended by ${action ?? "the limit of attempts"}`);
+    if (code !== undefined && code !== (action === "ctrl-c" ? 130 : 1)) return false;
+    if (action !== undefined) return code === undefined || /interrupted|stopped/.test(message);
+    return (
+      this.attempts.crashCount() >= ATTEMPTS_MAX && message.includes(`${ATTEMPTS_MAX} attempts`)
+    );
   }
 
   /** Returns whether each field of the summary is true. Redis can lose events, so counts have a range. */
-  #judge(
-    result: RunResult,
-    winners: ReadonlySet<string>,
-    isDoubleWin: boolean,
-  ): Partial<Record<keyof RunResult, boolean>> {
+  #judge({
+    host: coordinator,
+    result,
+    messages,
+  }: Summary): Partial<Record<keyof RunResult, boolean>> {
     const { groupCount, robotsPerProcess, isCoordinatorReplaced } = this.#scenario;
+    const announcements = messages.filter((line) => line.includes("starting attempt"));
+    const lastAttempt = messages.slice(messages.lastIndexOf(announcements.at(-1)!) + 1);
     const countShown = (pattern: RegExp): number =>
-      new Set(this.#messages.flatMap((line) => pattern.exec(line)?.[0] ?? [])).size;
+      new Set(lastAttempt.flatMap((line) => pattern.exec(line)?.[0] ?? [])).size;
     // A start that fails before there is a process uses up a generation too, and counts.
     const restartsMax = this.#generations.values().reduce((sum, last) => sum + last - 1, 0);
     const writers = [...this.#files.keys()].filter((host) =>
       this.#writers.has(`${result.winner} on ${host}`),
     );
-    // Only the event of the write names the host. After a double win, it may be that of the other robot.
+    // Only the event of the write names the host.
     const hosts = result.host === null ? writers : [result.host];
     return {
-      winner: winners.has(result.winner!),
-      claims:
-        isBetween(Math.max(1, countShown(/\S+ is the winner/)), result.claims, winners.size) &&
-        isDoubleWin === result.claims > 1,
-      host:
-        result.host === null
-          ? countShown(/ wrote /) === 0
-          : isDoubleWin || writers.includes(result.host),
+      attempts: this.#coordinators.size > 1 || result.attempts === 1 + announcements.length,
+      claims: result.claims === 1,
+      host: result.host === null ? countShown(/ wrote /) === 0 : writers.includes(result.host),
       file: hosts.some((host) => String(result.file) in this.#files.get(host)!),
-      copy: String(result.copy) in this.#files.get(COORDINATOR)!,
+      copy: String(result.copy) in this.#files.get(coordinator)!,
       sha256: result.sha256 === SECRET_SHA256,
       bytes: result.bytes === SECRET.length,
       robots: result.robots === groupCount * robotsPerProcess,
@@ -225,8 +306,37 @@ export class JobInvariants {
     });
   }
 
+  #onMessage(host: string, line: string): string | undefined {
+    assert.doesNotMatch(line, /^\s+at |unexpected error/, `${host} has crashed: ${line}`);
+    this.findCoordinators();
+    this.#messages.get(host)?.push(line);
+    const isNextAttempt = line.includes("starting attempt");
+    if (!isNextAttempt && !/ seed \w+, /.test(line)) return undefined;
+    assert.ok(!this.#isEndedByUser, `the run goes on after the user has ended it: ${line}`);
+    if (this.#summary !== undefined && !line.includes("attached")) {
+      // Such a host or coordinator cannot know that there has been a run, or that it is finished.
+      const isForgotten =
+        this.#isEndingDisturbed || this.attempts.crashCount(this.#endingFromMs) > 0;
+      assert.ok(isForgotten, `the run starts again after its summary: ${line}`);
+      this.disturb(0);
+    }
+    return isNextAttempt ? "next-attempt" : "distributing";
+  }
+
+  #onSummary(host: string, result: RunResult): void {
+    this.#summary = { host, result, messages: [...this.#messages.get(host)!] };
+    this.#isEndingDisturbed ||= this.#scenario.hosts.some(
+      (name) => !this.joinedHosts.has(name) && !this.#exitCodes.has(name),
+    );
+  }
+
+  #onWrite(host: string, { winner }: LogEntry): void {
+    this.#writers.add(`${winner} on ${host}`);
+    this.#endingFromMs = this.#sim.nowMs();
+  }
+
   #onHostStart(host: string): void {
-    this.joinedHosts.add(host);
+    this.joinedHosts.set(host, this.#sim.nowMs());
     this.#robotEvents.set(host, []);
   }
 
@@ -235,29 +345,36 @@ export class JobInvariants {
       this.#runIds.set(`${each.host}/${each.robot}/${each.generation}`, each.runId);
     this.#generations.set(robot, Math.max(generation, this.#generations.get(robot) ?? 0));
     assert.ok(
-      !this.areRobotsSpared || this.#winners.size > 0,
+      !this.areRobotsSpared || this.attempts.hasWinner,
       `the healthy robot ${robot} was restarted`,
+    );
+    assert.ok(
+      !this.hasEnded || this.calmMs < READ_MS,
+      `${robot} was started after the run had ended`,
     );
   }
 
   #onWin(host: string, { robot, generation, winner }: LogEntry): void {
-    const runId = this.#runIds.get(`${host}/${robot}/${generation}`);
-    const winners = (this.#winners.get(runId) ?? new Set()).add(winner);
-    this.#winners.set(runId, winners);
-    assert.ok(winners.size === 1 || this.mayHaveLostData, `${[...winners].join(" and ")} both won`);
+    this.attempts.onWin(this.#runIds.get(`${host}/${robot}/${generation}`), winner);
+    assert.ok(!this.#isEndedByUser, `the run goes on after the user has ended it: ${winner} wins`);
   }
 
-  #onReport(host: string, { event, code, wasStopped, files, recordedRuns }: MachineReport): void {
-    if (host === COORDINATOR) this.#isRunRecorded = recordedRuns.length > 0;
+  #onReport(
+    host: string,
+    { finalCode, code = finalCode, files, recordedRuns }: MachineReport,
+  ): void {
+    const isFinished = finalCode !== undefined;
+    this.#recordCounts.set(host, recordedRuns.length);
     this.#files.set(host, files);
     for (const [path, content] of Object.entries(files))
       assert.ok(content === SECRET, `${path} on ${host} holds "${content}"`);
     this.joinedHosts.delete(host);
-    if (host === COORDINATOR && this.exitCode === undefined && (event === "booted" || wasStopped))
-      this.#messages = [];
-    if (event === "booted") return;
-    if (host !== COORDINATOR) assert.ok(!code, `the host ${host} exits with ${code}`);
-    else if (!wasStopped) this.exitCode = code!;
+    assert.ok(host === COORDINATOR || !code, `the host ${host} exits with ${code}`);
+    if (isFinished && !this.#exitCodes.has(host)) {
+      this.#exitCodes.set(host, code!);
+      if (this.hasEnded) this.disturb(0);
+    }
+    if (!isFinished) this.#isEndingDisturbed ||= this.attempts.hasWinner;
   }
 }
 

@@ -7,27 +7,43 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 
+import { LEASE_MS } from "../../../coordinator/host/leases.ts";
 import type { Simulation, SimulationTest } from "../../../lab/simulator/mod.ts";
+import { commandsOf, type MachineCommand, STOP_COMMAND } from "./commands.ts";
 import { installJob } from "./installation.ts";
 import { FREEZE_DETECTION_MS, JobInvariants } from "./invariants.ts";
+import type { Observation } from "./observer_program.ts";
 import {
-  commandsOf,
   COORDINATOR,
   drawScenario,
   type Incident,
   isRedisDurable,
   type JobScenario,
+  machinesOf,
   pick,
   REDIS,
+  RUN,
+  SECRET,
 } from "./scenario.ts";
 
+const OBSERVER = "observer";
+
 const CHECK_INTERVAL_MS = 250;
+
+/** No attempt can be set up on a Redis that lives for a shorter time. */
+const REDIS_CHECK_INTERVAL_MS = 10;
+
+/** The time in which the observer reconnects and searches Redis for words. */
+const OBSERVE_MS = 2500;
 
 /** The time after the last fault in which the run must end: its recovery and longest quiet period. */
 const FINISH_MS = 75_000;
 
 /** The time in which the hosts must notice that the run has ended, and exit. */
 const LEAVE_MS = 15_000;
+
+/** The further time for which a host waits for the next attempt, if Redis has lost the end of the run. */
+const NEXT_ATTEMPT_MS = 60_000;
 
 export default jobTest(await installJob());
 
@@ -37,82 +53,110 @@ export function jobTest(directory: string): SimulationTest {
     const scenario = drawScenario(() => sim.random());
     sim.note(`Redis has the settings ${JSON.stringify(scenario.redisConfig)}`);
     await sim.redis(REDIS, { config: scenario.redisConfig });
-    await new JobRun(sim, scenario).perform(directory);
+    await new JobRun(sim, scenario, directory).perform();
   };
 }
 
 class JobRun {
   readonly #sim: Simulation;
   readonly #scenario: JobScenario;
+  readonly #directory: string;
   readonly #invariants: JobInvariants;
   readonly #machines: readonly string[];
   /** The incidents whose phase has not begun. */
   readonly #waiting: Set<Incident>;
   readonly #incidents: Promise<void>[] = [];
 
-  constructor(sim: Simulation, scenario: JobScenario) {
+  constructor(sim: Simulation, scenario: JobScenario, directory: string) {
+    this.#directory = directory;
     this.#sim = sim;
     this.#scenario = scenario;
     this.#invariants = new JobInvariants(sim, scenario);
-    this.#machines = [COORDINATOR, ...scenario.hosts];
+    this.#machines = machinesOf(scenario);
     this.#waiting = new Set(scenario.incidents);
   }
 
-  async perform(directory: string): Promise<void> {
+  async perform(): Promise<void> {
     const sim = this.#sim;
     const invariants = this.#invariants;
-    const { faults, isCoordinatorReplaced } = this.#scenario;
-    await this.#start(directory);
+    const { faults, platform } = this.#scenario;
+    sim.count(`runs on ${platform}`);
+    const watching = setInterval(() => invariants.attempts.watchRedis(), REDIS_CHECK_INTERVAL_MS);
+    await this.#start();
     const { afterMs, ...options } = faults;
     invariants.disturb(afterMs + faults.durationMs);
     const healed = sim.sleep(afterMs).then(() => sim.injectFaults(options));
-    await this.#waitFor(
-      "the run has not ended",
-      FINISH_MS,
-      () => invariants.exitCode !== undefined || invariants.isWinLost,
-    );
-    const { isWinLost } = invariants;
+    await this.#waitFor("the run has not ended", FINISH_MS, () => invariants.hasEnded);
     this.#waiting.clear();
     await Promise.all([healed, ...this.#incidents]);
-    // Hosts restore a run that Redis has lost, and cannot know that it had ended.
-    if (!invariants.mayHaveLostData) {
-      invariants.disturb(0);
-      const haveHostsLeft = (): boolean =>
-        isCoordinatorReplaced || invariants.joinedHosts.size === 0;
-      await this.#waitFor("robots still run", LEAVE_MS, () => invariants.robots().length === 0);
-      await this.#waitFor("hosts still run", LEAVE_MS, haveHostsLeft);
-    }
+    const hasSurvivor = invariants.joinedHosts.size > 0;
+    await this.#waitForHosts();
+    await sim.sleep(OBSERVE_MS);
+    invariants.checkErasure(hasSurvivor);
+    clearInterval(watching);
     // The files that the summary names must be durable. Each machine reports them when it boots.
     for (const name of this.#machines) sim.powerCut(name);
     await Promise.all(this.#machines.map((name) => sim.restart(name)));
     await sim.sleep(1);
-    if (isWinLost) sim.count("wins that Redis lost");
-    else invariants.checkOutcome();
-    for (const name of [...this.#machines, REDIS]) sim.crash(name);
+    invariants.checkOutcome();
+    for (const name of [...this.#machines, OBSERVER, REDIS]) sim.crash(name);
   }
 
-  async #start(directory: string): Promise<void> {
+  async #start(): Promise<void> {
     const sim = this.#sim;
-    const { startDelaysMs, latenciesMs } = this.#scenario;
-    for (const [name, args] of commandsOf(this.#scenario)) {
-      sim.note(`${name} will run hearsay ${args.join(" ")}`);
-      await sim.host(name, "./machine_program.ts", {
-        args: [join(directory, "bin/hearsay.mjs"), ...args],
-        env: { START_DELAY_MS: String(startDelaysMs[name] ?? 0) },
-        readOnly: [directory],
-        onOutput: (line) => this.#onOutput(name, line),
-      });
-    }
+    const { latenciesMs } = this.#scenario;
+    await sim.host(OBSERVER, "./observer_program.ts", {
+      // Shorter words also occur in other text.
+      args: [REDIS, RUN, ...SECRET.split(" ").filter((word) => word.length > 4)],
+      onOutput: (line) => this.#invariants.attempts.onObservation(JSON.parse(line) as Observation),
+    });
+    for (const [name, command] of commandsOf(this.#scenario))
+      await this.#boot(name, command, (line) => this.#onOutput(name, line));
     for (const [name, latencyMs] of Object.entries(latenciesMs)) {
       sim.setLatency(latencyMs, name, REDIS);
       sim.setLatency(latencyMs, REDIS, name);
     }
   }
 
+  #boot(
+    name: string,
+    { args, env }: MachineCommand,
+    onOutput: (line: string) => void,
+  ): Promise<void> {
+    const variables = Object.entries(env).flatMap(([key, value]) =>
+      value ? `${key}=${value}` : [],
+    );
+    this.#sim.note(`${name} will run hearsay ${args.join(" ")} with ${variables.join(", ")}`);
+    return this.#sim.host(name, "./machine_program.ts", {
+      args: [join(this.#directory, "bin/hearsay.mjs"), ...args],
+      env: { ...env, START_DELAY_MS: String(this.#scenario.startDelaysMs[name] ?? 0) },
+      readOnly: [this.#directory],
+      onOutput,
+    });
+  }
+
+  /** Requires the robots to exit, and the hosts too, unless they wait for further runs. */
+  async #waitForHosts(): Promise<void> {
+    const invariants = this.#invariants;
+    const { joinedHosts, attempts } = invariants;
+    invariants.disturb(0);
+    await this.#waitFor("robots still run", LEAVE_MS, () => invariants.robots().length === 0);
+    if (this.#scenario.isCoordinatorReplaced) return this.#sim.sleep(LEASE_MS);
+    await this.#waitFor("hosts still run", LEAVE_MS, () =>
+      joinedHosts.values().every((joinedAtMs) => attempts.crashCount(joinedAtMs) > 0),
+    );
+    await this.#waitFor(
+      "hosts still wait",
+      LEAVE_MS + NEXT_ATTEMPT_MS,
+      () => joinedHosts.size === 0,
+    );
+  }
+
   /** Checks the invariants until `isDone`, for at most `timeoutMs` after the last fault. */
   async #waitFor(problem: string, timeoutMs: number, isDone: () => boolean): Promise<void> {
     while (!isDone()) {
       assert.ok(this.#invariants.calmMs < timeoutMs, `${problem} ${timeoutMs} ms after the faults`);
+      this.#invariants.findCoordinators();
       this.#invariants.checkSupervision();
       await this.#sim.sleep(CHECK_INTERVAL_MS);
     }
@@ -120,8 +164,16 @@ class JobRun {
 
   #onOutput(host: string, line: string): void {
     const event = this.#invariants.onOutput(host, line);
+    // The other processes of a container end with its command.
+    if (event === "command-exited" && this.#scenario.platform !== "shell")
+      for (const { pid } of this.#sim.processes(host).slice(1)) this.#sim.kill(host, pid);
+    this.#begin(event, host);
+  }
+
+  /** Schedules the incidents of a phase that has begun on `host`. */
+  #begin(phase: string | undefined, host: string): void {
     for (const incident of this.#waiting) {
-      if (incident.phase !== event) continue;
+      if (incident.phase !== phase) continue;
       this.#waiting.delete(incident);
       this.#invariants.disturb(incident.delayMs + incident.forMs);
       const strike = (): Promise<void> => this.#strike(incident, host);
@@ -139,10 +191,17 @@ class JobRun {
     const isMortal = host !== COORDINATOR || this.#scenario.isCoordinatorReplaced;
     const signal = (pid: number | undefined, name: NodeJS.Signals): boolean =>
       pid !== undefined && sim.kill(host, pid, name);
-    const target = kind === "restart-redis" || kind === "isolate-coordinator" ? "" : ` on ${host}`;
+    const target = ["restart-redis", "isolate-coordinator", "ctrl-c", "stop"].includes(kind)
+      ? ""
+      : ` on ${host}`;
     sim.note(`incident: ${kind}${target}, after ${phase}`);
     sim.count(`incidents after ${phase}`);
+    this.#begin(kind, host);
     switch (kind) {
+      case "ctrl-c":
+        return this.#interrupt();
+      case "stop":
+        return this.#stop();
       case "kill-robot":
         return void signal(robot, "SIGKILL");
       case "freeze-robot":
@@ -163,7 +222,8 @@ class JobRun {
         return void signal(command, "SIGCONT");
       case "isolate":
       case "isolate-coordinator": {
-        const heal = sim.partition([kind === "isolate" ? host : COORDINATOR]);
+        const [coordinator = host] = this.#invariants.findCoordinators();
+        const heal = sim.partition([kind === "isolate" ? host : coordinator]);
         return sim.sleep(forMs).then(heal);
       }
       case "reset-connections":
@@ -172,13 +232,40 @@ class JobRun {
         sim.crash(REDIS);
         await sim.sleep(forMs);
         return sim.restart(REDIS, { eraseDisk: !isRedisDurable(this.#scenario) });
-      case "restart-redis-during-stall":
+      case "stall-redis-and-host":
         this.#invariants.areRobotsSpared = true;
+        // Every lease expires, and one host is late in taking its own again.
+        this.#invariants.disturb(LEASE_MS + forMs);
+        sim.pause(REDIS);
+        await sim.sleep(LEASE_MS);
         sim.pause(host);
-        await sim.restart(REDIS);
+        sim.resume(REDIS);
         await sim.sleep(forMs);
         return sim.resume(host);
     }
+  }
+
+  /** Presses Ctrl-C, which `docker compose up` turns into SIGTERM for every container. */
+  #interrupt(): void {
+    const isCompose = this.#scenario.platform === "compose";
+    this.#invariants.request("ctrl-c")();
+    for (const host of isCompose ? this.#machines : [COORDINATOR]) {
+      const pid = this.#pidOf(host, "command");
+      this.#sim.kill(host, this.#pidOf(host, "init")!, "SIGUSR1");
+      if (pid !== undefined) this.#sim.kill(host, pid, isCompose ? "SIGTERM" : "SIGINT");
+    }
+  }
+
+  /** Runs `hearsay stop` on another machine. It may fail, for example while Redis is down. */
+  async #stop(): Promise<void> {
+    const onSuccess = this.#invariants.request("stop");
+    const exited = Promise.withResolvers<void>();
+    await this.#boot("user", STOP_COMMAND, (line) => {
+      assert.doesNotMatch(line, /unexpected error/);
+      if (line.includes('"code":0')) onSuccess();
+      if (line.includes("command-exited")) exited.resolve();
+    });
+    await exited.promise;
   }
 
   /** Requires a frozen robot to be gone once its host has had the time to notice it. */

@@ -3,7 +3,8 @@
  * command exited and which results are on the disk, as a {@linkcode MachineReport} on stdout.
  *
  * Like a container with the policy `on-failure`, it starts the command again after a signal or a
- * reboot, but not once the command has exited by itself.
+ * reboot, but not once the command has exited by itself, or after SIGUSR1, which stands for the
+ * user's intent to end it.
  *
  * @module
  */
@@ -16,21 +17,23 @@ import { setTimeout as sleep } from "node:timers/promises";
 export interface MachineReport {
   readonly event: "booted" | "command-exited";
   readonly code?: number | null;
-  /** Whether the command was killed or asked to stop, and will be started again. */
-  readonly wasStopped?: boolean;
+  /** The exit code, once the command has exited by itself and will not be started again. */
+  readonly finalCode?: number;
   /** The content of each copy of the secret, by absolute path. */
   readonly files: Readonly<Record<string, string>>;
   /** The directories that have a complete report.html, and a run.json with the outcome. */
   readonly recordedRuns: readonly string[];
 }
 
-/** Exists once the command has exited by itself. */
+/** Holds the exit code once the command has exited by itself. */
 const FINISHED_FILE = "finished";
 
 const RESTART_DELAY_MS = 1000;
 
 // The machine stays up even while it runs no command.
 process.on("SIGHUP", () => {});
+let isEnded = false;
+process.on("SIGUSR1", () => (isEnded = true));
 setInterval(() => {}, 3_600_000);
 
 report({ event: "booted" });
@@ -39,20 +42,23 @@ void supervise();
 async function supervise(): Promise<void> {
   await sleep(Number(process.env["START_DELAY_MS"] ?? 0));
   while (!fs.existsSync(FINISHED_FILE)) {
+    if (isEnded) return;
     const command = spawn(process.execPath, process.argv.slice(2), { stdio: "inherit" });
     // SIGHUP stands for `docker restart`.
     process.removeAllListeners("SIGHUP").on("SIGHUP", () => command.kill("SIGTERM"));
     const [code] = (await once(command, "exit")) as [number | null];
     if (code !== null && !command.killed) {
-      fs.writeFileSync(FINISHED_FILE, "");
+      fs.writeFileSync("code", String(code));
+      fs.fsyncSync(fs.openSync("code", "r"));
+      fs.renameSync("code", FINISHED_FILE);
       fs.fsyncSync(fs.openSync(".", "r"));
     }
-    report({ event: "command-exited", code, wasStopped: code === null || command.killed });
+    report({ event: "command-exited", code });
     await sleep(RESTART_DELAY_MS);
   }
 }
 
-function report(fields: Omit<MachineReport, "files" | "recordedRuns">): void {
+function report(fields: Pick<MachineReport, "event" | "code">): void {
   const paths = fs.readdirSync(".", { recursive: true, encoding: "utf8" });
   const copies = paths.filter((path) => /(^|\/)(secret|out)\.txt$/.test(path));
   const files = copies.map((path) => [resolve(path), fs.readFileSync(path, "utf8")] as const);
@@ -63,5 +69,10 @@ function report(fields: Omit<MachineReport, "files" | "recordedRuns">): void {
       matches(`${path}/report.html`, /<\/html>\s*$/) &&
       matches(`${path}/run.json`, /"result":[^]*\n}\n$/),
   );
-  console.log(JSON.stringify({ ...fields, files: Object.fromEntries(files), recordedRuns }));
+  const finalCode = paths.includes(FINISHED_FILE)
+    ? Number(fs.readFileSync(FINISHED_FILE, "utf8"))
+    : undefined;
+  console.log(
+    JSON.stringify({ ...fields, finalCode, files: Object.fromEntries(files), recordedRuns }),
+  );
 }

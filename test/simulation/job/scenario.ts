@@ -7,13 +7,18 @@ import type { RuleKind } from "../../../lib/faults/plan.ts";
 import { type Random, randomBelow } from "../../../lib/random.ts";
 
 export const SECRET = "the quick brown fox jumps over the lazy dog";
+export const RUN = "demo";
 export const COORDINATOR = "coordinator";
 export const REDIS = "redis";
 
 /** The log events at which an incident can strike, and the time at which the secret is distributed. */
 const PHASES = ["distributing", "robot-spawned", "robot-joined", "winner", "written"] as const;
 
-export type Phase = (typeof PHASES)[number];
+/** The further phases begin when the coordinator announces an attempt, and with another incident. */
+export type Phase = (typeof PHASES)[number] | "next-attempt" | "restart-redis" | UserAction;
+
+/** The ways in which a user ends a run. */
+export type UserAction = "ctrl-c" | "stop";
 
 const INCIDENT_KINDS = [
   "kill-robot",
@@ -30,7 +35,7 @@ const INCIDENT_KINDS = [
 
 /** A fault that is aimed at a phase of the run, which faults at random times would rarely hit. */
 export interface Incident {
-  readonly kind: (typeof INCIDENT_KINDS)[number] | "restart-redis-during-stall";
+  readonly kind: (typeof INCIDENT_KINDS)[number] | "stall-redis-and-host" | UserAction;
   readonly phase: Phase;
   /** The time after the first event of the phase. */
   readonly delayMs: number;
@@ -38,6 +43,8 @@ export interface Incident {
 }
 
 export interface JobScenario {
+  /** The origin of the commands. Compose has no machine for the coordinator. */
+  readonly platform: "shell" | "compose" | "kubernetes";
   /** The machines that run `hearsay host`. */
   readonly hosts: readonly string[];
   /** The number of robot processes, and how many of them the coordinator's machine may run. */
@@ -45,14 +52,15 @@ export interface JobScenario {
   readonly hostedGroupCount: number;
   readonly robotsPerProcess: number;
   readonly quietMs: number;
-  /** Further options of `hearsay run`. */
-  readonly flags: readonly string[];
+  readonly isSecretHidden: boolean;
+  /** Further variables for `hearsay run`. */
+  readonly settings: Readonly<Record<string, string>>;
   /** The time from a machine's boot to the start of its command. @default 0 */
   readonly startDelaysMs: Readonly<Record<string, number>>;
   /** The one-way latency between Redis and each machine that has a slow link. */
   readonly latenciesMs: Readonly<Record<string, number>>;
   readonly redisConfig: Readonly<Record<string, string | number>>;
-  /** Whether a coordinator that dies is started again, and the hosts wait for further runs. */
+  /** Whether a coordinator that dies is replaced. */
   readonly isCoordinatorReplaced: boolean;
   readonly incidents: readonly Incident[];
   readonly faults: {
@@ -70,25 +78,35 @@ const INCIDENT_MS_MAX = 6000;
 /** The longest stall that a host's robots must survive. It is well below the lease of 3 s. */
 const HARMLESS_STALL_MS_MAX = 1500;
 
-/** Draws a scenario. Three in five concentrate on a weak spot, which a random mix rarely reaches. */
+/** Draws a scenario. Seven in ten concentrate on a weak spot, which a random mix rarely reaches. */
 export function drawScenario(random: Random): JobScenario {
   const focus = pick(random, [
+    drawMix,
     drawMix,
     drawMix,
     drawFrozenRobot,
     drawHarmlessFaults,
     drawTroubledEnding,
+    drawLostWin,
+    drawLostAttempts,
+    drawUserAction,
+    drawUserAction,
   ]);
   const scenario = focus(random);
-  return { ...scenario, redisConfig: { ...scenario.redisConfig, hz: pick(random, [10, 100]) } };
+  // Compression would hide words from the observer.
+  const redisConfig = { hz: pick(random, [10, 100]), rdbcompression: "no" };
+  return { ...scenario, redisConfig: { ...redisConfig, ...scenario.redisConfig } };
 }
 
 /** Draws any deployment with any faults. */
-function drawMix(random: Random): JobScenario {
+function drawMix(
+  random: Random,
+  platform = pick<JobScenario["platform"]>(random, ["shell", "shell", "compose", "kubernetes"]),
+): JobScenario {
   const upTo = (max: number): number => randomBelow(random, max + 1);
-  const isCoordinatorReplaced = random() < 0.4;
+  const isCoordinatorReplaced = platform !== "shell" || random() < 0.25;
   const hosts = ["a", "b", "c"].slice(0, pick(random, [2, 2, 3]));
-  const machines = [COORDINATOR, ...hosts];
+  const machines = platform === "compose" ? hosts : [COORDINATOR, ...hosts];
   const drawIncident = (): Incident => {
     const kind = pick(random, INCIDENT_KINDS);
     const phase = pick(random, kind.endsWith("-robot") ? PHASES.slice(1, -1) : PHASES);
@@ -96,22 +114,28 @@ function drawMix(random: Random): JobScenario {
   };
   const slow = machines.filter(() => random() < 0.3);
   return {
+    platform,
     hosts,
-    groupCount: 2 + upTo(2),
+    groupCount: platform === "compose" ? hosts.length : 2 + upTo(2),
     robotsPerProcess: pick(random, [1, 1, 1, 3]),
     hostedGroupCount: pick(random, [0, 0, 1]),
     // A long quiet period keeps the robots running after the faults, where their recovery shows.
     quietMs: pick(random, [300, 1000, 1000, 5000, 30_000]),
-    flags: [
-      ["--copies", pick(random, ["1", "2"]), "--gossip-interval", pick(random, ["200ms", "500ms"])],
-      random() < 0.3 ? ["--wait-for-all"] : [],
-      random() < 0.5 ? ["--show-secret"] : [],
-    ].flat(),
+    isSecretHidden: random() < 0.7,
+    settings: {
+      HEARSAY_COPIES: pick(random, ["1", "2"]),
+      HEARSAY_GOSSIP_INTERVAL: pick(random, ["200ms", "500ms"]),
+      ...(random() < 0.3 && { HEARSAY_WAIT_FOR_ALL: "1" }),
+    },
     isCoordinatorReplaced,
     // A host that joins late makes the others give up robots.
     startDelaysMs: Object.fromEntries(machines.map((name) => [name, upTo(2000)])),
     latenciesMs: Object.fromEntries(slow.map((name) => [name, 20 + upTo(130)])),
-    redisConfig: pick(random, [{}, {}, { appendfsync: "everysec" }, { appendonly: "no" }]),
+    // Kubernetes can use any Redis, but the containers of Compose elect a coordinator only with its own.
+    redisConfig:
+      platform === "compose"
+        ? { appendonly: "no", hz: 100 }
+        : pick(random, [{}, { appendfsync: "everysec" }, { appendonly: "no" }]),
     incidents: Array.from({ length: 1 + upTo(2) }, drawIncident),
     faults: {
       afterMs: upTo(4000),
@@ -135,9 +159,9 @@ function drawFrozenRobot(random: Random): JobScenario {
 
 /** Draws faults that are no reason to restart a robot, so that any restart is a bug. */
 function drawHarmlessFaults(random: Random): JobScenario {
-  const mix = drawMix(random);
-  const incidents = [4000, 9000].map((fromMs): Incident => ({
-    kind: "restart-redis-during-stall",
+  const mix = drawMix(random, "shell");
+  const incidents = [4000, 12_000].map((fromMs): Incident => ({
+    kind: "stall-redis-and-host",
     phase: "robot-joined",
     delayMs: fromMs + randomBelow(random, 1000),
     forMs: randomBelow(random, HARMLESS_STALL_MS_MAX),
@@ -145,21 +169,20 @@ function drawHarmlessFaults(random: Random): JobScenario {
   return {
     ...mix,
     hostedGroupCount: 0,
-    quietMs: 20_000,
+    quietMs: 25_000,
     isCoordinatorReplaced: false,
     startDelaysMs: { [COORDINATOR]: 1500 },
     latenciesMs: Object.fromEntries(
       Object.entries(mix.latenciesMs).map(([name, ms]) => [name, ms / 3]),
     ),
-    redisConfig: { appendonly: "no" },
     incidents,
-    faults: { ...mix.faults, afterMs: 16_000, hosts: [REDIS], kinds: ["crash", "pause", "reset"] },
+    faults: { ...mix.faults, afterMs: 22_000, hosts: [REDIS], kinds: ["pause", "reset"] },
   };
 }
 
 /** Draws a distant coordinator that loses Redis within the few round trips in which the run ends. */
 function drawTroubledEnding(random: Random): JobScenario {
-  const mix = drawMix(random);
+  const mix = drawMix(random, pick(random, ["shell", "kubernetes"]));
   const latencyMs = 50 + randomBelow(random, 100);
   const incident: Incident = {
     kind: pick(random, ["isolate-coordinator", "restart-redis"]),
@@ -178,35 +201,89 @@ function drawTroubledEnding(random: Random): JobScenario {
   };
 }
 
+/** Draws a Redis that loses its data just after the write, which the coordinator has not seen. */
+function drawLostWin(random: Random): JobScenario {
+  const mix = drawMix(random);
+  const incidents: Incident[] = [
+    { kind: "isolate-coordinator", phase: "winner", delayMs: 0, forMs: 1500 },
+    { kind: "restart-redis", phase: "written", delayMs: randomBelow(random, 1200), forMs: 500 },
+  ];
+  const faults = { ...mix.faults, afterMs: 0, durationMs: 1000 };
+  return { ...mix, quietMs: 1000, redisConfig: { appendonly: "no" }, faults, incidents };
+}
+
+/**
+ * Draws a restart of Redis while the secret is dealt, or while the robots are about to claim, and
+ * further incidents while the next attempt is set up. Slow links make each of its steps a target.
+ */
+function drawLostAttempts(random: Random): JobScenario {
+  const mix = drawMix(random);
+  const latencyMs = 10 + randomBelow(random, 60);
+  const during = (phase: Phase, roundTrips: number): Incident => ({
+    kind: "restart-redis",
+    phase,
+    delayMs: randomBelow(random, 2 * latencyMs * roundTrips),
+    forMs: drawDelayMs(random),
+  });
+  const beforeClaim = { ...during("robot-joined", 1), delayMs: 3500, forMs: INCIDENT_MS_MAX };
+  const slow = mix.platform === "compose" ? mix.hosts : [COORDINATOR];
+  return {
+    ...mix,
+    quietMs: 4000,
+    latenciesMs: Object.fromEntries(slow.map((name) => [name, latencyMs])),
+    faults: { ...mix.faults, afterMs: 0, durationMs: 1000 },
+    incidents: [
+      pick(random, [during("distributing", 10), beforeClaim]),
+      during("next-attempt", 30),
+      { ...during("next-attempt", 30), kind: pick(random, INCIDENT_KINDS) },
+    ],
+  };
+}
+
+/**
+ * Draws a user who ends the run, mostly just before, during or after a restart of Redis. No machine
+ * fails, because a coordinator that is started again would rightly begin a new run.
+ */
+function drawUserAction(random: Random): JobScenario {
+  const mix = drawMix(random);
+  const action = pick<UserAction>(random, ["ctrl-c", "stop"]);
+  const phase = pick(random, PHASES);
+  const forMs = pick(random, [0, 500, 3000]);
+  const restart = { kind: "restart-redis", delayMs: drawDelayMs(random), forMs } as const;
+  const end = { kind: action, delayMs: drawDelayMs(random), forMs: 0 };
+  return {
+    ...mix,
+    quietMs: pick(random, [1000, 10_000, 10_000]),
+    faults: { afterMs: 0, durationMs: 1000, hosts: [REDIS], kinds: ["pause", "reset"] },
+    incidents: pick<Incident[]>(random, [
+      [{ ...end, phase }],
+      [
+        { ...end, phase },
+        { ...restart, phase: action },
+      ],
+      [
+        { ...restart, phase },
+        { ...end, phase: "restart-redis" },
+      ],
+      [
+        { ...restart, phase },
+        { ...end, phase: "restart-redis", delayMs: forMs + end.delayMs },
+      ],
+      [
+        { ...restart, phase },
+        { ...end, phase: "next-attempt" },
+      ],
+    ]),
+  };
+}
+
 /** Draws the time from a phase to its incident. Most are short, because most phases are. */
 function drawDelayMs(random: Random): number {
   return Math.floor(2000 * random() ** 3);
 }
 
-/** Returns the arguments of `hearsay` on each machine. */
-export function commandsOf(scenario: JobScenario): Map<string, string[]> {
-  const { groupCount, robotsPerProcess, hostedGroupCount, isCoordinatorReplaced } = scenario;
-  // A replacement reads the deadline from the clock of Redis, which faults can set hours ahead.
-  const timeout = isCoordinatorReplaced ? "24h" : "10m";
-  const common = ["--redis", `redis://${REDIS}`, "--log-level", "debug"];
-  const run = [
-    ["run", "--run", "job", "--json", "--secret", SECRET, "--out", "out.txt", "--wait", "10m"],
-    ["--robots", groupCount * robotsPerProcess, "--robots-per-process", robotsPerProcess],
-    ["--hosted", hostedGroupCount * robotsPerProcess, "--quiet-period", `${scenario.quietMs}ms`],
-    // The default limit leaves too little time for several restarts within a long quiet period.
-    scenario.quietMs > 10_000 ? ["--timeout", timeout] : [],
-    [...scenario.flags, ...(isCoordinatorReplaced ? ["--again"] : []), ...common],
-  ];
-  const host = [
-    "host",
-    "job",
-    ...(isCoordinatorReplaced ? ["--repeat"] : ["--wait", "10m"]),
-    ...common,
-  ];
-  return new Map([
-    [COORDINATOR, run.flat().map(String)],
-    ...scenario.hosts.map((name) => [name, host] as const),
-  ]);
+export function machinesOf({ platform, hosts }: JobScenario): readonly string[] {
+  return platform === "compose" ? hosts : [COORDINATOR, ...hosts];
 }
 
 /** Returns whether Redis keeps every acknowledged write through every fault. */

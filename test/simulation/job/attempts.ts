@@ -1,0 +1,92 @@
+/**
+ * The guarantees about attempts, checked against the restarts of Redis, the settings of the robot
+ * processes, and what observer_program.ts finds in Redis.
+ *
+ * @module
+ */
+import assert from "node:assert/strict";
+
+import type { RunResult } from "../../../coordinator/results/run_result.ts";
+import type { Simulation } from "../../../lab/simulator/mod.ts";
+import type { Observation } from "./observer_program.ts";
+import { REDIS } from "./scenario.ts";
+
+export class AttemptInvariants {
+  /** The keys that contained a word of the secret when the observer last searched for one. */
+  keysWithWords: readonly string[] = [];
+  readonly #sim: Simulation;
+  #redisPid: number | undefined;
+  /** The times at which a Redis process has ended. */
+  readonly #crashesMs: number[] = [];
+  /** The seed of each attempt, by its ID. Faults can hide an attempt from the observer. */
+  readonly #seeds = new Map<string | undefined, string>();
+  /** The winner of each attempt, by its ID. */
+  readonly #winners = new Map<string | undefined, string>();
+
+  constructor(sim: Simulation) {
+    this.#sim = sim;
+  }
+
+  /** The number of different seeds. Each belongs to one run, because the job draws them at random. */
+  get runCount(): number {
+    return new Set(this.#seeds.values()).size;
+  }
+
+  get hasWinner(): boolean {
+    return this.#winners.size > 0;
+  }
+
+  /** Notices a crash of Redis. It must be called more often than Redis can restart. */
+  watchRedis(): void {
+    const pid = this.#sim.processes(REDIS)[0]?.pid;
+    if (this.#redisPid !== undefined && pid !== this.#redisPid)
+      this.#crashesMs.push(this.#sim.nowMs());
+    this.#redisPid = pid;
+  }
+
+  /** Counts the crashes of Redis in a period, by default the whole simulation. */
+  crashCount(fromMs = 0, untilMs = Infinity): number {
+    return this.#crashesMs.filter((atMs) => fromMs <= atMs && atMs <= untilMs).length;
+  }
+
+  onObservation(observation: Observation): void {
+    if (observation[0] === "words") return void (this.keysWithWords = observation.slice(1));
+    const [, id, seed, isClaimed] = observation;
+    assert.ok(id || !isClaimed, "a robot has set the winner key outside its attempt");
+    if (!id || !seed) return;
+    this.#seeds.set(id, seed);
+    assert.ok(
+      this.#seenCount(seed) <= 1 + this.crashCount(),
+      "a new attempt has started without a restart of Redis",
+    );
+  }
+
+  onWin(id: string | undefined, winner: string): void {
+    const first = this.#winners.get(id) ?? winner;
+    assert.ok(first === winner, `${first} and ${winner} both won`);
+    this.#winners.set(id, winner);
+  }
+
+  /** Returns whether each field of the summary that concerns attempts is true. */
+  judge({
+    seed,
+    winner,
+    attempts,
+    lostAttempts,
+  }: RunResult): Partial<Record<keyof RunResult, boolean>> {
+    const seenCount = this.#seenCount(seed);
+    this.#sim.count("lost attempts", attempts - 1);
+    this.#sim.count("attempts that the observer missed", attempts - seenCount);
+    return {
+      winner: this.#winners
+        .entries()
+        .some(([id, robot]) => robot === winner && (this.#seeds.get(id) ?? seed) === seed),
+      attempts: seenCount <= attempts && attempts <= 1 + this.crashCount(),
+      lostAttempts: lostAttempts.length === attempts - 1,
+    };
+  }
+
+  #seenCount(seed: string): number {
+    return [...this.#seeds.values()].filter((each) => each === seed).length;
+  }
+}

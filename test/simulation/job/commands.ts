@@ -1,0 +1,98 @@
+/**
+ * The command and environment of each machine. Those of containers are read from docker-compose.yml
+ * and deploy/kubernetes, and a scenario changes only the settings that a user would.
+ *
+ * @module
+ */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { parseEnv } from "node:util";
+import { parse } from "yaml";
+
+import { ROOT } from "../../../tools/entries.ts";
+import { containerOf, IMAGE_ENVIRONMENT, type Variables } from "../../support/compose.ts";
+import { COORDINATOR, type JobScenario, REDIS, RUN, SECRET } from "./scenario.ts";
+
+/** The arguments and environment of `hearsay`. */
+export interface MachineCommand {
+  readonly args: readonly string[];
+  readonly env: Variables;
+}
+
+const LOGGING = { HEARSAY_LOG_LEVEL: "debug" };
+const COMMON = { ...LOGGING, HEARSAY_REDIS: `redis://${REDIS}` };
+
+// A simulated test cannot read real files, so they are read when this module is loaded.
+const KUBERNETES = {
+  coordinator: podArguments("coordinator.yml"),
+  host: podArguments("hosts.yml"),
+  settings: parseEnv(readManifest("settings.env")) as Variables,
+};
+
+export const STOP_COMMAND: MachineCommand = { args: ["stop", RUN], env: COMMON };
+
+/** Returns the command of each machine. */
+export function commandsOf(scenario: JobScenario): Map<string, MachineCommand> {
+  const commands = { shell: inShell, compose: inCompose, kubernetes: inKubernetes };
+  const [host, coordinator] = commands[scenario.platform](scenario);
+  const hosts = scenario.hosts.map((name) => [name, host] as const);
+  return new Map(coordinator ? [[COORDINATOR, coordinator], ...hosts] : hosts);
+}
+
+type Commands = [host: MachineCommand, coordinator?: MachineCommand];
+
+function inShell(scenario: JobScenario): Commands {
+  const { hostedGroupCount, robotsPerProcess, isCoordinatorReplaced } = scenario;
+  const run = `run --run ${RUN} --out out.txt --wait 10m --hosted ${hostedGroupCount * robotsPerProcess}`;
+  return [
+    { args: ["host", RUN, isCoordinatorReplaced ? "--repeat" : "--wait=10m"], env: COMMON },
+    {
+      args: [...run.split(" "), ...(isCoordinatorReplaced ? ["--again"] : [])],
+      env: { ...COMMON, ...settingsOf(scenario) },
+    },
+  ];
+}
+
+/** The containers count each other, as with `--scale`, and elect one to start the coordinator. */
+function inCompose(scenario: JobScenario): Commands {
+  const variables = { ...LOGGING, ...settingsOf(scenario), HEARSAY_ROBOTS: "" };
+  const { args, env } = containerOf("robot", variables);
+  return [{ args, env: { ...env, DNS_robot: scenario.hosts.join() } }];
+}
+
+function inKubernetes(scenario: JobScenario): Commands {
+  const env = { ...IMAGE_ENVIRONMENT, ...COMMON };
+  return [
+    { args: KUBERNETES.host, env },
+    {
+      args: KUBERNETES.coordinator,
+      env: { ...env, ...KUBERNETES.settings, ...settingsOf(scenario) },
+    },
+  ];
+}
+
+function settingsOf(scenario: JobScenario): Variables {
+  const { groupCount, robotsPerProcess, quietMs, isCoordinatorReplaced } = scenario;
+  return {
+    HEARSAY_JSON: "1",
+    HEARSAY_SECRET: SECRET,
+    HEARSAY_ROBOTS: String(groupCount * robotsPerProcess),
+    HEARSAY_QUIET_PERIOD: `${quietMs}ms`,
+    ...(robotsPerProcess > 1 && { HEARSAY_ROBOTS_PER_PROCESS: String(robotsPerProcess) }),
+    ...(!scenario.isSecretHidden && { HEARSAY_SHOW_SECRET: "1" }),
+    // The default limit leaves too little time for several restarts within a long quiet period. A
+    // replacement reads a fixed deadline from the clock of Redis, which faults can set hours ahead.
+    ...((quietMs > 10_000 || scenario.platform === "kubernetes") && {
+      HEARSAY_TIMEOUT: isCoordinatorReplaced ? "24h" : "10m",
+    }),
+    ...scenario.settings,
+  };
+}
+
+function podArguments(file: string): string[] {
+  return parse(readManifest(file)).spec.template.spec.containers[0].args;
+}
+
+function readManifest(file: string): string {
+  return readFileSync(join(ROOT, "deploy/kubernetes", file), "utf8");
+}

@@ -1,0 +1,70 @@
+/**
+ * Polls Redis for the stored attempt and for words of the secret, and prints each change as an
+ * {@linkcode Observation}. It shares no code with the job, and it writes nothing.
+ *
+ * Its arguments are the host of Redis, the name of the run, and the words.
+ *
+ * @module
+ */
+import { connect } from "node:net";
+import { createInterface } from "node:readline";
+
+export type Observation =
+  | readonly [kind: "attempt", id: string | false, seed: string | false, isClaimed: boolean]
+  | readonly [kind: "words", ...keys: string[]];
+
+const ATTEMPT_SCRIPT = `-- Observe the attempt.
+local id, config = unpack(redis.call('HMGET', ARGV[1] .. 'run', 'id', 'config'))
+local isClaimed = redis.call('EXISTS', ARGV[1] .. 'winner') == 1
+return cjson.encode({'attempt', config and id, config and cjson.decode(config).seed, isClaimed})`;
+
+const WORDS_SCRIPT = `-- Find the words.
+local keys, found = redis.call('KEYS', '*'), {'words'}
+table.sort(keys)
+for _, key in ipairs(keys) do
+  local value = redis.call('DUMP', key) or ''
+  for _, word in ipairs(ARGV) do
+    if value:find(word, 1, true) then table.insert(found, key) break end
+  end
+end
+return cjson.encode(found)`;
+
+const POLL_MS = 100;
+
+/** The search for words reads every key, so only every tenth poll includes it. */
+const POLLS_PER_SEARCH = 10;
+
+/** A connection that a fault has silenced is replaced sooner than TCP would retransmit. */
+const SILENCE_MS_MAX = 500;
+
+const [host, run, ...words] = process.argv.slice(2);
+const latest = new Map<string, string>();
+observe();
+
+function observe(): void {
+  const socket = connect(6379, host);
+  const silence = setTimeout(() => socket.destroy(), SILENCE_MS_MAX);
+  const evaluate = (script: string, ...args: string[]): void => {
+    const parts = ["EVAL", script, "0", ...args].map((part) => `$${part.length}\r\n${part}\r\n`);
+    socket.write(`*${parts.length}\r\n${parts.join("")}`);
+  };
+  let pollCount = 0;
+  const polling = setInterval(() => {
+    evaluate(ATTEMPT_SCRIPT, `hearsay:{${run}}:`);
+    if (pollCount++ % POLLS_PER_SEARCH === 0) evaluate(WORDS_SCRIPT, ...words);
+  }, POLL_MS);
+  socket.on("close", () => {
+    clearInterval(polling);
+    setTimeout(observe, POLL_MS);
+  });
+  // The connection closes after an error.
+  const lines = createInterface(socket.on("error", () => {})).on("error", () => {});
+  lines.on("line", (line) => {
+    silence.refresh();
+    if (line.startsWith("-ERR")) throw new Error(line);
+    if (!/^\[.*\]$/.test(line)) return;
+    const [kind] = JSON.parse(line) as Observation;
+    if (line !== latest.get(kind)) console.log(line);
+    latest.set(kind, line);
+  });
+}
