@@ -13,7 +13,7 @@ import { outlastOutage } from "../../robots/redis/errors.ts";
  */
 export const RETRY_DELAY_MS = 500;
 
-/** Longest expected wait while processes start together or hosts elect a coordinator. */
+/** Longest expected wait while processes start together. */
 const LONG_WAIT_MS = 10_000;
 
 export class RetryUntil {

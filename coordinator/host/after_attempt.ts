@@ -24,12 +24,14 @@ interface LeaveOptions extends Required<OutageOptions> {
   readonly onContact: () => void;
 }
 
-/** Leaves the attempt of `store`. Returns whether another one has started, which needs this host. */
+type Answer = "next-attempt" | "finished" | "canceled" | "none";
+
+/** Leaves the attempt of `store`, and returns how the wait for the coordinator ended. */
 export async function leaveAttempt(
   store: RunStore,
   config: RunConfig,
   options: LeaveOptions,
-): Promise<boolean> {
+): Promise<Answer> {
   const erase = async (keepsResult: boolean): Promise<void> => {
     if (!config.isSecretHidden) return;
     await eraseSecret(store, { keepsResult });
@@ -45,13 +47,13 @@ export async function leaveAttempt(
   await outlastOutage(() => erase(keepsResult), options).catch((error: unknown) =>
     options.onWait(eraseWarning(store.run, error)),
   );
-  return answer === "next-attempt";
+  return answer;
 }
 
 async function waitForCoordinator(
   store: RunStore,
   { isCanceled, onWait, onContact }: LeaveOptions,
-): Promise<"next-attempt" | "finished" | "canceled" | "none"> {
+): Promise<Answer> {
   const startedAtMs = monotonicNowMs();
   const timeout = formatDuration(ACKNOWLEDGMENT_TIMEOUT_MS);
   for (let isExplained = false; !isCanceled(); await sleep(POLL_MS)) {

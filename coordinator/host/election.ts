@@ -15,7 +15,7 @@ import { robotId } from "../../lib/ids.ts";
 import { pollUntil, sleep } from "../../lib/platform/deadline.ts";
 import { PACKAGE_ROOT } from "../../lib/platform/paths.ts";
 import { close, connect } from "../../robots/redis/connect.ts";
-import { ignoreOutage } from "../../robots/redis/errors.ts";
+import { ignoreOutage, outlastOutage } from "../../robots/redis/errors.ts";
 import { COORDINATOR, type RunName } from "../../robots/redis/keys.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
@@ -60,6 +60,7 @@ export class Election {
   readonly #holder: string;
   readonly #messageKey: string;
   readonly #withdrawal = Promise.withResolvers<NodeJS.Signals>();
+  #hasWithdrawn = false;
   #isOver = false;
   /** The ID of a run that was already finished when this host arrived. */
   #earlierRunId: string | undefined;
@@ -84,6 +85,7 @@ export class Election {
    */
   withdraw(signal: NodeJS.Signals): void {
     this.#isOver = true;
+    this.#hasWithdrawn = true;
     this.#withdrawal.resolve(signal);
   }
 
@@ -100,7 +102,8 @@ export class Election {
   /** Returns whether this host has acquired the lease. */
   async #poll(): Promise<boolean> {
     const run = await this.#store.describeLatest();
-    const finishedRunId = run && !needsCoordinator(run) ? run.id : undefined;
+    const isFinished = run && !needsCoordinator(run) && run.end?.cause !== "replaced";
+    const finishedRunId = isFinished ? run.id : undefined;
     if (this.#message === undefined) {
       this.#earlierRunId = finishedRunId;
       await this.#send(`arrived:${this.#holder}`);
@@ -112,8 +115,7 @@ export class Election {
     this.#message = message;
 
     const hasFinished = finishedRunId !== undefined && finishedRunId !== this.#earlierRunId;
-    // A coordinator that replaces a run stops it first, so the run's state alone is not enough.
-    if (message === "finished" || (hasFinished && this.#vacantPolls > 1)) this.#isOver = true;
+    if (message === "finished" || hasFinished) this.#isOver = true;
     if (this.#isOver) return false;
     if (message === "resigning") await this.#send("accepted");
     return this.#vacantPolls >= VACANT_POLLS && this.#leases.acquire(COORDINATOR, this.#holder);
@@ -136,8 +138,11 @@ export class Election {
       const action = this.#isOver ? `giving up after ${STARTS_MAX} starts` : "electing another";
       printNotice(`the coordinator of run ${this.#options.run} was killed by ${signal}; ${action}`);
     } else this.#isOver = true;
-    // A coordinator that rejects a setting leaves no trace in Redis.
-    if (this.#isOver && !hasSuccessor) await this.#send("finished").catch(ignoreOutage);
+    if (this.#isOver && !hasSuccessor) {
+      // A coordinator that rejects a setting, or gives up during an outage, leaves no trace in Redis.
+      const isCanceled = (): boolean => this.#hasWithdrawn;
+      await outlastOutage(() => this.#send("finished"), { isCanceled }).catch(ignoreOutage);
+    }
     await this.#leases.release(COORDINATOR, this.#holder).catch(ignoreOutage);
   }
 

@@ -200,6 +200,14 @@ redis_restart() {
   grep -q "starting attempt 2" "$log" || fail "the new attempt was not reported"
   [ "$(grep -c "run demo, seed" "$log")" = 1 ] || fail "there were two coordinators"
   copy_results "$scratch/input"
+
+  step "the containers exit if Redis does not come back"
+  compose down
+  HEARSAY_SECRET_FILE= HEARSAY_TIMEOUT=15s compose up --detach --scale robot=2
+  eventually has_started 2
+  docker kill hearsay-redis-1
+  eventually has_exited
+  compose logs robot
 }
 
 robots_only() {

@@ -292,9 +292,9 @@ describe("the election", LONG, () => {
     const leader = start("robot");
     const pid = await coordinatorPidOf(leader);
     process.kill(pid, "SIGSTOP");
-    const follower = start("robot");
-    // This warning comes later than an election would.
-    await eventually(() => /host-waiting|run demo, seed/.test(outputOf([follower])));
+    const follower = start("robot", { HEARSAY_LOG_LEVEL: "info" });
+    // A host repeats this event after ten seconds, which is longer than an election takes.
+    await eventually(() => /host-waiting.*host-waiting|run demo, seed/s.test(outputOf([follower])));
     process.kill(pid, "SIGCONT");
     expect(await finishAll([leader, follower])).toMatchObject([
       { code: 0, stdout: expect.stringContaining("reconstructed the secret") },
