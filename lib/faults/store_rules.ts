@@ -34,7 +34,7 @@ export const STORE_RULES = {
     example: { everyMs: 5000, forMs: 500 },
   }),
 
-  /** The store loses its record of the winner, as if Redis had restarted without persistence. */
+  /** The store loses only the winner key, so a later robot wins too, and writes the same file. */
   "store-amnesia": define({
     fields: { ...window, everyMs },
     describe: (rule) => `erase all claims from the store about every ${duration(rule.everyMs)}`,

@@ -21,21 +21,18 @@ export function sha256(bytes: Uint8Array): string {
  * by a previous process of the same `writer`. Only the owner can read the file, because it may hold a
  * secret. If such a file already has the same content, it is only made durable.
  *
- * @param canCommit Checked just before the rename. If it returns false, the write is abandoned.
  * @param halfway Called when half of the bytes are written, so that a crash can be injected there.
- * @returns Whether the file is in place.
  * @throws Error from node:fs if the directory is not writable.
  */
 export async function writeAtomically(
   path: string,
   bytes: Uint8Array,
   writer: string,
-  canCommit: () => boolean = () => true,
   halfway?: () => Promise<void>,
-): Promise<boolean> {
+): Promise<void> {
   const directory = dirname(path);
   await mkdir(directory, { recursive: true });
-  if (await syncIfInPlace(path, bytes)) return true;
+  if (await syncIfInPlace(path, bytes)) return;
   const prefix = `.${basename(path)}.${writer}.`;
   for (const name of await readdir(directory)) {
     if (name.startsWith(prefix) && /^\d+\.tmp$/.test(name.slice(prefix.length)))
@@ -53,13 +50,8 @@ export async function writeAtomically(
   } finally {
     await file.close();
   }
-  if (!canCommit()) {
-    await rm(temporary, { force: true });
-    return false;
-  }
   await rename(temporary, path);
   await syncAncestors(NODE_FILE_SYSTEM, resolve(path));
-  return true;
 }
 
 /**

@@ -183,7 +183,7 @@ export class ResultPublisher {
       faults?.openFile();
       hasReachedDisk = true;
       const halfway = faults && ((): Promise<void> => faults.halfWritten());
-      return writeAtomically(path, secret, robot, () => true, halfway);
+      return writeAtomically(path, secret, robot, halfway).then(() => true);
     };
     // A second write would disturb one that is only slow, so later tries wait for the first.
     let pending: Promise<boolean> | undefined;

@@ -1,5 +1,5 @@
 /**
- * State machine for claiming the winner key and publishing the result. It performs no I/O, so real
+ * Decides whether a robot that has claimed the winner key has won. It performs no I/O, so real
  * and simulated robots share it.
  *
  * ```text
@@ -30,51 +30,12 @@ export type ClaimOutcome =
   | "lost";
 
 /**
- * Determines the outcome when `SET NX` fails because the winner key already exists. This robot may
- * still be the winner if an earlier attempt succeeded but its reply was lost.
+ * Determines the outcome of SETNX from the value that it has left. A robot has also won if an earlier
+ * claim succeeded, but its reply was lost.
  *
- * @param stored Current value of the winner key, or `undefined` if the key no longer exists.
+ * @param stored Current value of the winner key, or `undefined` if the key does not exist.
  */
-export function resolveRejectedClaim(stored: Claim | undefined, claim: Claim): ClaimOutcome {
+export function resolveClaim(stored: Claim | undefined, claim: Claim): ClaimOutcome {
   if (stored?.claimant !== claim.claimant) return "lost";
   return stored.generation === claim.generation ? "won" : "resumed";
-}
-
-/** The next action of a robot that is publishing its result. */
-export type PublishingStep = "claim" | "write" | "announce" | "rest";
-
-/** Tracks which step a robot has reached in publishing its result. */
-export class PublishingSteps {
-  #step: PublishingStep = "claim";
-  #holds = false;
-  #written = false;
-
-  get step(): PublishingStep {
-    return this.#step;
-  }
-
-  /** Whether the robot's most recent attempt to acquire the winner key succeeded. */
-  get holds(): boolean {
-    return this.#holds;
-  }
-
-  /** Records the outcome of an attempt to acquire or reacquire the winner key. */
-  claimed(outcome: ClaimOutcome): void {
-    this.#holds = outcome !== "lost";
-    if (!this.#holds) this.#step = "rest";
-    else this.#step = this.#written ? "announce" : "write";
-  }
-
-  /**
-   * Records that the result file was written. A robot that lost the winner key while writing does
-   * not announce the result.
-   */
-  wrote(): void {
-    this.#written = this.#holds;
-    this.#step = this.#holds ? "announce" : "rest";
-  }
-
-  announced(): void {
-    this.#step = "rest";
-  }
 }

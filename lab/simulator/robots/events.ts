@@ -39,11 +39,6 @@ export const EVENT = {
   claimReply: 13,
   /** A robot finishes writing the output file. Arguments: robot index, generation. */
   written: 14,
-  /**
-   * A robot notices that the store has lost the winner key and tries to set it again. Arguments:
-   * robot index, generation.
-   */
-  reassert: 15,
   /** No timed rule is left to start or end, in a run whose faults never heal. */
   planSettled: 16,
   /** A message enters or leaves a queue of the shared link. Argument: as for `arrive`. */

@@ -104,7 +104,7 @@ test("an interrupted write leaves only a temporary file, and retrying the write 
   const directory = tempDirectory();
   const path = join(directory, "secret.txt");
   const crash = new Error("crash");
-  const interrupted = writeAtomically(path, Buffer.from("secret!"), "r1", undefined, async () => {
+  const interrupted = writeAtomically(path, Buffer.from("secret!"), "r1", async () => {
     const [half, ...others] = await readdir(directory);
     expect(others).toEqual([]);
     expect(await readFile(join(directory, half!), "utf8")).toBe("sec");
@@ -116,7 +116,7 @@ test("an interrupted write leaves only a temporary file, and retrying the write 
   ]);
   let calls = 0;
   const halfway = async (): Promise<void> => void (calls += 1);
-  expect(await writeAtomically(path, Buffer.from("secret!"), "r1", undefined, halfway)).toBe(true);
+  await writeAtomically(path, Buffer.from("secret!"), "r1", halfway);
   expect(calls).toBe(1);
   expect(await readdir(directory)).toEqual(["secret.txt"]);
   expect(await readFile(path, "utf8")).toBe("secret!");

@@ -52,36 +52,6 @@ export const RUN_MUTANTS: readonly Mutant[] = [
       replace: 'return stored.generation === claim.generation ? "lost" : "resumed";',
       description: "a winner treats its retried claim as lost, so no file is written",
     },
-    {
-      name: "claim-resumed-rests",
-      find: 'this.#holds = outcome !== "lost";',
-      replace: 'this.#holds = outcome === "won";',
-      description: "a restarted winner does not finish publishing",
-    },
-    {
-      name: "claim-loser-writes",
-      find: 'this.#holds = outcome !== "lost";',
-      replace: "this.#holds = true;",
-      description: "missing fencing: losers also write the file",
-    },
-    {
-      name: "claim-announces-without-file",
-      find: 'this.#step = this.#written ? "announce" : "write";',
-      replace: 'this.#step = "announce";',
-      description: "announces the result without writing the file",
-    },
-    {
-      name: "claim-writes-again",
-      find: 'this.#step = this.#written ? "announce" : "write";',
-      replace: 'this.#step = "write";',
-      description: "rewrites the file after every repeated claim",
-    },
-    {
-      name: "claim-writes-forever",
-      find: 'this.#step = this.#holds ? "announce" : "rest";',
-      replace: 'this.#step = this.#holds ? "write" : "rest";',
-      description: "keeps rewriting the file",
-    },
   ]),
   ...inFile(
     "coordinator/policy/restart_policy.ts",
@@ -136,6 +106,30 @@ export const RUN_MUTANTS: readonly Mutant[] = [
   ]),
   ...inFile("lab/simulator/robots/secret/result_publishing.ts", [
     {
+      name: "claim-resumed-rests",
+      find: 'attempt.reply === "lost" ?',
+      replace: 'attempt.reply !== "won" ?',
+      description: "a restarted winner does not finish publishing",
+    },
+    {
+      name: "claim-loser-writes",
+      find: 'attempt.reply === "lost" ?',
+      replace: "false ?",
+      description: "missing fencing: losers also write the file",
+    },
+    {
+      name: "claim-announces-without-file",
+      find: '"rest" : "write";',
+      replace: '"rest" : "announce";',
+      description: "announces the result without writing the file",
+    },
+    {
+      name: "claim-writes-forever",
+      find: 'attempt.step = "announce";',
+      replace: 'attempt.step = "write";',
+      description: "keeps rewriting the file",
+    },
+    {
       name: "store-overwrites-claim",
       find: "      if (this.#storedClaim === undefined) {\n        this.#storedClaim = attempt.claim;",
       replace:
@@ -147,13 +141,6 @@ export const RUN_MUTANTS: readonly Mutant[] = [
       find: "        this.#storedClaim = attempt.claim;\n",
       replace: "",
       description: "acknowledges a claim without storing it, so every claim succeeds",
-    },
-    {
-      name: "publish-without-fencing",
-      find: "if (attempt.steps.holds) observer.wrote(robot, attempt.bytes);",
-      replace: "observer.wrote(robot, attempt.bytes);",
-      description: "missing fencing: writes the file after another robot has taken the key",
-      setup: "slowDisk",
     },
     {
       name: "publish-keeps-stale-state",

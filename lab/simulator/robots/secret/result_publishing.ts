@@ -7,8 +7,7 @@
 import {
   type Claim,
   type ClaimOutcome,
-  resolveRejectedClaim,
-  PublishingSteps,
+  resolveClaim,
 } from "../../../../robots/secret/winner_protocol.ts";
 import { equalBytes } from "../../../../lib/bytes.ts";
 import { CLAIM_UNAFFECTED, type ClaimFaults } from "../../../../lib/faults/store_faults.ts";
@@ -28,12 +27,6 @@ const WRITE_US = 5_000;
  */
 const RETRY_US = 200_000;
 
-/**
- * How long a robot takes to notice that the store has lost its data. Matches the value in
- * robots/process/robot_group.ts.
- */
-const HEARTBEAT_US = 250_000;
-
 /** Number of attempt IDs reserved per generation, so that a restarted robot never reuses an ID. */
 const ATTEMPTS_PER_GENERATION = 1 << 20;
 
@@ -43,11 +36,10 @@ const ATTEMPTS_PER_GENERATION = 1 << 20;
  */
 interface Attempt {
   readonly generation: number;
-  readonly steps: PublishingSteps;
+  step: "claim" | "write" | "announce" | "rest";
   readonly claim: Claim;
   readonly bytes: Uint8Array;
   tries: number;
-  claimPending: boolean;
   /** Faults injected into the current request for the winner key. */
   claimFaults: ClaimFaults;
   /**
@@ -86,18 +78,14 @@ export class ResultPublishing {
   }
 
   /**
-   * Deletes the winner key. The robot that held it will try to set it again.
+   * Deletes the winner key. Nothing restores it, so another robot may win as well.
    *
    * @returns Whether the key existed.
    */
-  forget(nowUs: number): boolean {
+  forget(): boolean {
     if (this.#storedClaim === undefined) return false;
     this.#storedClaim = undefined;
     this.#options.observer.storeForgot();
-    for (const [robot, { generation, steps }] of this.#attempts) {
-      if (steps.holds)
-        this.#options.wheel.schedule(nowUs + HEARTBEAT_US, EVENT.reassert, robot, generation);
-    }
     return true;
   }
 
@@ -120,7 +108,6 @@ export class ResultPublishing {
     if (kind === EVENT.claim) this.#claim(robot, attempt, nowUs);
     else if (kind === EVENT.claimReply) this.#receiveReply(robot, attempt, nowUs);
     else if (kind === EVENT.written) this.#written(robot, attempt, nowUs);
-    else if (kind === EVENT.reassert) this.#reassert(robot, attempt, nowUs);
     else this.#next(robot, nowUs);
   }
 
@@ -133,14 +120,12 @@ export class ResultPublishing {
     }
     const generation = population.generations[robot]!;
     const claim = { claimant: population.ids[robot]!, generation, digest: "" };
-    const steps = new PublishingSteps();
     this.#attempts.set(robot, {
       generation,
-      steps,
+      step: "claim",
       claim,
       bytes,
       tries: 0,
-      claimPending: false,
       claimFaults: CLAIM_UNAFFECTED,
       reply: undefined,
     });
@@ -150,7 +135,7 @@ export class ResultPublishing {
   #next(robot: number, nowUs: number): void {
     const attempt = this.#attempts.get(robot)!;
     const { wheel, crash, faults } = this.#options;
-    switch (attempt.steps.step) {
+    switch (attempt.step) {
       case "claim":
         this.#sendClaim(robot, attempt, nowUs);
         return;
@@ -166,28 +151,20 @@ export class ResultPublishing {
           wheel.schedule(nowUs + RETRY_US, EVENT.publish, robot, attempt.generation);
           return;
         }
-        attempt.steps.announced();
+        attempt.step = "rest";
         this.#announced = true;
         return;
       case "rest":
         return;
       default:
-        attempt.steps.step satisfies never;
+        attempt.step satisfies never;
     }
-  }
-
-  /** Tries to set the winner key again, after any pending request has completed. */
-  #reassert(robot: number, attempt: Attempt, nowUs: number): void {
-    if (!attempt.steps.holds) return;
-    if (!attempt.claimPending) this.#sendClaim(robot, attempt, nowUs);
-    else this.#options.wheel.schedule(nowUs + RETRY_US, EVENT.reassert, robot, attempt.generation);
   }
 
   #sendClaim(robot: number, attempt: Attempt, nowUs: number): void {
     const { wheel, faults } = this.#options;
     const { generation } = attempt;
     attempt.tries += 1;
-    attempt.claimPending = true;
     const number = generation * ATTEMPTS_PER_GENERATION + attempt.tries;
     attempt.claimFaults = faults.healed
       ? CLAIM_UNAFFECTED
@@ -196,7 +173,7 @@ export class ResultPublishing {
   }
 
   /**
-   * Simulates Redis handling a claim on the winner key: SET NX, then a read if the key already
+   * Simulates Redis handling a claim on the winner key: SETNX, then a read if the key already
    * exists.
    */
   #claim(robot: number, attempt: Attempt, nowUs: number): void {
@@ -207,7 +184,7 @@ export class ResultPublishing {
         this.#storedClaim = attempt.claim;
         attempt.reply = "won";
       } else {
-        attempt.reply = resolveRejectedClaim(this.#storedClaim, attempt.claim);
+        attempt.reply = resolveClaim(this.#storedClaim, attempt.claim);
       }
       if (!faults.healed && faults.lifecycle.crashesAtClaim(robot, nowUs / 1000)) {
         crash(robot, "killed before receiving the claim result");
@@ -221,17 +198,13 @@ export class ResultPublishing {
 
   #receiveReply(robot: number, attempt: Attempt, nowUs: number): void {
     const { wheel, observer } = this.#options;
-    attempt.claimPending = false;
     if (attempt.reply === undefined) {
-      const retryEvent = attempt.steps.step === "claim" ? EVENT.publish : EVENT.reassert;
-      wheel.schedule(nowUs + RETRY_US, retryEvent, robot, attempt.generation);
+      wheel.schedule(nowUs + RETRY_US, EVENT.publish, robot, attempt.generation);
       return;
     }
-    const before = attempt.steps.step;
-    attempt.steps.claimed(attempt.reply);
+    attempt.step = attempt.reply === "lost" ? "rest" : "write";
     observer.claimed(robot, attempt.reply);
-    // If the robot is still writing the output file, the next step runs when the write finishes.
-    if (before !== "write") this.#next(robot, nowUs);
+    this.#next(robot, nowUs);
   }
 
   #written(robot: number, attempt: Attempt, nowUs: number): void {
@@ -242,10 +215,8 @@ export class ResultPublishing {
       wheel.schedule(nowUs + RETRY_US, EVENT.publish, robot, attempt.generation);
       return;
     }
-    // Check that the robot still holds the winner key, as a real robot does before renaming the
-    // output file into place.
-    if (attempt.steps.holds) observer.wrote(robot, attempt.bytes);
-    attempt.steps.wrote();
+    observer.wrote(robot, attempt.bytes);
+    attempt.step = "announce";
     this.#next(robot, nowUs);
   }
 }

@@ -84,9 +84,9 @@ test("a failed file write is retried", () => {
   expect(stepsOf(run, "wrote").map(({ atMs }) => atMs >= 3000)).toEqual([true]);
 });
 
-test("the winner claims the winner key again after the store loses its data", () => {
+test("no robot restores a winner key that the store has lost", () => {
   const run = runChecked([{ kind: "store-amnesia", everyMs: 1000 }]);
   expect(stepsOf(run, "store-forgot").length).toBeGreaterThan(0);
-  expect(stepsOf(run, "claimed").length).toBeGreaterThan(3);
+  expect(stepsOf(run, "claimed").length).toBe(3);
   expect(stepsOf(run, "wrote").length).toBeGreaterThan(0);
 });
