@@ -29,5 +29,12 @@ export function isError(value: unknown): value is Error {
 
 /** Checks whether an error comes from the program or its input, so that a retry would not help. */
 export function isProgramError(error: unknown): error is Error {
-  return error instanceof TypeError || error instanceof RangeError;
+  return (
+    error instanceof TypeError || error instanceof RangeError || error instanceof ReferenceError
+  );
+}
+
+/** Handles the error of a best-effort step. @throws `error` if {@linkcode isProgramError} is true. */
+export function rethrowProgramError(error: unknown): undefined {
+  if (isProgramError(error)) throw error;
 }

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { ignoreOutage } from "../../robots/redis/errors.ts";
 import { type Command, Option } from "commander";
 import type { RobotId } from "../../lib/ids.ts";
 import { secretCodec } from "../../robots/secret/codec.ts";
@@ -157,7 +158,7 @@ async function follow(open: OpenRun, after: Map<string, string>, flags: Flags): 
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => stopping.abort());
   while (!stopping.signal.aborted) {
     // If Redis is temporarily unavailable, keep following the known streams.
-    for (const source of await sourcesOf(open, flags).catch(() => [])) {
+    for (const source of (await sourcesOf(open, flags).catch(ignoreOutage)) ?? []) {
       sources.set(source.key, source);
       // If a robot has just joined, read its inbox from the first entry.
       follower.add(source.key, after.get(source.key) ?? "0-0");

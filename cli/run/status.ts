@@ -144,12 +144,12 @@ function tickAge(ageMs: number | null, ended: boolean): Cell {
   return ageMs > LATE_THRESHOLD_MS && !ended ? { text, style: "red" } : text;
 }
 
-function stateText({ state, isPaused, startedAtMs, reason }: RunStatus): string {
+function stateText({ state, isPaused, startedAtMs, cause, reason }: RunStatus): string {
   if (state === "lost") return "lost in a restart or failover of Redis";
   if (state === "dealing") return "distributing shares";
   if (isPaused) return "paused until you press Start on its page";
   const since = `started ${formatDuration(monotonicNowMs() - startedAtMs)} ago`;
-  if (reason?.startsWith(`${state} `)) return `${printable(reason)}, ${since}`;
+  if (cause === "stopped" && reason !== null) return `${printable(reason)}, ${since}`;
   return `${state}${reason === null ? "" : ` (${printable(reason)})`}, ${since}`;
 }
 

@@ -20,6 +20,7 @@ import {
   hasEnded,
   type RosterEntry,
   type RunConfig,
+  type RunEnd,
   type RunState,
 } from "../../robots/redis/run_config.ts";
 import { groupNames } from "../../robots/redis/robot_groups.ts";
@@ -61,6 +62,8 @@ export interface RunStatus {
   readonly isPaused: boolean;
   readonly startedAtMs: number;
   readonly config: RunConfig;
+  /** Why the run ended, for programs and as a sentence. */
+  readonly cause: RunEnd["cause"] | null;
   readonly reason: string | null;
   /** Holder of the coordinator's lease, or `null` if the coordinator has exited or is frozen. */
   readonly coordinator: string | null;
@@ -118,6 +121,7 @@ export async function takeSnapshot({ store, description }: OpenRun): Promise<Run
     isPaused: description.isPaused === true && !hasEnded(state),
     startedAtMs,
     config,
+    cause: description.end?.cause ?? null,
     reason: fields["reason"] ?? null,
     coordinator,
     needsCoordinator: needsCoordinator(description),

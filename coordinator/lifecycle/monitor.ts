@@ -25,7 +25,7 @@ import { explainTimeout, STOPPED } from "../results/run_result.ts";
 import { RunTally } from "../progress/run_tally.ts";
 import { RejectionDetector } from "./rejection_detector.ts";
 import type { RunContext } from "./setup.ts";
-import { ignoreOutage, NOT_RESPONDING } from "../../robots/redis/errors.ts";
+import { ignoreOutage, ignoreUnusableKey, NOT_RESPONDING } from "../../robots/redis/errors.ts";
 import { runDeadlineMs } from "../policy/run_deadline.ts";
 import type { RunDescription } from "../../robots/redis/run_store.ts";
 
@@ -306,7 +306,7 @@ export class RunMonitor {
       store.redis.hgetall(store.keys.hosts),
       unheld.length > 0 ? store.roster.all() : undefined,
       // A robot can die between setting the winner key and reporting it.
-      unheld.length > 0 ? readWinner(store.redis, store.keys) : undefined,
+      unheld.length > 0 ? readWinner(store.redis, store.keys).catch(ignoreUnusableKey) : undefined,
       unheld.length > 0 ? store.redis.hget(queueKeys(store.keys.startQueue).meta, "paused") : null,
       store.faults.get(),
     ]);

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { ignoreOutage } from "../../robots/redis/errors.ts";
 import { type Random, randomBelow } from "../../lib/random.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
@@ -58,7 +59,7 @@ export function startRandomKills({
     const victim = candidates.at(randomBelow(random, candidates.length));
     if (victim !== undefined) await kill(victim);
   };
-  const timer = setInterval(() => void killOne().catch(() => {}), everyMs);
+  const timer = setInterval(() => void killOne().catch(ignoreOutage), everyMs);
   return () => {
     stopped = true;
     clearInterval(timer);

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { ignoreUnusableKey } from "../../robots/redis/errors.ts";
 import { Queue } from "bullmq";
 import { withDeadline } from "../../lib/platform/deadline.ts";
 import type { RedisClient } from "../../robots/redis/client.ts";
@@ -65,12 +66,14 @@ export class RedisProbe {
   async close(): Promise<void> {
     clearInterval(this.#timer);
     const last = Promise.resolve(this.#polling).then(() => this.#read());
-    const state = await withDeadline(last, CLOSE_TIMEOUT_MS, "reading queues").catch(() => {});
+    const state = await withDeadline(last, CLOSE_TIMEOUT_MS, "reading queues").catch(
+      ignoreUnusableKey,
+    );
     // The hosts may not have removed their schedulers yet, but the run is over.
     const tickQueues = state?.tickQueues?.map((queue) => ({ ...queue, state: "stopped" })) ?? null;
     if (state) this.#feed.publish("redis", { ...state, tickQueues });
     const closing = Promise.all(this.#queues.values().map((queue) => queue.close()));
-    await withDeadline(closing, CLOSE_TIMEOUT_MS, "closing queues").catch(() => {});
+    await withDeadline(closing, CLOSE_TIMEOUT_MS, "closing queues").catch(ignoreUnusableKey);
     await close(this.#redis);
   }
 
@@ -79,7 +82,7 @@ export class RedisProbe {
     this.#polling ??= this.#read()
       .then((state) => this.#broadcast(state))
       // During an outage, the page keeps the previous snapshot and reports that it may be stale.
-      .catch(() => {})
+      .catch(ignoreUnusableKey)
       .finally(() => (this.#polling = undefined));
   }
 

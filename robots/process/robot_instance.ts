@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { ignoreUnusableKey } from "../redis/errors.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { retryFor } from "../../lib/platform/deadline.ts";
@@ -289,7 +290,7 @@ export class RobotInstance implements Effects<SecretSummary, SecretUpdate> {
     this.close();
     quarantine.reportViolation(violation);
     // Delete the message first, so that it cannot crash the robot again after the restart.
-    await retryFor(DISCARD_TIMEOUT_MS, () => network.discard(source)).catch(() => {});
+    await retryFor(DISCARD_TIMEOUT_MS, () => network.discard(source)).catch(ignoreUnusableKey);
     await quarantine.add(evidence, violation.message, source);
     onPanic(this, violation.message);
   }

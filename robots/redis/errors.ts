@@ -159,6 +159,15 @@ export function ignoreOutage(error: unknown): undefined {
   if (!isKnown && !isOutage(cause) && rejectionReason(cause) === undefined) throw error;
 }
 
+/**
+ * Like {@linkcode ignoreOutage}, but also ignores a key that another client has overwritten with
+ * the wrong type or value. Use it where such a key costs only a message or a part of a view.
+ */
+export function ignoreUnusableKey(error: unknown): undefined {
+  const isWrongType = error instanceof Error && error.message.includes("WRONGTYPE");
+  if (!isWrongType && !(error instanceof UserError)) ignoreOutage(error);
+}
+
 /** Handles the error of a write whose caller notices the loss of the attempt with its next poll. */
 export function ignoreAttemptOver(error: unknown): undefined {
   if (!(error instanceof AttemptOverError)) throw error;

@@ -10,7 +10,7 @@
  * @module
  */
 import type { Cluster, Redis } from "ioredis";
-import { InvalidValueError } from "../../lib/errors.ts";
+import { InvalidValueError, rethrowProgramError } from "../../lib/errors.ts";
 import { hearsay } from "../../proto/gen/hearsay.js";
 import type { RobotId } from "../../lib/ids.ts";
 import { FieldWriter } from "./field_writer.ts";
@@ -250,7 +250,7 @@ export class RedisStreamsTransport implements Transport {
         this.#inboxEntriesMax,
         this.#delivery?.unreadBytesMax ?? 0,
       )
-      .catch(() => undefined);
+      .catch(rethrowProgramError);
     // The inbox was erased when the run ended, so these messages do not count as dropped.
     if (accepted === -1) return;
     let dropped = 0;

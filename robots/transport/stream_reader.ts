@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { rethrowProgramError } from "../../lib/errors.ts";
 import type { Cluster, Redis } from "ioredis";
 import { DeadlineExceededError, sleep, withDeadline } from "../../lib/platform/deadline.ts";
 import { type InboxArguments, type InboxClient, withInboxScripts } from "./inbox_scripts.ts";
@@ -107,6 +108,7 @@ export class StreamReader {
         entries = await this.#takeWithBodies(waiting);
       } catch (error) {
         if (this.#closed) return;
+        rethrowProgramError(error);
         if (error instanceof DeadlineExceededError) this.#blocking.disconnect(true);
         waiting = [];
         this.#needsCursor = true;
@@ -172,9 +174,9 @@ export class StreamReader {
     this.#acknowledging ??= setImmediate(() => this.#acknowledgeInBackground());
   }
 
-  /** Ignores errors, because the next acknowledgment covers the same entries. */
+  /** Ignores errors of Redis, because the next acknowledgment covers the same entries. */
   #acknowledgeInBackground(): void {
-    this.acknowledge().catch(() => {});
+    this.acknowledge().catch(rethrowProgramError);
   }
 
   /** Applies the timeout. On a client without one, a read may never settle after a reconnect. */

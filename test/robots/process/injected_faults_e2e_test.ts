@@ -162,7 +162,10 @@ test("crashes only the targeted robot, even if reporting the fault fails", async
   await make().halfWritten();
   expect(await make({ robot: R2 }).claim(won)).toBe("won");
   expect(killed).toEqual([]);
-  void make({ robot: R2, report: () => Promise.reject(new Error("away")) }).halfWritten();
+  void make({
+    robot: R2,
+    report: () => Promise.reject(new Error("Command timed out")),
+  }).halfWritten();
   await eventually(() => killed.length === 1);
 });
 

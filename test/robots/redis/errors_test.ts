@@ -3,6 +3,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 
 import { UserError } from "../../../lib/platform/user_error.ts";
 import {
+  ignoreOutage,
   explainError,
   OUTAGE_MS_MAX,
   outlastOutage,
@@ -55,4 +56,21 @@ test.each([
 test("does not attribute other errors to Redis", () => {
   const message = "ETIMEDOUT: connection timed out, open '/mnt/secret.txt'";
   expect([new Error(message), message].map(explainError)).toEqual([message, message]);
+});
+
+test.for([
+  [new Error("Command timed out"), true],
+  [new Error("cannot reach the Redis Cluster node a:1"), true],
+  [
+    new Error("ERR Error running script (call to f_1): @user_script:3: -OOM command not allowed"),
+    true,
+  ],
+  [new TypeError("Cannot read properties of undefined (reading 'timeoutMs')"), false],
+  [new ReferenceError("timeoutMs is not defined"), false],
+  [new Error("ERR user_script:1: Script attempted to access nonexistent global variable"), false],
+] as const)("ignoreOutage() ignores %s: %s", async ([error, isIgnored]) => {
+  const thrown = await Promise.reject(error)
+    .catch(ignoreOutage)
+    .catch((cause: unknown) => cause);
+  expect(thrown).toBe(isIgnored ? undefined : error);
 });
