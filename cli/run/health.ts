@@ -2,7 +2,7 @@
  * The health endpoints of `run`, `host` and `robot`, for the probes of a container platform.
  *
  * `/live` shows only that the process responds. It does not depend on Redis, because restarting
- * every host during an outage would discard the state from which they restore the run.
+ * every host during an outage would discard the robots' progress.
  *
  * @module
  */

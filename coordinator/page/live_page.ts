@@ -55,7 +55,7 @@ const REDIS = html`<section id="redis" aria-labelledby="redis-title" hidden>
     </div>
     <div>
       <h3>Winner key</h3>
-      <p class="hint">The first robot to set this key with SET NX wins.</p>
+      <p class="hint">The first robot to set this key with SETNX wins.</p>
       <pre id="winner-key"></pre>
     </div>
     <div>

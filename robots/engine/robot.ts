@@ -279,34 +279,6 @@ export class Robot<Summary, Update> {
     } else this.#send(to, wantsUpdate, offersUpdate, summary, undefined, effects);
   }
 
-  /**
-   * Saves the robot's state as four numbers, starting at `memory[at]`. The replica is not saved.
-   * This lets a simulation reuse one `Robot` object for a million robots.
-   */
-  suspend(memory: Float64Array, at: number): void {
-    const flags = (this.#converged ? CONVERGED_FLAG : 0) + (this.#done ? DONE_FLAG : 0);
-    memory[at] = this.#generation * GENERATION_UNIT + flags;
-    memory[at + 1] = this.#seq;
-    memory[at + 2] = this.#lamport;
-    memory[at + 3] = this.#quiescence.lastUpdateMs;
-  }
-
-  /**
-   * Restores the state that {@linkcode suspend} saved at offset `at`. This object then represents
-   * the robot at index `position` in the peer list.
-   */
-  resume(position: number, memory: Float64Array, at: number): void {
-    this.#id = this.#roster.at(position);
-    this.#position = position;
-    const flags = memory[at]! % GENERATION_UNIT;
-    this.#generation = (memory[at]! - flags) / GENERATION_UNIT;
-    this.#seq = memory[at + 1]!;
-    this.#lamport = memory[at + 2]!;
-    this.#quiescence.recordUpdate(memory[at + 3]!);
-    this.#converged = (flags & CONVERGED_FLAG) !== 0;
-    this.#done = (flags & DONE_FLAG) !== 0;
-  }
-
   /** Sends the replies produced by a sync session to the sender of `message`. */
   #reply(
     message: GossipMessage<Summary, Update>,
@@ -394,6 +366,34 @@ export class Robot<Summary, Update> {
     if (this.#converged || !this.complete) return;
     this.#converged = true;
     effects.event(CONVERGED);
+  }
+
+  /**
+   * Saves the robot's state as four numbers, starting at `memory[at]`. The replica is not saved.
+   * This lets a simulation reuse one `Robot` object for a million robots.
+   */
+  suspend(memory: Float64Array, at: number): void {
+    const flags = (this.#converged ? CONVERGED_FLAG : 0) + (this.#done ? DONE_FLAG : 0);
+    memory[at] = this.#generation * GENERATION_UNIT + flags;
+    memory[at + 1] = this.#seq;
+    memory[at + 2] = this.#lamport;
+    memory[at + 3] = this.#quiescence.lastUpdateMs;
+  }
+
+  /**
+   * Restores the state that {@linkcode suspend} saved at offset `at`. This object then represents
+   * the robot at index `position` in the peer list.
+   */
+  resume(position: number, memory: Float64Array, at: number): void {
+    this.#id = this.#roster.at(position);
+    this.#position = position;
+    const flags = memory[at]! % GENERATION_UNIT;
+    this.#generation = (memory[at]! - flags) / GENERATION_UNIT;
+    this.#seq = memory[at + 1]!;
+    this.#lamport = memory[at + 2]!;
+    this.#quiescence.recordUpdate(memory[at + 3]!);
+    this.#converged = (flags & CONVERGED_FLAG) !== 0;
+    this.#done = (flags & DONE_FLAG) !== 0;
   }
 }
 
