@@ -6,6 +6,7 @@
  */
 import type { RobotId } from "../../lib/ids.ts";
 import { CompletionBarrier } from "../redis/completion_barrier.ts";
+import { ignoreUnusableKey } from "../redis/errors.ts";
 import { groupSize } from "../redis/robot_groups.ts";
 import { readWinner } from "../redis/winner_key.ts";
 import type { GroupContext } from "./context.ts";
@@ -57,7 +58,7 @@ export class GroupClaimant {
     if (this.#current === undefined && first !== undefined) this.#publishAs(first);
     if (this.#candidates.size < 2) return;
     // A robot that won in an earlier generation is the only one that can finish publishing.
-    const claim = await readWinner(store.redis, store.keys);
+    const claim = await readWinner(store.redis, store.keys).catch(ignoreUnusableKey);
     const winner = claim && this.#candidates.get(claim.claimant);
     if (winner !== undefined && winner.id !== this.#current?.robot) this.#publishAs(winner);
   }

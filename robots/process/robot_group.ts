@@ -18,7 +18,7 @@ import { GroupClaimant } from "./group_claimant.ts";
 import { GroupMembers, type GroupMembersOptions, loadShares } from "./group_members.ts";
 import type { GroupNetwork } from "./group_network.ts";
 import type { ControlCommand } from "./host_protocol.ts";
-import { AttemptOverError, explainError, ignoreOutage } from "../redis/errors.ts";
+import { AttemptOverError, ignoreOutage } from "../redis/errors.ts";
 
 /** Polling interval for the run state, peer list and fault plan. */
 const POLL_MS = 250;
@@ -36,7 +36,7 @@ export type GroupEnd =
   | { readonly kind: "superseded"; readonly by: string }
   /** The group's only robot violated an invariant, and the evidence has been reported. */
   | { readonly kind: "panic"; readonly reason: string }
-  /** The transport or the disk failed permanently. */
+  /** The disk failed permanently, or a poll did for another reason than an outage. */
   | { readonly kind: "failed"; readonly error: unknown };
 
 export interface RobotGroupOptions extends Pick<GroupContext, "onInjectedCrash"> {
@@ -62,7 +62,6 @@ export class RobotGroup {
   #activePlan: ActivePlan;
   #slots: readonly RobotId[] | undefined;
   #polling = false;
-  #pollError: string | undefined;
   #isPaused: boolean;
 
   /** Resolves when the group has ended. The caller must still call `close()`. */
@@ -178,10 +177,7 @@ export class RobotGroup {
     try {
       await this.#synchronize().catch(ignoreOutage);
     } catch (error) {
-      // The robots can still gossip, and the user may yet repair a key that was edited by hand.
-      const reason = `cannot follow the run: ${explainError(error)}`;
-      if (reason !== this.#pollError) this.#context.reporter.record("warning", { reason });
-      this.#pollError = reason;
+      this.#end.resolve({ kind: "failed", error });
     } finally {
       this.#polling = false;
     }

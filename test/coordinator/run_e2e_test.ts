@@ -300,7 +300,7 @@ describe("the monitor", () => {
   });
 
   test.each([
-    [false, /waiting for '.* host /],
+    [false, /no host has room/],
     [true, /queue is paused/],
   ])("says why no robot starts (queue paused: %s)", async (isPaused, reason) => {
     const {

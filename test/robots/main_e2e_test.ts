@@ -62,13 +62,14 @@ test("ignores SIGINT, ticks on command, and reports its stop after SIGTERM", asy
   expect(await reported()).toContain("stopped");
 });
 
-test("reports a missing share until it is forgotten, then runs the queued commands except ticks", async () => {
+test("reports an error until it can load, then runs the queued commands except ticks", async () => {
   const { store } = await makeRun();
-  await store.redis.hdel(store.keys.shares, r1);
+  await store.redis.set(store.keys.shares, "not a hash");
   const { child, messages, joined, reported, exitCode } = spawnRobot(store);
-  await eventually(() => JSON.stringify(messages).includes("cannot find robot r1's share"));
+  await eventually(() => JSON.stringify(messages).includes("WRONGTYPE"));
   child.send({ command: "tick" });
   child.send({ command: "kill", robot: r1, forget: true });
+  await store.redis.del(store.keys.shares);
   await joined();
   await eventually(() => JSON.stringify(messages.at(-1)) === '{"kind":"heartbeat"}');
   child.send({ command: "stop" });
@@ -78,7 +79,12 @@ test("reports a missing share until it is forgotten, then runs the queued comman
 
 test.each<[number, string, (store: RunStore) => Promise<unknown>]>([
   [EXIT_PANIC, "a forged word", (store) => addToInbox(store, r1, [message(r2, FORGED_WORDS)])],
-  [EXIT_SUPERSEDED, "a newer generation", (store) => store.roster.nextGeneration(r1)],
+  [
+    EXIT_SUPERSEDED,
+    "a newer generation",
+    (store) => store.redis.hset(store.keys.generations, r1, 2),
+  ],
+  [EXIT_STOPPED, "a lost attempt", (store) => store.redis.del(store.keys.run)],
 ])("exits with code %i because of %s", async (code, _, prepare) => {
   const { store } = await makeRun();
   await prepare(store);
@@ -86,7 +92,7 @@ test.each<[number, string, (store: RunStore) => Promise<unknown>]>([
 });
 
 test("logs why it failed and tells its host", async () => {
-  const { store } = await makeRun({ config: { timeoutMs: 1 } });
+  const { store } = await makeRun();
   await store.redis.set(store.keys.roster, "not a hash");
   const { child, messages, exitCode } = spawnRobot(store);
   const [log] = await Promise.all([text(child.stdout!), once(child, "disconnect")]);

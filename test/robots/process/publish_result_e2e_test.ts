@@ -144,7 +144,7 @@ describe("a publisher", () => {
       await t.won();
       expect(await t.uploaded()).toBeNull();
       expect(write).toHaveBeenCalledTimes(cause === "is dead" ? 0 : 1);
-      expect(t.reasons().includes("warning: cannot upload")).toBe(cause === "is out of memory");
+      expect(t.reasons().includes("cannot upload")).toBe(cause === "is out of memory");
     },
   );
 
@@ -194,7 +194,7 @@ describe("a publisher", () => {
     t.publish();
     await t.won();
     expect(t.reasons()).toMatch(
-      /^cannot write to .* is not a directory\n[^]*warning: cannot write/,
+      /^cannot write to .* is not a directory\n[^]*the coordinator writes/,
     );
     expect([(await t.store.runFields())["file"], await t.uploaded()]).toEqual(["", SECRET]);
   });

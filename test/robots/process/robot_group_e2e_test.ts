@@ -120,12 +120,13 @@ describe("reporting", () => {
 });
 
 describe("following the run", () => {
-  test("warns once of a programming error in its polls", async () => {
-    const { store, start, poll, reported } = await setUp();
+  test("outlasts an outage, but fails on a programming error in its polls", async () => {
+    const { store, start, poll, ends } = await setUp();
     await start();
-    vi.spyOn(store, "poll").mockRejectedValue(new RangeError("Maximum call stack size exceeded"));
-    await poll(4);
-    expect(await reported("warning")).toMatchObject([{ reason: expect.stringMatching(/stack/) }]);
+    const error = new RangeError("Maximum call stack size exceeded");
+    vi.spyOn(store, "poll").mockRejectedValueOnce(new Error("timed out")).mockRejectedValue(error);
+    await poll(2);
+    expect(ends).toEqual([{ kind: "failed", error }]);
   });
 
   test.each([

@@ -24,9 +24,9 @@ describe("runKeys", () => {
   const names = Object.values(keys).filter((name) => typeof name === "string");
   const robotKeys = [keys.inbox(robot), keys.lease(robot)];
 
-  it("all non-BullMQ keys start with the run prefix", () => {
+  it("all non-BullMQ keys start with the run name, which is the hash tag of the control keys", () => {
     for (const key of [...names.filter((name) => !name.startsWith(keys.bull)), ...robotKeys]) {
-      expect(key.startsWith("hearsay:demo:")).toBe(true);
+      expect(key).toMatch(/^hearsay:(\{demo\}:|demo:(inbox|lease|delivery|$))/);
     }
     expect(keys.bull).toBe("{hearsay:demo}");
   });

@@ -1,0 +1,69 @@
+/** Tests how long a host stays after its attempt, with a real Redis and a stopped clock. */
+import { expect, onTestFinished, test } from "vitest";
+
+import { leaveAttempt } from "../../../coordinator/host/after_attempt.ts";
+import { removeRunKeys } from "../../../robots/redis/run_keyspace.ts";
+import type { RunEnd } from "../../../robots/redis/run_config.ts";
+import { makeRun } from "../../cli/fixture.ts";
+import { eventually } from "../../support/eventually.ts";
+import { stopClock } from "../fakes.ts";
+
+async function leave(cause: RunEnd["cause"]) {
+  const advance = stopClock();
+  const { store } = await makeRun({ config: { isSecretHidden: true } });
+  await store.end({ cause, reason: "" });
+  const notes: string[] = [];
+  let polls = 0;
+  let hasLeft = false;
+  onTestFinished(() => void (hasLeft = true));
+  const isNeeded = leaveAttempt(store, (await store.describe())!.config, {
+    isCanceled: () => hasLeft,
+    onWait: (note) => notes.push(note),
+    onContact: () => polls++,
+  }).finally(() => (hasLeft = true));
+  const staysAfter = async (ms: number): Promise<boolean> => {
+    const count = polls + 3;
+    advance(ms);
+    await eventually(() => hasLeft || polls >= count);
+    return !hasLeft;
+  };
+  return { store, notes, isNeeded, staysAfter };
+}
+
+test.for(["stopped", "interrupted", "timeout"] as const)(
+  "leaves at once after: %s",
+  async (cause) => {
+    const { isNeeded, notes } = await leave(cause);
+    expect([await isNeeded, notes]).toEqual([false, []]);
+  },
+);
+
+test("erases the shares of a won run, and stays until the win is acknowledged", async () => {
+  const { store, isNeeded, staysAfter } = await leave("won");
+  expect([await staysAfter(0), await store.shares.count()]).toEqual([true, 0]);
+  await store.redis.hset(store.keys.run, "reported", 1);
+  expect(await isNeeded).toBe(false);
+});
+
+test.for(["won", "replaced"] as const)(
+  "joins the successor of a run that was %s",
+  async (cause) => {
+    const { store, isNeeded, staysAfter } = await leave(cause);
+    expect(await staysAfter(0)).toBe(true);
+    await store.redis.hset(store.keys.run, { id: "from a snapshot", createdAtMs: 1, reported: 1 });
+    expect(await staysAfter(0)).toBe(true);
+    await removeRunKeys(store);
+    const next = await makeRun({ run: store.run, config: { isSecretHidden: true } });
+    expect([await isNeeded, await next.store.shares.count()]).toEqual([true, 2]);
+  },
+);
+
+test("leaves after a minute without a coordinator, and says so", async () => {
+  const { notes, staysAfter } = await leave("won");
+  expect([await staysAfter(0), await staysAfter(59_000), await staysAfter(2000)]).toEqual([
+    true,
+    true,
+    false,
+  ]);
+  expect(notes.join("\n")).toMatch(/^waiting up to 1 min .*\nwarning: no coordinator .*$/);
+});
