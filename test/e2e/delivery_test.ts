@@ -152,7 +152,9 @@ test.each(["robot", "host", "coordinator"])(
     await eventually(async () => (await store.result.count()) > 200);
     const robot = await store.roster.get(r1);
     process.kill({ robot, host, coordinator: run }[victim]!.pid, "SIGKILL");
-    await (victim === "coordinator" ? host!.finished : delivered());
+    if (victim === "coordinator")
+      await eventually(() => host!.stderr().includes("for a coordinator"));
+    else await delivered();
     expect((await store.poll()).state).toBe("won");
     // Without a coordinator, the result waits for a replacement until it expires.
     if (victim === "coordinator")

@@ -147,6 +147,8 @@ test("a run finishes on the remaining host after the coordinator is killed", asy
   coordinator.process.kill("SIGKILL");
   await eventually(async () => (await robotsOn("venus")).length === 4);
   await store.faults.set({ rules: [] });
+  await eventually(() => venus.stderr().includes("for a coordinator"));
+  venus.process.kill("SIGTERM");
   expect((await venus.finished).code).toBe(0);
   const { config, state } = (await store.describe())!;
   expect(state).toBe("won");

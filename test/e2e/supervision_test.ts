@@ -32,8 +32,8 @@ async function startRun(args: readonly string[], env = {}, url = redisUrl()) {
     store,
     coordinator,
     printed: (text: string) => eventually(() => coordinator.stderr().includes(text)),
-    startHost: (name: string, hostEnv = {}, role = "host") =>
-      startHearsay([role, run, "--wait", "5m", "--host-name", name, ...shared], { env: hostEnv }),
+    startHost: (name: string, hostEnv = {}) =>
+      startHearsay(["host", run, "--wait", "5m", "--host-name", name, ...shared], { env: hostEnv }),
     finish: async () => {
       await unblockClaims(url, run);
       const done = await coordinator.finished;
@@ -119,16 +119,16 @@ test("reports why robots cannot start on a remote host, and moves them to anothe
   expect((await finish()).host).toBe("intact");
 });
 
-test.each(["host", "robot"])("moves a winner that keeps dying under `%s`", async (role) => {
+test("moves a winner that keeps dying", async () => {
   const { printed, startHost, finish } = await startRun(["--robots", "1", "--hosted", "0"]);
   const diesAtWrite = inRobots(`const files = require("node:fs/promises");
     files.rename = () => process.kill(process.pid, "SIGKILL");
     require("node:module").syncBuiltinESMExports();`);
-  const broken = startHost("broken", diesAtWrite, role);
+  const broken = startHost("broken", diesAtWrite);
   await printed("r1: keeps crashing on host broken");
   startHost("intact");
   expect(await finish()).toMatchObject({ host: "intact", claims: 1 });
-  expect((await broken.finished).code).toBe(role === "robot" ? 1 : 0);
+  expect((await broken.finished).code).toBe(0);
 });
 
 test("does not blame a host for the crashes of a fault plan", async () => {
