@@ -28,7 +28,7 @@ test("a run creates the documented Redis keys and sets their expiry, and `hearsa
     "--json",
   ];
   const running = startHearsay(["run", "--run", run, ...args, ...BLOCK_CLAIMS]);
-  const key = (name: string): string => `hearsay:${run}:${name}`;
+  const key = (name: string): string => `hearsay:${name.includes("{") ? run : `{${run}}`}:${name}`;
   await eventually(async () => (await redis.xlen(key("events"))) > 30);
   // One robot can emit that many events before the others have started.
   await eventually(async () => {
@@ -49,7 +49,8 @@ test("a run creates the documented Redis keys and sets their expiry, and `hearsa
     [key("lease:{r1}")]: "string",
   });
   const foreign = Object.keys(types).filter(
-    (name) => !name.startsWith(key("")) && !name.startsWith(`{hearsay:${run}}:`),
+    (name) =>
+      ![key(""), `hearsay:${run}:`, `{hearsay:${run}}:`].some((start) => name.startsWith(start)),
   );
   expect(foreign).toEqual(["unrelated:key"]);
   expect(Object.keys(types).some((name) => name.startsWith(`{hearsay:${run}}:ticks`))).toBe(true);

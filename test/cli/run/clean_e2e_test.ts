@@ -112,5 +112,5 @@ test("waits until no leases remain before deleting a finished run's keys", async
 test("deletes the Redis keys of an abandoned run", async () => {
   const { run, store } = await makeRun();
   expect((await command("clean", run)).code).toBe(0);
-  expect(await store.describe()).toBeUndefined();
+  expect(await store.runFields()).toEqual({});
 });

@@ -168,7 +168,7 @@ describe("status of a finished run", () => {
     const stdout = await output("status", run);
     expect(stdout).toContain(`${run}, stopped by hearsay stop, started `);
     expect(stdout).toContain("winner      none\n");
-    await claimWinner(store, { claimant: r1, generation: 1, digest: "abc" });
+    await store.redis.set(store.keys.winner, '{"claimant":"r1","generation":1,"digest":"abc"}');
     expect(await output("status", run)).toContain("did not write its file\n");
   });
 

@@ -16,7 +16,7 @@ async function leave(cause: RunEnd["cause"]) {
   let polls = 0;
   let hasLeft = false;
   onTestFinished(() => void (hasLeft = true));
-  const isNeeded = leaveAttempt(store, (await store.describe())!.config, {
+  const answer = leaveAttempt(store, (await store.describe())!.config, {
     isCanceled: () => hasLeft,
     onWait: (note) => notes.push(note),
     onContact: () => polls++,
@@ -27,34 +27,34 @@ async function leave(cause: RunEnd["cause"]) {
     await eventually(() => hasLeft || polls >= count);
     return !hasLeft;
   };
-  return { store, notes, isNeeded, staysAfter };
+  return { store, notes, answer, staysAfter };
 }
 
 test.for(["stopped", "interrupted", "timeout"] as const)(
   "leaves at once after: %s",
   async (cause) => {
-    const { isNeeded, notes } = await leave(cause);
-    expect([await isNeeded, notes]).toEqual([false, []]);
+    const { answer, notes } = await leave(cause);
+    expect([await answer, notes]).toEqual(["finished", []]);
   },
 );
 
 test("erases the shares of a won run, and stays until the win is acknowledged", async () => {
-  const { store, isNeeded, staysAfter } = await leave("won");
+  const { store, answer, staysAfter } = await leave("won");
   expect([await staysAfter(0), await store.shares.count()]).toEqual([true, 0]);
   await store.redis.hset(store.keys.run, "reported", 1);
-  expect(await isNeeded).toBe(false);
+  expect(await answer).toBe("finished");
 });
 
 test.for(["won", "replaced"] as const)(
   "joins the successor of a run that was %s",
   async (cause) => {
-    const { store, isNeeded, staysAfter } = await leave(cause);
+    const { store, answer, staysAfter } = await leave(cause);
     expect(await staysAfter(0)).toBe(true);
     await store.redis.hset(store.keys.run, { id: "from a snapshot", createdAtMs: 1, reported: 1 });
     expect(await staysAfter(0)).toBe(true);
     await removeRunKeys(store);
     const next = await makeRun({ run: store.run, config: { isSecretHidden: true } });
-    expect([await isNeeded, await next.store.shares.count()]).toEqual([true, 2]);
+    expect([await answer, await next.store.shares.count()]).toEqual(["next-attempt", 2]);
   },
 );
 

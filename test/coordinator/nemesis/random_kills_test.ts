@@ -46,9 +46,9 @@ test("picks victims uniformly and is deterministic for a given seed", async () =
 test("skips a kill when the list of robots is empty or cannot be read", async () => {
   const responses: (() => readonly RobotId[] | Promise<readonly RobotId[]>)[] = [
     () => [],
-    () => Promise.reject(new Error("Redis is unavailable")),
+    () => Promise.reject(new Error("Command timed out")),
     () => {
-      throw new Error("Redis is unavailable");
+      throw new Error("Command timed out");
     },
     () => Promise.resolve([robotId("a")]),
   ];
