@@ -126,7 +126,7 @@ export class CoordinatorStore extends RunStore {
   /** Returns whether this coordinator has been deposed. */
   async #sendHeartbeat(): Promise<boolean> {
     if (this.id === undefined) return false;
-    const reply = await this.redis.eval(HEARTBEAT_SCRIPT, 1, this.keys.run, this.id, this.#beat);
+    const reply = await this.runScript(HEARTBEAT_SCRIPT, [this.keys.run], [this.id, this.#beat]);
     const [id, beat, term, createdAtMs] = reply as (string | null)[];
     if (id === this.id) this.#beat = Number(beat);
     const isLater =

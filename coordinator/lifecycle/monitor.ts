@@ -309,6 +309,8 @@ export class RunMonitor {
       unheld.length > 0 ? readWinner(store.redis, store.keys).catch(ignoreUnusableKey) : undefined,
       unheld.length > 0 ? store.redis.hget(queueKeys(store.keys.startQueue).meta, "paused") : null,
       store.faults.get(),
+      // The store must know the added robots, to delete their inboxes if the attempt is lost.
+      store.poll(),
     ]);
     this.#supervisedMs += SUPERVISION_MS;
     let capacity = 0;
@@ -374,9 +376,7 @@ export class RunMonitor {
   }
 
   async #readState(): Promise<PollResult["run"]> {
-    const { store } = this.#context;
-    // The roster names the inboxes that must be deleted if the attempt is lost.
-    const [run] = await Promise.all([store.describe(), store.roster.pollSlots()]);
+    const run = await this.#context.store.describe();
     if (run === undefined) return { state: "lost" };
     if (this.#isPaused && !run.isPaused) {
       this.#isPaused = false;

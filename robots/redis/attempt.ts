@@ -9,6 +9,7 @@
  *
  * @module
  */
+import { createHash } from "node:crypto";
 import type { RedisValue } from "ioredis";
 import type { RedisClient } from "./client.ts";
 import { AttemptOverError } from "./errors.ts";
@@ -77,11 +78,12 @@ export class Attempt {
     args: readonly RedisValue[] = [],
   ): Promise<unknown> {
     const id = this.#id ?? (await this.identify());
-    const all = [...keys, this.keys.run, ...args, id];
-    return this.redis.eval(`${FENCE}\n${script}`, keys.length + 1, ...all).catch((error: Error) => {
-      if (!error.message.startsWith(REFUSAL)) throw error;
-      throw new AttemptOverError(`cannot write to run ${this.run}: its attempt is over`);
-    });
+    return this.runScript(`${FENCE}\n${script}`, [...keys, this.keys.run], [...args, id]).catch(
+      (error: Error) => {
+        if (!error.message.startsWith(REFUSAL)) throw error;
+        throw new AttemptOverError(`cannot write to run ${this.run}: its attempt is over`);
+      },
+    );
   }
 
   /** Runs one command like {@linkcode eval}, sets the expiry of its key, and returns its reply. */
@@ -93,6 +95,18 @@ export class Attempt {
   async isReplaced(): Promise<boolean> {
     const id = await this.redis.hget(this.keys.run, "id");
     return id !== null && this.#id !== undefined && id !== this.#id;
+  }
+
+  /** Runs a script without the fence. Its text is sent once per connection, to spare slow links. */
+  protected runScript(
+    lua: string,
+    keys: readonly string[],
+    args: readonly RedisValue[] = [],
+  ): Promise<unknown> {
+    const name = `hearsay${createHash("sha1").update(lua).digest("hex")}`;
+    if (!(name in this.redis)) this.redis.defineCommand(name, { lua });
+    const command = Reflect.get(this.redis, name) as (...args: RedisValue[]) => Promise<unknown>;
+    return command.call(this.redis, keys.length, ...keys, ...args);
   }
 
   /** Adopts `id`, unless this object is already tied to an attempt. */

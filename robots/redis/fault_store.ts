@@ -25,16 +25,12 @@ export class FaultStore {
     this.#attempt = attempt;
   }
 
-  /** Returns the version of the active plan, which changes with each call of {@linkcode set}. */
-  async version(): Promise<string | undefined> {
-    return (await this.#attempt.redis.hget(this.#attempt.keys.faults, "version")) ?? undefined;
-  }
-
   /** Returns the active plan. A known version is not read again, so polling is cheap. */
   async get(): Promise<StoredFaults> {
     const { redis, keys } = this.#attempt;
     const known = this.#latest.version;
-    if (known !== undefined && known === (await this.version())) return this.#latest;
+    if (known !== undefined && known === (await redis.hget(keys.faults, "version")))
+      return this.#latest;
     const [version, json] = await redis.hmget(keys.faults, "version", "plan");
     if (version) this.#latest = { version, plan: json ? decodePlan(json) : NO_FAULTS };
     return this.#latest;

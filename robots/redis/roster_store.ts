@@ -40,11 +40,10 @@ export class RosterStore {
   }
 
   /**
-   * Like {@linkcode slots}, but reads the names only if their number has changed, so that a poll
+   * Like {@linkcode slots}, but reads the names only if the roster's size has changed, so that a poll
    * costs the same in any run. The array is reused until it changes.
    */
-  async pollSlots(): Promise<readonly RobotId[]> {
-    const size = await this.#attempt.redis.hlen(this.#attempt.keys.roster);
+  async slotsAt(size: number): Promise<readonly RobotId[]> {
     const previous = this.#polled;
     if (previous?.size === size) return previous.slots;
     const current = await this.slots();

@@ -357,6 +357,7 @@ describe("a lost attempt", () => {
     await t.store.roster.add(r3, { host: "h", pid: 1, generation: 1, state: "running" });
     await redis.xadd(keys.inbox(r3), "*", "body", "words");
     await t.report({ kind: "winner" });
+    t.skip(500);
     await t.polled();
     await flush(t);
     const next = await t.nextAttempt();

@@ -93,15 +93,17 @@ test.each([
     const store = await createStore();
     vi.useFakeTimers({ toFake: ["performance"] });
     onTestFinished(() => void vi.useRealTimers());
-    const send = store.redis.eval.bind(store.redis);
-    const spy = vi.spyOn(store.redis, "eval").mockImplementation((...args) => {
-      vi.advanceTimersByTime(tripMs + pieceMs * args.filter((arg) => Buffer.isBuffer(arg)).length);
+    const send = store.eval.bind(store);
+    const spy = vi.spyOn(store, "eval").mockImplementation((...args) => {
+      vi.advanceTimersByTime(
+        tripMs + pieceMs * args.flat().filter((arg) => Buffer.isBuffer(arg)).length,
+      );
       return send(...args);
     });
     const progress: string[] = [];
     await store.shares.write(SHARES, { onProgress: (text) => progress.push(text) });
     expect(
-      spy.mock.calls.slice(1, -1).map((args) => args.filter((arg) => Buffer.isBuffer(arg)).length),
+      spy.mock.calls.map((args) => args.flat().filter((arg) => Buffer.isBuffer(arg)).length),
     ).toEqual(batches);
     expect(progress.slice(0, 2)).toEqual(notes);
   },

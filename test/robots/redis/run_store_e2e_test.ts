@@ -196,13 +196,26 @@ test("poll() reads about as many bytes in a run of 1,000 robots as in a run of 1
   expect(await bytesPerPoll(1000)).toBeLessThan(2 * (await bytesPerPoll(10)));
 });
 
+test("a poll does not send its script again, and survives the loss of the script cache", async () => {
+  const store = await createdStore((await startRedis()).url);
+  await store.poll();
+  const { stream } = primaryOf(store.redis, store.keys.run);
+  const before = stream.bytesWritten;
+  await store.poll();
+  expect(stream.bytesWritten - before).toBeLessThan(300);
+  await store.redis.script("FLUSH");
+  expect((await store.poll()).state).toBe("dealing");
+});
+
 test("create() recognizes its own run after a lost reply", async () => {
   const store = await freshStore();
-  const send = store.redis.eval.bind(store.redis);
-  vi.spyOn(store.redis, "eval").mockImplementationOnce(async (...args) => {
-    await send(...args);
-    throw new Error("timed out");
-  });
+  const send = store.redis.sendCommand.bind(store.redis);
+  vi.spyOn(store.redis, "sendCommand").mockImplementationOnce(
+    async (command: Parameters<typeof send>[0]) => {
+      await send(command);
+      throw new Error("timed out");
+    },
+  );
   await expect(store.create(RUN_CONFIG)).rejects.toThrow("timed out");
   expect(await store.create(RUN_CONFIG)).toBe(true);
   expect((await store.runFields())["id"]).toBe(store.id);
