@@ -145,7 +145,7 @@ function tickAge(ageMs: number | null, ended: boolean): Cell {
 }
 
 function stateText({ state, isPaused, startedAtMs, cause, reason }: RunStatus): string {
-  if (state === "lost") return "lost in a restart or failover of Redis";
+  if (state === "lost") return "lost (Redis restarted, failed over or lost data)";
   if (state === "dealing") return "distributing shares";
   if (isPaused) return "paused until you press Start on its page";
   const since = `started ${formatDuration(monotonicNowMs() - startedAtMs)} ago`;

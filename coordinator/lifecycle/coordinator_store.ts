@@ -12,13 +12,18 @@ import { encodeRunEnd } from "../../robots/redis/stored_json.ts";
 
 /**
  * Counts a heartbeat of the attempt ARGV[1], and returns who has the name. A count below ARGV[2]
- * reveals a rollback even if the user may not run INFO. A server that is full may refuse the write,
- * but the error of a demoted primary must reach the client, which then reconnects.
+ * reveals a rollback even if the user may not run INFO. The attempt is also lost if its shares have
+ * expired or been evicted.
+ *
+ * A server that is full may refuse the write, but the error of a demoted primary must reach the
+ * client, which then reconnects.
  */
 const HEARTBEAT_SCRIPT = `${ATTEMPT_FUNCTIONS}
 local id, state, beat = unpack(redis.call('HMGET', KEYS[1], 'id', 'state', 'beat'))
 if id == ARGV[1] and isActive(state) then
-  if tonumber(beat or 0) < tonumber(ARGV[2]) then redis.call('HSET', KEYS[1], 'state', 'lost') end
+  local isRolledBack = tonumber(beat or 0) < tonumber(ARGV[2])
+  local lacksShares = state == 'running' and redis.call('EXISTS', KEYS[2]) == 0
+  if isRolledBack or lacksShares then redis.call('HSET', KEYS[1], 'state', 'lost') end
   local reply = redis.pcall('HINCRBY', KEYS[1], 'beat', 1)
   if type(reply) == 'table' and string.find(reply.err, 'READONLY') then return reply end
 end
@@ -126,7 +131,11 @@ export class CoordinatorStore extends RunStore {
   /** Returns whether this coordinator has been deposed. */
   async #sendHeartbeat(): Promise<boolean> {
     if (this.id === undefined) return false;
-    const reply = await this.runScript(HEARTBEAT_SCRIPT, [this.keys.run], [this.id, this.#beat]);
+    const reply = await this.runScript(
+      HEARTBEAT_SCRIPT,
+      [this.keys.run, this.keys.shares],
+      [this.id, this.#beat],
+    );
     const [id, beat, term, createdAtMs] = reply as (string | null)[];
     if (id === this.id) this.#beat = Number(beat);
     const isLater =

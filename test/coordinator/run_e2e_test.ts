@@ -384,6 +384,13 @@ describe("a lost attempt", () => {
     expect(await (await t.nextAttempt()).shares.count()).toBe(2);
   });
 
+  test("is replaced if only its shares have expired", async () => {
+    const t = await prepared();
+    await t.store.redis.del(t.store.keys.shares);
+    void t.perform();
+    expect(await (await t.nextAttempt()).shares.count()).toBe(2);
+  });
+
   test("uses up part of the timeout, also for a replacement coordinator", async () => {
     const t = await prepared();
     const detached = t.perform();
