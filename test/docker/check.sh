@@ -36,7 +36,7 @@ redis() { compose exec -T redis redis-cli "$@"; }
 has_started() { [ "$(redis hlen 'hearsay:{demo}:roster')" = "$1" ]; }
 has_attached() { [ "$(redis hget 'hearsay:{demo}:run' term)" = "$1" ]; }
 attempt_id() { redis hget 'hearsay:{demo}:run' id; }
-elected() { redis get 'hearsay:demo:lease:{coordinator}' | cut -d / -f 1; } # Prints a container ID.
+elected() { redis get 'hearsay:demo:lease:{coordinator}' </dev/null | cut -d / -f 1; } # Prints a container ID.
 has_exited() { [ -z "$(compose ps --quiet robot)" ]; }
 hold() { # Makes every claim of the winner key fail, so that a run lasts until its faults are cleared.
   echo '{"rules":[{"kind":"store-outage","everyMs":100,"forMs":100}]}' >"$scratch/hold.json"
