@@ -5,8 +5,9 @@
  * @module
  */
 import { ATTEMPT_FUNCTIONS } from "../../robots/redis/attempt.ts";
+import { controlKeys } from "../../robots/redis/keys.ts";
 import type { LostAttempt, RunConfig, RunEnd } from "../../robots/redis/run_config.ts";
-import { removeDataKeys, removeRunKeys } from "../../robots/redis/run_keyspace.ts";
+import { readRunIndex, removeDataKeys, removeRunKeys } from "../../robots/redis/run_keyspace.ts";
 import { type RunDescription, RunStore } from "../../robots/redis/run_store.ts";
 import { encodeRunEnd } from "../../robots/redis/stored_json.ts";
 
@@ -38,6 +39,13 @@ return redis.call('HINCRBY', KEYS[1], 'term', 1)`;
 const CORRECT_OUTCOME_SCRIPT = `
 redis.call('HDEL', KEYS[1], 'cause', 'reason')
 redis.call('HSET', KEYS[1], unpack(ARGV))`;
+
+/** Deletes the control keys, unless the attempt ARGV[1] has an outcome or one later than ARGV[2] exists. */
+const DISCARD_SCRIPT = `${ATTEMPT_FUNCTIONS}
+local id, state, createdAtMs = unpack(redis.call('HMGET', KEYS[1], 'id', 'state', 'createdAtMs'))
+if id == ARGV[1] and state and state ~= 'lost' and not isActive(state) then return end
+if id ~= ARGV[1] and tonumber(createdAtMs or 0) > tonumber(ARGV[2]) then return end
+redis.call('UNLINK', unpack(KEYS))`;
 
 const ACKNOWLEDGE_SCRIPT = `
 redis.call('UNLINK', KEYS[2])
@@ -82,13 +90,18 @@ export class CoordinatorStore extends RunStore {
     return server === this.origin.server ? "data-lost" : "server-changed";
   }
 
-  /** Deletes what remains of this lost attempt, and any earlier one that a snapshot has revived. */
+  /**
+   * Deletes what remains of this lost attempt, and any earlier one that a snapshot has revived. The
+   * control keys stay if the user stops the run meanwhile, or another coordinator continues it.
+   */
   async discard(): Promise<void> {
     await this.roster.slots();
     // Inboxes on other shards survive the loss of the index.
     const index = { placement: await this.layout(), slots: [...this.roster.seen], queues: [] };
     await removeDataKeys(this, index);
-    await removeRunKeys(this);
+    await removeDataKeys(this, await readRunIndex(this));
+    const keys = controlKeys(this.keys);
+    await this.redis.eval(DISCARD_SCRIPT, keys.length, ...keys, this.id!, this.origin.createdAtMs);
   }
 
   /**

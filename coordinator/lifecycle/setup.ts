@@ -197,23 +197,19 @@ export async function createNextAttempt(
       cause: "hopeless",
       reason: `${describeLoss(cause)}; giving up after ${ATTEMPTS_MAX} attempts`,
     });
-  await retry(async () => {
-    // The user may have stopped the run while the local robots were exiting.
-    const end = (await lost.store.describe())?.end;
-    if (end !== undefined) termination.settle(end);
-    termination.throwIfLeaving(lost.store);
-    if (!termination.isOver) await lost.store.discard();
-  });
-  if (termination.end !== undefined) return undefined;
-
-  await lost.directory.reopen();
   const store = new CoordinatorStore(lost.store.redis, options.run);
-  while (!(await retry(() => store.create(config, { lostAttempts, after: lost.store })))) {
-    // Either another coordinator was faster, or Redis has loaded its snapshot once more.
-    await retry(() => lost.store.describe());
-    termination.throwIfLeaving(lost.store);
-    await retry(() => lost.store.discard());
-  }
+  // The name stays in use if the user stops the run meanwhile, another coordinator is faster, or
+  // Redis loads its snapshot once more.
+  do {
+    await retry(async () => {
+      const end = (await lost.store.describe())?.end;
+      if (end !== undefined) termination.settle(end);
+      termination.throwIfLeaving(lost.store);
+      if (!termination.isOver) await lost.store.discard();
+    });
+    if (termination.end !== undefined) return undefined;
+  } while (!(await retry(() => store.create(config, { lostAttempts, after: lost.store }))));
+  await lost.directory.reopen();
   const number = lostAttempts.length + 1;
   display.note(`${describeLoss(cause)}; starting attempt ${number}`);
   logger.info({ event: "attempt-started", number, cause });

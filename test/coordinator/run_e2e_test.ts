@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 
 import { conflictingSettings, findUnfinishedRun } from "../../coordinator/lifecycle/attach.ts";
+import { CoordinatorStore } from "../../coordinator/lifecycle/coordinator_store.ts";
 import { readKeptResults } from "../../coordinator/results/kept_results.ts";
 import { Host } from "../../coordinator/host/host.ts";
 import { STOPPED } from "../../coordinator/results/run_result.ts";
@@ -695,4 +696,18 @@ describe("a replacement coordinator", () => {
     const config = createRunConfig(options, WORDS.length);
     expect(conflictingSettings({ ...options, ...changes }, config)).toEqual(conflicts);
   });
+});
+
+test("discarding a lost attempt spares a stop or a later attempt that has arrived meanwhile", async () => {
+  const { redis, run, keys } = await openStore(freshRun(), redisUrl());
+  const lost = new CoordinatorStore(redis, run);
+  await lost.create(RUN_CONFIG);
+  await Promise.all([lost.discard(), lost.end(STOPPED)]);
+  expect(await lost.runFields()).toMatchObject({ state: "stopped" });
+
+  await redis.del(keys.run);
+  const later = new CoordinatorStore(redis, run);
+  await later.create(RUN_CONFIG, { after: lost });
+  await lost.discard();
+  expect(await later.runFields()).toMatchObject({ id: later.id });
 });
