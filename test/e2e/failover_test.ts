@@ -8,7 +8,7 @@ import { expect, test } from "vitest";
 
 import { decodeRunConfig } from "../../robots/redis/stored_json.ts";
 import { slotNames } from "../../robots/redis/robot_names.ts";
-import { HELD_PHASES, HeldRun } from "../support/held_run.ts";
+import { expectResult, HELD_PHASES, HeldRun } from "../support/held_run.ts";
 import {
   type Deployment,
   PRIMARY_FAULTS,
@@ -35,7 +35,7 @@ for (const phase of HELD_PHASES) {
           await deployment.failover(fault, run.keys.run);
           await run.waitForAttempt(replica.redis);
           await run.release();
-          expect((await run.expectResult(2)).lostAttempts[0]!.cause).toBe("server-changed");
+          expect((await expectResult(run, 2)).lostAttempts[0]!.cause).toBe("server-changed");
         }),
       );
     }
@@ -52,7 +52,7 @@ for (const phase of HELD_PHASES) {
         keys.find((key) => cluster.shardOf(key) !== control)!,
       );
       await run.release();
-      await run.expectResult(1);
+      await expectResult(run, 1);
     }),
   );
 }
@@ -66,7 +66,7 @@ test("Cluster: resharding under traffic costs an attempt only for the control ke
       await cluster.reshard(key);
     await run.waitForAttempt(cluster.shardOf(run.keys.run).primary.redis);
     await run.release();
-    await run.expectResult(2);
+    await expectResult(run, 2);
   }),
 );
 

@@ -4,7 +4,7 @@
  */
 import { expect, test } from "vitest";
 
-import { HeldRun } from "../support/held_run.ts";
+import { expectResult, HeldRun } from "../support/held_run.ts";
 import { startReplicatedPair } from "../support/redis_topologies.ts";
 import { robotProcessesOf } from "../support/processes.ts";
 import { concurrently } from "../support/runs.ts";
@@ -26,5 +26,5 @@ test("the host stays for a second attempt if a win is lost before the coordinato
     // The coordinator has not seen the release either, so the second attempt is held too.
     await run.waitForAttempt(replica.redis);
     await run.release();
-    await run.expectResult(2, 2);
+    await expectResult(run, 2, 2);
   }));

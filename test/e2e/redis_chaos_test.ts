@@ -8,7 +8,7 @@ import { sleep } from "../../lib/platform/deadline.ts";
 import type { RedisClient } from "../../robots/redis/client.ts";
 import { close, connect } from "../../robots/redis/connect.ts";
 import { hearsay } from "../support/hearsay.ts";
-import { HeldRun } from "../support/held_run.ts";
+import { expectResult, HeldRun } from "../support/held_run.ts";
 import { startRedis } from "../support/redis.ts";
 import { LONG, runs } from "../support/runs.ts";
 import { robotProcessesOf } from "../support/processes.ts";
@@ -55,7 +55,7 @@ async function expectCleanWinAfter(
   await disrupt(redis, run);
   await run.release();
 
-  await run.expectResult(attempts);
+  await expectResult(run, attempts);
   expect(robotProcessesOf(run.name)).toEqual([]);
   const cleaned = await hearsay(["clean", run.name, "--redis", url]);
   expect(cleaned.code, cleaned.stderr).toBe(0);

@@ -12,7 +12,7 @@ import { runKeys, type RunName } from "../../robots/redis/keys.ts";
 import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { tempDirectory, resultOf, type Running, startHearsay } from "../support/hearsay.ts";
-import { HELD_PHASES, HeldRun, keysWithWords } from "../support/held_run.ts";
+import { expectResult, HELD_PHASES, HeldRun, keysWithWords } from "../support/held_run.ts";
 import { robotProcessesOf } from "../support/processes.ts";
 import { freshRun, openRedis, startRedis } from "../support/redis.ts";
 import { LONG, runs } from "../support/runs.ts";
@@ -117,7 +117,9 @@ for (const [data, appendonly] of [
       await server.kill();
       await run.waitForAttempt(await server.restart());
       await run.release();
-      expect((await run.expectResult(2)).lostAttempts).toMatchObject([{ cause: "server-changed" }]);
+      expect((await expectResult(run, 2)).lostAttempts).toMatchObject([
+        { cause: "server-changed" },
+      ]);
     });
   }
 

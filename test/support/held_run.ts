@@ -4,6 +4,7 @@
  *
  * @module
  */
+import assert from "node:assert/strict";
 import { globSync, readFileSync } from "node:fs";
 import { expect, vi } from "vitest";
 
@@ -36,21 +37,21 @@ export class HeldRun {
   readonly keys = runKeys(this.name);
   readonly coordinator: Running;
   readonly host: Running;
-  readonly #url: string;
+  readonly url: string;
   readonly #phase: HeldPhase;
-  readonly #hostDirectory = tempDirectory();
+  readonly hostDirectory = tempDirectory();
   /** The IDs of the attempts that the test has seen in Redis. */
   readonly #attempts = new Set<string>();
 
   constructor(url: string, phase: HeldPhase = "during gossip", hostArgs = ["--wait", "5m"]) {
-    this.#url = url;
+    this.url = url;
     this.#phase = phase;
     const start = (args: string[], directory: string): Running =>
       startHearsay([...args, "--redis", url, "--runs-dir", directory, "--log-level", "info"]);
     const job = ["--secret", SECRET, "--faults", JSON.stringify({ rules: HOLDS[phase] })];
     const settings = [...job, ...SETTINGS.split(" ")];
     this.coordinator = start(["run", "--run", this.name, ...settings], tempDirectory());
-    this.host = start(["host", this.name, ...hostArgs], this.#hostDirectory);
+    this.host = start(["host", this.name, ...hostArgs], this.hostDirectory);
   }
 
   /** Returns the host's log entries for `event`. They do not pass through Redis, so none is lost. */
@@ -63,7 +64,7 @@ export class HeldRun {
   async waitFor(check: () => boolean | Promise<boolean>): Promise<void> {
     await vi.waitUntil(() => {
       if (this.coordinator.process.exitCode !== null)
-        throw new Error(`the run exited early: ${this.#logs}`);
+        throw new Error(`the run exited early: ${this.logs}`);
       return check();
     }, POLLING);
   }
@@ -83,49 +84,53 @@ export class HeldRun {
       const robots = entries.flatMap(([, fields]) => (fields[1] === "ticked" ? [fields[3]] : []));
       return new Set(robots).size === ROBOTS;
     });
-    expect(await keysWithWords(redis)).toContain(keys.shares);
+    assert.ok((await keysWithWords(redis)).includes(keys.shares), "the search misses the shares");
   }
 
   /** Lets the current attempt finish. */
   release(): Promise<void> {
-    return unblockClaims(this.#url, this.name);
+    return unblockClaims(this.url, this.name);
   }
 
-  /**
-   * Checks that both commands succeed, that every file is identical to the secret, and that no shard
-   * has any of its words afterward.
-   *
-   * @param writers The number of robots that write the file, in all attempts together.
-   */
-  async expectResult(attempts: number, writers = 1): Promise<RunResult> {
-    const done = await this.coordinator.finished;
-    expect(done.code, this.#logs).toBe(0);
-    const result = resultOf(done);
-    expect(result, this.#logs).toMatchObject({ attempts, claims: 1, violations: 0 });
-    expect(result.lostAttempts).toHaveLength(attempts - 1);
-    expect((await this.host.finished).code, this.#logs).toBe(0);
-    expect(this.logged("written"), this.#logs).toHaveLength(writers);
-    const files = globSync(`${this.#hostDirectory}/*/secret.txt`);
-    for (const path of [result.file!, result.copy!, ...files])
-      expect(readFileSync(path, "utf8")).toBe(SECRET);
-
-    const redis = await openRedis(this.#url);
-    const { winner, file, sha256 } = result;
-    const claim: unknown = JSON.parse((await redis.get(this.keys.winner))!);
-    expect(claim).toMatchObject({ claimant: winner, digest: sha256 });
-    expect(await redis.hgetall(this.keys.run)).toMatchObject({
-      state: "won",
-      winner,
-      file,
-      sha256,
-    });
-    expect(await keysWithWords(redis)).toEqual([]);
-    return result;
-  }
-
-  get #logs(): string {
+  get logs(): string {
     return this.coordinator.stderr() + this.host.stderr();
   }
+}
+
+/**
+ * Checks that both commands succeed, that every file is identical to the secret, and that no shard
+ * has any of its words afterward.
+ *
+ * @param writers The number of robots that write the file, in all attempts together.
+ */
+export async function expectResult(
+  run: HeldRun,
+  attempts: number,
+  writers = 1,
+): Promise<RunResult> {
+  const done = await run.coordinator.finished;
+  expect(done.code, run.logs).toBe(0);
+  const result = resultOf(done);
+  expect(result, run.logs).toMatchObject({ attempts, claims: 1, violations: 0 });
+  expect(result.lostAttempts).toHaveLength(attempts - 1);
+  expect((await run.host.finished).code, run.logs).toBe(0);
+  expect(run.logged("written"), run.logs).toHaveLength(writers);
+  const files = globSync(`${run.hostDirectory}/*/secret.txt`);
+  for (const path of [result.file!, result.copy!, ...files])
+    expect(readFileSync(path, "utf8")).toBe(SECRET);
+
+  const redis = await openRedis(run.url);
+  const { winner, file, sha256 } = result;
+  const claim: unknown = JSON.parse((await redis.get(run.keys.winner))!);
+  expect(claim).toMatchObject({ claimant: winner, digest: sha256 });
+  expect(await redis.hgetall(run.keys.run)).toMatchObject({
+    state: "won",
+    winner,
+    file,
+    sha256,
+  });
+  expect(await keysWithWords(redis)).toEqual([]);
+  return result;
 }
 
 /** Returns the keys, on any shard, that contain a word of a held run's secret. */
