@@ -248,11 +248,7 @@ export class Ticks {
   /** New clients also restore the queue's limit on events, which Redis loses with its data. */
   async #replaceClients(): Promise<void> {
     if (this.#clients !== undefined) void this.#closeClients(this.#clients);
-    this.#clients = this.#connect(
-      this.#options,
-      (job) => this.#tick(dueTimeMs(job)),
-      this.#onError,
-    );
+    this.#clients = this.#connect(this.#options, (dueAtMs) => this.#tick(dueAtMs), this.#onError);
     const scheduled = this.#schedule(this.#clients);
     // If this fails, the watchdog will try again.
     await withDeadline(scheduled, SCHEDULE_TIMEOUT_MS, "creating the scheduler").catch(
@@ -269,7 +265,7 @@ export class Ticks {
 
 function connectClients(
   options: TicksOptions,
-  onJob: (job: Job) => void,
+  onJob: (dueAtMs: number) => void,
   onError: (error: Error) => void,
 ): TickClients {
   const { prefix, queue: name, redisUrl } = options;
@@ -279,7 +275,7 @@ function connectClients(
     connection: redis,
     streams: { events: { maxLen: 10 } },
   });
-  const worker = new Worker(name, async (job) => onJob(job), {
+  const worker = new Worker(name, async (job) => onJob(dueTimeMs(job)), {
     prefix,
     connection: redis,
     // Skip BullMQ's check for stalled jobs, because only this process handles tick jobs and it

@@ -331,10 +331,10 @@ export class RobotSupervisor {
   #warnOnce(robot: RobotId, kind: RobotFailureKind, warning: string): boolean {
     if (!this.#failures.setWarning(robot, kind, warning)) return false;
     const cause = kind === "start" ? "cannot-start" : "keeps-crashing";
-    void this.#report({ kind: "warning", robot, cause, reason: warning }).then((isSent) => {
-      // If Redis is unavailable, the next failure is reported instead.
-      if (!isSent) this.#failures.setWarning(robot, kind, undefined);
-    });
+    // If Redis is unavailable, the next failure is reported instead.
+    void this.#report({ kind: "warning", robot, cause, reason: warning }).then(
+      (isSent) => isSent || this.#failures.setWarning(robot, kind, undefined),
+    );
     return true;
   }
 

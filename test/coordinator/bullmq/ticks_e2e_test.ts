@@ -6,7 +6,7 @@
 import { once } from "node:events";
 import { type AddressInfo, createConnection, createServer } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Job, Queue } from "bullmq";
+import { Queue } from "bullmq";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { close, connect } from "../../../robots/redis/connect.ts";
 import { runKeys } from "../../../robots/redis/keys.ts";
@@ -17,7 +17,7 @@ import { freshRun, openRedis, redisUrl, startRedis } from "../../support/redis.t
 
 type Connect = NonNullable<ConstructorParameters<typeof Ticks>[1]>;
 
-async function fixture(everyMs: number, url = redisUrl(), connect?: Connect) {
+async function fixture(everyMs: number, url = redisUrl(), connectToQueue?: Connect) {
   const prefix = runKeys(freshRun()).bull;
   const dueTimes: number[] = [];
   const warnings: string[] = [];
@@ -32,7 +32,7 @@ async function fixture(everyMs: number, url = redisUrl(), connect?: Connect) {
       onWarning: (warning) => void warnings.push(warning),
       logger: makeLogger("silent"),
     },
-    connect,
+    connectToQueue,
   );
   onTestFinished(() => ticks.close());
   await ticks.start();
@@ -269,15 +269,15 @@ async function manualJobs(schedulers = 0) {
     close() {},
   };
   const worker = { close: vi.fn<() => void>() };
-  const connect = vi.fn<Connect>(
+  const connectToQueue = vi.fn<Connect>(
     () => ({ queue, worker, redis }) as unknown as ReturnType<Connect>,
   );
-  const started = await fixture(100, redisUrl(), connect);
-  const [, onJob] = connect.mock.lastCall!;
+  const started = await fixture(100, redisUrl(), connectToQueue);
+  const [, onJob] = connectToQueue.mock.lastCall!;
   /** Delivers a job, and returns the number of ticks until `forMs` later. */
   const deliver = async (dueAtMs: number, forMs: number) => {
     const before = started.dueTimes.length;
-    onJob({ timestamp: dueAtMs - 30, opts: { delay: 30 } } as Job);
+    onJob(dueAtMs);
     await vi.advanceTimersByTimeAsync(forMs);
     return started.dueTimes.length - before;
   };

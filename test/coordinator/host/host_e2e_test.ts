@@ -85,6 +85,7 @@ test("reports a failure to spawn", async () => {
   process.execPath = "missing-node";
   await startHost(testRun);
   await waitForWarning(testRun, "r1 cannot start on host here: spawn missing-node ENOENT");
+  expect(await testRun.store.roster.get(r1)).toMatchObject({ pid: 0 });
 });
 
 test("reports an error that the robot keeps retrying", async () => {
