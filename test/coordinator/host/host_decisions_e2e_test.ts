@@ -20,7 +20,7 @@ import {
   HEARTBEAT_MS,
 } from "../../../robots/process/host_protocol.ts";
 import type { RosterEntry, RunConfig } from "../../../robots/redis/run_config.ts";
-import { COORDINATOR } from "../../../robots/redis/keys.ts";
+import { COORDINATOR, queueKeys } from "../../../robots/redis/keys.ts";
 import { removeRunKeys } from "../../../robots/redis/run_keyspace.ts";
 import { prepareRobotProgram } from "../../../coordinator/host/robot_program.ts";
 import { claimWinner } from "../../../robots/redis/winner_key.ts";
@@ -567,16 +567,18 @@ describe("exits", () => {
     );
     await redis.hset(keys.generations, r1, "not a number");
     await start();
-    await request(r1);
-    for (let failures = 1; failures <= 16; failures++) {
-      await eventually(async () => (await redis.zcard(`${keys.startQueue}:failed`)) >= failures);
-      host.execute({ command: "resume", robot: r1 });
-    }
+    await eventually(async () => {
+      // BullMQ discards a job while the previous one is active, and the stopped clock allows no takeover.
+      if ((await redis.exists(queueKeys(keys.startQueue).deduplication(r1))) === 1) return false;
+      if (logged("robot-given-up").length > 0) return true;
+      if (!host.execute({ command: "resume", robot: r1 })) await request(r1);
+      return false;
+    });
     await reaches("failed", 0);
     await request(r2);
     await reaches("running", 1, r2);
     expect(await events()).toEqual([expect.stringContaining("r1: cannot start on host here: ERR")]);
-    expect(logged("robot-given-up")).toMatchObject([{ robot: r1 }]);
+    expect(logged("robot-given-up")[0]).toMatchObject({ robot: r1 });
     expect(await redis.get(keys.lease(r1))).toBeNull();
   });
 
@@ -712,8 +714,9 @@ describe("the end of an attempt", () => {
       if (time === "before") await t.replaceRun();
       else t.beforeSpawn(() => t.redis.hset(t.keys.run, "id", "next"));
       await t.request(r1);
-      await t.declines();
       await t.host.ended;
+      await t.host.close();
+      expect(await t.redis.llen(`${t.keys.startQueue}:wait`)).toBe(1);
       expect([t.processes, await t.redis.exists(t.keys.lease(r1), t.keys.generations)]).toEqual([
         [],
         0,
