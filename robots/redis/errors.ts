@@ -134,7 +134,7 @@ export function isDemotion(error: Error): boolean {
 }
 
 /** Checks whether `error` means that a Redis that was reachable is unavailable for the moment. */
-export function isOutage(error: unknown): error is Error {
+function isOutage(error: unknown): error is Error {
   if (isProgramError(error)) return false;
   if (error instanceof UserError) return error instanceof RedisStalledError;
   return error instanceof Error && (OUTAGE.test(error.message) || isDemotion(error));

@@ -15,7 +15,7 @@ import { fetchRedisOffsetMs, entryTimeMs } from "./redis_clock.ts";
 import { nextEntries } from "./scan_stream.ts";
 
 /** Maximum length of the event stream: enough for a typical run, and about 25 MB at most. */
-export const EVENTS_MAX = 100_000;
+const EVENTS_MAX = 100_000;
 
 /**
  * Maximum number of bytes stored for each quarantined message. This is enough to identify the
