@@ -6,7 +6,6 @@
 import type { RobotId } from "../../lib/ids.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
-import { needsCoordinator } from "../../coordinator/lifecycle/attach.ts";
 import { inboxSizes } from "../../coordinator/progress/backlogs.ts";
 import { findVanished } from "../../coordinator/progress/liveness.ts";
 import { describeObstacle } from "../../coordinator/progress/progress_text.ts";
@@ -15,7 +14,7 @@ import { Leases } from "../../coordinator/host/leases.ts";
 import { eventOf } from "../../robots/redis/event_stream.ts";
 import { primaryOf } from "../../robots/redis/client.ts";
 import { fetchRedisOffsetMs } from "../../robots/redis/redis_clock.ts";
-import type { RunStore } from "../../robots/redis/run_store.ts";
+import { needsCoordinator, type RunStore } from "../../robots/redis/run_store.ts";
 import {
   hasEnded,
   type RosterEntry,

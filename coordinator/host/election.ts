@@ -17,9 +17,8 @@ import { PACKAGE_ROOT } from "../../lib/platform/paths.ts";
 import { close, connect } from "../../robots/redis/connect.ts";
 import { ignoreOutage, outlastOutage } from "../../robots/redis/errors.ts";
 import { COORDINATOR, type RunName } from "../../robots/redis/keys.ts";
-import { RunStore } from "../../robots/redis/run_store.ts";
+import { needsCoordinator, RunStore } from "../../robots/redis/run_store.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
-import { needsCoordinator } from "../lifecycle/attach.ts";
 import { LEASE_MS, Leases, newHolder, RENEW_MS } from "./leases.ts";
 
 /**

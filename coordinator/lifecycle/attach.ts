@@ -5,7 +5,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
-import { type RunDescription, RunStore } from "../../robots/redis/run_store.ts";
+import { needsCoordinator, type RunDescription, RunStore } from "../../robots/redis/run_store.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { resultDirectory } from "../../robots/redis/result_directory.ts";
 import { runDeadlineMs } from "../policy/run_deadline.ts";
@@ -43,11 +43,6 @@ const SETTING_NAMES: Record<keyof RunConfig, string | undefined> = {
 /** A run that still needs a coordinator, if only to collect its result. */
 export interface UnfinishedRun extends RunDescription {
   readonly id: string;
-}
-
-/** Checks that the user has not stopped a run, nor a coordinator reported its outcome. */
-export function needsCoordinator({ state, isReported }: RunDescription): boolean {
-  return state !== "stopped" && !isReported;
 }
 
 /**
