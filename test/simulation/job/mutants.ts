@@ -1,5 +1,6 @@
 /**
- * Bugs that the simulation must find, as edits of the compiled files. The job once had the first three.
+ * Bugs that the simulation must find, as edits of the compiled files. Wherever a check allows
+ * an exception, one of them lies just outside it.
  *
  * @module
  */
@@ -13,6 +14,10 @@ export interface JobMutant {
 }
 
 const MONITOR = "coordinator/lifecycle/monitor.js";
+const SETUP = "coordinator/lifecycle/setup.js";
+const AFTER_ATTEMPT = "coordinator/host/after_attempt.js";
+const ELECTION = "coordinator/host/election.js";
+const WINNER_KEY = "robots/redis/winner_key.js";
 const HOSTED_ROBOTS = "coordinator/policy/hosted_robots.js";
 
 export const JOB_MUTANTS: readonly JobMutant[] = [
@@ -20,14 +25,112 @@ export const JOB_MUTANTS: readonly JobMutant[] = [
     // The coordinator forgets the win that it has read, and does not wait for Redis to read it again.
     name: "won_run_reported_as_failed",
     edits: [
-      { file: MONITOR, find: "this.#win ??= description?.win;", replace: "" },
+      { file: MONITOR, find: "this.#win ??= run.end.win", replace: "" },
       {
         file: MONITOR,
-        find: "await whileEnding(this.#context, this.#termination, describe)",
+        find: "termination.retry(() => store.describe())",
         replace: "Promise.resolve()",
       },
     ],
     violation: /exits with 1: .*no robot wrote the file/,
+  },
+  {
+    name: "hosts_leave_without_acknowledgment",
+    edits: [
+      { file: AFTER_ATTEMPT, find: "run.isReported ||", replace: 'run.end.cause === "won" ||' },
+    ],
+    violation: /no winner within|the run has not ended/,
+  },
+  {
+    name: "hosts_wait_too_long",
+    edits: [{ file: AFTER_ATTEMPT, find: "waitedMs >= ACK", replace: "waitedMs >= 1.5 * ACK" }],
+    violation: /hosts still wait/,
+  },
+  {
+    // The hosts wait for a next attempt although Redis has not restarted.
+    name: "hosts_ignore_acknowledgment",
+    edits: [{ file: AFTER_ATTEMPT, find: "run.isReported ||", replace: "" }],
+    violation: /hosts still run/,
+  },
+  {
+    name: "unfenced_claim",
+    edits: [
+      { file: WINNER_KEY, find: "isActive(state) and ", replace: "" },
+      {
+        file: WINNER_KEY,
+        find: "attempt.eval(CLAIM_SCRIPT,",
+        replace: "attempt.redis.eval(CLAIM_SCRIPT, 1,",
+      },
+    ],
+    violation: /winner key outside its attempt/,
+  },
+  {
+    name: "outage_ends_attempt",
+    edits: [
+      {
+        file: MONITOR,
+        find: 'run?.state === "lost"',
+        replace: '(run?.state ?? "lost") === "lost"',
+      },
+    ],
+    violation: /without a restart of Redis/,
+  },
+  {
+    name: "attempt_changes_seed",
+    edits: [
+      {
+        file: SETUP,
+        find: "store.create(config, {",
+        replace: 'store.create({ ...config, seed: "other" }, {',
+      },
+    ],
+    violation: /changed its seed/,
+  },
+  {
+    // Both the announcements and the summary omit attempts, so only the observer can tell.
+    name: "attempts_miscounted",
+    edits: [
+      { file: SETUP, find: "...lost.lostAttempts,", replace: "" },
+      {
+        file: SETUP,
+        find: "display.note(`${describeLoss",
+        replace: "if (lost.lostAttempts.length === 0) display.note(`${describeLoss",
+      },
+    ],
+    violation: /attempts is untrue/,
+  },
+  {
+    name: "gives_up_too_early",
+    edits: [{ file: SETUP, find: ">= ATTEMPTS_MAX", replace: ">= 2" }],
+    violation: /giving up after 10 attempts/,
+  },
+  {
+    // `stop` succeeds, and Redis keeps its data, but the run goes on.
+    name: "stop_ignored",
+    edits: [{ file: "cli/run/stop.js", find: "await endRun(store,", replace: "void (store," }],
+    violation: /goes on after the user has ended it/,
+  },
+  {
+    // The containers of Compose elect another coordinator after the first has finished.
+    name: "finished_run_repeated",
+    edits: [
+      { file: ELECTION, find: 'this.#send("finished")', replace: 'this.#send("accepted")' },
+      { file: ELECTION, find: "|| hasFinished", replace: "" },
+    ],
+    violation: /starts again after its summary/,
+  },
+  {
+    // The secret stays if the coordinator exits with a warning while Redis is down.
+    name: "hosts_do_not_erase",
+    edits: [{ file: AFTER_ATTEMPT, find: "!config.isSecretHidden", replace: "true" }],
+    violation: /hidden words stay/,
+  },
+  {
+    name: "inboxes_not_erased",
+    edits: [
+      { file: "coordinator/host/erase_secret.js", find: "at < slots.length", replace: "false" },
+    ],
+    violation: /hidden words stay/,
   },
   {
     // A host does not watch the heartbeats of its robots.
@@ -43,7 +146,7 @@ export const JOB_MUTANTS: readonly JobMutant[] = [
   },
   {
     // A host gives the others no time to write their leases back.
-    name: "redis_data_loss_kills_healthy_robots",
+    name: "redis_stall_kills_healthy_robots",
     edits: [
       { file: HOSTED_ROBOTS, find: "this.#options.nowMs() + forMs", replace: "-Infinity" },
       { file: HOSTED_ROBOTS, find: "record.unheldSinceMs = undefined;", replace: ";" },
@@ -59,12 +162,17 @@ export const JOB_MUTANTS: readonly JobMutant[] = [
         find: "FAILED_STARTS_MAX = 2",
         replace: "FAILED_STARTS_MAX = 1",
       },
+      {
+        file: "coordinator/policy/robot_failures.js",
+        find: "BLAME_MS_MIN = ",
+        replace: "BLAME_MS_MIN = 10 * ",
+      },
     ],
     violation: /load is uneven/,
   },
   {
     name: "two_winners",
-    edits: [{ file: "robots/redis/winner_key.js", find: ', "NX")', replace: ")" }],
+    edits: [{ file: WINNER_KEY, find: "'SETNX'", replace: "'SET'" }],
     violation: /both won/,
   },
   {

@@ -254,6 +254,12 @@ function drawUserAction(random: Random): JobScenario {
   return {
     ...mix,
     quietMs: pick(random, [1000, 10_000, 10_000]),
+    isSecretHidden: true,
+    // A distant coordinator takes seconds to replace an attempt, during which the user can act.
+    ...(mix.platform !== "compose" && {
+      latenciesMs: { [COORDINATOR]: pick(random, [1, 150, 150]) },
+      redisConfig: pick(random, [{}, mix.redisConfig]),
+    }),
     faults: { afterMs: 0, durationMs: 1000, hosts: [REDIS], kinds: ["pause", "reset"] },
     incidents: pick<Incident[]>(random, [
       [{ ...end, phase }],
@@ -262,12 +268,12 @@ function drawUserAction(random: Random): JobScenario {
         { ...restart, phase: action },
       ],
       [
-        { ...restart, phase },
+        { ...restart, phase, forMs: 2 * INCIDENT_MS_MAX },
         { ...end, phase: "restart-redis" },
       ],
       [
         { ...restart, phase },
-        { ...end, phase: "restart-redis", delayMs: forMs + end.delayMs },
+        { ...end, phase: "restart-redis", delayMs: forMs + randomBelow(random, 5000) },
       ],
       [
         { ...restart, phase },
