@@ -27,6 +27,11 @@ export const JOB_MUTANTS: readonly JobMutant[] = [
     edits: [
       { file: MONITOR, find: "this.#win ??= run.end.win", replace: "" },
       {
+        file: "coordinator/lifecycle/active_attempt.js",
+        find: "termination.retry(() => this.storeOutcome())",
+        replace: "Promise.resolve()",
+      },
+      {
         file: MONITOR,
         find: "termination.retry(() => store.describe())",
         replace: "Promise.resolve()",

@@ -154,7 +154,15 @@ function drawFrozenRobot(random: Random): JobScenario {
     delayMs: drawDelayMs(random),
     forMs: 0,
   };
-  return { ...mix, quietMs: 30_000, incidents: [incident, ...mix.incidents.slice(1)] };
+  // A single failed start is no reason for a host to leave robots to the others.
+  const failedStart: Incident = {
+    kind: "kill-robot",
+    phase: "robot-spawned",
+    delayMs: 0,
+    forMs: 0,
+  };
+  const others = pick(random, [mix.incidents.slice(1), [failedStart]]);
+  return { ...mix, quietMs: 30_000, incidents: [incident, ...others] };
 }
 
 /** Draws faults that are no reason to restart a robot, so that any restart is a bug. */
