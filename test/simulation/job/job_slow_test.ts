@@ -2,6 +2,7 @@
  * Runs the shipped main job under seeded faults, and checks that the simulation finds injected bugs.
  */
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 
@@ -10,6 +11,7 @@ import { simulate, type SimulationError } from "../../../lab/simulator/mod.ts";
 import { writeProgram } from "../../lab/simulator/program/programs.ts";
 import { REQUIRES_SIM_REDIS } from "../../support/requirements.ts";
 import { FIRST_SEED, NIGHTLY, runs } from "../../support/runs.ts";
+import { applyEdit } from "../mutants/mutant.ts";
 import { installJob } from "./installation.ts";
 import { jobTest } from "./job.ts";
 import type { MachineReport } from "./machine_program.ts";
@@ -17,7 +19,7 @@ import { JOB_MUTANTS } from "./mutants.ts";
 
 const MUTANT_SEEDS_MAX = 300;
 
-/** A seed needs about three seconds of a core, which it shares with the other test files. */
+/** A seed needs a few seconds of a core, which it shares with the other test files. */
 const MUTANT_OPTIONS = { timeout: MUTANT_SEEDS_MAX * 10_000 };
 
 describe("the main job", REQUIRES_SIM_REDIS, () => {
@@ -91,7 +93,11 @@ describe("the main job", REQUIRES_SIM_REDIS, () => {
   });
 
   test("can still be given each of the bugs", async () => {
-    for (const { edits } of JOB_MUTANTS) await expect(installJob(edits)).resolves.toBeDefined();
+    const directory = await installJob();
+    for (const edit of JOB_MUTANTS.flatMap(({ edits }) => edits)) {
+      const source = readFileSync(join(directory, "dist", edit.file), "utf8");
+      expect(() => applyEdit(source, edit)).not.toThrow();
+    }
   });
 
   test.for(JOB_MUTANTS)(

@@ -84,7 +84,7 @@ export function drawScenario(random: Random): JobScenario {
     drawMix,
     drawMix,
     drawMix,
-    drawFrozenRobot,
+    () => pick(random, [drawFrozenRobot, drawFailedStart])(random),
     drawHarmlessFaults,
     drawTroubledEnding,
     drawLostWin,
@@ -154,15 +154,19 @@ function drawFrozenRobot(random: Random): JobScenario {
     delayMs: drawDelayMs(random),
     forMs: 0,
   };
-  // A single failed start is no reason for a host to leave robots to the others.
-  const failedStart: Incident = {
-    kind: "kill-robot",
-    phase: "robot-spawned",
-    delayMs: 0,
-    forMs: 0,
+  return { ...mix, quietMs: 30_000, incidents: [incident, ...mix.incidents.slice(1)] };
+}
+
+/** Draws a single failed start in a long run, which is no reason for its host to get fewer robots. */
+function drawFailedStart(random: Random): JobScenario {
+  const mix = drawMix(random);
+  return {
+    ...mix,
+    quietMs: 30_000,
+    hostedGroupCount: 0,
+    faults: { ...mix.faults, afterMs: 0, durationMs: 1000 },
+    incidents: [{ kind: "kill-robot", phase: "robot-spawned", delayMs: 0, forMs: 0 }],
   };
-  const others = pick(random, [mix.incidents.slice(1), [failedStart]]);
-  return { ...mix, quietMs: 30_000, incidents: [incident, ...others] };
 }
 
 /** Draws faults that are no reason to restart a robot, so that any restart is a bug. */
