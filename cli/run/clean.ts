@@ -7,7 +7,7 @@ import { ownCommand } from "../../lib/platform/own_command.ts";
 import { type Command, Option } from "commander";
 import { removeRunKeys } from "../../robots/redis/run_keyspace.ts";
 import { pollUntil, sleep } from "../../lib/platform/deadline.ts";
-import { COORDINATOR, type RunName } from "../../robots/redis/keys.ts";
+import { CLEANED, COORDINATOR, KEY_TTL_MS, type RunName } from "../../robots/redis/keys.ts";
 import { RENEW_MS } from "../../coordinator/host/leases.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
@@ -44,6 +44,10 @@ Examples:
 async function perform(run: RunName, flags: Flags): Promise<void> {
   const keys = await withStore(run, flags, async (store, redis) => {
     await ensureEnded(store, flags.force === true);
+    const { beat, reported, term, createdAtMs = 0 } = await store.runFields();
+    // A coordinator that has neither acknowledged the outcome nor seen its successor may wake up.
+    if (beat !== undefined && (reported === undefined || term !== undefined))
+      await store.redis.set(store.keys.lease(CLEANED), createdAtMs, "PX", KEY_TTL_MS);
     const removed = await removeRunKeys(store);
     if (removed === 0) throw unknownRun(run, redis);
     return removed;
@@ -52,10 +56,7 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
   else process.stdout.write(`removed ${formatThousands(keys)} keys of ${run}\n`);
 }
 
-/**
- * Ensures that the run has ended. Otherwise, its coordinator would take the deletion for data loss,
- * and start another attempt.
- */
+/** Ends the run, and waits for the processes that could create its keys again. */
 async function ensureEnded(store: RunStore, force: boolean): Promise<void> {
   const { run } = store;
   const description = await store.describe();

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { RunStore } from "../../robots/redis/run_store.ts";
 import { ignoreOutage } from "../../robots/redis/errors.ts";
 import { type Command, Option } from "commander";
 import type { RobotId } from "../../lib/ids.ts";
@@ -157,8 +158,12 @@ async function follow(open: OpenRun, after: Map<string, string>, flags: Flags): 
   const stopping = new AbortController();
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => stopping.abort());
   while (!stopping.signal.aborted) {
+    const store = new RunStore(open.store.redis, open.store.run);
+    const description = await store.describe().catch(ignoreOutage);
+    // A later attempt has its own ID, by which its messages are recognized.
+    const latest = description ? { ...open, store, description } : open;
     // If Redis is temporarily unavailable, keep following the known streams.
-    for (const source of (await sourcesOf(open, flags).catch(ignoreOutage)) ?? []) {
+    for (const source of (await sourcesOf(latest, flags).catch(ignoreOutage)) ?? []) {
       sources.set(source.key, source);
       // If a robot has just joined, read its inbox from the first entry.
       follower.add(source.key, after.get(source.key) ?? "0-0");

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { describeLoss } from "../../coordinator/results/run_result.ts";
 import { ownCommand } from "../../lib/platform/own_command.ts";
 import type { Command } from "commander";
 import {
@@ -90,6 +91,12 @@ function describeStatus(status: RunStatus, stream: Output): string[] {
   const rows = status.robots.map((robot) => row(robot, ended));
   return [
     `run         ${styled("bold", status.run, stream)}, ${stateText(status)}`,
+    ...status.lostAttempts
+      .slice(-1)
+      .map(
+        ({ cause }) =>
+          `attempt     ${status.lostAttempts.length + 1}, after ${describeLoss(cause)}`,
+      ),
     ...(status.needsCoordinator ? [`coordinator ${coordinatorText(status, stream)}`] : []),
     `config      ${configText(status)}`,
     `progress    ${progressPercent(status.knownFraction)} of words known`,

@@ -17,6 +17,7 @@ import { fetchRedisOffsetMs } from "../../robots/redis/redis_clock.ts";
 import { needsCoordinator, type RunStore } from "../../robots/redis/run_store.ts";
 import {
   hasEnded,
+  type LostAttempt,
   type RosterEntry,
   type RunConfig,
   type RunEnd,
@@ -60,6 +61,8 @@ export interface RunStatus {
   /** Whether the run waits for the Start button of its page. */
   readonly isPaused: boolean;
   readonly startedAtMs: number;
+  /** The attempts before the one that this status describes. */
+  readonly lostAttempts: readonly LostAttempt[];
   readonly config: RunConfig;
   /** Why the run ended, for programs and as a sentence. */
   readonly cause: RunEnd["cause"] | null;
@@ -120,6 +123,7 @@ export async function takeSnapshot({ store, description }: OpenRun): Promise<Run
     isPaused: description.isPaused === true && !hasEnded(state),
     startedAtMs,
     config,
+    lostAttempts: description.lostAttempts ?? [],
     cause: description.end?.cause ?? null,
     reason: fields["reason"] ?? null,
     coordinator,

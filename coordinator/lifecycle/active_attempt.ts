@@ -15,6 +15,7 @@ import { INITIAL_START, StartQueue } from "../bullmq/start_queue.ts";
 import { Host } from "../host/host.ts";
 import { Nemeses } from "../nemesis/nemesis.ts";
 import { RunReport } from "../results/report.ts";
+import { readRunRecord } from "../results/run_directory.ts";
 import { RunMonitor } from "./monitor.ts";
 import type { RunContext } from "./setup.ts";
 
@@ -52,7 +53,7 @@ export class ActiveAttempt {
    * @throws UserError if the run is left to another coordinator.
    */
   async gossip(): Promise<"ended" | "lost"> {
-    const { store, termination, isResumed, unfinished } = this.context;
+    const { store, termination, directory, isResumed, unfinished } = this.context;
     const fail = (error: unknown): void =>
       termination.settle({ cause: "error", reason: explainError(error) });
     const host = (this.#host = createHost(this.context));
@@ -64,7 +65,9 @@ export class ActiveAttempt {
     if (!isResumed) await enqueueStartJobs(this.context);
     if (!unfinished?.end) nemeses.start();
 
-    await this.monitor.waitForEnd();
+    const { isLost } = await this.monitor.waitForEnd();
+    // Redis may also have lost the record of a replacement that has ended the run.
+    if (isLost && (await readRunRecord(directory.path))?.hasEnded) store.resign();
     const lastKnownAtMs =
       this.monitor.tally.writtenAtMs ?? Math.max(this.#lastEventAtMs, this.context.startedAtMs);
     this.endedAtMs = unfinished?.end ? lastKnownAtMs : monotonicNowMs();

@@ -5,7 +5,7 @@
  * @module
  */
 import { ATTEMPT_FUNCTIONS } from "../../robots/redis/attempt.ts";
-import { controlKeys } from "../../robots/redis/keys.ts";
+import { CLEANED, controlKeys } from "../../robots/redis/keys.ts";
 import type { LostAttempt, RunConfig, RunEnd } from "../../robots/redis/run_config.ts";
 import { readRunIndex, removeDataKeys, removeRunKeys } from "../../robots/redis/run_keyspace.ts";
 import { type RunDescription, RunStore } from "../../robots/redis/run_store.ts";
@@ -75,9 +75,14 @@ export class CoordinatorStore extends RunStore {
   /** Deposes the earlier coordinators. The caller must hold the coordinator's lease. */
   async takeOver(): Promise<void> {
     await super.describe();
-    // A lost attempt refuses the write. It has no terms, as its successor deposes the others.
+    // If the attempt is lost, the write fails. Its stored term must not depose this coordinator.
     this.#term = Infinity;
     this.#term = Number(await this.eval(TAKE_OVER_SCRIPT, [this.keys.run]));
+  }
+
+  /** Deposes this coordinator, because the run has ended without it. */
+  resign(): void {
+    this.#isDeposed = true;
   }
 
   /** Finds out why this attempt is lost. */
@@ -106,7 +111,7 @@ export class CoordinatorStore extends RunStore {
 
   /**
    * Stores the outcome, unless the run has one. A win replaces any other. If Redis has lost the
-   * attempt, the outcome is stored by itself, because hosts wait for it. Idempotent.
+   * attempt, creates a hash with only the settings and the outcome, for which hosts wait. Idempotent.
    */
   async conclude(
     end: RunEnd,
@@ -151,6 +156,8 @@ export class CoordinatorStore extends RunStore {
     );
     const [id, beat, term, createdAtMs] = reply as (string | null)[];
     if (id === this.id) this.#beat = Number(beat);
+    const cleanedAtMs = id === null ? await this.redis.get(this.keys.lease(CLEANED)) : null;
+    if (cleanedAtMs !== null && Number(cleanedAtMs) >= this.origin.createdAtMs) this.resign();
     const isLater =
       id === this.id ? Number(term) > this.#term : Number(createdAtMs) > this.origin.createdAtMs;
     return (this.#isDeposed ||= isLater);

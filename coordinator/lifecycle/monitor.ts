@@ -159,14 +159,15 @@ export class RunMonitor {
   }
 
   /** Polls until the run has ended, the attempt is lost, or this coordinator must leave. */
-  async waitForEnd(): Promise<void> {
+  async waitForEnd(): Promise<{ isLost: boolean }> {
     const { redisUrl, store, config, termination } = this.#context;
     const rejections = new RejectionDetector(redisUrl, store.run, (reason) =>
       termination.settle({ cause: "error", reason }, { skipsWaits: true }),
     );
     let renewAtMs = monotonicNowMs() + RENEW_EXPIRY_MS;
     let checkAtMs = 0;
-    for (let isLost = false; !isLost && !termination.isOver;) {
+    let isLost = false;
+    while (!isLost && !termination.isOver) {
       const polledAtMs = monotonicNowMs();
       const { run } = await this.#poll();
       if (store.isDeposed) break;
@@ -196,6 +197,7 @@ export class RunMonitor {
       termination.settle(this.#describeTimeout(), { skipsWaits: run === undefined && !isNeeded });
     }
     this.#endedAtMs = monotonicNowMs();
+    return { isLost };
   }
 
   /**

@@ -184,9 +184,8 @@ export async function createNextAttempt(
   const { options, config, termination, display, logger } = lost;
   const { retry } = termination;
   const nowMs = monotonicNowMs();
-  const firstStartedAtMs = lost.store.isPaused
-    ? undefined
-    : (lost.firstStartedAtMs ?? lost.startedAtMs);
+  const firstStartedAtMs =
+    lost.firstStartedAtMs ?? (lost.store.isPaused ? undefined : lost.startedAtMs);
   const cause = await retry(() => lost.store.causeOfLoss());
   const lostAttempts = [
     ...lost.lostAttempts,

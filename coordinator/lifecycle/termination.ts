@@ -70,7 +70,7 @@ export class Termination {
     if (!this.isLeaving(store)) return;
     throw new UserError(
       store.isDeposed
-        ? `another coordinator took over run ${store.run} while this one was not responding`
+        ? `another coordinator took over run ${store.run}, or it was cleaned, while this one was not responding`
         : `run ${store.run} continues without a coordinator; repeat this command to attach to it, or end it with '${ownCommand()} stop ${store.run}'`,
     );
   }

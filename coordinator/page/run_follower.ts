@@ -102,13 +102,16 @@ export class RunFollower {
   }
 
   /** Shows the run from its start. The end of a pause moves the start, and so calls this again. */
-  #show({ config, startedAtMs, isPaused = false }: RunDescription, secret: PageSecret): void {
+  #show(
+    { config, startedAtMs, isPaused = false, lostAttempts = [] }: RunDescription,
+    secret: PageSecret,
+  ): void {
     const { store, feed } = this.#options;
     this.#live?.close();
     feed.clearHistory();
     this.#live = new LiveRun({
       feed,
-      title: `${store.run}: ${pluralize(config.robots, "robot")}, seed ${config.seed}`,
+      title: `${store.run}: ${pluralize(config.robots, "robot")}, seed ${config.seed}${lostAttempts.length > 0 ? `, attempt ${lostAttempts.length + 1}` : ""}`,
       names: groupNames(config),
       layout: config,
       startedAtMs,

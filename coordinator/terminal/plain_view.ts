@@ -50,6 +50,8 @@ export class PlainView implements RunDisplay {
   update(view: RunView, events: readonly HearsayEvent[]): void {
     this.#view = view;
     for (const event of events) this.#print(view, event);
+    // The coordinator says what follows a lost attempt.
+    if (view.state === "lost") return;
     const pause = describePause(view);
     const nowMs = monotonicNowMs();
     if (pause === undefined && nowMs - this.#lastMs < PROGRESS_MS) return;

@@ -146,12 +146,15 @@ function headline({ result, problems }: RunOutcome, glyphs: Glyphs): TerminalLin
 }
 
 /** Returns the notes and errors to print on stderr. */
-function diagnostics({ neverFired, warnings, problems, directory }: RunOutcome): string[] {
+function diagnostics({ result, neverFired, warnings, problems, directory }: RunOutcome): string[] {
   const log = join(directory, "log.jsonl");
   const isLogRelevant = existsSync(log) && (problems.length > 0 || hasLoggedWarning(log));
   return [
     ...warnings.map((warning) => `warning: ${warning}`),
-    ...neverFired.map((rule) => `note: this fault never fired: ${rule}`),
+    ...neverFired.map(
+      (rule) =>
+        `note: this fault never fired${result.attempts > 1 ? " in the last attempt" : ""}: ${rule}`,
+    ),
     ...(isLogRelevant ? [`note: the log is in ${displayPath(log)}`] : []),
     ...problems.map((problem) => `the run failed: ${problem}`),
   ];

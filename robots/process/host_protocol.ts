@@ -16,7 +16,7 @@ export const SETTINGS_VARIABLE = "HEARSAY_ROBOT_SETTINGS";
 export interface ChildSettings {
   readonly redisUrl: string;
   readonly run: RunName;
-  /** Distinguishes the run from others with the same name. */
+  /** The attempt's ID, which also distinguishes runs with the same name. */
   readonly runId?: string | undefined;
   /** The robot, or group of robots, to run. */
   readonly robot: RobotId;

@@ -114,7 +114,7 @@ export class Attempt {
     this.#id ??= id;
   }
 
-  /** Returns the attempt's ID, which is that in Redis if none is known yet, or an empty string. */
+  /** Returns the attempt's ID, and reads it from Redis if necessary. It is empty if there is no run. */
   protected async identify(): Promise<string> {
     if (this.#id === undefined)
       this.bind((await this.redis.hget(this.keys.run, "id")) ?? undefined);

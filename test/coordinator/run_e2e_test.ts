@@ -19,7 +19,7 @@ import { sha256 } from "../../lib/storage/write_atomically.ts";
 import { appendEvents } from "../../robots/redis/event_stream.ts";
 import { controlKeys, queueKeys } from "../../robots/redis/keys.ts";
 import { claimWinner } from "../../robots/redis/winner_key.ts";
-import { openStore, r1, r2, r3, SECRET, WORDS } from "../cli/fixture.ts";
+import { command, openStore, output, r1, r2, r3, SECRET, WORDS } from "../cli/fixture.ts";
 import { eventually } from "../support/eventually.ts";
 import { tempDirectory } from "../support/hearsay.ts";
 import { freshRun, redisUrl, startRedis } from "../support/redis.ts";
@@ -426,6 +426,8 @@ describe("a lost attempt", () => {
     void t.perform();
     if (!isPaused) await t.store.unpause();
     await t.polled();
+    // The second attempt is lost too, while its secret is being distributed.
+    vi.spyOn(t.display, "note").mockImplementationOnce(() => void flush(t));
     await flush(t);
     const next = await t.nextAttempt();
     await t.polled();
@@ -463,6 +465,36 @@ describe("a lost attempt", () => {
     expect((await t.perform()).result.attempts).toBe(1);
     expect(await t.state()).toBe("stopped");
   });
+
+  test.for([
+    { isReplaced: false, loss: "clean" },
+    { isReplaced: true, loss: "clean" },
+    { isReplaced: true, loss: "flush" },
+  ])(
+    "is not repeated by a coordinator that was frozen at the end: %j",
+    async ({ isReplaced, loss }) => {
+      const frozen = await prepared();
+      const { run } = frozen.store;
+      if (isReplaced) {
+        const second = await prepared({
+          run,
+          ...(loss === "flush" && { dir: frozen.options.dir }),
+        });
+        second.run.interrupt(SIGINT);
+        await second.perform();
+      }
+      await (loss === "clean" ? output("clean", run) : flush(frozen));
+      await expect(frozen.perform()).rejects.toThrow("while this one was not responding");
+      expect(await frozen.store.runFields()).toEqual({});
+      // The next run with this name recovers as usual.
+      const next = await prepared({ run });
+      void next.perform();
+      await flush(next).then(() => next.nextAttempt());
+      expect((await command("status", run)).stdout).toMatch(
+        /^attempt +2, after Redis lost the run's data$/m,
+      );
+    },
+  );
 
   test("is not taken for a newer run, and a newer run is not taken for a loss", async () => {
     const t = await prepared();

@@ -6,6 +6,8 @@ import { removeRunKeys } from "../../../robots/redis/run_keyspace.ts";
 import type { RunEnd } from "../../../robots/redis/run_config.ts";
 import { makeRun } from "../../cli/fixture.ts";
 import { eventually } from "../../support/eventually.ts";
+import { startHearsay, tempDirectory } from "../../support/hearsay.ts";
+import { redisUrl } from "../../support/redis.ts";
 import { stopClock } from "../fakes.ts";
 
 async function leave(cause: RunEnd["cause"]) {
@@ -66,4 +68,29 @@ test("leaves after a minute without a coordinator, and says so", async () => {
     false,
   ]);
   expect(notes.join("\n")).toMatch(/^waiting up to 1 min .*\nwarning: no coordinator .*$/);
+});
+
+test("does not rejoin an ended attempt after a rollback that the server ID does not reveal", async () => {
+  const { store, run } = await makeRun({ config: { startsPaused: true, isSecretHidden: true } });
+  const { redis, keys } = store;
+  const host = startHearsay([
+    "robot",
+    run,
+    "--repeat",
+    "--redis",
+    redisUrl(),
+    "--runs-dir",
+    tempDirectory(),
+  ]);
+  await eventually(() => host.stderr().includes("host-started"));
+  const snapshot = await redis.dumpBuffer(keys.run);
+  await store.end({ cause: "interrupted", reason: "" });
+  await eventually(() => host.stderr().includes("waiting for the next one"));
+  await redis
+    .multi()
+    .restore(keys.run, 0, snapshot, "REPLACE")
+    .hset(keys.shares, "r1", "word")
+    .exec();
+  await eventually(async () => (await store.shares.count()) === 0);
+  expect(host.stderr().match(/host-started/g)).toHaveLength(1);
 });
