@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { ProbeError } from "../robots/redis/errors.ts";
 import type { Redis } from "ioredis";
 
 import type { RedisEndpoint, RedisTopology } from "../robots/redis/url.ts";
@@ -20,7 +21,7 @@ const MODE_ADVICE: Readonly<Record<string, string>> = {
 export function requireMode({ mode }: RedisInfo, expected: RedisTopology["kind"]): void {
   const advice = MODE_ADVICE[mode];
   if (mode === expected || advice === undefined) return;
-  throw new Error(`the server is in ${mode} mode; ${advice}`);
+  throw new ProbeError("unusable", `the server is in ${mode} mode; ${advice}`);
 }
 
 /**
@@ -31,12 +32,19 @@ export function requireMode({ mode }: RedisInfo, expected: RedisTopology["kind"]
 export async function clusterPrimaries(node: Redis, info: RedisInfo): Promise<RedisEndpoint[]> {
   requireMode(info, "cluster");
   if (!(await node.cluster("INFO")).includes("cluster_state:ok")) {
-    throw new Error("the server is part of a cluster that is down or has unassigned hash slots");
+    throw new ProbeError(
+      "unusable",
+      "the server is part of a cluster that is down or has unassigned hash slots",
+    );
   }
   const primaries = new Map<string, RedisEndpoint>();
   for (const range of await node.cluster("SLOTS")) {
     const [host, port] = range[2]!;
-    if (!host) throw new Error("the server announces no cluster address; set cluster-announce-ip");
+    if (!host)
+      throw new ProbeError(
+        "unusable",
+        "the server announces no cluster address; set cluster-announce-ip",
+      );
     primaries.set(`${host}:${port}`, { host, port });
   }
   return [...primaries.values()];
@@ -62,6 +70,7 @@ export async function sentinelPrimary(
 ): Promise<RedisEndpoint> {
   requireMode(info, "sentinel");
   const reply = await sentinel.call("SENTINEL", "GET-MASTER-ADDR-BY-NAME", name);
-  if (!Array.isArray(reply)) throw new Error(`the server monitors no primary named ${name}`);
+  if (!Array.isArray(reply))
+    throw new ProbeError("unusable", `the server monitors no primary named ${name}`);
   return { host: String(reply[0]), port: Number(reply[1]) };
 }

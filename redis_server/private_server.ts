@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { UnsupportedServerError } from "../robots/redis/errors.ts";
 import { existsSync } from "node:fs";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { createServer, type AddressInfo } from "node:net";
@@ -229,7 +230,7 @@ async function waitUntilReady(
       last = "another Redis server is listening on the port";
     } catch (error) {
       last = (error as Error).message;
-      if (/the server is Redis/.test(last)) throw error;
+      if (error instanceof UnsupportedServerError) throw error;
     }
     await sleep(START_POLL_MS);
   }

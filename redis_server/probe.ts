@@ -8,7 +8,12 @@ import { Redis } from "ioredis";
 
 import { UserError } from "../lib/platform/user_error.ts";
 import { close } from "../robots/redis/connect.ts";
-import { explainFailure, RedisRejectedError, RedisStalledError } from "../robots/redis/errors.ts";
+import {
+  ProbeError,
+  explainFailure,
+  RedisRejectedError,
+  RedisStalledError,
+} from "../robots/redis/errors.ts";
 import { tlsOptions, withServerName } from "../robots/redis/tls.ts";
 import {
   type RedisEndpoint,
@@ -110,7 +115,7 @@ export class Prober {
     const timer = setTimeout(() => {
       // The kernel accepts connections for a frozen server, but not for a wrong address.
       isStalled = redis.stream !== undefined && !redis.stream.connecting;
-      reject(new Error(`no response within ${formatDuration(this.#timeoutMs)}`));
+      reject(new ProbeError("silent", `no response within ${formatDuration(this.#timeoutMs)}`));
     }, this.#timeoutMs);
     try {
       const result = redis.connect().then(async () => {

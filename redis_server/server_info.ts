@@ -5,7 +5,7 @@
  */
 import type { Redis } from "ioredis";
 
-import { isForbidden, REDIS_VERSION_MIN } from "../robots/redis/errors.ts";
+import { ProbeError, isForbidden, REDIS_VERSION_MIN } from "../robots/redis/errors.ts";
 
 /** Fields from the INFO command. Managed services often omit some of them. */
 export interface RedisInfo {
@@ -59,9 +59,12 @@ function parseInfo(text: string): RedisInfo {
   };
   // In `redis_version`, Valkey reports the Redis version from which it was forked.
   const version = field("valkey_version") ?? field("redis_version");
-  if (version === undefined) throw new Error("the server does not speak the Redis protocol");
-  if (!atLeast(version, REDIS_VERSION_MIN)) throw new Error(`the server is Redis ${version}`);
-  if (field("loading") === "1") throw new Error("the server is still loading its data");
+  if (version === undefined)
+    throw new ProbeError("unsupported", "the server does not speak the Redis protocol");
+  if (!atLeast(version, REDIS_VERSION_MIN))
+    throw new ProbeError("unsupported", `the server is Redis ${version}`);
+  if (field("loading") === "1")
+    throw new ProbeError("unusable", "the server is still loading its data");
   const clients = number("connected_clients");
   const readOnly = field("role") === "slave" && field("slave_read_only") !== "0";
   return {

@@ -19,11 +19,24 @@ export const REDIS_VERSION_MIN = "6.2";
  */
 export class RedisRejectedError extends UserError {}
 
+/** Thrown when the server is too old, or is not Redis. */
+export class UnsupportedServerError extends RedisRejectedError {}
+
 /** Thrown when the address leads to a replica, which can be temporary during a failover. */
 export class ReadOnlyReplicaError extends RedisRejectedError {}
 
 /** Thrown when a server that is known to exist does not answer, as a frozen or restarting one does. */
 export class RedisStalledError extends UserError {}
+
+/** Thrown when a server is examined: it is not a suitable Redis, not usable yet, or silent. */
+export class ProbeError extends Error {
+  readonly kind: "unsupported" | "unusable" | "silent";
+
+  constructor(kind: ProbeError["kind"], message: string) {
+    super(message);
+    this.kind = kind;
+  }
+}
 
 /** Thrown when a wait for an unavailable Redis has been given up. */
 class RedisUnavailableError extends UserError {}
@@ -229,11 +242,13 @@ export async function explainFailure(
     TLS_FAILURES.find(([pattern]) => pattern.test(`${code} ${message}`))?.[1];
   if (rejection !== undefined)
     return new RedisRejectedError(`cannot use Redis at ${redactedUrl}: ${rejection}`);
-  if (/^the server (is Redis|does not speak)/.test(message)) {
-    return new RedisRejectedError(`cannot use Redis at ${redactedUrl}: ${message}; ${REQUIRED}`);
+  const kind = error instanceof ProbeError ? error.kind : undefined;
+  if (kind === "unsupported") {
+    return new UnsupportedServerError(
+      `cannot use Redis at ${redactedUrl}: ${message}; ${REQUIRED}`,
+    );
   }
-  if (message.startsWith("the server "))
-    return new UserError(`cannot use Redis at ${redactedUrl}: ${message}`);
+  if (kind === "unusable") return new UserError(`cannot use Redis at ${redactedUrl}: ${message}`);
   // The ioredis parser throws these errors when the peer is, for example, a web or mail server.
   if (/^(Unknown RESP|Protocol error)/.test(message)) {
     return new UserError(
@@ -241,7 +256,7 @@ export async function explainFailure(
     );
   }
   const reason = NETWORK_FAILURES[code] ?? (message || code);
-  const timedOut = message.startsWith("no response");
+  const timedOut = kind === "silent";
   let hint = "";
   if (closedByPeer) {
     const mayRequireTls = !address.tls && banner === "";

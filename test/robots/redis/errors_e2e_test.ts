@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { type AddressInfo, createServer, Socket } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
 
-import { explainFailure, RedisRejectedError } from "../../../robots/redis/errors.ts";
+import { explainFailure, ProbeError, RedisRejectedError } from "../../../robots/redis/errors.ts";
 
 const REQUIRED = "; Redis >= 6.2 is required";
 const LIMIT_HINT = "(the server may have reached its connection limit, maxclients)";
@@ -12,7 +12,9 @@ function explain(code: string, message: string, tls = false, port = 1) {
   return explainFailure(
     "URL",
     { host: "127.0.0.1", port, tls },
-    Object.assign(new Error(message), { code }),
+    code === "unsupported" || code === "unusable" || code === "silent"
+      ? new ProbeError(code, message)
+      : Object.assign(new Error(message), { code }),
   );
 }
 
@@ -20,8 +22,8 @@ test.each([
   ["", "WRONGPASS", true, "invalid user name or password"],
   ["", "NOPERM xadd\nmore", true, "missing ACL permission: NOPERM xadd"],
   ["CERT_HAS_EXPIRED", "", true, "the certificate has expired"],
-  ["", "the server is Redis 5", true, `the server is Redis 5${REQUIRED}`],
-  ["", "the server is loading", false, "the server is loading"],
+  ["unsupported", "the server is Redis 5", true, `the server is Redis 5${REQUIRED}`],
+  ["unusable", "the server is loading", false, "the server is loading"],
   ["", "Protocol error", false, `the server does not speak the Redis protocol${REQUIRED}`],
 ])("explains why a server is unusable: %s %j", async (code, message, isFinal, reason) => {
   const error = await explain(code, message);
@@ -32,8 +34,8 @@ test.each([
 test.each([
   ["ECONNREFUSED", "connect", true, "connection refused"],
   ["EOTHER", "", false, "EOTHER"],
-  ["", "no response", false, "no response"],
-  ["", "no response", true, "no response (if the server does not use TLS, use redis://)"],
+  ["silent", "no response", false, "no response"],
+  ["silent", "no response", true, "no response (if the server does not use TLS, use redis://)"],
   ["EPIPE", "", true, `the connection was reset ${LIMIT_HINT}`],
   ["EPIPE", "", false, "the connection was reset (if the server requires TLS, use rediss://)"],
 ])("explains why a server is unreachable: %s %j (TLS: %s)", async (code, message, tls, reason) => {
