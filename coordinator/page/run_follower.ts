@@ -61,7 +61,7 @@ export class RunFollower {
 
   constructor(options: RunFollowerOptions) {
     this.#options = options;
-    this.#finished = this.#follow().then(() => {
+    this.#finished = this.#follow().finally(() => {
       if (this.#isSuperseded && !this.#closing.signal.aborted) options.onNextAttempt?.();
     });
   }

@@ -92,9 +92,20 @@ it.each<[Partial<RunReportOptions>, Partial<RunResult>, string[]]>([
   expect(remarks).toEqual(texts.map((text) => expect.stringContaining(text)));
 });
 
-it("keeps the events from before the start", () => {
+it("keeps the events from before the start", async () => {
   const report = new RunReport(OPTIONS);
   const plan = { rules: [{ kind: "loss", rate: 1 }] };
   report.onEvent({ kind: "planned", robot: "", reason: JSON.stringify(plan) });
   report.start(0);
+  report.onEvent({ kind: "planned", robot: "", reason: JSON.stringify({ rules: [] }) });
+  const tally = new RunTally(OPTIONS.names);
+  const result = resultOf({
+    ...RUN_CONFIG,
+    end: { cause: "won" },
+    run: "x",
+    tally,
+    startedAtMs: 0,
+    endedAtMs: 1,
+  });
+  expect((await report.page(result, [])).includes("the fault plan was changed")).toBe(true);
 });

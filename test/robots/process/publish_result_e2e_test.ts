@@ -174,6 +174,7 @@ describe("a publisher", () => {
     const t = await setUp();
     t.publish({ claim: () => Promise.reject(new TypeError("timeoutMs is not a function")) });
     await eventually(() => t.onFailure.mock.calls.length > 0);
+    expect(t.onFailure.mock.calls).toEqual([["TypeError: timeoutMs is not a function"]]);
   });
 
   test("retries each step, and reports each reason once", async () => {
