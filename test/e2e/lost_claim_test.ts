@@ -6,7 +6,6 @@ import { expect, test } from "vitest";
 
 import { expectResult, HeldRun } from "../support/held_run.ts";
 import { startReplicatedPair } from "../support/redis_topologies.ts";
-import { robotProcessesOf } from "../support/processes.ts";
 import { concurrently } from "../support/runs.ts";
 
 test("the host stays for a second attempt if a win is lost before the coordinator has read it", () =>
@@ -18,7 +17,10 @@ test("the host stays for a second attempt if a win is lost before the coordinato
     await replica.redis.replicaof("NO", "ONE");
     run.coordinator.process.kill("SIGSTOP");
     await run.release();
-    await run.waitFor(() => robotProcessesOf(run.name).length === 0);
+    await run.waitFor(() =>
+      /host-ended|waiting up to .* for a coordinator/.test(run.host.stderr()),
+    );
+    expect(run.logged("host-ended")).toEqual([]);
     expect(await primary.redis.hget(run.keys.run, "state")).toBe("won");
 
     await deployment.failover("killed", run.keys.run);
