@@ -64,7 +64,7 @@ interface Summary {
 
 export class JobInvariants {
   readonly attempts: AttemptInvariants;
-  /** The time at which each host last joined an attempt, unless it has exited since. */
+  /** The start of the attempt that each host has joined last, unless the host has exited since. */
   readonly joinedHosts = new Map<string, number>();
   /** Whether the robots have been placed, and no fault from now on is a reason to restart one. */
   areRobotsSpared = false;
@@ -96,6 +96,8 @@ export class JobInvariants {
   readonly #messages = new Map<string, string[]>();
   /** The time of the latest write of the file, or of the user's request to end the run. */
   #endingFromMs = 0;
+  /** The time at which a coordinator last announced an attempt. */
+  #attemptFromMs = 0;
   /** Whether a command has been killed or restarted since the first win. */
   #isEndingDisturbed = false;
 
@@ -242,13 +244,15 @@ export class JobInvariants {
     const hasWarned = [...this.#messages.values()]
       .flat()
       .some((line) => line.includes("may still be in Redis"));
+    // Hosts let the result of an unacknowledged win expire, because a replacement may still fetch it.
+    const canHostErase = hasSurvivor && keys.some((key) => !key.endsWith(":result"));
     const mayBeUndone =
       "appendfsync" in redisConfig && this.attempts.crashCount(this.#endingFromMs) > 0;
     assert.ok(
-      (hasWarned && !hasSurvivor) || mayBeUndone,
+      (hasWarned && !canHostErase) || mayBeUndone,
       `hidden words stay in ${keys.join(", ")}`,
     );
-    this.#sim.count("secrets that no process could erase");
+    this.#sim.count("runs that may leave hidden words");
   }
 
   /** Whether the run may end without a result: the user has ended it, or it has no attempts left. */
@@ -320,6 +324,7 @@ export class JobInvariants {
       assert.ok(isForgotten, `the run starts again after its summary: ${line}`);
       this.disturb(0);
     }
+    this.#attemptFromMs = this.#sim.nowMs();
     return isNextAttempt ? "next-attempt" : "distributing";
   }
 
@@ -336,7 +341,7 @@ export class JobInvariants {
   }
 
   #onHostStart(host: string): void {
-    this.joinedHosts.set(host, this.#sim.nowMs());
+    this.joinedHosts.set(host, this.#attemptFromMs);
     this.#robotEvents.set(host, []);
   }
 

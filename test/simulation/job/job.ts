@@ -143,7 +143,7 @@ class JobRun {
     await this.#waitFor("robots still run", LEAVE_MS, () => invariants.robots().length === 0);
     if (this.#scenario.isCoordinatorReplaced) return this.#sim.sleep(LEASE_MS);
     await this.#waitFor("hosts still run", LEAVE_MS, () =>
-      joinedHosts.values().every((joinedAtMs) => attempts.crashCount(joinedAtMs) > 0),
+      joinedHosts.values().every((fromMs) => attempts.crashCount(fromMs) > 0),
     );
     await this.#waitFor(
       "hosts still wait",

@@ -131,6 +131,17 @@ export const JOB_MUTANTS: readonly JobMutant[] = [
     violation: /hidden words stay/,
   },
   {
+    name: "acknowledged_result_not_erased",
+    edits: [
+      {
+        file: "coordinator/lifecycle/coordinator_store.js",
+        find: "redis.call('UNLINK', KEYS[2])",
+        replace: "",
+      },
+    ],
+    violation: /hidden words stay in \S+:result$/,
+  },
+  {
     name: "inboxes_not_erased",
     edits: [
       { file: "coordinator/host/erase_secret.js", find: "at < slots.length", replace: "false" },
