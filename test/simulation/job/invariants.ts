@@ -182,7 +182,9 @@ export class JobInvariants {
   /** Checks that the robots run exactly once, evenly spread, and undisturbed, once faults are over. */
   checkSupervision(): void {
     const isRunning = !this.attempts.hasWinner && !this.hasEnded && this.#request === undefined;
-    if (this.calmMs < RECOVERY_MS || !isRunning) return void (this.#settled = undefined);
+    // On slow links, an election and the setup of an attempt alone take most of the recovery time.
+    const steadyMs = Math.min(this.calmMs, this.#sim.nowMs() - this.#attemptFromMs);
+    if (steadyMs < RECOVERY_MS || !isRunning) return void (this.#settled = undefined);
     const robots = this.robots();
     const placement = robots
       .map(({ robot, host, pid }) => `${robot} on ${host} (${pid})`)
