@@ -212,7 +212,10 @@ export class JobInvariants {
       "a coordinator has changed its seed",
     );
     const summary = this.#summary;
-    const message = this.#messages.get(summary?.host ?? COORDINATOR)?.at(-1) ?? "";
+    const messages = this.#messages.get(summary?.host ?? COORDINATOR) ?? [];
+    // Of several problems, the cause comes first.
+    const message =
+      messages.find((line) => line.includes("the run failed")) ?? messages.at(-1) ?? "";
     // Compose does not show the exit code of the coordinator.
     const code = this.#exitCodes.get(COORDINATOR);
     if (code === undefined ? !summary?.result.copy : code !== 0)
