@@ -143,9 +143,11 @@ for _, key in ipairs(KEYS) do redis.call('PEXPIRE', key, ttl) end`;
 
 /**
  * Deletes the inbox if it has a message of the lost attempt ARGV[1]. The next attempt may already
- * use the inbox, and gossip makes up for the messages that it loses.
+ * use the inbox, and gossip makes up for the messages that it loses. An empty stream is deleted too,
+ * because it can still hold the bytes of entries that are only marked as deleted.
  */
 export const DISCARD_INBOX_SCRIPT = `
+if redis.call('XLEN', KEYS[1]) == 0 then return redis.call('UNLINK', KEYS[1]) end
 for _, entry in ipairs(redis.call('XRANGE', KEYS[1], '-', '+')) do
   if entry[2][#entry[2] - 2] == ARGV[1] then return redis.call('UNLINK', KEYS[1], KEYS[2]) end
 end`;

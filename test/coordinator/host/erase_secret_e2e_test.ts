@@ -86,6 +86,20 @@ test("empties the inboxes of groups", async () => {
   expect(await store.redis.pttl(store.keys.delivery(group))).toBeGreaterThan(0);
 });
 
+test("erases the bytes that read messages have left in the empty inbox of a lost attempt", async () => {
+  const { store } = await filledRun({ robotsPerProcess: 6 });
+  const { redis, keys } = store;
+  const inbox = keys.inbox("r1-r6" as RobotId);
+  const [id] = (await redis.xrange(inbox, "-", "+")).at(-1)!;
+  // A group acknowledges its messages in this way.
+  await redis.xdel(inbox, id);
+  await redis.xtrim(inbox, "MINID", id);
+  await redis.del(keys.delivery("r1-r6" as RobotId));
+  await redis.hset(keys.run, "state", "lost");
+  await eraseSecret(store);
+  expect(await keysWithWord(store)).toEqual([]);
+});
+
 test("keeps a secret that may be shown, and the secret of a newer run", async () => {
   const shown = (await filledRun({ isSecretHidden: false })).store;
   await shown.end({ cause: "stopped", reason: "stopped by the test" });
