@@ -265,6 +265,8 @@ export class JobInvariants {
     const action = this.#request?.action;
     this.#sim.count(`runs ended by ${action ?? "the limit of attempts"}`);
     if (code !== undefined && code !== (action === "ctrl-c" ? 130 : 1)) return false;
+    // After a win, Ctrl-C can still cancel the wait for a Redis that is to keep the results.
+    if (action === "ctrl-c" && message.includes("cannot keep the results")) return true;
     if (action !== undefined) return code === undefined || /interrupted|stopped/.test(message);
     return (
       this.attempts.crashCount() >= ATTEMPTS_MAX && message.includes(`${ATTEMPTS_MAX} attempts`)
