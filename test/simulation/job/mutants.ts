@@ -122,7 +122,7 @@ export const JOB_MUTANTS: readonly JobMutant[] = [
       { file: ELECTION, find: 'this.#send("finished")', replace: 'this.#send("accepted")' },
       { file: ELECTION, find: "|| hasFinished", replace: "" },
     ],
-    violation: /starts again after its summary/,
+    violation: /starts again after its summary|goes on after the user has ended it/,
   },
   {
     // The secret stays if the coordinator exits with a warning while Redis is down.
