@@ -27,7 +27,7 @@ import { LEASE_MS, Leases, newHolder, RENEW_MS } from "./leases.ts";
  */
 const VACANT_POLLS = LEASE_MS / RENEW_MS;
 
-/** How many coordinators a host starts. One that runs out of memory would be killed every time. */
+/** Maximum number of coordinator starts per host, so that a crash loop ends. */
 const STARTS_MAX = 3;
 
 /** The exit code of a coordinator that has left its run to a replacement after SIGTERM. */

@@ -55,7 +55,7 @@ interface SupervisingHost {
   /** Checks whether the healthy hosts other than this one have room for all but `kept` robots. */
   readonly othersHaveRoom: (kept: number) => boolean;
   readonly onAttemptOver: () => void;
-  /** Receives the errors of work that nobody awaits. */
+  /** Receives errors from background tasks. */
   readonly onError: (error: unknown) => void;
 }
 

@@ -128,7 +128,7 @@ async function cleanUp(attempt: ActiveAttempt): Promise<void> {
   ).catch((error: unknown) => logger.warn({ event: "key-expiry-failed", error: String(error) }));
 }
 
-/** Keeps hosts from waiting in vain if Redis is stopped or cleaned as soon as this process exits. */
+/** Waits for the hosts to read the acknowledgment, because Redis may stop when this process exits. */
 async function waitForHostsToLeave({ redis, keys }: RunStore): Promise<void> {
   await pollUntil(
     HOSTS_EXIT_TIMEOUT_MS,
