@@ -13,7 +13,7 @@ import { RunTally } from "../../coordinator/progress/run_tally.ts";
 import { Leases } from "../../coordinator/host/leases.ts";
 import { eventOf } from "../../robots/redis/event_stream.ts";
 import { primaryOf } from "../../robots/redis/client.ts";
-import { fetchRedisOffsetMs } from "../../robots/redis/redis_clock.ts";
+import { RedisClock } from "../../robots/redis/redis_clock.ts";
 import { needsCoordinator, type RunStore } from "../../robots/redis/run_store.ts";
 import {
   hasEnded,
@@ -203,7 +203,7 @@ function stateOf(
 async function replayEvents({ redis, keys, id }: RunStore, config: RunConfig): Promise<Replay> {
   const tally = new RunTally(groupNames(config), config);
   const tickedAtMs = new Map<string, number>();
-  const offsetMs = await fetchRedisOffsetMs(primaryOf(redis, keys.events));
+  const offsetMs = await new RedisClock().read(primaryOf(redis, keys.events));
   for await (const entry of scanEntries(redis, keys.events)) {
     const event = eventOf(entry, offsetMs);
     if (event === undefined || !entry.isOfRun(id)) continue;

@@ -369,10 +369,10 @@ export class RobotSupervisor {
 
   /** Returns whether Redis has stored the event. Never rejects. */
   async #report(fields: HearsayEvent): Promise<boolean> {
-    const { redis, keys, id } = this.#store;
+    const { redis, keys, id, clock } = this.#store;
     const event = { ...fields, host: this.#options.name, count: 1, atMs: monotonicNowMs() };
     try {
-      await appendEvents(redis, keys, [event], id);
+      await appendEvents(redis, keys, [event], { id, clock });
       return true;
     } catch (error) {
       this.#host.onError(error);

@@ -351,8 +351,8 @@ export class RunMonitor {
 
   /** Adds events to the stream, where all observers find them. Applying them twice is harmless. */
   async #publish(events: readonly HearsayEvent[]): Promise<void> {
-    const { redis, keys, id } = this.#context.store;
-    await appendEvents(redis, keys, events, id);
+    const { redis, keys, id, clock } = this.#context.store;
+    await appendEvents(redis, keys, events, { id, clock });
     for (const event of events) this.tally.apply(event);
   }
 

@@ -26,6 +26,7 @@ export namespace hearsay {
             lamport: number;
             seq: number;
             atMs: number;
+            sentAtMs: number;
             keys: string[];
             state: string;
             passages: hearsay.v1.Passage.$Properties[];
@@ -58,6 +59,7 @@ export namespace hearsay {
                 lamport?: (number|null);
                 seq?: (number|null);
                 atMs?: (number|null);
+                sentAtMs?: (number|null);
                 keys?: (string[]|null);
                 state?: (string|null);
                 passages?: (hearsay.v1.Passage.$Properties[]|null);

@@ -47,6 +47,7 @@ export const hearsay = $root.hearsay = (() => {
              * @property {number|null} [lamport] Event lamport
              * @property {number|null} [seq] Event seq
              * @property {number|null} [atMs] Event atMs
+             * @property {number|null} [sentAtMs] Event sentAtMs
              * @property {Array.<string>|null} [keys] Event keys
              * @property {string|null} [state] Event state
              * @property {Array.<hearsay.v1.Passage.$Properties>|null} [passages] Event passages
@@ -221,6 +222,14 @@ export const hearsay = $root.hearsay = (() => {
             Event.prototype.atMs = 0;
 
             /**
+             * Event sentAtMs.
+             * @member {number} sentAtMs
+             * @memberof hearsay.v1.Event
+             * @instance
+             */
+            Event.prototype.sentAtMs = 0;
+
+            /**
              * Event keys.
              * @member {Array.<string>} keys
              * @memberof hearsay.v1.Event
@@ -376,6 +385,8 @@ export const hearsay = $root.hearsay = (() => {
                     w.uint32(/* id 26, wireType 2 =*/210).string(m.remedy);
                 if (m.fraction != null && $Object.hasOwnProperty.call(m, "fraction") && !$Object.is(m.fraction, 0))
                     w.uint32(/* id 27, wireType 1 =*/217).double(m.fraction);
+                if (m.sentAtMs != null && $Object.hasOwnProperty.call(m, "sentAtMs") && !$Object.is(m.sentAtMs, 0))
+                    w.uint32(/* id 28, wireType 1 =*/225).double(m.sentAtMs);
                 if (m.$unknowns != null && $Object.hasOwnProperty.call(m, "$unknowns"))
                     for (var i = 0; i < m.$unknowns.length; ++i)
                         w.raw(m.$unknowns[i]);
@@ -554,6 +565,15 @@ export const hearsay = $root.hearsay = (() => {
                                 m.atMs = v;
                             else
                                 delete m.atMs;
+                            continue;
+                        }
+                    case 28: {
+                            if (u !== 1)
+                                break;
+                            if (!$Object.is(v = r.double(), 0))
+                                m.sentAtMs = v;
+                            else
+                                delete m.sentAtMs;
                             continue;
                         }
                     case 18: {

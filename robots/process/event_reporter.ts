@@ -87,7 +87,7 @@ export class EventCounter {
 }
 
 export class EventReporter extends EventBuffer {
-  readonly #store: Pick<RunStore, "redis" | "keys" | "id">;
+  readonly #store: Pick<RunStore, "redis" | "keys" | "id" | "clock">;
   readonly #aggregates: boolean;
   readonly #counters = new Map<string, EventCounter>();
   #progress: (() => GroupProgress) | undefined;
@@ -97,7 +97,7 @@ export class EventReporter extends EventBuffer {
   #isSendQueued = false;
 
   constructor(
-    store: Pick<RunStore, "redis" | "keys" | "id">,
+    store: Pick<RunStore, "redis" | "keys" | "id" | "clock">,
     group: RobotId,
     generation: number,
     host: string,
@@ -205,7 +205,7 @@ export class EventReporter extends EventBuffer {
     this.#isSendQueued = false;
     const events = this.drain();
     try {
-      await appendEvents(this.#store.redis, this.#store.keys, events, this.#store.id);
+      await appendEvents(this.#store.redis, this.#store.keys, events, this.#store);
     } catch (error) {
       this.requeue(events.slice(-BUFFERED_EVENTS_MAX));
       throw error;

@@ -135,6 +135,7 @@ export class RobotGroup {
       reportedAtMs = monotonicNowMs();
       reporter.send().catch(ignoreOutage);
     };
+    this.#context.store.calibrateClock().catch(ignoreOutage);
     this.#members.start();
     if (!this.#isPaused) this.#members.unpause();
     // Report a late start now, because the process may be killed while its robots wait.

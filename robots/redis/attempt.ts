@@ -11,9 +11,10 @@
  */
 import { createHash } from "node:crypto";
 import type { RedisValue } from "ioredis";
-import type { RedisClient } from "./client.ts";
+import { primaryOf, type RedisClient } from "./client.ts";
 import { AttemptOverError } from "./errors.ts";
 import { KEY_TTL_MS, type RunKeys, runKeys, type RunName } from "./keys.ts";
+import { RedisClock } from "./redis_clock.ts";
 
 /**
  * Lua functions for the scripts that use a run's hash. `serverId` is empty if the user may not run
@@ -48,11 +49,16 @@ local reply = redis.call(ARGV[1], KEYS[1], unpack(ARGV, 2))
 redis.call('PEXPIRE', KEYS[1], ${KEY_TTL_MS})
 return reply`;
 
+/** Round trips of a calibration. Even on a busy machine, one of these is usually undisturbed. */
+const CALIBRATION_READINGS = 8;
+
 /** A process's access to the control keys of one attempt. */
 export class Attempt {
   readonly redis: RedisClient;
   readonly run: RunName;
   readonly keys: RunKeys;
+  /** The clock of the server with the control keys. Every poll of the run refines it. */
+  readonly clock = new RedisClock();
   #id: string | undefined;
 
   constructor(redis: RedisClient, run: RunName, id?: string) {
@@ -89,6 +95,12 @@ export class Attempt {
   /** Runs one command like {@linkcode eval}, sets the expiry of its key, and returns its reply. */
   write(command: string, key: string, ...args: RedisValue[]): Promise<unknown> {
     return this.eval(WRITE_SCRIPT, [key], [command, ...args]);
+  }
+
+  /** Reads the clock several times, for a process that cannot wait for its polls to refine it. */
+  async calibrateClock(): Promise<void> {
+    for (let i = 0; i < CALIBRATION_READINGS; i++)
+      await this.clock.read(primaryOf(this.redis, this.keys.run));
   }
 
   /** Checks whether Redis holds another attempt or run under this name. */

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { Attempt } from "./attempt.ts";
 import { primaryOf, type RedisClient } from "./client.ts";
 import { decodeEvent, encodeEvent, type HearsayEvent } from "../../lib/events.ts";
 import { pluralize } from "../../lib/format.ts";
@@ -11,7 +12,7 @@ import type { StreamEntry } from "../transport/stream_entry.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { execAll } from "./pipeline.ts";
 import { KEY_TTL_MS, type RunKeys } from "./keys.ts";
-import { fetchRedisOffsetMs, entryTimeMs } from "./redis_clock.ts";
+import { entryTimeMs, RedisClock } from "./redis_clock.ts";
 import { nextEntries } from "./scan_stream.ts";
 
 /** Maximum length of the event stream: enough for a typical run, and about 25 MB at most. */
@@ -31,20 +32,23 @@ const TEXT_LENGTH_MAX = 300;
 /**
  * Appends events in order. Their timestamps must come from {@linkcode monotonicNowMs}.
  *
- * @param runId Lets readers tell these events from those of another attempt or run.
+ * @param attempt Its ID lets readers tell these events from those of another attempt or run. Its
+ *   clock dates them. Without it, their times include the delay until Redis has stored them.
  */
 export async function appendEvents(
   redis: RedisClient,
   keys: RunKeys,
   events: readonly HearsayEvent[],
-  runId = "",
+  attempt?: Pick<Attempt, "id" | "clock">,
 ): Promise<void> {
   if (events.length === 0) return;
   const pipeline = redis.pipeline();
   const nowMs = monotonicNowMs();
+  const offsetMs = attempt?.clock.offsetMs;
+  const sentAtMs = offsetMs === undefined ? null : nowMs - offsetMs;
   for (const event of events) {
     const { kind, robot, count = 1 } = event;
-    const body = Buffer.from(encodeEvent(event, nowMs));
+    const body = Buffer.from(encodeEvent({ ...event, sentAtMs }, nowMs));
     const fields = [
       "kind",
       kind,
@@ -55,7 +59,7 @@ export async function appendEvents(
       "text",
       eventText(event),
       "run",
-      runId,
+      attempt?.id ?? "",
       "body",
       body,
     ] as const;
@@ -94,14 +98,15 @@ export class EventReader {
   readonly #redis: RedisClient;
   readonly #keys: RunKeys;
   readonly #run: { readonly id: string | undefined } | undefined;
+  readonly #clock: RedisClock;
   #lastId = "0-0";
-  #offsetMs: number | undefined;
 
   /**
    * @param redis A dedicated client for blocking reads.
    * @param run The run's store. If given, the events of other attempts and runs are skipped.
    */
-  constructor(redis: RedisClient, keys: RunKeys, run?: { readonly id: string | undefined }) {
+  constructor(redis: RedisClient, keys: RunKeys, run?: Pick<Attempt, "id" | "clock">) {
+    this.#clock = run?.clock ?? new RedisClock();
     this.#run = run;
     this.#redis = redis;
     this.#keys = keys;
@@ -109,24 +114,27 @@ export class EventReader {
 
   /** Returns the next events, or an empty array if none arrive within `blockMs`. */
   async read(blockMs: number): Promise<HearsayEvent[]> {
-    const offsetMs = (this.#offsetMs ??= await fetchRedisOffsetMs(
-      primaryOf(this.#redis, this.#keys.events),
-    ));
+    if (this.#clock.offsetMs === undefined)
+      await this.#clock.read(primaryOf(this.#redis, this.#keys.events));
     const after = new Map([[this.#keys.events, this.#lastId]]);
     const [[, entries] = ["", []]] = await nextEntries(this.#redis, after, blockMs);
     const own = entries.filter((entry) => entry.isOfRun(this.#run?.id));
     this.#lastId = entries.at(-1)?.id ?? this.#lastId;
-    return own.flatMap((entry) => eventOf(entry, offsetMs) ?? []);
+    return own.flatMap((entry) => eventOf(entry, this.#clock.offsetMs) ?? []);
   }
 }
 
 /**
  * Decodes a stream entry, or returns `undefined` if it is not a valid event.
  *
- * @param offsetMs Clock offset from {@linkcode fetchRedisOffsetMs}.
+ * @param offsetMs See {@linkcode RedisClock.offsetMs}.
  */
 export function eventOf({ id, body }: StreamEntry, offsetMs = 0): HearsayEvent | undefined {
-  return body && decodeEvent(body, entryTimeMs(id) + offsetMs);
+  const event = body && decodeEvent(body, offsetMs);
+  if (event === undefined) return undefined;
+  event.atMs! += event.sentAtMs || entryTimeMs(id);
+  delete event.sentAtMs;
+  return event;
 }
 
 /** Describes an event to people who read the stream. The text has no words of the secret. */

@@ -44,6 +44,6 @@ export class FaultStore {
     const fields = Object.entries({ version: randomUUID(), plan: json, inWords }).flat();
     await this.#attempt.write("HSET", keys.faults, ...fields);
     const event = { kind: "planned", robot: "", reason: json, atMs: monotonicNowMs() } as const;
-    await appendEvents(redis, keys, [event], this.#attempt.id);
+    await appendEvents(redis, keys, [event], this.#attempt);
   }
 }

@@ -9,27 +9,55 @@
 import type { Redis } from "ioredis";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 
-/**
- * Returns how far the local clock ({@linkcode monotonicNowMs}) is ahead of the Redis clock,
- * accurate to half a round trip.
- *
- * @param time The `TIME` reply that just arrived: seconds and microseconds.
- * @param sentAtMs Local time at which `TIME` was sent.
- */
-export function redisOffsetMs(time: readonly (number | string)[], sentAtMs: number): number {
-  const [seconds, micros] = time.map(Number);
-  const redisMs = seconds! * 1000 + micros! / 1000;
-  return (sentAtMs + monotonicNowMs()) / 2 - redisMs;
-}
+/** Assumed limit on the relative drift of two clocks: 100 parts per million. */
+const DRIFT_MAX = 1e-4;
 
 /**
- * Sends `TIME` and returns the clock offset; see {@linkcode redisOffsetMs}.
- *
- * @param primary The server that holds the run's control keys. Other shards have other clocks.
+ * Estimates the offset between the local clock and that of Redis. Each reading of `TIME` lies between
+ * its request and its reply (Cristian 1989, "Probabilistic clock synchronization"). The estimate
+ * intersects these intervals, so a reply that waited for a stalled process does not disturb it.
  */
-export async function fetchRedisOffsetMs(primary: Redis): Promise<number> {
-  const sentAtMs = monotonicNowMs();
-  return redisOffsetMs(await primary.time(), sentAtMs);
+export class RedisClock {
+  #offsetMsMin = -Infinity;
+  #offsetMsMax = Infinity;
+  #readAtMs = 0;
+
+  /**
+   * How far the local clock is ahead, accurate to half of the fastest recent round trip, or
+   * `undefined` before the first reading.
+   */
+  get offsetMs(): number | undefined {
+    return this.#offsetMsMax === Infinity ? undefined : (this.#offsetMsMin + this.#offsetMsMax) / 2;
+  }
+
+  /**
+   * Adds a reading and returns the new {@linkcode offsetMs}.
+   *
+   * @param time The reply to `TIME`: seconds and microseconds.
+   * @param sentAtMs Local time of the request.
+   * @param nowMs Local time of the reply.
+   */
+  record(time: readonly (number | string)[], sentAtMs: number, nowMs = monotonicNowMs()): number {
+    const redisMs = Number(time[0]) * 1000 + Number(time[1]) / 1000;
+    const driftMs = (nowMs - this.#readAtMs) * DRIFT_MAX;
+    // If a clock has jumped, the intervals do not overlap, and both bounds move into the new one.
+    const clamp = (ms: number): number =>
+      Math.min(Math.max(ms, sentAtMs - redisMs), nowMs - redisMs);
+    this.#offsetMsMin = clamp(this.#offsetMsMin - driftMs);
+    this.#offsetMsMax = clamp(this.#offsetMsMax + driftMs);
+    this.#readAtMs = nowMs;
+    return this.offsetMs!;
+  }
+
+  /**
+   * Sends `TIME` and returns the new {@linkcode offsetMs}.
+   *
+   * @param primary The server that holds the run's control keys. Other shards have other clocks.
+   */
+  async read(primary: Redis): Promise<number> {
+    const sentAtMs = monotonicNowMs();
+    return this.record(await primary.time(), sentAtMs);
+  }
 }
 
 /**

@@ -77,7 +77,7 @@ async function setUp(overrides: Partial<RunOptions> = {}) {
         atMs: monotonicNowMs(),
         ...event,
       })),
-      store.id,
+      store,
     );
   const now = Performance.prototype.now.bind(performance);
   let skippedMs = 0;

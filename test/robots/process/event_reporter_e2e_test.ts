@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { RedisClock } from "../../../robots/redis/redis_clock.ts";
 import { expect, test, vi } from "vitest";
 import { eventOf } from "../../../robots/redis/event_stream.ts";
 import { runKeys } from "../../../robots/redis/keys.ts";
@@ -16,7 +17,12 @@ import { freshRun, openRedis, redisUrl, startRedis } from "../../support/redis.t
 async function fixture(url = redisUrl(), group = robotId("r1")) {
   const redis = await openRedis(url);
   const keys = runKeys(freshRun());
-  const reporter = new EventReporter({ redis, keys, id: undefined }, group, 2, "here");
+  const reporter = new EventReporter(
+    { redis, keys, id: undefined, clock: new RedisClock() },
+    group,
+    2,
+    "here",
+  );
   return { reporter, redis, keys };
 }
 
