@@ -6,6 +6,7 @@
  */
 import { hearsay } from "../proto/gen/events.js";
 import type { RobotId } from "./ids.ts";
+import type { WordSet } from "./knowledge.ts";
 
 const { Event } = hearsay.v1;
 
@@ -168,6 +169,8 @@ export interface Occurrence {
   readonly count?: number;
   /** ID of the message that the event refers to. */
   readonly messageId?: string | undefined;
+  /** The words that the message carried. */
+  readonly words?: WordSet | undefined;
   /** The remote robot involved. */
   readonly peer?: RobotId;
   /** The mesh key involved. */
@@ -187,12 +190,19 @@ export class EventBuffer {
   readonly #robot: RobotId;
   readonly #generation: number;
   readonly #host: string;
+  readonly #detailedEventsMax: number;
   readonly #aggregated = new Map<string, HearsayEvent>();
   #events: HearsayEvent[] = [];
   #seq = 0;
 
-  /** Creates a buffer whose events are tagged with `robot`, `generation` and `host`. */
-  constructor(robot: RobotId, generation: number, host: string) {
+  /**
+   * Creates a buffer whose events are tagged with `robot`, `generation` and `host`.
+   *
+   * @param detailedEventsMax While the buffer has fewer events than this, a message that does not
+   *   fit into an event starts another. Otherwise, it is only counted.
+   */
+  constructor(robot: RobotId, generation: number, host: string, detailedEventsMax = 0) {
+    this.#detailedEventsMax = detailedEventsMax;
     this.#robot = robot;
     this.#generation = generation;
     this.#host = host;
@@ -203,7 +213,8 @@ export class EventBuffer {
     const { count = 1, messageId, peer, key: written, payload, reason, alone, fields } = occurrence;
     const key = reason === undefined ? kind : `${kind}: ${reason}`;
     let event = alone ? undefined : this.#aggregated.get(key);
-    if (event === undefined) {
+    const isFull = messageId !== undefined && event?.messageIds?.length === SAMPLES_MAX;
+    if (event === undefined || (isFull && this.#events.length < this.#detailedEventsMax)) {
       this.#seq += 1;
       event = {
         kind,
@@ -224,9 +235,16 @@ export class EventBuffer {
     event.count = (event.count ?? 0) + count;
     if (payload) event.payloads = (event.payloads ?? 0) + count;
     if (peer !== undefined) addSample((event.peers ??= []), peer);
-    if (messageId !== undefined && addSample((event.messageIds ??= []), messageId)) {
+    if (messageId !== undefined && (event.messageIds ??= []).length < SAMPLES_MAX) {
+      event.messageIds.push(messageId);
       const peerNumber = peer === undefined ? 0 : event.peers!.indexOf(peer) + 1;
-      (event.passages ??= []).push({ agoMs: 0, peer: peerNumber, hasUpdate: payload === true });
+      (event.passages ??= []).push({
+        agoMs: 0,
+        peer: peerNumber,
+        hasUpdate: payload === true,
+        ...(occurrence.words && { words: occurrence.words }),
+        ...(count > 1 && { copies: count }),
+      });
     }
     if (written !== undefined) addSample((event.keys ??= []), written);
     if (fields !== undefined) Object.assign(event, fields);
@@ -246,9 +264,7 @@ export class EventBuffer {
   }
 }
 
-/** Adds a sample. Returns false if it is a duplicate or the list is full. */
-function addSample(samples: string[], sample: string): boolean {
-  if (samples.length >= SAMPLES_MAX || samples.includes(sample)) return false;
-  samples.push(sample);
-  return true;
+/** Adds a sample, unless it is a duplicate or the list is full. */
+function addSample(samples: string[], sample: string): void {
+  if (samples.length < SAMPLES_MAX && !samples.includes(sample)) samples.push(sample);
 }

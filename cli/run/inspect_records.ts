@@ -7,6 +7,7 @@
  */
 import { hearsay } from "../../proto/gen/hearsay.js";
 import { messageId } from "../../lib/ids.ts";
+import { indexesOf } from "../../lib/knowledge.ts";
 import type { ReplicaCodec } from "../../robots/engine/replica.ts";
 import { decodeMessage } from "../../robots/engine/envelope.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
@@ -108,13 +109,20 @@ function withoutWords(message: PlainMessage): PlainMessage {
 }
 
 /** Converts an event to a JSON-compatible object, omitting fields that are zero or empty. */
-function plainEvent({ violation, knownWords, ...rest }: HearsayEvent) {
+function plainEvent({ violation, knownWords, learned, passages, ...rest }: HearsayEvent) {
   const set = Object.entries(rest).filter(([, value]) =>
     Array.isArray(value) ? value.length > 0 : Boolean(value),
   );
   return {
     ...(Object.fromEntries(set) as typeof rest),
     ...(knownWords && { knownWords: { robot: knownWords.robot, count: knownWords.count ?? 0 } }),
+    ...(learned && { learned: indexesOf(learned) }),
+    ...(passages?.[0] && {
+      passages: passages.map(({ words, ...passage }) => ({
+        ...passage,
+        ...(words && { words: indexesOf(words) }),
+      })),
+    }),
     ...(violation && {
       violation: {
         ...violation,

@@ -81,10 +81,11 @@ function describeMessage(message: PlainMessage): string[] {
 
 function describeEvent(event: PlainEvent): string {
   const { kind, robot: _, atMs: __, passages: ___, knownWords: ____, ...details } = event;
-  const { violation, file, known, total, ...rest } = details;
+  const { violation, file, known, total, learned, ...rest } = details;
   const parts = [kind.padEnd(8)];
   for (const [name, value] of Object.entries(rest))
     parts.push(`${name} ${printable(String(value))}`);
+  if (learned?.length) parts.push(`learned ${ranges(learned)}`);
   if (total) parts.push(`known ${known ?? 0} of ${total}`);
   if (violation) {
     const { what, index, knownValue, givenValue, messageId } = violation;

@@ -75,8 +75,10 @@ export interface TransportHandlers {
   /**
    * Called when the transport detects that messages sent to a node were lost. Most losses go
    * undetected.
+   *
+   * @param ids The IDs of the messages, if the transport knows them.
    */
-  lost(to: NodeId, count: number, reason: LossReason): void;
+  lost(to: NodeId, count: number, reason: LossReason, ids?: readonly string[]): void;
 }
 
 /**

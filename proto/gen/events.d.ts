@@ -37,6 +37,8 @@ export namespace hearsay {
             cause: string;
             remedy: string;
             fraction: number;
+            learned?: (hearsay.v1.WordSet.$Properties|null);
+            histogram: number[];
             static encode(m: hearsay.v1.Event.$Properties, w?: $protobuf.Writer): $protobuf.Writer;
             static decode(r: ($protobuf.Reader|Uint8Array), l?: number): hearsay.v1.Event & hearsay.v1.Event.$Shape;
         }
@@ -70,9 +72,34 @@ export namespace hearsay {
                 cause?: (string|null);
                 remedy?: (string|null);
                 fraction?: (number|null);
+                learned?: (hearsay.v1.WordSet.$Properties|null);
+                histogram?: (number[]|null);
                 $unknowns?: Uint8Array[];
             }
             type $Shape = hearsay.v1.Event.$Properties;
+        }
+
+        interface IWordSet extends hearsay.v1.WordSet.$Properties {
+        }
+
+        class WordSet {
+            constructor(p?: hearsay.v1.WordSet.$Properties);
+            $unknowns?: Uint8Array[];
+            count: number;
+            first: number;
+            bitset: Uint8Array;
+            static encode(m: hearsay.v1.WordSet.$Properties, w?: $protobuf.Writer): $protobuf.Writer;
+            static decode(r: ($protobuf.Reader|Uint8Array), l?: number): hearsay.v1.WordSet & hearsay.v1.WordSet.$Shape;
+        }
+
+        namespace WordSet {
+            interface $Properties {
+                count?: (number|null);
+                first?: (number|null);
+                bitset?: (Uint8Array|null);
+                $unknowns?: Uint8Array[];
+            }
+            type $Shape = hearsay.v1.WordSet.$Properties;
         }
 
         interface IKnownWords extends hearsay.v1.KnownWords.$Properties {
@@ -107,6 +134,8 @@ export namespace hearsay {
             agoMs: number;
             peer: number;
             hasUpdate: boolean;
+            words?: (hearsay.v1.WordSet.$Properties|null);
+            copies: number;
             static encode(m: hearsay.v1.Passage.$Properties, w?: $protobuf.Writer): $protobuf.Writer;
             static decode(r: ($protobuf.Reader|Uint8Array), l?: number): hearsay.v1.Passage & hearsay.v1.Passage.$Shape;
         }
@@ -116,6 +145,8 @@ export namespace hearsay {
                 agoMs?: (number|null);
                 peer?: (number|null);
                 hasUpdate?: (boolean|null);
+                words?: (hearsay.v1.WordSet.$Properties|null);
+                copies?: (number|null);
                 $unknowns?: Uint8Array[];
             }
             type $Shape = hearsay.v1.Passage.$Properties;

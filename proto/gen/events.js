@@ -58,6 +58,8 @@ export const hearsay = $root.hearsay = (() => {
              * @property {string|null} [cause] Event cause
              * @property {string|null} [remedy] Event remedy
              * @property {number|null} [fraction] Event fraction
+             * @property {hearsay.v1.WordSet.$Properties|null} [learned] Event learned
+             * @property {Array.<number>|null} [histogram] Event histogram
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -87,6 +89,7 @@ export const hearsay = $root.hearsay = (() => {
                 this.peers = [];
                 this.keys = [];
                 this.passages = [];
+                this.histogram = [];
                 if (p)
                     for (var ks = $Object.keys(p), i = 0; i < ks.length; ++i)
                         if (p[ks[i]] != null && ks[i] !== "__proto__")
@@ -310,6 +313,22 @@ export const hearsay = $root.hearsay = (() => {
             Event.prototype.fraction = 0;
 
             /**
+             * Event learned.
+             * @member {hearsay.v1.WordSet.$Properties|null|undefined} learned
+             * @memberof hearsay.v1.Event
+             * @instance
+             */
+            Event.prototype.learned = null;
+
+            /**
+             * Event histogram.
+             * @member {Array.<number>} histogram
+             * @memberof hearsay.v1.Event
+             * @instance
+             */
+            Event.prototype.histogram = $util.emptyArray;
+
+            /**
              * Encodes the specified Event message. Does not implicitly {@link hearsay.v1.Event.verify|verify} messages.
              * @function encode
              * @memberof hearsay.v1.Event
@@ -387,6 +406,11 @@ export const hearsay = $root.hearsay = (() => {
                     w.uint32(/* id 27, wireType 1 =*/217).double(m.fraction);
                 if (m.sentAtMs != null && $Object.hasOwnProperty.call(m, "sentAtMs") && !$Object.is(m.sentAtMs, 0))
                     w.uint32(/* id 28, wireType 1 =*/225).double(m.sentAtMs);
+                if (m.learned != null && $Object.hasOwnProperty.call(m, "learned"))
+                    $root.hearsay.v1.WordSet.encode(m.learned, w.uint32(/* id 32, wireType 2 =*/258).fork(), q + 1).ldelim();
+                if (m.histogram != null && m.histogram.length) {
+                    w.uint32(/* id 33, wireType 2 =*/266).uint32s(m.histogram);
+                }
                 if (m.$unknowns != null && $Object.hasOwnProperty.call(m, "$unknowns"))
                     for (var i = 0; i < m.$unknowns.length; ++i)
                         w.raw(m.$unknowns[i]);
@@ -661,6 +685,26 @@ export const hearsay = $root.hearsay = (() => {
                                 delete m.fraction;
                             continue;
                         }
+                    case 32: {
+                            if (u !== 2)
+                                break;
+                            m.learned = $root.hearsay.v1.WordSet.decode(r, r.size(), $undefined, q + 1, m.learned);
+                            continue;
+                        }
+                    case 33: {
+                            if (u === 2) {
+                                if (!(m.histogram && m.histogram.length))
+                                    m.histogram = [];
+                                r.uint32s(m.histogram);
+                                continue;
+                            }
+                            if (u !== 0)
+                                break;
+                            if (!(m.histogram && m.histogram.length))
+                                m.histogram = [];
+                            m.histogram.push(r.uint32());
+                            continue;
+                        }
                     }
                     r.skipType(u, q, t);
                     if (!r.discardUnknown) {
@@ -679,6 +723,182 @@ export const hearsay = $root.hearsay = (() => {
             };
 
             return Event;
+        })();
+
+        v1.WordSet = (function() {
+
+            /**
+             * Properties of a WordSet.
+             * @typedef {Object} hearsay.v1.WordSet.$Properties
+             * @property {number|null} [count] WordSet count
+             * @property {number|null} [first] WordSet first
+             * @property {Uint8Array|null} [bitset] WordSet bitset
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+
+            /**
+             * Properties of a WordSet.
+             * @memberof hearsay.v1
+             * @interface IWordSet
+             * @augments hearsay.v1.WordSet.$Properties
+             * @deprecated Use hearsay.v1.WordSet.$Properties instead.
+             */
+
+            /**
+             * Shape of a WordSet.
+             * @typedef {hearsay.v1.WordSet.$Properties} hearsay.v1.WordSet.$Shape
+             */
+
+            /**
+             * Constructs a new WordSet.
+             * @memberof hearsay.v1
+             * @classdesc Represents a WordSet.
+             * @constructor
+             * @param {hearsay.v1.WordSet.$Properties=} [p] Properties to set
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+            const WordSet = function (p) {
+                if (p)
+                    for (var ks = $Object.keys(p), i = 0; i < ks.length; ++i)
+                        if (p[ks[i]] != null && ks[i] !== "__proto__")
+                            this[ks[i]] = p[ks[i]];
+            };
+
+            /**
+             * WordSet count.
+             * @member {number} count
+             * @memberof hearsay.v1.WordSet
+             * @instance
+             */
+            WordSet.prototype.count = 0;
+
+            /**
+             * WordSet first.
+             * @member {number} first
+             * @memberof hearsay.v1.WordSet
+             * @instance
+             */
+            WordSet.prototype.first = 0;
+
+            /**
+             * WordSet bitset.
+             * @member {Uint8Array} bitset
+             * @memberof hearsay.v1.WordSet
+             * @instance
+             */
+            WordSet.prototype.bitset = $util.newBuffer([]);
+
+            /**
+             * Encodes the specified WordSet message. Does not implicitly {@link hearsay.v1.WordSet.verify|verify} messages.
+             * @function encode
+             * @memberof hearsay.v1.WordSet
+             * @static
+             * @param {hearsay.v1.WordSet.$Properties} m WordSet message or plain object to encode
+             * @param {$protobuf.Writer} [w] Writer to encode to
+             * @returns {$protobuf.Writer} Writer
+             */
+            WordSet.encode = function (m, w, q) {
+                if (!w)
+                    w = $Writer.create();
+                if (q === $undefined)
+                    q = 0;
+                if (q > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (m.count != null && $Object.hasOwnProperty.call(m, "count") && m.count !== 0)
+                    w.uint32(/* id 1, wireType 0 =*/8).uint32(m.count);
+                if (m.first != null && $Object.hasOwnProperty.call(m, "first") && m.first !== 0)
+                    w.uint32(/* id 2, wireType 0 =*/16).uint32(m.first);
+                if (m.bitset != null && $Object.hasOwnProperty.call(m, "bitset") && m.bitset.length)
+                    w.uint32(/* id 3, wireType 2 =*/26).bytes(m.bitset);
+                if (m.$unknowns != null && $Object.hasOwnProperty.call(m, "$unknowns"))
+                    for (var i = 0; i < m.$unknowns.length; ++i)
+                        w.raw(m.$unknowns[i]);
+                return w;
+            };
+
+            /**
+             * Decodes a WordSet message from the specified reader or buffer.
+             * @function decode
+             * @memberof hearsay.v1.WordSet
+             * @static
+             * @param {$protobuf.Reader|Uint8Array} r Reader or buffer to decode from
+             * @param {number} [l] Message length if known beforehand
+             * @returns {hearsay.v1.WordSet & hearsay.v1.WordSet.$Shape} WordSet
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            WordSet.decode = function (r, l, z, q, g) {
+                if (!(r instanceof $Reader))
+                    r = $Reader.create(r);
+                if (q === $undefined)
+                    q = 0;
+                if (q > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                var c, m, v;
+                if (l === $undefined)
+                    c = r.len;
+                else {
+                    c = r.pos + l;
+                    if (c > r.len)
+                        throw $RangeError("index out of range");
+                    l = r.len;
+                    r.len = c;
+                }
+                m = g || new $root.hearsay.v1.WordSet();
+                while (r.pos < c) {
+                    var s = r.pos;
+                    var t = r.tag();
+                    if (t === z) {
+                        z = $undefined;
+                        break;
+                    }
+                    var u = t & 7;
+                    switch (t >>>= 3) {
+                    case 1: {
+                            if (u !== 0)
+                                break;
+                            if (v = r.uint32())
+                                m.count = v;
+                            else
+                                delete m.count;
+                            continue;
+                        }
+                    case 2: {
+                            if (u !== 0)
+                                break;
+                            if (v = r.uint32())
+                                m.first = v;
+                            else
+                                delete m.first;
+                            continue;
+                        }
+                    case 3: {
+                            if (u !== 2)
+                                break;
+                            if ((v = r.bytes()).length)
+                                m.bitset = v;
+                            else
+                                delete m.bitset;
+                            continue;
+                        }
+                    }
+                    r.skipType(u, q, t);
+                    if (!r.discardUnknown) {
+                        $util.makeProp(m, "$unknowns", false);
+                        (m.$unknowns || (m.$unknowns = [])).push(r.raw(s, r.pos));
+                    }
+                }
+                if (l !== $undefined) {
+                    if (r.pos !== c)
+                        throw $RangeError("index out of range");
+                    r.len = l;
+                }
+                if (z !== $undefined)
+                    throw $Error("missing end group");
+                return m;
+            };
+
+            return WordSet;
         })();
 
         v1.KnownWords = (function() {
@@ -865,6 +1085,8 @@ export const hearsay = $root.hearsay = (() => {
              * @property {number|null} [agoMs] Passage agoMs
              * @property {number|null} [peer] Passage peer
              * @property {boolean|null} [hasUpdate] Passage hasUpdate
+             * @property {hearsay.v1.WordSet.$Properties|null} [words] Passage words
+             * @property {number|null} [copies] Passage copies
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -921,6 +1143,22 @@ export const hearsay = $root.hearsay = (() => {
             Passage.prototype.hasUpdate = false;
 
             /**
+             * Passage words.
+             * @member {hearsay.v1.WordSet.$Properties|null|undefined} words
+             * @memberof hearsay.v1.Passage
+             * @instance
+             */
+            Passage.prototype.words = null;
+
+            /**
+             * Passage copies.
+             * @member {number} copies
+             * @memberof hearsay.v1.Passage
+             * @instance
+             */
+            Passage.prototype.copies = 0;
+
+            /**
              * Encodes the specified Passage message. Does not implicitly {@link hearsay.v1.Passage.verify|verify} messages.
              * @function encode
              * @memberof hearsay.v1.Passage
@@ -942,6 +1180,10 @@ export const hearsay = $root.hearsay = (() => {
                     w.uint32(/* id 2, wireType 0 =*/16).uint32(m.peer);
                 if (m.hasUpdate != null && $Object.hasOwnProperty.call(m, "hasUpdate") && m.hasUpdate !== false)
                     w.uint32(/* id 3, wireType 0 =*/24).bool(m.hasUpdate);
+                if (m.words != null && $Object.hasOwnProperty.call(m, "words"))
+                    $root.hearsay.v1.WordSet.encode(m.words, w.uint32(/* id 4, wireType 2 =*/34).fork(), q + 1).ldelim();
+                if (m.copies != null && $Object.hasOwnProperty.call(m, "copies") && m.copies !== 0)
+                    w.uint32(/* id 5, wireType 0 =*/40).uint32(m.copies);
                 if (m.$unknowns != null && $Object.hasOwnProperty.call(m, "$unknowns"))
                     for (var i = 0; i < m.$unknowns.length; ++i)
                         w.raw(m.$unknowns[i]);
@@ -1011,6 +1253,21 @@ export const hearsay = $root.hearsay = (() => {
                                 m.hasUpdate = v;
                             else
                                 delete m.hasUpdate;
+                            continue;
+                        }
+                    case 4: {
+                            if (u !== 2)
+                                break;
+                            m.words = $root.hearsay.v1.WordSet.decode(r, r.size(), $undefined, q + 1, m.words);
+                            continue;
+                        }
+                    case 5: {
+                            if (u !== 0)
+                                break;
+                            if (v = r.uint32())
+                                m.copies = v;
+                            else
+                                delete m.copies;
                             continue;
                         }
                     }

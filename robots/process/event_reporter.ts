@@ -5,6 +5,7 @@
  * @module
  */
 import { messageId, type Origin, type RobotId } from "../../lib/ids.ts";
+import { toWordSet } from "../../lib/knowledge.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import {
   EventBuffer,
@@ -16,12 +17,19 @@ import { appendEvents } from "../redis/event_stream.ts";
 import { groupSize } from "../redis/robot_groups.ts";
 import type { RunStore } from "../redis/run_store.ts";
 import type { Bitset } from "../secret/bitset.ts";
+import type { SecretUpdate } from "../secret/secret_replica.ts";
 
 /** Number of leading words whose positions are reported. No view has room for more. */
 export const REPORTED_WORDS_MAX = 1024;
 
 /** Maximum number of events buffered while Redis is unavailable. The oldest are dropped first. */
 const BUFFERED_EVENTS_MAX = 5000;
+
+/** Events per batch that list their messages, which is enough for about 8,000 messages. */
+const DETAILED_EVENTS_MAX = 500;
+
+/** Events that say which words a message carried. Other events refer to the message by its ID. */
+const CONTENT_KINDS = new Set<EventKind>(["sent", "lost", "rejected"]);
 
 /** Events that every robot emits. For a group, they carry its {@linkcode GroupProgress}. */
 const PROGRESS_KINDS = new Set<EventKind>([
@@ -75,13 +83,20 @@ export class EventCounter {
     this.#details = details;
   }
 
-  add(count: number, payload = false, message?: Origin, peer?: RobotId): void {
+  add(
+    count: number,
+    payload = false,
+    message?: Origin & { readonly update?: SecretUpdate | undefined },
+    peer?: RobotId,
+  ): void {
     if (this.#details === undefined) {
       this.count += count;
       if (payload) this.payloads += count;
       return;
     }
-    const about = message && peer && { messageId: messageId(message), peer };
+    const update = CONTENT_KINDS.has(this.kind) ? message?.update : undefined;
+    const words = update && toWordSet(update.map(({ index }) => index));
+    const about = message && peer && { messageId: messageId(message), peer, words };
     this.#details.record(this.kind, { count, payload, reason: this.reason, ...about });
   }
 }
@@ -92,6 +107,7 @@ export class EventReporter extends EventBuffer {
   readonly #counters = new Map<string, EventCounter>();
   #progress: (() => GroupProgress) | undefined;
   #knowledge: (() => RobotKnowledge | undefined) | undefined;
+  #histogram: (() => number[]) | undefined;
   #crashEvents = 0;
   #sending: Promise<void> = Promise.resolve();
   #isSendQueued = false;
@@ -102,9 +118,19 @@ export class EventReporter extends EventBuffer {
     generation: number,
     host: string,
   ) {
-    super(group, generation, host);
+    super(group, generation, host, DETAILED_EVENTS_MAX);
     this.#store = store;
     this.#aggregates = groupSize(group) > 1;
+  }
+
+  /** Whether events describe individual messages and words. A group only counts them. */
+  get isDetailed(): boolean {
+    return !this.#aggregates;
+  }
+
+  /** Sets the source of a group's `histogram` field, which is read once per batch. */
+  trackHistogram(histogram: () => number[]): void {
+    if (this.#aggregates) this.#histogram = histogram;
   }
 
   /** Sets the source of the progress that aggregated events carry. */
@@ -163,7 +189,11 @@ export class EventReporter extends EventBuffer {
     const events = super.drain();
     const progress = this.#progress?.();
     for (const event of events) if (PROGRESS_KINDS.has(event.kind)) Object.assign(event, progress);
-    const last = events.findLast(({ kind }) => PROGRESS_KINDS.has(kind));
+    const progressEvents = events.filter(({ kind }) => PROGRESS_KINDS.has(kind));
+    // The histogram describes the present, so an earlier event would date it too early.
+    const latest = progressEvents.toSorted((a, b) => a.atMs! - b.atMs!).at(-1);
+    if (latest && this.#histogram) latest.histogram = this.#histogram();
+    const last = progressEvents.at(-1);
     const knowledge = last && this.#knowledge?.();
     if (last && knowledge) {
       const { robot, known } = knowledge;

@@ -99,6 +99,7 @@ export class RobotGroup {
     // The initial robots follow from the configuration, so gossip does not depend on a poll.
     this.#setSlots([]);
     context.reporter.trackProgress(() => this.#members.progress());
+    context.reporter.trackHistogram(() => this.#members.histogram());
     context.reporter.trackKnowledge(() => this.#members.knowledge());
   }
 

@@ -5,7 +5,8 @@
  * @module
  */
 import { ignoreUnusableKey } from "../redis/errors.ts";
-import type { RobotId } from "../../lib/ids.ts";
+import { messageId, type RobotId } from "../../lib/ids.ts";
+import { toWordSet, type WordSet } from "../../lib/knowledge.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { retryFor } from "../../lib/platform/deadline.ts";
 import type { Random } from "../../lib/random.ts";
@@ -65,6 +66,8 @@ export class RobotInstance implements Effects<SecretSummary, SecretUpdate> {
   /** The queue of a robot that is slow or paused. Any other robot handles its inputs at once. */
   #inputs: SlowInputs | undefined;
   #faults: RobotFaults | undefined;
+  /** The message that is being merged and its new words, unless the robot is in a group. */
+  #merging: { messageIds: string[]; learned: WordSet } | undefined;
   #started = false;
   #closed = false;
   #tickPending = false;
@@ -161,7 +164,9 @@ export class RobotInstance implements Effects<SecretSummary, SecretUpdate> {
     if (this.#started || this.#closed) return;
     this.#started = true;
     const { known, total = 0 } = this.replica.progress();
-    this.#services.context.reporter.record("started", { alone: true, fields: { known, total } });
+    const { reporter } = this.#services.context;
+    const share = reporter.isDetailed && { learned: toWordSet([...this.replica.known.values()]) };
+    reporter.record("started", { alone: true, fields: { known, total, ...share } });
     this.#services.onStart(this);
   }
 
@@ -191,6 +196,7 @@ export class RobotInstance implements Effects<SecretSummary, SecretUpdate> {
     const fields = { known, total, lamport: this.#robot.lamport };
     if (event.kind !== "merged") return reporter.record(event.kind, { alone: true, fields });
     this.#services.onLearned(this, event.items);
+    if (this.#merging) Object.assign(fields, this.#merging);
     reporter.record("merged", { count: event.items, peer: event.peer, fields });
   }
 
@@ -243,6 +249,9 @@ export class RobotInstance implements Effects<SecretSummary, SecretUpdate> {
     if (!decoded.ok) return void network.quarantine.add(bytes, decoded.problem, source, this.id);
     const { message } = decoded;
     received.add(1, message.update !== undefined, message, message.from);
+    if (message.update !== undefined && this.#services.context.reporter.isDetailed) {
+      this.#noteNewWords(message, message.update);
+    }
     try {
       const refusal = this.#robot.receive(message, this.#nowMs(), this);
       if (refusal !== undefined) void network.quarantine.add(bytes, refusal, source, this.id);
@@ -250,6 +259,11 @@ export class RobotInstance implements Effects<SecretSummary, SecretUpdate> {
       if (!(error instanceof InvariantViolation)) throw error;
       void this.#panic(error, bytes, source);
     }
+  }
+
+  #noteNewWords(message: RobotMessage, update: SecretUpdate): void {
+    const indexes = update.map(({ index }) => index).filter((i) => !this.replica.known.has(i));
+    this.#merging = { messageIds: [messageId(message)], learned: toWordSet(indexes) };
   }
 
   #createInputs(): SlowInputs {

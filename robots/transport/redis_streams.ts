@@ -253,10 +253,13 @@ export class RedisStreamsTransport implements Transport {
       .catch(rethrowProgramError);
     // The inbox was erased when the run ended, so these messages do not count as dropped.
     if (accepted === -1) return;
-    let dropped = 0;
-    for (const { count } of entries.slice(accepted)) dropped += count;
-    if (dropped > 0)
-      this.#lost(owner, dropped, accepted === undefined ? "unreachable" : "inbox-full");
+    const dropped = entries.slice(accepted);
+    const total = dropped.reduce((sum, { count }) => sum + count, 0);
+    if (total === 0) return;
+    // A command that got no answer may have been executed, so its messages are not named as lost.
+    if (accepted === undefined) return this.#lost(owner, total, "unreachable");
+    const ids = dropped.flatMap((entry) => entry.ids?.split(" ") ?? []);
+    this.#handlers?.lost(owner, total, "inbox-full", ids);
   }
 
   #inboxOf(owner: RobotId): InboxArguments {

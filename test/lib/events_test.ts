@@ -6,6 +6,7 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { robotId } from "../../lib/ids.ts";
+import { indexesOf, toWordSet } from "../../lib/knowledge.ts";
 import {
   decodeEvent,
   encodeEvent,
@@ -67,7 +68,29 @@ test("counts every event but keeps only a sample of the message IDs and peers", 
   }
   const [report] = events.drain();
   expect(report).toMatchObject({ count: 100, peers: ["r0", "r1", "r2"] });
-  expect(report!.messageIds).toEqual(Array.from({ length: SAMPLES_MAX }, (_, i) => `r2-1-${i}`));
+  expect(report!.messageIds).toEqual(
+    Array.from({ length: SAMPLES_MAX }, (_, i) => `r2-1-${i >> 1}`),
+  );
+});
+
+test("lists further messages in further events, up to the limit of detailed events", () => {
+  const events = new EventBuffer(R2, 1, "host", 3);
+  for (let i = 0; i < 100; i++) events.add("sent", i, { messageId: `r2-1-${i}` });
+  const sizes = events.drain().map(({ count, messageIds }) => `${messageIds!.length} of ${count}`);
+  expect(sizes).toEqual(["16 of 16", "16 of 16", "16 of 68"]);
+});
+
+test("round-trips the indexes of traced words in at most 2 KiB, and counts the others", () => {
+  fc.assert(
+    fc.property(fc.uniqueArray(fc.nat(20_000)), (unsorted) => {
+      const indexes = unsorted.toSorted((a, b) => a - b);
+      const bytes = encodeEvent({ kind: "merged", robot: "r1", learned: toWordSet(indexes) }, 0);
+      const { learned } = decodeEvent(bytes, 0)!;
+      expect(indexesOf(learned)).toEqual(indexes.filter((index) => index < 16_384));
+      expect(learned!.count ?? 0).toBe(indexes.length);
+      expect(learned!.bitset?.length ?? 0).toBeLessThanOrEqual(2048);
+    }),
+  );
 });
 
 test("records the time, peer and update flag of each sampled message", () => {
