@@ -75,6 +75,7 @@ export class RobotPool {
       ),
     );
     await store.open();
+    await store.start();
     this.#monitor = await primaries(this.#commands)[0]!.monitor();
     this.#monitor.on("monitor", (time: string, [command, ...args]: string[]) => {
       if (command?.toLowerCase() !== "xread") return;

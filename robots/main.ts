@@ -117,6 +117,7 @@ function send(message: ChildMessage): void {
 
 function dispatch(group: RobotGroup, message: ChildCommand): void {
   if (message.command === "tick") group.tick();
+  else if (message.command === "poll") void group.poll();
   else if (message.command === "stop") group.stop();
   else group.execute(message);
 }

@@ -155,7 +155,11 @@ function stateText({ state, isPaused, startedAtMs, cause, reason }: RunStatus): 
   if (state === "lost") return "lost (Redis restarted, failed over or lost data)";
   if (state === "dealing") return "distributing shares";
   if (isPaused) return "paused until you press Start on its page";
-  const since = `started ${formatDuration(monotonicNowMs() - startedAtMs)} ago`;
+  if (state === "running" && startedAtMs === null) return "waiting for its robots to load";
+  const since =
+    startedAtMs === null
+      ? "before gossip started"
+      : `started ${formatDuration(Math.max(0, monotonicNowMs() - startedAtMs))} ago`;
   if (cause === "stopped" && reason !== null) return `${printable(reason)}, ${since}`;
   return `${state}${reason === null ? "" : ` (${printable(reason)})`}, ${since}`;
 }

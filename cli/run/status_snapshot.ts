@@ -60,7 +60,8 @@ export interface RunStatus {
   readonly state: RunState;
   /** Whether the run waits for the Start button of its page. */
   readonly isPaused: boolean;
-  readonly startedAtMs: number;
+  /** Time zero, or null if the robots have not started to gossip. */
+  readonly startedAtMs: number | null;
   /** The attempts before the one that this status describes. */
   readonly lostAttempts: readonly LostAttempt[];
   readonly config: RunConfig;
@@ -121,7 +122,7 @@ export async function takeSnapshot({ store, description }: OpenRun): Promise<Run
     run: store.run,
     state,
     isPaused: description.isPaused === true && !hasEnded(state),
-    startedAtMs,
+    startedAtMs: description.startup ? startedAtMs : null,
     config,
     lostAttempts: description.lostAttempts ?? [],
     cause: description.end?.cause ?? null,

@@ -134,6 +134,11 @@ export class RobotChild {
     });
   }
 
+  /** Asks the process to read the state of the run at once. */
+  poll(): void {
+    this.#send({ command: "poll" });
+  }
+
   /** Pauses the process (SIGSTOP) for `forMs` or until {@linkcode resume} is called. */
   pause(forMs: number): void {
     if (this.#pause !== undefined || this.pid === 0) return;

@@ -35,7 +35,7 @@ export interface RobotSupervisorOptions {
   readonly redisUrl: string;
   /** Display name of this machine. */
   readonly name: string;
-  /** Called when a robot process has started gossiping. */
+  /** Called when a robot process has loaded. */
   readonly onJoined?: (robot: RobotId, generation: number) => void;
   /** Results directory. */
   readonly dir: string;
@@ -54,6 +54,8 @@ interface SupervisingHost {
   readonly enqueue: (requests: readonly StartRequest[]) => Promise<void>;
   /** Checks whether the healthy hosts other than this one have room for all but `kept` robots. */
   readonly othersHaveRoom: (kept: number) => boolean;
+  /** Called after a process has been marked as loaded in the roster. */
+  readonly onLoaded: () => Promise<void>;
   readonly onAttemptOver: () => void;
   /** Receives errors from background tasks. */
   readonly onError: (error: unknown) => void;
@@ -238,6 +240,16 @@ export class RobotSupervisor {
       onJoined: () => {
         this.#failures.joined(robot);
         this.#options.onJoined?.(robot, generation);
+        if (record.child !== child || child.isKilled || this.robots.isOver) return;
+        this.#save(robot, {
+          host: name,
+          pid: child.pid,
+          generation,
+          state: "running",
+          isLoaded: true,
+        })
+          .then(this.#host.onLoaded)
+          .catch(this.#host.onError);
       },
       onStartError: (error) => this.#reportStartError(robot, error),
       onStderr: (text) => logger.warn({ event: "robot-stderr", robot, generation, text }),

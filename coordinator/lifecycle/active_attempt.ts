@@ -42,6 +42,11 @@ export class ActiveAttempt {
     this.monitor = new RunMonitor(context, (event) => this.#onEvent(event));
   }
 
+  /** Time zero of an attempt that has ended, or its end if that came first. */
+  get startedAtMs(): number {
+    return Math.min(this.monitor.startedAtMs ?? Infinity, this.endedAtMs);
+  }
+
   /** Number of times that fault injection deleted the winner key. */
   get deletedClaims(): number {
     return this.#nemeses?.deletedClaims ?? 0;
@@ -58,7 +63,7 @@ export class ActiveAttempt {
       termination.settle({ cause: "error", reason: explainError(error) });
     const host = (this.#host = createHost(this.context));
     host?.ended.catch(fail);
-    const nemeses = (this.#nemeses = createNemeses(this.context, host));
+    const nemeses = (this.#nemeses = createNemeses(this.context, host, this.monitor));
     if (isResumed) await this.#resume(nemeses);
     await host?.start(() => termination.skipsWaits).catch(ignoreAttemptOver);
     // In a resumed run, the hosts enqueue jobs for the robots that have no process.
@@ -69,7 +74,7 @@ export class ActiveAttempt {
     // Redis may also have lost the record of a replacement that has ended the run.
     if (isLost && (await readRunRecord(directory.path))?.hasEnded) store.resign();
     const lastKnownAtMs =
-      this.monitor.tally.writtenAtMs ?? Math.max(this.#lastEventAtMs, this.context.startedAtMs);
+      this.monitor.tally.writtenAtMs ?? Math.max(this.#lastEventAtMs, this.context.openedAtMs);
     this.endedAtMs = unfinished?.end ? lastKnownAtMs : monotonicNowMs();
     await nemeses.stop();
     termination.throwIfLeaving(store);
@@ -84,11 +89,11 @@ export class ActiveAttempt {
    * @throws UserError if the run is left to another coordinator.
    */
   async finish(): Promise<void> {
-    const { store, termination, startedAtMs } = this.context;
+    const { store, termination } = this.context;
     await termination.retry(() => this.storeOutcome()).catch(ignoreOutage);
     await this.monitor.drainEvents(this.#host?.close(), (robot) => this.isHostedHere(robot));
     termination.throwIfLeaving(store);
-    this.report.start(startedAtMs);
+    this.report.start(this.startedAtMs);
   }
 
   /** Makes sure that Redis has the outcome, which it may lose at any time. */
@@ -110,12 +115,13 @@ export class ActiveAttempt {
   }
 
   #onEvent(event: HearsayEvent): void {
-    const { directory, startedAtMs } = this.context;
+    const { directory } = this.context;
+    const { startedAtMs } = this.monitor;
     this.#lastEventAtMs = Math.max(this.#lastEventAtMs, event.atMs ?? 0);
     if (event.kind === "planned") this.faults = decodePlan(event.reason ?? "") ?? this.faults;
     this.#nemeses?.onEvent(event);
     directory.log(event);
-    if (!this.monitor.isPaused) this.report.start(startedAtMs);
+    if (startedAtMs !== undefined) this.report.start(startedAtMs);
     this.report.onEvent(event);
   }
 
@@ -150,13 +156,13 @@ function createHost(context: RunContext): Host | undefined {
 }
 
 /** Creates the external fault injectors without starting them. */
-function createNemeses(context: RunContext, host: Host | undefined): Nemeses {
+function createNemeses(context: RunContext, host: Host | undefined, monitor: RunMonitor): Nemeses {
   const { options, store, config, slots, shares, termination } = context;
   return new Nemeses({
     slots,
     store,
     config,
-    elapsedMs: () => (store.isPaused ? 0 : monotonicNowMs() - context.startedAtMs),
+    elapsedMs: () => Math.max(0, monotonicNowMs() - (monitor.startedAtMs ?? Infinity)),
     killEveryMs: options.killEveryMs,
     host,
     onShareDeleted: (robot) => void shares.delete(robot),

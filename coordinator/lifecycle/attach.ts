@@ -61,7 +61,7 @@ export async function findUnfinishedRun(
   if (run.state === "lost") {
     // A snapshot may have brought back a run that has ended since.
     const record = await readRunRecord(resultDirectory(dir, name, run.config.directory));
-    const isOverdue = run.startedAtMs > 0 && monotonicNowMs() >= runDeadlineMs(run.config, run);
+    const isOverdue = run.openedAtMs > 0 && monotonicNowMs() >= runDeadlineMs(run.config, run);
     if (record?.hasEnded || isOverdue) return undefined;
   }
   return { ...run, id: store.id! };

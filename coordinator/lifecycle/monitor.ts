@@ -21,13 +21,13 @@ import { findVanished, Liveness } from "../progress/liveness.ts";
 import { ObstacleDetector, type SupervisionState } from "../progress/obstacles.ts";
 import { HostLiveness } from "../policy/host_liveness.ts";
 import { Backlogs } from "../progress/backlogs.ts";
-import { explainTimeout, STOPPED } from "../results/run_result.ts";
+import { describeAbsent, explainTimeout, STOPPED } from "../results/run_result.ts";
 import { RunTally } from "../progress/run_tally.ts";
 import { RejectionDetector } from "./rejection_detector.ts";
 import type { RunContext } from "./setup.ts";
 import { ignoreOutage, ignoreUnusableKey, NOT_RESPONDING } from "../../robots/redis/errors.ts";
 import { runDeadlineMs } from "../policy/run_deadline.ts";
-import type { RunDescription } from "../../robots/redis/run_store.ts";
+import type { RunDescription, RunStartup } from "../../robots/redis/run_store.ts";
 
 const POLL_MS = 100;
 
@@ -99,6 +99,8 @@ export class RunMonitor {
   /** What was wrong with Redis when this monitor timed the run out, or an empty string. */
   #timeoutCause: string | undefined;
   #isPaused: boolean;
+  #startedAtMs: number | undefined;
+  #startup: RunStartup | undefined;
 
   constructor(
     context: RunContext,
@@ -113,16 +115,21 @@ export class RunMonitor {
     this.#obstacles =
       sources?.obstacles ??
       new ObstacleDetector({ run: store.run, config, tally: this.tally, shares });
-    this.#isPaused = store.isPaused && context.firstStartedAtMs === undefined;
+    this.#isPaused = store.isPaused && context.firstOpenedAtMs === undefined;
+    this.#startedAtMs = store.startedAtMs;
     if (context.unfinished?.end?.cause === "won") this.#win = context.unfinished.end.win;
     this.#onEvent = onEvent;
     this.#reader = sources?.reader ?? new EventReader(blocking, store.keys, store);
     if (display.wantsBacklogs) this.#backlogs = new Backlogs(store);
   }
 
-  /** Whether the run's clock has yet to start. */
-  get isPaused(): boolean {
-    return this.#isPaused;
+  /** Time zero on the `monotonicNowMs` clock, once a host has set it. It may be slightly ahead. */
+  get startedAtMs(): number | undefined {
+    return this.#startedAtMs;
+  }
+
+  get startup(): RunStartup | undefined {
+    return this.#startup ?? this.#context.unfinished?.startup;
   }
 
   /**
@@ -242,10 +249,10 @@ export class RunMonitor {
   }
 
   #deadlineMs(): number {
-    const { config, startedAtMs, firstStartedAtMs = startedAtMs } = this.#context;
+    const { config, openedAtMs, firstOpenedAtMs = openedAtMs } = this.#context;
     return runDeadlineMs(config, {
-      startedAtMs,
-      earlierAttemptsMs: startedAtMs - firstStartedAtMs,
+      openedAtMs,
+      earlierAttemptsMs: openedAtMs - firstOpenedAtMs,
       isPaused: this.#isPaused,
       activityAtMs: this.#activityAtMs,
       progressAtMs: this.#progressAtMs,
@@ -253,8 +260,8 @@ export class RunMonitor {
   }
 
   #describeTimeout(): RunEnd {
-    const { startedAtMs, firstStartedAtMs = startedAtMs } = this.#context;
-    const timeout = explainTimeout(this.tally, Math.round(this.#deadlineMs() - firstStartedAtMs));
+    const { openedAtMs, firstOpenedAtMs = openedAtMs } = this.#context;
+    const timeout = explainTimeout(this.tally, Math.round(this.#deadlineMs() - firstOpenedAtMs));
     return { cause: "timeout", reason: [timeout, this.#timeoutCause].filter(Boolean).join("; ") };
   }
 
@@ -264,6 +271,8 @@ export class RunMonitor {
     if (this.#endedAtMs !== Infinity) return;
     const { kind, robot, cause, knownSum, known, fraction } = event;
     if (kind === "merged") this.#recordActivity(robot, knownSum || (known ?? 0));
+    else if (kind === "started" && this.#startedAtMs === undefined)
+      this.#recordActivity(`${robot} ${kind}`, 0);
     else if (cause === "loading" || cause === "uploading")
       this.#recordActivity(`${robot} ${cause}`, fraction ?? 0);
   }
@@ -382,19 +391,30 @@ export class RunMonitor {
     if (run === undefined) return { state: "lost" };
     if (this.#isPaused && !run.isPaused) {
       this.#isPaused = false;
-      this.#context.startedAtMs = run.startedAtMs;
+      this.#context.openedAtMs = run.openedAtMs;
     }
     if (run.end?.cause === "won") this.#win ??= run.end.win;
+    if (run.startup !== undefined && this.#startup === undefined)
+      await this.#onStart(run.startedAtMs, run.startup);
     return run;
   }
 
+  async #onStart(atMs: number, startup: RunStartup): Promise<void> {
+    this.#startedAtMs ??= atMs;
+    this.#startup = startup;
+    if (this.#endedAtMs === Infinity) this.#recordActivity("start", 0);
+    const reason = describeAbsent(startup.absent);
+    if (reason === undefined || this.tally.warnings.has(reason)) return;
+    await this.#publish([{ kind: "warning", robot: "", reason, atMs }]);
+  }
+
   #updateView(state: RunState | undefined, events: readonly HearsayEvent[]): void {
-    const { display, config, store, startedAtMs, slots, rules, preview, pageUrl } = this.#context;
+    const { display, config, store, slots, rules, preview, pageUrl } = this.#context;
     const view = {
       config,
       run: store.run,
       tally: this.tally,
-      startedAtMs,
+      startedAtMs: this.#startedAtMs,
       slots,
       rules,
       state,

@@ -64,10 +64,10 @@ export interface RunContext extends RunInputs {
   readonly pageUrl: string | undefined;
   /** Descriptions of the initial fault rules. */
   readonly rules: readonly string[];
-  /** Start time on the `monotonicNowMs` clock. The monitor moves it when a paused run starts. */
-  startedAtMs: number;
-  /** When the first attempt started to gossip, if this is a later one. */
-  readonly firstStartedAtMs?: number | undefined;
+  /** See `RunDescription.openedAtMs`. The monitor moves it when the user starts a paused run. */
+  openedAtMs: number;
+  /** When the first attempt was opened, if this is a later one. */
+  readonly firstOpenedAtMs?: number | undefined;
   /** The attempts before this one. */
   readonly lostAttempts: readonly LostAttempt[];
   readonly termination: Termination;
@@ -87,7 +87,7 @@ export interface RunContext extends RunInputs {
  * Reserves the run name and stores the shares, after which robots can join. When attaching to a run,
  * performs only the steps that the previous coordinator has not completed.
  *
- * @param beforeStart Called with the results directory once the name is reserved. The run's clock
+ * @param beforeStart Called with the results directory once the name is reserved. The run's timeout
  *   starts after it resolves to the address of the run's page, if any.
  * @throws UserError if the run cannot start. A new run and its directory are then discarded.
  */
@@ -124,7 +124,7 @@ export async function setUpRun(
     const pageUrl = await beforeStart(directory.path);
     const found = unfinished && ((await retry(() => store.describe())) ?? unfinished);
     const isResumed = found !== undefined && found.state !== "dealing";
-    const startedAtMs = found?.startedAtMs || monotonicNowMs();
+    const openedAtMs = found?.openedAtMs || monotonicNowMs();
     const stored = unfinished && (await retry(() => store.faults.get()));
     const context: RunContext = {
       ...inputs,
@@ -135,10 +135,8 @@ export async function setUpRun(
       preview,
       pageUrl,
       rules: faults.rules.map(describeRule),
-      startedAtMs,
-      firstStartedAtMs: found?.earlierAttemptsMs
-        ? startedAtMs - found.earlierAttemptsMs
-        : undefined,
+      openedAtMs,
+      firstOpenedAtMs: found?.earlierAttemptsMs ? openedAtMs - found.earlierAttemptsMs : undefined,
       lostAttempts: found?.lostAttempts ?? [],
       termination,
       isResumed,
@@ -184,12 +182,12 @@ export async function createNextAttempt(
   const { options, config, termination, display, logger } = lost;
   const { retry } = termination;
   const nowMs = monotonicNowMs();
-  const firstStartedAtMs =
-    lost.firstStartedAtMs ?? (lost.store.isPaused ? undefined : lost.startedAtMs);
+  const firstOpenedAtMs =
+    lost.firstOpenedAtMs ?? (lost.store.isPaused ? undefined : lost.openedAtMs);
   const cause = await retry(() => lost.store.causeOfLoss());
   const lostAttempts = [
     ...lost.lostAttempts,
-    { cause, endedAtMs: Math.round(nowMs - (firstStartedAtMs ?? nowMs)) },
+    { cause, endedAtMs: Math.round(nowMs - (firstOpenedAtMs ?? nowMs)) },
   ];
   if (lostAttempts.length >= ATTEMPTS_MAX)
     termination.settle({
@@ -219,8 +217,8 @@ export async function createNextAttempt(
     rules: faults.rules.map(describeRule),
     shares: createShares(splitSecret(options), config),
     store,
-    startedAtMs: nowMs,
-    firstStartedAtMs,
+    openedAtMs: nowMs,
+    firstOpenedAtMs,
     lostAttempts,
     unfinished: undefined,
     isResumed: false,
@@ -233,12 +231,12 @@ export async function createNextAttempt(
  * attempt meanwhile, the monitor notices that with its first poll.
  */
 export async function distribute(context: RunContext): Promise<void> {
-  const { options, config, store, shares, preview, termination, display, firstStartedAtMs } =
+  const { options, config, store, shares, preview, termination, display, firstOpenedAtMs } =
     context;
   const { retry } = termination;
-  // The run's clock starts with the first attempt, and keeps running between attempts.
+  // The run's timeout starts with the first attempt, and keeps running between attempts.
   const isOverdue = (nowMs: number): boolean =>
-    nowMs >= runDeadlineMs(config, { startedAtMs: firstStartedAtMs ?? nowMs, progressAtMs: nowMs });
+    nowMs >= runDeadlineMs(config, { openedAtMs: firstOpenedAtMs ?? nowMs, progressAtMs: nowMs });
   const isCanceled = (): boolean => termination.isOver || isOverdue(monotonicNowMs());
   try {
     await waitForHosts(context, isCanceled);
@@ -249,15 +247,15 @@ export async function distribute(context: RunContext): Promise<void> {
       isCanceled,
       onProgress: (progress) => display.note(`storing the shares in Redis: ${progress}`),
     });
-    context.startedAtMs = await retry(async () => {
+    context.openedAtMs = await retry(async () => {
       if (preview !== undefined) await store.setPreview(preview);
       await store.describe();
       termination.throwIfLeaving(store);
-      return store.open(firstStartedAtMs);
+      return store.open(firstOpenedAtMs);
     });
   } catch (error) {
     ignoreAttemptOver(error);
-    context.startedAtMs = monotonicNowMs();
+    context.openedAtMs = monotonicNowMs();
   }
   await context.directory.record(runSettings(context));
 }
@@ -276,7 +274,7 @@ function hashTagsOf({ redis, run }: RunStore): number[] | undefined {
 export function runSettings(context: RunContext): Record<string, unknown> {
   const { run, seed, faults, hosted, out, redisDirectory } = context.options;
   const config = { ...context.config, hosted, out };
-  const startedAt = new Date(context.startedAtMs).toISOString();
+  const startedAt = new Date(context.openedAtMs).toISOString();
   // Record the Redis URL so that other CLI commands can find the run without `--redis`.
   return {
     run,

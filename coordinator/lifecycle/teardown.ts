@@ -11,7 +11,7 @@ import type { RunStore } from "../../robots/redis/run_store.ts";
 import { collectResult } from "./collect_result.ts";
 import { eraseSecret, eraseWarning, expireSecret } from "../host/erase_secret.ts";
 import { keepResults } from "../results/kept_results.ts";
-import { problemsOf, resultOf, type RunEnding } from "../results/run_result.ts";
+import { describeAbsent, problemsOf, resultOf, type RunEnding } from "../results/run_result.ts";
 import type { RunOutcome } from "../terminal/run_view.ts";
 import type { ActiveAttempt } from "./active_attempt.ts";
 import { runSettings } from "./setup.ts";
@@ -24,8 +24,8 @@ const HOSTS_EXIT_TIMEOUT_MS = 2000;
 
 /** Collects the winner's file, and writes run.json and report.html. */
 export async function writeResults(attempt: ActiveAttempt): Promise<RunOutcome> {
-  const { context, report, endedAtMs, deletedClaims } = attempt;
-  const { options, config, startedAtMs, rules, directory, lostAttempts } = context;
+  const { context, report, startedAtMs, endedAtMs, deletedClaims } = attempt;
+  const { options, config, openedAtMs, rules, directory, lostAttempts } = context;
   const { tally, outcome: end } = attempt.monitor;
   const { written } = tally;
   // The winner may have been restarted here after it wrote its file on another host.
@@ -42,6 +42,10 @@ export async function writeResults(attempt: ActiveAttempt): Promise<RunOutcome> 
     robots: config.robots,
     secret: config.secret,
     startedAtMs,
+    startup: attempt.monitor.startup ?? {
+      durationMs: endedAtMs - openedAtMs,
+      absent: context.slots.filter((slot) => !tally.robots.get(slot)?.started),
+    },
     expectsStop: options.control === true,
     collected,
     isWinnerHere,
@@ -56,6 +60,8 @@ export async function writeResults(attempt: ActiveAttempt): Promise<RunOutcome> 
   await directory
     .record({ ...runSettings(context), result, problems, fired, neverFired })
     .catch(warn);
+  const absence = describeAbsent(attempt.monitor.startup?.absent ?? []);
+  if (absence !== undefined) report.remarks.push(`The ${absence}.`);
   let isReportMissing = false;
   await directory.report(await report.page(result, problems)).catch((error: Error) => {
     isReportMissing = true;

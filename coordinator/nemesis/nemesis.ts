@@ -53,16 +53,17 @@ export class Nemeses {
   }
 
   start(): void {
-    const { killEveryMs: everyMs, host, store, config } = this.#options;
+    const { killEveryMs: everyMs, host, store, config, elapsedMs } = this.#options;
     this.#faults.start();
     if (everyMs === undefined || this.#isWritten) return;
     this.#stopKilling = startRandomKills({
       everyMs,
+      elapsedMs,
       budget: this.#budget,
       random: seededRandom(`${config.seed}:nemesis${this.#seedSuffix}`),
       victims: async () => host?.robots ?? [...(await store.roster.all()).keys()],
       kill: async (robot) => {
-        if (store.isPaused || (await store.isReplaced())) return;
+        if (await store.isReplaced()) return;
         const command = { command: "kill", robot } as const;
         if (!this.#executeLocally(command)) await sendControl(store, command);
       },

@@ -43,7 +43,7 @@ export async function executePageCommand(store: RunStore, input: unknown): Promi
   const { success, data: request } = commandSchema.safeParse(input);
   if (!success) throw new UserError("invalid control command");
   if (request.kind === "start") {
-    // Unpausing sets the run's start time, which must not move in a run that was never paused.
+    // Unpausing restarts the timeout, which must not move in a run that was never paused.
     if ((await store.describe())?.isPaused) await store.unpause();
     return;
   }

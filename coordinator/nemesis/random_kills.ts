@@ -11,6 +11,8 @@ import { RobotRanges } from "../../lib/robot_list.ts";
 
 export interface RandomKillOptions {
   readonly everyMs: number;
+  /** Returns the time since time zero, or 0 until then. */
+  readonly elapsedMs: () => number;
   readonly random: Random;
   /** Kills are skipped while this budget is exhausted. */
   readonly budget?: DisruptionBudget;
@@ -44,9 +46,10 @@ export class DisruptionBudget {
   }
 }
 
-/** Kills a random robot every `everyMs`. Returns a function that stops the timer. */
+/** Kills a random robot every `everyMs` after time zero. Returns a function that stops the timer. */
 export function startRandomKills({
   everyMs,
+  elapsedMs,
   random,
   budget,
   victims,
@@ -59,9 +62,17 @@ export function startRandomKills({
     const victim = candidates.at(randomBelow(random, candidates.length));
     if (victim !== undefined) await kill(victim);
   };
-  const timer = setInterval(() => void killOne().catch(ignoreOutage), everyMs);
+  let periods = Math.floor(elapsedMs() / everyMs);
+  let timer: NodeJS.Timeout;
+  const check = (): void => {
+    const sinceMs = elapsedMs();
+    if (Math.floor(sinceMs / everyMs) > periods) void killOne().catch(ignoreOutage);
+    periods = Math.floor(sinceMs / everyMs);
+    timer = setTimeout(check, Math.ceil(everyMs - (sinceMs % everyMs)));
+  };
+  check();
   return () => {
     stopped = true;
-    clearInterval(timer);
+    clearTimeout(timer);
   };
 }

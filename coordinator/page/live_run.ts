@@ -38,6 +38,8 @@ export interface LiveRunOptions extends EventRecordingOptions {
   readonly secret?: PageSecret;
   /** Whether the robots are waiting for the Start button. @default false */
   readonly isPaused?: boolean;
+  /** Whether time zero has yet to be set. @default false */
+  readonly isWaiting?: boolean;
   /** Returns the run's current metadata. */
   readonly metadata: (recording: EventRecording) => Omit<RunMetadata, "nodes">;
 }
@@ -49,6 +51,7 @@ export interface LiveMetadata {
   /** Whether the browser should discard everything it received earlier. */
   readonly isFresh: boolean;
   readonly isPaused: boolean;
+  readonly isWaiting: boolean;
   /** Network faults that apply to all links. */
   readonly network: NetworkFaults;
 }
@@ -146,7 +149,8 @@ export class LiveRun {
   #publishWarnings(): void {
     const { feed, startedAtMs } = this.#options;
     const warnings = [...this.tally.warnings].map(
-      ([warning, atMs]) => `Warning at ${formatDuration(atMs - startedAtMs)}: ${warning}`,
+      ([warning, atMs]) =>
+        `Warning at ${formatDuration(Math.max(0, atMs - startedAtMs))}: ${warning}`,
     );
     const { obstacle } = this.tally;
     if (obstacle !== undefined) warnings.push(describeObstacle(obstacle, "The run "));
@@ -190,6 +194,7 @@ export class LiveRun {
       metadata: all,
       isFresh,
       isPaused,
+      isWaiting: this.#options.isWaiting === true,
       network,
     } satisfies LiveMetadata);
     if (!isFresh || secret === undefined) return;

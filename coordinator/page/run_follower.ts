@@ -55,8 +55,9 @@ export class RunFollower {
   readonly #options: RunFollowerOptions;
   #live: LiveRun | undefined;
   #liveness: Liveness | undefined;
-  /** The events read so far, as long as the run is paused. */
-  #pausedEvents: HearsayEvent[] | undefined;
+  /** The events read so far, until time zero is known. */
+  #earlyEvents: HearsayEvent[] | undefined;
+  #isPaused = false;
   #isSuperseded = false;
 
   constructor(options: RunFollowerOptions) {
@@ -101,9 +102,9 @@ export class RunFollower {
     );
   }
 
-  /** Shows the run from its start. The end of a pause moves the start, and so calls this again. */
+  /** Shows the run from its start. The end of a pause and time zero both move the start. */
   #show(
-    { config, startedAtMs, isPaused = false, lostAttempts = [] }: RunDescription,
+    { config, startedAtMs, startup, isPaused = false, lostAttempts = [] }: RunDescription,
     secret: PageSecret,
   ): void {
     const { store, feed } = this.#options;
@@ -116,12 +117,14 @@ export class RunFollower {
       layout: config,
       startedAtMs,
       isPaused,
+      isWaiting: startup === undefined,
       secret,
       metadata: (recording) => buildRealRunMetadata(config, recording, config.timeoutMs),
     });
     this.#liveness = new Liveness(store, this.#live.tally);
-    for (const event of this.#pausedEvents ?? []) this.#live.onEvent(event);
-    this.#pausedEvents = isPaused ? [] : undefined;
+    for (const event of this.#earlyEvents ?? []) this.#live.onEvent(event);
+    this.#earlyEvents = startup ? undefined : (this.#earlyEvents ?? []);
+    this.#isPaused = isPaused;
   }
 
   /** Forwards events until the run ends (returns true) or the follower closes (returns false). */
@@ -129,10 +132,15 @@ export class RunFollower {
     const { signal } = this.#closing;
     for (let turn = 0; ; turn++) {
       await this.#read();
-      const isPaused = this.#pausedEvents !== undefined;
-      if (turn % READS_PER_STATE_POLL > 0 && !signal.aborted && !isPaused) continue;
+      const isWaiting = this.#earlyEvents !== undefined;
+      if (turn % READS_PER_STATE_POLL > 0 && !signal.aborted && !isWaiting) continue;
       const description = await this.#describe();
-      if (isPaused && description && !description.isPaused) this.#show(description, secret);
+      if (
+        isWaiting &&
+        description &&
+        (description.startup || description.isPaused !== this.#isPaused)
+      )
+        this.#show(description, secret);
       if (description?.end) break;
       if (signal.aborted || this.#isSuperseded) return false;
       // The coordinator reports vanished robots too, but it may be dead itself.
@@ -172,7 +180,7 @@ export class RunFollower {
     const events = await this.#options.reader.read(READ_MS).catch(ignoreOutage);
     if (events === undefined) return sleep(READ_MS).then(() => 0);
     for (const event of events) this.#live!.onEvent(event);
-    this.#pausedEvents?.push(...events);
+    this.#earlyEvents?.push(...events);
     return events.length;
   }
 }

@@ -32,7 +32,7 @@ export class RunReport {
   readonly remarks: string[] = [];
   readonly #options: RunReportOptions;
   #recording: EventRecording | undefined;
-  /** Events from before the start time was known, that is, while the run was paused. */
+  /** Events from before time zero was known. */
   readonly #earlyEvents: HearsayEvent[] = [];
 
   constructor(options: RunReportOptions) {
@@ -83,6 +83,7 @@ export class RunReport {
         ["robots started", formatThousands(result.robotsStarted)],
         ["complete", formatThousands(result.robotsComplete)],
         ["time to converge", convergedMs === null ? "never" : formatDuration(convergedMs)],
+        ["startup", formatDuration(result.startupMs)],
         ["duration", formatDuration(elapsedMs)],
         ["messages sent", formatThousands(messages.sent)],
         ["lost", formatThousands(messages.lost)],

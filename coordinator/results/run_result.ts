@@ -6,13 +6,15 @@
 import { describeDown, formatRobotCount } from "../progress/progress_text.ts";
 import type { MessageCounts, RunTally } from "../progress/run_tally.ts";
 import type { LostAttempt, RunEnd, SecretManifest } from "../../robots/redis/run_config.ts";
-import { formatDuration, pluralize } from "../../lib/format.ts";
+import { groupSize } from "../../robots/redis/robot_groups.ts";
+import type { RunStartup } from "../../robots/redis/run_store.ts";
+import { formatDuration, formatList, pluralize } from "../../lib/format.ts";
 
 /** The outcome of a run that the user has stopped. */
 export const STOPPED: RunEnd = { cause: "stopped", reason: "stopped before any robot won" };
 
 /**
- * The output of `hearsay run --json`. Counts and times, in milliseconds since the start, describe
+ * The output of `hearsay run --json`. Counts and times, in milliseconds since time zero, describe
  * the last attempt.
  */
 export interface RunResult {
@@ -22,6 +24,8 @@ export interface RunResult {
   readonly robots: number;
   /** Number of robots that started. It exceeds `robots` if additional robots joined. */
   readonly robotsStarted: number;
+  /** Number of configured robots that had not loaded at time zero. They may have joined later. */
+  readonly robotsAbsentAtStart: number;
   /** Number of robots that knew the whole secret when the run ended. */
   readonly robotsComplete: number;
   /** The robots, or groups, that had died and were not running again when the run ended. */
@@ -35,6 +39,8 @@ export interface RunResult {
   readonly copy: string | null;
   readonly bytes: number | null;
   readonly sha256: string | null;
+  /** How long the run waited for its robots before time zero. No other time includes it. */
+  readonly startupMs: number;
   readonly elapsedMs: number;
   /** Time until all of the initial robots knew the whole secret, or null if that never happened. */
   readonly convergedMs: number | null;
@@ -67,6 +73,7 @@ export interface RunEnding {
   readonly secret: SecretManifest;
   readonly tally: RunTally;
   readonly startedAtMs: number;
+  readonly startup: RunStartup;
   readonly endedAtMs: number;
   readonly end: RunEnd;
   /** @default none */
@@ -89,6 +96,7 @@ export function resultOf(ending: RunEnding): RunResult {
     seed,
     robots,
     robotsStarted: tally.started,
+    robotsAbsentAtStart: ending.startup.absent.reduce((sum, slot) => sum + groupSize(slot), 0),
     robotsComplete: tally.complete,
     down: tally.down,
     winner: tally.winner ?? null,
@@ -97,8 +105,10 @@ export function resultOf(ending: RunEnding): RunResult {
     copy,
     bytes: written?.bytes ?? null,
     sha256: written?.sha256 ?? null,
+    startupMs: Math.round(ending.startup.durationMs),
     elapsedMs: Math.round(endedAtMs - startedAtMs),
-    convergedMs: convergedAtMs === undefined ? null : Math.round(convergedAtMs - startedAtMs),
+    convergedMs:
+      convergedAtMs === undefined ? null : Math.max(0, Math.round(convergedAtMs - startedAtMs)),
     messages: { ...tally.messages },
     payloadMessages: tally.payloadMessages,
     ticks: tally.ticks,
@@ -109,6 +119,12 @@ export function resultOf(ending: RunEnding): RunResult {
     attempts: lostAttempts.length + 1,
     lostAttempts,
   };
+}
+
+/** Names the robots that were missing at time zero, or returns `undefined` if there were none. */
+export function describeAbsent(absent: readonly string[]): string | undefined {
+  if (absent.length === 0) return undefined;
+  return `gossip started without ${formatList(absent)}, which had not loaded in time`;
 }
 
 /** Says why an attempt ended without an outcome. */

@@ -5,7 +5,7 @@
  * @module
  */
 import { pluralize, formatThousands, formatDuration, progressPercent } from "../../lib/format.ts";
-import type { RunView } from "./run_view.ts";
+import { runClockMs, type RunView } from "./run_view.ts";
 import { type Glyphs, sparkline } from "../../ui/terminal/glyphs.ts";
 import { type TerminalLine, type TextSpan, span, wrapItems } from "../../ui/terminal/line.ts";
 import { formatRobotCount } from "../progress/progress_text.ts";
@@ -36,9 +36,14 @@ export function describePause({ isPaused, state, pageUrl }: RunView): string | u
 }
 
 /** Says what a run is waiting for other than gossip, or returns `undefined` if there is nothing. */
-export function describeNextStep({ state, tally, config }: RunView): string | undefined {
+export function describeNextStep({
+  state,
+  tally,
+  config,
+  startedAtMs,
+}: RunView): string | undefined {
   if (state === undefined) return "waiting for Redis";
-  if (state !== "running") return undefined;
+  if (state !== "running" || startedAtMs === undefined) return undefined;
   if (tally.written !== undefined) return `waiting for ${tally.winner} to deliver the result`;
   if (tally.winner !== undefined) return `waiting for ${tally.winner} to write the file`;
   if (tally.complete < (config.waitForAll ? config.robots : 1)) return undefined;
@@ -60,13 +65,13 @@ export function convergenceLine(
   view: RunView,
   { trail, columns, glyphs }: SpreadOptions,
 ): TerminalLine {
-  const { tally, startedAtMs } = view;
+  const { tally } = view;
   const all = tally.complete === tally.expected;
   const { convergedAtMs } = tally;
   const since =
     convergedAtMs === undefined || !all
       ? ""
-      : `, all after ${formatDuration(convergedAtMs - startedAtMs)}`;
+      : `, all after ${formatDuration(runClockMs(view, convergedAtMs))}`;
   // In a large run, the rows and the count of complete robots stay at zero for many rounds.
   const isEarly = tally.complete === 0 && (view.config.robotsPerProcess ?? 1) > 1;
   const text = isEarly

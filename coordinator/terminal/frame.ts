@@ -5,7 +5,7 @@
  */
 import type { RunState } from "../../robots/redis/run_config.ts";
 import { describeMissing } from "../progress/progress_text.ts";
-import type { RunView } from "./run_view.ts";
+import { runClockMs, type RunView } from "./run_view.ts";
 import {
   convergenceLine,
   describeNextStep,
@@ -127,11 +127,14 @@ function titleLine(
     span(`  ${run}`),
     span(`${options.glyphs.separator}seed ${config.seed}`, "dim"),
   ];
-  if (isPaused && state === "running")
-    return justify(left, [span("paused ", "yellow")], options.columns);
+  if (startedAtMs === undefined && state === "running")
+    return justify(left, [span(isPaused ? "paused " : "starting ", "yellow")], options.columns);
   const stateText = state ?? "Redis unavailable";
   const style = state === undefined ? "red" : STATE_STYLES[state];
-  const right = [span(stateText, style), span(`  ${clockText(options.nowMs - startedAtMs)} `)];
+  const right = [
+    span(stateText, style),
+    span(`  ${clockText(options.nowMs - (startedAtMs ?? Infinity))} `),
+  ];
   return justify(left, right, options.columns);
 }
 
@@ -149,12 +152,12 @@ function settingsLine({ config }: RunView, columns: number, { separator }: Glyph
 
 /** Renders what the run is waiting for, and the latest warning. */
 function noticeLines(view: RunView, columns: number): TerminalLine[] {
-  const { tally, startedAtMs } = view;
+  const { tally } = view;
   const [warning, atMs = 0] = [...tally.warnings].at(-1) ?? [];
   const notices = [
     describePause(view),
     describeMissing(tally),
-    warning && `warning at ${formatDuration(atMs - startedAtMs)}: ${warning}`,
+    warning && `warning at ${formatDuration(runClockMs(view, atMs))}: ${warning}`,
   ].filter((notice) => notice !== undefined);
   return notices.flatMap((notice) => {
     const words = plainText(notice)

@@ -14,7 +14,7 @@ import {
 } from "../progress/progress_text.ts";
 import { groupSize } from "../../robots/redis/robot_groups.ts";
 import { hasEnded } from "../../robots/redis/run_config.ts";
-import type { RunView, RunDisplay } from "./run_view.ts";
+import { runClockMs, type RunView, type RunDisplay } from "./run_view.ts";
 import { ASCII } from "../../ui/terminal/glyphs.ts";
 import { renderLine } from "../../ui/terminal/line.ts";
 import { warningOf } from "../progress/run_tally.ts";
@@ -93,8 +93,8 @@ export class PlainView implements RunDisplay {
     else if (kind === "invariant-violated") this.#line(view, `${robot}: ${event.reason}`);
   }
 
-  #line({ startedAtMs, isPaused }: RunView, text: string): void {
-    const seconds = (isPaused ? 0 : (monotonicNowMs() - startedAtMs) / 1000).toFixed(1);
+  #line(view: RunView, text: string): void {
+    const seconds = (runClockMs(view, monotonicNowMs()) / 1000).toFixed(1);
     this.#printIfChanged(`${seconds.padStart(6)} s  `, text);
   }
 

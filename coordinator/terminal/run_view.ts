@@ -13,8 +13,8 @@ export interface RunView {
   readonly config: RunConfig;
   readonly run: string;
   readonly tally: RunTally;
-  /** Start time of the run. Like all times in `tally`, it is measured with `monotonicNowMs`. */
-  readonly startedAtMs: number;
+  /** Time zero, once it is set. Like all times in `tally`, it is measured with `monotonicNowMs`. */
+  readonly startedAtMs: number | undefined;
   /**
    * The robots or groups that were assigned a share of the secret, in order. Other robots may
    * have joined later.
@@ -31,6 +31,11 @@ export interface RunView {
   readonly preview?: readonly string[] | undefined;
   /** Address of the run's web page, if this process serves one. */
   readonly pageUrl?: string | undefined;
+}
+
+/** Converts a time to the run's clock, which stays at 0 until time zero. */
+export function runClockMs({ startedAtMs = Infinity }: RunView, atMs: number): number {
+  return Math.max(0, atMs - startedAtMs);
 }
 
 /** Displays a run without affecting it. */

@@ -94,6 +94,12 @@ export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs
       ? [field("attempts", `${result.attempts}; the figures below describe the last one`)]
       : []),
     ...describeLostAttempts(result).map((line) => field("", line)),
+    ...list("startup", [
+      formatDuration(result.startupMs),
+      ...(result.robotsAbsentAtStart > 0
+        ? [`${pluralize(result.robotsAbsentAtStart, "robot")} had not loaded`]
+        : []),
+    ]),
     field(
       "time",
       `${formatDuration(result.elapsedMs)} (${formatDuration(wallMs)} ${wallMs < result.elapsedMs ? "with this coordinator" : "total"})`,

@@ -94,7 +94,7 @@ export class TerminalView implements RunDisplay {
     if (view === undefined) return;
     const { glyphs, color } = this.#options;
     const nowMs = this.#now();
-    if (!view.isPaused || this.#trail.samples.length === 0)
+    if (view.startedAtMs !== undefined || this.#trail.samples.length === 0)
       this.#trail.add(knownFraction(view), nowMs);
     const columns = this.#terminal.columns || COLUMNS_DEFAULT;
     const rows = this.#terminal.rows || ROWS_DEFAULT;

@@ -192,6 +192,11 @@ export class Robot<Summary, Update> {
     this.#position = roster.positionOf(this.#id);
   }
 
+  /** Restarts the quiet period, for a robot that was created before it could hear from its peers. */
+  restartQuietPeriod(nowMs: number): void {
+    this.#quiescence.recordUpdate(nowMs);
+  }
+
   /**
    * Starts an exchange with `fanout` random peers. Call once per gossip period.
    *

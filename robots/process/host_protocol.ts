@@ -59,12 +59,14 @@ export interface ControlCommand {
 
 export type ChildCommand =
   | ControlCommand
+  /** Time zero has been set, and the process should read it without waiting for its next poll. */
+  | { readonly command: "poll" }
   | { readonly command: "tick" }
   | { readonly command: "stop" };
 
 /** A message from a robot process to its host. Every message also counts as a heartbeat. */
 export type ChildMessage =
-  /** The process has started its robots. */
+  /** The process has loaded its robots, which can gossip from time zero on. */
   | { readonly kind: "joined" }
   /** `error` is the latest error since the previous heartbeat, if any. */
   | { readonly kind: "heartbeat"; readonly error?: string | undefined }

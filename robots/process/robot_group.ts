@@ -7,7 +7,7 @@
 import type { RobotId } from "../../lib/ids.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { Logger } from "../../lib/platform/logger.ts";
-import { groupCount, groupSize, membersOf } from "../redis/robot_groups.ts";
+import { groupCount, groupSize, membersOf, tickPhaseMs } from "../redis/robot_groups.ts";
 import { NumberedRoster } from "../redis/robot_names.ts";
 import { hasEnded } from "../redis/run_config.ts";
 import type { RunStore } from "../redis/run_store.ts";
@@ -62,7 +62,10 @@ export class RobotGroup {
   #activePlan: ActivePlan;
   #slots: readonly RobotId[] | undefined;
   #polling = false;
-  #isPaused: boolean;
+  #isPollRequested = false;
+  /** Whether time zero is unknown, ahead or past. */
+  #stage: "waiting" | "scheduled" | "gossiping" | "closed" = "waiting";
+  #hasEarlyTick = false;
 
   /** Resolves when the group has ended. The caller must still call `close()`. */
   readonly ended: Promise<GroupEnd> = this.#end.promise;
@@ -75,7 +78,6 @@ export class RobotGroup {
   ) {
     const fail = (error: unknown): void => this.#end.resolve({ kind: "failed", error });
     this.#context = context;
-    this.#isPaused = context.run.isPaused === true;
     this.#activePlan = activePlan;
     this.#network = createNetwork(context);
     this.#network.setPlan(activePlan.plan);
@@ -125,10 +127,9 @@ export class RobotGroup {
     return new RobotGroup(options, context, { shares, restarts }, activePlan);
   }
 
-  /** Starts the robots. With BullMQ ticks, the caller must call {@linkcode tick}. */
+  /** Starts the robots, which gossip from time zero on. BullMQ ticks must be passed to `tick`. */
   async start(): Promise<void> {
-    const { run, reporter, logger } = this.#context;
-    const { ticks, gossipMs } = run.config;
+    const { reporter, logger } = this.#context;
     const reportMs = Math.max(REPORT_MS, groupSize(this.#context.group) / ROBOTS_PER_REPORT_MS);
     let reportedAtMs = -Infinity;
     const report = (): void => {
@@ -138,19 +139,26 @@ export class RobotGroup {
     };
     this.#context.store.calibrateClock().catch(ignoreOutage);
     this.#members.start();
-    if (!this.#isPaused) this.#members.unpause();
+    this.#scheduleGossip();
     // Report a late start now, because the process may be killed while its robots wait.
     report();
     await this.#poll();
     this.#timers.push(setInterval(() => void this.#poll(), POLL_MS));
     this.#timers.push(setInterval(report, Math.min(reportMs, REPORT_MS_MAX)));
-    if (ticks === "timer") this.#timers.push(setInterval(() => this.tick(), gossipMs));
     logger.debug({ event: "robot-started", ...this.#members.progress() });
   }
 
   /** Runs one gossip round for every robot. */
   tick(): void {
-    void this.#members.tick();
+    // The host may reach time zero slightly before this process does.
+    if (this.#stage === "gossiping") void this.#members.tick();
+    else this.#hasEarlyTick = true;
+  }
+
+  /** Reads the state of the run now, or as soon as the poll in progress has ended. */
+  async poll(): Promise<void> {
+    this.#isPollRequested = this.#polling;
+    await this.#poll();
   }
 
   /** Kills, pauses or resumes one robot without affecting the others. */
@@ -165,6 +173,7 @@ export class RobotGroup {
   /** Releases all resources and flushes the remaining events if Redis is reachable. */
   async close(): Promise<void> {
     const { reporter } = this.#context;
+    this.#stage = "closed";
     for (const timer of this.#timers) clearInterval(timer);
     this.#members.close();
     await Promise.all([this.#claimant.close(), this.#network.close()]);
@@ -183,6 +192,7 @@ export class RobotGroup {
     } finally {
       this.#polling = false;
     }
+    if (this.#isPollRequested) await this.poll();
   }
 
   async #synchronize(): Promise<void> {
@@ -202,17 +212,40 @@ export class RobotGroup {
     if (faultsVersion !== undefined && faultsVersion !== this.#activePlan.version) {
       await this.#reloadPlan();
     }
-    // Check this after the fault plan, so that faults set during the pause apply to the first tick.
-    if (this.#isPaused && !store.isPaused) await this.#unpause();
+    // Check this after the fault plan, so that faults set during the wait apply to the first tick.
+    this.#scheduleGossip();
+    // There are no ticks yet that would restart a killed robot.
+    if (this.#stage === "waiting") this.#members.restartDue();
     await this.#claimant.poll(this.#members.progress().robotsComplete);
   }
 
-  /** Starts gossiping, and restarts the clock on which the fault plan is scheduled. */
-  async #unpause(): Promise<void> {
+  /** Adopts time zero once the store has read it. */
+  #scheduleGossip(): void {
     const { store, run } = this.#context;
-    run.startedAtMs = (await store.describe())?.startedAtMs ?? monotonicNowMs();
-    this.#isPaused = false;
-    this.#members.unpause();
+    if (this.#stage !== "waiting" || store.startedAtMs === undefined) return;
+    this.#stage = "scheduled";
+    run.startedAtMs = store.startedAtMs;
+    this.#gossipWhenDue();
+  }
+
+  #gossipWhenDue(): void {
+    const { run, group } = this.#context;
+    const elapsedMs = monotonicNowMs() - run.startedAtMs;
+    // A timer can fire early, and no fault rule would apply to a message before time zero.
+    if (elapsedMs < 0) {
+      this.#timers.push(setTimeout(() => this.#gossipWhenDue(), Math.ceil(-elapsedMs)));
+      return;
+    }
+    this.#stage = "gossiping";
+    this.#members.unpause(elapsedMs);
+    if (this.#hasEarlyTick) this.tick();
+    if (run.config.ticks !== "timer") return;
+    const startTicks = (): void => {
+      this.#timers.push(setInterval(() => this.tick(), run.config.gossipMs));
+      this.tick();
+    };
+    const waitMs = Math.max(0, tickPhaseMs(run.config, group) - elapsedMs);
+    this.#timers.push(setTimeout(startTicks, waitMs));
   }
 
   #setSlots(slots: readonly RobotId[]): void {

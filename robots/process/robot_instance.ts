@@ -81,7 +81,7 @@ export class RobotInstance implements Effects<SecretSummary, SecretUpdate> {
     this.replica = replica;
     this.#services = services;
     this.#faults = faults?.forRobot(id, generation);
-    const nowMs = this.#nowMs();
+    const nowMs = monotonicNowMs();
     const { windows } = services.network;
     const flowControl = windows && new SecretFlowControl(replica, secret, windows, services.random);
     this.#robot = new Robot({
@@ -168,6 +168,11 @@ export class RobotInstance implements Effects<SecretSummary, SecretUpdate> {
     const share = reporter.isDetailed && { learned: toWordSet([...this.replica.known.values()]) };
     reporter.record("started", { alone: true, fields: { known, total, ...share } });
     this.#services.onStart(this);
+  }
+
+  /** Starts the quiet period of a robot whose share is the whole secret. Otherwise, a merge does. */
+  startQuietPeriod(): void {
+    if (this.isComplete) this.#robot.restartQuietPeriod(this.#nowMs());
   }
 
   /** Runs one gossip round with peers from `range`, by default from the whole roster. */

@@ -69,3 +69,12 @@ export function membersOf(group: RobotId): RobotId[] {
   const first = Number.parseInt(group.slice(1), 10) - 1;
   return Array.from({ length }, (_, offset) => robotName(first + offset));
 }
+
+/**
+ * Returns how long after the start of each round a group ticks. The groups are spread evenly over the
+ * interval, wherever they run, so that they do not all gossip at once.
+ */
+export function tickPhaseMs(run: GroupLayout & Pick<RunConfig, "gossipMs">, group: string): number {
+  const count = groupCount(run);
+  return ((Math.max(0, groupIndex(run, group)) % count) * run.gossipMs) / count;
+}

@@ -103,7 +103,7 @@ export interface StoredWin {
 export interface LostAttempt {
   /** Whether another Redis process has taken over the control keys, or else data has disappeared. */
   readonly cause: "server-changed" | "data-lost";
-  /** When the coordinator noticed the loss, in milliseconds since the first attempt started. */
+  /** When the coordinator noticed the loss, in milliseconds since the first attempt was opened. */
   readonly endedAtMs: number;
 }
 
@@ -113,4 +113,6 @@ export interface RosterEntry {
   readonly generation: number;
   /** `failed` means that the robot's restart budget is exhausted. */
   readonly state: "running" | "restarting" | "stopped" | "failed";
+  /** Whether the process is running, and has loaded its shares. @default false */
+  readonly isLoaded?: boolean;
 }

@@ -44,8 +44,8 @@ export function decodeRunEnd(fields: Record<string, string | undefined>): RunEnd
   return { cause: cause as keyof typeof END_STATES, reason };
 }
 
-export function encodeRosterEntry({ host, pid, generation, state }: RosterEntry): string {
-  return JSON.stringify({ host, pid, generation, state });
+export function encodeRosterEntry({ host, pid, generation, state, isLoaded }: RosterEntry): string {
+  return JSON.stringify({ host, pid, generation, state, isLoaded });
 }
 
 export function decodeRosterEntry(json: string): RosterEntry {

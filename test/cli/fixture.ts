@@ -41,6 +41,8 @@ export interface RunShape {
   readonly robots?: number;
   readonly config?: Partial<RunConfig>;
   readonly url?: string;
+  /** Whether to leave it to the hosts to set time zero, as a paused run does too. @default false */
+  readonly isWaiting?: boolean;
 }
 
 /** Creates a run for {@linkcode SECRET}, assigning the words to robots round-robin. */
@@ -76,6 +78,7 @@ export async function makeRun(shape: RunShape = {}): Promise<TestRun> {
   }
   await store.shares.write(shares);
   await store.open();
+  if (!config.startsPaused && !shape.isWaiting) await store.start();
   return { run, store, leases: new Leases(store.redis, store.keys) };
 }
 

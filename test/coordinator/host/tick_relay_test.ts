@@ -5,68 +5,68 @@
  */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { SLACK_MS, TickRelay } from "../../../coordinator/host/tick_relay.ts";
+import { monotonicNowMs } from "../../../lib/platform/clock.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 const PERIOD_MS = 100;
-const ROBOTS = ["a", "b", "c", "d", "e"];
 
-/** Relays an overdue tick and returns the delivery delay for each robot. */
-async function spread(
-  lateMs: number,
-  robots: readonly string[] = ROBOTS,
-  periodMs = PERIOD_MS,
-): Promise<[string, number][]> {
-  const startMs = Date.now();
-  const ticked: [string, number][] = [];
-  const relay = new TickRelay<string>((robot) => ticked.push([robot, Date.now() - startMs]));
-  relay.spread(robots, startMs - lateMs, periodMs);
-  expect(ticked, "no robot is ticked synchronously").toEqual([]);
-  await vi.advanceTimersByTimeAsync(10 * periodMs);
-  expect(vi.getTimerCount()).toBe(0);
-  return ticked;
+/** Creates a relay for three robots, and records their ticks relative to time zero. */
+function setUp(noticeMs: number) {
+  const startedAtMs = monotonicNowMs() + noticeMs;
+  const times: number[] = [];
+  const relay = new TickRelay<number>({
+    periodMs: PERIOD_MS,
+    robots: () => [0, 30, 60],
+    phaseMs: (robot) => robot,
+    tick: () => times.push(Math.round(monotonicNowMs() - startedAtMs)),
+  });
+  return { relay, times, start: () => relay.startAt(startedAtMs) };
 }
 
-test("staggers the robots' ticks evenly across the interval", async () => {
-  expect(await spread(0)).toEqual(ROBOTS.map((robot, i) => [robot, SLACK_MS + i * 20]));
+test.for([0, 1, 14, 15, 16, 50, 70, 99])(
+  "begins the first round at time zero if that is %d ms after a tick",
+  (offsetMs) => {
+    const { relay, times, start } = setUp(300 + offsetMs);
+    setInterval(() => relay.spread(0), PERIOD_MS);
+    vi.advanceTimersByTime(250 + offsetMs);
+    expect(times).toEqual([]);
+    start();
+    vi.advanceTimersByTime(249);
+    expect(times).toEqual([0, 30, 60, 100, 130, 160]);
+  },
+);
+
+test.for([
+  ["stays on schedule if a tick is at most SLACK_MS late", SLACK_MS, [100, 130, 160]],
+  ["relays a very late tick to all robots immediately", 1000, [1085, 1085, 1085]],
+  ["treats a future-dated tick as due", -3_600_000, [100, 130, 160]],
+] as const)("%s", ([, lateMs, expected]) => {
+  const { relay, times, start } = setUp(SLACK_MS);
+  start();
+  relay.spread(0);
+  vi.advanceTimersByTime(PERIOD_MS + Math.max(0, lateMs));
+  relay.spread(lateMs);
+  vi.runAllTimers();
+  expect(times).toEqual([0, 30, 60, ...expected]);
 });
 
-test("stays on schedule when a tick arrives at most SLACK_MS late", async () => {
-  const onTime = await spread(0);
-  const late = await spread(SLACK_MS);
-  expect(late.map(([robot, atMs]) => [robot, atMs + SLACK_MS])).toEqual(onTime);
+test("ticks no robot if the queue was paused before time zero", () => {
+  const { relay, times, start } = setUp(1000);
+  relay.spread(0);
+  vi.advanceTimersByTime(950);
+  start();
+  vi.runAllTimers();
+  expect(times).toEqual([]);
 });
 
-test("relays a very late tick to all robots immediately", async () => {
-  expect(await spread(10 * PERIOD_MS)).toEqual(ROBOTS.map((robot) => [robot, 0]));
-});
-
-test("delays a future-dated tick by at most two intervals", async () => {
-  const ticked = await spread(-3_600_000);
-  expect(ticked.map(([robot]) => robot)).toEqual(ROBOTS);
-  for (const [, atMs] of ticked) expect(atMs).toBe(2 * PERIOD_MS);
-});
-
-test("caps the jitter buffer delay at half the tick interval", async () => {
-  expect(await spread(0, ["a", "b"], 10)).toEqual([
-    ["a", 5],
-    ["b", 10],
-  ]);
-});
-
-test("accepts an empty list of robots", async () => {
-  expect(await spread(0, [])).toEqual([]);
-});
-
-test("close() cancels pending ticks and ignores later ones", async () => {
-  const ticked: string[] = [];
-  const relay = new TickRelay<string>((robot) => ticked.push(robot));
-  relay.spread(ROBOTS, Date.now(), PERIOD_MS);
-  await vi.advanceTimersByTimeAsync(SLACK_MS);
+test("close() cancels pending ticks and ignores later ones", () => {
+  const { relay, times, start } = setUp(SLACK_MS);
+  start();
+  relay.spread(0);
+  vi.advanceTimersByTime(SLACK_MS);
   relay.close();
-  relay.spread(ROBOTS, Date.now(), PERIOD_MS);
-  expect(vi.getTimerCount()).toBe(0);
-  await vi.advanceTimersByTimeAsync(10 * PERIOD_MS);
-  expect(ticked).toEqual(["a"]);
+  relay.spread(0);
+  expect([vi.getTimerCount(), times]).toEqual([0, [0]]);
 });

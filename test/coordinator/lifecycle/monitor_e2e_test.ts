@@ -58,7 +58,7 @@ async function setUp(settings: Partial<RunConfig> = {}, idleTimeoutMs?: number) 
     shares: await store.shares.read([r1, r2]),
     preview: ["one"],
     display: { update, note: () => {}, wantsBacklogs: true },
-    startedAtMs: monotonicNowMs(),
+    openedAtMs: monotonicNowMs(),
   } as unknown as RunContext;
   const seen: HearsayEvent[] = [];
   const monitor = new RunMonitor(context, (event) => seen.push(event), {
@@ -200,13 +200,13 @@ describe("supervision", () => {
 
 describe("the timeout", () => {
   test("starts when a paused run does", async () => {
-    const { poll, store, monitor, termination } = await setUp({ startsPaused: true });
+    const { poll, store, update, termination } = await setUp({ startsPaused: true });
     await poll(100_000);
-    expect(monitor.isPaused).toBe(true);
+    expect(update.mock.lastCall![0].isPaused).toBe(true);
     await store.unpause();
     await poll();
     await poll(30_000);
-    expect([monitor.isPaused, termination.isOver]).toEqual([false, false]);
+    expect([update.mock.lastCall![0].isPaused, termination.isOver]).toEqual([false, false]);
     await poll(40_000);
     expect(reasonOf(termination.end)).toMatch(/^no winner within 1 min: .*--robots\)$/);
     expect(termination.skipsWaits).toBe(false);

@@ -10,19 +10,20 @@ import { advance, useVirtualTime } from "../../support/virtual_time.ts";
 
 const KILL = { command: "kill", robot: r1 };
 
-async function setUp(options: Partial<NemesesOptions> = {}, startsPaused = false) {
-  const { store } = await makeRun({ config: { startsPaused } });
+async function setUp(options: Partial<NemesesOptions> = {}) {
+  const { store } = await makeRun();
   await store.roster.set(r1, { host: "h", pid: 1, generation: 1, state: "running" });
   const control = new ControlReader(store.redis, store.keys);
   await control.read();
   useVirtualTime();
+  const startedAtMs = performance.now();
   const nemeses = new Nemeses({
     store,
     config: RUN_CONFIG,
     host: undefined,
     killEveryMs: 100,
     slots: [r1],
-    elapsedMs: () => 0,
+    elapsedMs: () => Math.round(performance.now() - startedAtMs),
     onShareDeleted() {},
     onError: (error) => expect.unreachable(String(error)),
     ...options,
@@ -51,9 +52,9 @@ test("kills a local robot directly, and cancels both timers on stop()", async ()
 });
 
 test.each([
-  ["without an interval", { killEveryMs: undefined }, false],
-  ["in a paused run", {}, true],
-])("kills no robot %s", async (_, options, startsPaused) => {
-  const { nextCommands } = await setUp(options, startsPaused);
+  ["without an interval", { killEveryMs: undefined }],
+  ["before time zero", { elapsedMs: () => 0 }],
+])("kills no robot %s", async (_, options) => {
+  const { nextCommands } = await setUp(options);
   expect(await nextCommands()).toEqual([]);
 });

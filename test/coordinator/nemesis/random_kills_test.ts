@@ -13,10 +13,17 @@ afterEach(() => void vi.useRealTimers());
 
 const ROBOTS = ["a", "b", "c"].map(robotId);
 
+/** Returns the clock of a run whose time zero is `startupMs` ahead. */
+function runClock(startupMs = 0): () => number {
+  const startedAtMs = Date.now() + startupMs;
+  return () => Math.max(0, Date.now() - startedAtMs);
+}
+
 /** Returns the robots killed during the given number of intervals. */
 async function collectKills(seed: string, intervals: number): Promise<RobotId[]> {
   const victims: RobotId[] = [];
   const stop = startRandomKills({
+    elapsedMs: runClock(),
     everyMs: 200,
     random: seededRandom(seed),
     victims: () => ROBOTS,
@@ -54,6 +61,7 @@ test("skips a kill when the list of robots is empty or cannot be read", async ()
   ];
   const kill = vi.fn<(robot: RobotId) => void>();
   const stop = startRandomKills({
+    elapsedMs: runClock(),
     everyMs: 10,
     random: Math.random,
     victims: () => responses.shift()!(),
@@ -68,6 +76,7 @@ test("pauses while more than a third of the processes are down", async () => {
   const kill = vi.fn<(robot: RobotId) => void>();
   const budget = new DisruptionBudget(ROBOTS);
   const stop = startRandomKills({
+    elapsedMs: runClock(),
     everyMs: 10,
     random: Math.random,
     budget,
@@ -89,7 +98,13 @@ test("pauses while more than a third of the processes are down", async () => {
 
 test("kills no robots after being stopped", async () => {
   const kill = vi.fn<(robot: RobotId) => void>();
-  const stop = startRandomKills({ everyMs: 10, random: Math.random, victims: () => ROBOTS, kill });
+  const stop = startRandomKills({
+    elapsedMs: runClock(),
+    everyMs: 10,
+    random: Math.random,
+    victims: () => ROBOTS,
+    kill,
+  });
   await vi.advanceTimersByTimeAsync(10);
   stop();
   stop();
@@ -102,6 +117,7 @@ test("cancels an in-progress kill when stopped", async () => {
   const kill = vi.fn<(robot: RobotId) => void>();
   const candidates = Promise.withResolvers<readonly RobotId[]>();
   const stop = startRandomKills({
+    elapsedMs: runClock(),
     everyMs: 10,
     random: Math.random,
     victims: () => candidates.promise,
@@ -112,4 +128,20 @@ test("cancels an in-progress kill when stopped", async () => {
   candidates.resolve(ROBOTS);
   await vi.advanceTimersByTimeAsync(10);
   expect(kill).not.toHaveBeenCalled();
+});
+
+test("counts the intervals from time zero", async () => {
+  const elapsedMs = runClock(730);
+  const times: number[] = [];
+  const kill = () => void times.push(elapsedMs());
+  const stop = startRandomKills({
+    everyMs: 200,
+    elapsedMs,
+    random: Math.random,
+    victims: () => ROBOTS,
+    kill,
+  });
+  await vi.advanceTimersByTimeAsync(1200);
+  stop();
+  expect(times).toEqual([200, 400]);
 });

@@ -30,7 +30,7 @@ it.each([
     tally.apply(event);
     report.onEvent(event);
   }
-  const times = { startedAtMs: 1000, endedAtMs: 3000 };
+  const times = { startedAtMs: 1000, startup: { durationMs: 2500, absent: [] }, endedAtMs: 3000 };
   const result = resultOf({
     end: { cause: "won" },
     run: "x",
@@ -65,6 +65,7 @@ async function render(
     run: "x",
     tally,
     startedAtMs: 0,
+    startup: { durationMs: 2500, absent: [] },
     endedAtMs: 1,
   });
   expect(() => report.page(result, [])).toThrow("call start() first");
@@ -105,6 +106,7 @@ it("keeps the events from before the start", async () => {
     run: "x",
     tally,
     startedAtMs: 0,
+    startup: { durationMs: 2500, absent: [] },
     endedAtMs: 1,
   });
   expect((await report.page(result, [])).includes("the fault plan was changed")).toBe(true);

@@ -34,7 +34,7 @@ function ending(events: readonly HearsayEvent[], rest: Partial<RunEnding> = {}):
   const tally = new RunTally(["r1", "r2"]);
   for (const event of events) tally.apply(event);
   const secret = { wordCount: 9, bytes: 99, sha256: SHA };
-  const times = { startedAtMs: 1000, endedAtMs: 3000.4 };
+  const times = { startedAtMs: 1000, startup: { durationMs: 2500, absent: [] }, endedAtMs: 3000.4 };
   return {
     run: "x",
     seed: "7",
@@ -195,7 +195,14 @@ test("reports a double write if two robots wrote the file", () => {
     tally.apply({ kind: "winner", robot });
     tally.apply({ kind: "written", robot, file: { path: "secret.txt", bytes: 3, sha256: "abc" } });
   }
-  const settings = { run: "demo", seed: "1", robots: 2, startedAtMs: 0, endedAtMs: 1 };
+  const settings = {
+    run: "demo",
+    seed: "1",
+    robots: 2,
+    startedAtMs: 0,
+    startup: { durationMs: 2500, absent: [] },
+    endedAtMs: 1,
+  };
   expect(problemsOf({ ...settings, secret, tally, end: { cause: "won" } })).toEqual([
     expect.stringContaining("double write: r1 and r2"),
   ]);

@@ -23,6 +23,8 @@ const RESULT: RunResult = {
   copy: null,
   bytes: 1448,
   sha256: "ab".repeat(32),
+  robotsAbsentAtStart: 0,
+  startupMs: 2500,
   elapsedMs: 2345,
   convergedMs: 1234,
   messages: {

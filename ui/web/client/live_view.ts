@@ -71,6 +71,7 @@ export function startLiveView(
   /** Description of how the run ended, once it has. */
   let outcome: string | undefined;
   let isPaused = false;
+  let isWaiting = false;
   let silence = "none";
   const onMetadata = (data: string): void => {
     // Metadata after the outcome belongs to the next run. Reloading resets every view.
@@ -83,24 +84,27 @@ export function startLiveView(
       metadata,
       isFresh,
       isPaused: isPausedNow,
+      isWaiting: isWaitingNow,
       network,
     } = JSON.parse(data) as {
       title: string;
       metadata: RunMetadata;
       isFresh: boolean;
       isPaused: boolean;
+      isWaiting: boolean;
       network: NetworkSettings;
     };
     if (controls !== null) showNetwork(network);
     find("#title").textContent = title;
     if (isFresh) blocks = [];
-    // The run's clock starts over when the pause ends.
-    if (isPaused && !isPausedNow) {
+    // The run's clock starts over when the pause ends, and at time zero.
+    if (isWaiting && isFresh) {
       listedS = 0;
       silence = "none";
       isSeekPending = true;
     }
     isPaused = isPausedNow;
+    isWaiting = isWaitingNow;
     run = new RunData(metadata);
     for (const block of blocks) applyBlock(block);
     const { knownFromS = 0 } = metadata;
@@ -125,6 +129,7 @@ export function startLiveView(
     document.querySelector("#pause")?.toggleAttribute("hidden", !isPaused || outcome !== undefined);
     if (outcome !== undefined) showStatus(outcome, false);
     else if (isPaused) showStatus("Paused", false);
+    else if (isWaiting) showStatus("Waiting for the robots to load…", false);
     else if (silence === "none") showStatus("Live", false);
     else if (silence === "ticks-paused") showStatus("The tick queues are paused", false);
     else if (run?.robots.upAt(run.endS) === 0) showStatus("Waiting for the first robot…", false);
