@@ -16,6 +16,8 @@ const DURATION = /^((?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?)(ms|s|m|h)?$/;
 
 /** Formats a number with thousands separators: `1,234,567`. */
 export function formatThousands(count: number, decimalsMax?: number): string {
+  // The first use of Intl loads its locale data, which would stall every robot in its first rounds.
+  if (Number.isSafeInteger(count)) return String(count).replace(/\B(?=(\d{3})+$)/g, ",");
   return decimalsMax === undefined
     ? count.toLocaleString("en-US")
     : Number(count.toFixed(decimalsMax)).toLocaleString("en-US", {

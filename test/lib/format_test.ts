@@ -1,5 +1,5 @@
 /** Tests human-readable formatting of numbers, lists and values. */
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import {
   formatDuration,
   pluralize,
@@ -19,6 +19,14 @@ test("formats large numbers, plurals, repeat counts and percentages", () => {
   ]);
   expect([1, 2, 3].map(times)).toEqual(["once", "twice", "3 times"]);
   expect([0, 0.07, 0.99949, 1].map(percent)).toEqual(["0%", "7%", "99.95%", "100%"]);
+});
+
+test("formats integers as Intl does, without the cost of loading it", () => {
+  const counts = [0, -100, 1000, -123_456, Number.MAX_SAFE_INTEGER];
+  const expected = counts.map((count) => count.toLocaleString("en-US"));
+  using intl = vi.spyOn(Number.prototype, "toLocaleString");
+  expect(counts.map((count) => formatThousands(count))).toEqual(expected);
+  expect(intl).not.toHaveBeenCalled();
 });
 
 test("truncates a long list and counts the omitted names", () => {
