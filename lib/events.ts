@@ -60,6 +60,8 @@ export const EVENT_KINDS = [
   "stopped",
   /** A robot ran one or more gossip rounds. */
   "ticked",
+  /** A robot process reports when it did its work; see lib/measurements.ts. */
+  "measured",
   /** A fault was injected into a robot's process, clock or store connection. */
   "faulted",
   /** The fault plan changed. `reason` holds the new plan as JSON. Not tied to a robot. */

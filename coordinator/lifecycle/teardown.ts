@@ -40,6 +40,7 @@ export async function writeResults(attempt: ActiveAttempt): Promise<RunOutcome> 
     run: options.run,
     seed: config.seed,
     robots: config.robots,
+    gossipMs: config.gossipMs,
     secret: config.secret,
     startedAtMs,
     startup: attempt.monitor.startup ?? {

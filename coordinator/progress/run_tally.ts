@@ -4,6 +4,8 @@
  *
  * @module
  */
+import type { Measurements } from "../../lib/measurements.ts";
+import { RunTimeline } from "./run_timeline.ts";
 import { type GroupLayout, groupOf, groupSize } from "../../robots/redis/robot_groups.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import { progressOf } from "../../ui/recording/event_progress.ts";
@@ -114,8 +116,6 @@ export class RunTally {
   writtenAtMs: number | undefined;
   /** Why the run cannot finish at the moment, according to its coordinator. */
   obstacle: ReportedObstacle | undefined;
-  /** Time at which all of the initial robots first knew the whole secret. */
-  convergedAtMs: number | undefined;
   /** Number of robots that have reported their progress, including those that joined later. */
   started = 0;
   /** Number of started robots that currently know the whole secret. */
@@ -124,8 +124,7 @@ export class RunTally {
   knownWords = 0;
   /** Number of initial robots that have not started. */
   missing: number;
-  /** Number of initial robots that do not know the whole secret. */
-  #incomplete: number;
+  readonly #timeline: RunTimeline;
   readonly #initialSlots: ReadonlySet<string>;
   readonly #layout: GroupLayout;
   /** The generation that died, for each process that is down. */
@@ -144,7 +143,7 @@ export class RunTally {
     this.#initialSlots = new Set(slots);
     this.#layout = layout;
     this.missing = layout.robots;
-    this.#incomplete = layout.robots;
+    this.#timeline = new RunTimeline(layout.robots);
   }
 
   /**
@@ -181,6 +180,16 @@ export class RunTally {
   /** Returns whether a process is in the middle of a long download of its shares. */
   isLoading(slot: string): boolean {
     return this.robots.get(slot)?.hindrance?.cause === "loading";
+  }
+
+  /** Returns the measurements of the initial robots so far, or null if events are missing. */
+  measure(startedAtMs: number, gossipMs: number): Measurements | null {
+    return this.#timeline.measure(
+      { startedAtMs, gossipMs },
+      (slot, generation) =>
+        generation < this.robots.get(slot)!.generation ||
+        generation === this.#deadGenerations.get(slot),
+    );
   }
 
   apply(event: HearsayEvent): void {
@@ -263,7 +272,7 @@ export class RunTally {
       case "quiescent":
         break;
     }
-    if (this.#incomplete === 0) this.convergedAtMs ??= event.atMs ?? 0;
+    if (this.#initialSlots.has(event.robot)) this.#timeline.apply(event);
   }
 
   /**
@@ -365,9 +374,7 @@ export class RunTally {
     this.started += sign * started;
     this.complete += sign * complete;
     this.knownWords += sign * knownSum;
-    if (!this.#initialSlots.has(slot)) return;
-    this.missing -= sign * started;
-    this.#incomplete -= sign * complete;
+    if (this.#initialSlots.has(slot)) this.missing -= sign * started;
   }
 
   #fault(kind: keyof MessageCounts, event: HearsayEvent, count: number): void {

@@ -9,7 +9,7 @@ import type { HearsayEvent } from "../../lib/events.ts";
 import { buildRealRunMetadata } from "../../ui/recording/run_metadata.ts";
 import { EventRecording } from "../../ui/recording/event_recording.ts";
 import { shellQuote } from "../../ui/terminal/printable.ts";
-import { describeLostAttempts, type RunResult } from "./run_result.ts";
+import { describeConvergence, describeLostAttempts, type RunResult } from "./run_result.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import type { RunOptions } from "../options.ts";
 import { reportPage } from "../../ui/web/report_page.ts";
@@ -55,7 +55,7 @@ export class RunReport {
     const recording = this.#recording;
     if (recording === undefined) throw new Error("cannot render the report: call start() first");
     const { config } = this.#options;
-    const { winner, elapsedMs, convergedMs, messages, restarts } = result;
+    const { winner, elapsedMs, measurements, overload, messages, restarts } = result;
     const block = recording.take();
     const metadata = buildRealRunMetadata(config, recording, elapsedMs);
     const { messageCount, isGrouped } = recording;
@@ -71,6 +71,7 @@ export class RunReport {
       remarks: [
         ...problems,
         ...this.remarks,
+        ...(overload === null ? [] : [`Note: ${overload}.`]),
         ...(result.attempts > 1
           ? [
               `This report shows attempt ${result.attempts}; ${describeLostAttempts(result).join("; ")}.`,
@@ -79,10 +80,11 @@ export class RunReport {
         ...(!isGrouped && messageCount < messages.sent ? [samplingNote] : []),
         ...this.#reproductionCaveats(result),
       ],
+      measurements,
       figures: [
         ["robots started", formatThousands(result.robotsStarted)],
         ["complete", formatThousands(result.robotsComplete)],
-        ["time to converge", convergedMs === null ? "never" : formatDuration(convergedMs)],
+        ["converged", describeConvergence(result)],
         ["startup", formatDuration(result.startupMs)],
         ["duration", formatDuration(elapsedMs)],
         ["messages sent", formatThousands(messages.sent)],

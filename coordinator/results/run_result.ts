@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { describeOverload, describeReading, type Measurements } from "../../lib/measurements.ts";
 import { describeDown, formatRobotCount } from "../progress/progress_text.ts";
 import type { MessageCounts, RunTally } from "../progress/run_tally.ts";
 import type { LostAttempt, RunEnd, SecretManifest } from "../../robots/redis/run_config.ts";
@@ -42,8 +43,12 @@ export interface RunResult {
   /** How long the run waited for its robots before time zero. No other time includes it. */
   readonly startupMs: number;
   readonly elapsedMs: number;
-  /** Time until all of the initial robots knew the whole secret, or null if that never happened. */
+  /** Short for `measurements.all.timeMs`, or null if there is none. */
   readonly convergedMs: number | null;
+  /** See docs/robots/measurements.md. Null if Redis has dropped events before they were read. */
+  readonly measurements: Measurements | null;
+  /** How the robots fell behind the gossip interval, or null if they kept up. */
+  readonly overload: string | null;
   readonly messages: MessageCounts;
   /** Number of sent messages that carried words of the secret. */
   readonly payloadMessages: number;
@@ -70,6 +75,7 @@ export interface RunEnding {
   readonly run: string;
   readonly seed: string;
   readonly robots: number;
+  readonly gossipMs: number;
   readonly secret: SecretManifest;
   readonly tally: RunTally;
   readonly startedAtMs: number;
@@ -89,7 +95,8 @@ export interface RunEnding {
 
 export function resultOf(ending: RunEnding): RunResult {
   const { run, seed, robots, tally, startedAtMs, endedAtMs, lostAttempts = [] } = ending;
-  const { written, convergedAtMs } = tally;
+  const { written } = tally;
+  const measurements = tally.measure(startedAtMs, ending.gossipMs);
   const copy = ending.collected?.copy ?? null;
   return {
     run,
@@ -107,8 +114,9 @@ export function resultOf(ending: RunEnding): RunResult {
     sha256: written?.sha256 ?? null,
     startupMs: Math.round(ending.startup.durationMs),
     elapsedMs: Math.round(endedAtMs - startedAtMs),
-    convergedMs:
-      convergedAtMs === undefined ? null : Math.max(0, Math.round(convergedAtMs - startedAtMs)),
+    convergedMs: measurements?.all?.timeMs ?? null,
+    measurements,
+    overload: measurements && explainOverload(measurements, ending),
     messages: { ...tally.messages },
     payloadMessages: tally.payloadMessages,
     ticks: tally.ticks,
@@ -125,6 +133,30 @@ export function resultOf(ending: RunEnding): RunResult {
 export function describeAbsent(absent: readonly string[]): string | undefined {
   if (absent.length === 0) return undefined;
   return `gossip started without ${formatList(absent)}, which had not loaded in time`;
+}
+
+function explainOverload(
+  measurements: Measurements,
+  { gossipMs, tally }: RunEnding,
+): string | null {
+  const symptoms = describeOverload(measurements, gossipMs);
+  if (symptoms === undefined) return null;
+  const interval = `the interval of ${formatDuration(gossipMs)}`;
+  // A paused or slow robot has the same symptoms.
+  return tally.processFaults.size > 0
+    ? `because of faults or load, the run could not keep up with ${interval}: ${symptoms}`
+    : `the machine or its link to Redis could not keep up with ${interval}: ${symptoms}; for comparable rounds, raise --gossip-interval`;
+}
+
+/** Says when all robots had the secret, or why that is not known. */
+export function describeConvergence({ measurements, sha256 }: RunResult): string {
+  if (measurements === null) return "unknown, as events were dropped before they could be counted";
+  const { all, residue } = measurements;
+  if (all) return describeReading(all);
+  if (residue === 0) return "not all at once, as some robots lost the secret in a crash";
+  return sha256 === null
+    ? "not before the run ended"
+    : "the first win ended the run early; to measure, add --wait-for-all";
 }
 
 /** Says why an attempt ended without an outcome. */

@@ -5,7 +5,7 @@
  * @module
  */
 import { pluralize, formatThousands, formatDuration, progressPercent } from "../../lib/format.ts";
-import { runClockMs, type RunView } from "./run_view.ts";
+import type { RunView } from "./run_view.ts";
 import { type Glyphs, sparkline } from "../../ui/terminal/glyphs.ts";
 import { type TerminalLine, type TextSpan, span, wrapItems } from "../../ui/terminal/line.ts";
 import { formatRobotCount } from "../progress/progress_text.ts";
@@ -65,13 +65,11 @@ export function convergenceLine(
   view: RunView,
   { trail, columns, glyphs }: SpreadOptions,
 ): TerminalLine {
-  const { tally } = view;
+  const { tally, startedAtMs } = view;
   const all = tally.complete === tally.expected;
-  const { convergedAtMs } = tally;
-  const since =
-    convergedAtMs === undefined || !all
-      ? ""
-      : `, all after ${formatDuration(runClockMs(view, convergedAtMs))}`;
+  const reached =
+    all && startedAtMs !== undefined && tally.measure(startedAtMs, view.config.gossipMs)?.all;
+  const since = reached ? `, all after ${formatDuration(reached.timeMs)}` : "";
   // In a large run, the rows and the count of complete robots stay at zero for many rounds.
   const isEarly = tally.complete === 0 && (view.config.robotsPerProcess ?? 1) > 1;
   const text = isEarly

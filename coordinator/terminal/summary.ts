@@ -6,7 +6,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { shellQuote } from "../../ui/terminal/printable.ts";
-import { describeLostAttempts } from "../results/run_result.ts";
+import { describeConvergence, describeLostAttempts } from "../results/run_result.ts";
 import type { RunOutcome } from "./run_view.ts";
 import { pluralize, formatList, formatThousands, formatDuration } from "../../lib/format.ts";
 import type { Glyphs } from "../../ui/terminal/glyphs.ts";
@@ -18,6 +18,7 @@ import {
   wrapItems,
 } from "../../ui/terminal/line.ts";
 import { glyphsOf, hasColor } from "../../ui/terminal/terminal.ts";
+import { describeCosts, describeCoverage } from "../../lib/measurements.ts";
 import { plainText } from "../../ui/terminal/text.ts";
 import { printText, printNotice } from "../../ui/terminal/wrap.ts";
 
@@ -33,12 +34,6 @@ const LIST_COLUMNS_MAX = 65;
 
 /** Covers all of a log at the default level, without decoding a large debug log. */
 const LOG_TAIL_BYTES = 1024 * 1024;
-
-/**
- * Shown if the robots never all knew the whole secret at once. This can happen even in a successful
- * run, because killed robots lose their state.
- */
-const NEVER_CONVERGED = "never (at least one robot was always missing words)";
 
 export function printOutcome(outcome: RunOutcome, { json, wallMs }: OutcomeOptions): void {
   const { env, stdout } = process;
@@ -57,7 +52,7 @@ export function printOutcome(outcome: RunOutcome, { json, wallMs }: OutcomeOptio
 
 export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs): TerminalLine[] {
   const { result, directory, isReportMissing, processFaults = [] } = outcome;
-  const { messages, convergedMs } = result;
+  const { messages, measurements } = result;
   const list = (name: string, parts: readonly string[]): TerminalLine[] =>
     wrapItems(
       parts.map((part) => span(part)),
@@ -104,10 +99,13 @@ export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs
       "time",
       `${formatDuration(result.elapsedMs)} (${formatDuration(wallMs)} ${wallMs < result.elapsedMs ? "with this coordinator" : "total"})`,
     ),
-    field(
-      "converged",
-      convergedMs === null ? NEVER_CONVERGED : `after ${formatDuration(convergedMs)}`,
-    ),
+    field("converged", describeConvergence(result)),
+    ...(measurements
+      ? [
+          ...list("coverage", describeCoverage(measurements)),
+          field("per robot", describeCosts(measurements)),
+        ]
+      : []),
     ...list("messages", [
       `${formatThousands(sent)} sent`,
       `${formatThousands(delivered)} delivered`,
@@ -157,6 +155,7 @@ function diagnostics({ result, neverFired, warnings, problems, directory }: RunO
   const isLogRelevant = existsSync(log) && (problems.length > 0 || hasLoggedWarning(log));
   return [
     ...warnings.map((warning) => `warning: ${warning}`),
+    ...(result.overload === null ? [] : [`note: ${result.overload}`]),
     ...neverFired.map(
       (rule) =>
         `note: this fault never fired${result.attempts > 1 ? " in the last attempt" : ""}: ${rule}`,

@@ -37,6 +37,9 @@ export namespace hearsay {
             cause: string;
             remedy: string;
             fraction: number;
+            samples: number[];
+            completed: number[];
+            batch: number;
             learned?: (hearsay.v1.WordSet.$Properties|null);
             histogram: number[];
             static encode(m: hearsay.v1.Event.$Properties, w?: $protobuf.Writer): $protobuf.Writer;
@@ -72,6 +75,9 @@ export namespace hearsay {
                 cause?: (string|null);
                 remedy?: (string|null);
                 fraction?: (number|null);
+                samples?: (number[]|null);
+                completed?: (number[]|null);
+                batch?: (number|null);
                 learned?: (hearsay.v1.WordSet.$Properties|null);
                 histogram?: (number[]|null);
                 $unknowns?: Uint8Array[];

@@ -58,6 +58,9 @@ export const hearsay = $root.hearsay = (() => {
              * @property {string|null} [cause] Event cause
              * @property {string|null} [remedy] Event remedy
              * @property {number|null} [fraction] Event fraction
+             * @property {Array.<number>|null} [samples] Event samples
+             * @property {Array.<number>|null} [completed] Event completed
+             * @property {number|null} [batch] Event batch
              * @property {hearsay.v1.WordSet.$Properties|null} [learned] Event learned
              * @property {Array.<number>|null} [histogram] Event histogram
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
@@ -89,6 +92,8 @@ export const hearsay = $root.hearsay = (() => {
                 this.peers = [];
                 this.keys = [];
                 this.passages = [];
+                this.samples = [];
+                this.completed = [];
                 this.histogram = [];
                 if (p)
                     for (var ks = $Object.keys(p), i = 0; i < ks.length; ++i)
@@ -313,6 +318,30 @@ export const hearsay = $root.hearsay = (() => {
             Event.prototype.fraction = 0;
 
             /**
+             * Event samples.
+             * @member {Array.<number>} samples
+             * @memberof hearsay.v1.Event
+             * @instance
+             */
+            Event.prototype.samples = $util.emptyArray;
+
+            /**
+             * Event completed.
+             * @member {Array.<number>} completed
+             * @memberof hearsay.v1.Event
+             * @instance
+             */
+            Event.prototype.completed = $util.emptyArray;
+
+            /**
+             * Event batch.
+             * @member {number} batch
+             * @memberof hearsay.v1.Event
+             * @instance
+             */
+            Event.prototype.batch = 0;
+
+            /**
              * Event learned.
              * @member {hearsay.v1.WordSet.$Properties|null|undefined} learned
              * @memberof hearsay.v1.Event
@@ -406,6 +435,14 @@ export const hearsay = $root.hearsay = (() => {
                     w.uint32(/* id 27, wireType 1 =*/217).double(m.fraction);
                 if (m.sentAtMs != null && $Object.hasOwnProperty.call(m, "sentAtMs") && !$Object.is(m.sentAtMs, 0))
                     w.uint32(/* id 28, wireType 1 =*/225).double(m.sentAtMs);
+                if (m.samples != null && m.samples.length) {
+                    w.uint32(/* id 29, wireType 2 =*/234).sint32s(m.samples);
+                }
+                if (m.completed != null && m.completed.length) {
+                    w.uint32(/* id 30, wireType 2 =*/242).uint32s(m.completed);
+                }
+                if (m.batch != null && $Object.hasOwnProperty.call(m, "batch") && m.batch !== 0)
+                    w.uint32(/* id 31, wireType 0 =*/248).uint32(m.batch);
                 if (m.learned != null && $Object.hasOwnProperty.call(m, "learned"))
                     $root.hearsay.v1.WordSet.encode(m.learned, w.uint32(/* id 32, wireType 2 =*/258).fork(), q + 1).ldelim();
                 if (m.histogram != null && m.histogram.length) {
@@ -683,6 +720,43 @@ export const hearsay = $root.hearsay = (() => {
                                 m.fraction = v;
                             else
                                 delete m.fraction;
+                            continue;
+                        }
+                    case 29: {
+                            if (u === 2) {
+                                if (!(m.samples && m.samples.length))
+                                    m.samples = [];
+                                r.sint32s(m.samples);
+                                continue;
+                            }
+                            if (u !== 0)
+                                break;
+                            if (!(m.samples && m.samples.length))
+                                m.samples = [];
+                            m.samples.push(r.sint32());
+                            continue;
+                        }
+                    case 30: {
+                            if (u === 2) {
+                                if (!(m.completed && m.completed.length))
+                                    m.completed = [];
+                                r.uint32s(m.completed);
+                                continue;
+                            }
+                            if (u !== 0)
+                                break;
+                            if (!(m.completed && m.completed.length))
+                                m.completed = [];
+                            m.completed.push(r.uint32());
+                            continue;
+                        }
+                    case 31: {
+                            if (u !== 0)
+                                break;
+                            if (v = r.uint32())
+                                m.batch = v;
+                            else
+                                delete m.batch;
                             continue;
                         }
                     case 32: {

@@ -4,8 +4,9 @@
  *
  * @module
  */
-import { messageId, type Origin, type RobotId } from "../../lib/ids.ts";
+import { messageId, numberOf, type Origin, type RobotId } from "../../lib/ids.ts";
 import { toWordSet } from "../../lib/knowledge.ts";
+import { Timeline } from "../../lib/measurements.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import {
   EventBuffer,
@@ -102,6 +103,11 @@ export class EventCounter {
 }
 
 export class EventReporter extends EventBuffer {
+  /** The work of the process's robots since the last batch. */
+  readonly timeline = new Timeline();
+  /** The numbers of the robots that have completed the secret since the last batch. */
+  readonly #completed: number[] = [];
+  #batches = 0;
   readonly #store: Pick<RunStore, "redis" | "keys" | "id" | "clock">;
   readonly #aggregates: boolean;
   readonly #counters = new Map<string, EventCounter>();
@@ -143,6 +149,12 @@ export class EventReporter extends EventBuffer {
     this.#knowledge = knowledge;
   }
 
+  /** Records for the measurements that a robot now has the whole secret. */
+  recordCompletion(robot: RobotId): void {
+    this.timeline.at(monotonicNowMs()).complete += 1;
+    this.#completed.push(numberOf(robot));
+  }
+
   /** Returns the counter for a frequent event. */
   counter(kind: EventKind, reason?: string): EventCounter {
     const key = `${kind}: ${reason}`;
@@ -172,9 +184,9 @@ export class EventReporter extends EventBuffer {
 
   /** Records an event at the current real time. */
   record(kind: EventKind, occurrence: Occurrence = {}): void {
+    // Observers expect no further events from a process that has stopped.
+    if (kind === "stopped") this.#collectCounters();
     if (this.#aggregates) {
-      // Observers expect no further events from a process that has stopped.
-      if (kind === "stopped") this.#collectCounters();
       const { count = 1, payload = false, reason } = occurrence;
       return this.add(kind, monotonicNowMs(), { count, payload, reason });
     }
@@ -229,6 +241,11 @@ export class EventReporter extends EventBuffer {
       if (count > 0) this.add(kind, monotonicNowMs(), occurrence);
       counter.count = counter.payloads = 0;
     }
+    const nowMs = Math.ceil(monotonicNowMs());
+    const samples = this.timeline.drain(nowMs);
+    if (samples.length === 0) return;
+    const fields = { samples, completed: this.#completed.splice(0), batch: ++this.#batches };
+    this.add("measured", nowMs, { alone: true, fields });
   }
 
   async #send(): Promise<void> {

@@ -237,14 +237,16 @@ export class RobotInstance implements Effects<SecretSummary, SecretUpdate> {
   }
 
   /** Reads the robot's clock, which fault injection may have skewed. */
-  #nowMs(): number {
-    return this.#faults?.now() ?? monotonicNowMs();
+  #nowMs(trueMs = monotonicNowMs()): number {
+    return this.#faults?.now() ?? trueMs;
   }
 
   #handleTick(range: PeerRange | undefined): void {
     if (this.#closed) return;
     this.#services.ticked.add(1);
-    this.#robot.tick(this.#nowMs(), this.#services.random, this, range);
+    const trueMs = monotonicNowMs();
+    this.#services.context.reporter.timeline.at(trueMs).ticks += 1;
+    this.#robot.tick(this.#nowMs(trueMs), this.#services.random, this, range);
   }
 
   #handle(bytes: Uint8Array, source: MessageSource): void {
@@ -257,8 +259,14 @@ export class RobotInstance implements Effects<SecretSummary, SecretUpdate> {
     if (message.update !== undefined && this.#services.context.reporter.isDetailed) {
       this.#noteNewWords(message, message.update);
     }
+    const trueMs = monotonicNowMs();
+    const sample = this.#services.context.reporter.timeline.at(trueMs);
+    const knownBefore = this.replica.known.count;
+    sample.received += 1;
     try {
-      const refusal = this.#robot.receive(message, this.#nowMs(), this);
+      const refusal = this.#robot.receive(message, this.#nowMs(trueMs), this);
+      const learned = this.replica.known.count - knownBefore;
+      sample.redundantWords += (message.update?.length ?? 0) - learned;
       if (refusal !== undefined) void network.quarantine.add(bytes, refusal, source, this.id);
     } catch (error) {
       if (!(error instanceof InvariantViolation)) throw error;

@@ -207,6 +207,13 @@ export class Bitset {
     return bytes;
   }
 
+  /** The length of the output of {@linkcode toBytes}. */
+  get byteLength(): number {
+    let last = Math.max(0, this.#size - 1) >>> 5;
+    while (last > 0 && this.#word(last) === 0) last -= 1;
+    return 4 * (last + 1) - (Math.clz32(this.#word(last)) >>> 3);
+  }
+
   /**
    * Decodes the output of {@linkcode toBytes}. Returns `undefined` if `bytes` does not fit in
    * `size` bits.

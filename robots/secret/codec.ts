@@ -6,6 +6,8 @@
 import { hearsay } from "../../proto/gen/hearsay.js";
 import { equalBytes } from "../../lib/bytes.ts";
 import { Bitset } from "./bitset.ts";
+import { delimitedFieldBytes, envelopeBytes, numberFieldBytes } from "../engine/envelope.ts";
+import type { GossipMessage } from "../engine/message.ts";
 import type { ReplicaCodec } from "../engine/replica.ts";
 import {
   type SecretSummary,
@@ -110,6 +112,22 @@ export function cachingSecretCodec(wordCount: number): ReplicaCodec<SecretSummar
 /** Encodes an update. Each robot's initial share of the secret is stored in the same format. */
 export function encodeUpdate(update: SecretUpdate): Uint8Array {
   return Update.encode({ words: update as Word[] }).finish(true);
+}
+
+/** Returns the encoded size of a message without encoding it. */
+export function secretMessageBytes(message: GossipMessage<SecretSummary, SecretUpdate>): number {
+  const { summary, update } = message;
+  const knownBytes = summary?.byteLength ?? 0;
+  const summaryBytes =
+    numberFieldBytes(summary?.size ?? 0) + (knownBytes && delimitedFieldBytes(knownBytes));
+  let updateBytes = 0;
+  if (update !== undefined) {
+    for (const { index, value } of update)
+      updateBytes += delimitedFieldBytes(
+        numberFieldBytes(index) + delimitedFieldBytes(value.length),
+      );
+  }
+  return envelopeBytes(message, summaryBytes, updateBytes);
 }
 
 /**

@@ -74,7 +74,10 @@ function isPreset(settings: Settings): boolean {
 function resultElement({ name, run, outcome: { rounds, virtualMs } }: PlayedRun): HTMLElement {
   const subject = name === "" ? "This run" : `${name}:`;
   if (rounds !== undefined)
-    return element("span", `${subject} converges in ${pluralize(rounds, "round")}.`);
+    return element(
+      "span",
+      `${subject} converges in ${pluralize(Math.round(100 * rounds) / 100, "round")}.`,
+    );
   // A run with a fault that never ends may have converged before the fault began.
   const { robots } = run;
   const firstS = robots.sharesAtS[robots.shares.indexOf(1)];

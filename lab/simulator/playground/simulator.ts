@@ -32,20 +32,15 @@ export interface SimulatedRun {
 self.addEventListener("message", ({ data }: MessageEvent<PlaygroundRequest>) => {
   const { scenarios, hiddenKinds } = data;
   self.postMessage(
-    scenarios.map((scenario) => recordRun(scenario, hiddenKinds, scenarios.length > 1)),
+    scenarios.map((scenario) => recordRun(scenario, hiddenKinds)),
     { transfer: [] },
   );
 });
 
-/**
- * Simulates and records a scenario.
- *
- * @param wire Whether to encode messages to count their bytes, which is slower.
- */
+/** Simulates and records a scenario. */
 function recordRun(
   scenario: RobotScenario,
   hiddenKinds: PlaygroundRequest["hiddenKinds"],
-  wire: boolean,
 ): SimulatedRun {
   const blocks: RunBlock[] = [];
   const recording = new RunRecording(scenario, (block) => blocks.push(block));
@@ -61,7 +56,7 @@ function recordRun(
     const atS = Math.round(atMs * 1000) / 1e6;
     knownWords.push({ atS, node: robot, robot, isWinner: false, count: knows.length, bitset });
   };
-  const outcome = simulate(scenario, { recorder, checked: false, wire });
+  const outcome = simulate(scenario, { recorder, checked: false });
   recording.end();
   return { metadata: buildRunMetadata(scenario, outcome.virtualMs), blocks, outcome, knownWords };
 }

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { Timeline } from "../../../lib/measurements.ts";
 import { KeyedRandom } from "../../../lib/random.ts";
 import type { GossipMessage } from "../../../robots/engine/message.ts";
 import type { ReplicaCodec } from "../../../robots/engine/replica.ts";
@@ -29,7 +30,8 @@ type MutableContext = { -readonly [K in keyof MessageContext]: MessageContext[K]
 
 export interface MediumOptions<Summary, Update> {
   readonly scenario: RobotScenario;
-  readonly population: Pick<Population<Summary, Update>, "ids" | "keys" | "carriesWords">;
+  readonly population: Pick<Population<Summary, Update>, "ids" | "keys" | "wordsIn" | "bytesOf">;
+  readonly timeline: Timeline;
   readonly codec: ReplicaCodec<Summary, Update>;
   readonly wheel: TimingWheel;
   readonly injector: FaultInjector;
@@ -84,7 +86,7 @@ export class Medium<Summary, Update> {
     return this.#payloads;
   }
 
-  /** Total bytes sent; 0 unless the `wire` option is set. */
+  /** Total bytes sent. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -96,11 +98,14 @@ export class Medium<Summary, Update> {
 
   /** Sends a copy of `message`. */
   send(from: number, to: number, message: GossipMessage<Summary, Update>, nowUs: number): void {
-    const { population, observer, wire, codec } = this.#options;
+    const { population, observer, timeline } = this.#options;
     this.#messages += 1;
-    const carriesWords = population.carriesWords?.(message) ?? message.update !== undefined;
-    if (carriesWords) this.#payloads += 1;
-    if (wire) this.#bytes += encodeMessage(message, codec).length;
+    if (population.wordsIn(message) > 0) this.#payloads += 1;
+    const bytes = population.bytesOf(message);
+    this.#bytes += bytes;
+    const sample = timeline.at(nowUs / 1000);
+    sample.sent += 1;
+    sample.sentBytes += bytes;
     observer.sent(from, to, message);
     if (this.#faulty) this.#applyFaults(from, to, message, nowUs);
     else this.#scheduleArrival(from, to, to, message, 0, undefined, nowUs);

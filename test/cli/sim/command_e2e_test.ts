@@ -30,7 +30,7 @@ describe("hearsay sim with one seed", () => {
     expect(stdout).toContain(
       `messages    ${outcome.messages}, ${outcome.payloads} of which carried words\n`,
     );
-    expect(stdout).toContain(`rounds      ${outcome.rounds} until every robot knew every word\n`);
+    expect(stdout).toContain(`converged   after ${outcome.rounds!.toFixed(2)} rounds (`);
     expect(stdout).toMatch(/^done .* while others were still learning \(not an error\)$/m);
     expect(stdout).toContain("faults      none\n");
     expect(stdout).toContain("violations  none\n");

@@ -70,14 +70,6 @@ describe("RunTally", () => {
     expect(tallyOf(restarted, restarted, merged("r1", 1, 20, { generation: 3 })).restarts).toBe(2);
   });
 
-  test("records when the initial robots first converged", () => {
-    const tally = tallyOf(merged("r1", 20, 20, { atMs: 5 }));
-    expect(tally.convergedAtMs).toBeUndefined();
-    tally.apply(merged("r2", 20, 20, { atMs: 7 }));
-    tally.apply(merged("r2", 20, 20, { atMs: 9 }));
-    expect(tally.convergedAtMs).toBe(7);
-  });
-
   test("clears a hindrance only when the robot makes progress or restarts", () => {
     const hindered = { kind: "hindered", robot: "r1", reason: "cannot claim" } as const;
     const blockedReason = (...events: HearsayEvent[]): string | undefined =>
@@ -135,14 +127,6 @@ describe("RunTally with groups", () => {
     const tally = groupTallyOf({ kind: "restarted", robot, generation: 2 });
     expect(tally).toMatchObject({ started: 5000, complete, restarts: 1 });
     expect([...tally.robots.keys()]).toEqual(["r1-r5000"]);
-  });
-
-  test("converges when the last robot of the last group is complete", () => {
-    const tally = groupTallyOf(
-      merged("r5001", 20, 20, { atMs: 5 }),
-      merged("r1-r5000", 20, 20, { ...gauges, robotsComplete: 5000, atMs: 7 }),
-    );
-    expect(tally.convergedAtMs).toBe(7);
   });
 });
 

@@ -36,6 +36,7 @@ it.each([
     run: "x",
     seed: "7",
     robots: 2,
+    gossipMs: 100,
     secret: RUN_CONFIG.secret,
     tally,
     ...times,
@@ -75,7 +76,7 @@ async function render(
 }
 
 it("gives the verdict", async () => {
-  expect(await render({}, {})).toMatch(/class="">r1 won<.*<dd>never</s);
+  expect(await render({}, {})).toMatch(/class="">r1 won<.*<dd>not before the run ended</s);
   expect(await render({}, {}, ["oops"])).toContain('"failed">r1 won, but the run failed<');
   expect(await render({}, { winner: null })).toContain(">No winner<");
 });

@@ -7,11 +7,13 @@ import { expect, test } from "vitest";
 import { RunTally } from "../../../coordinator/progress/run_tally.ts";
 import {
   explainTimeout,
+  describeConvergence,
   problemsOf,
   resultOf,
   type RunEnding,
 } from "../../../coordinator/results/run_result.ts";
 import type { HearsayEvent } from "../../../lib/events.ts";
+import { measured } from "../terminal/views.ts";
 
 const SHA = "a".repeat(64);
 const OTHER_SHA = "b".repeat(64);
@@ -39,6 +41,7 @@ function ending(events: readonly HearsayEvent[], rest: Partial<RunEnding> = {}):
     run: "x",
     seed: "7",
     robots: 2,
+    gossipMs: 100,
     secret,
     tally,
     end: { cause: "won" },
@@ -52,17 +55,7 @@ test("reports no problems when there is one winner and its file is correct", () 
 });
 
 test("reports the winner, the output file and the timings", () => {
-  const robots = ["r1", "r2"].map((robot, i): HearsayEvent => {
-    return {
-      kind: "converged",
-      robot,
-      generation: 1,
-      count: 1,
-      known: 9,
-      total: 9,
-      atMs: 1200 + i,
-    };
-  });
+  const robots = ["r1", "r2"].map((robot, i) => measured(robot, { [1200 + i]: { complete: 1 } }));
   expect(resultOf(ending([...robots, claim, written]))).toMatchObject({
     run: "x",
     seed: "7",
@@ -101,7 +94,7 @@ test("sets the winner fields to null when no robot won", () => {
 
 test("returns exactly the documented fields", () => {
   const names =
-    "run seed robots robotsStarted robotsComplete down winner host file copy bytes sha256 elapsedMs convergedMs messages payloadMessages ticks restarts violations quarantined claims attempts lostAttempts";
+    "run seed robots robotsStarted robotsComplete down winner host file copy bytes sha256 elapsedMs convergedMs measurements overload messages payloadMessages ticks restarts violations quarantined claims attempts lostAttempts";
   expect(Object.keys(resultOf(ending([]))).sort()).toEqual(names.split(" ").sort());
   expect(Object.keys(resultOf(ending([])).messages).sort()).toEqual(
     ["sent", "delivered", "lost", "duplicated", "delayed", "corrupted", "rejected"].sort(),
@@ -198,6 +191,7 @@ test("reports a double write if two robots wrote the file", () => {
   const settings = {
     run: "demo",
     seed: "1",
+    gossipMs: 100,
     robots: 2,
     startedAtMs: 0,
     startup: { durationMs: 2500, absent: [] },
@@ -206,4 +200,25 @@ test("reports a double write if two robots wrote the file", () => {
   expect(problemsOf({ ...settings, secret, tally, end: { cause: "won" } })).toEqual([
     expect.stringContaining("double write: r1 and r2"),
   ]);
+});
+
+test("says why not all robots had the secret", () => {
+  const reasonFor = (...events: HearsayEvent[]): string =>
+    describeConvergence(resultOf(ending(events)));
+  const first = measured("r1", { 1100: { complete: 1 } }, { completed: [1] });
+  const second = measured("r2", { 1300: { complete: 1 } }, { completed: [2] });
+  const died = { kind: "died", robot: "r1", generation: 1, atMs: 1200 } as const;
+  expect(reasonFor(first)).toBe("not before the run ended");
+  expect(reasonFor(second, written)).toMatch(/first win ended the run early.*--wait-for-all/);
+  expect(reasonFor(first, died, second, written)).toMatch(/^not all at once/);
+  expect(reasonFor({ ...first, batch: 2 })).toMatch(/^unknown/);
+});
+
+test.each([
+  [{ ticks: 18, lagMs: 33 }, /^null$/],
+  [{ ticks: 17 }, /could not keep up with the interval of 100 ms: robots ran 8.50 of 10.00 rounds/],
+  [{ ticks: 20, lagMs: 34 }, /100 ms: messages were 34 ms late/],
+])("judges whether two robots kept up for a second with %j", (work, text) => {
+  const event = measured("r1", { 0: { running: 2 }, 2000: { received: 1, ...work }, 2900: {} });
+  expect(String(resultOf(ending([event])).overload)).toMatch(text);
 });

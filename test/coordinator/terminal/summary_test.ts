@@ -10,6 +10,25 @@ import { tempDirectory } from "../../support/hearsay.ts";
 
 const DIRECTORY = join(process.cwd(), "runs", "demo");
 
+const READING = {
+  rounds: 12.3,
+  timeMs: 1234,
+  messagesPerRobot: 21.25,
+  bytesPerRobot: 3761.4,
+  redundantWordsPerRobot: 15,
+  missedRounds: 0,
+  lagMs: 1,
+};
+
+const MEASUREMENTS = {
+  p50: { ...READING, rounds: 5, timeMs: 500 },
+  p90: { ...READING, rounds: 9, timeMs: 900 },
+  p99: READING,
+  all: READING,
+  end: { ...READING, messagesPerRobot: 123.4 },
+  residue: 0,
+};
+
 const RESULT: RunResult = {
   run: "demo",
   seed: "5eed",
@@ -27,6 +46,8 @@ const RESULT: RunResult = {
   startupMs: 2500,
   elapsedMs: 2345,
   convergedMs: 1234,
+  measurements: MEASUREMENTS,
+  overload: null,
   messages: {
     sent: 1234,
     delivered: 1000,
@@ -69,7 +90,10 @@ test("formats the summary of a successful run", () => {
     `   file       ${join("runs/demo/secret.txt")} (1,448 bytes)`,
     `   sha256     ${"ab".repeat(32)}`,
     "   time       2.35 s (3 s total)",
-    "   converged  after 1.23 s",
+    "   converged  after 12.30 rounds (1.23 s)",
+    "   coverage   50% after 5.00 rounds (500 ms) · 90% after 9.00 rounds (900 ms)",
+    "              99% after 12.30 rounds (1.23 s) · every robot got the secret",
+    "   per robot  21.3 messages, 3,761 bytes, 15.0 redundant copies to converge",
     "   messages   1,234 sent · 1,000 delivered",
     "   faults     234 lost · 1 duplicated · 2 delayed",
     "   robots     10 configured · 9 started · 8 complete · 1 restart",
@@ -97,13 +121,22 @@ test("wraps the counts of a large run at 80 columns", () => {
 });
 
 test("formats the summary of a failed run", () => {
-  const nothing = { winner: null, file: null, bytes: null, sha256: null, convergedMs: null };
+  const nothing = {
+    winner: null,
+    file: null,
+    bytes: null,
+    sha256: null,
+    measurements: { ...MEASUREMENTS, p99: null, all: null, residue: 0.1 },
+  };
   const lines = draw({ result: { ...RESULT, ...nothing }, problems: ["no winner"] });
   expect(lines).toContain(" ✗ the run failed");
   expect(lines).toContain("   winner     none");
   expect(lines).toContain("   file       none");
   expect(lines).toContain("   sha256     none");
-  expect(lines).toContain("   converged  never (at least one robot was always missing words)");
+  expect(lines).toContain("   converged  not before the run ended");
+  expect(lines.join("\n")).toMatch(
+    /99% not reached · 10% did not get the secret\n.*123.4 mess.* in total/,
+  );
 });
 
 test("outputs only ASCII characters when the ASCII glyph set is selected", () => {

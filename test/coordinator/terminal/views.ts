@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { Timeline, type TimelineSample } from "../../../lib/measurements.ts";
 import { RunTally } from "../../../coordinator/progress/run_tally.ts";
 import { isRunName } from "../../../robots/redis/keys.ts";
 import type { RunView } from "../../../coordinator/terminal/run_view.ts";
@@ -47,6 +48,7 @@ export function viewOf(options: ViewOptions): RunView & { tally: RunTally } {
   known.forEach((words, i) => {
     if (words === undefined) return;
     tally.apply(merged(`r${i + 1}`, words, total, { host: hosts?.[i] ?? "vm" }));
+    if (words === total) tally.apply(measured(`r${i + 1}`, { 0: { complete: 1 } }));
   });
   for (const event of events) tally.apply(event);
   return {
@@ -88,4 +90,25 @@ export function merged(
 /** Lists the texts that have `style`, without their padding. */
 export function styledTexts(lines: readonly TerminalLine[], style: string): string[] {
   return lines.flat().flatMap((span) => (span.style === style && span.text.trim()) || []);
+}
+
+/** Builds a process's first `measured` event from its work at each time. */
+export function measured(
+  robot: string,
+  work: Record<number, Partial<TimelineSample>>,
+  fields: Partial<HearsayEvent> = {},
+): HearsayEvent {
+  const timeline = new Timeline();
+  for (const [atMs, counts] of Object.entries(work))
+    Object.assign(timeline.at(Number(atMs)), counts);
+  const { atMs } = timeline.samples.at(-1)!;
+  return {
+    kind: "measured",
+    robot,
+    generation: 1,
+    batch: 1,
+    atMs,
+    samples: timeline.drain(atMs),
+    ...fields,
+  };
 }

@@ -7,8 +7,15 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { hearsay } from "../../../proto/gen/hearsay.js";
+import { robotId } from "../../../lib/ids.ts";
+import { encodeMessage } from "../../../robots/engine/envelope.ts";
 import { Bitset } from "../../../robots/secret/bitset.ts";
-import { cachingSecretCodec, encodeUpdate, secretCodec } from "../../../robots/secret/codec.ts";
+import {
+  cachingSecretCodec,
+  encodeUpdate,
+  secretCodec,
+  secretMessageBytes,
+} from "../../../robots/secret/codec.ts";
 import type { SecretUpdate } from "../../../robots/secret/secret_replica.ts";
 
 const { Summary, Update } = hearsay.v1;
@@ -193,5 +200,37 @@ test("the caching codec agrees with the plain one on repeated, forged and damage
         }
       },
     ),
+  );
+});
+
+test("computes the exact size of a message without encoding it", () => {
+  const optional = <T>(values: fc.Arbitrary<T>) => fc.option(values, { nil: undefined });
+  const number = fc.oneof(fc.nat(300), fc.nat());
+  const messages = fc.record({
+    from: number.map((n) => robotId(`r${n}`)),
+    generation: number,
+    seq: number,
+    lamport: number,
+    wantsUpdate: fc.boolean(),
+    offersUpdate: fc.boolean(),
+    summary: optional(
+      fc.uint8Array({ maxLength: 256, size: "max" }).map((bytes) => Bitset.fromBytes(2048, bytes)!),
+    ),
+    update: optional(
+      fc.array(
+        fc.record({
+          index: number,
+          value: fc.uint8Array({ minLength: 1, maxLength: 300, size: "max" }),
+        }),
+      ),
+    ),
+    request: optional(fc.record({ stripes: number, start: number, bytesMax: number })),
+    replyTo: optional(number),
+  });
+  fc.assert(
+    fc.property(messages, (message) => {
+      expect(secretMessageBytes(message)).toBe(encodeMessage(message, secretCodec(2048)).length);
+    }),
+    { numRuns: 500 },
   );
 });

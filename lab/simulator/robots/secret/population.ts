@@ -8,6 +8,7 @@ import type { RobotView } from "../../invariants/checker.ts";
 import { type RobotId, robotId } from "../../../../lib/ids.ts";
 import { hash32, seededRandom } from "../../../../lib/random.ts";
 import { Roster } from "../../../../robots/engine/roster.ts";
+import { secretMessageBytes } from "../../../../robots/secret/codec.ts";
 import { distributeShares } from "../../../../robots/secret/distribute.ts";
 import { LinkWindows } from "../../../../robots/secret/flow_control.ts";
 import type {
@@ -125,6 +126,14 @@ export class SecretPopulation implements Population<SecretSummary, SecretUpdate>
 
   knows(index: number): number[] {
     return [...this.replica(index).known.values()];
+  }
+
+  wordsIn({ update }: GossipMessage<SecretSummary, SecretUpdate>): number {
+    return update?.length ?? 0;
+  }
+
+  bytesOf(message: GossipMessage<SecretSummary, SecretUpdate>): number {
+    return secretMessageBytes(message);
   }
 
   contentOf(message: GossipMessage<SecretSummary, SecretUpdate>): SecretContent {

@@ -4,6 +4,8 @@
  *
  * @module
  */
+import { ByteReader } from "../../../../lib/bytes.ts";
+import { envelopeBytes } from "../../../../robots/engine/envelope.ts";
 import { GSet } from "../../../../crdt/types/g_set.ts";
 import type { Origin, RobotId } from "../../../../lib/ids.ts";
 import type { GossipMessage } from "../../../../robots/engine/message.ts";
@@ -132,13 +134,25 @@ export class SyncedPopulation implements Population<undefined, Uint8Array> {
     return this.secret.view(index, clockMs);
   }
 
-  carriesWords({ update }: GossipMessage<undefined, Uint8Array>): boolean {
-    const [strategy, kind] = update ?? [];
-    return kind === ENTRIES || (strategy === STRATEGY_CODES.full_state && kind === LAST);
+  wordsIn({ update }: GossipMessage<undefined, Uint8Array>): number {
+    if (update === undefined) return 0;
+    const reader = new ByteReader(update);
+    const strategy = reader.fixed(1);
+    const kind = reader.fixed(1);
+    if (kind === ENTRIES) return reader.count();
+    if (strategy !== STRATEGY_CODES.full_state || kind !== LAST) return 0;
+    // Skip the query's ID and the cursor.
+    reader.fixed(1);
+    reader.number();
+    return reader.count();
+  }
+
+  bytesOf(message: GossipMessage<undefined, Uint8Array>): number {
+    return envelopeBytes(message, 0, message.update?.length ?? 0);
   }
 
   contentOf(message: GossipMessage<undefined, Uint8Array>): MessageContent {
-    const type = this.carriesWords(message) ? "words" : "request";
+    const type = this.wordsIn(message) > 0 ? "words" : "request";
     return { content: { type, bytes: message.update?.length ?? 0 } };
   }
 }

@@ -113,3 +113,38 @@ test("stores a limited number of violations but counts every failure", () => {
     { seed: "5", violation: { checker: "fake", atMs: 2, robot: 1, what: "bad" } },
   ]);
 });
+
+test("averages each milestone over the runs that reached it", () => {
+  const reading = (rounds: number) => ({
+    rounds,
+    timeMs: 100 * rounds,
+    messagesPerRobot: 1,
+    bytesPerRobot: 2,
+    redundantWordsPerRobot: 3,
+    missedRounds: 0,
+    lagMs: 0,
+  });
+  const tally = new Tally();
+  for (const [rounds, residue] of [
+    [0.1, 0.1],
+    [0.2, 0.4],
+  ] as const) {
+    const part = new Tally();
+    const measurements = {
+      p50: reading(rounds),
+      p90: residue > 0.1 ? null : reading(7),
+      p99: null,
+      all: null,
+      end: reading(9),
+      residue,
+    };
+    part.add(scenarioOf(1), { ...simulate(scenarioOf(1)), measurements });
+    tally.merge(part.toData());
+  }
+  expect(tally.measurements).toMatchObject({
+    p50: { ...reading(0.15), runs: 2 },
+    p90: { rounds: 7, runs: 1 },
+    all: null,
+    residue: 0.25,
+  });
+});

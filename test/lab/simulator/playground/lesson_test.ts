@@ -60,8 +60,10 @@ describe("lesson", () => {
     expect(rounds).toBeDefined();
   });
 
-  it("step 2 needs 13 rounds with push, 10 with pull and 7 with both", () => {
-    expect([0, 1, 2].map((variant) => play(presetOf(2), variant).rounds)).toEqual([13, 10, 7]);
+  it("step 2 needs 13 rounds with push, 9 with pull and 7 with both", () => {
+    expect([0, 1, 2].map((variant) => play(presetOf(2), variant).rounds)).toEqual([
+      13, 9.225, 6.975,
+    ]);
   });
 
   it("step 3 takes about twice as long as without loss", () => {
@@ -69,9 +71,9 @@ describe("lesson", () => {
     expect(play(presetOf(3)).rounds! / lossless.rounds!).toBeCloseTo(2, 0);
   });
 
-  it("step 3 suggests a loss rate that converges, in 23 rounds", () => {
+  it("step 3 suggests a loss rate that converges, in 22.3 rounds", () => {
     const loss = Number(/set Loss to (\d+)%/.exec(LESSON[2]!.conclusion)![1]);
-    expect(play({ ...presetOf(3), loss }).rounds).toBe(23);
+    expect(play({ ...presetOf(3), loss }).rounds).toBe(22.3);
   });
 
   it("step 4 starts with one word per robot and stalls at half until the partition heals", () => {

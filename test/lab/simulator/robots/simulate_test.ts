@@ -38,10 +38,10 @@ describe("reconciliation strategies", () => {
     for (let seed = 1; seed <= SEEDS / 6; seed++) {
       const base = { ...DEFAULT_SCENARIO, robots: 6, words: 30, strategy };
       const scenario = swarmScenario(base, String(seed));
-      const { bytes, ...outcome } = simulate(scenario, { wire: true });
+      const outcome = simulate(scenario, { wire: true });
       expect(outcome.violations, `seed ${seed}`).toEqual([]);
       expect(outcome.done).toBeGreaterThanOrEqual(6);
-      expect(bytes).toBeGreaterThan(0);
+      expect(outcome.measurements!.end.redundantWordsPerRobot).toBeGreaterThanOrEqual(0);
       expect(simulate(scenario)).toEqual(outcome);
     }
   });
@@ -64,9 +64,11 @@ describe("swarm scenarios", () => {
     for (let seed = 1; seed <= SEEDS; seed++) {
       const scenario = swarmScenario(DEFAULT_SCENARIO, String(seed));
       const steps: SimulationStep[] = [];
-      const { violations, rounds } = simulate(scenario, { recorder: (step) => steps.push(step) });
+      const { violations, recoveryMs } = simulate(scenario, {
+        recorder: (step) => steps.push(step),
+      });
       expect(violations).toEqual([]);
-      expect(rounds).toBeLessThanOrEqual(scenario.convergenceRoundsMax);
+      expect(recoveryMs! / scenario.gossipMs).toBeLessThanOrEqual(scenario.convergenceRoundsMax);
       const healedAt = steps.findIndex(({ kind }) => kind === "healed");
       expect(steps[healedAt]!.atMs).toBe(scenario.faultsMs);
       const late = steps.filter(({ kind }, i) => i > healedAt && FAULTS.has(kind));
@@ -114,7 +116,7 @@ describe("run termination", () => {
     const outcome = simulate(scenario, { untilConverged: true, checked: false });
     expect(outcome.rounds).toBeGreaterThan(1);
     expect([outcome.done, outcome.violations]).toEqual([0, []]);
-    expect(outcome.virtualMs).toBeLessThanOrEqual(outcome.rounds! * 100);
+    expect(Math.ceil(outcome.virtualMs)).toBe(outcome.measurements!.all!.timeMs);
   });
 });
 
@@ -141,4 +143,40 @@ describe("simulation options", () => {
     expect(firstTickTimes(true)).toEqual(new Set([0]));
     expect(firstTickTimes(false).size).toBe(3);
   });
+});
+
+test("the measurements agree with a count of the trace's steps under random faults", () => {
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    const scenario = swarmScenario(
+      { ...DEFAULT_SCENARIO, words: 1 + 5 * (seed % 4) },
+      String(seed),
+    );
+    const steps: SimulationStep[] = [];
+    const { measurements } = simulate(scenario, { recorder: (step) => steps.push(step) });
+    const known = new Map<number, readonly number[]>();
+    const counts = { ticked: 0, sent: 0, redundant: 0 };
+    const expected: Record<string, object> = {};
+    for (const [timeMs, simultaneous] of Map.groupBy(steps, ({ atMs }) => Math.ceil(atMs))) {
+      for (const step of simultaneous) {
+        if (step.kind === "ticked" || step.kind === "sent") counts[step.kind] += 1;
+        if (step.kind === "generation-started" || step.kind === "learned")
+          known.set(step.robot, step.knows!);
+        if (step.kind === "generation-ended") known.delete(step.robot);
+        if (step.kind === "received" && "update" in step)
+          counts.redundant +=
+            step.update?.filter((word) => known.get(step.robot)!.includes(word)).length ?? 0;
+      }
+      const complete = [...known.values()].filter(({ length }) => length === scenario.words).length;
+      const reading = {
+        timeMs,
+        rounds: counts.ticked / 10,
+        messagesPerRobot: counts.sent / 10,
+        redundantWordsPerRobot: counts.redundant / 10,
+      };
+      for (const [name, robots] of Object.entries({ p50: 5, p90: 9, p99: 10, all: 10 }))
+        if (complete >= robots) expected[name] ??= reading;
+    }
+    expect(Object.keys(expected)).toHaveLength(4);
+    expect(measurements, `seed ${seed}`).toMatchObject({ ...expected, residue: 0 });
+  }
 });

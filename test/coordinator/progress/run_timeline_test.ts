@@ -1,0 +1,69 @@
+/** Tests how the samples of several processes become the measurements of a run. */
+import { expect, test } from "vitest";
+import { RunTally } from "../../../coordinator/progress/run_tally.ts";
+import type { HearsayEvent } from "../../../lib/events.ts";
+import { Timeline } from "../../../lib/measurements.ts";
+import { measured, merged } from "../terminal/views.ts";
+
+/** Measures a run of two groups of two robots, whose time zero is at 1,000 ms. */
+function measure(...events: HearsayEvent[]) {
+  const tally = new RunTally(["r1-r2", "r3-r4"], { robots: 4, robotsPerProcess: 2 });
+  for (const event of events) tally.apply(event);
+  return tally.measure(1000, 100);
+}
+
+const early = measured(
+  "r1-r2",
+  { 1010: { ticks: 2, sent: 3 }, 1020: { complete: 2 } },
+  { completed: [1, 2], seq: 1 },
+);
+const late = measured(
+  "r3-r4",
+  { 1015: { ticks: 1 }, 1200: { ticks: 4, complete: 2 }, 1300: { sent: 5 } },
+  { completed: [3, 4] },
+);
+const died = { kind: "died", robot: "r1-r2", generation: 1, atMs: 1100 } as const;
+
+test("orders batches by their times, and ignores repeated batches and robots that joined", () => {
+  const joined = measured("r5-r6", { 1001: { ticks: 9, complete: 2 } }, { completed: [5, 6] });
+  expect(measure(late, joined, early, early)).toMatchObject({
+    p50: { timeMs: 20, rounds: 0.75 },
+    p90: { timeMs: 200 },
+    all: { timeMs: 200, rounds: 1.75, messagesPerRobot: 0.75 },
+    end: { timeMs: 300, messagesPerRobot: 2 },
+    residue: 0,
+  });
+});
+
+test.each<[string, HearsayEvent[]]>([
+  ["is reported", [early, died]],
+  ["is reported before its last batch", [died, early]],
+  ["shows only in the next generation", [early, merged("r1-r2", 1, 9, { generation: 2 })]],
+])("subtracts the robots of a process whose death %s", (_, events) => {
+  expect(measure(...events, late)).toMatchObject({ all: null, residue: 0 });
+});
+
+test.each<[string, HearsayEvent[]]>([
+  ["dies later", [{ ...died, atMs: 1201 }]],
+  ["was only presumed dead", [{ ...died, cause: "host-gone" }, merged("r1-r2", 9, 9)]],
+])("counts the robots of a process that %s", (_, events) => {
+  expect(measure(early, ...events, late)?.all?.timeMs).toBe(200);
+});
+
+test("counts a robot once in the residue if it completes the secret twice", () => {
+  expect(measure(early, { ...early, generation: 2 })?.residue).toBe(0.5);
+});
+
+test("gives no measurements if a batch is missing", () => {
+  expect(measure(early, late, { ...late, batch: 3 })).toBeNull();
+});
+
+test("keeps a day in fewer than 50,000 samples, each within 0.1% of its time", () => {
+  const timeline = new Timeline();
+  timeline.originMs = 0;
+  let errorMax = 0;
+  for (let atMs = 1; atMs < 86_400_000; atMs = Math.ceil(atMs * 1.00003))
+    errorMax = Math.max(errorMax, Math.abs(timeline.at(atMs).atMs / atMs - 1));
+  expect(errorMax).toBeLessThan(0.001);
+  expect(timeline.samples.length).toBeLessThan(50_000);
+});
