@@ -78,7 +78,7 @@ async function transfer(
   await writeFile(secretFile, randomBytes(secretBytes));
   const output = promisify(execFile)(process.execPath, [
     CLI,
-    ..."run --json --wait-for-all --loss 0 --duplicate 0 --delay 0".split(" "),
+    ..."run --json --wait-for-all --loss 0".split(" "),
     `--robots=${ROBOTS}`,
     `--copies=${COPIES}`,
     `--secret-file=${secretFile}`,

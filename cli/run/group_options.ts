@@ -18,9 +18,6 @@ import { groupCount, type GroupLayout } from "../../robots/redis/robot_groups.ts
 import { splitWords } from "../../robots/secret/split.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 
-/** Maximum number of robots in a run. One coordinator reads the events of all their processes. */
-export const ROBOTS_MAX = 10_000_000;
-
 /** Returns this machine's resources. Robot processes inherit the limits of this process. */
 export function thisMachine(): MachineResources {
   return {

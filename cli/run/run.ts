@@ -8,7 +8,6 @@ import { resolve } from "node:path";
 import { Command, Option } from "commander";
 import { ownCommand } from "../../lib/platform/own_command.ts";
 import { RUNS_FROM_SOURCE } from "../../lib/platform/paths.ts";
-import { CHUNK_BYTES_MAX, SECRET_BYTES_MAX } from "../../robots/secret/split.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { checkRequirements, runRequirements } from "../../redis_server/requirements.ts";
 import { HEALTHY_MS, killEveryMsMin } from "../../coordinator/policy/restart_policy.ts";
@@ -26,23 +25,24 @@ import type { RunDisplay } from "../../coordinator/terminal/run_view.ts";
 import { createDisplay } from "../../coordinator/terminal/display.ts";
 import { refuseProcessPauses } from "../../coordinator/host/pause.ts";
 import { canPauseProcesses } from "../../lib/platform/signal_process.ts";
-import { checkPlan } from "../../coordinator/nemesis/change_faults.ts";
+import { robotsInPlan } from "../../lib/faults/plan.ts";
+import { describeFaults } from "../../lib/faults/describe.ts";
 import {
-  type FaultFlags,
-  faultOption,
-  faultPlanOption,
-  plannedFaults,
-} from "../shared/fault_flags.ts";
-import { defaultChunkBytes } from "../../coordinator/lifecycle/shares.ts";
+  addExperimentOptions,
+  copiesOf,
+  type ExperimentFlags,
+  findUnknownRobot,
+  ROBOTS_MAX,
+  secretOf,
+} from "../shared/experiment_options.ts";
+import { givenFlags, plannedFaults } from "../shared/fault_flags.ts";
 import { discoverHosts, discoverRobots } from "./discover.ts";
 import { healthBindOption, serveHealth } from "./health.ts";
-import { readInput } from "../shared/read_input.ts";
 import { listenOptionsOf, type PageFlags, withPageOptions } from "../shared/serve.ts";
 import {
   commandLine,
   choiceOption,
   runsDirOption,
-  exchangeOption,
   findExplicitOption,
   findRedisWith,
   hostNameOption,
@@ -54,9 +54,8 @@ import {
 import { type Address, DAY_MS, durationOption, runName, integerInRange } from "../shared/values.ts";
 import { RunSession } from "./run_session.ts";
 import { RetryUntil } from "./retry_until.ts";
-import { chooseLayout, describeLayout, ROBOTS_MAX } from "./group_options.ts";
+import { chooseLayout, describeLayout } from "./group_options.ts";
 import { durationArgument, formatDuration } from "../../lib/format.ts";
-import { ROBOTS_PER_PROCESS_MAX } from "../../robots/redis/robot_groups.ts";
 import type { ListenOptions } from "../../ui/web/http_server.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 import { outlastOutage } from "../../robots/redis/errors.ts";
@@ -69,19 +68,10 @@ const REDIS_STARTUP_TIMEOUT_MS = 30_000;
 
 interface Flags
   extends
-    FaultFlags,
+    ExperimentFlags,
     PageFlags,
-    Omit<
-      RunOptions,
-      "run" | "seed" | "copies" | "secret" | "faults" | "hosted" | "redisUrl" | "timeoutMs"
-    > {
+    Omit<RunOptions, keyof ExperimentFlags | "run" | "hosted" | "redisUrl"> {
   readonly run?: RunName;
-  readonly seed?: string;
-  readonly copies?: number;
-  readonly timeoutMs?: number;
-  readonly secret?: string;
-  readonly secretFile?: string;
-  readonly faults?: string;
   readonly hosted?: number;
   readonly discover?: string;
   readonly redis?: string;
@@ -97,24 +87,22 @@ interface Flags
 /** The options for the address of the page. They have no variables: `HEARSAY_BIND` is a node's. */
 const PAGE_ADDRESS = new Set(["bind", "port", "host"]);
 
-const COPIES_DEFAULT = 2;
+/** The faults of a run without any fault option, so that a first run shows what gossip tolerates. */
+const DEMONSTRATION_FAULTS = { loss: 0.1, duplicate: 0.1, delayMs: 5 };
 
 export function runCommand(): Command {
-  const robots = integerInRange(1, ROBOTS_MAX);
-  const command = new RunCommand("run")
-    .description(
-      "Split a secret among robot processes, which gossip until one robot has reconstructed the whole secret.",
-    )
+  const command = new RunCommand("run").description(
+    "Split a secret among robot processes, which gossip until one robot has reconstructed the whole secret.",
+  );
+  addExperimentOptions(command, {
+    quietMs: 1000,
+    seed: "random",
+    secret: "a sample text",
+    waitForAll: "end at the first win",
+    timeout: "1m without progress, more for a large or slow run, 24h with --control",
+    robotsPerProcess: "1 if that fits, otherwise chosen automatically",
+  })
     .optionsGroup("Common options:")
-    .option("--robots <n>", "number of robots", robots, 10)
-    .addOption(faultOption("--loss").default(0.1))
-    .addOption(
-      durationOption(
-        "--kill-every",
-        "killEveryMs",
-        "kill a random robot with SIGKILL at this interval",
-      ),
-    )
     .option("--watch", "also show the run on a live web page")
     .addOption(
       new Option(
@@ -127,50 +115,9 @@ export function runCommand(): Command {
       "--again",
       "reuse the name: replace a run that is finished, or that has other settings and no coordinator",
     )
-    .option("--seed <text>", "random seed for the shares, peers and faults (default: random)")
     .optionsGroup("Secret:")
-    .addOption(
-      new Option("--secret <text>", "text to split among the robots").conflicts("secretFile"),
-    )
-    .option("--secret-file <file>", "read the secret from a text or binary file")
     .option("--show-secret", "show your own secret in the terminal and on the page")
-    .option(
-      "--chunk-bytes <n>",
-      "split into chunks of n bytes instead of words (default: 4096 if the secret exceeds 64 KiB)",
-      integerInRange(1, CHUNK_BYTES_MAX),
-    )
-    .option("--copies <n>", "number of robots that start with each word (default: 2)", robots)
     .optionsGroup("Gossip:")
-    .addOption(
-      durationOption("--gossip-interval", "gossipMs", "time between gossip rounds", {
-        maxMs: 60_000,
-        defaultMs: 100,
-      }),
-    )
-    .option("--fanout <n>", "number of peers contacted per round", integerInRange(1, 100), 1)
-    .addOption(exchangeOption("push-pull"))
-    .addOption(
-      durationOption(
-        "--quiet-period",
-        "quietMs",
-        "how long a robot with the whole secret must learn nothing new before it can win",
-        { minMs: 0, defaultMs: 1000 },
-      ),
-    )
-    .option("--wait-for-all", "let a robot win only once all have the secret")
-    .addOption(
-      durationOption(
-        "--timeout",
-        "timeoutMs",
-        "time limit of the run (default: 1m without progress, more for a large or slow run, 24h with --control)",
-      ),
-    )
-    .option(
-      "--inbox-max <n>",
-      "maximum number of unread entries in the inbox of each robot process",
-      integerInRange(1, 1_000_000),
-      1024,
-    )
     .addOption(
       choiceOption(
         "--ticks <name>",
@@ -179,17 +126,7 @@ export function runCommand(): Command {
         "bullmq",
       ),
     )
-    .optionsGroup("More faults:")
-    .addOption(faultOption("--duplicate").default(0.1))
-    .addOption(faultOption("--duplicate-count"))
-    .addOption(faultOption("--delay").default(5, "5ms"))
-    .addOption(faultPlanOption())
     .optionsGroup("Processes and machines:")
-    .option(
-      "--robots-per-process <n>",
-      "number of robots in each process (default: 1 if that fits, otherwise chosen automatically)",
-      integerInRange(1, ROBOTS_PER_PROCESS_MAX),
-    )
     .option(
       "--hosted <n>",
       "maximum number of robots on this machine, rounded up to whole processes (default: all)",
@@ -234,6 +171,9 @@ Examples:
 
 Coordinate robots that other machines host:
   hearsay run --redis redis://10.0.0.5 --hosted 0
+
+Without any fault option, the run has demonstration faults:
+--loss 0.1 --duplicate 0.1 --delay 5ms. For no faults, pass --loss 0.
 
 Ctrl-C ends a run. After SIGTERM or a crash, the robots of a run with --run and
 --hosted continue on the other machines, and the same command attaches to it.
@@ -318,6 +258,7 @@ async function perform(flags: Flags, command: Command): Promise<void> {
         );
         if (settings.robotsPerProcess !== flags.robotsPerProcess)
           display.note(describeLayout(settings));
+        announceFaults(display, settings, !givesFaults(flags) && !settings.hasKeptFaults);
         isReady = true;
         if (options.keepResults)
           display.note(
@@ -405,6 +346,23 @@ function reproductionOptions(
   };
 }
 
+function announceFaults(
+  display: RunDisplay,
+  { faults, killEveryMs, robots }: RunOptions,
+  isDemonstration: boolean,
+): void {
+  const list = describeFaults(faults, killEveryMs).join("; ") || "none";
+  display.note(
+    isDemonstration ? `demonstration faults: ${list} (--loss 0 turns them off)` : `faults: ${list}`,
+  );
+  // Unlike in a simulation, this is not an error, because more robots may join.
+  const unknown = findUnknownRobot(robotsInPlan(faults), robots);
+  if (unknown !== undefined)
+    display.note(
+      `warning: the fault plan names ${unknown}, but the run starts with r1 to r${robots}`,
+    );
+}
+
 /** Warns if robots will be killed so often that the run may never finish. */
 function warnOnFrequentKills({ killEveryMs, hosted, robots }: RunOptions): void {
   const killed = hosted || robots;
@@ -421,10 +379,8 @@ function throwUsageError(problem: string): never {
 
 /** Validates the flags and applies defaults. @throws UserError (exit code 2) if they are invalid. */
 async function resolveOptions(flags: Flags & { readonly again: boolean }): Promise<RunOptions> {
-  const { robots, copies = Math.min(COPIES_DEFAULT, robots), hosted = robots, gossipMs } = flags;
-  if (copies > robots) {
-    throwUsageError(`--copies must not exceed --robots, got ${copies} copies and ${robots} robots`);
-  }
+  const { robots, hosted = robots, gossipMs } = flags;
+  const copies = copiesOf(flags);
   if (hosted > robots) {
     throwUsageError(
       `--hosted must not exceed --robots, got --hosted ${hosted} and --robots ${robots}`,
@@ -435,12 +391,13 @@ async function resolveOptions(flags: Flags & { readonly again: boolean }): Promi
       `cannot schedule gossip every ${formatDuration(gossipMs)} with BullMQ: set --gossip-interval to at least ${durationArgument(BULLMQ_PERIOD_MS_MIN)} or use --ticks timer`,
     );
   }
-  const secret = await readSecret(flags);
-  const chunkBytes = flags.chunkBytes ?? defaultChunkBytes(secret.length);
+  const { secret, chunkBytes } = secretOf(flags, DEFAULT_SECRET);
   const expectedHosts =
     flags.discover !== undefined && hosted === 0 ? await discoverHosts(flags.discover) : 0;
   const layout = chooseLayout({ ...flags, hosted, expectedHosts, secret, chunkBytes });
-  const faults = checkPlan(await plannedFaults(flags), "cannot use this fault plan");
+  const faults = await plannedFaults(
+    givesFaults(flags) ? flags : { ...flags, ...DEMONSTRATION_FAULTS },
+  );
   if (hosted > 0 && !canPauseProcesses()) refuseProcessPauses(faults, layout, flags.hostName);
   const run =
     flags.run ?? (`run-${currentTimestamp()}-${randomBytes(2).toString("hex")}` as RunName);
@@ -471,11 +428,7 @@ async function resolveOptions(flags: Flags & { readonly again: boolean }): Promi
   };
 }
 
-async function readSecret({ secretFile, secret: text }: Flags): Promise<Uint8Array> {
-  const secret =
-    secretFile === undefined
-      ? Buffer.from(text ?? DEFAULT_SECRET)
-      : readInput(secretFile, "secret");
-  if (secret.length > 0 && secret.length <= SECRET_BYTES_MAX) return secret;
-  throw new UserError(`the secret must be 1 to ${SECRET_BYTES_MAX} bytes, got ${secret.length}`, 2);
+/** Checks for a fault option, including one that injects nothing, such as `--loss 0`. */
+function givesFaults(flags: Flags): boolean {
+  return givenFlags(flags).length > 0 || (flags.faults ?? flags.killEveryMs) !== undefined;
 }

@@ -60,11 +60,6 @@ export function faultOptions(): Option[] {
 export const faultPlanOption = (): Option =>
   new Option("--faults <file>", "fault plan in JSON; flags such as --loss add to it");
 
-/** Returns one of the {@linkcode faultOptions}, for a command that does not take them all. */
-export function faultOption(flag: string): Option {
-  return faultOptions().find(({ long }) => long === flag)!;
-}
-
 function option(flags: string, text: string, parse: (value: string) => number = rate): Option {
   return new Option(flags, text).argParser(parse);
 }

@@ -26,8 +26,17 @@ export function defaultChunkBytes(secretBytes: number): number | undefined {
   return secretBytes > WORD_SPLIT_BYTES_MAX ? CHUNK_BYTES_DEFAULT : undefined;
 }
 
-export function splitSecret({ secret, chunkBytes }: RunOptions): Uint8Array[] {
-  return chunkBytes === undefined ? splitWords(secret) : splitChunks(secret, chunkBytes);
+/** @throws UserError (exit code 2) if the secret has too many words. */
+export function splitSecret({
+  secret,
+  chunkBytes,
+}: Pick<RunOptions, "secret" | "chunkBytes">): Uint8Array[] {
+  const words = chunkBytes === undefined ? splitWords(secret) : splitChunks(secret, chunkBytes);
+  if (words.length <= WORDS_MAX) return words;
+  throw new UserError(
+    `the secret must have at most ${WORDS_MAX} words, got ${words.length}; increase --chunk-bytes to split the secret into fewer, larger pieces`,
+    2,
+  );
 }
 
 /**
@@ -49,18 +58,8 @@ export function createShares(
   );
 }
 
-/**
- * Builds the configuration shared by all processes of the run.
- *
- * @throws UserError if the secret has too many words.
- */
+/** Builds the configuration shared by all processes of the run. */
 export function createRunConfig(options: RunOptions, wordCount: number): RunConfig {
-  if (wordCount > WORDS_MAX) {
-    throw new UserError(
-      `the secret must have at most ${WORDS_MAX} words, got ${wordCount}; increase --chunk-bytes to split the secret into fewer, larger pieces`,
-      2,
-    );
-  }
   const { seed, robots, copies, gossipMs, quietMs, timeoutMs, inboxMax } = options;
   const { exchange, fanout, ticks, directory, secret } = options;
   return {

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { describeFaults } from "../../lib/faults/describe.ts";
 import { pollUntil, withDeadline } from "../../lib/platform/deadline.ts";
 import { close } from "../../robots/redis/connect.ts";
 import { explainError } from "../../robots/redis/errors.ts";
@@ -39,6 +40,7 @@ export async function writeResults(attempt: ActiveAttempt): Promise<RunOutcome> 
     lostAttempts,
     run: options.run,
     seed: config.seed,
+    faults: describeFaults(options.faults, config.killEveryMs),
     robots: config.robots,
     gossipMs: config.gossipMs,
     secret: config.secret,

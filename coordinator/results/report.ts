@@ -10,6 +10,7 @@ import { buildRealRunMetadata } from "../../ui/recording/run_metadata.ts";
 import { EventRecording } from "../../ui/recording/event_recording.ts";
 import { shellQuote } from "../../ui/terminal/printable.ts";
 import { describeConvergence, describeLostAttempts, type RunResult } from "./run_result.ts";
+import { simCommandOf } from "./sim_command.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import type { RunOptions } from "../options.ts";
 import { reportPage } from "../../ui/web/report_page.ts";
@@ -92,6 +93,8 @@ export class RunReport {
         ["restarts", formatThousands(restarts)],
       ],
       command: this.#command(result),
+      simulation: simCommandOf(config, this.#options.faults),
+      faults: result.faults,
       metadata: { ...metadata, ...recording.nodeMetadata },
       blocks: [block],
     });
@@ -107,7 +110,7 @@ export class RunReport {
   }
 
   /** Lists the caveats to show next to the command that reproduces the run. */
-  #reproductionCaveats({ copy, restarts }: RunResult): string[] {
+  #reproductionCaveats({ copy, restarts, robots, robotsStarted }: RunResult): string[] {
     const { hidesSecret, killEveryMs, faults, hasKeptFaults } = this.#options;
     const hasKills =
       killEveryMs !== undefined || faults.rules.some(({ kind }) => familyOf(kind) === "process");
@@ -115,11 +118,12 @@ export class RunReport {
     const interventions = [
       ...(hasChanged ? ["the fault plan was changed"] : []),
       ...(restarts > 0 && !hasKills ? ["robots crashed or were killed or moved"] : []),
+      ...(robotsStarted > robots ? ["more robots joined"] : []),
     ];
     return [
       ...(interventions.length > 0
         ? [
-            `During the run, ${interventions.join(" and ")}. The command below does not reproduce these events.`,
+            `During the run, ${interventions.join(" and ")}. The commands below do not reproduce these events.`,
           ]
         : []),
       ...(hidesSecret && copy === null

@@ -21,6 +21,8 @@ export const STOPPED: RunEnd = { cause: "stopped", reason: "stopped before any r
 export interface RunResult {
   readonly run: string;
   readonly seed: string;
+  /** Descriptions of the faults with which the attempt started. */
+  readonly faults: readonly string[];
   /** Number of robots configured with `--robots`. */
   readonly robots: number;
   /** Number of robots that started. It exceeds `robots` if additional robots joined. */
@@ -76,6 +78,8 @@ export interface RunEnding {
   readonly seed: string;
   readonly robots: number;
   readonly gossipMs: number;
+  /** @default none */
+  readonly faults?: readonly string[];
   readonly secret: SecretManifest;
   readonly tally: RunTally;
   readonly startedAtMs: number;
@@ -101,6 +105,7 @@ export function resultOf(ending: RunEnding): RunResult {
   return {
     run,
     seed,
+    faults: ending.faults ?? [],
     robots,
     robotsStarted: tally.started,
     robotsAbsentAtStart: ending.startup.absent.reduce((sum, slot) => sum + groupSize(slot), 0),

@@ -3,7 +3,14 @@
  *
  * @module
  */
-import { isMessageRule, isPartitionRule, type Links, type Rule, RULE_DEFINITIONS } from "./plan.ts";
+import {
+  type FaultPlan,
+  isMessageRule,
+  isPartitionRule,
+  type Links,
+  type Rule,
+  RULE_DEFINITIONS,
+} from "./plan.ts";
 import { duration, list } from "./format.ts";
 
 /**
@@ -21,6 +28,12 @@ export function describeRule(rule: Rule): string {
   const describe = RULE_DEFINITIONS[rule.kind].describe as (rule: Rule) => string;
   const where = isMessageRule(rule) || isPartitionRule(rule) ? links(rule) : "";
   return `${describe(rule)}${where}${window(rule)}`;
+}
+
+/** Returns a line for each fault of a run: the rules of its plan, and `--kill-every`. */
+export function describeFaults({ rules }: FaultPlan, killEveryMs?: number): string[] {
+  const kills = killEveryMs === undefined ? [] : [`kill a robot every ${duration(killEveryMs)}`];
+  return [...rules.map(describeRule), ...kills];
 }
 
 function links({ from, to }: Links): string {

@@ -5,6 +5,7 @@
  * @module
  */
 import { InvalidValueError } from "../errors.ts";
+import { numberOf } from "../ids.ts";
 import { KeyedRandom, randomBelow } from "../random.ts";
 import { ruleKeys } from "./draws.ts";
 import { EVERY_MS_MIN, type FaultPlan, type Rule, type RuleOf } from "./plan.ts";
@@ -163,7 +164,12 @@ function victimsOf(rule: ScheduledRule, robots: RobotList): number[] | undefined
     const members = new RobotRanges([name]);
     // A range may reach far beyond the last robot.
     const length = Math.min(members.length, robots.length);
-    return Array.from({ length }, (_, i) => robots.indexOf(members.at(i)!));
+    return Array.from({ length }, (_, i) => {
+      const member = members.at(i)!;
+      // Robots are usually listed by number. Searching an array for each would take quadratic time.
+      const index = numberOf(member) - 1;
+      return index >= 0 && robots.at(index) === member ? index : robots.indexOf(member);
+    });
   });
   return indexes.filter((index) => index >= 0);
 }

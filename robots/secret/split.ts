@@ -48,3 +48,23 @@ export function splitChunks(secret: Uint8Array, chunkBytes: number): Uint8Array[
   }
   return chunks;
 }
+
+/** Base of the number in a generated word of a fixed size, which consists of digits and letters. */
+export const GENERATED_WORD_RADIX = 36;
+
+/**
+ * Generates the words of a secret. They are distinct, so that a misplaced word is detected, unless
+ * `wordBytes` is too small to number them.
+ *
+ * @param wordBytes Size of each word. By default, the words are `word0 `, `word1 ` and so on.
+ */
+export function generateWords(count: number, wordBytes?: number): Uint8Array[] {
+  const encoder = new TextEncoder();
+  return Array.from({ length: count }, (_, index) =>
+    encoder.encode(
+      wordBytes === undefined
+        ? `word${index} `
+        : index.toString(GENERATED_WORD_RADIX).slice(-wordBytes).padEnd(wordBytes),
+    ),
+  );
+}

@@ -17,7 +17,7 @@ import { robotProcessesOf } from "../support/processes.ts";
 it("the web page can partition the network, kill and restart robots, and set the loss rate", async () => {
   const dir = tempDirectory();
   const at = onSharedRedis("control", dir);
-  const flags = "--robots 4 --loss 0 --duplicate 0 --delay 0 --json --control --copies 1";
+  const flags = "--robots 4 --loss 0 --json --control --copies 1";
   const run = startHearsay([
     "run",
     ...at,

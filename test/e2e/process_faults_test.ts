@@ -32,7 +32,7 @@ async function startRun(rules: readonly Rule[], ...more: string[]) {
   const dir = tempDirectory();
   const plan = join(dir, "plan.json");
   await writeFile(plan, JSON.stringify({ seed: "e2e", rules }));
-  const only = ["--loss", "0", "--duplicate", "0", "--delay", "0", "--faults", plan];
+  const only = ["--faults", plan];
   const args = ["--robots", "4", "--quiet-period", "300ms", ...only, "--json", ...more];
   const running = startHearsay(["run", ...onSharedRedis(run, dir), ...args]);
   return { run, dir, running };

@@ -68,7 +68,7 @@ describe("hearsay run", () => {
     expect(sha256(await readFile(out))).toBe(result.sha256);
     expect(result.messages.lost).toBeGreaterThan(0);
     expect(result.messages.duplicated).toBeGreaterThan(0);
-    expect(result.messages.delayed).toBeGreaterThan(0);
+    expect(result.messages.delayed).toBe(0);
     expect(result.payloadMessages).toBeGreaterThan(0);
     const { config } = JSON.parse(await readFile(join(dir, run, "run.json"), "utf8"));
     expect(config).toMatchObject({ out, hosted: 5 });
@@ -109,6 +109,7 @@ describe("hearsay run", () => {
     const done = await hearsay(["run", ...onSharedRedis(run, dir), ...faults, "--json"], { env });
     expect(done.code, done.stderr).toBe(0);
     expect(done.stderr).toMatch(/this fault never fired: drop .* from r99/);
+    expect(done.stderr).toContain("the fault plan names r99, but the run starts with r1 to r3");
     const { config } = JSON.parse(await readFile(join(dir, run, "run.json"), "utf8"));
     expect(config).toMatchObject({ ticks: "timer", gossipMs: 20 });
     expect(resultOf(done)).toMatchObject({ robots: 3, bytes: 16 });

@@ -25,11 +25,21 @@ const WORD_BYTES = 16;
 export const VIRTUAL_MS_MAX = Math.floor(WHEEL_US_MAX / 1000);
 
 /** Estimates the peak memory use of a simulation, in bytes. */
-export function bytesNeeded({ robots, words }: Pick<RobotScenario, "robots" | "words">): number {
-  return robots * (ROBOT_BYTES + words * WORD_BYTES);
+export function bytesNeeded({
+  robots,
+  words,
+  wordBytes = 0,
+}: Pick<RobotScenario, "robots" | "words" | "wordBytes">): number {
+  // A robot that is done keeps its own copy of the secret, which matters only for large words.
+  return robots * (ROBOT_BYTES + words * Math.max(WORD_BYTES, wordBytes));
 }
 
 /** Returns the latest virtual time at which a scenario can end, in milliseconds. */
-export function endMsMax({ faultsMs, gossipMs, convergenceRoundsMax }: RobotScenario): number {
-  return faultsMs + gossipMs * convergenceRoundsMax;
+export function endMsMax({
+  faultsMs,
+  gossipMs,
+  convergenceRoundsMax,
+  heal,
+}: RobotScenario): number {
+  return heal === false ? faultsMs : faultsMs + gossipMs * convergenceRoundsMax;
 }

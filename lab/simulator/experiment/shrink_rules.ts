@@ -3,9 +3,8 @@
  *
  * @module
  */
-import { PROGRAM_RULE_KINDS, type Rule } from "../../../lib/faults/plan.ts";
-import { tryParsePlan } from "../../../lib/faults/parse_plan.ts";
-import { robotName } from "../../../lib/ids.ts";
+import type { Rule } from "../../../lib/faults/plan.ts";
+import { parseRule, restrictPlan, restrictToRobots } from "../../../lib/faults/restrict_plan.ts";
 import type { RobotScenario } from "../robots/scenario.ts";
 import { firstThatFails, type Trials } from "./delta_debugging.ts";
 
@@ -31,16 +30,12 @@ const WINDOW_MS_MIN = 10;
  * only to removed robots.
  */
 export function withRobots(scenario: RobotScenario, robots: number): RobotScenario {
-  const names = new Set<string>(Array.from({ length: robots }, (_, index) => robotName(index)));
-  const rules = scenario.plan.rules.flatMap((rule) =>
-    restrictToRobots(rule, (name) => names.has(name)),
-  );
   return withSkippedTicks(
     {
       ...scenario,
       robots,
       copies: Math.min(scenario.copies, robots),
-      plan: { ...scenario.plan, rules },
+      plan: restrictPlan(scenario.plan, robots),
     },
     scenario.skippedTicks?.filter(({ robot }) => robot < robots) ?? [],
   );
@@ -101,7 +96,8 @@ function* simplerForms(rule: Rule, keptFields: readonly string[]): Generator<Rul
     if (typeof fields[name] === "number" && fields[name] !== 1)
       yield* parseRule({ ...fields, [name]: 1 });
   }
-  for (const name of robotsOf(rule)) yield* restrictToRobots(rule, (other) => other !== name);
+  for (const name of robotsOf(rule))
+    yield* restrictToRobots(rule, (other) => (other === name ? undefined : other));
 }
 
 /**
@@ -123,32 +119,4 @@ function robotsOf(rule: Rule): string[] {
     name !== "kind" && Array.isArray(value) ? (value.flat() as string[]) : [],
   );
   return [...new Set(named)];
-}
-
-/**
- * Restricts a rule to the robots for which `kept` returns true. Returns an empty array if that
- * would leave one of the rule's robot lists empty.
- */
-function restrictToRobots(rule: Rule, kept: (name: string) => boolean): Rule[] {
-  const fields: Record<string, unknown> = { ...rule };
-  for (const [name, value] of Object.entries(fields)) {
-    if (Array.isArray(value))
-      fields[name] = filterNames(value as readonly (string | string[])[], kept);
-  }
-  return parseRule(fields);
-}
-
-function filterNames(
-  list: readonly (string | string[])[],
-  kept: (name: string) => boolean,
-): unknown[] {
-  if (!list.some(Array.isArray)) return (list as readonly string[]).filter(kept);
-  const groups = list as readonly string[][];
-  return groups.map((group) => group.filter(kept)).filter((group) => group.length > 0);
-}
-
-/** Parses `fields` as a rule; returns an empty array if they are invalid. */
-function parseRule(fields: Fields): Rule[] {
-  const parsed = tryParsePlan({ rules: [fields] }, undefined, PROGRAM_RULE_KINDS);
-  return parsed.ok ? [...parsed.plan.rules] : [];
 }

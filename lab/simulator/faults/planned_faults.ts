@@ -55,7 +55,8 @@ export class PlannedFaults {
 
   /** Schedules the faults. Call it right after the constructor. */
   start(): void {
-    for (const fault of this.#faults.scheduled) this.#after(fault.atMs, () => this.#inject(fault));
+    for (const fault of this.#faults.scheduled())
+      this.#after(fault.atMs, () => this.#inject(fault));
     if (this.#faults.injector.plan.rules.some(isClockRule)) this.#stepClocks();
   }
 

@@ -5,7 +5,11 @@
  */
 import { FaultyClocks } from "../../../lib/faults/faulty_clocks.ts";
 import { LifecycleFaults } from "../../../lib/faults/lifecycle_faults.ts";
-import { type ProcessFault, schedulesOf } from "../../../lib/faults/process_schedule.ts";
+import {
+  type ProcessFault,
+  type RuleSchedule,
+  schedulesOf,
+} from "../../../lib/faults/process_schedule.ts";
 import { StoreFaults } from "../../../lib/faults/store_faults.ts";
 import { TickFaults } from "../../../lib/faults/tick_faults.ts";
 import { FaultInjector } from "../../../lib/faults/fault_injector.ts";
@@ -22,10 +26,10 @@ export class ScenarioFaults {
   readonly ticks: TickFaults;
   readonly lifecycle: LifecycleFaults;
   readonly store: StoreFaults;
-  /** Process and store faults that occur at precomputed times. */
-  readonly scheduled: readonly RuleFault[];
   /** Called after a rule has fired, unless it affects messages. */
   onFiring: (() => void) | undefined;
+  readonly #schedules: readonly RuleSchedule[];
+  readonly #faultsMs: number;
   readonly #clocks: FaultyClocks;
   #healed = false;
 
@@ -39,10 +43,15 @@ export class ScenarioFaults {
     this.lifecycle = new LifecycleFaults(plan, seed, ids, recordFiring);
     this.store = new StoreFaults(plan, seed, ids, recordFiring);
     this.#clocks = new FaultyClocks(plan, seed, ids, recordFiring);
-    this.scheduled = schedulesOf(plan, seed, ids).flatMap(({ rule: { kind }, index, schedule }) =>
-      schedule.between(0, faultsMs).map((fault) => ({ ...fault, rule: index, kind })),
-    );
+    this.#schedules = schedulesOf(plan, seed, ids);
+    this.#faultsMs = faultsMs;
   }
+
+  /** Returns the process and store faults in `[fromMs, untilMs)`, by default all of them. */
+  readonly scheduled = (fromMs = 0, untilMs = this.#faultsMs): RuleFault[] =>
+    this.#schedules.flatMap(({ rule: { kind }, index, schedule }) =>
+      schedule.between(fromMs, untilMs).map((fault) => ({ ...fault, rule: index, kind })),
+    );
 
   get healed(): boolean {
     return this.#healed;

@@ -290,7 +290,7 @@ export class SeededFaults {
    */
   #aimAtWrites(targets: readonly HostTarget[], planned: PlannedFaults): void {
     const { scheduled, injector } = this.#faults;
-    const armed = scheduled.flatMap(({ kind, rule, robot, atMs }) => {
+    const armed = scheduled().flatMap(({ kind, rule, robot, atMs }) => {
       const random = seededRandom(`${this.#run.seed}:${kind}:${atMs}`);
       const aims = kind === "reset" ? RESET_AIMS : CRASH_AIMS;
       const medium = aims[randomBelow(random, aims.length)];

@@ -43,6 +43,8 @@ export const EVENT = {
   planSettled: 16,
   /** A message enters or leaves a queue of the shared link. Argument: as for `arrive`. */
   hop: 17,
+  /** The next process and store faults are scheduled. Argument: their earliest time in ms. */
+  scheduleFaults: 18,
 } as const;
 
 /**

@@ -36,11 +36,8 @@ function partitions({ faults: { rules }, timeLimitMs }: Planned): FaultEvent[] {
   });
 }
 
-function processFaults(
-  { nodes }: Planned,
-  { scheduled: planned, lifecycle }: ScenarioFaults,
-): FaultEvent[] {
-  const all = planned.flatMap((fault) => expandCrashLoop(fault, lifecycle));
+function processFaults({ nodes }: Planned, { scheduled, lifecycle }: ScenarioFaults): FaultEvent[] {
+  const all = scheduled().flatMap((fault) => expandCrashLoop(fault, lifecycle));
   // Skip a fault if its target is already down or paused.
   const recoveredAtMs = nodes.map(() => 0);
   const effective = all

@@ -195,20 +195,8 @@ describe("hearsay sim failures", () => {
 });
 
 describe("hearsay sim settings", () => {
-  test("derives the fault duration from --fault-duration, the plan or the gossip interval", async () => {
-    const loss = planFile({ rules: [{ kind: "loss", rate: 0.1 }] });
-    expect(await faultEndMs("--faults", loss)).toBe(1000);
-    expect(await faultEndMs("--faults", loss, "--gossip-interval", "50ms")).toBe(500);
-    const rare = planFile({ rules: [{ kind: "crash", everyMs: 5000, downMs: 10 }] });
-    expect(await faultEndMs("--faults", rare)).toBe(5000);
+  test("ends the faults at --fault-duration", async () => {
     expect(await faultEndMs("--loss", "0.1", "--fault-duration", "70ms")).toBe(70);
-    const plan = {
-      rules: [
-        { kind: "loss", rate: 1, untilMs: 2500 },
-        { kind: "loss", rate: 1, afterMs: 2000 },
-      ],
-    } as const;
-    expect(await faultEndMs("--faults", planFile(plan))).toBe(3000);
   });
 
   test.for([
@@ -234,6 +222,7 @@ const FLAGS: SimFlags = {
   fanout: 1,
   gossipMs: 100,
   quietMs: 300,
+  inboxMax: 1024,
   shrink: true,
 };
 

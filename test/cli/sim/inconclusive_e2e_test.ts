@@ -6,7 +6,7 @@ import { byTier } from "../../support/runs.ts";
 import { sim, writeTempFile } from "./fixture.ts";
 
 describe.each([
-  ["--no-heal --loss 1 --fault-duration 500ms", "1 run did not converge"],
+  ["--loss 1 --timeout 500ms", "1 run did not converge"],
   ["--robots 1 --loss 0.5", "a requested fault never fired: drop 50% of messages"],
 ])("%s", (flags, reason) => {
   const args = [...flags.split(" "), "--seed", "1"];
@@ -26,8 +26,8 @@ describe.each([
   });
 });
 
-test("--no-heal exits with code 0 if the run converges", async () => {
-  expect(await sim(["--no-heal", "--loss", "0.1", "--fault-duration", "10s"])).toMatchObject({
+test("--timeout exits with code 0 if the run converges", async () => {
+  expect(await sim(["--loss", "0.1", "--timeout", "10s"])).toMatchObject({
     code: 0,
   });
 });

@@ -142,7 +142,7 @@ test.each([
   expect(code).toBe(2);
 });
 
-test.each(["--robots 3", "--swarm", "--loss 0.1", "--report a.html", "--no-heal"])(
+test.each(["--robots 3", "--swarm", "--loss 0.1", "--report a.html", "--timeout 1s"])(
   "rejects %s, which has no effect on a test file",
   async (option) => {
     const [flag] = option.split(" ");

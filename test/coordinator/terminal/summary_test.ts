@@ -30,6 +30,7 @@ const MEASUREMENTS = {
 };
 
 const RESULT: RunResult = {
+  faults: [],
   run: "demo",
   seed: "5eed",
   robots: 10,

@@ -10,6 +10,7 @@ import { hash32, seededRandom } from "../../../../lib/random.ts";
 import { Roster } from "../../../../robots/engine/roster.ts";
 import { secretMessageBytes } from "../../../../robots/secret/codec.ts";
 import { distributeShares } from "../../../../robots/secret/distribute.ts";
+import { generateWords } from "../../../../robots/secret/split.ts";
 import { LinkWindows } from "../../../../robots/secret/flow_control.ts";
 import type {
   SecretReplica,
@@ -22,14 +23,6 @@ import type { Population } from "../population.ts";
 import type { SecretContent } from "../../core/step.ts";
 import { type RobotStates, SharedState, PerRobotState, type SecretRobot } from "./robot_states.ts";
 import type { RobotScenario } from "../scenario.ts";
-
-/** Generates the words of the secret. All are distinct, so that a misplaced word is detected. */
-export function secretWords(count: number, bytesMin = 0): Uint8Array[] {
-  const encoder = new TextEncoder();
-  return Array.from({ length: count }, (_, index) =>
-    encoder.encode(`word${index} `.padEnd(bytesMin)),
-  );
-}
 
 export class SecretPopulation implements Population<SecretSummary, SecretUpdate> {
   readonly ids: readonly RobotId[];
@@ -55,7 +48,7 @@ export class SecretPopulation implements Population<SecretSummary, SecretUpdate>
     this.ids = Array.from({ length: robots }, (_, i) => robotId(`r${i + 1}`));
     this.keys = Int32Array.from(this.ids, (id) => hash32(id));
     this.roster = new Roster(this.ids);
-    this.words = secretWords(words, transfer?.chunkBytes);
+    this.words = generateWords(words, transfer?.chunkBytes ?? scenario.wordBytes);
     this.windows = transfer === undefined ? [] : this.ids.map(() => new LinkWindows(1));
     this.generations = new Int32Array(robots);
     this.#startedUs = new Float64Array(robots);

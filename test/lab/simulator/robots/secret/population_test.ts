@@ -3,10 +3,8 @@
  */
 import { expect, test } from "vitest";
 
-import {
-  SecretPopulation,
-  secretWords,
-} from "../../../../../lab/simulator/robots/secret/population.ts";
+import { generateWords } from "../../../../../robots/secret/split.ts";
+import { SecretPopulation } from "../../../../../lab/simulator/robots/secret/population.ts";
 import {
   DEFAULT_SCENARIO,
   type RobotScenario,
@@ -32,7 +30,7 @@ test("assigns each word to the configured number of robots", () => {
     for (let robot = 0; robot < robots.size; robot++) {
       for (const { index, value } of robots.share(robot)) {
         holders[index]! += 1;
-        expect(value).toEqual(secretWords(10)[index]);
+        expect(value).toEqual(generateWords(10)[index]);
       }
     }
     expect(holders).toEqual(holders.map(() => copies));

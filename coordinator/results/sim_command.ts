@@ -1,0 +1,78 @@
+/**
+ * Builds the `hearsay sim` command for the experiment of a real run. The command needs no files,
+ * and reveals only the size of the secret, so it can be shared and run on any machine.
+ *
+ * @module
+ */
+import { isDeepStrictEqual } from "node:util";
+import { networkOf, networkRules } from "../../lib/faults/network_rules.ts";
+import { type FaultPlan, isOutageRule } from "../../lib/faults/plan.ts";
+import { restrictPlan } from "../../lib/faults/restrict_plan.ts";
+import { durationArgument } from "../../lib/format.ts";
+import { ownCommand } from "../../lib/platform/own_command.ts";
+import type { RunConfig } from "../../robots/redis/run_config.ts";
+import { needsFlowControl } from "../../robots/secret/flow_control.ts";
+import { shellQuote } from "../../ui/terminal/printable.ts";
+
+/** Longest quiet period or time limit to pass on. Virtual time ends after about an hour. */
+const DURATION_MS_MAX = 600_000;
+
+type Flags = Readonly<Record<string, string | number | false | undefined>>;
+
+/** Returns the command, and a caption that says how the simulation differs from the run. */
+export function simCommandOf(
+  config: RunConfig,
+  plan: FaultPlan,
+): { readonly command: string; readonly caption: string } {
+  const { secret, quietMs, timeoutMs, killEveryMs } = config;
+  // Only the default time limits include an idle timeout.
+  const hasTimeout = config.idleTimeoutMs === undefined;
+  const restricted = restrictPlan(plan, config.robots);
+  const flags: Flags = {
+    seed: config.seed,
+    robots: config.robots,
+    "robots-per-process": config.robotsPerProcess,
+    words: secret.wordCount,
+    "chunk-bytes": Math.round(secret.bytes / secret.wordCount),
+    copies: config.copies,
+    "gossip-interval": durationArgument(config.gossipMs),
+    fanout: config.fanout,
+    exchange: config.exchange,
+    "quiet-period": quietMs <= DURATION_MS_MAX && durationArgument(quietMs),
+    timeout: hasTimeout && timeoutMs <= DURATION_MS_MAX && durationArgument(timeoutMs),
+    "inbox-max": config.inboxMax,
+    "kill-every": killEveryMs !== undefined && durationArgument(killEveryMs),
+    ...faultFlags(restricted),
+  };
+  const args = Object.entries(flags)
+    .filter(([, value]) => value !== undefined && value !== false)
+    .map(([name, value]) => `--${name} ${shellQuote(String(value))}`);
+  const sentences = [
+    "Simulate the same experiment, with the same shares and words of the same average size. Timing and random choices differ.",
+    !config.waitForAll && "The simulation continues after the first win.",
+    (killEveryMs !== undefined || plan.rules.some(isOutageRule)) &&
+      "Simulated robots need no time to load after a crash.",
+    !isDeepStrictEqual(restricted, plan) && "Faults of robots that may join later are omitted.",
+    needsFlowControl(secret) && "Bandwidth and flow control are not simulated.",
+    quietMs > DURATION_MS_MAX && "The quiet period is too long to simulate.",
+  ];
+  return {
+    command: `${ownCommand()} sim ${args.join(" ")}`,
+    caption: sentences.filter(Boolean).join(" "),
+  };
+}
+
+/** Writes the leading rules as flags such as `--loss` if possible, and the others as JSON. */
+function faultFlags(plan: FaultPlan): Flags {
+  const network = networkOf(plan);
+  const leading = networkRules(network);
+  if (!isDeepStrictEqual(leading, plan.rules.slice(0, leading.length)) || network.delayMs % 1 > 0)
+    return { faults: JSON.stringify(plan) };
+  const rules = plan.rules.slice(leading.length);
+  return {
+    loss: network.loss > 0 && network.loss,
+    duplicate: network.duplicate > 0 && network.duplicate,
+    delay: network.delayMs > 0 && durationArgument(network.delayMs),
+    faults: (rules.length > 0 || plan.seed !== undefined) && JSON.stringify({ ...plan, rules }),
+  };
+}
