@@ -4,16 +4,22 @@
  *
  * @module
  */
-import type { hearsay } from "../proto/gen/events.js";
 
 /** Number of leading words whose indexes are recorded. This limits a {@linkcode WordSet} to 2 KiB. */
 export const TRACED_WORDS_MAX = 16_384;
+
+/** Number of leading words that views of the secret show. None has room for more. */
+export const REPORTED_WORDS_MAX = 1024;
 
 /** Number of levels in a histogram of knowledge: no word, ten equal steps, and every word. */
 export const KNOWLEDGE_LEVELS = 12;
 
 /** A set of word indexes; see proto/events.proto. */
-export type WordSet = hearsay.v1.WordSet.$Properties;
+export interface WordSet {
+  count?: number | null;
+  first?: number | null;
+  bitset?: Uint8Array | null;
+}
 
 /** Encodes ascending indexes. Those from {@linkcode TRACED_WORDS_MAX} on are only counted. */
 export function toWordSet(indexes: readonly number[]): WordSet {
@@ -48,4 +54,22 @@ export function knowledgeLevel(known: number, total: number): number {
 /** Returns a histogram without robots. */
 export function emptyHistogram(): number[] {
   return Array.from({ length: KNOWLEDGE_LEVELS }, () => 0);
+}
+
+/** Parses ranges of indexes, such as `0-4,7`. */
+export function parseRanges(text: string): (readonly [first: number, last: number])[] {
+  return Array.from(text.matchAll(/(\d+)(?:-(\d+))?/g), ([, first, last]) => [
+    Number(first),
+    Number(last ?? first),
+  ]);
+}
+
+/** Checks whether ranges such as `0-4,7` include an index. */
+export function rangesInclude(text: string, index: number): boolean {
+  return parseRanges(text).some(([first, last]) => first <= index && index <= last);
+}
+
+/** Returns what people call the pieces of a run's secret. In the code, all of them are words. */
+export function pieceName(config: { readonly chunkBytes?: number | undefined }): "word" | "chunk" {
+  return config.chunkBytes === undefined ? "word" : "chunk";
 }

@@ -116,7 +116,7 @@ export function runCommand(): Command {
       "reuse the name: replace a run that is finished, or that has other settings and no coordinator",
     )
     .optionsGroup("Secret:")
-    .option("--show-secret", "show your own secret in the terminal and on the page")
+    .option("--show-secret", "show your own secret in the terminal, page and report")
     .optionsGroup("Gossip:")
     .addOption(
       choiceOption(

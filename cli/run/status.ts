@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { pieceName } from "../../lib/knowledge.ts";
 import { describeLoss } from "../../coordinator/results/run_result.ts";
 import { ownCommand } from "../../lib/platform/own_command.ts";
 import type { Command } from "commander";
@@ -64,7 +65,7 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
  */
 const LATE_THRESHOLD_MS = 2000;
 
-const COLUMNS: readonly Column[] = [
+const columnsOf = (unit: string): readonly Column[] => [
   { title: "robot" },
   { title: "host" },
   { title: "pid", right: true },
@@ -72,7 +73,7 @@ const COLUMNS: readonly Column[] = [
   { title: "state" },
   { title: "lease holder", isOptional: true },
   { title: "backlog", right: true, isOptional: true },
-  { title: "words", right: true },
+  { title: `${unit}s`, right: true },
   { title: "last tick", right: true },
 ];
 
@@ -88,6 +89,7 @@ const STATE_STYLES: Readonly<Record<RobotStatus["state"], TextStyle>> = {
 /** Formats a run's status as lines of text. Uses color if `stream` is a terminal. */
 function describeStatus(status: RunStatus, stream: Output): string[] {
   const ended = hasEnded(status.state);
+  const unit = pieceName(status.config ?? {});
   const rows = status.robots.map((robot) => row(robot, ended));
   return [
     `run         ${styled("bold", status.run, stream)}, ${stateText(status)}`,
@@ -99,12 +101,12 @@ function describeStatus(status: RunStatus, stream: Output): string[] {
       ),
     ...(status.needsCoordinator ? [`coordinator ${coordinatorText(status, stream)}`] : []),
     `config      ${configText(status)}`,
-    `progress    ${progressPercent(status.knownFraction)} of words known`,
+    `progress    ${progressPercent(status.knownFraction)} of ${unit}s known`,
     `winner      ${winnerText(status)}`,
     `faults      ${status.faults.length > 0 ? status.faults.join("; ") : "none"}`,
     `quarantine  ${pluralize(status.quarantined, "message")}`,
     "",
-    ...table(COLUMNS, rows, stream),
+    ...table(columnsOf(unit), rows, stream),
   ];
 }
 
@@ -168,7 +170,7 @@ function configText({ config, robotsStarted, robotsComplete }: RunStatus): strin
   const { secret } = config;
   return [
     `${pluralize(config.robots, "robot")} (${formatThousands(robotsStarted)} started, ${formatThousands(robotsComplete)} complete)`,
-    `${pluralize(secret.wordCount, "word")} (${pluralize(secret.bytes, "byte")}), each given to ${pluralize(config.copies, "robot")}`,
+    `${pluralize(secret.wordCount, pieceName(config))} (${pluralize(secret.bytes, "byte")}), each given to ${pluralize(config.copies, "robot")}`,
     `${config.exchange} with fanout ${config.fanout} every ${formatDuration(config.gossipMs)} (${config.ticks})`,
     `quiet ${formatDuration(config.quietMs)}`,
     config.idleTimeoutMs === undefined

@@ -90,7 +90,7 @@ export function addExperimentOptions(command: Command, defaults: ExperimentDefau
     )
     .option(
       "--chunk-bytes <n>",
-      "split into chunks of n bytes instead of words (default: 4096 if your secret exceeds 64 KiB)",
+      "split into chunks of n bytes instead of words (default: 4096 if your secret is binary or over 64 KiB)",
       integerInRange(1, CHUNK_BYTES_MAX),
     )
     .option(
@@ -180,7 +180,7 @@ export function secretOf(
   const secret =
     secretFile === undefined ? Buffer.from(text ?? defaultText) : readInput(secretFile, "secret");
   checkSecretSize(secret.length);
-  return { secret, chunkBytes: chunkBytes ?? defaultChunkBytes(secret.length) };
+  return { secret, chunkBytes: chunkBytes ?? defaultChunkBytes(secret) };
 }
 
 /** Returns a robot among `names`, which may include ranges, that is not one of the first `robots`. */

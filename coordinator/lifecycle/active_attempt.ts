@@ -38,7 +38,7 @@ export class ActiveAttempt {
     const { options, config, slots } = context;
     this.context = context;
     this.faults = context.inheritedFaults ?? options.faults;
-    this.report = new RunReport({ ...options, config, names: slots });
+    this.report = new RunReport({ ...options, config, names: slots, preview: context.preview });
     this.monitor = new RunMonitor(context, (event) => this.#onEvent(event));
   }
 

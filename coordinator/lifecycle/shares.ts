@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { isText } from "../terminal/secret_lines.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import { seededRandom } from "../../lib/random.ts";
 import { encodeUpdate } from "../../robots/secret/codec.ts";
@@ -22,8 +23,8 @@ const WORD_SPLIT_BYTES_MAX = 64 * 1024;
 const CHUNK_BYTES_DEFAULT = 4096;
 
 /** Chooses the chunk size for a secret, or returns `undefined` to split it into words. */
-export function defaultChunkBytes(secretBytes: number): number | undefined {
-  return secretBytes > WORD_SPLIT_BYTES_MAX ? CHUNK_BYTES_DEFAULT : undefined;
+export function defaultChunkBytes(secret: Uint8Array): number | undefined {
+  return secret.length > WORD_SPLIT_BYTES_MAX || !isText(secret) ? CHUNK_BYTES_DEFAULT : undefined;
 }
 
 /** @throws UserError (exit code 2) if the secret has too many words. */

@@ -4,16 +4,15 @@
  *
  * @module
  */
-import { isDeepStrictEqual } from "node:util";
 import { networkOf, type NetworkFaults } from "../../lib/faults/network_rules.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import { EventRecording, type EventRecordingOptions } from "../../ui/recording/event_recording.ts";
-import { groupOf } from "../../robots/redis/robot_groups.ts";
+import { KnownWordsTracker } from "../../ui/recording/word_records.ts";
 import { describeObstacle } from "../progress/progress_text.ts";
 import { RunTally } from "../progress/run_tally.ts";
 import type { RunMetadata } from "../../ui/web/client/run.ts";
-import type { KnownWordsRecord, PageSecret } from "../../ui/web/client/panel_data.ts";
+import type { PageSecret } from "../../ui/web/client/panel_data.ts";
 import type { LiveFeed } from "../../ui/web/live_feed.ts";
 import { formatDuration } from "../../lib/format.ts";
 
@@ -66,8 +65,7 @@ export class LiveRun {
   readonly #timer: NodeJS.Timeout;
   /** Inputs to the last metadata message, used for change detection. */
   #sentInputs: readonly unknown[] = [];
-  /** The latest published record of each node. */
-  readonly #knownWords = new Map<string, KnownWordsRecord>();
+  readonly #knownWords: KnownWordsTracker;
   #ending: string | undefined;
   #lastEventMs = monotonicNowMs();
   #ticksPausedAtMs = -Infinity;
@@ -79,6 +77,8 @@ export class LiveRun {
     this.#options = options;
     this.#recording = new EventRecording(options);
     this.tally = new RunTally(options.names, options.layout);
+    const { secret, startedAtMs, layout } = options;
+    this.#knownWords = new KnownWordsTracker(secret?.wordCount ?? 0, startedAtMs, layout);
     this.#historyStartMs = options.startedAtMs;
     this.#sendMetadata(true, monotonicNowMs() - REORDER_WINDOW_MS);
     this.#timer = setInterval(
@@ -98,7 +98,8 @@ export class LiveRun {
     this.tally.apply(event);
     if (this.#options.secret === undefined) return;
     if (event.kind === "stuck" || event.kind === "warning") this.#publishWarnings();
-    this.#publishKnownWords(event);
+    const record = this.#knownWords.apply(event);
+    if (record !== undefined) this.#options.feed.publish("words", record);
   }
 
   /** Notes that Redis has just shown all tick queues as paused. Robots then have nothing to report. */
@@ -123,27 +124,6 @@ export class LiveRun {
   /** Stops publishing without announcing an outcome. */
   close(): void {
     clearInterval(this.#timer);
-  }
-
-  /** Tells browsers which words a node's reporting robot knows, whenever that changes. */
-  #publishKnownWords({ kind, robot, atMs, knownWords }: HearsayEvent): void {
-    if (!knownWords && kind !== "died" && kind !== "winner") return;
-    const { feed, layout, secret, startedAtMs } = this.#options;
-    const node = layout === undefined ? robot : groupOf(layout, robot);
-    const before = this.#knownWords.get(node);
-    if (kind === "died" && robot !== node && robot !== before?.robot) return;
-    if (kind !== "died" && before?.isWinner) return;
-    const record: KnownWordsRecord = {
-      atS: Math.max(0, (atMs ?? 0) - startedAtMs) / 1000,
-      node,
-      robot: knownWords?.robot || robot,
-      isWinner: kind === "winner",
-      count: kind === "winner" ? secret!.wordCount : (knownWords?.count ?? 0),
-      bitset: [...(knownWords?.bitset ?? [])],
-    };
-    if (isDeepStrictEqual({ ...before, atS: record.atS }, record)) return;
-    this.#knownWords.set(node, record);
-    feed.publish("words", record);
   }
 
   #publishWarnings(): void {
@@ -199,7 +179,7 @@ export class LiveRun {
     } satisfies LiveMetadata);
     if (!isFresh || secret === undefined) return;
     feed.publish("secret", secret);
-    for (const record of this.#knownWords.values()) feed.publish("words", record);
+    for (const record of this.#knownWords.latest.values()) feed.publish("words", record);
     this.#publishWarnings();
   }
 

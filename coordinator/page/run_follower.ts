@@ -6,7 +6,7 @@
 import { resolve } from "node:path";
 import { pluralize } from "../../lib/format.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
-import { REPORTED_WORDS_MAX } from "../../robots/process/event_reporter.ts";
+import { pageSecret } from "../../ui/recording/word_records.ts";
 import { retryFor, sleep } from "../../lib/platform/deadline.ts";
 import type { EventReader } from "../../robots/redis/event_stream.ts";
 import { groupNames } from "../../robots/redis/robot_groups.ts";
@@ -83,9 +83,7 @@ export class RunFollower {
     const started = await this.#waitForStart();
     if (started === undefined) return;
     const preview = await retryFor(PREVIEW_TIMEOUT_MS, () => store.preview()).catch(ignoreOutage);
-    const { wordCount } = started.config.secret;
-    const shownCount = Math.min(wordCount, REPORTED_WORDS_MAX);
-    const secret = { wordCount, shownCount, words: preview ?? null };
+    const secret = pageSecret(started.config.secret.wordCount, preview);
     this.#show(started, secret);
     const probe = new RedisProbe(redisUrl, store, started.config, feed, () =>
       this.#live?.onTicksPaused(),

@@ -8,6 +8,8 @@ import { familyOf } from "../../lib/faults/plan.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import { buildRealRunMetadata } from "../../ui/recording/run_metadata.ts";
 import { EventRecording } from "../../ui/recording/event_recording.ts";
+import { pageSecret, WordRecording } from "../../ui/recording/word_records.ts";
+import { pieceName } from "../../lib/knowledge.ts";
 import { shellQuote } from "../../ui/terminal/printable.ts";
 import { describeConvergence, describeLostAttempts, type RunResult } from "./run_result.ts";
 import { simCommandOf } from "./sim_command.ts";
@@ -26,6 +28,8 @@ export interface RunReportOptions extends Pick<
 > {
   readonly config: RunConfig;
   readonly names: readonly string[];
+  /** The text of the first words. Without it, the report has only their indexes. */
+  readonly preview?: readonly string[] | undefined;
 }
 
 export class RunReport {
@@ -33,6 +37,7 @@ export class RunReport {
   readonly remarks: string[] = [];
   readonly #options: RunReportOptions;
   #recording: EventRecording | undefined;
+  #words: WordRecording | undefined;
   /** Events from before time zero was known. */
   readonly #earlyEvents: HearsayEvent[] = [];
 
@@ -44,26 +49,34 @@ export class RunReport {
   start(startedAtMs: number): void {
     const options = this.#options;
     this.#recording ??= new EventRecording({ ...options, startedAtMs, layout: options.config });
-    for (const event of this.#earlyEvents.splice(0)) this.#recording.apply(event);
+    const secret = pageSecret(options.config.secret.wordCount, options.preview);
+    this.#words ??= new WordRecording(secret, startedAtMs, options.config);
+    for (const event of this.#earlyEvents.splice(0)) this.onEvent(event);
   }
 
   onEvent(event: HearsayEvent): void {
     if (this.#recording === undefined) this.#earlyEvents.push(event);
     else this.#recording.apply(event);
+    this.#words?.apply(event);
   }
 
   page(result: RunResult, problems: readonly string[]): Promise<string> {
     const recording = this.#recording;
-    if (recording === undefined) throw new Error("cannot render the report: call start() first");
+    const words = this.#words;
+    if (!recording || !words) throw new Error("cannot render the report: call start() first");
     const { config } = this.#options;
     const { winner, elapsedMs, measurements, overload, messages, restarts } = result;
     const block = recording.take();
     const metadata = buildRealRunMetadata(config, recording, elapsedMs);
+    // Robots gossip until they hear of the end, and the figures include what they learn meanwhile.
+    const endS = Math.max(metadata.endS, recording.lastRecordS);
+    const { wordCount, bytes } = config.secret;
+    const size = `${pluralize(wordCount, pieceName(config))} (${pluralize(bytes, "byte")})`;
     const { messageCount, isGrouped } = recording;
-    const samplingNote = `The diagrams omit some of the ${pluralize(messages.sent, "message")} because busy robots report only a sample.`;
+    const samplingNote = `The diagrams and paths omit some of the ${pluralize(messages.sent, "message")}, because there were too many to record.`;
     return reportPage({
       kind: "runReport",
-      title: `${result.run}: ${pluralize(config.robots, "robot")}, seed ${result.seed}`,
+      title: `${result.run}: ${pluralize(config.robots, "robot")}, seed ${result.seed}, ${size}`,
       isGood: problems.length === 0,
       verdict:
         winner === null
@@ -79,6 +92,9 @@ export class RunReport {
             ]
           : []),
         ...(!isGrouped && messageCount < messages.sent ? [samplingNote] : []),
+        ...(words.isFull
+          ? ["The secret and the paths omit the end of the run, because it was too long to record."]
+          : []),
         ...this.#reproductionCaveats(result),
       ],
       measurements,
@@ -95,7 +111,8 @@ export class RunReport {
       command: this.#command(result),
       simulation: simCommandOf(config, this.#options.faults),
       faults: result.faults,
-      metadata: { ...metadata, ...recording.nodeMetadata },
+      metadata: { ...metadata, ...recording.nodeMetadata, endS },
+      words: words.finish((id) => recording.indexOf(id)),
       blocks: [block],
     });
   }

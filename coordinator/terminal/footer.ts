@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { pieceName } from "../../lib/knowledge.ts";
 import { pluralize, formatThousands, formatDuration, progressPercent } from "../../lib/format.ts";
 import type { RunView } from "./run_view.ts";
 import { type Glyphs, sparkline } from "../../ui/terminal/glyphs.ts";
@@ -25,7 +26,7 @@ export function knownFraction({ tally, config }: Pick<RunView, "tally" | "config
 
 /** Describes {@linkcode knownFraction}: `12% of words known`. */
 export function describeKnown(view: RunView): string {
-  return `${progressPercent(knownFraction(view))} of words known`;
+  return `${progressPercent(knownFraction(view))} of ${pieceName(view.config)}s known`;
 }
 
 /** Tells the user how to start a paused run, or returns `undefined` if it is not paused. */
@@ -74,7 +75,7 @@ export function convergenceLine(
   const isEarly = tally.complete === 0 && (view.config.robotsPerProcess ?? 1) > 1;
   const text = isEarly
     ? `  ${describeKnown(view)}`
-    : `  ${formatRobotCount(tally.complete, tally)} know every word${since}`;
+    : `  ${formatRobotCount(tally.complete, tally)} know every ${pieceName(view.config)}${since}`;
   const available = Math.max(SPARKLINE_COLUMNS_MIN, columns - LABEL_COLUMNS - text.length);
   return [
     label("knowledge"),

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { pieceName } from "../../lib/knowledge.ts";
 import type { RunState } from "../../robots/redis/run_config.ts";
 import { describeMissing } from "../progress/progress_text.ts";
 import { runClockMs, type RunView } from "./run_view.ts";
@@ -105,7 +106,7 @@ export function frame(view: RunView, options: FrameOptions): TerminalLine[] {
     titleLine(view, options),
     ...settings,
     ...notices.slice(0, noticeLineCount),
-    ...robotLines(rows, { columns, lines: tableLines, glyphs }),
+    ...robotLines(rows, { columns, lines: tableLines, glyphs, unit: pieceName(view.config) }),
     ...gap,
     convergenceLine(view, options),
     ...messages,
@@ -145,7 +146,7 @@ function settingsLine({ config }: RunView, columns: number, { separator }: Glyph
     pluralize(robots, "robot"),
     `${exchange} with ${pluralize(fanout, "peer")} every ${formatDuration(gossipMs)}`,
     `quiet ${formatDuration(quietMs)}`,
-    `${copies} ${copies === 1 ? "copy" : "copies"} per word`,
+    `${copies} ${copies === 1 ? "copy" : "copies"} per ${pieceName(config)}`,
   ].map((part) => span(part, "dim"));
   return [span(" "), ...wrapItems(parts, columns - 1, separator)[0]!];
 }

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { pieceName } from "../../lib/knowledge.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import { describeKnown, describeNextStep, describePause } from "./footer.ts";
@@ -75,7 +76,7 @@ export class PlainView implements RunDisplay {
     if (kind === "warning") return this.#line(view, `warning: ${warningOf(event)}`);
     // A group emits `converged` repeatedly. The progress line counts its robots instead.
     if (kind === "converged" && groupSize(robot) === 1)
-      this.#line(view, `${robot} knows every word`);
+      this.#line(view, `${robot} knows every ${pieceName(view.config)}`);
     else if (kind === "winner") this.#line(view, `${robot} is the winner`);
     else if (kind === "hindered") this.#line(view, `${robot} ${event.reason}`);
     else if (kind === "stuck")
@@ -110,7 +111,7 @@ function describeProgress(view: RunView): string {
   // A count of zero is uninformative while robots start, and misleading once the file is written.
   const showsCount = tally.complete > 0 || (tally.missing === 0 && tally.written === undefined);
   const parts = [
-    showsCount && `${formatRobotCount(tally.complete, tally)} know every word`,
+    showsCount && `${formatRobotCount(tally.complete, tally)} know every ${pieceName(view.config)}`,
     describeDown(tally),
     describeWaiting(tally),
     nextStep ?? describeKnown(view),

@@ -24,6 +24,8 @@ export interface RobotRow {
 }
 
 export interface TableSpace {
+  /** The term for a piece of the secret. @default "word" */
+  readonly unit?: string;
   readonly columns: number;
   readonly lines: number;
   readonly glyphs: Glyphs;
@@ -90,6 +92,7 @@ function leastAdvanced(rows: readonly RobotRow[], count: number): Set<RobotRow> 
 }
 
 interface Layout {
+  readonly wordsTitle: string;
   readonly glyphs: Glyphs;
   readonly name: number;
   readonly bar: number;
@@ -99,9 +102,14 @@ interface Layout {
   readonly host: number;
 }
 
-function layoutOf(rows: readonly RobotRow[], { columns, glyphs }: TableSpace): Layout {
+function layoutOf(
+  rows: readonly RobotRow[],
+  { columns, glyphs, unit = "word" }: TableSpace,
+): Layout {
+  const wordsTitle = `${unit}s`;
   const hosts = [...new Set(rows.map(({ host }) => host))].filter((host) => host !== "");
   const layout = {
+    wordsTitle,
     glyphs,
     name: widest(
       rows.map((row) => row.name),
@@ -110,7 +118,7 @@ function layoutOf(rows: readonly RobotRow[], { columns, glyphs }: TableSpace): L
     ),
     words: widest(
       rows.map(({ total }) => `${total}/${total}`),
-      5,
+      wordsTitle.length,
       21,
     ),
     inbox: widest(
@@ -146,7 +154,7 @@ function titleLine(layout: Layout): TerminalLine {
   const { name, bar: barColumns, words, inbox, host } = layout;
   const text = [
     ` ${"robot".padEnd(name)} ${"knows".padEnd(barColumns + 5)}`,
-    "words".padStart(words),
+    layout.wordsTitle.padStart(words),
     "inbox".padStart(inbox),
     "restarts",
     ...(host > 0 ? ["host"] : []),

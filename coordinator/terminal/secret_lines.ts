@@ -6,7 +6,7 @@
  */
 import { isUtf8 } from "node:buffer";
 import { formatThousands, pluralize } from "../../lib/format.ts";
-import { REPORTED_WORDS_MAX } from "../../robots/process/event_reporter.ts";
+import { pieceName, REPORTED_WORDS_MAX } from "../../lib/knowledge.ts";
 import { Bitset } from "../../robots/secret/bitset.ts";
 import type { Glyphs } from "../../ui/terminal/glyphs.ts";
 import { lineWidth, span, type TerminalLine, type TextSpan } from "../../ui/terminal/line.ts";
@@ -36,15 +36,20 @@ export interface RevealedWords {
   readonly added: ReadonlySet<number>;
 }
 
+/** Checks whether a secret is text, as opposed to a binary file. */
+export function isText(secret: Uint8Array): boolean {
+  return isUtf8(secret) && !secret.includes(0);
+}
+
 /**
  * Converts the first words of a secret to short, printable strings that can be concatenated. A
  * secret that is not text is shown in hexadecimal.
  */
 export function previewSecret(secret: Uint8Array, words: readonly Uint8Array[]): string[] {
-  const isText = isUtf8(secret) && !secret.includes(0);
+  const isBinary = !isText(secret);
   const decoder = new TextDecoder();
   return words.slice(0, REPORTED_WORDS_MAX).map((word) => {
-    if (!isText) {
+    if (isBinary) {
       const hex = Buffer.from(word.subarray(0, BINARY_BYTES_MAX)).toString("hex");
       return word.length > BINARY_BYTES_MAX ? `${hex}... ` : `${hex} `;
     }
@@ -152,7 +157,7 @@ export function secretLines(
   const progress =
     revealed === undefined
       ? "no robot is running"
-      : `${plainText(revealed.robot)} knows ${formatThousands(revealed.count)} of ${pluralize(wordCount, "word")}`;
+      : `${plainText(revealed.robot)} knows ${formatThousands(revealed.count)} of ${pluralize(wordCount, pieceName(config))}`;
   const heading = [
     span(" secret     ", "dim"),
     span(progress, revealed?.count === wordCount ? "green" : "bold"),

@@ -5,7 +5,7 @@
  * @module
  */
 import { messageId, numberOf, type Origin, type RobotId } from "../../lib/ids.ts";
-import { toWordSet } from "../../lib/knowledge.ts";
+import { REPORTED_WORDS_MAX, toWordSet } from "../../lib/knowledge.ts";
 import { Timeline } from "../../lib/measurements.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import {
@@ -19,9 +19,6 @@ import { groupSize } from "../redis/robot_groups.ts";
 import type { RunStore } from "../redis/run_store.ts";
 import type { Bitset } from "../secret/bitset.ts";
 import type { SecretUpdate } from "../secret/secret_replica.ts";
-
-/** Number of leading words whose positions are reported. No view has room for more. */
-export const REPORTED_WORDS_MAX = 1024;
 
 /** Maximum number of events buffered while Redis is unavailable. The oldest are dropped first. */
 const BUFFERED_EVENTS_MAX = 5000;

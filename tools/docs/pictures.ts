@@ -55,7 +55,7 @@ try {
       height: 1080,
       isDark: true,
     },
-    { file: "report.png", url: pathToFileURL(report).href, round: 3, height: 1240 },
+    { file: "report.png", url: pathToFileURL(report).href, round: 3, height: 1500 },
   ];
   for (const { file, url, round, height, isDark } of pictures) {
     const colorScheme = isDark === undefined ? "light" : "dark";
@@ -76,6 +76,7 @@ try {
     );
     await page.screenshot({ path: join(IMAGES, file) });
   }
+  await captureReportParts(report);
   await captureCheck();
   await captureRun(browser, directory, join(IMAGES, "watch.png"));
   await captureStatusPages(browser, IMAGES);
@@ -96,4 +97,22 @@ async function captureCheck(): Promise<void> {
   const page = await browser.newPage({ viewport: { width: 900, height: 700 } });
   await page.goto(pathToFileURL(join(directory, "check.html")).href);
   await page.screenshot({ path: join(IMAGES, "check.png") });
+}
+
+/** Captures a word's path in the report of a small run, and the distribution of a large run. */
+async function captureReportParts(report: string): Promise<void> {
+  const page = await browser.newPage({
+    viewport: { width: WIDTH, height: 900 },
+    reducedMotion: "reduce",
+  });
+  await page.goto(pathToFileURL(report).href);
+  await page.selectOption("#robot", "r3");
+  await page.fill("#word", "7");
+  await page.locator("#follow").screenshot({ path: join(IMAGES, "word-path.png") });
+  const large = join(directory, "large.html");
+  execFileSync(process.execPath, [HEARSAY, "sim", "--robots", "10000", "--report", large]);
+  await page.goto(pathToFileURL(large).href);
+  await page.waitForSelector("#distribution");
+  await page.click("#axis", { position: { x: 450, y: 50 } });
+  await page.locator(".player").screenshot({ path: join(IMAGES, "distribution.png") });
 }

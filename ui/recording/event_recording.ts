@@ -5,11 +5,21 @@
  */
 import { type GroupLayout, groupOf, groupSize } from "../../robots/redis/robot_groups.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
+import {
+  emptyHistogram,
+  indexesOf,
+  knowledgeLevel,
+  pieceName,
+  type WordSet,
+} from "../../lib/knowledge.ts";
+import { samplesOf } from "../../lib/measurements.ts";
+import type { RunConfig } from "../../robots/redis/run_config.ts";
 import { BlockWriter } from "../web/block_writer.ts";
 import type { Condition } from "../web/client/robots.ts";
 import type { RunBlock, RunMetadata } from "../web/client/run.ts";
 import { countsMemberRestarts, progressOf } from "./event_progress.ts";
 import { PlanHistory } from "./plan_history.ts";
+import { wordRanges } from "./word_records.ts";
 
 /** Type of the messages that carry words of the secret. */
 export const PAYLOAD = "words";
@@ -35,9 +45,11 @@ const OUTCOME_BY_KIND = {
   duplicated: "duplicated",
   lost: "loss",
   rejected: "refused",
+  corrupted: "corrupted",
+  truncated: "corrupted",
 } as const;
 
-const NO_PROGRESS = { known: 0, complete: 0 };
+const NO_PROGRESS = { known: 0, histogram: [] };
 
 type MessageKind = keyof typeof OUTCOME_BY_KIND;
 
@@ -48,6 +60,7 @@ interface MessageRecord {
   readonly robot: string;
   readonly peer: string;
   readonly hasUpdate: boolean;
+  readonly words: WordSet | null | undefined;
   readonly isPartitioned: boolean;
 }
 
@@ -56,7 +69,20 @@ interface RobotRecord {
   readonly robot: string;
   readonly condition?: Condition;
   readonly known?: number;
-  readonly complete?: number;
+  readonly histogram?: readonly number[];
+  readonly generation: number;
+}
+
+interface TickRecord {
+  readonly atMs: number;
+  readonly ticks: number;
+}
+
+interface NodeState {
+  condition: Condition;
+  known: number;
+  histogram: readonly number[];
+  generation?: number;
 }
 
 export interface EventRecordingOptions {
@@ -65,7 +91,7 @@ export interface EventRecordingOptions {
   /** Robot names in display order. Robots discovered later are appended. */
   readonly names: readonly string[];
   /** Assignment of robots to groups. Each group is one node. @default no groups */
-  readonly layout?: GroupLayout;
+  readonly layout?: GroupLayout & Pick<RunConfig, "chunkBytes">;
 }
 
 /** Buffers the events of a real run and emits them as time-ordered blocks. */
@@ -75,7 +101,7 @@ export class EventRecording {
   readonly plans: PlanHistory;
   readonly #options: EventRecordingOptions;
   #writer = new BlockWriter();
-  readonly #robots: { condition: Condition; known: number; complete: number }[];
+  readonly #robots: NodeState[];
   readonly #slotByName: Map<string, number>;
   readonly #sent = new Set<string>();
   /** Events that are waiting for the `sent` event of the same message, keyed by message ID. */
@@ -84,7 +110,12 @@ export class EventRecording {
   readonly #startTimes = new Map<string, number>();
   #firstSentAtMs = Infinity;
   #takenUntilMs = -Infinity;
-  #pending: (MessageRecord | RobotRecord)[] = [];
+  #pending: (MessageRecord | RobotRecord | TickRecord)[] = [];
+  /** The highest sequence number of each generation of each process. */
+  readonly #lastSeqs = new Map<string, number>();
+  #ticks = 0;
+  #lastUs = 0;
+  #isWritten = false;
 
   constructor(options: EventRecordingOptions) {
     this.#options = options;
@@ -124,8 +155,22 @@ export class EventRecording {
     return (this.#options.layout?.robotsPerProcess ?? 1) > 1;
   }
 
-  get nodeMetadata(): Pick<RunMetadata, "nodes" | "groupSizes"> {
-    return { nodes: this.names, ...(this.isGrouped && { groupSizes: this.names.map(groupSize) }) };
+  get nodeMetadata(): Pick<RunMetadata, "nodes" | "groupSizes" | "isReported"> {
+    return {
+      nodes: this.names,
+      isReported: true,
+      ...(this.isGrouped && { groupSizes: this.names.map(groupSize) }),
+    };
+  }
+
+  /** Time from the start of the run until the latest record in a block, in seconds. */
+  get lastRecordS(): number {
+    return this.#lastUs / 1e6;
+  }
+
+  /** Returns the index that the page gives to a message, if a block has covered it. */
+  indexOf(messageId: string): number | undefined {
+    return this.#writer.indexOf(messageId);
   }
 
   /** Whether the message limit has been reached. */
@@ -140,7 +185,11 @@ export class EventRecording {
     const node = layout === undefined ? event.robot : groupOf(layout, event.robot);
     // Of the events about one member, only a win changes how its group is displayed.
     if (node !== event.robot && kind !== "written") return;
-    if (countsMemberRestarts(event)) return;
+    if (countsMemberRestarts(event) || (node === event.robot && this.#isResent(event))) return;
+    if (kind === "measured") return this.#bufferTicks(event);
+    // As in the summary, a process that exits after the result is written keeps its progress.
+    if (kind === "written") this.#isWritten = true;
+    if (kind === "died" && this.#isWritten && event.cause !== "host-gone") return;
     if (kind === "sent") {
       const atMs = (event.atMs ?? 0) - (event.passages?.[0]?.agoMs ?? BATCH_MS);
       this.#firstSentAtMs = Math.min(this.#firstSentAtMs, atMs);
@@ -152,7 +201,7 @@ export class EventRecording {
     // A membership event describes the state of a peer, not of the node that reported the event.
     const robot = (MEMBERSHIP_EVENTS.includes(kind) && event.peers?.[0]) || node;
     const condition = CONDITIONS[kind];
-    const progress = condition === "down" ? NO_PROGRESS : progressOf(event);
+    const progress = condition === "down" ? NO_PROGRESS : this.#progressOf(event);
     if (condition === undefined && progress === undefined) return;
     if (kind === "started" && !this.#startTimes.has(robot))
       this.#startTimes.set(robot, event.atMs ?? 0);
@@ -161,8 +210,7 @@ export class EventRecording {
       robot,
       ...(condition !== undefined && { condition }),
       ...progress,
-      // In a large group, the rounded mean stays 0 for half of the run.
-      ...(event.knownSum && { known: event.knownSum / groupSize(node) }),
+      generation: layout === undefined || node !== event.robot ? 0 : (event.generation ?? 0),
     });
   }
 
@@ -176,7 +224,9 @@ export class EventRecording {
     this.#pending = this.#pending.filter(({ atMs }) => atMs > untilMs);
     for (const record of due) {
       if ("kind" in record) this.#writeMessage(record);
+      else if ("ticks" in record) this.#writeTicks(record);
       else this.#writeRobot(record);
+      this.#lastUs = Math.max(this.#lastUs, this.#toElapsedUs(record.atMs));
     }
     return this.#writer.take();
   }
@@ -189,9 +239,44 @@ export class EventRecording {
     this.#writer = new BlockWriter();
     this.#sent.clear();
     this.#early.clear();
-    for (const [slot, { condition, known, complete }] of this.#robots.entries()) {
-      this.#writer.robot(this.#toElapsedUs(atMs), slot, condition, known, complete);
-    }
+    for (const slot of this.#robots.keys()) this.#writeState(atMs, slot);
+    if (this.#ticks > 0) this.#writeTicks({ atMs, ticks: 0 });
+  }
+
+  /** Checks whether a robot process has sent the event before, because Redis did not confirm it. */
+  #isResent({ robot, generation, seq }: HearsayEvent): boolean {
+    if (!seq || this.#options.layout === undefined) return false;
+    const key = `${robot} ${generation}`;
+    if (seq <= (this.#lastSeqs.get(key) ?? 0)) return true;
+    this.#lastSeqs.set(key, seq);
+    return false;
+  }
+
+  #progressOf(event: HearsayEvent): Pick<RobotRecord, "known" | "histogram"> | undefined {
+    const progress = progressOf(event);
+    if (progress === undefined) return undefined;
+    const { known, knownSum, total } = progress;
+    if (!this.isGrouped) return { known };
+    const size = groupSize(event.robot);
+    if (size === 1)
+      return { known, histogram: emptyHistogram().with(knowledgeLevel(known, total), 1) };
+    // The other events of a group's batch have the same progress, but an earlier time.
+    return event.histogram?.length
+      ? { known: knownSum / size, histogram: event.histogram }
+      : undefined;
+  }
+
+  #bufferTicks(event: HearsayEvent): void {
+    // Rounds are counted over the configured robots, without those that joined later.
+    if ((this.#slotByName.get(event.robot) ?? Infinity) >= this.#options.names.length) return;
+    for (const { atMs, ticks } of samplesOf(event))
+      if (ticks > 0) this.#pending.push({ atMs, ticks });
+  }
+
+  #writeTicks({ atMs, ticks }: TickRecord): void {
+    const { layout, names } = this.#options;
+    this.#ticks += ticks;
+    this.#writer.rounds(this.#toElapsedUs(atMs), this.#ticks / (layout?.robots ?? names.length));
   }
 
   #bufferMessages(event: HearsayEvent, kind: MessageKind): void {
@@ -204,7 +289,18 @@ export class EventRecording {
       if (peer === undefined) continue;
       const hasUpdate = passage?.hasUpdate ?? false;
       const occurredAtMs = (atMs ?? 0) - (passage?.agoMs ?? 0);
-      this.#pending.push({ atMs: occurredAtMs, kind, id, robot, peer, hasUpdate, isPartitioned });
+      const record = {
+        atMs: occurredAtMs,
+        kind,
+        id,
+        robot,
+        peer,
+        hasUpdate,
+        words: passage?.words,
+        isPartitioned,
+      };
+      const copies = Math.min(passage?.copies || 1, PENDING_RECORDS_MAX - this.#pending.length);
+      for (let copy = 0; copy < copies; copy++) this.#pending.push(record);
     }
   }
 
@@ -227,18 +323,22 @@ export class EventRecording {
     for (const each of waiting) this.#write(each, record.atMs);
   }
 
-  #write({ kind, id, robot, peer, hasUpdate, isPartitioned }: MessageRecord, atMs: number): void {
+  #write(
+    { kind, id, robot, peer, hasUpdate, words, isPartitioned }: MessageRecord,
+    atMs: number,
+  ): void {
     const [src, dest] = kind === "received" ? [peer, robot] : [robot, peer];
     const outcome = isPartitioned && kind === "lost" ? "cut" : OUTCOME_BY_KIND[kind];
-    const type = hasUpdate ? PAYLOAD : "summary";
+    const type = hasUpdate ? `${pieceName(this.#options.layout ?? {})}s` : "summary";
     this.#writer.message(this.#toElapsedUs(atMs), outcome, id, {
       src,
       dest,
-      body: () => JSON.stringify({ type, id }),
+      body: () =>
+        JSON.stringify({ type, id, ...(words && { [type]: wordRanges(indexesOf(words)) }) }),
     });
   }
 
-  #writeRobot({ atMs, robot, condition, known, complete }: RobotRecord): void {
+  #writeRobot({ atMs, robot, condition, known, histogram, generation }: RobotRecord): void {
     let slot = this.#slotByName.get(robot);
     if (slot === undefined) {
       slot = this.names.push(robot) - 1;
@@ -246,12 +346,26 @@ export class EventRecording {
       this.#robots.push({ condition: "up", ...NO_PROGRESS });
     }
     const state = this.#robots[slot]!;
+    // The death of a process can be noticed after its successor has started.
+    if (generation > 0 && generation < (state.generation ?? 0)) return;
+    if (generation > 0) state.generation = generation;
     // Other members of the winner's group may become quiescent after the win.
     if (state.condition !== "winner" || condition !== "done")
       state.condition = condition ?? state.condition;
     state.known = known ?? state.known;
-    state.complete = complete ?? state.complete;
-    this.#writer.robot(this.#toElapsedUs(atMs), slot, state.condition, state.known, state.complete);
+    state.histogram = histogram ?? state.histogram;
+    this.#writeState(atMs, slot);
+  }
+
+  #writeState(atMs: number, slot: number): void {
+    const { condition, known, histogram } = this.#robots[slot]!;
+    this.#writer.robot(
+      this.#toElapsedUs(atMs),
+      slot,
+      condition,
+      known,
+      this.isGrouped ? histogram : undefined,
+    );
   }
 
   /** Converts a timestamp to microseconds since the start of the run. */

@@ -67,16 +67,32 @@ export class BlockWriter {
   /**
    * Records a robot's new state and the number of words it knows.
    *
-   * @param complete Number of the node's robots that know every word. Pass it in every call or in none.
+   * @param histogram A group's robots at each level of knowledge. Pass it in every call or in none.
    */
-  robot(atUs: number, robot: number, condition: Condition, known: number, complete?: number): void {
+  robot(
+    atUs: number,
+    robot: number,
+    condition: Condition,
+    known: number,
+    histogram?: readonly number[],
+  ): void {
     const block = this.#robots;
     block.stepsUs.push(atUs - this.#robotUs);
     block.robots.push(robot);
     block.conditions.push(CONDITIONS.indexOf(condition));
     block.known.push(known);
-    if (complete !== undefined) (block.complete ??= []).push(complete);
+    if (histogram !== undefined) (block.histograms ??= []).push(histogram);
     this.#robotUs = atUs;
+  }
+
+  /** Records the mean number of ticks that the robots have run so far. */
+  rounds(atUs: number, rounds: number): void {
+    (this.#robots.rounds ??= []).push([atUs, Number(rounds.toFixed(4))]);
+  }
+
+  /** Returns the index that the page gives to a message, if it has been recorded. */
+  indexOf(id: string): number | undefined {
+    return this.#indexes.get(id);
   }
 
   /** Returns the current block and starts a new one. */

@@ -60,6 +60,7 @@ export function playerElements(
   return markup(`<section class="player" aria-label="Player">
 <div id="rings" data-noun="${noun}"></div>
 <p id="about" class="hint" aria-live="polite"></p>
+<table id="distribution" aria-label="Distribution of knowledge" hidden><thead><tr><th scope="col">words known</th><th scope="col" colspan="2">robots</th></tr></thead><tbody></tbody></table>
 <div class="transport">
 <button type="button" id="back" aria-label="Previous event"><svg viewBox="0 0 16 16" aria-hidden="true"><path d="M3 3v10M13 3 6 8l7 5z"/></svg></button>
 <button type="button" id="play" aria-label="Play"><svg viewBox="0 0 16 16" aria-hidden="true"><path class="to-play" d="M4 2.5 13.5 8 4 13.5z"/><path class="to-pause" d="M4 3h3v10H4zM9.5 3h3v10h-3z"/></svg></button>
@@ -68,6 +69,7 @@ export function playerElements(
 <span id="time"><span id="round"></span> <span id="seconds"></span></span>
 </div>
 <canvas id="axis" tabindex="0" role="slider" aria-label="Time" aria-valuemin="0" aria-valuenow="0"></canvas>
+<p id="bands" class="hint" hidden>Shares of all robots over time, in the colors of the bars: the stronger the color, the more a robot knows. Drag along the chart to see the numbers.</p>
 <ul class="legend">${legend}</ul>
 </section>`);
 }

@@ -10,16 +10,24 @@ import type { DeliveryOutcome } from "../../../ui/web/client/delivery_outcome.ts
 import type { Condition } from "../../../ui/web/client/robots.ts";
 import type { RunBlock } from "../../../ui/web/client/run.ts";
 import { PAYLOAD } from "../../../ui/recording/event_recording.ts";
+import { senderOf, wordRanges } from "../../../ui/recording/word_records.ts";
+import type { Learning } from "../../../ui/web/client/panel_data.ts";
 import { ranges } from "../../../ui/terminal/printable.ts";
 import type { RobotScenario } from "../robots/scenario.ts";
 import type { MessageStep, MessageRoute, SimulationStep } from "../core/step.ts";
 
 export class RunRecording {
+  /** What each robot has learned, and from which message. */
+  readonly learnings: Learning[] = [];
   readonly #scenario: RobotScenario;
   readonly #emit: (block: RunBlock) => void;
   readonly #writer = new BlockWriter();
   readonly #conditions: Condition[];
-  readonly #known: number[];
+  readonly #known: (readonly number[])[];
+  readonly #generations: number[] = [];
+  /** The latest message that was received. A `learned` step directly follows its `received` step. */
+  #receivedId = "";
+  #ticks = 0;
 
   /**
    * Creates an empty recording.
@@ -30,7 +38,7 @@ export class RunRecording {
     this.#scenario = scenario;
     this.#emit = emit;
     this.#conditions = Array.from({ length: scenario.robots }, () => "down");
-    this.#known = Array.from({ length: scenario.robots }, () => 0);
+    this.#known = Array.from({ length: scenario.robots }, () => []);
   }
 
   /**
@@ -41,13 +49,20 @@ export class RunRecording {
     const atUs = Math.round(step.atMs * 1000);
     switch (step.kind) {
       case "generation-started":
-        this.#change(atUs, step.robot, "up", step.knows?.length ?? 0);
+        this.#generations[step.robot] = step.generation;
+        this.#learn(atUs, step.robot, step.knows);
+        this.#change(atUs, step.robot, "up");
         break;
       case "generation-ended":
-        this.#change(atUs, step.robot, "down", 0);
+        this.#known[step.robot] = [];
+        this.#change(atUs, step.robot, "down");
         break;
       case "learned":
-        this.#change(atUs, step.robot, this.#conditions[step.robot]!, step.knows?.length ?? 0);
+        this.#learn(atUs, step.robot, step.knows, this.#receivedId);
+        this.#change(atUs, step.robot, this.#conditions[step.robot]!);
+        break;
+      case "ticked":
+        this.#writer.rounds(atUs, ++this.#ticks / this.#scenario.robots);
         break;
       case "done":
       case "paused":
@@ -61,6 +76,7 @@ export class RunRecording {
         break;
       case "sent":
       case "received":
+        if (step.kind === "received") this.#receivedId = step.messageId;
         this.#message(atUs, step.kind, step);
         break;
       case "lost":
@@ -88,10 +104,22 @@ export class RunRecording {
     this.#emit(this.#writer.take());
   }
 
-  #change(atUs: number, robot: number, condition: Condition, known = this.#known[robot]!): void {
+  #change(atUs: number, robot: number, condition: Condition): void {
     this.#conditions[robot] = condition;
-    this.#known[robot] = known;
-    this.#writer.robot(atUs, robot, condition, known);
+    this.#writer.robot(atUs, robot, condition, this.#known[robot]!.length);
+  }
+
+  #learn(atUs: number, robot: number, knows: readonly number[] = [], messageId?: string): void {
+    const before = new Set(this.#known[robot]);
+    this.#known[robot] = knows;
+    this.learnings.push({
+      atS: atUs / 1e6,
+      robot: robotName(robot),
+      generation: this.#generations[robot]!,
+      words: wordRanges(knows.filter((word) => !before.has(word))),
+      known: knows.length,
+      ...(messageId && { from: senderOf(messageId), message: this.#writer.indexOf(messageId) }),
+    });
   }
 
   #message(
@@ -125,7 +153,7 @@ function bodyOf(step: MessageStep | MessageRoute): string {
   const type = update !== undefined ? PAYLOAD : wantsUpdate ? "request" : "summary";
   return JSON.stringify({
     type,
-    ...(update !== undefined && { words: ranges(update) }),
+    ...(update !== undefined && { words: wordRanges(update) }),
     ...(summary !== undefined && { knows: ranges(summary) }),
   });
 }

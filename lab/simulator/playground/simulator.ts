@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { robotName } from "../../../lib/ids.ts";
+import { knownWordsOf } from "../../../ui/web/client/word_spread.ts";
 import type { KnownWordsRecord } from "../../../ui/web/client/panel_data.ts";
 import type { Recorder, SimulationStep } from "../core/step.ts";
 import { buildRunMetadata } from "../../../ui/recording/run_metadata.ts";
@@ -44,19 +44,11 @@ function recordRun(
 ): SimulatedRun {
   const blocks: RunBlock[] = [];
   const recording = new RunRecording(scenario, (block) => blocks.push(block));
-  const knownWords: KnownWordsRecord[] = [];
   const recorder: Recorder = (step) => {
     if (!hiddenKinds.includes(step.kind)) recording.step(step);
-    if (step.kind !== "generation-started" && step.kind !== "learned") return;
-    const { atMs, knows = [] } = step;
-    const robot = robotName(step.robot);
-    const bitset = Array.from({ length: Math.ceil(scenario.words / 8) }, () => 0);
-    for (const word of knows) bitset[word >> 3]! |= 1 << (word & 7);
-    // Round the time as the recording does, so that the words and the ring change together.
-    const atS = Math.round(atMs * 1000) / 1e6;
-    knownWords.push({ atS, node: robot, robot, isWinner: false, count: knows.length, bitset });
   };
   const outcome = simulate(scenario, { recorder, checked: false });
   recording.end();
+  const knownWords = knownWordsOf(recording.learnings, scenario.words);
   return { metadata: buildRunMetadata(scenario, outcome.virtualMs), blocks, outcome, knownWords };
 }

@@ -43,10 +43,19 @@ type Untimed = SimulationStep extends infer S
     : never
   : never;
 
+/** Receives only the robots' progress, which costs far less than a {@linkcode Recorder}. */
+export interface KnowledgeListener {
+  /** Called when a robot runs a tick. */
+  ticked(atMs: number): void;
+  /** Called when a robot starts or learns words, and with `undefined` when it goes down. */
+  changed(atMs: number, robot: number, known: SecretSummary | undefined): void;
+}
+
 export interface SimulationObserverOptions<Summary, Update> {
   readonly population: Population<Summary, Update>;
   readonly faults: ScenarioFaults;
   readonly checkerSet: CheckerSet<GossipMessage<Summary, Update>> | undefined;
+  readonly progress?: KnowledgeListener | undefined;
   readonly recorder: Recorder | undefined;
 }
 
@@ -55,6 +64,7 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate> 
   readonly #checkerSet: CheckerSet<GossipMessage<Summary, Update>> | undefined;
   readonly #views: readonly RobotView[];
   readonly #population: Population<Summary, Update>;
+  readonly #progress: KnowledgeListener | undefined;
   readonly #recorder: Recorder | undefined;
   #nowUs = 0;
   #violationsRecorded = 0;
@@ -64,9 +74,10 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate> 
     this.#population = population;
     this.#checkerSet = checkerSet;
     this.#recorder = recorder;
+    this.#progress = options.progress;
     // Allocate a view of each robot only if checkers or a recorder need one. This saves memory in
     // runs with millions of robots.
-    const viewCount = checkerSet !== undefined || recorder !== undefined ? population.size : 0;
+    const viewCount = checkerSet || recorder || options.progress ? population.size : 0;
     const clockMs = (robot: number): number => faults.clockMs(robot, this.#nowUs);
     this.#views = Array.from({ length: viewCount }, (_, robot) =>
       population.view(robot, () => clockMs(robot)),
@@ -102,6 +113,7 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate> 
 
   started(robot: number, generation: number): void {
     this.#hash.add(TAG.began, robot ^ (generation << 20), this.#nowUs);
+    this.#progress?.changed(this.#nowMs, robot, this.#views[robot]!.known);
     this.#checkerSet?.generationStarted(this.#views[robot]!, this.#nowMs);
     if (this.#recorder)
       this.#record({ kind: "generation-started", robot, generation, ...this.#knows(robot) });
@@ -110,6 +122,7 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate> 
   /** Records a crash. @param rule Index of the fault rule that caused the crash, if any. */
   ended(robot: number, panicked: boolean, reason: string, rule: number | undefined): void {
     this.#hash.add(TAG.ended, robot, this.#nowUs);
+    this.#progress?.changed(this.#nowMs, robot, undefined);
     this.#checkerSet?.generationEnded(this.#views[robot]!, panicked, this.#nowMs);
     if (this.#recorder) {
       this.#record({
@@ -123,6 +136,7 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate> 
 
   ticking(robot: number): void {
     this.#hash.add(TAG.ticking, robot, this.#nowUs);
+    this.#progress?.ticked(this.#nowMs);
     this.#checkerSet?.ticking(this.#views[robot]!, this.#nowMs);
     if (this.#recorder) this.#record({ kind: "ticked", robot });
   }
@@ -196,6 +210,7 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate> 
   }
 
   learned(robot: number): void {
+    this.#progress?.changed(this.#nowMs, robot, this.#views[robot]!.known);
     if (this.#recorder) this.#record({ kind: "learned", robot, ...this.#knows(robot) });
   }
 

@@ -41,7 +41,7 @@ it.each([
     tally,
     ...times,
   });
-  const text = `The diagrams omit some of the ${count} messages`;
+  const text = `The diagrams and paths omit some of the ${count} messages`;
   expect((await report.page(result, [])).includes(text)).toBe(hasNote);
 });
 

@@ -1,6 +1,7 @@
 /**
  * Tests that `EventRecording` reconstructs a run regardless of the order in which events arrive.
  */
+import { emptyHistogram } from "../../../lib/knowledge.ts";
 import { describe, expect, it } from "vitest";
 
 import { EventRecording } from "../../../ui/recording/event_recording.ts";
@@ -28,11 +29,15 @@ const PLANNED: HearsayEvent = {
 };
 
 function runOf(events: readonly HearsayEvent[]): RunData {
-  const recording = new EventRecording({ startedAtMs: 1000, names: METADATA.nodes });
+  const recording = new EventRecording({
+    startedAtMs: 1000,
+    names: METADATA.nodes,
+    layout: { robots: 2 },
+  });
   for (const event of events) recording.apply(event);
   const run = new RunData({ ...METADATA, gossip: { words: 4, payload: "words" } });
   run.add(recording.take());
-  run.messages.end(10);
+  run.messages.end(10, recording.nodeMetadata.isReported);
   return run;
 }
 
@@ -60,6 +65,23 @@ describe("EventRecording: messages", () => {
     }
   });
 
+  it("gives each copy one outcome, even if a batch is sent twice", () => {
+    const from = new EventBuffer(R1, 1, "host");
+    const to = new EventBuffer(R2, 1, "host");
+    const message = { messageId: "r1-1-1", peer: R2 };
+    from.add("sent", 1100, message);
+    from.add("duplicated", 1100, { ...message, count: 3 });
+    from.add("corrupted", 1100, message);
+    for (const atMs of [1200, 1300]) to.add("received", atMs, { ...message, peer: R1 });
+    const events = [...from.drain(), ...to.drain()];
+    expect(runOf([...events, ...events]).messages.deliveries.list()).toMatchObject([
+      { outcome: "received", toS: 0.2 },
+      { outcome: "received", toS: 0.3 },
+      { outcome: "corrupted" },
+      { outcome: "unreported", toS: 0.1 },
+    ]);
+  });
+
   it("clamps the arrival time to the send time when clocks are skewed", () => {
     const early = received.map((event) => ({ ...event, atMs: 1099 }));
     const { messages } = runOf([...sent, ...early]);
@@ -72,6 +94,16 @@ function at(atMs: number, kind: HearsayEvent["kind"], known?: number): HearsayEv
 }
 
 describe("EventRecording: robots", () => {
+  it("ignores the death of an earlier generation, and an exit after the result", () => {
+    const { robots } = runOf([
+      { ...at(1100, "started", 4), generation: 2 },
+      { ...at(1200, "died"), generation: 1 },
+      at(1300, "written"),
+      { ...at(1400, "died"), generation: 2 },
+    ]);
+    expect(robots.completeAt(10)).toBe(1);
+  });
+
   it("tracks a robot's state and word count across a crash and restart", () => {
     const { robots } = runOf([
       at(1100, "started", 1),
@@ -105,7 +137,13 @@ describe("EventRecording: groups", () => {
   it("records one node per group and counts its robots exactly", () => {
     const layout = { robots: 100, robotsPerProcess: 80 };
     const recording = new EventRecording({ startedAtMs: 0, names: ["r1-r80", "r81-r100"], layout });
-    recording.apply({ kind: "started", robot: "r1-r80", known: 2, total: 4, robotsComplete: 30 });
+    recording.apply({
+      kind: "started",
+      robot: "r1-r80",
+      known: 2,
+      total: 4,
+      histogram: emptyHistogram().with(3, 50).with(11, 30),
+    });
     recording.apply({ kind: "written", robot: "r7" });
     recording.apply({ kind: "died", robot: "r8" });
     const run = new RunData({
@@ -121,16 +159,12 @@ describe("EventRecording: groups", () => {
   });
 });
 
-it.each([
-  [9999, true],
-  [10_000, false],
-])("with groups of %i, the page has rounds and a prediction: %s", (robotsPerProcess, hasPace) => {
-  const layout = { ...RUN_CONFIG, robots: 30_000, robotsPerProcess, gossipMs: 100 };
+it("maps the sides of a partition to groups", () => {
+  const layout = { ...RUN_CONFIG, robots: 30_000, robotsPerProcess: 10_000 };
   const names = groupNames(layout);
   const grouped = new EventRecording({ startedAtMs: 0, names, layout });
   const plan = { rules: [{ kind: "partition", groups: [["r1-r15000"]] }] };
   grouped.apply({ kind: "planned", robot: "", reason: JSON.stringify(plan) });
-  const { nodes, faults, roundS, gossip } = buildRealRunMetadata(layout, grouped, 1000);
+  const { nodes, faults } = buildRealRunMetadata(layout, grouped, 1000);
   expect([nodes, faults[0]!.groups]).toEqual([names, [names.slice(0, 2)]]);
-  expect([roundS !== undefined, gossip!.expected !== undefined]).toEqual([hasPace, hasPace]);
 });

@@ -13,15 +13,18 @@ export const DELIVERY_OUTCOMES = [
   "received",
   "duplicated",
   "in flight",
+  "unreported",
   "loss",
   "cut",
   "down",
   "gone",
   "refused",
+  "corrupted",
 ] as const;
 
 /**
  * Outcome of one copy of a message. `in flight` means that the run ended before the copy arrived.
+ * `unreported` takes its place for real processes, which may have received a copy without saying so.
  */
 export type DeliveryOutcome = (typeof DELIVERY_OUTCOMES)[number];
 
@@ -38,6 +41,8 @@ const DESCRIPTIONS: Readonly<Record<DeliveryOutcome, string>> = {
   down: "dropped because the receiver was down",
   gone: "dropped because the receiver is unknown",
   refused: "rejected by the receiver",
+  corrupted: "corrupted on the way",
+  unreported: "no receipt was reported",
   "in flight": "still in flight when the run ended",
 };
 

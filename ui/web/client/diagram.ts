@@ -220,7 +220,9 @@ function drawArrows(diagram: Diagram, deliveries: readonly number[], sheet: Shee
     diagram.messages.deliveries.at(delivery).outcome;
   const lost = bright.filter((delivery) => isLost(outcomeOf(delivery)));
   const arrived = bright.filter((delivery) => outcomeOf(delivery) === "received");
-  const inFlight = bright.filter((delivery) => outcomeOf(delivery) === "in flight");
+  const inFlight = bright.filter((delivery) =>
+    ["in flight", "unreported"].includes(outcomeOf(delivery)),
+  );
   drawDeliveries(diagram, faint, sheet, { color: "soft", width: 1, alpha: 0.2 });
   drawDeliveries(diagram, inFlight, sheet, { color: "soft", width: 1, alpha: 0.6 });
   const { messages } = diagram;

@@ -179,7 +179,7 @@ export function startLiveView(
       if (document.querySelector("#again") === null) disconnect();
       playhead.isLive = false;
       disable("#fault-controls :is(button, input), #end");
-      run?.messages.end(run.endS);
+      run?.messages.end(run.endS, run.metadata.isReported);
       updateStatus();
       player.refresh();
       // A viewer who arrives after the end sees the result first.

@@ -36,7 +36,7 @@ export async function readMessages(run: RunData): Promise<void> {
   for (const block of unpackAll(".messages-block")) {
     run.addMessages((await block) as MessageBlock);
   }
-  run.messages.end(run.metadata.endS);
+  run.messages.end(run.metadata.endS, run.metadata.isReported);
 }
 
 /**

@@ -4,6 +4,7 @@
  * @module
  */
 import { parseJson, stringifyJson } from "../../../lib/json.ts";
+import { rangesInclude } from "../../../lib/knowledge.ts";
 import { element, find } from "./dom.ts";
 import { describeOutcome, isLost } from "./delivery_outcome.ts";
 import type { Messages } from "./messages.ts";
@@ -20,7 +21,7 @@ const LISTED_MAX = 100;
 /**
  * Flags the messages that contain every word of `query`, ignoring case. Returns `undefined` for an
  * empty query. A query such as `=17` or `="a b"` matches an exact value anywhere in the body; see
- * {@linkcode hasValue}.
+ * {@linkcode hasValue}. `=17` also matches the messages that carried word 17.
  */
 export function search(messages: Messages, query: string): Uint8Array | undefined {
   const text = query.trim();
@@ -28,7 +29,12 @@ export function search(messages: Messages, query: string): Uint8Array | undefine
   if (words.length === 0) return undefined;
   const value = text.length > 1 && text.startsWith("=") ? asJson(text.slice(1)) : undefined;
   const isFound = (message: number): boolean => {
-    if (value !== undefined) return hasValue(messages.bodies[message]!, value);
+    if (value !== undefined) {
+      return (
+        hasValue(messages.bodies[message]!, value) ||
+        rangesInclude(messages.wordsOf(message) ?? "", Number(value))
+      );
+    }
     const haystack = messages.textOf(message).toLowerCase();
     return words.every((word) => haystack.includes(word));
   };
@@ -95,9 +101,10 @@ export function describeDelivery(messages: Messages, delivery: number): string {
   const { message, fromS, toS, outcome } = messages.deliveries.at(delivery);
   const end = outcome === "received" ? "received" : describeOutcome(outcome);
   const after = `${((toS - fromS) * 1000).toFixed(3)} ms`;
+  const when = outcome === "unreported" ? "" : ` ${toS.toFixed(6)} s (after ${after})`;
   return [
     `${messages.from(message)} -> ${messages.to(message)}`,
-    `sent ${fromS.toFixed(6)} s, ${end} ${toS.toFixed(6)} s (after ${after})`,
+    `sent ${fromS.toFixed(6)} s, ${end}${when}`,
     prettyPrint(messages.bodies[message]!),
   ].join("\n");
 }

@@ -10,6 +10,8 @@ import { DeliveryTable } from "./delivery_table.ts";
 const SENT = DELIVERY_OUTCOMES.indexOf("sent");
 const DUPLICATED = DELIVERY_OUTCOMES.indexOf("duplicated");
 const IN_FLIGHT = DELIVERY_OUTCOMES.indexOf("in flight");
+const UNREPORTED = DELIVERY_OUTCOMES.indexOf("unreported");
+const CORRUPTED = DELIVERY_OUTCOMES.indexOf("corrupted");
 
 /**
  * A block of new messages and message events, stored as parallel arrays. Participant names are
@@ -46,6 +48,8 @@ export class Messages {
   readonly #isInFlight: boolean[] = [];
   /** Send times of in-flight duplicates, keyed by message index. */
   readonly #copies = new Map<number, number[]>();
+  /** Messages of which a copy was corrupted. Its receiver cannot read the ID to report it. */
+  readonly #corrupted = new Set<number>();
   #nowUs = 0;
 
   add(block: MessageBlock): void {
@@ -65,14 +69,23 @@ export class Messages {
         this.#isInFlight.push(outcome === SENT);
       }
       if (outcome === DUPLICATED) this.#copy(message, nowS);
+      else if (outcome === CORRUPTED) this.#corrupted.add(message);
       else if (outcome !== SENT) this.#arrive(message, nowS, outcome);
     }
   }
 
-  /** Records all undelivered messages as still in flight at the end of the run. */
-  end(endS: number): void {
-    const record = (message: number, fromS: number, isCopy: boolean): void =>
-      this.deliveries.add(message, fromS, Math.max(endS, fromS), IN_FLIGHT, isCopy);
+  /**
+   * Records the outcome of the messages that have none at the end of the run.
+   *
+   * @param isReported Whether receipts may be missing. If not, those messages are still in flight.
+   */
+  end(endS: number, isReported = false): void {
+    const record = (message: number, fromS: number, isCopy: boolean): void => {
+      const unknown = isReported ? UNREPORTED : IN_FLIGHT;
+      const outcome = this.#corrupted.delete(message) ? CORRUPTED : unknown;
+      const toS = outcome === IN_FLIGHT ? Math.max(endS, fromS) : fromS;
+      this.deliveries.add(message, fromS, toS, outcome, isCopy);
+    };
     for (const [message, isInFlight] of this.#isInFlight.entries()) {
       if (isInFlight) record(message, this.sentS[message]!, false);
       this.#isInFlight[message] = false;
@@ -107,6 +120,11 @@ export class Messages {
 
   typeOf(message: number): string {
     return /"type":"((?:[^"\\]|\\.)*)"/.exec(this.bodies[message]!)?.[1] ?? "";
+  }
+
+  /** Returns the words of the secret in a message, as ranges of indexes, if they were recorded. */
+  wordsOf(message: number): string | undefined {
+    return /"(?:words|chunks)":"([\d,-]*)"/.exec(this.bodies[message]!)?.[1];
   }
 
   #copy(message: number, fromS: number): void {

@@ -1,5 +1,5 @@
 /**
- * The data that the server sends for the secret and Redis panels of a run's live page.
+ * The data of the secret and Redis panels of a run's live page and report.
  *
  * @module
  */
@@ -20,7 +20,31 @@ export interface KnownWordsRecord {
   readonly isWinner: boolean;
   readonly count: number;
   /** Bit i % 8 of element i / 8 is set if the robot knows word i. Unused if it knows all words. */
-  readonly bitset: readonly number[];
+  readonly bitset: ArrayLike<number>;
+}
+
+/** The words that one generation of a robot got from one message, or from its share. */
+export interface Learning {
+  readonly atS: number;
+  readonly robot: string;
+  readonly generation: number;
+  /** Indexes of the new words, as ranges such as `0-4,7`. */
+  readonly words: string;
+  /** Number of words that the robot knew afterward. */
+  readonly known: number;
+  /** The sender of the message. A share has none. */
+  readonly from?: { readonly robot: string; readonly generation: number };
+  /** Index of the message in the recording, unless its sender did not report it. */
+  readonly message?: number | undefined;
+}
+
+/** The data with which a report shows the secret. */
+export interface ReportWords {
+  readonly secret: PageSecret;
+  /** The records that do not follow from `learnings`. */
+  readonly knownWords: readonly KnownWordsRecord[];
+  /** In chronological order. Groups of robots record none. */
+  readonly learnings: readonly Learning[];
 }
 
 /** A snapshot of a run's streams, queues and winner key. */

@@ -4,10 +4,14 @@
  * @module
  */
 import { find } from "./dom.ts";
-import { readMessages, loadRun } from "./load.ts";
+import { readMessages, loadRun, unpack } from "./load.ts";
 import { showMessages } from "./message_view.ts";
 import { RunPlayer } from "./player.ts";
 import type { RunData } from "./run.ts";
+import type { ReportWords } from "./panel_data.ts";
+import { SecretPanel } from "./run_panels.ts";
+import { knownWordsOf } from "./word_spread.ts";
+import { WordView } from "./word_view.ts";
 
 const BEFORE_SHUTDOWN_S = 0.001;
 
@@ -18,6 +22,9 @@ async function start(): Promise<void> {
     const player = new RunPlayer();
     player.isBelowVerdict = true;
     player.show([{ name: "", run }]);
+    const packed = document.querySelector("#words");
+    const words = packed && ((await unpack(packed)) as ReportWords);
+    if (words) showSecret(player, run, words);
     player.playhead.seek(openingTimeS(run));
     await new Promise<void>((resolve) => {
       requestAnimationFrame(() => setTimeout(resolve));
@@ -25,11 +32,25 @@ async function start(): Promise<void> {
     await readMessages(run);
     player.refresh();
     showMessages(player.playhead, run);
+    if (words && !run.metadata.groupSizes)
+      void new WordView(player, run, words.secret, words.learnings);
     status.textContent = "";
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
     status.textContent = `Cannot display the replay: ${reason}`;
   }
+}
+
+function showSecret(
+  player: RunPlayer,
+  run: RunData,
+  { secret, knownWords, learnings }: ReportWords,
+): void {
+  const panel = new SecretPanel();
+  const records = [...knownWordsOf(learnings, secret.shownCount), ...knownWords];
+  panel.reset(secret);
+  for (const record of records.sort((a, b) => a.atS - b.atS)) panel.add(record);
+  player.playhead.onChange(() => panel.show(run, player.playhead.atS, player.selected));
 }
 
 /**

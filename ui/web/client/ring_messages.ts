@@ -81,6 +81,7 @@ export function shareTraveled(
   path: Line,
   barriers: readonly number[] = [],
 ): number {
+  if (outcome === "unreported") return 0;
   if (!isLost(outcome) || outcome === "refused") return 1;
   const toBarrier = Math.min(...barriers.map((angle) => shareBeforeRay(path, angle)));
   return outcome === "cut" && toBarrier <= 1 ? toBarrier : Math.min(0.5, toBarrier);

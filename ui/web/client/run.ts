@@ -17,6 +17,10 @@ export interface RunMetadata {
   readonly nodes: readonly string[];
   /** Number of robots in each node. Present only if the nodes are groups of robots. */
   readonly groupSizes?: readonly number[];
+  /** Whether to show the distribution of knowledge, even if the nodes are not groups. @default false */
+  readonly showsDistribution?: boolean;
+  /** Whether the data comes from the reports of real processes, and so may have gaps. @default false */
+  readonly isReported?: boolean;
   /** Names of the services that nodes can call, such as key-value stores. */
   readonly services: readonly string[];
   readonly faults: readonly FaultMetadata[];
@@ -39,6 +43,8 @@ export interface FaultMetadata {
 export interface GossipMetadata {
   /** Number of words in the secret. */
   readonly words: number;
+  /** The page's term for a piece of the secret. @default "word" */
+  readonly unit?: "word" | "chunk";
   /** Type of the messages that carry words of the secret. */
   readonly payload: string;
   /**
@@ -79,6 +85,7 @@ export class RunData {
       metadata.gossip?.words ?? 0,
       metadata.knownFromS,
       metadata.groupSizes,
+      metadata.showsDistribution,
     );
   }
 
@@ -112,4 +119,9 @@ export function carriesWords(
 ): boolean {
   const { gossip } = metadata;
   return gossip === undefined || messages.typeOf(message) === gossip.payload;
+}
+
+/** Returns the page's term for a piece of the secret. */
+export function unitOf({ gossip }: Pick<RunMetadata, "gossip">): string {
+  return gossip?.unit ?? "word";
 }

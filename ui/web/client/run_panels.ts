@@ -1,6 +1,6 @@
 /**
  * The parts of a run's live page that show the secret, the warnings and the data in Redis. The
- * playground shows the secret too. All text is inserted as text, never as markup.
+ * playground and reports show the secret too. All text is inserted as text, never as markup.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import { formatThousands, pluralize } from "../../../lib/format.ts";
 import { element, find } from "./dom.ts";
 import type { KnownWordsRecord, PageSecret, RedisState } from "./panel_data.ts";
 import { isUp } from "./robots.ts";
-import type { RunData } from "./run.ts";
+import { type RunData, unitOf } from "./run.ts";
 
 /** Time over which newly known words appear. Without it, a small run would be too fast to see. */
 const REVEAL_MS = 900;
@@ -37,8 +37,10 @@ export class SecretPanel {
     const paragraph = find("#secret-words");
     paragraph.replaceChildren();
     paragraph.classList.toggle("masked", secret.words === null);
-    for (const [i, span] of this.#spans.entries())
+    for (const [i, span] of this.#spans.entries()) {
+      span.dataset["index"] = String(i);
       paragraph.append(span, words[i]!.endsWith(" ") ? " " : "");
+    }
     find("#secret").hidden = false;
   }
 
@@ -61,10 +63,10 @@ export class SecretPanel {
     const title = [
       record === undefined
         ? `The secret: ${name} running`
-        : `The secret, as ${record.isWinner ? "the winner " : ""}${record.robot} knows it: ${formatThousands(record.count)} of ${pluralize(wordCount, "word")}`,
+        : `The secret, as ${record.isWinner ? "the winner " : ""}${record.robot} knows it: ${formatThousands(record.count)} of ${pluralize(wordCount, unitOf(run.metadata))}`,
       ...(runName === "" ? [] : [runName]),
       ...(shownCount < wordCount ? [`first ${formatThousands(shownCount)} shown`] : []),
-      ...(words === null ? ["hidden without --show-secret"] : []),
+      ...(words === null && run.metadata.isReported ? ["hidden without --show-secret"] : []),
     ];
     setText("#secret-title", title.join(" · "));
     if (record === this.#shown) return;

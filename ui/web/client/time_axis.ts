@@ -7,6 +7,7 @@
  *
  * @module
  */
+import { levelOpacity } from "./distribution.ts";
 import type { Outage } from "./robots.ts";
 import type { RunData } from "./run.ts";
 import { LEFT_MARGIN } from "./stage.ts";
@@ -32,8 +33,8 @@ export interface AxisMoment {
   readonly endS: number;
   /** Whether to draw the progress curves only up to `atS`. @default false */
   readonly hidesFuture?: boolean;
-  /** Duration of a round. If present, the axis is labeled in rounds instead of seconds. */
-  readonly roundS?: number;
+  /** Whether to label the axis in rounds instead of seconds. @default false */
+  readonly countsRounds?: boolean;
 }
 
 /** A run and its label in comparison views. */
@@ -51,18 +52,20 @@ export function drawTimeAxis(runs: readonly NamedRun[], moment: AxisMoment, shee
   const outages = first.robots.outages;
   const lanes = drawFaultLanes(first, outages, moment, sheet);
   const plot = { top: lanes * FAULT_LANE_HEIGHT + TOP_MARGIN, bottom: height - BOTTOM_MARGIN };
-  drawTicks(moment, plot, sheet);
+  const longest = runs.reduce((a, b) => (b.run.endS > a.run.endS ? b : a)).run;
+  drawTicks(longest, moment, plot, sheet);
   const playheadX = axisX(moment.atS, moment, width);
   if (first.robots.total > 0) labelYAxis(plot, sheet, (share) => `${share * 100}%`);
-  if (runs.length === 1) drawExpected(first, moment, plot, sheet);
+  if (runs.length === 1 && !first.robots.isLarge) drawExpected(first, moment, plot, sheet);
   for (const [i, { run }] of runs.entries()) {
     context.strokeStyle = color(curveColor(i, runs.length));
-    if (run.robots.total > 0) drawProgressCurve(run, moment, plot, sheet);
+    if (run.robots.isLarge) drawBands(run, moment, plot, sheet);
+    else if (run.robots.total > 0) drawProgressCurve(run, moment, plot, sheet);
     else drawActivity(run, moment, plot, sheet);
   }
-  // Dim the part of the chart that has not been played yet.
+  // Dim the part of the chart that has not been played yet, unless its shades have a meaning.
   context.fillStyle = color("paper");
-  context.globalAlpha = 0.65;
+  context.globalAlpha = first.robots.isLarge ? 0 : 0.65;
   context.fillRect(playheadX, plot.top - 4, width - playheadX, plot.bottom - plot.top + 4);
   context.globalAlpha = 1;
   context.fillStyle = color("ink");
@@ -133,7 +136,12 @@ export function outageLabel(nodes: readonly string[], outages: readonly Outage[]
   return name.length > LABEL_NAME_LENGTH_MAX ? "down" : `${name} down`;
 }
 
-function drawTicks(moment: AxisMoment, { top, bottom }: Plot, sheet: Surface): void {
+function drawTicks(
+  { robots }: RunData,
+  moment: AxisMoment,
+  { top, bottom }: Plot,
+  sheet: Surface,
+): void {
   const { context, width, color } = sheet;
   context.strokeStyle = color("grid");
   context.lineWidth = 1;
@@ -144,15 +152,15 @@ function drawTicks(moment: AxisMoment, { top, bottom }: Plot, sheet: Surface): v
   }
   context.stroke();
   context.fillStyle = color("soft");
-  const { startS, endS, roundS } = moment;
-  const unitS = roundS ?? 1;
-  for (const tick of ticks(startS / unitS, endS / unitS, width / 110)) {
+  const { startS, endS, countsRounds } = moment;
+  const valueAt = (atS: number): number => (countsRounds ? robots.roundsAt(atS) : atS);
+  for (const tick of ticks(valueAt(startS), valueAt(endS), width / 110)) {
     const value = Number(tick.toPrecision(6));
-    if (roundS !== undefined && !Number.isInteger(value)) continue;
-    const x = axisX(tick * unitS, moment, width);
-    const align = roundS === undefined ? "start" : "center";
+    if (countsRounds && !Number.isInteger(value)) continue;
+    const x = axisX(countsRounds ? (robots.timeOfRound(value) ?? endS) : tick, moment, width);
+    const align = countsRounds ? "center" : "start";
     context.textAlign = x > width - TIME_WIDTH ? "right" : align;
-    const label = roundS === undefined ? `${value} s` : `round ${value}`;
+    const label = countsRounds ? `round ${value}` : `${value} s`;
     context.fillText(label, x, bottom + BOTTOM_MARGIN / 2 + 2);
   }
   context.textAlign = "start";
@@ -218,6 +226,24 @@ function drawProgressCurve(
   }
   context.lineTo(axisX(untilS, moment, width), before);
   context.stroke();
+}
+
+/** Stacks the shares of the robots at each level of knowledge, with the complete ones at the bottom. */
+function drawBands({ robots }: RunData, moment: AxisMoment, plot: Plot, sheet: Surface): void {
+  const { context, width, color } = sheet;
+  context.fillStyle = color("know");
+  for (let x = LEFT_MARGIN; x < width - RIGHT_MARGIN; x++) {
+    const histogram = robots.histogramAt(axisTime(x + 1, moment, width));
+    let below = 0;
+    for (let level = histogram.length - 1; level >= 0; level--) {
+      const bottom = Math.round(heightOf(below / robots.population, plot));
+      below += histogram[level]!;
+      const top = Math.round(heightOf(below / robots.population, plot));
+      context.globalAlpha = levelOpacity(level);
+      if (top < bottom) context.fillRect(x, top, 1, bottom - top);
+    }
+  }
+  context.globalAlpha = 1;
 }
 
 /** Number of buckets in the message histogram. */
