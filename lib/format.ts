@@ -127,3 +127,19 @@ function stringifyPrefix(value: unknown, length: number): string | undefined {
     });
   }
 }
+
+/** Formats ascending indexes as ranges, such as `0-4,7`. Truncates after `max` ranges. */
+export function ranges(indexes: Iterable<number>, max = 16): string {
+  const parts: [number, number][] = [];
+  for (const index of indexes) {
+    const last = parts.at(-1);
+    if (last !== undefined && index === last[1] + 1) last[1] = index;
+    else if (parts.length === max) return `${joinRanges(parts)},…`;
+    else parts.push([index, index]);
+  }
+  return joinRanges(parts);
+}
+
+function joinRanges(parts: readonly (readonly [number, number])[]): string {
+  return parts.map(([from, to]) => (from === to ? `${from}` : `${from}-${to}`)).join(",");
+}

@@ -75,7 +75,7 @@ const NAMES_MAX = 12;
 const OWN_COMMANDS = `GET *, SET * 1, DEL *, EVAL 1 1 *, EVALSHA 1 1 *, HGET * 1, HSET * 1 1,
   HSETNX * 1 1, HMGET * 1, HGETALL *, HKEYS *, HLEN *, HINCRBY * 1 1, HDEL * 1, XADD * 1-1 1 1,
   XREAD STREAMS * 0, XLEN *, XDEL * 1-1, XRANGE * - +, XREVRANGE * + -, XTRIM * MAXLEN 1, TIME,
-  UNLINK *, PTTL *, PEXPIRE * 1, HSTRLEN * 1, SETNX * 1`;
+  UNLINK *, PTTL *, PEXPIRE * 1, HSTRLEN * 1, SETNX * 1, RPUSH * 1, LTRIM * 0 1`;
 
 /** Additional commands used by BullMQ's scripts. */
 const BULLMQ_COMMANDS = `GET *, INCR *, EXISTS *, HEXISTS * 1, HMSET * 1 1, LLEN *, LPUSH * 1,

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { pluralize } from "../../lib/format.ts";
-import { hexdump, printable, ranges, showValue } from "../../ui/terminal/printable.ts";
+import { pluralize, ranges } from "../../lib/format.ts";
+import { hexdump, printable, showValue } from "../../ui/terminal/printable.ts";
 import type { PlainEvent, PlainMessage, StreamRecord } from "./inspect_records.ts";
 
 const WORDS_MAX = 12;

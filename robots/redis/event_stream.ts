@@ -1,18 +1,21 @@
 /**
- * Reads and writes the Redis streams that hold a run's events and quarantined messages.
+ * Reads and writes the Redis streams that hold a run's events and quarantined messages, and writes
+ * the log, which repeats the main events as text for redis-cli.
  *
  * @module
  */
 import type { Attempt } from "./attempt.ts";
 import { primaryOf, type RedisClient } from "./client.ts";
-import { decodeEvent, encodeEvent, type HearsayEvent } from "../../lib/events.ts";
-import { pluralize } from "../../lib/format.ts";
+import { decodeEvent, encodeEvent, type EventKind, type HearsayEvent } from "../../lib/events.ts";
+import { pluralize, ranges } from "../../lib/format.ts";
 import type { RobotId } from "../../lib/ids.ts";
+import { indexesOf } from "../../lib/knowledge.ts";
 import type { StreamEntry } from "../transport/stream_entry.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { execAll } from "./pipeline.ts";
 import { KEY_TTL_MS, type RunKeys } from "./keys.ts";
 import { entryTimeMs, RedisClock } from "./redis_clock.ts";
+import { groupSize } from "./robot_groups.ts";
 import { nextEntries } from "./scan_stream.ts";
 
 /** Maximum length of the event stream: enough for a typical run, and about 25 MB at most. */
@@ -28,6 +31,40 @@ const QUARANTINE_MAX = 10_000;
 
 /** Maximum length of an event's `text`. The `body` field always has the full reason. */
 const TEXT_LENGTH_MAX = 300;
+
+/** The events in the log. Counters and routine steps are omitted, because they would bury these. */
+const LOGGED_KINDS: ReadonlySet<string> = new Set<EventKind>([
+  "started",
+  "merged",
+  "converged",
+  "winner",
+  "written",
+  "died",
+  "returned",
+  "hindered",
+  "stuck",
+  "warning",
+  "invariant-violated",
+]);
+
+/** Number of lines that the log keeps: all of a run with 100 processes, and under 1 MB. */
+const LOG_LINES_MAX = 10_000;
+
+/**
+ * Matches a line of the log, which ends at a space or comma if it can. It fits 80 columns with its
+ * indentation and the number and quotes that redis-cli adds.
+ */
+const LOG_LINE = /.{1,69}$|.{1,68}[ ,]|.{1,69}/gmu;
+
+/**
+ * Appends lines to the log, unless they are from an earlier attempt, which may have had its own
+ * winner. KEYS: the log and the run. ARGV: the attempt's ID, if known, and the lines.
+ */
+const APPEND_LOG_SCRIPT = `
+if ARGV[1] ~= '' and redis.call('HGET', KEYS[2], 'id') ~= ARGV[1] then return end
+for i = 2, #ARGV do redis.call('RPUSH', KEYS[1], ARGV[i]) end
+redis.call('LTRIM', KEYS[1], -${LOG_LINES_MAX}, -1)
+redis.call('PEXPIRE', KEYS[1], ${KEY_TTL_MS})`;
 
 /**
  * Appends events in order. Their timestamps must come from {@linkcode monotonicNowMs}.
@@ -46,8 +83,11 @@ export async function appendEvents(
   const nowMs = monotonicNowMs();
   const offsetMs = attempt?.clock.offsetMs;
   const sentAtMs = offsetMs === undefined ? null : nowMs - offsetMs;
+  const lines: string[] = [];
   for (const event of events) {
     const { kind, robot, count = 1 } = event;
+    const text = eventText(event);
+    if (LOGGED_KINDS.has(kind)) lines.push(...logLines(text));
     const body = Buffer.from(encodeEvent({ ...event, sentAtMs }, nowMs));
     const fields = [
       "kind",
@@ -57,7 +97,7 @@ export async function appendEvents(
       "count",
       count ?? 1,
       "text",
-      eventText(event),
+      text,
       "run",
       attempt?.id ?? "",
       "body",
@@ -65,6 +105,8 @@ export async function appendEvents(
     ] as const;
     pipeline.xadd(keys.events, "MAXLEN", "~", EVENTS_MAX, "*", ...fields);
   }
+  if (lines.length > 0)
+    pipeline.eval(APPEND_LOG_SCRIPT, 2, keys.log, keys.run, attempt?.id ?? "", ...lines);
   await execAll(pipeline.pexpire(keys.events, KEY_TTL_MS));
 }
 
@@ -140,9 +182,22 @@ export function eventOf({ id, body }: StreamEntry, offsetMs = 0): HearsayEvent |
 /** Describes an event to people who read the stream. The text has no words of the secret. */
 function eventText(event: HearsayEvent): string {
   const { known, total } = event;
-  const progress = total ? ` (has ${known ?? 0} of ${total} words)` : "";
-  const text = `${sentenceOf(event)}${progress}`;
+  const average = groupSize(event.robot) > 1 ? " on average" : "";
+  const progress = total ? ` (has ${known ?? 0} of ${total} words${average})` : "";
+  const text = `${sentenceOf(event)}${progress}${indexesText(event)}`;
   return text.length > TEXT_LENGTH_MAX ? `${text.slice(0, TEXT_LENGTH_MAX)}...` : text;
+}
+
+/** Lists the indexes of the words that a robot has learned or starts with. Groups report none. */
+function indexesText({ learned }: HearsayEvent): string {
+  const indexes = indexesOf(learned);
+  if (indexes.length === 0) return "";
+  const rest = indexes.length < (learned?.count ?? 0) ? ",..." : "";
+  return `: ${ranges(indexes, TEXT_LENGTH_MAX)}${rest}`;
+}
+
+function logLines(text: string): string[] {
+  return (text.match(LOG_LINE) ?? []).map((line, i) => `${i > 0 ? "  " : ""}${line.trim()}`);
 }
 
 function sentenceOf(event: HearsayEvent): string {
@@ -156,7 +211,7 @@ function sentenceOf(event: HearsayEvent): string {
   return `${subject} ${predicateOf(event)}${details && `: ${details}`}`;
 }
 
-function predicateOf({ kind, count, peers, cause, reason, file }: HearsayEvent): string {
+function predicateOf({ kind, robot, count, peers, cause, reason, file }: HearsayEvent): string {
   const counted = (noun: string, preposition = "to"): string =>
     pluralize(count ?? 1, noun) + (peers?.length ? ` ${preposition} ${peers.join(", ")}` : "");
   switch (kind) {
@@ -178,7 +233,9 @@ function predicateOf({ kind, count, peers, cause, reason, file }: HearsayEvent):
     case "ticked":
       return `ran ${counted("gossip round")}`;
     case "converged":
-      return "completed the secret";
+      return groupSize(robot) > 1
+        ? `has ${counted("more complete robot")}`
+        : "completed the secret";
     case "quiescent":
       return "finished its quiet period";
     case "winner":

@@ -46,6 +46,7 @@ test("a run creates the documented Redis keys and sets their expiry, and `hearsa
     [key("generations")]: "hash",
     [key("faults")]: "hash",
     [key("events")]: "stream",
+    [key("log")]: "list",
     [key("lease:{r1}")]: "string",
   });
   const foreign = Object.keys(types).filter(

@@ -1,18 +1,25 @@
 /** Follows the tutorials in docs/, and compares the output with what they show. */
-import { spawn } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 
-import { cliOf } from "../../redis_server/binary.ts";
+import { cliOf, environmentOf } from "../../redis_server/binary.ts";
 import { openWatched, startChromium } from "../../tools/chromium.ts";
 import { wrapLine } from "../../ui/terminal/wrap.ts";
 import { freePorts } from "../support/free_ports.ts";
-import { hearsay, type Running, startHearsay } from "../support/hearsay.ts";
+import {
+  hearsay,
+  onSharedRedis,
+  resultOf,
+  type Running,
+  startHearsay,
+  tempDirectory,
+} from "../support/hearsay.ts";
 import { blocksOf, patternOf } from "../support/markdown.ts";
 import { waitFor } from "../support/mesh_command.ts";
-import { redisBinary } from "../support/redis.ts";
+import { freshRun, redisBinary, redisUrl } from "../support/redis.ts";
 import { LONG } from "../support/runs.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
@@ -112,6 +119,49 @@ test("the robots survive the tutorial's partition and crash", LONG, async (conte
   expect((await run.finished).code).toBe(0);
   expect(output()).toMatch(/reconstructed the secret[^]*report\.html/);
   expect(tutorial.isFinished).toBe(true);
+});
+
+test("the README's redis-cli commands show who learned what and who won", async (context) => {
+  const cli = cliOf(redisBinary()) ?? context.skip("requires redis-cli");
+  const run = freshRun();
+  const args = [
+    "run",
+    "--robots",
+    "5",
+    "--wait-for-all",
+    "--json",
+    ...onSharedRedis(run, tempDirectory()),
+  ];
+  const { winner } = resultOf(await hearsay(args));
+  const redisCli = (command: string): string => {
+    // With --no-raw, the output is the same as on a terminal.
+    const script = `"$0" -u "$1" --no-raw ${command.replace("demo", run)}`;
+    return execFileSync("sh", ["-c", script, cli, redisUrl()], {
+      env: environmentOf(redisBinary()),
+      encoding: "utf8",
+    });
+  };
+  const readme = readFileSync(join(ROOT, "README.md"), "utf8");
+  const outputs = readme.match(/(?<=^docker compose exec redis redis-cli ).*/gm)!.map(redisCli);
+  expect(outputs).toEqual([
+    expect.stringMatching(/"r\d learned \d+ words? from r\d .*: \d/),
+    expect.stringContaining(`"${winner} won`),
+    `"${winner}"\n`,
+  ]);
+
+  const log = redisCli("LRANGE 'hearsay:{demo}:log' 0 -1");
+  expect(log).not.toMatch(/.{81}|\\x|message|round|measure/);
+  const lists = log
+    .replaceAll(/"\n *\d+\) " {2}/g, "")
+    .match(new RegExp(`(?<="${winner} (started|learned).*: ?)[\\d,-]+`, "g"))!;
+  const indexes = lists
+    .join()
+    .split(",")
+    .flatMap((range) => {
+      const [first = 0, last = first] = range.split("-").map(Number);
+      return Array.from({ length: last - first + 1 }, (_, i) => first + i);
+    });
+  expect(indexes.sort((a, b) => a - b)).toEqual(Array.from({ length: 79 }, (_, i) => i));
 });
 
 test("the simulator prints what its tutorial shows", async () => {

@@ -6,7 +6,7 @@
 import type { HearsayEvent } from "../../lib/events.ts";
 import { indexesOf, REPORTED_WORDS_MAX, tracedWords } from "../../lib/knowledge.ts";
 import { type GroupLayout, groupOf } from "../../robots/redis/robot_groups.ts";
-import { ranges } from "../terminal/printable.ts";
+import { ranges } from "../../lib/format.ts";
 import type {
   KnownWordsRecord,
   Learning,

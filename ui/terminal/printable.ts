@@ -96,22 +96,6 @@ export function hexdump(bytes: Uint8Array, bytesMax: number): string[] {
   return lines;
 }
 
-/** Formats ascending indexes as ranges, such as `0-4,7`. Truncates after `max` ranges. */
-export function ranges(indexes: Iterable<number>, max = 16): string {
-  const parts: [number, number][] = [];
-  for (const index of indexes) {
-    const last = parts.at(-1);
-    if (last !== undefined && index === last[1] + 1) last[1] = index;
-    else if (parts.length === max) return `${join(parts)},…`;
-    else parts.push([index, index]);
-  }
-  return join(parts);
-}
-
-function join(parts: readonly (readonly [number, number])[]): string {
-  return parts.map(([from, to]) => (from === to ? `${from}` : `${from}-${to}`)).join(",");
-}
-
 function escapeCharacter(character: string): string {
   return `\\u{${character.codePointAt(0)!.toString(16)}}`;
 }

@@ -3,10 +3,9 @@
  *
  * @module
  */
-import { quote } from "../../../lib/format.ts";
+import { quote, ranges } from "../../../lib/format.ts";
 import { describeRule } from "../../../lib/faults/describe.ts";
 import type { FaultPlan } from "../../../lib/faults/plan.ts";
-import { ranges } from "../../../ui/terminal/printable.ts";
 import type { MessageStep, SimulationStep } from "../core/step.ts";
 import { robotName } from "../../../lib/ids.ts";
 

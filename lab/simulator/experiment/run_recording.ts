@@ -12,7 +12,7 @@ import type { RunBlock } from "../../../ui/web/client/run.ts";
 import { PAYLOAD } from "../../../ui/recording/event_recording.ts";
 import { senderOf, wordRanges } from "../../../ui/recording/word_records.ts";
 import type { Learning } from "../../../ui/web/client/panel_data.ts";
-import { ranges } from "../../../ui/terminal/printable.ts";
+import { ranges } from "../../../lib/format.ts";
 import type { RobotScenario } from "../robots/scenario.ts";
 import type { MessageStep, MessageRoute, SimulationStep } from "../core/step.ts";
 

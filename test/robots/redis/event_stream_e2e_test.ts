@@ -7,6 +7,7 @@ import type { RedisClient } from "../../../robots/redis/client.ts";
 import { expect, onTestFinished, test } from "vitest";
 import { close, connect, type RedisRole, whenReady } from "../../../robots/redis/connect.ts";
 import { appendEvents, EventReader, quarantine } from "../../../robots/redis/event_stream.ts";
+import { RedisClock } from "../../../robots/redis/redis_clock.ts";
 import { runKeys } from "../../../robots/redis/keys.ts";
 import { robotId } from "../../../lib/ids.ts";
 import type { HearsayEvent } from "../../../lib/events.ts";
@@ -135,4 +136,16 @@ test("describes each event in its text field", async () => {
   expect(rows.map(([, fields]) => fields[fields.indexOf("text") + 1])).toEqual(
     table.map(([, text]) => text),
   );
+});
+
+test("the log keeps the latest lines of the current attempt, and expires", async () => {
+  const { redis, keys } = await fixture();
+  await redis.hset(keys.run, "id", "new");
+  await redis.rpush(keys.log, ...Array.from({ length: 10_000 }, () => "earlier"));
+  const clock = new RedisClock();
+  const converged = { kind: "converged", robot: "r1-r9", count: 4 } as const;
+  await appendEvents(redis, keys, [converged, ...sent(1, 1)], { id: "new", clock });
+  await appendEvents(redis, keys, [{ kind: "winner", robot: "r2" }], { id: "old", clock });
+  expect(await redis.lrange(keys.log, 9999, -1)).toEqual(["r1-r9 has 4 more complete robots"]);
+  expect(await redis.pttl(keys.log)).toBeGreaterThan(0);
 });

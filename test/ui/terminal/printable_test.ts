@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
 
+import { ranges } from "../../../lib/format.ts";
 import {
   hexdump,
   printable,
   quotePrintable,
-  ranges,
   showValue,
   textOrHex,
 } from "../../../ui/terminal/printable.ts";
