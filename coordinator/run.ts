@@ -19,6 +19,7 @@ import {
 } from "./lifecycle/setup.ts";
 import { closeRun, writeResults } from "./lifecycle/teardown.ts";
 import { Termination } from "./lifecycle/termination.ts";
+import { metricsText } from "./page/metrics.ts";
 import { explainInfeasibility } from "./progress/feasibility.ts";
 import type { RunOutcome } from "./terminal/run_view.ts";
 
@@ -70,6 +71,11 @@ export class Run {
   /** The fault plan that was last active. */
   get faults(): FaultPlan {
     return this.#attempt?.faults ?? this.#inputs.options.faults;
+  }
+
+  /** The Prometheus metrics of the current attempt, once there is one. */
+  get metrics(): string | undefined {
+    return this.#attempt && metricsText(this.#attempt.monitor.tally, this.#termination.isOver);
   }
 
   /** Why no robot can win with the run's settings and latest faults, if that is the case. */

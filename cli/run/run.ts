@@ -17,6 +17,7 @@ import {
   repeatDirectoryName,
 } from "../../coordinator/results/run_directory.ts";
 import { prepareRobotProgram } from "../../coordinator/host/robot_program.ts";
+import { upMetric } from "../../coordinator/page/metrics.ts";
 import { defaultTimeouts } from "../../coordinator/policy/machine_fit.ts";
 import { DEFAULT_SECRET, type RunOptions } from "../../coordinator/options.ts";
 import { BULLMQ_PERIOD_MS_MIN } from "../../coordinator/bullmq/ticks.ts";
@@ -219,7 +220,12 @@ async function perform(flags: Flags, command: Command): Promise<void> {
   // The bundler works in other threads while Redis starts. The host waits for it to finish.
   if (options.hosted > 0) void prepareRobotProgram();
   let isReady = false;
-  await serveHealth(flags.healthBind, () => isReady);
+  let session: RunSession | undefined;
+  await serveHealth(
+    flags.healthBind,
+    () => isReady,
+    () => session?.metrics ?? upMetric(false),
+  );
   const allowDownload =
     flags.downloadRedis === true || booleanFromEnv("HEARSAY_DOWNLOAD_REDIS") || RUNS_FROM_SOURCE;
   const note = (line: string): void => startupDisplay.note(line);
@@ -243,7 +249,7 @@ async function perform(flags: Flags, command: Command): Promise<void> {
     // A replacement needs the run's name and its Redis, and only robots elsewhere can carry on.
     const outlivesCoordinator =
       flags.run !== undefined && !redis.private && options.hosted < robots && !flags.control;
-    const session = new RunSession({
+    session = new RunSession({
       options: { ...options, outlivesCoordinator, redisDirectory: redis.access?.directory },
       redisUrl: redis.url,
       again,

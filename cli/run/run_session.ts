@@ -58,6 +58,11 @@ export class RunSession {
     this.#inputs = inputs;
   }
 
+  /** The Prometheus metrics of the latest run, once it has been created. */
+  get metrics(): string | undefined {
+    return this.#run?.metrics;
+  }
+
   get #isInterrupted(): boolean {
     return this.#signal !== undefined;
   }

@@ -13,7 +13,7 @@ export function metricsText(tally: RunTally, isOver: boolean): string {
   const total = robots.reduce((sum, robot) => sum + robot.total * robot.started, 0);
   const reporting = tally.robots.keys().reduce((sum, slot) => sum + groupSize(slot), 0);
   return [
-    formatMetric("up", "gauge", "Whether the run is active.", isOver ? 0 : 1),
+    upMetric(!isOver),
     formatMetric("robots", "gauge", "Robots that have reported an event.", reporting),
     formatMetric("robots_complete", "gauge", "Robots that know every word.", tally.complete),
     formatMetric(
@@ -48,4 +48,24 @@ export function metricsText(tally: RunTally, isOver: boolean): string {
       tally.quarantined,
     ),
   ].join("");
+}
+
+/**
+ * Formats the metrics of a host. It omits the run's counters: every host would have to read all
+ * events, and a sum over the hosts would count each event many times.
+ *
+ * @param groups The robots or groups that have a process on the host.
+ */
+export function hostMetricsText(groups: readonly string[], isInRun: boolean): string {
+  const robots = groups.reduce((sum, group) => sum + groupSize(group), 0);
+  return [
+    upMetric(isInRun),
+    formatMetric("host_robots", "gauge", "Robots on this host.", robots),
+    formatMetric("host_processes", "gauge", "Robot processes on this host.", groups.length),
+  ].join("");
+}
+
+/** Formats the only metric that every process has, even before it knows of a run. */
+export function upMetric(isActive: boolean): string {
+  return formatMetric("up", "gauge", "Whether the run is active.", isActive ? 1 : 0);
 }

@@ -25,6 +25,10 @@ spec:
   template:
     metadata:
       labels: { app: hearsay-coordinator }
+      annotations:
+        prometheus.io/scrape: "true"
+        prometheus.io/port: "8080"
+        prometheus.io/path: /metrics
     spec:
       restartPolicy: Never
       automountServiceAccountToken: false
@@ -40,6 +44,8 @@ spec:
         - name: coordinator
           image: hearsay
           args: [run, --run=demo, --again, --hosted=0, --keep-results, --health-bind, ":8080"]
+          ports:
+            - { name: metrics, containerPort: 8080 }
           env:
             # Naming this key makes the container wait until the Secret has been filled in.
             - name: HEARSAY_REDIS

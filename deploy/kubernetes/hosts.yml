@@ -14,6 +14,10 @@ spec:
   template:
     metadata:
       labels: { app: hearsay-host }
+      annotations:
+        prometheus.io/scrape: "true"
+        prometheus.io/port: "8080"
+        prometheus.io/path: /metrics
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -35,6 +39,8 @@ spec:
         - name: host
           image: hearsay
           args: [host, demo, --repeat, --health-bind, ":8080"]
+          ports:
+            - { name: metrics, containerPort: 8080 }
           env:
             # Naming this key makes the container wait until the Secret has been filled in.
             - name: HEARSAY_REDIS

@@ -135,10 +135,19 @@ test("the pods' commands answer their probes, complete a run and export its resu
   for (const pod of [host, coordinator]) {
     await pod.answers("livenessProbe", 200);
     await pod.answers("readinessProbe", 503);
+    expect(await pod.scrape()).toMatchObject({ hearsay_up: 0 });
   }
   await redis.config("SET", "requirepass", env.HEARSAY_REDIS_PASSWORD);
   await eventually(() => host.stderr().includes("robot-joined"));
   for (const pod of [host, coordinator]) await pod.answers("readinessProbe", 200);
+  await eventually(async () => (await coordinator.scrape())["hearsay_robots"] === 2);
+  await eventually(async () => (await coordinator.scrape())["hearsay_messages_sent_total"]! > 0);
+  expect(await coordinator.scrape()).toMatchObject({ hearsay_up: 1 });
+  expect(await host.scrape()).toEqual({
+    hearsay_up: 1,
+    hearsay_host_robots: 2,
+    hearsay_host_processes: 2,
+  });
   expect(await hearsayInProcess(["export", "demo"], { env })).toEqual({
     code: 1,
     stdout: "",
@@ -148,6 +157,7 @@ test("the pods' commands answer their probes, complete a run and export its resu
   await hearsayInProcess(["faults", "demo", "clear"], { env });
   expect(await coordinator.finished).toMatchObject({ code: 0 });
   await host.answers("readinessProbe", 200);
+  await eventually(async () => Object.values(await host.scrape()).every((value) => value === 0));
   const input = await buffer(startHearsay(["export", "demo"], { env }).process.stdout!);
   execFileSync("tar", ["-xf", "-"], { input, cwd: directory });
   const results = join(
@@ -193,12 +203,31 @@ test("reports a busy port for the health checks", async () => {
 async function startPod(
   name: string,
   env: Record<string, string>,
-): Promise<Running & { answers(probe: Probe, status: number): Promise<void> }> {
+): Promise<
+  Running & {
+    answers(probe: Probe, status: number): Promise<void>;
+    scrape(): Promise<Record<string, number>>;
+  }
+> {
   const container = containerOf(name);
   const [port] = await freePorts(1);
   const localize = (text: string): string => text.replace(":8080", `127.0.0.1:${port}`);
   return {
     ...startHearsay(container.args.map(localize), { env, cwd: tempDirectory() }),
+    async scrape() {
+      const workload = workloads.find(({ metadata }) => metadata.name === name);
+      const { "prometheus.io/port": target, "prometheus.io/path": path } =
+        workload.spec.template.metadata.annotations;
+      expect(container).toMatchObject({ ports: [{ name: "metrics", containerPort: +target }] });
+      const response = await fetch(localize(`http://:${target}${path}`));
+      expect(response.headers.get("content-type")).toContain("text/plain; version=0.0.4");
+      const samples = (await response.text()).match(/^[^#\n].*/gm)!;
+      // A sample without labels cannot reveal any text.
+      for (const sample of samples) expect(sample).toMatch(/^hearsay_[a-z_]+ [\d.]+$/);
+      return Object.fromEntries(
+        samples.map((sample) => sample.split(" ")).map(([key, value]) => [key, Number(value)]),
+      );
+    },
     answers(probe, status) {
       const { httpGet } = container[probe];
       const url = localize(`http://:${httpGet.port}${httpGet.path}`);
