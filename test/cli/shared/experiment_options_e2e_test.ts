@@ -75,7 +75,11 @@ test("a simulation with endless kills ends once it has converged and has a winne
 
 test("sim takes only the number and size of the words from a secret", async () => {
   const { traceHash } = await simulate("--words", "3", "--chunk-bytes", "4");
-  expect(await simulate("--secret", "one two four")).toMatchObject({ words: 3, traceHash });
+  const page = join(tempDirectory(), "run.html");
+  expect(await simulate("--secret", "one two four", "--report", page)).toMatchObject({ traceHash });
+  expect(/ sim (--[^<]*)<\/pre>/.exec(readFileSync(page, "utf8"))![1]).toBe(
+    "--words 3 --chunk-bytes 4 --jobs 1",
+  );
 });
 
 test.each([
