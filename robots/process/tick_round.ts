@@ -1,9 +1,12 @@
 /**
- * Paces the ticks of the robots that share a process.
+ * Paces the ticks of the robots that share a process. Robot i of n ticks after i/n of the gossip
+ * interval, however the robots are grouped. If a group ticked all at once, its robots could not pass
+ * on what they learn within the round, and grouping would change the number of rounds.
  *
  * @module
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
 
 /**
@@ -14,18 +17,60 @@ const TICKS_PER_TURN = 256;
 
 const CONGESTION_POLL_MS = 10;
 
-/**
- * Ticks each robot once. The round pauses during congestion and then continues with the next robot,
- * so all robots slow down equally.
- */
-export async function tickRound(
-  robots: number,
-  tick: (member: number) => void,
-  isCongested: () => boolean,
-): Promise<void> {
-  for (let member = 0; member < robots; member++) {
-    while (isCongested()) await sleep(CONGESTION_POLL_MS);
-    tick(member);
-    if ((member + 1) % TICKS_PER_TURN === 0) await nextTurn();
+/** Robots that are due within this time tick together, because their messages share an entry anyway. */
+const STEP_MS = 10;
+
+export interface TickRoundsOptions {
+  readonly robots: number;
+  /** Time from one robot's tick to that of the next robot. */
+  readonly spacingMs: number;
+  /** Returns the function that ticks a robot in this round, or `undefined` to skip the round. */
+  readonly begin: () => ((member: number) => void) | undefined;
+  readonly isCongested: () => boolean;
+}
+
+export class TickRounds {
+  readonly #options: TickRoundsOptions;
+  #isRunning = false;
+  /** Whether the current round has had time to spare. */
+  #hasWaited = false;
+  #nextDueAtMs: number | undefined;
+
+  constructor(options: TickRoundsOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Ticks each robot once. The round pauses during congestion and then continues with the next robot,
+   * so all robots slow down equally. An overloaded process skips the rounds that are due meanwhile.
+   */
+  async run(dueAtMs = monotonicNowMs()): Promise<void> {
+    if (this.#isRunning) {
+      // A round may be spread over the whole interval, so a late timer must not cost the next one.
+      if (this.#hasWaited) this.#nextDueAtMs = dueAtMs;
+      return;
+    }
+    const { robots, spacingMs, begin, isCongested } = this.#options;
+    const tick = begin();
+    if (tick === undefined) return;
+    this.#isRunning = true;
+    this.#hasWaited = false;
+    const robotsPerStep = Math.ceil(STEP_MS / spacingMs);
+    for (let member = 0; member < robots; member++) {
+      if (member % robotsPerStep === 0) {
+        const waitMs = dueAtMs + member * spacingMs - monotonicNowMs();
+        this.#hasWaited ||= waitMs > 0;
+        if (waitMs > 0) await sleep(waitMs);
+      }
+      while (isCongested()) await sleep(CONGESTION_POLL_MS);
+      tick(member);
+      if ((member + 1) % TICKS_PER_TURN === 0) await nextTurn();
+    }
+    // Skip the ticks that piled up while the process was busy. They arrive in the same turn.
+    await nextTurn();
+    const nextDueAtMs = this.#nextDueAtMs;
+    this.#isRunning = false;
+    this.#nextDueAtMs = undefined;
+    if (nextDueAtMs !== undefined) void this.run(nextDueAtMs);
   }
 }

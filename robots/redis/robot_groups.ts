@@ -71,10 +71,10 @@ export function membersOf(group: RobotId): RobotId[] {
 }
 
 /**
- * Returns how long after the start of each round a group ticks. The groups are spread evenly over the
+ * Returns how long after the start of each round a group ticks. The robots are spread evenly over the
  * interval, wherever they run, so that they do not all gossip at once.
  */
 export function tickPhaseMs(run: GroupLayout & Pick<RunConfig, "gossipMs">, group: string): number {
-  const count = groupCount(run);
-  return ((Math.max(0, groupIndex(run, group)) % count) * run.gossipMs) / count;
+  const robotsBefore = Math.max(0, groupIndex(run, group)) * (run.robotsPerProcess ?? 1);
+  return ((robotsBefore % run.robots) * run.gossipMs) / run.robots;
 }

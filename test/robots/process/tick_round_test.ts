@@ -1,6 +1,26 @@
-/** Tests backpressure on the ticks of a group. */
-import { expect, test } from "vitest";
-import { tickRound } from "../../../robots/process/tick_round.ts";
+/** Tests the pacing of the ticks of a group. */
+import { expect, test, vi } from "vitest";
+import { TickRounds } from "../../../robots/process/tick_round.ts";
+import { useVirtualTime } from "../../support/virtual_time.ts";
+
+function tickRound(robots: number, tick: (member: number) => void, isCongested: () => boolean) {
+  return new TickRounds({ robots, spacingMs: 0, begin: () => tick, isCongested }).run();
+}
+
+test("spreads a round over the interval, and keeps a round that is due before its end", async () => {
+  useVirtualTime();
+  const ticked: number[] = [];
+  const begin = () => (member: number) => void ticked.push(member);
+  const rounds = new TickRounds({ robots: 4, spacingMs: 25, begin, isCongested: () => false });
+  const first = rounds.run();
+  await vi.advanceTimersByTimeAsync(70);
+  expect(ticked).toEqual([0, 1, 2]);
+  await rounds.run();
+  await vi.advanceTimersByTimeAsync(10);
+  await first;
+  await vi.advanceTimersByTimeAsync(100);
+  expect(ticked).toEqual([0, 1, 2, 3, 0, 1, 2, 3]);
+});
 
 test("pauses during congestion and continues with the next robot", async () => {
   const ticked: number[] = [];
