@@ -9,6 +9,7 @@ import type { Benchmark } from "./benchmark.ts";
 import { checkRegisters, checkTransactions } from "./checkers.ts";
 import { checkPublicHistories, checkRecordedHistories } from "./checkers_public.ts";
 import { expiryTraffic, failureDetection } from "./mesh/simulated.ts";
+import { agreementOfGroups, agreementOfProcesses } from "./agreement.ts";
 import { fileTransfer } from "./file_transfer.ts";
 import { hop } from "./hop.ts";
 import { importTime } from "./mesh/import_time.ts";
@@ -36,6 +37,8 @@ export const BENCHMARKS: readonly Benchmark[] = [
   hop,
   start,
   fileTransfer,
+  agreementOfProcesses,
+  agreementOfGroups,
   scaleRuns,
   scaleMillion,
   scaleProcesses,

@@ -4,20 +4,16 @@
  *
  * @module
  */
-import { execFile } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { promisify } from "node:util";
-import type { RunResult } from "../coordinator/results/run_result.ts";
 import { slowLink } from "../tools/slow_link.ts";
 import { median } from "../tools/statistics.ts";
 import { atMost, type BenchContext, type Benchmark, type Measurement } from "./benchmark.ts";
+import { realRun } from "./command.ts";
 import { figure } from "./report.ts";
 import { ratio } from "./rounds.ts";
-
-const CLI = join(import.meta.dirname, "../bin/hearsay.mjs");
 
 const ROBOTS = 10;
 const COPIES = 2;
@@ -76,22 +72,15 @@ async function transfer(
   const directory = await mkdtemp(join(tmpdir(), "hearsay-bench-"));
   const secretFile = join(directory, "secret");
   await writeFile(secretFile, randomBytes(secretBytes));
-  const output = promisify(execFile)(process.execPath, [
-    CLI,
-    ..."run --json --wait-for-all --loss 0".split(" "),
-    `--robots=${ROBOTS}`,
-    `--copies=${COPIES}`,
-    `--secret-file=${secretFile}`,
-    `--runs-dir=${directory}`,
-    `--redis=${link.url}`,
-  ]);
-  const terminate = (): void => void output.child.kill("SIGTERM");
-  process.once("exit", terminate);
   try {
-    const { convergedMs } = JSON.parse((await output).stdout) as RunResult;
+    const { convergedMs } = await realRun(link.url, [
+      "--loss=0",
+      `--robots=${ROBOTS}`,
+      `--copies=${COPIES}`,
+      `--secret-file=${secretFile}`,
+    ]);
     return { downloadedBytes: link.bytes.down, convergedMs: convergedMs! };
   } finally {
-    process.off("exit", terminate);
     link[Symbol.dispose]();
     await rm(directory, { recursive: true, force: true });
   }
