@@ -4,7 +4,7 @@
  * @module
  */
 import { mean } from "../tools/statistics.ts";
-import { formatRounds, type Measurements } from "../lib/measurements.ts";
+import { formatRounds, type GossipMeasurements } from "../lib/measurements.ts";
 import { atLeast, atMost, type Benchmark, type Row } from "./benchmark.ts";
 import { hearsayJson, realRun } from "./command.ts";
 
@@ -38,7 +38,7 @@ function agreement(part: string, size: string, layout: string): Benchmark {
           const label = `${size}, loss ${loss}, fanout ${fanout}`;
           const options =
             `${layout} --loss ${loss} --fanout ${fanout} --words 79 --quiet-period 0`.split(" ");
-          const { measurements } = await hearsayJson<{ measurements: Measurements }>([
+          const { measurements } = await hearsayJson<{ measurements: GossipMeasurements }>([
             "sim",
             ...options,
             `--seeds=${seeds}`,

@@ -1,6 +1,6 @@
 /**
  * The measurements of a gossip run, which docs/robots/measurements.md defines. Real and simulated
- * robots fill the same {@linkcode Timeline}, and every figure is computed and worded here.
+ * robots fill the same {@linkcode GossipTimeline}, and every figure is computed and worded here.
  *
  * @module
  */
@@ -33,7 +33,7 @@ export interface Reading {
 }
 
 /** A reading for each milestone, or null if the run ended before it. */
-export interface Measurements extends Readonly<Record<Milestone, Reading | null>> {
+export interface GossipMeasurements extends Readonly<Record<Milestone, Reading | null>> {
   /** The totals of the whole run. */
   readonly end: Reading;
   /** Fraction of the robots that never had the whole secret (Demers et al. 1987). */
@@ -87,7 +87,7 @@ const COUNTERS = [
 const PERIODS_MAX = 10_000;
 
 /** Samples in chronological order: one per millisecond at first, and then to four digits. */
-export class Timeline {
+export class GossipTimeline {
   readonly samples: TimelineSample[] = [];
   /** The time from which the periods grow. Until it is set, they do not. */
   originMs = Infinity;
@@ -137,7 +137,7 @@ export interface MeasuredRun {
 }
 
 /** Computes the measurements of a run from its samples, which must be in chronological order. */
-export function measure(samples: readonly TimelineSample[], run: MeasuredRun): Measurements {
+export function measure(samples: readonly TimelineSample[], run: MeasuredRun): GossipMeasurements {
   const { robots, robotsEverComplete, gossipMs, startedAtMs } = run;
   const total = new TimelineSample(startedAtMs);
   const reached: Reading[] = [];
@@ -173,7 +173,7 @@ export function formatRounds(rounds: number): string {
 }
 
 /** Returns the table that reports show. The first row has the titles. */
-export function measurementTable(measurements: Measurements): string[][] {
+export function measurementTable(measurements: GossipMeasurements): string[][] {
   const rows = MOMENTS.map((moment) => {
     const label = moment === "all" || moment === "end" ? moment : `${MILESTONES[moment]}%`;
     const reading = measurements[moment];
@@ -198,7 +198,7 @@ export function describeReading(reading: Reading | null): string {
 
 /** Returns a summary's phrases for the milestones before convergence, and for the residue. */
 export function describeCoverage<R extends Reading>(
-  measurements: Measurements & Record<Milestone, R | null>,
+  measurements: GossipMeasurements & Record<Milestone, R | null>,
   describe: (reading: R | null) => string = describeReading,
 ): string[] {
   const milestones = (["p50", "p90", "p99"] as const).map(
@@ -208,12 +208,12 @@ export function describeCoverage<R extends Reading>(
 }
 
 /** Describes the cost per robot. What follows convergence depends only on how the run ends. */
-export function describeCosts({ all, end }: Measurements): string {
+export function describeCosts({ all, end }: GossipMeasurements): string {
   const { messagesPerRobot, bytesPerRobot, redundantWordsPerRobot } = all ?? end;
   return `${fixed(messagesPerRobot, 1)} messages, ${fixed(bytesPerRobot, 0)} bytes, ${fixed(redundantWordsPerRobot, 1)} redundant copies ${all ? "to converge" : "in total"}`;
 }
 
-export function describeResidue({ residue }: Measurements): string {
+export function describeResidue({ residue }: GossipMeasurements): string {
   return residue === 0
     ? "every robot got the secret"
     : `${percent(residue)} did not get the secret`;
@@ -232,7 +232,10 @@ const MESSAGES_PER_EXCHANGE = 3;
  * Says how real robots fell behind the interval while the secret spread. Returns `undefined` if they
  * ran their ticks, and an exchange could finish before the next one.
  */
-export function describeOverload({ all, end }: Measurements, gossipMs: number): string | undefined {
+export function describeOverload(
+  { all, end }: GossipMeasurements,
+  gossipMs: number,
+): string | undefined {
   const { rounds, missedRounds, lagMs } = all ?? end;
   const roundsDue = rounds + missedRounds;
   const symptoms = [];

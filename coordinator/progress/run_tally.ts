@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Measurements } from "../../lib/measurements.ts";
+import type { GossipMeasurements } from "../../lib/measurements.ts";
 import { RunTimeline } from "./run_timeline.ts";
 import { type GroupLayout, groupOf, groupSize } from "../../robots/redis/robot_groups.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
@@ -183,7 +183,7 @@ export class RunTally {
   }
 
   /** Returns the measurements of the initial robots so far, or null if events are missing. */
-  measure(startedAtMs: number, gossipMs: number): Measurements | null {
+  measure(startedAtMs: number, gossipMs: number): GossipMeasurements | null {
     return this.#timeline.measure(
       { startedAtMs, gossipMs },
       (slot, generation) =>

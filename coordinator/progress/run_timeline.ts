@@ -7,9 +7,9 @@
 import type { HearsayEvent } from "../../lib/events.ts";
 import {
   measure,
-  type Measurements,
+  type GossipMeasurements,
   samplesOf,
-  Timeline,
+  GossipTimeline,
   TimelineSample,
 } from "../../lib/measurements.ts";
 
@@ -22,7 +22,7 @@ interface ProcessRecord {
 }
 
 export class RunTimeline {
-  readonly #timeline = new Timeline();
+  readonly #timeline = new GossipTimeline();
   /** The generations of each robot or group. */
   readonly #slots = new Map<string, Map<number, ProcessRecord>>();
   /** Whether each robot has had the whole secret, by its number minus one. */
@@ -68,7 +68,7 @@ export class RunTimeline {
   measure(
     run: { readonly startedAtMs: number; readonly gossipMs: number },
     hasExited: (slot: string, generation: number) => boolean,
-  ): Measurements | null {
+  ): GossipMeasurements | null {
     if (this.#hasGap) return null;
     const samples = [...this.#timeline.samples];
     for (const [slot, generations] of this.#slots) {

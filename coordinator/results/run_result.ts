@@ -3,7 +3,11 @@
  *
  * @module
  */
-import { describeOverload, describeReading, type Measurements } from "../../lib/measurements.ts";
+import {
+  describeOverload,
+  describeReading,
+  type GossipMeasurements,
+} from "../../lib/measurements.ts";
 import { describeDown, formatRobotCount } from "../progress/progress_text.ts";
 import type { MessageCounts, RunTally } from "../progress/run_tally.ts";
 import type { LostAttempt, RunEnd, SecretManifest } from "../../robots/redis/run_config.ts";
@@ -48,7 +52,7 @@ export interface RunResult {
   /** Short for `measurements.all.timeMs`, or null if there is none. */
   readonly convergedMs: number | null;
   /** See docs/robots/measurements.md. Null if Redis has dropped events before they were read. */
-  readonly measurements: Measurements | null;
+  readonly measurements: GossipMeasurements | null;
   /** How the robots fell behind the gossip interval, or null if they kept up. */
   readonly overload: string | null;
   readonly messages: MessageCounts;
@@ -141,7 +145,7 @@ export function describeAbsent(absent: readonly string[]): string | undefined {
 }
 
 function explainOverload(
-  measurements: Measurements,
+  measurements: GossipMeasurements,
   { gossipMs, tally }: RunEnding,
 ): string | null {
   const symptoms = describeOverload(measurements, gossipMs);

@@ -6,7 +6,7 @@
  */
 import { messageId, numberOf, type Origin, type RobotId } from "../../lib/ids.ts";
 import { REPORTED_WORDS_MAX, toWordSet } from "../../lib/knowledge.ts";
-import { Timeline } from "../../lib/measurements.ts";
+import { GossipTimeline } from "../../lib/measurements.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import {
   EventBuffer,
@@ -101,7 +101,7 @@ export class EventCounter {
 
 export class EventReporter extends EventBuffer {
   /** The work of the process's robots since the last batch. */
-  readonly timeline = new Timeline();
+  readonly timeline = new GossipTimeline();
   /** The numbers of the robots that have completed the secret since the last batch. */
   readonly #completed: number[] = [];
   #batches = 0;

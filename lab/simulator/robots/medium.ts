@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Timeline } from "../../../lib/measurements.ts";
+import type { GossipTimeline } from "../../../lib/measurements.ts";
 import { KeyedRandom } from "../../../lib/random.ts";
 import type { GossipMessage } from "../../../robots/engine/message.ts";
 import type { ReplicaCodec } from "../../../robots/engine/replica.ts";
@@ -31,7 +31,7 @@ type MutableContext = { -readonly [K in keyof MessageContext]: MessageContext[K]
 export interface MediumOptions<Summary, Update> {
   readonly scenario: RobotScenario;
   readonly population: Pick<Population<Summary, Update>, "ids" | "keys" | "wordsIn" | "bytesOf">;
-  readonly timeline: Timeline;
+  readonly timeline: GossipTimeline;
   readonly codec: ReplicaCodec<Summary, Update>;
   readonly wheel: TimingWheel;
   readonly injector: FaultInjector;

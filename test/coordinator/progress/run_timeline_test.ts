@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { RunTally } from "../../../coordinator/progress/run_tally.ts";
 import type { HearsayEvent } from "../../../lib/events.ts";
-import { Timeline } from "../../../lib/measurements.ts";
+import { GossipTimeline } from "../../../lib/measurements.ts";
 import { measured, merged } from "../terminal/views.ts";
 
 /** Measures a run of two groups of two robots, whose time zero is at 1,000 ms. */
@@ -59,7 +59,7 @@ test("gives no measurements if a batch is missing", () => {
 });
 
 test("keeps a day in fewer than 50,000 samples, each within 0.1% of its time", () => {
-  const timeline = new Timeline();
+  const timeline = new GossipTimeline();
   timeline.originMs = 0;
   let errorMax = 0;
   for (let atMs = 1; atMs < 86_400_000; atMs = Math.ceil(atMs * 1.00003))

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { Timeline, type TimelineSample } from "../../../lib/measurements.ts";
+import { GossipTimeline, type TimelineSample } from "../../../lib/measurements.ts";
 import { RunTally } from "../../../coordinator/progress/run_tally.ts";
 import { isRunName } from "../../../robots/redis/keys.ts";
 import type { RunView } from "../../../coordinator/terminal/run_view.ts";
@@ -98,7 +98,7 @@ export function measured(
   work: Record<number, Partial<TimelineSample>>,
   fields: Partial<HearsayEvent> = {},
 ): HearsayEvent {
-  const timeline = new Timeline();
+  const timeline = new GossipTimeline();
   for (const [atMs, counts] of Object.entries(work))
     Object.assign(timeline.at(Number(atMs)), counts);
   const { atMs } = timeline.samples.at(-1)!;
