@@ -134,13 +134,9 @@ export function measureTicks(
   });
 }
 
-/** Returns the mean ticks per robot until all have the secret, if all start at the same time. */
+/** Returns the mean ticks per robot until all have the secret. */
 export function measureRounds(layout: Layout): Promise<number> {
-  return ScaleRun.use({ ...layout, mode: "paused" }, async (run) => {
-    await run.loaded();
-    await run.unpause();
-    return run.converged();
-  });
+  return ScaleRun.use({ ...layout, mode: "random" }, (run) => run.converged());
 }
 
 /** Samples the heap at each of `timesMs` after launch, but not before convergence. */

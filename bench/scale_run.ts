@@ -30,8 +30,8 @@ const MODE_FLAGS = {
   endless: ["--seed=1", "--timeout=1h", "--quiet-period=1h"],
   /** Every message is dropped, which leaves only polling, reports and supervision. */
   idle: ["--seed=1", "--timeout=1h", "--loss=1"],
-  /** The robots wait for {@linkcode ScaleRun.unpause}. Each run has another seed. */
-  paused: ["--control", "--bind=127.0.0.1:0"],
+  /** Each run has another seed. */
+  random: ["--timeout=1h", "--wait-for-all"],
 };
 
 /** A run that emits no event for this long has stalled. */
@@ -110,10 +110,6 @@ export class ScaleRun {
   /** Waits until every process has loaded its robots. */
   async loaded(): Promise<void> {
     await this.#ticksUntilAll("the robots to load", ({ kind }) => kind === "started");
-  }
-
-  unpause(): Promise<void> {
-    return this.#store.unpause();
   }
 
   /** Waits until every robot knows the whole secret. Returns the mean ticks per robot until then. */

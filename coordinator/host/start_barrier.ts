@@ -65,7 +65,13 @@ export class StartBarrier {
     const slots = groupNames(run.config);
     const marked = slots.filter((slot) => roster.get(slot)?.isLoaded);
     const isImpatient = this.#hasWaitedEnough(run, marked);
-    const expected = slots.filter((slot) => roster.get(slot)?.state !== "failed");
+    const expected = slots.filter((slot) => {
+      const state = roster.get(slot)?.state;
+      // The user may kill a robot during the pause, in order to start without it.
+      const isKilled =
+        run.config.startsPaused && state === "restarting" && this.#everLoaded.has(slot);
+      return state !== "failed" && !isKilled;
+    });
     const required = isImpatient ? 1 : Math.max(1, expected.length);
     if (run.isPaused || marked.length < required) return;
     // The roster still lists the processes of a host that has died.

@@ -652,7 +652,7 @@ describe("a replacement coordinator", () => {
     const { redis, keys } = store;
     expect(await redis.pttl(keys.shares)).toBeLessThanOrEqual(TIMEOUT_MS);
     await store.faults.set({ rules: [] });
-    await redis.hincrbyfloat(keys.run, "startedAtMs", -TIMEOUT_MS / 2);
+    await redis.hincrbyfloat(keys.run, "openedAtMs", -TIMEOUT_MS / 2);
     const second = await prepared(same);
     expect(second.run.faults).toEqual({ rules: [] });
     const outcome = second.perform();

@@ -33,7 +33,8 @@ eventually() { # Retries a command until it succeeds.
 }
 hearsay() { compose exec -T robot hearsay "$@"; }
 redis() { compose exec -T redis redis-cli "$@"; }
-has_started() { [ "$(redis hlen 'hearsay:{demo}:roster')" = "$1" ]; }
+has_robots() { [ "$(redis hlen 'hearsay:{demo}:roster')" = "$1" ]; }
+has_started() { has_robots "$1" && [ "$(redis hexists 'hearsay:{demo}:run' startedAtMs)" = 1 ]; }
 has_attached() { [ "$(redis hget 'hearsay:{demo}:run' term)" = "$1" ]; }
 attempt_id() { redis hget 'hearsay:{demo}:run' id; }
 elected() { redis get 'hearsay:demo:lease:{coordinator}' </dev/null | cut -d / -f 1; } # Prints a container ID.
@@ -87,7 +88,8 @@ clean_up() {
 basics() {
   docker image rm --force hearsay:0.1.0 2>/dev/null || true
   win "first up, including the build"
-  expect_robots "10 configured.* 0 restarts"
+  expect_robots "10 configured.* 10 started.* 0 restarts"
+  [ "$(redis hget 'hearsay:{demo}:run' absent)" = "[]" ] || fail "the robots did not start together"
   copy_results
   [ "$(compose exec -T redis id -u)" -gt 0 ] || fail "redis runs as root"
   [ "$(compose run --rm -T --entrypoint id robot -u)" -gt 0 ] || fail "robot runs as root"
@@ -204,7 +206,7 @@ redis_restart() {
   step "the containers exit if Redis does not come back"
   compose down
   HEARSAY_SECRET_FILE= HEARSAY_TIMEOUT=15s compose up --detach --scale robot=2
-  eventually has_started 2
+  eventually has_robots 2
   docker kill hearsay-redis-1
   eventually has_exited
   compose logs robot
@@ -263,7 +265,7 @@ host_network() {
 scale() {
   for count in 1 4 15; do
     win "up with $count robot containers" --scale "robot=$count"
-    expect_robots "$count configured.* 0 restarts"
+    expect_robots "$count configured.* $count started.* 0 restarts"
   done
   HEARSAY_ROBOTS_PER_PROCESS=250 HEARSAY_WAIT_FOR_ALL=1 win "250 robots per container" --scale robot=2
   expect_robots "500 configured.* 500 started.* 500 complete"

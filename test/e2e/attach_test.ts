@@ -38,6 +38,7 @@ async function setUp(flags: readonly string[] = ["--again"], url = redisUrl()) {
   const first = coordinate();
   const host = startHost();
   await printed(first, "2 of 2 robots know every word");
+  await eventually(async () => (await store.describe())?.startup !== undefined);
   const { config } = (await store.describe())!;
   const { id, startedAtMs } = await store.runFields();
   const expectWin = async (coordinator: Running) => {

@@ -236,6 +236,7 @@ test(
       { kind: "write-error", rate: 1 },
     ]);
     const store = await waitForRobots(run.run);
+    await eventually(async () => (await store.describe())?.startup !== undefined);
     const { config, startedAtMs } = (await store.describe())!;
     const codec = secretCodec(config.secret.wordCount);
     const words = async (): Promise<number[]> => {

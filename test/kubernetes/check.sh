@@ -132,6 +132,7 @@ section_basics() {
   configure
   apply
   expect_default_secret
+  grep -q '"robotsAbsentAtStart": 0' "$results/run.json" || fail "the robots did not start together"
   kubectl logs $JOB --tail 30
 
   step "Redis requires a password that no log or command line shows"

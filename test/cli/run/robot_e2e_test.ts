@@ -116,7 +116,7 @@ test("a new process inherits a killed robot's name and share of the secret", asy
   await store.redis.del(store.keys.lease(r1), store.keys.hosts);
   const second = startRobot(run, "--host-name", "box");
   await waitForStart(store, r1, second);
-  expect(await rosterOf(store, r1)).toEqual({
+  expect(await rosterOf(store, r1)).toMatchObject({
     host: "box",
     pid: expect.any(Number),
     generation: 2,

@@ -213,7 +213,7 @@ describe("joining a run", () => {
 
   test("does not wait for other hosts if it joins late", async () => {
     const { host, redis, keys } = await setUp({ settleMs: LONG_MS }, { robots: 2 });
-    await redis.hset(keys.run, "startedAtMs", 1);
+    await redis.hset(keys.run, "openedAtMs", 1);
     await expect(host.start()).resolves.toBeUndefined();
   });
 });

@@ -87,9 +87,10 @@ test("starts over when a pause ends, and keeps the earlier events", async () => 
   const follower = await follow();
   const resets = [vi.spyOn(follower.live!, "close"), vi.spyOn(feed, "clearHistory")];
   await store.unpause();
+  await store.start();
   await wait(1);
   expect(published("metadata")[0]).toMatchObject({ isPaused: true });
-  expect(published("metadata").at(-1)).toMatchObject({ isPaused: false });
+  expect(published("metadata").at(-1)).toMatchObject({ isPaused: false, isWaiting: false });
   await close(follower);
   expect(follower.live!.tally.messages.sent).toBe(1);
   for (const reset of resets) expect(reset).toHaveBeenCalledOnce();

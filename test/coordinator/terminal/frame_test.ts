@@ -105,10 +105,15 @@ describe("frame", () => {
     const reason = `the tick queue ${"is very slow ".repeat(6)}today`;
     const atMs = STARTED_AT_MS + 1500;
     const events = [{ kind: "warning", robot: "", host: "vm", reason, atMs }] as const;
-    const lines = draw({ ...viewOf({ known: [1], events }), isPaused: true, pageUrl: "http://a/" });
+    const lines = draw({
+      ...viewOf({ known: [1], events }),
+      isPaused: true,
+      startedAtMs: undefined,
+      pageUrl: "http://a/",
+    });
     expect(lines[0]).toMatch(/ paused$/);
     expect(lines[2]).toBe(" paused: set faults if you like, and press Start at http://a/");
-    expect(lines[3]).toMatch(/^ warning at 1\.5 s: host vm: the tick queue is/);
+    expect(lines[3]).toMatch(/^ warning at 0 ms: host vm: the tick queue is/);
     expect(lines[4]).toMatch(/today$/);
   });
 

@@ -41,7 +41,7 @@ const printed = ({ chunks }: PseudoTerminal): string => chunks.map(({ text }) =>
 const LINES = [
   /^$/,
   /^run .*, seed /,
-  /^ hearsay {2}.* {2}\d+\.\d s$/,
+  /^ hearsay {2}.* {2}(\d+\.\d s|starting)$/,
   /^ \d+ robots? · push-pull /,
   /^ waiting for \d+ of \d+ robots to start$/,
   /^ waiting for (500 ms of quiet|r\d to (write the file|deliver the result))$/,

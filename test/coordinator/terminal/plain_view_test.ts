@@ -131,7 +131,8 @@ test.for([
 
 test("says once that the run is paused", () => {
   const { view, lines } = setUp();
-  for (let i = 0; i < 2; i++) view.update({ ...viewOf({ known: [1] }), isPaused: true }, []);
+  for (let i = 0; i < 2; i++)
+    view.update({ ...viewOf({ known: [1] }), isPaused: true, startedAtMs: undefined }, []);
   expect(lines()).toEqual([expect.stringContaining("0.0 s  paused: ")]);
 });
 

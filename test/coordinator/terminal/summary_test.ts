@@ -90,6 +90,7 @@ test("formats the summary of a successful run", () => {
     "   winner     r7",
     `   file       ${join("runs/demo/secret.txt")} (1,448 bytes)`,
     `   sha256     ${"ab".repeat(32)}`,
+    "   startup    2.5 s",
     "   time       2.35 s (3 s total)",
     "   converged  after 12.30 rounds (1.23 s)",
     "   coverage   50% after 5.00 rounds (500 ms) · 90% after 9.00 rounds (900 ms)",

@@ -110,13 +110,16 @@ test("adapts to a terminal resize", () => {
 test.for([
   [false, "███"],
   [true, "█"],
-] as const)("extends the sparkline unless the run is paused (%s)", ([isPaused, sparkline]) => {
-  const { view, screen } = setUp();
-  view.update({ ...viewOf({ known: [20] }), isPaused });
-  vi.advanceTimersByTime(250);
-  expect(screen.lines.join()).toContain(`knowledge  ${sparkline}  1 of`);
-  view.close();
-});
+] as const)(
+  "extends the sparkline unless the run waits for time zero (%s)",
+  ([isWaiting, sparkline]) => {
+    const { view, screen } = setUp();
+    view.update({ ...viewOf({ known: [20] }), ...(isWaiting && { startedAtMs: undefined }) });
+    vi.advanceTimersByTime(250);
+    expect(screen.lines.join()).toContain(`knowledge  ${sparkline}  1 of`);
+    view.close();
+  },
+);
 
 test("reveals the rest of the secret in its last frame, which then stays", () => {
   const { view, screen } = setUp(100);

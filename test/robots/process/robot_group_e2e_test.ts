@@ -13,6 +13,7 @@ import { eventOf } from "../../../robots/redis/event_stream.ts";
 import { groupSize } from "../../../robots/redis/robot_groups.ts";
 import type { RunConfig } from "../../../robots/redis/run_config.ts";
 import { newestEntries } from "../../../robots/redis/scan_stream.ts";
+import { encodeUpdate } from "../../../robots/secret/codec.ts";
 import { r1, r2 } from "../../cli/fixture.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { advance } from "../../support/virtual_time.ts";
@@ -135,23 +136,38 @@ describe("following the run", () => {
   ] as const)("with %s ticks, starts %i rounds by itself per interval", async (ticks, rounds) => {
     const { store, start, sent } = await setUp("r1", { ticks });
     await start();
-    await advance(store.redis, 50);
+    await advance(store.redis, 25);
     expect(sent).toHaveLength(rounds);
+    await advance(store.redis, 50);
+    expect(sent).toHaveLength(2 * rounds);
   });
 
-  test("waits while the run is paused, and schedules faults from the end of the pause", async () => {
+  test("holds a tick back until time zero, and schedules faults from then", async () => {
     const { store, start, poll, sent } = await setUp("r1-r2", { startsPaused: true });
     await store.faults.set({
       rules: [{ kind: "tick-loss", rate: 1, robots: [r1], untilMs: 600_000 }],
     });
-    await store.redis.hincrbyfloat(store.keys.run, "startedAtMs", -600_000);
+    await store.redis.hincrbyfloat(store.keys.run, "openedAtMs", -600_000);
     const group = await start();
     group.tick();
+    await store.start(1000);
+    await group.poll();
     expect(sent).toEqual([]);
-    await store.unpause();
-    await poll(2);
-    group.tick();
+    await poll(5);
     expect(sent).toMatchObject([{ from: r2 }]);
+  });
+
+  test("starts the quiet period at time zero", async () => {
+    const config = { startsPaused: true, quietMs: 2000, ticks: "timer" } as const;
+    const { store, start, poll, reported } = await setUp("r1", config);
+    await store.redis.hset(store.keys.shares, r1, Buffer.from(encodeUpdate(ALL_WORDS)));
+    await start();
+    await poll(10);
+    await store.start();
+    await poll(6);
+    expect(await reported("quiescent")).toEqual([]);
+    await poll(6);
+    expect(await reported("quiescent")).toHaveLength(1);
   });
 
   test("adds a robot that joins to its peers, once", async () => {

@@ -9,12 +9,14 @@ import assert from "node:assert/strict";
 import type { RunResult } from "../../../coordinator/results/run_result.ts";
 import type { Simulation } from "../../../lab/simulator/mod.ts";
 import type { Observation } from "./observer_program.ts";
-import { REDIS } from "./scenario.ts";
+import { type JobScenario, REDIS } from "./scenario.ts";
 
 export class AttemptInvariants {
   /** The keys that contained a word of the secret when the observer last searched for one. */
   keysWithWords: readonly string[] = [];
   readonly #sim: Simulation;
+  /** The time from which faults may make the clocks jump or drift. */
+  readonly #clockFaultsFromMs: number;
   #redisPid: number | undefined;
   /** The times at which a Redis process has ended. */
   readonly #crashesMs: number[] = [];
@@ -23,7 +25,9 @@ export class AttemptInvariants {
   /** The winner of each attempt, by its ID. */
   readonly #winners = new Map<string | undefined, string>();
 
-  constructor(sim: Simulation) {
+  constructor(sim: Simulation, { faults }: JobScenario) {
+    const hasClockFaults = faults.kinds?.some((kind) => kind.startsWith("clock")) ?? true;
+    this.#clockFaultsFromMs = hasClockFaults ? faults.afterMs : Infinity;
     this.#sim = sim;
   }
 
@@ -51,6 +55,7 @@ export class AttemptInvariants {
 
   onObservation(observation: Observation): void {
     if (observation[0] === "words") return void (this.keysWithWords = observation.slice(1));
+    if (observation[0] === "gossip") return this.#checkStart(observation[1]);
     const [, id, seed, isClaimed] = observation;
     assert.ok(id || !isClaimed, "a robot has set the winner key outside its attempt");
     if (!id || !seed) return;
@@ -84,6 +89,14 @@ export class AttemptInvariants {
       attempts: seenCount <= attempts && attempts <= 1 + this.crashCount(),
       lostAttempts: lostAttempts.length === attempts - 1,
     };
+  }
+
+  #checkStart(earlyMs: number | "unset"): void {
+    assert.ok(earlyMs !== "unset", "a robot has gossiped before time zero was set");
+    assert.ok(
+      earlyMs === 0 || this.#sim.nowMs() >= this.#clockFaultsFromMs,
+      `a robot has gossiped ${earlyMs} ms before time zero`,
+    );
   }
 
   #seenCount(seed: string): number {

@@ -102,7 +102,7 @@ export class JobInvariants {
   #isEndingDisturbed = false;
 
   constructor(sim: Simulation, scenario: JobScenario) {
-    this.attempts = new AttemptInvariants(sim);
+    this.attempts = new AttemptInvariants(sim, scenario);
     this.#sim = sim;
     this.#scenario = scenario;
   }

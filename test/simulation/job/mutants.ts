@@ -18,6 +18,7 @@ const SETUP = "coordinator/lifecycle/setup.js";
 const AFTER_ATTEMPT = "coordinator/host/after_attempt.js";
 const ELECTION = "coordinator/host/election.js";
 const WINNER_KEY = "robots/redis/winner_key.js";
+const RUN_STORE = "robots/redis/run_store.js";
 const HOSTED_ROBOTS = "coordinator/policy/hosted_robots.js";
 
 export const JOB_MUTANTS: readonly JobMutant[] = [
@@ -185,6 +186,21 @@ export const JOB_MUTANTS: readonly JobMutant[] = [
       },
     ],
     violation: /load is uneven/,
+  },
+  {
+    name: "robots_do_not_wait",
+    edits: [
+      { file: RUN_STORE, find: "??= startedAtMs ?? undefined", replace: '??= startedAtMs ?? "0"' },
+    ],
+    violation: /gossiped before time zero was set/,
+  },
+  {
+    // Each process starts as soon as it learns of time zero.
+    name: "robots_start_early",
+    edits: [
+      { file: RUN_STORE, find: "monotonicNowMs() + NOTICE_MS_MAX", replace: "monotonicNowMs()" },
+    ],
+    violation: /gossiped \d+ ms before time zero/,
   },
   {
     name: "two_winners",

@@ -1,6 +1,6 @@
 /**
- * Polls Redis for the stored attempt and for words of the secret, and prints each change as an
- * {@linkcode Observation}. It shares no code with the job, and it writes nothing.
+ * Polls Redis for the stored attempt, early messages and words of the secret, and prints each change
+ * as an {@linkcode Observation}. It shares no code with the job, and it writes nothing.
  *
  * Its arguments are the host of Redis, the name of the run, and the words.
  *
@@ -11,12 +11,28 @@ import { createInterface } from "node:readline";
 
 export type Observation =
   | readonly [kind: "attempt", id: string | false, seed: string | false, isClaimed: boolean]
+  /** How long before time zero the first message was stored, or `unset` if there is no time zero. */
+  | readonly [kind: "gossip", earlyMs: number | "unset"]
   | readonly [kind: "words", ...keys: string[]];
 
 const ATTEMPT_SCRIPT = `-- Observe the attempt.
 local id, config = unpack(redis.call('HMGET', ARGV[1] .. 'run', 'id', 'config'))
 local isClaimed = redis.call('EXISTS', ARGV[1] .. 'winner') == 1
 return cjson.encode({'attempt', config and id, config and cjson.decode(config).seed, isClaimed})`;
+
+/** Skips an attempt from before a restart, in which Redis may have lost time zero. */
+const GOSSIP_SCRIPT = `-- Find early messages.
+local id, server, state, zeroMs = unpack(redis.call('HMGET', ARGV[1], 'id', 'server', 'state', 'startedAtMs'))
+local earlyMs = 0
+if state == 'running' and redis.call('INFO', 'server'):find(server, 1, true) then
+  for _, key in ipairs(redis.call('KEYS', '*:inbox:*')) do
+    local entry = redis.call('XRANGE', key, '-', '+', 'COUNT', 1)[1]
+    if entry and table.concat(entry[2]):find(id, 1, true) then
+      earlyMs = zeroMs and math.max(earlyMs, zeroMs - entry[1]:match('%d+')) or 'unset'
+    end
+  end
+end
+return cjson.encode({'gossip', earlyMs})`;
 
 const WORDS_SCRIPT = `-- Find the words.
 local keys, found = redis.call('KEYS', '*'), {'words'}
@@ -51,6 +67,7 @@ function observe(): void {
   let pollCount = 0;
   const polling = setInterval(() => {
     evaluate(ATTEMPT_SCRIPT, `hearsay:{${run}}:`);
+    evaluate(GOSSIP_SCRIPT, `hearsay:{${run}}:run`);
     if (pollCount++ % POLLS_PER_SEARCH === 0) evaluate(WORDS_SCRIPT, ...words);
   }, POLL_MS);
   socket.on("close", () => {
