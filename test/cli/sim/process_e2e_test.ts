@@ -28,7 +28,7 @@ describe("hearsay sim on a terminal", requiresTerminal(), () => {
     const [, done] = /simulated +([\d,]+) of 8,999,996 seeds \(5\.\.9000000\)/.exec(text())!;
     const next = Number(done!.replaceAll(",", "")) + 5;
     expect(text()).toContain(
-      `hearsay: interrupted before seed ${next}; resume with: hearsay sim --swarm --seeds ${next}..9000000 --words 8`,
+      `hearsay: interrupted before seed ${next}; resume with: hearsay sim --words 8 --swarm --seeds ${next}..9000000`,
     );
     // The cursor must be visible again.
     expect(text().lastIndexOf("\u001b[?25h")).toBeGreaterThan(text().lastIndexOf("\u001b[?25l"));

@@ -41,6 +41,7 @@ const printed = ({ chunks }: PseudoTerminal): string => chunks.map(({ text }) =>
 const LINES = [
   /^$/,
   /^run .*, seed /,
+  /^faults: kill a robot every 1\.5 s$/,
   /^ hearsay {2}.* {2}(\d+\.\d s|starting)$/,
   /^ \d+ robots? · push-pull /,
   /^ waiting for \d+ of \d+ robots to start$/,
