@@ -100,7 +100,7 @@ export class RunReport {
       measurements,
       figures: [
         ["robots started", formatThousands(result.robotsStarted)],
-        ["complete", formatThousands(result.robotsComplete)],
+        ["complete at the end", formatThousands(result.robotsComplete)],
         ["converged", describeConvergence(result)],
         ["startup", formatDuration(result.startupMs)],
         ["duration", formatDuration(elapsedMs)],

@@ -235,6 +235,7 @@ it("shows the paths, waits and losses of a simulation with restarts", async () =
         expect.stringContaining(`It waited ${Math.round(waitMs).toLocaleString("en-US")} ms`),
       ]);
       expect(await path.locator(".lost").count()).toBe(lost);
+      expect(/restarted at/.test(await path.innerText())).toBe(names.join().includes("start"));
     }
   }
   const carriers = steps.filter(

@@ -6,6 +6,7 @@
 import { formatList, formatThousands, pluralize } from "../../../lib/format.ts";
 import { describeOutcome, isLost } from "./delivery_outcome.ts";
 import type { Delivery } from "./delivery_table.ts";
+import { isUp } from "./robots.ts";
 import { carriesWords, unitOf } from "./run.ts";
 import { pathTo, type WordHolder, type WordSpread } from "./word_spread.ts";
 
@@ -65,7 +66,8 @@ function explainPath(spread: WordSpread, holder: WordHolder): PathExplanation {
     steps.filter((step) => step.kind === kind).length;
   const round = formatThousands(robots.roundsAt(atS), 1);
   const sentences = [
-    `${name} got ${word} at ${formatMs(atS)} (round ${round}), after ${pluralize(earlier.length, "other robot")}.`,
+    `${name} got ${word} at ${formatMs(atS)} (round ${round}), when ${pluralize(earlier.length, "other robot")} had it.`,
+    ...describeFaults(spread, path, atS),
     ...describeDelays(path),
     ...describeUninformedPeers(spread, holder),
     ...(count("lost") > 0
@@ -81,6 +83,22 @@ function explainPath(spread: WordSpread, holder: WordHolder): PathExplanation {
   ];
   const names = [...(path[0]!.atS === undefined ? ["?"] : []), ...path.map(holderName)];
   return { title: `Path: ${names.join(" › ")}`, summary: sentences.join(" "), steps };
+}
+
+/** Names the restarts and late starts on a path, and the partitions that preceded its end. */
+function describeFaults(spread: WordSpread, path: readonly WordHolder[], endS: number): string[] {
+  const starts = path.flatMap(({ robot, generation }) => {
+    const atS = spread.startsOf(robot).find((start) => start.generation === generation)?.atS;
+    return atS
+      ? [`${robot} ${generation > 1 ? "restarted" : "started only"} at ${formatMs(atS)}.`]
+      : [];
+  });
+  const partitions = spread.run.metadata.faults
+    .filter(({ kind, fromS, toS }) => kind === "cut" && fromS < endS && toS > (path[0]!.atS ?? 0))
+    .map(
+      ({ fromS, toS }) => `A partition was in effect from ${formatMs(fromS)} to ${formatMs(toS)}.`,
+    );
+  return [...starts, ...partitions];
 }
 
 /** Splits the duration of a path into waiting and travel, if all of its times are known. */
@@ -215,7 +233,7 @@ function describeFailure(
   learnedS: number,
   sentS = Infinity,
 ): Omit<PathStep, "atS"> | undefined {
-  const { messages, metadata } = spread.run;
+  const { messages, metadata, robots } = spread.run;
   const from = messages.from(message);
   const to = messages.to(message);
   if (to !== robot && from !== robot) return undefined;
@@ -223,8 +241,9 @@ function describeFailure(
   if (to === robot && spread.isIn(message)) {
     const sent = `${from} sent it to ${to}`;
     if (isLost(outcome)) return { kind: "lost", text: `${sent}, but the message was ${fate}.` };
+    if (fromS > sentS) return undefined;
     if (outcome !== "received") return { kind: "note", text: `${sent}: ${fate}.` };
-    if (toS < learnedS || fromS > sentS) return undefined;
+    if (toS < learnedS) return undefined;
     return {
       kind: "note",
       text: `${sent}, but the message arrived only at ${formatMs(toS)}.`,
@@ -232,6 +251,7 @@ function describeFailure(
   }
   const peer = to === robot ? from : to;
   if (!isLost(outcome) || !spread.had(peer, fromS)) return undefined;
+  if (!isUp(robots.at(metadata.nodes.indexOf(robot), fromS))) return undefined;
   // The messages of a reconciliation strategy are recorded without their words.
   const isOpaque =
     to === robot && carriesWords(spread.run, message) && messages.wordsOf(message) === undefined;
