@@ -111,7 +111,7 @@ test("a run names the robots that it started without, which can join later", LON
 });
 
 test.for(["before", "after"])("a coordinator can attach %s time zero", LONG, async (when) => {
-  const t = await setUp("--robots 2 --hosted 0 --wait-for-all");
+  const t = await setUp("--robots 2 --hosted 0 --copies 1 --wait-for-all");
   t.run.process.kill("SIGKILL");
   if (when === "after") {
     t.host();
