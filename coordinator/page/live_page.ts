@@ -29,7 +29,7 @@ main > header { grid-column: 1 / -1; }
 aside code { white-space: nowrap; }
 aside #figures { display: block; }
 #pause:not([hidden]) { display: flex; align-items: center; gap: 1rem; margin: 0.5rem 0; padding: 0.5rem 1rem; background: var(--panel); border-radius: 8px; }
-main:has(#pause:not([hidden])) :is(.transport, #axis, .legend, #redis + section) { display: none; }
+main:has(#pause:not([hidden])) :is(.transport, #axis, #bands, .legend, #redis + section) { display: none; }
 #start { padding: 0 1.5rem; background: var(--know); border-color: var(--know); color: var(--on-know); font-weight: 600; }
 #warnings p { margin: 0.25rem 0; overflow-wrap: anywhere; }
 main { --secret-height: 130; }
