@@ -119,9 +119,9 @@ export function* samplesOf(event: {
   readonly samples?: readonly number[] | null;
   readonly atMs?: number | null;
 }): Generator<TimelineSample> {
-  const { samples, atMs } = event;
-  for (let i = 0; samples && i + COUNTERS.length < samples.length;) {
-    const sample = new TimelineSample((atMs ?? 0) - samples[i++]!);
+  const samples = event.samples ?? [];
+  for (let i = 0; i + COUNTERS.length < samples.length;) {
+    const sample = new TimelineSample((event.atMs ?? 0) - samples[i++]!);
     for (const name of COUNTERS) sample[name] = samples[i++]!;
     yield sample;
   }

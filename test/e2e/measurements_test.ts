@@ -28,19 +28,20 @@ import { freshRun, openRedis, redisUrl } from "../support/redis.ts";
 const { Batch, Envelope, Update } = proto.v1;
 
 /** The words are short enough for the inboxes to keep every message. */
-const WORDS = [..."abcdefghijklmnopqrstuvwx"];
+const WORDS = "abcdefghijklmnopqrstuvwx".split("");
 const ROBOTS = ["r1", "r2", "r3", "r4"].map(robotId);
 const HOUR_MS = 3_600_000;
 
 /** Entry IDs and samples are rounded to milliseconds, and two clock offsets are estimated. */
 const CLOCK_ERROR_MS = 5;
 
+const indexesIn = (bytes?: Uint8Array | null) =>
+  bytes ? Update.decode(bytes).words.map(({ index }) => index ?? 0) : [];
+
 /** Replays every inbox, and returns its messages in the order in which Redis stored them. */
 async function replayInboxes(store: RunStore) {
   const zeroMs = Number((await store.runFields())["startedAtMs"]);
   const shares = await store.shares.read(ROBOTS);
-  const indexesIn = (bytes?: Uint8Array | null) =>
-    bytes ? Update.decode(bytes).words.map(({ index }) => index ?? 0) : [];
   const messages = [];
   for (const to of ROBOTS) {
     const known = new Set(indexesIn(shares.get(to)));

@@ -48,16 +48,17 @@ test("loss costs the same number of rounds as a flag and as a rule", async () =>
   expect(rounds.median).toBeGreaterThan(8);
 });
 
+const traceOf = async (robots: string[]): Promise<string> => {
+  const plan = planOf(
+    { kind: "partition", groups: [robots], untilMs: 500 },
+    { kind: "delay", delayMs: 7, from: robots },
+    { kind: "delay", delayMs: 11, to: robots },
+    { kind: "late-start", delayMs: 50, robots },
+  );
+  return (await simulate(...plan)).traceHash;
+};
+
 test("a range has the effect of its members in every field of a rule", async () => {
-  const traceOf = async (robots: string[]): Promise<string> => {
-    const plan = planOf(
-      { kind: "partition", groups: [robots], untilMs: 500 },
-      { kind: "delay", delayMs: 7, from: robots },
-      { kind: "delay", delayMs: 11, to: robots },
-      { kind: "late-start", delayMs: 50, robots },
-    );
-    return (await simulate(...plan)).traceHash;
-  };
   expect(await traceOf(["r1-r5"])).toBe(await traceOf(["r1", "r2", "r3", "r4", "r5"]));
 });
 
@@ -139,7 +140,7 @@ test("a report's sim command has the run's faults and shares, but not its secret
     .map((entry) => eventOf(entry)!)
     .filter(({ kind }) => kind === "started")
     .sort((a, b) => a.robot.localeCompare(b.robot))
-    .map(({ learned }) => ({ knows: [...indexesOf(learned!)] }));
+    .map(({ learned }) => ({ knows: [...indexesOf(learned)] }));
   const trace = await sim([...argumentsOf(command!), "--trace", "--json"]);
   expect(trace.stdout.split("\n", 3).map((line): unknown => JSON.parse(line))).toMatchObject(
     shares,

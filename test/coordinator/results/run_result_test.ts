@@ -202,9 +202,10 @@ test("reports a double write if two robots wrote the file", () => {
   ]);
 });
 
+const reasonFor = (...events: HearsayEvent[]): string =>
+  describeConvergence(resultOf(ending(events)));
+
 test("says why not all robots had the secret", () => {
-  const reasonFor = (...events: HearsayEvent[]): string =>
-    describeConvergence(resultOf(ending(events)));
   const first = measured("r1", { 1100: { complete: 1 } }, { completed: [1] });
   const second = measured("r2", { 1300: { complete: 1 } }, { completed: [2] });
   const died = { kind: "died", robot: "r1", generation: 1, atMs: 1200 } as const;

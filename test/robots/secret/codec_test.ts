@@ -203,8 +203,9 @@ test("the caching codec agrees with the plain one on repeated, forged and damage
   );
 });
 
+const optional = <T>(values: fc.Arbitrary<T>) => fc.option(values, { nil: undefined });
+
 test("computes the exact size of a message without encoding it", () => {
-  const optional = <T>(values: fc.Arbitrary<T>) => fc.option(values, { nil: undefined });
   const number = fc.oneof(fc.nat(300), fc.nat());
   const messages = fc.record({
     from: number.map((n) => robotId(`r${n}`)),

@@ -114,16 +114,17 @@ test("stores a limited number of violations but counts every failure", () => {
   ]);
 });
 
+const reading = (rounds: number) => ({
+  rounds,
+  timeMs: 100 * rounds,
+  messagesPerRobot: 1,
+  bytesPerRobot: 2,
+  redundantWordsPerRobot: 3,
+  missedRounds: 0,
+  lagMs: 0,
+});
+
 test("averages each milestone over the runs that reached it", () => {
-  const reading = (rounds: number) => ({
-    rounds,
-    timeMs: 100 * rounds,
-    messagesPerRobot: 1,
-    bytesPerRobot: 2,
-    redundantWordsPerRobot: 3,
-    missedRounds: 0,
-    lagMs: 0,
-  });
   const tally = new Tally();
   for (const [rounds, residue] of [
     [0.1, 0.1],
