@@ -40,7 +40,7 @@ export async function writeResults(attempt: ActiveAttempt): Promise<RunOutcome> 
     lostAttempts,
     run: options.run,
     seed: config.seed,
-    faults: describeFaults(options.faults, config.killEveryMs),
+    faults: describeFaults(report.faults, config.killEveryMs),
     robots: config.robots,
     gossipMs: config.gossipMs,
     secret: config.secret,

@@ -3,8 +3,10 @@
  *
  * @module
  */
+import { isDeepStrictEqual } from "node:util";
+import { describeRule } from "../../lib/faults/describe.ts";
 import { pluralize, formatThousands, formatDuration } from "../../lib/format.ts";
-import { familyOf } from "../../lib/faults/plan.ts";
+import { familyOf, type FaultPlan } from "../../lib/faults/plan.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import { buildRealRunMetadata } from "../../ui/recording/run_metadata.ts";
 import { EventRecording } from "../../ui/recording/event_recording.ts";
@@ -43,6 +45,11 @@ export class RunReport {
 
   constructor(options: RunReportOptions) {
     this.#options = options;
+  }
+
+  /** The fault plan at time zero. The user may have changed it while the robots were waiting. */
+  get faults(): FaultPlan {
+    return this.#recording?.plans.first ?? this.#options.faults;
   }
 
   /** Sets the start time, on the same clock as the events. Only the first call has an effect. */
@@ -109,7 +116,7 @@ export class RunReport {
         ["restarts", formatThousands(restarts)],
       ],
       command: this.#command(result),
-      simulation: simCommandOf(config, this.#options.faults),
+      simulation: simCommandOf(config, this.faults),
       faults: result.faults,
       metadata: { ...metadata, ...recording.nodeMetadata, endS },
       words: words.finish((id) => recording.indexOf(id)),
@@ -128,16 +135,22 @@ export class RunReport {
 
   /** Lists the caveats to show next to the command that reproduces the run. */
   #reproductionCaveats({ copy, restarts, robots, robotsStarted }: RunResult): string[] {
-    const { hidesSecret, killEveryMs, faults, hasKeptFaults } = this.#options;
+    const { hidesSecret, killEveryMs, faults: given, hasKeptFaults } = this.#options;
+    const { faults } = this;
     const hasKills =
       killEveryMs !== undefined || faults.rules.some(({ kind }) => familyOf(kind) === "process");
-    const hasChanged = hasKeptFaults || this.#recording?.plans.hasChanged;
     const interventions = [
-      ...(hasChanged ? ["the fault plan was changed"] : []),
+      ...(this.#recording?.plans.hasChanged ? ["the fault plan was changed"] : []),
       ...(restarts > 0 && !hasKills ? ["robots crashed or were killed or moved"] : []),
       ...(robotsStarted > robots ? ["more robots joined"] : []),
     ];
     return [
+      ...(hasKeptFaults ||
+      !isDeepStrictEqual(faults.rules.map(describeRule), given.rules.map(describeRule))
+        ? [
+            "Before gossip started, the fault plan was changed. Only the sim command below includes that change.",
+          ]
+        : []),
       ...(interventions.length > 0
         ? [
             `During the run, ${interventions.join(" and ")}. The commands below do not reproduce these events.`,

@@ -30,16 +30,16 @@ export class PlanHistory {
     this.#startedAtMs = startedAtMs;
   }
 
-  /** The initial fault plan. */
-  get first(): FaultPlan {
-    return this.#first ?? this.#last;
+  /** The plan that was in effect at time zero, unless Redis has trimmed its event. */
+  get first(): FaultPlan | undefined {
+    return this.#first;
   }
 
   get last(): FaultPlan {
     return this.#last;
   }
 
-  /** Whether the plan was replaced during the run. */
+  /** Whether the plan was replaced after time zero. */
   get hasChanged(): boolean {
     return this.#hasChanged;
   }
@@ -57,11 +57,10 @@ export class PlanHistory {
     // The plan is untrusted, because any client can write to the event stream.
     const plan = decodePlan(reason ?? "");
     if (plan === undefined) return;
-    this.#hasChanged ||=
-      this.#first !== undefined && JSON.stringify(plan) !== JSON.stringify(this.#last);
-    this.#first ??= plan;
-    this.#last = plan;
     const nowMs = Math.max(0, (atMs ?? 0) - this.#startedAtMs);
+    if (nowMs === 0) this.#first = plan;
+    else this.#hasChanged ||= JSON.stringify(plan) !== JSON.stringify(this.#last);
+    this.#last = plan;
     const rules = new Map(
       plan.rules.filter(isPartitionRule).map((rule) => [describeRule(rule), rule]),
     );

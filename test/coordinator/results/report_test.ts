@@ -94,12 +94,13 @@ it.each<[Partial<RunReportOptions>, Partial<RunResult>, string[]]>([
   expect(remarks).toEqual(texts.map((text) => expect.stringContaining(text)));
 });
 
-it("keeps the events from before the start", async () => {
+it("simulates the plan of time zero, and mentions the changes before and after it", async () => {
   const report = new RunReport(OPTIONS);
   const plan = { rules: [{ kind: "loss", rate: 1 }] };
-  report.onEvent({ kind: "planned", robot: "", reason: JSON.stringify(plan) });
+  for (const each of [OPTIONS.faults, plan])
+    report.onEvent({ kind: "planned", robot: "", reason: JSON.stringify(each) });
   report.start(0);
-  report.onEvent({ kind: "planned", robot: "", reason: JSON.stringify({ rules: [] }) });
+  report.onEvent({ kind: "planned", robot: "", reason: JSON.stringify({ rules: [] }), atMs: 1 });
   const tally = new RunTally(OPTIONS.names);
   const result = resultOf({
     ...RUN_CONFIG,
@@ -110,5 +111,7 @@ it("keeps the events from before the start", async () => {
     startup: { durationMs: 2500, absent: [] },
     endedAtMs: 1,
   });
-  expect((await report.page(result, [])).includes("the fault plan was changed")).toBe(true);
+  const page = await report.page(result, []);
+  for (const text of ["Before gossip started, the fault", "During the run, the fault", "--loss 1"])
+    expect(page.includes(text), text).toBe(true);
 });

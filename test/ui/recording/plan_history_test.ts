@@ -36,7 +36,7 @@ it("records partition start and end times across fault plan changes", () => {
     { rule: HALF, fromMs: 1000, toMs: 4000 },
     { rule: HALF, fromMs: 5000, toMs: Infinity },
   ]);
-  expect(history.first.rules).toEqual([LOSS, SHORT, LATE]);
+  expect(history.first?.rules).toEqual([LOSS, SHORT, LATE]);
   expect(history.last.rules).toEqual([HALF]);
   expect([HALF, LOSS].map((rule) => history.isPartitionReason(describeRule(rule)))).toEqual([
     true,
