@@ -76,7 +76,7 @@ export async function appendEvents(
   redis: RedisClient,
   keys: RunKeys,
   events: readonly HearsayEvent[],
-  attempt?: Pick<Attempt, "id" | "clock">,
+  attempt?: Pick<Attempt, "id" | "clock"> & { readonly pieceName?: string },
 ): Promise<void> {
   if (events.length === 0) return;
   const pipeline = redis.pipeline();
@@ -86,7 +86,7 @@ export async function appendEvents(
   const lines: string[] = [];
   for (const event of events) {
     const { kind, robot, count = 1 } = event;
-    const text = eventText(event);
+    const text = eventText(event, attempt?.pieceName ?? "word");
     if (LOGGED_KINDS.has(kind)) lines.push(...logLines(text));
     const body = Buffer.from(encodeEvent({ ...event, sentAtMs }, nowMs));
     const fields = [
@@ -180,11 +180,11 @@ export function eventOf({ id, body }: StreamEntry, offsetMs = 0): HearsayEvent |
 }
 
 /** Describes an event to people who read the stream. The text has no words of the secret. */
-function eventText(event: HearsayEvent): string {
+function eventText(event: HearsayEvent, unit: string): string {
   const { known, total } = event;
   const average = groupSize(event.robot) > 1 ? " on average" : "";
-  const progress = total ? ` (has ${known ?? 0} of ${total} words${average})` : "";
-  const text = `${sentenceOf(event)}${progress}${indexesText(event)}`;
+  const progress = total ? ` (has ${known ?? 0} of ${total} ${unit}s${average})` : "";
+  const text = `${sentenceOf(event, unit)}${progress}${indexesText(event)}`;
   return text.length > TEXT_LENGTH_MAX ? `${text.slice(0, TEXT_LENGTH_MAX)}...` : text;
 }
 
@@ -200,7 +200,7 @@ function logLines(text: string): string[] {
   return (text.match(LOG_LINE) ?? []).map((line, i) => `${i > 0 ? "  " : ""}${line.trim()}`);
 }
 
-function sentenceOf(event: HearsayEvent): string {
+function sentenceOf(event: HearsayEvent, unit: string): string {
   const { kind, robot, host, reason } = event;
   const subject = robot || (host ? `host ${host}` : "the run");
   // The reason of this event is the plan as JSON, which is meant for programs.
@@ -208,10 +208,13 @@ function sentenceOf(event: HearsayEvent): string {
   if (kind === "warning") return `warning: ${subject}: ${reason}`;
   if (kind === "hindered" && reason) return `${subject} ${reason}`;
   const details = [reason, event.remedy].filter(Boolean).join("; ");
-  return `${subject} ${predicateOf(event)}${details && `: ${details}`}`;
+  return `${subject} ${predicateOf(event, unit)}${details && `: ${details}`}`;
 }
 
-function predicateOf({ kind, robot, count, peers, cause, reason, file }: HearsayEvent): string {
+function predicateOf(
+  { kind, robot, count, peers, cause, reason, file }: HearsayEvent,
+  unit: string,
+): string {
   const counted = (noun: string, preposition = "to"): string =>
     pluralize(count ?? 1, noun) + (peers?.length ? ` ${preposition} ${peers.join(", ")}` : "");
   switch (kind) {
@@ -229,7 +232,7 @@ function predicateOf({ kind, robot, count, peers, cause, reason, file }: Hearsay
     case "rejected":
       return `could not deliver ${counted("message")}`;
     case "merged":
-      return `learned ${counted("word", "from")}`;
+      return `learned ${counted(unit, "from")}`;
     case "ticked":
       return `ran ${counted("gossip round")}`;
     case "converged":

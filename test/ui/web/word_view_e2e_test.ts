@@ -21,7 +21,7 @@ import { openWatched, startChromium } from "../../../tools/chromium.ts";
 import { expectAccessible, expectFitsWithWideFont } from "../../support/accessibility.ts";
 import { eventually } from "../../support/eventually.ts";
 import { hearsay, onSharedRedis, resultOf, tempDirectory } from "../../support/hearsay.ts";
-import { freshRun, redisUrl } from "../../support/redis.ts";
+import { freshRun, openRedis, redisUrl } from "../../support/redis.ts";
 import { RUN_CONFIG } from "../../support/run_config.ts";
 
 let browser: Browser;
@@ -144,7 +144,9 @@ it("shows the receipt of every delivered duplicate, however many a batch has", a
 it("describes a hidden binary file in chunks and bytes, and includes none of it", async () => {
   const secret = join(tempDirectory(), "secret.bin");
   writeFileSync(secret, Buffer.alloc(10_000, "hush\0 a "));
-  const { file, page } = await realRun("--robots 2 --copies 1 --secret-file", secret);
+  const { run, file, page } = await realRun("--robots 2 --copies 1 --secret-file", secret);
+  const log = await (await openRedis()).lrange(`hearsay:{${run}}:log`, 0, -1);
+  expect(log.join()).toMatch(/learned \d chunks? from r\d \(has 3 of 3 chunks/);
   expect(await page.innerText("main")).toContain("3 chunks (10,000 bytes)");
   expect(await treeOf(page, 2)).toHaveLength(2);
   for (const part of [".player", "#follow"]) expect(await page.innerText(part)).not.toMatch(/word/);
@@ -232,7 +234,7 @@ it("shows the paths, waits and losses of a simulation with restarts", async () =
       const has = page.getByText(`Path: ${names.join(" › ")}`, { exact: true });
       const path = page.locator("#path > div", { has });
       expect(await path.allTextContents()).toEqual([
-        expect.stringContaining(`It waited ${Math.round(waitMs).toLocaleString("en-US")} ms`),
+        expect.stringContaining(`The word waited ${Math.round(waitMs).toLocaleString("en-US")} ms`),
       ]);
       expect(await path.locator(".lost").count()).toBe(lost);
       expect(/restarted at/.test(await path.innerText())).toBe(names.join().includes("start"));
@@ -243,6 +245,35 @@ it("shows the paths, waits and losses of a simulation with restarts", async () =
   );
   await page.fill("#query", "=1099");
   expect(await page.textContent("#window")).toContain(`; ${carriers.length} matching`);
+});
+
+it("does not say that robots talked across a partition, or hide a wait in an inbox", async () => {
+  const page = await simulatedRun({
+    ...DEFAULT_SCENARIO,
+    robots: 6,
+    words: 8,
+    copies: 1,
+    faultsMs: 3000,
+    heal: false,
+    plan: {
+      rules: [
+        { kind: "partition", groups: [["r1", "r2"]] },
+        { kind: "delay", delayMs: 100 },
+        { kind: "pause", robots: ["r6"], everyMs: 100, forMs: 50 },
+      ],
+    },
+  });
+  let text = "";
+  for (let word = 0; word < 8; word++) {
+    await page.fill("#word", String(word));
+    for (const robot of ["r3", "r6"]) {
+      await page.selectOption("#robot", robot);
+      text += await page.innerText("#path");
+    }
+  }
+  expect(text).toContain("talked to");
+  expect(text).not.toMatch(/talked to [^.]*r[12]/);
+  expect(text).toContain("waiting until r6 could read it");
 });
 
 it("follows a word with the keyboard, and refuses one that does not exist", async () => {

@@ -68,7 +68,7 @@ function explainPath(spread: WordSpread, holder: WordHolder): PathExplanation {
   const sentences = [
     `${name} got ${word} at ${formatMs(atS)} (round ${round}), when ${pluralize(earlier.length, "other robot")} had it.`,
     ...describeFaults(spread, path, atS),
-    ...describeDelays(path),
+    ...describeDelays(spread, path),
     ...describeUninformedPeers(spread, holder),
     ...(count("lost") > 0
       ? [
@@ -77,7 +77,7 @@ function explainPath(spread: WordSpread, holder: WordHolder): PathExplanation {
       : []),
     ...(count("missed") > 0
       ? [
-          `Other losses cut short ${pluralize(count("missed"), "exchange")} with robots that had it.`,
+          `${count("lost") > 0 ? "Other losses" : "Losses"} cut short ${pluralize(count("missed"), "exchange")} with robots that had it.`,
         ]
       : []),
   ];
@@ -102,14 +102,26 @@ function describeFaults(spread: WordSpread, path: readonly WordHolder[], endS: n
 }
 
 /** Splits the duration of a path into waiting and travel, if all of its times are known. */
-function describeDelays([root, ...hops]: readonly WordHolder[]): string[] {
+function describeDelays(spread: WordSpread, [root, ...hops]: readonly WordHolder[]): string[] {
   if (root!.atS === undefined || hops.some(({ sentS }) => sentS === undefined)) return [];
   const waitsS = hops.map(({ sentS, parent }) => sentS! - parent!.atS!);
   const waitS = waitsS.reduce((sum, each) => sum + each);
   const travelS = hops.at(-1)!.atS! - root!.atS - waitS;
   const slowest = hops[waitsS.indexOf(Math.max(...waitsS))]!.parent!.robot;
   const where = hops.length > 1 ? `, longest at ${slowest},` : ` at ${slowest}`;
-  return [`It waited ${formatMs(waitS)}${where} and traveled for ${formatMs(travelS)}.`];
+  return [
+    `The ${unitOf(spread.run.metadata)} waited ${formatMs(waitS)}${where} and traveled for ${formatMs(travelS)}${describeInboxWaits(spread, hops)}.`,
+  ];
+}
+
+/** Returns a clause that names the recipients that were not running while the word was on its way. */
+function describeInboxWaits(spread: WordSpread, hops: readonly WordHolder[]): string {
+  const absent = hops
+    .filter(({ robot, sentS, atS }) => outages(spread, robot, sentS!, atS!).length > 0)
+    .map(({ robot }) => robot);
+  return absent.length === 0
+    ? ""
+    : `, which includes waiting until ${formatList(absent)} could read it`;
 }
 
 /** Names the robots that a holder reached while it waited, but that could not give it the word. */
@@ -130,9 +142,7 @@ function describeUninformedPeers(
     for (const outage of robots.outages) peers.delete(metadata.nodes[outage.robot]!);
   return peers.size === 0
     ? []
-    : [
-        `${robot} reached ${formatList([...peers])} before ${peers.size === 1 ? "that robot" : "they"} had it.`,
-      ];
+    : [`${robot} contacted ${formatList([...peers])}, which did not have it yet.`];
 }
 
 /** Returns the messages from `robot` that arrived between two times, in order of arrival. */
@@ -173,7 +183,11 @@ function stepsTo(spread: WordSpread, holder: WordHolder): PathStep[] {
     ...steps,
     ...outages(spread, parent.robot, parent.atS ?? sentS, sentS),
     { atS: Math.min(sentS, atS), kind: "wait", text: describeWait(spread, parent, robot, sentS) },
-    { atS, kind: "learned", text: `${learned}, after ${formatMs(atS - sentS)} in transit.` },
+    {
+      atS,
+      kind: "learned",
+      text: `${learned}, after ${formatMs(atS - sentS)} in transit${describeInboxWaits(spread, [holder])}.`,
+    },
   ];
 }
 
@@ -185,18 +199,17 @@ function describeWait(
 ): string {
   if (atS === undefined) return `${robot} sent it to ${to}.`;
   const { messages } = spread.run;
-  const peers = new Set<string>();
-  for (const [message, timeS] of messages.sentS.entries()) {
-    if (timeS > atS && timeS < sentS && messages.from(message) === robot)
-      peers.add(messages.to(message));
-  }
+  const peers = new Set(
+    receivedFrom(spread, robot, atS, sentS).map(({ message }) => messages.to(message)),
+  );
   peers.delete(to);
-  const meanwhile = peers.size > 0 ? ` Meanwhile, it talked to ${formatList([...peers])}.` : "";
+  const meanwhile =
+    peers.size > 0 ? ` Meanwhile, ${robot} talked to ${formatList([...peers])}.` : "";
   const request = receivedFrom(spread, to, atS, sentS).findLast(
     ({ message }) => messages.to(message) === robot,
   );
   const asked = request
-    ? ` The latest message from ${to} had taken ${formatMs(request.toS - request.fromS)}.`
+    ? ` During the wait, a message from ${to} arrived after ${formatMs(request.toS - request.fromS)} in transit.`
     : "";
   return `${robot} sent it to ${to} after a wait of ${formatMs(sentS - atS)}.${meanwhile}${asked}`;
 }

@@ -76,7 +76,7 @@ export class WordSpread {
     const starts = this.startsOf(robot);
     const sinceS = atS ?? starts.findLast((start) => start.generation <= generation)?.atS ?? 0;
     const nextS = starts.find((start) => start.generation > generation)?.atS ?? Infinity;
-    // An outage that ends without a new start was a mistaken presumption of death.
+    // If an outage ends without a new start, the robot was wrongly reported as down.
     const outage = robots.outages.find(
       ({ robot: slot, condition, fromS, toS }) =>
         metadata.nodes[slot] === robot && condition === "down" && fromS >= sinceS && toS >= nextS,
