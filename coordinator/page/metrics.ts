@@ -9,8 +9,7 @@ import { formatMetric } from "../../lib/platform/prometheus.ts";
 
 /** Formats a run's counters as Prometheus metrics. @param isOver Whether the run has ended. */
 export function metricsText(tally: RunTally, isOver: boolean): string {
-  const robots = [...tally.robots.values()];
-  const total = robots.reduce((sum, robot) => sum + robot.total * robot.started, 0);
+  const wordCount = tally.robots.values().find(({ total }) => total > 0)?.total ?? 0;
   const reporting = tally.robots.keys().reduce((sum, slot) => sum + groupSize(slot), 0);
   return [
     upMetric(!isOver),
@@ -20,7 +19,7 @@ export function metricsText(tally: RunTally, isOver: boolean): string {
       "known_ratio",
       "gauge",
       "Fraction of words known across all robots.",
-      tally.knownWords / (total || 1),
+      tally.knownWords / (tally.expected * wordCount || 1),
     ),
     // Use separate metrics instead of labels, because the categories overlap: a delayed message may
     // also be delivered.

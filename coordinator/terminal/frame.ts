@@ -120,7 +120,7 @@ export function frame(view: RunView, options: FrameOptions): TerminalLine[] {
 }
 
 function titleLine(
-  { run, config, state, startedAtMs, isPaused }: RunView,
+  { run, config, state, startedAtMs, isPaused, tally }: RunView,
   options: FrameOptions,
 ): TerminalLine {
   const left = [
@@ -134,7 +134,7 @@ function titleLine(
   const style = state === undefined ? "red" : STATE_STYLES[state];
   const right = [
     span(stateText, style),
-    span(`  ${clockText(options.nowMs - (startedAtMs ?? Infinity))} `),
+    span(`  ${clockText((tally.writtenAtMs ?? options.nowMs) - (startedAtMs ?? Infinity))} `),
   ];
   return justify(left, right, options.columns);
 }

@@ -50,15 +50,19 @@ export class PlainView implements RunDisplay {
 
   update(view: RunView, events: readonly HearsayEvent[]): void {
     this.#view = view;
-    for (const event of events) this.#print(view, event);
+    const nowMs = monotonicNowMs();
+    // Events arrive in batches. Each line shows when its event happened, as the summary does.
+    for (const event of events.toSorted((a, b) => (a.atMs ?? nowMs) - (b.atMs ?? nowMs))) {
+      const text = describeEvent(view, event);
+      if (text !== undefined) this.#line(view, text, event.atMs ?? nowMs);
+    }
     // The coordinator says what follows a lost attempt.
     if (view.state === "lost") return;
     const pause = describePause(view);
-    const nowMs = monotonicNowMs();
     if (pause === undefined && nowMs - this.#lastMs < PROGRESS_MS) return;
     this.#lastMs = nowMs;
     const status = pause ?? describeProgress(view);
-    if (status !== this.#lastStatus) this.#line(view, status);
+    if (status !== this.#lastStatus) this.#line(view, status, nowMs);
     this.#lastStatus = status;
   }
 
@@ -71,31 +75,8 @@ export class PlainView implements RunDisplay {
       printText(`${plainText(renderLine(line, false).trimEnd())}\n`, this.#out);
   }
 
-  #print(view: RunView, event: HearsayEvent): void {
-    const { robot, kind } = event;
-    if (kind === "warning") return this.#line(view, `warning: ${warningOf(event)}`);
-    // A group emits `converged` repeatedly. The progress line counts its robots instead.
-    if (kind === "converged" && groupSize(robot) === 1)
-      this.#line(view, `${robot} knows every ${pieceName(view.config)}`);
-    else if (kind === "winner") this.#line(view, `${robot} is the winner`);
-    else if (kind === "hindered") this.#line(view, `${robot} ${event.reason}`);
-    else if (kind === "stuck")
-      this.#line(view, event.reason ? describeObstacle(event) : "the run can continue");
-    else if (kind === "written" && event.file?.path)
-      this.#line(view, `${robot} wrote ${event.file?.path}`);
-    else if (event.cause === "moved") this.#line(view, `${robot} is moving to another host`);
-    else if (event.cause === "host-stopped")
-      this.#line(view, `${robot} is leaving host ${event.host}, which was stopped`);
-    else if (kind === "died" && view.tally.isDown(robot)) this.#line(view, `${robot} is down`);
-    else if (countsMemberRestarts(event))
-      this.#line(view, `${robot} restarted ${pluralize(event.count ?? 1, "more robot")}`);
-    else if (kind === "restarted")
-      this.#line(view, `${robot} was restarted (generation ${event.generation})`);
-    else if (kind === "invariant-violated") this.#line(view, `${robot}: ${event.reason}`);
-  }
-
-  #line(view: RunView, text: string): void {
-    const seconds = (runClockMs(view, monotonicNowMs()) / 1000).toFixed(1);
+  #line(view: RunView, text: string, atMs: number): void {
+    const seconds = (runClockMs(view, atMs) / 1000).toFixed(1);
     this.#printIfChanged(`${seconds.padStart(6)} s  `, text);
   }
 
@@ -117,4 +98,25 @@ function describeProgress(view: RunView): string {
     nextStep ?? describeKnown(view),
   ];
   return parts.filter(Boolean).join("; ");
+}
+
+/** Returns the line for an event, or `undefined` if it is routine. */
+function describeEvent({ config, tally }: RunView, event: HearsayEvent): string | undefined {
+  const { robot, kind } = event;
+  if (kind === "warning") return `warning: ${warningOf(event)}`;
+  // A group emits `converged` repeatedly. The progress line counts its robots instead.
+  if (kind === "converged" && groupSize(robot) === 1)
+    return `${robot} knows every ${pieceName(config)}`;
+  if (kind === "winner") return `${robot} is the winner`;
+  if (kind === "hindered") return `${robot} ${event.reason}`;
+  if (kind === "stuck") return event.reason ? describeObstacle(event) : "the run can continue";
+  if (kind === "written" && event.file?.path) return `${robot} wrote ${event.file.path}`;
+  if (event.cause === "moved") return `${robot} is moving to another host`;
+  if (event.cause === "host-stopped")
+    return `${robot} is leaving host ${event.host}, which was stopped`;
+  if (kind === "died" && tally.isDown(robot)) return `${robot} is down`;
+  if (countsMemberRestarts(event))
+    return `${robot} restarted ${pluralize(event.count ?? 1, "more robot")}`;
+  if (kind === "restarted") return `${robot} was restarted (generation ${event.generation})`;
+  return kind === "invariant-violated" ? `${robot}: ${event.reason}` : undefined;
 }

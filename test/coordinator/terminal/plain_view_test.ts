@@ -38,6 +38,19 @@ test("prints progress at most once per second, and only if it has changed", () =
   ]);
 });
 
+test("prints the time at which each event happened, however late it arrives", () => {
+  const { view, lines } = setUp();
+  vi.advanceTimersByTime(900);
+  view.update(viewOf({ known: [20, 20] }), [
+    { kind: "converged", robot: "r1", atMs: STARTED_AT_MS + 400 },
+    { kind: "converged", robot: "r2", atMs: STARTED_AT_MS + 300 },
+  ]);
+  expect(lines().slice(0, 2)).toEqual([
+    "   0.3 s  r2 knows every word",
+    "   0.4 s  r1 knows every word",
+  ]);
+});
+
 test("shows the first words that a large group learns", () => {
   const { view, lines } = setUp();
   const group = { robot: "r1-r1000000", robotsStarted: 1e6, total: 20 };

@@ -16,7 +16,13 @@ afterEach(async () => {
 });
 
 function runOn(feed: LiveFeed, startedAtMs = monotonicNowMs()): LiveRun {
-  return new LiveRun({ feed, title: "a run", names: ["r1"], startedAtMs, metadata: emptyMetadata });
+  return new LiveRun({
+    feed,
+    title: "a run",
+    names: ["r1", "r2"],
+    startedAtMs,
+    metadata: emptyMetadata,
+  });
 }
 
 async function serve(
@@ -99,6 +105,7 @@ describe("live server", () => {
     const lines = text.trimEnd().split("\n");
     expect(lines).toContain("hearsay_messages_sent_total 7");
     expect(lines).toContain("hearsay_robots_complete 1");
+    expect(lines, "r2 has not started").toContain("hearsay_known_ratio 0.5");
     expect(lines).toContain("hearsay_up 1");
     const samples = lines.filter((line) => !line.startsWith("#"));
     for (const sample of samples) expect(sample).toMatch(/^hearsay_[a-z_]+ [\d.]+$/);
