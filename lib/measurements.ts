@@ -196,6 +196,21 @@ export function describeReading(reading: Reading | null): string {
   return `after ${formatRounds(reading.rounds)} rounds (${formatDuration(reading.timeMs)})`;
 }
 
+/**
+ * Says why the robots never all had the secret.
+ *
+ * @param isCutShort Whether the first win ended the run.
+ */
+export function describeNonconvergence(
+  { residue }: GossipMeasurements,
+  isCutShort = false,
+): string {
+  if (residue === 0) return "not all at once, as some robots lost the secret in a crash";
+  return isCutShort
+    ? "the first win ended the run early; --wait-for-all keeps it going"
+    : "not before the run ended";
+}
+
 /** Returns a summary's phrases for the milestones before convergence, and for the residue. */
 export function describeCoverage<R extends Reading>(
   measurements: GossipMeasurements & Record<Milestone, R | null>,
@@ -210,7 +225,8 @@ export function describeCoverage<R extends Reading>(
 /** Describes the cost per robot. What follows convergence depends only on how the run ends. */
 export function describeCosts({ all, end }: GossipMeasurements): string {
   const { messagesPerRobot, bytesPerRobot, redundantWordsPerRobot } = all ?? end;
-  return `${fixed(messagesPerRobot, 1)} messages, ${fixed(bytesPerRobot, 0)} bytes, ${fixed(redundantWordsPerRobot, 1)} redundant copies ${all ? "to converge" : "in total"}`;
+  const period = all ? "to converge" : `in ${formatRounds(end.rounds)} rounds`;
+  return `${fixed(messagesPerRobot, 1)} messages, ${fixed(bytesPerRobot, 0)} bytes, ${fixed(redundantWordsPerRobot, 1)} redundant copies ${period}`;
 }
 
 export function describeResidue({ residue }: GossipMeasurements): string {

@@ -4,6 +4,7 @@
  * @module
  */
 import {
+  describeNonconvergence,
   describeOverload,
   describeReading,
   type GossipMeasurements,
@@ -141,7 +142,7 @@ export function resultOf(ending: RunEnding): RunResult {
 /** Names the robots that were missing at time zero, or returns `undefined` if there were none. */
 export function describeAbsent(absent: readonly string[]): string | undefined {
   if (absent.length === 0) return undefined;
-  return `gossip started without ${formatList(absent)}, which had not loaded in time`;
+  return `gossip started without ${formatList(absent)}, which no host had reported as loaded`;
 }
 
 function explainOverload(
@@ -160,12 +161,8 @@ function explainOverload(
 /** Says when all robots had the secret, or why that is not known. */
 export function describeConvergence({ measurements, sha256 }: RunResult): string {
   if (measurements === null) return "unknown, as events were dropped before they could be counted";
-  const { all, residue } = measurements;
-  if (all) return describeReading(all);
-  if (residue === 0) return "not all at once, as some robots lost the secret in a crash";
-  return sha256 === null
-    ? "not before the run ended"
-    : "the first win ended the run early; to measure, add --wait-for-all";
+  const { all } = measurements;
+  return all ? describeReading(all) : describeNonconvergence(measurements, sha256 !== null);
 }
 
 /** Says why an attempt ended without an outcome. */

@@ -26,6 +26,11 @@ describe.each([
   });
 });
 
+test("the suggested longer quiet period gives a rare fault time to fire", async () => {
+  expect((await sim(["--kill-every", "20s"])).stdout).toContain("increase --quiet-period");
+  expect((await sim(["--kill-every", "20s", "--quiet-period", "20s"])).code).toBe(0);
+});
+
 test("--timeout exits with code 0 if the run converges", async () => {
   expect(await sim(["--loss", "0.1", "--timeout", "10s"])).toMatchObject({
     code: 0,
