@@ -84,6 +84,7 @@ test("a run creates the documented Redis keys and sets their expiry, and `hearsa
   expect(JSON.parse(roster["r1"]!)).toEqual({
     host: expect.any(String),
     pid: expect.any(Number),
+    isLoaded: true,
     generation: 1,
     state: "running",
   });

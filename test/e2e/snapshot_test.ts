@@ -92,10 +92,12 @@ test("ignores the words, events, robots and winner of an earlier run", async () 
     "--exchange",
     "push",
   );
-  await eventually(async () => (await store.roster.get(R1)) !== undefined);
+  await eventually(async () => (await store.roster.get(R1))?.isLoaded === true);
   // No host has room for r3, so its start job stays queued. Words pile up in the inbox of r1.
   const { pid } = (await store.roster.get(R1))!;
   process.kill(pid, "SIGSTOP");
+  // The host would restart the frozen r1 before it has given up waiting for r3.
+  await new RunStore(redis, run).start();
   await eventually(async () => (await inboxSizes(store, [R1])).get(R1)! > 2).finally(() =>
     process.kill(pid, "SIGKILL"),
   );

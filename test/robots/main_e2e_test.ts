@@ -74,7 +74,8 @@ test("reports an error until it can load, then runs the queued commands except t
   await eventually(() => JSON.stringify(messages.at(-1)) === '{"kind":"heartbeat"}');
   child.send({ command: "stop" });
   expect(await exitCode).toBe(EXIT_STOPPED);
-  expect(await reported()).toEqual(["started", "died", "stopped"]);
+  const kinds = (await reported()).filter((kind) => kind !== "measured");
+  expect(kinds).toEqual(["started", "died", "stopped"]);
 });
 
 test.each<[number, string, (store: RunStore) => Promise<unknown>]>([

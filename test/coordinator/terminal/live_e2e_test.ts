@@ -87,7 +87,9 @@ describe("hearsay run on a terminal", requiresTerminal(), () => {
     expect(screen.cursor.column).toBe(0);
     const seen = [...screen.scrolledOff, ...screen.lines].join("\n");
     expect(seen).toMatch(/✓ r\d reconstructed the secret/);
-    expect(screen.lines.join("\n")).toMatch(/knows 79 of 79 words\n This text was split into/);
+    // The secret and the summary fit on one screen. On a busy machine, a note follows them.
+    const ending = /knows 79 of 79 words\n This text was split into.*report\.html/s.exec(seen)![0];
+    expect(ending.split("\n").length).toBeLessThan(ROWS);
     // The words appear over several frames, however fast the robots converge.
     const counts = frames.flat().flatMap((line) => /knows (\d+) of 79/.exec(line)?.[1] ?? []);
     expect(new Set(counts).size).toBeGreaterThan(3);

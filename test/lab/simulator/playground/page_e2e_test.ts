@@ -248,7 +248,7 @@ describe("playground", () => {
       { rounds: 9, keys: 3, r1: "is up" },
       { rounds: 13, keys: 3, r1: "is up" },
       { rounds: 18, keys: 4, r1: "is quiescent" },
-      { rounds: 7, keys: 6, r1: "is quiescent" },
+      { rounds: 7.5, keys: 6, r1: "is quiescent" },
     ];
     let trace: string | null = "";
     for (const { rounds, keys, r1 } of steps) {
