@@ -124,7 +124,7 @@ export class Election {
   async #lead(): Promise<void> {
     const child = this.#spawnCoordinator();
     const exited = once(child, "exit");
-    const [isDeposed, hasSuccessor, [code, killedBy]] = await Promise.all([
+    const [isDeposed, forwarded, [code, killedBy]] = await Promise.all([
       this.#holdLease(child, exited),
       this.#forwardWithdrawal(child, exited),
       exited,
@@ -137,7 +137,9 @@ export class Election {
       const action = this.#isOver ? `giving up after ${STARTS_MAX} starts` : "electing another";
       printNotice(`the coordinator of run ${this.#options.run} was killed by ${signal}; ${action}`);
     } else this.#isOver = true;
-    if (this.#isOver && !hasSuccessor) {
+    // After SIGTERM, any other host is either a successor or has just arrived for the next run, as with
+    // `docker compose restart`.
+    if (this.#isOver && forwarded !== "SIGTERM") {
       // A coordinator that rejects a setting, or gives up during an outage, leaves no trace in Redis.
       const isCanceled = (): boolean => this.#hasWithdrawn;
       await outlastOutage(() => this.#send("finished"), { isCanceled }).catch(ignoreOutage);
@@ -178,14 +180,17 @@ export class Election {
     }
   }
 
-  /** Stops the coordinator if this host withdraws. Returns whether another host continues the run. */
-  async #forwardWithdrawal(child: ChildProcess, exited: Promise<unknown>): Promise<boolean> {
+  /** Stops the coordinator if this host withdraws. Returns the signal that made it withdraw. */
+  async #forwardWithdrawal(
+    child: ChildProcess,
+    exited: Promise<unknown>,
+  ): Promise<NodeJS.Signals | undefined> {
     const signal = await Promise.race([this.#withdrawal.promise, exited.then(() => undefined)]);
     // On Windows, any signal would kill the coordinator, which gets Ctrl-C from the console anyway.
-    if (signal === undefined || process.platform === "win32") return false;
+    if (signal === undefined || process.platform === "win32") return undefined;
     const hasSuccessor = signal === "SIGTERM" && (await this.#findSuccessor().catch(ignoreOutage));
     child.kill(hasSuccessor ? "SIGTERM" : "SIGINT");
-    return hasSuccessor === true;
+    return signal;
   }
 
   /** Asks whether any host remains, because Compose sends SIGTERM both for Ctrl-C and to scale down. */

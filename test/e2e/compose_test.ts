@@ -206,6 +206,27 @@ test("robot services elect one coordinator, complete a run with any password, an
   }
 });
 
+test(
+  "a service that restarts before the leader has stopped starts the next run",
+  LONG,
+  async () => {
+    const {
+      redis: { redis },
+      start,
+    } = await createProject({ HEARSAY_ROBOTS: "1" });
+    const leader = start("robot", { HEARSAY_FAULTS: BLOCK_CLAIMS[1] });
+    await eventually(() => outputOf([leader]).includes("knows every word"));
+    leader.process.kill("SIGTERM");
+    await eventually(async () => (await redis.hget("hearsay:{demo}:run", "state")) === "stopped");
+    leader.process.kill("SIGSTOP");
+    const restarted = start("robot");
+    await eventually(async () =>
+      String(await redis.get("hearsay:demo:lease:{election}")).startsWith("arrived"),
+    ).finally(() => leader.process.kill("SIGCONT"));
+    expect((await restarted.finished).stdout).toContain("reconstructed the secret");
+  },
+);
+
 test("robot services exit if their coordinator rejects a setting", LONG, async () => {
   const { start } = await createProject({ HEARSAY_LOSS: "2" });
   const ends = await finishAll([start("robot"), start("robot")]);
