@@ -17,7 +17,10 @@ import {
 interface ProcessRecord {
   /** Number of `measured` events so far. */
   batches: number;
-  /** Subtracts the process's robots if it dies. Its time is that of the latest sign of life or death. */
+  /**
+   * The sample that removes the process's robots from the counts if it dies. It has the time of the
+   * process's last sample or of its `died` event, whichever is later.
+   */
   readonly exit: TimelineSample;
 }
 
