@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { gridNeighbors, lineNeighbors, treeNeighbors } from "../../../lib/topology.ts";
 import type { TopologyName } from "../plan.ts";
 
 /** Neighbors of each node. */
@@ -20,57 +21,19 @@ export type Topology = { readonly [node: string]: readonly string[] };
  * ```
  */
 export function topologyOf(name: TopologyName, nodes: readonly string[]): Topology {
-  return GRAPHS[name](nodes);
-}
-
-const GRAPHS: Readonly<Record<TopologyName, (nodes: readonly string[]) => Topology>> = {
-  grid,
-  line,
-  tree: (nodes) => tree(nodes, 2),
-  tree2: (nodes) => tree(nodes, 2),
-  tree3: (nodes) => tree(nodes, 3),
-  tree4: (nodes) => tree(nodes, 4),
-  total: (nodes) => graph(nodes, (index) => [...nodes.keys()].filter((other) => other !== index)),
-};
-
-/**
- * Builds a roughly square grid whose last row may be shorter. Each node's neighbors are listed in
- * this order: below, above, right, left.
- */
-function grid(nodes: readonly string[]): Topology {
-  const side = Math.ceil(Math.sqrt(nodes.length));
-  return graph(nodes, (index) => [
-    index + side,
-    index - side,
-    ...((index + 1) % side === 0 ? [] : [index + 1]),
-    ...(index % side === 0 ? [] : [index - 1]),
-  ]);
-}
-
-/**
- * Builds a topology that connects the nodes in a line. As in Maelstrom, the topology is empty if
- * there is only one node.
- */
-function line(nodes: readonly string[]): Topology {
-  return nodes.length < 2 ? {} : graph(nodes, (index) => [index - 1, index + 1]);
-}
-
-/**
- * Builds a tree, filling it level by level. Each node lists its parent first and then its children.
- */
-function tree(nodes: readonly string[], branches: number): Topology {
-  return graph(nodes, (index) => [
-    ...(index === 0 ? [] : [Math.floor((index - 1) / branches)]),
-    ...Array.from({ length: branches }, (_, child) => index * branches + 1 + child),
-  ]);
-}
-
-/** Builds a topology from neighbor indexes, skipping indexes that are out of range. */
-function graph(nodes: readonly string[], neighbors: (index: number) => Iterable<number>): Topology {
+  // Maelstrom omits the only node of a line.
+  if (name === "line" && nodes.length < 2) return {};
   return Object.fromEntries(
-    nodes.map((node, index) => [
-      node,
-      Array.from(neighbors(index), (other) => nodes[other]).filter((other) => other !== undefined),
-    ]),
+    nodes.map((node, index) => [node, NEIGHBORS[name](index, nodes.length).map((i) => nodes[i]!)]),
   );
 }
+
+const NEIGHBORS: Readonly<Record<TopologyName, (node: number, size: number) => number[]>> = {
+  grid: gridNeighbors,
+  line: lineNeighbors,
+  tree: (node, size) => treeNeighbors(node, size, 2),
+  tree2: (node, size) => treeNeighbors(node, size, 2),
+  tree3: (node, size) => treeNeighbors(node, size, 3),
+  tree4: (node, size) => treeNeighbors(node, size, 4),
+  total: (node, size) => Array.from({ length: size - 1 }, (_, i) => (i < node ? i : i + 1)),
+};

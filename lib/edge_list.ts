@@ -1,0 +1,68 @@
+/**
+ * Parses edge lists as NetworkX (`write_edgelist`) and SNAP write them.
+ *
+ * @module
+ */
+import { InvalidValueError } from "./errors.ts";
+import { formatThousands, quote } from "./format.ts";
+import { Graph } from "./topology.ts";
+
+/** A node's label: a word, or a tuple such as the `(0, 1)` of a NetworkX grid. */
+const LABEL = String.raw`(\([^()]*\)|[^\s,(){}\0]+)`;
+
+/** What may follow the nodes: NetworkX's attributes, or a weight and a time. */
+const ATTRIBUTES = String.raw`(?:[\s,]+\{.*\}|(?:[\s,]+[-+]?[\d.]+(?:e[-+]?\d+)?){0,2})`;
+
+const EDGE = new RegExp(String.raw`^${LABEL}[\s,]+${LABEL}${ATTRIBUTES}(?:\s+#.*)?$`, "i");
+
+/**
+ * Parses one edge per line. Nodes are numbered from 0 in the order of their labels if all of them are
+ * numbers, and otherwise in the order of appearance. Directions and attributes have no effect.
+ *
+ * @returns The number of nodes, and each edge once, as a pair of consecutive elements.
+ * @throws InvalidValueError if a line is malformed, or the graph is empty or disconnected.
+ */
+export function parseEdgeList(text: string): { size: number; edges: number[] } {
+  const ends = readEnds(text);
+  const labels = [...new Set(ends)];
+  if (labels.every((label) => NUMBERED.test(label)))
+    labels.sort((a, b) => numberIn(a) - numberIn(b));
+  const positions = new Map(labels.map((label, position) => [label, position]));
+  const graph = new Graph(
+    labels.length,
+    ends.map((label) => positions.get(label)!),
+  );
+  if (graph.edgeCount === 0) throw new InvalidValueError("it has no edges");
+  const distances = graph.distancesFrom(0);
+  const unreachable = labels.filter((_, node) => distances[node] === -1);
+  if (unreachable.length > 0) {
+    throw new InvalidValueError(
+      `the graph is disconnected: node ${quote(labels[0])} has no path to ${formatThousands(unreachable.length)} of the ${formatThousands(labels.length)} nodes, such as ${quote(unreachable[0])}`,
+    );
+  }
+  const edges: number[] = [];
+  for (const node of labels.keys())
+    for (const other of graph.neighbors(node)) if (node < other) edges.push(node, other);
+  return { size: graph.size, edges };
+}
+
+/** A number, or a robot's name. */
+const NUMBERED = /^r?\d+$/;
+
+function numberIn(label: string): number {
+  return Number(label.replace("r", ""));
+}
+
+/** Returns the labels at both ends of each edge. */
+function readEnds(text: string): string[] {
+  const ends: string[] = [];
+  for (const [index, untrimmed] of text.split(/\r\n?|\n/).entries()) {
+    const line = untrimmed.trim();
+    if (line === "" || line.startsWith("#")) continue;
+    const [, from, to] = EDGE.exec(line) ?? [];
+    if (from === undefined || to === undefined)
+      throw new InvalidValueError(`line ${index + 1} must name two nodes, got ${quote(line)}`);
+    ends.push(from, to);
+  }
+  return ends;
+}
