@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { formatDuration, percent } from "./format.ts";
+import { formatDuration, formatThousands, percent } from "./format.ts";
 
 /** The percentage of the robots that must have the secret at each milestone. */
 const MILESTONES = { p50: 50, p90: 90, p99: 99, all: 100 } as const;
@@ -233,6 +233,19 @@ export function describeResidue({ residue }: GossipMeasurements): string {
   return residue === 0
     ? "every robot got the secret"
     : `${percent(residue)} did not get the secret`;
+}
+
+/** The coverage at the moment when all robots were idle and no message was in transit. */
+export interface DieOut {
+  /** Number of robots that had the whole secret. */
+  readonly robotsComplete: number;
+  /** Fraction of the words that a robot knew, on average. */
+  readonly knownFraction: number;
+}
+
+export function describeDieOut({ robotsComplete, knownFraction }: DieOut, robots: number): string {
+  if (robotsComplete === robots) return "gossip stopped after it had reached every robot";
+  return `gossip died out: ${formatThousands(robotsComplete)} of ${formatThousands(robots)} robots have the secret, and the average robot knows ${percent(knownFraction)} of it`;
 }
 
 /** Ticks are spread over the interval, so up to one round may seem to be missing at any time. */

@@ -4,12 +4,38 @@
  *
  * @module
  */
+import { existsSync } from "node:fs";
+import { gunzipSync } from "node:zlib";
 import { type Command, Option } from "commander";
 import { defaultChunkBytes } from "../../coordinator/lifecycle/shares.ts";
 import { DELAY_MS_MAX } from "../../lib/faults/plan.ts";
+import { parseEdgeList } from "../../lib/edge_list.ts";
+import { InvalidValueError } from "../../lib/errors.ts";
+import { formatThousands } from "../../lib/format.ts";
+import { resolveParameters, splitParameters } from "../../lib/parameters.ts";
+import {
+  type GeneratedTopology,
+  TOPOLOGY_DEFAULTS,
+  type TopologyChoice,
+  topologyProblem,
+} from "../../lib/topology.ts";
+import {
+  BUILT_IN_PROTOCOLS,
+  chooseProtocol,
+  DEFAULT_PROTOCOL,
+  type ProtocolChoice,
+} from "../../robots/protocols/choice.ts";
+import { compileProtocol, type ProtocolSource } from "../../robots/protocols/compile.ts";
+import { readProtocolFile } from "../../robots/protocols/read_file.ts";
+import {
+  encodedBytesOf,
+  needsFlowControl,
+  type SecretSize,
+  WINDOW_BYTES_INITIAL,
+} from "../../robots/secret/flow_control.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { rangeName, RobotRanges } from "../../lib/robot_list.ts";
-import { type Exchange, EXCHANGES } from "../../robots/engine/robot.ts";
+import { type Exchange, EXCHANGES } from "../../robots/protocols/anti_entropy.ts";
 import { ROBOTS_PER_PROCESS_MAX } from "../../robots/redis/robot_groups.ts";
 import {
   CHUNK_BYTES_MAX,
@@ -18,7 +44,7 @@ import {
   WORDS_MAX,
 } from "../../robots/secret/split.ts";
 import { type FaultFlags, faultOptions, faultPlanOption } from "./fault_flags.ts";
-import { readInput } from "./read_input.ts";
+import { GZIP_FIRST_BYTE, readInput } from "./read_input.ts";
 import { choiceOption } from "./shared_options.ts";
 import { durationOption, integerInRange } from "./values.ts";
 
@@ -26,6 +52,12 @@ import { durationOption, integerInRange } from "./values.ts";
 export const ROBOTS_MAX = 10_000_000;
 
 const COPIES_DEFAULT = 2;
+
+const PROTOCOL_NAMES = [DEFAULT_PROTOCOL, ...Object.keys(BUILT_IN_PROTOCOLS)];
+const TOPOLOGY_NAMES = ["complete", ...Object.keys(TOPOLOGY_DEFAULTS)];
+
+/** Room for about ten million edges. Parsing them takes several times as much memory. */
+const EDGE_LIST_BYTES_MAX = 128 * 1024 * 1024;
 
 /** The parsed values of the options that {@linkcode addExperimentOptions} defines. */
 export interface ExperimentFlags extends FaultFlags {
@@ -37,6 +69,8 @@ export interface ExperimentFlags extends FaultFlags {
   readonly words?: number;
   readonly chunkBytes?: number;
   readonly copies?: number;
+  readonly protocol?: string;
+  readonly topology?: string;
   readonly gossipMs: number;
   readonly fanout: number;
   readonly exchange: Exchange;
@@ -65,6 +99,14 @@ export function addExperimentOptions(command: Command, defaults: ExperimentDefau
   command
     .optionsGroup("Common options:")
     .option("--robots <n>", "number of robots", count, 10)
+    .option(
+      "--protocol <name|file>",
+      `${PROTOCOL_NAMES.join(", ")}, or your own file; parameters follow colons, as in rumor:k=3 (default: ${DEFAULT_PROTOCOL})`,
+    )
+    .option(
+      "--topology <name|file>",
+      `${TOPOLOGY_NAMES.join(", ")}, or an edge list; parameters follow colons, as in tree:children=3 (default: complete)`,
+    )
     .addOption(loss!)
     .addOption(
       durationOption("--kill-every", "killEveryMs", "kill a random robot at this interval", {
@@ -73,7 +115,7 @@ export function addExperimentOptions(command: Command, defaults: ExperimentDefau
     )
     .option(
       "--seed <text>",
-      `random seed for the shares, peers and faults (default: ${defaults.seed})`,
+      `random seed for the graph, shares, peers and faults (default: ${defaults.seed})`,
     )
     .optionsGroup("Secret:")
     .addOption(
@@ -109,7 +151,7 @@ export function addExperimentOptions(command: Command, defaults: ExperimentDefau
     .addOption(
       choiceOption(
         "--exchange <mode>",
-        "direction in which updates travel",
+        "direction in which anti-entropy sends updates",
         EXCHANGES,
         "push-pull",
       ),
@@ -147,6 +189,38 @@ export function addExperimentOptions(command: Command, defaults: ExperimentDefau
     .optionsGroup("More faults:");
   for (const option of otherFaults) command.addOption(option);
   return command.addOption(faultPlanOption());
+}
+
+/** The protocol and topology of an experiment. Each is absent if it is the default. */
+export interface GossipSetup {
+  /** The number of nodes in the edge list, or else `--robots`. */
+  readonly robots: number;
+  readonly protocol?: ProtocolChoice;
+  /** The protocol's file, unless it is built in. */
+  readonly source?: ProtocolSource;
+  readonly topology?: TopologyChoice;
+}
+
+/**
+ * Reads and validates `--protocol` and `--topology`.
+ *
+ * @throws UserError (exit code 2) if either is unusable, or leaves another option without effect.
+ */
+export function gossipOf(command: Command, flags: ExperimentFlags): GossipSetup {
+  const { protocol = DEFAULT_PROTOCOL, topology = "complete" } = flags;
+  return {
+    ...refuseInvalid(`the protocol ${protocol}`, () => protocolOf(protocol, command, flags)),
+    ...refuseInvalid(`the topology ${topology}`, () => graphOf(topology, command, flags)),
+  };
+}
+
+/** @throws UserError (exit code 2) if the secret needs flow control, which the protocol lacks. */
+export function checkSecretFits(protocol: ProtocolChoice | undefined, secret: SecretSize): void {
+  if (protocol === undefined || !needsFlowControl(secret)) return;
+  throw new UserError(
+    `cannot use the protocol ${protocol.name}: the secret takes up to ${formatThousands(encodedBytesOf(secret))} bytes in a message, but the limit without flow control is ${formatThousands(WINDOW_BYTES_INITIAL)}; use a smaller secret, or ${DEFAULT_PROTOCOL}`,
+    2,
+  );
 }
 
 /**
@@ -192,4 +266,85 @@ export function findUnknownRobot(names: readonly string[], robots: number): stri
 function checkSecretSize(bytes: number): void {
   if (bytes > 0 && bytes <= SECRET_BYTES_MAX) return;
   throw new UserError(`the secret must be 1 to ${SECRET_BYTES_MAX} bytes, got ${bytes}`, 2);
+}
+
+function refuseInvalid<T>(subject: string, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    if (!(error instanceof InvalidValueError)) throw error;
+    throw new UserError(`cannot use ${subject}: ${error.message}`, 2);
+  }
+}
+
+/** Checks whether the user has set an option, on the command line or in the environment. */
+function isGiven(command: Command, option: keyof ExperimentFlags): boolean {
+  return command.getOptionValueSource(option) !== "default";
+}
+
+/** Checks whether a value names a file. A built-in name wins over a file of the same name. */
+function isFile(name: string, builtIn: readonly string[]): boolean {
+  if (builtIn.includes(name)) return false;
+  if (existsSync(name)) return true;
+  const hint = /[:,=]/.test(name.slice("C:".length)) ? "; write each parameter as :name=value" : "";
+  throw new InvalidValueError(`no such file, and not one of ${builtIn.join(", ")}${hint}`);
+}
+
+function protocolOf(
+  text: string,
+  command: Command,
+  { fanout }: ExperimentFlags,
+): Pick<GossipSetup, "protocol" | "source"> {
+  const { name, given } = splitParameters(text);
+  if (name === DEFAULT_PROTOCOL) {
+    if (name === text) return {};
+    throw new InvalidValueError("it has no parameters; use --exchange and --fanout");
+  }
+  const source = isFile(name, PROTOCOL_NAMES) ? readProtocolFile(name) : undefined;
+  const module = source && compileProtocol(source);
+  let protocol = chooseProtocol(name, given, module);
+  if (isGiven(command, "exchange"))
+    throw new InvalidValueError(`--exchange applies only to ${DEFAULT_PROTOCOL}`);
+  if (isGiven(command, "fanout")) {
+    if ("fanout" in given) throw new InvalidValueError("--fanout sets the same parameter again");
+    if (!("fanout" in protocol.parameters))
+      throw new InvalidValueError("it has no fanout parameter for --fanout to set");
+    protocol = chooseProtocol(name, { ...given, fanout }, module);
+  }
+  return { protocol, ...(source && { source }) };
+}
+
+function graphOf(
+  text: string,
+  command: Command,
+  { robots }: ExperimentFlags,
+): Pick<GossipSetup, "robots" | "topology"> {
+  const { name, given } = splitParameters(text);
+  if (Object.hasOwn(TOPOLOGY_DEFAULTS, name)) {
+    const key = name as GeneratedTopology["name"];
+    const topology = { name: key, parameters: resolveParameters(TOPOLOGY_DEFAULTS[key], given) };
+    const problem = topologyProblem(topology, robots);
+    if (problem !== undefined) throw new InvalidValueError(problem);
+    return { robots, topology };
+  }
+  const isEdgeList = isFile(name, TOPOLOGY_NAMES);
+  if (name !== text) throw new InvalidValueError("it has no parameters");
+  if (!isEdgeList) return { robots };
+  const { size, edges } = parseEdgeList(readEdgeList(name));
+  if (isGiven(command, "robots") && robots !== size)
+    throw new InvalidValueError(`it has ${size} nodes, but --robots is ${robots}`);
+  return { robots: size, topology: { name: "file", file: name, edges } };
+}
+
+/** Reads a text file, which may be compressed, as SNAP's downloads are. */
+function readEdgeList(path: string): string {
+  let bytes = readInput(path, "edge list");
+  try {
+    if (bytes[0] === GZIP_FIRST_BYTE)
+      bytes = gunzipSync(bytes, { maxOutputLength: EDGE_LIST_BYTES_MAX });
+  } catch (error) {
+    throw new InvalidValueError(`decompression failed: ${(error as Error).message}`);
+  }
+  if (bytes.length <= EDGE_LIST_BYTES_MAX) return bytes.toString();
+  throw new InvalidValueError(`it is larger than ${formatThousands(EDGE_LIST_BYTES_MAX)} bytes`);
 }

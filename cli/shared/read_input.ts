@@ -73,7 +73,7 @@ function openInput(path: string): Readable {
 }
 
 /** The first byte of a gzip file, which is a control character and so never starts a text. */
-const GZIP_FIRST_BYTE = 0x1f;
+export const GZIP_FIRST_BYTE = 0x1f;
 
 async function* decompress(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   const chunks = source[Symbol.asyncIterator]();

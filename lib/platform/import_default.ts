@@ -5,6 +5,7 @@
  */
 import { spawnSync } from "node:child_process";
 import { realpath, stat } from "node:fs/promises";
+import Module from "node:module";
 import { dirname, relative, resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 
@@ -32,6 +33,17 @@ export async function importDefault(path: string): Promise<ImportedDefault> {
       problem: `import failed: ${summarizeError(error, await realpath(file))}`,
       cause: error,
     };
+  }
+}
+
+/** Removes TypeScript syntax without the warning that this function of Node.js is experimental. */
+export function stripTypes(source: string): string {
+  const emitWarning = Object.getOwnPropertyDescriptor(process, "emitWarning")!;
+  Object.defineProperty(process, "emitWarning", { value: () => {} });
+  try {
+    return Module.stripTypeScriptTypes(source);
+  } finally {
+    Object.defineProperty(process, "emitWarning", emitWarning);
   }
 }
 

@@ -20,6 +20,8 @@ export namespace hearsay {
             update?: (Uint8Array|null);
             request?: (hearsay.v1.UpdateRequest.$Properties|null);
             replyTo: number;
+            name: string;
+            data: string;
             checksum: number;
             static encode(m: hearsay.v1.Envelope.$Properties, w?: $protobuf.Writer): $protobuf.Writer;
             static decode(r: ($protobuf.Reader|Uint8Array), l?: number): hearsay.v1.Envelope & hearsay.v1.Envelope.$Shape;
@@ -37,6 +39,8 @@ export namespace hearsay {
                 update?: (Uint8Array|null);
                 request?: (hearsay.v1.UpdateRequest.$Properties|null);
                 replyTo?: (number|null);
+                name?: (string|null);
+                data?: (string|null);
                 checksum?: (number|null);
                 $unknowns?: Uint8Array[];
             }

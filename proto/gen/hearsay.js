@@ -41,6 +41,8 @@ export const hearsay = $root.hearsay = (() => {
              * @property {Uint8Array|null} [update] Envelope update
              * @property {hearsay.v1.UpdateRequest.$Properties|null} [request] Envelope request
              * @property {number|null} [replyTo] Envelope replyTo
+             * @property {string|null} [name] Envelope name
+             * @property {string|null} [data] Envelope data
              * @property {number|null} [checksum] Envelope checksum
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
@@ -154,6 +156,22 @@ export const hearsay = $root.hearsay = (() => {
             Envelope.prototype.replyTo = 0;
 
             /**
+             * Envelope name.
+             * @member {string} name
+             * @memberof hearsay.v1.Envelope
+             * @instance
+             */
+            Envelope.prototype.name = "";
+
+            /**
+             * Envelope data.
+             * @member {string} data
+             * @memberof hearsay.v1.Envelope
+             * @instance
+             */
+            Envelope.prototype.data = "";
+
+            /**
              * Envelope checksum.
              * @member {number} checksum
              * @memberof hearsay.v1.Envelope
@@ -212,6 +230,10 @@ export const hearsay = $root.hearsay = (() => {
                     $root.hearsay.v1.UpdateRequest.encode(m.request, w.uint32(/* id 9, wireType 2 =*/74).fork(), q + 1).ldelim();
                 if (m.replyTo != null && $Object.hasOwnProperty.call(m, "replyTo") && m.replyTo !== 0)
                     w.uint32(/* id 10, wireType 0 =*/80).uint32(m.replyTo);
+                if (m.name != null && $Object.hasOwnProperty.call(m, "name") && m.name !== "")
+                    w.uint32(/* id 11, wireType 2 =*/90).string(m.name);
+                if (m.data != null && $Object.hasOwnProperty.call(m, "data") && m.data !== "")
+                    w.uint32(/* id 12, wireType 2 =*/98).string(m.data);
                 if (m.checksum != null && $Object.hasOwnProperty.call(m, "checksum") && m.checksum !== 0)
                     w.uint32(/* id 15, wireType 5 =*/125).fixed32(m.checksum);
                 if (m.$unknowns != null && $Object.hasOwnProperty.call(m, "$unknowns"))
@@ -339,6 +361,24 @@ export const hearsay = $root.hearsay = (() => {
                                 m.replyTo = v;
                             else
                                 delete m.replyTo;
+                            continue;
+                        }
+                    case 11: {
+                            if (u !== 2)
+                                break;
+                            if ((v = r.stringVerify()).length)
+                                m.name = v;
+                            else
+                                delete m.name;
+                            continue;
+                        }
+                    case 12: {
+                            if (u !== 2)
+                                break;
+                            if ((v = r.stringVerify()).length)
+                                m.data = v;
+                            else
+                                delete m.data;
                             continue;
                         }
                     case 15: {

@@ -18,6 +18,25 @@ export interface UpdateRequest {
   readonly bytesMax: number;
 }
 
+/** Limits the data that a robot requests and sends. All times are in milliseconds. */
+export interface FlowControl<Summary, Update> {
+  /** Records the start of a round, or returns `false` if the robot must skip it. */
+  startRound(nowMs: number): boolean;
+  /**
+   * Returns the request to send in the message `seq`, or `undefined` to request nothing.
+   *
+   * @param remote The recipient's summary, if it is known.
+   */
+  request(seq: number, nowMs: number, remote?: Summary): UpdateRequest | undefined;
+  /** Returns the items to send for a peer's request, or `undefined` if none can be sent now. */
+  answer(remote: Summary, request: UpdateRequest): Update | undefined;
+  /** Records the arrival of a message, which may answer the request in the message `replyTo`. */
+  received(replyTo: number | undefined, nowMs: number): void;
+}
+
+/** The valid names of messages. They are safe to print, and contain no separators. */
+export const MESSAGE_NAME: RegExp = /^[a-z][\w-]{0,31}$/i;
+
 /** One gossip message: a summary, an update, or both. */
 export interface GossipMessage<Summary, Update> extends Origin {
   /** The sender's Lamport timestamp. */
@@ -29,7 +48,7 @@ export interface GossipMessage<Summary, Update> extends Origin {
    * replies with its own summary.
    */
   readonly offersUpdate: boolean;
-  /** Summary of the sender's state, if included. */
+  /** Summary of the sender's state, if included. In a named message: the words that it mentions. */
   readonly summary: Summary | undefined;
   /** Data for the receiver to merge, if included. */
   readonly update: Update | undefined;
@@ -37,6 +56,10 @@ export interface GossipMessage<Summary, Update> extends Origin {
   readonly request?: UpdateRequest | undefined;
   /** With flow control: the `seq` of the message whose request this one answers. */
   readonly replyTo?: number | undefined;
+  /** The name that the protocol gave the message. Anti-entropy gives none. */
+  readonly name?: string | undefined;
+  /** In a named message: the protocol's own data, as JSON. */
+  readonly data?: string | undefined;
 }
 
 /** A mutable message, reused to avoid an allocation per send. */
@@ -57,5 +80,7 @@ export function emptyDraft<Summary, Update>(): Draft<Summary, Update> {
     update: undefined,
     request: undefined,
     replyTo: undefined,
+    name: undefined,
+    data: undefined,
   };
 }

@@ -2,57 +2,54 @@
  * The gossip engine: one robot as a deterministic state machine. Its inputs are ticks and messages,
  * and its outputs are calls to `Effects`.
  *
- * Exchange modes:
- *
- * ```text
- * push-pull   A --summary--> B   B --update, summary if B lacks something--> A   A --update--> B
- * pull        A --summary--> B   B --update--> A
- * push        A --summary--> B   B --summary if B lacks something--> A           A --update--> B
- * ```
- *
- * A replica with sync sessions does not use summaries. It supplies the opening messages and replies
- * itself, and updates flow both ways until the states are equal.
- *
- * With flow control, a summary requests only part of what is missing, or nothing while too many
- * requests are unanswered.
- *
- * Any message may be dropped, duplicated, delayed or reordered. The next tick starts a new
- * exchange.
+ * The robot merges updates, numbers its messages, keeps Lamport time and waits for the quiet period.
+ * Its `Behavior`, one of robots/protocols/, decides whom to tell what.
  *
  * @module
  */
 import type { RobotId } from "../../lib/ids.ts";
 import { afterReceiving, LAMPORT_START, tickLamport } from "./lamport.ts";
-import type { Draft, GossipMessage, UpdateRequest } from "./message.ts";
+import type { Draft, GossipMessage } from "./message.ts";
 import type { PeerRange } from "./peer_blocks.ts";
-import { samplePeers } from "../../lib/peer_sampling.ts";
 import { Quiescence } from "./quiescence.ts";
-import { type Random, randomBelow, shuffle } from "../../lib/random.ts";
-import type { Replica } from "./replica.ts";
+import type { Random } from "../../lib/random.ts";
+import type { Graph } from "../../lib/topology.ts";
+import type { MergeOutcome, Replica } from "./replica.ts";
 import { Roster } from "./roster.ts";
 
-/**
- * Direction of updates in an exchange: to the peer (`push`), to the initiator (`pull`), or both.
- */
-export type Exchange = "push" | "pull" | "push-pull";
-
-export const EXCHANGES: readonly Exchange[] = ["push-pull", "pull", "push"];
-
-/** Limits the data that a robot requests and sends. All times are in milliseconds. */
-export interface FlowControl<Summary, Update> {
-  /** Records the start of a round, or returns `false` if the robot must skip it. */
-  startRound(nowMs: number): boolean;
+/** A gossip protocol as the engine sees it. It acts by calling the robot's `merge` and `send`. */
+export interface Behavior<Summary, Update> {
+  /** Whether ticks will send nothing until a message arrives. */
+  readonly isIdle: boolean;
+  /** Runs one round; see {@linkcode Robot.tick}. */
+  tick(
+    robot: Robot<Summary, Update>,
+    nowMs: number,
+    effects: Effects<Summary, Update>,
+    random: Random,
+    range?: PeerRange,
+  ): void;
   /**
-   * Returns the request to send in the message `seq`, or `undefined` to request nothing.
+   * Handles a message; see {@linkcode Robot.receive}.
    *
-   * @param remote The recipient's summary, if it is known.
+   * @param sender The sender's index in the peer list, or -1 if it is not a neighbor.
    */
-  request(seq: number, nowMs: number, remote?: Summary): UpdateRequest | undefined;
-  /** Returns the items to send for a peer's request, or `undefined` if none can be sent now. */
-  answer(remote: Summary, request: UpdateRequest): Update | undefined;
-  /** Records the arrival of a message, which may answer the request in the message `replyTo`. */
-  received(replyTo: number | undefined, nowMs: number): void;
+  receive(
+    robot: Robot<Summary, Update>,
+    nowMs: number,
+    effects: Effects<Summary, Update>,
+    message: GossipMessage<Summary, Update>,
+    sender: number,
+  ): string | undefined;
 }
+
+/** The fields of a message that a behavior may set, apart from its summary and update. */
+type Headers = Partial<
+  Pick<
+    GossipMessage<never, never>,
+    "wantsUpdate" | "offersUpdate" | "request" | "replyTo" | "name" | "data"
+  >
+>;
 
 /** Options for {@linkcode Robot}. */
 export interface RobotOptions<Summary, Update> {
@@ -62,21 +59,15 @@ export interface RobotOptions<Summary, Update> {
   readonly generation: number;
   /** The state to gossip. */
   readonly replica: Replica<Summary, Update>;
-  /**
-   * Whether the robot pushes updates to its peers, pulls updates from them, or both.
-   *
-   * @default "push-pull"
-   */
-  readonly exchange?: Exchange;
-  /** Number of peers contacted per tick. @default 1 */
-  readonly fanout?: number;
+  /** The protocol. */
+  readonly behavior: NoInfer<Behavior<Summary, Update>>;
+  /** The neighbors of each position in the peer list. @default all robots are neighbors */
+  readonly graph?: Graph | undefined;
   /**
    * Quiet period in milliseconds. A robot reports that it is done once it has all items and has
    * received nothing new for this long.
    */
   readonly quietMs: number;
-  /** Limits requests and updates. @default every exchange requests all missing items */
-  readonly flowControl?: FlowControl<Summary, Update> | undefined;
   /** Start time in milliseconds. */
   readonly nowMs: number;
 }
@@ -128,22 +119,16 @@ const CONVERGED_FLAG = 1;
 const DONE_FLAG = 2;
 const GENERATION_UNIT = 4;
 
-/**
- * An anti-entropy gossip node (Demers et al. 1987, "Epidemic Algorithms for Replicated Database
- * Maintenance"). The caller supplies time, randomness and I/O, so equal inputs produce equal
- * effects.
- */
+/** A gossip node. The caller supplies time, randomness and I/O, so equal inputs have equal effects. */
 export class Robot<Summary, Update> {
   #id: RobotId;
   #generation: number;
   /** The state being gossiped. */
   readonly replica: Replica<Summary, Update>;
-  readonly #exchange: Exchange;
-  readonly #fanout: number;
+  readonly #behavior: Behavior<Summary, Update>;
+  readonly #graph: Graph | undefined;
   readonly #quiescence: Quiescence;
-  readonly #flowControl: FlowControl<Summary, Update> | undefined;
   #roster = NO_PEERS;
-  /** This robot's index in the peer list, or -1 if it is not listed. */
   #position = -1;
   #seq = 0;
   #lamport = LAMPORT_START;
@@ -155,9 +140,8 @@ export class Robot<Summary, Update> {
     this.#id = options.id;
     this.#generation = options.generation;
     this.replica = options.replica;
-    this.#exchange = options.exchange ?? "push-pull";
-    this.#fanout = options.fanout ?? 1;
-    this.#flowControl = options.flowControl;
+    this.#behavior = options.behavior;
+    this.#graph = options.graph;
     this.#quiescence = new Quiescence(options.quietMs, options.nowMs);
   }
 
@@ -174,6 +158,26 @@ export class Robot<Summary, Update> {
   /** Current Lamport timestamp. */
   get lamport(): number {
     return this.#lamport;
+  }
+
+  /** The sequence number of the next outgoing message. */
+  get nextSeq(): number {
+    return this.#seq + 1;
+  }
+
+  /** The peer list. */
+  get roster(): Roster {
+    return this.#roster;
+  }
+
+  /** This robot's index in the peer list, or -1 if it is not listed. */
+  get position(): number {
+    return this.#position;
+  }
+
+  /** Whether ticks will send nothing until a message arrives. */
+  get isIdle(): boolean {
+    return this.#behavior.isIdle;
   }
 
   /** Whether the replica has all expected items. Always false if the total is unknown. */
@@ -198,12 +202,13 @@ export class Robot<Summary, Update> {
   }
 
   /**
-   * Starts an exchange with `fanout` random peers. Call once per gossip period.
+   * Runs one round of the protocol. Call once per gossip period.
    *
    * @param nowMs Current time in milliseconds.
    * @param random Generator used to select peers.
    * @param effects Receives the outgoing messages and events.
-   * @param range The part of the peer list to choose from. Defaults to the whole list.
+   * @param range The part of the peer list from which anti-entropy chooses on a complete graph.
+   *   Defaults to the whole list.
    */
   tick(nowMs: number, random: Random, effects: Effects<Summary, Update>, range?: PeerRange): void {
     this.#checkConvergence(effects);
@@ -212,23 +217,11 @@ export class Robot<Summary, Update> {
       effects.event(QUIESCENT);
       effects.done();
     }
-    if (this.#flowControl?.startRound(nowMs) === false) return;
-    const first = this.#peersBefore(range?.first ?? 0);
-    const peers = this.#peersBefore(range ? range.first + range.size : this.#roster.size) - first;
-    if (this.#fanout === 1 && peers > 0)
-      this.#beginExchange(first + randomBelow(random, peers), nowMs, effects);
-    else {
-      const sample = samplePeers(peers, this.#fanout, random);
-      // Flow control may allow a request only to the first peer. Shuffle the sample, because
-      // `samplePeers` never puts some of the peers first.
-      for (const peer of this.#flowControl ? shuffle(sample, random) : sample) {
-        this.#beginExchange(first + peer, nowMs, effects);
-      }
-    }
+    this.#behavior.tick(this, nowMs, effects, random, range);
   }
 
   /**
-   * Merges a message's update and responds to its summary.
+   * Passes a message to the protocol.
    *
    * @param nowMs Current time in milliseconds.
    * @param sender The sender's index in the peer list, if known, to save a lookup.
@@ -242,129 +235,74 @@ export class Robot<Summary, Update> {
     effects: Effects<Summary, Update>,
     sender?: number,
   ): string | undefined {
-    let refusal: string | undefined;
     this.#lamport = afterReceiving(this.#lamport, message.lamport);
-    this.#flowControl?.received(message.replyTo, nowMs);
-    if (message.update !== undefined) {
-      const outcome = this.replica.merge(message.update, message, nowMs);
-      if (outcome.kind === "applied") {
-        this.#quiescence.recordUpdate(nowMs);
-        effects.event({ kind: "merged", items: outcome.items, peer: message.from });
-        this.#checkConvergence(effects);
-      }
-      if (outcome.kind === "refused") refusal = outcome.reason;
-      else if (outcome.replies !== undefined) {
-        this.#reply(message, outcome.replies, effects, sender);
-      }
-    }
-    if (message.summary !== undefined) this.#respond(message, nowMs, effects, sender);
-    return refusal;
+    const from = sender ?? this.#roster.positionOf(message.from);
+    return this.#behavior.receive(this, nowMs, effects, message, this.isNeighbor(from) ? from : -1);
   }
 
-  /** Returns the number of other robots that precede `position` in the peer list. */
-  #peersBefore(position: number): number {
-    return this.#position >= 0 && this.#position < position ? position - 1 : position;
-  }
-
-  /** Starts a gossip exchange. `peer` is an index into the peer list, not counting this robot. */
-  #beginExchange(peer: number, nowMs: number, effects: Effects<Summary, Update>): void {
-    const to = this.#position < 0 || peer < this.#position ? peer : peer + 1;
-    if (this.replica.begin !== undefined) {
-      for (const update of this.replica.begin(this.#roster.at(to), nowMs)) {
-        this.#send(to, false, false, undefined, update, effects);
-      }
-      return;
-    }
-    const wantsUpdate = this.#exchange !== "push";
-    const offersUpdate = this.#exchange !== "pull";
-    const summary = this.replica.summarize();
-    if (wantsUpdate && this.#flowControl !== undefined) {
-      const request = this.#flowControl.request(this.#seq + 1, nowMs);
-      this.#send(to, request !== undefined, offersUpdate, summary, undefined, effects, request);
-    } else this.#send(to, wantsUpdate, offersUpdate, summary, undefined, effects);
-  }
-
-  /** Sends the replies produced by a sync session to the sender of `message`. */
-  #reply(
-    message: GossipMessage<Summary, Update>,
-    replies: readonly Update[],
-    effects: Effects<Summary, Update>,
-    sender: number | undefined,
-  ): void {
-    const to = this.#recipient(message.from, sender);
-    if (to < 0) return;
-    for (const update of replies) this.#send(to, false, false, undefined, update, effects);
-  }
-
-  /**
-   * Returns the index of `from` in the peer list, or -1 if the sender is unknown or is this robot.
-   */
-  #recipient(from: RobotId, position: number | undefined): number {
-    const to = position ?? this.#roster.positionOf(from);
-    return to === this.#position ? -1 : to;
-  }
-
-  #respond(
+  /** Merges a message's update, if it has one. Only the behavior may call this. */
+  merge(
     message: GossipMessage<Summary, Update>,
     nowMs: number,
     effects: Effects<Summary, Update>,
-    sender: number | undefined,
-  ): void {
-    const to = this.#recipient(message.from, sender);
-    if (to < 0) return;
-    if (this.#flowControl !== undefined) {
-      return this.#respondWithin(this.#flowControl, to, message, nowMs, effects);
+  ): MergeOutcome<Update> | undefined {
+    if (message.update === undefined) return undefined;
+    const outcome = this.replica.merge(message.update, message, nowMs);
+    if (outcome.kind === "applied") {
+      this.#quiescence.recordUpdate(nowMs);
+      effects.event({ kind: "merged", items: outcome.items, peer: message.from });
+      this.#checkConvergence(effects);
     }
-    const remote = message.summary!;
-    const update = message.wantsUpdate ? this.replica.missing(remote) : undefined;
-    const needsUpdate = message.offersUpdate && this.replica.lacks(remote);
-    if (update === undefined && !needsUpdate) return;
-    const summary = needsUpdate ? this.replica.summarize() : undefined;
-    this.#send(to, needsUpdate, false, summary, update, effects);
+    return outcome;
   }
 
-  /** Responds to a summary within the limits of flow control. */
-  #respondWithin(
-    flowControl: FlowControl<Summary, Update>,
+  /** Sends a message to the robot at index `to` of the peer list. Only the behavior may call this. */
+  send(
     to: number,
-    message: GossipMessage<Summary, Update>,
-    nowMs: number,
     effects: Effects<Summary, Update>,
-  ): void {
-    const remote = message.summary!;
-    const update = message.request && flowControl.answer(remote, message.request);
-    // Even an empty answer is sent, because it lets the peer ask another robot for the same items.
-    const replyTo = message.request && message.seq;
-    const request = message.offersUpdate
-      ? flowControl.request(this.#seq + 1, nowMs, remote)
-      : undefined;
-    if (replyTo === undefined && request === undefined) return;
-    const summary = request && this.replica.summarize();
-    this.#send(to, request !== undefined, false, summary, update, effects, request, replyTo);
-  }
-
-  #send(
-    to: number,
-    wantsUpdate: boolean,
-    offersUpdate: boolean,
     summary: Summary | undefined,
     update: Update | undefined,
-    effects: Effects<Summary, Update>,
-    request?: UpdateRequest,
-    replyTo?: number,
+    headers: Headers = {},
   ): void {
     const { draft } = effects;
     draft.from = this.#id;
     draft.generation = this.#generation;
     draft.seq = this.#seq += 1;
     draft.lamport = this.#lamport = tickLamport(this.#lamport);
-    draft.wantsUpdate = wantsUpdate;
-    draft.offersUpdate = offersUpdate;
+    draft.wantsUpdate = headers.wantsUpdate ?? false;
+    draft.offersUpdate = headers.offersUpdate ?? false;
     draft.summary = summary;
     draft.update = update;
-    draft.request = request;
-    draft.replyTo = replyTo;
+    draft.request = headers.request;
+    draft.replyTo = headers.replyTo;
+    draft.name = headers.name;
+    draft.data = headers.data;
     effects.send(this.#roster.at(to), draft, to);
+  }
+
+  /** Checks whether this robot may send to the one at `position` in the peer list. */
+  isNeighbor(position: number): boolean {
+    if (this.#graph) return this.#graph.hasEdge(this.#position, position);
+    return position !== this.#position && position >= 0 && position < this.#roster.size;
+  }
+
+  /** Returns the number of neighbors. On a complete graph, only those in `range` count. */
+  neighborCount(range?: PeerRange): number {
+    if (this.#graph) return this.#graph.degree(this.#position);
+    const first = this.#peersBefore(range?.first ?? 0);
+    return this.#peersBefore(range ? range.first + range.size : this.#roster.size) - first;
+  }
+
+  /** Returns a neighbor's position in the peer list. `index` must be below the neighbor count. */
+  neighborAt(index: number, range?: PeerRange): number {
+    if (this.#graph) return this.#graph.neighbor(this.#position, index);
+    const peer = this.#peersBefore(range?.first ?? 0) + index;
+    return this.#position < 0 || peer < this.#position ? peer : peer + 1;
+  }
+
+  /** Returns the number of other robots that precede `position` in the peer list. */
+  #peersBefore(position: number): number {
+    return this.#position >= 0 && this.#position < position ? position - 1 : position;
   }
 
   #checkConvergence(effects: Effects<Summary, Update>): void {

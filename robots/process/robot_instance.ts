@@ -16,6 +16,7 @@ import { type Draft, emptyDraft } from "../engine/message.ts";
 import type { PeerRange } from "../engine/peer_blocks.ts";
 import { InvariantViolation } from "../engine/replica.ts";
 import { type Effects, Robot, type RobotEvent } from "../engine/robot.ts";
+import { AntiEntropy } from "../protocols/anti_entropy.ts";
 import type { Roster } from "../engine/roster.ts";
 import { SecretFlowControl } from "../secret/flow_control.ts";
 import {
@@ -88,11 +89,9 @@ export class RobotInstance implements Effects<SecretSummary, SecretUpdate> {
       id,
       generation,
       replica,
-      exchange,
-      fanout,
       quietMs,
-      flowControl,
       nowMs,
+      behavior: new AntiEntropy({ exchange, fanout, flowControl }),
     });
   }
 

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Exchange } from "../engine/robot.ts";
+import type { Exchange } from "../protocols/anti_entropy.ts";
 
 /** Source of gossip ticks: BullMQ jobs, or an in-process timer for very short intervals. */
 export type TickSource = "bullmq" | "timer";

@@ -151,6 +151,14 @@ export class Bitset {
     return this.minus(EMPTY);
   }
 
+  /** Returns the members in ascending order. This is faster than spreading `values()`. */
+  toArray(): number[] {
+    const members: number[] = [];
+    for (let i = this.nextBeyond(EMPTY, 0); i >= 0; i = this.nextBeyond(EMPTY, i + 1))
+      members.push(i);
+    return members;
+  }
+
   /** Returns an independent copy. */
   clone(): Bitset {
     return this.#copyWith(this.#rest === NO_WORDS ? NO_WORDS : [...this.#rest]);

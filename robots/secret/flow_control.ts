@@ -8,8 +8,7 @@
  * @module
  */
 import { type Random, randomBelow } from "../../lib/random.ts";
-import { STRIPES, type UpdateRequest } from "../engine/message.ts";
-import type { FlowControl } from "../engine/robot.ts";
+import { type FlowControl, STRIPES, type UpdateRequest } from "../engine/message.ts";
 import {
   type SecretReplica,
   type SecretSummary,
@@ -25,7 +24,7 @@ const TARGET_DELAY_MS = 200;
 const WINDOW_BYTES_MIN = 4 * 1024;
 
 /** First window per robot. Ten of them pass a link of 1 Mbit/s in less than two seconds. */
-const WINDOW_BYTES_INITIAL = 20 * 1024;
+export const WINDOW_BYTES_INITIAL = 20 * 1024;
 
 /** Largest window per robot. It sustains full updates in every round at a round trip of 500 ms. */
 const WINDOW_BYTES_MAX = 1024 * 1024;
@@ -288,6 +287,7 @@ export class SecretFlowControl implements FlowControl<SecretSummary, SecretUpdat
   }
 }
 
-function encodedBytesOf({ bytes, wordCount }: SecretSize): number {
+/** Returns the largest size that all words together can have in a message. */
+export function encodedBytesOf({ bytes, wordCount }: SecretSize): number {
   return bytes + wordCount * WORD_OVERHEAD_BYTES_MAX;
 }

@@ -69,8 +69,7 @@ export class SecretReplica implements Replica<SecretSummary, SecretUpdate> {
       request === undefined
         ? pickMissing(this.#known, remote, UPDATE_BYTES_MAX, bytesOf)
         : pickRequested(this.#known, remote, request, bytesOf);
-    if (indexes.length === 0) return undefined;
-    return indexes.map((index) => this.#words.get(index)!);
+    return indexes.length === 0 ? undefined : this.updateOf(indexes);
   }
 
   lacks(remote: SecretSummary): boolean {
@@ -101,6 +100,11 @@ export class SecretReplica implements Replica<SecretSummary, SecretUpdate> {
    */
   word(index: number): Uint8Array | undefined {
     return this.#words.get(index)?.value;
+  }
+
+  /** Returns the update that carries `indexes`, which must be known and in ascending order. */
+  updateOf(indexes: readonly number[]): SecretUpdate {
+    return indexes.map((index) => this.#words.get(index)!);
   }
 
   /** Saves the replica's state to `memory` at offset `at`; see {@linkcode WriteOnceMap.suspend}. */

@@ -10,6 +10,7 @@ import { LwwMap } from "../../crdt/types/lww_map.ts";
 import { robotId } from "../../lib/ids.ts";
 import { seededRandom } from "../../lib/random.ts";
 import { Robot } from "../../robots/engine/robot.ts";
+import { AntiEntropy } from "../../robots/protocols/anti_entropy.ts";
 import { Roster } from "../../robots/engine/roster.ts";
 import { StateReplica } from "../../crdt/gossip/state_replica.ts";
 import { FaultyTransport } from "../../lib/faults/faulty_transport.ts";
@@ -61,7 +62,14 @@ export function stateConformance(open: () => Promise<Harness>): void {
       state.set(`${name}${i}`, new Uint8Array([i]), 1000 + i);
     state.set("common", new TextEncoder().encode(name), 2000);
     const replica = new StateReplica(state, { strategy, messageBytesMax: MESSAGE_BYTES_MAX });
-    const robot = new Robot({ id, generation: 1, replica, quietMs: 1000, nowMs: 0 });
+    const robot = new Robot({
+      id,
+      generation: 1,
+      replica,
+      quietMs: 1000,
+      nowMs: 0,
+      behavior: new AntiEntropy(),
+    });
     robot.setPeers(new Roster(ROBOTS.map(robotId)));
     const driver = new Driver({
       robot,

@@ -8,7 +8,7 @@
  *
  * @module
  */
-import type { Exchange } from "../../robots/engine/robot.ts";
+import type { Exchange } from "../../robots/protocols/anti_entropy.ts";
 import {
   lossyProbabilities,
   type TransferProbabilities,

@@ -4,7 +4,7 @@
  * @module
  */
 import { classicPayloads } from "./theory.ts";
-import { EXCHANGES, type Exchange } from "../../robots/engine/robot.ts";
+import { EXCHANGES, type Exchange } from "../../robots/protocols/anti_entropy.ts";
 import { type Axis, type Chart, type Panel, plotSvg, type Series } from "./plot.ts";
 import {
   type Loss,

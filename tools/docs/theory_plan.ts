@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { EXCHANGES, type Exchange } from "../../robots/engine/robot.ts";
+import { EXCHANGES, type Exchange } from "../../robots/protocols/anti_entropy.ts";
 import { type Trial, type LossOf, type Timing, TIMINGS } from "./theory_trials.ts";
 
 export interface Loss {

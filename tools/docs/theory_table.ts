@@ -10,7 +10,7 @@ import {
   spread,
   spreadLossy,
 } from "./theory.ts";
-import { EXCHANGES, type Exchange } from "../../robots/engine/robot.ts";
+import { EXCHANGES, type Exchange } from "../../robots/protocols/anti_entropy.ts";
 import { markdownTable, replaceGeneratedSection } from "./markdown_parts.ts";
 import {
   type Loss,

@@ -5,7 +5,7 @@
  */
 import { DEFAULT_SCENARIO } from "../../lab/simulator/robots/scenario.ts";
 import { simulate } from "../../lab/simulator/robots/simulate.ts";
-import type { Exchange } from "../../robots/engine/robot.ts";
+import type { Exchange } from "../../robots/protocols/anti_entropy.ts";
 import { median } from "../statistics.ts";
 import type { FaultPlan } from "../../lib/faults/plan.ts";
 

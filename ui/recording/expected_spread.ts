@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Exchange } from "../../robots/engine/robot.ts";
+import type { Exchange } from "../../robots/protocols/anti_entropy.ts";
 
 /**
  * Probabilities that an exchange between an informed and an uninformed robot transfers the rumor.

@@ -8,7 +8,7 @@ import type { Bitset } from "../../../robots/secret/bitset.ts";
 import type { IndexedValue } from "../../../robots/secret/write_once_map.ts";
 import type { RobotId } from "../../../lib/ids.ts";
 import type { GossipMessage } from "../../../robots/engine/message.ts";
-import type { Exchange } from "../../../robots/engine/robot.ts";
+import type { Exchange } from "../../../robots/protocols/anti_entropy.ts";
 
 /**
  * The true secret and the settings of a run. Checkers compare each robot's behavior against them.

@@ -12,6 +12,7 @@ const INITIAL_CAPACITY = 256;
 
 const WANTS = 1;
 const OFFERS = 2;
+const NAMED = 4;
 const NONE = -1;
 
 /** A pool of message slots. Each slot can be linked into one list, such as its receiver's inbox. */
@@ -27,6 +28,8 @@ export class InFlight<Summary, Update> {
   #next = new Int32Array(INITIAL_CAPACITY);
   readonly #summaries: (Summary | undefined)[] = [];
   readonly #updates: (Update | undefined)[] = [];
+  readonly #names: (string | undefined)[] = [];
+  readonly #data: (string | undefined)[] = [];
   readonly #bytes: (Uint8Array | undefined)[] = [];
 
   /** Total number of slots, used or free. */
@@ -56,6 +59,11 @@ export class InFlight<Summary, Update> {
     this.#summaries[slot] = message.summary;
     this.#updates[slot] = message.update;
     this.#bytes[slot] = bytes;
+    if (message.name !== undefined) {
+      this.#flags[slot] |= NAMED;
+      this.#names[slot] = message.name;
+      this.#data[slot] = message.data;
+    }
     return slot;
   }
 
@@ -87,6 +95,8 @@ export class InFlight<Summary, Update> {
     into.offersUpdate = (flags & OFFERS) !== 0;
     into.summary = this.#summaries[slot];
     into.update = this.#updates[slot];
+    into.name = flags & NAMED ? this.#names[slot] : undefined;
+    into.data = flags & NAMED ? this.#data[slot] : undefined;
   }
 
   drop(slot: number): void {

@@ -9,6 +9,7 @@ import type { Transport, TransportHandlers } from "../../../lib/transport/transp
 import { decodeMessage, encodeMessage } from "../../../robots/engine/envelope.ts";
 import { emptyDraft } from "../../../robots/engine/message.ts";
 import { Robot } from "../../../robots/engine/robot.ts";
+import { AntiEntropy } from "../../../robots/protocols/anti_entropy.ts";
 import { Roster } from "../../../robots/engine/roster.ts";
 
 /** A valid RIBLT message with one three-byte entry, the element "hi". */
@@ -72,9 +73,9 @@ async function start(send?: () => Promise<void>) {
     id: transport.self,
     generation: 1,
     replica,
-    fanout: 2,
     quietMs: Infinity,
     nowMs: 0,
+    behavior: new AntiEntropy({ fanout: 2 }),
   });
   robot.setPeers(new Roster(["b", "c"].map(robotId)));
   const quarantined: unknown[] = [];

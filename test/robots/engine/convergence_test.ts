@@ -9,7 +9,8 @@ import { describe, expect, test } from "vitest";
 import { messageId, type RobotId, robotId } from "../../../lib/ids.ts";
 import type { GossipMessage } from "../../../robots/engine/message.ts";
 import { type Random, randomBelow, seededRandom } from "../../../lib/random.ts";
-import { EXCHANGES, type Exchange, Robot } from "../../../robots/engine/robot.ts";
+import { Robot } from "../../../robots/engine/robot.ts";
+import { AntiEntropy, EXCHANGES, type Exchange } from "../../../robots/protocols/anti_entropy.ts";
 import { Roster } from "../../../robots/engine/roster.ts";
 import { type Effect, kinds, runReceive, sends, runTick } from "../../support/effects.ts";
 import { GSet } from "../../support/g_set.ts";
@@ -50,7 +51,14 @@ class World {
     const ids = Array.from({ length: network.robotCount }, (_, i) => robotId(`r${i}`));
     this.robots = ids.map((id, i) => {
       const replica = new GSet([i], ids.length);
-      return new Robot({ id, generation: 1, replica, exchange, quietMs: 50, nowMs: 0 });
+      return new Robot({
+        id,
+        generation: 1,
+        replica,
+        quietMs: 50,
+        nowMs: 0,
+        behavior: new AntiEntropy({ exchange }),
+      });
     });
     const roster = new Roster(ids);
     for (const robot of this.robots) robot.setPeers(roster);

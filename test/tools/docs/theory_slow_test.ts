@@ -12,7 +12,7 @@ import {
   spread,
   spreadLossy,
 } from "../../../tools/docs/theory.ts";
-import { type Exchange, EXCHANGES } from "../../../robots/engine/robot.ts";
+import { type Exchange, EXCHANGES } from "../../../robots/protocols/anti_entropy.ts";
 import { type Random, randomBelow, seededRandom } from "../../../lib/random.ts";
 import { singleRumorTrial } from "../../../tools/docs/theory_plan.ts";
 import { runOnce } from "../../../tools/docs/theory_trials.ts";

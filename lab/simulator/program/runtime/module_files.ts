@@ -9,6 +9,7 @@ import Module from "node:module";
 import { basename, dirname, extname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import vm from "node:vm";
+import { stripTypes } from "../../../../lib/platform/import_default.ts";
 import { currentProcess, outside, type Patches } from "./context.ts";
 import { type TransformedModule, transformCommonJs, transformModule } from "./module_transform.ts";
 import { packageOf } from "./refusals.ts";
@@ -130,17 +131,6 @@ function evaluate(expression: string, filename: string): Function {
   const importModuleDynamically = vm.constants.USE_MAIN_CONTEXT_DEFAULT_LOADER;
   const options = { filename, lineOffset: -1, importModuleDynamically };
   return new vm.Script(`(${expression})`, options).runInThisContext() as Function;
-}
-
-/** Removes TypeScript syntax without the warning that this function of Node.js is experimental. */
-function stripTypes(source: string): string {
-  const emitWarning = Object.getOwnPropertyDescriptor(process, "emitWarning")!;
-  Object.defineProperty(process, "emitWarning", { value: () => {} });
-  try {
-    return Module.stripTypeScriptTypes(source);
-  } finally {
-    Object.defineProperty(process, "emitWarning", emitWarning);
-  }
 }
 
 /** Returns the `type` field of the nearest package.json. */

@@ -7,6 +7,9 @@
 import type { RobotView } from "../../invariants/checker.ts";
 import { type RobotId, robotId } from "../../../../lib/ids.ts";
 import { hash32, seededRandom } from "../../../../lib/random.ts";
+import { buildGraph, type Graph } from "../../../../lib/topology.ts";
+import { AntiEntropy } from "../../../../robots/protocols/anti_entropy.ts";
+import { ProtocolRunner } from "../../../../robots/protocols/runner.ts";
 import { Roster } from "../../../../robots/engine/roster.ts";
 import { secretMessageBytes } from "../../../../robots/secret/codec.ts";
 import { distributeShares } from "../../../../robots/secret/distribute.ts";
@@ -28,6 +31,7 @@ export class SecretPopulation implements Population<SecretSummary, SecretUpdate>
   readonly ids: readonly RobotId[];
   readonly keys: Int32Array;
   readonly roster: Roster;
+  readonly graph: Graph | undefined;
   readonly words: readonly Uint8Array[];
   readonly generations: Int32Array;
   /** The state of each robot's link, if the scenario limits the bandwidth. */
@@ -56,7 +60,16 @@ export class SecretPopulation implements Population<SecretSummary, SecretUpdate>
     this.#shares = distributeShares(words, robots, copies, seededRandom(`${seed}:deal`)).map(
       (indexes) => (indexes.length === 0 ? undefined : indexes.map((index) => entries[index]!)),
     );
-    const config = { scenario, roster: this.roster, common: [], windows: this.windows };
+    this.graph = buildGraph(scenario.topology, robots, seed);
+    const config = {
+      scenario,
+      roster: this.roster,
+      graph: this.graph,
+      runner: scenario.protocol && new ProtocolRunner({ choice: scenario.protocol, seed }),
+      antiEntropy: new AntiEntropy<SecretSummary, SecretUpdate>(scenario),
+      common: [],
+      windows: this.windows,
+    };
     this.#states = sharedState ? new SharedState(config) : new PerRobotState(config);
   }
 

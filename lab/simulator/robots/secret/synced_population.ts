@@ -11,6 +11,7 @@ import type { Origin, RobotId } from "../../../../lib/ids.ts";
 import type { GossipMessage } from "../../../../robots/engine/message.ts";
 import type { MergeOutcome, Progress } from "../../../../robots/engine/replica.ts";
 import { Robot } from "../../../../robots/engine/robot.ts";
+import { AntiEntropy } from "../../../../robots/protocols/anti_entropy.ts";
 import { StateReplica } from "../../../../crdt/gossip/state_replica.ts";
 import { ENTRIES } from "../../../../crdt/reconcile/entry_transfer.ts";
 import { LAST } from "../../../../crdt/reconcile/full_state.ts";
@@ -108,7 +109,15 @@ export class SyncedPopulation implements Population<undefined, Uint8Array> {
     const id = this.ids[index]!;
     const generation = this.generations[index]!;
     const replica = new SyncedReplica(this.secret.replica(index), this.#words, this.#strategy);
-    const robot = new Robot({ id, generation, replica, fanout, quietMs, nowMs });
+    const robot = new Robot({
+      id,
+      generation,
+      replica,
+      quietMs,
+      nowMs,
+      graph: this.secret.graph,
+      behavior: new AntiEntropy({ fanout }),
+    });
     robot.setPeers(this.secret.roster);
     this.#robots[index] = robot;
   }

@@ -8,7 +8,7 @@ import { expect, test } from "vitest";
 import { secretCheckers } from "../../../../lab/simulator/invariants/checkers.ts";
 import { CheckerSet } from "../../../../lab/simulator/invariants/checker_set.ts";
 import { seededRandom } from "../../../../lib/random.ts";
-import { EXCHANGES } from "../../../../robots/engine/robot.ts";
+import { EXCHANGES } from "../../../../robots/protocols/anti_entropy.ts";
 import { entriesOf, violationMessages, messageFrom, wordAt } from "./fixtures.ts";
 import { TestCluster, type TestClusterOptions } from "./test_cluster.ts";
 

@@ -8,7 +8,7 @@ import { expect, test } from "vitest";
 import type { SecretMessage } from "../../../../lab/simulator/invariants/checker.ts";
 import { ExchangeModel } from "../../../../lab/simulator/invariants/exchange.ts";
 import { seededRandom } from "../../../../lib/random.ts";
-import { EXCHANGES } from "../../../../robots/engine/robot.ts";
+import { EXCHANGES } from "../../../../robots/protocols/anti_entropy.ts";
 import { violationMessages, setOf } from "./fixtures.ts";
 import { TestCluster } from "./test_cluster.ts";
 

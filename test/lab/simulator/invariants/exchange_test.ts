@@ -7,7 +7,7 @@ import { describe, expect, test } from "vitest";
 import type { SecretMessage, GroundTruth } from "../../../../lab/simulator/invariants/checker.ts";
 import { ExchangeModel } from "../../../../lab/simulator/invariants/exchange.ts";
 import { Bitset } from "../../../../robots/secret/bitset.ts";
-import type { Exchange } from "../../../../robots/engine/robot.ts";
+import type { Exchange } from "../../../../robots/protocols/anti_entropy.ts";
 import { FakeRobot, entriesOf, violationMessages, messageFrom, setOf, truth } from "./fixtures.ts";
 
 function setup(overrides: Partial<GroundTruth> = {}, ...shares: number[][]) {

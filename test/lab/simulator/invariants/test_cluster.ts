@@ -14,7 +14,8 @@ import type { IndexedValue } from "../../../../robots/secret/write_once_map.ts";
 import { type RobotId, robotId } from "../../../../lib/ids.ts";
 import { emptyDraft } from "../../../../robots/engine/message.ts";
 import type { Random } from "../../../../lib/random.ts";
-import { type Effects, type Exchange, Robot } from "../../../../robots/engine/robot.ts";
+import { type Effects, Robot } from "../../../../robots/engine/robot.ts";
+import { AntiEntropy, type Exchange } from "../../../../robots/protocols/anti_entropy.ts";
 import { Roster } from "../../../../robots/engine/roster.ts";
 import { SecretReplica, UPDATE_BYTES_MAX } from "../../../../robots/secret/secret_replica.ts";
 
@@ -107,7 +108,14 @@ export class TestCluster implements Effects<Bitset, readonly IndexedValue[]> {
     replica.merge(entries, { from: id, generation, seq: 0 });
     member.replica = replica;
     const nowMs = (member.clockMs = this.nowMs + member.skewMs);
-    member.robot = new Robot({ id, generation, replica, exchange, fanout, quietMs, nowMs });
+    member.robot = new Robot({
+      id,
+      generation,
+      replica,
+      quietMs,
+      nowMs,
+      behavior: new AntiEntropy({ exchange, fanout }),
+    });
     member.robot.setPeers(this.#roster);
     for (const checker of this.#checkers) checker.generationStarted?.(member, this.nowMs);
   }

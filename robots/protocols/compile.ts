@@ -1,0 +1,64 @@
+/**
+ * Compiles a protocol file into a function that each robot calls for itself. With `import`, the robots
+ * of a process would share the file's variables, which would also survive their restarts.
+ *
+ * This is not a sandbox. It catches mistakes that would make a run impossible to replay.
+ *
+ * @module
+ */
+import { compileFunction } from "node:vm";
+import type { ProtocolModule } from "./choice.ts";
+
+/** A protocol file as plain data, which can be passed to a thread or a child process. */
+export interface ProtocolSource {
+  /** The path that the user gave. */
+  readonly name: string;
+  readonly sha256: string;
+  /** A function body that returns the default export. Its line numbers are those of the file. */
+  readonly code: string;
+}
+
+const USE_RANDOM = "use robot.random()";
+const USE_TICKS = "count ticks in onTick";
+const USE_ARGUMENTS = "use only the robot, parameters and variables";
+
+/** The globals that a protocol cannot use, and what it should do instead. */
+const FORBIDDEN_GLOBALS = {
+  crypto: USE_RANDOM,
+  Date: USE_TICKS,
+  Temporal: USE_TICKS,
+  performance: USE_TICKS,
+  setTimeout: USE_TICKS,
+  setInterval: USE_TICKS,
+  setImmediate: USE_TICKS,
+  queueMicrotask: USE_TICKS,
+  Promise: USE_TICKS,
+  fetch: USE_ARGUMENTS,
+  require: USE_ARGUMENTS,
+  process: USE_ARGUMENTS,
+  Deno: USE_ARGUMENTS,
+  global: USE_ARGUMENTS,
+  globalThis: USE_ARGUMENTS,
+};
+
+/** Compiles the result of `readProtocolFile` without running it. */
+export function compileProtocol({ name, sha256, code }: ProtocolSource): ProtocolModule {
+  const globals: Record<string, unknown> = {
+    Math: Object.create(Math, { random: { value: forbid("Math.random", USE_RANDOM) } }),
+    // stdout is reserved for results.
+    console: new console.Console(process.stderr),
+  };
+  for (const [key, advice] of Object.entries(FORBIDDEN_GLOBALS)) globals[key] = forbid(key, advice);
+  const body = `"use strict"; return () => {${code}\n};`;
+  const bind = compileFunction(body, Object.keys(globals), { filename: name });
+  const evaluate = Reflect.apply(bind, undefined, Object.values(globals)) as () => unknown;
+  return { name, sha256, evaluate };
+}
+
+/** Returns a stand-in for a global, which throws on any use. */
+function forbid(name: string, advice: string): unknown {
+  function refuse(): never {
+    throw new Error(`${name} would make the run impossible to replay; ${advice}`);
+  }
+  return new Proxy(refuse, { get: refuse, set: refuse });
+}

@@ -1,0 +1,64 @@
+/**
+ * Rumor mongering with feedback and a counter (Demers et al. 1987, "Epidemic Algorithms for
+ * Replicated Database Maintenance", section 1.4).
+ *
+ * A new word is a hot rumor, which the robot pushes to a random neighbor in every round. It loses
+ * interest after `k` replies in a row say that the word was already known. Gossip therefore stops
+ * by itself, but may miss some robots. A larger `k` misses fewer and sends more.
+ *
+ * @module
+ */
+import type { Protocol } from "./mod.ts";
+
+const rumor: Protocol<{ k: number; fanout: number }> = {
+  promisesConvergence: false,
+  parameters: { k: 2, fanout: 1 },
+  validate(parameters) {
+    for (const [name, value] of Object.entries(parameters)) {
+      if (!Number.isInteger(value) || value < 1) {
+        throw new Error(`${name} must be a positive integer, got ${value}`);
+      }
+    }
+  },
+  start(robot, { k, fanout }) {
+    // Maps each hot word to the number of redundant pushes in a row.
+    const hot = new Map(robot.known.map((word) => [word, 0]));
+    // The pushes of one round count as simultaneous, so several can be useful for the same word.
+    const learnedThisRound = new Set<number>();
+
+    function reply(peer: number, name: string, indexes: number[]): void {
+      if (indexes.length > 0) robot.send(peer, name, { indexes });
+    }
+
+    return {
+      onTick() {
+        learnedThisRound.clear();
+        if (hot.size === 0) return;
+        for (const peer of robot.randomNeighbors(fanout)) {
+          robot.send(peer, "rumor", { words: hot.keys() });
+        }
+      },
+      onMessage({ from, name, words, learned, indexes }) {
+        if (name === "rumor") {
+          for (const word of learned) {
+            hot.set(word, 0);
+            learnedThisRound.add(word);
+          }
+          const useful = words.filter((word) => learnedThisRound.has(word));
+          const redundant = words.filter((word) => !learnedThisRound.has(word));
+          reply(from, "useful", useful);
+          reply(from, "redundant", redundant);
+          return;
+        }
+        for (const word of indexes.filter((index) => hot.has(index))) {
+          const count = name === "useful" ? 0 : hot.get(word)! + 1;
+          if (count < k) hot.set(word, count);
+          else hot.delete(word);
+        }
+      },
+      isIdle: () => hot.size === 0 || robot.neighbors.length === 0,
+    };
+  },
+};
+
+export default rumor;

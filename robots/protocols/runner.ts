@@ -1,0 +1,354 @@
+/**
+ * Runs a `Protocol` on the engine, and checks everything that it does. The simulator and real robots
+ * use the same runner, so a mistake gets the same error in both.
+ *
+ * @module
+ */
+import { formatList, formatThousands, quote } from "../../lib/format.ts";
+import { isObject } from "../../lib/json.ts";
+import { samplePeers } from "../../lib/peer_sampling.ts";
+import { KeyedRandom, type Random, shuffle } from "../../lib/random.ts";
+import { type GossipMessage, MESSAGE_NAME } from "../engine/message.ts";
+import type { Behavior, Effects, Robot } from "../engine/robot.ts";
+import { Bitset } from "../secret/bitset.ts";
+import type { SecretReplica, SecretUpdate } from "../secret/secret_replica.ts";
+import {
+  BUILT_IN_PROTOCOLS,
+  checkProperties,
+  describeProtocolException,
+  type ProtocolChoice,
+  type ProtocolModule,
+} from "./choice.ts";
+import type { Protocol, ProtocolHandlers, ProtocolPayload, ProtocolRobot } from "./mod.ts";
+
+/** Enough for counters and short lists, while a million queued messages still fit in memory. */
+const DATA_BYTES_MAX = 1024;
+
+/** Messages are counted by name, so a name that contains a counter would use unbounded memory. */
+const NAMES_MAX = 32;
+
+/** One call of a handler may send each word to each neighbor twice, and this many messages more. */
+const EXTRA_SENDS_MAX = 1000;
+
+/** A longer list of neighbors is computed on access, or a complete graph would need n² entries. */
+const STORED_NEIGHBORS_MAX = 1000;
+
+const HANDLER_NAMES = ["onTick", "onMessage", "isIdle"];
+const PAYLOAD_FIELDS = ["words", "indexes", "data"];
+
+const UTF8 = new TextEncoder();
+
+type Engine = Robot<Bitset, SecretUpdate>;
+type EngineEffects = Effects<Bitset, SecretUpdate>;
+
+/** A mistake in a protocol. Its message is one line for the user, and it ends the run. */
+export class ProtocolError extends Error {
+  override readonly name = "ProtocolError";
+}
+
+export interface ProtocolRunnerOptions {
+  readonly choice: ProtocolChoice;
+  /** The file, unless the protocol is built in. */
+  readonly module?: ProtocolModule | undefined;
+  readonly seed: string;
+}
+
+/** The state that the robots of one process or simulation share. */
+export class ProtocolRunner {
+  readonly choice: ProtocolChoice;
+  readonly module: ProtocolModule | undefined;
+  /** The source of random numbers outside ticks. */
+  readonly draws: KeyedRandom;
+  readonly #names = new Set<string>();
+
+  /** @throws ProtocolError if the protocol is a file, but `module` is missing. */
+  constructor({ choice, module, seed }: ProtocolRunnerOptions) {
+    if (module === undefined && !Object.hasOwn(BUILT_IN_PROTOCOLS, choice.name))
+      throw new ProtocolError(`cannot run the protocol ${choice.name}: its file is not loaded`);
+    this.choice = choice;
+    this.module = module;
+    this.draws = new KeyedRandom(`${seed}:protocol`);
+  }
+
+  /** Creates the behavior for one generation of a robot. Its methods throw `ProtocolError`. */
+  createBehavior(replica: SecretReplica): Behavior<Bitset, SecretUpdate> {
+    return new ProtocolBehavior(this, replica);
+  }
+
+  /** @throws Error if a message cannot have this name. */
+  checkName(name: string): void {
+    if (this.#names.has(name)) return;
+    if (typeof name !== "string" || !MESSAGE_NAME.test(name))
+      throw new Error(
+        `a message name must be a letter and up to 31 more letters, digits, - or _, got ${quote(name)}`,
+      );
+    if (this.#names.size === NAMES_MAX)
+      throw new Error(
+        `it uses more than ${NAMES_MAX} message names, such as ${name}; put values in data`,
+      );
+    this.#names.add(name);
+  }
+}
+
+class ProtocolBehavior implements Behavior<Bitset, SecretUpdate> {
+  isIdle = false;
+  readonly #runner: ProtocolRunner;
+  readonly #replica: SecretReplica;
+  #handlers: ProtocolHandlers | undefined;
+  // The remaining fields describe the current tick or message.
+  #robot!: Engine;
+  #effects!: EngineEffects;
+  #random: Random | undefined;
+  #sends = 0;
+  /** The error of an invalid send, which is kept in case the protocol catches it. */
+  #failure: unknown;
+
+  constructor(runner: ProtocolRunner, replica: SecretReplica) {
+    this.#runner = runner;
+    this.#replica = replica;
+  }
+
+  tick(robot: Engine, _nowMs: number, effects: EngineEffects, random: Random): void {
+    const handlers = this.#prepare(robot, effects, random);
+    this.#call(() => {
+      handlers.onTick?.();
+      if (this.isIdle && this.#sends > 0)
+        throw new Error("onTick sent a message although isIdle had returned true");
+    });
+  }
+
+  receive(
+    robot: Engine,
+    nowMs: number,
+    effects: EngineEffects,
+    message: GossipMessage<Bitset, SecretUpdate>,
+    sender: number,
+  ): undefined {
+    const { name, update, summary, data } = message;
+    // The protocol could not reply to a stranger, and must see every word that the robot learns.
+    if (sender < 0 || name === undefined) return;
+    const handlers = this.#prepare(robot, effects, undefined);
+    const words = update?.map(({ index }) => index) ?? [];
+    const learned = words.filter((word) => !this.#replica.known.has(word));
+    robot.merge(message, nowMs, effects);
+    const incoming = {
+      from: sender + 1,
+      name,
+      words,
+      learned,
+      indexes: summary?.toArray() ?? [],
+      data: data === undefined ? undefined : (JSON.parse(data) as unknown),
+    };
+    this.#call(() => handlers.onMessage?.(incoming));
+  }
+
+  random(): number {
+    if (this.#random === undefined) {
+      const { draws } = this.#runner;
+      // Lamport time advances with every message, so each one gets a stream of its own.
+      draws.select(this.#robot.position, this.#robot.generation, this.#robot.lamport);
+      this.#random = draws.next;
+    }
+    return this.#random();
+  }
+
+  send(to: number, name: string, payload: ProtocolPayload = {}): void {
+    try {
+      this.#checkSend(to, name, payload);
+      const { known } = this.#replica;
+      const words = toBitset(payload.words, known.size, "words");
+      if (words?.exceeds(known))
+        throw new Error(
+          `cannot send word ${words.nextBeyond(known, 0)}, which the robot does not know`,
+        );
+      const update = words && this.#replica.updateOf(words.toArray());
+      const indexes = toBitset(payload.indexes, known.size, "indexes");
+      const data = encodeData(payload.data);
+      this.#robot.send(to - 1, this.#effects, indexes, update, { name, data });
+    } catch (error) {
+      this.#failure ??= error;
+      throw error;
+    }
+  }
+
+  #checkSend(to: number, name: string, payload: ProtocolPayload): void {
+    const robot = this.#robot;
+    if (!Number.isInteger(to) || !robot.isNeighbor(to - 1)) {
+      const neighbors = formatList(listNeighbors(robot)) || "none";
+      throw new Error(
+        `cannot send to ${quote(to)}, which is not among its neighbors: ${neighbors}`,
+      );
+    }
+    this.#runner.checkName(name);
+    if (!isObject(payload) || Symbol.iterator in payload)
+      throw new Error(`a message must be an object such as { words: [0] }, got ${quote(payload)}`);
+    checkProperties(payload, PAYLOAD_FIELDS, "the message");
+    const sendsMax = EXTRA_SENDS_MAX + 2 * robot.neighborCount() * this.#replica.known.size;
+    if ((this.#sends += 1) > sendsMax)
+      throw new Error(
+        `message storm: one call sent more than ${formatThousands(sendsMax)} messages`,
+      );
+  }
+
+  /** Records the current input, and starts the protocol if this is the first one. */
+  #prepare(robot: Engine, effects: EngineEffects, random: Random | undefined): ProtocolHandlers {
+    this.#robot = robot;
+    this.#effects = effects;
+    this.#random = random;
+    if (this.#handlers === undefined) this.#call(() => this.#start());
+    return this.#handlers!;
+  }
+
+  #start(): void {
+    const { choice, module } = this.#runner;
+    const protocol = (module ? module.evaluate() : BUILT_IN_PROTOCOLS[choice.name]) as Protocol;
+    const view = new RobotFacade(this, this.#robot, this.#replica.known);
+    const handlers = protocol.start(view, { ...choice.parameters });
+    checkHandlers(handlers, choice);
+    this.#handlers = handlers;
+  }
+
+  /** Runs code of the protocol, and then asks the protocol whether it is idle. */
+  #call(action: () => void): void {
+    this.#sends = 0;
+    try {
+      action();
+      this.isIdle = isIdle(this.#handlers!);
+      if (this.#failure === undefined) return;
+    } catch (error) {
+      this.#failure ??= error;
+    }
+    const { choice, module } = this.#runner;
+    const reason = describeProtocolException(this.#failure, module);
+    throw new ProtocolError(`the protocol ${choice.name} failed on ${this.#robot.id}: ${reason}`);
+  }
+}
+
+/** The part of a robot that a protocol may use. Its functions are bound, so they can be callbacks. */
+class RobotFacade implements ProtocolRobot {
+  readonly #behavior: ProtocolBehavior;
+  readonly #robot: Engine;
+  readonly #words: Bitset;
+  #known: readonly number[] | undefined;
+  #neighbors: readonly number[] | undefined;
+
+  constructor(behavior: ProtocolBehavior, robot: Engine, words: Bitset) {
+    this.#behavior = behavior;
+    this.#robot = robot;
+    this.#words = words;
+  }
+
+  get id(): number {
+    return this.#robot.position + 1;
+  }
+
+  get wordCount(): number {
+    return this.#words.size;
+  }
+
+  get known(): readonly number[] {
+    if (this.#known?.length !== this.#words.count)
+      this.#known = Object.freeze(this.#words.toArray());
+    return this.#known;
+  }
+
+  get neighbors(): readonly number[] {
+    // A complete graph grows when a robot joins.
+    if (this.#neighbors?.length !== this.#robot.neighborCount())
+      this.#neighbors = listNeighbors(this.#robot);
+    return this.#neighbors;
+  }
+
+  readonly has = (word: number): boolean =>
+    Number.isInteger(word) && word >= 0 && this.#words.has(word);
+
+  readonly random = (): number => this.#behavior.random();
+
+  readonly randomNeighbors = (count: number): number[] => {
+    if (!Number.isInteger(count) || count < 0)
+      throw new Error(`randomNeighbors needs a non-negative integer, got ${quote(count)}`);
+    const sample = samplePeers(this.#robot.neighborCount(), count, this.random);
+    return shuffle(sample, this.random).map((index) => this.#robot.neighborAt(index) + 1);
+  };
+
+  readonly send: ProtocolRobot["send"] = (to, name, payload) =>
+    this.#behavior.send(to, name, payload);
+}
+
+function checkHandlers(handlers: unknown, { promisesConvergence }: ProtocolChoice): void {
+  if (!isObject(handlers))
+    throw new Error(`start must return an object with onTick or onMessage, got ${quote(handlers)}`);
+  // An instance of a class keeps its state in properties of its own.
+  if (Object.getPrototypeOf(handlers) === Object.prototype)
+    checkProperties(handlers, HANDLER_NAMES, "the result of start");
+  if (!promisesConvergence && handlers["onTick"] && !handlers["isIdle"]) {
+    throw new Error(
+      "it promises no convergence, so it needs an isIdle function that tells when onTick has nothing left to send",
+    );
+  }
+}
+
+function isIdle(handlers: ProtocolHandlers): boolean {
+  const result: unknown = handlers.isIdle ? handlers.isIdle() : handlers.onTick === undefined;
+  if (typeof result === "boolean") return result;
+  throw new Error(`isIdle must return true or false, got ${quote(result)}`);
+}
+
+/** Returns the numbers of a robot's neighbors as a read-only array. */
+function listNeighbors(robot: Engine): readonly number[] {
+  const length = robot.neighborCount();
+  if (length <= STORED_NEIGHBORS_MAX)
+    return Object.freeze(Array.from({ length }, (_, index) => robot.neighborAt(index) + 1));
+  const isIndex = (key: string | symbol): boolean =>
+    typeof key === "string" && Number.isInteger(+key) && +key >= 0 && +key < length;
+  return new Proxy<number[]>([], {
+    get(array, key): unknown {
+      if (key === "length") return length;
+      return isIndex(key) ? robot.neighborAt(Number(key)) + 1 : Reflect.get(array, key);
+    },
+    has: (array, key) => isIndex(key) || key in array,
+    set() {
+      throw new Error("cannot modify robot.neighbors; copy it first");
+    },
+  });
+}
+
+/** Validates a list of words. Returns `undefined` if it is absent or empty. */
+function toBitset(
+  words: Iterable<number> | undefined,
+  wordCount: number,
+  field: string,
+): Bitset | undefined {
+  if (words === undefined) return undefined;
+  if (typeof words?.[Symbol.iterator] !== "function")
+    throw new Error(`${field} must be a list such as [0, 1], got ${quote(words)}`);
+  const set = new Bitset(wordCount);
+  for (const word of words) {
+    if (!Number.isInteger(word) || word < 0 || word >= wordCount)
+      throw new Error(`${field} must be integers from 0 to ${wordCount - 1}, got ${quote(word)}`);
+    set.add(word);
+  }
+  return set.count > 0 ? set : undefined;
+}
+
+function encodeData(data: unknown): string | undefined {
+  if (data === undefined) return undefined;
+  const text = JSON.stringify(data, requireJson);
+  // A UTF-16 code unit takes at most three bytes, so a short text needs no exact count.
+  if (3 * text.length <= DATA_BYTES_MAX) return text;
+  const bytes = UTF8.encode(text).length;
+  if (bytes <= DATA_BYTES_MAX) return text;
+  throw new Error(
+    `data must be at most ${formatThousands(DATA_BYTES_MAX)} bytes of JSON, got ${formatThousands(bytes)}`,
+  );
+}
+
+/** Rejects the values that JSON would silently change: a Set would arrive as `{}`, and NaN as null. */
+function requireJson(_key: string, value: unknown): unknown {
+  const type = Object.prototype.toString.call(value).slice("[object ".length, -1);
+  if (Number.isFinite(value) || /^(Object|Array|String|Boolean|Null|Undefined)$/.test(type))
+    return value;
+  throw new Error(
+    `data must be JSON, got ${type === "Number" ? quote(value) : `a value of type ${type}`}`,
+  );
+}
