@@ -10,8 +10,8 @@ import { Graph } from "./topology.ts";
 /** A node's label: a word, or a tuple such as the `(0, 1)` of a NetworkX grid. */
 const LABEL = String.raw`(\([^()]*\)|[^\s,(){}\0]+)`;
 
-/** What may follow the nodes: NetworkX's attributes, or a weight and a time. */
-const ATTRIBUTES = String.raw`(?:[\s,]+\{.*\}|(?:[\s,]+[-+]?[\d.]+(?:e[-+]?\d+)?){0,2})`;
+/** What may follow the nodes: NetworkX's attributes, or numbers such as a weight and a time. */
+const ATTRIBUTES = String.raw`(?:[\s,]+\{.*\}|((?:[\s,]+[-+]?[\d.]+(?:e[-+]?\d+)?)*))`;
 
 const EDGE = new RegExp(String.raw`^${LABEL}[\s,]+${LABEL}${ATTRIBUTES}(?:\s+#.*)?$`, "i");
 
@@ -56,12 +56,21 @@ function numberIn(label: string): number {
 /** Returns the labels at both ends of each edge. */
 function readEnds(text: string): string[] {
   const ends: string[] = [];
+  let expectedColumns: number | undefined;
   for (const [index, untrimmed] of text.split(/\r\n?|\n/).entries()) {
     const line = untrimmed.trim();
     if (line === "" || line.startsWith("#")) continue;
-    const [, from, to] = EDGE.exec(line) ?? [];
+    const [, from, to, numbers = ""] = EDGE.exec(line) ?? [];
     if (from === undefined || to === undefined)
       throw new InvalidValueError(`line ${index + 1} must name two nodes, got ${quote(line)}`);
+    // Otherwise, an adjacency list would pass for a weighted edge list, and lose most of its edges.
+    const columns = 1 + numbers.split(/[\s,]+/).length;
+    expectedColumns ??= columns;
+    if (columns !== expectedColumns) {
+      throw new InvalidValueError(
+        `line ${index + 1} has ${columns} columns, but the lines before it have ${expectedColumns}; write one edge per line`,
+      );
+    }
     ends.push(from, to);
   }
   return ends;

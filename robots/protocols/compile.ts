@@ -6,6 +6,7 @@
  *
  * @module
  */
+import { Console } from "node:console";
 import { compileFunction } from "node:vm";
 import type { ProtocolModule } from "./choice.ts";
 
@@ -46,7 +47,7 @@ export function compileProtocol({ name, sha256, code }: ProtocolSource): Protoco
   const globals: Record<string, unknown> = {
     Math: Object.create(Math, { random: { value: forbid("Math.random", USE_RANDOM) } }),
     // stdout is reserved for results.
-    console: new console.Console(process.stderr),
+    console: new Console(process.stderr),
   };
   for (const [key, advice] of Object.entries(FORBIDDEN_GLOBALS)) globals[key] = forbid(key, advice);
   const body = `"use strict"; return () => {${code}\n};`;

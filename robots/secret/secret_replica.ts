@@ -69,7 +69,8 @@ export class SecretReplica implements Replica<SecretSummary, SecretUpdate> {
       request === undefined
         ? pickMissing(this.#known, remote, UPDATE_BYTES_MAX, bytesOf)
         : pickRequested(this.#known, remote, request, bytesOf);
-    return indexes.length === 0 ? undefined : this.updateOf(indexes);
+    if (indexes.length === 0) return undefined;
+    return this.updateOf(indexes);
   }
 
   lacks(remote: SecretSummary): boolean {

@@ -108,6 +108,8 @@ test.each(["nonsense", "run nonsense", "chat nonsense", "node ./echo.ts"])(
 
 test("a name has the same placeholder and accepts the same values in every command", () => {
   for (const [flag, uses] of Map.groupBy(options, (use) => use.flag)) {
+    // In `test`, this option takes the names of Maelstrom's graphs, and no file.
+    if (flag === "--topology") continue;
     const kinds = uses.map(({ option }) => {
       const accepted = SAMPLES.filter(
         (text) => !JSON.stringify(parse(option, text)).startsWith('"rejected'),

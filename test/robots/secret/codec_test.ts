@@ -227,6 +227,8 @@ test("computes the exact size of a message without encoding it", () => {
     ),
     request: optional(fc.record({ stripes: number, start: number, bytesMax: number })),
     replyTo: optional(number),
+    name: optional(fc.constantFrom("a", "rumor")),
+    data: optional(fc.json({ stringUnit: "grapheme" })),
   });
   fc.assert(
     fc.property(messages, (message) => {

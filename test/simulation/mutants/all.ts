@@ -4,7 +4,7 @@
  * @module
  */
 import { BITSET, BITSET_ON_THE_WIRE } from "./bitset.ts";
-import { ROBOT } from "./engine.ts";
+import { ANTI_ENTROPY, ROBOT } from "./engine.ts";
 import { ENGINE_PARTS } from "./engine_parts.ts";
 import type { Mutant } from "./mutant.ts";
 import { REPLICA_MUTANTS } from "./replica.ts";
@@ -16,6 +16,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...BITSET_ON_THE_WIRE,
   ...REPLICA_MUTANTS,
   ...ROBOT,
+  ...ANTI_ENTROPY,
   ...ENGINE_PARTS,
   ...WIRE_MUTANTS,
   ...RUN_MUTANTS,

@@ -1,11 +1,11 @@
 /**
- * Mutants of the gossip engine's `Robot` class.
+ * Mutants of the gossip engine's `Robot` class and of anti-entropy.
  *
  * @module
  */
 import { inFile, type Mutant } from "./mutant.ts";
 
-const RESTART_QUIET_PERIOD = "        this.#quiescence.recordUpdate(nowMs);\n";
+const RESTART_QUIET_PERIOD = "      this.#quiescence.recordUpdate(nowMs);\n";
 
 export const ROBOT: readonly Mutant[] = inFile("robots/engine/robot.ts", [
   {
@@ -52,27 +52,9 @@ export const ROBOT: readonly Mutant[] = inFile("robots/engine/robot.ts", [
   },
   {
     name: "robot-done-is-silent",
-    find: "    const first = this.#peersBefore",
-    replace: "    if (this.#done) return;\n    const first = this.#peersBefore",
+    find: "    this.#behavior.tick(",
+    replace: "    if (!this.#done) this.#behavior.tick(",
     description: "stops gossiping once done, so peers may never converge",
-  },
-  {
-    name: "robot-ignores-fanout",
-    find: "if (this.#fanout === 1 && peers > 0)",
-    replace: "if (this.#fanout >= 1 && peers > 0)",
-    description: "contacts one peer regardless of the fanout",
-  },
-  {
-    name: "robot-fanout-default",
-    find: "this.#fanout = options.fanout ?? 1;",
-    replace: "this.#fanout = 1;",
-    description: "ignores the option and uses the default",
-  },
-  {
-    name: "robot-exchange-default",
-    find: 'this.#exchange = options.exchange ?? "push-pull";',
-    replace: 'this.#exchange = "push-pull";',
-    description: "ignores the option and uses the default",
   },
   {
     name: "robot-counts-itself",
@@ -103,30 +85,6 @@ export const ROBOT: readonly Mutant[] = inFile("robots/engine/robot.ts", [
     find: "roster.positionOf(this.#id);",
     replace: "roster.positionOf(this.#id) || -1;",
     description: "treats roster position 0 as not found",
-  },
-  {
-    name: "robot-pull-does-not-want",
-    find: 'const wantsUpdate = this.#exchange !== "push";',
-    replace: 'const wantsUpdate = this.#exchange === "push-pull";',
-    description: "does not request updates in pull mode",
-  },
-  {
-    name: "robot-push-does-not-offer",
-    find: 'const offersUpdate = this.#exchange !== "pull";',
-    replace: 'const offersUpdate = this.#exchange === "push-pull";',
-    description: "does not offer updates in push mode",
-  },
-  {
-    name: "robot-flags-swapped",
-    find: "this.#send(to, wantsUpdate, offersUpdate,",
-    replace: "this.#send(to, offersUpdate, wantsUpdate,",
-    description: "pull and push are swapped",
-  },
-  {
-    name: "robot-complete-omits-summary",
-    find: "    const summary = this.replica.summarize();\n",
-    replace: "    const summary = this.#converged ? undefined : this.replica.summarize();\n",
-    description: "stops sending summaries once complete",
   },
   {
     name: "robot-clock-not-set",
@@ -160,83 +118,16 @@ export const ROBOT: readonly Mutant[] = inFile("robots/engine/robot.ts", [
   },
   {
     name: "robot-message-restarts-quiet-period",
-    find: "    if (message.update !== undefined) {\n",
-    replace: "    this.#quiescence.recordUpdate(nowMs);\n    if (message.update !== undefined) {\n",
+    find: "    if (message.update === undefined) return undefined;\n",
+    replace:
+      "    this.#quiescence.recordUpdate(nowMs);\n    if (message.update === undefined) return undefined;\n",
     description: "every message restarts the quiet period",
   },
   {
-    name: "robot-ignores-summary-beside-update",
-    find: "if (message.summary !== undefined) this.#respond",
-    replace: "else if (message.summary !== undefined) this.#respond",
-    description: "ignores the summary if the message also has an update",
-  },
-  {
-    name: "robot-replies-before-it-merges",
-    find: "    this.#lamport = afterReceiving(this.#lamport, message.lamport);\n",
-    replace:
-      "    this.#lamport = afterReceiving(this.#lamport, message.lamport);\n    if (message.summary !== undefined) return this.#respond(message, message.summary, effects, sender);\n",
-    description: "replies to the summary without merging the update",
-  },
-  {
     name: "robot-replies-itself",
-    find: "return to === this.#position ? -1 : to;",
-    replace: "return to;",
+    find: "return position !== this.#position && ",
+    replace: "return ",
     description: "replies to its own echoed message",
-  },
-  {
-    name: "robot-sends-unasked",
-    find: "message.wantsUpdate ? this.replica.missing(remote) : undefined",
-    replace: "this.replica.missing(remote)",
-    description: "sends updates that were not requested",
-  },
-  {
-    name: "robot-asks-without-offer",
-    find: "message.offersUpdate && this.replica.lacks(remote)",
-    replace: "this.replica.lacks(remote)",
-    description: "requests updates that were not offered",
-  },
-  {
-    name: "robot-drops-half-replies",
-    find: "if (update === undefined && !needsUpdate) return;",
-    replace: "if (update === undefined || !needsUpdate) return;",
-    description: "replies only if it has words both to send and to request",
-  },
-  {
-    name: "robot-replies-nothing",
-    find: "    if (update === undefined && !needsUpdate) return;\n",
-    replace: "",
-    description: "sends empty replies",
-  },
-  {
-    name: "robot-replies-with-summary",
-    find: "const summary = needsUpdate ? this.replica.summarize() : undefined;",
-    replace: "const summary = this.replica.summarize();",
-    description: "includes a summary in every reply",
-  },
-  {
-    name: "robot-asks-with-remote-summary",
-    find: "const summary = needsUpdate ? this.replica.summarize() : undefined;",
-    replace: "const summary = needsUpdate ? remote : undefined;",
-    description: "sends the peer's summary instead of its own",
-  },
-  {
-    name: "robot-reply-offers",
-    find: "this.#send(to, needsUpdate, false, summary, update, effects);",
-    replace: "this.#send(to, needsUpdate, needsUpdate, summary, update, effects);",
-    description: "sets the offer flag in a reply, starting another exchange",
-  },
-  {
-    name: "robot-reply-does-not-want",
-    find: "this.#send(to, needsUpdate, false, summary, update, effects);",
-    replace: "this.#send(to, false, needsUpdate, summary, update, effects);",
-    description: "swaps the request and offer flags in a reply",
-  },
-  {
-    name: "robot-update-or-request",
-    find: "this.#send(to, needsUpdate, false, summary, update, effects);",
-    replace:
-      "this.#send(to, needsUpdate, false, summary, needsUpdate ? undefined : update, effects);",
-    description: "omits the update if the reply also requests words",
   },
   {
     name: "robot-seq-from-zero",
@@ -272,5 +163,116 @@ export const ROBOT: readonly Mutant[] = inFile("robots/engine/robot.ts", [
     find: "new Quiescence(options.quietMs, options.nowMs)",
     replace: "new Quiescence(options.quietMs, 0)",
     description: "measures the quiet period from time 0 instead of from startup",
+  },
+]);
+
+export const ANTI_ENTROPY: readonly Mutant[] = inFile("robots/protocols/anti_entropy.ts", [
+  {
+    name: "robot-ignores-fanout",
+    find: "if (this.#fanout === 1 && peers > 0)",
+    replace: "if (this.#fanout >= 1 && peers > 0)",
+    description: "contacts one peer regardless of the fanout",
+  },
+  {
+    name: "robot-fanout-default",
+    find: "this.#fanout = options.fanout ?? 1;",
+    replace: "this.#fanout = 1;",
+    description: "ignores the option and uses the default",
+  },
+  {
+    name: "robot-exchange-default",
+    find: 'this.#exchange = options.exchange ?? "push-pull";',
+    replace: 'this.#exchange = "push-pull";',
+    description: "ignores the option and uses the default",
+  },
+  {
+    name: "robot-pull-does-not-want",
+    find: 'const pulls = this.#exchange !== "push";',
+    replace: 'const pulls = this.#exchange === "push-pull";',
+    description: "does not request updates in pull mode",
+  },
+  {
+    name: "robot-push-does-not-offer",
+    find: 'const offersUpdate = this.#exchange !== "pull";',
+    replace: 'const offersUpdate = this.#exchange === "push-pull";',
+    description: "does not offer updates in push mode",
+  },
+  {
+    name: "robot-flags-swapped",
+    find: "{ wantsUpdate, offersUpdate,",
+    replace: "{ wantsUpdate: offersUpdate, offersUpdate: wantsUpdate,",
+    description: "pull and push are swapped",
+  },
+  {
+    name: "robot-complete-omits-summary",
+    find: "const summary = replica.summarize();",
+    replace: "const summary = robot.complete ? undefined : replica.summarize();",
+    description: "stops sending summaries once complete",
+  },
+  {
+    name: "robot-ignores-summary-beside-update",
+    find: "if (message.summary !== undefined)",
+    replace: "if (message.summary !== undefined && outcome === undefined)",
+    description: "ignores the summary if the message also has an update",
+  },
+  {
+    name: "robot-replies-before-it-merges",
+    find: "const outcome = robot.merge",
+    replace: "const outcome = message.summary ? undefined : robot.merge",
+    description: "replies to the summary without merging the update",
+  },
+  {
+    name: "robot-sends-unasked",
+    find: "message.wantsUpdate ? replica.missing(remote) : undefined",
+    replace: "replica.missing(remote)",
+    description: "sends updates that were not requested",
+  },
+  {
+    name: "robot-asks-without-offer",
+    find: "message.offersUpdate && replica.lacks(remote)",
+    replace: "replica.lacks(remote)",
+    description: "requests updates that were not offered",
+  },
+  {
+    name: "robot-drops-half-replies",
+    find: "if (update === undefined && !needsUpdate) return;",
+    replace: "if (update === undefined || !needsUpdate) return;",
+    description: "replies only if it has words both to send and to request",
+  },
+  {
+    name: "robot-replies-nothing",
+    find: "    if (update === undefined && !needsUpdate) return;\n",
+    replace: "",
+    description: "sends empty replies",
+  },
+  {
+    name: "robot-replies-with-summary",
+    find: "const summary = needsUpdate ? replica.summarize() : undefined;",
+    replace: "const summary = replica.summarize();",
+    description: "includes a summary in every reply",
+  },
+  {
+    name: "robot-asks-with-remote-summary",
+    find: "const summary = needsUpdate ? replica.summarize() : undefined;",
+    replace: "const summary = needsUpdate ? remote : undefined;",
+    description: "sends the peer's summary instead of its own",
+  },
+  {
+    name: "robot-reply-offers",
+    find: "{ wantsUpdate: needsUpdate }",
+    replace: "{ wantsUpdate: needsUpdate, offersUpdate: needsUpdate }",
+    description: "sets the offer flag in a reply, starting another exchange",
+  },
+  {
+    name: "robot-reply-does-not-want",
+    find: "{ wantsUpdate: needsUpdate }",
+    replace: "{ offersUpdate: needsUpdate }",
+    description: "swaps the request and offer flags in a reply",
+  },
+  {
+    name: "robot-update-or-request",
+    find: "update, { wantsUpdate: needsUpdate }",
+    replace: "needsUpdate ? undefined : update, { wantsUpdate: needsUpdate }",
+    description: "omits the update if the reply also requests words",
   },
 ]);
