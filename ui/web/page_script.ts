@@ -7,9 +7,9 @@
  * @module
  */
 import { randomUUID } from "node:crypto";
-import { existsSync, statSync } from "node:fs";
+import { existsSync, globSync, readFileSync, statSync } from "node:fs";
 import { readFile } from "node:fs/promises";
-import { join } from "node:path";
+import { join, sep } from "node:path";
 import { fileURLToPath } from "node:url";
 import { cacheDirectory, PACKAGE_ROOT } from "../../lib/platform/paths.ts";
 import { sha256, writeAtomically } from "../../lib/storage/write_atomically.ts";
@@ -66,7 +66,8 @@ export function prebuiltPath(entry: string): string {
 
 /**
  * Bundles a module and its imports for an inline `<script>` element. The output is minified, so it
- * does not depend on comments or file paths.
+ * does not depend on comments or file paths. It ends with the licenses of the packages that it
+ * includes, because a page is copied on its own.
  *
  * @param alias Replacement modules, by import specifier.
  * @param onSource Called with the path of each module that is read.
@@ -89,9 +90,25 @@ export async function bundleScript(
     // then fail in the browser.
     onLog: (level, log, handle) => handle(log.code === "UNRESOLVED_IMPORT" ? "error" : level, log),
   });
-  const { code } = output[0];
+  const code = output[0].code + licenseComments(output[0].moduleIds);
   if (/<\/script|<!--/i.test(code)) {
     throw new Error(`cannot inline ${entry}: the bundle contains "</script" or "<!--"`);
   }
   return code;
+}
+
+/** Returns a comment for each license text of the packages that the given modules belong to. */
+function licenseComments(paths: readonly string[]): string {
+  const licenses = new Map<string, string>();
+  for (const path of paths) {
+    const [cwd, name] =
+      /.*\/node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(path.replaceAll(sep, "/")) ?? [];
+    if (cwd === undefined || licenses.has(name!)) continue;
+    const [file] = globSync("LICENSE*", { cwd });
+    if (file === undefined) throw new Error(`cannot bundle ${name}: it has no license file`);
+    // Browsers normalize line endings, after which the script would no longer match its hash.
+    licenses.set(name!, readFileSync(join(cwd, file), "utf8").replaceAll("\r", ""));
+  }
+  const byText = Map.groupBy(licenses.keys(), (name) => licenses.get(name)!);
+  return Array.from(byText, ([text, names]) => `\n/*! ${names.join(", ")}\n\n${text}*/`).join("");
 }
