@@ -25,6 +25,7 @@ export interface LivePageOptions extends Omit<LiveServerOptions, "page" | "metri
 const STYLE = `
 main > header { grid-column: 1 / -1; }
 #title { font-size: 1rem; }
+header #setup { margin: -0.5rem 0 0; }
 #status { overflow-wrap: anywhere; }
 aside code { white-space: nowrap; }
 aside #figures { display: block; }
@@ -32,7 +33,7 @@ aside #figures { display: block; }
 main:has(#pause:not([hidden])) :is(.transport, #axis, #bands, .legend, #redis + section) { display: none; }
 #start { padding: 0 1.5rem; background: var(--know); border-color: var(--know); color: var(--on-know); font-weight: 600; }
 #warnings p { margin: 0.25rem 0; overflow-wrap: anywhere; }
-main { --secret-height: 130; }
+main { --secret-height: 150; }
 .beside > #redis, .beside > #redis + section { grid-column: 1 / -1; }
 .beside > aside { grid-row: auto; }
 #redis h2 { margin-top: 1.5rem; }
@@ -118,6 +119,7 @@ async function livePage({
     main: html`<main class="${hasControls ? "beside" : ""}">
       <header>
         <h1 id="title">Live run</h1>
+        <p id="setup" class="hint"></p>
         ${!hasControls && STATUS}
         <div id="pause" hidden>${hasControls ? START : PAUSED}</div>
         <div id="warnings" class="failed" role="status"></div>

@@ -25,8 +25,16 @@ const ROBOT = '<circle class="full" cx="7" cy="7" r="4"/>';
 const WORD_LEGEND = [
   legendEntry(10, '<path class="know" d="M0 5h30"/>', "words known", 30),
   legendEntry(10, '<path class="expected" d="M1 5h28"/>', "predicted", 30),
-  legendEntry(10, '<circle class="full" cx="5" cy="5" r="4"/>', "payload"),
-  legendEntry(10, '<circle class="other" cx="5" cy="5" r="2.5"/>', "metadata"),
+  legendEntry(
+    10,
+    '<circle class="full" cx="5" cy="5" r="4"/>',
+    'payload<span id="payload-names"></span>',
+  ),
+  legendEntry(
+    10,
+    '<circle class="other" cx="5" cy="5" r="2.5"/>',
+    'metadata<span id="metadata-names"></span>',
+  ),
 ].join("");
 
 /** Legend entry for the histogram that other systems show instead of the words known. */

@@ -8,7 +8,7 @@ import { find } from "./dom.ts";
 import { type MessageView, showMessages } from "./message_view.ts";
 import { bindFaultControls, type NetworkSettings, showNetwork } from "./fault_controls.ts";
 import { RunPlayer } from "./player.ts";
-import { RunData, type RunBlock, type RunMetadata } from "./run.ts";
+import { describeSetup, RunData, type RunBlock, type RunMetadata } from "./run.ts";
 import { subscribeToEvents, showStatus } from "./server_events.ts";
 
 interface TimedBlock {
@@ -96,6 +96,7 @@ export function startLiveView(
     };
     if (controls !== null) showNetwork(network);
     find("#title").textContent = title;
+    document.querySelector("#setup")?.replaceChildren(describeSetup(metadata));
     if (isFresh) blocks = [];
     // The run's clock starts over when the pause ends, and at time zero.
     if (isWaiting && isFresh) {

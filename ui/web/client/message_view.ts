@@ -16,8 +16,9 @@ import {
 import { pluralize, formatThousands } from "../../../lib/format.ts";
 import { find } from "./dom.ts";
 import { describeDelivery, listDeliveries, search, stepThrough } from "./message_search.ts";
+import type { Messages } from "./messages.ts";
 import type { Playhead } from "./playhead.ts";
-import type { RunData } from "./run.ts";
+import { hasNamedMessages, type RunData } from "./run.ts";
 import { createStage } from "./stage.ts";
 import { formatSeconds, View } from "./view.ts";
 
@@ -87,11 +88,13 @@ export function showMessages(
     const inView = deliveriesWithin(diagram, view.fromS, view.toS);
     const lost = inView.filter((delivery) => messages.deliveries.isLost(delivery)).length;
     // Count a duplicated message only once.
-    const count = new Set(inView.map((delivery) => messages.deliveries.messages[delivery]!)).size;
+    const sent = new Set(inView.map((delivery) => messages.deliveries.messages[delivery]!));
+    const names =
+      hasNamedMessages(run.metadata) && sent.size > 0 ? ` (${countByName(messages, sent)})` : "";
     const found = diagram.found?.reduce((sum, each) => sum + each, 0);
     find("#window").textContent = [
       `${formatSeconds(view.fromS, view.widthS)} s to ${formatSeconds(view.toS, view.widthS)} s of ${run.endS.toFixed(3)} s`,
-      `${pluralize(count, "message")}, ${formatThousands(lost)} dropped`,
+      `${pluralize(sent.size, "message")}${names}, ${formatThousands(lost)} dropped`,
       ...(found === undefined ? [] : [`${found} matching in the entire run`]),
     ].join("; ");
     listDeliveries(messages, applyFilters(inView), select);
@@ -133,4 +136,12 @@ export function showMessages(
       change();
     },
   };
+}
+
+/** Formats the number of messages with each name, such as `feedback: 12, rumor: 30`. */
+function countByName(messages: Messages, indexes: Iterable<number>): string {
+  const byName = Map.groupBy(indexes, (message) => messages.typeOf(message));
+  return Array.from(byName, ([name, { length }]) => `${name}: ${formatThousands(length)}`)
+    .sort()
+    .join(", ");
 }

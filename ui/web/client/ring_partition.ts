@@ -11,14 +11,20 @@ const LABEL = "partition";
 const BARRIER_WIDTH = 0.05;
 
 /** Draws the partition that is active at `atS`, if any. The origin must be the ring's center. */
-export function drawPartition({ metadata, endS }: RunData, atS: number, sheet: Surface): void {
+export function drawPartition(run: RunData, atS: number, sheet: Surface): void {
+  const groupOf = groupsAt(run, atS);
+  if (groupOf === undefined) return;
+  drawBarrier(boundaryAngles(gatherGroups(groupOf).groupAt), sheet);
+  drawLabel(sheet);
+}
+
+/** Returns each node's group in the partition that is active at `atS`, if there is one. */
+export function groupsAt({ metadata, endS }: RunData, atS: number): number[] | undefined {
   // A partition that never heals is recorded as ending with the run.
   const partition = metadata.faults.findLast(
     ({ kind, fromS, toS }) => kind === "cut" && fromS <= atS && (atS < toS || toS >= endS),
   );
-  if (partition?.groups === undefined) return;
-  drawBarrier(boundaryAngles(gatherGroups(groupsOf(partition, metadata.nodes)).groupAt), sheet);
-  drawLabel(sheet);
+  return partition?.groups && groupsOf(partition, metadata.nodes);
 }
 
 /** Returns each node's group index, or -1 for nodes that the partition does not list. */

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { DrawnGraph } from "./graph_layout.ts";
 import { type MessageBlock, Messages } from "./messages.ts";
 import { type RobotBlock, Robots } from "./robots.ts";
 
@@ -27,6 +28,14 @@ export interface RunMetadata {
   /** Gossip interval, if the system gossips in rounds. */
   readonly roundS?: number;
   readonly gossip?: GossipMetadata;
+  /** The topology, unless the graph is complete. */
+  readonly topology?: TopologyMetadata | undefined;
+}
+
+export interface TopologyMetadata {
+  /** The topology's name, parameters and size, and why it is not drawn if it is not. */
+  readonly description: string;
+  readonly graph?: DrawnGraph;
 }
 
 export interface FaultMetadata {
@@ -45,8 +54,10 @@ export interface GossipMetadata {
   readonly words: number;
   /** The page's term for a piece of the secret. @default "word" */
   readonly unit?: "word" | "chunk";
-  /** Type of the messages that carry words of the secret. */
-  readonly payload: string;
+  /** The protocol's name and parameters. */
+  readonly protocol?: string;
+  /** Type of the messages that carry words. Absent if the protocol names its own messages. */
+  readonly payload?: string | undefined;
   /**
    * Predicted progress curve: the average fraction of the words that each robot knows, sampled at
    * regular intervals.
@@ -69,6 +80,8 @@ export class RunData {
   endS: number;
   readonly messages = new Messages();
   readonly robots: Robots;
+  /** The names that the protocol has given to messages with and without words. */
+  readonly messageNames = { payload: new Set<string>(), metadata: new Set<string>() };
   /**
    * Ring position of each participant, by index. Participants that are not on the ring, such as
    * clients, have -1.
@@ -95,8 +108,15 @@ export class RunData {
   }
 
   addMessages(messages: MessageBlock): void {
+    const { names, bodies } = this.messages;
+    const first = bodies.length;
     this.messages.add(messages);
-    const { names } = this.messages;
+    if (hasNamedMessages(this.metadata)) {
+      for (let message = first; message < bodies.length; message++) {
+        const kind = carriesWords(this, message) ? "payload" : "metadata";
+        this.messageNames[kind].add(this.messages.typeOf(message));
+      }
+    }
     for (const name of names.slice(this.#slots.length)) {
       this.#slots.push(this.#slotByName.get(name) ?? -1);
     }
@@ -118,7 +138,19 @@ export function carriesWords(
   message: number,
 ): boolean {
   const { gossip } = metadata;
+  if (hasNamedMessages(metadata)) return messages.wordsOf(message) !== undefined;
   return gossip === undefined || messages.typeOf(message) === gossip.payload;
+}
+
+/** Returns whether the run's protocol names its own messages, as all but anti-entropy do. */
+export function hasNamedMessages({ gossip }: RunMetadata): boolean {
+  return gossip !== undefined && gossip.payload === undefined;
+}
+
+/** Names the run's protocol and topology. Returns an empty string for other systems. */
+export function describeSetup({ gossip, topology }: RunMetadata): string {
+  if (gossip?.protocol === undefined) return "";
+  return `Protocol: ${gossip.protocol}. Topology: ${topology?.description ?? "complete"}.`;
 }
 
 /** Returns the page's term for a piece of the secret. */

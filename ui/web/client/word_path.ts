@@ -7,7 +7,7 @@ import { formatList, formatThousands, pluralize } from "../../../lib/format.ts";
 import { describeOutcome, isLost } from "./delivery_outcome.ts";
 import type { Delivery } from "./delivery_table.ts";
 import { isUp } from "./robots.ts";
-import { carriesWords, unitOf } from "./run.ts";
+import { carriesWords, hasNamedMessages, unitOf } from "./run.ts";
 import { pathTo, type WordHolder, type WordSpread } from "./word_spread.ts";
 
 export interface PathStep {
@@ -69,13 +69,14 @@ function explainPath(spread: WordSpread, holder: WordHolder): PathExplanation {
     `${name} got ${word} at ${formatMs(atS)} (round ${round}), when ${pluralize(earlier.length, "other robot")} had it.`,
     ...describeFaults(spread, path, atS),
     ...describeDelays(spread, path),
-    ...describeUninformedPeers(spread, holder),
+    // Only in anti-entropy is every message known to be part of an exchange that can bring the word.
+    ...(hasNamedMessages(metadata) ? [] : describeUninformedPeers(spread, holder)),
     ...(count("lost") > 0
       ? [
           `The network lost ${pluralize(count("lost"), "message")} that carried it to robots on this path.`,
         ]
       : []),
-    ...(count("missed") > 0
+    ...(count("missed") > 0 && !hasNamedMessages(metadata)
       ? [
           `${count("lost") > 0 ? "Other losses" : "Losses"} cut short ${pluralize(count("missed"), "exchange")} with robots that had it.`,
         ]
@@ -271,9 +272,10 @@ function describeFailure(
   const content = isOpaque
     ? "Its content was not recorded"
     : `It did not carry the ${unitOf(metadata)}`;
+  const name = hasNamedMessages(metadata) ? ` named ${messages.typeOf(message)}` : "";
   return {
     kind: "missed",
-    text: `A message from ${from} to ${to} was ${fate}. ${content}, but ${peer} had it.`,
+    text: `A message${name} from ${from} to ${to} was ${fate}. ${content}, but ${peer} had it.`,
   };
 }
 

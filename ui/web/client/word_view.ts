@@ -183,7 +183,7 @@ function pathElement({ title, summary, steps }: PathExplanation): HTMLElement {
       element("span", text),
     );
   }
-  const more = `Not listed: ${pluralize(omitted.size, "more exchange")} that a loss cut short.`;
+  const more = `Not listed: ${pluralize(omitted.size, "more lost message")} to or from robots that had it.`;
   const path = element("div");
   path.append(element("h3", title), element("p", summary), list);
   if (omitted.size > 0) path.append(element("p", more, "hint"));
