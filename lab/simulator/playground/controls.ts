@@ -6,7 +6,7 @@
 import { find } from "../../../ui/web/client/dom.ts";
 import { showSlider } from "../../../ui/web/client/fault_controls.ts";
 import { type ControlId, isRevealed } from "./lesson.ts";
-import type { Settings } from "./settings.ts";
+import { hasEffect, type Settings } from "./settings.ts";
 
 /**
  * Cluster sizes selectable with the slider. A linear scale would make small clusters hard to
@@ -18,17 +18,24 @@ const SIZES = [2, 5, 10, 20, 40, 100, 200, 500, 1000];
 const SLIDERS = [
   ["words", ""],
   ["fanout", ""],
+  ["k", ""],
+  ["eager", ""],
+  ["children", ""],
+  ["degree", ""],
+  ["rewire", ""],
+  ["links", ""],
   ["loss", "%"],
   ["duplicate", "%"],
   ["delayMs", " ms"],
   ["quietMs", " ms"],
 ] as const;
 
+const MENUS = ["protocol", "topology", "exchange", "finding"] as const;
+
 const CONTROLS: readonly ControlId[] = [
   ...SLIDERS.map(([name]) => name),
   "robots",
-  "exchange",
-  "finding",
+  ...MENUS,
   "seed",
   "cut",
   "kill",
@@ -41,7 +48,7 @@ export function listenToControls(change: (changed: Partial<Settings>) => void): 
     const slider = find(`#${name}`, HTMLInputElement);
     slider.addEventListener("input", () => change({ [name]: Number(slider.value) }));
   }
-  for (const name of ["exchange", "finding"] as const) {
+  for (const name of MENUS) {
     const menu = find(`#${name}`, HTMLSelectElement);
     menu.addEventListener("change", () => change({ [name]: menu.value }));
   }
@@ -53,20 +60,21 @@ export function listenToControls(change: (changed: Partial<Settings>) => void): 
 }
 
 export function showControls(settings: Settings): void {
-  const { robots, exchange, finding, seed } = settings;
+  const { robots, finding, seed } = settings;
   find("#robots", HTMLInputElement).value = String(SIZES.findLastIndex((size) => size <= robots));
   find("#robots").setAttribute("aria-valuetext", String(robots));
   find("#robots-shown").textContent = String(robots);
   for (const [name, unit] of SLIDERS) {
     showSlider(name, settings[name], unit);
   }
-  find("#exchange", HTMLSelectElement).value = finding === "known" ? exchange : "push-pull";
+  for (const name of MENUS) find(`#${name}`, HTMLSelectElement).value = settings[name];
+  if (finding !== "known") find("#exchange", HTMLSelectElement).value = "push-pull";
   find("#exchange", HTMLSelectElement).disabled = finding !== "known";
-  find("#finding", HTMLSelectElement).value = finding;
   find("#seed", HTMLInputElement).value = seed;
   find("#undo").hidden = settings.faults.length === 0;
   for (const name of CONTROLS) {
     const control = find(`#${name}`);
-    (control.closest("label") ?? control).hidden = !isRevealed(name, settings);
+    (control.closest("label") ?? control).hidden =
+      !isRevealed(name, settings) || !hasEffect(name, settings);
   }
 }

@@ -9,7 +9,7 @@ import { find } from "../../../ui/web/client/dom.ts";
 import { labelButtons } from "../../../ui/web/client/fault_controls.ts";
 import { type MessageView, showMessages } from "../../../ui/web/client/message_view.ts";
 import { RunPlayer } from "../../../ui/web/client/player.ts";
-import { RunData } from "../../../ui/web/client/run.ts";
+import { describeSetup, RunData } from "../../../ui/web/client/run.ts";
 import { SecretPanel } from "../../../ui/web/client/run_panels.ts";
 import { listenToControls, showControls } from "./controls.ts";
 import { hiddenKindsOf, legendOf, LESSON, presetOf, secretWords } from "./lesson.ts";
@@ -22,6 +22,7 @@ import {
   DEFAULT_SETTINGS,
   scenarioOf,
   type Settings,
+  settingsProblem,
   parseFragment,
   type ManualFault,
   activeFault,
@@ -49,7 +50,9 @@ class Playground {
   constructor() {
     this.#player = new RunPlayer();
     this.#player.countsRounds = true;
-    this.#simulations = new Simulations((runs) => this.#show(runs));
+    this.#simulations = new Simulations((result) =>
+      result.kind === "runs" ? this.#show(result.runs) : this.#showProblem(result.text),
+    );
     this.#player.playhead.onChange(() => {
       this.#updateFaultButtons();
       this.#updateSecret();
@@ -112,6 +115,15 @@ class Playground {
     // exactly this run.
     this.#settings = parseFragment(toFragment({ ...this.#settings, ...changed }));
     const settings = this.#settings;
+    history.replaceState(null, "", `#${toFragment(settings)}`);
+    showControls(settings);
+    showLesson(settings);
+    const problem = settingsProblem(settings);
+    if (problem !== undefined) {
+      this.#simulations.cancel();
+      this.#write("command", "");
+      return this.#showProblem(problem);
+    }
     const variants = variantsOf(settings);
     // The previous step's results must not appear under a new step while it is being simulated.
     if (settings.lesson > 0) this.#runs = [];
@@ -121,14 +133,20 @@ class Playground {
       scenarios: variants.map((variant) => scenarioOf(settings, variant)),
       hiddenKinds: hiddenKindsOf(settings.lesson),
     });
-    history.replaceState(null, "", `#${toFragment(settings)}`);
     this.#write("command", variants.map((each) => commandOf(settings, each)).join("\n\n"));
-    showControls(settings);
-    showLesson(settings);
     showResults(settings, this.#runs, 0);
   }
 
+  /** Shows why there is no run, in place of the previous one. */
+  #showProblem(text: string): void {
+    this.#runs = [];
+    this.#write("problem", text);
+    this.#write("trace", "");
+    showResults(this.#settings, this.#runs, 0);
+  }
+
   #show(runs: readonly SimulatedRun[]): void {
+    this.#write("problem", "");
     const variants = variantsOf(this.#settings);
     const panels = runs.map(({ metadata, blocks, outcome, knownWords }, i): PlayedRun => {
       const run = new RunData(metadata);
@@ -144,6 +162,7 @@ class Playground {
     if (this.#isRestarting && this.#settings.lesson > 0) this.#player.fitSpeed(STEP_DURATION_S_MAX);
     this.#isRestarting = false;
     const [{ name, run }] = panels as [PlayedRun];
+    this.#write("setup", name === "" ? describeSetup(run.metadata) : "");
     this.#write("messages", name === "" ? "Messages" : `Messages: ${name}`);
     if (this.#messages !== undefined) this.#messages.show(run);
     else this.#messages = showMessages(this.#player.playhead, run);

@@ -5,7 +5,7 @@
  * @module
  */
 import { find } from "../../../ui/web/client/dom.ts";
-import type { PlaygroundRequest, SimulatedRun } from "./simulator.ts";
+import type { PlaygroundRequest, PlaygroundResult } from "./simulator.ts";
 
 /**
  * How long to wait for a result before showing the busy indicator. If the worker is still
@@ -15,7 +15,7 @@ const BUSY_DELAY_MS = 300;
 
 export class Simulations {
   readonly #url: string;
-  readonly #done: (runs: readonly SimulatedRun[]) => void;
+  readonly #done: (result: PlaygroundResult) => void;
   #worker: Worker;
   /** The request that the worker is processing. */
   #sent: PlaygroundRequest | undefined;
@@ -23,7 +23,7 @@ export class Simulations {
   #latest: PlaygroundRequest | undefined;
 
   /** @param done Receives the results of the latest request. */
-  constructor(done: (runs: readonly SimulatedRun[]) => void) {
+  constructor(done: (result: PlaygroundResult) => void) {
     const program = find("#simulator").textContent ?? "";
     this.#url = URL.createObjectURL(new Blob([program], { type: "text/javascript" }));
     this.#done = done;
@@ -43,6 +43,12 @@ export class Simulations {
     }, BUSY_DELAY_MS);
   }
 
+  /** Discards the result of the latest request. */
+  cancel(): void {
+    this.#latest = undefined;
+    this.#setStatus("", false);
+  }
+
   #send(request: PlaygroundRequest): void {
     this.#sent = request;
     this.#worker.postMessage(request, []);
@@ -50,11 +56,12 @@ export class Simulations {
 
   #newWorker(): Worker {
     const worker = new Worker(this.#url);
-    worker.addEventListener("message", ({ data }: MessageEvent<readonly SimulatedRun[]>) => {
+    worker.addEventListener("message", ({ data }: MessageEvent<PlaygroundResult>) => {
       if (worker !== this.#worker) return;
       const isLatest = this.#sent === this.#latest;
       this.#sent = undefined;
-      if (!isLatest) return this.#send(this.#latest!);
+      if (this.#latest === undefined) return;
+      if (!isLatest) return this.#send(this.#latest);
       this.#latest = undefined;
       this.#setStatus("", false);
       this.#done(data);

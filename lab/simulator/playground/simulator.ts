@@ -4,6 +4,8 @@
  *
  * @module
  */
+import { formatThousands } from "../../../lib/format.ts";
+import { ProtocolError } from "../../../robots/protocols/runner.ts";
 import { knownWordsOf } from "../../../ui/web/client/word_spread.ts";
 import type { KnownWordsRecord } from "../../../ui/web/client/panel_data.ts";
 import type { Recorder, SimulationStep } from "../core/step.ts";
@@ -13,6 +15,14 @@ import type { SimulationOutcome } from "../core/outcome.ts";
 import type { RobotScenario } from "../robots/scenario.ts";
 import { simulate } from "../robots/simulate.ts";
 import type { RunBlock, RunMetadata } from "../../../ui/web/client/run.ts";
+
+/**
+ * Maximum number of messages and ticks in a recording, which must fit in a browser tab. It allows
+ * 1,000 robots 100 rounds at the highest fanout.
+ */
+const EVENTS_MAX = 750_000;
+
+const TOO_LARGE = `This run is too large for the playground: it has more than ${formatThousands(EVENTS_MAX)} messages and ticks. Choose fewer robots or words, or run it in a terminal.`;
 
 export interface PlaygroundRequest {
   readonly scenarios: readonly RobotScenario[];
@@ -28,27 +38,47 @@ export interface SimulatedRun {
   readonly knownWords: readonly KnownWordsRecord[];
 }
 
+export type PlaygroundResult =
+  | { readonly kind: "runs"; readonly runs: readonly SimulatedRun[] }
+  | { readonly kind: "problem"; readonly text: string };
+
 /** Simulates the scenarios sent by the page and posts the recordings back. */
 self.addEventListener("message", ({ data }: MessageEvent<PlaygroundRequest>) => {
-  const { scenarios, hiddenKinds } = data;
-  self.postMessage(
-    scenarios.map((scenario) => recordRun(scenario, hiddenKinds)),
-    { transfer: [] },
-  );
+  self.postMessage(recordRuns(data), { transfer: [] });
 });
 
-/** Simulates and records a scenario. */
+function recordRuns({ scenarios, hiddenKinds }: PlaygroundRequest): PlaygroundResult {
+  const runs: SimulatedRun[] = [];
+  for (const scenario of scenarios) {
+    const run = recordRun(scenario, hiddenKinds);
+    if (typeof run === "string") return { kind: "problem", text: run };
+    runs.push(run);
+  }
+  return { kind: "runs", runs };
+}
+
+/** Simulates and records a scenario. Returns the reason if that is impossible. */
 function recordRun(
   scenario: RobotScenario,
   hiddenKinds: PlaygroundRequest["hiddenKinds"],
-): SimulatedRun {
+): SimulatedRun | string {
   const blocks: RunBlock[] = [];
   const recording = new RunRecording(scenario, (block) => blocks.push(block));
+  let events = 0;
   const recorder: Recorder = (step) => {
+    if (step.kind === "sent" || step.kind === "ticked") events += 1;
+    if (events > EVENTS_MAX) throw new Error(TOO_LARGE);
     if (!hiddenKinds.includes(step.kind)) recording.step(step);
   };
-  const outcome = simulate(scenario, { recorder, checked: false });
-  recording.end();
-  const knownWords = knownWordsOf(recording.learnings, scenario.words);
-  return { metadata: buildRunMetadata(scenario, outcome.virtualMs), blocks, outcome, knownWords };
+  try {
+    const outcome = simulate(scenario, { recorder, checked: false });
+    recording.end();
+    const knownWords = knownWordsOf(recording.learnings, scenario.words);
+    return { metadata: buildRunMetadata(scenario, outcome.virtualMs), blocks, outcome, knownWords };
+  } catch (error) {
+    // The engine may have wrapped the recorder's error as a failure of the protocol.
+    if (events > EVENTS_MAX) return TOO_LARGE;
+    if (error instanceof ProtocolError) return `Cannot finish this run: ${error.message}.`;
+    throw error;
+  }
 }
