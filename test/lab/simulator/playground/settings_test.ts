@@ -15,8 +15,14 @@ import {
   parseFragment,
   activeFault,
   toggleFault,
+  PROTOCOLS,
+  TOPOLOGIES,
+  settingsProblem,
+  commandOf,
 } from "../../../../lab/simulator/playground/settings.ts";
 import { tryParsePlan } from "../../../../lib/faults/parse_plan.ts";
+import { TOPOLOGY_DEFAULTS } from "../../../../lib/topology.ts";
+import { BUILT_IN_PROTOCOLS } from "../../../../robots/protocols/choice.ts";
 
 describe("URL fragment", () => {
   it.each(LESSON.map(({ title, settings }) => [title, settings] as const))(
@@ -34,20 +40,41 @@ describe("URL fragment", () => {
       fc.integer().map(String),
       fc.constantFrom("r1:5-9", "r0:1-", "r999:1-2", "9-5", "0-0", "99999-", "NaN", "1e9"),
     );
+    const choices = fc.record(
+      { protocol: fc.constantFrom(...PROTOCOLS), topology: fc.constantFrom(...TOPOLOGIES) },
+      { requiredKeys: [] },
+    );
     fc.assert(
-      fc.property(fc.array(fc.tuple(name, value)), (pairs) => {
-        const settings = parseFragment(new URLSearchParams(pairs).toString());
+      fc.property(fc.array(fc.tuple(name, value)), choices, (pairs, chosen) => {
+        const settings = parseFragment(
+          new URLSearchParams([...pairs, ...Object.entries(chosen)]).toString(),
+        );
         for (const [each, [min, max]] of Object.entries(LIMITS)) {
           const given = settings[each as keyof typeof LIMITS];
           expect(given).toBeGreaterThanOrEqual(min);
           expect(given).toBeLessThanOrEqual(max);
         }
         expect(parseFragment(toFragment(settings))).toEqual(settings);
+        if (settingsProblem(settings) !== undefined) return;
         for (const variant of variantsOf(settings)) {
           expect(tryParsePlan(scenarioOf(settings, variant).plan)).toMatchObject({ ok: true });
         }
       }),
     );
+  });
+});
+
+describe("protocols and topologies", () => {
+  it("has a setting for every parameter, with the default of the command line", () => {
+    const protocols = Object.values(BUILT_IN_PROTOCOLS).map(({ parameters = {} }) => parameters);
+    for (const defaults of [...protocols, ...Object.values(TOPOLOGY_DEFAULTS)])
+      expect(DEFAULT_SETTINGS).toMatchObject(defaults);
+  });
+
+  it("drops the lesson and the settings of anti-entropy for another protocol", () => {
+    const settings = parseFragment("lesson=2&exchange=all&fanout=3&protocol=flood");
+    expect(settings).toEqual({ ...DEFAULT_SETTINGS, protocol: "flood" });
+    expect(commandOf(settings, variantsOf(settings)[0]!)).not.toMatch(/exchange|fanout/);
   });
 });
 
