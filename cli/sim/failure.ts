@@ -58,7 +58,8 @@ export async function saveFailure<S extends Scenario>(
 ): Promise<SavedFailure<S> | undefined> {
   const startMs = performance.now();
   const elapsedMs = (): number => performance.now() - startMs;
-  const thread = new SimThread(target);
+  // A protocol's console output from thousands of candidates would bury the result.
+  const thread = new SimThread({ ...target, isMuted: target.protocolSource !== undefined });
   const { shrinker } = target;
   let best: ShrunkScenario<S> | undefined;
   const search = shrink(shrinker, failing, {

@@ -79,7 +79,11 @@ export interface SecretContent {
   readonly lamport: number;
   readonly wantsUpdate: boolean;
   readonly offersUpdate: boolean;
-  /** Words that the sender knows. */
+  /** The name that a protocol other than anti-entropy gave the message. */
+  readonly name?: string;
+  /** The data of a named message, as JSON text. */
+  readonly data?: string;
+  /** Words that the sender knows, or the `indexes` of a named message. */
   readonly summary: readonly number[] | undefined;
   readonly update: readonly number[] | undefined;
 }

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { inFlightBytesMax } from "../robots/protocol_activity.ts";
 import { WHEEL_US_MAX } from "../robots/timing_wheel.ts";
 import type { RobotScenario } from "../robots/scenario.ts";
 
@@ -21,17 +22,22 @@ const ROBOT_BYTES = 1200;
  */
 const WORD_BYTES = 16;
 
+/** Estimated bytes per robot for the closures and state of a protocol other than anti-entropy. */
+const PROTOCOL_BYTES = 2500;
+
+/** Estimated bytes per edge while a graph is being built. */
+const EDGE_BYTES = 50;
+
 /** Maximum virtual duration of a simulation, in milliseconds. */
 export const VIRTUAL_MS_MAX = Math.floor(WHEEL_US_MAX / 1000);
 
 /** Estimates the peak memory use of a simulation, in bytes. */
-export function bytesNeeded({
-  robots,
-  words,
-  wordBytes = 0,
-}: Pick<RobotScenario, "robots" | "words" | "wordBytes">): number {
+export function bytesNeeded(scenario: RobotScenario): number {
+  const { robots, words, wordBytes = 0, protocol } = scenario;
   // A robot that is done keeps its own copy of the secret, which matters only for large words.
-  return robots * (ROBOT_BYTES + words * Math.max(WORD_BYTES, wordBytes));
+  const robotBytes = robots * (ROBOT_BYTES + words * Math.max(WORD_BYTES, wordBytes));
+  const protocolBytes = protocol ? robots * PROTOCOL_BYTES + inFlightBytesMax(scenario) : 0;
+  return robotBytes + protocolBytes + EDGE_BYTES * storedEdgesMax(scenario);
 }
 
 /** Returns the latest virtual time at which a scenario can end, in milliseconds. */
@@ -42,4 +48,12 @@ export function endMsMax({
   heal,
 }: RobotScenario): number {
   return heal === false ? faultsMs : faultsMs + gossipMs * convergenceRoundsMax;
+}
+
+function storedEdgesMax({ robots, topology }: RobotScenario): number {
+  if (topology === undefined) return 0;
+  if (topology.name === "file") return topology.edges.length / 2;
+  // Of the graphs that have neither parameter, the grid is the densest.
+  const { degree = 4, links = degree / 2 } = topology.parameters;
+  return robots * links;
 }

@@ -41,7 +41,7 @@ function describeStep(step: SimulationStep, plan: FaultPlan): string {
     case "altered":
       return `${formatRoute(step)} is altered (${step.count}): ${formatRule(step.rule, plan)}`;
     case "received":
-      return `${robotName(step.robot)} receives ${step.messageId} from ${robotName(step.peer)}`;
+      return `${robotName(step.robot)} receives ${formatLabel(step)} from ${robotName(step.peer)}`;
     case "learned":
       return `${robotName(step.robot)} now knows ${formatIndexes(step.knows ?? [])}`;
     case "refused":
@@ -78,17 +78,24 @@ function describeStep(step: SimulationStep, plan: FaultPlan): string {
 /** Formats the content of a message. */
 function formatMessage(step: MessageStep): string {
   if ("content" in step) return `${quote(step.content, VALUE_CHARS_MAX)} (${step.messageId})`;
-  const { messageId, summary, update, wantsUpdate, offersUpdate } = step;
-  const parts: string[] = [];
-  if (summary !== undefined) parts.push(`summary ${formatIndexes(summary)}`);
+  const { messageId, summary, update, wantsUpdate, offersUpdate, name, data } = step;
+  const parts = name === undefined ? [] : [`"${name}"`];
+  if (summary !== undefined)
+    parts.push(`${name === undefined ? "summary" : "indexes"} ${formatIndexes(summary)}`);
   if (wantsUpdate) parts.push("request");
   if (offersUpdate) parts.push("offer");
   if (update !== undefined) parts.push(`words ${formatIndexes(update)}`);
+  if (data !== undefined) parts.push(`data ${quote(JSON.parse(data), VALUE_CHARS_MAX)}`);
   return `${parts.join(", ") || "nothing"} (${messageId})`;
 }
 
-function formatRoute({ messageId, robot, peer }: MessageStep): string {
-  return `${messageId} from ${robotName(robot)} to ${robotName(peer)}`;
+function formatRoute(step: MessageStep): string {
+  return `${formatLabel(step)} from ${robotName(step.robot)} to ${robotName(step.peer)}`;
+}
+
+/** Formats the ID of a message, after its name if it has one. */
+function formatLabel(step: MessageStep): string {
+  return "name" in step ? `"${step.name}" ${step.messageId}` : step.messageId;
 }
 
 /**

@@ -4,7 +4,7 @@
  * @module
  */
 import type { RobotScenario } from "../robots/scenario.ts";
-import { type Adjustable, swarmScenario } from "../robots/swarm.ts";
+import { type Adjustable, roundsAllowed, swarmScenario } from "../robots/swarm.ts";
 
 /** A set of runs that differ only in their seed and the values derived from it. */
 export interface Series {
@@ -20,6 +20,8 @@ export interface RobotSeries extends Series {
    * `fixed` keep their values from `base`.
    */
   readonly swarm?: { readonly fixed: readonly Adjustable[] };
+  /** The `convergenceRoundsMax` of every run. @default depends on its settings and graph */
+  readonly deadlineRounds?: number;
 }
 
 /** Returns the seed of the run with the given number. */
@@ -29,9 +31,10 @@ export function seedOf({ seed }: Series, number: number): string {
 
 /** Returns the robots' scenario for a seed number. */
 export function scenarioOf(series: RobotSeries, number: number): RobotScenario {
-  const { base, swarm } = series;
-  const runSeed = seedOf(series, number);
-  return swarm === undefined
-    ? { ...base, seed: runSeed }
-    : swarmScenario(base, runSeed, swarm.fixed);
+  const { base, swarm, deadlineRounds } = series;
+  const seed = seedOf(series, number);
+  const scenario = swarm === undefined ? { ...base, seed } : swarmScenario(base, seed, swarm.fixed);
+  if (deadlineRounds !== undefined) return { ...scenario, convergenceRoundsMax: deadlineRounds };
+  if (swarm !== undefined || base.topology === undefined) return scenario;
+  return { ...scenario, convergenceRoundsMax: roundsAllowed(scenario) };
 }

@@ -5,6 +5,9 @@
  * @module
  */
 import type { Rule } from "../../../lib/faults/plan.ts";
+import { topologyProblem } from "../../../lib/topology.ts";
+import { CONVERGENCE } from "../invariants/convergence.ts";
+import { roundsAllowed } from "../robots/swarm.ts";
 import type { Scenario } from "../core/scenario.ts";
 import type { Violation } from "../invariants/checker.ts";
 import type { SimulationOutcome } from "../core/outcome.ts";
@@ -141,9 +144,11 @@ export const ROBOT_SHRINKER: Shrinker<RobotScenario> = {
 
 /**
  * Returns whether a run ended before its convergence deadline. The shrinker must not shorten a run
- * that timed out, because even correct code fails to converge if it is given too little time.
+ * that timed out, because even correct code fails to converge if it is given too little time. The
+ * same holds for a run that died out, whose replay must give a repaired protocol time to pass.
  */
 function endedEarly({ scenario, outcome }: FailingScenario<RobotScenario>): boolean {
+  if (outcome.diedOut !== undefined) return false;
   const { faultsMs, gossipMs, convergenceRoundsMax } = scenario;
   return outcome.virtualMs < faultsMs + gossipMs * Math.max(1, convergenceRoundsMax);
 }
@@ -164,7 +169,17 @@ class RobotTrials {
     return this.#failing().scenario;
   }
 
+  get #isAboutConvergence(): boolean {
+    return this.#failing().violation.checker === CONVERGENCE;
+  }
+
   *all(): Trials<RobotScenario> {
+    if (this.#isAboutConvergence && this.#best.heal === false) {
+      // Let the faults end where the run did. Otherwise, simplifying them could lead to permanent
+      // total loss, under which no protocol converges.
+      const healing = { ...this.#best, heal: true, faultsMs: this.#failing().violation.atMs };
+      if (!(yield { ...healing, convergenceRoundsMax: roundsAllowed(healing) })) return;
+    }
     // First reduce the number of rules, robots and words, trying several seeds for each candidate.
     // Then keep the seed fixed and apply the finer reductions.
     yield* this.#untilStable(() => [this.#dropRules(EXTRA_SEEDS), this.#shrinkWorld(EXTRA_SEEDS)]);
@@ -206,9 +221,10 @@ class RobotTrials {
       change = (to: number): RobotScenario => ({ ...this.#best, [name]: to }),
     ): Trials<RobotScenario, boolean> =>
       firstThatFails(
-        smallerNumbers(this.#best[name], 1).flatMap((to) =>
-          this.#withSeeds(change(to), extraSeeds),
-        ),
+        smallerNumbers(this.#best[name], 1)
+          .map(change)
+          .filter(({ topology, robots }) => topologyProblem(topology, robots) === undefined)
+          .flatMap((candidate) => this.#withSeeds(candidate, extraSeeds)),
       );
     yield* smaller("robots", (to) => withRobots(this.#best, to));
     yield* smaller("words");
@@ -237,8 +253,10 @@ class RobotTrials {
         };
       }
     }
-    const { faultsMs, gossipMs } = this.#best;
-    const periods = smallerNumbers(Math.ceil(faultsMs / gossipMs), 0);
+    const { faultsMs, gossipMs, plan } = this.#best;
+    // Without a fault phase, message faults would last forever.
+    const periodsMin = this.#isAboutConvergence && plan.rules.length > 0 ? 1 : 0;
+    const periods = smallerNumbers(Math.ceil(faultsMs / gossipMs), periodsMin);
     yield* firstThatFails(periods.map((count) => ({ ...this.#best, faultsMs: count * gossipMs })));
   }
 
@@ -256,6 +274,8 @@ class RobotTrials {
 
   /** Removes ticks that are not needed to reproduce the failure. */
   *#dropTicks(): Trials<RobotScenario> {
+    // Gossip cannot die out before every robot has run, so skipping ticks only postpones the end.
+    if (this.#failing().outcome.diedOut !== undefined) return;
     const { robots, faultsMs, gossipMs, convergenceRoundsMax, skippedTicks = [] } = this.#best;
     const endMs = faultsMs + (this.#mayEndEarly ? convergenceRoundsMax * gossipMs : 0);
     const perRobot = Math.ceil(endMs / gossipMs);

@@ -5,6 +5,7 @@
  */
 import type { Rule } from "../../../lib/faults/plan.ts";
 import { parseRule, restrictPlan, restrictToRobots } from "../../../lib/faults/restrict_plan.ts";
+import { type FileTopology, Graph } from "../../../lib/topology.ts";
 import type { RobotScenario } from "../robots/scenario.ts";
 import { firstThatFails, type Trials } from "./delta_debugging.ts";
 
@@ -34,6 +35,9 @@ export function withRobots(scenario: RobotScenario, robots: number): RobotScenar
     {
       ...scenario,
       robots,
+      ...(scenario.topology?.name === "file" && {
+        topology: contract(scenario.topology, scenario.robots, robots),
+      }),
       copies: Math.min(scenario.copies, robots),
       plan: restrictPlan(scenario.plan, robots),
     },
@@ -119,4 +123,23 @@ function robotsOf(rule: Rule): string[] {
     name !== "kind" && Array.isArray(value) ? (value.flat() as string[]) : [],
   );
   return [...new Set(named)];
+}
+
+/** Merges each robot after the first `kept` into the nearest of those, so the graph stays connected. */
+function contract(topology: FileTopology, robots: number, kept: number): FileTopology {
+  const graph = new Graph(robots, topology.edges);
+  const nearest = new Map(Array.from({ length: kept }, (_, robot) => [robot, robot]));
+  // The loop also visits the entries that it adds, which makes it a breadth-first search.
+  for (const [robot, target] of nearest) {
+    for (const other of graph.neighbors(robot)) if (!nearest.has(other)) nearest.set(other, target);
+  }
+  const merged = new Graph(
+    kept,
+    topology.edges.map((robot) => nearest.get(robot)!),
+  );
+  const edges: number[] = [];
+  for (let robot = 0; robot < kept; robot++) {
+    for (const other of merged.neighbors(robot)) if (robot < other) edges.push(robot, other);
+  }
+  return { ...topology, edges };
 }

@@ -5,6 +5,7 @@
  */
 import { Worker } from "node:worker_threads";
 import { UserError } from "../../../lib/platform/user_error.ts";
+import type { ProtocolSource } from "../../../robots/protocols/compile.ts";
 import { type TaskResult, SIGNAL, type SimulationTask, type WorkerSettings } from "./task.ts";
 
 export interface SimThreadOptions {
@@ -14,6 +15,10 @@ export interface SimThreadOptions {
    * @default the built-in `secret` system
    */
   readonly simulator?: URL | undefined;
+  /** The file of the robots' protocol, unless it is built in. */
+  readonly protocolSource?: ProtocolSource | undefined;
+  /** Whether to discard what the worker writes to stderr. @default false */
+  readonly isMuted?: boolean;
   /** Heap size needed by one simulation, in MiB. The worker gets at least 4,096 MiB. */
   readonly heapMb?: number | undefined;
 }
@@ -35,27 +40,38 @@ const YOUNG_GENERATION_MB = 96;
 /** Minimum heap limit, matching Node's default. */
 const HEAP_MB_MIN = 4096;
 
+/** A call of a protocol normally takes microseconds, and one with a million sends a few seconds. */
+const CALL_SECONDS_MAX = 10;
+
 export class SimThread {
   readonly #worker: Worker;
-  readonly #signals = new Int32Array(new SharedArrayBuffer(8));
+  readonly #signals = new Int32Array(
+    new SharedArrayBuffer(Object.keys(SIGNAL).length * Int32Array.BYTES_PER_ELEMENT),
+  );
   #waiting: { onReport: (report: TaskResult) => void; reject: (error: Error) => void } | undefined;
   #error: Error | undefined;
   #hasExited = false;
 
-  constructor({ simulator, heapMb = 0 }: SimThreadOptions = {}) {
+  constructor({ simulator, protocolSource, isMuted = false, heapMb = 0 }: SimThreadOptions = {}) {
     const settings: WorkerSettings = {
       simulator: simulator?.href,
+      protocolSource,
       signals: this.#signals.buffer,
     };
     this.#worker = new Worker(new URL("./worker.ts", import.meta.url), {
       workerData: settings,
+      stderr: isMuted,
       resourceLimits: {
         maxOldGenerationSizeMb: Math.max(HEAP_MB_MIN, heapMb),
         maxYoungGenerationSizeMb: YOUNG_GENERATION_MB,
       },
     });
+    if (isMuted) this.#worker.stderr.resume();
+    if (protocolSource) this.#watchForHangs();
     this.#worker.on("message", (report: TaskResult) => this.#waiting?.onReport(report));
-    this.#worker.on("error", (error: Error) => {
+    this.#worker.on("error", (error: NodeJS.ErrnoException) => {
+      if (error?.code === "ERR_WORKER_OUT_OF_MEMORY")
+        this.#error ??= new WorkerExitError("it ran out of memory");
       // Errors lose their class on the way from the worker.
       this.#error ??=
         error?.name === "UserError"
@@ -102,6 +118,23 @@ export class SimThread {
   async terminate(): Promise<void> {
     this.#error ??= new WorkerExitError("worker was terminated");
     await this.#worker.terminate();
+  }
+
+  /** Counts polls instead of measuring time, so that suspending the process is not taken for a hang. */
+  #watchForHangs(): void {
+    let lastCall = 0;
+    let seconds = 0;
+    const timer = setInterval(() => {
+      const call = Atomics.load(this.#signals, SIGNAL.currentCall);
+      seconds = call !== 0 && call === lastCall ? seconds + 1 : 0;
+      lastCall = call;
+      if (seconds < CALL_SECONDS_MAX) return;
+      this.#error ??= new WorkerExitError(
+        `one call has not returned for ${seconds} s (infinite loop?)`,
+      );
+      void this.terminate();
+    }, 1000);
+    this.#worker.once("exit", () => clearInterval(timer));
   }
 
   #onExit(): void {

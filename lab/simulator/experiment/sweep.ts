@@ -4,7 +4,7 @@
  * @module
  */
 import { NO_ESCAPE } from "../core/exceptions.ts";
-import type { Series } from "./series.ts";
+import { seedOf, type Series } from "./series.ts";
 import { countSeeds, type SeedRange } from "./seeds.ts";
 import { SimThread, type SimThreadOptions, WorkerExitError } from "./sim_thread.ts";
 import { Tally, type TallyData } from "./tally.ts";
@@ -55,6 +55,8 @@ export interface SweepResult {
   readonly elapsedMs: number;
   /** One-line error message, if a worker crash ended the sweep. */
   readonly died?: string;
+  /** The parts of {@linkcode died}. */
+  readonly crash?: { readonly seed: string; readonly reason: string };
 }
 
 /** A range of seeds assigned to one worker. */
@@ -80,7 +82,7 @@ class Sweep {
   #unassigned: number;
   /** First seed whose result has not yet been added to the statistics. */
   #next: number;
-  #crashMessage: string | undefined;
+  #crash: Pick<SweepResult, "died" | "crash"> | undefined;
   #stopping = false;
 
   constructor(options: SweepOptions) {
@@ -124,7 +126,7 @@ class Sweep {
       tally: this.#tally,
       elapsedMs: this.#elapsedMs(),
       ...(this.#next <= seeds.last && { next: this.#next }),
-      ...(this.#crashMessage !== undefined && { died: this.#crashMessage }),
+      ...this.#crash,
     };
   }
 
@@ -152,8 +154,8 @@ class Sweep {
     } = this.#options;
     if (this.#elapsedMs() >= durationMs) return undefined;
     if (this.#tally.found[0]?.violation.checker === NO_ESCAPE) return undefined;
-    if (this.#stopping || this.#crashMessage !== undefined || this.#unassigned > last)
-      return undefined;
+    if (this.#tally.protocolError !== undefined) return undefined;
+    if (this.#stopping || this.#crash !== undefined || this.#unassigned > last) return undefined;
     const first = this.#unassigned;
     const count = Math.min(this.#chunkSeeds, last - first + 1);
     this.#unassigned = first + count;
@@ -176,7 +178,9 @@ class Sweep {
     // crash, the remaining workers finish their assigned seeds and then stop.
     if (this.#stopping) return;
     const range = `${first}..${first + count - 1}`;
-    this.#crashMessage = `the worker for seeds ${range} crashed at seed ${first + done}: ${reason}`;
+    const seed = seedOf(this.#options.series, first + done);
+    const died = `the worker for seeds ${range} crashed at seed ${seed}: ${reason}`;
+    this.#crash = { died, crash: { seed, reason } };
   }
 
   #stop(): void {

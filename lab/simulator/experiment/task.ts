@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { ProtocolSource } from "../../../robots/protocols/compile.ts";
 import type { SimulationOutcome } from "../core/outcome.ts";
 import type { Scenario } from "../core/scenario.ts";
 import type { Series } from "./series.ts";
@@ -30,7 +31,8 @@ export type TaskResult =
 export interface WorkerSettings {
   /** URL of the simulator module; see {@linkcode loadSimulator}. */
   readonly simulator: string | undefined;
-  /** Two integers shared between the threads, indexed by {@linkcode SIGNAL}. */
+  readonly protocolSource: ProtocolSource | undefined;
+  /** Integers shared between the threads, indexed by {@linkcode SIGNAL}. */
   readonly signals: SharedArrayBuffer;
 }
 
@@ -40,4 +42,6 @@ export const SIGNAL = {
   stop: 0,
   /** Number of seeds completed in the current task. */
   done: 1,
+  /** Identifies the running call of a protocol, and is 0 between calls. */
+  currentCall: 2,
 } as const;

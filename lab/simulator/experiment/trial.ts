@@ -4,7 +4,8 @@
  *
  * @module
  */
-import { describeException, NO_EXCEPTION } from "../core/exceptions.ts";
+import { ProtocolError } from "../../../robots/protocols/runner.ts";
+import { describeException, NO_EXCEPTION, PROTOCOL_ERROR } from "../core/exceptions.ts";
 import type { SimulationOutcome } from "../core/outcome.ts";
 import type { Scenario } from "../core/scenario.ts";
 import type { RobotScenario } from "../robots/scenario.ts";
@@ -36,6 +37,10 @@ export async function trialAsync<S extends Scenario>(
 }
 
 function exceptionOutcome(scenario: Scenario, error: unknown): SimulationOutcome {
+  const cause =
+    error instanceof ProtocolError
+      ? { checker: PROTOCOL_ERROR, what: error.message }
+      : { checker: NO_EXCEPTION, what: describeException(error) };
   return {
     traceHash: NO_TRACE,
     events: 0,
@@ -47,6 +52,6 @@ function exceptionOutcome(scenario: Scenario, error: unknown): SimulationOutcome
     fired: scenario.plan?.rules.map(() => 0) ?? [],
     earlyDone: 0,
     done: 0,
-    violations: [{ checker: NO_EXCEPTION, atMs: 0, robot: -1, what: describeException(error) }],
+    violations: [{ ...cause, atMs: 0, robot: -1 }],
   };
 }

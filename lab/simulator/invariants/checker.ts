@@ -6,6 +6,7 @@
  */
 import type { Bitset } from "../../../robots/secret/bitset.ts";
 import type { IndexedValue } from "../../../robots/secret/write_once_map.ts";
+import type { Graph } from "../../../lib/topology.ts";
 import type { RobotId } from "../../../lib/ids.ts";
 import type { GossipMessage } from "../../../robots/engine/message.ts";
 import type { Exchange } from "../../../robots/protocols/anti_entropy.ts";
@@ -16,6 +17,10 @@ import type { Exchange } from "../../../robots/protocols/anti_entropy.ts";
 export interface GroundTruth {
   readonly robots: number;
   readonly words: readonly Uint8Array[];
+  /** Absent for anti-entropy. */
+  readonly protocol?: { readonly promisesConvergence: boolean } | undefined;
+  /** Absent for the complete graph. */
+  readonly graph?: Graph | undefined;
   readonly exchange: Exchange;
   readonly fanout: number;
   readonly quietMs: number;
@@ -60,7 +65,7 @@ export interface Violation {
   readonly robot: number;
   /** One-line description of the expected and the observed behavior. */
   readonly what: string;
-  /** The kind and source location of an error, which tell the assertions of a test apart. */
+  /** Tells the failures of one checker apart, such as by the source location of an assertion. */
   readonly origin?: string;
 }
 
@@ -93,7 +98,7 @@ export interface Checker<Sent = SecretMessage> {
   received?(robot: RobotView, message: Sent, atMs: number): void;
   /** Called when a robot sends a message, during a tick or in reply. */
   sent?(robot: RobotView, to: number, message: Sent, atMs: number): void;
-  /** Called when a robot rejects a message that it cannot decode. */
+  /** Called when a robot rejects a message that it cannot decode, or a protocol's echo. */
   refused?(robot: RobotView, atMs: number): void;
   /** Called when a message is queued. `backlog` is the new inbox length. */
   queued?(robot: number, backlog: number, atMs: number): void;
@@ -109,6 +114,8 @@ export interface Checker<Sent = SecretMessage> {
   storeForgot?(atMs: number): void;
   /** Called when all faults have ended. */
   healed?(atMs: number): void;
-  /** Called at the end of the run: every robot is done, or the deadline has passed. */
+  /** Called before `ended` if gossip has stopped while a robot lacks words. */
+  diedOut?(): void;
+  /** Called at the end of the run: every robot is done, gossip has died out, or time is up. */
   ended?(robots: readonly RobotView[], atMs: number): void;
 }

@@ -146,6 +146,10 @@ export class CheckerSet<Sent = SecretMessage> implements Required<Omit<Checker<S
     for (const checker of this.#checkers) checker.healed?.(atMs);
   }
 
+  diedOut(): void {
+    for (const checker of this.#checkers) checker.diedOut?.();
+  }
+
   ended(robots: readonly RobotView[], atMs: number): void {
     for (const checker of this.#checkers) checker.ended?.(robots, atMs);
   }

@@ -11,6 +11,7 @@ import { Immutable } from "./immutable.ts";
 import { LamportOrder } from "./lamport_order.ts";
 import { MessageIds } from "./message_ids.ts";
 import { Monotone } from "./monotone.ts";
+import { NeighborsOnly } from "./neighbors_only.ts";
 import { NoLostWord } from "./no_lost_word.ts";
 import { PrematureWinner } from "./premature_winner.ts";
 import { QuiescenceHonesty } from "./quiescence_honesty.ts";
@@ -28,10 +29,11 @@ export function secretCheckers(truth: GroundTruth): {
 } {
   const honesty = new QuiescenceHonesty(truth);
   const all = [
+    ...(truth.graph ? [new NeighborsOnly(truth.graph)] : []),
     new Immutable(truth),
     new Monotone(truth),
-    // The model describes the exchange in which every summary requests all missing words.
-    ...(truth.hasFlowControl ? [] : [new ExchangeModel(truth)]),
+    // The model describes anti-entropy in which every summary requests all missing words.
+    ...(truth.hasFlowControl || truth.protocol ? [] : [new ExchangeModel(truth)]),
     new LamportOrder(truth),
     new MessageIds(truth),
     new PrematureWinner(truth),
@@ -41,7 +43,7 @@ export function secretCheckers(truth: GroundTruth): {
     new BoundedInbox(truth),
     new Supervision(truth),
     honesty,
-    new Convergence(truth),
+    ...(truth.protocol?.promisesConvergence === false ? [] : [new Convergence(truth)]),
   ];
   return { all, honesty };
 }
@@ -56,6 +58,7 @@ export function contentFreeCheckers(truth: GroundTruth): {
 } {
   const honesty = new QuiescenceHonesty(truth);
   const all = [
+    ...(truth.graph ? [new NeighborsOnly(truth.graph)] : []),
     new LamportOrder(truth),
     new MessageIds(truth),
     new PrematureWinner(truth),

@@ -6,16 +6,21 @@
 import type { Checker, RobotView, GroundTruth } from "./checker.ts";
 import { Findings } from "./findings.ts";
 import { robotName } from "../../../lib/ids.ts";
-import { formatList } from "../../../lib/format.ts";
+import { formatList, pluralize } from "../../../lib/format.ts";
+
+export const CONVERGENCE = "convergence";
 
 export class Convergence extends Findings implements Checker {
   readonly #words: number;
   readonly #alive: Uint8Array;
   /** Per-robot flag, set to 1 if the robot has reported "done" since it last started. */
   readonly #done: Uint8Array;
+  readonly #isAntiEntropy: boolean;
+  #hasDiedOut = false;
 
-  constructor({ robots, words }: GroundTruth) {
-    super("convergence");
+  constructor({ robots, words, protocol }: GroundTruth) {
+    super(CONVERGENCE);
+    this.#isAntiEntropy = protocol === undefined;
     this.#words = words.length;
     this.#alive = new Uint8Array(robots);
     this.#done = new Uint8Array(robots);
@@ -34,6 +39,10 @@ export class Convergence extends Findings implements Checker {
     this.#done[index] = 1;
   }
 
+  diedOut(): void {
+    this.#hasDiedOut = true;
+  }
+
   ended(robots: readonly RobotView[], atMs: number): void {
     const views: (RobotView | undefined)[] = Array.from({ length: this.#alive.length });
     for (const robot of robots) if (this.#alive[robot.index]) views[robot.index] = robot;
@@ -48,14 +57,24 @@ export class Convergence extends Findings implements Checker {
     if (problems.length === 0) return;
     // If several robots have not converged, attribute the violation to the whole cluster (-1).
     const robot = problems.length === 1 ? last : -1;
-    const what = `every robot must be running, know every word and be done when the run ends: ${formatList(problems)}`;
-    this.report(atMs, robot, what);
+    this.report(atMs, robot, this.#describe(problems), this.#hasDiedOut ? "died out" : undefined);
+  }
+
+  #describe(problems: readonly string[]): string {
+    if (this.#isAntiEntropy)
+      return `every robot must be running, know every word and be done when the run ends: ${formatList(problems)}`;
+    // A broken protocol fails in most seeds of a sweep, so each of them gets only a short line.
+    const count = pluralize(problems.length, "robot");
+    const only = problems.length === 1 ? problems[0] : undefined;
+    if (this.#hasDiedOut) return `gossip died out: ${only ?? `${count} lack words`}`;
+    return `gossip was still active at the deadline: ${only ?? `${count} are not done`}; if the protocol is only slow, increase --deadline`;
   }
 
   #checkRobot(index: number, robot: RobotView | undefined): string | undefined {
     if (robot === undefined) return "is down";
     const missingCount = this.#words - robot.known.count;
-    if (missingCount > 0) return `lacks ${missingCount} of ${this.#words} words`;
-    return this.#done[index] ? undefined : "is not done";
+    if (missingCount > 0) return `lacks ${missingCount} of ${pluralize(this.#words, "word")}`;
+    // A run that dies out ends without waiting for the quiet period.
+    return this.#done[index] || this.#hasDiedOut ? undefined : "is not done";
   }
 }

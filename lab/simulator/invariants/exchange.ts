@@ -33,7 +33,6 @@ export class ExchangeModel extends Findings implements Checker {
   readonly #truth: GroundTruth;
   readonly #wants: boolean;
   readonly #offers: boolean;
-  readonly #exchangesPerTick: number;
   readonly #ids: (RobotId | undefined)[];
   /** Most recent tick in which each robot was selected as a peer. */
   readonly #lastContactTick: Int32Array;
@@ -49,11 +48,10 @@ export class ExchangeModel extends Findings implements Checker {
 
   constructor(truth: GroundTruth) {
     super("exchange");
-    const { robots, exchange, fanout } = truth;
+    const { robots, exchange } = truth;
     this.#truth = truth;
     this.#wants = exchange !== "push";
     this.#offers = exchange !== "pull";
-    this.#exchangesPerTick = fanout < robots - 1 ? fanout : robots - 1;
     this.#ids = Array.from({ length: robots });
     this.#lastContactTick = new Int32Array(robots);
   }
@@ -75,8 +73,10 @@ export class ExchangeModel extends Findings implements Checker {
 
   ticked({ index }: RobotView, atMs: number): void {
     this.#actor = NO_ROBOT;
-    if (this.#sentCount === this.#exchangesPerTick) return;
-    const problem = `must start ${pluralize(this.#exchangesPerTick, "exchange")} per tick, but started ${this.#sentCount}`;
+    const { robots, fanout, graph } = this.#truth;
+    const exchanges = Math.min(fanout, graph?.degree(index) ?? robots - 1);
+    if (this.#sentCount === exchanges) return;
+    const problem = `must start ${pluralize(exchanges, "exchange")} per tick, but started ${this.#sentCount}`;
     this.#fail(index, problem, atMs);
   }
 

@@ -20,9 +20,15 @@ export class Findings {
   }
 
   /** Records a violation. `robot` is the robot's index, or -1 for a cluster-wide violation. */
-  report(atMs: number, robot: number, what: string): void {
+  report(atMs: number, robot: number, what: string, origin?: string): void {
     if (this.violations.length > 0) return;
-    (this.violations as Violation[]).push({ checker: this.name, atMs, robot, what });
+    (this.violations as Violation[]).push({
+      checker: this.name,
+      atMs,
+      robot,
+      what,
+      ...(origin && { origin }),
+    });
   }
 }
 

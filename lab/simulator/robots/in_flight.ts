@@ -10,6 +10,10 @@ import type { Draft, GossipMessage } from "../../../robots/engine/message.ts";
 /** Initial number of message slots. The pool doubles in size whenever it is full. */
 const INITIAL_CAPACITY = 256;
 
+/** Approximate memory of a protocol's message, and of each word that it refers to. */
+export const NAMED_MESSAGE_BYTES = 200;
+const WORD_REFERENCE_BYTES = 8;
+
 const WANTS = 1;
 const OFFERS = 2;
 const NAMED = 4;
@@ -19,6 +23,8 @@ const NONE = -1;
 export class InFlight<Summary, Update> {
   #free = NONE;
   #used = 0;
+  #size = 0;
+  #namedBytes = 0;
   #from = new Int32Array(INITIAL_CAPACITY);
   #to = new Int32Array(INITIAL_CAPACITY);
   #generations = new Int32Array(INITIAL_CAPACITY);
@@ -31,6 +37,16 @@ export class InFlight<Summary, Update> {
   readonly #names: (string | undefined)[] = [];
   readonly #data: (string | undefined)[] = [];
   readonly #bytes: (Uint8Array | undefined)[] = [];
+
+  /** Number of messages that are in flight or queued. */
+  get size(): number {
+    return this.#size;
+  }
+
+  /** Approximate memory of the messages that have a name. */
+  get namedBytes(): number {
+    return this.#namedBytes;
+  }
 
   /** Total number of slots, used or free. */
   get capacity(): number {
@@ -50,6 +66,7 @@ export class InFlight<Summary, Update> {
     bytes: Uint8Array | undefined,
   ): number {
     const slot = this.#allocate();
+    this.#size += 1;
     this.#from[slot] = from;
     this.#to[slot] = to;
     this.#generations[slot] = message.generation;
@@ -63,6 +80,7 @@ export class InFlight<Summary, Update> {
       this.#flags[slot] |= NAMED;
       this.#names[slot] = message.name;
       this.#data[slot] = message.data;
+      this.#namedBytes += this.#memoryOf(slot);
     }
     return slot;
   }
@@ -100,6 +118,8 @@ export class InFlight<Summary, Update> {
   }
 
   drop(slot: number): void {
+    this.#size -= 1;
+    if (this.#flags[slot]! & NAMED) this.#namedBytes -= this.#memoryOf(slot);
     this.#summaries[slot] = undefined;
     this.#updates[slot] = undefined;
     this.#bytes[slot] = undefined;
@@ -113,6 +133,12 @@ export class InFlight<Summary, Update> {
 
   link(slot: number, next: number): void {
     this.#next[slot] = next;
+  }
+
+  #memoryOf(slot: number): number {
+    const update = this.#updates[slot];
+    const words = Array.isArray(update) ? update.length : 0;
+    return NAMED_MESSAGE_BYTES + words * WORD_REFERENCE_BYTES + (this.#data[slot]?.length ?? 0);
   }
 
   #allocate(): number {

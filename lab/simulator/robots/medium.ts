@@ -56,6 +56,7 @@ export class Medium<Summary, Update> {
   #messages = 0;
   #payloads = 0;
   #bytes = 0;
+  #delayedUntilUs = 0;
 
   constructor(options: MediumOptions<Summary, Update>) {
     const { scenario, injector } = options;
@@ -89,6 +90,11 @@ export class Medium<Summary, Update> {
   /** Total bytes sent. */
   get bytes(): number {
     return this.#bytes;
+  }
+
+  /** The latest arrival time of a message that a fault has delayed. */
+  get delayedUntilUs(): number {
+    return this.#delayedUntilUs;
   }
 
   /** Stops injecting faults. Messages already in flight are unaffected. */
@@ -176,6 +182,7 @@ export class Medium<Summary, Update> {
     const atUs = nowUs + travelUs + Math.round(delayMs * 1000);
     // Discard a message that would arrive after the simulation ends.
     if (atUs > WHEEL_US_MAX) return;
+    if (delayMs > 0) this.#delayedUntilUs = Math.max(this.#delayedUntilUs, atUs);
     const bytes = corrupted ?? (wire ? encodeMessage(message, this.#options.codec) : undefined);
     const slot = this.inFlight.put(from, receiver, message, bytes);
     if (link === undefined) wheel.schedule(atUs, EVENT.arrive, slot, 0);

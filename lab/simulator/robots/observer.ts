@@ -6,11 +6,12 @@
  */
 import type { GossipMessage } from "../../../robots/engine/message.ts";
 import type { SecretSummary, SecretUpdate } from "../../../robots/secret/secret_replica.ts";
-import type { ClaimResult, RobotView, Violation } from "../invariants/checker.ts";
+import type { ClaimResult, RobotView, SecretMessage, Violation } from "../invariants/checker.ts";
 import type { CheckerSet } from "../invariants/checker_set.ts";
 import { type MessageId, messageId } from "../../../lib/ids.ts";
 import type { KnownWords, MessageStep, Recorder, SimulationStep } from "../core/step.ts";
 import type { Population } from "./population.ts";
+import { hash32 } from "../../../lib/random.ts";
 import { TraceHash } from "../core/trace_hash.ts";
 import type { ScenarioFaults } from "../faults/scenario_faults.ts";
 
@@ -35,6 +36,7 @@ const TAG = {
   paused: 17,
   resumed: 18,
   tickLost: 19,
+  content: 20,
 } as const;
 
 type Untimed = SimulationStep extends infer S
@@ -152,6 +154,7 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate> 
 
   sent(robot: number, peer: number, message: GossipMessage<Summary, Update>): void {
     this.#hash.add(TAG.sent ^ (message.lamport << 5), robot ^ (message.seq << 16), peer);
+    if (message.name !== undefined) this.#hashContent(message as SecretMessage);
     this.#checkerSet?.sent(this.#views[robot]!, peer, message, this.#nowMs);
     if (this.#recorder)
       this.#record({ kind: "sent", ...this.#messageFields(robot, peer, message) });
@@ -270,6 +273,12 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate> 
     if (this.#recorder) this.#record({ kind: "healed" });
   }
 
+  diedOut(): void {
+    this.#checkerSet?.diedOut();
+    const text = "gossip has died out: all robots are idle, nothing is in flight";
+    if (this.#recorder) this.#record({ kind: "noted", robot: -1, text });
+  }
+
   /** Runs the end-of-run checks on the robots that are up. */
   finish(isAlive: (robot: number) => boolean): void {
     // Skip the final checks if a violation ended the run early. They would fail simply because the
@@ -279,6 +288,13 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate> 
       this.#checkerSet?.ended(alive, this.#nowMs);
     }
     this.#recordViolations();
+  }
+
+  /** Unlike that of anti-entropy, a protocol's content does not follow from the other steps. */
+  #hashContent({ name = "", data = "", summary, update = [] }: SecretMessage): void {
+    this.#hash.add(TAG.content, hash32(name), hash32(data));
+    for (const { index } of update) this.#hash.add(TAG.content, index, 0);
+    for (const index of summary?.toArray() ?? []) this.#hash.add(TAG.content, index, 1);
   }
 
   #knows(robot: number): KnownWords {

@@ -9,6 +9,8 @@ import { type RobotId, robotId } from "../../../../lib/ids.ts";
 import { hash32, seededRandom } from "../../../../lib/random.ts";
 import { buildGraph, type Graph } from "../../../../lib/topology.ts";
 import { AntiEntropy } from "../../../../robots/protocols/anti_entropy.ts";
+import type { DieOut } from "../../../../lib/measurements.ts";
+import type { ProtocolModule } from "../../../../robots/protocols/choice.ts";
 import { ProtocolRunner } from "../../../../robots/protocols/runner.ts";
 import { Roster } from "../../../../robots/engine/roster.ts";
 import { secretMessageBytes } from "../../../../robots/secret/codec.ts";
@@ -46,8 +48,9 @@ export class SecretPopulation implements Population<SecretSummary, SecretUpdate>
   /**
    * @param sharedState Whether to reuse one object for all robots. If true, only one robot can be
    *   accessed at a time.
+   * @param module The protocol's file, unless it is built in.
    */
-  constructor(scenario: RobotScenario, sharedState = false) {
+  constructor(scenario: RobotScenario, sharedState = false, module?: ProtocolModule) {
     const { robots, words, copies, seed, transfer } = scenario;
     this.ids = Array.from({ length: robots }, (_, i) => robotId(`r${i + 1}`));
     this.keys = Int32Array.from(this.ids, (id) => hash32(id));
@@ -65,7 +68,7 @@ export class SecretPopulation implements Population<SecretSummary, SecretUpdate>
       scenario,
       roster: this.roster,
       graph: this.graph,
-      runner: scenario.protocol && new ProtocolRunner({ choice: scenario.protocol, seed }),
+      runner: scenario.protocol && new ProtocolRunner({ choice: scenario.protocol, module, seed }),
       antiEntropy: new AntiEntropy<SecretSummary, SecretUpdate>(scenario),
       common: [],
       windows: this.windows,
@@ -134,6 +137,16 @@ export class SecretPopulation implements Population<SecretSummary, SecretUpdate>
     return [...this.replica(index).known.values()];
   }
 
+  /** Returns how far the secret has spread. All robots must be up. */
+  coverage(): DieOut {
+    const counts = this.ids.map((_, index) => this.replica(index).known.count);
+    const { length } = this.words;
+    return {
+      robotsComplete: counts.filter((count) => count === length).length,
+      knownFraction: counts.reduce((sum, count) => sum + count, 0) / (length * this.size),
+    };
+  }
+
   wordsIn({ update }: GossipMessage<SecretSummary, SecretUpdate>): number {
     return update?.length ?? 0;
   }
@@ -143,13 +156,15 @@ export class SecretPopulation implements Population<SecretSummary, SecretUpdate>
   }
 
   contentOf(message: GossipMessage<SecretSummary, SecretUpdate>): SecretContent {
-    const { lamport, wantsUpdate, offersUpdate, summary, update } = message;
+    const { lamport, wantsUpdate, offersUpdate, summary, update, name, data } = message;
     return {
       lamport,
       wantsUpdate,
       offersUpdate,
       summary: summary && [...summary.values()],
       update: update?.map(({ index }) => index),
+      ...(name !== undefined && { name }),
+      ...(data !== undefined && { data }),
     };
   }
 

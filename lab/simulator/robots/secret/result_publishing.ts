@@ -66,6 +66,7 @@ export class ResultPublishing {
   readonly #attempts = new Map<number, Attempt>();
   #storedClaim: Claim | undefined;
   #announced = false;
+  #finishedCount = 0;
 
   constructor(options: ResultPublishingOptions) {
     this.#options = options;
@@ -75,6 +76,10 @@ export class ResultPublishing {
   /** Whether a winner has written the file and announced the result. */
   get announced(): boolean {
     return this.#announced;
+  }
+
+  get finishedCount(): number {
+    return this.#finishedCount;
   }
 
   /**
@@ -91,6 +96,7 @@ export class ResultPublishing {
 
   /** Discards the publishing state of a crashed robot. */
   ended(robot: number): void {
+    if (this.#attempts.get(robot)?.step === "rest") this.#finishedCount -= 1;
     this.#attempts.delete(robot);
   }
 
@@ -153,8 +159,10 @@ export class ResultPublishing {
         }
         attempt.step = "rest";
         this.#announced = true;
+        this.#finishedCount += 1;
         return;
       case "rest":
+        this.#finishedCount += 1;
         return;
       default:
         attempt.step satisfies never;

@@ -28,6 +28,7 @@ const HOOK_ARGS = {
   wrote: [ROBOT, FILE, 12],
   forgot: [1, 13],
   storeForgot: [14],
+  diedOut: [],
   healed: [15],
   ended: [[ROBOT], 16],
 } satisfies {

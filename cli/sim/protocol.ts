@@ -1,0 +1,135 @@
+/**
+ * Reports the errors of a protocol, and connects a replay file with the protocol's file.
+ *
+ * @module
+ */
+import { dirname, isAbsolute, join, relative, sep } from "node:path";
+import { PROTOCOL_ERROR } from "../../lab/simulator/core/exceptions.ts";
+import { loadSimulator } from "../../lab/simulator/experiment/load_simulator.ts";
+import {
+  SimThread,
+  type SimThreadOptions,
+  WorkerExitError,
+} from "../../lab/simulator/experiment/sim_thread.ts";
+import type { SweepResult } from "../../lab/simulator/experiment/sweep.ts";
+import type { SimulateAsync } from "../../lab/simulator/experiment/trial.ts";
+import type { RobotScenario } from "../../lab/simulator/robots/scenario.ts";
+import { InvalidValueError } from "../../lib/errors.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
+import {
+  BUILT_IN_PROTOCOLS,
+  chooseProtocol,
+  type ProtocolChoice,
+} from "../../robots/protocols/choice.ts";
+import { compileProtocol, type ProtocolSource } from "../../robots/protocols/compile.ts";
+import { readProtocolFile } from "../../robots/protocols/read_file.ts";
+import { ProtocolError } from "../../robots/protocols/runner.ts";
+import type { SimFlags } from "./request.ts";
+
+/** @throws UserError (exit code 2) if the protocol threw, hung or ran out of memory in a sweep. */
+export function checkProtocolResult(
+  { protocol }: RobotScenario,
+  { tally: { protocolError }, crash }: SweepResult,
+  repeatCommand: (seed: string) => string,
+): void {
+  if (protocolError) throw failure(protocolError.violation.what, repeatCommand(protocolError.seed));
+  if (protocol && crash) throw crashFailure(protocol.name, crash.reason, repeatCommand(crash.seed));
+}
+
+/**
+ * Returns a function that simulates on this thread, as traces and reports require. This thread could
+ * not report an infinite loop or a full heap, so a worker tries a protocol's scenario first.
+ *
+ * @throws UserError (exit code 2) if that worker dies, or if an error leaves nothing to report.
+ */
+export async function prepareLocalRun(
+  scenario: RobotScenario,
+  options: SimThreadOptions,
+  { report }: SimFlags,
+  repeatCommand: string,
+): Promise<SimulateAsync<RobotScenario>> {
+  const { simulate } = await loadSimulator(options.simulator?.href);
+  if (scenario.protocol === undefined) return simulate;
+  const thread = new SimThread({ ...options, isMuted: true });
+  try {
+    const { outcome } = await thread.perform<"one">({ kind: "one", scenario });
+    const [first] = outcome.violations;
+    if (report !== undefined && first?.checker === PROTOCOL_ERROR)
+      throw failure(first.what, repeatCommand);
+  } catch (error) {
+    if (!(error instanceof WorkerExitError)) throw error;
+    throw crashFailure(scenario.protocol.name, error.message, repeatCommand);
+  } finally {
+    await thread.terminate();
+  }
+  const protocolModule = options.protocolSource && compileProtocol(options.protocolSource);
+  return async (each, settings) => {
+    try {
+      return await simulate(each, { ...settings, protocolModule });
+    } catch (error) {
+      if (error instanceof ProtocolError)
+        error.message = failure(error.message, repeatCommand).message;
+      throw error;
+    }
+  };
+}
+
+/**
+ * Prepares a scenario for a replay file. The protocol's path becomes relative to that file, and
+ * parameters that have their default are omitted, so that editing a default affects the replay.
+ */
+export function recordProtocol(
+  scenario: RobotScenario,
+  source: ProtocolSource | undefined,
+  replayPath: string,
+): RobotScenario {
+  const { protocol } = scenario;
+  if (protocol === undefined || source === undefined) return scenario;
+  const { parameters: defaults = {} } = compileProtocol(
+    source,
+  ).evaluate() as Partial<ProtocolChoice>;
+  const given = Object.entries(protocol.parameters).filter(
+    ([key, value]) => value !== defaults[key],
+  );
+  const name = relative(dirname(replayPath), source.name).replaceAll(sep, "/");
+  return { ...scenario, protocol: { ...protocol, name, parameters: Object.fromEntries(given) } };
+}
+
+/**
+ * Loads the current version of the protocol that a replay file names.
+ *
+ * @throws UserError (exit code 2) if it is missing or invalid, or rejects the recorded parameters.
+ */
+export function loadRecordedProtocol(
+  scenario: RobotScenario,
+  replayPath: string,
+): { scenario: RobotScenario; protocolSource?: ProtocolSource | undefined } {
+  if (scenario.protocol === undefined) return { scenario };
+  const { name, parameters, sha256 } = scenario.protocol;
+  const path = isAbsolute(name) ? name : join(dirname(replayPath), name);
+  const isBuiltIn = sha256 === undefined && Object.hasOwn(BUILT_IN_PROTOCOLS, name);
+  const protocolSource = isBuiltIn ? undefined : readProtocolFile(path);
+  const label = protocolSource?.name ?? name;
+  try {
+    const protocol = chooseProtocol(
+      label,
+      parameters,
+      protocolSource && compileProtocol(protocolSource),
+    );
+    return { scenario: { ...scenario, protocol }, protocolSource };
+  } catch (error) {
+    if (!(error instanceof InvalidValueError)) throw error;
+    throw new UserError(
+      `cannot replay ${replayPath} with the protocol ${label}: ${error.message}`,
+      2,
+    );
+  }
+}
+
+function failure(problem: string, repeatCommand: string): UserError {
+  return new UserError(`${problem}; repeat with: ${repeatCommand}`, 2);
+}
+
+function crashFailure(name: string, reason: string, repeatCommand: string): UserError {
+  return failure(`the protocol ${name} failed: ${reason}`, repeatCommand);
+}

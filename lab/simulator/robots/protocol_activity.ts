@@ -1,0 +1,112 @@
+/**
+ * Follows a protocol other than anti-entropy, to tell when its gossip stops or gets out of control.
+ *
+ * @module
+ */
+import { formatThousands } from "../../../lib/format.ts";
+import { ProtocolError } from "../../../robots/protocols/runner.ts";
+import { type InFlight, NAMED_MESSAGE_BYTES } from "./in_flight.ts";
+import type { RobotScenario } from "./scenario.ts";
+
+/** Bounds on the number of messages in flight that a run is allowed for flooding a complete graph. */
+const FLOOD_MESSAGES_MIN = 100_000;
+const FLOOD_MESSAGES_MAX = 1_500_000;
+
+/** Bounds on the further messages per robot, which are for flooding a large sparse graph. */
+const ROBOT_MESSAGES_MIN = 10;
+const ROBOT_MESSAGES_MAX = 128;
+
+/**
+ * Replies that may follow one another while no robot learns a word, for each message in flight and
+ * for each robot. That is ample for acknowledgments and for a walk through the whole graph.
+ */
+const REPLIES_PER_MESSAGE_MAX = 300;
+const REPLIES_PER_ROBOT_MAX = 100;
+
+/** Returns the memory that the messages in flight may take before they count as a storm. */
+export function inFlightBytesMax({
+  robots,
+  words,
+}: Pick<RobotScenario, "robots" | "words">): number {
+  const flood = Math.min(Math.max(robots ** 2 * words, FLOOD_MESSAGES_MIN), FLOOD_MESSAGES_MAX);
+  const perRobot = Math.min(ROBOT_MESSAGES_MIN + words, ROBOT_MESSAGES_MAX);
+  return (flood + robots * perRobot) * NAMED_MESSAGE_BYTES;
+}
+
+type MessagePool = Pick<InFlight<unknown, unknown>, "size" | "namedBytes">;
+
+export class ProtocolActivity {
+  /** Number of messages sent under each name. */
+  readonly messagesByName = new Map<string, number>();
+  readonly #inFlight: MessagePool;
+  readonly #bytesMax: number;
+  readonly #currentCall: Int32Array;
+  readonly #idle: Uint8Array;
+  #idleCount = 0;
+  #calls = 0;
+  #isTicking = false;
+  /** Messages sent since a robot last learned a word or sent a message on a tick. */
+  #replies = 0;
+  /** The largest number of messages in flight during those replies. */
+  #inFlightMax = 0;
+
+  /** @param currentCall See the option of `simulate`. */
+  constructor(
+    scenario: RobotScenario,
+    inFlight: MessagePool,
+    currentCall: Int32Array = new Int32Array(1),
+  ) {
+    this.#inFlight = inFlight;
+    this.#bytesMax = inFlightBytesMax(scenario);
+    this.#currentCall = currentCall;
+    this.#idle = new Uint8Array(scenario.robots);
+  }
+
+  /** Whether every robot is up, and will send nothing until it gets a message. */
+  get areAllIdle(): boolean {
+    return this.#idleCount === this.#idle.length;
+  }
+
+  /** Whether only a restart could make a robot send again. */
+  get hasStopped(): boolean {
+    return this.areAllIdle && this.#inFlight.size === 0;
+  }
+
+  /** Records that a robot is about to handle an input. */
+  enter(input: "tick" | "message"): void {
+    this.#isTicking = input === "tick";
+    this.#currentCall[0] = this.#calls += 1;
+  }
+
+  /** Records that a robot has handled its input, or has crashed. */
+  leave(robot: number, isIdle: boolean): void {
+    this.#currentCall[0] = 0;
+    this.#idleCount += Number(isIdle) - this.#idle[robot]!;
+    this.#idle[robot] = Number(isIdle);
+  }
+
+  /** Records that the robots are doing more than replying to each other. */
+  recordProgress(): void {
+    this.#replies = 0;
+    this.#inFlightMax = 0;
+  }
+
+  /** @throws ProtocolError if the message is part of a storm. */
+  recordSend(name: string): void {
+    const { size, namedBytes } = this.#inFlight;
+    this.messagesByName.set(name, (this.messagesByName.get(name) ?? 0) + 1);
+    if (namedBytes > this.#bytesMax) {
+      throw new ProtocolError(
+        `message storm: ${formatThousands(size)} messages are in flight at once; forward only new words, or use a sparser --topology`,
+      );
+    }
+    if (this.#isTicking) return this.recordProgress();
+    this.#inFlightMax = Math.max(this.#inFlightMax, size + 1);
+    const repliesMax =
+      REPLIES_PER_MESSAGE_MAX * this.#inFlightMax + REPLIES_PER_ROBOT_MAX * this.#idle.length;
+    if ((this.#replies += 1) <= repliesMax) return;
+    throw new ProtocolError(
+      `message storm: onMessage has sent ${formatThousands(repliesMax)} messages in a row, and no robot has learned a word from them`,
+    );
+  }
+}
