@@ -7,11 +7,17 @@ import type { FaultPlan } from "../lib/faults/plan.ts";
 import type { LogLevel } from "../lib/platform/logger.ts";
 import type { RunName } from "../robots/redis/keys.ts";
 import type { RunConfig } from "../robots/redis/run_config.ts";
+import type { TopologyChoice } from "../lib/topology.ts";
+import type { ProtocolSource } from "../robots/protocols/compile.ts";
 
-export interface RunOptions extends Omit<RunConfig, "version" | "secret" | "copies"> {
+export interface RunOptions extends Omit<RunConfig, "version" | "secret" | "copies" | "topology"> {
   readonly run: RunName;
   readonly copies: number;
   readonly secret: Uint8Array;
+  /** @default the complete graph */
+  readonly topology?: TopologyChoice | undefined;
+  /** The code of `protocol`, if that is a file. It is never stored in Redis. */
+  readonly protocolSource?: ProtocolSource | undefined;
   /** Settings that the user left open. A replacement coordinator takes them from the run. */
   readonly automatic?: readonly (keyof RunConfig)[];
   /** Fault rules from the flags, followed by those from the plan file. */

@@ -171,6 +171,8 @@ export interface Occurrence {
   readonly count?: number;
   /** ID of the message that the event refers to. */
   readonly messageId?: string | undefined;
+  /** The name of the message. Events with different names are not aggregated. */
+  readonly messageName?: string | undefined;
   /** The words that the message carried. */
   readonly words?: WordSet | undefined;
   /** The remote robot involved. */
@@ -213,7 +215,9 @@ export class EventBuffer {
   /** Records an occurrence of `kind` at `atMs`, in milliseconds on the local clock. */
   add(kind: EventKind, atMs: number, occurrence: Occurrence = {}): void {
     const { count = 1, messageId, peer, key: written, payload, reason, alone, fields } = occurrence;
-    const key = reason === undefined ? kind : `${kind}: ${reason}`;
+    const { messageName } = occurrence;
+    const detail = reason ?? messageName;
+    const key = detail === undefined ? kind : `${kind}: ${detail}`;
     let event = alone ? undefined : this.#aggregated.get(key);
     const isFull = messageId !== undefined && event?.messageIds?.length === SAMPLES_MAX;
     if (event === undefined || (isFull && this.#events.length < this.#detailedEventsMax)) {
@@ -227,6 +231,7 @@ export class EventBuffer {
         seq: this.#seq,
       };
       if (reason !== undefined) event.reason = reason;
+      if (messageName !== undefined) event.messageName = messageName;
       this.#events.push(event);
       if (!alone) this.#aggregated.set(key, event);
     }

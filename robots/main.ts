@@ -39,6 +39,7 @@ import {
   SETTINGS_VARIABLE,
 } from "./process/host_protocol.ts";
 import { isProgramError } from "../lib/errors.ts";
+import type { ProtocolSource } from "./protocols/compile.ts";
 
 /** How long to wait for Redis at startup, so that the robot survives a short outage. */
 const READY_TIMEOUT_MS = 30_000;
@@ -51,8 +52,10 @@ async function main(): Promise<number> {
   const commands = connect(redisUrl, { role: "commands", name: `hearsay-${robot}`, onError });
   const blocking = connect(redisUrl, { role: "blocking", name: `hearsay-${robot}-inbox`, onError });
   const backlog: ChildCommand[] = [];
+  const source = Promise.withResolvers<ProtocolSource>();
   const enqueue = (message: ChildCommand): void => {
-    if (message.command !== "tick") backlog.push(message);
+    if (message.command === "protocol") source.resolve(message.source);
+    else if (message.command !== "tick") backlog.push(message);
   };
   process.on("message", enqueue);
   try {
@@ -60,7 +63,8 @@ async function main(): Promise<number> {
       whenReady(commands, READY_TIMEOUT_MS),
       whenReady(blocking, READY_TIMEOUT_MS),
     ]);
-    const options = { group: robot, generation, host, dir, logger };
+    const protocolSource = settings.hasProtocolFile ? await source.promise : undefined;
+    const options = { group: robot, generation, host, dir, logger, protocolSource };
     const group = await retryFor(READY_TIMEOUT_MS, () => {
       return RobotGroup.load({
         ...options,
@@ -119,7 +123,7 @@ function dispatch(group: RobotGroup, message: ChildCommand): void {
   if (message.command === "tick") group.tick();
   else if (message.command === "poll") void group.poll();
   else if (message.command === "stop") group.stop();
-  else group.execute(message);
+  else if (message.command !== "protocol") group.execute(message);
 }
 
 process.on("disconnect", () => process.exit(EXIT_FAILED));

@@ -93,9 +93,12 @@ function plainMessage(bytes: Uint8Array, codec: SecretCodec) {
   return {
     id: messageId(head),
     ...head,
-    ...(summary !== undefined && {
-      summary: { wordCount: summary.size, count: summary.count, known: [...summary.values()] },
-    }),
+    // In a named message, the protocol decides what the set of words means.
+    ...(summary && head.name !== undefined && { indexes: [...summary.values()] }),
+    ...(summary &&
+      head.name === undefined && {
+        summary: { wordCount: summary.size, count: summary.count, known: [...summary.values()] },
+      }),
     ...(update !== undefined && {
       update: update.map(({ index, value }): PlainWord => ({ index, ...textOrHex(value) })),
     }),

@@ -45,7 +45,7 @@ export function describeRecord(record: StreamRecord, robot = ""): string[] {
   const fields =
     to === undefined
       ? { from, ...(text && { text }), kinds, ids }
-      : { from, to: names.join(" ") + more };
+      : { from, ...(text && { text }), to: names.join(" ") + more };
   const details = Object.entries(fields).map(
     ([name, value]) => `${name} ${printable(value) || "-"}`,
   );
@@ -59,10 +59,19 @@ function describeMessage(message: PlainMessage): string[] {
   const { id, generation, seq, lamport, wantsUpdate, offersUpdate, summary, update } = message;
   const flags = [wantsUpdate && "wants an update", offersUpdate && "offers an update"];
   const lines = [
-    [id, `generation ${generation}`, `seq ${seq}`, `lamport ${lamport}`, ...flags]
+    [
+      id,
+      printable(message.name ?? ""),
+      `generation ${generation}`,
+      `seq ${seq}`,
+      `lamport ${lamport}`,
+      ...flags,
+    ]
       .filter(Boolean)
       .join("  "),
   ];
+  if (message.indexes !== undefined) lines.push(`  indexes  ${ranges(message.indexes) || "none"}`);
+  if (message.data !== undefined) lines.push(`  data     ${printable(message.data)}`);
   if (summary !== undefined) {
     const known = summary.count === 0 ? "" : `: ${ranges(summary.known)}`;
     lines.push(`  summary  ${summary.count} of ${summary.wordCount} words known${known}`);

@@ -30,9 +30,12 @@ import { robotsInPlan } from "../../lib/faults/plan.ts";
 import { describeFaults } from "../../lib/faults/describe.ts";
 import {
   addExperimentOptions,
+  checkSecretFits,
   copiesOf,
   type ExperimentFlags,
   findUnknownRobot,
+  gossipOf,
+  type GossipSetup,
   ROBOTS_MAX,
   secretOf,
 } from "../shared/experiment_options.ts";
@@ -60,6 +63,10 @@ import { durationArgument, formatDuration } from "../../lib/format.ts";
 import type { ListenOptions } from "../../ui/web/http_server.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 import { outlastOutage } from "../../robots/redis/errors.ts";
+import { splitSecret } from "../../coordinator/lifecycle/shares.ts";
+import { buildGraph, formatTopology } from "../../lib/topology.ts";
+import { formatProtocol } from "../../robots/protocols/choice.ts";
+import { PROTOCOL_INBOX_MAX } from "../../robots/redis/run_config.ts";
 
 /**
  * How long to wait for Redis to accept connections. Redis may be starting in a container at the
@@ -204,8 +211,11 @@ async function perform(flags: Flags, command: Command): Promise<void> {
   const started = performance.now();
   const listen = pageAddress(flags, command);
   const again = flags.again === true || booleanFromEnv("HEARSAY_AGAIN");
-  const robots = await countRobots(flags, command);
-  const checked = await resolveOptions({ ...flags, robots, again });
+  const gossip = gossipOf(command, { ...flags, robots: await countRobots(flags, command) });
+  const { robots } = gossip;
+  const isInboxLimited = !gossip.protocol || command.getOptionValueSource("inboxMax") !== "default";
+  const inboxMax = isInboxLimited ? flags.inboxMax : PROTOCOL_INBOX_MAX;
+  const checked = await resolveOptions({ ...flags, robots, inboxMax, again }, gossip);
   const logsToStderr = command.getOptionValueSource("logLevel") !== "default";
   const options = {
     ...checked,
@@ -262,6 +272,11 @@ async function perform(flags: Flags, command: Command): Promise<void> {
         display.note(
           `${isAttached ? "attached to " : ""}run ${settings.run}, seed ${settings.seed}, ${redis.source}`,
         );
+        const { protocol, topology } = settings;
+        if (protocol ?? topology)
+          display.note(
+            `protocol ${formatProtocol(protocol)}, topology ${formatTopology(topology)}`,
+          );
         if (settings.robotsPerProcess !== flags.robotsPerProcess)
           display.note(describeLayout(settings));
         announceFaults(display, settings, !givesFaults(flags) && !settings.hasKeptFaults);
@@ -384,7 +399,10 @@ function throwUsageError(problem: string): never {
 }
 
 /** Validates the flags and applies defaults. @throws UserError (exit code 2) if they are invalid. */
-async function resolveOptions(flags: Flags & { readonly again: boolean }): Promise<RunOptions> {
+async function resolveOptions(
+  flags: Flags & { readonly again: boolean },
+  { protocol, source, topology }: GossipSetup,
+): Promise<RunOptions> {
   const { robots, hosted = robots, gossipMs } = flags;
   const copies = copiesOf(flags);
   if (hosted > robots) {
@@ -398,6 +416,11 @@ async function resolveOptions(flags: Flags & { readonly again: boolean }): Promi
     );
   }
   const { secret, chunkBytes } = secretOf(flags, DEFAULT_SECRET);
+  if (protocol !== undefined)
+    checkSecretFits(protocol, {
+      wordCount: splitSecret({ secret, chunkBytes }).length,
+      bytes: secret.length,
+    });
   const expectedHosts =
     flags.discover !== undefined && hosted === 0 ? await discoverHosts(flags.discover) : 0;
   const layout = chooseLayout({ ...flags, hosted, expectedHosts, secret, chunkBytes });
@@ -405,6 +428,7 @@ async function resolveOptions(flags: Flags & { readonly again: boolean }): Promi
     givesFaults(flags) ? flags : { ...flags, ...DEMONSTRATION_FAULTS },
   );
   if (hosted > 0 && !canPauseProcesses()) refuseProcessPauses(faults, layout, flags.hostName);
+  const seed = flags.seed ?? randomBytes(4).toString("hex");
   const run =
     flags.run ?? (`run-${currentTimestamp()}-${randomBytes(2).toString("hex")}` as RunName);
   return {
@@ -421,11 +445,14 @@ async function resolveOptions(flags: Flags & { readonly again: boolean }): Promi
       booleanFromEnv("HEARSAY_SHOW_SECRET"),
     copies,
     ...(flags.timeoutMs === undefined
-      ? defaultTimeouts({ ...flags, ...layout }, secret.length)
+      ? defaultTimeouts({ ...flags, ...layout }, secret.length, buildGraph(topology, robots, seed))
       : { timeoutMs: flags.timeoutMs }),
     hosted,
     directory: flags.again ? repeatDirectoryName(run) : undefined,
-    seed: flags.seed ?? randomBytes(4).toString("hex"),
+    seed,
+    protocol,
+    protocolSource: source,
+    topology,
     secret,
     chunkBytes,
     faults,

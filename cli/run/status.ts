@@ -25,6 +25,8 @@ import { jsonOption } from "../shared/shared_options.ts";
 import type { TextStyle } from "../../ui/terminal/line.ts";
 import type { Output } from "../../ui/terminal/terminal.ts";
 import { printText, printNotice } from "../../ui/terminal/wrap.ts";
+import { formatProtocol } from "../../robots/protocols/choice.ts";
+import { formatTopology } from "../../lib/topology.ts";
 
 interface Flags extends RunFlags {
   readonly json?: boolean;
@@ -167,11 +169,15 @@ function stateText({ state, isPaused, startedAtMs, cause, reason }: RunStatus): 
 }
 
 function configText({ config, robotsStarted, robotsComplete }: RunStatus): string {
-  const { secret } = config;
+  const { secret, protocol, topology } = config;
+  const gossip = protocol
+    ? `protocol ${printable(formatProtocol(protocol))}`
+    : `${config.exchange} with fanout ${config.fanout}`;
   return [
     `${pluralize(config.robots, "robot")} (${formatThousands(robotsStarted)} started, ${formatThousands(robotsComplete)} complete)`,
     `${pluralize(secret.wordCount, pieceName(config))} (${pluralize(secret.bytes, "byte")}), each given to ${pluralize(config.copies, "robot")}`,
-    `${config.exchange} with fanout ${config.fanout} every ${formatDuration(config.gossipMs)} (${config.ticks})`,
+    `${gossip} every ${formatDuration(config.gossipMs)} (${config.ticks})`,
+    ...(topology ? [`topology ${printable(formatTopology(topology))}`] : []),
     `quiet ${formatDuration(config.quietMs)}`,
     config.idleTimeoutMs === undefined
       ? `timeout ${formatDuration(config.timeoutMs)}`

@@ -53,7 +53,7 @@ export const ROBOTS_MAX = 10_000_000;
 
 const COPIES_DEFAULT = 2;
 
-const PROTOCOL_NAMES = [DEFAULT_PROTOCOL, ...Object.keys(BUILT_IN_PROTOCOLS)];
+export const PROTOCOL_NAMES = [DEFAULT_PROTOCOL, ...Object.keys(BUILT_IN_PROTOCOLS)];
 const TOPOLOGY_NAMES = ["complete", ...Object.keys(TOPOLOGY_DEFAULTS)];
 
 /** Room for about ten million edges. Parsing them takes several times as much memory. */

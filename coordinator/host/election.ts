@@ -48,6 +48,8 @@ export interface ElectionOptions {
   readonly hostName: string;
   /** The directory for the results of runs. */
   readonly dir: string;
+  /** The value of `--protocol`. */
+  readonly protocol?: string;
 }
 
 export class Election {
@@ -148,7 +150,7 @@ export class Election {
   }
 
   #spawnCoordinator(): ChildProcess {
-    const { redisUrl, run, hostName, dir } = this.#options;
+    const { redisUrl, run, hostName, dir, protocol } = this.#options;
     const args = ["run", "--run", run, "--again", "--hosted", "0", "--no-live"];
     return spawn(process.execPath, [join(PACKAGE_ROOT, "bin/hearsay.mjs"), ...args], {
       env: {
@@ -156,6 +158,7 @@ export class Election {
         HEARSAY_REDIS: redisUrl,
         HEARSAY_RUNS_DIR: dir,
         HEARSAY_HOST_NAME: hostName,
+        ...(protocol && { HEARSAY_PROTOCOL: protocol }),
         HEARSAY_LEASE_HOLDER: this.#holder,
       },
       stdio: ["ignore", "inherit", "inherit"],

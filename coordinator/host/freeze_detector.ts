@@ -18,6 +18,12 @@ import { HEARTBEAT_MS } from "../../robots/process/host_protocol.ts";
  */
 export const FROZEN_MS = 10_000;
 
+/**
+ * CPU time after which a single robot's protocol is stuck. It is below `FROZEN_MS`, because all
+ * robots usually enter the same loop, and then share the cores.
+ */
+const SPINNING_MS = 3000;
+
 /** A group of more robots than this may block its event loop for proportionally longer. */
 const ROBOTS_PER_FROZEN_PERIOD = 100_000;
 
@@ -35,9 +41,12 @@ export type ProcessActivity =
 export class FreezeDetector {
   readonly #readActivity: () => ProcessActivity;
   readonly #frozenMs: number;
+  readonly #spinningMs: number;
   /** The silence counted so far, or `undefined` if there was a reset since the previous check. */
   #silentMs: number | undefined;
   #cpuMs: number | undefined;
+  /** The part of the silence in which the process is known to have computed. */
+  #busyMs = 0;
 
   /**
    * @param readActivity Called only while the process is silent.
@@ -45,12 +54,20 @@ export class FreezeDetector {
    */
   constructor(readActivity: () => ProcessActivity, robots = 1) {
     this.#frozenMs = FROZEN_MS * Math.max(1, robots / ROBOTS_PER_FROZEN_PERIOD);
+    this.#spinningMs = robots === 1 ? SPINNING_MS : this.#frozenMs;
     this.#readActivity = readActivity;
+  }
+
+  /** Whether the silence is due to a computation that does not end, as far as that can be told. */
+  get isSpinning(): boolean {
+    if (this.#cpuMs === undefined) return (this.#silentMs ?? 0) >= this.#frozenMs;
+    return this.#busyMs >= this.#spinningMs;
   }
 
   /** Records a heartbeat, or that the process has a reason to be silent. */
   reset(): void {
     this.#silentMs = this.#cpuMs = undefined;
+    this.#busyMs = 0;
   }
 
   /** Returns whether the process is frozen. Call it every `HEARTBEAT_MS`; late calls are harmless. */
@@ -67,6 +84,7 @@ export class FreezeDetector {
     const { state, cpuMs } = activity;
     const usedMs = cpuMs - (this.#cpuMs ?? cpuMs);
     this.#cpuMs = cpuMs;
+    this.#busyMs += usedMs;
     // R means running or waiting for a core. D means waiting for a disk, as a process does when
     // it is swapping, but also when its file system hangs.
     const isWorking = state === "R" || (state === "D" && usedMs > 0);

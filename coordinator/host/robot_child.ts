@@ -19,6 +19,7 @@ import {
 import { robotProgram } from "./robot_program.ts";
 import { groupSize } from "../../robots/redis/robot_groups.ts";
 import { parseRedisUrl } from "../../robots/redis/url.ts";
+import type { ProtocolSource } from "../../robots/protocols/compile.ts";
 
 /** How much of the end of stderr is kept. Node's report of a crash takes a few kilobytes. */
 const STDERR_CHARS_MAX = 16_384;
@@ -32,6 +33,7 @@ const OUTPUT_TIMEOUT_MS = 500;
 export interface RobotChildOptions {
   /** File descriptor for the robot's logs. */
   readonly logFd: number;
+  readonly protocolSource?: ProtocolSource | undefined;
   /** Called when the process has loaded the run and started its robots. */
   readonly onJoined: () => void;
   /** Called repeatedly while an error keeps a live process from starting its robots. */
@@ -46,6 +48,8 @@ export interface ChildExit {
   readonly uptimeMs: number;
   /** Whether the process was killed because it had stopped sending heartbeats. */
   readonly wasFrozen: boolean;
+  /** Whether it was frozen because it kept computing while it ran a user's protocol. */
+  readonly wasSpinning?: boolean;
   /** Whether the process killed itself because the fault plan said so. */
   readonly wasInjected: boolean;
   /** The error that ended the process, if it is known. */
@@ -63,6 +67,7 @@ export class RobotChild {
   readonly #freeze: FreezeDetector;
   #hasJoined = false;
   #wasFrozen = false;
+  #wasSpinning = false;
   #wasInjected = false;
   #startErrors = 0;
   #error: string | undefined;
@@ -80,11 +85,14 @@ export class RobotChild {
     const { args, env } = robotProgram(groupSize(settings.robot));
     // Node parses these certificates at startup, which can take a tenth of a robot's processor time.
     const unused = parseRedisUrl(settings.redisUrl).tls ? {} : { NODE_EXTRA_CA_CERTS: undefined };
+    const source = options.protocolSource;
+    const json = JSON.stringify({ ...settings, ...(source && { hasProtocolFile: true }) });
     this.#process = spawn(process.execPath, args, {
-      env: { ...process.env, ...env, ...unused, [SETTINGS_VARIABLE]: JSON.stringify(settings) },
+      env: { ...process.env, ...env, ...unused, [SETTINGS_VARIABLE]: json },
       stdio: ["ignore", options.logFd, "pipe", "ipc"],
     });
     this.pid = this.#process.pid ?? 0;
+    if (source) this.#send({ command: "protocol", source });
     this.#process.on("message", (message: ChildMessage) => this.#onMessage(message));
     this.#process.stderr?.setEncoding("utf8").on("data", (text: string) => {
       this.#stderr = (this.#stderr + text).slice(-STDERR_CHARS_MAX);
@@ -104,6 +112,7 @@ export class RobotChild {
           signal,
           uptimeMs,
           wasFrozen: this.#wasFrozen,
+          wasSpinning: this.#wasSpinning,
           wasInjected: this.#wasInjected,
           error: error || undefined,
         });
@@ -188,7 +197,10 @@ export class RobotChild {
 
   #killIfFrozen(): void {
     if (this.#pause !== undefined) this.#freeze.reset();
-    if (!this.#freeze.check()) return;
+    const isFrozen = this.#freeze.check();
+    const runsUserCode = this.#hasJoined && this.#options.protocolSource !== undefined;
+    this.#wasSpinning ||= runsUserCode && this.#freeze.isSpinning;
+    if (!isFrozen && !this.#wasSpinning) return;
     this.#wasFrozen = true;
     this.kill();
   }

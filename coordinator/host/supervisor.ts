@@ -30,6 +30,7 @@ import { type RobotFailureKind, RobotFailures } from "../policy/robot_failures.t
 import { Leases } from "./leases.ts";
 import { cannotPauseMessage } from "./pause.ts";
 import { type ChildExit, describeExit, RobotChild, summarizeError } from "./robot_child.ts";
+import type { ProtocolSource } from "../../robots/protocols/compile.ts";
 
 export interface RobotSupervisorOptions {
   readonly redisUrl: string;
@@ -37,6 +38,8 @@ export interface RobotSupervisorOptions {
   readonly name: string;
   /** Called when a robot process has loaded. */
   readonly onJoined?: (robot: RobotId, generation: number) => void;
+  /** This machine's copy of the run's protocol, if that is a file. */
+  readonly protocolSource?: ProtocolSource | undefined;
   /** Results directory. */
   readonly dir: string;
   readonly logger: Logger;
@@ -237,6 +240,7 @@ export class RobotSupervisor {
     const settings = { redisUrl, run, runId, robot, generation, host: name, dir, logLevel };
     const child = new RobotChild(settings, {
       logFd: stderr === "inherit" ? 2 : stderr,
+      protocolSource: this.#options.protocolSource,
       onJoined: () => {
         this.#failures.joined(robot);
         this.#options.onJoined?.(robot, generation);
@@ -279,6 +283,11 @@ export class RobotSupervisor {
     const hasFailedToStart = hasCrashed && !child.hasJoined;
     const next = this.robots.exited(record, hasFailedToStart ? 0 : uptimeMs);
     if (next === undefined) return;
+    if (exit.wasSpinning) {
+      const reason = `${robot} stopped responding while running ${this.#options.protocolSource?.name}; look for an endless loop in the protocol`;
+      await this.#store.end({ cause: "protocol-error", reason });
+      return this.#host.onAttemptOver();
+    }
     const cause = isMoving ? "moved to balance the hosts" : describeExit(exit);
     this.#startReasons.set(robot, cause);
     // These crashes would happen on any machine.

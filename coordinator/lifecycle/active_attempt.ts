@@ -152,6 +152,7 @@ function createHost(context: RunContext): Host | undefined {
     logger,
     logLevel,
     stderr,
+    protocolSource: options.protocolSource,
   });
 }
 

@@ -30,6 +30,8 @@ const SETTING_NAMES: Record<keyof RunConfig, string | undefined> = {
   timeoutMs: "--timeout",
   idleTimeoutMs: "--timeout",
   inboxMax: "--inbox-max",
+  protocol: "--protocol",
+  topology: "--topology",
   exchange: "--exchange",
   fanout: "--fanout",
   ticks: "--ticks",
@@ -78,8 +80,21 @@ export function adoptSettings(options: RunOptions, config: RunConfig): RunOption
 
 /** Names the settings, such as `--robots`, that keep a coordinator from attaching to a run. */
 export function conflictingSettings(options: RunOptions, config: RunConfig): string[] {
-  const own = createRunConfig(adoptSettings(options, config), config.secret.wordCount);
+  const own = withoutPaths(
+    createRunConfig(adoptSettings(options, config), config.secret.wordCount),
+  );
+  const stored = withoutPaths(config);
   const settings = Object.keys(SETTING_NAMES) as (keyof RunConfig)[];
-  const different = settings.filter((name) => !isDeepStrictEqual(own[name], config[name]));
+  const different = settings.filter((name) => !isDeepStrictEqual(own[name], stored[name]));
   return [...new Set(different.flatMap((name) => SETTING_NAMES[name] ?? []))];
+}
+
+/** Leaves only the digests to identify files, because their paths may differ between machines. */
+function withoutPaths(config: RunConfig): RunConfig {
+  const { protocol, topology } = config;
+  return {
+    ...config,
+    protocol: protocol && { ...protocol, name: protocol.sha256 ?? protocol.name, sha256: "" },
+    topology: topology?.name === "file" ? { ...topology, file: "" } : topology,
+  };
 }

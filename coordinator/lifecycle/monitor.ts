@@ -21,13 +21,15 @@ import { findVanished, Liveness } from "../progress/liveness.ts";
 import { ObstacleDetector, type SupervisionState } from "../progress/obstacles.ts";
 import { HostLiveness } from "../policy/host_liveness.ts";
 import { Backlogs } from "../progress/backlogs.ts";
-import { describeAbsent, explainTimeout, STOPPED } from "../results/run_result.ts";
+import { describeAbsent, explainDieOut, explainTimeout, STOPPED } from "../results/run_result.ts";
 import { RunTally } from "../progress/run_tally.ts";
 import { RejectionDetector } from "./rejection_detector.ts";
 import type { RunContext } from "./setup.ts";
 import { ignoreOutage, ignoreUnusableKey, NOT_RESPONDING } from "../../robots/redis/errors.ts";
 import { runDeadlineMs } from "../policy/run_deadline.ts";
 import type { RunDescription, RunStartup } from "../../robots/redis/run_store.ts";
+import { DieOutDetector } from "../progress/die_out.ts";
+import type { DieOut } from "../../lib/measurements.ts";
 
 const POLL_MS = 100;
 
@@ -72,6 +74,8 @@ export class RunMonitor {
   readonly #reader: MonitorSources["reader"];
   readonly #backlogs: Backlogs | undefined;
   readonly #liveness: Liveness;
+  /** Anti-entropy never stops gossiping, so it has no detector. */
+  readonly #dieOutDetector: DieOutDetector | undefined;
   readonly #hosts = new HostLiveness(LEASE_MS);
   /**
    * The clock for host heartbeats, which advances only with each check. A stall of this process also
@@ -112,6 +116,7 @@ export class RunMonitor {
     this.#context = context;
     this.#liveness = new Liveness(store, this.tally);
     const { config, shares } = context;
+    this.#dieOutDetector = config.protocol && new DieOutDetector(store, config);
     this.#obstacles =
       sources?.obstacles ??
       new ObstacleDetector({ run: store.run, config, tally: this.tally, shares });
@@ -126,6 +131,10 @@ export class RunMonitor {
   /** Time zero on the `monotonicNowMs` clock, once a host has set it. It may be slightly ahead. */
   get startedAtMs(): number | undefined {
     return this.#startedAtMs;
+  }
+
+  get diedOut(): DieOut | null {
+    return this.#dieOutDetector?.dieOut ?? null;
   }
 
   get startup(): RunStartup | undefined {
@@ -153,6 +162,7 @@ export class RunMonitor {
     let first: HearsayEvent | undefined;
     const untilMs = monotonicNowMs();
     const { termination } = this.#context;
+    await termination.retry(async () => this.#dieOutDetector?.resume());
     while (!termination.isOver) {
       const events = await termination.retry(() => this.#reader.read(1));
       for (const event of events) this.#apply(event);
@@ -195,6 +205,7 @@ export class RunMonitor {
         await this.#checkSupervision().catch(ignoreOutage);
         await this.#checkWinner().catch(ignoreOutage);
       }
+      if (run?.state === "running") await this.#checkDieOut().catch(ignoreOutage);
       const nowMs = monotonicNowMs();
       if (run === undefined || nowMs - polledAtMs >= CATCH_UP_MS) this.#behindAtMs = nowMs;
       if (!this.#hasTimedOut(nowMs) || termination.isOver) continue;
@@ -299,6 +310,15 @@ export class RunMonitor {
       this.#reportedObstacle = report;
     }
     if (isFatal) this.#context.termination.settle({ cause: "hopeless", reason });
+  }
+
+  /** Ends the run if gossip has died out, unless a robot can still win. */
+  async #checkDieOut(): Promise<void> {
+    const dieOut = await this.#dieOutDetector?.check();
+    if (dieOut === undefined) return;
+    const { config, termination } = this.#context;
+    const loss = dieOut.robotsComplete > 0 ? "; the winner lost the secret in a crash" : "";
+    termination.settle({ cause: "died-out", reason: explainDieOut(dieOut, config) + loss });
   }
 
   /** Ends the run if the winner has written its file, and has since died or frozen. */

@@ -35,6 +35,7 @@ import type { RunOptions } from "../options.ts";
 import { RunDirectory } from "../results/run_directory.ts";
 import { createRunConfig, createShares, splitSecret } from "./shares.ts";
 import { explainError, ignoreAttemptOver, ignoreOutage } from "../../robots/redis/errors.ts";
+import { writeEdges } from "../../robots/redis/stored_topology.ts";
 
 /** How long to wait for the expected hosts. Containers can be slow to start on a busy machine. */
 const HOSTS_TIMEOUT_MS = 30_000;
@@ -242,6 +243,11 @@ export async function distribute(context: RunContext): Promise<void> {
     await waitForHosts(context, isCanceled);
     if (context.inheritedFaults === undefined && !(await retry(() => store.isReplaced())))
       await retry(() => store.faults.set(options.faults));
+    await writeEdges(store, options.topology, {
+      retry,
+      isCanceled,
+      onProgress: (progress) => display.note(`storing the edge list in Redis: ${progress}`),
+    });
     await store.shares.write(shares, {
       retry,
       isCanceled,

@@ -15,6 +15,7 @@ import type { RunOptions } from "../options.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { VERSION } from "../../lib/platform/version.ts";
 import { sha256 } from "../../lib/storage/write_atomically.ts";
+import { toStoredTopology } from "../../robots/redis/stored_topology.ts";
 
 /** Size above which a secret is split into chunks, because the overhead per word would dominate. */
 const WORD_SPLIT_BYTES_MAX = 64 * 1024;
@@ -74,6 +75,8 @@ export function createRunConfig(options: RunOptions, wordCount: number): RunConf
     timeoutMs,
     idleTimeoutMs: options.idleTimeoutMs,
     inboxMax,
+    protocol: options.protocol,
+    topology: toStoredTopology(options.topology),
     exchange,
     fanout,
     ticks,

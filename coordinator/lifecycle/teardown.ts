@@ -32,6 +32,7 @@ export async function writeResults(attempt: ActiveAttempt): Promise<RunOutcome> 
   // The winner may have been restarted here after it wrote its file on another host.
   const isWinnerHere = written?.host === options.hostName && attempt.isHostedHere(written.robot);
   const collected = written && (await collectResult(context, written, isWinnerHere));
+  const firstEnd = context.termination.end;
   const ending: RunEnding = {
     tally,
     end,
@@ -40,6 +41,11 @@ export async function writeResults(attempt: ActiveAttempt): Promise<RunOutcome> 
     lostAttempts,
     run: options.run,
     seed: config.seed,
+    protocol: config.protocol,
+    topology: config.topology,
+    waitForAll: config.waitForAll,
+    diedOut: attempt.monitor.diedOut,
+    protocolError: firstEnd?.cause === "protocol-error" ? firstEnd.reason : undefined,
     faults: describeFaults(report.faults, config.killEveryMs),
     robots: config.robots,
     gossipMs: config.gossipMs,

@@ -7,6 +7,7 @@
 import { groupCount, type GroupLayout } from "../../robots/redis/robot_groups.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import { formatGigabytes, formatThousands, pluralize } from "../../lib/format.ts";
+import type { Graph } from "../../lib/topology.ts";
 
 /** Measured private memory of a process with one robot and a small secret. */
 const PROCESS_BYTES = 35e6;
@@ -149,8 +150,11 @@ const TIMEOUT_MS_MIN = 60_000;
 const TIMEOUT_MS_PER_ROBOT = 5;
 const TIMEOUT_MS_PER_PROCESS = 2000;
 
-/** Gossip rounds allowed. Even a million robots need fewer than 30. */
+/** Gossip rounds allowed. On the complete graph, even a million robots need fewer than 30. */
 const TIMEOUT_ROUNDS = 100;
+
+/** A robot with d neighbors fails to pick a given one in 10d rounds with a probability of e^-10. */
+const TIMEOUT_ROUNDS_PER_NEIGHBOR = 10;
 
 /** Slowest rates that the timeout covers: 0.2 Mbit/s for all robots, and 8 KiB per round. */
 const TRANSFER_BYTES_PER_MS = 25;
@@ -166,14 +170,23 @@ const TRANSFER_MINUTES_MAX = 24 * 60;
 export function defaultTimeouts(
   run: GroupLayout & Pick<RunConfig, "gossipMs" | "quietMs">,
   secretBytes: number,
+  graph?: Graph,
 ): { timeoutMs: number; idleTimeoutMs: number } {
   const workMs = run.robots * TIMEOUT_MS_PER_ROBOT + groupCount(run) * TIMEOUT_MS_PER_PROCESS;
   // A robot that restarts waits for the quiet period again, even if it had already won.
   const idleTimeoutMs = Math.max(
     TIMEOUT_MS_MIN,
-    workMs + TIMEOUT_ROUNDS * run.gossipMs + 2 * run.quietMs,
+    workMs + idleRounds(graph) * run.gossipMs + 2 * run.quietMs,
   );
   const msPerByte = run.robots / TRANSFER_BYTES_PER_MS + run.gossipMs / TRANSFER_BYTES_PER_ROUND;
   const minutes = Math.min(Math.round((secretBytes * msPerByte) / 60_000), TRANSFER_MINUTES_MAX);
   return { timeoutMs: idleTimeoutMs + minutes * 60_000, idleTimeoutMs };
+}
+
+/** Returns the rounds that may pass without progress, as a word waits to cross a particular edge. */
+function idleRounds(graph: Graph | undefined): number {
+  let degreeMax = 0;
+  for (let node = 0; graph && node < graph.size; node++)
+    degreeMax = Math.max(degreeMax, graph.degree(node));
+  return Math.max(TIMEOUT_ROUNDS, TIMEOUT_ROUNDS_PER_NEIGHBOR * degreeMax);
 }

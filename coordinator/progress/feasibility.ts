@@ -36,7 +36,9 @@ export function explainInfeasibility(
   // With few words or many copies, a robot may start with the whole secret.
   const completeAtStart = robots * (copies / robots) ** secret.wordCount;
   const isSplit = copies === 1 ? secret.wordCount > 1 : completeAtStart < EXPECTED_WINS_MIN;
-  const needsGossip = copies < robots && (waitForAll === true || isSplit);
+  // If gossip dies out, a robot wins without waiting for the others.
+  const needsAll = waitForAll === true && config.protocol?.promisesConvergence !== false;
+  const needsGossip = copies < robots && (needsAll || isSplit);
   const permanent = rules.filter(
     (rule) =>
       !rule.afterMs &&
@@ -52,8 +54,10 @@ export function explainInfeasibility(
     (sum, rule) => sum + (needsGossip && rule.kind === "delay" ? rule.delayMs : 0),
     0,
   );
-  // A summary precedes each update, and a robot notices the end of its quiet period on a tick.
-  const gossipingMs = needsGossip ? gossipMs + 2 * delayMs : 0;
+  // In anti-entropy, a summary precedes each update. Another protocol may send words at once.
+  const exchangeMs = config.protocol ? delayMs : gossipMs + 2 * delayMs;
+  // A robot notices the end of its quiet period on a tick.
+  const gossipingMs = needsGossip ? exchangeMs : 0;
   if (gossipingMs + Math.max(quietMs, gossipMs) >= timeoutMs) {
     const delay = delayMs > 0 ? `, a delay of ${durationArgument(delayMs)}` : "";
     return `no robot is likely to win: ${timeout} is too short for ${interval}${delay} and ${quiet}`;

@@ -118,6 +118,9 @@ export class ObstacleDetector {
     }
     const isBlocked = config.waitForAll ? tally.complete < config.robots : tally.complete === 0;
     if (!isStalled || !isBlocked || tally.missing > 0) return undefined;
+    // On a sparse graph, a robot without words of its own may be the only path between others.
+    if (config.topology !== undefined && absent.length > 0)
+      return this.#waitForHost(absent, "the other robots have stopped learning words", supervision);
     const transfer = describeLoading(tally);
     if (transfer !== undefined) return { cause: "no-progress", reason: transfer, isFatal: false };
     const faults = plan.rules.map(describeRule).join("; ") || "none";

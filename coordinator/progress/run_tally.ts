@@ -86,6 +86,8 @@ export class RunTally {
     corrupted: 0,
     rejected: 0,
   };
+  /** Number of messages sent under each name. Anti-entropy does not name its messages. */
+  readonly messagesByName = new Map<string, number>();
   /** State of each process, keyed by the name of its robot or group. */
   readonly robots = new Map<string, RobotTally>();
   /** Maps each fault rule's description to the number of times the rule fired. */
@@ -210,6 +212,7 @@ export class RunTally {
       case "sent":
         this.messages.sent += count;
         this.payloadMessages += event.payloads ?? 0;
+        if (event.messageName) increment(this.messagesByName, event.messageName, count);
         break;
       case "received":
         this.messages.delivered += count;
@@ -383,7 +386,7 @@ export class RunTally {
   }
 
   #fire({ reason }: HearsayEvent, count: number): void {
-    if (reason) this.fired.set(reason, (this.fired.get(reason) ?? 0) + count);
+    if (reason) increment(this.fired, reason, count);
   }
 
   #recordWarning(event: HearsayEvent): void {
@@ -413,4 +416,8 @@ export class RunTally {
       sha256: sha256 ?? "",
     };
   }
+}
+
+function increment(counts: Map<string, number>, key: string, count: number): void {
+  counts.set(key, (counts.get(key) ?? 0) + count);
 }

@@ -4,17 +4,26 @@
  * @module
  */
 import {
+  describeDieOut,
   describeNonconvergence,
   describeOverload,
   describeReading,
+  type DieOut,
   type GossipMeasurements,
 } from "../../lib/measurements.ts";
 import { describeDown, formatRobotCount } from "../progress/progress_text.ts";
 import type { MessageCounts, RunTally } from "../progress/run_tally.ts";
-import type { LostAttempt, RunEnd, SecretManifest } from "../../robots/redis/run_config.ts";
+import type {
+  LostAttempt,
+  RunConfig,
+  RunEnd,
+  SecretManifest,
+} from "../../robots/redis/run_config.ts";
 import { groupSize } from "../../robots/redis/robot_groups.ts";
 import type { RunStartup } from "../../robots/redis/run_store.ts";
 import { formatDuration, formatList, pluralize } from "../../lib/format.ts";
+import { formatProtocol } from "../../robots/protocols/choice.ts";
+import { formatTopology } from "../../lib/topology.ts";
 
 /** The outcome of a run that the user has stopped. */
 export const STOPPED: RunEnd = { cause: "stopped", reason: "stopped before any robot won" };
@@ -26,6 +35,9 @@ export const STOPPED: RunEnd = { cause: "stopped", reason: "stopped before any r
 export interface RunResult {
   readonly run: string;
   readonly seed: string;
+  /** The values of `--protocol` and `--topology`, with their parameters. */
+  readonly protocol: string;
+  readonly topology: string;
   /** Descriptions of the faults with which the attempt started. */
   readonly faults: readonly string[];
   /** Number of robots configured with `--robots`. */
@@ -56,7 +68,11 @@ export interface RunResult {
   readonly measurements: GossipMeasurements | null;
   /** How the robots fell behind the gossip interval, or null if they kept up. */
   readonly overload: string | null;
+  /** The coverage if gossip died out before it had reached every robot, or else null. */
+  readonly diedOut: DieOut | null;
   readonly messages: MessageCounts;
+  /** Number of messages sent under each name. Anti-entropy does not name its messages. */
+  readonly messagesByName?: Readonly<Record<string, number>>;
   /** Number of sent messages that carried words of the secret. */
   readonly payloadMessages: number;
   readonly ticks: number;
@@ -78,7 +94,7 @@ export interface CollectedResult {
   readonly warnings: readonly string[];
 }
 
-export interface RunEnding {
+export interface RunEnding extends Pick<RunConfig, "protocol" | "topology" | "waitForAll"> {
   readonly run: string;
   readonly seed: string;
   readonly robots: number;
@@ -91,6 +107,10 @@ export interface RunEnding {
   readonly startup: RunStartup;
   readonly endedAtMs: number;
   readonly end: RunEnd;
+  /** @default null */
+  readonly diedOut?: DieOut | null;
+  /** An error of the protocol, even if a robot was already writing the file. */
+  readonly protocolError?: string | undefined;
   /** @default none */
   readonly lostAttempts?: readonly LostAttempt[];
   /** Whether the run was meant to continue until the user stopped it. @default false */
@@ -110,6 +130,8 @@ export function resultOf(ending: RunEnding): RunResult {
   return {
     run,
     seed,
+    protocol: formatProtocol(ending.protocol),
+    topology: formatTopology(ending.topology),
     faults: ending.faults ?? [],
     robots,
     robotsStarted: tally.started,
@@ -127,7 +149,11 @@ export function resultOf(ending: RunEnding): RunResult {
     convergedMs: measurements?.all?.timeMs ?? null,
     measurements,
     overload: measurements && explainOverload(measurements, ending),
+    diedOut: ending.diedOut ?? null,
     messages: { ...tally.messages },
+    ...(ending.protocol && {
+      messagesByName: Object.fromEntries([...tally.messagesByName].sort(([, a], [, b]) => b - a)),
+    }),
     payloadMessages: tally.payloadMessages,
     ticks: tally.ticks,
     restarts: tally.restarts,
@@ -159,10 +185,22 @@ function explainOverload(
 }
 
 /** Says when all robots had the secret, or why that is not known. */
-export function describeConvergence({ measurements, sha256 }: RunResult): string {
+export function describeConvergence({ measurements, sha256, diedOut, robots }: RunResult): string {
+  if (diedOut && !measurements?.all) return describeDieOut(diedOut, robots);
   if (measurements === null) return "unknown, as events were dropped before they could be counted";
   const { all } = measurements;
   return all ? describeReading(all) : describeNonconvergence(measurements, sha256 !== null);
+}
+
+/** Explains a failure in which gossip died out. */
+export function explainDieOut(
+  dieOut: DieOut,
+  { robots, protocol }: Pick<RunConfig, "robots" | "protocol">,
+): string {
+  const text = describeDieOut(dieOut, robots);
+  return protocol?.promisesConvergence
+    ? `${protocol.name} broke its promise to converge: ${text}`
+    : text;
 }
 
 /** Says why an attempt ended without an outcome. */
@@ -218,6 +256,9 @@ export function problemsOf(ending: RunEnding): string[] {
   const problems: string[] = [];
   const isExpected = ending.expectsStop === true && end.cause === "stopped";
   if (end.cause !== "won" && !isExpected) problems.push(end.reason);
+  else if (ending.protocolError !== undefined) problems.push(ending.protocolError);
+  else if (ending.diedOut && ending.waitForAll && ending.protocol?.promisesConvergence)
+    problems.push(explainDieOut(ending.diedOut, ending));
   if (tally.claims > 1 + (ending.deletedClaims ?? 0)) problems.push(describeClaims(tally));
   const { written } = tally;
   if (written === undefined) {

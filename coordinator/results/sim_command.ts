@@ -1,6 +1,6 @@
 /**
- * Builds the `hearsay sim` command for the experiment of a real run. The command needs no files,
- * and reveals only the size of the secret, so it can be shared and run on any machine.
+ * Builds the `hearsay sim` command for the experiment of a real run. The command reveals only the
+ * size of the secret, so it can be shared. It needs no files other than a protocol or an edge list.
  *
  * @module
  */
@@ -10,9 +10,11 @@ import { type FaultPlan, isOutageRule } from "../../lib/faults/plan.ts";
 import { restrictPlan } from "../../lib/faults/restrict_plan.ts";
 import { durationArgument } from "../../lib/format.ts";
 import { ownCommand } from "../../lib/platform/own_command.ts";
-import type { RunConfig } from "../../robots/redis/run_config.ts";
+import { PROTOCOL_INBOX_MAX, type RunConfig } from "../../robots/redis/run_config.ts";
 import { needsFlowControl } from "../../robots/secret/flow_control.ts";
 import { shellQuote } from "../../ui/terminal/printable.ts";
+import { formatProtocol } from "../../robots/protocols/choice.ts";
+import { formatTopology } from "../../lib/topology.ts";
 
 /** Longest quiet period or time limit to pass on. Virtual time ends after about an hour. */
 const DURATION_MS_MAX = 600_000;
@@ -24,23 +26,26 @@ export function simCommandOf(
   config: RunConfig,
   plan: FaultPlan,
 ): { readonly command: string; readonly caption: string } {
-  const { secret, quietMs, timeoutMs, killEveryMs } = config;
+  const { secret, quietMs, timeoutMs, killEveryMs, protocol, topology } = config;
   // Only the default time limits include an idle timeout.
   const hasTimeout = config.idleTimeoutMs === undefined;
   const restricted = restrictPlan(plan, config.robots);
   const flags: Flags = {
     seed: config.seed,
     robots: config.robots,
-    "robots-per-process": config.robotsPerProcess,
+    protocol: protocol && formatProtocol(protocol),
+    topology: topology && formatTopology(topology),
+    // Groups affect only the choice of peers in anti-entropy on the complete graph.
+    "robots-per-process": !protocol && !topology && config.robotsPerProcess,
     words: secret.wordCount,
     "chunk-bytes": Math.round(secret.bytes / secret.wordCount),
     copies: config.copies,
     "gossip-interval": durationArgument(config.gossipMs),
-    fanout: config.fanout,
-    exchange: config.exchange,
+    fanout: !protocol && config.fanout,
+    exchange: !protocol && config.exchange,
     "quiet-period": quietMs <= DURATION_MS_MAX && durationArgument(quietMs),
     timeout: hasTimeout && timeoutMs <= DURATION_MS_MAX && durationArgument(timeoutMs),
-    "inbox-max": config.inboxMax,
+    "inbox-max": !(protocol && config.inboxMax === PROTOCOL_INBOX_MAX) && config.inboxMax,
     "kill-every": killEveryMs !== undefined && durationArgument(killEveryMs),
     ...faultFlags(restricted),
   };

@@ -29,6 +29,8 @@ import {
 import { plainText } from "../../ui/terminal/text.ts";
 import { type RevealedWords, secretLines } from "./secret_lines.ts";
 import { robotLines, robotRows } from "./robot_rows.ts";
+import { formatProtocol } from "../../robots/protocols/choice.ts";
+import { formatTopology } from "../../lib/topology.ts";
 
 export interface FrameOptions extends SpreadOptions {
   /** Height of the terminal in lines. */
@@ -141,13 +143,17 @@ function titleLine(
 
 /** Renders as many of the settings as fit on one line. */
 function settingsLine({ config }: RunView, columns: number, { separator }: Glyphs): TerminalLine {
-  const { robots, exchange, gossipMs, fanout, copies, quietMs } = config;
+  const { robots, exchange, gossipMs, fanout, copies, quietMs, protocol, topology } = config;
+  const gossip = protocol
+    ? formatProtocol(protocol)
+    : `${exchange} with ${pluralize(fanout, "peer")}`;
   const parts = [
     pluralize(robots, "robot"),
-    `${exchange} with ${pluralize(fanout, "peer")} every ${formatDuration(gossipMs)}`,
+    `${gossip} every ${formatDuration(gossipMs)}`,
+    ...(topology ? [formatTopology(topology)] : []),
     `quiet ${formatDuration(quietMs)}`,
     `${copies} ${copies === 1 ? "copy" : "copies"} per ${pieceName(config)}`,
-  ].map((part) => span(part, "dim"));
+  ].map((part) => span(plainText(part), "dim"));
   return [span(" "), ...wrapItems(parts, columns - 1, separator)[0]!];
 }
 

@@ -110,6 +110,12 @@ export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs
       `${formatThousands(sent)} sent`,
       `${formatThousands(delivered)} delivered`,
     ]),
+    ...list(
+      "by name",
+      Object.entries(result.messagesByName ?? {}).map(
+        ([name, count]) => `${formatThousands(count)} ${name}`,
+      ),
+    ),
     ...list("faults", faults.length > 0 ? faults : ["none"]),
     ...list("robots", robots),
     ...list("health", health),

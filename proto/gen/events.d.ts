@@ -42,6 +42,7 @@ export namespace hearsay {
             batch: number;
             learned?: (hearsay.v1.WordSet.$Properties|null);
             histogram: number[];
+            messageName: string;
             static encode(m: hearsay.v1.Event.$Properties, w?: $protobuf.Writer): $protobuf.Writer;
             static decode(r: ($protobuf.Reader|Uint8Array), l?: number): hearsay.v1.Event & hearsay.v1.Event.$Shape;
         }
@@ -80,6 +81,7 @@ export namespace hearsay {
                 batch?: (number|null);
                 learned?: (hearsay.v1.WordSet.$Properties|null);
                 histogram?: (number[]|null);
+                messageName?: (string|null);
                 $unknowns?: Uint8Array[];
             }
             type $Shape = hearsay.v1.Event.$Properties;

@@ -63,6 +63,7 @@ export const hearsay = $root.hearsay = (() => {
              * @property {number|null} [batch] Event batch
              * @property {hearsay.v1.WordSet.$Properties|null} [learned] Event learned
              * @property {Array.<number>|null} [histogram] Event histogram
+             * @property {string|null} [messageName] Event messageName
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -358,6 +359,14 @@ export const hearsay = $root.hearsay = (() => {
             Event.prototype.histogram = $util.emptyArray;
 
             /**
+             * Event messageName.
+             * @member {string} messageName
+             * @memberof hearsay.v1.Event
+             * @instance
+             */
+            Event.prototype.messageName = "";
+
+            /**
              * Encodes the specified Event message. Does not implicitly {@link hearsay.v1.Event.verify|verify} messages.
              * @function encode
              * @memberof hearsay.v1.Event
@@ -448,6 +457,8 @@ export const hearsay = $root.hearsay = (() => {
                 if (m.histogram != null && m.histogram.length) {
                     w.uint32(/* id 33, wireType 2 =*/266).uint32s(m.histogram);
                 }
+                if (m.messageName != null && $Object.hasOwnProperty.call(m, "messageName") && m.messageName !== "")
+                    w.uint32(/* id 34, wireType 2 =*/274).string(m.messageName);
                 if (m.$unknowns != null && $Object.hasOwnProperty.call(m, "$unknowns"))
                     for (var i = 0; i < m.$unknowns.length; ++i)
                         w.raw(m.$unknowns[i]);
@@ -777,6 +788,15 @@ export const hearsay = $root.hearsay = (() => {
                             if (!(m.histogram && m.histogram.length))
                                 m.histogram = [];
                             m.histogram.push(r.uint32());
+                            continue;
+                        }
+                    case 34: {
+                            if (u !== 2)
+                                break;
+                            if ((v = r.stringVerify()).length)
+                                m.messageName = v;
+                            else
+                                delete m.messageName;
                             continue;
                         }
                     }

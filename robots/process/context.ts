@@ -7,6 +7,8 @@ import type { RobotId } from "../../lib/ids.ts";
 import type { Logger } from "../../lib/platform/logger.ts";
 import type { RunDescription, RunStore } from "../redis/run_store.ts";
 import type { EventReporter, RobotReporter } from "./event_reporter.ts";
+import type { Graph } from "../../lib/topology.ts";
+import type { ProtocolRunner } from "../protocols/runner.ts";
 
 /** The context of the whole process. */
 export interface GroupContext {
@@ -15,6 +17,10 @@ export interface GroupContext {
   readonly group: RobotId;
   /** The generation of the process. */
   readonly generation: number;
+  /** @default the complete graph */
+  readonly graph?: Graph | undefined;
+  /** @default anti-entropy */
+  readonly runner?: ProtocolRunner | undefined;
   readonly reporter: EventReporter;
   readonly logger: Logger;
   /** Tells the host that the fault plan is about to crash this process. */

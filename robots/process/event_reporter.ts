@@ -72,12 +72,19 @@ export class EventCounter {
   payloads = 0;
   readonly kind: EventKind;
   readonly reason: string | undefined;
+  readonly messageName: string | undefined;
   readonly #details: EventReporter | undefined;
 
   /** @param details Receives each occurrence with its message ID. A group only counts them. */
-  constructor(kind: EventKind, reason: string | undefined, details: EventReporter | undefined) {
+  constructor(
+    kind: EventKind,
+    reason: string | undefined,
+    details: EventReporter | undefined,
+    messageName?: string,
+  ) {
     this.kind = kind;
     this.reason = reason;
+    this.messageName = messageName;
     this.#details = details;
   }
 
@@ -95,7 +102,8 @@ export class EventCounter {
     const update = CONTENT_KINDS.has(this.kind) ? message?.update : undefined;
     const words = update && toWordSet(update.map(({ index }) => index));
     const about = message && peer && { messageId: messageId(message), peer, words };
-    this.#details.record(this.kind, { count, payload, reason: this.reason, ...about });
+    const { reason, messageName } = this;
+    this.#details.record(this.kind, { count, payload, reason, messageName, ...about });
   }
 }
 
@@ -153,11 +161,11 @@ export class EventReporter extends EventBuffer {
   }
 
   /** Returns the counter for a frequent event. */
-  counter(kind: EventKind, reason?: string): EventCounter {
-    const key = `${kind}: ${reason}`;
+  counter(kind: EventKind, reason?: string, messageName?: string): EventCounter {
+    const key = `${kind}: ${reason ?? messageName}`;
     const counter =
       this.#counters.get(key) ??
-      new EventCounter(kind, reason, this.#aggregates ? undefined : this);
+      new EventCounter(kind, reason, this.#aggregates ? undefined : this, messageName);
     this.#counters.set(key, counter);
     return counter;
   }
@@ -233,8 +241,8 @@ export class EventReporter extends EventBuffer {
 
   #collectCounters(): void {
     for (const counter of this.#counters.values()) {
-      const { kind, reason, count, payloads } = counter;
-      const occurrence = { count, reason, alone: true, fields: { payloads } };
+      const { kind, reason, messageName, count, payloads } = counter;
+      const occurrence = { count, reason, messageName, alone: true, fields: { payloads } };
       if (count > 0) this.add(kind, monotonicNowMs(), occurrence);
       counter.count = counter.payloads = 0;
     }

@@ -69,13 +69,15 @@ export class GroupClaimant {
   }
 
   async #pollBarrier(complete: number): Promise<void> {
-    const { group, reporter } = this.#context;
+    const { group, reporter, store, run } = this.#context;
     // Send the events first, so that observers count every robot before any robot claims.
     if (this.#waitsForAll && complete === groupSize(group)) await reporter.send();
     await this.#barrier.report(group, complete);
     // Check only when a robot is ready to claim, because others may die during its quiet period.
     if (!this.#waitsForAll || this.#candidates.size === 0) return;
-    this.#waitsForAll = !(await this.#barrier.isOpen());
+    // Once gossip has died out, the other robots will never be complete.
+    const hasDiedOut = run.config.protocol !== undefined && (await store.idle.dieOut()) !== null;
+    this.#waitsForAll = !hasDiedOut && !(await this.#barrier.isOpen());
   }
 
   #publishAs(instance: RobotInstance): void {

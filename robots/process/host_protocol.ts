@@ -6,6 +6,7 @@
 import type { RobotId } from "../../lib/ids.ts";
 import type { LogLevel } from "../../lib/platform/logger.ts";
 import type { RunName } from "../redis/keys.ts";
+import type { ProtocolSource } from "../protocols/compile.ts";
 
 /**
  * Environment variable that holds {@linkcode ChildSettings} as JSON. Command-line arguments are not
@@ -24,6 +25,11 @@ export interface ChildSettings {
   readonly host: string;
   readonly dir: string;
   readonly logLevel: LogLevel;
+  /**
+   * Whether a `protocol` command follows. Windows limits a variable to 32,767 characters, so the
+   * code is not one of these settings. @default false
+   */
+  readonly hasProtocolFile?: boolean;
 }
 
 /**
@@ -59,6 +65,7 @@ export interface ControlCommand {
 
 export type ChildCommand =
   | ControlCommand
+  | { readonly command: "protocol"; readonly source: ProtocolSource }
   /** Time zero has been set, and the process should read it without waiting for its next poll. */
   | { readonly command: "poll" }
   | { readonly command: "tick" }

@@ -7,7 +7,13 @@
 import type { RobotId } from "../../lib/ids.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { Logger } from "../../lib/platform/logger.ts";
-import { groupCount, groupSize, membersOf, tickPhaseMs } from "../redis/robot_groups.ts";
+import {
+  groupCount,
+  groupIndex,
+  groupSize,
+  membersOf,
+  tickPhaseMs,
+} from "../redis/robot_groups.ts";
 import { NumberedRoster } from "../redis/robot_names.ts";
 import { hasEnded } from "../redis/run_config.ts";
 import type { RunStore } from "../redis/run_store.ts";
@@ -18,7 +24,17 @@ import { GroupClaimant } from "./group_claimant.ts";
 import { GroupMembers, type GroupMembersOptions, loadShares } from "./group_members.ts";
 import type { GroupNetwork } from "./group_network.ts";
 import type { ControlCommand } from "./host_protocol.ts";
-import { AttemptOverError, ignoreOutage } from "../redis/errors.ts";
+import {
+  AttemptOverError,
+  ignoreOutage,
+  ignoreUnusableKey,
+  outlastOutage,
+} from "../redis/errors.ts";
+import { compileProtocol, type ProtocolSource } from "../protocols/compile.ts";
+import { ProtocolRunner } from "../protocols/runner.ts";
+import { readGraph } from "../redis/stored_topology.ts";
+import { readWinner } from "../redis/winner_key.ts";
+import { sleep } from "../../lib/platform/deadline.ts";
 
 /** Polling interval for the run state, peer list and fault plan. */
 const POLL_MS = 250;
@@ -47,6 +63,8 @@ export interface RobotGroupOptions extends Pick<GroupContext, "onInjectedCrash">
   readonly host: string;
   /** Results directory. The winner writes `<dir>/<run>/secret.txt`. */
   readonly dir: string;
+  /** The host's copy of the run's protocol, if that is a file. */
+  readonly protocolSource?: ProtocolSource | undefined;
   /** Connects the robots to their inbox and their peers. */
   readonly createNetwork: (context: GroupContext) => GroupNetwork;
   readonly logger: Logger;
@@ -93,6 +111,7 @@ export class RobotGroup {
       faults: activePlan.faults,
       onDone: (instance) => this.#claimant.add(instance),
       onKilled: (instance) => this.#claimant.remove(instance),
+      onProtocolError: (error) => void this.#failRun(error.message).catch(fail),
       onPanic: (instance, reason) => {
         if (instance.id === context.group) this.#end.resolve({ kind: "panic", reason });
         else this.#members.kill(instance, "invariant violated");
@@ -122,15 +141,34 @@ export class RobotGroup {
     if (run === undefined) throw new AttemptOverError(`run ${store.run} not found`);
     const reporter = new EventReporter(store, group, generation, host);
     const shares = await loadShares({ store, reporter, group, generation }, members);
-    const context = { store, run, group, generation, reporter, logger, onInjectedCrash };
+    const graph = await readGraph(store, run.config, {
+      retry: outlastOutage,
+      onProgress: () => {
+        if (generation === 1) store.reportLoading().catch(ignoreOutage);
+      },
+    });
+    const { protocol: choice, seed } = run.config;
+    const module = options.protocolSource && compileProtocol(options.protocolSource);
+    const runner = choice && new ProtocolRunner({ choice, module, seed });
+    const context = {
+      store,
+      run,
+      group,
+      generation,
+      graph,
+      runner,
+      reporter,
+      logger,
+      onInjectedCrash,
+    };
     const activePlan = await activatePlan(faults.version, faults.plan, context);
     return new RobotGroup(options, context, { shares, restarts }, activePlan);
   }
 
   /** Starts the robots, which gossip from time zero on. BullMQ ticks must be passed to `tick`. */
   async start(): Promise<void> {
-    const { reporter, logger } = this.#context;
-    const reportMs = Math.max(REPORT_MS, groupSize(this.#context.group) / ROBOTS_PER_REPORT_MS);
+    const { reporter, logger, run, group } = this.#context;
+    const reportMs = Math.max(REPORT_MS, groupSize(group) / ROBOTS_PER_REPORT_MS);
     let reportedAtMs = -Infinity;
     const report = (): void => {
       if (monotonicNowMs() - reportedAtMs < (this.#network.windows?.spacingMs ?? 0)) return;
@@ -139,7 +177,10 @@ export class RobotGroup {
     };
     this.#context.store.calibrateClock().catch(ignoreOutage);
     this.#members.start();
-    this.#scheduleGossip();
+    // A protocol may address its neighbors only once, so it waits for the first poll to list them.
+    if (this.#context.runner === undefined) this.#scheduleGossip();
+    // For the same reason, the neighbors get time to notice a robot that joins.
+    else if (groupIndex(run.config, group) >= groupCount(run.config)) await sleep(2 * POLL_MS);
     // Report a late start now, because the process may be killed while its robots wait.
     report();
     await this.#poll();
@@ -182,6 +223,15 @@ export class RobotGroup {
     await reporter.send().catch(ignoreOutage);
   }
 
+  /** Ends the whole run, because a restart would only repeat the protocol's error. */
+  async #failRun(reason: string): Promise<void> {
+    const { store, logger } = this.#context;
+    this.#members.close();
+    logger.error({ event: "protocol-failed", error: reason });
+    await outlastOutage(() => store.end({ cause: "protocol-error", reason }));
+    this.stop();
+  }
+
   async #poll(): Promise<void> {
     if (this.#polling) return;
     this.#polling = true;
@@ -217,6 +267,30 @@ export class RobotGroup {
     // There are no ticks yet that would restart a killed robot.
     if (this.#stage === "waiting") this.#members.restartDue();
     await this.#claimant.poll(this.#members.progress().robotsComplete);
+    if (this.#members.isIdle) await this.#answerWave();
+  }
+
+  /** Tells the coordinator if this process has nothing to do; see coordinator/progress/die_out.ts. */
+  async #answerWave(): Promise<void> {
+    const { store, group, generation } = this.#context;
+    const members = this.#members;
+    const [wave, claim] = await Promise.all([
+      store.idle.current(),
+      readWinner(store.redis, store.keys).catch(ignoreUnusableKey),
+    ]);
+    const activity = this.#network.activity + members.starts;
+    const { robotsComplete, knownSum } = members.progress();
+    const canWin = claim ? members.isComplete(claim.claimant) : robotsComplete > 0;
+    if (!members.isIdle || !(await this.#network.isDrained())) return;
+    // A message that was read during the check may already have left the inbox.
+    if (activity !== this.#network.activity + members.starts) return;
+    await store.idle.answer(group, wave, {
+      generation,
+      activity,
+      robotsComplete,
+      knownSum,
+      canWin,
+    });
   }
 
   /** Adopts time zero once the store has read it. */

@@ -31,6 +31,8 @@ import type { GroupNetwork, RobotMessage } from "./group_network.ts";
 import type { GroupFaults, RobotFaults } from "./injected_faults.ts";
 import { SlowInputs } from "./input_delay.ts";
 import { Quarantine } from "./quarantine.ts";
+import { ProtocolError } from "../protocols/runner.ts";
+import { HELD_MESSAGES_MAX } from "../../lib/faults/faulty_transport.ts";
 
 /** How long to keep trying to delete a poison message from the inbox. */
 const DISCARD_TIMEOUT_MS = 10_000;
@@ -56,6 +58,8 @@ export interface RobotServices {
   readonly onDone: (instance: RobotInstance) => void;
   /** Called after an invariant violation has been reported. The robot must be restarted. */
   readonly onPanic: (instance: RobotInstance, reason: string) => void;
+  /** Called when the protocol has failed. The run must end. */
+  readonly onProtocolError: (error: ProtocolError) => void;
 }
 
 export class RobotInstance implements Effects<SecretSummary, SecretUpdate> {
@@ -75,7 +79,8 @@ export class RobotInstance implements Effects<SecretSummary, SecretUpdate> {
   #pausedUntilMs: number | undefined;
 
   constructor(id: RobotId, generation: number, services: RobotServices, faults?: GroupFaults) {
-    const { exchange, fanout, quietMs, secret } = services.context.run.config;
+    const { run, graph, runner } = services.context;
+    const { exchange, fanout, quietMs, secret } = run.config;
     const replica = new SecretReplica(id, secret.wordCount, services.wordPool);
     this.id = id;
     this.generation = generation;
@@ -91,7 +96,9 @@ export class RobotInstance implements Effects<SecretSummary, SecretUpdate> {
       replica,
       quietMs,
       nowMs,
-      behavior: new AntiEntropy({ exchange, fanout, flowControl }),
+      graph,
+      behavior:
+        runner?.createBehavior(replica) ?? new AntiEntropy({ exchange, fanout, flowControl }),
     });
   }
 
@@ -121,6 +128,12 @@ export class RobotInstance implements Effects<SecretSummary, SecretUpdate> {
   get isComplete(): boolean {
     const { count, size } = this.replica.known;
     return this.#started && count === size;
+  }
+
+  /** Whether the robot is up, and will send nothing unless another message arrives. */
+  get isIdle(): boolean {
+    const waitingMessages = (this.#inputs?.waiting ?? 0) - Number(this.#tickPending);
+    return !this.#closed && this.#robot.isIdle && waitingMessages === 0;
   }
 
   get isClosed(): boolean {
@@ -245,7 +258,12 @@ export class RobotInstance implements Effects<SecretSummary, SecretUpdate> {
     this.#services.ticked.add(1);
     const trueMs = monotonicNowMs();
     this.#services.context.reporter.timeline.at(trueMs).ticks += 1;
-    this.#robot.tick(this.#nowMs(trueMs), this.#services.random, this, range);
+    try {
+      this.#robot.tick(this.#nowMs(trueMs), this.#services.random, this, range);
+    } catch (error) {
+      if (!(error instanceof ProtocolError)) throw error;
+      this.#services.onProtocolError(error);
+    }
   }
 
   #handle(bytes: Uint8Array, source: MessageSource): void {
@@ -268,6 +286,7 @@ export class RobotInstance implements Effects<SecretSummary, SecretUpdate> {
       sample.redundantWords += (message.update?.length ?? 0) - learned;
       if (refusal !== undefined) void network.quarantine.add(bytes, refusal, source, this.id);
     } catch (error) {
+      if (error instanceof ProtocolError) return this.#services.onProtocolError(error);
       if (!(error instanceof InvariantViolation)) throw error;
       void this.#panic(error, bytes, source);
     }
@@ -283,7 +302,7 @@ export class RobotInstance implements Effects<SecretSummary, SecretUpdate> {
     const pausedMs = (): number => Math.max(0, (this.#pausedUntilMs ?? 0) - monotonicNowMs());
     return new SlowInputs({
       slowMs: () => pausedMs() || (this.#faults?.slowMs() ?? 0),
-      waitingMax: run.config.inboxMax,
+      waitingMax: Math.min(run.config.inboxMax, HELD_MESSAGES_MAX),
       onOverflow: () => reporter.record("lost", { reason: "input queue is full" }),
     });
   }

@@ -212,13 +212,14 @@ function sentenceOf(event: HearsayEvent, unit: string): string {
 }
 
 function predicateOf(
-  { kind, robot, count, peers, cause, reason, file }: HearsayEvent,
+  { kind, robot, count, peers, cause, reason, file, messageName }: HearsayEvent,
   unit: string,
 ): string {
   const counted = (noun: string, preposition = "to"): string =>
     pluralize(count ?? 1, noun) + (peers?.length ? ` ${preposition} ${peers.join(", ")}` : "");
   switch (kind) {
     case "sent":
+      return `sent ${counted(messageName ? `${messageName} message` : "message")}`;
     case "lost":
     case "duplicated":
     case "delayed":

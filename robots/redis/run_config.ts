@@ -5,9 +5,17 @@
  * @module
  */
 import type { Exchange } from "../protocols/anti_entropy.ts";
+import type { ProtocolChoice } from "../protocols/choice.ts";
+import type { GeneratedTopology } from "../../lib/topology.ts";
 
 /** Source of gossip ticks: BullMQ jobs, or an in-process timer for very short intervals. */
 export type TickSource = "bullmq" | "timer";
+
+/**
+ * The default `inboxMax` of a protocol other than anti-entropy, which may never repeat a message.
+ * An inbox then fills up only in bytes, and that takes a message storm.
+ */
+export const PROTOCOL_INBOX_MAX = 1_000_000;
 
 export interface RunConfig {
   /** The hearsay version that created the run, for compatibility checks on other machines. */
@@ -34,6 +42,10 @@ export interface RunConfig {
    */
   readonly idleTimeoutMs?: number | undefined;
   readonly inboxMax: number;
+  /** For a file, this has only its path and digest. Each host has its own copy. @default anti-entropy */
+  readonly protocol?: ProtocolChoice | undefined;
+  /** @default the complete graph */
+  readonly topology?: StoredTopology | undefined;
   readonly exchange: Exchange;
   readonly fanout: number;
   readonly ticks: TickSource;
@@ -53,6 +65,11 @@ export interface RunConfig {
   readonly faultsSha256?: string | undefined;
   readonly secret: SecretManifest;
 }
+
+/** A topology without its edge list, which is too large to poll; see stored_topology.ts. */
+export type StoredTopology =
+  | GeneratedTopology
+  | { readonly name: "file"; readonly file: string; readonly sha256: string };
 
 /** Metadata for verifying the result without revealing the secret. */
 export interface SecretManifest {
@@ -83,6 +100,10 @@ export const END_STATES = {
   timeout: "failed",
   /** Nothing could make the run finish. */
   hopeless: "failed",
+  /** Gossip died out, and no robot could write the secret. */
+  "died-out": "failed",
+  /** The protocol threw an error, broke a rule, caused a message storm or did not return. */
+  "protocol-error": "failed",
   error: "failed",
 } as const;
 

@@ -45,7 +45,9 @@ while at <= #entries and accepted < capacity do
   local isDetached = hasHistory and #body > ${INLINE_BYTES_MAX}
   tail[#tail - 1] = isDetached and 'bodyBytes' or 'body'
   tail[#tail] = isDetached and #body or body
-  if to ~= '' then
+  if to ~= '' and text ~= '' then
+    id = redis.call('XADD', inbox, '*', 'from', from, 'text', text, 'to', to, unpack(tail))
+  elseif to ~= '' then
     id = redis.call('XADD', inbox, '*', 'from', from, 'to', to, unpack(tail))
   elseif text ~= '' then
     id = redis.call('XADD', inbox, '*', 'from', from, 'text', text, 'kinds', kinds, 'ids', ids, unpack(tail))

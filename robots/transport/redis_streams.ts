@@ -5,7 +5,7 @@
  * Each entry has human-readable `from`, `text`, `kinds` and `ids` fields and carries encoded
  * envelopes in `body`. Messages sent to a robot while a batch is in flight are combined into the next batch.
  * If a group of robots shares an inbox, entries have only `from`, `body` and a `to` field
- * that lists the recipient of each message.
+ * that lists the recipient of each message, and optionally `text`.
  *
  * @module
  */
@@ -194,6 +194,11 @@ export class RedisStreamsTransport implements Transport {
   /** Whether more messages are waiting in the inbox than one read returns. */
   get isBehind(): boolean {
     return this.#reader.isBehind;
+  }
+
+  /** Checks that no message is waiting in the inbox. Rejects if Redis is unavailable. */
+  isDrained(): Promise<boolean> {
+    return this.#reader.isDrained();
   }
 
   /** Starts reading the inbox, including any backlog. A message's source is its stream entry ID. */

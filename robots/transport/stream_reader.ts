@@ -83,6 +83,14 @@ export class StreamReader {
     this.#loop = this.#run(onEntry);
   }
 
+  /** Checks that every entry in the inbox had been delivered at the time of the call. */
+  async isDrained(): Promise<boolean> {
+    const [, [key]] = this.#inbox;
+    return (
+      (await this.#commands.xrangeBuffer(key!, `(${this.#lastId}`, "+", "COUNT", 1)).length === 0
+    );
+  }
+
   /** Marks the entries that have been delivered as read. Returns the cursor that Redis now has. */
   acknowledge(redis = this.#commands): Promise<string> {
     clearImmediate(this.#acknowledging);

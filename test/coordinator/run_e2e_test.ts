@@ -38,6 +38,7 @@ async function setUp(overrides: Partial<RunOptions> = {}) {
   const out = join(dir, "out.txt");
   const options: RunOptions = {
     ...RUN_CONFIG,
+    topology: undefined,
     run: name,
     secret,
     dir,

@@ -8,7 +8,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-SECTIONS=(basics supervision election redis_restart robots_only page host_network scale cluster two_machines simulation)
+SECTIONS=(basics supervision election redis_restart robots_only protocol page host_network scale cluster two_machines simulation)
 # Contains every character that is special in a URL, a shell or a Compose file.
 PASSWORD=$'Zx9%41k @:/#?"\'$HOME\\'
 
@@ -239,6 +239,20 @@ robots_only() {
   compose stop
   wait $!
   expect_winner
+}
+
+protocol() {
+  export HEARSAY_LOSS=0 HEARSAY_WORDS=1 HEARSAY_COPIES=1 HEARSAY_WAIT_FOR_ALL=1
+  HEARSAY_PROTOCOL=flood HEARSAY_TOPOLOGY=ring win "a built-in protocol on a ring" --scale robot=4
+  grep -Eq "messages +5 sent" "$log" || fail "flooding did not send 2E - n + 1 messages"
+
+  cp test/e2e/protocols/relay.ts "$scratch/relay.ts"
+  printf '0 1\n1 2\n2 3\n3 4\n' >"$scratch/edges.txt"
+  chmod a+r "$scratch/relay.ts" "$scratch/edges.txt"
+  export HEARSAY_PROTOCOL_FILE=$scratch/relay.ts HEARSAY_TOPOLOGY_FILE=$scratch/edges.txt
+  HEARSAY_PROTOCOL=:repeats=2 win "a protocol file with a parameter, on an edge list" --scale robot=3
+  expect_robots "5 configured.* 5 started.* 5 complete"
+  grep -Eq "by name +8 relay" "$log" || fail "the robots did not run the file"
 }
 
 page() {

@@ -31,6 +31,9 @@ const MEASUREMENTS = {
 
 const RESULT: RunResult = {
   faults: [],
+  protocol: "anti-entropy",
+  topology: "complete",
+  diedOut: null,
   run: "demo",
   seed: "5eed",
   robots: 10,

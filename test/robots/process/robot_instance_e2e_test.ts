@@ -31,6 +31,7 @@ async function setUp(config: Partial<RunConfig> = {}) {
     onStart: vi.fn<RobotServices["onStart"]>(),
     onLearned() {},
     onDone: vi.fn<RobotServices["onDone"]>(),
+    onProtocolError() {},
     onPanic: vi.fn<RobotServices["onPanic"]>(),
   };
   const robot = new RobotInstance(r1, 1, services);
