@@ -445,7 +445,11 @@ async function resolveOptions(
       booleanFromEnv("HEARSAY_SHOW_SECRET"),
     copies,
     ...(flags.timeoutMs === undefined
-      ? defaultTimeouts({ ...flags, ...layout }, secret.length, buildGraph(topology, robots, seed))
+      ? defaultTimeouts(
+          { ...flags, ...layout, protocol },
+          secret.length,
+          buildGraph(topology, robots, seed),
+        )
       : { timeoutMs: flags.timeoutMs }),
     hosted,
     directory: flags.again ? repeatDirectoryName(run) : undefined,

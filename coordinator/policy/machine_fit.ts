@@ -8,6 +8,7 @@ import { groupCount, type GroupLayout } from "../../robots/redis/robot_groups.ts
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import { formatGigabytes, formatThousands, pluralize } from "../../lib/format.ts";
 import type { Graph } from "../../lib/topology.ts";
+import { spreadRoundsMax } from "../../lib/spread_rounds.ts";
 
 /** Measured private memory of a process with one robot and a small secret. */
 const PROCESS_BYTES = 35e6;
@@ -168,25 +169,31 @@ const TRANSFER_MINUTES_MAX = 24 * 60;
  * so a large secret gets a generous `timeoutMs`, and `idleTimeoutMs` ends a run without progress.
  */
 export function defaultTimeouts(
-  run: GroupLayout & Pick<RunConfig, "gossipMs" | "quietMs">,
+  run: GroupLayout &
+    Pick<RunConfig, "gossipMs" | "quietMs"> &
+    Partial<Pick<RunConfig, "protocol" | "exchange">>,
   secretBytes: number,
   graph?: Graph,
 ): { timeoutMs: number; idleTimeoutMs: number } {
+  const isPushPull = run.protocol === undefined && run.exchange === "push-pull";
+  const rounds = graph ? idleRounds(graph, isPushPull) : TIMEOUT_ROUNDS;
+  const spreadMs = graph ? spreadRoundsMax(graph, { isPushPull }) * run.gossipMs : 0;
   const workMs = run.robots * TIMEOUT_MS_PER_ROBOT + groupCount(run) * TIMEOUT_MS_PER_PROCESS;
   // A robot that restarts waits for the quiet period again, even if it had already won.
-  const idleTimeoutMs = Math.max(
-    TIMEOUT_MS_MIN,
-    workMs + idleRounds(graph) * run.gossipMs + 2 * run.quietMs,
-  );
+  const idleTimeoutMs = Math.max(TIMEOUT_MS_MIN, workMs + rounds * run.gossipMs + 2 * run.quietMs);
   const msPerByte = run.robots / TRANSFER_BYTES_PER_MS + run.gossipMs / TRANSFER_BYTES_PER_ROUND;
   const minutes = Math.min(Math.round((secretBytes * msPerByte) / 60_000), TRANSFER_MINUTES_MAX);
-  return { timeoutMs: idleTimeoutMs + minutes * 60_000, idleTimeoutMs };
+  return { timeoutMs: idleTimeoutMs + spreadMs + minutes * 60_000, idleTimeoutMs };
 }
 
 /** Returns the rounds that may pass without progress, as a word waits to cross a particular edge. */
-function idleRounds(graph: Graph | undefined): number {
-  let degreeMax = 0;
-  for (let node = 0; graph && node < graph.size; node++)
-    degreeMax = Math.max(degreeMax, graph.degree(node));
-  return Math.max(TIMEOUT_ROUNDS, TIMEOUT_ROUNDS_PER_NEIGHBOR * degreeMax);
+function idleRounds(graph: Graph, isPushPull: boolean): number {
+  // With push-pull, the end with fewer neighbors can use the edge in both directions.
+  const choicesOf = isPushPull ? Math.min : Math.max;
+  let choices = 0;
+  for (let node = 0; node < graph.size; node++) {
+    for (const neighbor of graph.neighbors(node))
+      choices = Math.max(choices, choicesOf(graph.degree(node), graph.degree(neighbor)));
+  }
+  return Math.max(TIMEOUT_ROUNDS, TIMEOUT_ROUNDS_PER_NEIGHBOR * choices);
 }

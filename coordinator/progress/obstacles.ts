@@ -9,7 +9,7 @@ import { formatList, pluralize } from "../../lib/format.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import { ownCommand } from "../../lib/platform/own_command.ts";
 import { groupNames, groupOf } from "../../robots/redis/robot_groups.ts";
-import type { RunConfig } from "../../robots/redis/run_config.ts";
+import { PROTOCOL_INBOX_MAX, type RunConfig } from "../../robots/redis/run_config.ts";
 import { secretCodec } from "../../robots/secret/codec.ts";
 import { describeLoading, isPlural } from "./progress_text.ts";
 import type { ReportedObstacle, RunTally } from "./run_tally.ts";
@@ -73,6 +73,8 @@ export class ObstacleDetector {
   #progress = { knownWords: -1, causes: "", sinceMs: 0, ticks: 0 };
   /** The period in which nearly all robots, but never all, have had the whole secret. */
   #nearlyAll: { sinceMs: number; restarts: number } | undefined;
+  /** Whether a process was down or silent when an inbox was full. */
+  #hasHadOutage = false;
   /** Cache for `#findExclusiveWords`, which decodes every share. */
   readonly #exclusiveWords = new Map<string, number[]>();
 
@@ -90,6 +92,8 @@ export class ObstacleDetector {
   diagnose(supervision: SupervisionState, nowMs: number): Obstacle | undefined {
     const { unattended, failed, plan, claimant } = supervision;
     const { config, tally } = this.#run;
+    const storm = this.#diagnoseStorm(nowMs);
+    if (storm !== undefined) return storm;
     const isStalled = this.#trackProgress(plan, nowMs);
     const silent = isStalled ? this.#findSilent(nowMs) : [];
     const winner = claimant ?? tally.winner;
@@ -127,6 +131,18 @@ export class ObstacleDetector {
     const cause = silent.length > 0 ? `${describeSilence(silent)}; ` : "";
     const reason = `the robots have stopped learning words (${cause}faults: ${faults})`;
     return { cause: "no-progress", reason, isFatal: false };
+  }
+
+  /** Blames the protocol for a full inbox, unless an outage or `--inbox-max` explains it. */
+  #diagnoseStorm(nowMs: number): Obstacle | undefined {
+    const { config, tally } = this.#run;
+    if (config.protocol === undefined || config.inboxMax !== PROTOCOL_INBOX_MAX) return undefined;
+    if (!tally.fired.has("inbox-full")) return undefined;
+    const outages = tally.missing + tally.down.length + tally.processFaults.size;
+    this.#hasHadOutage ||= outages > 0 || this.#findSilent(nowMs).length > 0;
+    if (this.#hasHadOutage) return undefined;
+    const reason = `the protocol ${config.protocol.name} failed: message storm: an inbox is full, because the robots send faster than they can read`;
+    return { reason, isFatal: true };
   }
 
   #isHeldUpByRestarts(nowMs: number): boolean {

@@ -33,6 +33,7 @@ import { SlowInputs } from "./input_delay.ts";
 import { Quarantine } from "./quarantine.ts";
 import { ProtocolError } from "../protocols/runner.ts";
 import { HELD_MESSAGES_MAX } from "../../lib/faults/faulty_transport.ts";
+import { Amplification } from "./amplification.ts";
 
 /** How long to keep trying to delete a poison message from the inbox. */
 const DISCARD_TIMEOUT_MS = 10_000;
@@ -73,6 +74,11 @@ export class RobotInstance implements Effects<SecretSummary, SecretUpdate> {
   #faults: RobotFaults | undefined;
   /** The message that is being merged and its new words, unless the robot is in a group. */
   #merging: { messageIds: string[]; learned: WordSet } | undefined;
+  /** The message that a protocol is handling, and the number of responses so far. */
+  #input:
+    | { readonly source: MessageSource; readonly knownBefore: number; sends: number }
+    | undefined;
+  #amplification: Amplification | undefined;
   #started = false;
   #closed = false;
   #tickPending = false;
@@ -203,6 +209,11 @@ export class RobotInstance implements Effects<SecretSummary, SecretUpdate> {
 
   /** Called by the gossip engine. */
   send(to: RobotId, message: RobotMessage, position: number): void {
+    const input = this.#input;
+    if (input && ++input.sends > 1 && input.knownBefore === this.replica.known.count) {
+      this.#amplification ??= new Amplification(this.#services.context.run.config);
+      this.#amplification.add(input.source, this.#robot.neighborCount());
+    }
     this.#services.network.send(to, position, message, this.replica.known.count);
   }
 
@@ -255,6 +266,7 @@ export class RobotInstance implements Effects<SecretSummary, SecretUpdate> {
 
   #handleTick(range: PeerRange | undefined): void {
     if (this.#closed) return;
+    this.#input = this.#amplification = undefined;
     this.#services.ticked.add(1);
     const trueMs = monotonicNowMs();
     this.#services.context.reporter.timeline.at(trueMs).ticks += 1;
@@ -280,6 +292,7 @@ export class RobotInstance implements Effects<SecretSummary, SecretUpdate> {
     const sample = this.#services.context.reporter.timeline.at(trueMs);
     const knownBefore = this.replica.known.count;
     sample.received += 1;
+    if (this.#services.context.runner) this.#input = { source, knownBefore, sends: 0 };
     try {
       const refusal = this.#robot.receive(message, this.#nowMs(trueMs), this);
       const learned = this.replica.known.count - knownBefore;

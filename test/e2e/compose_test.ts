@@ -25,6 +25,7 @@ import { type Finished, tempDirectory, type Running, startHearsay } from "../sup
 import { eventually } from "../support/eventually.ts";
 import { LONG } from "../support/runs.ts";
 import { startNode } from "../support/redis_node.ts";
+import { RELAY } from "./protocols/fixture.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 
@@ -139,6 +140,10 @@ async function createProject(settings: Variables) {
       ...("HEARSAY_DISCOVER" in env && { HEARSAY_DISCOVER: "127.0.0.1" }),
       HEARSAY_RUNS_DIR: directory,
       HEARSAY_FAULTS: variables["HEARSAY_FAULTS"] ?? "",
+      HEARSAY_PROTOCOL: env["HEARSAY_PROTOCOL"]!.replace(
+        "/protocol.ts",
+        variables["HEARSAY_PROTOCOL_FILE"] ?? "",
+      ),
     };
     const localArgs = args.map((arg) => arg.replace("0.0.0.0", "127.0.0.1"));
     return startHearsay(localArgs, { env: { ...env, ...local }, cwd: directory });
@@ -341,4 +346,19 @@ describe("the election", LONG, () => {
       process.kill(pid, "SIGKILL");
     expect((await start("robot").finished).stdout).toContain("reconstructed the secret");
   });
+});
+
+it("the elected coordinator and its host share a protocol file", LONG, async () => {
+  const { start } = await createProject({
+    HEARSAY_PROTOCOL_FILE: RELAY,
+    HEARSAY_PROTOCOL: ":repeats=2",
+    HEARSAY_TOPOLOGY: "line",
+    HEARSAY_ROBOTS: "3",
+    HEARSAY_WORDS: "1",
+    HEARSAY_COPIES: "1",
+    HEARSAY_LOSS: "0",
+    HEARSAY_WAIT_FOR_ALL: "1",
+  });
+  const { stdout, stderr } = await start("robot").finished;
+  expect(stdout, stderr).toMatch(/reconstructed the secret[^]*by name +4 relay/);
 });

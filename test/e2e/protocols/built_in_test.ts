@@ -1,0 +1,90 @@
+/** Tests the built-in protocols and topologies on real robots. */
+import { expect, test } from "vitest";
+
+import { inboxRecord } from "../../../cli/run/inspect_records.ts";
+import { numberOf, type RobotId } from "../../../lib/ids.ts";
+import { buildGraph, TOPOLOGY_DEFAULTS } from "../../../lib/topology.ts";
+import { groupNames } from "../../../robots/redis/robot_groups.ts";
+import { nextEntries } from "../../../robots/redis/scan_stream.ts";
+import { secretCodec } from "../../../robots/secret/codec.ts";
+import { byTier, LONG } from "../../support/runs.ts";
+import { finish, ONE_WORD, setUp } from "./fixture.ts";
+
+type Row = [
+  protocol: string,
+  robots: number,
+  topology: "ring" | "random-regular",
+  robotsPerProcess: number,
+];
+
+const ACCEPTANCE = ["anti-entropy", "rumor", "flood", "lazy-push"].flatMap((protocol): Row[] => [
+  [protocol, 10, "ring", 1],
+  [protocol, 10_000, "random-regular", 5000],
+]);
+
+for (const [rows, tier] of byTier<Row>([["flood", 200, "random-regular", 100]], ACCEPTANCE))
+  test.each(rows)(
+    "%s with %i robots on a %s graph sends only to neighbors",
+    tier,
+    async (protocol, robots, name, robotsPerProcess) => {
+      const { run, store } = await setUp();
+      const graph = buildGraph({ name, parameters: TOPOLOGY_DEFAULTS[name] }, robots, "1")!;
+      const running = run(
+        `--protocol ${protocol} --topology ${name} --robots ${robots} --robots-per-process ${robotsPerProcess} ${ONE_WORD}`,
+      );
+
+      // A group deletes the entries that it has read, so follow the inboxes during the run.
+      const owners = new Map(
+        groupNames({ robots, robotsPerProcess }).map((group) => [store.keys.inbox(group), group]),
+      );
+      const cursors = new Map([...owners.keys()].map((key) => [key, "0-0"]));
+      const links: [from: number, to: number][] = [];
+      const labels = new Set<string>();
+      while (running.process.exitCode === null) {
+        for (const [key, entries] of await nextEntries(store.redis, cursors, 100)) {
+          for (const entry of entries) {
+            cursors.set(key, entry.id);
+            const record = inboxRecord(owners.get(key)!, entry, secretCodec(1), false);
+            const recipients = record.to?.split(" ");
+            for (const label of `${record.kinds} ${record.text}`.split(/,? /)) labels.add(label);
+            for (const [i, message] of record.messages.entries()) {
+              if (message.problem !== undefined) throw new Error(message.problem);
+              links.push([
+                numberOf(message.from),
+                numberOf((recipients?.[i] ?? record.robot) as RobotId),
+              ]);
+            }
+          }
+        }
+      }
+
+      const { messages, messagesByName, robotsComplete, diedOut } = await finish(running);
+      expect(links.length).toBeGreaterThan(0);
+      expect(links.filter(([from, to]) => !graph.hasEdge(from - 1, to - 1))).toEqual([]);
+      expect(messages).toMatchObject({ lost: 0, rejected: 0 });
+      expect(robotsComplete).toBe(
+        protocol === "rumor" && diedOut ? diedOut.robotsComplete : robots,
+      );
+      expect([...labels]).toEqual(expect.arrayContaining(Object.keys(messagesByName ?? {})));
+      if (protocol !== "flood") return;
+      const flood = 2 * graph.edgeCount - robots + 1;
+      expect(messagesByName).toEqual({ flood });
+      expect(messages).toMatchObject({ sent: flood, delivered: flood });
+    },
+  );
+
+test("flooding many words through a hub loses no message", LONG, async () => {
+  const { run } = await setUp();
+  const result = await finish(
+    run("--protocol flood --topology star --robots 2000 --robots-per-process 1000 --wait-for-all"),
+  );
+  expect(result).toMatchObject({ robotsComplete: 2000, messages: { lost: 0, rejected: 0 } });
+});
+
+test("a secret that needs flow control is refused", LONG, async () => {
+  const { run } = await setUp();
+  expect(await run("--protocol flood --words 100000").finished).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining("the limit without flow control"),
+  });
+});
