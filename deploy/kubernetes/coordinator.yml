@@ -73,9 +73,11 @@ spec:
           terminationMessagePolicy: FallbackToLogsOnError
           volumeMounts:
             - { name: data, mountPath: /data }
+            - { name: protocol, mountPath: /protocol, readOnly: true }
             - { name: input, mountPath: /input, readOnly: true }
             - { name: redis, mountPath: /redis, readOnly: true }
       volumes:
         - { name: data, emptyDir: {} }
+        - { name: protocol, configMap: { name: hearsay-protocol, optional: true } }
         - { name: input, secret: { secretName: hearsay-input, optional: true } }
         - { name: redis, secret: { secretName: hearsay-redis } }

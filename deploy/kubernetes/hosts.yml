@@ -67,7 +67,9 @@ spec:
             timeoutSeconds: 10
           volumeMounts:
             - { name: data, mountPath: /data }
+            - { name: protocol, mountPath: /protocol, readOnly: true }
             - { name: redis, mountPath: /redis, readOnly: true }
       volumes:
         - { name: data, emptyDir: {} }
+        - { name: protocol, configMap: { name: hearsay-protocol, optional: true } }
         - { name: redis, secret: { secretName: hearsay-redis } }
