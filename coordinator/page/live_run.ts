@@ -15,6 +15,7 @@ import type { RunMetadata } from "../../ui/web/client/run.ts";
 import type { PageSecret } from "../../ui/web/client/panel_data.ts";
 import type { LiveFeed } from "../../ui/web/live_feed.ts";
 import { formatDuration } from "../../lib/format.ts";
+import { describeDieOut, type DieOut } from "../../lib/measurements.ts";
 
 /**
  * How long events are buffered so that late arrivals can be put in order. Robots report five times
@@ -67,6 +68,7 @@ export class LiveRun {
   #sentInputs: readonly unknown[] = [];
   readonly #knownWords: KnownWordsTracker;
   #ending: string | undefined;
+  #dieOutText: string | undefined;
   #lastEventMs = monotonicNowMs();
   #ticksPausedAtMs = -Infinity;
   #silence: Silence = "none";
@@ -107,6 +109,14 @@ export class LiveRun {
     this.#ticksPausedAtMs = monotonicNowMs();
   }
 
+  /** Shows that gossip has died out, or withdraws that notice, as after a restart. */
+  onDieOut(dieOut: DieOut | null): void {
+    const text = dieOut ? `The ${describeDieOut(dieOut, this.tally.expected)}.` : undefined;
+    if (text === this.#dieOutText) return;
+    this.#dieOutText = text;
+    this.#publishWarnings();
+  }
+
   /** Sends the metadata again with the next block, after a change that no event announces. */
   onMetadataChange(): void {
     this.#sentInputs = [];
@@ -134,6 +144,7 @@ export class LiveRun {
     );
     const { obstacle } = this.tally;
     if (obstacle !== undefined) warnings.push(describeObstacle(obstacle, "The run "));
+    if (this.#dieOutText !== undefined) warnings.push(this.#dieOutText);
     feed.publish("warnings", warnings);
   }
 
@@ -151,8 +162,14 @@ export class LiveRun {
     // metadata.
     if (this.#metadataInputs().some((each, i) => each !== this.#sentInputs[i]))
       this.#sendMetadata(false, untilMs);
-    const { messages, restarts, missing } = this.tally;
-    const figures = { sent: messages.sent, lost: messages.lost, restarts, missing };
+    const { messages, messagesByName, restarts, missing } = this.tally;
+    const figures = {
+      sent: messages.sent,
+      lost: messages.lost,
+      restarts,
+      missing,
+      ...(messagesByName.size > 0 && { sentByName: [...messagesByName] }),
+    };
     feed.publish("block", { untilS: (untilMs - startedAtMs) / 1000, block, figures });
     const staleBeforeMs = monotonicNowMs() - STALE_AFTER_MS;
     const reason = this.#ticksPausedAtMs < staleBeforeMs ? "unexplained" : "ticks-paused";

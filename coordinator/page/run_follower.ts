@@ -12,7 +12,10 @@ import type { EventReader } from "../../robots/redis/event_stream.ts";
 import { groupNames } from "../../robots/redis/robot_groups.ts";
 import { ignoreOutage } from "../../robots/redis/errors.ts";
 import type { RunDescription, RunStore } from "../../robots/redis/run_store.ts";
-import { buildRealRunMetadata } from "../../ui/recording/run_metadata.ts";
+import { readGraph } from "../../robots/redis/stored_topology.ts";
+import type { RunEnd } from "../../robots/redis/run_config.ts";
+import type { TopologyMetadata } from "../../ui/web/client/run.ts";
+import { buildRealRunMetadata, topologyMetadata } from "../../ui/recording/run_metadata.ts";
 import type { LiveFeed } from "../../ui/web/live_feed.ts";
 import type { PageSecret } from "../../ui/web/client/panel_data.ts";
 import { Liveness } from "../progress/liveness.ts";
@@ -54,6 +57,7 @@ export class RunFollower {
   readonly #finished: Promise<void>;
   readonly #options: RunFollowerOptions;
   #live: LiveRun | undefined;
+  #topology: TopologyMetadata | undefined;
   #liveness: Liveness | undefined;
   /** The events read so far, until time zero is known. */
   #earlyEvents: HearsayEvent[] | undefined;
@@ -84,15 +88,22 @@ export class RunFollower {
     if (started === undefined) return;
     const preview = await retryFor(PREVIEW_TIMEOUT_MS, () => store.preview()).catch(ignoreOutage);
     const secret = pageSecret(started.config.secret.wordCount, preview);
+    const { config } = started;
+    // The page says so if the edge list is unavailable, as in a run that ended before its upload.
+    const graph = await readGraph(store, config).catch(() => undefined);
+    this.#topology = topologyMetadata(config.topology, graph, groupNames(config).length);
     this.#show(started, secret);
     const probe = new RedisProbe(redisUrl, store, started.config, feed, () =>
       this.#live?.onTicksPaused(),
     );
-    const hasRunEnded = await this.#forwardEvents(secret);
+    const runEnd = await this.#forwardEvents(secret);
     await probe.close();
     const live = this.#live!;
-    if (!hasRunEnded) return live.close();
-    const end = describeEnd(live.tally);
+    if (runEnd === undefined) return live.close();
+    const end =
+      runEnd.cause === "protocol-error"
+        ? `The run ended because ${runEnd.reason}`
+        : describeEnd(live.tally);
     live.end(
       directory === undefined
         ? end
@@ -117,7 +128,8 @@ export class RunFollower {
       isPaused,
       isWaiting: startup === undefined,
       secret,
-      metadata: (recording) => buildRealRunMetadata(config, recording, config.timeoutMs),
+      metadata: (recording) =>
+        buildRealRunMetadata(config, recording, config.timeoutMs, this.#topology),
     });
     this.#liveness = new Liveness(store, this.#live.tally);
     for (const event of this.#earlyEvents ?? []) this.#live.onEvent(event);
@@ -125,9 +137,10 @@ export class RunFollower {
     this.#isPaused = isPaused;
   }
 
-  /** Forwards events until the run ends (returns true) or the follower closes (returns false). */
-  async #forwardEvents(secret: PageSecret): Promise<boolean> {
+  /** Forwards events until the run ends, and returns how. Returns `undefined` if the follower closes. */
+  async #forwardEvents(secret: PageSecret): Promise<RunEnd | undefined> {
     const { signal } = this.#closing;
+    let end: RunEnd | undefined;
     for (let turn = 0; ; turn++) {
       await this.#read();
       const isWaiting = this.#earlyEvents !== undefined;
@@ -139,8 +152,13 @@ export class RunFollower {
         (description.startup || description.isPaused !== this.#isPaused)
       )
         this.#show(description, secret);
-      if (description?.end) break;
-      if (signal.aborted || this.#isSuperseded) return false;
+      const dieOut =
+        description?.config.protocol &&
+        (await this.#options.store.idle.dieOut().catch(ignoreOutage));
+      if (dieOut !== undefined) this.#live!.onDieOut(dieOut);
+      end = description?.end;
+      if (end) break;
+      if (signal.aborted || this.#isSuperseded) return undefined;
       // The coordinator reports vanished robots too, but it may be dead itself.
       const events = await this.#liveness!.check().catch(ignoreOutage);
       for (const event of events ?? []) this.#live!.onEvent(event);
@@ -149,7 +167,7 @@ export class RunFollower {
     const hasRunningRobots = (): boolean =>
       !signal.aborted && [...this.#live!.tally.robots.values()].some(({ stopped }) => !stopped);
     while ((await this.#read()) > 0 || (hasRunningRobots() && performance.now() < endMs));
-    return true;
+    return end;
   }
 
   /** Waits until the secret has been distributed. Returns `undefined` if there is nothing to show. */

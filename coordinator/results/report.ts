@@ -8,7 +8,9 @@ import { describeRule } from "../../lib/faults/describe.ts";
 import { pluralize, formatThousands, formatDuration } from "../../lib/format.ts";
 import { familyOf, type FaultPlan } from "../../lib/faults/plan.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
-import { buildRealRunMetadata } from "../../ui/recording/run_metadata.ts";
+import { describeDieOut } from "../../lib/measurements.ts";
+import { buildGraph } from "../../lib/topology.ts";
+import { buildRealRunMetadata, topologyMetadata } from "../../ui/recording/run_metadata.ts";
 import { EventRecording } from "../../ui/recording/event_recording.ts";
 import { pageSecret, WordRecording } from "../../ui/recording/word_records.ts";
 import { pieceName } from "../../lib/knowledge.ts";
@@ -26,7 +28,7 @@ const SECRET_PLACEHOLDER = "secret.txt";
 
 export interface RunReportOptions extends Pick<
   RunOptions,
-  "command" | "hidesSecret" | "killEveryMs" | "faults" | "hasKeptFaults"
+  "command" | "hidesSecret" | "killEveryMs" | "faults" | "hasKeptFaults" | "topology"
 > {
   readonly config: RunConfig;
   readonly names: readonly string[];
@@ -71,10 +73,16 @@ export class RunReport {
     const recording = this.#recording;
     const words = this.#words;
     if (!recording || !words) throw new Error("cannot render the report: call start() first");
-    const { config } = this.#options;
-    const { winner, elapsedMs, measurements, overload, messages, restarts } = result;
+    const { config, topology, names } = this.#options;
+    const { winner, elapsedMs, measurements, overload, messages, restarts, diedOut } = result;
     const block = recording.take();
-    const metadata = buildRealRunMetadata(config, recording, elapsedMs);
+    const graph = buildGraph(topology, config.robots, config.seed);
+    const metadata = buildRealRunMetadata(
+      config,
+      recording,
+      elapsedMs,
+      topologyMetadata(topology, graph, names.length),
+    );
     // Robots gossip until they hear of the end, and the figures include what they learn meanwhile.
     const endS = Math.max(metadata.endS, recording.lastRecordS);
     const { wordCount, bytes } = config.secret;
@@ -91,6 +99,10 @@ export class RunReport {
           : `${winner} won${problems.length > 0 ? ", but the run failed" : ""}`,
       remarks: [
         ...problems,
+        // If the run failed because gossip died out, a problem says so.
+        ...(diedOut && problems.length === 0
+          ? [`The ${describeDieOut(diedOut, config.robots)}.`]
+          : []),
         ...this.remarks,
         ...(overload === null ? [] : [`Note: ${overload}.`]),
         ...(result.attempts > 1
@@ -105,10 +117,14 @@ export class RunReport {
         ...this.#reproductionCaveats(result),
       ],
       measurements,
+      messagesByName: result.messagesByName,
       figures: [
         ["robots started", formatThousands(result.robotsStarted)],
         ["complete at the end", formatThousands(result.robotsComplete)],
-        ["converged", describeConvergence(result)],
+        [
+          "converged",
+          diedOut && !measurements?.all ? "no, gossip died out" : describeConvergence(result),
+        ],
         ["startup", formatDuration(result.startupMs)],
         ["duration", formatDuration(elapsedMs)],
         ["messages sent", formatThousands(messages.sent)],

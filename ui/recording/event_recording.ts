@@ -59,6 +59,7 @@ interface MessageRecord {
   readonly id: string;
   readonly robot: string;
   readonly peer: string;
+  readonly name: string | undefined;
   readonly hasUpdate: boolean;
   readonly words: WordSet | null | undefined;
   readonly isPartitioned: boolean;
@@ -295,6 +296,7 @@ export class EventRecording {
         id,
         robot,
         peer,
+        name: event.messageName || undefined,
         hasUpdate,
         words: passage?.words,
         isPartitioned,
@@ -324,17 +326,18 @@ export class EventRecording {
   }
 
   #write(
-    { kind, id, robot, peer, hasUpdate, words, isPartitioned }: MessageRecord,
+    { kind, id, robot, peer, name, hasUpdate, words, isPartitioned }: MessageRecord,
     atMs: number,
   ): void {
     const [src, dest] = kind === "received" ? [peer, robot] : [robot, peer];
     const outcome = isPartitioned && kind === "lost" ? "cut" : OUTCOME_BY_KIND[kind];
-    const type = hasUpdate ? `${pieceName(this.#options.layout ?? {})}s` : "summary";
+    const pieces = `${pieceName(this.#options.layout ?? {})}s`;
+    const type = name ?? (hasUpdate ? pieces : "summary");
     this.#writer.message(this.#toElapsedUs(atMs), outcome, id, {
       src,
       dest,
       body: () =>
-        JSON.stringify({ type, id, ...(words && { [type]: wordRanges(indexesOf(words)) }) }),
+        JSON.stringify({ type, id, ...(words && { [pieces]: wordRanges(indexesOf(words)) }) }),
     });
   }
 

@@ -149,11 +149,12 @@ export class RunRecording {
 /** Serializes a message as JSON for display and search in the sequence diagram. */
 function bodyOf(step: MessageStep | MessageRoute): string {
   if (!("lamport" in step)) return JSON.stringify("content" in step ? step.content : null);
-  const { summary, update, wantsUpdate } = step;
-  const type = update !== undefined ? PAYLOAD : wantsUpdate ? "request" : "summary";
+  const { name, summary, update, wantsUpdate, data } = step;
+  const type = name ?? (update !== undefined ? PAYLOAD : wantsUpdate ? "request" : "summary");
   return JSON.stringify({
     type,
     ...(update !== undefined && { words: wordRanges(update) }),
-    ...(summary !== undefined && { knows: ranges(summary) }),
+    ...(summary !== undefined && { [name === undefined ? "knows" : "indexes"]: ranges(summary) }),
+    ...(data !== undefined && { data: JSON.parse(data) as unknown }),
   });
 }

@@ -4,6 +4,7 @@
  * @module
  */
 import { pluralize } from "../../../lib/format.ts";
+import { describeDieOut } from "../../../lib/measurements.ts";
 import { element, find } from "../../../ui/web/client/dom.ts";
 import { convergedAtS, type Panel } from "../../../ui/web/client/player.ts";
 import type { SimulatedRun } from "./simulator.ts";
@@ -71,7 +72,10 @@ function isPreset(settings: Settings): boolean {
 }
 
 /** Describes how a run ends. `name` is empty unless several runs are compared. */
-function resultElement({ name, run, outcome: { rounds, virtualMs } }: PlayedRun): HTMLElement {
+function resultElement({ name, run, outcome }: PlayedRun): HTMLElement {
+  const { rounds, virtualMs, diedOut } = outcome;
+  if (diedOut !== undefined)
+    return element("span", `The ${describeDieOut(diedOut, run.robots.count)}.`, "failed");
   const subject = name === "" ? "This run" : `${name}:`;
   if (rounds !== undefined)
     return element(

@@ -1,7 +1,7 @@
 /** Tests that graphs are laid out untangled, inside the canvas, and the same way each time. */
 import { expect, it } from "vitest";
 
-import { type GeneratedTopology, TOPOLOGY_DEFAULTS } from "../../../lib/topology.ts";
+import { buildGraph, type GeneratedTopology, TOPOLOGY_DEFAULTS } from "../../../lib/topology.ts";
 import { topologyMetadata } from "../../../ui/recording/run_metadata.ts";
 import {
   type DrawnGraph,
@@ -12,7 +12,7 @@ import {
 
 function graphOf(name: GeneratedTopology["name"], robots: number): DrawnGraph {
   const topology = { name, parameters: TOPOLOGY_DEFAULTS[name] };
-  return topologyMetadata({ topology, robots, seed: "1" }, robots)!.graph!;
+  return topologyMetadata(topology, buildGraph(topology, robots, "1"), robots)!.graph!;
 }
 
 function crossingsOf({ points, edges }: GraphLayout): number {

@@ -7,6 +7,7 @@ import { pluralize, formatThousands } from "../../../lib/format.ts";
 import { find } from "./dom.ts";
 import { type MessageView, showMessages } from "./message_view.ts";
 import { bindFaultControls, type NetworkSettings, showNetwork } from "./fault_controls.ts";
+import { formatCountsByName } from "./messages.ts";
 import { RunPlayer } from "./player.ts";
 import { describeSetup, RunData, type RunBlock, type RunMetadata } from "./run.ts";
 import { subscribeToEvents, showStatus } from "./server_events.ts";
@@ -17,6 +18,7 @@ interface TimedBlock {
   /** Totals since the start of the run. */
   readonly figures: {
     readonly sent: number;
+    readonly sentByName?: readonly (readonly [name: string, count: number])[];
     readonly lost: number;
     readonly restarts: number;
     /** Number of robots that have not started. */
@@ -118,11 +120,12 @@ export function startLiveView(
     const block = JSON.parse(data) as TimedBlock;
     blocks.push(block);
     applyBlock(block);
-    const { sent, lost, restarts, missing } = block.figures;
+    const { sent, sentByName, lost, restarts, missing } = block.figures;
+    const names = sentByName ? ` (${formatCountsByName(sentByName)})` : "";
     const notStarted = missing > 0 ? `, ${pluralize(missing, "robot")} not started` : "";
     // Hide the totals until the first message is sent.
     if (figures !== null && sent > 0)
-      figures.textContent = `${pluralize(sent, "message")} sent, ${formatThousands(lost)} lost, ${pluralize(restarts, "restart")}${notStarted}`;
+      figures.textContent = `${pluralize(sent, "message")} sent${names}, ${formatThousands(lost)} lost, ${pluralize(restarts, "restart")}${notStarted}`;
     player.refresh();
     if (block.untilS > listedS + LIST_REFRESH_S) listMessages();
   };

@@ -16,7 +16,7 @@ import {
 import { pluralize, formatThousands } from "../../../lib/format.ts";
 import { find } from "./dom.ts";
 import { describeDelivery, listDeliveries, search, stepThrough } from "./message_search.ts";
-import type { Messages } from "./messages.ts";
+import { formatCountsByName, type Messages } from "./messages.ts";
 import type { Playhead } from "./playhead.ts";
 import { hasNamedMessages, type RunData } from "./run.ts";
 import { createStage } from "./stage.ts";
@@ -138,10 +138,7 @@ export function showMessages(
   };
 }
 
-/** Formats the number of messages with each name, such as `feedback: 12, rumor: 30`. */
 function countByName(messages: Messages, indexes: Iterable<number>): string {
   const byName = Map.groupBy(indexes, (message) => messages.typeOf(message));
-  return Array.from(byName, ([name, { length }]) => `${name}: ${formatThousands(length)}`)
-    .sort()
-    .join(", ");
+  return formatCountsByName(Array.from(byName, ([name, { length }]) => [name, length]));
 }

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { formatThousands } from "../../../lib/format.ts";
 import { DELIVERY_OUTCOMES } from "./delivery_outcome.ts";
 import { DeliveryTable } from "./delivery_table.ts";
 
@@ -124,7 +125,8 @@ export class Messages {
 
   /** Returns the words of the secret in a message, as ranges of indexes, if they were recorded. */
   wordsOf(message: number): string | undefined {
-    return /"(?:words|chunks)":"([\d,-]*)"/.exec(this.bodies[message]!)?.[1];
+    // Nested objects are skipped, because a protocol's own data may have the same keys.
+    return /^\{[^{]*"(?:words|chunks)":"([\d,-]*)"/.exec(this.bodies[message]!)?.[1];
   }
 
   #copy(message: number, fromS: number): void {
@@ -143,4 +145,14 @@ export class Messages {
     const copyS = isCopy ? this.#copies.get(message)?.shift() : undefined;
     this.deliveries.add(message, copyS ?? this.sentS[message]!, toS, outcome, isCopy);
   }
+}
+
+/** Formats the number of messages with each name, such as `30 rumor, 12 useful`. */
+export function formatCountsByName(
+  counts: readonly (readonly [name: string, count: number])[],
+): string {
+  return counts
+    .toSorted(([a], [b]) => (a < b ? -1 : 1))
+    .map(([name, count]) => `${formatThousands(count)} ${name}`)
+    .join(", ");
 }

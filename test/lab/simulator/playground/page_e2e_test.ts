@@ -84,9 +84,13 @@ describe("playground", () => {
     [
       "seed=it's&robots=20&words=9&fanout=2&exchange=pull&loss=30&duplicate=20&delayMs=35",
       "robots=12&words=3&cut=100-700&kill=r3:150-400&kill=r9:200-&exchange=push&delayMs=0",
+      "protocol=rumor&k=6&fanout=2&topology=small-world&degree=6&rewire=0.25&robots=20&words=3",
     ],
     [
       "seed=7",
+      "topology=line&robots=100&exchange=push",
+      "topology=tree&children=3&robots=20&finding=merkle&cut=100-400&kill=r2:50-300",
+      "protocol=lazy-push&eager=1&topology=scale-free&links=3&robots=40&delayMs=0",
       "robots=20&loss=90",
       "robots=300&words=2&seed=3&loss=10",
       "robots=20&words=20&finding=merkle&loss=10&cut=100-400",
@@ -111,6 +115,35 @@ describe("playground", () => {
         expect(errors).toEqual([]);
       },
     );
+
+  it("shows only the controls with an effect, and explains an impossible graph and a die-out", async () => {
+    const { page, errors } = await open("robots=5");
+    const shown = (): Promise<unknown> =>
+      page.evaluate(`[...document.querySelectorAll("#exchange, #finding, #fanout, #k, #eager, #degree, #rewire")]
+        .filter((each) => each.checkVisibility()).map((each) => each.id).join()`);
+    expect(await shown()).toBe("exchange,finding,fanout");
+    await page.selectOption("#protocol", "rumor");
+    await page.selectOption("#topology", "random-regular");
+    expect(await shown()).toBe("degree,k,fanout");
+    await page.fill("#degree", "3");
+    expect(await page.textContent("#problem")).toBe(
+      "Cannot use the topology random-regular: an odd degree needs an even number of robots, got 5.",
+    );
+    expect(await page.isVisible("#rings")).toBe(false);
+    await page.evaluate('location.hash = "protocol=flood&topology=line&cut=0-"');
+    await page.locator("#result", { hasText: "died out: 5 of 10 robots" }).waitFor();
+    expect(await page.textContent("#about")).toContain("A partition cuts 1 edge,");
+    expect(await page.isVisible("#rings")).toBe(true);
+    expect(errors).toEqual([]);
+  });
+
+  it("refuses a run that is too large to record, and keeps its command", LONG, async () => {
+    const { page, errors } = await openWatched(browser);
+    await page.goto(`${pageUrl}#protocol=flood&robots=1000`);
+    await page.locator("#problem", { hasText: "too large for the playground" }).waitFor();
+    expect(await page.textContent("#command")).toContain("--protocol flood");
+    expect(errors).toEqual([]);
+  });
 
   it("shows the word spreading from one robot to all ten", async () => {
     const { page, errors } = await open("robots=10&lesson=1");
