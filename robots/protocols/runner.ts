@@ -297,8 +297,12 @@ function isIdle(handlers: ProtocolHandlers): boolean {
 /** Returns the numbers of a robot's neighbors as a read-only array. */
 function listNeighbors(robot: Engine): readonly number[] {
   const length = robot.neighborCount();
-  if (length <= STORED_NEIGHBORS_MAX)
-    return Object.freeze(Array.from({ length }, (_, index) => robot.neighborAt(index) + 1));
+  if (length <= STORED_NEIGHBORS_MAX) {
+    // `Array.from` is several times slower, which doubles the time of a run with 1,000 robots.
+    const neighbors: number[] = [];
+    for (let index = 0; index < length; index++) neighbors.push(robot.neighborAt(index) + 1);
+    return Object.freeze(neighbors);
+  }
   const isIndex = (key: string | symbol): boolean =>
     typeof key === "string" && Number.isInteger(+key) && +key >= 0 && +key < length;
   return new Proxy<number[]>([], {
