@@ -8,7 +8,8 @@ import { describe, expect, test } from "vitest";
 import { runMutants, type MutantResult, taskOf } from "./mutant_runner.ts";
 import { MUTANTS } from "./mutants/all.ts";
 import { applyEdit, editsOf, SETUPS } from "./mutants/mutant.ts";
-import { NIGHTLY, runs } from "../support/runs.ts";
+import { PROTOCOL_MUTANTS } from "./mutants/protocols.ts";
+import { LONG, NIGHTLY, runs } from "../support/runs.ts";
 
 /**
  * Maximum number of seeds to try per mutant. Most mutants are caught within ten seeds, but the
@@ -101,6 +102,21 @@ describe("mutation testing", () => {
       CAUGHT_MIN,
     );
   });
+
+  test(
+    "catches each mutant of topologies and protocols with the intended checker",
+    LONG,
+    async () => {
+      const tasks = PROTOCOL_MUTANTS.map((mutant) => taskOf(mutant, editsOf(mutant)));
+      const found = await runMutants(tasks, { seeds: SEEDS, jobs: JOBS });
+      expect(found.map(({ checker }) => checker)).toEqual([
+        "neighbors_only",
+        "exchange",
+        "supervision",
+        "immutable",
+      ]);
+    },
+  );
 
   test("reduces failing runs to at most 3 robots and 20 events", NIGHTLY, async () => {
     const names = ["replica-omits-last-word", "robot-does-not-wait", "claim-loser-writes"];

@@ -7,6 +7,7 @@ import { BITSET, BITSET_ON_THE_WIRE } from "./bitset.ts";
 import { ANTI_ENTROPY, ROBOT } from "./engine.ts";
 import { ENGINE_PARTS } from "./engine_parts.ts";
 import type { Mutant } from "./mutant.ts";
+import { PROTOCOL_MUTANTS } from "./protocols.ts";
 import { REPLICA_MUTANTS } from "./replica.ts";
 import { RUN_MUTANTS } from "./run.ts";
 import { WIRE_MUTANTS } from "./wire.ts";
@@ -20,4 +21,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...ENGINE_PARTS,
   ...WIRE_MUTANTS,
   ...RUN_MUTANTS,
+  ...PROTOCOL_MUTANTS,
 ];

@@ -1,0 +1,162 @@
+/** Tests `hearsay sim` with `--protocol` and `--topology`, on real files and worker threads. */
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { describe, expect, test } from "vitest";
+
+import { eventually } from "../../support/eventually.ts";
+import { startHearsay } from "../../support/hearsay.ts";
+import { REQUIRES_LINUX } from "../../support/requirements.ts";
+import { LONG } from "../../support/runs.ts";
+import type { CommandResult } from "../in_process.ts";
+import { enterTempDirectory, sim } from "./fixture.ts";
+
+/** Flooding, which also repeats all words on each tick if the parameter `repeats` is set. */
+const FLOOD = `
+  const forward = (words) => words.length > 0 && robot.neighbors.forEach((peer) => robot.send(peer, "flood", { words }));
+  forward(robot.known);
+  return { onMessage: ({ learned }) => forward(learned), onTick: () => repeats && forward(robot.known), isIdle: () => !repeats };`;
+
+/** Writes mine.js into a new working directory. `body` starts on line 2. */
+function writeProtocol(body: string, promisesConvergence = true): void {
+  enterTempDirectory();
+  writeFileSync(
+    "mine.js",
+    `export default { promisesConvergence: ${promisesConvergence}, parameters: { repeats: false }, start(robot, { repeats }) {\n${body} } };`,
+  );
+}
+
+function editProtocol(text: string, replacement: string): void {
+  writeFileSync("mine.js", readFileSync("mine.js", "utf8").replace(text, replacement));
+}
+
+function run(line: string): Promise<CommandResult> {
+  return sim(line.split(" "));
+}
+
+test("reports a die-out as a result, with counts that agree with the trace", async () => {
+  const line =
+    "--protocol rumor:k=1 --topology ring --robots 20 --words 1 --copies 1 --loss 0.3 --seed 2";
+  const { code, stdout } = await run(`${line} --json`);
+  const trace = (await run(`${line} --trace`)).stdout;
+  const count = (pattern: RegExp): number => trace.match(pattern)!.length;
+  const rumors = count(/sends r\d+ "rumor", words 0/g);
+  const robotsComplete = count(/knows every word/g);
+  expect(code).toBe(0);
+  expect(JSON.parse(stdout)).toMatchObject({
+    protocol: "rumor:k=1:fanout=1",
+    topology: "ring",
+    edges: 20,
+    runsDiedOut: 1,
+    diedOut: { robotsComplete, knownFraction: robotsComplete / 20 },
+    messagesByName: { rumor: rumors, useful: count(/sends r\d+ "useful", indexes 0/g) },
+    traffic: rumors / 20,
+  });
+  expect(trace).toContain(`gossip died out: ${robotsComplete} of 20 robots have the secret`);
+});
+
+describe("a broken promise of convergence", () => {
+  test("is shrunk to one lost message, and its replay passes once the file is repaired", async () => {
+    writeProtocol(FLOOD);
+    const found = await run("--protocol mine.js --topology ring --loss 0.2 --seeds 10 --jobs 1");
+    expect(found.code).toBe(1);
+    expect(found.stdout).toMatch(/smallest +2 robots, 1 word, 1 rule: .*gossip died out/);
+    expect(readFileSync("runs/sim-1.json", "utf8")).not.toContain("forward");
+
+    process.chdir("runs");
+    const replay = await run("--replay sim-1.json");
+    expect(replay).toMatchObject({ code: 1, stderr: "" });
+    expect(replay.stdout).toMatch(/"flood" r\d-1-1 from r\d to r\d is dropped[^]*trace matches/);
+    expect(replay.stdout.split("\n").length).toBeLessThan(16);
+
+    process.chdir("..");
+    editProtocol("repeats: false", "repeats: true");
+    const repaired = await run("--replay runs/sim-1.json");
+    expect(repaired.code).toBe(0);
+    expect(repaired.stdout).toMatch(/is dropped[^]*writes the file/);
+    expect(repaired.stderr).toContain("mine.js, which has changed since the recording");
+
+    rmSync("mine.js");
+    expect(await run("--replay runs/sim-1.json")).toMatchObject({
+      code: 2,
+      stderr: "cannot load the protocol mine.js: no such file\n",
+    });
+  });
+
+  test.for([
+    ["edges.txt", 2],
+    ["random-regular:degree=3", 4],
+  ] as const)("is shrunk to the smallest valid form of %s", LONG, async ([topology, robots]) => {
+    writeProtocol(FLOOD);
+    // Removing the last node would disconnect all others.
+    writeFileSync("edges.txt", "0 4\n1 4\n2 4\n3 4\n");
+    await run(`--protocol mine.js --topology ${topology} --loss 0.6`);
+    rmSync("edges.txt");
+    const { stdout } = await run("--replay runs/sim-1.json");
+    expect(stdout).toContain(`: ${robots} robots, 1 word`);
+    expect(stdout).toContain("violation reproduced");
+  });
+
+  test("names --deadline if gossip is still active, which lets a slow protocol pass", async () => {
+    writeProtocol(
+      `let ticks = 0; return { onTick() { if (++ticks > 200) robot.send(robot.randomNeighbors(1)[0], "all", { words: robot.known }); } };`,
+    );
+    const late = await run("--protocol mine.js --no-shrink");
+    expect(late.code).toBe(1);
+    expect(late.stdout).toMatch(/still active at the deadline: .*increase --deadline/);
+    expect((await run("--protocol mine.js --swarm --deadline 1m")).code).toBe(0);
+  });
+});
+
+test("is inconclusive if a protocol without a promise never stops", async () => {
+  writeProtocol(FLOOD, false);
+  const { code, stdout } = await run("--protocol mine.js:repeats=true --robots 3");
+  expect(code).toBe(3);
+  expect(stdout).toContain("gossip was still active in 1 run at the deadline");
+});
+
+describe("a mistake in a protocol", () => {
+  test("gets the same line in a sweep and in the trace of the seed that it names", async () => {
+    writeProtocol(`if (robot.random() < 0.005) throw new Error("unlucky"); return {};`);
+    const { code, stdout, stderr } = await run("--protocol mine.js --seeds 2..500 --jobs 2");
+    expect({ code, stdout }).toEqual({ code: 2, stdout: "" });
+    const [, line] =
+      /^the protocol mine.js failed on r\d+: unlucky \(mine.js:2\); repeat with: .*sim (.*)\n$/.exec(
+        stderr,
+      )!;
+    expect(await run(`${line} --trace`)).toMatchObject({
+      code,
+      stderr,
+      stdout: expect.stringMatching(/ticks\n$/),
+    });
+  });
+
+  test.for([
+    [1, /storm: onMessage has sent 4,000 messages in a row/],
+    [2, /storm: 100,741 messages are in flight/],
+  ] as const)("is a storm if each message gets %i replies", async ([replies, problem]) => {
+    writeProtocol(`robot.send(robot.neighbors[0], "ping");
+      return { onMessage({ from }) { for (let i = 0; i < ${replies}; i++) robot.send(from, "ping"); } };`);
+    const { code, stderr } = await run("--protocol mine.js");
+    expect(code).toBe(2);
+    expect(stderr).toMatch(problem);
+    expect(stderr).toContain("(mine.js:3)");
+  });
+
+  test.for(["--seed 7", "--seed 7 --trace"])(
+    "is reported if it loops forever with %s",
+    LONG,
+    async (options) => {
+      writeProtocol("for (;;);");
+      const { code, stderr } = await run(`--protocol mine.js ${options}`);
+      expect(code).toBe(2);
+      expect(stderr).toMatch(/one call has not returned for 10 s .* --seed 7\n$/);
+    },
+  );
+
+  test("does not keep Ctrl-C from working", { ...LONG, ...REQUIRES_LINUX }, async () => {
+    writeProtocol(`console.log("looping"); for (;;);`);
+    const running = startHearsay(["sim", "--protocol", "mine.js"]);
+    await eventually(() => running.stderr().includes("looping"));
+    running.process.kill("SIGINT");
+    expect((await running.finished).code).toBe(130);
+  });
+});
