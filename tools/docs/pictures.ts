@@ -55,6 +55,12 @@ try {
       height: 1080,
       isDark: true,
     },
+    {
+      file: "topology.png",
+      url: `${playground.href}#topology=small-world&rewire=0.2&protocol=lazy-push&robots=40&seed=1`,
+      round: 3,
+      height: 1180,
+    },
     { file: "report.png", url: pathToFileURL(report).href, round: 3, height: 1500 },
   ];
   for (const { file, url, round, height, isDark } of pictures) {
