@@ -76,15 +76,15 @@ export class RunReport {
     const { config, topology, names } = this.#options;
     const { winner, elapsedMs, measurements, overload, messages, restarts, diedOut } = result;
     const block = recording.take();
+    // Robots gossip until they hear of the end, and the figures include what they learn meanwhile.
+    const endMs = Math.max(elapsedMs, Math.ceil(recording.lastRecordS * 1000));
     const graph = buildGraph(topology, config.robots, config.seed);
     const metadata = buildRealRunMetadata(
       config,
       recording,
-      elapsedMs,
+      endMs,
       topologyMetadata(topology, graph, names.length),
     );
-    // Robots gossip until they hear of the end, and the figures include what they learn meanwhile.
-    const endS = Math.max(metadata.endS, recording.lastRecordS);
     const { wordCount, bytes } = config.secret;
     const size = `${pluralize(wordCount, pieceName(config))} (${pluralize(bytes, "byte")})`;
     const { messageCount, isGrouped } = recording;
@@ -134,7 +134,7 @@ export class RunReport {
       command: this.#command(result),
       simulation: simCommandOf(config, this.faults),
       faults: result.faults,
-      metadata: { ...metadata, ...recording.nodeMetadata, endS },
+      metadata: { ...metadata, ...recording.nodeMetadata },
       words: words.finish((id) => recording.indexOf(id)),
       blocks: [block],
     });

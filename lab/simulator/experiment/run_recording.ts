@@ -16,6 +16,12 @@ import { ranges } from "../../../lib/format.ts";
 import type { RobotScenario } from "../robots/scenario.ts";
 import type { MessageStep, MessageRoute, SimulationStep } from "../core/step.ts";
 
+/**
+ * Maximum number of messages and ticks in a recording, which must fit in a browser tab. It allows
+ * 1,000 robots 100 rounds at the highest fanout.
+ */
+export const RECORDED_EVENTS_MAX = 750_000;
+
 export class RunRecording {
   /** What each robot has learned, and from which message. */
   readonly learnings: Learning[] = [];
@@ -28,6 +34,7 @@ export class RunRecording {
   /** The latest message that was received. A `learned` step directly follows its `received` step. */
   #receivedId = "";
   #ticks = 0;
+  #events = 0;
 
   /**
    * Creates an empty recording.
@@ -41,11 +48,18 @@ export class RunRecording {
     this.#known = Array.from({ length: scenario.robots }, () => []);
   }
 
+  /** Whether the run has exceeded {@linkcode RECORDED_EVENTS_MAX}. Later steps are ignored. */
+  get isTruncated(): boolean {
+    return this.#events > RECORDED_EVENTS_MAX;
+  }
+
   /**
    * Records a simulation step. This is an arrow function so that it can be passed directly as the
    * `recorder` option.
    */
   readonly step = (step: SimulationStep): void => {
+    if (step.kind === "sent" || step.kind === "ticked") this.#events += 1;
+    if (this.isTruncated) return;
     const atUs = Math.round(step.atMs * 1000);
     switch (step.kind) {
       case "generation-started":

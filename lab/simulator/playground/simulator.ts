@@ -10,19 +10,13 @@ import { knownWordsOf } from "../../../ui/web/client/word_spread.ts";
 import type { KnownWordsRecord } from "../../../ui/web/client/panel_data.ts";
 import type { Recorder, SimulationStep } from "../core/step.ts";
 import { buildRunMetadata } from "../../../ui/recording/run_metadata.ts";
-import { RunRecording } from "../experiment/run_recording.ts";
+import { RECORDED_EVENTS_MAX, RunRecording } from "../experiment/run_recording.ts";
 import type { SimulationOutcome } from "../core/outcome.ts";
 import type { RobotScenario } from "../robots/scenario.ts";
 import { simulate } from "../robots/simulate.ts";
 import type { RunBlock, RunMetadata } from "../../../ui/web/client/run.ts";
 
-/**
- * Maximum number of messages and ticks in a recording, which must fit in a browser tab. It allows
- * 1,000 robots 100 rounds at the highest fanout.
- */
-const EVENTS_MAX = 750_000;
-
-const TOO_LARGE = `This run is too large for the playground: it has more than ${formatThousands(EVENTS_MAX)} messages and ticks. Choose fewer robots or words, or run it in a terminal.`;
+const TOO_LARGE = `This run is too large for the playground: it has more than ${formatThousands(RECORDED_EVENTS_MAX)} messages and ticks. Choose fewer robots or words, or run it in a terminal.`;
 
 export interface PlaygroundRequest {
   readonly scenarios: readonly RobotScenario[];
@@ -64,11 +58,9 @@ function recordRun(
 ): SimulatedRun | string {
   const blocks: RunBlock[] = [];
   const recording = new RunRecording(scenario, (block) => blocks.push(block));
-  let events = 0;
   const recorder: Recorder = (step) => {
-    if (step.kind === "sent" || step.kind === "ticked") events += 1;
-    if (events > EVENTS_MAX) throw new Error(TOO_LARGE);
     if (!hiddenKinds.includes(step.kind)) recording.step(step);
+    if (recording.isTruncated) throw new Error(TOO_LARGE);
   };
   try {
     const outcome = simulate(scenario, { recorder, checked: false });
@@ -77,7 +69,7 @@ function recordRun(
     return { metadata: buildRunMetadata(scenario, outcome.virtualMs), blocks, outcome, knownWords };
   } catch (error) {
     // The engine may have wrapped the recorder's error as a failure of the protocol.
-    if (events > EVENTS_MAX) return TOO_LARGE;
+    if (recording.isTruncated) return TOO_LARGE;
     if (error instanceof ProtocolError) return `Cannot finish this run: ${error.message}.`;
     throw error;
   }

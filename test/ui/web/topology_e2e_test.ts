@@ -112,3 +112,9 @@ it("gives the facts of a graph that is too large to draw", LONG, async () => {
   );
   expect(await page.textContent("#messages-by-name")).toContain("2,999 flood");
 });
+
+it("reports only counts if a small simulation sends too many messages", LONG, async () => {
+  const page = await simulated("--protocol", "flood", "--robots", "870");
+  expect(await page.textContent("main")).toContain("records only counts");
+  expect(await page.textContent("#messages-by-name")).toContain("755,161 flood");
+});
