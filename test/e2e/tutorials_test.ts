@@ -30,10 +30,10 @@ class Tutorial {
   readonly #blocks: string[];
 
   /** @param ports Maps the port numbers in the tutorial to the ones used by the test. */
-  constructor(product: string, ports: Readonly<Record<string, number>> = {}) {
-    const page = readFileSync(join(ROOT, "docs", product, "tutorial.md"), "utf8");
+  constructor(path: string, ports: Readonly<Record<string, number>> = {}) {
+    const page = readFileSync(join(ROOT, "docs", `${path}.md`), "utf8");
     const withPorts = page.replaceAll(/\b\d{4}\b/g, (port) => String(ports[port] ?? port));
-    this.#blocks = blocksOf(withPorts, ["sh", "text", "js", "py"]);
+    this.#blocks = blocksOf(withPorts, ["sh", "text", "js", "ts", "py"]);
     // Work inside this package, so that importing "hearsay" resolves.
     mkdirSync(join(ROOT, ".cache"), { recursive: true });
     this.cwd = mkdtempSync(join(ROOT, ".cache/tutorial-"));
@@ -93,7 +93,7 @@ async function waitForOutput(tutorial: Tutorial, output: () => string): Promise<
 // The gate runs these commands in the smoke test and in control_test.ts, with fewer robots.
 test("the robots survive the tutorial's partition and crash", LONG, async (context) => {
   if (cliOf(redisBinary()) === undefined) context.skip("requires redis-cli");
-  const tutorial = new Tutorial("robots");
+  const tutorial = new Tutorial("robots/tutorial");
   await expectRun(tutorial);
 
   const run = tutorial.start();
@@ -165,9 +165,33 @@ test("the README's redis-cli commands show who learned what and who won", async 
 });
 
 test("the simulator prints what its tutorial shows", async () => {
-  const tutorial = new Tutorial("simulator");
+  const tutorial = new Tutorial("simulator/tutorial");
   for (const exitCode of [0, 0, 1, 1]) await expectOnScreen(tutorial, exitCode);
   expect(tutorial.isFinished).toBe(true);
+});
+
+test("the tutorial's flooding fails under loss, and once repaired wins on real robots", async () => {
+  const tutorial = new Tutorial("robots/protocol_tutorial");
+  tutorial.saveFile();
+  for (const exitCode of [0, 1, 1]) await expectOnScreen(tutorial, exitCode);
+  tutorial.saveFile();
+  for (const exitCode of [0, 0]) await expectOnScreen(tutorial, exitCode);
+  await expectRun(tutorial);
+  expect(tutorial.isFinished).toBe(true);
+});
+
+test.each([
+  ["protocols", /hops\.ts:ttl=5:fanout=3[^]*died out in 20 of 20/],
+  ["topologies", /6 robots[^]*barbell\.txt \(7 edges\)/],
+])("the examples in the guide to %s work", async (name, output) => {
+  const guide = new Tutorial(`robots/${name}`);
+  expect((await guide.start().finished).code).toBe(0);
+  guide.saveFile();
+  expect(await guide.start().finished).toMatchObject({
+    code: 0,
+    stdout: expect.stringMatching(output),
+  });
+  expect(guide.isFinished).toBe(true);
 });
 
 test("the simulator's guide shows the end of the README's trace, which fits the screen", async () => {
@@ -181,7 +205,7 @@ test("the simulator's guide shows the end of the README's trace, which fits the 
 
 /** Follows the workbench tutorial up to its slow steps. */
 async function expectBugFoundAndFixed(): Promise<Tutorial> {
-  const tutorial = new Tutorial("workbench");
+  const tutorial = new Tutorial("workbench/tutorial");
   tutorial.saveFile();
   await expectRun(tutorial);
   await expectRun(tutorial, 1);
@@ -217,7 +241,7 @@ test("the README's examples of faults and of a history work without other files"
 
 test("the mesh tutorial's value survives a restart of each process", async () => {
   const [first, second] = await freePorts(2);
-  const tutorial = new Tutorial("mesh", { 5001: first!, 5002: second! });
+  const tutorial = new Tutorial("mesh/tutorial", { 5001: first!, 5002: second! });
   /** Types the next block into the shell. A `set` is read back, to know that it has been applied. */
   const type = async (shell: Running): Promise<void> => {
     const [line, shown] = tutorial.next().replace("a> ", "").split("\n");
