@@ -183,6 +183,8 @@ Coordinate robots that other machines host:
 Without any fault option, the run has demonstration faults:
 --loss 0.1 --duplicate 0.1 --delay 5ms. For no faults, pass --loss 0.
 
+With a protocol other than anti-entropy, --inbox-max defaults to a million.
+
 Ctrl-C ends a run. After SIGTERM or a crash, the robots of a run with --run and
 --hosted continue on the other machines, and the same command attaches to it.
 

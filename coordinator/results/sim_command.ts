@@ -10,7 +10,7 @@ import { type FaultPlan, isOutageRule } from "../../lib/faults/plan.ts";
 import { restrictPlan } from "../../lib/faults/restrict_plan.ts";
 import { durationArgument } from "../../lib/format.ts";
 import { ownCommand } from "../../lib/platform/own_command.ts";
-import { PROTOCOL_INBOX_MAX, type RunConfig } from "../../robots/redis/run_config.ts";
+import type { RunConfig } from "../../robots/redis/run_config.ts";
 import { needsFlowControl } from "../../robots/secret/flow_control.ts";
 import { shellQuote } from "../../ui/terminal/printable.ts";
 import { formatProtocol } from "../../robots/protocols/choice.ts";
@@ -45,7 +45,7 @@ export function simCommandOf(
     exchange: !protocol && config.exchange,
     "quiet-period": quietMs <= DURATION_MS_MAX && durationArgument(quietMs),
     timeout: hasTimeout && timeoutMs <= DURATION_MS_MAX && durationArgument(timeoutMs),
-    "inbox-max": !(protocol && config.inboxMax === PROTOCOL_INBOX_MAX) && config.inboxMax,
+    "inbox-max": config.inboxMax,
     "kill-every": killEveryMs !== undefined && durationArgument(killEveryMs),
     ...faultFlags(restricted),
   };

@@ -111,7 +111,7 @@ export class RobotGroup {
       faults: activePlan.faults,
       onDone: (instance) => this.#claimant.add(instance),
       onKilled: (instance) => this.#claimant.remove(instance),
-      onProtocolError: (error) => void this.#failRun(error.message).catch(fail),
+      onProtocolError: ({ message }) => void this.#failRun(message).catch(fail),
       onPanic: (instance, reason) => {
         if (instance.id === context.group) this.#end.resolve({ kind: "panic", reason });
         else this.#members.kill(instance, "invariant violated");

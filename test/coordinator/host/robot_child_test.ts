@@ -58,6 +58,7 @@ test.for([
     uptimeMs: 700,
     wasFrozen: false,
     wasInjected: false,
+    wasSpinning: false,
     error,
   });
   child.stop();

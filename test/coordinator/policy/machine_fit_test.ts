@@ -10,6 +10,7 @@ import {
   defaultTimeouts,
   machineFit,
 } from "../../../coordinator/policy/machine_fit.ts";
+import { buildGraph } from "../../../lib/topology.ts";
 
 const MACHINE = { memoryBytes: 8e9, heapBytes: 4e9, cores: 2 };
 const secret = { bytes: 500, wordCount: 80 };
@@ -102,4 +103,13 @@ test.each([
   const idleTimeoutMs = defaultTimeouts(run, 1).timeoutMs;
   const timeoutMs = idleTimeoutMs + row.minutes * 60_000;
   expect(defaultTimeouts(run, row.bytes)).toEqual({ timeoutMs, idleTimeoutMs });
+});
+
+test("the default timeouts allow for a long path, and for a hub that pushes to one leaf per round", () => {
+  const run = { robots: 1000, robotsPerProcess: 500, gossipMs: 100, quietMs: 1000 };
+  const timeouts = (name: "line" | "star", exchange: "push" | "push-pull") =>
+    defaultTimeouts({ ...run, exchange }, 1, buildGraph({ name, parameters: {} }, run.robots, "1"));
+  expect(timeouts("line", "push-pull").timeoutMs).toBeGreaterThan(2 * run.robots * run.gossipMs);
+  expect(timeouts("star", "push").idleTimeoutMs).toBeGreaterThan(5 * run.robots * run.gossipMs);
+  expect(timeouts("star", "push-pull").idleTimeoutMs).toBe(60_000);
 });

@@ -2,13 +2,14 @@
 import { expect, test } from "vitest";
 
 import { inboxRecord } from "../../../cli/run/inspect_records.ts";
-import { numberOf, type RobotId } from "../../../lib/ids.ts";
+import { numberOf } from "../../../lib/ids.ts";
 import { buildGraph, TOPOLOGY_DEFAULTS } from "../../../lib/topology.ts";
 import { groupNames } from "../../../robots/redis/robot_groups.ts";
 import { nextEntries } from "../../../robots/redis/scan_stream.ts";
 import { secretCodec } from "../../../robots/secret/codec.ts";
 import { byTier, LONG } from "../../support/runs.ts";
 import { finish, ONE_WORD, setUp } from "./fixture.ts";
+import { simCommandOf } from "../../../coordinator/results/sim_command.ts";
 
 type Row = [
   protocol: string,
@@ -49,10 +50,7 @@ for (const [rows, tier] of byTier<Row>([["flood", 200, "random-regular", 100]], 
             for (const label of `${record.kinds} ${record.text}`.split(/,? /)) labels.add(label);
             for (const [i, message] of record.messages.entries()) {
               if (message.problem !== undefined) throw new Error(message.problem);
-              links.push([
-                numberOf(message.from),
-                numberOf((recipients?.[i] ?? record.robot) as RobotId),
-              ]);
+              links.push([numberOf(message.from), numberOf(recipients?.[i] ?? record.robot)]);
             }
           }
         }
@@ -87,4 +85,14 @@ test("a secret that needs flow control is refused", LONG, async () => {
     code: 2,
     stderr: expect.stringContaining("the limit without flow control"),
   });
+});
+
+test("the simulator accepts the report's command, and floods the same graph", LONG, async () => {
+  const { run, start, store } = await setUp();
+  const { messagesByName } = await finish(
+    run(`--protocol flood --topology scale-free --robots 50 --robots-per-process 25 ${ONE_WORD}`),
+  );
+  const { command } = simCommandOf((await store.describe())!.config, { rules: [] });
+  const simulation = start(`${command.slice(command.indexOf(" sim ")).replaceAll("'", "")} --json`);
+  expect(await finish(simulation)).toMatchObject({ messagesByName });
 });

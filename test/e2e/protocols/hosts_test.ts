@@ -30,7 +30,7 @@ test("a file wins on hosts that have a copy, others refuse, and Redis never sees
     `--redis ${url} --protocol mine.ts:repeats=2 --topology edges.txt --robots-per-process 2 --hosted 0 ${ONE_WORD}`,
   );
   const host = (options: string) =>
-    start(`host ${name} --redis ${url} --wait 5m --hosted 1 ${options}`);
+    start(`host ${name} --redis ${url} --wait 5m --hosted 1 --log-level error ${options}`);
 
   // The run's path exists on these hosts too, but they must not load it.
   const [missing, different] = await Promise.all([

@@ -279,3 +279,12 @@ test("pauses after a failed read, and reconnects if a read is stuck for 3 s", as
   // The position is read again after a failure, because Redis may have lost entries.
   expect(acknowledge).toHaveBeenCalledTimes(2);
 });
+
+test("is drained only once it has delivered every entry", async () => {
+  const { add, start, reader, entries } = await fixture();
+  await add(1);
+  expect(await reader.isDrained()).toBe(false);
+  start();
+  await eventually(() => entries.length === 1);
+  expect(await reader.isDrained()).toBe(true);
+});
