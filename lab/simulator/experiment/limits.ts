@@ -5,7 +5,7 @@
  */
 import { inFlightBytesMax } from "../robots/protocol_activity.ts";
 import { WHEEL_US_MAX } from "../robots/timing_wheel.ts";
-import type { RobotScenario } from "../robots/scenario.ts";
+import { type RobotScenario, storedEdgesMax } from "../robots/scenario.ts";
 
 /** Maximum number of robots per simulation. Memory usually runs out first. */
 export const ROBOTS_MAX = 10_000_000;
@@ -48,12 +48,4 @@ export function endMsMax({
   heal,
 }: RobotScenario): number {
   return heal === false ? faultsMs : faultsMs + gossipMs * convergenceRoundsMax;
-}
-
-function storedEdgesMax({ robots, topology }: RobotScenario): number {
-  if (topology === undefined) return 0;
-  if (topology.name === "file") return topology.edges.length / 2;
-  // Of the graphs that have neither parameter, the grid is the densest.
-  const { degree = 4, links = degree / 2 } = topology.parameters;
-  return robots * links;
 }

@@ -226,7 +226,13 @@ class RobotTrials {
           .filter(({ topology, robots }) => topologyProblem(topology, robots) === undefined)
           .flatMap((candidate) => this.#withSeeds(candidate, extraSeeds)),
       );
-    yield* smaller("robots", (to) => withRobots(this.#best, to));
+    const { topology: choice, robots: count } = this.#best;
+    // A regular graph of odd degree exists only for every other size.
+    const sizeNear = (to: number): number =>
+      choice?.name === "random-regular" && topologyProblem(choice, to) && to + 1 < count
+        ? to + 1
+        : to;
+    yield* smaller("robots", (to) => withRobots(this.#best, sizeNear(to)));
     yield* smaller("words");
     yield* smaller("copies");
     yield* smaller("fanout");

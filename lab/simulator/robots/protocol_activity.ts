@@ -6,15 +6,17 @@
 import { formatThousands } from "../../../lib/format.ts";
 import { ProtocolError } from "../../../robots/protocols/runner.ts";
 import { type InFlight, NAMED_MESSAGE_BYTES } from "./in_flight.ts";
-import type { RobotScenario } from "./scenario.ts";
+import { type RobotScenario, storedEdgesMax } from "./scenario.ts";
 
 /** Bounds on the number of messages in flight that a run is allowed for flooding a complete graph. */
 const FLOOD_MESSAGES_MIN = 100_000;
 const FLOOD_MESSAGES_MAX = 1_500_000;
 
-/** Bounds on the further messages per robot, which are for flooding a large sparse graph. */
-const ROBOT_MESSAGES_MIN = 10;
-const ROBOT_MESSAGES_MAX = 128;
+/** Messages in flight that each sender is allowed, in addition to one per word. */
+const SENDER_MESSAGES = 10;
+
+/** The most messages in flight in any run. They take about 2.4 GB. */
+const MESSAGES_MAX = 12_000_000;
 
 /**
  * Replies that may follow one another while no robot learns a word, for each message in flight and
@@ -23,14 +25,26 @@ const ROBOT_MESSAGES_MAX = 128;
 const REPLIES_PER_MESSAGE_MAX = 300;
 const REPLIES_PER_ROBOT_MAX = 100;
 
-/** Returns the memory that the messages in flight may take before they count as a storm. */
-export function inFlightBytesMax({
-  robots,
-  words,
-}: Pick<RobotScenario, "robots" | "words">): number {
-  const flood = Math.min(Math.max(robots ** 2 * words, FLOOD_MESSAGES_MIN), FLOOD_MESSAGES_MAX);
-  const perRobot = Math.min(ROBOT_MESSAGES_MIN + words, ROBOT_MESSAGES_MAX);
-  return (flood + robots * perRobot) * NAMED_MESSAGE_BYTES;
+/**
+ * Returns the memory that the messages in flight may take before they count as a storm.
+ *
+ * @param senders Number of robots that have sent a message. Flooding a large complete graph is
+ *   stopped early, because a few robots exceed the limit.
+ */
+export function inFlightBytesMax(scenario: RobotScenario, senders = scenario.robots): number {
+  const { robots, words, plan } = scenario;
+  // Injected duplicates take memory too, but are not the protocol's mistake.
+  const copies = plan.rules.reduce(
+    (product, rule) => product * (rule.kind === "duplicate" ? 1 + (rule.copies ?? 1) : 1),
+    1,
+  );
+  const messages = Math.max(
+    FLOOD_MESSAGES_MIN,
+    Math.min(robots ** 2 * words, FLOOD_MESSAGES_MAX),
+    2 * storedEdgesMax(scenario) * words,
+    senders * (SENDER_MESSAGES + words),
+  );
+  return Math.min(messages * copies, MESSAGES_MAX) * NAMED_MESSAGE_BYTES;
 }
 
 type MessagePool = Pick<InFlight<unknown, unknown>, "size" | "namedBytes">;
@@ -39,9 +53,12 @@ export class ProtocolActivity {
   /** Number of messages sent under each name. */
   readonly messagesByName = new Map<string, number>();
   readonly #inFlight: MessagePool;
-  readonly #bytesMax: number;
+  readonly #scenario: RobotScenario;
+  readonly #hasSent: Uint8Array;
   readonly #currentCall: Int32Array;
   readonly #idle: Uint8Array;
+  #senderCount = 0;
+  #bytesMax = 0;
   #idleCount = 0;
   #calls = 0;
   #isTicking = false;
@@ -57,7 +74,8 @@ export class ProtocolActivity {
     currentCall: Int32Array = new Int32Array(1),
   ) {
     this.#inFlight = inFlight;
-    this.#bytesMax = inFlightBytesMax(scenario);
+    this.#scenario = scenario;
+    this.#hasSent = new Uint8Array(scenario.robots);
     this.#currentCall = currentCall;
     this.#idle = new Uint8Array(scenario.robots);
   }
@@ -92,7 +110,11 @@ export class ProtocolActivity {
   }
 
   /** @throws ProtocolError if the message is part of a storm. */
-  recordSend(name: string): void {
+  recordSend(robot: number, name: string): void {
+    if (!this.#hasSent[robot]) {
+      this.#hasSent[robot] = 1;
+      this.#bytesMax = inFlightBytesMax(this.#scenario, (this.#senderCount += 1));
+    }
     const { size, namedBytes } = this.#inFlight;
     this.messagesByName.set(name, (this.messagesByName.get(name) ?? 0) + 1);
     if (namedBytes > this.#bytesMax) {

@@ -12,7 +12,7 @@ describe("hearsay sim usage errors", () => {
     [["--strategy", "riblt", "--chunk-bytes", "1"], /64 words of this size cannot all be distinct/],
     [["--protocol", "flood", "--strategy", "riblt"], /--strategy applies only to anti-entropy$/],
     [["--protocol", "flood", "--words", "9000"], /the limit without flow control/],
-    [["--protocol", "flood", "--robots", "100000"], /about 2.3 GB of memory is needed/],
+    [["--protocol", "flood", "--robots", "100000"], /about 2.0 GB of memory is needed/],
     [["--topology", "ring", "--robots-per-process", "2"], /cannot use --robots-per-process/],
     [["--deadline", "1s", "--loss", "0.1"], /cannot use --deadline with faults that never end/],
     [["--duplicate-count", "3"], /without --duplicate/],

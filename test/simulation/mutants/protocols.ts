@@ -16,10 +16,10 @@ export const PROTOCOL_MUTANTS: readonly Mutant[] = [
         description: "one robot uses the neighbors of another",
       },
       {
-        name: "graph-omits-last-neighbor",
+        name: "graph-first-robot-is-silent",
         find: "return this.#graph.degree(this.#position);",
-        replace: "return this.#graph.degree(this.#position) - 1;",
-        description: "off by one: never contacts its last neighbor",
+        replace: "return this.#position && this.#graph.degree(this.#position);",
+        description: "the first robot of a graph starts no exchanges",
       },
     ],
     { setup: "ring" },

@@ -60,22 +60,19 @@ describe("rumor mongering among 1,000 robots", () => {
     { k: 5, residue: 0.0012, traffic: 6.69 },
   ];
 
-  function compare({ k, residue, traffic }: (typeof REFERENCE)[number], seeds: number): void {
-    const protocol = chooseProtocol("rumor", { k });
-    const tally = sweep({ ...ONE_WORD, robots: 1000, synchronous: true, protocol }, seeds);
-    const robots = 1000 * seeds;
-    expect(Math.abs(tally.payloads / robots / traffic - 1)).toBeLessThan(0.02);
-    // The number of robots that are missed is roughly Poisson. Allow four standard errors.
-    expect(Math.abs(tally.measurements!.residue - residue)).toBeLessThan(
-      4 * Math.sqrt(residue / robots),
-    );
+  for (const { k, residue, traffic } of REFERENCE) {
+    const seeds = k === 2 ? runs(10, 60) : 60;
+    test(`has the known residue and traffic for k = ${k}`, k === 2 ? {} : LONG, () => {
+      const protocol = chooseProtocol("rumor", { k });
+      const tally = sweep({ ...ONE_WORD, robots: 1000, synchronous: true, protocol }, seeds);
+      const robots = 1000 * seeds;
+      expect(Math.abs(tally.payloads / robots / traffic - 1)).toBeLessThan(0.02);
+      // The number of robots that are missed is roughly Poisson. Allow four standard errors.
+      expect(Math.abs(tally.measurements!.residue - residue)).toBeLessThan(
+        4 * Math.sqrt(residue / robots),
+      );
+    });
   }
-
-  test("has the known residue and traffic in a small sample", () => compare(REFERENCE[1]!, 8));
-
-  test.for(REFERENCE)("has the known residue and traffic for k = $k", LONG, (row) =>
-    compare(row, 60),
-  );
 });
 
 describe("flooding", () => {
@@ -100,6 +97,7 @@ describe("flooding", () => {
 
   test.for([
     { robots: 100 },
+    { robots: 30, plan: { rules: [{ kind: "duplicate" as const, rate: 1, copies: 16 }] } },
     { robots: 3000, topology: named("star") },
     { robots: 10_000, topology: named("random-regular") },
   ])("is no storm with 64 words and $robots robots", LONG, (settings) => {
