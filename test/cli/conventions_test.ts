@@ -135,9 +135,10 @@ test("a duration needs a unit, except in Maelstrom's options", () => {
   for (const { path, option, flag } of options) {
     const where = `${path} ${flag}`;
     const isDuration = placeholderOf(option) === "<duration>";
-    expect(/-(interval|period|every)$|(timeout|delay|wait|duration)$/.test(flag), where).toBe(
-      isDuration && flag !== "--time-limit" && flag !== "--latency",
-    );
+    expect(
+      /-(interval|period|every)$|(timeout|deadline|delay|wait|duration)$/.test(flag),
+      where,
+    ).toBe(isDuration && flag !== "--time-limit" && flag !== "--latency");
     if (!isDuration) continue;
     const parsed = ["500ms", "1.1s", "0.05m", "0.001h"].map((text) => parse(option, text));
     expect(parsed, where).toEqual([500, 1100, 3000, 3600]);
