@@ -68,6 +68,7 @@ async function main(): Promise<number> {
     const group = await retryFor(READY_TIMEOUT_MS, () => {
       return RobotGroup.load({
         ...options,
+        onBusy: () => send({ kind: "heartbeat" }),
         onInjectedCrash: () => send({ kind: "injected-crash" }),
         createNetwork: (context) => new GroupNetwork(context, blocking),
         store: new RunStore(commands, run, settings.runId),

@@ -23,6 +23,8 @@ export interface GroupContext {
   readonly runner?: ProtocolRunner | undefined;
   readonly reporter: EventReporter;
   readonly logger: Logger;
+  /** Tells the host that the process is working, although it does not return to its event loop. */
+  readonly onBusy?: (() => void) | undefined;
   /** Tells the host that the fault plan is about to crash this process. */
   readonly onInjectedCrash?: (() => void) | undefined;
 }

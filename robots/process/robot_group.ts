@@ -55,7 +55,7 @@ export type GroupEnd =
   /** The disk failed permanently, or a poll did for another reason than an outage. */
   | { readonly kind: "failed"; readonly error: unknown };
 
-export interface RobotGroupOptions extends Pick<GroupContext, "onInjectedCrash"> {
+export interface RobotGroupOptions extends Pick<GroupContext, "onBusy" | "onInjectedCrash"> {
   /** The run's store, with a command connection dedicated to this process. */
   readonly store: RunStore;
   readonly group: RobotId;
@@ -131,7 +131,7 @@ export class RobotGroup {
    * @throws Error if its data cannot be read.
    */
   static async load(options: RobotGroupOptions): Promise<RobotGroup> {
-    const { store, group, generation, host, logger, onInjectedCrash } = options;
+    const { store, group, generation, host, logger, onBusy, onInjectedCrash } = options;
     const members = membersOf(group);
     const [run, restarts, faults] = await Promise.all([
       store.describe(),
@@ -159,6 +159,7 @@ export class RobotGroup {
       runner,
       reporter,
       logger,
+      onBusy,
       onInjectedCrash,
     };
     const activePlan = await activatePlan(faults.version, faults.plan, context);
