@@ -3,14 +3,13 @@
  * detection", 1987).
  *
  * A process answers a wave only while its robots are up and idle, it holds no message, and its inbox
- * is empty. If every process gives the same answer twice, none did anything in between. At the start
+ * is empty. If every process has the same counter twice, none did anything in between. At the start
  * of the second wave, all were therefore idle, and any message in Redis would have been found. The
  * inboxes replace Mattern's counts of sent and received messages, which faults would unbalance.
  * A process that is paused, frozen or dead does not answer, so silence never ends a run.
  *
  * @module
  */
-import { isDeepStrictEqual } from "node:util";
 import type { DieOut } from "../../lib/measurements.ts";
 import type { IdleState } from "../../robots/redis/idle_waves.ts";
 import { groupCount } from "../../robots/redis/robot_groups.ts";
@@ -20,7 +19,8 @@ import type { RunStore } from "../../robots/redis/run_store.ts";
 export class DieOutDetector {
   readonly #store: RunStore;
   readonly #config: RunConfig;
-  #previous: readonly IdleState[] | undefined;
+  /** The generations and activity counters in the previous wave. */
+  #previous: string | undefined;
   #dieOut: DieOut | null = null;
 
   constructor(store: RunStore, config: RunConfig) {
@@ -50,9 +50,9 @@ export class DieOutDetector {
     if (states === undefined) return undefined;
     await idle.begin();
     const previous = this.#previous;
-    this.#previous = states;
+    this.#previous = states.map(({ generation, activity }) => `${generation}:${activity}`).join();
     if (previous === undefined) return undefined;
-    const coverage = isDeepStrictEqual(states, previous) ? this.#coverageOf(states) : undefined;
+    const coverage = this.#previous === previous ? this.#coverageOf(states) : undefined;
     this.#dieOut = coverage && coverage.robotsComplete < this.#config.robots ? coverage : null;
     await idle.setDieOut(this.#dieOut);
     return states.some(({ canWin }) => canWin) ? undefined : coverage;
