@@ -3,12 +3,8 @@ import { expect, it } from "vitest";
 
 import { buildGraph, type GeneratedTopology, TOPOLOGY_DEFAULTS } from "../../../lib/topology.ts";
 import { topologyMetadata } from "../../../ui/recording/run_metadata.ts";
-import {
-  type DrawnGraph,
-  fitGraph,
-  type GraphLayout,
-  layOutGraph,
-} from "../../../ui/web/client/graph_layout.ts";
+import { fitGraph, type GraphLayout, layOutGraph } from "../../../ui/web/client/graph_layout.ts";
+import type { DrawnGraph } from "../../../ui/web/client/run.ts";
 
 function graphOf(name: GeneratedTopology["name"], robots: number): DrawnGraph {
   const topology = { name, parameters: TOPOLOGY_DEFAULTS[name] };

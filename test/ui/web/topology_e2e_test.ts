@@ -96,8 +96,11 @@ it("shows the edge list, names and die-out of a real run, live and in its report
   }
 });
 
-it("predicts nothing for anti-entropy on a ring, and fits a phone", LONG, async () => {
-  const page = await simulated("--topology", "ring");
+it("shows the cut edges but no prediction for anti-entropy on a ring", LONG, async () => {
+  const rules = [{ kind: "partition", groups: [["r1-r5"]], untilMs: 500 }];
+  const page = await simulated("--topology", "ring", "--faults", JSON.stringify({ rules }));
+  await page.press("#axis", "Home");
+  expect(await page.textContent("#about")).toContain("A partition cuts 2 edges");
   expect(await page.isVisible(".legend li:has(.expected)")).toBe(false);
   expect(await page.textContent("#follow")).toContain("among their neighbors");
   await expectAccessible(page);
@@ -114,7 +117,7 @@ it("gives the facts of a graph that is too large to draw", LONG, async () => {
 });
 
 it("reports only counts if a small simulation sends too many messages", LONG, async () => {
-  const page = await simulated("--protocol", "flood", "--robots", "870");
+  const page = await simulated("--topology", "line", "--robots", "900");
   expect(await page.textContent("main")).toContain("records only counts");
-  expect(await page.textContent("#messages-by-name")).toContain("755,161 flood");
+  expect(await page.textContent("#setup")).toContain("not recorded individually");
 });

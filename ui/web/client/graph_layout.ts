@@ -7,14 +7,7 @@
  */
 import { forceCollide, forceLink, forceManyBody, forceSimulation } from "d3-force";
 import type { RingLayout } from "./ring_layout.ts";
-
-/** A connected graph that is small enough to draw. */
-export interface DrawnGraph {
-  /** The topology's name, without its parameters. */
-  readonly name: string;
-  /** The indexes of each robot's neighbors. */
-  readonly neighbors: readonly (readonly number[])[];
-}
+import type { DrawnGraph } from "./run.ts";
 
 /** The positions of a graph's robots, in arbitrary units. */
 export interface GraphLayout {

@@ -4,7 +4,6 @@
  *
  * @module
  */
-import type { DrawnGraph } from "./graph_layout.ts";
 import { type MessageBlock, Messages } from "./messages.ts";
 import { type RobotBlock, Robots } from "./robots.ts";
 
@@ -36,6 +35,14 @@ export interface TopologyMetadata {
   /** The topology's name, parameters and size, and why it is not drawn if it is not. */
   readonly description: string;
   readonly graph?: DrawnGraph;
+}
+
+/** A connected graph that is small enough to draw. */
+export interface DrawnGraph {
+  /** The topology's name, without its parameters. */
+  readonly name: string;
+  /** The indexes of each robot's neighbors. */
+  readonly neighbors: readonly (readonly number[])[];
 }
 
 export interface FaultMetadata {
