@@ -10,12 +10,22 @@ import { join, sep } from "node:path";
 import { build } from "rolldown";
 import { ROOT } from "./entries.ts";
 
+/** The parts of BullMQ that hearsay imports. The rest would add about 100 kB to the package. */
+const ENTRY_CODE = 'export { Queue, WaitingError, Worker } from "bullmq";';
+
 /** Writes the bundle and its licenses to `dist`, and makes the modules there import it. */
 export async function bundleBullmq(dist: string): Promise<void> {
   const dir = join(dist, "bullmq");
   const { output } = await build({
     cwd: ROOT,
-    input: { mod: "bullmq" },
+    input: { mod: "entry" },
+    plugins: [
+      {
+        name: "entry",
+        resolveId: (id) => (id === "entry" ? id : null),
+        load: (id) => (id === "entry" ? ENTRY_CODE : null),
+      },
+    ],
     platform: "node",
     // The last two are the clients of backends that hearsay does not use.
     external: [/^ioredis\b/, "msgpackr-extract", "pg", "@valkey/valkey-glide"],
