@@ -55,7 +55,7 @@ export function simCommandOf(
   const sentences = [
     "Simulate the same experiment, with the same shares and words of the same average size. Timing and random choices differ.",
     !config.waitForAll &&
-      "The simulation continues after the first win, until all robots have the secret at once.",
+      `The simulation continues after the first win, until ${config.protocol?.promisesConvergence === false ? "gossip stops" : "all robots have the secret at once"}.`,
     (killEveryMs !== undefined || plan.rules.some(isOutageRule)) &&
       "Simulated robots need no time to load after a crash.",
     !isDeepStrictEqual(restricted, plan) && "Faults of robots that may join later are omitted.",

@@ -11,7 +11,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-SECTIONS=(basics disruptions groups own_redis scores udp)
+SECTIONS=(basics disruptions groups protocol own_redis scores udp)
 IMAGE=${IMAGE:-$(sed -n 's/.*newName: \(.*\), newTag: \(.*\) }/\1:\2/p' deploy/kubernetes/kustomization.yml)}
 FIREWALL_IMAGE=${FIREWALL_IMAGE:-registry.k8s.io/kube-proxy:v1.34.3}
 # Guards against hangs only. Pulling an image can take minutes.
@@ -255,6 +255,19 @@ section_groups() {
   grep -q '"robotsComplete": 100000' "$results/run.json" || fail "not all robots are complete"
   expect "host restarts" "$(pods hearsay-host ..restartCount | sort -u)" 0
   remove
+}
+
+section_protocol() {
+  step "a protocol file on a ring"
+  configure HEARSAY_ROBOTS=4 HEARSAY_LOSS=0 HEARSAY_TOPOLOGY=ring HEARSAY_PROTOCOL=/protocol/mine.ts
+  kubectl create configmap hearsay-protocol --from-file mine.ts=test/e2e/protocols/relay.ts
+  apply
+  kubectl set env $HOSTS HEARSAY_PROTOCOL=/protocol/mine.ts
+  roll_out $HOSTS
+  expect_default_secret
+  grep -q '"relay"' "$results/run.json" || fail "the robots did not run the file"
+  remove
+  kubectl delete configmap hearsay-protocol
 }
 
 section_own_redis() {
