@@ -36,8 +36,10 @@ for (const [rows, tier] of byTier([false], [true]))
     },
   );
 
-for (const [rows, tier] of byTier(["delay"], ["slow", "late-start"]))
-  test.each(rows)("a %s fault is not taken for a die-out", tier, async (kind) => {
+test.each(["delay", "slow", "late-start"])(
+  "a %s fault is not taken for a die-out",
+  LONG,
+  async (kind) => {
     const { run } = await setUp();
     const faults = JSON.stringify({
       rules: [{ kind, delayMs: 2000, ...(kind === "delay" && { rate: 1 }) }],
@@ -46,7 +48,8 @@ for (const [rows, tier] of byTier(["delay"], ["slow", "late-start"]))
       run(`--protocol flood --robots 2 --copies 1 --quiet-period 0 --faults ${faults}`),
     );
     expect(result.diedOut).toBeNull();
-  });
+  },
+);
 
 test("a frozen process with a message in its inbox is not taken for a die-out", LONG, async () => {
   const { run, store } = await setUp({
