@@ -6,7 +6,7 @@
 import type { Graph } from "./topology.ts";
 
 /** Options for {@linkcode spreadRoundsMax}. */
-export interface SpreadOptions {
+export interface SpreadBoundOptions {
   /** Whether a contact carries words both ways, so that either end of an edge may start it. */
   readonly isPushPull: boolean;
   /** Duration of one exchange, in rounds. @default 1 */
@@ -28,7 +28,7 @@ const FAILURE_PROBABILITY = 1e-9;
  * Bounds for Sums of Geometric and Exponential Variables". The bound uses only one path between any
  * two robots, so it is generous for a graph that has many.
  */
-export function spreadRoundsMax(graph: Graph, options: SpreadOptions): number {
+export function spreadRoundsMax(graph: Graph, options: SpreadBoundOptions): number {
   const { isPushPull, exchangeRounds = 1, updates = 1 } = options;
   const waitOf = isPushPull ? Math.min : Math.max;
   // Search breadth-first for the mean time between the first robot and each of the others.

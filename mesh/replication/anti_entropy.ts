@@ -37,7 +37,7 @@ export interface AntiEntropyEffects {
   requestHeads(peer: string): void;
 }
 
-export class AntiEntropy {
+export class MeshAntiEntropy {
   readonly #environment: Environment;
   readonly #intervalMs: number;
   readonly #effects: AntiEntropyEffects;

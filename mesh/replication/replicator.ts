@@ -24,7 +24,7 @@ import { isLive } from "../membership/member.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { Origin } from "../../lib/ids.ts";
 import type { Seeds } from "../discovery/seeds.ts";
-import { AntiEntropy } from "./anti_entropy.ts";
+import { MeshAntiEntropy } from "./anti_entropy.ts";
 import { type Backlog, Backpressure, HIGH_WATER_MARK_BYTES } from "./backpressure.ts";
 import { Barrier } from "./barrier.ts";
 import { Broadcaster } from "./broadcaster.ts";
@@ -102,7 +102,7 @@ export interface ReplicatorOptions {
 export class Replicator {
   readonly journal: ReplicaJournal | undefined;
   readonly initialSync: InitialSync;
-  readonly antiEntropy: AntiEntropy;
+  readonly antiEntropy: MeshAntiEntropy;
   readonly #options: ReplicatorOptions;
   readonly #replica: MeshReplica;
   readonly #partners: Partners;
@@ -163,7 +163,7 @@ export class Replicator {
       hasDiskData: () => this.journal?.hasRestoredMesh ?? false,
       onSynced: () => this.journal?.setProvisional(false),
     });
-    this.antiEntropy = new AntiEntropy(environment, options.syncIntervalMs, {
+    this.antiEntropy = new MeshAntiEntropy(environment, options.syncIntervalMs, {
       startRound: () => this.#sendDigest(partners.sample(1, environment.random), "digest"),
       requestHeads: (peer) => channel.send([peer], { kind: "heads" }),
     });

@@ -6,7 +6,7 @@
  */
 import { Workspace, components } from "./components.ts";
 import { HUB, RW, relationsBetween } from "./graph.ts";
-import type { Graph } from "./graph.ts";
+import type { DependencyGraph } from "./graph.ts";
 
 /**
  * A cycle in the graph. Edge `i` leads from vertex `i` to vertex `i + 1`, and the last edge leads
@@ -20,7 +20,7 @@ export interface Cycle {
 
 /** Finds a cycle that uses only the dependency types in the bitmask `free`. */
 export function anyCycle(
-  graph: Graph,
+  graph: DependencyGraph,
   free: number,
   workspace: Workspace = new Workspace(),
 ): Cycle | undefined {
@@ -38,7 +38,7 @@ export function anyCycle(
  * prohibits such cycles (Cerone and Gotsman 2016). See also {@linkcode anyCycle}.
  */
 export function anyNonadjacentCycle(
-  graph: Graph,
+  graph: DependencyGraph,
   free: number,
   workspace: Workspace = new Workspace(),
 ): Cycle | undefined {
@@ -51,7 +51,7 @@ export function anyNonadjacentCycle(
  * two copies. Anti-dependencies lead to the odd-numbered copy, which has no outgoing
  * anti-dependencies.
  */
-function splitVertices(graph: Graph, allowed: number): Graph {
+function splitVertices(graph: DependencyGraph, allowed: number): DependencyGraph {
   const free = allowed & ~RW;
   const vertices = graph.vertices * 2;
   let edges = 0;
@@ -84,7 +84,7 @@ function splitVertices(graph: Graph, allowed: number): Graph {
 }
 
 /** Builds a cycle from its vertices by looking up the relations of each edge. */
-export function cycleThrough(graph: Graph, vertices: readonly number[]): Cycle {
+export function cycleThrough(graph: DependencyGraph, vertices: readonly number[]): Cycle {
   const relations = vertices.map((from, at) =>
     relationsBetween(graph, from, vertices[(at + 1) % vertices.length]!),
   );
@@ -99,7 +99,7 @@ function smallestOf(groups: readonly (readonly number[])[]): readonly number[] |
 
 /** Uses breadth-first search to find a shortest cycle through a component's first vertex. */
 function shortestCycle(
-  graph: Graph,
+  graph: DependencyGraph,
   free: number,
   component: readonly number[],
   workspace: Workspace,

@@ -5,7 +5,7 @@
  * @module
  */
 import { relationsBetween } from "./graph.ts";
-import type { Graph } from "./graph.ts";
+import type { DependencyGraph } from "./graph.ts";
 
 /** Scratch arrays reused across searches to reduce garbage collection. */
 export class Workspace {
@@ -34,7 +34,7 @@ const DONE = 2 ** 31 - 1;
  * @param includeSelfLoops Whether to include single vertices with an edge to themselves.
  */
 export function components(
-  graph: Graph,
+  graph: DependencyGraph,
   allowed: number,
   includeSelfLoops = false,
   workspace: Workspace = new Workspace(),

@@ -8,7 +8,7 @@
 import type { Budget } from "../shrink.ts";
 import type { CycleKind } from "./cycle_kinds.ts";
 import { PROCESS, REALTIME, RW, WR, WW } from "./graph.ts";
-import type { Graph } from "./graph.ts";
+import type { DependencyGraph } from "./graph.ts";
 import { trieOrder } from "./visiting_order.ts";
 
 interface Neighbor {
@@ -43,7 +43,7 @@ const SINGLE_RELATIONS = [WW, WR, RW, PROCESS, REALTIME];
  * budget runs out. `hashes` holds each vertex's {@linkcode indexHash}.
  */
 export function searchCycle(
-  graph: Graph,
+  graph: DependencyGraph,
   hashes: ArrayLike<number>,
   kind: CycleKind,
   budget: Budget,
@@ -191,7 +191,7 @@ function take(path: Path, to: number, relation: number, kind: CycleKind, longer:
 
 /** Returns the subgraph of edges with a relation in `mask`, in Elle's traversal order. */
 function subgraphOf(
-  graph: Graph,
+  graph: DependencyGraph,
   hashes: ArrayLike<number>,
   vertices: readonly number[],
   mask: number,

@@ -13,7 +13,7 @@ import { searchCycle } from "./cycle_search.ts";
 import { ACYCLIC, KINDS, cycleName } from "./cycle_kinds.ts";
 import type { CycleKind } from "./cycle_kinds.ts";
 import { HUB, PROCESS, REALTIME, RW, inducedSubgraph } from "./graph.ts";
-import type { Graph } from "./graph.ts";
+import type { DependencyGraph } from "./graph.ts";
 import { forbiddenBy, withStronger } from "./models.ts";
 import type { ConsistencyModel } from "./models.ts";
 import { StateSearch } from "./state_search.ts";
@@ -47,7 +47,7 @@ export interface NamedCycle extends Cycle {
  * @param precedence An edge with several relations is labeled with the first match in this list.
  */
 export function namedCycles(
-  graph: Graph,
+  graph: DependencyGraph,
   completions: ArrayLike<number>,
   precedence: readonly number[],
 ): NamedCycle[] {
@@ -86,7 +86,11 @@ class Searches {
    * Finds a cycle of the given kind and returns its vertices. If `hashes` is provided, Elle's path
    * search runs first.
    */
-  find(graph: Graph, kind: CycleKind, hashes: readonly number[] | undefined): number[] | undefined {
+  find(
+    graph: DependencyGraph,
+    kind: CycleKind,
+    hashes: readonly number[] | undefined,
+  ): number[] | undefined {
     const { paths, states } = this.#budgets.get(kind)!;
     if (hashes !== undefined && paths.steps > 0) {
       const cycle = searchCycle(graph, hashes, kind, paths);
@@ -106,7 +110,7 @@ class Searches {
 }
 
 function cyclesOf(
-  graph: Graph,
+  graph: DependencyGraph,
   precedence: readonly number[],
   searches: Searches,
   hashes: readonly number[] | undefined,

@@ -109,7 +109,7 @@ export class Edges {
     return first;
   }
 
-  graph(): Graph {
+  graph(): DependencyGraph {
     const vertices = this.#vertices + this.#hubs;
     // Holds the offset of each vertex's first edge. The offsets also serve as write cursors while
     // the edges are filled in.
@@ -202,7 +202,7 @@ function sortByTarget(to: Int32Array, relations: Uint8Array, first: number, end:
  * A graph in compressed sparse row format. The edges of `v` are `[start[v], start[v + 1])`, sorted
  * by target.
  */
-export interface Graph {
+export interface DependencyGraph {
   readonly vertices: number;
   readonly start: Int32Array;
   readonly to: Int32Array;
@@ -210,7 +210,7 @@ export interface Graph {
 }
 
 /** Returns the relation mask of the edge from `from` to `to`, or 0 if there is no edge. */
-export function relationsBetween(graph: Graph, from: number, to: number): number {
+export function relationsBetween(graph: DependencyGraph, from: number, to: number): number {
   const start = graph.start[from]!;
   const end = graph.start[from + 1]!;
   const edge = start + binarySearch(end - start, (i) => graph.to[start + i]! >= to);
@@ -225,10 +225,10 @@ export function relationsBetween(graph: Graph, from: number, to: number): number
  *   function returns.
  */
 export function inducedSubgraph(
-  graph: Graph,
+  graph: DependencyGraph,
   members: readonly number[],
   newIndex: Int32Array,
-): Graph {
+): DependencyGraph {
   const vertices = members.length;
   for (let at = 0; at < vertices; at++) newIndex[members[at]!] = at;
   const start = new Int32Array(vertices + 1);

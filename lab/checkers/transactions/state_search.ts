@@ -9,7 +9,7 @@
 import type { Budget } from "../shrink.ts";
 import type { CycleKind } from "./cycle_kinds.ts";
 import { HUB, RW } from "./graph.ts";
-import type { Graph } from "./graph.ts";
+import type { DependencyGraph } from "./graph.ts";
 
 /**
  * Number of states needed to track a path's anti-dependencies: their count (0, 1 or more), combined
@@ -37,7 +37,7 @@ export class StateSearch {
    * Returns the vertices of a short cycle of `kind`, each listed once, or undefined if none is
    * found within the budget.
    */
-  find(graph: Graph, kind: CycleKind, budget: Budget): number[] | undefined {
+  find(graph: DependencyGraph, kind: CycleKind, budget: Budget): number[] | undefined {
     const states = ANTI_DEPENDENCY_STATES << kind.required.length;
     if (graph.vertices * states > this.#parent.length) {
       this.#parent = new Int32Array(graph.vertices * states).fill(UNSEEN);
@@ -63,7 +63,7 @@ export class StateSearch {
 }
 
 function searchFrom(
-  graph: Graph,
+  graph: DependencyGraph,
   kind: CycleKind,
   start: number,
   states: number,

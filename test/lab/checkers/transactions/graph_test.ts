@@ -12,20 +12,20 @@ import {
   relationsBetween,
   inducedSubgraph,
 } from "../../../../lab/checkers/transactions/graph.ts";
-import type { Graph } from "../../../../lab/checkers/transactions/graph.ts";
+import type { DependencyGraph } from "../../../../lab/checkers/transactions/graph.ts";
 
 const EDGES = fc.array(fc.tuple(fc.nat(7), fc.nat(7), fc.constantFrom(WW, WR, RW)), {
   maxLength: 24,
 });
 
-function graphOf(edges: readonly (readonly [number, number, number])[]): Graph {
+function graphOf(edges: readonly (readonly [number, number, number])[]): DependencyGraph {
   const all = new Edges(8);
   for (const [from, to, relation] of edges) all.link(from, to, relation);
   return all.graph();
 }
 
 /** Computes the transitive closure with Warshall's algorithm. */
-function transitiveClosure(graph: Graph): boolean[][] {
+function transitiveClosure(graph: DependencyGraph): boolean[][] {
   const all = Array.from({ length: graph.vertices }, (_, v) => v);
   const reached = all.map((from) => all.map((to) => relationsBetween(graph, from, to) !== 0));
   for (const via of all)
