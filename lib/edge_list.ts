@@ -23,7 +23,7 @@ const EDGE = new RegExp(String.raw`^${LABEL}[\s,]+${LABEL}${ATTRIBUTES}(?:\s+#.*
  * @throws InvalidValueError if a line is malformed, or the graph is empty or disconnected.
  */
 export function parseEdgeList(text: string): { size: number; edges: number[] } {
-  const ends = readEnds(text);
+  const ends = withoutHeader(readEnds(text));
   const labels = [...new Set(ends)];
   if (labels.every((label) => NUMBERED.test(label)))
     labels.sort((a, b) => numberIn(a) - numberIn(b));
@@ -40,10 +40,7 @@ export function parseEdgeList(text: string): { size: number; edges: number[] } {
       `the graph is disconnected: node ${quote(labels[0])} has no path to ${formatThousands(unreachable.length)} of the ${formatThousands(labels.length)} nodes, such as ${quote(unreachable[0])}`,
     );
   }
-  const edges: number[] = [];
-  for (const node of labels.keys())
-    for (const other of graph.neighbors(node)) if (node < other) edges.push(node, other);
-  return { size: graph.size, edges };
+  return { size: graph.size, edges: graph.edges() };
 }
 
 /** A number, or a robot's name. */
@@ -51,6 +48,12 @@ const NUMBERED = /^r?\d+$/;
 
 function numberIn(label: string): number {
   return Number(label.replace("r", ""));
+}
+
+/** Drops column titles above numbered nodes. As an edge, they could not be connected to the rest. */
+function withoutHeader(ends: string[]): string[] {
+  const hasHeader = ends.length > 2 && ends.every((label, i) => NUMBERED.test(label) === i >= 2);
+  return hasHeader ? ends.slice(2) : ends;
 }
 
 /** Returns the labels at both ends of each edge. */

@@ -97,6 +97,11 @@ export class Graph {
     return this.#neighbors.subarray(this.#offsets[node], this.#offsets[node + 1]);
   }
 
+  /** Returns each edge once, as a pair of consecutive elements. */
+  edges(): number[] {
+    return edgesOf(this.size, (node) => this.neighbors(node).filter((other) => node < other));
+  }
+
   hasEdge(node: number, other: number): boolean {
     let low = this.#offsets[node]!;
     let high = this.#offsets[node + 1]!;

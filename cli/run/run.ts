@@ -66,7 +66,6 @@ import { outlastOutage } from "../../robots/redis/errors.ts";
 import { splitSecret } from "../../coordinator/lifecycle/shares.ts";
 import { buildGraph, formatTopology } from "../../lib/topology.ts";
 import { formatProtocol } from "../../robots/protocols/choice.ts";
-import { PROTOCOL_INBOX_MAX } from "../../robots/redis/run_config.ts";
 
 /**
  * How long to wait for Redis to accept connections. Redis may be starting in a container at the
@@ -214,9 +213,7 @@ async function perform(flags: Flags, command: Command): Promise<void> {
   const listen = pageAddress(flags, command);
   const again = flags.again === true || booleanFromEnv("HEARSAY_AGAIN");
   const gossip = gossipOf(command, { ...flags, robots: await countRobots(flags, command) });
-  const { robots } = gossip;
-  const isInboxLimited = !gossip.protocol || command.getOptionValueSource("inboxMax") !== "default";
-  const inboxMax = isInboxLimited ? flags.inboxMax : PROTOCOL_INBOX_MAX;
+  const { robots, inboxMax } = gossip;
   const checked = await resolveOptions({ ...flags, robots, inboxMax, again }, gossip);
   const logsToStderr = command.getOptionValueSource("logLevel") !== "default";
   const options = {

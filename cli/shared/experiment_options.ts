@@ -21,11 +21,11 @@ import {
 } from "../../lib/topology.ts";
 import {
   BUILT_IN_PROTOCOLS,
-  chooseProtocol,
   DEFAULT_PROTOCOL,
+  PROTOCOL_INBOX_MAX,
   type ProtocolChoice,
 } from "../../robots/protocols/choice.ts";
-import { compileProtocol, type ProtocolSource } from "../../robots/protocols/compile.ts";
+import { loadProtocol, type ProtocolSource } from "../../robots/protocols/compile.ts";
 import { readProtocolFile } from "../../robots/protocols/read_file.ts";
 import {
   encodedBytesOf,
@@ -175,11 +175,10 @@ export function addExperimentOptions(command: Command, defaults: ExperimentDefau
         `time limit of the run (default: ${defaults.timeout})`,
       ),
     )
-    .option(
-      "--inbox-max <n>",
-      "maximum number of unread entries in an inbox",
-      integerInRange(1, 1_000_000),
-      1024,
+    .addOption(
+      new Option("--inbox-max <n>", "maximum number of unread entries in an inbox")
+        .argParser(integerInRange(1, PROTOCOL_INBOX_MAX))
+        .default(1024, `1024 with anti-entropy, otherwise ${PROTOCOL_INBOX_MAX}`),
     )
     .option(
       "--robots-per-process <n>",
@@ -195,6 +194,8 @@ export function addExperimentOptions(command: Command, defaults: ExperimentDefau
 export interface GossipSetup {
   /** The number of nodes in the edge list, or else `--robots`. */
   readonly robots: number;
+  /** The value of `--inbox-max`, whose default depends on the protocol. */
+  readonly inboxMax: number;
   readonly protocol?: ProtocolChoice;
   /** The protocol's file, unless it is built in. */
   readonly source?: ProtocolSource;
@@ -208,7 +209,9 @@ export interface GossipSetup {
  */
 export function gossipOf(command: Command, flags: ExperimentFlags): GossipSetup {
   const { protocol = DEFAULT_PROTOCOL, topology = "complete" } = flags;
+  const keepsInboxMax = protocol === DEFAULT_PROTOCOL || isGiven(command, "inboxMax");
   return {
+    inboxMax: keepsInboxMax ? flags.inboxMax : PROTOCOL_INBOX_MAX,
     ...refuseInvalid(`the protocol ${protocol}`, () => protocolOf(protocol, command, flags)),
     ...refuseInvalid(`the topology ${topology}`, () => graphOf(topology, command, flags)),
   };
@@ -286,6 +289,11 @@ function isGiven(command: Command, option: keyof ExperimentFlags): boolean {
 function isFile(name: string, builtIn: readonly string[]): boolean {
   if (builtIn.includes(name)) return false;
   if (existsSync(name)) return true;
+  if (process.env["HEARSAY_COMPOSE_PROJECT"] !== undefined && /[./]/.test(name)) {
+    throw new InvalidValueError(
+      "the container has no such file; Compose mounts the files in HEARSAY_PROTOCOL_FILE and HEARSAY_TOPOLOGY_FILE",
+    );
+  }
   const hint = /[:,=]/.test(name.slice("C:".length)) ? "; write each parameter as :name=value" : "";
   throw new InvalidValueError(`no such file, and not one of ${builtIn.join(", ")}${hint}`);
 }
@@ -301,15 +309,14 @@ function protocolOf(
     throw new InvalidValueError("it has no parameters; use --exchange and --fanout");
   }
   const source = isFile(name, PROTOCOL_NAMES) ? readProtocolFile(name) : undefined;
-  const module = source && compileProtocol(source);
-  let protocol = chooseProtocol(name, given, module);
+  let protocol = loadProtocol(name, given, source);
   if (isGiven(command, "exchange"))
     throw new InvalidValueError(`--exchange applies only to ${DEFAULT_PROTOCOL}`);
   if (isGiven(command, "fanout")) {
     if ("fanout" in given) throw new InvalidValueError("--fanout sets the same parameter again");
     if (!("fanout" in protocol.parameters))
       throw new InvalidValueError("it has no fanout parameter for --fanout to set");
-    protocol = chooseProtocol(name, { ...given, fanout }, module);
+    protocol = loadProtocol(name, { ...given, fanout }, source);
   }
   return { protocol, ...(source && { source }) };
 }

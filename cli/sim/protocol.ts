@@ -16,12 +16,12 @@ import type { SimulateAsync } from "../../lab/simulator/experiment/trial.ts";
 import type { RobotScenario } from "../../lab/simulator/robots/scenario.ts";
 import { InvalidValueError } from "../../lib/errors.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
+import { BUILT_IN_PROTOCOLS, type ProtocolChoice } from "../../robots/protocols/choice.ts";
 import {
-  BUILT_IN_PROTOCOLS,
-  chooseProtocol,
-  type ProtocolChoice,
-} from "../../robots/protocols/choice.ts";
-import { compileProtocol, type ProtocolSource } from "../../robots/protocols/compile.ts";
+  compileProtocol,
+  loadProtocol,
+  type ProtocolSource,
+} from "../../robots/protocols/compile.ts";
 import { readProtocolFile } from "../../robots/protocols/read_file.ts";
 import { ProtocolError } from "../../robots/protocols/runner.ts";
 import type { SimFlags } from "./request.ts";
@@ -111,11 +111,7 @@ export function loadRecordedProtocol(
   const protocolSource = isBuiltIn ? undefined : readProtocolFile(path);
   const label = protocolSource?.name ?? name;
   try {
-    const protocol = chooseProtocol(
-      label,
-      parameters,
-      protocolSource && compileProtocol(protocolSource),
-    );
+    const protocol = loadProtocol(label, parameters, protocolSource);
     return { scenario: { ...scenario, protocol }, protocolSource };
   } catch (error) {
     if (!(error instanceof InvalidValueError)) throw error;

@@ -21,6 +21,12 @@ export const BUILT_IN_PROTOCOLS: Readonly<Record<string, Protocol>> = {
   "lazy-push": lazyPush,
 };
 
+/**
+ * The default `inboxMax` of a protocol other than anti-entropy, which may never repeat a message.
+ * An inbox then fills up only in bytes, and that takes a message storm.
+ */
+export const PROTOCOL_INBOX_MAX = 1_000_000;
+
 /** A protocol as Redis and replay files store it: without its code. */
 export interface ProtocolChoice {
   /** The name of a built-in protocol, or the path that the user gave. */

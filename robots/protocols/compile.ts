@@ -7,8 +7,10 @@
  * @module
  */
 import { Console } from "node:console";
-import { compileFunction } from "node:vm";
-import type { ProtocolModule } from "./choice.ts";
+import { compileFunction, runInNewContext } from "node:vm";
+import { InvalidValueError } from "../../lib/errors.ts";
+import type { ParameterValues } from "../../lib/parameters.ts";
+import { chooseProtocol, type ProtocolChoice, type ProtocolModule } from "./choice.ts";
 
 /** A protocol file as plain data, which can be passed to a thread or a child process. */
 export interface ProtocolSource {
@@ -18,6 +20,9 @@ export interface ProtocolSource {
   /** A function body that returns the default export. Its line numbers are those of the file. */
   readonly code: string;
 }
+
+/** Every robot runs the top level of the file, so it must take far less than this. */
+const LOAD_TIMEOUT_MS = 5000;
 
 const USE_RANDOM = "use robot.random()";
 const USE_TICKS = "count ticks in onTick";
@@ -54,6 +59,28 @@ export function compileProtocol({ name, sha256, code }: ProtocolSource): Protoco
   const bind = compileFunction(body, Object.keys(globals), { filename: name });
   const evaluate = Reflect.apply(bind, undefined, Object.values(globals)) as () => unknown;
   return { name, sha256, evaluate };
+}
+
+/**
+ * Like {@linkcode chooseProtocol}, but compiles the file, if any, and interrupts an endless loop in it.
+ *
+ * @throws InvalidValueError with the reason, which does not name the protocol.
+ */
+export function loadProtocol(
+  name: string,
+  given: ParameterValues,
+  source?: ProtocolSource,
+): ProtocolChoice {
+  if (source === undefined) return chooseProtocol(name, given);
+  const choose = (): ProtocolChoice => chooseProtocol(name, given, compileProtocol(source));
+  try {
+    return runInNewContext("choose()", { choose }, { timeout: LOAD_TIMEOUT_MS }) as ProtocolChoice;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "ERR_SCRIPT_EXECUTION_TIMEOUT") throw error;
+    throw new InvalidValueError(
+      `it did not load within ${LOAD_TIMEOUT_MS / 1000} s; look for an endless loop at its top level or in validate`,
+    );
+  }
 }
 
 /** Returns a stand-in for a global, which throws on any use. */

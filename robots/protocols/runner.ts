@@ -213,7 +213,9 @@ class ProtocolBehavior implements Behavior<Bitset, SecretUpdate> {
     this.#sends = 0;
     try {
       action();
+      const sends = this.#sends;
       this.isIdle = isIdle(this.#handlers!);
+      if (this.#sends > sends) throw new Error("isIdle must not send messages");
       if (this.#failure === undefined) return;
     } catch (error) {
       this.#failure ??= error;

@@ -11,12 +11,6 @@ import type { GeneratedTopology } from "../../lib/topology.ts";
 /** Source of gossip ticks: BullMQ jobs, or an in-process timer for very short intervals. */
 export type TickSource = "bullmq" | "timer";
 
-/**
- * The default `inboxMax` of a protocol other than anti-entropy, which may never repeat a message.
- * An inbox then fills up only in bytes, and that takes a message storm.
- */
-export const PROTOCOL_INBOX_MAX = 1_000_000;
-
 export interface RunConfig {
   /** The hearsay version that created the run, for compatibility checks on other machines. */
   readonly version: string;

@@ -175,7 +175,8 @@ test("the tutorial's flooding fails under loss, and once repaired wins on real r
   tutorial.saveFile();
   for (const exitCode of [0, 1, 1]) await expectOnScreen(tutorial, exitCode);
   tutorial.saveFile();
-  for (const exitCode of [0, 0]) await expectOnScreen(tutorial, exitCode);
+  await expectRun(tutorial);
+  await expectOnScreen(tutorial, 0);
   await expectRun(tutorial);
   expect(tutorial.isFinished).toBe(true);
 });

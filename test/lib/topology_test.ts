@@ -81,6 +81,7 @@ test.each([
   ["a NetworkX grid", "(0, 0) (0, 1) {}\n(0, 1) (0, 2) {}\n"],
   ["SNAP", "# Directed graph\r\n# FromNodeId\tToNodeId\r\n30\t100\r\n30\t4\r\n4\t30\r\n4\t4\r\n"],
   ["SNAP with ratings and times", "1,2,-4,1289241911.7\n2,3,1,1289241941"],
+  ["CSV with a header", "node_1,node_2\n0,1\n1,2\n"],
   ["robot names", "\uFEFFr2 r3 # a comment\n\nr2 r1"],
 ])("parses a line of three nodes: %s", (_, text) => {
   expect(parseEdgeList(text)).toEqual({ size: 3, edges: [0, 1, 1, 2] });

@@ -269,7 +269,9 @@ class RobotTrials {
   #simplifyRules(): Trials<RobotScenario> {
     return simplerRules(
       () => this.#best.plan.rules,
-      () => this.#best.faultsMs,
+      // After a die-out, the rules keep their time windows. An edited protocol sends at other times,
+      // so it could pass the replay merely by missing a narrow window.
+      () => (this.#failing().outcome.diedOut ? 0 : this.#best.faultsMs),
       (rules) => this.#withRules(rules),
     );
   }

@@ -137,9 +137,5 @@ function contract(topology: FileTopology, robots: number, kept: number): FileTop
     kept,
     topology.edges.map((robot) => nearest.get(robot)!),
   );
-  const edges: number[] = [];
-  for (let robot = 0; robot < kept; robot++) {
-    for (const other of merged.neighbors(robot)) if (robot < other) edges.push(robot, other);
-  }
-  return { ...topology, edges };
+  return { ...topology, edges: merged.edges() };
 }

@@ -20,6 +20,7 @@ import { NumberedRoster } from "../../../robots/redis/robot_names.ts";
 import { SecretReplica } from "../../../robots/secret/secret_replica.ts";
 import { receivers, runReceive, runTick, sends } from "../../support/effects.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
+import { LONG } from "../../support/runs.ts";
 
 function save(content: string | Uint8Array, name = "mine.ts"): string {
   const path = join(tempDirectory(), name);
@@ -164,6 +165,7 @@ describe("the interface", () => {
       'return { onTick: () => robot.send(2, "a"), isIdle: () => true }',
       "although isIdle had returned true",
     ],
+    ['return { isIdle: () => !robot.send(2, "a") }', "isIdle must not send"],
     ['throw "text"', 'it threw "text"'],
   ])("rejects the start function { %s }", (body, problem) => {
     expect(() => tick(robotsOf(fileWith(body))(1))).toThrow(problem);
@@ -236,6 +238,15 @@ describe("loading", () => {
     ["--topology tree:children=0", "children must be an integer from 1"],
   ])("rejects %s", (args, problem) => {
     expect(() => setupOf(...args.split(" "))).toThrow(problem);
+  });
+
+  test("interrupts an endless loop at the top level", LONG, () => {
+    expect(() => setupOf("--protocol", fileWith("", "for (;;);"))).toThrow("endless loop");
+  });
+
+  test("raises only the default of --inbox-max for a protocol that may not repeat messages", () => {
+    const commands = [[], ["--protocol", "flood"], ["--protocol", "flood", "--inbox-max", "5"]];
+    expect(commands.map((args) => setupOf(...args).inboxMax)).toEqual([1024, 1_000_000, 5]);
   });
 
   test("passes --fanout to a protocol that has such a parameter", () => {
