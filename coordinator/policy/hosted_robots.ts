@@ -221,13 +221,15 @@ export class HostedRobots<Process extends RobotProcess> {
    * Sets how many robots this host should run. Surplus robots migrate to other hosts one at a time,
    * because a migrating robot loses its in-memory state. Returns the robot selected for migration,
    * if any.
+   *
+   * @param isPinned Whether running robots must stay here even if they exceed the share.
    */
-  balance(share: number): RobotId | undefined {
+  balance(share: number, isPinned = false): RobotId | undefined {
     this.#share = share;
     // A full host does not watch the leases, so its earlier observations become outdated.
     if (this.spareCapacity <= 0)
       for (const record of this.#records.values()) record.unheldSinceMs = undefined;
-    if (this.#options.nowMs() < this.#recoveringUntilMs) return undefined;
+    if (isPinned || this.#options.nowMs() < this.#recoveringUntilMs) return undefined;
     if (this.spareCapacity >= 0 || this.#in("leaving").length > 0) return undefined;
     const record = this.#in("running").at(-1);
     const child = record?.child;

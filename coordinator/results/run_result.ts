@@ -173,10 +173,11 @@ export function describeAbsent(absent: readonly string[]): string | undefined {
 
 function explainOverload(
   measurements: GossipMeasurements,
-  { gossipMs, tally }: RunEnding,
+  { gossipMs, tally, protocolError }: RunEnding,
 ): string | null {
   const symptoms = describeOverload(measurements, gossipMs);
-  if (symptoms === undefined) return null;
+  // A message storm or an endless loop would overload any machine.
+  if (symptoms === undefined || protocolError !== undefined) return null;
   const interval = `the interval of ${formatDuration(gossipMs)}`;
   // A paused or slow robot has the same symptoms.
   return tally.processFaults.size > 0
@@ -186,7 +187,11 @@ function explainOverload(
 
 /** Says when all robots had the secret, or why that is not known. */
 export function describeConvergence({ measurements, sha256, diedOut, robots }: RunResult): string {
-  if (diedOut && !measurements?.all) return describeDieOut(diedOut, robots);
+  if (diedOut) {
+    const earlier =
+      measurements?.all && `${describeReading(measurements.all)}, but after a restart, `;
+    return (earlier ?? "") + describeDieOut(diedOut, robots);
+  }
   if (measurements === null) return "unknown, as events were dropped before they could be counted";
   const { all } = measurements;
   return all ? describeReading(all) : describeNonconvergence(measurements, sha256 !== null);

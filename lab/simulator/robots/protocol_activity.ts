@@ -20,10 +20,13 @@ const MESSAGES_MAX = 12_000_000;
 
 /**
  * Replies that may follow one another while no robot learns a word, for each message in flight and
- * for each robot. That is ample for acknowledgments and for a walk through the whole graph.
+ * for each robot. That is ample for acknowledgments.
  */
 const REPLIES_PER_MESSAGE_MAX = 300;
 const REPLIES_PER_ROBOT_MAX = 100;
+
+/** Fewer messages, such as the tokens of random walks, are cheap to simulate until the deadline. */
+const STORM_MESSAGES_MIN = 10;
 
 /**
  * Returns the memory that the messages in flight may take before they count as a storm.
@@ -126,7 +129,7 @@ export class ProtocolActivity {
     this.#inFlightMax = Math.max(this.#inFlightMax, size + 1);
     const repliesMax =
       REPLIES_PER_MESSAGE_MAX * this.#inFlightMax + REPLIES_PER_ROBOT_MAX * this.#idle.length;
-    if ((this.#replies += 1) <= repliesMax) return;
+    if ((this.#replies += 1) <= repliesMax || this.#inFlightMax < STORM_MESSAGES_MIN) return;
     throw new ProtocolError(
       `message storm: onMessage has sent ${formatThousands(repliesMax)} messages in a row, and no robot has learned a word from them`,
     );

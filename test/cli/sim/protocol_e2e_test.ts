@@ -129,6 +129,14 @@ describe("a mistake in a protocol", () => {
     });
   });
 
+  test("is not a storm if one token takes a long random walk", async () => {
+    writeProtocol(`const pass = (data) => robot.send(robot.randomNeighbors(1)[0], "token", { words: robot.known, data });
+      if (robot.id === 1) pass(3000);
+      return { onMessage({ data }) { if (data > 1) pass(data - 1); } };`);
+    const result = await run("--protocol mine.js --deadline 1m");
+    expect(result).toMatchObject({ code: 0, stdout: expect.stringContaining("3,000 token") });
+  });
+
   test.for([
     [1, /storm: onMessage has sent 4,000 messages in a row/],
     [2, /storm: 100,001 messages are in flight/],

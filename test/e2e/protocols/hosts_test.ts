@@ -111,6 +111,21 @@ test(
   },
 );
 
+test(
+  "a late host takes no running robot, whose words flooding would not restore",
+  LONG,
+  async () => {
+    const { run, start, name } = await setUp();
+    const running = run(`--protocol flood --topology line --robots 3 ${ONE_WORD} ${HELD}`);
+    await printed(running, "3 of 3 robots know every word");
+    start(`host ${name}`);
+    expect(await start(`robot ${name}`).finished).toMatchObject({ code: 2 });
+    await printed(running, "cannot take over running robots");
+    await unblockClaims(redisUrl(), name);
+    expect(await finish(running)).toMatchObject({ restarts: 0, robotsComplete: 3 });
+  },
+);
+
 test("a robot cannot join outside the graph", LONG, async () => {
   const { run, start, name } = await setUp();
   await printed(run(`--topology line --robots 2 ${HELD}`), "2 of 2 robots know every word");
