@@ -64,6 +64,11 @@ export async function writeResults(attempt: ActiveAttempt): Promise<RunOutcome> 
   const fired = Object.fromEntries(rules.map((rule) => [rule, tally.fired.get(rule) ?? 0]));
   const neverFired = rules.filter((rule) => !tally.fired.has(rule));
   const warnings = [...tally.warnings.keys(), ...(collected?.warnings ?? [])];
+  if (tally.isCutShort && config.protocol?.promisesConvergence === false) {
+    warnings.push(
+      "a robot won before gossip had stopped, so the totals are partial; to count all of it, increase --quiet-period",
+    );
+  }
   const warn = (error: Error): void =>
     void warnings.push(`cannot write to ${directory.path}: ${error.message}`);
   await directory

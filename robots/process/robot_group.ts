@@ -217,10 +217,12 @@ export class RobotGroup {
     const { reporter } = this.#context;
     this.#stage = "closed";
     for (const timer of this.#timers) clearInterval(timer);
+    const activity =
+      this.#context.runner && !this.#members.isIdle && ({ cause: "active" } as const);
     this.#members.close();
     await Promise.all([this.#claimant.close(), this.#network.close()]);
     const { known, total } = this.#members.progress();
-    reporter.record("stopped", { alone: true, fields: { known, total } });
+    reporter.record("stopped", { alone: true, fields: { known, total, ...activity } });
     await reporter.send().catch(ignoreOutage);
   }
 

@@ -31,10 +31,17 @@ for (const [rows, tier] of byTier([false], [true]))
         Number(promises),
       );
       expect(result.diedOut).toEqual({ robotsComplete: 1, knownFraction: 0.25 });
+      expect(result.stderr).not.toContain("partial");
       expect(readFileSync(result.copy!, "utf8")).toContain("word0");
       expect(result.stderr.includes("p.js broke its promise to converge")).toBe(promises);
     },
   );
+
+test("a win during a rumor says that the totals are partial", LONG, async () => {
+  const { run } = await setUp();
+  const { stderr } = await finish(run(`--protocol rumor:k=10000 ${GROUP} ${ONE_WORD}`));
+  expect(stderr).toContain("the totals are partial");
+});
 
 test.each(["delay", "slow", "late-start"])(
   "a %s fault is not taken for a die-out",
