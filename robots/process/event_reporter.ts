@@ -191,7 +191,8 @@ export class EventReporter extends EventBuffer {
   record(kind: EventKind, occurrence: Occurrence = {}): void {
     // Observers expect no further events from a process that has stopped.
     if (kind === "stopped") this.#collectCounters();
-    if (this.#aggregates) {
+    // Any other event of a group is only counted. `stopped` describes the process, and keeps its fields.
+    else if (this.#aggregates) {
       const { count = 1, payload = false, reason } = occurrence;
       return this.add(kind, monotonicNowMs(), { count, payload, reason });
     }
