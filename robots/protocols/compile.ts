@@ -45,6 +45,10 @@ const FORBIDDEN_GLOBALS = {
   Deno: USE_ARGUMENTS,
   global: USE_ARGUMENTS,
   globalThis: USE_ARGUMENTS,
+  self: USE_ARGUMENTS,
+  // Code that is compiled from a string would see the real globals.
+  eval: USE_ARGUMENTS,
+  Function: USE_ARGUMENTS,
 };
 
 /** Compiles the result of `readProtocolFile` without running it. */
@@ -55,7 +59,8 @@ export function compileProtocol({ name, sha256, code }: ProtocolSource): Protoco
     console: new Console(process.stderr),
   };
   for (const [key, advice] of Object.entries(FORBIDDEN_GLOBALS)) globals[key] = forbid(key, advice);
-  const body = `"use strict"; return () => {${code}\n};`;
+  // Only the inner function is strict, because strict code cannot have a parameter named eval.
+  const body = `return () => {"use strict"; ${code}\n};`;
   const bind = compileFunction(body, Object.keys(globals), { filename: name });
   const evaluate = Reflect.apply(bind, undefined, Object.values(globals)) as () => unknown;
   return { name, sha256, evaluate };
