@@ -76,15 +76,15 @@ export class RunSession {
     const { options, again } = this.#inputs;
     const removeHandlers = onSignals((signal) => this.#onSignal(signal));
     try {
-      let isSuccess = await this.#performRun(options, again, startedAtMs);
+      let exitCode = await this.#performRun(options, again, startedAtMs);
       while (await this.#waitForRepeat()) {
         const { faults } = this.#run!;
         const hasKeptFaults = JSON.stringify(faults) !== JSON.stringify(options.faults);
         const directory = repeatDirectoryName(options.run);
         const repeat = { ...options, faults, hasKeptFaults, directory };
-        if (!(await this.#performRun(repeat, true, performance.now()))) isSuccess = false;
+        exitCode = Math.max(exitCode, await this.#performRun(repeat, true, performance.now()));
       }
-      return this.#abortCode ?? (isSuccess ? 0 : 1);
+      return this.#abortCode ?? exitCode;
     } catch (error) {
       // A signal detaches the coordinator or cancels a wait, and the error says which.
       if (this.#signal === undefined || !(error instanceof UserError)) throw error;
@@ -96,7 +96,8 @@ export class RunSession {
     }
   }
 
-  async #performRun(settings: RunOptions, again: boolean, startedAtMs: number): Promise<boolean> {
+  /** Performs one run, and returns its exit code. */
+  async #performRun(settings: RunOptions, again: boolean, startedAtMs: number): Promise<number> {
     const { redisUrl, json, newDisplay, announce, reproduce } = this.#inputs;
     const display = newDisplay();
     const logger = makeLogger(settings.logLevel, { run: settings.run, host: settings.hostName });
@@ -148,7 +149,8 @@ export class RunSession {
       // With --control, Ctrl-C is an orderly stop. So it is once the run has succeeded.
       if (this.#signal !== undefined && !options.control && outcome.problems.length > 0)
         this.#abortCode = signalExitCode(this.#signal);
-      return outcome.problems.length === 0;
+      if (outcome.hasProtocolError) return 2;
+      return outcome.problems.length === 0 ? 0 : 1;
     } finally {
       await name.release();
     }

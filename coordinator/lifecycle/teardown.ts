@@ -95,6 +95,7 @@ export async function writeResults(attempt: ActiveAttempt): Promise<RunOutcome> 
   return {
     result,
     problems,
+    hasProtocolError: ending.protocolError !== undefined,
     warnings,
     hasRemoteRobots,
     isReportMissing,

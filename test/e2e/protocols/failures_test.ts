@@ -117,7 +117,7 @@ for (const [rows, tier] of byTier<[name: string, body: string, options: string, 
 ))
   test.each(rows)("%s ends the run with one error", tier, async (_, body, options, error) => {
     const { run } = await setUp({ "p.js": protocolWith(body) });
-    const { stderr, restarts } = await finish(run(`--protocol p.js --copies 1 ${options}`), 1);
+    const { stderr, restarts } = await finish(run(`--protocol p.js --copies 1 ${options}`), 2);
     expect(stderr.match(/the run failed.*/g)).toEqual([expect.stringMatching(error)]);
     expect(stderr).not.toMatch(/^ +at /m);
     expect(restarts).toBe(0);

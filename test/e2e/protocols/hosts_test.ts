@@ -106,7 +106,7 @@ test(
     const host = start(`host ${name} --repeat --protocol copy.ts`);
     await printed(host, "differs from the run's protocol file");
     write("copy.ts", code);
-    expect((await finish(running, 1)).stderr).toMatch(/cannot send to 9, .*\(copy\.ts:2\)/);
+    expect((await finish(running, 2)).stderr).toMatch(/cannot send to 9, .*\(copy\.ts:2\)/);
     expect(host.stderr().match(/differs/g)).toHaveLength(1);
   },
 );
