@@ -6,7 +6,9 @@ import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 
 import { openRunPage } from "../../../coordinator/page/run_page.ts";
+import type { RunName } from "../../../robots/redis/keys.ts";
 import { openWatched, startChromium } from "../../../tools/chromium.ts";
+import { protocolWith } from "../../e2e/protocols/fixture.ts";
 import { expectAccessible, expectFitsWithWideFont } from "../../support/accessibility.ts";
 import { hearsay, onSharedRedis, tempDirectory } from "../../support/hearsay.ts";
 import { freshRun, redisUrl } from "../../support/redis.ts";
@@ -48,6 +50,19 @@ async function simulated(...flags: string[]): Promise<Page> {
   return open(pathToFileURL(file).href);
 }
 
+/** Serves the live page of a finished run, and returns its URL and that of the report. */
+async function pagesOf(run: RunName, directory: string): Promise<string[]> {
+  const server = await openRunPage({
+    run,
+    redisUrl: redisUrl(),
+    host: "127.0.0.1",
+    port: 0,
+    control: false,
+  });
+  onTestFinished(() => server.close());
+  return [server.url, pathToFileURL(join(directory, run, "report.html")).href];
+}
+
 it("shows a simulated protocol's own names and data as text, and that it died out", async () => {
   const file = join(tempDirectory(), "misleading.ts");
   writeFileSync(file, MISLEADING_PROTOCOL);
@@ -76,15 +91,7 @@ it("shows the edge list, names and die-out of a real run, live and in its report
   const faults = JSON.stringify({ rules: [{ kind: "loss", rate: 1 }] });
   const flags = ["--protocol", "flood", "--topology", edges, "--faults", faults, "--wait-for-all"];
   await hearsay(["run", ...ONE_WORD, ...flags, ...onSharedRedis(run, directory)]);
-  const server = await openRunPage({
-    run,
-    redisUrl: redisUrl(),
-    host: "127.0.0.1",
-    port: 0,
-    control: false,
-  });
-  onTestFinished(() => server.close());
-  for (const url of [server.url, pathToFileURL(join(directory, run, "report.html")).href]) {
+  for (const url of await pagesOf(run, directory)) {
     const page = await open(url);
     await page.getByText("The gossip died out: 1 of 3 robots have the secret").waitFor();
     await page.locator("#window", { hasText: "2 messages (2 flood), 2 dropped" }).waitFor();
@@ -93,6 +100,18 @@ it("shows the edge list, names and die-out of a real run, live and in its report
     expect(await page.textContent("#setup")).toBe(
       `Protocol: flood. Topology: ${edges}, with 3 edges and 2 neighbors per robot.`,
     );
+  }
+});
+
+it("shows a protocol's error on the live page and in the report", LONG, async () => {
+  const run = freshRun();
+  const directory = tempDirectory();
+  const file = join(directory, "faulty.js");
+  writeFileSync(file, protocolWith('return { onTick() { throw new Error("<b>oops"); } };', true));
+  await hearsay(["run", "--robots", "2", "--protocol", file, ...onSharedRedis(run, directory)]);
+  for (const url of await pagesOf(run, directory)) {
+    const page = await open(url);
+    await page.getByText(`<b>oops (${file}:2)`).waitFor();
   }
 });
 
