@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { describeRandomKills } from "../../lib/faults/describe.ts";
 import { seededRandom } from "../../lib/random.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import { FaultNemesis, type FaultNemesisOptions } from "./planned_faults.ts";
@@ -64,7 +65,7 @@ export class Nemeses {
       victims: async () => host?.robots ?? [...(await store.roster.all()).keys()],
       kill: async (robot) => {
         if (await store.isReplaced()) return;
-        const command = { command: "kill", robot } as const;
+        const command = { command: "kill", robot, reason: describeRandomKills(everyMs) } as const;
         if (!this.#executeLocally(command)) await sendControl(store, command);
       },
     });

@@ -32,8 +32,13 @@ export function describeRule(rule: Rule): string {
 
 /** Returns a line for each fault of a run: the rules of its plan, and `--kill-every`. */
 export function describeFaults({ rules }: FaultPlan, killEveryMs?: number): string[] {
-  const kills = killEveryMs === undefined ? [] : [`kill a robot every ${duration(killEveryMs)}`];
+  const kills = killEveryMs === undefined ? [] : [describeRandomKills(killEveryMs)];
   return [...rules.map(describeRule), ...kills];
+}
+
+/** Describes `--kill-every` in a real run. */
+export function describeRandomKills(everyMs: number): string {
+  return `kill a robot every ${duration(everyMs)}`;
 }
 
 function links({ from, to }: Links): string {

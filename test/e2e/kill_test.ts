@@ -37,6 +37,17 @@ test("completes a run cleanly when robots are killed at random", async () => {
   expect(robotProcessesOf(run)).toEqual([]);
 });
 
+test("counts the random kills among the faults of the summary", LONG, async () => {
+  const args = ["--kill-every", "300ms", "--robots", "4", "--loss", "1"];
+  const running = startHearsay(["run", ...onSharedRedis(freshRun(), tempDirectory()), ...args]);
+  await eventually(() => running.stdout().includes("(generation 3)"));
+  running.process.kill("SIGINT");
+  const { stdout } = await running.finished;
+  const kills = Number(/^ +faults .*?(\d+) kill a robot every 300 ms$/m.exec(stdout)?.[1]);
+  // The run may end between a kill and the report that its robot is down.
+  expect(kills - stdout.match(/ s {2}r\d is down$/gm)!.length, stdout).toBeOneOf([0, 1]);
+});
+
 test("warns but still runs when the --kill-every interval is too short", LONG, async () => {
   const args = [
     "--robots",
