@@ -299,17 +299,16 @@ export class RunMonitor {
   async #checkSupervision(): Promise<void> {
     await this.#publish(await this.#liveness.check());
     const supervision = await this.#readSupervision();
-    const { isFatal, ...obstacle } = this.#obstacles.diagnose(supervision, monotonicNowMs()) ?? {
-      reason: "",
-      isFatal: false,
-    };
+    const diagnosis = this.#obstacles.diagnose(supervision, monotonicNowMs());
+    const { isFatal, isProtocolError, ...obstacle } = diagnosis ?? { reason: "", isFatal: false };
     const { reason } = obstacle;
     const report = reason && JSON.stringify(obstacle);
     if (report !== this.#reportedObstacle && (report !== "" || this.tally.obstacle !== undefined)) {
       await this.#publish([{ kind: "stuck", robot: "", ...obstacle, atMs: monotonicNowMs() }]);
       this.#reportedObstacle = report;
     }
-    if (isFatal) this.#context.termination.settle({ cause: "hopeless", reason });
+    const cause = isProtocolError ? "protocol-error" : "hopeless";
+    if (isFatal) this.#context.termination.settle({ cause, reason });
   }
 
   /** Ends the run if gossip has died out, unless a robot can still win. */

@@ -64,7 +64,8 @@ export async function writeResults(attempt: ActiveAttempt): Promise<RunOutcome> 
   const fired = Object.fromEntries(rules.map((rule) => [rule, tally.fired.get(rule) ?? 0]));
   const neverFired = rules.filter((rule) => !tally.fired.has(rule));
   const warnings = [...tally.warnings.keys(), ...(collected?.warnings ?? [])];
-  if (tally.isCutShort && config.protocol?.promisesConvergence === false) {
+  const hasProtocolError = ending.protocolError !== undefined;
+  if (tally.isCutShort && config.protocol?.promisesConvergence === false && !hasProtocolError) {
     warnings.push(
       "a robot won before gossip had stopped, so the totals are partial; to count all of it, increase --quiet-period",
     );
@@ -95,7 +96,7 @@ export async function writeResults(attempt: ActiveAttempt): Promise<RunOutcome> 
   return {
     result,
     problems,
-    hasProtocolError: ending.protocolError !== undefined,
+    hasProtocolError,
     warnings,
     hasRemoteRobots,
     isReportMissing,

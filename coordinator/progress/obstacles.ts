@@ -41,6 +41,8 @@ export interface Obstacle extends ReportedObstacle {
   readonly reason: string;
   /** Whether neither a new host nor a change of the fault plan could help. */
   readonly isFatal: boolean;
+  /** Whether it is the protocol's mistake. @default false */
+  readonly isProtocolError?: boolean;
 }
 
 /** The state of a run that its events do not reveal. */
@@ -74,6 +76,8 @@ export class ObstacleDetector {
   #progress = { knownWords: -1, causes: "", sinceMs: 0, ticks: 0 };
   /** The period in which nearly all robots, but never all, have had the whole secret. */
   #nearlyAll: { sinceMs: number; restarts: number } | undefined;
+  /** The number of messages sent when the current stall was first noticed. */
+  #sentAtStall: number | undefined;
   /** Whether a process was down or silent when an inbox was full. */
   #hasHadOutage = false;
   /** Cache for `#findExclusiveWords`, which decodes every share. */
@@ -96,6 +100,7 @@ export class ObstacleDetector {
     const storm = this.#diagnoseStorm(nowMs);
     if (storm !== undefined) return storm;
     const isStalled = this.#trackProgress(plan, nowMs);
+    this.#sentAtStall = isStalled ? (this.#sentAtStall ?? tally.messages.sent) : undefined;
     const silent = isStalled ? this.#findSilent(nowMs) : [];
     const winner = claimant ?? tally.winner;
     if (winner !== undefined) return this.#diagnoseWinner(winner, supervision, silent);
@@ -130,7 +135,11 @@ export class ObstacleDetector {
     if (transfer !== undefined) return { cause: "no-progress", reason: transfer, isFatal: false };
     const faults = plan.rules.map(describeRule).join("; ") || "none";
     const cause = silent.length > 0 ? `${describeSilence(silent)}; ` : "";
-    const reason = `the robots have stopped learning words (${cause}faults: ${faults})`;
+    const activity =
+      config.protocol && tally.messages.sent > this.#sentAtStall!
+        ? `, although the protocol ${config.protocol.name} keeps sending messages`
+        : "";
+    const reason = `the robots have stopped learning words${activity} (${cause}faults: ${faults})`;
     return { cause: "no-progress", reason, isFatal: false };
   }
 
@@ -142,8 +151,8 @@ export class ObstacleDetector {
     const outages = tally.missing + tally.down.length + tally.processFaults.size;
     this.#hasHadOutage ||= outages > 0 || this.#findSilent(nowMs).length > 0;
     if (this.#hasHadOutage) return undefined;
-    const reason = `the protocol ${config.protocol.name} failed: message storm: an inbox is full, because the robots send faster than they can read`;
-    return { reason, isFatal: true };
+    const reason = `the protocol ${config.protocol.name} failed: message storm: an inbox is full, because the robots send faster than they can read; forward only new words, or use a sparser --topology`;
+    return { reason, isFatal: true, isProtocolError: true };
   }
 
   #isHeldUpByRestarts(nowMs: number): boolean {

@@ -82,6 +82,15 @@ test("gossip that dies out after the winner has crashed ends the run", LONG, asy
   expect(result.stderr).toContain("the winner lost the secret in a crash");
 });
 
+test("a timeout names the protocol whose messages keep circulating", LONG, async () => {
+  const { run } = await setUp({
+    "p.js": protocolWith(`for (const peer of robot.neighbors) robot.send(peer, "ping");
+      return { onMessage: ({ from }) => robot.send(from, "ping") };`),
+  });
+  const { stderr } = await finish(run(`--protocol p.js ${GROUP} --copies 1 --timeout 20s`), 1);
+  expect(stderr).toMatch(/the run failed: .*although the protocol p\.js keeps sending messages/);
+});
+
 const ECHO = `const echo = () => { for (const peer of robot.neighbors) robot.send(peer, "echo"); }; echo();
   return { onMessage: echo };`;
 const BULK = `const onTick = () => { for (let i = 0; i < 1000; i++) robot.send(1, "bulk", { data: "x".repeat(1000) }); };
@@ -106,6 +115,12 @@ for (const [rows, tier] of byTier<[name: string, body: string, options: string, 
       "--robots 2000 --robots-per-process 1000 --words 2",
       /message storm: 1,000,000 messages are waiting/,
     ],
+    [
+      "an exception after the winner's claim",
+      "let ticks = 0; return { onTick: () => robot.id === 1 && ++ticks > 30 && robot.oops(), isIdle: () => false };",
+      '--robots 2 --copies 2 --quiet-period 0 --faults {"rules":[{"kind":"write-error","rate":1}]}',
+      /robot\.oops is not a function/,
+    ],
     ["a full inbox", BULK, "--robots 2", /message storm: an inbox is full/],
     [
       "an endless loop",
@@ -119,6 +134,6 @@ for (const [rows, tier] of byTier<[name: string, body: string, options: string, 
     const { run } = await setUp({ "p.js": protocolWith(body) });
     const { stderr, restarts } = await finish(run(`--protocol p.js --copies 1 ${options}`), 2);
     expect(stderr.match(/the run failed.*/g)).toEqual([expect.stringMatching(error)]);
-    expect(stderr).not.toMatch(/^ +at /m);
+    expect(stderr).not.toMatch(/^ +at |--quiet-period|--gossip-interval/m);
     expect(restarts).toBe(0);
   });
