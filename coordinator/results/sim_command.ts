@@ -38,7 +38,7 @@ export function simCommandOf(
     // Groups affect only the choice of peers in anti-entropy on the complete graph.
     "robots-per-process": !protocol && !topology && config.robotsPerProcess,
     words: secret.wordCount,
-    "chunk-bytes": Math.round(secret.bytes / secret.wordCount),
+    "chunk-bytes": wordBytesOf(config),
     copies: config.copies,
     "gossip-interval": durationArgument(config.gossipMs),
     fanout: !protocol && config.fanout,
@@ -66,6 +66,13 @@ export function simCommandOf(
     command: `${ownCommand()} sim ${args.join(" ")}`,
     caption: sentences.filter(Boolean).join(" "),
   };
+}
+
+/** Returns the average size of a word, rounded down if the secret would otherwise outgrow the protocol. */
+function wordBytesOf({ secret: { bytes, wordCount }, protocol }: RunConfig): number {
+  const rounded = Math.round(bytes / wordCount);
+  const isTooLarge = protocol && needsFlowControl({ wordCount, bytes: rounded * wordCount });
+  return isTooLarge ? Math.floor(bytes / wordCount) : rounded;
 }
 
 /** Writes the leading rules as flags such as `--loss` if possible, and the others as JSON. */

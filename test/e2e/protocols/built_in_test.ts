@@ -87,6 +87,19 @@ test("a secret that needs flow control is refused", LONG, async () => {
   });
 });
 
+test(
+  "the simulator accepts the report's command for a secret just below the limit",
+  LONG,
+  async () => {
+    // The words have 4.6 bytes on average. With 5, the secret would need flow control.
+    const { run, start, store } = await setUp({ "s.txt": "abcd abcd abcd abc abc ".repeat(220) });
+    await finish(run("--protocol flood --robots 2 --secret-file s.txt"));
+    const { command } = simCommandOf((await store.describe())!.config, { rules: [] });
+    const simulation = start(`${command.slice(command.indexOf(" sim "))} --json`);
+    expect(await finish(simulation)).toMatchObject({ words: 1100 });
+  },
+);
+
 test("the simulator accepts the report's command, and floods the same graph", LONG, async () => {
   const { run, start, store } = await setUp();
   const { messagesByName } = await finish(
