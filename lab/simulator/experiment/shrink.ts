@@ -5,6 +5,7 @@
  * @module
  */
 import type { Rule } from "../../../lib/faults/plan.ts";
+import { parseRule } from "../../../lib/faults/restrict_plan.ts";
 import { topologyProblem } from "../../../lib/topology.ts";
 import { CONVERGENCE } from "../invariants/convergence.ts";
 import { roundsAllowed } from "../robots/swarm.ts";
@@ -189,6 +190,7 @@ class RobotTrials {
       this.#shrinkWorld(0),
       this.#simplifySettings(),
       this.#simplifyRules(),
+      this.#startRulesAtZero(),
       this.#dropTicks(),
     ]);
   }
@@ -269,11 +271,21 @@ class RobotTrials {
   #simplifyRules(): Trials<RobotScenario> {
     return simplerRules(
       () => this.#best.plan.rules,
-      // After a die-out, the rules keep their time windows. An edited protocol sends at other times,
+      // After a die-out, no time window is narrowed. An edited protocol sends at other times,
       // so it could pass the replay merely by missing a narrow window.
       () => (this.#failing().outcome.diedOut ? 0 : this.#best.faultsMs),
       (rules) => this.#withRules(rules),
     );
+  }
+
+  /** Gossip ends sooner on a smaller graph, so a fault that starts late would miss it. */
+  *#startRulesAtZero(): Trials<RobotScenario> {
+    if (this.#failing().outcome.diedOut === undefined) return;
+    for (const [index, { afterMs, ...rest }] of this.#best.plan.rules.entries()) {
+      if (!afterMs) continue;
+      for (const rule of parseRule(rest))
+        yield this.#withRules(this.#best.plan.rules.with(index, rule));
+    }
   }
 
   #withRules(rules: readonly Rule[]): RobotScenario {
