@@ -111,7 +111,7 @@ it("shows a protocol's error on the live page and in the report", LONG, async ()
   await hearsay(["run", "--robots", "2", "--protocol", file, ...onSharedRedis(run, directory)]);
   for (const url of await pagesOf(run, directory)) {
     const page = await open(url);
-    await page.getByText(`<b>oops (${file}:2)`).waitFor();
+    expect(await page.getByText(`<b>oops (${file}:2)`).textContent()).toContain("failed on r");
   }
 });
 
