@@ -230,9 +230,7 @@ export function describeCosts({ all, end }: GossipMeasurements): string {
 }
 
 export function describeResidue({ residue }: GossipMeasurements): string {
-  return residue === 0
-    ? "every robot got the secret"
-    : `${percent(residue)} did not get the secret`;
+  return residue === 0 ? "every robot got the secret" : `${percent(residue)} never got the secret`;
 }
 
 /** The coverage at the moment when all robots were idle and no message was in transit. */

@@ -53,7 +53,26 @@ test("reports a die-out as a result, with counts that agree with the trace", asy
   expect(trace).toContain(`gossip died out: ${robotsComplete} of 20 robots have the secret`);
 });
 
+test("tells runs that converged before a crash from those that never did", LONG, async () => {
+  const line =
+    "--protocol flood --topology ring --robots 20 --words 1 --copies 1 --kill-every 200ms --fault-duration 2s";
+  const { rounds, measurements, unconverged } = JSON.parse((await run(`${line} --json`)).stdout);
+  expect([rounds.max, unconverged]).toEqual([measurements.all.rounds, 1]);
+  expect((await run(`${line} --seeds 30`)).stdout).toMatch(
+    /converged .* in 27 runs on average\n.*\n +in 27 of them, a robot later lost the secret in a crash\n +gossip died out in 30 of 30 runs/,
+  );
+});
+
 describe("a broken promise of convergence", () => {
+  test("shrinks although its fault starts after a smaller graph has converged", LONG, async () => {
+    writeProtocol(FLOOD);
+    const faults = JSON.stringify({ rules: [{ kind: "loss", rate: 1, afterMs: 300 }] });
+    const { stdout } = await run(
+      `--protocol mine.js --topology line --robots 100 --words 1 --copies 1 --faults ${faults}`,
+    );
+    expect(stdout).toMatch(/smallest +2 robots, 1 word, 1 rule/);
+  });
+
   test("is shrunk to one lost message, and its replay passes once the file is repaired", async () => {
     writeProtocol(FLOOD);
     const found = await run("--protocol mine.js --topology ring --loss 0.2 --seeds 10 --jobs 1");

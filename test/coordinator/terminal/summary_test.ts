@@ -140,7 +140,7 @@ test("formats the summary of a failed run", () => {
   expect(lines).toContain("   sha256     none");
   expect(lines).toContain("   converged  not before the run ended");
   expect(lines.join("\n")).toMatch(
-    /99% not reached · 10% did not get the secret\n.*123.4 mess.* in [\d.]+ rounds/,
+    /99% not reached · 10% never got the secret\n.*123.4 mess.* in [\d.]+ rounds/,
   );
 });
 

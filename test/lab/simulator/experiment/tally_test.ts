@@ -94,7 +94,7 @@ test("counts how often fault rules fired, by rule kind and by rule index", () =>
 
 test("computes the median, p99 and maximum number of rounds needed to converge", () => {
   const tally = new Tally();
-  const outcome = simulate(scenarioOf(1));
+  const { measurements: _, ...outcome } = simulate(scenarioOf(1));
   const add = (rounds: number | undefined): void =>
     tally.add(scenarioOf(1), { ...outcome, rounds });
   expect(tally.rounds).toBeUndefined();
