@@ -7,8 +7,8 @@ import { InvalidValueError } from "./errors.ts";
 import { formatThousands, quote } from "./format.ts";
 import { Graph } from "./topology.ts";
 
-/** A tuple such as the `(0, 1)` of a NetworkX grid, or a quoted field. It may contain separators. */
-const ENCLOSED = /\([^()]*\)|"[^"]*"/g;
+/** A tuple such as the `(0, 1)` of a NetworkX grid, a list, or a quoted field of a CSV file. */
+const ENCLOSED = /\([^()]*\)|\[[^[\]]*\]|(?<=^|,)"[^"]*"(?=,|$)/g;
 
 /** Each product of graphs in NetworkX nests its tuples one level deeper. */
 const NESTING_MAX = 8;
@@ -16,10 +16,8 @@ const NESTING_MAX = 8;
 /** The start of what may follow the columns: NetworkX's dictionary of attributes, or a comment. */
 const TAIL = /[\s,](\{.*\})(?:\s+#.*)?$|\s#/;
 
-/** An arrow, or a part of a JSON or binary file, which would otherwise pass for a node. */
-const NOT_A_LABEL = /^[-<>]+$|^[[{]|\0/;
-
-const SEPARATOR_HINT = " (if labels contain spaces, separate the columns with tabs)";
+/** An arrow, a column with its separator, or a part of a dictionary or binary file. */
+const NOT_A_LABEL = /^(--|<?->)$|,$|[{}\0]/;
 
 /**
  * Parses one edge per line. Nodes are numbered from 0 in the order of their labels if all of them are
@@ -58,18 +56,28 @@ function numberIn(label: string): number {
 
 /** Returns the labels at both ends of each edge. */
 function readEnds(text: string): string[] {
+  const lines = text.split(/\r\n?|\n/).map((line) => line.trim());
+  const separator = separatorOf(lines.filter(hasData));
   const ends: string[] = [];
   let expectedColumns: number | undefined;
   let firstProblem: string | undefined;
   let diagonalZeros = 0;
-  for (const [index, untrimmed] of text.split(/\r\n?|\n/).entries()) {
-    const line = untrimmed.trim();
-    if (line === "" || line.startsWith("#")) continue;
-    const { columns, problem } = parseLine(line);
-    const located = problem && `line ${index + 1} ${problem}, got ${quote(line)}`;
-    // The first line may turn out to be a header.
-    if (expectedColumns === undefined && columns.length > 0) firstProblem = located;
-    else if (located) throw new InvalidValueError(located);
+  for (const [index, line] of lines.entries()) {
+    if (!hasData(line)) continue;
+    const columns = columnsOf(line, separator);
+    if (columns === undefined)
+      throw new InvalidValueError(`line ${index + 1} must name two nodes, got ${quote(line)}`);
+    // The text could be the rest of a label, as in "New York Boston".
+    if (
+      separator === undefined &&
+      !areNumbers(columns.slice(2)) &&
+      !areNumbers(columns.slice(0, 2))
+    ) {
+      const problem = `line ${index + 1} has text after its two nodes, got ${quote(line)}; if labels contain spaces, separate the columns with tabs`;
+      // The first line may turn out to be a header.
+      if (ends.length > 0) throw new InvalidValueError(problem);
+      firstProblem = problem;
+    }
     // Otherwise, an adjacency list would pass for a weighted edge list, and lose most of its edges.
     expectedColumns ??= columns.length;
     if (columns.length !== expectedColumns) {
@@ -90,45 +98,54 @@ function readEnds(text: string): string[] {
   return ends;
 }
 
-/** Splits a line into its two nodes and its attributes. It has no columns unless it names two nodes. */
-function parseLine(line: string): { columns: string[]; problem?: string } {
-  let masked = line;
-  for (let depth = 0; depth < NESTING_MAX && /[("]/.test(masked); depth++)
-    masked = masked.replaceAll(ENCLOSED, (part) => "_".repeat(part.length));
+function hasData(line: string): boolean {
+  return line !== "" && !line.startsWith("#");
+}
+
+/**
+ * Returns the tab or comma that every line has between its columns, or `undefined` for any whitespace.
+ *
+ * @throws InvalidValueError if spaces could just as well separate the nodes, as in `a b,1` or
+ *   `Smith,J Jones,K`.
+ */
+function separatorOf(lines: readonly string[]): string | undefined {
+  const separator = ["\t", ","].find((each) => lines.every((line) => columnsOf(line, each)));
+  const isAmbiguous = (line: string): boolean => {
+    const [from = "", to = "", ...attributes] = columnsOf(mask(line), separator)!;
+    if (!/\s/.test(from + to)) return false;
+    const words = mask(line).split(/[\s,]+/);
+    return areNumbers(words.slice(2)) || (separator === "," && !areNumbers(attributes));
+  };
+  if (separator === undefined || lines.length === 0 || !lines.every(isAmbiguous)) return separator;
+  throw new InvalidValueError(
+    `it is unclear whether its spaces separate columns, as in ${quote(lines[0])}; use only one separator`,
+  );
+}
+
+/** Splits a line into its two nodes and their attributes. Returns `undefined` if it is no edge. */
+function columnsOf(line: string, separator: string | undefined): string[] | undefined {
+  const masked = mask(line);
   const tail = TAIL.exec(masked);
-  masked = masked.slice(0, tail?.index).trimEnd();
-  const separator = separatorOf(masked);
   const columns: string[] = [];
   let start = 0;
-  for (const { length } of masked.split(separator ?? /[\s,]/)) {
-    const column = line.slice(start, start + length).trim();
+  for (const part of masked.slice(0, tail?.index).split(separator ?? /\s/)) {
+    const column = line.slice(start, start + part.length).trim();
+    if (columns.length < 2 && NOT_A_LABEL.test(part)) return undefined;
     if (column !== "") columns.push(column);
-    start += length + 1;
+    start += part.length + 1;
   }
-  const nodes = columns.slice(0, 2);
   const hasDictionary = tail?.[1] !== undefined;
-  if (
-    nodes.length < 2 ||
-    nodes.some((label) => NOT_A_LABEL.test(label)) ||
-    (hasDictionary && columns.length > 2)
-  )
-    return {
-      columns: [],
-      problem: `must name two nodes${columns.length > 2 ? SEPARATOR_HINT : ""}`,
-    };
-  // The text could be the rest of a label, as in "New York Boston".
-  if (separator || nodes.every(isNumber) || columns.slice(2).every(isNumber)) return { columns };
-  return { columns, problem: `has text after its two nodes${SEPARATOR_HINT}` };
+  return columns.length === 2 || (columns.length > 2 && !hasDictionary) ? columns : undefined;
 }
 
-/** Returns the character between the columns, or `undefined` if any whitespace or comma separates them. */
-function separatorOf(line: string): string | undefined {
-  // Numbers contain no spaces, so these lines need no special separator.
-  if (/^[-+.\d\s,]*$|^\d+ +\d+\s/.test(line)) return undefined;
-  if (/[^,]\t/.test(line)) return "\t";
-  return line.includes(",") ? "," : undefined;
+/** Overwrites the enclosed parts of a line, whose spaces and commas do not separate columns. */
+function mask(line: string): string {
+  let masked = line;
+  for (let depth = 0; depth < NESTING_MAX && /[(["]/.test(masked); depth++)
+    masked = masked.replaceAll(ENCLOSED, (part) => "_".repeat(part.length));
+  return masked;
 }
 
-function isNumber(text: string): boolean {
-  return !Number.isNaN(Number(text));
+function areNumbers(texts: readonly string[]): boolean {
+  return texts.every((text) => !Number.isNaN(Number(text)));
 }
