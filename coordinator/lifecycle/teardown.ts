@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { NO_FAULTS } from "../../lib/faults/plan.ts";
 import { describeFaults } from "../../lib/faults/describe.ts";
 import { pollUntil, withDeadline } from "../../lib/platform/deadline.ts";
 import { close } from "../../robots/redis/connect.ts";
@@ -26,7 +27,7 @@ const HOSTS_EXIT_TIMEOUT_MS = 2000;
 /** Collects the winner's file, and writes run.json and report.html. */
 export async function writeResults(attempt: ActiveAttempt): Promise<RunOutcome> {
   const { context, report, startedAtMs, endedAtMs, deletedClaims } = attempt;
-  const { options, config, openedAtMs, rules, directory, lostAttempts } = context;
+  const { options, config, openedAtMs, directory, lostAttempts } = context;
   const { tally, outcome: end } = attempt.monitor;
   const { written } = tally;
   // The winner may have been restarted here after it wrote its file on another host.
@@ -61,6 +62,7 @@ export async function writeResults(attempt: ActiveAttempt): Promise<RunOutcome> 
   };
   const result = resultOf(ending);
   const problems = problemsOf(ending);
+  const rules = [...context.rules, ...describeFaults(NO_FAULTS, config.killEveryMs)];
   const fired = Object.fromEntries(rules.map((rule) => [rule, tally.fired.get(rule) ?? 0]));
   const neverFired = rules.filter((rule) => !tally.fired.has(rule));
   const warnings = [...tally.warnings.keys(), ...(collected?.warnings ?? [])];

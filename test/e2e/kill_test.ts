@@ -34,6 +34,7 @@ test("completes a run cleanly when robots are killed at random", async () => {
   expect(sha256(await readFile(result.file!))).toBe(sha256(await readFile(file)));
   const record = JSON.parse(await readFile(join(dir, run, "run.json"), "utf8"));
   expect(record.config).toMatchObject({ killEveryMs: 500, hosted: 4 });
+  expect(record.fired["kill a robot every 500 ms"]).toBeGreaterThan(0);
   expect(robotProcessesOf(run)).toEqual([]);
 });
 
