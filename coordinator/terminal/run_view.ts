@@ -59,7 +59,7 @@ export interface RunOutcome {
   readonly result: RunResult;
   /** Reasons why the run failed; empty on success. */
   readonly problems: readonly string[];
-  /** Whether one of them is a mistake in the protocol, which is unusable input. @default false */
+  /** Whether the run failed because of a mistake in its protocol. @default false */
   readonly hasProtocolError?: boolean;
   readonly directory: string;
   /** Whether report.html could not be written to `directory`. @default false */

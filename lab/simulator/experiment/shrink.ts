@@ -278,7 +278,7 @@ class RobotTrials {
     );
   }
 
-  /** Gossip ends sooner on a smaller graph, so a fault that starts late would miss it. */
+  /** Tries each rule without its start time, which gossip on a smaller graph may not reach. */
   *#startRulesAtZero(): Trials<RobotScenario> {
     if (this.#failing().outcome.diedOut === undefined) return;
     for (const [index, { afterMs, ...rest }] of this.#best.plan.rules.entries()) {
