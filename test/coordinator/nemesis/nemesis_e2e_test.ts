@@ -8,7 +8,7 @@ import { makeRun, r1 } from "../../cli/fixture.ts";
 import { RUN_CONFIG } from "../../support/run_config.ts";
 import { advance, useVirtualTime } from "../../support/virtual_time.ts";
 
-const KILL = { command: "kill", robot: r1 };
+const KILL = { command: "kill", robot: r1, reason: "kill a robot every 100 ms" };
 
 async function setUp(options: Partial<NemesesOptions> = {}) {
   const { store } = await makeRun();
