@@ -587,9 +587,10 @@ describe("exits", () => {
     await start(r1, r2, r3);
     for (const child of processes.slice(1)) child.ignoresStop = true;
     const closed = host.close();
+    // The host reads the lease when the process exits. Only its own connection orders this write first.
+    const taken = host.store.redis.set(keys.lease(r3), "there/1");
     processes[2]!.exit(3);
-    await redis.set(keys.lease(r3), "there/1");
-    await closed;
+    await Promise.all([taken, closed]);
     expect(processes.map(({ signalCode }) => signalCode)).toEqual([null, "SIGKILL", null]);
     expect((await store.roster.get(r3))?.state).toBe("running");
     expect(await redis.exists(keys.hosts, keys.lease(r1), keys.lease(r2))).toBe(0);
