@@ -242,8 +242,13 @@ function bareConformance(open: () => Promise<Harness>): void {
     b = await join(harness, "b");
     await waitForMessages(b, sent + FLOOD_BATCH_SIZE - a.lost());
     expect(b.received.length).toBeLessThanOrEqual(harness.unreadMessagesMax + 1);
-    // Delivery resumes once the robot starts reading.
-    await deliver(message("welcome back"));
-    expect(b.texts()).toContain("welcome back");
+    // The backlog stays full until the receiver's acknowledgment arrives, which may take longer.
+    await eventually(async () => {
+      const lost = a.lost();
+      await sendAll(a, b.id, ["welcome back"]);
+      return a.lost() === lost;
+    });
+    if (!harness.lossless) await deliver(message("welcome back"));
+    await eventually(() => b.texts().includes("welcome back"));
   });
 }
