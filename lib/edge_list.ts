@@ -13,7 +13,7 @@ const ENCLOSED = /\([^()]*\)|\[[^[\]]*\]|(?<=^|,)"[^"]*"(?=,|$)/g;
 /** Each product of graphs in NetworkX nests its tuples one level deeper. */
 const NESTING_MAX = 8;
 
-/** The start of what may follow the columns: NetworkX's dictionary of attributes, or a comment. */
+/** The optional text after a line's columns: NetworkX's dictionary of attributes, or a comment. */
 const TAIL = /[\s,](\{.*\})(?:\s+#.*)?$|\s#/;
 
 /** An arrow, a column with its separator, or a part of a dictionary or binary file. */
@@ -89,9 +89,11 @@ function readEnds(text: string): string[] {
     if (Number(columns[ends.length / 2]) === 0) diagonalZeros += 1;
     ends.push(columns[0]!, columns[1]!);
   }
+  // An adjacency matrix is square, with zeros on its diagonal. Its first two columns would pass for edges.
   if (diagonalZeros > 2 && diagonalZeros === expectedColumns && ends.length === 2 * diagonalZeros)
     throw new InvalidValueError("it is an adjacency matrix; write one edge per line");
-  // As an edge, column titles could not be connected to the numbered nodes below them.
+  // Two names above numbered nodes must be column titles: as an edge, they would be disconnected
+  // from the rest of the graph.
   if (ends.length > 2 && ends.every((label, i) => NUMBERED.test(label) === i >= 2))
     return ends.slice(2);
   if (firstProblem) throw new InvalidValueError(firstProblem);
@@ -122,7 +124,7 @@ function separatorOf(lines: readonly string[]): string | undefined {
   );
 }
 
-/** Splits a line into its two nodes and their attributes. Returns `undefined` if it is no edge. */
+/** Splits a line into its two nodes and their attributes. Returns `undefined` if it is not an edge. */
 function columnsOf(line: string, separator: string | undefined): string[] | undefined {
   const masked = mask(line);
   const tail = TAIL.exec(masked);
@@ -138,7 +140,10 @@ function columnsOf(line: string, separator: string | undefined): string[] | unde
   return columns.length === 2 || (columns.length > 2 && !hasDictionary) ? columns : undefined;
 }
 
-/** Overwrites the enclosed parts of a line, whose spaces and commas do not separate columns. */
+/**
+ * Replaces tuples, lists and quoted fields with underscores of the same length, so that the spaces
+ * and commas inside them are not taken for separators.
+ */
 function mask(line: string): string {
   let masked = line;
   for (let depth = 0; depth < NESTING_MAX && /[(["]/.test(masked); depth++)

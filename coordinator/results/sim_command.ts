@@ -68,7 +68,10 @@ export function simCommandOf(
   };
 }
 
-/** Returns the average size of a word, rounded down if the secret would otherwise outgrow the protocol. */
+/**
+ * Returns the average size of a word in whole bytes. It is rounded down if rounding up would exceed
+ * the size limit for protocols without flow control, because `sim` would then refuse the command.
+ */
 function wordBytesOf({ secret: { bytes, wordCount }, protocol }: RunConfig): number {
   const rounded = Math.round(bytes / wordCount);
   const isTooLarge = protocol && needsFlowControl({ wordCount, bytes: rounded * wordCount });

@@ -59,8 +59,8 @@ export function compileProtocol({ name, sha256, code }: ProtocolSource): Protoco
     console: new Console(process.stderr),
   };
   for (const [key, advice] of Object.entries(FORBIDDEN_GLOBALS)) globals[key] = forbid(key, advice);
-  // Strict code cannot have a parameter named eval, so strict mode starts in an inner function. There,
-  // `this` is undefined, as in a module.
+  // Parameters hide the forbidden globals, but strict code cannot have a parameter named `eval`.
+  // Strict mode therefore starts in an inner function, where `this` is undefined, as in a module.
   const body = `return (function () { "use strict"; return () => {${code}\n}; })();`;
   const bind = compileFunction(body, Object.keys(globals), { filename: name });
   const evaluate = Reflect.apply(bind, undefined, Object.values(globals)) as () => unknown;

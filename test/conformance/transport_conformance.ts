@@ -242,7 +242,8 @@ function bareConformance(open: () => Promise<Harness>): void {
     b = await join(harness, "b");
     await waitForMessages(b, sent + FLOOD_BATCH_SIZE - a.lost());
     expect(b.received.length).toBeLessThanOrEqual(harness.unreadMessagesMax + 1);
-    // The backlog stays full until the receiver's acknowledgment arrives, which may take longer.
+    // A receiver acknowledges messages after it has read them, and only that frees its backlog.
+    // Until then, the sender reports each new message as lost.
     await eventually(async () => {
       const lost = a.lost();
       await sendAll(a, b.id, ["welcome back"]);

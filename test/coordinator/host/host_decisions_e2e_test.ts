@@ -587,7 +587,8 @@ describe("exits", () => {
     await start(r1, r2, r3);
     for (const child of processes.slice(1)) child.ignoresStop = true;
     const closed = host.close();
-    // The host reads the lease when the process exits. Only its own connection orders this write first.
+    // The host reads the lease when the process exits. Writing over the host's own connection
+    // ensures that Redis executes this command before that read.
     const taken = host.store.redis.set(keys.lease(r3), "there/1");
     processes[2]!.exit(3);
     await Promise.all([taken, closed]);
