@@ -239,7 +239,9 @@ export class ChatNode implements AsyncDisposable {
     return this.#replicator.flush(options);
   }
 
-  view(options: Pick<ViewOptions, "order" | "until" | "last"> = {}): ChatView {
+  view(
+    options: Pick<ViewOptions, "order" | "until" | "last" | "includesUnreported"> = {},
+  ): ChatView {
     const reachable = new Set(this.#channel.peers);
     return viewOf(this.chat.conversation, {
       ...options,

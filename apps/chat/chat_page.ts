@@ -4,8 +4,9 @@
  * @module
  */
 import { readFileSync } from "node:fs";
+import type { Gap } from "./core/authors.ts";
 import { type ChatEvent, displayTimeMs } from "./core/event.ts";
-import type { ChatView } from "./core/view.ts";
+import type { ChatView, Presence } from "./core/view.ts";
 import { formatList, pluralize } from "../../lib/format.ts";
 import { LiveFeed } from "../../ui/web/live_feed.ts";
 import { serveLive } from "../../ui/web/live_server.ts";
@@ -43,7 +44,7 @@ export async function serveChat(
   const feed = new LiveFeed();
   let last = "";
   const publish = (): void => {
-    const snapshot = snapshotOf(node.view());
+    const snapshot = snapshotOf(node.view({ includesUnreported: true }));
     const text = JSON.stringify(snapshot);
     if (text === last) return;
     last = text;
@@ -68,14 +69,6 @@ function snapshotOf(view: ChatView): ChatSnapshot {
   const all = [...participants].sort((a, b) =>
     a.label.localeCompare(b.label, "en", { numeric: true }),
   );
-  const deliveriesOf = ({ author, seq }: ChatEvent): DeliveryStatus[] =>
-    all.map(({ missing: gaps }) => {
-      if (gaps === undefined) return "unknown";
-      const isMissing = gaps.some(
-        (gap) => gap.author === author && gap.from <= seq && seq <= gap.to,
-      );
-      return isMissing ? "missing" : "received";
-    });
   const chatRows = rows.slice(-ROWS_MAX).map((row): ChatRow => {
     if (row.kind === "gap") {
       const key = `gap ${row.gap.author} ${row.gap.from}`;
@@ -89,7 +82,7 @@ function snapshotOf(view: ChatView): ChatSnapshot {
       author,
       text: contentOf(event),
       isStable: isRowStable,
-      deliveries: deliveriesOf(event),
+      deliveries: all.map((participant) => deliveryOf(event, participant)),
     };
   });
   return {
@@ -98,6 +91,12 @@ function snapshotOf(view: ChatView): ChatSnapshot {
     omittedCount: rows.length - chatRows.length,
     summary: summaryOf(view),
   };
+}
+
+function deliveryOf({ author, seq }: ChatEvent, { missing, unreported }: Presence): DeliveryStatus {
+  const hasEvent = (gap: Gap): boolean => gap.author === author && gap.from <= seq && seq <= gap.to;
+  if (missing?.some(hasEvent)) return "missing";
+  return unreported === undefined || unreported.some(hasEvent) ? "unknown" : "received";
 }
 
 /** Describes whether the observer has the whole chat, and names participants who lack messages. */

@@ -81,7 +81,8 @@ class Timelines {
 function updateRow(target: HTMLTableRowElement, row: ChatRow, layout: Layout): void {
   const { time, author, text, isStable, deliveries } = row;
   const received = deliveries.filter((status) => status === "received").length;
-  const count = deliveries.length === 0 ? "" : `${received}/${deliveries.length}`;
+  const atLeast = deliveries.includes("unknown") ? "≥" : "";
+  const count = deliveries.length === 0 ? "" : `${atLeast}${received}/${deliveries.length}`;
   const cells: (readonly [text: string, className: string, label?: string])[] = [
     [time, "time"],
     [author, "who"],

@@ -33,20 +33,16 @@ describe("hearsay chat watch", requiresTerminal(), () => {
       await page.goto(/live at (\S+)/.exec(watching.stdout())![1]!);
       const headerText = (): Promise<string | null> => page.textContent("#timelines thead");
       await eventually(async () => /aliceonline.*bobonline/.test((await headerText())!));
-      // Wait until every participant has reported which messages it has received.
-      await eventually(
-        async () => (await page.evaluate(`document.querySelector(".delivery.unknown")`)) === null,
-      );
-      // Wait until Bob has acknowledged both join events, or they would inflate the "missing" count
-      // checked below.
-      await eventually(async () => !(await headerText())!.includes("missing"));
       for (const person of [alice, bob]) person.type("/faults loss 0.3 duplicate 0.2");
       alice.type("question");
       await bob.waitFor("question");
+      // The page counts from Bob's last report before the partition, so wait until both
+      // participants have reported the two joins and the question.
+      await eventually(async () => (await page.locator("td.received").count()) === 2 * 3);
       bob.type("/partition");
       await bob.waitFor("partitioned from all peers");
       for (const person of [alice, bob]) for (let i = 1; i <= 3; i++) person.type(`apart ${i}`);
-      await eventually(async () => /bob(unreachable, )?missing [34]/.test((await headerText())!));
+      await eventually(async () => (await headerText())!.endsWith("bobunreachable, missing 3"));
       for (const person of [alice, bob]) person.type("/heal");
       await eventually(() => [alice, bob].every((person) => person.transcript.length === 9));
       await eventually(async () => (await page.evaluate<unknown[]>(TRANSCRIPT)).length === 9);

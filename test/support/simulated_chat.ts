@@ -4,6 +4,8 @@
  * @module
  */
 import { ChatNode } from "../../apps/chat/chat_node.ts";
+import { Chat } from "../../apps/chat/core/chat.ts";
+import type { ChatEvent } from "../../apps/chat/core/event.ts";
 import { MaliciousMember } from "../simulation/chat/malicious_member.ts";
 import { overUdp } from "../../apps/chat/transports.ts";
 import { SimulatedCluster } from "../../lab/simulator/cluster/simulated_cluster.ts";
@@ -46,6 +48,16 @@ class SimulatedChat extends SimulatedCluster {
 export function simulateChat(work: (chat: SimulatedChat) => Promise<void>): Promise<void> {
   const chat = new SimulatedChat();
   return chat.run(() => work(chat));
+}
+
+/** Creates a participant without a network, whose events are appended to `all`. */
+export function createParticipant(
+  name: string,
+  all: ChatEvent[],
+  nowMs = (): number => 1000,
+): Chat {
+  const clocks = { nowMs, wallMs: nowMs, monotonicMs: () => 0 };
+  return new Chat({ author: `${name}.1`, publish: (event) => void all.push(event), ...clocks });
 }
 
 export function messagesOf({ chat }: ChatNode): string[] {

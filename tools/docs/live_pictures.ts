@@ -27,8 +27,6 @@ const SETTLE_MS = 1500;
 
 /** Pause between chat messages. */
 const MESSAGE_PAUSE_MS = 700;
-/** How long to wait for the page to show which messages each user has received. */
-const PROBE_WAIT_MS = 5000;
 
 /**
  * Starts a real run, clicks the page's buttons to partition the network and restart a robot, and
@@ -140,8 +138,7 @@ export async function captureChat(browser: Browser, path: string): Promise<void>
     await send(alice, "Can anyone hear me?");
     await send(bob, "Loud and clear");
     await send(carol, "Same here. Going offline now");
-    await eventually(async () => !(await page.textContent("#timelines"))!.includes("missing"));
-    await sleep(PROBE_WAIT_MS);
+    await eventually(async () => (await page.locator("td.missing, td.unknown").count()) === 0);
     carol.setFaults({ rules: [{ kind: "loss", rate: 1 }] });
     await send(alice, "Carol, are you still there?");
     await send(bob, "She is disconnected");
@@ -149,6 +146,7 @@ export async function captureChat(browser: Browser, path: string): Promise<void>
     await eventually(async () =>
       (await page.textContent("#timelines thead"))!.includes("unreachable"),
     );
+    await eventually(async () => (await page.locator("td.unknown").count()) === 0);
     await page.screenshot({ path });
   } finally {
     await page.close();

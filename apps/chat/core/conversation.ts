@@ -68,12 +68,12 @@ export class Conversation {
    * Returns the local events that a participant is missing, or `undefined` if the participant has
    * not yet reported which events it has.
    *
-   * @param isUnreachable If true, events added since the last report also count as missing.
+   * @param includesNewer If true, events added since the last report also count as missing.
    */
-  missingAt(participant: string, isUnreachable: boolean): readonly Gap[] | undefined {
+  missingAt(participant: string, includesNewer: boolean): readonly Gap[] | undefined {
     const report = this.#reports.get(participant);
     if (report === undefined) return undefined;
-    const gaps = isUnreachable ? missingFrom(report.holdings, this.#authors.state) : report.missing;
+    const gaps = includesNewer ? missingFrom(report.holdings, this.#authors.state) : report.missing;
     // A process has every event that it wrote, even if its last report predates the event.
     const currentAuthor = this.#participants.state.get(participant)?.last.author;
     return gaps.filter(({ author }) => author !== currentAuthor);

@@ -49,6 +49,12 @@ export interface Presence {
    * reported which events it has.
    */
   readonly missing?: readonly Gap[];
+  /**
+   * Local events that the participant has not reported having: those in `missing`, and those that
+   * are newer than its last report. Requires `includesUnreported`, and is absent until the first
+   * report.
+   */
+  readonly unreported?: readonly Gap[];
 }
 
 export interface ChatView {
@@ -71,6 +77,8 @@ export interface ViewOptions {
   readonly until?: number;
   /** Number of most recent rows that the caller needs. The view may contain more. @default all */
   readonly last?: number;
+  /** Whether to compute {@linkcode Presence.unreported}, which is slow in a large chat. @default false */
+  readonly includesUnreported?: boolean;
   /** Monotonic time. Must use the same clock as {@linkcode Conversation.receive}. */
   readonly nowMs: number;
   /** The node's name bindings. @default none */
@@ -116,11 +124,13 @@ export function viewOf(conversation: Conversation, options: ViewOptions): ChatVi
     const status =
       participant.last.kind === "left" ? "away" : isAlive(id) ? "online" : "unreachable";
     const missing = conversation.missingAt(id, status === "unreachable");
+    const unreported = options.includesUnreported ? conversation.missingAt(id, true) : undefined;
     return {
       id,
       label: labels.get(id)!,
       status,
       ...(missing !== undefined && { missing }),
+      ...(unreported !== undefined && { unreported }),
     };
   });
   // Completeness describes the present, even in a rewound view.

@@ -3,13 +3,15 @@ import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from "vitest";
 
 import { serveChat } from "../../../apps/chat/chat_page.ts";
-import type { ChatView, Presence, Row } from "../../../apps/chat/core/view.ts";
+import type { ChatEvent } from "../../../apps/chat/core/event.ts";
+import { type ChatView, type Presence, type Row, viewOf } from "../../../apps/chat/core/view.ts";
 import { serveStore } from "../../../lab/workbench/page/store_server.ts";
 import { openStore } from "../../../lab/workbench/store.ts";
 import { openWatched, startChromium } from "../../../tools/chromium.ts";
 import { expectAccessible, expectFitsWithWideFont } from "../../support/accessibility.ts";
 import { eventually } from "../../support/eventually.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
+import { createParticipant } from "../../support/simulated_chat.ts";
 
 const LISTEN = { port: 0, host: "127.0.0.1" };
 const PHONE = { width: 375, height: 812 };
@@ -55,7 +57,7 @@ test("the results index gives each verdict its own color and symbol, and has no 
 function crowdedChat(messageCount: number): ChatView {
   const participants = Array.from({ length: 20 }, (_, i): Presence => {
     const missing = i === 6 ? [{ author: "a", from: 1, to: 1 }] : [];
-    return { id: `${i}`, label: `user${i + 1}`, status: "online", missing };
+    return { id: `${i}`, label: `user${i + 1}`, status: "online", missing, unreported: missing };
   });
   const rows = Array.from({ length: messageCount }, (_, i): Row => {
     const header = { author: "a", seq: i + 1, seen: {}, orderMs: i, wallMs: i, signature: "" };
@@ -91,5 +93,44 @@ test("the chat observer fits 20 participants, keeps unchanged rows and names who
   await expectReadable();
   view = { ...view, participants: [], rows: [] };
   await waitForText(page, "#summary", "no participants yet");
+  expect(errors).toEqual([]);
+});
+
+test("the chat observer shows a message as received only once the participant reports it", async () => {
+  const sent: ChatEvent[] = [];
+  const ann = createParticipant("ann", sent);
+  const bob = createParticipant("bob", sent);
+  const observer = createParticipant("observer", sent);
+  const view = (options = {}): ChatView =>
+    viewOf(observer.conversation, { ...options, nowMs: 0, isAlive: () => true });
+  const server = await serveChat({ view }, LISTEN);
+  onTestFinished(() => server.close());
+  const { page, errors } = await openWatched(browser);
+  await page.goto(server.url);
+  const deliveryToBob = (hasText: string): Promise<string | null> =>
+    page.locator("tr", { hasText }).locator("td").last().getAttribute("aria-label");
+  const say = (text: string): void => {
+    ann.execute({ kind: "say", text });
+    for (const event of sent) observer.receive(event);
+  };
+
+  ann.execute({ kind: "join", name: "ann" });
+  bob.execute({ kind: "join", name: "bob" });
+  observer.receiveProbePayload("bob", bob.probePayload);
+  say("after the report");
+  expect(await deliveryToBob("after the report")).toBe("unknown");
+
+  observer.receiveProbePayload("bob", bob.probePayload);
+  await eventually(async () => (await deliveryToBob("after the report")) === "missing");
+
+  for (const event of sent) bob.receive(event);
+  observer.receiveProbePayload("bob", bob.probePayload);
+  bob.execute({ kind: "leave" });
+  say("after leaving");
+  expect(await deliveryToBob("after leaving")).toBe("unknown");
+  expect(await deliveryToBob("after the report")).toBe("received");
+
+  await page.setViewportSize(PHONE);
+  await waitForText(page, "#timelines", "after the report≥1/2");
   expect(errors).toEqual([]);
 });

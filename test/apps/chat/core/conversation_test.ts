@@ -3,7 +3,6 @@
  */
 import { describe, expect, it } from "vitest";
 
-import { Chat } from "../../../../apps/chat/core/chat.ts";
 import { Conversation, QUIET_MS } from "../../../../apps/chat/core/conversation.ts";
 import type { Command } from "../../../../apps/chat/core/decide.ts";
 import { type ChatEvent, eventKey, TIME_MS_MAX } from "../../../../apps/chat/core/event.ts";
@@ -12,12 +11,7 @@ import { skeletonOf } from "../../../../apps/chat/core/text_rules.ts";
 import { viewOf } from "../../../../apps/chat/core/view.ts";
 import { randomBelow, seededRandom } from "../../../../lib/random.ts";
 import { seeds } from "../../../support/runs.ts";
-
-/** Creates a participant whose events are appended to `all`. */
-function createParticipant(name: string, all: ChatEvent[], nowMs = (): number => 1000): Chat {
-  const clocks = { nowMs, wallMs: nowMs, monotonicMs: () => 0 };
-  return new Chat({ author: `${name}.1`, publish: (event) => void all.push(event), ...clocks });
-}
+import { createParticipant } from "../../../support/simulated_chat.ts";
 
 /**
  * Generates a conversation in which participants receive each other's events late, out of order or
