@@ -167,6 +167,24 @@ export function measure(samples: readonly TimelineSample[], run: MeasuredRun): G
   return { p50, p90, p99, all, end: read(), residue: (robots - robotsEverComplete) / robots };
 }
 
+/**
+ * Returns the times, in milliseconds since time zero, at which 1%, 2% and so on of the robots first
+ * had the whole secret at once. The list ends with the highest percentage that the run reached.
+ */
+export function coverageTimes(
+  samples: readonly TimelineSample[],
+  { robots, startedAtMs }: Pick<MeasuredRun, "robots" | "startedAtMs">,
+): number[] {
+  const timesMs: number[] = [];
+  let complete = 0;
+  for (const sample of samples) {
+    complete += sample.complete;
+    while (timesMs.length < 100 && 100 * complete >= robots * (timesMs.length + 1))
+      timesMs.push(Math.round(Math.max(0, sample.atMs - startedAtMs)));
+  }
+  return timesMs;
+}
+
 /** Formats rounds with their fraction: `2.60`. */
 export function formatRounds(rounds: number): string {
   return fixed(rounds, 2);
