@@ -154,7 +154,7 @@ async function meanRounds(scenario: RobotScenario, seeds: number): Promise<numbe
   for (let seed = 1; seed <= seeds; seed++) {
     const { rounds } = simulate(
       { ...scenario, seed: String(seed) },
-      { checked: false, untilConverged: true },
+      { checked: false, untilCoverage: 1 },
     );
     if (rounds === undefined) throw new Error(`robots did not converge with seed ${seed}`);
     samples.push(rounds);

@@ -38,7 +38,7 @@ serve(({ model, robots, seed }: SimulatorRequest): SimulatorReply => {
 
 function engine(robots: number, seed: number): number {
   const scenario = { ...SCENARIO, robots, seed: String(seed) };
-  const { events, rounds } = simulate(scenario, { checked: false, untilConverged: true });
+  const { events, rounds } = simulate(scenario, { checked: false, untilCoverage: 1 });
   if (rounds === undefined) throw new Error("robots did not converge");
   return events;
 }

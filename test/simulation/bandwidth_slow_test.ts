@@ -21,7 +21,7 @@ const TRANSFER = { chunkBytes: 4096, mbitPerSec: 5, slowRobots: 10, hasFlowContr
 function spread(link: Partial<FileTransfer>, settings: Partial<RobotScenario> = {}) {
   const transfer = { ...TRANSFER, ...link };
   const scenario = { ...DEFAULT_SCENARIO, words: 250, convergenceRoundsMax: 2000, ...settings };
-  const outcome = simulate({ ...scenario, transfer }, { untilConverged: true, checked: false });
+  const outcome = simulate({ ...scenario, transfer }, { untilCoverage: 1, checked: false });
   const lackedBytes = scenario.words * transfer.chunkBytes * (scenario.robots - scenario.copies);
   const linkMs = (lackedBytes * transfer.slowRobots) / scenario.robots / 125 / transfer.mbitPerSec;
   return {

@@ -10,7 +10,7 @@ const SEEDS = 20;
 function totalsOf(settings: Partial<RobotScenario>): { rounds: number; events: number } {
   const runs = Array.from({ length: SEEDS }, (_, seed) => {
     const scenario = { ...DEFAULT_SCENARIO, robots: 1000, seed: String(seed), ...settings };
-    return simulate(scenario, { checked: false, untilConverged: true });
+    return simulate(scenario, { checked: false, untilCoverage: 1 });
   });
   return {
     rounds: sum(runs.map(({ rounds }) => rounds ?? NaN)),

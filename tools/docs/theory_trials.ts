@@ -91,7 +91,7 @@ export function runOnce(trial: Trial, seed: string): TrialResult {
     plan: lossPlan(trial),
     convergenceRoundsMax: ROUNDS_MAX,
   };
-  const outcome = simulate(scenario, { checked: false, untilConverged: true });
+  const outcome = simulate(scenario, { checked: false, untilCoverage: 1 });
   if (outcome.rounds === undefined) {
     throw new Error(`trial did not converge: ${trialKey(trial)}, seed ${seed}`);
   }

@@ -111,9 +111,9 @@ describe("run termination", () => {
     expect(outcome.violations.map(({ checker }) => checker)).toEqual(["convergence"]);
   });
 
-  test("stops at convergence if untilConverged is set", () => {
+  test("stops at convergence if untilCoverage is 1", () => {
     const scenario = scenarioWith([], { robots: 20 });
-    const outcome = simulate(scenario, { untilConverged: true, checked: false });
+    const outcome = simulate(scenario, { untilCoverage: 1, checked: false });
     expect(outcome.rounds).toBeGreaterThan(1);
     expect([outcome.done, outcome.violations]).toEqual([0, []]);
     expect(Math.ceil(outcome.virtualMs)).toBe(outcome.measurements!.all!.timeMs);
