@@ -20,6 +20,7 @@ const ROOT = join(import.meta.dirname, "..");
 const PAGE_ENTRIES = [
   "apps/chat/client.ts",
   "apps/scores/client/main.ts",
+  "ui/experiment/client.ts",
   "ui/web/client/live.ts",
   "ui/web/client/mesh.ts",
   "ui/web/client/report.ts",

@@ -7,6 +7,7 @@
 import * as Plot from "@observablehq/plot";
 import { parseHTML } from "linkedom";
 
+import { DARK_PALETTE, LIGHT_PALETTE } from "../../ui/experiment/theme.ts";
 import { escapeXml } from "../../ui/web/html.ts";
 
 export interface Axis {
@@ -51,9 +52,6 @@ const LEGEND_HEIGHT = 54;
 /** Approximate character width in pixels. Measuring text exactly would require a browser. */
 const CHARACTER_WIDTH = 6.6;
 
-const LIGHT = "#bc4c00 #0969da #1a7f37 #8250df #bf3989 #9a6700 #57606a #cf222e".split(" ");
-const DARK = "#f0883e #58a6ff #3fb950 #bc8cff #f778ba #d29922 #8b949e #ff7b72".split(" ");
-
 /** Returns `chart` as an SVG document. */
 export function plotSvg(chart: Chart): string {
   const width = chart.panels.length * PANEL.width;
@@ -61,8 +59,8 @@ export function plotSvg(chart: Chart): string {
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" width="${width}" height="${height}" role="img" aria-label="${escapeXml(chart.title)}">
 <style>
 text{font-size:12px}
-${themeCss("#1f2328", "#ffffff", LIGHT)}
-@media(prefers-color-scheme:dark){${themeCss("#e6edf3", "#0d1117", DARK)}}
+${themeCss("#1f2328", "#ffffff", LIGHT_PALETTE)}
+@media(prefers-color-scheme:dark){${themeCss("#e6edf3", "#0d1117", DARK_PALETTE)}}
 </style>
 <rect class="page" width="${width}" height="${height}"/>
 ${chart.panels.map((panel, i) => renderAt(i * PANEL.width, 0, panelOptions(panel))).join("\n")}

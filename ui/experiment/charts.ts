@@ -1,0 +1,337 @@
+/**
+ * Turns the summary of an experiment into its three charts. This module imports Observable Plot, a
+ * development dependency, so only the page's bundled script and the tools may import it.
+ *
+ * @module
+ */
+import { categoricalAxis, type FigureAxis, needsLogScale, numericAxis, valueAxis } from "./axis.ts";
+import { type Figure, figureFile, type FigureMark, type FigurePoint } from "./figure.ts";
+import {
+  type CombinationSummary,
+  describeMeasure,
+  type ExperimentSummary,
+  type Factor,
+  formatEstimate,
+  type MeanEstimate,
+  type MeasureName,
+  MEASURES,
+} from "./summary.ts";
+
+export type ChartName = "measurement" | "coverage" | "cost";
+
+/** The reader's choices. Each has a default that suits the data. */
+export interface ChartView {
+  readonly measure?: MeasureName;
+  /** Name of the factor on the x axis of the measurement chart. */
+  readonly factor?: string;
+  readonly cost?: MeasureName;
+  readonly isLogX?: boolean;
+  readonly isLogY?: boolean;
+}
+
+/** Returns the file that "Save as SVG" gives. In Node, pass a `document` from linkedom. */
+export function chartSvg(
+  summary: ExperimentSummary,
+  name: ChartName,
+  document: Document,
+  view: ChartView = {},
+): string {
+  return figureFile(chartFigure(summary, name, view), document);
+}
+
+export function chartFigure(summary: ExperimentSummary, name: ChartName, view: ChartView): Figure {
+  const chart = { measurement: measurementChart, coverage: coverageChart, cost: costChart }[name];
+  const figure = chart(summary, withDefaults(summary, view));
+  const marks = figure.panels.flatMap((panel) => panel.marks);
+  const notes = [
+    marks.length === 0 && "No run has finished.",
+    marks.some(({ isPartial }) => isPartial) &&
+      "A hollow point marked n/N is the mean of only the n runs out of N that have a value.",
+    marks.some(({ kind }) => kind === "missing") &&
+      "0/N means that none of the N runs has a value.",
+    [figure.x, figure.y].some(({ type, ticks }) => type === "log" && ticks[0]![0] === 0) &&
+      "Zero is drawn apart, at the start of the log scale.",
+    marks.some(
+      ({ kind, points }) =>
+        kind === "interval" &&
+        points.some(([x, y]) => isCutOff(x, figure.x) || isCutOff(y, figure.y)),
+    ) && "Intervals are cut off at the start of the axis.",
+  ];
+  const title = figure.title.replace(/^./, (letter) => letter.toUpperCase());
+  return {
+    ...figure,
+    title,
+    subtitle: summary.settings.join(" · "),
+    notes: notes.filter((note) => note !== false),
+  };
+}
+
+export type ResolvedView = ChartView & Required<Pick<ChartView, "measure" | "factor" | "cost">>;
+
+/** Fills in the choices that all charts share. */
+export function withDefaults(summary: ExperimentSummary, view: ChartView): ResolvedView {
+  const { measure = summary.measure } = view;
+  const [factor] = summary.factors.toSorted(
+    (a, b) => (b.numbers?.length ?? 0) - (a.numbers?.length ?? 0),
+  );
+  return {
+    measure,
+    factor: factor?.name ?? "",
+    cost: measure === "residue" ? "traffic" : "messages",
+    ...view,
+  };
+}
+
+type ChartContent = Omit<Figure, "subtitle" | "notes">;
+
+/** Stands in for a factor if too few options vary. */
+const NO_FACTOR: Factor = { name: "", levels: [""] };
+
+function measurementChart(summary: ExperimentSummary, view: ResolvedView): ChartContent {
+  const { measure } = view;
+  const { along, color } = assignFactors(summary, view);
+  const xOf = (row: CombinationSummary): number => positionOf(along, row);
+  const modes = summary.combinations.some(({ mode }) => mode === "real") ? 2 : 1;
+  const colors = color === along ? 1 : color.levels.length;
+  const layout = arrange(summary, along, color, (rows, index) => {
+    const isReal = rows[0]!.mode === "real";
+    const dodge = ((index % colors) * modes + Number(isReal) + 0.5) / (colors * modes) - 0.5;
+    const predicted = rows.map((row): FigurePoint => [xOf(row), row.predictions[measure] ?? NaN]);
+    const means = rows.map((row): FigurePoint => [xOf(row), row.estimates[measure]?.mean ?? NaN]);
+    return [
+      ...(along.numbers
+        ? theoryLines(predicted)
+        : predicted.flatMap((point) => theoryLines([point]))),
+      ...(along.numbers && !isReal ? meanLines(means) : []),
+      ...rows.flatMap((row, i): FigureMark[] => {
+        const estimate = row.estimates[measure];
+        return [meanMark(row, [measure], [means[i]!]), ...interval(estimate, (y) => [xOf(row), y])];
+      }),
+    ].map((mark) => ({ ...mark, dodge }));
+  });
+  const title = describeMeasure(measure, summary.targetCoverage);
+  return {
+    ...layout,
+    title: along === NO_FACTOR ? title : `${title}, by ${along.name}`,
+    x: factorAxis(along, view.isLogX),
+    y: measureAxis(measure, layout.panels, 1, view.isLogY),
+  };
+}
+
+function coverageChart(summary: ExperimentSummary, view: ResolvedView): ChartContent {
+  const { along, color } = assignFactors(summary, view);
+  const curves = summary.combinations.map(({ coverage }) => coverage.map(([timeMs]) => timeMs));
+  const isLog = view.isLogX ?? needsLogScale(curves.map((times) => times.at(-1) ?? 0));
+  const x = valueAxis("time (ms)", curves.flat(), isLog);
+  const layout = arrange(summary, NO_FACTOR, color === NO_FACTOR ? along : color, (rows) =>
+    rows.map((row): FigureMark => {
+      const { coverage, mode, runs, statuses } = row;
+      if (statuses.failed === runs)
+        return { kind: "missing", points: [], label: formatCount(row, 0) };
+      return {
+        kind: mode === "real" ? "dotted" : "line",
+        points: [[coverage[0]?.[0] ?? 0, 0], ...coverage, [x.domain[1], coverage.at(-1)?.[1] ?? 0]],
+        tooltip: describeCombination(row),
+        legend: `mean of the ${mode} runs that did not fail`,
+      };
+    }),
+  );
+  const ticks = [0, 0.25, 0.5, 0.75, 1];
+  const y = numericAxis(
+    "highest coverage so far",
+    ticks,
+    ticks.map((tick) => `${100 * tick}%`),
+    false,
+  );
+  return { ...layout, title: "coverage over time", x, y };
+}
+
+function costChart(summary: ExperimentSummary, view: ResolvedView): ChartContent {
+  const { along, color } = assignFactors(summary, view);
+  const isResidue = view.measure === "residue";
+  const speed = view.measure.endsWith("time_ms") ? "time_ms" : "rounds";
+  const x = isResidue ? view.cost : speed;
+  const y = isResidue ? "residue" : view.cost;
+  const names = levelNames(along);
+  const layout = arrange(summary, along, color, (rows) => {
+    const means = rows.map(({ estimates }): FigurePoint => [
+      estimates[x]?.mean ?? NaN,
+      estimates[y]?.mean ?? NaN,
+    ]);
+    const predicted = rows.map((row, i): FigurePoint => [
+      means[i]![0],
+      row.predictions.residue ?? NaN,
+    ]);
+    return [
+      ...(x === "traffic" ? theoryLines(predicted) : []),
+      ...(along.numbers && rows[0]!.mode === "simulated" ? meanLines(means) : []),
+      ...rows.flatMap((row, i) => {
+        const point = means[i]!;
+        const name = names[levelIndex(along, row)];
+        if (point.includes(NaN)) return [meanMark(row, [y, x], [], name)];
+        return [
+          meanMark(row, [y, x], [point], color === along ? "" : name),
+          ...interval(row.estimates[x], (value) => [value, point[1]]),
+          ...interval(row.estimates[y], (value) => [point[0], value]),
+        ];
+      }),
+    ];
+  });
+  return {
+    ...layout,
+    title: `${describeMeasure(y, summary.targetCoverage)} against ${describeMeasure(x, summary.targetCoverage)}`,
+    x: measureAxis(x, layout.panels, 0, view.isLogX),
+    y: measureAxis(y, layout.panels, 1, view.isLogY ?? (isResidue || undefined)),
+  };
+}
+
+/** Chooses the factor that varies along a series, and the one that gives the series its color. */
+function assignFactors(
+  { factors }: ExperimentSummary,
+  view: ResolvedView,
+): { along: Factor; color: Factor } {
+  const along = factors.find(({ name }) => name === view.factor) ?? NO_FACTOR;
+  const others = factors.filter((factor) => factor !== along);
+  const color = others.find(({ numbers }) => !numbers) ?? others[0];
+  return { along, color: color ?? (along.numbers ? NO_FACTOR : along) };
+}
+
+/** Makes a panel for each combination of the remaining factors, with a series for each color and mode. */
+function arrange(
+  summary: ExperimentSummary,
+  along: Factor,
+  color: Factor,
+  seriesMarks: (rows: CombinationSummary[], color: number) => FigureMark[],
+): Pick<Figure, "colors" | "panels"> {
+  const rest = summary.factors.filter((factor) => factor !== along && factor !== color);
+  const byTitle = Map.groupBy(summary.combinations, (row) =>
+    rest.map((factor) => levelNames(factor)[levelIndex(factor, row)]).join(", "),
+  );
+  const panels = Array.from(byTitle, ([title, all]) => {
+    all.sort((a, b) => positionOf(along, a) - positionOf(along, b));
+    const series = Map.groupBy(all, (row) => `${levelIndex(color, row)} ${row.mode}`);
+    const marks = [...series.values()].flatMap((rows) => {
+      const index = levelIndex(color, rows[0]!);
+      return seriesMarks(rows, index).map((mark) => ({ ...mark, color: index }));
+    });
+    return { title, marks };
+  });
+  return { panels, colors: color === NO_FACTOR ? [] : levelNames(color) };
+}
+
+/** Returns the symbol for a combination's mean, or a `missing` mark if it lacks one of the measurements. */
+function meanMark(
+  row: CombinationSummary,
+  measures: MeasureName[],
+  points: FigurePoint[],
+  name = "",
+): FigureMark {
+  const runs = Math.min(...measures.map((measure) => row.estimates[measure]?.runs ?? 0));
+  const isPartial = runs < row.runs;
+  const label = [name, isPartial && formatCount(row, runs)].filter(Boolean).join(": ");
+  if (runs === 0) return { kind: "missing", points, label };
+  const values = measures.map((measure) => `${measure} ${formatEstimate(row.estimates[measure]!)}`);
+  const mark = {
+    points,
+    label,
+    isPartial,
+    tooltip: `${describeCombination(row)}: ${values.join(", ")}`,
+  };
+  if (row.overloaded === 0) return { ...mark, kind: row.mode, legend: `mean of ${row.mode} runs` };
+  return { ...mark, kind: "overloaded", legend: "mean of real runs, some or all overloaded" };
+}
+
+function interval(
+  estimate: MeanEstimate | undefined,
+  pointAt: (value: number) => FigurePoint,
+): FigureMark[] {
+  if (!estimate?.margin) return [];
+  const points = [estimate.mean - estimate.margin, estimate.mean + estimate.margin].map(pointAt);
+  return [{ kind: "interval", points, legend: "95% confidence interval" }];
+}
+
+function meanLines(points: FigurePoint[]): FigureMark[] {
+  return splitAtGaps(points)
+    .filter((line) => line.length > 1)
+    .map((line) => ({ kind: "line", points: line }));
+}
+
+function theoryLines(points: FigurePoint[]): FigureMark[] {
+  return splitAtGaps(points).map((line) => ({ kind: "theory", points: line, legend: "theory" }));
+}
+
+function splitAtGaps(points: FigurePoint[]): FigurePoint[][] {
+  const lines: FigurePoint[][] = [[]];
+  for (const point of points) {
+    if (point.includes(NaN)) lines.push([]);
+    else lines.at(-1)!.push(point);
+  }
+  return lines.filter((line) => line.length > 0);
+}
+
+function factorAxis(factor: Factor, isLog: boolean | undefined): FigureAxis {
+  const { name, numbers, levels } = factor;
+  if (numbers === undefined) return categoricalAxis(name, shortLevels(factor));
+  // Levels such as 1,2,4,8,16 crowd at the start of a linear axis, unlike 1,10,20,30,40.
+  const sorted = numbers.filter((value) => value > 0).sort((a, b) => a - b);
+  const isGeometric = sorted[Math.floor((sorted.length - 1) / 2)]! <= sorted.at(-1)! / 4;
+  return numericAxis(
+    name,
+    numbers,
+    levels,
+    isLog ?? (isGeometric && (!numbers.includes(0) || needsLogScale(numbers))),
+  );
+}
+
+function measureAxis(
+  measure: MeasureName,
+  panels: Figure["panels"],
+  coordinate: 0 | 1,
+  isLog: boolean | undefined,
+): FigureAxis {
+  const marks = panels.flatMap((panel) => panel.marks);
+  const valuesOf = ({ points }: FigureMark): number[] => points.map((point) => point[coordinate]);
+  const means = marks.filter(({ kind }) => kind !== "interval").flatMap(valuesOf);
+  // The lower end of an interval can be arbitrarily close to 0, which would stretch a log scale.
+  const ends = marks
+    .filter(({ kind }) => kind === "interval")
+    .map(valuesOf)
+    .flatMap(([low, high]) => [Math.max(low!, high! / 10), high!]);
+  // The title has room for the explanation in parentheses, but a small panel does not.
+  const label = MEASURES[measure].label.replace(/ \((?!ms).*/, "");
+  return valueAxis(label, [...means, ...ends], isLog ?? needsLogScale(means));
+}
+
+function isCutOff(value: number, { domain }: FigureAxis): boolean {
+  return value !== 0 && value < domain[0];
+}
+
+function levelIndex({ name, levels }: Factor, row: CombinationSummary): number {
+  return levels.indexOf(row.levels[name] ?? "");
+}
+
+function positionOf(factor: Factor, row: CombinationSummary): number {
+  return factor.numbers?.[levelIndex(factor, row)] ?? levelIndex(factor, row);
+}
+
+function levelNames(factor: Factor): string[] {
+  return shortLevels(factor).map((level) => `${factor.name} ${level}`.trim());
+}
+
+/** Shortens file paths to as few final segments as keep the levels distinct. */
+function shortLevels({ levels }: Factor): readonly string[] {
+  const paths = levels.map((level) => level.split(/[/\\]/));
+  for (let count = 1; paths.some((path) => path.length > count); count++) {
+    const short = paths.map((path) => path.slice(-count).join("/"));
+    if (new Set(short).size === levels.length) return short;
+  }
+  return levels;
+}
+
+function formatCount({ mode, runs }: CombinationSummary, count: number): string {
+  return `${count}/${runs}${mode === "real" ? " real" : ""}`;
+}
+
+function describeCombination({ levels, mode }: CombinationSummary): string {
+  return [...Object.entries(levels).map((entry) => entry.join(" ")), mode].join(", ");
+}
