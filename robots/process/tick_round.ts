@@ -1,5 +1,5 @@
 /**
- * Paces the ticks of the robots that share a process. Robot i of n ticks after i/n of the gossip
+ * Paces the ticks of the robots that share a process. The ticks are spread over the gossip
  * interval, however the robots are grouped. If a group ticked all at once, its robots could not pass
  * on what they learn within the round, and grouping would change the number of rounds.
  *
@@ -24,6 +24,8 @@ export interface TickRoundsOptions {
   readonly robots: number;
   /** Time from one robot's tick to that of the next robot. */
   readonly spacingMs: number;
+  /** The members in the order in which they tick. @default ascending */
+  readonly order?: readonly number[] | undefined;
   /** Returns the function that ticks a robot in this round, or `undefined` to skip the round. */
   readonly begin: () => ((member: number) => void) | undefined;
   readonly isCongested: () => boolean;
@@ -50,7 +52,7 @@ export class TickRounds {
       if (this.#hasWaited) this.#nextDueAtMs = dueAtMs;
       return;
     }
-    const { robots, spacingMs, begin, isCongested } = this.#options;
+    const { robots, spacingMs, order, begin, isCongested } = this.#options;
     const tick = begin();
     if (tick === undefined) return;
     this.#isRunning = true;
@@ -63,7 +65,7 @@ export class TickRounds {
         if (waitMs > 0) await sleep(waitMs);
       }
       while (isCongested()) await sleep(CONGESTION_POLL_MS);
-      tick(member);
+      tick(order?.[member] ?? member);
       if ((member + 1) % TICKS_PER_TURN === 0) await nextTurn();
     }
     // Skip the ticks that piled up while the process was busy. They arrive in the same turn.

@@ -5,6 +5,7 @@
  * @module
  */
 import { type RobotId, robotName } from "../../lib/ids.ts";
+import { seededRandom } from "../../lib/random.ts";
 import type { RunConfig } from "./run_config.ts";
 import { overlapOf, parseRange, rangeName } from "../../lib/robot_list.ts";
 
@@ -73,8 +74,16 @@ export function membersOf(group: RobotId): RobotId[] {
 /**
  * Returns how long after the start of each round a group ticks. The robots are spread evenly over the
  * interval, wherever they run, so that they do not all gossip at once.
+ *
+ * With a topology, the phases are random instead, as in the simulator. Neighbors in a ring or grid
+ * would otherwise tick almost together, which takes about a third more rounds.
  */
-export function tickPhaseMs(run: GroupLayout & Pick<RunConfig, "gossipMs">, group: string): number {
+export function tickPhaseMs(
+  run: GroupLayout & Pick<RunConfig, "gossipMs" | "seed" | "topology">,
+  group: string,
+): number {
+  if (run.topology !== undefined)
+    return (seededRandom(`${run.seed}:${group}:phase`)() * run.gossipMs) / groupSize(group);
   const robotsBefore = Math.max(0, groupIndex(run, group)) * (run.robotsPerProcess ?? 1);
   return ((robotsBefore % run.robots) * run.gossipMs) / run.robots;
 }
