@@ -68,6 +68,11 @@ export class Run {
     }
   }
 
+  /** Follows the robots of the current attempt, and knows its outcome once it has ended. */
+  get monitor(): ActiveAttempt["monitor"] | undefined {
+    return this.#attempt?.monitor;
+  }
+
   /** The fault plan that was last active. */
   get faults(): FaultPlan {
     return this.#attempt?.faults ?? this.#inputs.options.faults;

@@ -9,13 +9,16 @@ import { quote } from "./format.ts";
 /** Parameters by name. */
 export type ParameterValues = Readonly<Record<string, number | boolean | string>>;
 
+/** Matches the colon before a parameter. */
+export const PARAMETER_START: RegExp = /:(?=[\w-]+=)/;
+
 /**
  * Splits an option's value. A colon that starts no parameter belongs to the name, as in `C:\a.ts`.
  *
  * @throws InvalidValueError if a parameter is repeated.
  */
 export function splitParameters(text: string): { name: string; given: Record<string, string> } {
-  const [name = "", ...parts] = text.split(/:(?=[\w-]+=)/);
+  const [name = "", ...parts] = text.split(PARAMETER_START);
   const given = new Map<string, string>();
   for (const part of parts) {
     const key = part.slice(0, part.indexOf("="));

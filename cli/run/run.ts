@@ -196,6 +196,18 @@ Exit codes: 0 one robot wrote the correct secret, or you ended a run with
     .action(perform);
 }
 
+/**
+ * Returns the settings of `hearsay run ARGS`. Variables such as HEARSAY_LOSS are not read.
+ *
+ * @throws UserError (exit code 2) if the run is impossible.
+ */
+export async function parseRunOptions(args: readonly string[]): Promise<RunOptions> {
+  const command = runCommand();
+  command.parseOptions([...args]);
+  const options = await checkOptions(command.opts(), command);
+  return { ...options, ...reproductionOptions(command, options) };
+}
+
 /** Binds every option that takes a value to a HEARSAY_* environment variable. */
 class RunCommand extends Command {
   override addOption(option: Option): this {
@@ -212,9 +224,8 @@ async function perform(flags: Flags, command: Command): Promise<void> {
   const started = performance.now();
   const listen = pageAddress(flags, command);
   const again = flags.again === true || booleanFromEnv("HEARSAY_AGAIN");
-  const gossip = gossipOf(command, { ...flags, robots: await countRobots(flags, command) });
-  const { robots, inboxMax } = gossip;
-  const checked = await resolveOptions({ ...flags, robots, inboxMax, again }, gossip);
+  const checked = await checkOptions({ ...flags, again }, command);
+  const { robots } = checked;
   const logsToStderr = command.getOptionValueSource("logLevel") !== "default";
   const options = {
     ...checked,
@@ -294,6 +305,11 @@ async function perform(flags: Flags, command: Command): Promise<void> {
   } finally {
     await redis.stop();
   }
+}
+
+async function checkOptions(flags: Flags, command: Command): Promise<RunOptions> {
+  const gossip = gossipOf(command, { ...flags, robots: await countRobots(flags, command) });
+  return resolveOptions({ ...flags, robots: gossip.robots, inboxMax: gossip.inboxMax }, gossip);
 }
 
 /** Returns the address of the page, if there is one. Choosing an address implies `--watch`. */
@@ -399,7 +415,7 @@ function throwUsageError(problem: string): never {
 
 /** Validates the flags and applies defaults. @throws UserError (exit code 2) if they are invalid. */
 async function resolveOptions(
-  flags: Flags & { readonly again: boolean },
+  flags: Flags,
   { protocol, source, topology }: GossipSetup,
 ): Promise<RunOptions> {
   const { robots, hosted = robots, gossipMs } = flags;

@@ -54,7 +54,7 @@ export const ROBOTS_MAX = 10_000_000;
 const COPIES_DEFAULT = 2;
 
 export const PROTOCOL_NAMES = [DEFAULT_PROTOCOL, ...Object.keys(BUILT_IN_PROTOCOLS)];
-const TOPOLOGY_NAMES = ["complete", ...Object.keys(TOPOLOGY_DEFAULTS)];
+export const TOPOLOGY_NAMES = ["complete", ...Object.keys(TOPOLOGY_DEFAULTS)];
 
 /** Room for about ten million edges. Parsing them takes several times as much memory. */
 const EDGE_LIST_BYTES_MAX = 128 * 1024 * 1024;
@@ -271,7 +271,8 @@ function checkSecretSize(bytes: number): void {
   throw new UserError(`the secret must be 1 to ${SECRET_BYTES_MAX} bytes, got ${bytes}`, 2);
 }
 
-function refuseInvalid<T>(subject: string, read: () => T): T {
+/** Runs `read`, and turns an `InvalidValueError` into a usage error about `subject`. */
+export function refuseInvalid<T>(subject: string, read: () => T): T {
   try {
     return read();
   } catch (error) {

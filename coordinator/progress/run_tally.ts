@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { GossipMeasurements } from "../../lib/measurements.ts";
+import type { GossipMeasurements, TimelineSample } from "../../lib/measurements.ts";
 import { RunTimeline } from "./run_timeline.ts";
 import { type GroupLayout, groupOf, groupSize } from "../../robots/redis/robot_groups.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
@@ -188,13 +188,17 @@ export class RunTally {
 
   /** Returns the measurements of the initial robots so far, or null if events are missing. */
   measure(startedAtMs: number, gossipMs: number): GossipMeasurements | null {
-    return this.#timeline.measure(
-      { startedAtMs, gossipMs },
-      (slot, generation) =>
-        generation < this.robots.get(slot)!.generation ||
-        generation === this.#deadGenerations.get(slot),
-    );
+    return this.#timeline.measure({ startedAtMs, gossipMs }, this.#hasExited);
   }
+
+  /** Returns the samples from which {@linkcode measure} computes its result. */
+  samples(): TimelineSample[] {
+    return this.#timeline.samples(this.#hasExited);
+  }
+
+  readonly #hasExited = (slot: string, generation: number): boolean =>
+    generation < this.robots.get(slot)!.generation ||
+    generation === this.#deadGenerations.get(slot);
 
   apply(event: HearsayEvent): void {
     if (event.kind === "warning") return this.#recordWarning(event);

@@ -73,15 +73,21 @@ export class RunTimeline {
     hasExited: (slot: string, generation: number) => boolean,
   ): GossipMeasurements | null {
     if (this.#hasGap) return null;
+    return measure(this.samples(hasExited), {
+      ...run,
+      robots: this.#wasComplete.length,
+      robotsEverComplete: this.#robotsEverComplete,
+    });
+  }
+
+  /** Returns the samples so far in chronological order, including those for processes that exited. */
+  samples(hasExited: (slot: string, generation: number) => boolean): TimelineSample[] {
     const samples = [...this.#timeline.samples];
     for (const [slot, generations] of this.#slots) {
       for (const [generation, { exit }] of generations)
         if (hasExited(slot, generation)) samples.push(exit);
     }
-    return measure(
-      samples.sort((a, b) => a.atMs - b.atMs),
-      { ...run, robots: this.#wasComplete.length, robotsEverComplete: this.#robotsEverComplete },
-    );
+    return samples.sort((a, b) => a.atMs - b.atMs);
   }
 
   #processOf({ robot, generation }: HearsayEvent): ProcessRecord {

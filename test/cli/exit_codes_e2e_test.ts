@@ -9,7 +9,7 @@ import { hearsayInProcess } from "./in_process.ts";
 import { createProgram } from "../../cli/main.ts";
 
 const COMMANDS =
-  "run sim test check mesh scores chat watch serve glomers node host robot status inspect faults kill stop export clean";
+  "run sim experiment test check mesh scores chat watch serve glomers node host robot status inspect faults kill stop export clean";
 
 const history = (...events: (readonly [type: string, f: string, value: number | null])[]): string =>
   events.map(([type, f, value]) => JSON.stringify({ process: 0, type, f, value })).join("\n");
@@ -54,6 +54,7 @@ const ROWS: readonly (readonly [code: number, line: string])[] = [
   [0, "sim --trace --robots 2"],
   [0, "glomers --only 1 --virtual --seed 1"],
   [0, "mesh keygen"],
+  [0, "experiment --loss 0,1 --timeout 2s --seeds 1"],
   [1, `${ECHO} --module wrong.mjs`],
   [1, `${ECHO} --module wrong.mjs --seeds 2`],
   [1, `${CHECK} invalid.jsonl`],
@@ -75,6 +76,7 @@ const ROWS: readonly (readonly [code: number, line: string])[] = [
   [2, "sim ./throws.mjs"],
   [2, "sim --replay empty"],
   [2, "sim --report text.txt/page.html"],
+  [2, "experiment --out text.txt/rows.csv"],
   [2, "node syntax.mjs"],
   [2, "node ./missing.mjs"],
   [2, "run --secret-file missing"],

@@ -166,7 +166,7 @@ test("the README's redis-cli commands show who learned what and who won", async 
 
 test("the simulator prints what its tutorial shows", async () => {
   const tutorial = new Tutorial("simulator/tutorial");
-  for (const exitCode of [0, 0, 1, 1]) await expectOnScreen(tutorial, exitCode);
+  for (const exitCode of [0, 0, 1, 1, 0]) await expectOnScreen(tutorial, exitCode);
   expect(tutorial.isFinished).toBe(true);
 });
 

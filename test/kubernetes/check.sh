@@ -11,7 +11,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-SECTIONS=(basics disruptions groups protocol own_redis scores udp)
+SECTIONS=(basics disruptions groups protocol experiment own_redis scores udp)
 IMAGE=${IMAGE:-$(sed -n 's/.*newName: \(.*\), newTag: \(.*\) }/\1:\2/p' deploy/kubernetes/kustomization.yml)}
 FIREWALL_IMAGE=${FIREWALL_IMAGE:-registry.k8s.io/kube-proxy:v1.34.3}
 # Guards against hangs only. Pulling an image can take minutes.
@@ -268,6 +268,22 @@ section_protocol() {
   grep -q '"relay"' "$results/run.json" || fail "the robots did not run the file"
   remove
   kubectl delete configmap hearsay-protocol
+}
+
+section_experiment() {
+  local pod
+  step "two hosts carry the real runs of an experiment"
+  configure
+  apply
+  await_job Complete
+  kubectl scale $HOSTS --replicas 2
+  roll_out $HOSTS
+  pod=$(kubectl get pods -l app=hearsay-host -o name | sed -n 1p)
+  kubectl exec "$pod" -- hearsay experiment --robots 200,1000 --robots-per-process 100 --gossip-interval 500ms \
+    --real --real-seeds 2 --run demo --hosted 0 --jobs 1 --out /data/size.csv
+  kubectl exec "$pod" -- tar -cf - -C /data size.csv size.html | tar -xvf - -C "$scratch"
+  expect "real runs that converged" "$(grep -c ',real,[0-9]*,converged,' "$scratch/size.csv")" 4
+  remove
 }
 
 section_own_redis() {

@@ -27,7 +27,7 @@ export const MEASURES = {
 export type MeasureName = keyof typeof MEASURES;
 
 /** How a run ended. It has converged if it reached the experiment's target coverage. */
-export type RunStatus = "converged" | "died-out" | "timed-out" | "failed";
+export type RowStatus = "converged" | "died-out" | "timed-out" | "failed";
 
 /** An option, or a parameter of a protocol or topology, that has several values. */
 export interface Factor {
@@ -53,7 +53,7 @@ export interface CombinationSummary {
   readonly levels: Readonly<Record<string, string>>;
   readonly mode: "simulated" | "real";
   readonly runs: number;
-  readonly statuses: Readonly<Record<RunStatus, number>>;
+  readonly statuses: Readonly<Record<RowStatus, number>>;
   /** Number of real runs in which the machine could not keep up. The means include them. */
   readonly overloaded: number;
   /** A measurement that no run has is absent. */

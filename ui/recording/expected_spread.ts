@@ -1,6 +1,6 @@
 /**
  * Models asynchronous gossip, in which robots tick independently and messages have latency. See
- * `tools/docs/theory.ts` for synchronous rounds.
+ * `lab/simulator/experiment/theory.ts` for synchronous rounds.
  *
  * @module
  */

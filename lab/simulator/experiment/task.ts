@@ -20,12 +20,21 @@ export type SimulationTask =
       readonly first: number;
       readonly count: number;
     }
-  | { readonly kind: "one"; readonly scenario: Scenario };
+  | { readonly kind: "one"; readonly scenario: Scenario }
+  /** Runs one seed without checkers. The tasks of one worker may use different protocols. */
+  | {
+      readonly kind: "measure";
+      readonly series: Series;
+      readonly seed: number;
+      readonly untilCoverage: number;
+      readonly protocolSource: ProtocolSource | undefined;
+    };
 
 /** A worker's response to a {@linkcode SimulationTask}. Its `kind` matches the task's `kind`. */
 export type TaskResult =
   | { readonly kind: "seeds"; readonly done: number; readonly tally: TallyData }
-  | { readonly kind: "one"; readonly outcome: SimulationOutcome };
+  | { readonly kind: "one"; readonly outcome: SimulationOutcome }
+  | { readonly kind: "measure"; readonly outcome: SimulationOutcome };
 
 /** The `workerData` passed to a simulation worker. */
 export interface WorkerSettings {

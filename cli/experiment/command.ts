@@ -1,0 +1,335 @@
+/**
+ * `hearsay experiment`: runs every combination of the listed option values, and reports the
+ * measurements as a table, a CSV file and a page of charts.
+ *
+ * @module
+ */
+import { hash } from "node:crypto";
+import { writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { Command, InvalidArgumentError, Option } from "commander";
+import { checkOutput } from "../../coordinator/results/run_directory.ts";
+import { countSeeds } from "../../lab/simulator/experiment/seeds.ts";
+import { formatThousands, pluralize } from "../../lib/format.ts";
+import { makeDirectories } from "../../lib/platform/make_directories.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
+import { redactRedisUrl } from "../../robots/redis/url.ts";
+import { renderExperimentPage } from "../../ui/experiment/page.ts";
+import { type ExperimentSummary, type MeasureName, MEASURES } from "../../ui/experiment/summary.ts";
+import { printable } from "../../ui/terminal/printable.ts";
+import { printNotice } from "../../ui/terminal/wrap.ts";
+import { ROBOTS_MAX } from "../shared/experiment_options.ts";
+import { type SeedFlags, seedRangeOf, seedsOption } from "../shared/seed_flags.ts";
+import {
+  choiceOption,
+  findExplicitOption,
+  jsonOption,
+  redisOption,
+  runsDirOption,
+} from "../shared/shared_options.ts";
+import { Interruption } from "../shared/signals.ts";
+import { integerInRange, runName } from "../shared/values.ts";
+import { jobsOption } from "../sim/request.ts";
+import {
+  type ExperimentPlan,
+  formatCommand,
+  hideSecret,
+  OptionLists,
+  type OptionTexts,
+} from "./plan.ts";
+import type { RealFlags, RealRunner } from "./real_runner.ts";
+import { summarize, summaryLines } from "./report.ts";
+import { batchKeys, csvText, RowJournal, type RunBatch, TARGET_READINGS } from "./rows.ts";
+import { runBatches, SimulatedRunner } from "./runner.ts";
+
+interface Flags extends SeedFlags, RealFlags {
+  readonly measure: MeasureName;
+  readonly jobs?: number;
+  readonly real?: boolean;
+  readonly realSeeds?: number;
+  readonly out?: string;
+  readonly again?: boolean;
+  readonly json?: boolean;
+}
+
+interface OutputFiles {
+  readonly csv: string;
+  readonly page: string;
+  readonly journal: string;
+}
+
+/** Enough for an interval of a few percent with most settings. */
+const SEEDS_DEFAULT = 10;
+
+/** All rows are kept in memory, and take about 1 kB each in the journal. */
+const RUNS_MAX = 200_000;
+
+const REAL_ONLY = new Set(["realSeeds", "redis", "downloadRedis", "run", "hosted", "ticks"]);
+const SIMULATED_ONLY = new Set(["strategy", "synchronous", "deadlineMs", "faultMs"]);
+
+export function experimentCommand(): Command {
+  const command = new Command("experiment").description(
+    "Measure how gossip depends on its settings. Any option for the robots, their secret, gossip or faults may list several values, separated by commas. Every combination is simulated, and the result is a table, a CSV file and a page of charts.",
+  );
+  const lists = new OptionLists(command);
+  // The page also offers the other milestones, but only --coverage makes a run end at one of them.
+  const measures = Object.keys(MEASURES).filter((name) => !/^p\d/.test(name));
+  return command
+    .optionsGroup("Common options:")
+    .addOption(seedsOption("1").default(SEEDS_DEFAULT))
+    .addOption(choiceOption("--measure <name>", "measurement to show first", measures, "rounds"))
+    .option(
+      "--coverage <fraction>",
+      "fraction of the robots that must have the secret for a run to converge: 0.5, 0.9, 0.99 or 1",
+      parseCoverage,
+      1,
+    )
+    .optionsGroup("Real robots:")
+    .option("--real", "also run each combination on real robots, one run at a time")
+    .option(
+      "--real-seeds <n>",
+      "use only the first n seeds for real runs (default: all)",
+      integerInRange(1, RUNS_MAX),
+    )
+    .addOption(redisOption())
+    .option("--download-redis", "download Redis if no server is found (always on in a clone)")
+    .option("--run <name>", "name of every run, which 'hearsay host --repeat' joins", runName)
+    .option(
+      "--hosted <n>",
+      "maximum number of robots on this machine (default: all)",
+      integerInRange(0, ROBOTS_MAX),
+    )
+    .addOption(
+      new Option("--ticks <name>", "scheduler of gossip rounds, as in 'hearsay run'").choices([
+        "bullmq",
+        "timer",
+      ]),
+    )
+    .optionsGroup("Workers and output:")
+    .addOption(jobsOption())
+    .option(
+      "--out <file>",
+      "CSV file; the page and the journal get the same name with .html and .jsonl (default: runs/experiment-ID.csv)",
+    )
+    .addOption(runsDirOption())
+    .option("--again", "discard the finished runs instead of resuming")
+    .addOption(jsonOption())
+    .addHelpText(
+      "after",
+      `
+Examples:
+  hearsay experiment --robots 100,400,1600 --topology complete,grid
+  hearsay experiment --robots 1000 --fanout 1,2,4 --loss 0,0.2,0.4,0.6
+  hearsay experiment --robots 100,1000 --protocol anti-entropy,mine.ts
+
+Vary a parameter:
+  hearsay experiment --protocol rumor:k=1,2,3,4 --measure residue \\
+    --robots 1000 --words 1 --copies 1
+
+Measure the time to 99% coverage under churn, and without it:
+  hearsay experiment --robots 1000 --kill-every none,50ms,20ms,10ms \\
+    --coverage 0.99 --measure time_ms
+
+Compare the simulator with real robots:
+  hearsay experiment --loss 0,0.3,0.6 --real --real-seeds 5
+
+Ctrl-C keeps the finished runs, and the same command resumes the experiment.
+Exit codes: 0 every run was measured, whether it converged or not; 1 a run
+failed; 2 unusable arguments or input; 130 interrupted.`,
+    )
+    .action(async (flags: Flags) => {
+      checkFlags(command, flags);
+      const plan = await lists.plan(flags);
+      // The coordinator takes longer to load than a small experiment takes to run.
+      const real = flags.real
+        ? new (await import("./real_runner.ts")).RealRunner(flags)
+        : undefined;
+      const options = hideSecret(lists.texts, plan.combinations[0]!.request);
+      try {
+        process.exitCode = await perform(plan, { ...options, ...ownOptions(flags) }, flags, real);
+      } finally {
+        await real?.close();
+      }
+    });
+}
+
+/** Performs the missing runs, writes the results, and returns the exit code. */
+async function perform(
+  plan: ExperimentPlan,
+  options: OptionTexts,
+  flags: Flags,
+  real: RealRunner | undefined,
+): Promise<number> {
+  const { coverage: targetCoverage, measure } = flags;
+  const batches = batchesOf(plan, flags, real);
+  await real?.prepare(plan.combinations);
+  const files = await prepareFiles(options, flags);
+  const journal = new RowJournal(files.journal, [files.csv, files.page], flags.again === true);
+  announceEarlierRuns(batches, journal, files);
+  const interruption = new Interruption();
+  try {
+    const runners = { simulated: new SimulatedRunner(plan.combinations, targetCoverage), real };
+    for (const [mode, ofMode] of Map.groupBy(batches, (batch) => batch.mode))
+      await runBatches(ofMode, runners[mode]!, journal, interruption.signal);
+    const command = formatCommand("hearsay experiment", options);
+    const summary = summarize(batches, journal, {
+      command,
+      targetCoverage,
+      measure,
+      factors: plan.factors,
+    });
+    await writeResult(files.csv, csvText(batches, journal, targetCoverage));
+    await writeResult(files.page, await renderExperimentPage(summary));
+    printSummary(summary, files, flags);
+    return (
+      interruption.exitCode ??
+      Number(summary.combinations.some(({ statuses }) => statuses.failed > 0))
+    );
+  } finally {
+    interruption.dispose();
+  }
+}
+
+function parseCoverage(text: string): number {
+  if (TARGET_READINGS.has(Number(text))) return Number(text);
+  throw new InvalidArgumentError("Expected one of 0.5, 0.9, 0.99 and 1.");
+}
+
+/** @throws UserError (exit code 2) if an option would have no effect. */
+function checkFlags(command: Command, { real, out, coverage, measure }: Flags): void {
+  const unusable = findExplicitOption(command, (name) =>
+    (real ? SIMULATED_ONLY : REAL_ONLY).has(name),
+  );
+  if (unusable !== undefined) {
+    const reason = real ? "with --real: only the simulator has this option" : "without --real";
+    throw new UserError(`cannot use ${unusable} ${reason}`, 2);
+  }
+  if (coverage < 1 && command.getOptionValue("waitForAll") === true)
+    throw new UserError(`cannot use --wait-for-all with --coverage ${coverage}`, 2);
+  if (coverage < 1 && measure === "residue")
+    throw new UserError(
+      `cannot measure the residue of runs that may end at --coverage ${coverage}`,
+      2,
+    );
+  if (out === undefined) return;
+  if (!/\.csv$/i.test(out)) throw new UserError(`--out must end in .csv, got ${out}`, 2);
+  if (!real && findExplicitOption(command, (name) => name === "dir"))
+    throw new UserError("cannot use --runs-dir with --out: only --real would write there", 2);
+}
+
+/** Returns the options of this command that affect its results. A Redis URL may be confidential. */
+function ownOptions({
+  seed,
+  seeds,
+  coverage,
+  measure,
+  real,
+  realSeeds,
+  run,
+  hosted,
+  ticks,
+}: Flags): OptionTexts {
+  return {
+    seed,
+    seeds: typeof seeds === "object" ? `${seeds.first}..${seeds.last}` : String(seeds),
+    coverage: coverage === 1 ? undefined : String(coverage),
+    measure: measure === "rounds" ? undefined : measure,
+    real: real || undefined,
+    "real-seeds": realSeeds?.toString(),
+    run,
+    hosted: hosted?.toString(),
+    ticks,
+  };
+}
+
+/** @throws UserError (exit code 2) if the number of seeds is unusable. */
+function batchesOf(
+  { combinations }: ExperimentPlan,
+  flags: Flags,
+  real: RealRunner | undefined,
+): RunBatch[] {
+  const range = seedRangeOf(flags, 1)!;
+  const count = countSeeds(range);
+  const { realSeeds = count, redis } = flags;
+  if (count * combinations.length > RUNS_MAX) {
+    throw new UserError(
+      `an experiment can have at most ${formatThousands(RUNS_MAX)} runs, got ${formatThousands(count * combinations.length)}; reduce --seeds`,
+      2,
+    );
+  }
+  if (realSeeds > count)
+    throw new UserError(`--real-seeds must not exceed --seeds, got ${realSeeds} and ${count}`, 2);
+  const seeds = Array.from({ length: count }, (_, i) => range.first + i);
+  const keyOf = batchKeys(flags.coverage);
+  return combinations.flatMap((combination): RunBatch[] => {
+    const { simOptions, request } = combination;
+    const simulated: RunBatch = {
+      combination,
+      mode: "simulated",
+      seeds,
+      key: keyOf(combination, simOptions),
+      command: formatCommand("hearsay sim", simOptions),
+    };
+    if (real === undefined) return [simulated];
+    const options = hideSecret(real.optionsOf(combination), request);
+    const key = keyOf(combination, { ...options, redis: redis && redactRedisUrl(redis) });
+    const command = formatCommand("hearsay run", options);
+    return [
+      simulated,
+      { combination, mode: "real", seeds: seeds.slice(0, realSeeds), key, command },
+    ];
+  });
+}
+
+/**
+ * Chooses the output files. Their default name follows from the options, so that the same command
+ * finds its journal again.
+ *
+ * @throws UserError (exit code 2) if one of them is not writable.
+ */
+async function prepareFiles(options: OptionTexts, { out, dir }: Flags): Promise<OutputFiles> {
+  const id = hash("sha256", JSON.stringify({ ...options, measure: undefined })).slice(0, 8);
+  const csv = out ?? join(dir, `experiment-${id}.csv`);
+  const stem = csv.slice(0, -".csv".length);
+  const files = { csv, page: `${stem}.html`, journal: `${stem}.jsonl` };
+  try {
+    makeDirectories(dirname(csv));
+  } catch (error) {
+    throw new UserError(`cannot write ${csv}: ${(error as Error).message}`, 2);
+  }
+  for (const path of Object.values(files)) await checkOutput(path);
+  return files;
+}
+
+function announceEarlierRuns(
+  batches: readonly RunBatch[],
+  journal: RowJournal,
+  files: OutputFiles,
+): void {
+  if (journal.size === 0) return;
+  const count = batches.flatMap((batch) => journal.rowsOf(batch)).length;
+  printNotice(
+    count > 0
+      ? `reusing ${pluralize(count, "finished run")} from ${files.journal}; --again starts over`
+      : `starting over, because the runs in ${files.journal} used other settings or code`,
+  );
+}
+
+async function writeResult(path: string, text: string): Promise<void> {
+  await writeFile(path, text).catch((error: Error) => {
+    throw new UserError(`cannot write ${path}: ${error.message}; the journal has kept the runs`);
+  });
+}
+
+function printSummary(summary: ExperimentSummary, files: OutputFiles, { json }: Flags): void {
+  const lines = json
+    ? [JSON.stringify({ ...summary, checksInvariants: false, files })]
+    : [
+        ...summaryLines(summary, process.stdout),
+        "",
+        `rows    ${files.csv}`,
+        `charts  ${files.page}`,
+      ];
+  process.stdout.write(`${lines.join("\n")}\n`);
+  for (const warning of summary.warnings) printNotice(`warning: ${printable(warning)}`);
+}

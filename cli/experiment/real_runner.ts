@@ -1,0 +1,215 @@
+/**
+ * Performs the runs of `hearsay experiment --real`, with the coordinator of `hearsay run`.
+ *
+ * @module
+ */
+import { newHolder } from "../../coordinator/host/leases.ts";
+import { adoptSettings } from "../../coordinator/lifecycle/attach.ts";
+import { NameLease } from "../../coordinator/lifecycle/name_lease.ts";
+import type { RunOptions } from "../../coordinator/options.ts";
+import { Run } from "../../coordinator/run.ts";
+import type { RunDisplay, RunOutcome } from "../../coordinator/terminal/run_view.ts";
+import { pluralize } from "../../lib/format.ts";
+import { coverageTimes } from "../../lib/measurements.ts";
+import { makeLogger } from "../../lib/platform/logger.ts";
+import { RUNS_FROM_SOURCE } from "../../lib/platform/paths.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
+import type { FoundRedis } from "../../redis_server/find.ts";
+import { checkRequirements, runRequirements } from "../../redis_server/requirements.ts";
+import { explainError } from "../../robots/redis/errors.ts";
+import { printNotice } from "../../ui/terminal/wrap.ts";
+import { parseRunOptions } from "../run/run.ts";
+import { booleanFromEnv, findRedisWith } from "../shared/shared_options.ts";
+import { argumentsOf, checkCombination, type Combination, type OptionTexts } from "./plan.ts";
+import { endsAtTarget, type ExperimentRow, failedRow, rowOf, TARGET_READINGS } from "./rows.ts";
+import type { ExperimentRunner } from "./runner.ts";
+
+export interface RealFlags {
+  readonly coverage: number;
+  readonly dir: string;
+  readonly redis?: string;
+  readonly downloadRedis?: boolean;
+  readonly run?: string;
+  readonly hosted?: number;
+  readonly ticks?: string;
+}
+
+/**
+ * How often a run is checked for its target coverage. Processes report about once per second at the
+ * least, so a reading that two checks in a row have found is complete.
+ */
+const TARGET_POLL_MS = 2000;
+
+const TARGET_REACHED = "stopped by the experiment, which has its measurement";
+
+const NO_DISPLAY: RunDisplay = { note: () => {}, update: () => {}, close: () => {} };
+
+export class RealRunner implements ExperimentRunner {
+  /** Concurrent runs would distort each other's timing. */
+  readonly jobs = 1;
+  readonly #flags: RealFlags;
+  #redis: FoundRedis | undefined;
+  #run: Run | undefined;
+  #isStopped = false;
+
+  constructor(flags: RealFlags) {
+    this.#flags = flags;
+  }
+
+  /** Returns the options of `hearsay run` for a combination, with the defaults of the simulator. */
+  optionsOf(combination: Combination): OptionTexts {
+    const { options, request } = combination;
+    const { robots, words } = request.series.base;
+    const { run, hosted, ticks } = this.#flags;
+    return {
+      ...((options["secret"] ?? options["secret-file"]) === undefined && { words: String(words) }),
+      // Without a fault option, `run` would inject its demonstration faults.
+      loss: "0",
+      ...(endsAtTarget(combination) && { "quiet-period": "0" }),
+      ...options,
+      "wait-for-all": true,
+      ticks,
+      ...(hosted !== undefined && { hosted: String(Math.min(hosted, robots)) }),
+      ...(run !== undefined && { run, again: true }),
+    };
+  }
+
+  /**
+   * Validates all combinations, and finds or starts Redis. Call {@linkcode close} afterward.
+   *
+   * @throws UserError if a combination is impossible, or Redis is unusable.
+   */
+  async prepare(combinations: readonly Combination[]): Promise<void> {
+    const { redis: url, downloadRedis, run } = this.#flags;
+    const all: RunOptions[] = [];
+    for (const combination of combinations)
+      all.push(await checkCombination(combination.levels, () => this.#settingsOf(combination, 1)));
+    const needsHosts = all.some(({ hosted, robots }) => hosted < robots);
+    if (needsHosts && run === undefined)
+      throw new UserError(
+        "cannot use --hosted without --run: the other hosts need a name to join",
+        2,
+      );
+    const allowDownload =
+      downloadRedis === true || booleanFromEnv("HEARSAY_DOWNLOAD_REDIS") || RUNS_FROM_SOURCE;
+    const redis = (this.#redis = await findRedisWith(url, printNotice, allowDownload));
+    if (needsHosts && redis.private)
+      throw new UserError("cannot use --hosted with a private Redis: pass the hosts' --redis", 2);
+    for (const warning of redis.warnings) printNotice(`warning: ${warning}`);
+    for (const options of all) await checkRequirements(redis.url, runRequirements(options));
+  }
+
+  async run(combination: Combination, seed: number): Promise<ExperimentRow> {
+    try {
+      const settings = await this.#settingsOf(combination, seed);
+      const name = await NameLease.acquire({
+        redisUrl: this.#redis!.url,
+        settings,
+        holder: newHolder(settings.hostName),
+        again: true,
+        isCanceled: () => this.#isStopped,
+      });
+      try {
+        return await this.#perform(combination, settings, name);
+      } finally {
+        this.#run = undefined;
+        await name.release();
+      }
+    } catch (error) {
+      return failedRow(explainError(error));
+    }
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#run?.interrupt({ cause: "interrupted", reason: "the experiment was interrupted" });
+  }
+
+  /** Stops Redis, if it is private. */
+  async close(): Promise<void> {
+    await this.#redis?.stop();
+  }
+
+  async #settingsOf(combination: Combination, seed: number): Promise<RunOptions> {
+    const texts = {
+      ...this.optionsOf(combination),
+      seed: String(seed),
+      "runs-dir": this.#flags.dir,
+    };
+    const options = await parseRunOptions(argumentsOf(texts));
+    if (options.protocol?.sha256 !== combination.request.protocolSource?.sha256)
+      throw new UserError(`${options.protocol?.name} has changed since the experiment started`);
+    return { ...options, redisDirectory: this.#redis?.access?.directory };
+  }
+
+  async #perform(
+    combination: Combination,
+    settings: RunOptions,
+    { unfinished }: NameLease,
+  ): Promise<ExperimentRow> {
+    const options = unfinished ? adoptSettings(settings, unfinished.config) : settings;
+    const logger = makeLogger(options.logLevel, { run: options.run, host: options.hostName });
+    const run = new Run({
+      options,
+      redisUrl: this.#redis!.url,
+      display: NO_DISPLAY,
+      logger,
+      unfinished,
+    });
+    this.#run = run;
+    if (this.#isStopped) await this.stop();
+    await run.prepare(async () => undefined);
+    const timer = endsAtTarget(combination) ? this.#stopAtTarget(run, options) : undefined;
+    const outcome = await run.perform().finally(() => clearInterval(timer));
+    return {
+      ...this.#rowOf(combination, run, outcome),
+      overload: outcome.result.overload ?? undefined,
+      directory: outcome.directory,
+    };
+  }
+
+  /** Ends a run that has been measured, because under churn it might never get to a winner. */
+  #stopAtTarget(run: Run, { gossipMs }: RunOptions): NodeJS.Timeout {
+    const target = TARGET_READINGS.get(this.#flags.coverage)!;
+    let wasReached = false;
+    return setInterval(() => {
+      const { tally, startedAtMs } = run.monitor!;
+      const isReached =
+        startedAtMs !== undefined && Boolean(tally.measure(startedAtMs, gossipMs)?.[target]);
+      if (isReached && wasReached) run.interrupt({ cause: "stopped", reason: TARGET_REACHED });
+      wasReached = isReached;
+    }, TARGET_POLL_MS);
+  }
+
+  #rowOf(combination: Combination, run: Run, outcome: RunOutcome): ExperimentRow {
+    const { result, problems, warnings, neverFired } = outcome;
+    const { measurements, robots, robotsAbsentAtStart } = result;
+    const { tally, startedAtMs, outcome: end } = run.monitor!;
+    const { coverage } = this.#flags;
+    const hasDiedOut = result.diedOut !== null;
+    const isResult =
+      end.cause === "won"
+        ? problems.length === 0 || hasDiedOut
+        : end.cause === "died-out" || end.cause === "timeout" || end.reason === TARGET_REACHED;
+    if (!isResult || startedAtMs === undefined || outcome.hasProtocolError || result.violations > 0)
+      return failedRow([...problems, ...warnings].join("; "));
+    if (measurements === null) return failedRow("Redis dropped events before they were counted");
+    if (robotsAbsentAtStart > 0)
+      return failedRow(
+        `gossip started without ${pluralize(robotsAbsentAtStart, "robot")}, which no host had loaded`,
+      );
+    // Real robots cannot be stopped at an exact moment, so their traffic counts only if it has ended.
+    const hasTrafficEnded =
+      hasDiedOut || (end.cause === "won" && !tally.isCutShort && result.restarts === 0);
+    const isComparable = hasTrafficEnded && (coverage === 1 || !endsAtTarget(combination));
+    const facts = {
+      measurements,
+      coverageMs: coverageTimes(tally.samples(), { robots, startedAtMs }),
+      hasDiedOut,
+      payloads: isComparable ? result.payloadMessages : undefined,
+      neverFired,
+      notes: [...(end.cause === "timeout" ? [end.reason] : []), ...warnings],
+    };
+    return rowOf(facts, combination, coverage);
+  }
+}

@@ -1,0 +1,225 @@
+/**
+ * Performs the runs that an experiment's journal lacks, and shows their progress.
+ *
+ * @module
+ */
+import {
+  SimThread,
+  type SimThreadOptions,
+  WorkerExitError,
+} from "../../lab/simulator/experiment/sim_thread.ts";
+import { describeRule } from "../../lib/faults/describe.ts";
+import { formatDuration, formatThousands, pluralize } from "../../lib/format.ts";
+import { createProgressView } from "../../ui/terminal/progress.ts";
+import { canRedraw } from "../../ui/terminal/terminal.ts";
+import { printNotice } from "../../ui/terminal/wrap.ts";
+import { heapMbOf } from "../sim/request.ts";
+import type { Combination } from "./plan.ts";
+import { type ExperimentRow, failedRow, type RowJournal, rowOf, type RunBatch } from "./rows.ts";
+
+/** Performs runs in the simulator or on real robots. */
+export interface ExperimentRunner {
+  /** Number of runs that may be in progress at once. */
+  readonly jobs: number;
+  /** Performs a run. Its failure is a row, not an error. */
+  run(combination: Combination, seed: number): Promise<ExperimentRow>;
+  /** Ends the runs that are in progress, and releases their resources. */
+  stop(): Promise<void>;
+}
+
+/** How often the progress is shown on a terminal, and in a log. */
+const REDRAW_INTERVAL_MS = 200;
+const LOG_INTERVAL_MS = 15_000;
+
+/** Adds the missing rows of `batches`, which share a mode, to the journal until `signal` aborts. */
+export async function runBatches(
+  batches: readonly RunBatch[],
+  runner: ExperimentRunner,
+  journal: RowJournal,
+  signal: AbortSignal,
+): Promise<void> {
+  // Going seed by seed keeps an interrupted experiment balanced, and soon times every combination.
+  const pending = batches[0]!.seeds.flatMap((seed) =>
+    batches.filter((batch) => !journal.get(batch, seed)).map((batch) => ({ batch, seed })),
+  );
+  const progress = new ExperimentProgress(batches, pending, runner.jobs);
+  const queue = pending.values();
+  let isStopped = signal.aborted;
+  const stop = (): Promise<void> => {
+    isStopped = true;
+    return runner.stop();
+  };
+  const onAbort = (): void => void stop();
+  const work = async (): Promise<void> => {
+    for (const { batch, seed } of queue) {
+      if (isStopped) return;
+      const finish = progress.start(batch);
+      const row = await runner.run(batch.combination, seed);
+      if (isStopped) return;
+      journal.add(batch, seed, row);
+      finish(row);
+    }
+  };
+  signal.addEventListener("abort", onAbort);
+  try {
+    await Promise.all(Array.from({ length: runner.jobs }, work));
+  } finally {
+    signal.removeEventListener("abort", onAbort);
+    progress.close();
+    await stop();
+  }
+}
+
+/** Simulates in the worker threads of `hearsay sim`, without the invariant checkers. */
+export class SimulatedRunner implements ExperimentRunner {
+  readonly jobs: number;
+  readonly #targetCoverage: number;
+  readonly #threadOptions: SimThreadOptions;
+  readonly #threads: SimThread[] = [];
+  readonly #idle: SimThread[] = [];
+
+  constructor(combinations: readonly Combination[], targetCoverage: number) {
+    const requests = combinations.map(({ request }) => request);
+    // Each request allows as many workers as its simulations have room for in memory.
+    this.jobs = Math.min(...requests.map(({ jobs }) => jobs));
+    this.#targetCoverage = targetCoverage;
+    this.#threadOptions = {
+      heapMb: Math.max(...requests.map(({ series }) => heapMbOf(series.base))),
+      // A thread watches for infinite loops if it starts with any protocol file.
+      protocolSource: requests.find(({ protocolSource }) => protocolSource)?.protocolSource,
+    };
+  }
+
+  async run(combination: Combination, seed: number): Promise<ExperimentRow> {
+    const { series, protocolSource } = combination.request;
+    const untilCoverage = this.#targetCoverage;
+    const thread = this.#idle.pop() ?? this.#startThread();
+    try {
+      const { outcome } = await thread.perform<"measure">({
+        kind: "measure",
+        series,
+        seed,
+        untilCoverage,
+        protocolSource,
+      });
+      this.#idle.push(thread);
+      const { measurements, coverageMs = [], payloads, fired, violations } = outcome;
+      if (measurements === undefined) return failedRow(violations[0]!.what);
+      const facts = {
+        measurements,
+        coverageMs,
+        payloads,
+        hasDiedOut: outcome.diedOut !== undefined,
+        neverFired: series.base.plan.rules.filter((_, i) => !fired[i]).map(describeRule),
+        notes: outcome.isStillActive
+          ? [
+              `gossip was still active at the time limit, which ${series.base.faultsMs > 0 && series.base.heal !== false ? "--deadline" : "--timeout"} sets`,
+            ]
+          : [],
+      };
+      return rowOf(facts, combination, untilCoverage);
+    } catch (error) {
+      if (!(error instanceof WorkerExitError)) throw error;
+      return failedRow(`the simulation failed: ${error.message}`);
+    }
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all(this.#threads.map((thread) => thread.terminate()));
+  }
+
+  #startThread(): SimThread {
+    const thread = new SimThread(this.#threadOptions);
+    this.#threads.push(thread);
+    return thread;
+  }
+}
+
+interface BatchTimes {
+  readonly robots: number;
+  /** Number of runs that have not finished. */
+  left: number;
+  finished: number;
+  finishedMs: number;
+}
+
+/** Estimates the remaining time for each combination separately, as their sizes differ widely. */
+class ExperimentProgress {
+  readonly #view = createProgressView(process.stderr);
+  readonly #isLive = canRedraw(process.stderr, process.env);
+  readonly #timer = setInterval(
+    () => this.#show(),
+    this.#isLive ? REDRAW_INTERVAL_MS : LOG_INTERVAL_MS,
+  );
+  readonly #startMs = performance.now();
+  readonly #times = new Map<RunBatch, BatchTimes>();
+  readonly #running = new Set<{ readonly times: BatchTimes; readonly startMs: number }>();
+  readonly #jobs: number;
+  readonly #noun: string;
+  readonly #total: number;
+  #done: number;
+  #failures = 0;
+
+  constructor(batches: readonly RunBatch[], pending: readonly { batch: RunBatch }[], jobs: number) {
+    for (const [batch, { length }] of Map.groupBy(pending, (run) => run.batch)) {
+      const { robots } = batch.combination.request.series.base;
+      this.#times.set(batch, { robots, left: length, finished: 0, finishedMs: 0 });
+    }
+    this.#jobs = jobs;
+    this.#noun = batches[0]!.mode === "real" ? "real run" : "run";
+    this.#total = batches.length * batches[0]!.seeds.length;
+    this.#done = this.#total - pending.length;
+  }
+
+  /** Records the start of a run, and returns the function that records its end. */
+  start(batch: RunBatch): (row: ExperimentRow) => void {
+    const run = { times: this.#times.get(batch)!, startMs: performance.now() };
+    this.#running.add(run);
+    return ({ status }) => {
+      this.#running.delete(run);
+      run.times.left -= 1;
+      run.times.finished += 1;
+      run.times.finishedMs += performance.now() - run.startMs;
+      this.#done += 1;
+      if (status === "failed") this.#failures += 1;
+    };
+  }
+
+  close(): void {
+    clearInterval(this.#timer);
+    this.#view.close();
+  }
+
+  #show(): void {
+    const elapsedMs = performance.now() - this.#startMs;
+    const leftMs = this.#estimateLeftMs();
+    const duration = formatDuration(1000 * Math.ceil((leftMs ?? elapsedMs) / 1000));
+    const time = leftMs === undefined ? `${duration} so far` : `about ${duration} left`;
+    const note = this.#failures > 0 ? `${time}, ${formatThousands(this.#failures)} failed` : time;
+    // An elapsed time of 0 hides the bar's own estimate, which assumes runs of equal size.
+    this.#view.show({ done: this.#done, total: this.#total, elapsedMs: 0, noun: this.#noun, note });
+    if (!this.#isLive)
+      printNotice(
+        `${formatThousands(this.#done)} of ${pluralize(this.#total, this.#noun)}, ${note}`,
+      );
+  }
+
+  /** Assumes that a combination without a finished run costs as much per robot as the others. */
+  #estimateLeftMs(): number | undefined {
+    const all = [...this.#times.values()];
+    const sum = (of: (times: BatchTimes) => number): number =>
+      all.reduce((total, times) => total + of(times), 0);
+    const robotMs =
+      sum(({ finishedMs }) => finishedMs) / sum(({ finished, robots }) => finished * robots);
+    const runMs = ({ finished, finishedMs, robots }: BatchTimes): number =>
+      finished > 0 ? finishedMs / finished : robots * robotMs;
+    let workMs = sum((times) => times.left * runMs(times));
+    for (const { times, startMs } of this.#running) {
+      const spentMs = performance.now() - startMs;
+      // The assumption has turned out wrong, so nothing is known until this run has finished.
+      if (times.finished === 0 && spentMs > runMs(times)) return undefined;
+      workMs -= Math.min(spentMs, runMs(times));
+    }
+    return workMs > 0 ? workMs / Math.min(this.#jobs, this.#total - this.#done) : undefined;
+  }
+}

@@ -1,0 +1,91 @@
+/** Tests `hearsay experiment --real` with real processes and a real Redis. */
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+
+import type { RunResult } from "../../../coordinator/results/run_result.ts";
+import { mean } from "../../../tools/statistics.ts";
+import { hearsay, startHearsay, tempDirectory } from "../../support/hearsay.ts";
+import { waitFor } from "../../support/mesh_command.ts";
+import { freshRun, redisUrl } from "../../support/redis.ts";
+import { LONG } from "../../support/runs.ts";
+import { argumentsFor, type CsvRecord, PUSH_PROTOCOL, readCsv } from "./support.ts";
+
+async function realRows(
+  options: string,
+  cwd = tempDirectory(),
+  exitCode = 0,
+): Promise<CsvRecord[]> {
+  // The variables of `hearsay run` must not make real runs differ from simulated ones.
+  const env = { HEARSAY_CORRUPT: "1" };
+  const { code, stderr } = await hearsay(argumentsFor(`${options} --real`), { cwd, env });
+  expect(code, stderr).toBe(exitCode);
+  return readCsv(cwd).rows.filter((row) => row["mode"] === "real");
+}
+
+function resultIn(row: CsvRecord): RunResult {
+  const text = readFileSync(join(row["directory"]!, "run.json"), "utf8");
+  return (JSON.parse(text) as { result: RunResult }).result;
+}
+
+test("a failed run on the private Redis is one row, and the next one is measured", async () => {
+  const cwd = tempDirectory();
+  writeFileSync(join(cwd, "push.ts"), PUSH_PROTOCOL);
+  const rows = await realRows(
+    "--robots 3 --protocol push.ts:fails=true,false --seeds 2 --real-seeds 1",
+    cwd,
+    1,
+  );
+  const { measurements, faults } = resultIn(rows[1]!);
+  expect(rows).toMatchObject([
+    { status: "failed", note: expect.stringContaining("simple failure") },
+    { status: "converged", rounds: String(measurements!.all!.rounds), traffic: "" },
+  ]);
+  expect(faults).toEqual([]);
+});
+
+test("two repeating hosts carry one run after another", async () => {
+  const run = freshRun();
+  for (const name of ["a", "b"]) {
+    const args = `host ${run} --repeat --hosted 1 --host-name ${name} --redis ${redisUrl()}`;
+    startHearsay(args.split(" "), { cwd: tempDirectory() });
+  }
+  const rows = await realRows(
+    `--robots 2 --copies 1 --loss 0,0.2 --seeds 1 --run ${run} --hosted 0 --redis ${redisUrl()}`,
+  );
+  expect(rows).toMatchObject([{ status: "converged" }, { status: "converged" }]);
+});
+
+test("Ctrl-C stops a real run, which leaves no row", async () => {
+  const cwd = tempDirectory();
+  const run = freshRun();
+  const options = `--robots 2 --copies 1 --loss 1 --seeds 1 --real --run ${run} --redis ${redisUrl()}`;
+  const running = startHearsay(argumentsFor(options), { cwd });
+  const status = async (): Promise<string> =>
+    (await hearsay(["status", run, "--json", "--redis", redisUrl()], { cwd })).stdout;
+  await waitFor(async () => expect(await status()).toContain('"state":"running"'));
+  running.process.kill("SIGINT");
+  expect((await running.finished).code).toBe(130);
+  expect(readCsv(cwd).rows).toMatchObject([{ mode: "simulated", status: "timed-out" }]);
+  expect(await status()).toContain('"cause":"interrupted"');
+});
+
+test("a run that cannot get to a winner ends at its coverage, and is marked as overloaded", async () => {
+  const plan = '{"rules":[{"kind":"loss","rate":1,"to":["r9"]}]}';
+  const rows = await realRows(
+    `--robots 2000 --robots-per-process 2000 --words 2 --ticks timer --gossip-interval 2ms --faults ${plan} --coverage 0.9 --seeds 1`,
+  );
+  expect(rows).toMatchObject([{ status: "converged", overloaded: "TRUE", residue: "" }]);
+  expect(rows[0]!["note"]).toMatch(/^the machine .* could not keep up/);
+});
+
+test("real robots on a grid need about as many rounds as simulated ones", LONG, async () => {
+  const cwd = tempDirectory();
+  await realRows(
+    "--robots 400 --robots-per-process 200 --topology grid --words 1 --copies 1 --gossip-interval 250ms --real-seeds 4",
+    cwd,
+  );
+  const roundsOf = (mode: string): number =>
+    mean(readCsv(cwd).rows.flatMap((row) => (row["mode"] === mode ? Number(row["rounds"]) : [])));
+  expect(Math.abs(roundsOf("real") / roundsOf("simulated") - 1)).toBeLessThan(0.2);
+});
