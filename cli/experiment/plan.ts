@@ -178,7 +178,7 @@ export function hideSecret(options: OptionTexts, { series }: RobotRequest): Opti
 }
 
 /** Describes a combination: `robots 100, loss 0.3`. */
-export function describeLevels(levels: Combination["levels"]): string {
+function describeLevels(levels: Combination["levels"]): string {
   return Object.entries(levels)
     .map((entry) => entry.join(" "))
     .join(", ");

@@ -41,7 +41,7 @@ function updateSection(section: string): string {
   for (const [file, chart = "measurement"] of section.matchAll(IMAGE))
     writeFileSync(
       join(RESULTS, file),
-      chartSvg(summary, chart as ChartName, parseHTML("").document),
+      chartSvg(summary, chart as ChartName, parseHTML("<html></html>").document),
     );
   return section.replace(/(?<=```text\n)[^`]*/, `${summaryTables(summary, {})[0]!.join("\n")}\n`);
 }
