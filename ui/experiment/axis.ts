@@ -9,7 +9,7 @@ export interface FigureAxis {
   readonly label: string;
   /** The values on a categorical axis are the indexes of its ticks. */
   readonly type: "linear" | "log" | "categorical";
-  /** Smaller values, including 0 on a logarithmic axis, are drawn at the start of the domain. */
+  /** Values outside the domain, including 0 on a logarithmic axis, are drawn at its edge. */
   readonly domain: readonly [min: number, max: number];
   /** In ascending order. */
   readonly ticks: readonly (readonly [value: number, text: string])[];
@@ -29,7 +29,10 @@ export function valueAxis(label: string, values: readonly number[], isLog: boole
   const [min, max] = positiveExtent(values);
   const rounded = isLog ? logTicks(min, max) : linearTicks(max);
   const ticks = isLog && values.includes(0) ? [0, ...rounded] : rounded;
-  return numericAxis(label, ticks, ticks.map(formatTick), isLog);
+  const axis = numericAxis(label, ticks, ticks.map(formatTick), isLog);
+  if (!isLog || max / min < 1000) return axis;
+  // Over several decades, the powers of ten are enough.
+  return { ...axis, ticks: axis.ticks.filter(([, text]) => !/^[0.]*[25]/.test(text)) };
 }
 
 /** Returns an axis with a tick at each value. */
@@ -71,10 +74,9 @@ function linearTicks(max: number): number[] {
 }
 
 function logTicks(min: number, max: number): number[] {
-  const multiples = max / min > 1000 ? [1] : [1, 2, 5];
   const ticks: number[] = [];
   for (let power = Math.floor(Math.log10(min)) - 1; power < Math.log10(max) + 2; power++)
-    ticks.push(...multiples.map((multiple) => Number(`${multiple}e${power}`)));
+    ticks.push(...[1, 2, 5].map((multiple) => Number(`${multiple}e${power}`)));
   return ticks.slice(
     ticks.findLastIndex((tick) => tick <= min),
     ticks.findIndex((tick) => tick >= max) + 1,
@@ -83,6 +85,6 @@ function logTicks(min: number, max: number): number[] {
 
 function formatTick(value: number): string {
   if (value > 0 && value < 1e-4) return Number(value.toPrecision(3)).toExponential();
-  const notation = value < 1e5 ? "standard" : "compact";
+  const notation = value < 1e4 ? "standard" : "compact";
   return value.toLocaleString("en-US", { notation, maximumSignificantDigits: 3 });
 }

@@ -55,7 +55,7 @@ export function chartFigure(summary: ExperimentSummary, name: ChartName, view: C
       ({ kind, points }) =>
         kind === "interval" &&
         points.some(([x, y]) => isCutOff(x, figure.x) || isCutOff(y, figure.y)),
-    ) && "Intervals are cut off at the start of the axis.",
+    ) && "Intervals are cut off at the ends of the axis.",
   ];
   const title = figure.title.replace(/^./, (letter) => letter.toUpperCase());
   return {
@@ -91,7 +91,7 @@ function measurementChart(summary: ExperimentSummary, view: ResolvedView): Chart
   const { measure } = view;
   const { along, color } = assignFactors(summary, view);
   const xOf = (row: CombinationSummary): number => positionOf(along, row);
-  const modes = summary.combinations.some(({ mode }) => mode === "real") ? 2 : 1;
+  const modes = hasRealRuns(summary) ? 2 : 1;
   const colors = color === along ? 1 : color.levels.length;
   const layout = arrange(summary, along, color, (rows, index) => {
     const isReal = rows[0]!.mode === "real";
@@ -105,14 +105,17 @@ function measurementChart(summary: ExperimentSummary, view: ResolvedView): Chart
       ...(along.numbers && !isReal ? meanLines(means) : []),
       ...rows.flatMap((row, i): FigureMark[] => {
         const estimate = row.estimates[measure];
-        return [meanMark(row, [measure], [means[i]!]), ...interval(estimate, (y) => [xOf(row), y])];
+        const value = color === along && estimate ? formatEstimate(estimate) : "";
+        return [
+          meanMark(row, [measure], [means[i]!], value),
+          ...interval(estimate, (y) => [xOf(row), y]),
+        ];
       }),
     ].map((mark) => ({ ...mark, dodge }));
   });
-  const title = describeMeasure(measure, summary.targetCoverage);
   return {
     ...layout,
-    title: along === NO_FACTOR ? title : `${title}, by ${along.name}`,
+    title: titleOf(summary, [measure], along),
     x: factorAxis(along, view.isLogX),
     y: measureAxis(measure, layout.panels, 1, view.isLogY),
   };
@@ -130,7 +133,7 @@ function coverageChart(summary: ExperimentSummary, view: ResolvedView): ChartCon
         return { kind: "missing", points: [], label: formatCount(row, 0) };
       return {
         kind: mode === "real" ? "dotted" : "line",
-        points: [[coverage[0]?.[0] ?? 0, 0], ...coverage, [x.domain[1], coverage.at(-1)?.[1] ?? 0]],
+        points: coverageLine(coverage),
         tooltip: describeCombination(row),
         legend: `mean of the ${mode} runs that did not fail`,
       };
@@ -146,13 +149,24 @@ function coverageChart(summary: ExperimentSummary, view: ResolvedView): ChartCon
   return { ...layout, title: "coverage over time", x, y };
 }
 
+/** Draws a rise of more than one percent as a step, because it happened at once, as in a synchronous round. */
+function coverageLine(coverage: readonly FigurePoint[]): FigurePoint[] {
+  const points: FigurePoint[] = [[coverage[0]?.[0] ?? 0, 0]];
+  for (const [timeMs, fraction] of coverage) {
+    const gradual = points.at(-1)![1] + 0.01;
+    if (fraction > gradual) points.push([timeMs, gradual]);
+    points.push([timeMs, fraction]);
+  }
+  return points;
+}
+
 function costChart(summary: ExperimentSummary, view: ResolvedView): ChartContent {
   const { along, color } = assignFactors(summary, view);
   const isResidue = view.measure === "residue";
   const speed = view.measure.endsWith("time_ms") ? "time_ms" : "rounds";
   const x = isResidue ? view.cost : speed;
   const y = isResidue ? "residue" : view.cost;
-  const names = levelNames(along);
+  const names = shortLevels(along);
   const layout = arrange(summary, along, color, (rows) => {
     const means = rows.map(({ estimates }): FigurePoint => [
       estimates[x]?.mean ?? NaN,
@@ -168,7 +182,7 @@ function costChart(summary: ExperimentSummary, view: ResolvedView): ChartContent
       ...rows.flatMap((row, i) => {
         const point = means[i]!;
         const name = names[levelIndex(along, row)];
-        if (point.includes(NaN)) return [meanMark(row, [y, x], [], name)];
+        if (point.includes(NaN)) return [meanMark(row, [y, x], [], `${along.name} ${name}`.trim())];
         return [
           meanMark(row, [y, x], [point], color === along ? "" : name),
           ...interval(row.estimates[x], (value) => [value, point[1]]),
@@ -179,10 +193,15 @@ function costChart(summary: ExperimentSummary, view: ResolvedView): ChartContent
   });
   return {
     ...layout,
-    title: `${describeMeasure(y, summary.targetCoverage)} against ${describeMeasure(x, summary.targetCoverage)}`,
+    title: titleOf(summary, [y, x], along),
     x: measureAxis(x, layout.panels, 0, view.isLogX),
     y: measureAxis(y, layout.panels, 1, view.isLogY ?? (isResidue || undefined)),
   };
+}
+
+function titleOf(summary: ExperimentSummary, measures: MeasureName[], along: Factor): string {
+  const names = measures.map((measure) => describeMeasure(measure, summary.targetCoverage));
+  return names.join(" against ") + (along === NO_FACTOR ? "" : `, by ${along.name}`);
 }
 
 /** Chooses the factor that varies along a series, and the one that gives the series its color. */
@@ -202,21 +221,31 @@ function arrange(
   along: Factor,
   color: Factor,
   seriesMarks: (rows: CombinationSummary[], color: number) => FigureMark[],
-): Pick<Figure, "colors" | "panels"> {
+): Pick<Figure, "colors" | "panels" | "panelsPerGroup"> {
   const rest = summary.factors.filter((factor) => factor !== along && factor !== color);
   const byTitle = Map.groupBy(summary.combinations, (row) =>
     rest.map((factor) => levelNames(factor)[levelIndex(factor, row)]).join(", "),
   );
+  // If no factor needs the colors, they tell real runs from simulated ones.
+  const isColoredByMode = color === NO_FACTOR && hasRealRuns(summary);
   const panels = Array.from(byTitle, ([title, all]) => {
     all.sort((a, b) => positionOf(along, a) - positionOf(along, b));
     const series = Map.groupBy(all, (row) => `${levelIndex(color, row)} ${row.mode}`);
     const marks = [...series.values()].flatMap((rows) => {
-      const index = levelIndex(color, rows[0]!);
+      const index = isColoredByMode
+        ? Number(rows[0]!.mode === "real")
+        : levelIndex(color, rows[0]!);
       return seriesMarks(rows, index).map((mark) => ({ ...mark, color: index }));
     });
     return { title, marks };
   });
-  return { panels, colors: color === NO_FACTOR ? [] : levelNames(color) };
+  const panelsPerGroup = rest.at(-1)?.levels.length ?? 1;
+  const colors = isColoredByMode ? ["simulated", "real"] : levelNames(color).filter(Boolean);
+  return { panels, panelsPerGroup, colors };
+}
+
+function hasRealRuns({ combinations }: ExperimentSummary): boolean {
+  return combinations.some(({ mode }) => mode === "real");
 }
 
 /** Returns the symbol for a combination's mean, or a `missing` mark if it lacks one of the measurements. */
@@ -253,7 +282,7 @@ function interval(
 function meanLines(points: FigurePoint[]): FigureMark[] {
   return splitAtGaps(points)
     .filter((line) => line.length > 1)
-    .map((line) => ({ kind: "line", points: line }));
+    .map((line) => ({ kind: "connector", points: line }));
 }
 
 function theoryLines(points: FigurePoint[]): FigureMark[] {
@@ -292,18 +321,20 @@ function measureAxis(
   const marks = panels.flatMap((panel) => panel.marks);
   const valuesOf = ({ points }: FigureMark): number[] => points.map((point) => point[coordinate]);
   const means = marks.filter(({ kind }) => kind !== "interval").flatMap(valuesOf);
-  // The lower end of an interval can be arbitrarily close to 0, which would stretch a log scale.
+  // The interval of two or three runs can be so wide that making room for it would flatten the rest.
+  const limit = 2 * means.reduce((max, mean) => (mean > max ? mean : max), 0);
   const ends = marks
     .filter(({ kind }) => kind === "interval")
     .map(valuesOf)
-    .flatMap(([low, high]) => [Math.max(low!, high! / 10), high!]);
+    .flatMap(([low, high]) => [Math.max(low!, high! / 10), high!])
+    .map((end) => Math.min(end, limit));
   // The title has room for the explanation in parentheses, but a small panel does not.
   const label = MEASURES[measure].label.replace(/ \((?!ms).*/, "");
   return valueAxis(label, [...means, ...ends], isLog ?? needsLogScale(means));
 }
 
 function isCutOff(value: number, { domain }: FigureAxis): boolean {
-  return value !== 0 && value < domain[0];
+  return value !== 0 && (value < domain[0] || value > domain[1]);
 }
 
 function levelIndex({ name, levels }: Factor, row: CombinationSummary): number {

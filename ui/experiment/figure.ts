@@ -13,11 +13,22 @@ import { FIGURE_STYLE, LIGHT_PALETTE } from "./theme.ts";
 const LINES = {
   line: { strokeWidth: 1.8 },
   dotted: { strokeWidth: 2.2, strokeDasharray: "0.1 4.5" },
-  theory: { strokeWidth: 1.5, strokeDasharray: "5 5" },
+  // The line between means is faint, so that a theory that matches them remains visible.
+  connector: { strokeWidth: 1.8, strokeOpacity: 0.5 },
+  theory: { strokeWidth: 1.8, strokeDasharray: "5 6" },
   interval: { strokeWidth: 1.2 },
 } as const;
 
 const SYMBOLS = { simulated: "circle", real: "square", overloaded: "triangle" } as const;
+
+/** Colors of medium lightness, which are visible on both backgrounds. */
+const RAMP = Plot.scale({
+  color: {
+    type: "linear",
+    domain: [0, 1],
+    range: ["#a35ce6", "#2f81f7", "#12a37f", "#b08c00", "#e5484d"],
+  },
+});
 
 export type FigurePoint = readonly [x: number, y: number];
 
@@ -45,6 +56,8 @@ export interface Figure {
   /** The legend's label for each color. */
   readonly colors: readonly string[];
   readonly panels: readonly { readonly title: string; readonly marks: readonly FigureMark[] }[];
+  /** Number of consecutive panels that belong together. Rows keep these groups aligned. */
+  readonly panelsPerGroup: number;
   /** Sentences below the panels. */
   readonly notes: readonly string[];
 }
@@ -55,7 +68,7 @@ const LINE_HEIGHT = 16;
 const PADDING = 8;
 const MARGIN_LEFT = 68;
 const INSET = 18;
-const PANEL_WIDTH_MIN = 300;
+const PANEL_WIDTH_MIN = 280;
 const FILE_WIDTH = 900;
 
 /** Returns a figure as an SVG file that follows the reader's color scheme. */
@@ -91,7 +104,7 @@ export function figureSvg(figure: Figure, document: Document, width: number): st
 
   const count = figure.panels.length;
   const fitting = Math.max(1, Math.min(count, Math.floor(width / PANEL_WIDTH_MIN)));
-  const columns = fitting === 3 && count % 3 !== 0 && count % 2 === 0 ? 2 : fitting;
+  const columns = fitting === 3 && [2, 4].includes(figure.panelsPerGroup) ? 2 : fitting;
   const panelWidth = Math.floor(width / columns);
   for (let i = 0; i < count; i += columns) {
     const row = figure.panels.slice(i, i + columns);
@@ -172,7 +185,7 @@ function panelPlot(
   width: number,
 ): Plot.PlotOptions {
   const { x, y } = figure;
-  const bottom = top + Math.round(Math.max(230, 0.38 * width));
+  const bottom = top + Math.round(180 + width / 5);
   const right = width - PADDING;
   const toX = scaleOf(x, MARGIN_LEFT + INSET, right - INSET);
   const toY = scaleOf(y, bottom - PADDING, top);
@@ -180,7 +193,7 @@ function panelPlot(
   const step = (right - MARGIN_LEFT - 2 * INSET) / x.ticks.length;
   const tickWidth = Math.max(...x.ticks.map(([, text]) => text.length)) * CHARACTER_WIDTH;
   const isRotated = isCategorical && tickWidth > step;
-  const marginBottom = 46 + (isRotated ? Math.round(tickWidth) : 0);
+  const marginBottom = 54 + (isRotated ? Math.round(tickWidth) : 0);
   const dodgeWidth = isCategorical ? Math.min(0.6 * step, 120) : Math.min(0.25 * step, INSET);
   const place = ({ points, dodge = 0 }: FigureMark): FigurePoint[] =>
     points.map((point) => [toX(point[0]) + dodge * dodgeWidth, toY(point[1])]);
@@ -219,7 +232,7 @@ function panelPlot(
         tickSize: 0,
         className: "y-axis",
       }),
-      Plot.text([[center, bottom + marginBottom - 12]], { text: [axisTitle(x)] }),
+      Plot.text([[center, bottom + marginBottom - 20]], { text: [axisTitle(x)] }),
       Plot.text([[12, (top + bottom) / 2]], { text: [axisTitle(y)], rotate: -90 }),
       drawn.map((mark) => draw(figure, mark, place(mark))),
       symbols
@@ -267,10 +280,13 @@ function labelPlacer(
   right: number,
   bottom: number,
 ): (mark: FigureMark, point: FigurePoint) => FigurePoint | undefined {
+  // Labels go below a rising curve and above a falling one, where the curve does not cross them.
+  const byX = symbols.toSorted(([a], [b]) => a - b);
+  const offset = byX.length > 0 && byX[0]![1] < byX.at(-1)![1] ? -12 : 12;
   const taken = symbols.map(([x, y]) => ({ x, y, halfWidth: 4 }));
   return ({ label, isPartial }, point) => {
     const halfWidth = (label!.length * CHARACTER_WIDTH) / 2;
-    const candidates = [-12, 12, 0, -25, 25]
+    const candidates = [offset, -offset, 0, ...(isPartial ? [25, -25] : [])]
       .flatMap((dy) =>
         [1, -1].map((side) => ({
           x: point[0] + side * (halfWidth + 5),
@@ -331,7 +347,7 @@ function markOptions(
 /** Leaves the color to the style sheet, or spreads it from violet to red if the palette is too small. */
 function colorOf({ colors }: Figure, { color }: Pick<FigureMark, "color">): string {
   if (color === undefined || colors.length <= LIGHT_PALETTE.length) return "currentColor";
-  return `hsl(${Math.round(280 * (1 - color / (colors.length - 1)))}, 65%, ${color % 2 ? 42 : 56}%)`;
+  return String(RAMP.apply(color / (colors.length - 1)));
 }
 
 /** Breaks text into lines at spaces, or inside a word that is longer than a line. */

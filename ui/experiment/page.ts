@@ -126,7 +126,7 @@ function tableRow(row: CombinationSummary, factors: string[], measures: MeasureN
     const runs = estimate?.runs ?? 0;
     return [
       estimate && formatEstimate(estimate),
-      runs < row.runs && html` <strong>${runs}/${row.runs}</strong>`,
+      runs < row.runs && html` <strong>(${runs}/${row.runs})</strong>`,
     ];
   });
   const values = [

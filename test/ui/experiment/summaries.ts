@@ -62,7 +62,7 @@ function summaryOf(
   };
 }
 
-export const HOSTILE_LEVEL = `"><img src=x><!--&nbsp;\u00a0\u0001$&`;
+const HOSTILE_LEVEL = `"><img src=x><!--&nbsp;\u00a0\u0001$&`;
 
 const TWELVE = "1,2,3,4,5,6,7,8,9,10,11,12";
 const DIRECTORY = "/home/someone/research/gossip/data/published/edge_lists";
