@@ -303,7 +303,7 @@ function factorAxis(factor: Factor, isLog: boolean | undefined): FigureAxis {
   if (numbers === undefined) return categoricalAxis(name, shortLevels(factor));
   // Levels such as 1,2,4,8,16 crowd at the start of a linear axis, unlike 1,10,20,30,40.
   const sorted = numbers.filter((value) => value > 0).sort((a, b) => a - b);
-  const isGeometric = sorted[Math.floor((sorted.length - 1) / 2)]! <= sorted.at(-1)! / 4;
+  const isGeometric = sorted[Math.floor((sorted.length - 1) / 2)]! <= sorted.at(-1)! / 3;
   return numericAxis(
     name,
     numbers,

@@ -88,7 +88,7 @@ export function figureSvg(figure: Figure, document: Document, width: number): st
     height += plots[0]!.height!;
   };
   addRow(
-    paragraph(wrap(figure.title, 0.75 * width), width, { className: "heading", fontWeight: 600 }),
+    paragraph(wrap(figure.title, 0.8 * width), width, { className: "heading", fontWeight: 600 }),
   );
   addRow(paragraph(wrap(figure.subtitle, width), width));
   const explained = figure.panels.flatMap(({ marks }) => marks).filter(({ legend }) => legend);
@@ -205,12 +205,15 @@ function panelPlot(
   const placeLabel = labelPlacer(symbols.flatMap(place), top - LINE_HEIGHT, width, bottom);
   const label = (mark: FigureMark, point: FigurePoint | undefined): Plot.Markish =>
     point &&
-    Plot.text([point], {
-      ...markOptions(mark, "label"),
-      text: [mark.label],
-      fill: colorOf(figure, mark),
-      fontWeight: mark.kind === "missing" || mark.isPartial ? 600 : 400,
-    });
+    Plot.text(
+      [[Math.min(point[0], width - (mark.label!.length * CHARACTER_WIDTH) / 2), point[1]]],
+      {
+        ...markOptions(mark, "label"),
+        text: [mark.label],
+        fill: colorOf(figure, mark),
+        fontWeight: mark.kind === "missing" || mark.isPartial ? 600 : 400,
+      },
+    );
   const center = (MARGIN_LEFT + right) / 2;
   return {
     ...IN_PIXELS,

@@ -16,7 +16,7 @@ export const PAGES = {
   run: { name: "Live run", guide: "docs/robots/run.md" },
   runReport: { name: "Run report", guide: "docs/robots/run.md" },
   simulationReport: { name: "Simulation report", guide: "docs/simulator/simulate.md" },
-  experiment: { name: "Experiment", guide: "docs/simulator/simulate.md" },
+  experiment: { name: "Experiment", guide: "docs/simulator/experiments.md" },
   playground: { name: "Playground", guide: "docs/simulator/tutorial.md" },
   results: { name: "Test results", guide: "docs/workbench/workbench.md" },
   testReport: { name: "Test report", guide: "docs/workbench/workbench.md" },

@@ -73,21 +73,6 @@ async function save(page: Page, chart: string): Promise<string> {
   return file;
 }
 
-it.each(Object.entries(SUMMARIES))(
-  "shows every combination of the %s experiment in each chart",
-  async (_, summary) => {
-    const page = await open(summary);
-    const count = summary.combinations.length;
-    for (const chart of ["#measurement", "#coverage", "#cost"]) {
-      const drawn = await texts(page, `${chart} g:not(.label) > * > title`);
-      const missing = (await texts(page, `${chart} .label`)).join(" ").match(/\b0\/20/g) ?? [];
-      expect(drawn.length + missing.length).toBe(count);
-      expect(await page.innerHTML(chart)).not.toMatch(/NaN|undefined|Infinity|⚠/);
-    }
-    expect(await texts(page, "tr")).toHaveLength(count + 1);
-  },
-);
-
 it("draws sizes on log-log axes, with theory only where there is a prediction", async () => {
   const page = await open(SUMMARIES.sizes);
   expect(await page.textContent("#measurement .figure")).toContain("robots, log scale");

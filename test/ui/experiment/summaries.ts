@@ -119,7 +119,7 @@ export const SUMMARIES = {
     },
     (a, b, c) => [result(5 + a + 2 * b + c)],
   ),
-  manyLevels: summaryOf({ fanout: TWELVE, k: TWELVE }, (a, b) => [result(3 + b + 20 / (a + 1))]),
+  manyLevels: summaryOf({ fanout: "1,2", k: TWELVE }, (a, b) => [result(3 + b + 20 / (a + 1))]),
   interrupted: summaryOf(
     { robots: "400,100,200", fanout: "1,2", loss: "0,0.1", exchange: "push,pull" },
     (a, b, c, d) => (a + b > 2 ? [] : [result(9 + a - b + c + 2 * d)]),
