@@ -13,9 +13,10 @@ import {
   type MeasureName,
   MEASURES,
 } from "../../ui/experiment/summary.ts";
+import { renderLine, span, wrapItems } from "../../ui/terminal/line.ts";
 import { printable } from "../../ui/terminal/printable.ts";
 import { type Cell, table } from "../../ui/terminal/table.ts";
-import type { Output } from "../../ui/terminal/terminal.ts";
+import { glyphsOf, type Output } from "../../ui/terminal/terminal.ts";
 import { stripEscapes } from "../../ui/terminal/text.ts";
 import { columnsOf, wrapText } from "../../ui/terminal/wrap.ts";
 import { nameOf } from "./plan.ts";
@@ -68,7 +69,11 @@ export function summaryLines(summary: ExperimentSummary, output: Output): string
     "The simulator took its fast path, which checks no invariants. To check a run, use its command from the CSV file.",
   ];
   return [
-    ...wrapText(printable(summary.settings.join(", ")), columnsOf(output)),
+    ...wrapItems(
+      summary.settings.map((text) => span(printable(text))),
+      columnsOf(output),
+      glyphsOf(process.env).separator,
+    ).map((line) => renderLine(line, false)),
     "",
     ...summaryTables(summary, output).flatMap((lines) => [...lines, ""]),
     ...wrapText(legend.join(" "), columnsOf(output)),
