@@ -6,7 +6,7 @@
  */
 import { hash } from "node:crypto";
 import { writeFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { checkOutput } from "../../coordinator/results/run_directory.ts";
 import { countSeeds } from "../../lab/simulator/experiment/seeds.ts";
@@ -144,7 +144,7 @@ failed; 2 unusable arguments or input; 130 interrupted.`,
       const real = flags.real
         ? new (await import("./real_runner.ts")).RealRunner(flags)
         : undefined;
-      const options = hideSecret(lists.texts, plan.combinations[0]!.request);
+      const options = { ...lists.texts, secret: lists.texts["secret"] && "YOUR_SECRET" };
       try {
         process.exitCode = await perform(plan, { ...options, ...ownOptions(flags) }, flags, real);
       } finally {
@@ -164,6 +164,7 @@ async function perform(
   const batches = batchesOf(plan, flags, real);
   await real?.prepare(plan.combinations);
   const files = await prepareFiles(options, flags);
+  checkInputsSurvive(plan, files);
   const journal = new RowJournal(files.journal, [files.csv, files.page], flags.again === true);
   announceEarlierRuns(batches, journal, files);
   const interruption = new Interruption();
@@ -171,7 +172,7 @@ async function perform(
     const runners = { simulated: new SimulatedRunner(plan.combinations, targetCoverage), real };
     for (const [mode, ofMode] of Map.groupBy(batches, (batch) => batch.mode))
       await runBatches(ofMode, runners[mode]!, journal, interruption.signal);
-    const command = formatCommand("hearsay experiment", options);
+    const command = formatCommand("hearsay experiment", { ...options, out: flags.out });
     const summary = summarize(batches, journal, {
       command,
       targetCoverage,
@@ -299,6 +300,14 @@ async function prepareFiles(options: OptionTexts, { out, dir }: Flags): Promise<
   }
   for (const path of Object.values(files)) await checkOutput(path);
   return files;
+}
+
+/** @throws UserError (exit code 2) if the results would replace an input, such as an edge list in CSV. */
+function checkInputsSurvive({ combinations }: ExperimentPlan, files: OutputFiles): void {
+  const values = combinations.flatMap(({ options }) => Object.values(options));
+  const inputs = new Set(values.map((value) => resolve(String(value))));
+  const input = Object.values(files).find((path: string) => inputs.has(resolve(path)));
+  if (input !== undefined) throw new UserError(`${input} is an input; choose another --out`, 2);
 }
 
 function announceEarlierRuns(

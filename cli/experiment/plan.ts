@@ -6,13 +6,19 @@
  */
 import { existsSync } from "node:fs";
 import { Command, type Option } from "commander";
-import { formatThousands } from "../../lib/format.ts";
+import { durationArgument, formatThousands } from "../../lib/format.ts";
 import { PARAMETER_START, splitParameters } from "../../lib/parameters.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import type { Factor } from "../../ui/experiment/summary.ts";
 import { shellQuote } from "../../ui/terminal/printable.ts";
 import { PROTOCOL_NAMES, refuseInvalid, TOPOLOGY_NAMES } from "../shared/experiment_options.ts";
-import { addScenarioOptions, checkRobotSweep, type RobotRequest } from "../sim/request.ts";
+import { faultOptions } from "../shared/fault_flags.ts";
+import {
+  addScenarioOptions,
+  checkRobotSweep,
+  defaultTimeoutMs,
+  type RobotRequest,
+} from "../sim/request.ts";
 
 /** Option values as the user would type them, by the option's name. A flag has the value `true`. */
 export type OptionTexts = Readonly<Record<string, string | true | undefined>>;
@@ -41,6 +47,11 @@ const COMBINATIONS_MAX = 1000;
 /** The value that omits an option, for those options that no other value turns off. */
 const NONE = "none";
 const ACCEPTS_NONE = new Set(["kill-every", "faults", "fault-duration", "strategy"]);
+
+/** The options that inject a fault unless they are 0. */
+const FAULT_AMOUNTS = faultOptions()
+  .map((option) => option.name())
+  .filter((name) => name !== "duplicate-count");
 
 /** The built-in values of the options that take parameters. */
 const BUILT_IN: Readonly<Record<string, readonly string[]>> = {
@@ -86,11 +97,15 @@ export class OptionLists {
       );
     }
     const axes = lists.flatMap(({ option, values }) => axesOf(option, values.map(String)));
+    // A parameter may have the name of an option, or of another parameter.
     for (const axis of axes.filter((each) =>
       axes.some((other) => other !== each && other.name === each.name),
     ))
       axis.name = axis.column;
     const robots = await this.#sizeOfEdgeLists();
+    const comparesFaults = lists.some(({ option, values }) =>
+      values.some((value) => isFault(option.name(), value)),
+    );
     const combinations: Combination[] = [];
     for (const values of product(lists.map((list) => list.values))) {
       const chosen = lists.map(({ option }, i) => [option.name(), values[i]!] as const);
@@ -101,7 +116,9 @@ export class OptionLists {
         ...(robots && { robots }),
         ...Object.fromEntries(chosen.filter(([name, value]) => !isNone(name, value))),
       };
-      const simulation = await checkCombination(levels, () => checkSimulation(options, flags));
+      const simulation = await checkCombination(levels, () =>
+        checkSimulation(options, flags, comparesFaults),
+      );
       const { base } = simulation.request.series;
       const cells = {
         robots: base.robots,
@@ -210,21 +227,38 @@ interface Axis extends Required<Factor> {
   readonly levelOf: (value: string) => string;
 }
 
+/** @param comparesFaults Whether any combination of the experiment has faults. */
 async function checkSimulation(
   options: OptionTexts,
   { jobs, real }: PlanFlags,
+  comparesFaults = false,
 ): Promise<Pick<Combination, "simOptions" | "request">> {
+  const simulated = { ...options };
+  const check = (): Promise<RobotRequest> => {
+    const command = addScenarioOptions(new Command());
+    command.parseOptions(argumentsOf(simulated));
+    command.setOptionValue("seeds", 1).setOptionValue("jobs", jobs);
+    return checkRobotSweep(command, command.opts(), {});
+  };
   const isDefaultGossip = Object.entries(BUILT_IN).every(
     ([name, [first]]) => (options[name] ?? first) === first,
   );
   // `sim` refuses groups where they have no effect, but real robots may still need them.
-  const simulated =
-    real && !isDefaultGossip ? { ...options, "robots-per-process": undefined } : options;
-  const command = addScenarioOptions(new Command());
-  command.parseOptions(argumentsOf(simulated));
-  command.setOptionValue("seeds", 1).setOptionValue("jobs", jobs);
-  const request = await checkRobotSweep(command, command.opts(), {});
+  if (real && !isDefaultGossip) simulated["robots-per-process"] = undefined;
+  if (comparesFaults && !Object.entries(options).some(([name, value]) => isFault(name, value))) {
+    // The baseline has no faults to end. It needs as much time as the runs with faults get, because
+    // faults would otherwise seem to help a slow protocol.
+    simulated["fault-duration"] = undefined;
+    if ((options["timeout"] ?? options["deadline"]) === undefined)
+      simulated["timeout"] = durationArgument(defaultTimeoutMs((await check()).series.base));
+  }
+  const request = await check();
   return { request, simOptions: hideSecret(simulated, request) };
+}
+
+function isFault(name: string, value: OptionTexts[string]): boolean {
+  if (name === "faults" || name === "kill-every") return value !== NONE;
+  return FAULT_AMOUNTS.includes(name) && Number.parseFloat(String(value)) > 0;
 }
 
 function isNone(name: string, value: string | true): boolean {
@@ -274,7 +308,7 @@ function expandParameters(text: string): string[] {
 }
 
 /** Returns a protocol or topology without its parameters. */
-export function nameOf(text: string): string {
+function nameOf(text: string): string {
   return text.split(PARAMETER_START, 1)[0]!;
 }
 

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { isDeepStrictEqual } from "node:util";
 import { newHolder } from "../../coordinator/host/leases.ts";
 import { adoptSettings } from "../../coordinator/lifecycle/attach.ts";
 import { NameLease } from "../../coordinator/lifecycle/name_lease.ts";
@@ -12,8 +13,10 @@ import type { RunDisplay, RunOutcome } from "../../coordinator/terminal/run_view
 import { pluralize } from "../../lib/format.ts";
 import { coverageTimes } from "../../lib/measurements.ts";
 import { makeLogger } from "../../lib/platform/logger.ts";
+import { ownCommand } from "../../lib/platform/own_command.ts";
 import { RUNS_FROM_SOURCE } from "../../lib/platform/paths.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
+import { sha256 } from "../../lib/storage/write_atomically.ts";
 import type { FoundRedis } from "../../redis_server/find.ts";
 import { checkRequirements, runRequirements } from "../../redis_server/requirements.ts";
 import { explainError } from "../../robots/redis/errors.ts";
@@ -42,12 +45,14 @@ const TARGET_POLL_MS = 2000;
 
 const TARGET_REACHED = "stopped by the experiment, which has its measurement";
 
-const NO_DISPLAY: RunDisplay = { note: () => {}, update: () => {}, close: () => {} };
+const RESTART_NOTE =
+  "a real robot must load again after a crash, so it stays down longer than a simulated one";
 
 export class RealRunner implements ExperimentRunner {
   /** Concurrent runs would distort each other's timing. */
   readonly jobs = 1;
   readonly #flags: RealFlags;
+  readonly #inputs = new Map<Combination, unknown>();
   #redis: FoundRedis | undefined;
   #run: Run | undefined;
   #isStopped = false;
@@ -80,7 +85,7 @@ export class RealRunner implements ExperimentRunner {
    * @throws UserError if a combination is impossible, or Redis is unusable.
    */
   async prepare(combinations: readonly Combination[]): Promise<void> {
-    const { redis: url, downloadRedis, run } = this.#flags;
+    const { run } = this.#flags;
     const all: RunOptions[] = [];
     for (const combination of combinations)
       all.push(await checkCombination(combination.levels, () => this.#settingsOf(combination, 1)));
@@ -90,34 +95,25 @@ export class RealRunner implements ExperimentRunner {
         "cannot use --hosted without --run: the other hosts need a name to join",
         2,
       );
-    const allowDownload =
-      downloadRedis === true || booleanFromEnv("HEARSAY_DOWNLOAD_REDIS") || RUNS_FROM_SOURCE;
-    const redis = (this.#redis = await findRedisWith(url, printNotice, allowDownload));
+    const redis = await this.#findRedis();
     if (needsHosts && redis.private)
       throw new UserError("cannot use --hosted with a private Redis: pass the hosts' --redis", 2);
     for (const warning of redis.warnings) printNotice(`warning: ${warning}`);
     for (const options of all) await checkRequirements(redis.url, runRequirements(options));
+    if (needsHosts)
+      printNotice(`real runs will wait for '${ownCommand()} host ${run} --repeat' on any machine`);
   }
 
   async run(combination: Combination, seed: number): Promise<ExperimentRow> {
-    try {
-      const settings = await this.#settingsOf(combination, seed);
-      const name = await NameLease.acquire({
-        redisUrl: this.#redis!.url,
-        settings,
-        holder: newHolder(settings.hostName),
-        again: true,
-        isCanceled: () => this.#isStopped,
-      });
-      try {
-        return await this.#perform(combination, settings, name);
-      } finally {
-        this.#run = undefined;
-        await name.release();
-      }
-    } catch (error) {
-      return failedRow(explainError(error));
+    const row = await this.#tryRun(combination, seed).catch((error: unknown) =>
+      failedRow(explainError(error)),
+    );
+    if (row.status === "failed" && this.#redis?.private) {
+      // The server may be what has failed, so the next run gets a new one.
+      await this.close();
+      this.#redis = undefined;
     }
+    return row;
   }
 
   async stop(): Promise<void> {
@@ -130,6 +126,31 @@ export class RealRunner implements ExperimentRunner {
     await this.#redis?.stop();
   }
 
+  async #findRedis(): Promise<FoundRedis> {
+    const { redis: url, downloadRedis } = this.#flags;
+    const allowDownload =
+      downloadRedis === true || booleanFromEnv("HEARSAY_DOWNLOAD_REDIS") || RUNS_FROM_SOURCE;
+    return (this.#redis ??= await findRedisWith(url, printNotice, allowDownload));
+  }
+
+  async #tryRun(combination: Combination, seed: number): Promise<ExperimentRow> {
+    const redis = await this.#findRedis();
+    const settings = await this.#settingsOf(combination, seed);
+    const name = await NameLease.acquire({
+      redisUrl: redis.url,
+      settings,
+      holder: newHolder(settings.hostName),
+      again: true,
+      isCanceled: () => this.#isStopped,
+    });
+    try {
+      return await this.#perform(combination, settings, name);
+    } finally {
+      this.#run = undefined;
+      await name.release();
+    }
+  }
+
   async #settingsOf(combination: Combination, seed: number): Promise<RunOptions> {
     const texts = {
       ...this.optionsOf(combination),
@@ -137,8 +158,11 @@ export class RealRunner implements ExperimentRunner {
       "runs-dir": this.#flags.dir,
     };
     const options = await parseRunOptions(argumentsOf(texts));
-    if (options.protocol?.sha256 !== combination.request.protocolSource?.sha256)
-      throw new UserError(`${options.protocol?.name} has changed since the experiment started`);
+    // The files are read again for each run, but its row is stored under their original contents.
+    const inputs = [options.protocol, options.topology, options.faults, sha256(options.secret)];
+    if (!this.#inputs.has(combination)) this.#inputs.set(combination, inputs);
+    if (!isDeepStrictEqual(inputs, this.#inputs.get(combination)))
+      throw new UserError("an input file has changed since the experiment started");
     return { ...options, redisDirectory: this.#redis?.access?.directory };
   }
 
@@ -149,10 +173,19 @@ export class RealRunner implements ExperimentRunner {
   ): Promise<ExperimentRow> {
     const options = unfinished ? adoptSettings(settings, unfinished.config) : settings;
     const logger = makeLogger(options.logLevel, { run: options.run, host: options.hostName });
+    const display: RunDisplay = {
+      note: () => {},
+      close: () => {},
+      // The run could continue on another host, but it would no longer measure its combination.
+      update: (_, events) => {
+        const lost = events.find(({ cause }) => cause === "host-gone");
+        if (lost) run.interrupt({ cause: "error", reason: `the host of ${lost.robot} is gone` });
+      },
+    };
     const run = new Run({
       options,
       redisUrl: this.#redis!.url,
-      display: NO_DISPLAY,
+      display,
       logger,
       unfinished,
     });
@@ -184,20 +217,28 @@ export class RealRunner implements ExperimentRunner {
   #rowOf(combination: Combination, run: Run, outcome: RunOutcome): ExperimentRow {
     const { result, problems, warnings, neverFired } = outcome;
     const { measurements, robots, robotsAbsentAtStart } = result;
-    const { tally, startedAtMs, outcome: end } = run.monitor!;
+    const { tally, startedAtMs, hasRedisFailed, outcome: end } = run.monitor!;
     const { coverage } = this.#flags;
     const hasDiedOut = result.diedOut !== null;
     const isResult =
       end.cause === "won"
         ? problems.length === 0 || hasDiedOut
         : end.cause === "died-out" || end.cause === "timeout" || end.reason === TARGET_REACHED;
-    if (!isResult || startedAtMs === undefined || outcome.hasProtocolError || result.violations > 0)
+    if (
+      !isResult ||
+      hasRedisFailed ||
+      startedAtMs === undefined ||
+      outcome.hasProtocolError ||
+      result.violations > 0
+    )
       return failedRow([...problems, ...warnings].join("; "));
     if (measurements === null) return failedRow("Redis dropped events before they were counted");
     if (robotsAbsentAtStart > 0)
       return failedRow(
         `gossip started without ${pluralize(robotsAbsentAtStart, "robot")}, which no host had loaded`,
       );
+    if (result.restarts + result.down.length > 0 && tally.processFaults.size === 0)
+      return failedRow("robots crashed or moved to another host, although no fault caused it");
     // Real robots cannot be stopped at an exact moment, so their traffic counts only if it has ended.
     const hasTrafficEnded =
       hasDiedOut || (end.cause === "won" && !tally.isCutShort && result.restarts === 0);
@@ -208,7 +249,11 @@ export class RealRunner implements ExperimentRunner {
       hasDiedOut,
       payloads: isComparable ? result.payloadMessages : undefined,
       neverFired,
-      notes: [...(end.cause === "timeout" ? [end.reason] : []), ...warnings],
+      notes: [
+        ...(end.cause === "timeout" ? [end.reason] : []),
+        ...(result.restarts > 0 ? [RESTART_NOTE] : []),
+        ...warnings,
+      ],
     };
     return rowOf(facts, combination, coverage);
   }

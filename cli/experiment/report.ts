@@ -5,6 +5,7 @@
  */
 import { predict, THEORY_SCOPE } from "../../lab/simulator/experiment/theory.ts";
 import { formatThousands, pluralize } from "../../lib/format.ts";
+import { PARAMETER_START } from "../../lib/parameters.ts";
 import {
   type CombinationSummary,
   type ExperimentSummary,
@@ -19,7 +20,6 @@ import { type Cell, table } from "../../ui/terminal/table.ts";
 import { glyphsOf, type Output } from "../../ui/terminal/terminal.ts";
 import { stripEscapes } from "../../ui/terminal/text.ts";
 import { columnsOf, wrapText } from "../../ui/terminal/wrap.ts";
-import { nameOf } from "./plan.ts";
 import type { ExperimentRow, RowJournal, RunBatch } from "./rows.ts";
 
 const CONFIDENCE = 0.95;
@@ -177,9 +177,11 @@ function describeSettings(batches: readonly RunBatch[]): string[] {
   return Object.keys(all[0]!).flatMap((name) => {
     if (all[0]![name] === undefined) return [];
     const values = all.map((settings) => String(settings[name]));
-    // If only parameters vary, the name of their protocol or topology is still shared.
-    const value = [values, values.map(nameOf)].find((texts) => new Set(texts).size === 1)?.[0];
-    if (value === undefined) return [];
+    // If only some parameters vary, the name and the other parameters are still shared.
+    const parts = values.map((text) => text.split(PARAMETER_START));
+    const shared = parts[0]!.filter((part) => parts.every((others) => others.includes(part)));
+    if (shared[0] !== parts[0]![0]) return [];
+    const value = shared.join(":");
     if (name === "robots" || name === "words") return pluralize(Number(value), name.slice(0, -1));
     return value === "true" ? name : `${name} ${value}`;
   });
@@ -208,7 +210,7 @@ function describeProblems(batches: readonly RunBatch[], journal: RowJournal): st
     rows.length < planned &&
       `The experiment was interrupted after ${share(rows.length, planned)}. To resume it, repeat its command without --again.`,
     causes.length > 0 &&
-      `${share(rows.length - count("converged"))} did not converge: ${causes.join(", ")}. Rounds, time and costs cover only the others.`,
+      `${share(rows.length - count("converged"))} did not converge: ${causes.join(", ")}. Such runs have no rounds, time or messages to converge, so those means omit them.`,
     overloaded > 0 &&
       `In ${pluralize(overloaded, "real run")}, the robots could not keep up with the gossip interval. For comparable rounds, raise --gossip-interval or add machines.`,
     ...notes
@@ -237,12 +239,18 @@ function tableLines(
     right: true,
     cell: ({ statuses: { converged }, runs }) => warnIf(converged < runs, `${converged}/${runs}`),
   });
-  if (combinations.some(({ overloaded }) => overloaded > 0))
-    columns.push({
-      title: "overloaded",
-      right: true,
-      cell: ({ overloaded }) => warnIf(overloaded > 0, String(overloaded)),
-    });
+  const counts: Record<string, (of: CombinationSummary) => number> = {
+    failed: ({ statuses }) => statuses.failed,
+    overloaded: ({ overloaded }) => overloaded,
+  };
+  for (const [title, count] of Object.entries(counts)) {
+    if (combinations.some((each) => count(each) > 0))
+      columns.push({
+        title,
+        right: true,
+        cell: (each) => warnIf(count(each) > 0, String(count(each))),
+      });
+  }
   for (const name of measures) {
     columns.push({
       title: name,

@@ -7,6 +7,7 @@
 import { createHash, hash } from "node:crypto";
 import { appendFileSync, existsSync, globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { durationArgument } from "../../lib/format.ts";
 import type { GossipMeasurements } from "../../lib/measurements.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import {
@@ -28,6 +29,8 @@ export interface ExperimentRow {
   readonly notes: readonly string[];
   /** How real robots fell behind the gossip interval, if they did. */
   readonly overload?: string | undefined;
+  /** The `--timeout` to add to the command that repeats the run. */
+  readonly repeatTimeoutMs?: number;
   /** The results directory of a real run. */
   readonly directory?: string | undefined;
 }
@@ -94,11 +97,21 @@ export function rowOf(
     values[`${name}_rounds`] = measurements[name]?.rounds;
     values[`${name}_time_ms`] = measurements[name]?.timeMs;
   }
+  const notes = [
+    ...facts.notes,
+    ...facts.neverFired.map((rule) => `this fault never fired: ${rule}`),
+  ];
+  if (!reading && measurements.residue === 0)
+    notes.push(
+      "every robot got the secret, but crashes left too few with it at once; try a lower --coverage",
+    );
+  if (!reading && facts.hasDiedOut && endsAtTarget(combination))
+    notes.push(`${combination.request.series.base.protocol?.name} broke its promise to converge`);
   return {
     status: reading ? "converged" : facts.hasDiedOut ? "died-out" : "timed-out",
     values,
     coverageMs: facts.coverageMs.slice(0, 100 * coverageMax),
-    notes: [...facts.notes, ...facts.neverFired.map((rule) => `this fault never fired: ${rule}`)],
+    notes,
   };
 }
 
@@ -211,7 +224,7 @@ export function csvText(
   const records = batches.flatMap((batch) =>
     journal
       .rowsOf(batch)
-      .map(({ seed, status, values, notes, overload, directory }) => [
+      .map(({ seed, status, values, notes, overload, directory, repeatTimeoutMs }) => [
         ...Object.values(batch.combination.cells),
         targetCoverage,
         batch.mode,
@@ -221,7 +234,7 @@ export function csvText(
         ...measures.map((name) => values[name]),
         notes.concat(overload ?? []).join("; "),
         directory,
-        `${batch.command} --seed ${seed}`,
+        `${batch.command} --seed ${seed}${repeatTimeoutMs ? ` --timeout ${durationArgument(repeatTimeoutMs)}` : ""}`,
       ]),
   );
   return [header, ...records].map((cells) => `${cells.map(csvCell).join(",")}\n`).join("");

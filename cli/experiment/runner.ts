@@ -3,13 +3,16 @@
  *
  * @module
  */
+import type { SimulationOutcome } from "../../lab/simulator/core/outcome.ts";
 import {
   SimThread,
   type SimThreadOptions,
   WorkerExitError,
 } from "../../lab/simulator/experiment/sim_thread.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
+import { isOutageRule } from "../../lib/faults/plan.ts";
 import { formatDuration, formatThousands, pluralize } from "../../lib/format.ts";
+import { printable } from "../../ui/terminal/printable.ts";
 import { createProgressView } from "../../ui/terminal/progress.ts";
 import { canRedraw } from "../../ui/terminal/terminal.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
@@ -30,6 +33,15 @@ export interface ExperimentRunner {
 /** How often the progress is shown on a terminal, and in a log. */
 const REDRAW_INTERVAL_MS = 200;
 const LOG_INTERVAL_MS = 15_000;
+
+/** How far a run may exceed twice its expected time before the estimate is withdrawn. */
+const OVERRUN_MS = 2000;
+
+/** Number of different failures that are reported while the experiment is still running. */
+const FAILURE_NOTICES_MAX = 5;
+
+/** The time that `sim` gets to repeat a run under churn, as a multiple of the time that it took. */
+const REPEAT_TIME_FACTOR = 10;
 
 /** Adds the missing rows of `batches`, which share a mode, to the journal until `signal` aborts. */
 export async function runBatches(
@@ -103,21 +115,7 @@ export class SimulatedRunner implements ExperimentRunner {
         protocolSource,
       });
       this.#idle.push(thread);
-      const { measurements, coverageMs = [], payloads, fired, violations } = outcome;
-      if (measurements === undefined) return failedRow(violations[0]!.what);
-      const facts = {
-        measurements,
-        coverageMs,
-        payloads,
-        hasDiedOut: outcome.diedOut !== undefined,
-        neverFired: series.base.plan.rules.filter((_, i) => !fired[i]).map(describeRule),
-        notes: outcome.isStillActive
-          ? [
-              `gossip was still active at the time limit, which ${series.base.faultsMs > 0 && series.base.heal !== false ? "--deadline" : "--timeout"} sets`,
-            ]
-          : [],
-      };
-      return rowOf(facts, combination, untilCoverage);
+      return simulatedRow(outcome, combination, untilCoverage);
     } catch (error) {
       if (!(error instanceof WorkerExitError)) throw error;
       return failedRow(`the simulation failed: ${error.message}`);
@@ -133,6 +131,31 @@ export class SimulatedRunner implements ExperimentRunner {
     this.#threads.push(thread);
     return thread;
   }
+}
+
+function simulatedRow(
+  outcome: SimulationOutcome,
+  combination: Combination,
+  targetCoverage: number,
+): ExperimentRow {
+  const { measurements, coverageMs = [], payloads, fired, violations, virtualMs } = outcome;
+  if (measurements === undefined) return failedRow(violations[0]!.what);
+  const { plan, faultsMs, quietMs, heal } = combination.request.series.base;
+  const { timeout, deadline, "fault-duration": faultDuration } = combination.simOptions;
+  const limit = `${formatDuration(virtualMs)} (${(deadline ?? faultDuration) ? "--deadline" : "--timeout"})`;
+  const facts = {
+    measurements,
+    coverageMs,
+    payloads,
+    hasDiedOut: outcome.diedOut !== undefined,
+    neverFired: plan.rules.filter((_, i) => !fired[i]).map(describeRule),
+    notes: outcome.isStillActive ? [`gossip was still active at the time limit of ${limit}`] : [],
+  };
+  const row = rowOf(facts, combination, targetCoverage);
+  // `sim` waits for every robot, and under churn it might do so for thousands of rounds.
+  const repeatMs = 1000 * Math.ceil((REPEAT_TIME_FACTOR * (virtualMs + quietMs) + 1) / 1000);
+  const mayNotEnd = heal === false && timeout === undefined && plan.rules.some(isOutageRule);
+  return mayNotEnd && repeatMs < faultsMs ? { ...row, repeatTimeoutMs: repeatMs } : row;
 }
 
 interface BatchTimes {
@@ -154,6 +177,7 @@ class ExperimentProgress {
   readonly #startMs = performance.now();
   readonly #times = new Map<RunBatch, BatchTimes>();
   readonly #running = new Set<{ readonly times: BatchTimes; readonly startMs: number }>();
+  readonly #reasons = new Set<string>();
   readonly #jobs: number;
   readonly #noun: string;
   readonly #total: number;
@@ -175,19 +199,28 @@ class ExperimentProgress {
   start(batch: RunBatch): (row: ExperimentRow) => void {
     const run = { times: this.#times.get(batch)!, startMs: performance.now() };
     this.#running.add(run);
-    return ({ status }) => {
+    return ({ status, notes }) => {
       this.#running.delete(run);
       run.times.left -= 1;
       run.times.finished += 1;
       run.times.finishedMs += performance.now() - run.startMs;
       this.#done += 1;
-      if (status === "failed") this.#failures += 1;
+      if (status === "failed") this.#onFailure(notes[0]!);
     };
   }
 
   close(): void {
     clearInterval(this.#timer);
     this.#view.close();
+  }
+
+  /** Reports a new reason at once, so that the user need not wait for every run to fail. */
+  #onFailure(reason: string): void {
+    this.#failures += 1;
+    if (this.#reasons.has(reason) || this.#reasons.size === FAILURE_NOTICES_MAX) return;
+    this.#reasons.add(reason);
+    this.#view.close();
+    printNotice(`a ${this.#noun} failed: ${printable(reason)}`);
   }
 
   #show(): void {
@@ -216,8 +249,8 @@ class ExperimentProgress {
     let workMs = sum((times) => times.left * runMs(times));
     for (const { times, startMs } of this.#running) {
       const spentMs = performance.now() - startMs;
-      // The assumption has turned out wrong, so nothing is known until this run has finished.
-      if (times.finished === 0 && spentMs > runMs(times)) return undefined;
+      // The estimate has turned out wrong, so nothing is known until this run has finished.
+      if (spentMs > 2 * runMs(times) + OVERRUN_MS) return undefined;
       workMs -= Math.min(spentMs, runMs(times));
     }
     return workMs > 0 ? workMs / Math.min(this.#jobs, this.#total - this.#done) : undefined;

@@ -137,6 +137,11 @@ export class RunMonitor {
     return this.#dieOutDetector?.dieOut ?? null;
   }
 
+  /** Whether the run timed out while Redis was not responding, or was rejecting its commands. */
+  get hasRedisFailed(): boolean {
+    return Boolean(this.#timeoutCause);
+  }
+
   get startup(): RunStartup | undefined {
     return this.#startup ?? this.#context.unfinished?.startup;
   }

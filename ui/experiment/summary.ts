@@ -15,7 +15,7 @@ export const MEASURES = {
   bytes: { label: "bytes per robot", isAtTarget: true },
   redundant_words: { label: "redundant words per robot", isAtTarget: true },
   traffic: { label: "traffic (messages with words, per robot)", isAtTarget: false },
-  residue: { label: "residue (fraction of robots never reached)", isAtTarget: false },
+  residue: { label: "residue (fraction of robots that never had the secret)", isAtTarget: false },
   p50_rounds: { label: "rounds to 50% coverage", isAtTarget: false },
   p90_rounds: { label: "rounds to 90% coverage", isAtTarget: false },
   p99_rounds: { label: "rounds to 99% coverage", isAtTarget: false },

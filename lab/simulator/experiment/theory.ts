@@ -19,7 +19,7 @@ export interface Prediction {
 
 /** Says for which options {@linkcode predict} returns something. */
 export const THEORY_SCOPE =
-  "Theory covers one word among at least 100 robots on the complete graph (--words 1 --copies 1): the rounds and traffic of anti-entropy with --synchronous and no faults but loss, and the residue of rumor mongering without faults.";
+  "A theoretical curve is drawn only for --words 1 and at least 100 robots on the complete graph. Anti-entropy also needs --synchronous, full coverage and no faults but loss. Rumor mongering has a curve for its residue if there are no faults.";
 
 /** The models replace random counts with their expectations, which is inaccurate for fewer robots. */
 const ROBOTS_MIN = 100;

@@ -81,6 +81,25 @@ describe("options", () => {
     expect(rows.map((row) => row["robots"])).toEqual(["3", "3"]);
   });
 
+  test.each(["", " --fault-duration 1s"])(
+    "gives a baseline without faults enough time%s",
+    async (more) => {
+      const cwd = tempDirectory();
+      writeFileSync(
+        join(cwd, "slow.ts"),
+        PUSH_PROTOCOL.replace("onTick() {", "$& if (robot.random() > 0.02) return;"),
+      );
+      const { rows } = await experiment(`--protocol slow.ts --loss 0,0.1 --seeds 1${more}`, cwd);
+      expect(Number(rows[0]!["rounds"])).toBeGreaterThan(100);
+    },
+  );
+
+  test("does not replace an input, even with --again", async () => {
+    const cwd = tempDirectory();
+    writeFileSync(join(cwd, "out.csv"), "1,2\n");
+    await expect(experiment("--topology ./out.csv --again", cwd)).rejects.toThrow("is an input");
+  });
+
   test("writes the text of a secret nowhere", async () => {
     const cwd = tempDirectory();
     const { stdout, rows } = await experiment("--secret hunter2,hunter3 --seeds 1", cwd);
@@ -130,6 +149,11 @@ describe("rows", () => {
     expect(stderr).toContain(reason);
     expect(code).toBe(1);
     expect((await experiment(options, cwd)).stderr).toContain("reusing 1 finished run ");
+  });
+
+  test("point to --coverage if churn keeps the robots from converging", async () => {
+    const { stderr } = await experiment("--robots 50 --kill-every 10ms --timeout 10s --seeds 1");
+    expect(stderr).toMatch(/time limit of 10 s[^]*lower --coverage/);
   });
 
   test("say that a run timed out, or that a fault never fired", async () => {

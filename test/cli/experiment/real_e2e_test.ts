@@ -7,7 +7,7 @@ import type { RunResult } from "../../../coordinator/results/run_result.ts";
 import { mean } from "../../../tools/statistics.ts";
 import { hearsay, startHearsay, tempDirectory } from "../../support/hearsay.ts";
 import { waitFor } from "../../support/mesh_command.ts";
-import { freshRun, redisUrl } from "../../support/redis.ts";
+import { freshRun, redisUrl, startRedis } from "../../support/redis.ts";
 import { LONG } from "../../support/runs.ts";
 import { argumentsFor, type CsvRecord, PUSH_PROTOCOL, readCsv } from "./support.ts";
 
@@ -21,6 +21,10 @@ async function realRows(
   const { code, stderr } = await hearsay(argumentsFor(`${options} --real`), { cwd, env });
   expect(code, stderr).toBe(exitCode);
   return readCsv(cwd).rows.filter((row) => row["mode"] === "real");
+}
+
+async function statusOf(run: string, url = redisUrl()): Promise<string> {
+  return (await hearsay(["status", run, "--json", "--redis", url])).stdout;
 }
 
 function resultIn(row: CsvRecord): RunResult {
@@ -56,18 +60,50 @@ test("two repeating hosts carry one run after another", async () => {
   expect(rows).toMatchObject([{ status: "converged" }, { status: "converged" }]);
 });
 
+test("runs fail if their host dies, or if their fault plan has changed", async () => {
+  const cwd = tempDirectory();
+  const run = freshRun();
+  const plan = join(cwd, "plan.json");
+  writeFileSync(plan, '{"rules":[{"kind":"loss","rate":1}]}');
+  const host = startHearsay(["host", run, "--repeat", "--redis", redisUrl()], {
+    cwd: tempDirectory(),
+  });
+  const rows = realRows(
+    `--robots 2 --copies 1 --faults plan.json --seeds 2 --run ${run} --hosted 0 --redis ${redisUrl()}`,
+    cwd,
+    1,
+  );
+  await waitFor(async () => expect(await statusOf(run)).toContain('"robotsStarted":2'));
+  writeFileSync(plan, '{"rules":[]}');
+  host.process.kill("SIGKILL");
+  expect(await rows).toMatchObject([
+    { status: "failed", residue: "", note: expect.stringMatching(/the host of r\d is gone/) },
+    { status: "failed", note: expect.stringContaining("has changed") },
+  ]);
+});
+
+test("a run that times out because Redis is gone has failed", LONG, async () => {
+  const redis = await startRedis();
+  const rows = realRows(
+    `--robots 2 --copies 1 --loss 1 --seeds 1 --timeout 20s --run a --redis ${redis.url}`,
+    tempDirectory(),
+    1,
+  );
+  await waitFor(async () => expect(await statusOf("a", redis.url)).toMatch(/"startedAtMs":\d/));
+  await redis.stop();
+  expect(await rows).toMatchObject([{ status: "failed", note: expect.stringContaining("Redis") }]);
+});
+
 test("Ctrl-C stops a real run, which leaves no row", async () => {
   const cwd = tempDirectory();
   const run = freshRun();
   const options = `--robots 2 --copies 1 --loss 1 --seeds 1 --real --run ${run} --redis ${redisUrl()}`;
   const running = startHearsay(argumentsFor(options), { cwd });
-  const status = async (): Promise<string> =>
-    (await hearsay(["status", run, "--json", "--redis", redisUrl()], { cwd })).stdout;
-  await waitFor(async () => expect(await status()).toContain('"state":"running"'));
+  await waitFor(async () => expect(await statusOf(run)).toContain('"state":"running"'));
   running.process.kill("SIGINT");
   expect((await running.finished).code).toBe(130);
   expect(readCsv(cwd).rows).toMatchObject([{ mode: "simulated", status: "timed-out" }]);
-  expect(await status()).toContain('"cause":"interrupted"');
+  expect(await statusOf(run)).toContain('"cause":"interrupted"');
 });
 
 test("a run that cannot get to a winner ends at its coverage, and is marked as overloaded", async () => {
