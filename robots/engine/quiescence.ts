@@ -7,7 +7,8 @@
 
 export class Quiescence {
   readonly #quietMs: number;
-  #lastUpdateMs: number;
+  // With a numeric initial value, V8 updates the field in place instead of allocating each time.
+  #lastUpdateMs = 0;
 
   /** @param nowMs The start of the first quiet period. */
   constructor(quietMs: number, nowMs: number) {

@@ -330,7 +330,7 @@ export class Robot<Summary, Update> {
   resume(position: number, memory: Float64Array, at: number): void {
     this.#id = this.#roster.at(position);
     this.#position = position;
-    const flags = memory[at]! % GENERATION_UNIT;
+    const flags = memory[at]! & (CONVERGED_FLAG | DONE_FLAG);
     this.#generation = (memory[at]! - flags) / GENERATION_UNIT;
     this.#seq = memory[at + 1]!;
     this.#lamport = memory[at + 2]!;

@@ -7,7 +7,7 @@
 import { formatList, formatThousands, quote } from "../../lib/format.ts";
 import { isObject } from "../../lib/json.ts";
 import { samplePeers } from "../../lib/peer_sampling.ts";
-import { KeyedRandom, type Random, shuffle } from "../../lib/random.ts";
+import { KeyedRandom, type Random, randomBelow, shuffle } from "../../lib/random.ts";
 import { type GossipMessage, MESSAGE_NAME } from "../engine/message.ts";
 import type { Behavior, Effects, Robot } from "../engine/robot.ts";
 import { Bitset } from "../secret/bitset.ts";
@@ -71,7 +71,7 @@ export class ProtocolRunner {
   }
 
   /** Creates the behavior for one generation of a robot. Its methods throw `ProtocolError`. */
-  createBehavior(replica: SecretReplica): Behavior<Bitset, SecretUpdate> {
+  createBehavior(replica: SecretReplica): ProtocolBehavior {
     return new ProtocolBehavior(this, replica);
   }
 
@@ -90,15 +90,23 @@ export class ProtocolRunner {
   }
 }
 
-class ProtocolBehavior implements Behavior<Bitset, SecretUpdate> {
+/** All that a behavior keeps from one tick or message to the next. */
+export class ProtocolState {
+  facade: ProtocolRobot | undefined;
+  handlers: ProtocolHandlers | undefined;
   isIdle = false;
+}
+
+export class ProtocolBehavior implements Behavior<Bitset, SecretUpdate> {
+  /** A simulation that reuses one `Robot` object for all robots replaces this between calls. */
+  state: ProtocolState = new ProtocolState();
   readonly #runner: ProtocolRunner;
   readonly #replica: SecretReplica;
-  #handlers: ProtocolHandlers | undefined;
   // The remaining fields describe the current tick or message.
   #robot!: Engine;
   #effects!: EngineEffects;
   #random: Random | undefined;
+  #known: number[] | undefined;
   #sends = 0;
   /** The error of an invalid send, which is kept in case the protocol catches it. */
   #failure: unknown;
@@ -106,6 +114,20 @@ class ProtocolBehavior implements Behavior<Bitset, SecretUpdate> {
   constructor(runner: ProtocolRunner, replica: SecretReplica) {
     this.#runner = runner;
     this.#replica = replica;
+  }
+
+  get isIdle(): boolean {
+    return this.state.isIdle;
+  }
+
+  /**
+   * The known words. The array is not frozen, because V8 reads a frozen one several times more
+   * slowly. Instead, each call of a handler gets its own copy.
+   */
+  get known(): readonly number[] {
+    const { known } = this.#replica;
+    if (this.#known?.length !== known.count) this.#known = known.toArray();
+    return this.#known;
   }
 
   tick(robot: Engine, _nowMs: number, effects: EngineEffects, random: Random): void {
@@ -129,7 +151,8 @@ class ProtocolBehavior implements Behavior<Bitset, SecretUpdate> {
     if (sender < 0 || name === undefined) return;
     const handlers = this.#prepare(robot, effects, undefined);
     const words = update?.map(({ index }) => index) ?? [];
-    const learned = words.filter((word) => !this.#replica.known.has(word));
+    // Most updates have only new words, and copying an array is faster than filtering it.
+    const learned = words.some(this.has) ? words.filter((word) => !this.has(word)) : words.slice();
     robot.merge(message, nowMs, effects);
     const incoming = {
       from: sender + 1,
@@ -142,7 +165,10 @@ class ProtocolBehavior implements Behavior<Bitset, SecretUpdate> {
     this.#call(() => handlers.onMessage?.(incoming));
   }
 
-  random(): number {
+  readonly has = (word: number): boolean =>
+    Number.isInteger(word) && word >= 0 && this.#replica.known.has(word);
+
+  readonly random = (): number => {
     if (this.#random === undefined) {
       const { draws } = this.#runner;
       // Lamport time advances with every message, so each one gets a stream of its own.
@@ -150,9 +176,21 @@ class ProtocolBehavior implements Behavior<Bitset, SecretUpdate> {
       this.#random = draws.next;
     }
     return this.#random();
-  }
+  };
 
-  send(to: number, name: string, payload: ProtocolPayload = {}): void {
+  readonly randomNeighbors = (count: number): number[] => {
+    if (!Number.isInteger(count) || count < 0)
+      throw new Error(`randomNeighbors needs a non-negative integer, got ${quote(count)}`);
+    const robot = this.#robot;
+    const neighbors = robot.neighborCount();
+    // The most common call draws the same number as the general case, with a tenth of the memory.
+    if (count === 1 && neighbors > 0)
+      return [robot.neighborAt(randomBelow(this.random, neighbors)) + 1];
+    const sample = samplePeers(neighbors, count, this.random);
+    return shuffle(sample, this.random).map((index) => robot.neighborAt(index) + 1);
+  };
+
+  readonly send = (to: number, name: string, payload: ProtocolPayload = {}): void => {
     try {
       this.#checkSend(to, name, payload);
       const { known } = this.#replica;
@@ -169,7 +207,7 @@ class ProtocolBehavior implements Behavior<Bitset, SecretUpdate> {
       this.#failure ??= error;
       throw error;
     }
-  }
+  };
 
   #checkSend(to: number, name: string, payload: ProtocolPayload): void {
     const robot = this.#robot;
@@ -195,17 +233,17 @@ class ProtocolBehavior implements Behavior<Bitset, SecretUpdate> {
     this.#robot = robot;
     this.#effects = effects;
     this.#random = random;
-    if (this.#handlers === undefined) this.#call(() => this.#start());
-    return this.#handlers!;
+    if (this.state.handlers === undefined) this.#call(() => this.#start());
+    return this.state.handlers!;
   }
 
   #start(): void {
     const { choice, module } = this.#runner;
     const protocol = (module ? module.evaluate() : BUILT_IN_PROTOCOLS[choice.name]) as Protocol;
-    const view = new RobotFacade(this, this.#robot, this.#replica.known);
-    const handlers = protocol.start(view, { ...choice.parameters });
+    this.state.facade = new RobotFacade(this, this.#robot, this.#replica.known);
+    const handlers = protocol.start(this.state.facade, { ...choice.parameters });
     checkHandlers(handlers, choice);
-    this.#handlers = handlers;
+    this.state.handlers = handlers;
   }
 
   /** Runs code of the protocol, and then asks the protocol whether it is idle. */
@@ -214,7 +252,8 @@ class ProtocolBehavior implements Behavior<Bitset, SecretUpdate> {
     try {
       action();
       const sends = this.#sends;
-      this.isIdle = isIdle(this.#handlers!);
+      this.state.isIdle = isIdle(this.state.handlers!);
+      this.#known = undefined;
       if (this.#sends > sends) throw new Error("isIdle must not send messages");
       if (this.#failure === undefined) return;
     } catch (error) {
@@ -228,13 +267,20 @@ class ProtocolBehavior implements Behavior<Bitset, SecretUpdate> {
 
 /** The part of a robot that a protocol may use. Its functions are bound, so they can be callbacks. */
 class RobotFacade implements ProtocolRobot {
+  readonly has: ProtocolRobot["has"];
+  readonly random: ProtocolRobot["random"];
+  readonly randomNeighbors: ProtocolRobot["randomNeighbors"];
+  readonly send: ProtocolRobot["send"];
   readonly #behavior: ProtocolBehavior;
   readonly #robot: Engine;
   readonly #words: Bitset;
-  #known: readonly number[] | undefined;
   #neighbors: readonly number[] | undefined;
 
   constructor(behavior: ProtocolBehavior, robot: Engine, words: Bitset) {
+    this.has = behavior.has;
+    this.random = behavior.random;
+    this.randomNeighbors = behavior.randomNeighbors;
+    this.send = behavior.send;
     this.#behavior = behavior;
     this.#robot = robot;
     this.#words = words;
@@ -249,9 +295,7 @@ class RobotFacade implements ProtocolRobot {
   }
 
   get known(): readonly number[] {
-    if (this.#known?.length !== this.#words.count)
-      this.#known = Object.freeze(this.#words.toArray());
-    return this.#known;
+    return this.#behavior.known;
   }
 
   get neighbors(): readonly number[] {
@@ -260,21 +304,6 @@ class RobotFacade implements ProtocolRobot {
       this.#neighbors = listNeighbors(this.#robot);
     return this.#neighbors;
   }
-
-  readonly has = (word: number): boolean =>
-    Number.isInteger(word) && word >= 0 && this.#words.has(word);
-
-  readonly random = (): number => this.#behavior.random();
-
-  readonly randomNeighbors = (count: number): number[] => {
-    if (!Number.isInteger(count) || count < 0)
-      throw new Error(`randomNeighbors needs a non-negative integer, got ${quote(count)}`);
-    const sample = samplePeers(this.#robot.neighborCount(), count, this.random);
-    return shuffle(sample, this.random).map((index) => this.#robot.neighborAt(index) + 1);
-  };
-
-  readonly send: ProtocolRobot["send"] = (to, name, payload) =>
-    this.#behavior.send(to, name, payload);
 }
 
 function checkHandlers(handlers: unknown, { promisesConvergence }: ProtocolChoice): void {
@@ -328,13 +357,12 @@ function toBitset(
   if (words === undefined) return undefined;
   if (typeof words?.[Symbol.iterator] !== "function")
     throw new Error(`${field} must be a list such as [0, 1], got ${quote(words)}`);
-  const set = new Bitset(wordCount);
-  for (const word of words) {
-    if (!Number.isInteger(word) || word < 0 || word >= wordCount)
-      throw new Error(`${field} must be integers from 0 to ${wordCount - 1}, got ${quote(word)}`);
-    set.add(word);
-  }
-  return set.count > 0 ? set : undefined;
+  const list: readonly number[] = Array.isArray(words) ? words : [...words];
+  if (list.length === 0) return undefined;
+  const set = Bitset.fromArray(wordCount, list);
+  if (set !== undefined) return set;
+  const invalid = list.find((word) => Bitset.fromArray(wordCount, [word]) === undefined);
+  throw new Error(`${field} must be integers from 0 to ${wordCount - 1}, got ${quote(invalid)}`);
 }
 
 function encodeData(data: unknown): string | undefined {

@@ -153,9 +153,13 @@ export class Bitset {
 
   /** Returns the members in ascending order. This is faster than spreading `values()`. */
   toArray(): number[] {
-    const members: number[] = [];
-    for (let i = this.nextBeyond(EMPTY, 0); i >= 0; i = this.nextBeyond(EMPTY, i + 1))
-      members.push(i);
+    // Growing the array would take longer than finding the members.
+    const members = Array<number>(this.#count);
+    let length = 0;
+    for (let i = 0; i * WORD_BITS < this.#size; i++) {
+      for (let bits = this.#word(i); bits !== 0; bits &= bits - 1)
+        members[length++] = i * WORD_BITS + 31 - Math.clz32(bits & -bits);
+    }
     return members;
   }
 
@@ -239,6 +243,34 @@ export class Bitset {
     const spare = words * WORD_BITS - size;
     if (spare > 0 && set.#word(words - 1) >>> (WORD_BITS - spare) !== 0) return undefined;
     return set;
+  }
+
+  /**
+   * Creates a set with the given members, which is faster than adding each of them. Returns
+   * `undefined` if one is not an integer from 0 to `size - 1`.
+   */
+  static fromArray(size: number, members: readonly number[]): Bitset | undefined {
+    const set = new Bitset(size);
+    // Collect consecutive members of the same word in a variable.
+    let current = 0;
+    let bits = 0;
+    for (let i = 0; i < members.length; i++) {
+      const member = members[i]!;
+      if (!Number.isInteger(member) || member < 0 || member >= size) return undefined;
+      if (member >>> 5 !== current) {
+        set.#addBits(current, bits);
+        current = member >>> 5;
+        bits = 0;
+      }
+      bits |= 1 << (member & 31);
+    }
+    set.#addBits(current, bits);
+    return set;
+  }
+
+  #addBits(i: number, bits: number): void {
+    this.#count += popcount32(bits & ~this.#word(i));
+    this.#setWord(i, this.#word(i) | bits);
   }
 
   /** Returns the 32-bit word at index `i`, or 0 if `i` is out of range. */

@@ -73,6 +73,12 @@ function robotsOf(protocol: string, args = ["--topology", "ring"]) {
 const tick = <S, U>(robot: Robot<S, U>) => runTick(robot, 0, seededRandom("1"));
 
 describe("the interface", () => {
+  test("gives each call the true known words, even if an earlier call has modified the array", () => {
+    const file = fileWith(`robot.known.fill(3);
+      return { onTick: () => robot.send(2, "a", { data: robot.known }), isIdle: () => false };`);
+    expect(sends(tick(robotsOf(file)(1, [0, 2])))).toMatchObject([{ data: "[0,2]" }]);
+  });
+
   const ECHO = `const share = robot.known;
     if (robot.id === 1) robot.send(2, "hello", { words: [2, 0, 2], indexes: new Set([3]), data: ["é"] });
     return { onMessage: (message) => robot.send(message.from, "echo", { data: { ...message, share, known: robot.known } }) };`;
@@ -142,7 +148,7 @@ describe("the interface", () => {
     ['robot.send(2, "a", { data: [NaN] })', "data must be JSON, got NaN"],
     ['robot.send(2, "a", { data: "é".repeat(512) })', "at most 1,024 bytes of JSON, got 1,026"],
     ['for (let i = 0; i < 1e5; i++) robot.send(2, "a")', "message storm"],
-    ["robot.known.push(3)", "not extensible"],
+    ["robot.neighbors.push(3)", "not extensible"],
     ["robot.randomNeighbors()", "needs a non-negative integer"],
     ["Math.floor(Math.random())", "Math.random would make the run impossible to replay"],
     ["globalThis.Math.random()", "impossible to replay"],

@@ -282,3 +282,15 @@ test("resume() restores the bits saved by suspend() without modifying earlier sn
     }),
   );
 });
+
+test("fromArray accepts members in any order and with duplicates, and toArray sorts them", () => {
+  fc.assert(
+    fc.property(anySizeAndIndexes, ([size, indexes]) => {
+      expect(Bitset.fromArray(size, [...indexes, ...indexes])!.toArray()).toEqual(
+        ascending(indexes),
+      );
+      for (const invalid of [-1, 0.5, NaN, size])
+        expect(Bitset.fromArray(size, [...indexes, invalid])).toBeUndefined();
+    }),
+  );
+});
