@@ -1,6 +1,6 @@
 /**
- * Storage for in-flight and queued messages. The struct-of-arrays layout holds millions of messages
- * without per-message allocation.
+ * Storage for in-flight and queued messages. Flat arrays hold millions of messages without
+ * per-message allocation.
  *
  * @module
  */
@@ -14,9 +14,21 @@ const INITIAL_CAPACITY = 256;
 export const NAMED_MESSAGE_BYTES = 200;
 const WORD_REFERENCE_BYTES = 8;
 
+/** The numbers of a message are adjacent, so that reading them takes one cache miss. */
+const FIELDS_PER_SLOT = 8;
+const FROM = 0;
+const TO = 1;
+const GENERATION = 2;
+const SEQ = 3;
+const LAMPORT = 4;
+const FLAGS = 5;
+const NEXT = 6;
+const MEMORY_BYTES = 7;
+
 const WANTS = 1;
 const OFFERS = 2;
 const NAMED = 4;
+const ENCODED = 8;
 const NONE = -1;
 
 /** A pool of message slots. Each slot can be linked into one list, such as its receiver's inbox. */
@@ -25,13 +37,7 @@ export class InFlight<Summary, Update> {
   #used = 0;
   #size = 0;
   #namedBytes = 0;
-  #from = new Int32Array(INITIAL_CAPACITY);
-  #to = new Int32Array(INITIAL_CAPACITY);
-  #generations = new Int32Array(INITIAL_CAPACITY);
-  #seqs = new Int32Array(INITIAL_CAPACITY);
-  #lamports = new Uint32Array(INITIAL_CAPACITY);
-  #flags = new Uint8Array(INITIAL_CAPACITY);
-  #next = new Int32Array(INITIAL_CAPACITY);
+  #fields = new Int32Array(INITIAL_CAPACITY * FIELDS_PER_SLOT);
   readonly #summaries: (Summary | undefined)[] = [];
   readonly #updates: (Update | undefined)[] = [];
   readonly #names: (string | undefined)[] = [];
@@ -50,7 +56,7 @@ export class InFlight<Summary, Update> {
 
   /** Total number of slots, used or free. */
   get capacity(): number {
-    return this.#next.length;
+    return this.#fields.length / FIELDS_PER_SLOT;
   }
 
   /**
@@ -67,48 +73,66 @@ export class InFlight<Summary, Update> {
   ): number {
     const slot = this.#allocate();
     this.#size += 1;
-    this.#from[slot] = from;
-    this.#to[slot] = to;
-    this.#generations[slot] = message.generation;
-    this.#seqs[slot] = message.seq;
-    this.#lamports[slot] = message.lamport;
-    this.#flags[slot] = (message.wantsUpdate ? WANTS : 0) | (message.offersUpdate ? OFFERS : 0);
+    const fields = this.#fields;
+    const at = slot * FIELDS_PER_SLOT;
+    fields[at + FROM] = from;
+    fields[at + TO] = to;
+    fields[at + GENERATION] = message.generation;
+    fields[at + SEQ] = message.seq;
+    fields[at + LAMPORT] = message.lamport;
     this.#summaries[slot] = message.summary;
     this.#updates[slot] = message.update;
-    this.#bytes[slot] = bytes;
+    let flags = (message.wantsUpdate ? WANTS : 0) | (message.offersUpdate ? OFFERS : 0);
+    if (bytes !== undefined) {
+      flags |= ENCODED;
+      this.#bytes[slot] = bytes;
+    }
     if (message.name !== undefined) {
-      this.#flags[slot] |= NAMED;
+      flags |= NAMED;
       this.#names[slot] = message.name;
       this.#data[slot] = message.data;
-      this.#namedBytes += this.#memoryOf(slot);
+      this.#namedBytes += fields[at + MEMORY_BYTES] = memoryOf(message);
     }
+    fields[at + FLAGS] = flags;
     return slot;
   }
 
   from(slot: number): number {
-    return this.#from[slot]!;
+    return this.#field(slot, FROM);
   }
 
   to(slot: number): number {
-    return this.#to[slot]!;
+    return this.#field(slot, TO);
+  }
+
+  summary(slot: number): Summary | undefined {
+    return this.#summaries[slot];
+  }
+
+  update(slot: number): Update | undefined {
+    return this.#updates[slot];
   }
 
   /** Returns the ID of the message in a slot. */
   messageId(slot: number, from: RobotId): MessageId {
-    return messageId({ from, generation: this.#generations[slot]!, seq: this.#seqs[slot]! });
+    return messageId({
+      from,
+      generation: this.#field(slot, GENERATION),
+      seq: this.#field(slot, SEQ),
+    });
   }
 
   bytes(slot: number): Uint8Array | undefined {
-    return this.#bytes[slot];
+    return this.#field(slot, FLAGS) & ENCODED ? this.#bytes[slot] : undefined;
   }
 
   /** Loads the message stored in `slot`, overwriting the fields of the `into` argument. */
   load(slot: number, from: RobotId, into: Draft<Summary, Update>): void {
-    const flags = this.#flags[slot]!;
+    const flags = this.#field(slot, FLAGS);
     into.from = from;
-    into.generation = this.#generations[slot]!;
-    into.seq = this.#seqs[slot]!;
-    into.lamport = this.#lamports[slot]!;
+    into.generation = this.#field(slot, GENERATION);
+    into.seq = this.#field(slot, SEQ);
+    into.lamport = this.#field(slot, LAMPORT) >>> 0;
     into.wantsUpdate = (flags & WANTS) !== 0;
     into.offersUpdate = (flags & OFFERS) !== 0;
     into.summary = this.#summaries[slot];
@@ -119,51 +143,45 @@ export class InFlight<Summary, Update> {
 
   drop(slot: number): void {
     this.#size -= 1;
-    if (this.#flags[slot]! & NAMED) this.#namedBytes -= this.#memoryOf(slot);
+    const flags = this.#field(slot, FLAGS);
+    if (flags & NAMED) this.#namedBytes -= this.#field(slot, MEMORY_BYTES);
+    if (flags & ENCODED) this.#bytes[slot] = undefined;
     this.#summaries[slot] = undefined;
     this.#updates[slot] = undefined;
-    this.#bytes[slot] = undefined;
-    this.#next[slot] = this.#free;
+    this.link(slot, this.#free);
     this.#free = slot;
   }
 
   next(slot: number): number {
-    return this.#next[slot]!;
+    return this.#field(slot, NEXT);
   }
 
   link(slot: number, next: number): void {
-    this.#next[slot] = next;
+    this.#fields[slot * FIELDS_PER_SLOT + NEXT] = next;
   }
 
-  #memoryOf(slot: number): number {
-    const update = this.#updates[slot];
-    const words = Array.isArray(update) ? update.length : 0;
-    return NAMED_MESSAGE_BYTES + words * WORD_REFERENCE_BYTES + (this.#data[slot]?.length ?? 0);
+  #field(slot: number, field: number): number {
+    return this.#fields[slot * FIELDS_PER_SLOT + field]!;
   }
 
   #allocate(): number {
     const slot = this.#free;
     if (slot >= 0) {
-      this.#free = this.#next[slot]!;
+      this.#free = this.#field(slot, NEXT);
       return slot;
     }
-    if (this.#used === this.#next.length) this.#grow();
+    if (this.#used === this.capacity) this.#grow();
     return this.#used++;
   }
 
   #grow(): void {
-    const size = this.#next.length * 2;
-    this.#from = copyInto(this.#from, new Int32Array(size));
-    this.#to = copyInto(this.#to, new Int32Array(size));
-    this.#generations = copyInto(this.#generations, new Int32Array(size));
-    this.#seqs = copyInto(this.#seqs, new Int32Array(size));
-    this.#lamports = copyInto(this.#lamports, new Uint32Array(size));
-    this.#flags = copyInto(this.#flags, new Uint8Array(size));
-    this.#next = copyInto(this.#next, new Int32Array(size));
+    const larger = new Int32Array(this.#fields.length * 2);
+    larger.set(this.#fields);
+    this.#fields = larger;
   }
 }
 
-function copyInto<T extends Int32Array | Uint32Array | Uint8Array>(from: T, to: T): T {
-  to.set(from);
-  return to;
+function memoryOf({ update, data }: GossipMessage<unknown, unknown>): number {
+  const words = Array.isArray(update) ? update.length : 0;
+  return NAMED_MESSAGE_BYTES + words * WORD_REFERENCE_BYTES + (data?.length ?? 0);
 }

@@ -19,6 +19,7 @@ export class Inboxes {
   readonly #heads: Int32Array;
   readonly #tails: Int32Array;
   readonly #backlogs: Int32Array;
+  #total = 0;
 
   constructor(robots: number, messages: Links) {
     this.#messages = messages;
@@ -28,7 +29,8 @@ export class Inboxes {
   }
 
   backlog(robot: number): number {
-    return this.#backlogs[robot]!;
+    // Usually all inboxes are empty, and reading the array would only cost a cache miss.
+    return this.#total === 0 ? 0 : this.#backlogs[robot]!;
   }
 
   add(robot: number, slot: number): void {
@@ -37,6 +39,7 @@ export class Inboxes {
     else this.#messages.link(this.#tails[robot]!, slot);
     this.#tails[robot] = slot;
     this.#backlogs[robot]! += 1;
+    this.#total += 1;
   }
 
   /**
@@ -48,6 +51,7 @@ export class Inboxes {
     if (slot < 0) return NONE;
     this.#heads[robot] = this.#messages.next(slot);
     this.#backlogs[robot]! -= 1;
+    this.#total -= 1;
     return slot;
   }
 }

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { GossipTimeline } from "../../../lib/measurements.ts";
+import type { TimelineSample } from "../../../lib/measurements.ts";
 import { KeyedRandom } from "../../../lib/random.ts";
 import type { GossipMessage } from "../../../robots/engine/message.ts";
 import type { ReplicaCodec } from "../../../robots/engine/replica.ts";
@@ -30,8 +30,7 @@ type MutableContext = { -readonly [K in keyof MessageContext]: MessageContext[K]
 
 export interface MediumOptions<Summary, Update> {
   readonly scenario: RobotScenario;
-  readonly population: Pick<Population<Summary, Update>, "ids" | "keys" | "wordsIn" | "bytesOf">;
-  readonly timeline: GossipTimeline;
+  readonly population: Pick<Population<Summary, Update>, "roster" | "keys" | "wordsIn" | "bytesOf">;
   readonly codec: ReplicaCodec<Summary, Update>;
   readonly wheel: TimingWheel;
   readonly injector: FaultInjector;
@@ -102,14 +101,19 @@ export class Medium<Summary, Update> {
     this.#faulty = false;
   }
 
-  /** Sends a copy of `message`. */
-  send(from: number, to: number, message: GossipMessage<Summary, Update>, nowUs: number): void {
-    const { population, observer, timeline } = this.#options;
+  /** Sends a copy of `message`, and counts it in `sample`. */
+  send(
+    from: number,
+    to: number,
+    message: GossipMessage<Summary, Update>,
+    nowUs: number,
+    sample: TimelineSample,
+  ): void {
+    const { population, observer } = this.#options;
     this.#messages += 1;
     if (population.wordsIn(message) > 0) this.#payloads += 1;
     const bytes = population.bytesOf(message);
     this.#bytes += bytes;
-    const sample = timeline.at(nowUs / 1000);
     sample.sent += 1;
     sample.sentBytes += bytes;
     observer.sent(from, to, message);
@@ -125,8 +129,8 @@ export class Medium<Summary, Update> {
   ): void {
     const { injector, population, observer } = this.#options;
     const context = this.#context;
-    context.from = population.ids[from]!;
-    context.to = population.ids[to]!;
+    context.from = population.roster.at(from);
+    context.to = population.roster.at(to);
     context.fromKey = population.keys[from]!;
     context.toKey = population.keys[to]!;
     context.seq = sequence(message);

@@ -59,10 +59,12 @@ export interface SimulationObserverOptions<Summary, Update> {
   readonly checkerSet: CheckerSet<GossipMessage<Summary, Update>> | undefined;
   readonly progress?: KnowledgeListener | undefined;
   readonly recorder: Recorder | undefined;
+  /** Whether to compute the trace hash. */
+  readonly isHashed: boolean;
 }
 
 export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate> {
-  readonly #hash = new TraceHash();
+  readonly #hash: TraceHash | undefined;
   readonly #checkerSet: CheckerSet<GossipMessage<Summary, Update>> | undefined;
   readonly #views: readonly RobotView[];
   readonly #population: Population<Summary, Update>;
@@ -73,6 +75,7 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate> 
 
   constructor(options: SimulationObserverOptions<Summary, Update>) {
     const { population, faults, checkerSet, recorder } = options;
+    this.#hash = options.isHashed ? new TraceHash() : undefined;
     this.#population = population;
     this.#checkerSet = checkerSet;
     this.#recorder = recorder;
@@ -106,7 +109,7 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate> 
   }
 
   get traceHash(): string {
-    return this.#hash.text;
+    return this.#hash?.text ?? "";
   }
 
   get violations(): readonly Violation[] {
@@ -114,7 +117,7 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate> 
   }
 
   started(robot: number, generation: number): void {
-    this.#hash.add(TAG.began, robot ^ (generation << 20), this.#nowUs);
+    this.#hash?.add(TAG.began, robot ^ (generation << 20), this.#nowUs);
     this.#progress?.changed(this.#nowMs, robot, this.#views[robot]!.known);
     this.#checkerSet?.generationStarted(this.#views[robot]!, this.#nowMs);
     if (this.#recorder)
@@ -123,7 +126,7 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate> 
 
   /** Records a crash. @param rule Index of the fault rule that caused the crash, if any. */
   ended(robot: number, panicked: boolean, reason: string, rule: number | undefined): void {
-    this.#hash.add(TAG.ended, robot, this.#nowUs);
+    this.#hash?.add(TAG.ended, robot, this.#nowUs);
     this.#progress?.changed(this.#nowMs, robot, undefined);
     this.#checkerSet?.generationEnded(this.#views[robot]!, panicked, this.#nowMs);
     if (this.#recorder) {
@@ -137,7 +140,7 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate> 
   }
 
   ticking(robot: number): void {
-    this.#hash.add(TAG.ticking, robot, this.#nowUs);
+    this.#hash?.add(TAG.ticking, robot, this.#nowUs);
     this.#progress?.ticked(this.#nowMs);
     this.#checkerSet?.ticking(this.#views[robot]!, this.#nowMs);
     if (this.#recorder) this.#record({ kind: "ticked", robot });
@@ -148,20 +151,20 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate> 
   }
 
   tickLost(robot: number): void {
-    this.#hash.add(TAG.tickLost, robot, this.#nowUs);
+    this.#hash?.add(TAG.tickLost, robot, this.#nowUs);
     if (this.#recorder) this.#record({ kind: "tick-lost", robot });
   }
 
   sent(robot: number, peer: number, message: GossipMessage<Summary, Update>): void {
-    this.#hash.add(TAG.sent ^ (message.lamport << 5), robot ^ (message.seq << 16), peer);
-    if (message.name !== undefined) this.#hashContent(message as SecretMessage);
+    this.#hash?.add(TAG.sent ^ (message.lamport << 5), robot ^ (message.seq << 16), peer);
+    if (this.#hash && message.name !== undefined) this.#hashContent(message as SecretMessage);
     this.#checkerSet?.sent(this.#views[robot]!, peer, message, this.#nowMs);
     if (this.#recorder)
       this.#record({ kind: "sent", ...this.#messageFields(robot, peer, message) });
   }
 
   lost(robot: number, peer: number, message: GossipMessage<Summary, Update>, rule: number): void {
-    this.#hash.add(TAG.lost, robot ^ (rule << 24), peer);
+    this.#hash?.add(TAG.lost, robot ^ (rule << 24), peer);
     if (this.#recorder)
       this.#record({ kind: "lost", rule, ...this.#messageFields(robot, peer, message) });
   }
@@ -172,14 +175,14 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate> 
     message: GossipMessage<Summary, Update>,
     rule: number,
   ): void {
-    this.#hash.add(TAG.rejected, robot, peer);
+    this.#hash?.add(TAG.rejected, robot, peer);
     if (this.#recorder) {
       this.#record({ kind: "rejected", rule, ...this.#messageFields(robot, peer, message) });
     }
   }
 
   overflowed(robot: number, peer: number, id: MessageId): void {
-    this.#hash.add(TAG.rejected, robot, peer);
+    this.#hash?.add(TAG.rejected, robot, peer);
     if (this.#recorder) this.#record({ kind: "overflowed", robot, peer, messageId: id });
   }
 
@@ -190,19 +193,19 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate> 
     rule: number,
     count: number,
   ): void {
-    this.#hash.add(TAG.altered ^ (count << 8), robot ^ (rule << 24), peer);
+    this.#hash?.add(TAG.altered ^ (count << 8), robot ^ (rule << 24), peer);
     if (this.#recorder) {
       this.#record({ kind: "altered", rule, count, ...this.#messageFields(robot, peer, message) });
     }
   }
 
   queued(robot: number, backlog: number): void {
-    this.#hash.add(TAG.queued, robot, backlog);
+    this.#hash?.add(TAG.queued, robot, backlog);
     this.#checkerSet?.queued(robot, backlog, this.#nowMs);
   }
 
   receiving(robot: number, peer: number, message: GossipMessage<Summary, Update>): void {
-    this.#hash.add(TAG.received ^ (message.seq << 5), robot, this.#nowUs);
+    this.#hash?.add(TAG.received ^ (message.seq << 5), robot, this.#nowUs);
     this.#checkerSet?.receiving(this.#views[robot]!, message, this.#nowMs);
     if (this.#recorder)
       this.#record({ kind: "received", ...this.#messageFields(robot, peer, message) });
@@ -218,7 +221,7 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate> 
   }
 
   refused(robot: number, peer: number, id: MessageId, reason: string): void {
-    this.#hash.add(TAG.refused, robot, this.#nowUs);
+    this.#hash?.add(TAG.refused, robot, this.#nowUs);
     this.#checkerSet?.refused(this.#views[robot]!, this.#nowMs);
     if (this.#recorder) this.#record({ kind: "refused", robot, peer, messageId: id, reason });
   }
@@ -228,47 +231,47 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate> 
   }
 
   done(robot: number): void {
-    this.#hash.add(TAG.done, robot, this.#nowUs);
+    this.#hash?.add(TAG.done, robot, this.#nowUs);
     this.#checkerSet?.done(this.#views[robot]!, this.#nowMs);
     if (this.#recorder) this.#record({ kind: "done", robot });
   }
 
   claimed(robot: number, result: ClaimResult): void {
-    this.#hash.add(TAG.claimed ^ (result.charCodeAt(0) << 8), robot, this.#nowUs);
+    this.#hash?.add(TAG.claimed ^ (result.charCodeAt(0) << 8), robot, this.#nowUs);
     this.#checkerSet?.claimed(this.#views[robot]!, result, this.#nowMs);
     if (this.#recorder) this.#record({ kind: "claimed", robot, result });
   }
 
   wrote(robot: number, bytes: Uint8Array): void {
-    this.#hash.add(TAG.wrote ^ (bytes.length << 8), robot, this.#nowUs);
+    this.#hash?.add(TAG.wrote ^ (bytes.length << 8), robot, this.#nowUs);
     this.#checkerSet?.wrote(this.#views[robot]!, bytes, this.#nowMs);
     if (this.#recorder) this.#record({ kind: "wrote", robot, bytes: bytes.length });
   }
 
   forgot(robot: number): void {
-    this.#hash.add(TAG.forgot, robot, this.#nowUs);
+    this.#hash?.add(TAG.forgot, robot, this.#nowUs);
     this.#checkerSet?.forgot(robot, this.#nowMs);
     if (this.#recorder) this.#record({ kind: "forgot-share", robot });
   }
 
   storeForgot(): void {
-    this.#hash.add(TAG.storeForgot, 0, this.#nowUs);
+    this.#hash?.add(TAG.storeForgot, 0, this.#nowUs);
     this.#checkerSet?.storeForgot(this.#nowMs);
     if (this.#recorder) this.#record({ kind: "store-forgot" });
   }
 
   paused(robot: number, rule: number): void {
-    this.#hash.add(TAG.paused, robot, this.#nowUs);
+    this.#hash?.add(TAG.paused, robot, this.#nowUs);
     if (this.#recorder) this.#record({ kind: "paused", robot, rule });
   }
 
   resumed(robot: number): void {
-    this.#hash.add(TAG.resumed, robot, this.#nowUs);
+    this.#hash?.add(TAG.resumed, robot, this.#nowUs);
     if (this.#recorder) this.#record({ kind: "resumed", robot });
   }
 
   healed(): void {
-    this.#hash.add(TAG.healed, 0, this.#nowUs);
+    this.#hash?.add(TAG.healed, 0, this.#nowUs);
     this.#checkerSet?.healed(this.#nowMs);
     if (this.#recorder) this.#record({ kind: "healed" });
   }
@@ -292,9 +295,9 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate> 
 
   /** Unlike that of anti-entropy, a protocol's content does not follow from the other steps. */
   #hashContent({ name = "", data = "", summary, update = [] }: SecretMessage): void {
-    this.#hash.add(TAG.content, hash32(name), hash32(data));
-    for (const { index } of update) this.#hash.add(TAG.content, index, 0);
-    for (const index of summary?.toArray() ?? []) this.#hash.add(TAG.content, index, 1);
+    this.#hash?.add(TAG.content, hash32(name), hash32(data));
+    for (const { index } of update) this.#hash?.add(TAG.content, index, 0);
+    for (const index of summary?.toArray() ?? []) this.#hash?.add(TAG.content, index, 1);
   }
 
   #knows(robot: number): KnownWords {

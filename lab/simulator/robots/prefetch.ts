@@ -7,33 +7,65 @@
 import { EVENT } from "./events.ts";
 import type { InFlight } from "./in_flight.ts";
 import type { Population } from "./population.ts";
-import type { EventBatch } from "./timing_wheel.ts";
+import type { SimulatedProcesses } from "./processes.ts";
+import type { ProtocolActivity } from "./protocol_activity.ts";
+import { BATCH_MAX, type EventBatch } from "./timing_wheel.ts";
 
-/**
- * Warms the CPU cache with the state of the nodes that are about to handle a batch of events.
- *
- * @returns A dummy value that the caller must store, so that the compiler cannot optimize the reads
- *   away.
- */
-export function prefetch(
-  { size, kinds, subjects }: EventBatch,
-  inFlight: Pick<InFlight<unknown, unknown>, "to">,
-  population: Pick<Population<unknown, unknown>, "prefetchEngine" | "prefetchReplica">,
-): number {
-  let sum = 0;
-  for (let i = 0; i < size; i++) {
-    const kind = kinds[i]!;
-    if (kind > EVENT.arrive) continue;
-    sum += population.prefetchEngine(
-      kind === EVENT.arrive ? inFlight.to(subjects[i]!) : subjects[i]!,
-    );
+export class Prefetcher<Summary, Update> {
+  /** A sum of the values that were read. Storing it keeps the compiler from removing the reads. */
+  sink = 0;
+  readonly #population: Population<Summary, Update>;
+  readonly #inFlight: InFlight<Summary, Update>;
+  readonly #processes: SimulatedProcesses;
+  readonly #activity: ProtocolActivity | undefined;
+  readonly #robots = new Int32Array(BATCH_MAX);
+  readonly #slots = new Int32Array(BATCH_MAX);
+
+  constructor(
+    population: Population<Summary, Update>,
+    inFlight: InFlight<Summary, Update>,
+    processes: SimulatedProcesses,
+    activity: ProtocolActivity | undefined,
+  ) {
+    this.#population = population;
+    this.#inFlight = inFlight;
+    this.#processes = processes;
+    this.#activity = activity;
   }
-  for (let i = 0; i < size; i++) {
-    const kind = kinds[i]!;
-    if (kind > EVENT.arrive) continue;
-    sum += population.prefetchReplica(
-      kind === EVENT.arrive ? inFlight.to(subjects[i]!) : subjects[i]!,
-    );
+
+  /** Loads the messages of a batch, and the nodes that will handle it, into the CPU cache. */
+  prefetch({ size, kinds, subjects }: EventBatch): void {
+    const population = this.#population;
+    const { roster, keys } = population;
+    const inFlight = this.#inFlight;
+    const robots = this.#robots;
+    const slots = this.#slots;
+    let count = 0;
+    let messages = 0;
+    for (let i = 0; i < size; i++) {
+      if (kinds[i] === EVENT.arrive) slots[messages++] = subjects[i]!;
+      else if (kinds[i] === EVENT.tick) robots[count++] = subjects[i]!;
+    }
+    // The shorter a loop's body is, the more of its reads overlap.
+    let sum = 0;
+    for (let i = 0; i < messages; i++) robots[count++] = inFlight.to(slots[i]!);
+    for (let i = 0; i < count; i++) sum ^= roster.at(robots[i]!).length;
+    for (let i = 0; i < count; i++) {
+      const robot = robots[i]!;
+      sum ^=
+        keys[robot]! ^
+        Number(this.#processes.isActive(robot)) ^
+        (this.#activity?.prefetch(robot) ?? 0);
+    }
+    for (let i = 0; i < messages; i++) {
+      const sender = inFlight.from(slots[i]!);
+      sum ^= Number(roster.at(sender) === undefined) ^ keys[sender]!;
+    }
+    for (let i = 0; i < messages; i++) {
+      // Testing the type of an object reads its first bytes.
+      sum ^= Number(typeof inFlight.summary(slots[i]!) === "object");
+      sum ^= Number(typeof inFlight.update(slots[i]!) === "object");
+    }
+    this.sink = sum ^ population.prefetch(robots, count);
   }
-  return sum;
 }

@@ -93,6 +93,11 @@ export class ProtocolActivity {
     return this.areAllIdle && this.#inFlight.size === 0;
   }
 
+  /** Loads a robot's flags into the CPU cache, and returns a dummy value. */
+  prefetch(robot: number): number {
+    return this.#idle[robot]! ^ this.#hasSent[robot]!;
+  }
+
   /** Records that a robot is about to handle an input. */
   enter(input: "tick" | "message"): void {
     this.#isTicking = input === "tick";

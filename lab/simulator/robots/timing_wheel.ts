@@ -7,23 +7,25 @@
  */
 import { InvalidValueError } from "../../../lib/errors.ts";
 
+const SLOT_BITS = 16;
+
 /**
  * Number of slots in each of the wheel's two levels. The fine-grained (near) level has one slot per
  * microsecond, and so covers a 65.5 ms window.
  */
-const SLOT_COUNT = 1 << 16;
+const SLOT_COUNT = 1 << SLOT_BITS;
 const SLOT_MASK = SLOT_COUNT - 1;
 
 /** Latest time that can be scheduled, in microseconds (about 71 minutes). */
 export const WHEEL_US_MAX = SLOT_COUNT * SLOT_COUNT - 1;
 
-/** Initial capacity in events. Doubles whenever the wheel is full. */
-const INITIAL_CAPACITY = 1024;
+/** Initial capacity of a buffer, in events. It is small because many windows have only one event. */
+const INITIAL_CAPACITY = 4;
 
 /** Each event is stored as four adjacent integers, for cache locality. */
 const FIELDS_PER_EVENT = 4;
 const NEXT = 0;
-const AT_US = 1;
+const SLOT = 1;
 const SUBJECT = 2;
 /** Offset of the field that packs the event's `detail` (high bits) and `kind` (low bits). */
 const DETAIL = 3;
@@ -32,6 +34,51 @@ const KIND_BITS = 5;
 const KIND_MASK = (1 << KIND_BITS) - 1;
 
 const NONE = -1;
+
+/** Ticks and messages fill only a few windows at a time, and further buffers would waste memory. */
+const SPARE_BUFFERS_MAX = 16;
+
+/** The events of one time window. Keeping them adjacent in memory avoids most cache misses. */
+class EventBuffer {
+  fields = new Int32Array(INITIAL_CAPACITY * FIELDS_PER_EVENT);
+  /** The offset after the last event. */
+  end = 0;
+  #free = NONE;
+
+  /** Stores an event and returns its offset in `fields`. */
+  add(slot: number, subject: number, detail: number): number {
+    let event = this.#free;
+    if (event >= 0) {
+      this.#free = this.fields[event + NEXT]!;
+    } else {
+      event = this.end;
+      if (event === this.fields.length) this.#grow();
+      this.end += FIELDS_PER_EVENT;
+    }
+    const { fields } = this;
+    fields[event + SLOT] = slot;
+    fields[event + SUBJECT] = subject;
+    fields[event + DETAIL] = detail;
+    return event;
+  }
+
+  /** Lets the next event reuse the memory of this one, which is still in the CPU cache. */
+  release(event: number): void {
+    this.fields[event + NEXT] = this.#free;
+    this.#free = event;
+  }
+
+  clear(): void {
+    this.end = 0;
+    this.#free = NONE;
+  }
+
+  #grow(): void {
+    const larger = new Int32Array(this.fields.length * 2);
+    larger.set(this.fields);
+    this.fields = larger;
+  }
+}
 
 /** One linked list of events per slot, with a bitmap of non-empty slots. */
 class Level {
@@ -62,14 +109,6 @@ class Level {
     return event;
   }
 
-  /** Empties a slot and returns the head of its list. */
-  take(slot: number): number {
-    const first = this.heads[slot]!;
-    this.heads[slot] = NONE;
-    this.#free(slot);
-    return first;
-  }
-
   /** Returns the first non-empty slot at or after `from`, or -1. */
   firstUsed(from: number): number {
     if (from >= SLOT_COUNT) return NONE;
@@ -89,7 +128,10 @@ class Level {
   }
 
   clear(): void {
-    for (let slot = this.firstUsed(0); slot >= 0; slot = this.firstUsed(slot + 1)) this.take(slot);
+    for (let slot = this.firstUsed(0); slot >= 0; slot = this.firstUsed(slot + 1)) {
+      this.heads[slot] = NONE;
+      this.#free(slot);
+    }
   }
 
   #free(slot: number): void {
@@ -99,12 +141,12 @@ class Level {
   }
 }
 
-const BATCH_MAX = 32;
+export const BATCH_MAX = 32;
 
 /** A reusable buffer of dequeued events, in time order. */
 export class EventBatch {
   size = 0;
-  readonly atUs = new Float64Array(BATCH_MAX);
+  readonly atUs = new Uint32Array(BATCH_MAX);
   readonly kinds = new Uint8Array(BATCH_MAX);
   readonly subjects = new Int32Array(BATCH_MAX);
   readonly details = new Int32Array(BATCH_MAX);
@@ -117,13 +159,13 @@ export class EventBatch {
 export class TimingWheel {
   /** Events in the current 65.5 ms time window, with one slot per microsecond. */
   readonly #near = new Level();
-  /** Events in future time windows. Each slot covers one window. */
-  readonly #far = new Level();
+  #current = new EventBuffer();
+  /** Events in future time windows, by the number of the window. */
+  readonly #far = new Map<number, EventBuffer>();
+  /** Empty buffers, which are kept for reuse. */
+  readonly #spare: EventBuffer[] = [];
   #nowUs = 0;
   #pending = 0;
-  #free = NONE;
-  #used = 0;
-  #events = new Int32Array(INITIAL_CAPACITY * FIELDS_PER_EVENT);
 
   /** Current time in microseconds. */
   get nowUs(): number {
@@ -146,15 +188,12 @@ export class TimingWheel {
         `event time must be between ${this.#nowUs} and ${WHEEL_US_MAX} us, got ${atUs}`,
       );
     }
-    const event = this.#allocate();
-    const events = this.#events;
-    events[event + AT_US] = atUs;
-    events[event + SUBJECT] = subject;
-    events[event + DETAIL] = (detail << KIND_BITS) | kind;
-    this.#pending += 1;
     const window = windowOf(atUs);
-    if (window === windowOf(this.#nowUs)) this.#near.append(slotOf(atUs), event, events);
-    else this.#far.append(window, event, events);
+    const isNear = window === windowOf(this.#nowUs);
+    const buffer = isNear ? this.#current : this.#bufferOf(window);
+    const event = buffer.add(slotOf(atUs), subject, (detail << KIND_BITS) | kind);
+    if (isNear) this.#near.append(slotOf(atUs), event, buffer.fields);
+    this.#pending += 1;
   }
 
   /**
@@ -185,11 +224,11 @@ export class TimingWheel {
   /** Removes all events and resets the time to 0, retaining the allocated memory. */
   clear(): void {
     this.#near.clear();
+    this.#current.clear();
+    for (const buffer of this.#far.values()) this.#recycle(buffer);
     this.#far.clear();
     this.#nowUs = 0;
     this.#pending = 0;
-    this.#free = NONE;
-    this.#used = 0;
   }
 
   /**
@@ -197,19 +236,19 @@ export class TimingWheel {
    * afterward are appended behind the moved events, so insertion order is preserved.
    */
   #openNextWindow(): void {
-    const window = this.#far.firstUsed(windowOf(this.#nowUs) + 1);
+    let window = windowOf(this.#nowUs) + 1;
+    while (!this.#far.has(window)) window += 1;
     this.#nowUs = window * SLOT_COUNT;
-    let event = this.#far.take(window);
-    const events = this.#events;
-    while (event >= 0) {
-      const after = events[event + NEXT]!;
-      this.#near.append(slotOf(events[event + AT_US]!), event, events);
-      event = after;
-    }
+    this.#recycle(this.#current);
+    this.#current = this.#far.get(window)!;
+    this.#far.delete(window);
+    const { fields, end } = this.#current;
+    for (let event = 0; event < end; event += FIELDS_PER_EVENT)
+      this.#near.append(fields[event + SLOT]!, event, fields);
   }
 
   #shift(slot: number, batch: EventBatch): void {
-    const events = this.#events;
+    const events = this.#current.fields;
     const event = this.#near.shift(slot, events);
     const detail = events[event + DETAIL]!;
     const index = batch.size;
@@ -219,31 +258,24 @@ export class TimingWheel {
     batch.details[index] = detail >>> KIND_BITS;
     batch.size = index + 1;
     this.#pending -= 1;
-    events[event + NEXT] = this.#free;
-    this.#free = event;
+    this.#current.release(event);
   }
 
-  /** Allocates an event and returns its offset in `#events`. */
-  #allocate(): number {
-    const event = this.#free;
-    if (event >= 0) {
-      this.#free = this.#events[event + NEXT]!;
-      return event;
-    }
-    if (this.#used === this.#events.length) this.#grow();
-    this.#used += FIELDS_PER_EVENT;
-    return this.#used - FIELDS_PER_EVENT;
+  #bufferOf(window: number): EventBuffer {
+    let buffer = this.#far.get(window);
+    if (buffer === undefined)
+      this.#far.set(window, (buffer = this.#spare.pop() ?? new EventBuffer()));
+    return buffer;
   }
 
-  #grow(): void {
-    const larger = new Int32Array(this.#events.length * 2);
-    larger.set(this.#events);
-    this.#events = larger;
+  #recycle(buffer: EventBuffer): void {
+    buffer.clear();
+    if (this.#spare.length < SPARE_BUFFERS_MAX) this.#spare.push(buffer);
   }
 }
 
 function windowOf(atUs: number): number {
-  return Math.floor(atUs / SLOT_COUNT);
+  return atUs >>> SLOT_BITS;
 }
 
 function slotOf(atUs: number): number {

@@ -5,7 +5,7 @@
  * @module
  */
 import type { RobotView } from "../../invariants/checker.ts";
-import { type RobotId, robotId } from "../../../../lib/ids.ts";
+import { type RobotId, robotName } from "../../../../lib/ids.ts";
 import { hash32, seededRandom } from "../../../../lib/random.ts";
 import { buildGraph, type Graph } from "../../../../lib/topology.ts";
 import { AntiEntropy } from "../../../../robots/protocols/anti_entropy.ts";
@@ -52,9 +52,9 @@ export class SecretPopulation implements Population<SecretSummary, SecretUpdate>
    */
   constructor(scenario: RobotScenario, sharedState = false, module?: ProtocolModule) {
     const { robots, words, copies, seed, transfer } = scenario;
-    this.ids = Array.from({ length: robots }, (_, i) => robotId(`r${i + 1}`));
-    this.keys = Int32Array.from(this.ids, (id) => hash32(id));
+    this.ids = Array.from({ length: robots }, (_, i) => robotName(i));
     this.roster = new Roster(this.ids);
+    this.keys = new Int32Array(robots).map((_, i) => hash32(this.ids[i]!));
     this.words = generateWords(words, transfer?.chunkBytes ?? scenario.wordBytes);
     this.windows = transfer === undefined ? [] : this.ids.map(() => new LinkWindows(1));
     this.generations = new Int32Array(robots);
@@ -88,12 +88,8 @@ export class SecretPopulation implements Population<SecretSummary, SecretUpdate>
     return this.#states.replica(index);
   }
 
-  prefetchEngine(index: number): number {
-    return this.#states.prefetchEngine(index);
-  }
-
-  prefetchReplica(index: number): number {
-    return this.#states.prefetchReplica(index);
+  prefetch(indexes: Int32Array, count: number): number {
+    return this.#states.prefetch(indexes, count);
   }
 
   share(index: number): SecretUpdate {

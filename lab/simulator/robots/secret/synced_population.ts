@@ -11,6 +11,7 @@ import type { Origin, RobotId } from "../../../../lib/ids.ts";
 import type { GossipMessage } from "../../../../robots/engine/message.ts";
 import type { MergeOutcome, Progress } from "../../../../robots/engine/replica.ts";
 import { Robot } from "../../../../robots/engine/robot.ts";
+import type { Roster } from "../../../../robots/engine/roster.ts";
 import { AntiEntropy } from "../../../../robots/protocols/anti_entropy.ts";
 import { StateReplica } from "../../../../crdt/gossip/state_replica.ts";
 import { ENTRIES } from "../../../../crdt/reconcile/entry_transfer.ts";
@@ -79,6 +80,10 @@ export class SyncedPopulation implements Population<undefined, Uint8Array> {
     return this.secret.ids;
   }
 
+  get roster(): Roster {
+    return this.secret.roster;
+  }
+
   get keys(): Int32Array {
     return this.secret.keys;
   }
@@ -91,12 +96,8 @@ export class SyncedPopulation implements Population<undefined, Uint8Array> {
     return this.#robots[index];
   }
 
-  prefetchEngine(index: number): number {
-    return this.secret.prefetchEngine(index);
-  }
-
-  prefetchReplica(index: number): number {
-    return this.secret.prefetchReplica(index);
+  prefetch(indexes: Int32Array, count: number): number {
+    return this.secret.prefetch(indexes, count);
   }
 
   uptimeMs(index: number, nowUs: number): number {
