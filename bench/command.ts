@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import type { RunResult } from "../coordinator/results/run_result.ts";
 
-const CLI = join(import.meta.dirname, "../bin/hearsay.mjs");
+export const CLI = join(import.meta.dirname, "../bin/hearsay.mjs");
 
 /** Runs a command with `--json` and parses its output. @throws Error if the command fails. */
 export async function hearsayJson<Result>(args: readonly string[]): Promise<Result> {

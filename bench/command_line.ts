@@ -10,6 +10,7 @@ import { checkRegisters, checkTransactions } from "./checkers.ts";
 import { checkPublicHistories, checkRecordedHistories } from "./checkers_public.ts";
 import { expiryTraffic, failureDetection } from "./mesh/simulated.ts";
 import { agreementOfGroups, agreementOfProcesses } from "./agreement.ts";
+import { experimentCpu, experimentMillion } from "./experiment.ts";
 import { fileTransfer } from "./file_transfer.ts";
 import { hop } from "./hop.ts";
 import { importTime } from "./mesh/import_time.ts";
@@ -57,6 +58,8 @@ export const BENCHMARKS: readonly Benchmark[] = [
   scores,
   reconcile,
   simulator,
+  experimentCpu,
+  experimentMillion,
   simulatedHttp,
   workbench,
   checkRegisters,

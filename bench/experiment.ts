@@ -1,0 +1,118 @@
+/**
+ * Measures the whole `hearsay experiment` command for one large run, including its startup and its
+ * output files.
+ *
+ * The floor is a process that only calls `simulate()` without checkers. The protocol file sends the
+ * same messages as the built-in push-pull exchange, so the difference is the cost of its interface.
+ *
+ * @module
+ */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { formatGigabytes } from "../lib/format.ts";
+import { median } from "../tools/statistics.ts";
+import { atMost, type Benchmark } from "./benchmark.ts";
+import { CLI } from "./command.ts";
+import { Peer, track } from "./peer.ts";
+import { exitedChildrenCpuMs, peakRssBytes } from "./proc.ts";
+import { figure } from "./report.ts";
+import { interleave, ratio } from "./rounds.ts";
+import type { SimulatorRequest } from "./simulator_peer.ts";
+
+const PROTOCOL_FILE = join(import.meta.dirname, "experiment_protocol.ts");
+
+/** The kernel keeps the peak, so polling can miss only what a process allocates as it exits. */
+const MEMORY_POLL_MS = 100;
+
+export const experimentCpu: Benchmark = {
+  name: "experiment:cpu",
+  description: "the command vs. simulate(), and a protocol file",
+  headlineRowCount: 2,
+  async run({ quick, progress }) {
+    const robots = quick ? 2000 : 100_000;
+    const options = [`--robots=${robots}`, "--words=64", "--copies=1", "--loss=0.1"];
+    progress(`${figure(robots)} robots`);
+    // The first command fills the compile cache.
+    await runExperiment(["--robots=10"]);
+    const { bare, builtIn, file } = await interleave(
+      quick ? 1 : 3,
+      {
+        bare: () => cpuSecondsOf(() => runSimulation(robots)),
+        builtIn: () => cpuSecondsOf(() => runExperiment(options)),
+        file: () => cpuSecondsOf(() => runExperiment([...options, `--protocol=${PROTOCOL_FILE}`])),
+      },
+      { skipWarmUp: true },
+    );
+    const rows = [
+      {
+        label: `CPU of the command, ${figure(robots)} robots`,
+        ours: `${figure(median(builtIn))} s`,
+        baseline: `${figure(median(bare))} s bare simulate()`,
+        ...ratio(builtIn, bare),
+        target: atMost(1.1),
+      },
+      {
+        label: `CPU with a protocol file, ${figure(robots)} robots`,
+        ours: `${figure(median(file))} s`,
+        baseline: `${figure(median(builtIn))} s built in`,
+        ...ratio(file, builtIn),
+        target: atMost(2),
+      },
+    ];
+    return { rows };
+  },
+};
+
+export const experimentMillion: Benchmark = {
+  name: "experiment:million",
+  description: "peak memory of a million simulated robots",
+  async run({ quick, progress }) {
+    const robots = quick ? 10_000 : 1_000_000;
+    progress(`${figure(robots)} robots`);
+    const bytes = await runExperiment([`--robots=${robots}`, "--topology=random-regular"]);
+    const row = {
+      label: `peak bytes per robot, ${figure(robots)} robots, random regular graph`,
+      ours: `${formatGigabytes(bytes)} in total`,
+      value: bytes / robots,
+      unit: "count" as const,
+      target: atMost(4000),
+    };
+    return { rows: [row] };
+  },
+};
+
+async function cpuSecondsOf(runProcess: () => Promise<unknown>): Promise<number> {
+  const beforeMs = exitedChildrenCpuMs();
+  await runProcess();
+  return (exitedChildrenCpuMs() - beforeMs) / 1000;
+}
+
+async function runSimulation(robots: number): Promise<void> {
+  const peer = new Peer("simulator_peer.ts", {});
+  await peer.request({ model: "engine", robots, seed: 1 } satisfies SimulatorRequest);
+  await peer.end();
+}
+
+/** Runs an experiment with one seed, and returns its peak resident set size in bytes. */
+async function runExperiment(options: readonly string[]): Promise<number> {
+  const directory = await mkdtemp(join(tmpdir(), "hearsay-bench-"));
+  const args = [CLI, "experiment", "--seeds=1", `--out=${join(directory, "runs.csv")}`, ...options];
+  const child = track(spawn(process.execPath, args, { stdio: ["ignore", "ignore", "pipe"] }));
+  let peakBytes = NaN;
+  const timer = setInterval(
+    () => (peakBytes = peakRssBytes(child.pid!) || peakBytes),
+    MEMORY_POLL_MS,
+  );
+  try {
+    const [errors] = await Promise.all([text(child.stderr), once(child, "exit")]);
+    if (child.exitCode !== 0) throw new Error(`the experiment failed: ${errors}`);
+    return peakBytes;
+  } finally {
+    clearInterval(timer);
+    await rm(directory, { recursive: true, force: true });
+  }
+}
