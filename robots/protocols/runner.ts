@@ -19,7 +19,13 @@ import {
   type ProtocolChoice,
   type ProtocolModule,
 } from "./choice.ts";
-import type { Protocol, ProtocolHandlers, ProtocolPayload, ProtocolRobot } from "./mod.ts";
+import type {
+  Protocol,
+  ProtocolHandlers,
+  ProtocolMessage,
+  ProtocolPayload,
+  ProtocolRobot,
+} from "./mod.ts";
 
 /** Enough for counters and short lists, while a million queued messages still fit in memory. */
 const DATA_BYTES_MAX = 1024;
@@ -131,12 +137,8 @@ export class ProtocolBehavior implements Behavior<Bitset, SecretUpdate> {
   }
 
   tick(robot: Engine, _nowMs: number, effects: EngineEffects, random: Random): void {
-    const handlers = this.#prepare(robot, effects, random);
-    this.#call(() => {
-      handlers.onTick?.();
-      if (this.isIdle && this.#sends > 0)
-        throw new Error("onTick sent a message although isIdle had returned true");
-    });
+    this.#prepare(robot, effects, random);
+    this.#call("tick");
   }
 
   receive(
@@ -149,7 +151,7 @@ export class ProtocolBehavior implements Behavior<Bitset, SecretUpdate> {
     const { name, update, summary, data } = message;
     // The protocol could not reply to a stranger, and must see every word that the robot learns.
     if (sender < 0 || name === undefined) return;
-    const handlers = this.#prepare(robot, effects, undefined);
+    this.#prepare(robot, effects, undefined);
     const words = update?.map(({ index }) => index) ?? [];
     // Most updates have only new words, and copying an array is faster than filtering it.
     const learned = words.some(this.has) ? words.filter((word) => !this.has(word)) : words.slice();
@@ -162,7 +164,7 @@ export class ProtocolBehavior implements Behavior<Bitset, SecretUpdate> {
       indexes: summary?.toArray() ?? [],
       data: data === undefined ? undefined : (JSON.parse(data) as unknown),
     };
-    this.#call(() => handlers.onMessage?.(incoming));
+    this.#call(incoming);
   }
 
   readonly has = (word: number): boolean =>
@@ -229,12 +231,11 @@ export class ProtocolBehavior implements Behavior<Bitset, SecretUpdate> {
   }
 
   /** Records the current input, and starts the protocol if this is the first one. */
-  #prepare(robot: Engine, effects: EngineEffects, random: Random | undefined): ProtocolHandlers {
+  #prepare(robot: Engine, effects: EngineEffects, random: Random | undefined): void {
     this.#robot = robot;
     this.#effects = effects;
     this.#random = random;
-    if (this.state.handlers === undefined) this.#call(() => this.#start());
-    return this.state.handlers!;
+    if (this.state.handlers === undefined) this.#call("start");
   }
 
   #start(): void {
@@ -246,11 +247,19 @@ export class ProtocolBehavior implements Behavior<Bitset, SecretUpdate> {
     this.state.handlers = handlers;
   }
 
+  #tick(): void {
+    this.state.handlers!.onTick?.();
+    if (this.isIdle && this.#sends > 0)
+      throw new Error("onTick sent a message although isIdle had returned true");
+  }
+
   /** Runs code of the protocol, and then asks the protocol whether it is idle. */
-  #call(action: () => void): void {
+  #call(input: "start" | "tick" | ProtocolMessage): void {
     this.#sends = 0;
     try {
-      action();
+      if (typeof input === "object") this.state.handlers!.onMessage?.(input);
+      else if (input === "tick") this.#tick();
+      else this.#start();
       const sends = this.#sends;
       this.state.isIdle = isIdle(this.state.handlers!);
       this.#known = undefined;

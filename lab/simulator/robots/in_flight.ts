@@ -25,6 +25,13 @@ const FLAGS = 5;
 const NEXT = 6;
 const MEMORY_BYTES = 7;
 
+/** The same applies to its objects and strings. */
+const REFERENCES_PER_SLOT = 4;
+const SUMMARY = 0;
+const UPDATE = 1;
+const NAME = 2;
+const DATA = 3;
+
 const WANTS = 1;
 const OFFERS = 2;
 const NAMED = 4;
@@ -38,10 +45,7 @@ export class InFlight<Summary, Update> {
   #size = 0;
   #namedBytes = 0;
   #fields = new Int32Array(INITIAL_CAPACITY * FIELDS_PER_SLOT);
-  readonly #summaries: (Summary | undefined)[] = [];
-  readonly #updates: (Update | undefined)[] = [];
-  readonly #names: (string | undefined)[] = [];
-  readonly #data: (string | undefined)[] = [];
+  readonly #references: unknown[] = [];
   readonly #bytes: (Uint8Array | undefined)[] = [];
 
   /** Number of messages that are in flight or queued. */
@@ -80,8 +84,12 @@ export class InFlight<Summary, Update> {
     fields[at + GENERATION] = message.generation;
     fields[at + SEQ] = message.seq;
     fields[at + LAMPORT] = message.lamport;
-    this.#summaries[slot] = message.summary;
-    this.#updates[slot] = message.update;
+    const references = this.#references;
+    const first = slot * REFERENCES_PER_SLOT;
+    references[first + SUMMARY] = message.summary;
+    references[first + UPDATE] = message.update;
+    references[first + NAME] = message.name;
+    references[first + DATA] = message.data;
     let flags = (message.wantsUpdate ? WANTS : 0) | (message.offersUpdate ? OFFERS : 0);
     if (bytes !== undefined) {
       flags |= ENCODED;
@@ -89,8 +97,6 @@ export class InFlight<Summary, Update> {
     }
     if (message.name !== undefined) {
       flags |= NAMED;
-      this.#names[slot] = message.name;
-      this.#data[slot] = message.data;
       this.#namedBytes += fields[at + MEMORY_BYTES] = memoryOf(message);
     }
     fields[at + FLAGS] = flags;
@@ -106,11 +112,11 @@ export class InFlight<Summary, Update> {
   }
 
   summary(slot: number): Summary | undefined {
-    return this.#summaries[slot];
+    return this.#references[slot * REFERENCES_PER_SLOT + SUMMARY] as Summary | undefined;
   }
 
   update(slot: number): Update | undefined {
-    return this.#updates[slot];
+    return this.#references[slot * REFERENCES_PER_SLOT + UPDATE] as Update | undefined;
   }
 
   /** Returns the ID of the message in a slot. */
@@ -135,10 +141,10 @@ export class InFlight<Summary, Update> {
     into.lamport = this.#field(slot, LAMPORT) >>> 0;
     into.wantsUpdate = (flags & WANTS) !== 0;
     into.offersUpdate = (flags & OFFERS) !== 0;
-    into.summary = this.#summaries[slot];
-    into.update = this.#updates[slot];
-    into.name = flags & NAMED ? this.#names[slot] : undefined;
-    into.data = flags & NAMED ? this.#data[slot] : undefined;
+    into.summary = this.summary(slot);
+    into.update = this.update(slot);
+    into.name = this.#references[slot * REFERENCES_PER_SLOT + NAME] as string | undefined;
+    into.data = this.#references[slot * REFERENCES_PER_SLOT + DATA] as string | undefined;
   }
 
   drop(slot: number): void {
@@ -146,8 +152,8 @@ export class InFlight<Summary, Update> {
     const flags = this.#field(slot, FLAGS);
     if (flags & NAMED) this.#namedBytes -= this.#field(slot, MEMORY_BYTES);
     if (flags & ENCODED) this.#bytes[slot] = undefined;
-    this.#summaries[slot] = undefined;
-    this.#updates[slot] = undefined;
+    this.#references[slot * REFERENCES_PER_SLOT + SUMMARY] = undefined;
+    this.#references[slot * REFERENCES_PER_SLOT + UPDATE] = undefined;
     this.link(slot, this.#free);
     this.#free = slot;
   }
