@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { getCompileCacheDir } from "node:module";
 import { Worker } from "node:worker_threads";
 import { UserError } from "../../../lib/platform/user_error.ts";
 import type { ProtocolSource } from "../../../robots/protocols/compile.ts";
@@ -58,8 +59,12 @@ export class SimThread {
       protocolSource,
       signals: this.#signals.buffer,
     };
+    // A worker does not inherit the compile cache, which saves up to a second. Other simulators run
+    // a user's program, whose environment must stay as it is.
+    const cache = simulator === undefined ? getCompileCacheDir() : undefined;
     this.#worker = new Worker(new URL("./worker.ts", import.meta.url), {
       workerData: settings,
+      ...(cache !== undefined && { env: { NODE_COMPILE_CACHE: cache, ...process.env } }),
       stderr: isMuted,
       resourceLimits: {
         maxOldGenerationSizeMb: Math.max(HEAP_MB_MIN, heapMb),
