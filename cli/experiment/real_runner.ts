@@ -38,8 +38,8 @@ export interface RealFlags {
 }
 
 /**
- * How often a run is checked for its target coverage. Processes report about once per second at the
- * least, so a reading that two checks in a row have found is complete.
+ * How often a run is checked for its target coverage. Every process reports at least once per
+ * second, so a reading that two checks in a row have found is complete.
  */
 const TARGET_POLL_MS = 2000;
 

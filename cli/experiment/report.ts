@@ -20,6 +20,7 @@ import { type Cell, table } from "../../ui/terminal/table.ts";
 import { glyphsOf, type Output } from "../../ui/terminal/terminal.ts";
 import { stripEscapes } from "../../ui/terminal/text.ts";
 import { columnsOf, wrapText } from "../../ui/terminal/wrap.ts";
+import { hideSecret } from "./plan.ts";
 import type { ExperimentRow, RowJournal, RunBatch } from "./rows.ts";
 
 const CONFIDENCE = 0.95;
@@ -170,10 +171,12 @@ function meanCoverage(rows: readonly ExperimentRow[]): CombinationSummary["cover
 }
 
 function describeSettings(batches: readonly RunBatch[]): string[] {
-  const all = batches.map(({ combination: { cells, simOptions } }): Record<string, unknown> => {
-    const { robots, protocol, topology, words, copies } = cells;
-    return { robots, protocol, topology, words, copies, ...simOptions };
-  });
+  const all = batches.map(
+    ({ combination: { cells, options, request } }): Record<string, unknown> => {
+      const { robots, protocol, topology, words, copies } = cells;
+      return { robots, protocol, topology, words, copies, ...hideSecret(options, request) };
+    },
+  );
   return Object.keys(all[0]!).flatMap((name) => {
     if (all[0]![name] === undefined) return [];
     const values = all.map((settings) => String(settings[name]));
