@@ -112,7 +112,8 @@ test("a run that cannot get to a winner ends at its coverage, and is marked as o
     `--robots 2000 --robots-per-process 2000 --words 2 --ticks timer --gossip-interval 2ms --faults ${plan} --coverage 0.9 --seeds 1`,
   );
   expect(rows).toMatchObject([{ status: "converged", overloaded: "TRUE", residue: "" }]);
-  expect(rows[0]!["note"]).toMatch(/^the machine .* could not keep up/);
+  expect(rows[0]!["note"]).toContain("could not keep up");
+  expect(rows[0]!["note"]).not.toContain("no winner");
 });
 
 test("real robots on a grid need about as many rounds as simulated ones", LONG, async () => {
