@@ -1,36 +1,41 @@
 /**
- * `npm run docs:experiments [-- NAME...]`: runs the commands of docs/results/theory.md, or those that
- * write `NAME.csv`, and updates the table and the charts in the section of each.
+ * `npm run docs:experiments`: runs the commands of docs/results/theory.md, and updates the table and
+ * the charts in the section of each.
  *
  * @module
  */
 import { execFileSync } from "node:child_process";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseHTML } from "linkedom";
 import { summaryTables } from "../../cli/experiment/report.ts";
 import { type ChartName, chartSvg } from "../../ui/experiment/charts.ts";
 import type { ExperimentSummary } from "../../ui/experiment/summary.ts";
 import { ROOT } from "../entries.ts";
+import { pageCommand, type PageDirectory } from "./page_command.ts";
 
-const RESULTS = join(ROOT, "docs/results");
-const PAGE = join(RESULTS, "theory.md");
+const ABOUT = "Run the experiments of docs/results/theory.md. Only its real runs vary.";
+
+/** The output file of the shortest experiment, which is the only one with `--quick`. */
+const QUICK_FILE = "shape.csv";
+
+const PAGE = join(ROOT, "docs/results/theory.md");
 const WORK_DIRECTORY = join(ROOT, ".cache/experiments");
 
 /** Matches the file of an image. Its name ends with the chart, unless that is the measurement. */
 const IMAGE = /(?<=\]\()theory-[a-z]+(?:-(coverage|cost))?\.svg/g;
 
-const names = process.argv.slice(2);
-const sections = readFileSync(PAGE, "utf8").split(/^(?=## )/m);
-const unknown = names.find((name) => !sections.some((text) => text.includes(`--out ${name}.csv`)));
-if (unknown !== undefined) throw new Error(`no command in ${PAGE} writes ${unknown}.csv`);
-mkdirSync(WORK_DIRECTORY, { recursive: true });
-writeFileSync(PAGE, sections.map(updateSection).join(""));
+await pageCommand("docs:experiments", ABOUT, (quick, directory) => {
+  mkdirSync(WORK_DIRECTORY, { recursive: true });
+  const sections = readFileSync(PAGE, "utf8")
+    .split(/^(?=## )/m)
+    .map((text) => (quick && !text.includes(QUICK_FILE) ? text : updateSection(text, directory)));
+  directory?.write("theory.md", sections.join(""));
+});
 
-function updateSection(section: string): string {
-  const [, command, name = ""] =
-    /^npx hearsay (experiment [^`]*--out (\w+)\.csv)/m.exec(section) ?? [];
-  if (command === undefined || (names.length > 0 && !names.includes(name))) return section;
+function updateSection(section: string, directory: PageDirectory | undefined): string {
+  const [, command] = /^npx hearsay (experiment [^`]*\.csv)/m.exec(section) ?? [];
+  if (command === undefined) return section;
   process.stderr.write(`hearsay ${command}\n`);
   const args = [join(ROOT, "bin/hearsay.mjs"), ...command.split(/[\s\\]+/), "--json"];
   const json = execFileSync(process.execPath, args, {
@@ -39,9 +44,11 @@ function updateSection(section: string): string {
   });
   const summary = JSON.parse(json.toString()) as ExperimentSummary;
   for (const [file, chart = "measurement"] of section.matchAll(IMAGE))
-    writeFileSync(
-      join(RESULTS, file),
+    directory?.write(
+      file,
       chartSvg(summary, chart as ChartName, parseHTML("<html></html>").document),
     );
-  return section.replace(/(?<=```text\n)[^`]*/, `${summaryTables(summary, {})[0]!.join("\n")}\n`);
+  const table = `${summaryTables(summary, {})[0]!.join("\n")}\n`;
+  process.stdout.write(table);
+  return section.replace(/(?<=```text\n)[^`]*/, table);
 }
