@@ -8,6 +8,9 @@
  * The anchor does not help if a server takes a later save for the first one, or destroys a session
  * that has not reached it yet. For those cases, a logout also leaves a short-lived *tombstone*.
  *
+ * A page with a CSRF token stores a session even for a health check or a crawler. A session is
+ * therefore marked as *unused* until its cookie comes back, and a full store evicts unused sessions.
+ *
  * @module
  */
 import { inspect } from "node:util";
@@ -27,8 +30,9 @@ export interface MeshSessionStoreOptions extends StoreGroupOptions {
    */
   readonly ttlMs?: number | undefined;
   /**
-   * Limit on the estimated memory of the sessions, in bytes, at least 1 MiB. At the limit, new sessions
-   * fail, and existing ones can grow by a further 25%. If servers differ, the smallest limit applies.
+   * Limit on the estimated memory of the sessions, in bytes, at least 1 MiB. At the limit, the store
+   * evicts the oldest sessions whose cookie never came back. If there are none, new sessions fail, and
+   * existing ones can grow by a further 25%. If servers differ, the smallest limit applies.
    *
    * @default an eighth of the heap limit
    */
@@ -82,6 +86,12 @@ const TOMBSTONE_SHARE = 1 / 4;
 const HEAP_SHARE = 1 / 8;
 
 /**
+ * The most that one save evicts. It exceeds the largest session, so a store that is far above its
+ * limit, as after a partition, shrinks with every save without blocking the event loop.
+ */
+const EVICTION_BYTES_MAX = 1024 * 1024;
+
+/**
  * Stores sessions of up to 100 KiB in a mesh. Reads are local. A request that changes or destroys a
  * session is answered once the other servers have the change, or after `timeoutMs`. A server that is
  * new or was paused catches up before it answers. A destroyed session cannot be saved again.
@@ -105,8 +115,12 @@ export class MeshSessionStore extends Store {
   readonly #sessions: MeshMap<string>;
   readonly #anchors: MeshMap<true>;
   readonly #tombstones: MeshMap<true>;
+  readonly #unused: MeshMap<true>;
+  /** The requests that have replaced a used session, and so come from a client that keeps cookies. */
+  readonly #returningRequests = new WeakSet<object>();
   readonly #limit: SizeLimit;
   readonly #ttlMs: number;
+  #hasWarned = false;
 
   /** @throws InvalidValueError if an option is unknown or malformed. */
   constructor(mesh: Mesh, options: MeshSessionStoreOptions = {}) {
@@ -129,6 +143,7 @@ export class MeshSessionStore extends Store {
     this.#sessions = mesh.map(name);
     this.#anchors = mesh.map(`${name}:anchors`);
     this.#tombstones = mesh.map(`${name}:destroyed`);
+    this.#unused = mesh.map(`${name}:unused`);
     this.#limit = SizeLimit.of(mesh, name, { sizeBytesMax, heapShare: HEAP_SHARE });
     this.#group = new StoreGroup(mesh, `express-session:${name}`, "session", {
       timeoutMs,
@@ -143,9 +158,20 @@ export class MeshSessionStore extends Store {
     for (const [key] of this.#tombstones.entries()) finishLogout({ key, kind: "set" });
   }
 
-  /** Returns a session, or `null` if it does not exist. */
+  /** Returns a session, or `null` if it does not exist. A session that was read is not evicted. */
   get(id: string, callback?: Callback<SessionData | null>): Promise<SessionData | null | void> {
-    return this.#run(callback, () => this.#load(id));
+    return this.#run(callback, () => {
+      if (this.#unused.has(id)) this.#unused.delete(id);
+      return this.#load(id);
+    });
+  }
+
+  /** Replaces the session of a request, as at a login. `req.session.regenerate()` calls this method. */
+  override regenerate(...args: Parameters<Store["regenerate"]>): void {
+    const [request] = args;
+    if (this.#anchors.has(request.sessionID) && !this.#unused.has(request.sessionID))
+      this.#returningRequests.add(request);
+    super.regenerate(...args);
   }
 
   /** Builds `req.session` from a loaded session. express-session calls this method. */
@@ -210,6 +236,7 @@ export class MeshSessionStore extends Store {
     const cleared = this.#group.write(() => {
       this.#anchors.clear();
       this.#sessions.clear();
+      this.#unused.clear();
     });
     return settle(callback, cleared);
   }
@@ -277,9 +304,13 @@ export class MeshSessionStore extends Store {
     const beforeBytes = this.#sessions.sizeBytes;
     this.#sessions.set(id, json, { ttlMs });
     if (this.#sessions.sizeBytes > beforeBytes)
-      this.#checkSize(hasAnchor ? this.#limit.bytesWithHeadroom : this.#limit.bytes);
+      this.#makeRoom(id, hasAnchor ? this.#limit.bytesWithHeadroom : this.#limit.bytes);
     if (hasAnchor) this.#renewAnchor(id, ttlMs);
-    else this.#anchors.set(id, true, anchorExpiry(ttlMs));
+    else {
+      const isReturning = session.req !== undefined && this.#returningRequests.has(session.req);
+      if (!isReturning) this.#unused.set(id, true, anchorExpiry(ttlMs));
+      this.#anchors.set(id, true, anchorExpiry(ttlMs));
+    }
     StoredSession.mark(session, id);
   }
 
@@ -295,8 +326,9 @@ export class MeshSessionStore extends Store {
   }
 
   #renewAnchor(id: string, sessionTtlMs: number): void {
-    if (needsRenewal(this.#anchors, id, sessionTtlMs))
-      this.#anchors.touch(id, anchorExpiry(sessionTtlMs));
+    if (!needsRenewal(this.#anchors, id, sessionTtlMs)) return;
+    this.#anchors.touch(id, anchorExpiry(sessionTtlMs));
+    this.#unused.touch(id, anchorExpiry(sessionTtlMs));
   }
 
   #destroy(id: string): void {
@@ -305,25 +337,41 @@ export class MeshSessionStore extends Store {
     this.#tombstones.trim({ sizeBytesMax: TOMBSTONE_SHARE * this.#limit.bytes });
   }
 
-  /** Expired sessions are held for up to a day after a server has crashed, so they must make room. */
-  #checkSize(sizeBytesMax: number): void {
-    const sessions = this.#sessions;
-    const anchors = this.#anchors;
-    sessions.trim({
-      sizeBytesMax: Math.max(0, sizeBytesMax - anchors.sizeBytes),
-      expiredOnly: true,
-    });
-    anchors.trim({
-      sizeBytesMax: Math.max(0, sizeBytesMax - sessions.sizeBytes),
-      expiredOnly: true,
-    });
-    if (sessions.sizeBytes + anchors.sizeBytes > sizeBytesMax)
-      throw new SessionStoreFullError(this.#limit.bytes);
+  get #sizeBytes(): number {
+    return this.#sessions.sizeBytes + this.#anchors.sizeBytes + this.#unused.sizeBytes;
+  }
+
+  /** Makes room for the session `id`, which has just been written, or throws if there is none. */
+  #makeRoom(id: string, sizeBytesMax: number): void {
+    // Expired sessions are held for up to a day after a server has crashed, so they go first.
+    for (const map of [this.#sessions, this.#anchors, this.#unused]) {
+      const excessBytes = this.#sizeBytes - sizeBytesMax;
+      if (excessBytes <= 0) return;
+      map.trim({ sizeBytesMax: Math.max(0, map.sizeBytes - excessBytes), expiredOnly: true });
+    }
+    const targetBytes = Math.max(sizeBytesMax, this.#sizeBytes - EVICTION_BYTES_MAX);
+    while (this.#sizeBytes > targetBytes)
+      if (this.#unused.sizeBytes === 0 || this.#evictOldest() === id)
+        throw new SessionStoreFullError(this.#limit.bytes);
+  }
+
+  /** Evicts the oldest unused session. Returns its ID, unless it had expired. */
+  #evictOldest(): string | undefined {
+    const [id] = this.#unused.trim({ sizeBytesMax: this.#unused.sizeBytes - 1 });
+    if (id !== undefined) this.#delete(id);
+    if (!this.#hasWarned)
+      process.emitWarning(
+        `the session store has reached sizeBytesMax (${this.#limit.bytes}), so it evicts the oldest sessions whose cookie never came back`,
+        { code: "HEARSAY_SESSION_EVICTED" },
+      );
+    this.#hasWarned = true;
+    return id;
   }
 
   #delete(id: string): void {
     this.#anchors.delete(id);
     this.#sessions.delete(id);
+    this.#unused.delete(id);
   }
 
   #ttlMsOf({ cookie, req }: SavedSession): number {

@@ -265,8 +265,8 @@ export class MeshMap<V extends MeshInput = Value> {
   }
 
   /**
-   * Deletes keys until {@linkcode sizeBytes} is at most `sizeBytesMax`, and returns how many unexpired
-   * keys it has deleted. Expired keys go first, even if an unreachable node may have renewed them.
+   * Deletes keys until {@linkcode sizeBytes} is at most `sizeBytesMax`, and returns the unexpired
+   * keys that it has deleted. Expired keys go first, even if an unreachable node may have renewed them.
    * The others go in the order in which they were last set. That order is the same on every node, so
    * nodes that trim at the same time delete the same keys.
    *
@@ -276,7 +276,7 @@ export class MeshMap<V extends MeshInput = Value> {
    * @throws InvalidValueError if `sizeBytesMax` is negative or not finite, or an option is unknown.
    * @throws MeshClosedError if there is a key to delete and the mesh is closed.
    */
-  trim(options: MapTrimOptions): number {
+  trim(options: MapTrimOptions): string[] {
     checkOptionTypes(options, { sizeBytesMax: "number", expiredOnly: "boolean" });
     const sizeBytesMax = checkFinite("sizeBytesMax", options?.sizeBytesMax);
     if (sizeBytesMax < 0)

@@ -357,10 +357,10 @@ export class MeshStore {
 
   /**
    * Deletes keys until a collection uses at most `sizeBytesMax`: first the expired ones, and then,
-   * unless `expiredOnly` is set, the oldest. Returns how many unexpired keys it has deleted.
+   * unless `expiredOnly` is set, the oldest. Returns the unexpired keys that it has deleted.
    */
-  trim(prefix: string, sizeBytesMax: number, expiredOnly: boolean): number {
-    let count = 0;
+  trim(prefix: string, sizeBytesMax: number, expiredOnly: boolean): string[] {
+    const deleted: string[] = [];
     // The ephemeral values of other nodes cannot be deleted.
     let skippedCount = 0;
     this.events.hold(() => {
@@ -369,11 +369,11 @@ export class MeshStore {
         if (expired !== undefined && this.delete(expired)) continue;
         const oldest = expiredOnly ? undefined : this.#usageOf(prefix)?.keyAt(skippedCount);
         if (oldest === undefined) return;
-        if (this.delete(oldest)) count += 1;
+        if (this.delete(oldest)) deleted.push(oldest.slice(prefix.length));
         else skippedCount += 1;
       }
     });
-    return count;
+    return deleted;
   }
 
   /** See {@linkcode ExpiryIndex.hasExpiringKeys}. */

@@ -175,7 +175,7 @@ class TrimmedMapModel extends MapModel {
   override trim(mesh: Mesh, share: number): void {
     const map = mesh.map(this.name);
     const sizeBytesMax = share * map.sizeBytes;
-    const count = map.trim({ sizeBytesMax });
+    const count = map.trim({ sizeBytesMax }).length;
     const spareBytes = sizeBytesMax - map.sizeBytes;
     assert(spareBytes >= 0, "trim() deleted too little");
     if (count === 0) return;

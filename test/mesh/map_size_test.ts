@@ -54,11 +54,11 @@ test("trim() deletes expired keys, and then those that were set longest ago", ()
     const { sizeBytes } = map;
     map.set("expired", 1, { ttlMs: 1 });
     await sim.sleep(10);
-    expect(map.trim({ sizeBytesMax: 0, expiredOnly: true })).toBe(0);
+    expect(map.trim({ sizeBytesMax: 0, expiredOnly: true })).toEqual([]);
     expect(map.sizeBytes).toBe(sizeBytes);
     map.set("expired", 1, { ttlMs: 1 });
     await sim.sleep(10);
-    expect(map.trim({ sizeBytesMax: sizeBytes / 2 })).toBe(2);
+    expect(map.trim({ sizeBytesMax: sizeBytes / 2 })).toEqual(["c", "b"]);
     expect(keysOf(map)).toEqual(["a", "d"]);
   }));
 
@@ -68,7 +68,7 @@ test("trim() passes over the ephemeral keys of other nodes", () =>
     b.map("m").set("online", 1, { ephemeral: true });
     await b.replicated();
     a.map("m").set("newer", 1);
-    expect(a.map("m").trim({ sizeBytesMax: 0 })).toBe(1);
+    expect(a.map("m").trim({ sizeBytesMax: 0 })).toEqual(["newer"]);
     expect(keysOf(a.map("m"))).toEqual(["online"]);
   }));
 

@@ -8,13 +8,20 @@ import { Mesh } from "../../../mesh/mod.ts";
 declare module "express-session" {
   interface SessionData {
     visits?: number;
+    token?: string;
   }
 }
 
 const peers = process.argv.slice(2).map((name) => `${name}:7946`);
 const mesh = await Mesh.open({ bind: "0.0.0.0:7946", peers, insecure: true });
 // The server listens before the mesh has joined, so that the store has to hold requests back.
-const store = new MeshSessionStore(mesh, { onUnconfirmed() {} });
+const store = new MeshSessionStore(mesh, { sizeBytesMax: 1024 * 1024, onUnconfirmed() {} });
+// A deliberate bug, for the test of the oracle: reads protect a session only after a delay.
+if (process.env["BUG"] === "late-protection") {
+  const unused = mesh.map("sessions:unused");
+  const remove = unused.delete.bind(unused);
+  unused.delete = (id) => Boolean(setTimeout(remove, 25_000, id).unref());
+}
 const cookie = { maxAge: 600_000 };
 
 const server = express()
@@ -26,6 +33,11 @@ const server = express()
       request.session.visits = 1;
       return response.json(true);
     });
+  })
+  .get("/form/:sizeBytes", (request, response, next) => {
+    request.session.visits = 1;
+    request.session.token = "x".repeat(Number(request.params.sizeBytes));
+    request.session.save((error) => (error ? next(error) : response.json(true)));
   })
   .get("/read", (request, response) => response.json(request.session.visits !== undefined))
   .get("/visit/:delayMs", (request, response) => {

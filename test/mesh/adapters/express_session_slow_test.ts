@@ -1,6 +1,7 @@
 /**
  * Runs a real Express application with `MeshSessionStore` in the simulator, under pauses, crashes,
  * partitions and replacements. It checks "When a read can be stale" in docs/mesh/guarantees.md.
+ * In half of the runs, a crawler keeps the store full, which checks "A full session store" in adapters.md.
  */
 import assert from "node:assert/strict";
 import { get } from "node:http";
@@ -8,7 +9,7 @@ import { text } from "node:stream/consumers";
 import { expect, test } from "vitest";
 
 import { simulate, type Simulation } from "../../../lab/simulator/mod.ts";
-import { FIRST_SEED, runs } from "../../support/runs.ts";
+import { FIRST_SEED, LONG, runs } from "../../support/runs.ts";
 
 /** The documented time within which servers are up to date again after a partition has healed. */
 const RECOVERY_MS = 10_000;
@@ -18,6 +19,19 @@ const LOGIN_MS_MAX = 1500;
 
 /** The usual time within which the mesh detects a crash. */
 const DETECTION_MS = 10_000;
+
+/** The `sizeBytesMax` of the servers. */
+const LIMIT_BYTES = 1024 * 1024;
+
+/** The size of an unused session, without its token. */
+const SESSION_BYTES = 3500;
+
+/** The crawler's sessions are large, so that it replaces all of them within a long fault. */
+const TOKEN_BYTES = 30_000;
+const FORM_PATH = `/form/${TOKEN_BYTES}`;
+
+/** The time within which a server without faults passes a change on. */
+const REPLICATION_MS = 1000;
 
 interface Span {
   readonly startMs: number;
@@ -51,10 +65,14 @@ class Cluster {
   readonly cuts: (Span & { readonly server: string })[] = [];
   /** When no server was running, so that none could pass writes on. */
   readonly blackouts: Span[] = [];
+  /** The requests that had no cookie, each of which stores a session. */
+  readonly creations: { readonly request: Request; readonly isCrawler: boolean }[] = [];
   readonly #sim: Simulation;
+  readonly #bug: string;
   #startedCount = 0;
 
-  constructor(sim: Simulation) {
+  constructor(sim: Simulation, bug: string) {
+    this.#bug = bug;
     this.#sim = sim;
   }
 
@@ -70,7 +88,10 @@ class Cluster {
   async start(): Promise<void> {
     const server = `s${this.#startedCount++}`;
     const absence = this.#begin(this.absences, server);
-    await this.#sim.host(server, "./express_session_program.ts", { args: [...this.servers] });
+    await this.#sim.host(server, "./express_session_program.ts", {
+      args: [...this.servers],
+      env: { BUG: this.#bug },
+    });
     this.servers.push(server);
     await this.request(server, "/login", "");
     absence.endMs = this.#sim.nowMs();
@@ -150,6 +171,7 @@ class Cluster {
   request(server: string, path: string, cookie: string, onStart?: (request: Request) => void) {
     const request: Request = { server, startMs: this.#sim.nowMs(), endMs: Infinity };
     onStart?.(request);
+    if (cookie === "") this.creations.push({ request, isCrawler: path === FORM_PATH });
     return new Promise<Request>((resolve, reject) => {
       const end = (): void => resolve(Object.assign(request, { endMs: this.#sim.nowMs() }));
       const options = { headers: { cookie }, agent: false, signal: AbortSignal.timeout(45_000) };
@@ -172,6 +194,31 @@ class Cluster {
       this.cuts.some((cut) => isDuring(cut) && separates(cut.server)) ||
       (write.server !== read.server && this.blackouts.some(isDuring))
     );
+  }
+
+  /**
+   * Returns whether the documentation allows a session to be evicted: newer sessions of the crawler
+   * have filled the store before all servers could know that its cookie had come back.
+   */
+  allowsEviction({ login, reads }: User, missed: Request): boolean {
+    const knownMs = reads.filter((read) => read.isLoggedIn).map((read) => this.#knownMs(read));
+    const unused = { startMs: login.startMs, endMs: Math.min(missed.endMs, ...knownMs) };
+    let sizeBytes = 0;
+    for (const { request, isCrawler } of this.creations) {
+      if (isCrawler && overlap(request, unused)) sizeBytes += SESSION_BYTES + TOKEN_BYTES;
+      if (!isCrawler && request.startMs <= unused.endMs) sizeBytes += SESSION_BYTES;
+    }
+    return sizeBytes > LIMIT_BYTES;
+  }
+
+  /** Returns the time by which all servers know of a read. */
+  #knownMs(read: Request): number {
+    const sending = { startMs: read.endMs, endMs: read.endMs + REPLICATION_MS };
+    const stops = this.absences.filter(({ server }) => server === read.server);
+    if (stops.some(({ startMs }) => startMs >= read.startMs && startMs <= sending.endMs))
+      return Infinity;
+    const delays = [...this.cuts, ...this.blackouts].filter((span) => overlap(span, sending));
+    return Math.max(sending.endMs, ...delays.map(({ endMs }) => endMs));
   }
 
   #remove(server: string): Span {
@@ -202,7 +249,20 @@ async function browse(sim: Simulation, cluster: Cluster, users: User[]): Promise
   await Promise.all([...requests, send("/visit/0")]);
 }
 
-function checkUser(sim: Simulation, cluster: Cluster, { login, logout, reads }: User): void {
+function crawl(cluster: Cluster): Promise<Request> {
+  return cluster.request(cluster.pick(cluster.servers), FORM_PATH, "");
+}
+
+async function fillStore(sim: Simulation, cluster: Cluster): Promise<void> {
+  const { server, cookie } = await crawl(cluster);
+  for (let sizeBytes = 0; sizeBytes < LIMIT_BYTES; sizeBytes += TOKEN_BYTES) await crawl(cluster);
+  const { isLoggedIn } = await cluster.request(server, "/read", cookie!);
+  assert.equal(isLoggedIn, false, "the oldest unused session was not evicted");
+  sim.count("full stores");
+}
+
+function checkUser(sim: Simulation, cluster: Cluster, user: User): void {
+  const { login, logout, reads } = user;
   for (const read of logout ? [...reads, logout] : reads) {
     if (read.isLoggedIn === undefined) continue;
     const isBeforeLogout = read === logout || read.endMs < (logout?.startMs ?? Infinity);
@@ -211,9 +271,9 @@ function checkUser(sim: Simulation, cluster: Cluster, { login, logout, reads }: 
     if (isBeforeLogout || isAfterLogout) sim.count("checked reads");
     const missed = read.isLoggedIn ? isAfterLogout && logout : isBeforeLogout && login;
     if (!missed) continue;
-    sim.count("stale reads");
-    const details = JSON.stringify({ write: missed, read });
-    assert.ok(cluster.allowsStale(missed, read), `a read missed a write: ${details}`);
+    if (cluster.allowsStale(missed, read)) sim.count("stale reads");
+    else if (missed === login && cluster.allowsEviction(user, read)) sim.count("evicted reads");
+    else assert.fail(`a read missed a write: ${JSON.stringify({ write: missed, read })}`);
   }
   const faults = [...cluster.absences, ...cluster.cuts].filter((fault) => overlap(fault, login));
   const isHealthy = !cluster.absences.some(
@@ -224,12 +284,17 @@ function checkUser(sim: Simulation, cluster: Cluster, { login, logout, reads }: 
     assert.ok(login.endMs - login.startMs <= LOGIN_MS_MAX, `slow login: ${JSON.stringify(login)}`);
 }
 
-async function sessionsTest(sim: Simulation): Promise<void> {
-  const cluster = new Cluster(sim);
+async function sessionsTest(sim: Simulation, bug = ""): Promise<void> {
+  const cluster = new Cluster(sim, bug);
   for (let count = 0; count < 2 + Math.sign(Number(sim.seed) % 3); count++) await cluster.start();
   const users: User[] = [];
-  const visits: Promise<void>[] = [];
-  const arrivals = setInterval(() => visits.push(browse(sim, cluster, users)), 700);
+  const isFull = Number(sim.seed) % 2 === 0;
+  if (isFull) await fillStore(sim, cluster);
+  const visits: Promise<unknown>[] = [];
+  const arrivals = setInterval(() => {
+    visits.push(browse(sim, cluster, users));
+    if (isFull) visits.push(crawl(cluster));
+  }, 700);
   for (let count = 0; count < 3; count++) {
     await sim.sleep(2000 * sim.random());
     await cluster.injectFault();
@@ -258,6 +323,14 @@ test(
     const options = { seed: FIRST_SEED, seeds: runs(4, 500), out: false } as const;
     const { counters } = await simulate(options, sessionsTest);
     expect(counters["checked reads"]).toBeGreaterThan(100 * options.seeds);
+    expect(counters["full stores"]).toBe(options.seeds / 2);
   },
   runs(240_000, 7_200_000),
 );
+
+test("notices the eviction of a session whose cookie came back in time", LONG, async () => {
+  const options = { seed: 2, seeds: 1, out: false } as const;
+  await expect(simulate(options, (sim) => sessionsTest(sim, "late-protection"))).rejects.toThrow(
+    "a read missed a write",
+  );
+});

@@ -1,5 +1,5 @@
 /** Tests the size limits of the cache, the session store and the rate limiter in virtual time. */
-import type { SessionData } from "express-session";
+import expressSession, { type SessionData } from "express-session";
 import type { Keyv } from "keyv";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 
@@ -131,7 +131,7 @@ function sessionOf(text: string, maxAge = 3_600_000): SessionData {
   return { cookie: { maxAge }, text } as unknown as SessionData;
 }
 
-/** Saves sessions until one fails, and returns how many succeeded. */
+/** Saves and reads sessions until one fails, and returns how many succeeded. */
 async function saveUntilFull(
   store: MeshSessionStore,
   name: string,
@@ -139,6 +139,7 @@ async function saveUntilFull(
 ): Promise<number> {
   for (let count = 0; count < 1000; count++) {
     const error: unknown = await store.set(name + count, { ...session }).catch((cause) => cause);
+    await store.get(name + count);
     if (error === undefined) continue;
     expect(error).toBeInstanceOf(SessionStoreFullError);
     expect(error).toHaveProperty("code", "ERR_SESSION_STORE_FULL");
@@ -147,7 +148,74 @@ async function saveUntilFull(
   throw new Error("the store has no limit");
 }
 
+/** Saves sessions whose cookie never comes back. */
+async function crawl(store: MeshSessionStore, count: number, name = "bot"): Promise<void> {
+  for (let i = 0; i < count; i++) await store.set(name + i, sessionOf(PAGE));
+}
+
 describe("the session store", () => {
+  test("evicts the oldest sessions that no server has read, and warns once", () =>
+    simulateMesh(async (sim) => {
+      const warnings = spyOnWarnings();
+      const [a, b] = await sim.openAll(["a", "b"]);
+      const here = new MeshSessionStore(a, LIMIT);
+      const there = new MeshSessionStore(b);
+      await there.length();
+      await here.set("ann", sessionOf(""));
+      await there.get("ann");
+      await here.set("listed", sessionOf(""));
+      await here.all();
+      await crawl(here, 50);
+      const newest = Array.from({ length: 19 }, (_, i) => `bot${31 + i}`);
+      expect(await there.ids()).toEqual(["ann", ...newest]);
+      expect(warnings.mock.calls).toEqual([
+        [expect.stringContaining("sizeBytesMax"), { code: "HEARSAY_SESSION_EVICTED" }],
+      ]);
+      expect(await saveUntilFull(there, "user", sessionOf(PAGE))).toBe(20);
+    }));
+
+  test("evicts an unused session whose lifetime a second save has extended", () =>
+    simulateMesh(async (sim) => {
+      spyOnWarnings();
+      const store = new MeshSessionStore(await sim.open("a"), LIMIT);
+      await store.set("extended", sessionOf("", 1000));
+      await store.set("extended", sessionOf(""));
+      await sim.sleep(10_000);
+      await crawl(store, 25);
+      expect(await store.get("extended")).toBeNull();
+    }));
+
+  test("keeps a session that has replaced a used one, although its own cookie never came back", () =>
+    simulateMesh(async (sim) => {
+      spyOnWarnings();
+      const store = new MeshSessionStore(await sim.open("a"), LIMIT);
+      const genid = ({ sessionID }: { sessionID: string }) => `after ${sessionID}`;
+      expressSession({ store, genid, secret: "secret", resave: false, saveUninitialized: false });
+      for (const id of ["used", "unused"]) await store.set(id, sessionOf(""));
+      await store.get("used");
+      for (const sessionID of ["used", "unused", "unsaved"]) {
+        const request = { sessionID } as Parameters<typeof store.regenerate>[0];
+        await new Promise((resolve) => store.regenerate(request, resolve));
+        await store.set(request.sessionID, request.session as SessionData);
+      }
+      await crawl(store, 25);
+      expect((await store.ids())!.filter((id) => !id.startsWith("bot"))).toEqual(["after used"]);
+    }));
+
+  test("shrinks in steps when it is far above its limit, and leaves nothing after clear()", () =>
+    simulateMesh(async (sim) => {
+      spyOnWarnings();
+      const mesh = await sim.open("a");
+      await crawl(new MeshSessionStore(mesh), 100);
+      const store = new MeshSessionStore(mesh, LIMIT);
+      await crawl(store, 1, "first");
+      expect(await store.length()).toBe(81);
+      await crawl(store, 5, "later");
+      expect(await store.length()).toBe(19);
+      await store.clear();
+      expect(mesh.map("sessions:unused").sizeBytes).toBe(0);
+    }));
+
   test("refuses new sessions at the limit, and lets existing ones grow into the headroom", () =>
     simulateMesh(async (sim) => {
       const meshes = await sim.openAll(["a", "b"]);
@@ -170,7 +238,8 @@ describe("the session store", () => {
       const store = new MeshSessionStore(a, { ...LIMIT, onUnconfirmed: () => {} });
       await saveUntilFull(new MeshSessionStore(b, LIMIT), "old", sessionOf(PAGE, 30_000));
       sim.kill("b");
-      await sim.sleep(60_000);
+      // The anchor of a session that was read lasts for over ten minutes.
+      await sim.sleep(12 * 60_000);
       expect(a.status().storage.heldEntries).toBe(40);
       expect(await saveUntilFull(store, "new", sessionOf(PAGE))).toBe(20);
     }));
