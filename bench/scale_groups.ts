@@ -28,12 +28,6 @@ export const scaleProcesses: Benchmark = {
   async run({ quick, progress }) {
     const { robots, processes, windowMs, runs } = quick ? QUICK_PLAN : FULL_PLAN;
     const layout = (count: number) => ({ robots, processes: count, shards: 1 });
-    progress("idle processes");
-    const idle = await measureTicks(
-      { ...layout(processes), robots: 2 * processes },
-      windowMs,
-      "idle",
-    );
     progress("ticks");
     const few = await measureTicks(layout(2), windowMs);
     const many = await measureTicks(layout(processes), windowMs);
@@ -44,7 +38,7 @@ export const scaleProcesses: Benchmark = {
       { skipWarmUp: true },
     );
     return {
-      rows: costRows(idle, few, many),
+      rows: costRows(few, many),
       sections: {
         ticks: numberTable(
           [
@@ -92,41 +86,18 @@ function tableRow(cost: TickCost, rounds: readonly number[]): number[] {
   return [robots, processes, rateHz, totalCpuUs, commands / messages, median(rounds)];
 }
 
-/** Compares each cost as it is, and after subtracting what an idle process costs. */
-function costRows(idle: TickCost, few: TickCost, many: TickCost): Row[] {
+function costRows(few: TickCost, many: TickCost): Row[] {
   const row = (label: string, unit: string, of: (cost: TickCost) => number) => ({
     label,
     ours: `${figure(of(many))}${unit}, ${many.processes} processes`,
     baseline: `${figure(of(few))}${unit}, ${few.processes} processes`,
     value: of(many) / of(few),
+    target: atMost(2),
   });
-  const idleCpuUs = idle.totalCpuUs * processRateHz(idle);
-  const idleCommands = idle.commands * processRateHz(idle);
-  const netCpuUs = (cost: TickCost): number => cost.totalCpuUs - idleCpuUs / processRateHz(cost);
-  const netCommands = (cost: TickCost): number =>
-    (cost.commands - idleCommands / processRateHz(cost)) / cost.messages;
-  const target = atMost(2);
   return [
     row("CPU per tick", " us", (cost) => cost.totalCpuUs),
-    {
-      ...row(`CPU per tick, less ${figure(idleCpuUs / 1000)} ms/s per process`, " us", netCpuUs),
-      target,
-    },
     row("Redis commands per message", "", (cost) => cost.commands / cost.messages),
-    {
-      ...row(
-        `Redis commands per message, less ${figure(idleCommands)}/s per process`,
-        "",
-        netCommands,
-      ),
-      target,
-    },
   ];
-}
-
-/** Returns the ticks per process and second. */
-function processRateHz({ rateHz, robots, processes }: TickCost): number {
-  return (rateHz * robots) / processes;
 }
 
 function faultScenarios(robots: number, groupSize: number): Record<string, Partial<RobotScenario>> {

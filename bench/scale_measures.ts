@@ -97,12 +97,8 @@ export function measureRun(layout: Layout): Promise<RunCost> {
   });
 }
 
-export function measureTicks(
-  layout: Required<Layout>,
-  windowMs: number,
-  mode: "endless" | "idle" = "endless",
-): Promise<TickCost> {
-  return ScaleRun.use({ ...layout, mode }, async (run) => {
+export function measureTicks(layout: Required<Layout>, windowMs: number): Promise<TickCost> {
+  return ScaleRun.use({ ...layout, mode: "endless" }, async (run) => {
     const robotPids = await run.robotPids();
     const readCounters = async () => ({
       trafficBytes: sum(await run.shards.trafficBytes()),
@@ -112,7 +108,7 @@ export function measureTicks(
       redisCpuUs: cpuUs(run.shards.pids),
       totalCpuUs: cpuUs([...robotPids, ...run.shards.pids, run.coordinatorPid]),
     });
-    await (mode === "idle" ? run.loaded() : run.converged());
+    await run.converged();
     // Every process compiles its own hot code, so more processes take longer to reach a steady state.
     await sleep(windowMs * (WARM_UP_WINDOWS + WARM_UP_WINDOWS_PER_PROCESS * layout.processes));
     const before = await readCounters();

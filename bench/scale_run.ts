@@ -28,8 +28,6 @@ const MODE_FLAGS = {
   complete: ["--seed=1", "--wait-for-all"],
   /** The robots keep gossiping after convergence instead of electing a winner. */
   endless: ["--seed=1", "--timeout=1h", "--quiet-period=1h"],
-  /** Every message is dropped, which leaves only polling, reports and supervision. */
-  idle: ["--seed=1", "--timeout=1h", "--loss=1"],
   /** Each run has another seed. */
   random: ["--timeout=1h", "--wait-for-all"],
 };
@@ -107,14 +105,19 @@ export class ScaleRun {
     });
   }
 
-  /** Waits until every process has loaded its robots. */
-  async loaded(): Promise<void> {
-    await this.#ticksUntilAll("the robots to load", ({ kind }) => kind === "started");
-  }
-
   /** Waits until every robot knows the whole secret. Returns the mean ticks per robot until then. */
   async converged(): Promise<number> {
-    return (await this.#ticksUntilAll("convergence", isComplete)) / this.#options.robots;
+    const { length: processes } = await this.robotPids();
+    const reader = new EventReader(this.#store.redis, this.#store.keys);
+    const complete = new Set<string>();
+    let ticks = 0;
+    await this.#waitFor("convergence", async () =>
+      (await reader.read(EVENT_TIMEOUT_MS)).some((event) => {
+        if (event.kind === "ticked") ticks += event.count ?? 1;
+        return isComplete(event) && complete.add(event.robot).size === processes;
+      }),
+    );
+    return ticks / this.#options.robots;
   }
 
   /** Counts what the robots reported between two past times of the monotonic clock. */
@@ -140,24 +143,6 @@ export class ScaleRun {
       return waitFor("the heap probe", async () => Number(await readFile(file, "utf8")));
     });
     return sum(await Promise.all(sizes));
-  }
-
-  /** Waits for a matching event from every process, and counts the ticks up to the last one. */
-  async #ticksUntilAll(
-    condition: string,
-    matches: (event: HearsayEvent) => boolean,
-  ): Promise<number> {
-    const { length: processes } = await this.robotPids();
-    const reader = new EventReader(this.#store.redis, this.#store.keys);
-    const matched = new Set<string>();
-    let ticks = 0;
-    await this.#waitFor(condition, async () =>
-      (await reader.read(EVENT_TIMEOUT_MS)).some((event) => {
-        if (event.kind === "ticked") ticks += event.count ?? 1;
-        return matches(event) && matched.add(event.robot).size === processes;
-      }),
-    );
-    return ticks;
   }
 
   /** Polls Redis, and fails with the run's log if the run fails first. */
