@@ -227,7 +227,11 @@ interface Axis extends Required<Factor> {
   readonly levelOf: (value: string) => string;
 }
 
-/** @param comparesFaults Whether any combination of the experiment has faults. */
+/**
+ * Validates a combination as `sim` would, and returns its options and request.
+ *
+ * @param comparesFaults Whether any combination of the experiment has faults.
+ */
 async function checkSimulation(
   options: OptionTexts,
   { jobs, real }: PlanFlags,
