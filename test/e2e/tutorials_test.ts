@@ -164,6 +164,30 @@ test("the README's redis-cli commands show who learned what and who won", async 
   expect(indexes.sort((a, b) => a - b)).toEqual(Array.from({ length: 79 }, (_, i) => i));
 });
 
+test("the README's experiment runs the protocol that it shows, and agrees with theory", async () => {
+  const [readme, results, protocol] = [
+    "README.md",
+    "docs/results/theory.md",
+    "docs/examples/forward.mjs",
+  ].map((path) => readFileSync(join(ROOT, path), "utf8"));
+  expect(readme).toContain(protocol);
+  const [command] = /(?<=^npx hearsay )experiment [^`]*\.csv/m.exec(readme!)!;
+  expect(results).toContain(command);
+  const { cwd } = new Tutorial("results/theory");
+  const { stdout } = await hearsay(command.split(/[\s\\]+/), { cwd });
+  const rows = [...stdout.matchAll(/^ *([\d.]+) +(\d) +\d+\/\d+ +([\d.]+) ± ([\d.]+)/gm)];
+  expect(rows).toHaveLength(15);
+  for (const row of rows) {
+    expect(results).toContain(row[0]);
+    const [, loss, fanout, residue, margin] = row.map(Number);
+    let predicted = 0;
+    for (let step = 0; step < 1000; step++)
+      predicted = 0.99 * Math.exp(-fanout! * (1 - loss!) * (1 - predicted));
+    // One of 15 means is likely to lie outside its 95% interval, but none outside twice that.
+    expect(Math.abs(residue! - predicted)).toBeLessThan(2 * margin!);
+  }
+});
+
 test("the simulator prints what its tutorial shows", async () => {
   const tutorial = new Tutorial("simulator/tutorial");
   for (const exitCode of [0, 0, 1, 1, 0]) await expectOnScreen(tutorial, exitCode);
@@ -195,10 +219,9 @@ test.each([
   expect(guide.isFinished).toBe(true);
 });
 
-test("the simulator's guide shows the end of the README's trace, which fits the screen", async () => {
+test("the simulator's guide shows the end of its trace, which fits the screen", async () => {
   const guide = readFileSync(join(ROOT, "docs/simulator/simulate.md"), "utf8");
-  const [command, args, count] = /npx hearsay (.*) \| head -(\d+)/.exec(guide)!;
-  expect(readFileSync(join(ROOT, "README.md"), "utf8")).toContain(command);
+  const [, args, count] = /npx hearsay (.*) \| head -(\d+)/.exec(guide)!;
   const lines = (await hearsay(args!.split(" "))).stdout.split("\n").slice(0, Number(count));
   expect(lines.filter((line) => line.length > 80)).toEqual([]);
   expect(lines.join("\n")).toMatch(patternOf(blocksOf(guide, ["text"])[0]!.trimEnd()));

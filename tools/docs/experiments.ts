@@ -5,7 +5,7 @@
  * @module
  */
 import { execFileSync } from "node:child_process";
-import { mkdirSync, readFileSync } from "node:fs";
+import { cpSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { parseHTML } from "linkedom";
 import { summaryTables } from "../../cli/experiment/report.ts";
@@ -26,7 +26,9 @@ const WORK_DIRECTORY = join(ROOT, ".cache/experiments");
 const IMAGE = /(?<=\]\()theory-[a-z]+(?:-(coverage|cost))?\.svg/g;
 
 await pageCommand("docs:experiments", ABOUT, (quick, directory) => {
-  mkdirSync(WORK_DIRECTORY, { recursive: true });
+  // An experiment would otherwise reuse the runs of an earlier version of the code.
+  rmSync(WORK_DIRECTORY, { recursive: true, force: true });
+  cpSync(join(ROOT, "docs/examples"), join(WORK_DIRECTORY, "docs/examples"), { recursive: true });
   const sections = readFileSync(PAGE, "utf8")
     .split(/^(?=## )/m)
     .map((text) => (quick && !text.includes(QUICK_FILE) ? text : updateSection(text, directory)));
