@@ -7,6 +7,7 @@ import { createHash, timingSafeEqual } from "node:crypto";
 import type { HttpBindings } from "@hono/node-server";
 import type { Context } from "hono";
 import { HttpError } from "./requests.ts";
+import { isCrossSite } from "../../lib/platform/cross_site.ts";
 
 export interface WriteGuardOptions {
   /** Bearer token required for writes. @default no authentication */
@@ -45,7 +46,7 @@ export class WriteGuard {
     if (isCrossSite(headers) && !this.#allowedOrigins.includes(headers.origin ?? ""))
       throw new HttpError(
         403,
-        "cross-site writes are not allowed unless --cors lists the origin; if your proxy rewrites the Host header, send Content-Type: application/json to pass the origin check",
+        "cross-site writes are not allowed unless --cors lists the origin; if your proxy rewrites the Host header, list the origin of the proxy",
       );
     if (this.#token !== undefined) {
       const given = /^Bearer (.*)$/i.exec(headers.authorization ?? "")?.[1];
@@ -85,21 +86,6 @@ export class WriteGuard {
       );
     this.#writes.set(key, writes);
   }
-}
-
-/**
- * Detects cross-site requests from the Sec-Fetch-Site header. Browsers omit that header on plain
- * HTTP requests to remote hosts, so Origin and Referer serve as a fallback.
- */
-function isCrossSite(headers: HttpBindings["incoming"]["headers"]): boolean {
-  const site = headers["sec-fetch-site"];
-  if (site !== undefined) return site !== "same-origin" && site !== "none";
-  // Browsers cannot send a cross-site JSON request without passing a CORS preflight. JSON requests
-  // therefore skip the Host comparison, which can fail behind a proxy.
-  if (/^application\/json\b/i.test(headers["content-type"] ?? "")) return false;
-  const from = headers.origin ?? headers.referer;
-  if (from === undefined) return false;
-  return !URL.canParse(from) || new URL(from).host !== headers.host;
 }
 
 function digestOf(token: string): Buffer {

@@ -43,6 +43,8 @@ test("lists the queues and restart jobs of a run, and pauses its ticks", async (
     (await queues())[0]!.jobs.some(({ data }) => data.reason.includes("SIGKILL")),
   );
 
+  const forged = { method: "PUT", headers: { origin: "http://evil.example" } };
+  expect((await fetch(`${url}api/queues/ticks-1/pause`, forged)).status).toBe(403);
   expect((await fetch(`${url}api/queues/ticks-1/pause`, { method: "PUT" })).ok).toBe(true);
   await eventually(() => /warning: .*ticks-1 is paused/.test(run.stdout()));
   board.kill("SIGINT");

@@ -1,6 +1,6 @@
 /**
- * Shared HTTP server for the web UIs, with a Host check, security headers, readable listen errors
- * and immediate shutdown.
+ * Shared HTTP server for the web UIs, with Host and origin checks, security headers, readable
+ * listen errors and immediate shutdown.
  *
  * @module
  */
@@ -8,6 +8,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import type { AddressInfo } from "node:net";
 import { HOST_NOT_ALLOWED, HostCheck } from "../../lib/platform/host_check.ts";
 import { listenExitCode, UserError } from "../../lib/platform/user_error.ts";
+import { isCrossSite } from "../../lib/platform/cross_site.ts";
 
 export interface ListenOptions {
   readonly port: number;
@@ -38,9 +39,9 @@ export async function servePages(
   const hostCheck = new HostCheck(host, allowedHosts);
   const server = createServer((request, response) => {
     for (const [name, value] of Object.entries(HEADERS)) response.setHeader(name, value);
-    if (hostCheck.allows(request.headers.host))
-      handler(request, response).catch(() => response.destroy());
-    else response.writeHead(403, { "Content-Type": "text/plain" }).end(`${HOST_NOT_ALLOWED}\n`);
+    const refusal = refusalOf(request, hostCheck);
+    if (refusal === undefined) handler(request, response).catch(() => response.destroy());
+    else response.writeHead(403, { "Content-Type": "text/plain" }).end(`${refusal}\n`);
   });
   await new Promise<void>((resolve, reject) => {
     server.once("error", ({ code, message }: NodeJS.ErrnoException) => {
@@ -64,10 +65,18 @@ export async function servePages(
   };
 }
 
+function refusalOf({ method, headers }: IncomingMessage, hostCheck: HostCheck): string | undefined {
+  if (!hostCheck.allows(headers.host)) return HOST_NOT_ALLOWED;
+  // Other sites may link to a page.
+  if (method === "GET" || method === "HEAD" || !isCrossSite(headers)) return undefined;
+  return "cross-site commands are not allowed; a proxy must pass the Host header on unchanged";
+}
+
 const HEADERS = {
   "X-Content-Type-Options": "nosniff",
   "X-Frame-Options": "DENY",
-  "Referrer-Policy": "no-referrer",
+  // With "no-referrer", a browser may also hide the origin of the page's own commands.
+  "Referrer-Policy": "same-origin",
   "Cross-Origin-Resource-Policy": "same-origin",
   "Cache-Control": "no-cache",
 };

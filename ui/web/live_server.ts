@@ -76,7 +76,7 @@ function createApp(
   app.post("/commands", bodyLimit({ maxSize: COMMAND_BYTES_MAX }), async (c) => {
     if (execute === undefined)
       return c.text("Commands are disabled. Restart the server with --control.", 403);
-    // Require JSON to prevent cross-site request forgery. Another site can send forms or plain text
+    // This is a second defense after the origin check. Another site can send forms or plain text
     // freely, but needs this server's permission (a CORS preflight) to send JSON.
     const [type = ""] = (c.req.header("content-type") ?? "").split(";");
     if (type.trim().toLowerCase() !== "application/json")

@@ -154,6 +154,8 @@ test("rejects writes that are unauthenticated, cross-site or over the rate limit
   });
   const authorization = "Bearer secret";
   expect(await write({ authorization, origin: "http://evil.test" })).toMatchObject({ status: 403 });
+  const json = { authorization, "content-type": "application/json" };
+  expect(await write({ ...json, origin: "http://evil.test" })).toMatchObject({ status: 403 });
   expect(await write({ authorization, referer: "http://evil.test/" })).toMatchObject({
     status: 403,
   });

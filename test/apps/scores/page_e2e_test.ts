@@ -110,8 +110,9 @@ test(
 );
 
 test("CSRF protection works behind a proxy that rewrites the Host header", async () => {
-  const node = await openScores();
-  const proxy = await ScoresProxy.open(() => node);
+  const proxy = await ScoresProxy.open(() => undefined);
+  const node = await openScores({ cors: [new URL(proxy.url).origin] });
+  proxy.route = () => node;
   const { page } = await openWatched(browser);
   await page.goto(proxy.url);
   await page.fill("#player", "Eve");

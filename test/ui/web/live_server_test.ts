@@ -147,6 +147,24 @@ describe("live server", () => {
     expect(commands).toEqual([{ kind: "cut" }, { kind: "heal" }]);
   });
 
+  it("rejects a JSON command from another origin, which may still link to the page", async () => {
+    const feed = new LiveFeed();
+    const page = new URL(await serve(feed, runOn(feed), "127.0.0.1", async () => {}));
+    const post = async (from: Record<string, string>): Promise<number> => {
+      const headers = { "content-type": "application/json", ...from };
+      return (await fetch(new URL("commands", page), { method: "POST", body: "{}", headers }))
+        .status;
+    };
+    for (const origin of ["http://evil.example", "http://127.0.0.1:1", "null"])
+      expect(await post({ origin })).toBe(403);
+    expect(await post({ "sec-fetch-site": "same-site" })).toBe(403);
+    expect(await post({ origin: page.origin })).toBe(204);
+    expect(await post({ origin: "https://proxy.example", "sec-fetch-site": "same-origin" })).toBe(
+      204,
+    );
+    expect((await fetch(page, { headers: { "sec-fetch-site": "cross-site" } })).status).toBe(200);
+  });
+
   it("requires a token when bound to a non-loopback address", async () => {
     const url = new URL(await serve(new LiveFeed(), undefined, "0.0.0.0"));
     url.hostname = "127.0.0.1";
