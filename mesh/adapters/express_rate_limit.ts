@@ -141,7 +141,9 @@ export class MeshRateLimitStore implements Store {
     const ttlMs = windowMs - (nowMs % windowMs);
     // A key generator may return a number or `undefined`.
     const name = String(client);
-    const suffix = name.length > CLIENT_LENGTH_MAX ? `#${hashOf(name)}` : `/${name}`;
+    // The mesh rejects a key that has a lone surrogate.
+    const suffix =
+      name.length > CLIENT_LENGTH_MAX || !name.isWellFormed() ? `#${hashOf(name)}` : `/${name}`;
     const key = `${this.#keyPrefix}${nowMs + ttlMs}${suffix}`;
     // Concurrent decrements and resets can make the sum negative.
     const totalHits = Math.max(0, (this.#hits.get(key) ?? 0) + this.#local.get(key));
@@ -236,5 +238,6 @@ class LocalCounts {
 }
 
 function hashOf(key: string): string {
-  return createHash("sha256").update(key).digest("base64");
+  // UTF-8 would turn all lone surrogates into the same character.
+  return createHash("sha256").update(key, "utf16le").digest("base64");
 }

@@ -13,6 +13,7 @@ import {
   type Mesh,
   MeshClosedError,
   type MeshMap,
+  valueSizeBytes,
 } from "../mod.ts";
 import { checkPeerVersion } from "./peer_version.ts";
 import { SizeLimit } from "./size_limit.ts";
@@ -41,6 +42,9 @@ const HEAP_SHARE = 1 / 16;
  * shrinks with every write, but without a long pause.
  */
 const EVICTION_BYTES_MAX = 1024 * 1024;
+
+/** The longest key, with its namespace. The mesh allows 8,000 characters, including the map's name. */
+const KEY_LENGTH_MAX = 7900;
 
 /** The caches that evict in response to the writes of other servers. */
 const WATCHED = new WeakSet<MeshMap<string>>();
@@ -89,9 +93,12 @@ export function createKeyv(
 }
 
 /**
- * A Keyv store. Create one for each Keyv instance. Serialized values are limited to 100 KiB. A write
- * that fails removes the old values of all its keys, and Keyv emits the error. A full cache
- * evicts the keys that were set longest ago.
+ * A Keyv store. Create one for each Keyv instance. A write that fails removes the old values of all
+ * its keys, and Keyv emits the error. A full cache evicts the keys that were set longest ago.
+ *
+ * A serialized value over 100 KiB, or a key over 7,900 characters, is not cached. Its write removes
+ * the old value and returns `false`. The first such write of each store issues a process warning with
+ * the code `HEARSAY_CACHE_ENTRY_TOO_LARGE`.
  *
  * Reads are local. A write resolves once the other servers have it, or after `timeoutMs`. A server that
  * is new or was paused catches up before any operation.
@@ -105,6 +112,7 @@ export class MeshKeyvStore extends EventEmitter {
   readonly #limit: SizeLimit;
   readonly #group: StoreGroup;
   #isKeyv6 = false;
+  #hasWarned = false;
 
   /** @throws InvalidValueError if an option is unknown or malformed. */
   constructor(mesh: Mesh, options: MeshKeyvStoreOptions = {}) {
@@ -147,20 +155,21 @@ export class MeshKeyvStore extends EventEmitter {
 
   /** @param expiryMs A deadline if the store belongs to Keyv 6, and a TTL otherwise. */
   async set(key: string, value: string, expiryMs?: number): Promise<boolean> {
-    await this.setMany([{ key, value, [this.#isKeyv6 ? "expires" : "ttl"]: expiryMs }]);
-    return true;
+    const [isSet] = await this.setMany([
+      { key, value, [this.#isKeyv6 ? "expires" : "ttl"]: expiryMs },
+    ]);
+    return isSet!;
   }
 
   setMany(writes: readonly Write[]): Promise<boolean[]> {
     return this.#group.write(() => {
       try {
-        for (const write of writes) this.#set(write);
+        return writes.map((write) => this.#set(write));
       } catch (error) {
         // Keyv reports the whole batch as failed.
         for (const { key } of writes) if (typeof key === "string") this.#delete(key);
         throw error;
       }
-      return writes.map(() => true);
     });
   }
 
@@ -183,7 +192,7 @@ export class MeshKeyvStore extends EventEmitter {
   async *iterator(): AsyncGenerator<[string, string], void> {
     const prefix = this.#prefix;
     for (const [key, value] of await this.#group.run(() => this.#map.entries({ prefix })))
-      yield [key.slice(prefix.length), value];
+      yield [JSON.parse(key.slice(prefix.length)) as string, value];
   }
 
   /** The start of the namespace's keys. The quotes keep it from being the start of another one. */
@@ -192,18 +201,40 @@ export class MeshKeyvStore extends EventEmitter {
   }
 
   #storedKey(key: string): string {
-    if (typeof key === "string") return this.#prefix + key;
+    // JSON escapes lone surrogates, which the mesh rejects.
+    if (typeof key === "string") return this.#prefix + JSON.stringify(key);
     throw new InvalidTypeError(`key must be a string, got ${inspect(key)}`);
   }
 
-  #set({ key, value, ttl, expires }: Write): void {
+  /** Applies a write, and returns `false` if its key or value is too large. */
+  #set({ key, value, ttl, expires }: Write): boolean {
     checkTtl(ttl);
     checkTtl(expires, "expires");
     const ttlMs = expires === undefined ? ttl || undefined : expires - Date.now();
-    if (ttlMs !== undefined && ttlMs <= 0) return void this.#delete(key);
+    if (ttlMs !== undefined && ttlMs <= 0) {
+      this.#delete(key);
+      return true;
+    }
     const map = this.#map;
-    map.set(this.#storedKey(key), value, { ttlMs });
+    const storedKey = this.#storedKey(key);
+    const excess = describeExcess(storedKey, value);
+    if (excess !== undefined) {
+      map.delete(storedKey);
+      this.#warnOnce(excess);
+      return false;
+    }
+    map.set(storedKey, value, { ttlMs });
     map.trim({ sizeBytesMax: Math.max(this.#limit.bytes, map.sizeBytes - EVICTION_BYTES_MAX) });
+    return true;
+  }
+
+  #warnOnce(excess: string): void {
+    if (this.#hasWarned) return;
+    this.#hasWarned = true;
+    const entry = this.namespace ? `an entry in ${inspect(this.namespace)}` : "an entry";
+    process.emitWarning(`cannot cache ${entry}: ${excess}`, {
+      code: "HEARSAY_CACHE_ENTRY_TOO_LARGE",
+    });
   }
 
   #delete(key: string): boolean {
@@ -252,6 +283,19 @@ function watch(map: MeshMap<string>, limit: SizeLimit): void {
       if (!(error instanceof MeshClosedError)) throw error;
     }
   });
+}
+
+/** Describes the size limit that an entry exceeds, if any. */
+function describeExcess(storedKey: string, value: string): string | undefined {
+  if (storedKey.length > KEY_LENGTH_MAX)
+    return `key must be at most ${KEY_LENGTH_MAX} characters, got ${storedKey.length}`;
+  try {
+    valueSizeBytes(value);
+    return undefined;
+  } catch (error) {
+    if (error instanceof InvalidValueError) return error.message;
+    throw error;
+  }
 }
 
 function checkTtl(ms: number | undefined, name = "ttl"): void {

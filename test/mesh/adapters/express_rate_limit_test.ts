@@ -22,6 +22,15 @@ test("limiters share counts only if they have the same prefix and window length"
     expect(stores.map((store) => store.get("ann")?.totalHits ?? 0)).toEqual([0, 0, 1, 1]);
   }));
 
+test.each([0, 10_000])("counts keys apart that differ in a lone surrogate at index %i", (index) =>
+  simulateMesh(async (sim) => {
+    const store = new MeshRateLimitStore(await sim.open("a"));
+    rateLimit({ windowMs: 60_000, store });
+    const keys = ["\ud800", "\udc00", "\ufffd", "\ud800"].map((end) => "k".repeat(index) + end);
+    expect(keys.map((key) => store.increment(key).totalHits)).toEqual([1, 1, 1, 2]);
+  }),
+);
+
 test.each([NaN, Infinity, 0, -1, 0.5, "60000"] as number[])(
   "reports the windowMs %o at once and on every hit",
   (windowMs) =>

@@ -70,13 +70,13 @@ test("expires a key everywhere and frees it without reviving its old value", asy
     await waitFor(async () => expect((await statusOf(node)).storage.entries).toBe(entries));
 });
 
-test("a failed write reports its error and removes the old value everywhere", async () => {
+test("a write that is too large or fails removes the old value everywhere", async () => {
   const large = "x".repeat(200_000);
   for (const key of ["a", "b", "c", "d"]) await call(0, "pages", "set", key, 1);
   await expectEverywhere("pages", { a: 1, b: 1, c: 1, d: 1 });
-  expect(await call(1, "pages", "set", "a", large)).toMatch(/^InvalidValueError/);
+  expect(await call(1, "pages", "set", "a", large)).toBe(false);
   const batch = [
-    { key: "b", value: large },
+    { key: "b", value: 2, ttl: 2 ** 48 },
     { key: "c", value: 2 },
   ];
   expect(await call(2, "pages", "setMany", batch)).toMatch(/^InvalidValueError/);

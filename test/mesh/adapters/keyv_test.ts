@@ -29,7 +29,6 @@ describe.each([
 
   test.each([
     ["a value that cannot be serialized", { toJSON: () => JSON.parse("{") as unknown }, 0],
-    ["a value over 100 KiB", "x".repeat(200_000), 0],
     ["a TTL over the mesh's limit", "new", 2 ** 48],
   ])("reports %s and removes the old value", (_case, value, ttl) =>
     simulateMesh(async (sim) => {
@@ -105,6 +104,46 @@ test.each<[string, (keyv: Keyv) => Promise<unknown>, unknown]>([
     expect(await call(createKeyv(await sim.open("b", { seeds: ["a"] })))).toEqual(expected);
   }),
 );
+
+test.each([
+  ["a value over 100 KiB", "a", "x".repeat(200_000)],
+  ["a value that is too large only in bytes", "a", "€".repeat(40_000)],
+  ["a value larger than the cache", "a", "x".repeat(5_000_000)],
+  ["a long key", "k".repeat(8000), "new"],
+])("%s is a miss on every server, with one warning", (_, key, value) =>
+  simulateMesh(async (sim) => {
+    const { here, there } = await openPair(sim, { sizeBytesMax: 2 ** 20 });
+    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
+    await here.set("kept", 1);
+    await here.set(key, "old");
+    expect(await here.set(key, value)).toBe(false);
+    expect(await there.get(key)).toBeUndefined();
+    const batch = [
+      { key, value },
+      { key: "small", value: "new" },
+    ];
+    expect(await here.setMany(batch)).toEqual([false, true]);
+    expect(await there.getMany([key, "small", "kept"])).toEqual([undefined, "new", 1]);
+    expect(warn.mock.calls).toEqual([
+      [
+        expect.stringMatching(/^cannot cache an entry: (key|value) must be at most/),
+        { code: "HEARSAY_CACHE_ENTRY_TOO_LARGE" },
+      ],
+    ]);
+  }),
+);
+
+test("keeps keys with lone surrogates apart from each other and from their escapes", () =>
+  simulateMesh(async (sim) => {
+    const { here, there } = await openPair(sim);
+    const keys = ["\ud800", "\udc00", "\ufffd", "\\ud800", '"\\ud800"'];
+    for (const key of keys) await here.set(key, key);
+    expect(await there.getMany(keys)).toEqual(keys);
+    const listed: unknown[] = [];
+    for await (const [key] of there.iterator()) listed.push(key);
+    expect(new Set(listed)).toEqual(new Set(keys));
+  }));
 
 test("a paused server delays writes by a second, with a warning, and catches up before it reads", () =>
   simulateMesh(async (sim) => {
