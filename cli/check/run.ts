@@ -82,7 +82,7 @@ export async function checkFiles(
   const sections: { valid: Verdict; html: Html }[] = [];
   for (const file of files) {
     const result = await checkFile(file, options);
-    if ("error" in result) printNotice(printable(result.error));
+    if ("error" in result) printNotice(result.error);
     else if (!json) printFile(result);
     summaries.push(summarize(result));
     if (report !== undefined)

@@ -16,7 +16,6 @@ import { UserError } from "../../lib/platform/user_error.ts";
 import { redactRedisUrl } from "../../robots/redis/url.ts";
 import { renderExperimentPage } from "../../ui/experiment/page.ts";
 import { type ExperimentSummary, type MeasureName, MEASURES } from "../../ui/experiment/summary.ts";
-import { printable } from "../../ui/terminal/printable.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 import { ROBOTS_MAX } from "../shared/experiment_options.ts";
 import { type SeedFlags, seedRangeOf, seedsOption } from "../shared/seed_flags.ts";
@@ -340,5 +339,5 @@ function printSummary(summary: ExperimentSummary, files: OutputFiles, { json }: 
         `charts  ${files.page}`,
       ];
   process.stdout.write(`${lines.join("\n")}\n`);
-  for (const warning of summary.warnings) printNotice(`warning: ${printable(warning)}`);
+  for (const warning of summary.warnings) printNotice(`warning: ${warning}`);
 }

@@ -12,7 +12,6 @@ import {
 import { describeRule } from "../../lib/faults/describe.ts";
 import { isOutageRule } from "../../lib/faults/plan.ts";
 import { formatDuration, formatThousands, pluralize } from "../../lib/format.ts";
-import { printable } from "../../ui/terminal/printable.ts";
 import { createProgressView } from "../../ui/terminal/progress.ts";
 import { canRedraw } from "../../ui/terminal/terminal.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
@@ -220,7 +219,7 @@ class ExperimentProgress {
     if (this.#reasons.has(reason) || this.#reasons.size === FAILURE_NOTICES_MAX) return;
     this.#reasons.add(reason);
     this.#view.close();
-    printNotice(`a ${this.#noun} failed: ${printable(reason)}`);
+    printNotice(`a ${this.#noun} failed: ${reason}`);
   }
 
   #show(): void {

@@ -185,7 +185,7 @@ function describePeerEvent(id: string, kind: string): string {
 }
 
 function reportError(problem: string): void {
-  printNotice(printable(problem));
+  printNotice(problem);
   process.exitCode = 1;
 }
 

@@ -23,6 +23,7 @@ import {
 import { commandOnRun, type RunFlags, withRun } from "./open_run.ts";
 import { jsonOption } from "../shared/shared_options.ts";
 import { printText } from "../../ui/terminal/wrap.ts";
+import { printable, printableJson } from "../../ui/terminal/printable.ts";
 
 const ACTIONS = ["show", "set", "clear", "partition", "heal"] as const;
 
@@ -176,10 +177,10 @@ function printFaultPlan(
 ): void {
   const inWords = plan.rules.map(describeRule);
   if (json) {
-    process.stdout.write(`${JSON.stringify({ run, ...plan, inWords })}\n`);
+    process.stdout.write(`${printableJson({ run, ...plan, inWords })}\n`);
     return;
   }
-  const lines = inWords.length > 0 ? inWords : ["no faults"];
+  const lines = inWords.length > 0 ? inWords.map(printable) : ["no faults"];
   if (heading === undefined) printText(`${lines.join("\n")}\n`);
   else printText(`${[heading, ...lines].join("\n  ")}\n`);
 }

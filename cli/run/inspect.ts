@@ -26,6 +26,7 @@ import { compareIds, newestEntries, newestId } from "../../robots/redis/scan_str
 import type { StreamEntry } from "../../robots/transport/stream_entry.ts";
 import { robotId, integerInRange } from "../shared/values.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
+import { printable, printableJson } from "../../ui/terminal/printable.ts";
 
 const STREAMS = ["events", "quarantine", "inbox", "all"] as const;
 
@@ -180,6 +181,8 @@ function matchesFilter({ description }: OpenRun, record: StreamRecord, { robot }
 }
 
 function printRecord(record: StreamRecord, flags: Flags): void {
-  const lines = flags.json ? [JSON.stringify(record)] : describeRecord(record, flags.robot);
+  const lines = flags.json
+    ? [printableJson(record)]
+    : describeRecord(record, flags.robot).map(printable);
   process.stdout.write(`${lines.join("\n")}\n`);
 }

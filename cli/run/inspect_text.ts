@@ -4,7 +4,7 @@
  * @module
  */
 import { pluralize, ranges } from "../../lib/format.ts";
-import { hexdump, printable, showValue } from "../../ui/terminal/printable.ts";
+import { hexdump, showValue } from "../../ui/terminal/printable.ts";
 import type { PlainEvent, PlainMessage, StreamRecord } from "./inspect_records.ts";
 
 const WORDS_MAX = 12;
@@ -17,21 +17,21 @@ const HEX_DUMP_BYTES_MAX = 64;
 
 /**
  * Formats a stream record as lines of text. The first line contains the time, the stream name and
- * the robot name.
+ * the robot name. The caller must escape the lines before printing them.
  *
  * @param robot The recipient whose messages to show from an entry of a group.
  */
 export function describeRecord(record: StreamRecord, robot = ""): string[] {
   const { id, stream } = record;
-  const head = `${formatTime(record.atMs)}  ${stream.padEnd(10)}  ${printable(record.robot)}`;
+  const head = `${formatTime(record.atMs)}  ${stream.padEnd(10)}  ${record.robot}`;
   if (record.stream === "events") {
     return [`${head}  ${record.event === null ? "invalid event" : describeEvent(record.event)}`];
   }
   if (record.stream === "quarantine") {
     const evidence = Buffer.from(record.evidence, "base64");
     const size = evidence.length === 0 ? "" : `, ${evidence.length} bytes`;
-    const details = `entry ${id}, source ${printable(record.source)}${size}`;
-    return [`${head}  ${printable(record.reason)}  (${details})`, ...dump(record.evidence)];
+    const details = `entry ${id}, source ${record.source}${size}`;
+    return [`${head}  ${record.reason}  (${details})`, ...dump(record.evidence)];
   }
   const { from, to, text, kinds, ids, messages } = record;
   const recipients = to?.split(" ");
@@ -46,9 +46,7 @@ export function describeRecord(record: StreamRecord, robot = ""): string[] {
     to === undefined
       ? { from, ...(text && { text }), kinds, ids }
       : { from, ...(text && { text }), to: names.join(" ") + more };
-  const details = Object.entries(fields).map(
-    ([name, value]) => `${name} ${printable(value) || "-"}`,
-  );
+  const details = Object.entries(fields).map(([name, value]) => `${name} ${value || "-"}`);
   const lines = shown.flatMap(describeMessage).map((line) => `    ${line}`);
   return [`${head}  ${details.join("  ")}  (entry ${id})`, ...lines];
 }
@@ -61,7 +59,7 @@ function describeMessage(message: PlainMessage): string[] {
   const lines = [
     [
       id,
-      printable(message.name ?? ""),
+      message.name ?? "",
       `generation ${generation}`,
       `seq ${seq}`,
       `lamport ${lamport}`,
@@ -71,7 +69,7 @@ function describeMessage(message: PlainMessage): string[] {
       .join("  "),
   ];
   if (message.indexes !== undefined) lines.push(`  indexes  ${ranges(message.indexes) || "none"}`);
-  if (message.data !== undefined) lines.push(`  data     ${printable(message.data)}`);
+  if (message.data !== undefined) lines.push(`  data     ${message.data}`);
   if (summary !== undefined) {
     const known = summary.count === 0 ? "" : `: ${ranges(summary.known)}`;
     lines.push(`  summary  ${summary.count} of ${summary.wordCount} words known${known}`);
@@ -92,8 +90,7 @@ function describeEvent(event: PlainEvent): string {
   const { kind, robot: _, atMs: __, passages: ___, knownWords: ____, ...details } = event;
   const { violation, file, known, total, learned, ...rest } = details;
   const parts = [kind.padEnd(8)];
-  for (const [name, value] of Object.entries(rest))
-    parts.push(`${name} ${printable(String(value))}`);
+  for (const [name, value] of Object.entries(rest)) parts.push(`${name} ${String(value)}`);
   if (learned?.length) parts.push(`learned ${ranges(learned)}`);
   if (total) parts.push(`known ${known ?? 0} of ${total}`);
   if (violation) {
@@ -103,10 +100,9 @@ function describeEvent(event: PlainEvent): string {
     const values = isHidden
       ? "(hidden)"
       : `known ${showValue(knownValue)} given ${showValue(givenValue)}`;
-    parts.push(`${printable(what ?? "")}: word ${index ?? 0} ${values} by ${messageId}`);
+    parts.push(`${what ?? ""}: word ${index ?? 0} ${values} by ${messageId}`);
   }
-  if (file)
-    parts.push(`file ${printable(file.path ?? "")} bytes ${file.bytes} sha256 ${file.sha256}`);
+  if (file) parts.push(`file ${file.path ?? ""} bytes ${file.bytes} sha256 ${file.sha256}`);
   return parts.join("  ");
 }
 

@@ -20,6 +20,7 @@ import { robotId } from "../shared/values.ts";
 import { groupOf, groupSize } from "../../robots/redis/robot_groups.ts";
 import { formatDuration } from "../../lib/format.ts";
 import { printText } from "../../ui/terminal/wrap.ts";
+import { printable, printableJson } from "../../ui/terminal/printable.ts";
 
 /** How long the host has to confirm the exit. A host that is slower loses its leases. */
 const KILL_TIMEOUT_MS = LEASE_MS + 1000;
@@ -69,9 +70,9 @@ async function perform(run: RunName, robot: RobotId, flags: Flags): Promise<void
   const { before, after } = await withRun(run, flags, (open) => kill(open, robot));
   if (flags.json) {
     const result = { run, robot, before: before.entry ?? null, after: after.entry ?? null };
-    process.stdout.write(`${JSON.stringify({ ...result, holder: after.holder ?? null })}\n`);
+    process.stdout.write(`${printableJson({ ...result, holder: after.holder ?? null })}\n`);
   } else {
-    printText(`${describe(robot, before, after)}\n`);
+    printText(`${printable(describe(robot, before, after))}\n`);
   }
 }
 

@@ -16,7 +16,7 @@ import {
 } from "../../lib/format.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { hasEnded } from "../../robots/redis/run_config.ts";
-import { printable } from "../../ui/terminal/printable.ts";
+import { printable, printableJson } from "../../ui/terminal/printable.ts";
 import { type RobotStatus, type RunStatus, takeSnapshot } from "./status_snapshot.ts";
 import { type Cell, type Column, styled, table } from "../../ui/terminal/table.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
@@ -52,12 +52,12 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
     access: open.redis.access,
   }));
   if (flags.json) {
-    process.stdout.write(`${JSON.stringify(status)}\n`);
+    process.stdout.write(`${printableJson(status)}\n`);
     return;
   }
   printText(`${describeStatus(status, process.stdout).join("\n")}\n`);
   if (access?.cliCommand) printText(`\ninspect Redis with: ${access.cliCommand}\n`);
-  for (const warning of [...status.startErrors.map(printable), ...warningsOf(status)])
+  for (const warning of [...status.startErrors, ...warningsOf(status)])
     printNotice(`warning: ${warning}`);
 }
 
@@ -94,19 +94,22 @@ function describeStatus(status: RunStatus, stream: Output): string[] {
   const unit = pieceName(status.config ?? {});
   const rows = status.robots.map((robot) => row(robot, ended));
   return [
-    `run         ${styled("bold", status.run, stream)}, ${stateText(status)}`,
+    `run         ${styled("bold", status.run, stream)}, ${printable(stateText(status))}`,
     ...status.lostAttempts
       .slice(-1)
       .map(
         ({ cause }) =>
           `attempt     ${status.lostAttempts.length + 1}, after ${describeLoss(cause)}`,
-      ),
+      )
+      .map(printable),
     ...(status.needsCoordinator ? [`coordinator ${coordinatorText(status, stream)}`] : []),
-    `config      ${configText(status)}`,
-    `progress    ${progressPercent(status.knownFraction)} of ${unit}s known`,
-    `winner      ${winnerText(status)}`,
-    `faults      ${status.faults.length > 0 ? status.faults.join("; ") : "none"}`,
-    `quarantine  ${pluralize(status.quarantined, "message")}`,
+    ...[
+      `config      ${configText(status)}`,
+      `progress    ${progressPercent(status.knownFraction)} of ${unit}s known`,
+      `winner      ${winnerText(status)}`,
+      `faults      ${status.faults.length > 0 ? status.faults.join("; ") : "none"}`,
+      `quarantine  ${pluralize(status.quarantined, "message")}`,
+    ].map(printable),
     "",
     ...table(columnsOf(unit), rows, stream),
   ];
@@ -125,7 +128,7 @@ function warningsOf({ run, state, coordinator, unattended, obstacle }: RunStatus
       `the run cannot start without its coordinator: repeat its command, or end the run with \`${ownCommand()} stop ${run}\`, which also erases a hidden secret`,
     ];
   }
-  if (obstacle !== null) return [printable(obstacle)];
+  if (obstacle !== null) return [obstacle];
   if (unattended.length === 0) return [];
   const names = formatList(unattended);
   return [
@@ -138,11 +141,11 @@ function row(robot: RobotStatus, ended: boolean): Cell[] {
   const progress = known === null ? "-" : `${formatThousands(known)} of ${formatThousands(total!)}`;
   return [
     robot.dealt ? robot.robot : `${robot.robot} (joined)`,
-    printable(robot.host ?? "-"),
+    robot.host ?? "-",
     String(robot.pid ?? "-"),
     String(robot.generation),
     { text: robot.state, style: STATE_STYLES[robot.state] },
-    holder === null && !ended ? { text: "none", style: "red" } : printable(holder ?? "-"),
+    holder === null && !ended ? { text: "none", style: "red" } : (holder ?? "-"),
     formatThousands(backlog),
     known !== null && known === total ? { text: progress, style: "green" } : progress,
     tickAge(tickAgeMs, ended),
@@ -164,39 +167,39 @@ function stateText({ state, isPaused, startedAtMs, cause, reason }: RunStatus): 
     startedAtMs === null
       ? "before gossip started"
       : `started ${formatDuration(Math.max(0, monotonicNowMs() - startedAtMs))} ago`;
-  if (cause === "stopped" && reason !== null) return `${printable(reason)}, ${since}`;
-  return `${state}${reason === null ? "" : ` (${printable(reason)})`}, ${since}`;
+  if (cause === "stopped" && reason !== null) return `${reason}, ${since}`;
+  return `${state}${reason === null ? "" : ` (${reason})`}, ${since}`;
 }
 
 function configText({ config, robotsStarted, robotsComplete }: RunStatus): string {
   const { secret, protocol, topology } = config;
   const gossip = protocol
-    ? `protocol ${printable(formatProtocol(protocol))}`
+    ? `protocol ${formatProtocol(protocol)}`
     : `${config.exchange} with fanout ${config.fanout}`;
   return [
     `${pluralize(config.robots, "robot")} (${formatThousands(robotsStarted)} started, ${formatThousands(robotsComplete)} complete)`,
     `${pluralize(secret.wordCount, pieceName(config))} (${pluralize(secret.bytes, "byte")}), each given to ${pluralize(config.copies, "robot")}`,
     `${gossip} every ${formatDuration(config.gossipMs)} (${config.ticks})`,
-    ...(topology ? [`topology ${printable(formatTopology(topology))}`] : []),
+    ...(topology ? [`topology ${formatTopology(topology)}`] : []),
     `quiet ${formatDuration(config.quietMs)}`,
     config.idleTimeoutMs === undefined
       ? `timeout ${formatDuration(config.timeoutMs)}`
       : `timeout ${formatDuration(config.idleTimeoutMs)} without progress`,
     `inbox ${formatThousands(config.inboxMax)}`,
-    `seed ${printable(config.seed)}`,
+    `seed ${config.seed}`,
   ].join(", ");
 }
 
 function winnerText({ state, winner, file, host }: RunStatus): string {
   if (winner === null) return hasEnded(state) ? "none" : "none yet";
   const { claimant, generation, digest } = winner;
-  const where = host === null ? "" : ` on host ${printable(host)}`;
+  const where = host === null ? "" : ` on host ${host}`;
   const unwritten = hasEnded(state) ? "did not write its file" : "has not written its file yet";
   const written =
     file === null
       ? unwritten
       : file === ""
         ? "passed its result to the coordinator"
-        : `wrote ${printable(file)}${where}`;
+        : `wrote ${file}${where}`;
   return `${claimant} (generation ${generation}), sha256 ${digest}, ${written}`;
 }

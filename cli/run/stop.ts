@@ -21,6 +21,7 @@ import {
   waitForLeases,
 } from "../../coordinator/host/wait_for_leases.ts";
 import { formatDuration, formatThousands } from "../../lib/format.ts";
+import { printableJson } from "../../ui/terminal/printable.ts";
 
 interface Flags extends RunFlags {
   readonly json?: boolean;
@@ -56,7 +57,7 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
   const tookMs = Math.round(performance.now() - startedMs);
   if (flags.json) {
     const result = { run, stopped: !hasEnded(before), state: before ?? "stopped", robots, tookMs };
-    process.stdout.write(`${JSON.stringify({ ...result, left: Object.fromEntries(left) })}\n`);
+    process.stdout.write(`${printableJson({ ...result, left: Object.fromEntries(left) })}\n`);
   } else if (hasEnded(before)) {
     process.stdout.write(`run ${run} has already ended: ${before}\n`);
   } else if (robots === 0) {

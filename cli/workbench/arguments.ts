@@ -8,7 +8,6 @@ import { Command, type Option, type ParseOptionsResult } from "commander";
 import { FAULT_KINDS } from "../../lab/workbench/plan.ts";
 import { nearest } from "../../lib/faults/nearest.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { printable } from "../../ui/terminal/printable.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 
 /** Matches leading hyphens and the dashes and minus signs that word processors put in their place. */
@@ -68,7 +67,7 @@ function checkWord(word: string, names: readonly string[], followsBin: boolean):
       : names.find((each) => each === name);
   const isFault = word.split(",").some((part) => FAULT_KINDS.some((kind) => kind === part));
   if (followsBin && flag === undefined && !isFault && !DASHES.test(word)) {
-    printNotice(`passing "${printable(word)}" to the nodes`);
+    printNotice(`passing "${word}" to the nodes`);
     return;
   }
   const meant = names.includes("only") && /^\d/.test(word) ? `only ${word}` : flag;

@@ -5,13 +5,14 @@
  */
 import { existsSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
-import { shellQuote } from "../../ui/terminal/printable.ts";
+import { shellQuote, printableJson } from "../../ui/terminal/printable.ts";
 import { describeConvergence, describeLostAttempts } from "../results/run_result.ts";
 import type { RunOutcome } from "./run_view.ts";
 import { pluralize, formatList, formatThousands, formatDuration } from "../../lib/format.ts";
 import type { Glyphs } from "../../ui/terminal/glyphs.ts";
 import {
   type TerminalLine,
+  printableLine,
   renderLine,
   type TextSpan,
   span,
@@ -38,14 +39,14 @@ const LOG_TAIL_BYTES = 1024 * 1024;
 export function printOutcome(outcome: RunOutcome, { json, wallMs }: OutcomeOptions): void {
   const { env, stdout } = process;
   if (json) {
-    stdout.write(`${JSON.stringify(outcome.result)}\n`);
+    stdout.write(`${printableJson(outcome.result)}\n`);
   } else {
     const color = hasColor(stdout, env);
     const lines = [
       ...outcomeLines(outcome, wallMs, glyphsOf(env)),
       ...copyLines(outcome, env["HEARSAY_COMPOSE_PROJECT"]),
     ];
-    printText(lines.map((line) => `${renderLine(line, color)}\n`).join(""));
+    printText(lines.map((line) => `${renderLine(printableLine(line), color)}\n`).join(""));
   }
   for (const line of diagnostics(outcome)) printNotice(plainText(line));
 }

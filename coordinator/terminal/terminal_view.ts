@@ -10,7 +10,7 @@ import { Cursor, type Signals } from "../../ui/terminal/cursor.ts";
 import { knownFraction } from "./footer.ts";
 import { frame } from "./frame.ts";
 import type { Glyphs } from "../../ui/terminal/glyphs.ts";
-import { renderLine } from "../../ui/terminal/line.ts";
+import { printableLine, renderLine } from "../../ui/terminal/line.ts";
 import { Painter } from "../../ui/terminal/painter.ts";
 import type { Terminal } from "../../ui/terminal/terminal.ts";
 import { plainText } from "../../ui/terminal/text.ts";
@@ -110,7 +110,7 @@ export class TerminalView implements RunDisplay {
       revealed: this.#revealer.next(view, isLast),
     });
     this.#painter.paint(
-      lines.map((line) => renderLine(line, color)),
+      lines.map((line) => renderLine(printableLine(line), color)),
       columns,
     );
   }

@@ -23,7 +23,12 @@ export function makeLogger(
   out: DestinationStream = logDestination(2),
 ): Logger {
   return pino(
-    { level, base: fields, timestamp: () => `,"time":"${new Date().toISOString()}"` },
+    {
+      level,
+      base: fields,
+      timestamp: () => `,"time":"${new Date().toISOString()}"`,
+      hooks: { streamWrite: escapeControls },
+    },
     out,
   );
 }
@@ -34,4 +39,12 @@ export function logDestination(fd: number): DestinationStream {
   // Ignore write errors: a closed pipe must not crash the robot.
   stream.on("error", () => {});
   return stream;
+}
+
+/** Escapes the control characters that JSON allows, because some terminals interpret them. */
+function escapeControls(json: string): string {
+  return json.replaceAll(
+    /[\u007f-\u009f]/g,
+    (control) => `\\u00${control.charCodeAt(0).toString(16)}`,
+  );
 }

@@ -6,6 +6,7 @@
  */
 import { styleText } from "node:util";
 import { headOf, textWidth } from "./text.ts";
+import { printable } from "./printable.ts";
 
 export type TextStyle = Extract<Parameters<typeof styleText>[0], string>;
 
@@ -19,6 +20,11 @@ export type TerminalLine = readonly TextSpan[];
 
 export function span(text: string, style?: TextStyle): TextSpan {
   return { text, style };
+}
+
+/** Escapes the unprintable characters of a line that contains untrusted text. */
+export function printableLine(line: TerminalLine): TerminalLine {
+  return line.map(({ text, style }) => span(printable(text), style));
 }
 
 export function lineWidth(line: TerminalLine): number {

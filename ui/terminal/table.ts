@@ -6,6 +6,7 @@
 import { renderLine, span, type TextStyle } from "./line.ts";
 import { hasColor, type Output } from "./terminal.ts";
 import { columnsOf } from "./wrap.ts";
+import { printable } from "./printable.ts";
 
 const GAP = "  ";
 
@@ -24,7 +25,7 @@ export function styled(style: TextStyle, text: string, stream: Output): string {
   return renderLine([span(text, style)], hasColor(stream, process.env));
 }
 
-/** Renders a table with a header row, sizing each column to its content. */
+/** Renders a table with a header row, sizing each column to its content. Cells are escaped. */
 export function table(
   columns: readonly Column[],
   rows: readonly (readonly Cell[])[],
@@ -61,5 +62,5 @@ function field(
 }
 
 function textOf(cell: Cell | undefined): string {
-  return typeof cell === "object" ? cell.text : (cell ?? "");
+  return printable(typeof cell === "object" ? cell.text : (cell ?? ""));
 }

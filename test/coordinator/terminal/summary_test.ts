@@ -193,6 +193,15 @@ test.for([
   },
 );
 
+test.for([false, true])("escapes text from another host (JSON: %s)", (json) => {
+  const stdout = vi.spyOn(process.stdout, "write").mockReturnValue(true);
+  const flags = { neverFired: [], warnings: [], problems: [], hasRemoteRobots: true };
+  const result = { ...RESULT, winner: "\u009b2Jr1", sha256: "\u009b2J" };
+  printOutcome({ ...flags, result, directory: tempDirectory() }, { json, wallMs: 1 });
+  expect(stdout.mock.calls.join()).toContain("r1");
+  expect(stdout.mock.calls.join()).not.toContain("\u009b");
+});
+
 test("does not list a report that could not be written", () => {
   expect(draw({ isReportMissing: true }).at(-1)).toBe("   report     none");
 });
