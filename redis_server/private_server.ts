@@ -5,7 +5,7 @@
  * @module
  */
 import { UnsupportedServerError } from "../robots/redis/errors.ts";
-import { existsSync } from "node:fs";
+import { existsSync, lstatSync } from "node:fs";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { createServer, type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
@@ -177,6 +177,9 @@ function cliScript(
 export function cliCommandIn(directory: string): string | undefined {
   const path = join(directory, CLI_FILE);
   if (!existsSync(path)) return undefined;
+  // Once a server has exited, another user can put a script at the path that its run recorded.
+  const uid = lstatSync(directory, { throwIfNoEntry: false })?.uid;
+  if (uid !== (process.geteuid?.() ?? uid)) return undefined;
   if (IS_WINDOWS) return path.includes(" ") ? `cmd /c "${path}"` : path;
   // The temporary directory may be mounted with `noexec`.
   return `${isExecutable(path) ? "" : "sh "}${shellQuote(path)}`;

@@ -7,13 +7,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { RedisClient } from "../../robots/redis/client.ts";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 
 import { environmentOf } from "../../redis_server/binary.ts";
-import { startPrivateServer } from "../../redis_server/private_server.ts";
+import { cliCommandIn, startPrivateServer } from "../../redis_server/private_server.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { openRedis, redisBinary, startRedis } from "../support/redis.ts";
+import { REQUIRES_POSIX } from "../support/requirements.ts";
 
 const PRIVATE_SERVER = join(import.meta.dirname, "../../redis_server/private_server.ts");
 
@@ -231,4 +232,14 @@ describe("guard process", () => {
     );
     expect(servers).not.toBe(own);
   });
+});
+
+it("does not suggest a redis-cli script in another user's directory", REQUIRES_POSIX, async () => {
+  const directory = await temporaryDirectory();
+  await writeFile(join(directory, "redis-cli"), "");
+  expect(cliCommandIn(directory)).toContain(directory);
+  const otherUser = process.geteuid!() + 1;
+  const geteuid = vi.spyOn(process, "geteuid").mockReturnValue(otherUser);
+  onTestFinished(() => geteuid.mockRestore());
+  expect(cliCommandIn(directory)).toBeUndefined();
 });
