@@ -10,7 +10,7 @@ permissions:
   contents: read
 
 jobs:
-  build:
+  check:
     runs-on: ubuntu-latest
     timeout-minutes: 150
     steps:
@@ -33,8 +33,24 @@ jobs:
           expect .version "${GITHUB_REF_NAME#v}"
           expect .repository.url "git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
       - run: npm run test:release
+
+  # A separate job, because the tests download and run programs that the lockfile does not pin.
+  pack:
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    outputs:
+      artifact: ${{ steps.upload.outputs.artifact-id }}
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: "24"
+          package-manager-cache: false
       - run: npm run build -- "$RUNNER_TEMP/packages"
       - uses: actions/upload-artifact@v5
+        id: upload
         with:
           name: packages
           path: ${{ runner.temp }}/packages
@@ -59,7 +75,7 @@ jobs:
 
   # A separate job, so that no dependency runs with the permission to publish.
   publish:
-    needs: [build, image]
+    needs: [check, pack, image]
     runs-on: ubuntu-latest
     timeout-minutes: 10
     environment: npm
@@ -72,7 +88,9 @@ jobs:
           registry-url: https://registry.npmjs.org
       - uses: actions/download-artifact@v6
         with:
-          name: packages
+          # Another job could replace an artifact under the same name, but not under the same ID.
+          artifact-ids: ${{ needs.pack.outputs.artifact }}
+          merge-multiple: true
       - name: Publish
         env:
           NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
