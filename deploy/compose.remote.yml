@@ -1,6 +1,6 @@
 # Publishes Redis to other machines, and refuses to do so without a password.
 #
-#   export HEARSAY_REDIS_BIND=10.0.0.5 HEARSAY_REDIS_PASSWORD=whisper
+#   export HEARSAY_REDIS_BIND=10.0.0.5 HEARSAY_REDIS_PASSWORD=$(openssl rand -hex 16)
 #   docker compose -f docker-compose.yml -f deploy/compose.remote.yml up
 services:
   redis:

@@ -105,6 +105,14 @@ describe.each(pages)("%s", (page) => {
   });
 });
 
+it("no page, example or manifest sets a password, key or token that its readers would share", () => {
+  const files = globSync(["*.yml", "{deploy,docs/examples}/**/*.*"], { cwd: ROOT });
+  const literal =
+    /(PASSWORD|_TOKEN|MESH_KEY|SESSION_SECRET)(=|: )["']?\w|SETUSER .* >\w|requirepass \w|keys: \["/;
+  const lines = [...pages, ...files].flatMap((path) => read(path).split("\n"));
+  expect(lines.filter((line) => literal.test(line))).toEqual([]);
+});
+
 describe("CLI documentation", () => {
   /** Flags of each command and its subcommands. */
   const flags = new Map<string, string[]>();
