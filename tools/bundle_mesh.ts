@@ -70,15 +70,28 @@ export async function bundleMesh(outRoot: string): Promise<void> {
 }
 
 /**
- * Writes the same code as mod.js, and its types as mod.d.ts, for the `hearsay-mesh` package.
+ * Writes mod.js, http.js and their types for the `hearsay-mesh` package. Their common code goes into
+ * a third file, so that every class exists once.
  *
  * @param compiledRoot The directory that contains the compiler's declaration files.
  */
 export async function bundleMeshAlone(compiledRoot: string, dir: string): Promise<void> {
-  const input = sourceOf(".");
-  await build({ ...INPUT_OPTIONS, input, output: { dir, comments: false } });
+  const input = { mod: sourceOf("."), http: sourceOf("./http") };
+  const typesOf = (source: string): string =>
+    join(compiledRoot, outputName(source).replace(/js$/, "d.ts"));
   await build({
-    input: join(compiledRoot, outputName(input).replace(/js$/, "d.ts")),
+    ...INPUT_OPTIONS,
+    input,
+    output: {
+      dir,
+      codeSplitting: { groups: [{ name: "common", minShareCount: 2 }] },
+      chunkFileNames: "[name].js",
+      minifyInternalExports: false,
+      comments: false,
+    },
+  });
+  await build({
+    input: { "mod.d": typesOf(input.mod), "http.d": typesOf(input.http) },
     platform: "node",
     plugins: dts({ dtsOnly: true, generator: "oxc" }),
     output: { dir },

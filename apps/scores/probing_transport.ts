@@ -36,9 +36,9 @@ export interface ProbingHttpTransportOptions extends HttpTransportOptions {
 export class ProbingHttpTransport extends HttpTransport {
   #mayFindJsonPeers: boolean;
 
-  constructor(options: ProbingHttpTransportOptions) {
+  constructor({ allowsJsonPeers, ...options }: ProbingHttpTransportOptions) {
     super(options);
-    this.#mayFindJsonPeers = options.allowsJsonPeers;
+    this.#mayFindJsonPeers = allowsJsonPeers;
   }
 
   /**

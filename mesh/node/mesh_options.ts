@@ -3,15 +3,21 @@
  *
  * @module
  */
-import { isUint8Array } from "node:util/types";
 import { InvalidTypeError, InvalidValueError } from "../../lib/errors.ts";
 import { parseMeshPlan } from "../../lib/faults/mesh_plan.ts";
-import { quote } from "../../lib/format.ts";
 import { isNodeId } from "../../lib/ids.ts";
 import { NODE_PLATFORM } from "../../lib/platform/platform.ts";
 import type { MembershipOptions } from "../membership/membership_options.ts";
 import type { MeshTransport, UdpOptions } from "../transport/mesh_transport.ts";
 import { checkArray, checkOptionTypes, checkString, describeType } from "../base/values.ts";
+import {
+  checkKeysAndRetry,
+  checkNames,
+  checkNumbers,
+  DURATION_LIMITS_MS,
+  type NumberLimits,
+  throwInvalid,
+} from "../transport/check_options.ts";
 
 /** Options for `Mesh.open()`. */
 export interface MeshOptions extends UdpOptions, MembershipOptions {
@@ -89,14 +95,7 @@ const UDP_OPTIONS = [
   "tcp",
 ] as const;
 
-type Limits = readonly [min: number, max: number];
-
-/**
- * Allowed range for durations. One hour is ample and well below the 24-day limit of Node timers.
- */
-const DURATION_LIMITS_MS: Limits = [1, 3_600_000];
-
-const OPTION_LIMITS: Readonly<Record<string, Limits>> = {
+const OPTION_LIMITS: Readonly<Record<string, NumberLimits>> = {
   fanout: [1, 1000],
   bootstrapExpect: [1, 1000],
   syncIntervalMs: DURATION_LIMITS_MS,
@@ -106,13 +105,6 @@ const OPTION_LIMITS: Readonly<Record<string, Limits>> = {
   seedTimeoutMs: DURATION_LIMITS_MS,
   reapTimeoutMs: [1, 7 * 24 * 3_600_000],
   rumorIntervalMs: DURATION_LIMITS_MS,
-};
-
-const RETRY_OPTION_LIMITS: Readonly<Record<string, Limits>> = {
-  firstTimeoutMs: DURATION_LIMITS_MS,
-  timeoutMsMax: DURATION_LIMITS_MS,
-  timeoutMsMin: DURATION_LIMITS_MS,
-  retriesMax: [0, 1000],
 };
 
 /** Names of the options that members and observers have in common. */
@@ -138,19 +130,16 @@ const ADDRESS_PATTERN = /^[^\s/,]+(?<!:):\d{1,5}$/;
  */
 export function checkOptions(options: MeshOptions, allowedNames = OPTION_NAMES): void {
   checkNames(options, allowedNames);
-  const { id, transport, logger, faults, peers = [], keys = [], retry = {} } = options;
+  const { id, transport, logger, faults, peers = [] } = options;
   if (id !== undefined) checkId(id);
   if (allowedNames === OPTION_NAMES && seedsAreWorkers(options)) checkWorkerOptions(options);
   else checkSeeds("peers", peers, options);
   if (logger !== undefined) checkLogger(logger);
   if (faults !== undefined) parseMeshPlan(faults, "faults");
-  checkArray("keys must be an array of strings or Uint8Arrays", keys, isKey);
-  if (typeof retry !== "object" || retry === null)
-    throw new InvalidTypeError(`retry must be an object, got ${describeType(retry)}`);
+  checkKeysAndRetry(options);
   for (const name of ["dir", "advertise", "cluster"] as const)
     if (options[name] !== undefined) checkString(name, options[name]);
   checkNumbers(options, OPTION_LIMITS);
-  checkNumbers(retry, RETRY_OPTION_LIMITS);
   for (const name of ["fanout", "bootstrapExpect"] as const)
     if (!Number.isInteger(options[name] ?? 1))
       throwInvalid(`${name} must be an integer`, options[name]);
@@ -160,7 +149,6 @@ export function checkOptions(options: MeshOptions, allowedNames = OPTION_NAMES):
     { insecure: options.insecure, tcp: options.tcp },
     { insecure: "boolean", tcp: "boolean" },
   );
-  checkNames(retry, Object.keys(RETRY_OPTION_LIMITS));
   if (transport !== undefined) checkCustomTransport(transport, options);
 }
 
@@ -227,26 +215,4 @@ function checkCustomTransport(transport: MeshTransport, options: MeshOptions): v
       `cannot combine ${udpOption} with a custom transport: pass the option to the transport instead`,
     );
   if (transport.self !== id) throwInvalid(`transport.self must match id "${id}"`, transport.self);
-}
-
-function throwInvalid(requirement: string, value: unknown): never {
-  throw new InvalidValueError(`${requirement}, got ${quote(value)}`);
-}
-
-function checkNames(options: object, names: readonly string[]): void {
-  checkOptionTypes(options, Object.fromEntries(names.map((name) => [name, "any"])));
-}
-
-function isKey(key: unknown): boolean {
-  return typeof key === "string" || isUint8Array(key);
-}
-
-function checkNumbers(options: object, limits: Readonly<Record<string, Limits>>): void {
-  for (const [name, [min, max]] of Object.entries(limits)) {
-    const value: unknown = (options as Record<string, unknown>)[name] ?? min;
-    if (typeof value !== "number")
-      throw new InvalidTypeError(`${name} must be a number, got ${describeType(value)}`);
-    const isValid = value >= min && value <= max;
-    if (!isValid) throwInvalid(`${name} must be a number from ${min} to ${max}`, value);
-  }
 }

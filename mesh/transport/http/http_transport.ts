@@ -4,8 +4,11 @@
  * @module
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { InvalidValueError } from "../../../lib/errors.ts";
 import { nodeId } from "../../../lib/ids.ts";
 import { HostCheck } from "../../../lib/platform/host_check.ts";
+import { checkArray, checkOptionTypes, checkString } from "../../base/values.ts";
+import { checkKeysAndRetry } from "../check_options.ts";
 import {
   DatagramTransport,
   type DatagramTransportOptions,
@@ -28,7 +31,7 @@ export { CONTENT_TYPE } from "./body.ts";
 export { connectHostOf, urlOf } from "./gossip_url.ts";
 export type { PeerInfo } from "../datagrams/endpoint.ts";
 export { KeyRequiredError } from "../datagrams/datagram_transport.ts";
-export { InvalidValueError } from "../../../lib/errors.ts";
+export { InvalidTypeError, InvalidValueError } from "../../../lib/errors.ts";
 export { TransportClosedError } from "../../../lib/transport/transport.ts";
 
 /**
@@ -119,11 +122,13 @@ export class HttpTransport extends DatagramTransport {
   /**
    * Creates the transport. It does not listen on a port itself.
    *
-   * @throws InvalidValueError if the ID, address or a key is invalid.
+   * @throws InvalidTypeError if an option has the wrong type.
+   * @throws InvalidValueError if an option is unknown, or the ID, address or a key is invalid.
    * @throws KeyRequiredError if the address is not loopback and neither `keys` nor `insecure` is
    *   set.
    */
   constructor(options: HttpTransportOptions) {
+    checkOptions(options);
     const { self, address, ca, platform, retry, allowedHosts, insecure = false } = options;
     const currentUrl = followUrl(address);
     const client = new GossipClient({
@@ -165,6 +170,19 @@ export class HttpTransport extends DatagramTransport {
   readonly listener = (request: IncomingMessage, response: ServerResponse): void => {
     void this.#serve(request, response);
   };
+
+  /**
+   * Validates the address of a seed without using the network.
+   *
+   * @throws InvalidValueError if it is malformed, can never be reached, or is `"workers"`.
+   */
+  override checkAddress(address: string): void {
+    if (address === "workers")
+      throw new InvalidValueError(
+        'cannot find "workers" over HTTP: list their addresses, or write "workers:80" for a host of that name',
+      );
+    super.checkAddress(address);
+  }
 
   protected override receive(datagram: Uint8Array, address: string): Link | undefined {
     const delivery = this.#delivery;
@@ -236,6 +254,31 @@ export class HttpTransport extends DatagramTransport {
     const headers = { [REFUSAL_HEADER]: refusal, "content-length": "0" };
     return { status: 403, headers, body: new Uint8Array() };
   }
+}
+
+function checkOptions(options: HttpTransportOptions): void {
+  checkOptionTypes(options ?? null, {
+    self: "string",
+    address: "any",
+    keys: "any",
+    cluster: "string",
+    insecure: "boolean",
+    ca: "string",
+    allowedHosts: "any",
+    retry: "any",
+    generation: "string",
+    through: "any",
+    platform: "any",
+  } as const satisfies Record<keyof HttpTransportOptions, string>);
+  const { self, address, allowedHosts = [] } = options;
+  checkString("self", self);
+  if (typeof address !== "function") checkString("address", address);
+  checkArray(
+    "allowedHosts must be an array of strings",
+    allowedHosts,
+    (name) => typeof name === "string",
+  );
+  checkKeysAndRetry(options);
 }
 
 function followUrl(address: HttpTransportOptions["address"]): () => string {
