@@ -86,7 +86,8 @@ Examples:
 Watch a run by name instead of the latest, with buttons that inject faults:
   hearsay watch demo --control
 
-Show the report of a finished run, or the results of 'hearsay test':
+Show a finished run by the directory in its summary (--again adds the time to
+its name), or the results of 'hearsay test':
   hearsay watch runs/demo
   hearsay watch store
 

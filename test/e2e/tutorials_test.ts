@@ -118,6 +118,7 @@ test("the robots survive the tutorial's partition and crash", LONG, async (conte
   // Without a terminal, the command exits by itself once a robot has won.
   expect((await run.finished).code).toBe(0);
   expect(output()).toMatch(/reconstructed the secret[^]*report\.html/);
+  expect((await tutorial.start().finished).stdout).toContain("old bridge");
   expect(tutorial.isFinished).toBe(true);
 });
 

@@ -36,6 +36,21 @@ const PAGES = [
   "404.html",
 ];
 
+/** Maps a search to the section that answers it. */
+const SEARCHES = {
+  "use my own secret": "#use-your-own-secret",
+  "use my own text": "#6-use-your-own-text",
+  "port already in use": "#port-or-address-already-in-use",
+  EADDRINUSE: "#port-or-address-already-in-use",
+  "change the port": "#port-or-address-already-in-use",
+  "redis connection refused": "#cannot-connect-to-redis",
+  "my run is stuck": "#the-run-is-stuck-or-no-robot-wins",
+  "where are the results saved": "robots/reference.html#results",
+  "push or pull": "#push-pull-and-fanout",
+  "no UDP": "#without-udp-the-http-transport",
+  "report a vulnerability": "#reporting-a-vulnerability",
+};
+
 describe("the documentation site", LONG, () => {
   let browser: Browser;
   let home: string;
@@ -96,6 +111,21 @@ describe("the documentation site", LONG, () => {
     await page.waitForURL(`${home}${section}**`);
     await page.locator("main").getByText(term).first().waitFor();
     expect(errors).toEqual([]);
+  });
+
+  it("answers a newcomer's searches within the first three results", async () => {
+    const { page } = await openWatched(browser);
+    for (const [query, section] of Object.entries(SEARCHES)) {
+      await page.goto(home, { waitUntil: "networkidle" });
+      await page.getByRole("button", { name: "Search" }).click();
+      await page.getByRole("searchbox").fill(query);
+      const results = page.locator(".VPLocalSearchBox a.result");
+      await results.first().waitFor();
+      const links = (await results.all()).slice(0, 3).map((link) => link.getAttribute("href"));
+      expect.soft((await Promise.all(links)).join("\n"), query).toContain(section);
+      // The site would otherwise restore this query and its results.
+      await page.getByRole("searchbox").clear();
+    }
   });
 
   it("opens the playground, which runs and links back", async () => {
