@@ -12,7 +12,7 @@
  * @module
  */
 import { clearInterval, clearTimeout, setInterval, setTimeout } from "node:timers";
-import type { Mesh, MeshMap } from "../mod.ts";
+import type { Mesh, MeshMap, ReplicatedResult } from "../mod.ts";
 
 /** Interval at which counts are recorded and compared. It limits a busy server to one write per second. */
 const TICK_MS = 1000;
@@ -35,6 +35,12 @@ const PAUSE_MS_MIN = 4000;
 /** How long a server that was paused waits for the others, which may have to reconnect to it first. */
 const RESUME_TIMEOUT_MS = 5000;
 
+/**
+ * When a server that was paused also asks through replication, because its poll or the reply may be
+ * queued behind an upload. A server that is running by then has recorded its count from the pause.
+ */
+const CONFIRMATION_DELAY_MS = 3000;
+
 /** How long a count is kept after its last change, and so the longest partition that it outlasts. */
 const RECORD_TTL_MS = 86_400_000;
 
@@ -45,6 +51,10 @@ export interface GapDetectorOptions {
   readonly id: string;
   /** Returns the IDs of the other servers that are live. */
   otherServers(): string[];
+  /** Returns the ID of the member on which a server runs. */
+  memberOf(server: string): string;
+  /** Called before this server sends its count to a member, so that all it has counted goes first. */
+  beforeReply(member: string): void;
   /** Called when this server may have missed messages, before it handles any later one of their sender. */
   onGap(cause: { readonly server: string } | "closed"): void;
   onError(error: Error): void;
@@ -179,8 +189,21 @@ export class GapDetector {
 
   /** A server that ended during the pause may have left its count with no member that is still live. */
   async #checkAfterPause(servers: readonly string[]): Promise<void> {
-    const [silent] = await this.#poll(servers, RESUME_TIMEOUT_MS);
-    if (silent !== undefined) this.#reportGap(silent);
+    const controller = new AbortController();
+    let confirmation: Promise<ReplicatedResult | undefined> | undefined;
+    const timer = setTimeout(() => {
+      // It rejects only if the mesh is closed, which the next tick reports.
+      confirmation = this.#mesh.replicated({ signal: controller.signal }).catch(() => undefined);
+    }, CONFIRMATION_DELAY_MS).unref();
+    const silent = await this.#poll(servers, RESUME_TIMEOUT_MS);
+    clearTimeout(timer);
+    controller.abort();
+    const confirmed = (await confirmation)?.confirmed ?? [];
+    const running = this.#options
+      .otherServers()
+      .filter((server) => confirmed.includes(this.#options.memberOf(server)));
+    const missing = silent.find((server) => !running.includes(server));
+    if (missing !== undefined) this.#reportGap(missing);
   }
 
   /** Asks for the current counts, and returns those of `servers` that did not reply in time. */
@@ -211,8 +234,10 @@ export class GapDetector {
     const { id, name } = this.#options;
     const { server, pollId, counts } = poll;
     if (server === id || this.#mesh.isClosed) return;
-    if (counts === undefined)
+    if (counts === undefined) {
+      this.#options.beforeReply(member);
       return void this.#mesh.send(member, name, { server: id, pollId, counts: this.#counts() });
+    }
     // The reply follows its sender's messages, so any that it counts should have arrived.
     const count = counts[server] ?? 0;
     this.onMessage(server, count, count);

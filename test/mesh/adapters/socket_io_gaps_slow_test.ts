@@ -135,6 +135,19 @@ describe("closes no connection", () => {
       await cluster.run("a", "broadcast");
     }));
 
+  test.each(["a", "b"])("when %s is paused during a slow upload to other clients", LONG, (host) =>
+    expectClosed(
+      [],
+      async (cluster, sim) => {
+        const faults = inject(sim, 40_000, { kind: "delay", delayMs: 100 });
+        await cluster.run("a", "upload");
+        await cluster.pause(host, 4000);
+        await faults;
+      },
+      ["a", "b"],
+    ),
+  );
+
   test("of a server that starts just after a crash, and admits its clients in a second", async () => {
     const outcome = await simulateCluster(["a", "b"], async (cluster, sim) => {
       // The new node joins before the crash, and creates its server afterward.

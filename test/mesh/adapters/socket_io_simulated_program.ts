@@ -36,6 +36,7 @@ const COMMANDS: Record<string, (argument: string) => unknown> = {
     if (intervalMs !== "0") timer = setInterval(broadcast, Number(intervalMs));
   },
   flood: () => Array.from({ length: 9 }, () => broadcast("x".repeat(4_000_000))),
+  upload: () => Array.from({ length: 40 }, () => io.to("room").emit("other", "x".repeat(900_000))),
   oversized: () => io.emit("other", "x".repeat(5_000_000)),
   volatile: () => io.volatile.emit("other"),
   fetchSockets: () => void io.fetchSockets().catch(() => {}),
