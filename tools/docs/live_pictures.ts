@@ -55,7 +55,8 @@ export async function captureRun(browser: Browser, directory: string, path: stri
     await waitForText(page, "#kill", "Revive r1");
     await page.click("#kill");
     await waitForText(page, "#secret-title", "The secret, as r1");
-    await sleep(SETTLE_MS);
+    // The tutorial describes this warning, and it moves the rest of the page down.
+    await page.getByText("no progress:").first().waitFor();
     const { y, height } = (await page.locator("#redis").boundingBox())!;
     const clip = { x: 0, y: 0, width: 1200, height: y + height + 24 };
     await page.screenshot({ path, clip, fullPage: true });

@@ -61,7 +61,7 @@ try {
       round: 3,
       height: 1180,
     },
-    { file: "report.png", url: pathToFileURL(report).href, round: 3, height: 1500 },
+    { file: "report.png", url: pathToFileURL(report).href, round: 3, height: 1630 },
   ];
   for (const { file, url, round, height, isDark } of pictures) {
     const colorScheme = isDark === undefined ? "light" : "dark";

@@ -18,7 +18,8 @@ import { type TerminalFrame, terminalSvg } from "./terminal_svg.ts";
 const ROOT = join(import.meta.dirname, "../..");
 const TARGET = join(import.meta.dirname, "../../docs/images/live.svg");
 
-const ARGUMENTS = "run --robots 10 --loss 0.3 --kill-every 1s --run demo".split(" ");
+/** The rounds are slower than by default, so that a viewer can see the words arrive. */
+const ARGUMENTS = "run --loss 0.3 --kill-every 2s --gossip-interval 250ms --run demo".split(" ");
 
 /** The default size of most terminals. */
 const COLUMNS = 80;
