@@ -105,7 +105,9 @@ const EVICTION_BYTES_MAX = 1024 * 1024;
  * import { MeshSessionStore } from "./express_session.ts";
  * const mesh = await Mesh.open();
  * const store = new MeshSessionStore(mesh);
- * session({ store, secret: "change me", resave: false, saveUninitialized: false });
+ * // All servers need the same secret.
+ * const secret = process.env["SESSION_SECRET"] ?? crypto.randomUUID();
+ * session({ store, secret, resave: false, saveUninitialized: false });
  * console.log(await store.length()); // 0
  * await mesh.close();
  * ```

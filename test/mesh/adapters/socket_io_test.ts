@@ -121,7 +121,7 @@ test("names the required version if the server lacks what Socket.IO 4.6 added", 
   }));
 
 test.each(seeds(2, 40))(
-  "at 10%% loss, a crash is detected within the default request timeout (seed %i)",
+  "at a loss rate of 0.1, a crash is detected within the default request timeout (seed %i)",
   (seed) =>
     simulateMesh(
       async (sim) => {
