@@ -13,6 +13,7 @@ import {
   lstatSync,
   mkdirSync,
   readdirSync,
+  realpathSync,
   rmdirSync,
   rmSync,
   writeFileSync,
@@ -29,6 +30,27 @@ const FILE_NAME_PATTERN = /^([1-9]\d*)-([1-9]\d*)$/;
 /** Number of attempts to create the file, whose directory a departing worker may remove meanwhile. */
 const REGISTER_ATTEMPTS_MAX = 3;
 
+/**
+ * Returns the directories in which this process must register: one for the workers of its primary,
+ * and one for all processes that use its data directory, whatever has started them.
+ *
+ * @param group A name that separates several groups of sockets in one application.
+ * @throws InvalidValueError if this process is not a worker and has no data directory.
+ */
+export function registryDirectories(group: string, dataDirectory: string | undefined): string[] {
+  // Loading node:cluster only here keeps it out of the startup time of other programs.
+  const directories = process.getBuiltinModule("node:cluster").isWorker ? [directoryOf(group)] : [];
+  if (dataDirectory !== undefined) {
+    const path = realpathSync.native(dataDirectory);
+    // The hash keeps a process that opens a copy from joining the workers of the original.
+    directories.push(join(path, `workers-${hashOf([path])}`));
+  }
+  if (directories.length > 0) return directories;
+  throw new InvalidValueError(
+    "cannot find the other workers: this process is not a node:cluster worker; set `dir`, start it with `pm2 start -i`, or give `peers` the addresses of the other nodes",
+  );
+}
+
 export class WorkerRegistry {
   readonly #directory: string;
   readonly #port: string;
@@ -36,18 +58,9 @@ export class WorkerRegistry {
   /** The files of the other workers that were running at the latest check. */
   #liveFiles = new Set<string>();
 
-  /**
-   * @param group A name that separates several groups of sockets in one application.
-   * @param port The UDP port that this process has bound on 127.0.0.1.
-   * @throws InvalidValueError if this process is not a worker.
-   */
-  constructor(group: string, port: number) {
-    // Loading node:cluster only here keeps it out of the startup time of other programs.
-    if (!process.getBuiltinModule("node:cluster").isWorker)
-      throw new InvalidValueError(
-        "cannot find the other workers: this process is not a node:cluster worker; start it with `pm2 start -i`, or give `peers` the addresses of the other nodes",
-      );
-    this.#directory = directoryOf(group);
+  /** @param port The UDP port that this process has bound on 127.0.0.1. */
+  constructor(directory: string, port: number) {
+    this.#directory = directory;
     this.#port = String(port);
     this.#ownPath = join(this.#directory, `${process.pid}-${port}`);
   }
@@ -108,11 +121,14 @@ function directoryOf(group: string): string {
   const { pm_id, name, namespace, uid, PM2_HOME } = process.env;
   // One PM2 daemon is the primary of all its applications.
   const application = pm_id === undefined ? [] : [namespace, name];
-  const hash = createHash("sha256").update(JSON.stringify([group, ...application]));
   // PM2's directory is preferred because a reload can change TMPDIR. An application that PM2 runs
   // as another user cannot write to it.
   const parent = (pm_id !== undefined && uid === undefined && PM2_HOME) || tmpdir();
-  return join(parent, `hearsay-workers-${process.ppid}-${hash.digest("hex").slice(0, 16)}`);
+  return join(parent, `hearsay-workers-${process.ppid}-${hashOf([group, ...application])}`);
+}
+
+function hashOf(parts: readonly unknown[]): string {
+  return createHash("sha256").update(JSON.stringify(parts)).digest("hex").slice(0, 16);
 }
 
 /** Rejects a directory that another user has prepared, who could add or hide workers. */

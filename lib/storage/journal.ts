@@ -9,7 +9,7 @@
  */
 import { join } from "node:path";
 import { isError } from "../errors.ts";
-import { type FileSystem, NODE_FILE_SYSTEM } from "../platform/file_system.ts";
+import { type FileSystem, hasErrorCode, NODE_FILE_SYSTEM } from "../platform/file_system.ts";
 import { UserError } from "../platform/user_error.ts";
 import { StorageLockedError, StorageUnavailableError } from "./errors.ts";
 import { FrameQueue } from "./frame_queue.ts";
@@ -68,6 +68,11 @@ export async function openJournal(
   } catch (error) {
     lock?.[Symbol.dispose]();
     if (error instanceof UserError) throw error;
+    // See shared_directory.ts for the layout that causes this error.
+    if (name === "journal" && hasErrorCode(error, "EISDIR"))
+      throw new StorageUnavailableError(
+        `cannot use ${directory} as a data directory: its journal is a directory; if workers wrote it, open it with the peer "workers"`,
+      );
     const reason = isError(error) ? error.message : String(error);
     throw new StorageUnavailableError(`cannot use ${directory} as a data directory: ${reason}`);
   }

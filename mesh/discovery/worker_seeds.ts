@@ -6,7 +6,7 @@
  * @module
  */
 import type { Environment } from "../../lib/environment.ts";
-import { WorkerRegistry } from "../../lib/platform/worker_registry.ts";
+import { registryDirectories, WorkerRegistry } from "../../lib/platform/worker_registry.ts";
 import type { Membership } from "../membership/membership.ts";
 import { DEFAULT_CLUSTER } from "../transport/datagrams/handshake_options.ts";
 import { parseAddress } from "../transport/udp/udp_address.ts";
@@ -23,6 +23,7 @@ const REFRESH_INTERVAL_MS = 1000;
 
 export interface WorkerSeedsContext {
   readonly cluster: string | undefined;
+  readonly dir: string | undefined;
   readonly seeds: Seeds;
   readonly membership: Membership;
   /** Starts a timer that is canceled when the node closes. */
@@ -34,15 +35,18 @@ export interface WorkerSeedsContext {
 
 export class WorkerSeeds {
   readonly #context: WorkerSeedsContext;
-  readonly #registry: WorkerRegistry;
+  readonly #registries: readonly WorkerRegistry[];
   #isFailing = false;
   #isClosed = false;
 
-  /** @throws InvalidValueError if this process is not a node:cluster worker. */
+  /** @throws InvalidValueError if this process is not a node:cluster worker and has no `dir`. */
   constructor(context: WorkerSeedsContext) {
-    const { cluster = DEFAULT_CLUSTER, membership } = context;
+    const { cluster = DEFAULT_CLUSTER, dir, membership } = context;
     this.#context = context;
-    this.#registry = new WorkerRegistry(cluster, parseAddress(membership.self.address).port);
+    const { port } = parseAddress(membership.self.address);
+    this.#registries = registryDirectories(cluster, dir).map(
+      (path) => new WorkerRegistry(path, port),
+    );
   }
 
   /** Registers this worker and sets the first seeds. @throws Error if the registry is unusable. */
@@ -53,19 +57,23 @@ export class WorkerSeeds {
 
   close(): void {
     this.#isClosed = true;
-    this.#registry.close();
+    for (const registry of this.#registries) registry.close();
   }
 
   async #refresh(): Promise<void> {
-    const addresses = await this.#registry.refresh();
-    if (this.#isClosed) return;
+    const addresses = new Set<string>();
+    // A registry tests a port by binding it, so a concurrent test would find that port in use.
+    for (const registry of this.#registries) {
+      for (const address of await registry.refresh()) addresses.add(address);
+      if (this.#isClosed) return;
+    }
     this.#isFailing = false;
     const { seeds, membership } = this.#context;
-    seeds.replace(addresses);
+    seeds.replace([...addresses]);
     if (this.#context.hasJoined()) return;
     // A joining node waits for a failed member that may hold the data, but these cannot return.
     for (const { id, status, address } of membership.members)
-      if (status === "dead" && !addresses.includes(address)) membership.remove(id);
+      if (status === "dead" && !addresses.has(address)) membership.remove(id);
   }
 
   #schedule(): void {

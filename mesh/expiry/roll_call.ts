@@ -124,6 +124,14 @@ export class RollCall {
     if (!isLive(member)) this.#raiseHorizon(member.id, this.#effects.newestTimestampMs());
   }
 
+  /**
+   * Call it after merging a part of another worker's journal. Like a new member, that journal brings
+   * values that an absent node may have renewed.
+   */
+  onJournalMerged(): void {
+    this.#memberChangeCount += 1;
+  }
+
   /** Updates the roster for a value that this node is about to write, so that peers receive both. */
   beforeWrite(timestampMs: number): void {
     // After a quiet period, the value can be beyond the horizons of the peers that will receive it.

@@ -34,6 +34,7 @@ export interface MeshOptions extends UdpOptions, MembershipOptions {
    *
    * `["workers"]` stands for the other node:cluster workers of this application, such as those of
    * `pm2 start -i 3`. Each listens on a free loopback port, so leave `bind` and `advertise` unset.
+   * Workers can share one `dir`. With `dir`, the program also runs outside a cluster.
    *
    * @default []
    */

@@ -10,6 +10,9 @@
  * the first, which can take long, it withdraws from the group, so that no writer waits for it. Before
  * the second, it makes the writers wait for it again, so that it cannot miss a later write.
  *
+ * Workers that share a directory often stop together, so they do not rely on each other's memory. A
+ * write also waits for the writer's journal, and a catch-up ends by merging the journals of the others.
+ *
  * @module
  */
 import type { Cancel } from "../../lib/environment.ts";
@@ -91,6 +94,7 @@ export class ReadGroup {
    */
   readonly #silences = new Map<string, { heardAtMs: number; silentMs: number }>();
   #catchUp: CatchUp | undefined;
+  #isMergingJournals = false;
   #pauseCount = 0;
   /** The `pauseCount` of the latest catch-up that has ended, or -1 if none has. */
   #coveredCount = -1;
@@ -157,14 +161,16 @@ export class ReadGroup {
    * Like `Mesh.replicated()`, but waits only for the other members of the group, and for at most
    * `timeoutMs`. A member that has been silent for that long is listed as unconfirmed without another
    * wait, until it responds again. A member that leaves the mesh meanwhile is not listed.
+   * A worker that shares `dir` also waits until the writes are on disk, without a timeout.
    *
    * Time complexity: O(mg) for m members and g generations that have written, plus the wait.
    *
    * @throws MeshClosedError if the mesh is closed first.
+   * @throws Error with a system code such as `ENOSPC` if a worker cannot write its journal.
    */
   replicated(): Promise<ReplicatedResult> {
-    const { membership, replicator } = this.#core;
-    return this.#operations.run<ReplicatedResult>("wait for peers", {}, (resolve) => {
+    const { membership, replicator, workerJournals } = this.#core;
+    return this.#operations.run<ReplicatedResult>("wait for peers", {}, (resolve, reject) => {
       if (this.#core.isClosed) throw new MeshClosedError("wait for peers");
       const peers = Array.from(this.#members.entries(), ([id]) => id).filter(
         (id) => id !== membership.self.id,
@@ -177,11 +183,14 @@ export class ReadGroup {
         const unconfirmed = peers.filter(
           (id) => !write.confirmed.includes(id) && membership.memberOf(id)?.status !== "left",
         );
-        resolve({ confirmed: write.confirmed.sort(), unconfirmed });
+        const result = { confirmed: write.confirmed.sort(), unconfirmed };
+        if (flushed === undefined) resolve(result);
+        else void flushed.then(() => resolve(result));
       };
       this.#writes.add(write);
       // Send the writes now, even if no member is awaited.
       replicator.commit();
+      const flushed = workerJournals && replicator.journal?.flush().catch(reject);
       for (const id of peers)
         if (membership.isReachable(id) && this.#silentMsOf(id) < this.timeoutMs)
           awaitPeer(write, id, (onEnd) => replicator.whenApplied(onEnd, [id]), endIfDone);
@@ -258,6 +267,7 @@ export class ReadGroup {
     const { membership, replicator, isClosed } = this.#core;
     if (isClosed || !replicator.initialSync.isSynced || this.#coveredCount === this.#pauseCount)
       return;
+    if (this.#isMergingJournals) return;
     const self = membership.self.id;
     const catchUp = this.#catchUp ?? this.#startRound(false);
     const { pending, confirmed } = catchUp;
@@ -302,10 +312,20 @@ export class ReadGroup {
   #endRound({ pending, pauseCount, isMember }: CatchUp): void {
     this.#catchUp = undefined;
     for (const end of pending.values()) end();
-    if (isMember) {
-      this.#coveredCount = pauseCount;
-      for (const [resolve, count] of this.#readers) if (count <= pauseCount) resolve();
-    } else this.#startRound(true);
+    const { workerJournals } = this.#core;
+    if (!isMember) {
+      this.#startRound(true);
+      this.#advanceCatchUp();
+    } else if (workerJournals !== undefined) {
+      this.#isMergingJournals = true;
+      workerJournals.catchUp(() => this.#endCatchUp(pauseCount));
+    } else this.#endCatchUp(pauseCount);
+  }
+
+  #endCatchUp(pauseCount: number): void {
+    this.#isMergingJournals = false;
+    this.#coveredCount = pauseCount;
+    for (const [resolve, count] of this.#readers) if (count <= pauseCount) resolve();
     this.#advanceCatchUp();
   }
 }

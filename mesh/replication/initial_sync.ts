@@ -54,6 +54,8 @@ export interface InitialSyncOptions {
   readonly lacksData: () => boolean;
   /** Returns whether this node has loaded the data of a mesh from its directory. */
   readonly hasDiskData: () => boolean;
+  /** Merges the journals of the other workers in a shared directory, as the last step of the join. */
+  readonly mergeJournals: ((onEnd: () => void) => void) | undefined;
   readonly onSynced: () => void;
   readonly onJoined: () => void;
   /** Called if this node would still be waiting for other nodes without its data on disk. */
@@ -72,6 +74,7 @@ export class InitialSync {
    * already rely on it. Otherwise a stream of them would keep each other in a cold start.
    */
   #isSynced = false;
+  #isCompleting = false;
   #hasJoined = false;
   #refusal: string | undefined;
   /** Whether the refusal concerns this node itself, and not one of its peers. */
@@ -309,6 +312,14 @@ export class InitialSync {
   }
 
   #complete(): void {
+    if (this.#isCompleting) return;
+    this.#isCompleting = true;
+    const { mergeJournals } = this.#options;
+    if (mergeJournals === undefined) this.#onJoined();
+    else mergeJournals(() => this.#onJoined());
+  }
+
+  #onJoined(): void {
     this.#hasJoined = true;
     this.#cancelAnnouncement?.();
     this.#progress.clear();

@@ -34,7 +34,7 @@ import { CommitTimer } from "./commit_timer.ts";
 import { Confirmations, PeerConfirmations, type ReplicatedResult } from "./confirmations.ts";
 import type { Header, JoinStatus } from "./frame.ts";
 import { GapRepair } from "./gap_repair.ts";
-import { InitialSync } from "./initial_sync.ts";
+import { InitialSync, type InitialSyncOptions } from "./initial_sync.ts";
 import type { LagMeter } from "./lag_meter.ts";
 import { durablePart, isEphemeral, type MeshReplica } from "./mesh_replica.ts";
 import { Partners } from "./partners.ts";
@@ -93,6 +93,8 @@ export interface ReplicatorOptions {
   readonly send: (recipients: readonly string[], frame: Uint8Array, unreliable: boolean) => void;
   /** Called after entries from `origin` have been added or removed. */
   readonly onMerged: (origin: string) => void;
+  /** Set for a worker that shares its directory; see {@linkcode InitialSyncOptions}. */
+  readonly mergeJournals: InitialSyncOptions["mergeJournals"];
   readonly onJoined: () => void;
   readonly onBlocked: (isRefused: boolean, message: string) => void;
   readonly onJoinedFromDisk: (silentSeeds: readonly string[]) => void;
@@ -160,7 +162,8 @@ export class Replicator {
       scheduler,
       isReceiving,
       lacksData: () => !this.#partial.isEmpty || replica.durable.size === 0,
-      hasDiskData: () => this.journal?.hasRestoredMesh ?? false,
+      // The seeds of a worker are known to be running, so it never gives up on them.
+      hasDiskData: () => !options.mergeJournals && (this.journal?.hasRestoredMesh ?? false),
       onSynced: () => this.journal?.setProvisional(false),
     });
     this.antiEntropy = new MeshAntiEntropy(environment, options.syncIntervalMs, {
@@ -292,6 +295,20 @@ export class Replicator {
   /** Merges another node's {@linkcode snapshot} before this node starts. */
   restore(snapshot: Delta): void {
     Array.from(this.#merge(this.#options.membership.self.id, copyDelta(snapshot)));
+  }
+
+  /**
+   * Starts to merge a durable delta whose dependencies this node has, unless another merge is in
+   * progress. Returns whether all of it has been applied. If not, call it again in a later turn.
+   */
+  tryMerge(delta: Delta): boolean {
+    const { durable } = this.#replica;
+    if (!this.#queue.isBusy && durable.isNew(delta)) {
+      const from = this.#options.membership.self.id;
+      const run: Task["run"] = () => this.#merge(from, delta);
+      this.#queue.add({ from, dependencies: [], sizeBytes: 0, isReady: () => true, run });
+    }
+    return !this.#replica.isMerging && !durable.isNew(delta);
   }
 
   /** Call it after member `id` has joined, failed, left or restarted. */

@@ -1,6 +1,6 @@
 /**
  * Clients that continuously log in to the server of docs/mesh/three_servers.md and read their
- * sessions. They never retry a request.
+ * sessions, and end every second one. They never retry a request.
  *
  * @module
  */
@@ -23,10 +23,13 @@ const REQUESTS_PER_ADDRESS = 500;
 export interface TrafficReport {
   readonly requestCount: number;
   readonly sessionCount: number;
-  /** The errors of the requests that did not end with status 200. */
+  readonly logoutCount: number;
+  /** The errors of the requests that did not end with status 200, since the previous report. */
   readonly failures: readonly string[];
   /** The users who were not logged in at some read after their login. */
   readonly lostSessions: readonly string[];
+  /** The users who were logged in at some read after their logout. */
+  readonly revivedSessions: readonly string[];
 }
 
 interface Client {
@@ -38,6 +41,8 @@ interface Client {
 interface Session {
   readonly user: string;
   readonly cookie: string;
+  /** A session is `ending` from the start of its logout, and stays so if that request fails. */
+  state: "active" | "ending" | "ended";
 }
 
 export class SessionTraffic {
@@ -47,6 +52,8 @@ export class SessionTraffic {
   readonly #sessions: Session[] = [];
   readonly #failures: string[] = [];
   readonly #lostSessions = new Set<string>();
+  readonly #revivedSessions = new Set<string>();
+  readonly #ended: Session[] = [];
   #isStopped = false;
 
   /** Starts the clients, which stop with the test at the latest. */
@@ -59,6 +66,11 @@ export class SessionTraffic {
     }));
     this.#running = Promise.all(this.#clients.map((client) => this.#run(client)));
     onTestFinished(() => void (this.#isStopped = true));
+  }
+
+  /** Number of logouts that have been acknowledged. */
+  get logoutCount(): number {
+    return this.#ended.length;
   }
 
   /** Stops the logins, reads every session once more, and closes the connections. */
@@ -75,7 +87,9 @@ export class SessionTraffic {
     return {
       requestCount: this.#clients.reduce((sum, client) => sum + client.requestCount, 0),
       sessionCount: this.#sessions.length,
-      failures: this.#failures,
+      logoutCount: this.logoutCount,
+      failures: this.#failures.splice(0),
+      revivedSessions: [...this.#revivedSessions],
       lostSessions: [...this.#lostSessions],
     };
   }
@@ -85,18 +99,32 @@ export class SessionTraffic {
       const user = `user-${client.index}-${client.requestCount}`;
       const login = await this.#send(client, "POST", `/login/${user}`);
       if (login !== undefined) {
-        this.#sessions.push({ user, cookie: login.cookie });
+        const count = this.#sessions.push({ user, cookie: login.cookie, state: "active" });
         await this.#read(client, this.#sessions.at(-1)!);
-        await this.#read(client, this.#sessions[Math.floor(this.#sessions.length / 2)]!);
+        await this.#read(client, this.#sessions[Math.floor(count / 2)]!);
+        // End both old sessions, which outdated journals still hold, and new ones.
+        if (count % 4 === 0) await this.#logOut(client, this.#sessions[count / 2]!);
+        if (count % 4 === 2) await this.#logOut(client, this.#sessions[count - 1]!);
       }
+      if (this.#ended.length > 0) await this.#read(client, this.#ended.at(-1)!);
       await sleep(PAUSE_MS);
     }
   }
 
-  async #read(client: Client, { user, cookie }: Session): Promise<void> {
+  async #logOut(client: Client, session: Session): Promise<void> {
+    session.state = "ending";
+    if (!(await this.#send(client, "POST", "/logout", { cookie: session.cookie }))) return;
+    session.state = "ended";
+    this.#ended.push(session);
+  }
+
+  async #read(client: Client, session: Session): Promise<void> {
+    const { user, cookie, state: stateBefore } = session;
     const reply = await this.#send(client, "GET", "/", { cookie });
-    if (reply !== undefined && reply.body !== `${user} is logged in\n`)
-      this.#lostSessions.add(user);
+    if (reply === undefined) return;
+    const isLoggedIn = reply.body === `${user} is logged in\n`;
+    if (!isLoggedIn && session.state === "active") this.#lostSessions.add(user);
+    if (isLoggedIn && stateBefore === "ended") this.#revivedSessions.add(user);
   }
 
   /** Returns the reply, or records the failure and returns `undefined`. */
