@@ -1,4 +1,5 @@
 /** Tests the size limits of the cache, the session store and the rate limiter in virtual time. */
+import express, { type Request } from "express";
 import expressSession, { type SessionData } from "express-session";
 import type { Keyv } from "keyv";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
@@ -189,12 +190,17 @@ describe("the session store", () => {
     simulateMesh(async (sim) => {
       spyOnWarnings();
       const store = new MeshSessionStore(await sim.open("a"), LIMIT);
-      const genid = ({ sessionID }: { sessionID: string }) => `after ${sessionID}`;
-      expressSession({ store, genid, secret: "secret", resave: false, saveUninitialized: false });
+      expressSession({
+        store,
+        genid: ({ sessionID }) => `after ${sessionID}`,
+        secret: "secret",
+        resave: false,
+        saveUninitialized: false,
+      });
       for (const id of ["used", "unused"]) await store.set(id, sessionOf(""));
       await store.get("used");
       for (const sessionID of ["used", "unused", "unsaved"]) {
-        const request = { sessionID } as Parameters<typeof store.regenerate>[0];
+        const request = Object.assign(Object.create(express.request) as Request, { sessionID });
         await new Promise((resolve) => store.regenerate(request, resolve));
         await store.set(request.sessionID, request.session as SessionData);
       }
