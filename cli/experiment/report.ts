@@ -51,7 +51,7 @@ export function summarize(
     ...head,
     settings: describeSettings(batches),
     combinations,
-    warnings: describeProblems(batches, journal),
+    warnings: describeProblems(batches, journal, head.measure),
     theoryNotes: [...theoryNotes],
   };
 }
@@ -190,7 +190,11 @@ function describeSettings(batches: readonly RunBatch[]): string[] {
   });
 }
 
-function describeProblems(batches: readonly RunBatch[], journal: RowJournal): string[] {
+function describeProblems(
+  batches: readonly RunBatch[],
+  journal: RowJournal,
+  measure: MeasureName,
+): string[] {
   const planned = batches.reduce((sum, { seeds }) => sum + seeds.length, 0);
   const rows = batches.flatMap((batch) => journal.rowsOf(batch));
   const count = (status: string): number => rows.filter((row) => row.status === status).length;
@@ -200,6 +204,8 @@ function describeProblems(batches: readonly RunBatch[], journal: RowJournal): st
   const causes = ["died-out", "timed-out", "failed"]
     .filter((status) => count(status) > 0)
     .map((status) => `${formatThousands(count(status))} ${status.replace("-", " ")}`);
+  // A study of the residue expects gossip to die out. If it always does, no mean omits a run.
+  const isExpected = measure === "residue" && count("died-out") === rows.length;
   const failedFirst = rows.toSorted(
     (a, b) => Number(b.status === "failed") - Number(a.status === "failed"),
   );
@@ -213,6 +219,7 @@ function describeProblems(batches: readonly RunBatch[], journal: RowJournal): st
     rows.length < planned &&
       `The experiment was interrupted after ${share(rows.length, planned)}. To resume it, repeat its command without --again.`,
     causes.length > 0 &&
+      !isExpected &&
       `${share(rows.length - count("converged"))} did not converge: ${causes.join(", ")}. Such runs have no rounds, time or messages to converge, so those means omit them.`,
     overloaded > 0 &&
       `In ${pluralize(overloaded, "real run")}, the robots could not keep up with the gossip interval. For comparable rounds, raise --gossip-interval or add machines.`,

@@ -175,9 +175,10 @@ test("the README's experiment runs the protocol that it shows, and agrees with t
   const [command] = /(?<=^npx hearsay )experiment [^`]*\.csv/m.exec(readme!)!;
   expect(results).toContain(command);
   const { cwd } = new Tutorial("results/theory");
-  const { stdout } = await hearsay(command.split(/[\s\\]+/), { cwd });
+  const { stdout, stderr } = await hearsay(command.split(/[\s\\]+/), { cwd });
   const rows = [...stdout.matchAll(/^ *([\d.]+) +(\d) +\d+\/\d+ +([\d.]+) ± ([\d.]+)/gm)];
   expect(rows).toHaveLength(15);
+  expect(stderr).not.toContain("warning");
   for (const row of rows) {
     expect(results).toContain(row[0]);
     const [, loss, fanout, residue, margin] = row.map(Number);
