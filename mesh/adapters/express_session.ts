@@ -303,13 +303,16 @@ export class MeshSessionStore extends Store {
     // would undo a concurrent change.
     if (stored !== undefined && contentsOf(stored) === contentsOf(json))
       return this.#renew(id, ttlMs);
+    const isReturning = session.req !== undefined && this.#returningRequests.has(session.req);
     const beforeBytes = this.#sessions.sizeBytes;
     this.#sessions.set(id, json, { ttlMs });
     if (this.#sessions.sizeBytes > beforeBytes)
-      this.#makeRoom(id, hasAnchor ? this.#limit.bytesWithHeadroom : this.#limit.bytes);
+      this.#makeRoom(
+        id,
+        hasAnchor || isReturning ? this.#limit.bytesWithHeadroom : this.#limit.bytes,
+      );
     if (hasAnchor) this.#renewAnchor(id, ttlMs);
     else {
-      const isReturning = session.req !== undefined && this.#returningRequests.has(session.req);
       if (!isReturning) this.#unused.set(id, true, anchorExpiry(ttlMs));
       this.#anchors.set(id, true, anchorExpiry(ttlMs));
     }

@@ -1,5 +1,7 @@
 /** Tests the size limits of the cache, the session store and the rate limiter in virtual time. */
-import express, { type Request } from "express";
+import { IncomingMessage } from "node:http";
+import { Socket } from "node:net";
+import type { Request } from "express";
 import expressSession, { type SessionData } from "express-session";
 import type { Keyv } from "keyv";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
@@ -154,6 +156,14 @@ async function crawl(store: MeshSessionStore, count: number, name = "bot"): Prom
   for (let i = 0; i < count; i++) await store.set(name + i, sessionOf(PAGE));
 }
 
+/** Replaces a session as a login does, and returns the new ID. */
+async function regenerate(store: MeshSessionStore, sessionID: string): Promise<string> {
+  const request = Object.assign(new IncomingMessage(new Socket()) as Request, { sessionID });
+  await new Promise((resolve) => store.regenerate(request, resolve));
+  await store.set(request.sessionID, request.session as SessionData);
+  return request.sessionID;
+}
+
 describe("the session store", () => {
   test("evicts the oldest sessions that no server has read, and warns once", () =>
     simulateMesh(async (sim) => {
@@ -199,13 +209,18 @@ describe("the session store", () => {
       });
       for (const id of ["used", "unused"]) await store.set(id, sessionOf(""));
       await store.get("used");
-      for (const sessionID of ["used", "unused", "unsaved"]) {
-        const request = Object.assign(Object.create(express.request) as Request, { sessionID });
-        await new Promise((resolve) => store.regenerate(request, resolve));
-        await store.set(request.sessionID, request.session as SessionData);
-      }
+      for (const id of ["used", "unused", "unsaved"]) await regenerate(store, id);
       await crawl(store, 25);
       expect((await store.ids())!.filter((id) => !id.startsWith("bot"))).toEqual(["after used"]);
+    }));
+
+  test("lets a user replace a session while used sessions exceed the limit", () =>
+    simulateMesh(async (sim) => {
+      const store = new MeshSessionStore(await sim.open("a"), LIMIT);
+      expressSession({ store, secret: "secret", resave: false, saveUninitialized: false });
+      await saveUntilFull(store, "user", sessionOf(PAGE));
+      for (const id of ["user1", "user2"]) await store.set(id, sessionOf(PAGE + PAGE));
+      expect(await store.get(await regenerate(store, "user0"))).not.toBeNull();
     }));
 
   test("shrinks in steps when it is far above its limit, and leaves nothing after clear()", () =>
