@@ -1,7 +1,7 @@
 /** Tests the Socket.IO adapter's membership, errors and shutdown in virtual time, without clients. */
 import { createServer } from "node:http";
 import { Server, type Socket } from "socket.io";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 
 import { randomBelow, seededRandom } from "../../../lib/random.ts";
 import { createAdapter, type MeshSocketIoOptions } from "../../../mesh/adapters/socket_io.ts";
@@ -67,6 +67,16 @@ test("fetchSockets() returns more sockets than fit in one message", () =>
       void b!.io.sockets.adapter.addAll(socket.id, new Set());
     }
     expect(await a!.io.fetchSockets()).toHaveLength(count);
+  }));
+
+test("warns only once about a repeated error", () =>
+  simulateMesh(async (sim) => {
+    const warnings = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    onTestFinished(() => warnings.mockRestore());
+    const { io } = await serverOn(await sim.open("a"), { onError: undefined });
+    for (let i = 0; i < 3; i++) io.serverSideEmit("large", "x".repeat(5_000_000));
+    await sim.sleep(10);
+    expect(warnings).toHaveBeenCalledOnce();
   }));
 
 test("reports a request or reply that cannot be sent, and fails the request at once", () =>
