@@ -21,8 +21,11 @@ import type { MeshReplica } from "./mesh_replica.ts";
 import { decodeRecords } from "./replica_journal.ts";
 import type { Replicator } from "./replicator.ts";
 
-/** Time after which reading a typical journal is faster than waiting any longer for its owner. */
-const ANSWER_TIMEOUT_MS = 250;
+/**
+ * Time after which a journal is read instead of waiting for its owner. It lets a busy owner answer,
+ * because reading a large journal would add to the machine's load.
+ */
+const ANSWER_TIMEOUT_MS = 1000;
 
 /** Size of the records that are read in one turn of the event loop: about 10 ms of work. */
 const TURN_BYTES_MAX = 64 * 1024;
