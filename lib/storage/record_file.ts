@@ -36,6 +36,9 @@ const FRAME_HEADER_BYTES = 8;
 /** Number of bytes to read at a time. A frame larger than this is still read in one call. */
 const CHUNK_BYTES = 2 ** 18;
 
+const RESYNC_ADVICE =
+  "move the file aside and restart to resync from peers (if none is running, that can lose writes and undo deletes)";
+
 /** Offset of the first frame. */
 export const HEADER_BYTES = SIGNATURE.length + 2 * SLOT_BYTES;
 
@@ -129,7 +132,7 @@ export class RecordFile {
     if (version === VERSION) return;
     throw new StorageVersionError(
       `cannot read ${this.#path}: format version must be "${VERSION}", got ${JSON.stringify(version)}; ` +
-        "use the release that wrote it, or move the file aside and restart to resync from peers",
+        `use the release that wrote it, or ${RESYNC_ADVICE}`,
     );
   }
 
@@ -168,9 +171,7 @@ export class RecordFile {
   }
 
   #corrupt(reason: string): StorageCorruptError {
-    return new StorageCorruptError(
-      `cannot read ${this.#path}: ${reason}; move the file aside and restart to resync from peers`,
-    );
+    return new StorageCorruptError(`cannot read ${this.#path}: ${reason}; ${RESYNC_ADVICE}`);
   }
 }
 

@@ -270,6 +270,6 @@ test("prints a storage error as one line", async () => {
   const { code, stderr } = await hearsay(["mesh", "a", "0", "--data-dir", directory]);
   expect([code, stderr]).toEqual([
     2,
-    `hearsay: cannot read ${file}: not a journal file; move the file aside and restart to resync from peers\n`,
+    `hearsay: cannot read ${file}: not a journal file; move the file aside and restart to resync from peers (if none is running, that can lose writes and undo deletes)\n`,
   ]);
 });
