@@ -36,7 +36,9 @@ const EXAMPLE_TIMEOUT_MS = 120_000;
 const OTHER_FLAGS = [
   "--build",
   "--env",
+  "--listen-timeout",
   "--missed",
+  "--retry",
   "--scale",
   "--some-name",
   "--user",
