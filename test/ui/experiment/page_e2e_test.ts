@@ -159,7 +159,7 @@ it("is accessible in light and dark, and redraws the charts for a phone", async 
   await expectAccessible(page);
   await page.emulateMedia({ colorScheme: "dark" });
   await page.setViewportSize({ width: 360, height: 640 });
-  await expect.poll(() => page.getAttribute(".figure", "width")).toBe("328");
+  await page.waitForSelector('#measurement .figure[width="328"]');
   await expectAccessible(page);
   await expectFitsWithWideFont(page);
 });
