@@ -318,7 +318,7 @@ export class ReadGroup {
       this.#advanceCatchUp();
     } else if (workerJournals !== undefined) {
       this.#isMergingJournals = true;
-      workerJournals.catchUp(() => this.#endCatchUp(pauseCount));
+      workerJournals.catchUp(() => this.#endCatchUp(pauseCount), this.timeoutMs);
     } else this.#endCatchUp(pauseCount);
   }
 

@@ -70,26 +70,30 @@ export class WorkerJournals {
       if (!journal.isLocked()) await this.#read(journal);
   }
 
-  /** Calls `onEnd` once this node has every write that any worker has flushed so far. */
-  catchUp(onEnd: () => void, isRetry = false): void {
+  /**
+   * Calls `onEnd` once this node has every write that any worker has flushed so far.
+   *
+   * @param timeoutMs The caller's longest wait for a peer, which can shorten the wait for an owner.
+   */
+  catchUp(onEnd: () => void, timeoutMs = Infinity, isRetry = false): void {
     const context = this.#context;
-    this.#mergeAll().then(
+    this.#mergeAll(Math.min(timeoutMs, ANSWER_TIMEOUT_MS)).then(
       () => context.after(0, onEnd),
       (error: Error) => {
         if (!isRetry && !context.isClosed()) context.onError(error);
-        context.after(RETRY_MS, () => this.catchUp(onEnd, true));
+        context.after(RETRY_MS, () => this.catchUp(onEnd, timeoutMs, true));
       },
     );
   }
 
-  async #mergeAll(): Promise<void> {
+  async #mergeAll(answerTimeoutMs: number): Promise<void> {
     const context = this.#context;
     const journals = context.directory
       .others()
       .filter(({ directory, owner }) => this.#exitedOwners.get(directory) !== owner);
     const ids = journals.flatMap(({ owner }) => (context.isAlive(owner) ? nodeOf(owner) : []));
     const answered = await new Promise<readonly string[]>((resolve) => {
-      context.after(ANSWER_TIMEOUT_MS, context.replicator.catchUp(ids, resolve));
+      context.after(answerTimeoutMs, context.replicator.catchUp(ids, resolve));
     });
     for (const journal of journals) {
       // If the owner is no longer alive, the answer may be from a successor with the same ID.

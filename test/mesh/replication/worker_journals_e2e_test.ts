@@ -3,10 +3,11 @@ import cluster, { type Worker } from "node:cluster";
 import { once } from "node:events";
 import { cpSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 
 import { NODE_PLATFORM } from "../../../lib/platform/platform.ts";
 import { Mesh, type MeshOptions, StorageCorruptError } from "../../../mesh/mod.ts";
+import { BOUNDED_MS, eventually } from "../../support/eventually.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { requires } from "../../support/requirements.ts";
 import type { SessionCommand } from "./session_worker.ts";
@@ -113,6 +114,22 @@ test("a worker reads a journal again once it has a new owner, who need not answe
   await silent.flush();
   await reader.readGroup("group", { timeoutMs: 100 }).caughtUp();
   expect([reader.get("old"), reader.size]).toEqual([undefined, 20_000]);
+});
+
+test("a read group with a short timeout does not wait long for a silent worker", async () => {
+  const dir = tempDirectory();
+  const options = { peerTimeoutMs: 3_600_000 };
+  await using reader = await open(dir, options);
+  await using silent = await open(dir, options);
+  await Promise.all([reader.joined(), silent.joined()]);
+  silent.partition("all");
+  // Long timers never fire, so the outcome does not depend on the speed of the machine.
+  const { setTimeout } = globalThis;
+  using _ = vi
+    .spyOn(globalThis, "setTimeout")
+    .mockImplementation((action, ms = 0) => setTimeout(ms > 500 ? () => {} : action, ms));
+  const group = reader.readGroup("group", { timeoutMs: 100 });
+  await eventually(() => group.isCaughtUp, BOUNDED_MS);
 });
 
 test("one run alone collects all data in the first journal, and old ones undo nothing", async () => {
