@@ -179,14 +179,18 @@ describe("examples in doc comments", () => {
     it.each(rows)(
       "the example in %s prints the documented output",
       tier,
-      async (_path, { code, prints }) => {
+      async (path, { code, prints }) => {
         const directory = tempDirectory();
         // The examples of the adapters import the frameworks that they adapt.
         symlinkSync(join(ROOT, "node_modules"), join(directory, "node_modules"));
         const file = join(directory, "example.ts");
         writeFileSync(file, code);
         const options = { cwd: ROOT, timeout: EXAMPLE_TIMEOUT_MS };
-        const { stdout } = await promisify(execFile)(process.execPath, [file], options);
+        // A protocol is not a program, so the simulator runs it.
+        const isProtocol = path === "robots/protocols/mod.ts";
+        const args = isProtocol ? ["bin/hearsay.mjs", "sim", "--seeds", "3", "--protocol"] : [];
+        const { stdout } = await promisify(execFile)(process.execPath, [...args, file], options);
+        if (isProtocol) return expect(stdout).toMatch(/violations +none/);
         expect(normalizeOutput(stdout)).toBe(normalizeOutput(prints));
         expect(prints).not.toBe("");
       },

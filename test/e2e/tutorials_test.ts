@@ -58,7 +58,8 @@ class Tutorial {
   /** Returns the arguments of the hearsay command in the next block. */
   nextArgs(): string[] {
     const code = this.next().replace(/^npm start( --)?/, "npx hearsay run");
-    return /^npx hearsay (.*)/m.exec(code)![1]!.split(" ");
+    const words = /^npx hearsay (.*)/m.exec(code)![1]!.matchAll(/'([^']*)'|\S+/g);
+    return Array.from(words, ([word, quoted]) => quoted ?? word);
   }
 
   start(): Running {
