@@ -183,6 +183,12 @@ describe("summary", () => {
     expect(estimate.margin! / Math.sqrt(variance / seeds)).toBeCloseTo(t, 4);
   });
 
+  test("warns in a study of the residue if only some runs died out", async () => {
+    const options = "--protocol rumor:k=1,30 --robots 100 --words 1 --copies 1 --measure residue";
+    const { stderr } = await experiment(`${options} --seeds 2`, tempDirectory());
+    expect(stderr).toContain("2 of 4 runs did not converge");
+  });
+
   test("counts the runs that died out, and includes them in the coverage", async () => {
     const cwd = tempDirectory();
     const options = "--protocol rumor:k=1,3 --robots 100 --words 1 --copies 1 --seeds 20";

@@ -134,6 +134,15 @@ test.each([
   }),
 );
 
+test("the store removes the old value of an oversized entry without the help of createKeyv()", () =>
+  simulateMesh(async (sim) => {
+    vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    const store = new MeshKeyvStore(await sim.open("a"));
+    await store.set("a", "old");
+    expect(await store.set("a", "x".repeat(200_000))).toBe(false);
+    expect(await store.has("a")).toBe(false);
+  }));
+
 test("keeps keys with lone surrogates apart from each other and from their escapes", () =>
   simulateMesh(async (sim) => {
     const { here, there } = await openPair(sim);

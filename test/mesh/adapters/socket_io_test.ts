@@ -69,14 +69,21 @@ test("fetchSockets() returns more sockets than fit in one message", () =>
     expect(await a!.io.fetchSockets()).toHaveLength(count);
   }));
 
-test("warns only once about a repeated error", () =>
+test("warns once a minute about a repeated error", () =>
   simulateMesh(async (sim) => {
     const warnings = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
     onTestFinished(() => warnings.mockRestore());
     const { io } = await serverOn(await sim.open("a"), { onError: undefined });
+    // The simulation replaces only the timers of the mesh.
+    vi.useFakeTimers({ toFake: ["setTimeout"] });
+    onTestFinished(() => void vi.useRealTimers());
     for (let i = 0; i < 3; i++) io.serverSideEmit("large", "x".repeat(5_000_000));
     await sim.sleep(10);
     expect(warnings).toHaveBeenCalledOnce();
+    vi.advanceTimersByTime(60_000);
+    io.serverSideEmit("large", "x".repeat(5_000_000));
+    await sim.sleep(10);
+    expect(warnings).toHaveBeenCalledTimes(2);
   }));
 
 test("reports a request or reply that cannot be sent, and fails the request at once", () =>
