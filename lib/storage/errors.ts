@@ -8,7 +8,8 @@ import { UserError } from "../platform/user_error.ts";
 
 /**
  * Thrown when synced data is corrupt or truncated. The file is not modified. To recover, move it
- * aside and restart, so that the node resyncs from its peers.
+ * aside and restart, so that the node resyncs from its peers. If none is running, that can lose
+ * writes and undo deletes.
  */
 export class StorageCorruptError extends UserError {
   override readonly name = "StorageCorruptError";

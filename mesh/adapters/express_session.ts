@@ -31,8 +31,9 @@ export interface MeshSessionStoreOptions extends StoreGroupOptions {
   readonly ttlMs?: number | undefined;
   /**
    * Limit on the estimated memory of the sessions, in bytes, at least 1 MiB. At the limit, the store
-   * evicts the oldest sessions whose cookie never came back. If there are none, new sessions fail, and
-   * existing ones can grow by a further 25%. If servers differ, the smallest limit applies.
+   * evicts the oldest sessions whose cookie never came back. If there are none, new sessions fail.
+   * Existing ones, and those that replace them, can use a further 25%. If servers differ, the smallest
+   * limit applies.
    *
    * @default an eighth of the heap limit
    */
