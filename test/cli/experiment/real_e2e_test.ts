@@ -118,8 +118,9 @@ test("a run that cannot get to a winner ends at its coverage, and is marked as o
 
 test("real robots on a grid need about as many rounds as simulated ones", LONG, async () => {
   const cwd = tempDirectory();
+  // On a busy machine, messages can be 60 ms late, which adds rounds unless the interval is far longer.
   await realRows(
-    "--robots 400 --robots-per-process 200 --topology grid --words 1 --copies 1 --gossip-interval 250ms --real-seeds 4",
+    "--robots 400 --robots-per-process 200 --topology grid --words 1 --copies 1 --gossip-interval 1500ms --real-seeds 4",
     cwd,
   );
   const roundsOf = (mode: string): number =>
