@@ -275,7 +275,7 @@ const MESSAGES_PER_EXCHANGE = 3;
 
 /**
  * Says how real robots fell behind the interval while the secret spread. Returns `undefined` if they
- * ran their ticks, and an exchange could finish before the next one.
+ * ran their ticks, and their messages arrived in a small part of the interval.
  */
 export function describeOverload(
   { all, end }: GossipMeasurements,
@@ -283,10 +283,13 @@ export function describeOverload(
 ): string | undefined {
   const { rounds, missedRounds, lagMs } = all ?? end;
   const roundsDue = rounds + missedRounds;
+  const lostRoundsMax = Math.max(MISSED_ROUNDS_MAX, MISSED_FRACTION_MAX * roundsDue);
+  // A word is delayed on every hop, so even a small lag adds up over a long run.
+  const lagRounds = (rounds * lagMs) / gossipMs;
   const symptoms = [];
-  if (missedRounds > Math.max(MISSED_ROUNDS_MAX, MISSED_FRACTION_MAX * roundsDue))
+  if (missedRounds > lostRoundsMax)
     symptoms.push(`robots ran ${formatRounds(rounds)} of ${formatRounds(roundsDue)} rounds`);
-  if (MESSAGES_PER_EXCHANGE * lagMs > gossipMs)
+  if (lagRounds > lostRoundsMax || MESSAGES_PER_EXCHANGE * lagMs > gossipMs)
     symptoms.push(`messages were ${formatDuration(lagMs)} late on average`);
   return symptoms.join(", and ") || undefined;
 }

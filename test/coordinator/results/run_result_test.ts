@@ -216,10 +216,24 @@ test("says why not all robots had the secret", () => {
 });
 
 test.each([
-  [{ ticks: 18, lagMs: 33 }, /^null$/],
+  [{ ticks: 18, lagMs: 10 }, /^null$/],
   [{ ticks: 17 }, /could not keep up with the interval of 100 ms: robots ran 8.50 of 10.00 rounds/],
   [{ ticks: 20, lagMs: 34 }, /100 ms: messages were 34 ms late/],
 ])("judges whether two robots kept up for a second with %j", (work, text) => {
   const event = measured("r1", { 0: { running: 2 }, 2000: { received: 1, ...work }, 2900: {} });
   expect(String(resultOf(ending([event])).overload)).toMatch(text);
+});
+
+test.each([
+  [2, 33],
+  [5, 20],
+  [40, 10],
+])("over %i rounds of 100 ms, messages may be at most %i ms late", (rounds, lagMsMax) => {
+  const overloadWith = (lagMs: number): string | null => {
+    const work = { ticks: 2 * rounds, received: 1, lagMs };
+    const event = measured("r1", { 0: { running: 2 }, [1000 + 100 * rounds]: work });
+    return resultOf(ending([event])).overload;
+  };
+  expect(overloadWith(lagMsMax)).toBeNull();
+  expect(overloadWith(lagMsMax + 1)).toContain("late on average");
 });
