@@ -129,7 +129,7 @@ test("a read group with a short timeout does not wait long for a silent worker",
     .spyOn(globalThis, "setTimeout")
     .mockImplementation((action, ms = 0) => setTimeout(ms > 500 ? () => {} : action, ms));
   const group = reader.readGroup("group", { timeoutMs: 100 });
-  await eventually(() => group.isCaughtUp, BOUNDED_MS);
+  await expect(eventually(() => group.isCaughtUp, BOUNDED_MS)).resolves.toBeUndefined();
 });
 
 test("one run alone collects all data in the first journal, and old ones undo nothing", async () => {
