@@ -47,11 +47,10 @@ import { type FaultFlags, faultOptions, faultPlanOption } from "./fault_flags.ts
 import { GZIP_FIRST_BYTE, readInput } from "./read_input.ts";
 import { choiceOption } from "./shared_options.ts";
 import { durationOption, integerInRange } from "./values.ts";
+import { defaultCopies } from "../../robots/secret/distribute.ts";
 
 /** Maximum number of robots. Memory usually runs out first. */
 export const ROBOTS_MAX = 10_000_000;
-
-const COPIES_DEFAULT = 2;
 
 export const PROTOCOL_NAMES = [DEFAULT_PROTOCOL, ...Object.keys(BUILT_IN_PROTOCOLS)];
 export const TOPOLOGY_NAMES = ["complete", ...Object.keys(TOPOLOGY_DEFAULTS)];
@@ -137,7 +136,7 @@ export function addExperimentOptions(command: Command, defaults: ExperimentDefau
     )
     .option(
       "--copies <n>",
-      `number of robots that start with each word (default: ${COPIES_DEFAULT})`,
+      "number of robots that start with each word (default: 2, or 1 with fewer than three robots)",
       count,
     )
     .optionsGroup("Gossip:")
@@ -232,7 +231,7 @@ export function checkSecretFits(protocol: ProtocolChoice | undefined, secret: Se
  * @throws UserError (exit code 2) if there are fewer robots.
  */
 export function copiesOf({ robots, copies }: ExperimentFlags): number {
-  if (copies === undefined) return Math.min(COPIES_DEFAULT, robots);
+  if (copies === undefined) return defaultCopies(robots);
   if (copies <= robots) return copies;
   throw new UserError(
     `--copies must not exceed --robots, got ${copies} copies and ${robots} robots`,

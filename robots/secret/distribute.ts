@@ -6,6 +6,14 @@
 import { type Random, randomBelow, shuffle } from "../../lib/random.ts";
 
 /**
+ * Returns how many robots start with each word by default. A second copy lets the secret survive the
+ * loss of a robot, but two robots would then have nothing to exchange.
+ */
+export function defaultCopies(robots: number): number {
+  return robots > 2 ? 2 : 1;
+}
+
+/**
  * Assigns each word to `copies` distinct robots for redundancy. The first copy of each word is
  * assigned round-robin, and any further copies go to random robots.
  *

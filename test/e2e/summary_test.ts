@@ -30,6 +30,8 @@ test(
     const args = [
       "--robots",
       "2",
+      "--copies",
+      "2",
       "--hosted",
       "0",
       "--quiet-period",
