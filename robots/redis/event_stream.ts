@@ -47,14 +47,8 @@ const LOGGED_KINDS: ReadonlySet<string> = new Set<EventKind>([
   "invariant-violated",
 ]);
 
-/** Number of lines that the log keeps: all of a run with 100 processes, and under 1 MB. */
+/** Number of lines that the log keeps: all of a run with 100 processes, and a few megabytes at most. */
 const LOG_LINES_MAX = 10_000;
-
-/**
- * Matches a line of the log, which ends at a space or comma if it can. It fits 80 columns with its
- * indentation and the number and quotes that redis-cli adds.
- */
-const LOG_LINE = /.{1,69}$|.{1,68}[ ,]|.{1,69}/gmu;
 
 /**
  * Appends lines to the log, unless they are from an earlier attempt, which may have had its own
@@ -87,7 +81,7 @@ export async function appendEvents(
   for (const event of events) {
     const { kind, robot, count = 1 } = event;
     const text = eventText(event, attempt?.pieceName ?? "word");
-    if (LOGGED_KINDS.has(kind)) lines.push(...logLines(text));
+    if (LOGGED_KINDS.has(kind)) lines.push(text);
     const body = Buffer.from(encodeEvent({ ...event, sentAtMs }, nowMs));
     const fields = [
       "kind",
@@ -194,10 +188,6 @@ function indexesText({ learned }: HearsayEvent): string {
   if (indexes.length === 0) return "";
   const rest = indexes.length < (learned?.count ?? 0) ? ",..." : "";
   return `: ${ranges(indexes, TEXT_LENGTH_MAX)}${rest}`;
-}
-
-function logLines(text: string): string[] {
-  return (text.match(LOG_LINE) ?? []).map((line, i) => `${i > 0 ? "  " : ""}${line.trim()}`);
 }
 
 function sentenceOf(event: HearsayEvent, unit: string): string {

@@ -152,10 +152,8 @@ test("the README's redis-cli commands show who learned what and who won", async 
   ]);
 
   const log = redisCli("LRANGE 'hearsay:{demo}:log' 0 -1");
-  expect(log).not.toMatch(/.{81}|\\x|message|round|measure/);
-  const lists = log
-    .replaceAll(/"\n *\d+\) " {2}/g, "")
-    .match(new RegExp(`(?<="${winner} (started|learned).*: ?)[\\d,-]+`, "g"))!;
+  expect(log).not.toMatch(/\) " |\\x|message|round|measure/);
+  const lists = log.match(new RegExp(`(?<="${winner} (started|learned).*: ?)[\\d,-]+`, "g"))!;
   const indexes = lists
     .join()
     .split(",")
