@@ -189,7 +189,7 @@ export class Ticks {
     else if (isStuck || (overdueMs >= 0 && state !== "scheduled")) {
       // Robots cannot gossip while Redis is unreachable, and the queue might be paused.
       if (isStuck && state !== "unreachable") this.#startFallback();
-      if (monotonicNowMs() >= this.#nextRepairMs) await this.#repair();
+      if (monotonicNowMs() >= this.#nextRepairMs) await this.#repair(state !== "unreachable");
     }
     this.#isBusy = false;
   }
@@ -237,12 +237,14 @@ export class Ticks {
     }, everyMs);
   }
 
-  async #repair(): Promise<void> {
-    const attempt = ++this.#repairs;
+  async #repair(isRedisReachable: boolean): Promise<void> {
+    const repairs = ++this.#repairs;
     const lateMs = Math.round(monotonicNowMs() - this.#lastTickMs);
-    this.#options.logger.warn({ event: "ticks-late", lateMs, attempt });
+    // The host reports an outage of Redis once, so late ticks need no further warning.
+    const level = isRedisReachable ? "warn" : "info";
+    this.#options.logger[level]({ event: "ticks-late", lateMs, repairs });
     await this.#replaceClients();
-    this.#nextRepairMs = monotonicNowMs() + this.#lateMs * Math.min(attempt, BACKOFF_FACTOR_MAX);
+    this.#nextRepairMs = monotonicNowMs() + this.#lateMs * Math.min(repairs, BACKOFF_FACTOR_MAX);
   }
 
   /** New clients also restore the queue's limit on events, which Redis loses with its data. */

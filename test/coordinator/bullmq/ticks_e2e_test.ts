@@ -21,6 +21,7 @@ async function fixture(everyMs: number, url = redisUrl(), connectToQueue?: Conne
   const prefix = runKeys(freshRun()).bull;
   const dueTimes: number[] = [];
   const warnings: string[] = [];
+  const logger = makeLogger("silent");
   const ticks = new Ticks(
     {
       onError: (error) => expect.unreachable(error.message),
@@ -30,13 +31,13 @@ async function fixture(everyMs: number, url = redisUrl(), connectToQueue?: Conne
       redisUrl: url,
       onTick: (dueAtMs) => void dueTimes.push(dueAtMs),
       onWarning: (warning) => void warnings.push(warning),
-      logger: makeLogger("silent"),
+      logger,
     },
     connectToQueue,
   );
   onTestFinished(() => ticks.close());
   await ticks.start();
-  return { prefix, dueTimes, warnings, ticks };
+  return { prefix, dueTimes, warnings, ticks, logger };
 }
 
 /** Waits until ticks resume and returns the milliseconds elapsed since `beforeMs`. */
@@ -236,9 +237,10 @@ test.for([
 ])(
   "the watchdog handles five seconds without a job from a queue that is $state",
   async ({ state, ...expected }) => {
-    const { dueTimes, warnings, upsert, isPaused } = await manualJobs(
+    const { dueTimes, warnings, upsert, isPaused, logger } = await manualJobs(
       Number(state === "scheduled"),
     );
+    const warn = vi.spyOn(logger, "warn");
     const repairsAtMs: number[] = [];
     upsert.mockImplementation(async () => void repairsAtMs.push(performance.now()));
     isPaused.mockResolvedValue(state === "paused");
@@ -250,6 +252,7 @@ test.for([
       timerTicks: dueTimes.length,
       warningCount: warnings.length,
     }).toEqual(expected);
+    expect(warn).toHaveBeenCalledTimes(state === "unreachable" ? 0 : repairsAtMs.length);
   },
 );
 
