@@ -158,7 +158,6 @@ function simulatedRow(
 }
 
 interface BatchTimes {
-  readonly robots: number;
   /** Number of runs that have not finished. */
   left: number;
   finished: number;
@@ -185,8 +184,7 @@ class ExperimentProgress {
 
   constructor(batches: readonly RunBatch[], pending: readonly { batch: RunBatch }[], jobs: number) {
     for (const [batch, { length }] of Map.groupBy(pending, (run) => run.batch)) {
-      const { robots } = batch.combination.request.series.base;
-      this.#times.set(batch, { robots, left: length, finished: 0, finishedMs: 0 });
+      this.#times.set(batch, { left: length, finished: 0, finishedMs: 0 });
     }
     this.#jobs = jobs;
     this.#noun = batches[0]!.mode === "real" ? "real run" : "run";
@@ -236,16 +234,15 @@ class ExperimentProgress {
       );
   }
 
-  /** Assumes that a combination without a finished run costs as much per robot as the others. */
+  /**
+   * Gives no estimate until every combination has finished a run. The time of one says little about
+   * another, because startup dominates small runs.
+   */
   #estimateLeftMs(): number | undefined {
     const all = [...this.#times.values()];
-    const sum = (of: (times: BatchTimes) => number): number =>
-      all.reduce((total, times) => total + of(times), 0);
-    const robotMs =
-      sum(({ finishedMs }) => finishedMs) / sum(({ finished, robots }) => finished * robots);
-    const runMs = ({ finished, finishedMs, robots }: BatchTimes): number =>
-      finished > 0 ? finishedMs / finished : robots * robotMs;
-    let workMs = sum((times) => times.left * runMs(times));
+    if (all.some(({ finished }) => finished === 0)) return undefined;
+    const runMs = ({ finished, finishedMs }: BatchTimes): number => finishedMs / finished;
+    let workMs = all.reduce((sum, times) => sum + times.left * runMs(times), 0);
     for (const { times, startMs } of this.#running) {
       const spentMs = performance.now() - startMs;
       // The estimate has turned out wrong, so nothing is known until this run has finished.

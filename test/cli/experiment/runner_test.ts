@@ -1,0 +1,29 @@
+/** Tests the progress of an experiment, whose runs take a scripted time. */
+import { expect, onTestFinished, test, vi } from "vitest";
+
+import type { ExperimentRow, RowJournal, RunBatch } from "../../../cli/experiment/rows.ts";
+import { runBatches } from "../../../cli/experiment/runner.ts";
+import { sleep } from "../../../lib/platform/deadline.ts";
+
+test("estimates the time left only once every combination has been timed", async () => {
+  vi.useFakeTimers();
+  const write = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+  onTestFinished(() => {
+    write.mockRestore();
+    vi.useRealTimers();
+  });
+  const batches = [6, 300].map((robots) => ({
+    mode: "real",
+    seeds: [1, 2],
+    combination: { request: { series: { base: { robots } } } },
+  })) as unknown as RunBatch[];
+  const journal = { get: () => undefined, add: () => {} } as unknown as RowJournal;
+  const run = () => sleep(11_000).then(() => ({}) as ExperimentRow);
+  const runner = { jobs: 1, run, stop: async () => {} };
+  const done = runBatches(batches, runner, journal, new AbortController().signal);
+  await vi.advanceTimersByTimeAsync(44_000);
+  await done;
+  const output = write.mock.calls.join("");
+  expect(output).toContain("1 of 4 real runs, 15 s so far");
+  expect(output).toContain("2 of 4 real runs, about 14 s left");
+});
