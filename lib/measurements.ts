@@ -271,7 +271,7 @@ const MISSED_ROUNDS_MAX = 1;
 const MISSED_FRACTION_MAX = 0.1;
 
 /** The messages of a push-pull exchange, each of which waits for the one before. */
-const MESSAGES_PER_EXCHANGE = 3;
+export const MESSAGES_PER_EXCHANGE = 3;
 
 /**
  * Says how real robots fell behind the interval while the secret spread. Returns `undefined` if they

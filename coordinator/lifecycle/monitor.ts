@@ -265,13 +265,15 @@ export class RunMonitor {
   }
 
   #deadlineMs(): number {
-    const { config, openedAtMs, firstOpenedAtMs = openedAtMs } = this.#context;
+    const { config, store, openedAtMs, firstOpenedAtMs = openedAtMs } = this.#context;
     return runDeadlineMs(config, {
       openedAtMs,
       earlierAttemptsMs: openedAtMs - firstOpenedAtMs,
       isPaused: this.#isPaused,
       activityAtMs: this.#activityAtMs,
       progressAtMs: this.#progressAtMs,
+      startedAtMs: this.#startedAtMs,
+      faults: store.faults.active,
     });
   }
 

@@ -39,8 +39,12 @@ export function explainInfeasibility(
   // If gossip dies out, a robot wins without waiting for the others.
   const needsAll = waitForAll === true && config.protocol?.promisesConvergence !== false;
   const needsGossip = copies < robots && (needsAll || isSplit);
+  // The default timeout waits for faults that end, and for delays.
+  const isAwaited = (rule: Rule): boolean =>
+    config.idleTimeoutMs !== undefined && (rule.untilMs !== undefined || "delayMs" in rule);
   const permanent = rules.filter(
     (rule) =>
+      !isAwaited(rule) &&
       !rule.afterMs &&
       (rule.untilMs ?? Infinity) + quietMs >= timeoutMs &&
       !FILTERS.some((field) => field in rule) &&

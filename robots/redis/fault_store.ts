@@ -17,12 +17,24 @@ interface StoredFaults {
   readonly plan: FaultPlan | undefined;
 }
 
+export interface ActiveFaults {
+  readonly plan: FaultPlan;
+  /** When this process first read the plan, on the {@linkcode monotonicNowMs} clock. */
+  readonly sinceMs: number;
+}
+
 export class FaultStore {
   readonly #attempt: Attempt;
   #latest: StoredFaults = { version: undefined, plan: NO_FAULTS };
+  #active: ActiveFaults | undefined;
 
   constructor(attempt: Attempt) {
     this.#attempt = attempt;
+  }
+
+  /** The latest valid plan that {@linkcode get} has read. Robots ignore an invalid one too. */
+  get active(): ActiveFaults | undefined {
+    return this.#active;
   }
 
   /** Returns the active plan. A known version is not read again, so polling is cheap. */
@@ -32,8 +44,10 @@ export class FaultStore {
     if (known !== undefined && known === (await redis.hget(keys.faults, "version")))
       return this.#latest;
     const [version, json] = await redis.hmget(keys.faults, "version", "plan");
-    if (version) this.#latest = { version, plan: json ? decodePlan(json) : NO_FAULTS };
-    return this.#latest;
+    if (!version) return this.#latest;
+    const plan = json ? decodePlan(json) : NO_FAULTS;
+    if (plan !== undefined) this.#active = { plan, sinceMs: monotonicNowMs() };
+    return (this.#latest = { version, plan });
   }
 
   /** Activates a plan and emits a `planned` event. Robots pick up the plan within a second. */

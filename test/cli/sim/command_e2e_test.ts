@@ -242,3 +242,8 @@ async function faultEndMs(...args: string[]): Promise<number> {
 function withoutTimes(result: Record<string, unknown>): Record<string, unknown> {
   return { ...result, elapsedMs: 0, seedsPerSec: 0, eventsPerSec: 0 };
 }
+
+test("the default time limit outlasts a long delay of the start", async () => {
+  const plan = JSON.stringify({ rules: [{ kind: "late-start", delayMs: 590_000 }] });
+  expect(await sim(["--faults", plan])).toMatchObject({ code: 0 });
+});

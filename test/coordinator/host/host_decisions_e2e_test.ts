@@ -768,6 +768,20 @@ describe("the end of an attempt", () => {
     },
   );
 
+  test("waits for a planned fault to end before it fails a run without a coordinator", async () => {
+    const { host, store, start, poll, advance, logged } = await setUp(
+      { capacity: 0 },
+      { idleTimeoutMs: 30_000 },
+    );
+    await store.faults.set({ rules: [{ kind: "loss", rate: 1, untilMs: 200_000 }] });
+    await start();
+    await eventually(() => logged("coordinator-absent").length === 1);
+    await poll(220_000);
+    expect(logged("run-overdue")).toEqual([]);
+    advance(60_000);
+    await host.ended;
+  });
+
   test("does not count the time for which the run is paused", async () => {
     const { host, store, start, poll, advance, logged } = await setUp(
       { capacity: 0 },
