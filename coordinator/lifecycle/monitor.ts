@@ -6,6 +6,7 @@
  */
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
+import { CompletionBarrier } from "../../robots/redis/completion_barrier.ts";
 import { appendEvents, EventReader } from "../../robots/redis/event_stream.ts";
 import type { RunEnd, RunState, StoredWin } from "../../robots/redis/run_config.ts";
 import { queueKeys } from "../../robots/redis/keys.ts";
@@ -54,6 +55,9 @@ const SILENT_WINNER_MS = 15_000;
  */
 const CATCH_UP_MS = 10_000;
 
+/** The age at which measurements are final. Even a large group reports its crashes every second. */
+const MEASUREMENT_DELAY_MS = 2000;
+
 interface PollResult {
   /** The attempt, or `undefined` if Redis is unavailable. */
   readonly run: Pick<RunDescription, "state" | "end"> | undefined;
@@ -74,6 +78,7 @@ export class RunMonitor {
   readonly #reader: MonitorSources["reader"];
   readonly #backlogs: Backlogs | undefined;
   readonly #liveness: Liveness;
+  readonly #barrier: CompletionBarrier;
   /** Anti-entropy never stops gossiping, so it has no detector. */
   readonly #dieOutDetector: DieOutDetector | undefined;
   readonly #hosts = new HostLiveness(LEASE_MS);
@@ -116,6 +121,7 @@ export class RunMonitor {
     this.#context = context;
     this.#liveness = new Liveness(store, this.tally);
     const { config, shares } = context;
+    this.#barrier = new CompletionBarrier(store, config);
     this.#dieOutDetector = config.protocol && new DieOutDetector(store, config);
     this.#obstacles =
       sources?.obstacles ??
@@ -366,7 +372,22 @@ export class RunMonitor {
       plan,
       isQueuePaused,
       claimant: claim?.claimant,
+      waitsForAll: this.#context.config.waitForAll === true && !(await this.#pollBarrier()),
     };
+  }
+
+  /**
+   * Returns whether the barrier of `--wait-for-all` is open. The robots miss a convergence that a
+   * crash ends between two of their polls, so this also opens it if the measurements show one.
+   */
+  async #pollBarrier(): Promise<boolean> {
+    if (await this.#barrier.poll()) return true;
+    const startedAtMs = this.#startedAtMs;
+    if (startedAtMs === undefined) return false;
+    const all = this.tally.measure(startedAtMs, this.#context.config.gossipMs)?.all;
+    if (!all || monotonicNowMs() < startedAtMs + all.timeMs + MEASUREMENT_DELAY_MS) return false;
+    await this.#barrier.open();
+    return true;
   }
 
   /** Reports remote robots that disappeared shortly before the end, while they still had a lease. */

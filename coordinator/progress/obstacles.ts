@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { describeRule } from "../../lib/faults/describe.ts";
+import { describeFaults } from "../../lib/faults/describe.ts";
 import { type FaultPlan, isPartitionRule } from "../../lib/faults/plan.ts";
 import { formatList, pluralize } from "../../lib/format.ts";
 import type { RobotId } from "../../lib/ids.ts";
@@ -52,6 +52,8 @@ export interface SupervisionState {
   /** Robots or groups that have used up their restarts. */
   readonly failed: readonly RobotId[];
   readonly plan: FaultPlan;
+  /** Whether the run has `--wait-for-all`, and its barrier is still closed. @default false */
+  readonly waitsForAll?: boolean;
   /** Whether the queue of start jobs is paused, which leaves robots unattended too. */
   readonly isQueuePaused?: boolean;
   /** The robot that the winner key names. It is needed only if a process is missing. */
@@ -95,7 +97,7 @@ export class ObstacleDetector {
 
   /** Returns what keeps the run from finishing, if anything. Call it about once per second. */
   diagnose(supervision: SupervisionState, nowMs: number): Obstacle | undefined {
-    const { unattended, failed, plan, claimant } = supervision;
+    const { unattended, failed, plan, claimant, waitsForAll = false } = supervision;
     const { config, tally } = this.#run;
     const storm = this.#diagnoseStorm(nowMs);
     if (storm !== undefined) return storm;
@@ -108,32 +110,33 @@ export class ObstacleDetector {
     const lost = failed.filter((slot) => this.#initialSlots.has(slot));
     const absent = unattended.filter((slot) => this.#initialSlots.has(slot));
 
-    const lostEffect = this.#effectOfAbsence(lost, nowMs);
+    const lostEffect = this.#effectOfAbsence(lost, waitsForAll, nowMs);
     if (lostEffect !== undefined) {
       // Unless all other robots have exchanged their words, one of them may know the missing ones.
       const isSettled = isStalled && absent.length === 0 && !plan.rules.some(isPartitionRule);
       const isLastChance = lost.length === this.#initialSlots.size;
-      const isFatal = config.waitForAll || isLastChance || (isSettled && this.#othersAgree(lost));
+      const isFatal = waitsForAll || isLastChance || (isSettled && this.#othersAgree(lost));
       const errors = lost
         .flatMap((slot) => tally.startErrors.get(slot) ?? tally.crashErrors.get(slot)?.text ?? [])
         .slice(0, 1);
       return { reason: [describeFailure(lost), lostEffect, ...errors].join("; "), isFatal };
     }
-    const effect = absent.length > 0 && this.#effectOfAbsence([...absent, ...lost], nowMs);
+    const effect =
+      absent.length > 0 && this.#effectOfAbsence([...absent, ...lost], waitsForAll, nowMs);
     if (effect) return this.#waitForHost(absent, effect, supervision);
-    if (this.#isHeldUpByRestarts(nowMs)) {
+    if (waitsForAll && this.#isHeldUpByRestarts(nowMs)) {
       const reason =
         "robots die faster than they recover, but --wait-for-all needs all of them at once";
       return { reason, isFatal: false };
     }
-    const isBlocked = config.waitForAll ? tally.complete < config.robots : tally.complete === 0;
+    const isBlocked = waitsForAll ? tally.complete < config.robots : tally.complete === 0;
     if (!isStalled || !isBlocked || tally.missing > 0) return undefined;
     // On a sparse graph, a robot without words of its own may be the only path between others.
     if (config.topology !== undefined && absent.length > 0)
       return this.#waitForHost(absent, "the other robots have stopped learning words", supervision);
     const transfer = describeLoading(tally);
     if (transfer !== undefined) return { cause: "no-progress", reason: transfer, isFatal: false };
-    const faults = plan.rules.map(describeRule).join("; ") || "none";
+    const faults = describeFaults(plan, config.killEveryMs).join("; ") || "none";
     const cause = silent.length > 0 ? `${describeSilence(silent)}; ` : "";
     const activity =
       config.protocol && tally.messages.sent > this.#sentAtStall!
@@ -158,11 +161,7 @@ export class ObstacleDetector {
   #isHeldUpByRestarts(nowMs: number): boolean {
     const { config, tally } = this.#run;
     const stragglers = config.robots - tally.complete;
-    if (
-      !config.waitForAll ||
-      stragglers <= 0 ||
-      tally.complete < NEARLY_ALL_FRACTION * config.robots
-    ) {
+    if (stragglers <= 0 || tally.complete < NEARLY_ALL_FRACTION * config.robots) {
       this.#nearlyAll = undefined;
       return false;
     }
@@ -240,10 +239,14 @@ export class ObstacleDetector {
   }
 
   /** Says why the run needs `slots`, or returns `undefined` if it can finish without them. */
-  #effectOfAbsence(slots: readonly RobotId[], nowMs: number): string | undefined {
+  #effectOfAbsence(
+    slots: readonly RobotId[],
+    waitsForAll: boolean,
+    nowMs: number,
+  ): string | undefined {
     const { config, tally } = this.#run;
     if (slots.length === 0) return undefined;
-    if (config.waitForAll) return "--wait-for-all needs every robot";
+    if (waitsForAll) return "--wait-for-all needs every robot";
     if (tally.complete > 0 || nowMs - this.#best.sinceMs < SETTLED_MS) return undefined;
     // The other robots may have learned some of these words in time.
     const unknown = config.secret.wordCount - this.#best.known;

@@ -73,11 +73,12 @@ export class GroupClaimant {
     // Send the events first, so that observers count every robot before any robot claims.
     if (this.#waitsForAll && complete === groupSize(group)) await reporter.send();
     await this.#barrier.report(group, complete);
-    // Check only when a robot is ready to claim, because others may die during its quiet period.
-    if (!this.#waitsForAll || this.#candidates.size === 0) return;
-    // Once gossip has died out, the other robots will never be complete.
-    const hasDiedOut = run.config.protocol !== undefined && (await store.idle.dieOut()) !== null;
-    this.#waitsForAll = !hasDiedOut && !(await this.#barrier.isOpen());
+    if (!this.#waitsForAll || complete === 0) return;
+    if (await this.#barrier.poll()) this.#waitsForAll = false;
+    // Once gossip has died out, the other robots will never be complete. A restart can revive it, so
+    // that counts only when a robot is ready to claim.
+    else if (run.config.protocol !== undefined && this.#candidates.size > 0)
+      this.#waitsForAll = (await store.idle.dieOut()) === null;
   }
 
   #publishAs(instance: RobotInstance): void {

@@ -1,5 +1,6 @@
 /**
  * The barrier behind `--wait-for-all`, which opens when all initial robots know the whole secret.
+ * It then stays open, because robots that keep crashing might never all know it again.
  *
  * @module
  */
@@ -12,6 +13,9 @@ import type { RunStore } from "./run_store.ts";
 
 /** The hash field that holds the sum of all groups' counts. */
 const SUM_FIELD = "*";
+
+/** The hash field that exists once the barrier has opened. No robot has a `*` in its name. */
+const OPEN_FIELD = "*open";
 
 /** Replaces one group's count and updates the sum. */
 const REPORT_SCRIPT = `
@@ -46,13 +50,22 @@ export class CompletionBarrier {
     return this.report(group, 0);
   }
 
-  /** Checks whether all initial robots are running and complete. */
-  async isOpen(): Promise<boolean> {
+  /** Opens the barrier for the rest of the attempt. */
+  async open(): Promise<void> {
+    await this.#store.write("HSET", this.#store.keys.complete, OPEN_FIELD, 1);
+  }
+
+  /** Opens the barrier if all initial robots are running and complete. Returns whether it is open. */
+  async poll(): Promise<boolean> {
     const { redis, keys } = this.#store;
-    if (Number(await redis.hget(keys.complete, SUM_FIELD)) < this.#robots) return false;
+    const [open, sum] = await redis.hmget(keys.complete, OPEN_FIELD, SUM_FIELD);
+    if (open !== null) return true;
+    if (Number(sum) < this.#robots) return false;
     // If a process dies without a host to withdraw its count, only its expired lease shows it.
     const leases = [...this.#groups].map((group) => keys.lease(group));
     const holders = await execEach(redis, leases, (pipeline, lease) => pipeline.get(lease));
-    return !holders.includes(null);
+    if (holders.includes(null)) return false;
+    await this.open();
+    return true;
   }
 }

@@ -249,6 +249,8 @@ section_groups() {
   apply
   scale 1
   scale 3
+  # If the run converged before the groups moved, --wait-for-all does not wait for them again.
+  eventually prints '^100000$' redis hget 'hearsay:{demo}:complete' '*'
   hearsay faults demo clear
   expect_default_secret
   kubectl logs $JOB --tail 30

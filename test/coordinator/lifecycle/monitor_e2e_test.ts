@@ -19,7 +19,7 @@ import { makeRun, r1, r2 } from "../../cli/fixture.ts";
 import { eventually } from "../../support/eventually.ts";
 import { redisUrl } from "../../support/redis.ts";
 import { stopClock } from "../fakes.ts";
-import { merged } from "../terminal/views.ts";
+import { measured, merged } from "../terminal/views.ts";
 
 const WRITTEN: HearsayEvent = {
   kind: "written",
@@ -198,7 +198,31 @@ describe("supervision", () => {
   });
 });
 
+test("opens the barrier of --wait-for-all after a convergence that no poll has seen", async () => {
+  const { poll, redis, keys, diagnose } = await setUp({ waitForAll: true });
+  const atMs = Math.round(monotonicNowMs());
+  const brief = measured(r2, { [atMs + 10]: { complete: 1 }, [atMs + 20]: { complete: -1 } });
+  await poll(600, measured(r1, { [atMs]: { complete: 1 } }), brief);
+  // The report of an earlier crash could still be on its way.
+  await poll(600);
+  expect(diagnose.mock.lastCall![0].waitsForAll).toBe(true);
+  await poll(2000);
+  expect(diagnose.mock.lastCall![0].waitsForAll).toBe(false);
+  expect(await redis.hexists(keys.complete, "*open")).toBe(1);
+});
+
 describe("the timeout", () => {
+  test("waits for a fault that was added later, and starts anew when it is cleared", async () => {
+    const { poll, store, termination } = await setUp({}, 12_000);
+    await store.faults.set({ rules: [{ kind: "loss", rate: 1, untilMs: 3_600_000 }] });
+    for (let i = 0; i < 10; i++) await poll(8000);
+    await store.faults.set({ rules: [] });
+    for (const ms of [600, 8000]) await poll(ms);
+    expect(termination.end).toBeUndefined();
+    await poll(5000);
+    expect(termination.end?.cause).toBe("timeout");
+  });
+
   test("starts when a paused run does", async () => {
     const { poll, store, update, termination } = await setUp({ startsPaused: true });
     await poll(100_000);

@@ -69,8 +69,8 @@ test("counts only the words that no live robot has learned", () => {
 test("finds no obstacle if a live robot has the whole secret, unless the run waits for all", () => {
   expect(diagnose([9, 7], { unattended: R3 })).toBeUndefined();
   expect(diagnose([9, 9], { failed: R3 })).toBeUndefined();
-  expect(diagnose([9, 9], { unattended: R3 }, { waitForAll: true })?.isFatal).toBe(false);
-  expect(diagnose([9, 9], { failed: R3 }, { waitForAll: true })?.isFatal).toBe(true);
+  expect(diagnose([9, 9], { unattended: R3, waitsForAll: true })?.isFatal).toBe(false);
+  expect(diagnose([9, 9], { failed: R3, waitsForAll: true })?.isFatal).toBe(true);
 });
 
 test("gives up on a failed robot's words only once the others have exchanged theirs", () => {
@@ -155,14 +155,14 @@ test("reports a stall only after every robot has started and has had 20 rounds",
 
 test("reports a stall despite a complete robot only if the run waits for all", () => {
   expect(diagnose([9, 6], {})).toBeUndefined();
-  expect(diagnose([9, 6], {}, { waitForAll: true })?.isFatal).toBe(false);
-  expect(diagnose([9, 9, 9], {}, { waitForAll: true })).toBeUndefined();
+  expect(diagnose([9, 6], { waitsForAll: true })?.isFatal).toBe(false);
+  expect(diagnose([9, 9, 9], { waitsForAll: true })).toBeUndefined();
 });
 
 test("does not need a robot that joined later", () => {
   const joined = [robotId("r4")];
   expect(
-    diagnose([9, 9, 9], { failed: joined, unattended: joined }, { waitForAll: true }),
+    diagnose([9, 9, 9], { failed: joined, unattended: joined, waitsForAll: true }),
   ).toBeUndefined();
 });
 
@@ -269,12 +269,23 @@ test.for([
   const config = { ...RUN_CONFIG, robots: 1000, robotsPerProcess: 1000, waitForAll };
   const tally = new RunTally(groupNames(config), config);
   const detector = new ObstacleDetector({ run: "demo", config, tally, shares: new Map() });
-  const supervision = { unattended: [], failed: [], plan: NO_FAULTS };
+  const supervision = { unattended: [], failed: [], plan: NO_FAULTS, waitsForAll: waitForAll };
   tally.apply({ ...ticked("r1-r1000", 8), robotsStarted: 1000, robotsComplete });
   detector.diagnose(supervision, 0);
   for (let i = 1; i <= restarts; i++)
     tally.apply({ kind: "restarted", robot: `r${i}`, generation: 2 });
   expect(detector.diagnose(supervision, elapsedMs)?.reason.includes("die faster") ?? false).toBe(
     situation.isHeldUp,
+  );
+});
+
+test("no longer needs every robot once the barrier of --wait-for-all has opened", () => {
+  const supervision = { failed: R3, waitsForAll: false };
+  expect(diagnose([9, 9], supervision, { waitForAll: true })).toBeUndefined();
+});
+
+test("lists --kill-every among the faults of a stall", () => {
+  expect(diagnose([6, 6], {}, { killEveryMs: 1000 })?.reason).toContain(
+    "(faults: kill a robot every 1 s)",
   );
 });

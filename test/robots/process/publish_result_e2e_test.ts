@@ -291,22 +291,22 @@ describe("a group", () => {
     expect(publishers).toEqual([r1]);
   });
 
-  test("with --wait-for-all, claims only if all are complete when a robot is ready", async () => {
+  test("with --wait-for-all, claims once all have been complete, even if one has died since", async () => {
     const { group, member, publishers, store, context } = await setUpGroup({ waitForAll: true });
     const barrier = new CompletionBarrier(store, context.run.config);
     for (const slot of await store.roster.slots())
       await store.redis.set(store.keys.lease(slot), "test");
     const send = vi.spyOn(context.reporter, "send");
     await barrier.report(r3, 1);
+    group.add(member(r2));
     await group.poll(1);
+    expect(publishers).toEqual([]);
     expect(send).not.toHaveBeenCalled();
+    group.remove(member(r2));
     await group.poll(2);
     expect(send).toHaveBeenCalledOnce();
     await barrier.withdraw(r3);
     group.add(member(r1));
-    await group.poll(2);
-    expect(publishers).toEqual([]);
-    await barrier.report(r3, 1);
     await group.poll(2);
     expect(publishers).toEqual([r1]);
   });

@@ -13,17 +13,26 @@ async function createBarrier() {
 test("counts each initial robot once and ignores robots that joined later", async () => {
   const { barrier } = await createBarrier();
   for (const robot of [r1, r1, r3]) await barrier.report(robot, 1);
-  expect(await barrier.isOpen()).toBe(false);
+  expect(await barrier.poll()).toBe(false);
   await barrier.report(r2, 1);
-  expect(await barrier.isOpen()).toBe(true);
+  expect(await barrier.poll()).toBe(true);
 });
 
 test("does not count a process that was withdrawn or has lost its lease", async () => {
   const { store, barrier } = await createBarrier();
   for (const robot of [r1, r2]) await barrier.report(robot, 1);
   await barrier.withdraw(r1);
-  expect(await barrier.isOpen()).toBe(false);
+  expect(await barrier.poll()).toBe(false);
   await barrier.report(r1, 1);
   await store.redis.del(store.keys.lease(r2));
-  expect(await barrier.isOpen()).toBe(false);
+  expect(await barrier.poll()).toBe(false);
+});
+
+test("stays open when a process dies afterward", async () => {
+  const { store, barrier } = await createBarrier();
+  for (const robot of [r1, r2]) await barrier.report(robot, 1);
+  await barrier.poll();
+  await barrier.withdraw(r1);
+  await store.redis.del(store.keys.lease(r1));
+  expect(await barrier.poll()).toBe(true);
 });

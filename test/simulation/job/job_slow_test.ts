@@ -8,9 +8,11 @@ import { describe, expect, test } from "vitest";
 
 import { EARLY_CRASHES_MAX } from "../../../coordinator/policy/restart_policy.ts";
 import { simulate, type SimulationError } from "../../../lab/simulator/mod.ts";
+import type { RunResult } from "../../../coordinator/results/run_result.ts";
+import type { Rule } from "../../../lib/faults/plan.ts";
 import { writeProgram } from "../../lab/simulator/program/programs.ts";
 import { REQUIRES_SIM_REDIS } from "../../support/requirements.ts";
-import { FIRST_SEED, NIGHTLY, runs } from "../../support/runs.ts";
+import { FIRST_SEED, LONG, NIGHTLY, runs } from "../../support/runs.ts";
 import { applyEdit } from "../mutants/mutant.ts";
 import { installJob } from "./installation.ts";
 import { jobTest } from "./job.ts";
@@ -21,6 +23,57 @@ const MUTANT_SEEDS_MAX = 300;
 
 /** A seed needs a few seconds of a core, which it shares with the other test files. */
 const MUTANT_OPTIONS = { timeout: MUTANT_SEEDS_MAX * 10_000 };
+
+/** Performs `hearsay run` with one fault in virtual time, and returns its result. */
+async function runWithFault(options: string, rule: Rule): Promise<RunResult> {
+  const directory = await installJob();
+  const faults = JSON.stringify({ rules: [rule] });
+  const command = `run --redis redis://redis --seed 1 --json --faults ${faults} ${options}`;
+  const {
+    runs: [run],
+  } = await simulate({}, async (sim) => {
+    const lines: string[] = [];
+    await sim.redis("redis");
+    await sim.host("a", "./machine_program.ts", {
+      args: [join(directory, "bin/hearsay.mjs"), ...command.split(" ")],
+      readOnly: [directory],
+      onOutput: (line) => void lines.push(line),
+    });
+    while (!lines.at(-1)!.includes("command-exited")) await sim.sleep(1000);
+    return JSON.parse(lines.find((line) => line.startsWith('{"run"'))!) as RunResult;
+  });
+  return run!.result;
+}
+
+describe("the default timeout", REQUIRES_SIM_REDIS, () => {
+  const options = "--robots 2 --gossip-interval 500ms";
+  const partition = { kind: "partition", groups: [["r1"]] } as const;
+  const outlasts = async (rule: Rule): Promise<void> => {
+    const { winner, elapsedMs } = await runWithFault(options, rule);
+    expect(winner).not.toBeNull();
+    expect(elapsedMs).toBeGreaterThan(70_000);
+  };
+
+  test("outlasts a partition of 75 s", () => outlasts({ ...partition, untilMs: 75_000 }));
+
+  test.for<Rule>([
+    { kind: "late-start", delayMs: 75_000, robots: ["r1"] },
+    { kind: "power-cut", everyMs: 100, untilMs: 100, downMs: 75_000 },
+    { kind: "delay", delayMs: 40_000 },
+    { kind: "claim-delay", delayMs: 75_000 },
+  ])("outlasts a long $kind", LONG, outlasts);
+
+  test("ends a run whose fault has no end", LONG, async () => {
+    const { winner, elapsedMs } = await runWithFault(options, partition);
+    expect(winner).toBeNull();
+    expect(elapsedMs).toBeLessThan(62_000);
+  });
+
+  test("is the only timeout that waits for a fault", LONG, async () => {
+    const rule = { ...partition, untilMs: 10_000 };
+    expect(await runWithFault(`${options} --timeout 5s`, rule)).toMatchObject({ winner: null });
+  });
+});
 
 describe("the main job", REQUIRES_SIM_REDIS, () => {
   test("keeps its guarantees under seeded faults", async () => {
@@ -60,6 +113,18 @@ describe("the main job", REQUIRES_SIM_REDIS, () => {
     expect(startsMs).toHaveLength(EARLY_CRASHES_MAX + 1);
     expect(startsMs.filter((atMs) => atMs < startsMs[0]! + 5000).length).toBeLessThanOrEqual(10);
   });
+
+  test.for([1, 4])(
+    "wins with --wait-for-all if crashes follow convergence, in groups of %i",
+    async (size) => {
+      const { winner, convergedMs, elapsedMs } = await runWithFault(
+        `--robots 4 --robots-per-process ${size} --wait-for-all --quiet-period 4s --timeout 10s`,
+        { kind: "crash", robots: ["r3", "r4"], afterMs: 2000, everyMs: 200, downMs: 20_000 },
+      );
+      expect(winner).toMatch(/r[12]/);
+      expect(elapsedMs).toBeLessThan(convergedMs! + 5000);
+    },
+  );
 
   test("makes a result durable that a killed winner has left in the coordinator's directory", async () => {
     const directory = await installJob();
