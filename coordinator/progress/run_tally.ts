@@ -52,6 +52,13 @@ export interface RobotTally {
   hindrance?: Pick<HearsayEvent, "cause" | "reason"> | undefined;
 }
 
+/** A host that has run robots. Hosts that have the same name count as one. */
+export interface HostTally {
+  readonly name: string;
+  /** Number of robots that last ran there. It is 0 if all of them have moved to other hosts. */
+  readonly robots: number;
+}
+
 export interface WrittenFile {
   readonly robot: string;
   /** Host on which the file was written, or an empty string if unknown. */
@@ -138,6 +145,9 @@ export class RunTally {
   /** The robots that are down inside a live process, by group. */
   readonly #downMembers = new Map<string, Set<string>>();
   readonly #lastSeqs = new Map<string, number>();
+  readonly #hostNames = new Set<string>();
+  /** The host from which each process last reported progress. A failed start does not change it. */
+  readonly #lastHosts = new Map<string, string>();
 
   /**
    * @param slots Robots or groups that must know the whole secret for the run to count as converged.
@@ -169,6 +179,14 @@ export class RunTally {
       this.isDown(slot) ? [] : [...robots],
     );
     return [...this.#deadGenerations.keys(), ...members];
+  }
+
+  /** The hosts that have run robots, ordered by name. Each started robot is counted once. */
+  get hosts(): HostTally[] {
+    const counts = new Map<string, number>();
+    for (const [slot, name] of this.#lastHosts)
+      increment(counts, name, this.robots.get(slot)!.started);
+    return [...this.#hostNames].sort().map((name) => ({ name, robots: counts.get(name) ?? 0 }));
   }
 
   /** Returns the state of the process that runs `robot`, if that process has reported an event. */
@@ -353,6 +371,10 @@ export class RunTally {
     if (progress)
       Object.assign(robot, progress, { started: Math.max(robot.started, progress.started) });
     if (progress) this.startErrors.delete(event.robot);
+    if (progress?.started && event.host) {
+      this.#hostNames.add(event.host);
+      this.#lastHosts.set(event.robot, event.host);
+    }
     if (event.kind === "died") this.#recordDeath(event);
     else if (progress && this.#presumedDead.delete(event.robot))
       this.#deadGenerations.delete(event.robot);

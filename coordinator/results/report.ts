@@ -15,7 +15,12 @@ import { EventRecording } from "../../ui/recording/event_recording.ts";
 import { pageSecret, WordRecording } from "../../ui/recording/word_records.ts";
 import { pieceName } from "../../lib/knowledge.ts";
 import { shellQuote } from "../../ui/terminal/printable.ts";
-import { describeConvergence, describeLostAttempts, type RunResult } from "./run_result.ts";
+import {
+  describeConvergence,
+  describeHosts,
+  describeLostAttempts,
+  type RunResult,
+} from "./run_result.ts";
 import { simCommandOf } from "./sim_command.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import type { RunOptions } from "../options.ts";
@@ -118,7 +123,9 @@ export class RunReport {
       ],
       measurements,
       messagesByName: result.messagesByName,
+      hosts: describeHosts(result),
       figures: [
+        ["hosts", formatThousands(result.hosts.length)],
         ["robots started", formatThousands(result.robotsStarted)],
         ["complete at the end", formatThousands(result.robotsComplete)],
         [

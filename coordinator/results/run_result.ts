@@ -12,7 +12,7 @@ import {
   type GossipMeasurements,
 } from "../../lib/measurements.ts";
 import { describeDown, formatRobotCount } from "../progress/progress_text.ts";
-import type { MessageCounts, RunTally } from "../progress/run_tally.ts";
+import type { HostTally, MessageCounts, RunTally } from "../progress/run_tally.ts";
 import type {
   LostAttempt,
   RunConfig,
@@ -50,6 +50,8 @@ export interface RunResult {
   readonly robotsComplete: number;
   /** The robots, or groups, that had died and were not running again when the run ended. */
   readonly down: readonly string[];
+  /** The hosts that ran robots. Their counts add up to `robotsStarted`. */
+  readonly hosts: readonly HostTally[];
   readonly winner: string | null;
   /** Name of the winner's host. */
   readonly host: string | null;
@@ -138,6 +140,7 @@ export function resultOf(ending: RunEnding): RunResult {
     robotsAbsentAtStart: ending.startup.absent.reduce((sum, slot) => sum + groupSize(slot), 0),
     robotsComplete: tally.complete,
     down: tally.down,
+    hosts: tally.hosts,
     winner: tally.winner ?? null,
     host: written?.host || null,
     file: ending.isWinnerHere ? copy : written?.path || null,
@@ -163,6 +166,14 @@ export function resultOf(ending: RunEnding): RunResult {
     attempts: lostAttempts.length + 1,
     lostAttempts,
   };
+}
+
+/** Returns a phrase for each host, such as `mars (3 robots)`. */
+export function describeHosts({ hosts }: RunResult): string[] {
+  return hosts.map(
+    ({ name, robots }) =>
+      `${name} (${robots > 0 ? pluralize(robots, "robot") : "its robots moved"})`,
+  );
 }
 
 /** Names the robots that were missing at time zero, or returns `undefined` if there were none. */

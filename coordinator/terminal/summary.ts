@@ -6,7 +6,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { shellQuote, printableJson } from "../../ui/terminal/printable.ts";
-import { describeConvergence, describeLostAttempts } from "../results/run_result.ts";
+import { describeConvergence, describeHosts, describeLostAttempts } from "../results/run_result.ts";
 import type { RunOutcome } from "./run_view.ts";
 import { pluralize, formatList, formatThousands, formatDuration } from "../../lib/format.ts";
 import type { Glyphs } from "../../ui/terminal/glyphs.ts";
@@ -119,6 +119,7 @@ export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs
     ),
     ...list("faults", faults.length > 0 ? faults : ["none"]),
     ...list("robots", robots),
+    ...list("hosts", [pluralize(result.hosts.length, "host"), ...describeHosts(result)]),
     ...list("health", health),
     field("report", isReportMissing ? "none" : displayPath(join(directory, "report.html"))),
   ];

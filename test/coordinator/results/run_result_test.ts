@@ -237,3 +237,17 @@ test.each([
   expect(overloadWith(lagMsMax)).toBeNull();
   expect(overloadWith(lagMsMax + 1)).toContain("late on average");
 });
+
+test("counts each robot on the host where it last ran, but not where it failed to start", () => {
+  const started = { kind: "started", known: 1, total: 9 } as const;
+  const events: HearsayEvent[] = [
+    { ...started, robot: "r1", host: "venus", generation: 1 },
+    { ...started, robot: "r1", host: "mars", generation: 2 },
+    { ...started, robot: "r2", host: "mars", generation: 1 },
+    { kind: "restarted", robot: "r2", host: "pluto", generation: 2 },
+  ];
+  expect(resultOf(ending(events)).hosts).toEqual([
+    { name: "mars", robots: 2 },
+    { name: "venus", robots: 0 },
+  ]);
+});

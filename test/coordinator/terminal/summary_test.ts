@@ -40,6 +40,10 @@ const RESULT: RunResult = {
   robotsStarted: 9,
   robotsComplete: 8,
   down: [],
+  hosts: [
+    { name: "gone", robots: 0 },
+    { name: "yonder", robots: 9 },
+  ],
   host: "yonder",
   winner: "r7",
   file: join(DIRECTORY, "secret.txt"),
@@ -102,6 +106,7 @@ test("formats the summary of a successful run", () => {
     "   messages   1,234 sent · 1,000 delivered",
     "   faults     234 lost · 1 duplicated · 2 delayed",
     "   robots     10 configured · 9 started · 8 complete · 1 restart",
+    "   hosts      2 hosts · gone (its robots moved) · yonder (9 robots)",
     "   health     0 violations · 0 quarantined",
     `   report     ${join("runs/demo/report.html")}`,
   ]);
