@@ -43,10 +43,20 @@ export class HostProtocolFile {
     const source = this.#source;
     if (source?.sha256 === protocol.sha256) return source;
     const name = printable(protocol.name);
+    const isInCompose = process.env["HEARSAY_COMPOSE_PROJECT"] !== undefined;
+    if (source === undefined) {
+      const option = isInCompose ? "HEARSAY_PROTOCOL_FILE" : "--protocol";
+      throw new UserError(
+        `it uses the protocol file ${name}; copy that file to this host and pass it with ${option}`,
+        2,
+      );
+    }
+    // Compose mounts the file's inode, so a container keeps a file that an editor has replaced.
+    const remedy = isInCompose
+      ? "; update the file on that host's machine, and then run 'docker compose restart robot' there, because a running container can keep the old file"
+      : "";
     throw new UserError(
-      source === undefined
-        ? `it uses the protocol file ${name}; copy that file to this host and pass it with --protocol`
-        : `${source.name} (sha256 ${abbreviate(source.sha256)}) differs from the run's protocol file ${name} (sha256 ${abbreviate(protocol.sha256)})`,
+      `${source.name} (sha256 ${abbreviate(source.sha256)}) differs from the run's protocol file ${name} (sha256 ${abbreviate(protocol.sha256)})${remedy}`,
       2,
     );
   }

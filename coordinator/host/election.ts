@@ -12,7 +12,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { robotId } from "../../lib/ids.ts";
-import { pollUntil, sleep } from "../../lib/platform/deadline.ts";
+import { pollUntil, sleep, withDeadline } from "../../lib/platform/deadline.ts";
 import { PACKAGE_ROOT } from "../../lib/platform/paths.ts";
 import { close, connect } from "../../robots/redis/connect.ts";
 import { ignoreOutage, outlastOutage } from "../../robots/redis/errors.ts";
@@ -36,11 +36,17 @@ const DETACHED_EXIT_CODE = 143;
 /** How long a signal may take to reach all hosts, and then how long they have to answer. */
 const HANDOVER_MS = 3 * RENEW_MS;
 
+/** How long a coordinator may take from the end of its run until it has printed the summary. */
+const SUMMARY_TIMEOUT_MS = 10_000;
+
 /** How long a message remains for hosts that are frozen or disconnected. */
 const MESSAGE_TTL_MS = 60_000;
 
-/** A message to all hosts. One key holds the latest, so a new host erases that of an earlier run. */
-type Message = `arrived:${string}` | "resigning" | "accepted" | "finished";
+/**
+ * A message to all hosts. One key holds the latest, so a new host erases that of an earlier run.
+ * The number after `finished` is the coordinator's exit code.
+ */
+type Message = `arrived:${string}` | "resigning" | "accepted" | `finished:${number}`;
 
 export interface ElectionOptions {
   readonly redisUrl: string;
@@ -53,8 +59,11 @@ export interface ElectionOptions {
 }
 
 export class Election {
-  /** Resolves once the run is finished or this host has withdrawn, and its coordinator has exited. */
-  readonly ended: Promise<void>;
+  /**
+   * Resolves once the run is finished or this host has withdrawn, and its coordinator has exited.
+   * The value is the run's exit code, or `undefined` if this host has left before there was one.
+   */
+  readonly ended: Promise<number | undefined>;
   readonly #options: ElectionOptions;
   readonly #store: RunStore;
   readonly #leases: Leases;
@@ -69,6 +78,7 @@ export class Election {
   #message: Message | null | undefined;
   #vacantPolls = 0;
   #starts = 0;
+  #exitCode: number | undefined;
 
   constructor(options: ElectionOptions) {
     const redis = connect(options.redisUrl, { role: "commands", name: "hearsay-election" });
@@ -90,7 +100,7 @@ export class Election {
     this.#withdrawal.resolve(signal);
   }
 
-  async #campaign(): Promise<void> {
+  async #campaign(): Promise<number | undefined> {
     while (!this.#isOver) {
       const isElected = await this.#poll().catch((error: unknown) => {
         this.#vacantPolls = 0;
@@ -98,6 +108,11 @@ export class Election {
       });
       if (!this.#isOver) await (isElected ? this.#lead() : sleep(RENEW_MS));
     }
+    // With `--exit-code-from`, Compose stops the other containers as soon as one exits, and may then
+    // return the code of one that has not read the message yet.
+    if (this.#hasWithdrawn && this.#message !== undefined)
+      await withDeadline(this.#receive(), LEASE_MS, "reading the exit code").catch(ignoreOutage);
+    return this.#exitCode;
   }
 
   /** Returns whether this host has acquired the lease. */
@@ -116,10 +131,27 @@ export class Election {
     this.#message = message;
 
     const hasFinished = finishedRunId !== undefined && finishedRunId !== this.#earlierRunId;
-    if (message === "finished" || hasFinished) this.#isOver = true;
+    if (isFinal(message)) this.#isOver = true;
+    else if (hasFinished) await this.#waitForSummary(run?.end?.cause === "won");
     if (this.#isOver) return false;
     if (message === "resigning") await this.#send("accepted");
     return this.#vacantPolls >= VACANT_POLLS && this.#leases.acquire(COORDINATOR, this.#holder);
+  }
+
+  /**
+   * Ends the election once the coordinator has exited. Only its exit code tells whether a win was
+   * valid, and Compose may drop its summary if another container exits first.
+   *
+   * @param isWon Decides the exit code if the coordinator's host has died, or Redis has.
+   */
+  async #waitForSummary(isWon: boolean): Promise<void> {
+    this.#isOver = true;
+    this.#exitCode = isWon ? 0 : 1;
+    await pollUntil(
+      SUMMARY_TIMEOUT_MS,
+      () => this.#receive(),
+      (message) => message !== this.#message || this.#hasWithdrawn,
+    );
   }
 
   /** Runs a coordinator until it exits, and tells the other hosts unless they must replace it. */
@@ -139,12 +171,16 @@ export class Election {
       const action = this.#isOver ? `giving up after ${STARTS_MAX} starts` : "electing another";
       printNotice(`the coordinator of run ${this.#options.run} was killed by ${signal}; ${action}`);
     } else this.#isOver = true;
+    const exitCode = code === null || code === DETACHED_EXIT_CODE ? 1 : code;
+    if (signal === null) this.#exitCode = exitCode;
     // After SIGTERM, any other host is either a successor or has just arrived for the next run, as with
     // `docker compose restart`.
     if (this.#isOver && forwarded !== "SIGTERM") {
       // A coordinator that rejects a setting, or gives up during an outage, leaves no trace in Redis.
       const isCanceled = (): boolean => this.#hasWithdrawn;
-      await outlastOutage(() => this.#send("finished"), { isCanceled }).catch(ignoreOutage);
+      await outlastOutage(() => this.#send(`finished:${exitCode}`), { isCanceled }).catch(
+        ignoreOutage,
+      );
     }
     await this.#leases.release(COORDINATOR, this.#holder).catch(ignoreOutage);
   }
@@ -174,7 +210,7 @@ export class Election {
     for (;;) {
       const hasExited = (await Promise.race([exited, sleep(RENEW_MS)])) !== undefined;
       const lost = await this.#leases.renew(own).catch(ignoreOutage);
-      if (lost?.length || (await this.#receive().catch(ignoreOutage)) === "finished") {
+      if (lost?.length || isFinal(await this.#receive().catch(ignoreOutage))) {
         // The coordinator could otherwise wait for the lease, and then start a second run.
         child.kill("SIGKILL");
         return true;
@@ -207,7 +243,14 @@ export class Election {
     await this.#store.redis.set(this.#messageKey, message, "PX", MESSAGE_TTL_MS);
   }
 
+  /** Reads the latest message, and records the exit code if it has one. */
   async #receive(): Promise<Message | null> {
-    return (await this.#store.redis.get(this.#messageKey)) as Message | null;
+    const message = (await this.#store.redis.get(this.#messageKey)) as Message | null;
+    if (isFinal(message)) this.#exitCode = Number(message.split(":")[1]);
+    return message;
   }
+}
+
+function isFinal(message: Message | null | undefined): message is `finished:${number}` {
+  return message?.startsWith("finished:") === true;
 }

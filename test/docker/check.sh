@@ -8,7 +8,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-SECTIONS=(basics supervision election redis_restart robots_only protocol page host_network scale cluster two_machines simulation)
+SECTIONS=(basics verdict supervision election redis_restart robots_only protocol page host_network scale cluster two_machines simulation)
 # Contains every character that is special in a URL, a shell or a Compose file.
 PASSWORD=$'Zx9%41k @:/#?"\'$HOME\\'
 
@@ -115,6 +115,20 @@ basics() {
   HEARSAY_SECRET_FILE=$scratch/secret win "a readable secret file in a private directory"
   compose down
   win "up after down"
+}
+
+verdict() {
+  expect_exit() {
+    local status=0
+    compose up --scale robot=3 --exit-code-from robot 2>&1 | tee "$log" || status=$?
+    [ "$status" = "$1" ] || fail "Compose exited with $status instead of $1"
+  }
+  step "--exit-code-from gives the verdict"
+  expect_exit 0
+  expect_winner
+  HEARSAY_LOSS=1 HEARSAY_TIMEOUT=5s expect_exit 1
+  [ "$(grep -c "run demo, seed" "$log")" = 1 ] || fail "the failed run was repeated"
+  HEARSAY_LOSS=2 expect_exit 2
 }
 
 supervision() {
@@ -253,6 +267,18 @@ protocol() {
   HEARSAY_PROTOCOL=:repeats=2 win "a protocol file with a parameter, on an edge list" --scale robot=3
   expect_robots "5 configured.* 5 started.* 5 complete"
   grep -Eq "by name +8 relay" "$log" || fail "the robots did not run the file"
+
+  step "a waiting container gets a replaced protocol file after the restart that the warning asks for"
+  export HEARSAY_REDIS=redis://redis:6379
+  compose up --detach --scale robot=1 redis robot
+  { cat "$scratch/relay.ts" && echo "// Edited."; } >"$scratch/edited.ts"
+  chmod a+r "$scratch/edited.ts"
+  mv "$scratch/edited.ts" "$scratch/relay.ts"
+  compose run --rm -T live run --run demo --again --hosted 0 --timeout 5m >"$log" 2>&1 &
+  eventually grep "docker compose restart robot" "$log"
+  compose restart robot
+  wait $!
+  expect_winner
 }
 
 page() {
@@ -312,6 +338,9 @@ two_machines() {
   step "both machines take part in a run"
   HEARSAY_ROBOTS=4 HEARSAY_COPIES=1 compose "${remote[@]}" up --scale robot=2 2>&1 | tee "$log"
   expect_winner
+  for container in $(compose -p hearsay-second ps --quiet robot); do
+    grep -q "${container:0:12} (1 robot)" "$log" || fail "the summary omits a host of the second machine"
+  done
   compose -p hearsay-second logs robot >"$log"
   grep -q robot-joined "$log" || fail "the second machine ran no robot"
   [ "$(compose port redis 6379)" = "$HEARSAY_REDIS_BIND:6379" ] || fail "Redis is not on the requested address"

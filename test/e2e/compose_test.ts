@@ -11,7 +11,9 @@ import { describe, expect, it, test } from "vitest";
 import { parse } from "yaml";
 
 import { runCommand } from "../../cli/run/run.ts";
+import { appendEvents } from "../../robots/redis/event_stream.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
+import { RunStore } from "../../robots/redis/run_store.ts";
 import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
 import {
   containerOf,
@@ -64,6 +66,17 @@ describe("docker-compose.yml", () => {
       "depends_on",
     );
   });
+
+  it.each(["", "5"])(
+    "restarts only containers that cannot repeat a failed run (groups: %j)",
+    (size) => {
+      const variables = { HEARSAY_ROBOTS_PER_PROCESS: size };
+      expect(resolve(services.robot, variables)).not.toHaveProperty("restart");
+      expect(
+        resolve(services.robot, { ...variables, HEARSAY_REDIS: "redis://other" }),
+      ).toHaveProperty("restart");
+    },
+  );
 
   it("leaves the default timeout to the coordinator", () => {
     expect(services.robot.environment).toMatchObject({ HEARSAY_TIMEOUT: null });
@@ -232,10 +245,38 @@ test(
   },
 );
 
+test("all robot services report a failed run, even if the first exit stops the others", async () => {
+  const { start } = await createProject({
+    HEARSAY_ROBOTS: "2",
+    HEARSAY_LOSS: "1",
+    HEARSAY_TIMEOUT: "1s",
+  });
+  const robots = [start("robot"), start("robot")];
+  await Promise.race(robots.map(({ finished }) => finished));
+  expect(outputOf(robots)).toContain("Copy the results");
+  for (const robot of robots) robot.process.kill("SIGTERM");
+  expect(await finishAll(robots)).toMatchObject([{ code: 1 }, { code: 1 }]);
+});
+
+test("robot services fail if a robot wins a run that has another problem", LONG, async () => {
+  const { redis, robots, release } = await startHeldRun();
+  const store = new RunStore(redis, "demo" as RunName);
+  await store.describe();
+  await appendEvents(
+    redis,
+    store.keys,
+    [{ kind: "invariant-violated", robot: "r1", count: 1 }],
+    store,
+  );
+  await release();
+  expect(await finishAll(robots)).toMatchObject([{ code: 1 }, { code: 1 }]);
+  expect(await store.runFields()).toMatchObject({ state: "won" });
+});
+
 test("robot services exit if their coordinator rejects a setting", LONG, async () => {
   const { start } = await createProject({ HEARSAY_LOSS: "2" });
   const ends = await finishAll([start("robot"), start("robot")]);
-  expect(ends).toMatchObject([{ code: 0 }, { code: 0 }]);
+  expect(ends).toMatchObject([{ code: 2 }, { code: 2 }]);
   expect(
     ends
       .map(({ stderr }) => stderr)
@@ -297,9 +338,9 @@ describe("the election", LONG, () => {
   );
 
   it("ends the run if all containers are stopped, as by Ctrl-C", async () => {
-    const { redis, robots } = await startHeldRun();
+    const { redis, robots, leader, follower } = await startHeldRun();
     for (const robot of robots) robot.process.kill("SIGTERM");
-    expect(await finishAll(robots)).toMatchObject([{ code: 0 }, { code: 0 }]);
+    expect(await finishAll([leader, follower])).toMatchObject([{ code: 130 }, { code: 143 }]);
     expect(await redis.hget("hearsay:{demo}:run", "state")).toBe("stopped");
   });
 
@@ -361,4 +402,15 @@ it("the elected coordinator and its host share a protocol file", LONG, async () 
   });
   const { stdout, stderr } = await start("robot").finished;
   expect(stdout, stderr).toMatch(/reconstructed the secret[^]*by name +4 relay/);
+});
+
+it("tells the user to restart a container that has an outdated protocol file", async () => {
+  const { start } = await createProject({ HEARSAY_PROTOCOL_FILE: RELAY, HEARSAY_ROBOTS: "1" });
+  start("robot", {
+    HEARSAY_REDIS: "redis://first-machine",
+    HEARSAY_PROTOCOL_FILE: join(ROOT, "docs/examples/forward.mjs"),
+  });
+  const live = start("live", { HEARSAY_QUIET_PERIOD: "1h" });
+  await eventually(() => outputOf([live]).includes("differs from the run's protocol file"));
+  expect(outputOf([live])).toContain("'docker compose restart robot'");
 });

@@ -70,10 +70,41 @@ test("the summary counts a robot that joined later and names the host that has t
   expect(stdout).toMatch(/1 configured.* 2 started.* 2 complete/);
 });
 
+test("the results name the hosts that were waiting, and a late host says that it ran nothing", async () => {
+  const run = freshRun();
+  const dir = tempDirectory();
+  const startHost = (...args: string[]) =>
+    startHearsay(["host", run, "--redis", redisUrl(), "--runs-dir", dir, ...args]);
+  const hosts = ["mars", "venus"].map((name) =>
+    startHost("--host-name", name, "--hosted", "1", "--wait", "5m"),
+  );
+  await eventually(() => hosts.every(({ stderr }) => stderr().includes("host-waiting")));
+  const args = "--robots 2 --hosted 0 --quiet-period 0 --wait-for-all".split(" ");
+  const { stdout } = await hearsay(["run", ...onSharedRedis(run, dir), ...args]);
+  expect(stdout).toMatch(/hosts +2 hosts.* mars \(1 robot\).* venus \(1 robot\)/);
+  const read = (name: string) => readFile(join(dir, run, name), "utf8");
+  expect(await read("report.html")).toContain("Hosts: mars (1 robot), venus (1 robot).");
+  const { result } = JSON.parse(await read("run.json"));
+  expect(result.hosts).toEqual([
+    { name: "mars", robots: 1 },
+    { name: "venus", robots: 1 },
+  ]);
+  // Neither of two robots starts with the whole secret.
+  expect(result.payloadMessages).toBeGreaterThanOrEqual(2);
+
+  for (const host of hosts) expect((await host.finished).stderr).not.toContain("ran none");
+  expect((await startHost().finished).stderr).toMatch(/has ended, and this host ran none.*--wait/);
+});
+
 test("--discover expects one process per address", async () => {
   const args = ["--discover", "127.0.0.1", "--robots-per-process", "3", "--wait-for-all", "--json"];
   const finished = await hearsay(["run", ...onSharedRedis(freshRun(), tempDirectory()), ...args]);
-  expect(resultOf(finished)).toMatchObject({ robots: 3, robotsStarted: 3, robotsComplete: 3 });
+  expect(resultOf(finished)).toMatchObject({
+    robots: 3,
+    robotsStarted: 3,
+    robotsComplete: 3,
+    hosts: [{ robots: 3 }],
+  });
 });
 
 test("a secret above 64 KiB is split into chunks by default", async () => {

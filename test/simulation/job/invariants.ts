@@ -216,7 +216,7 @@ export class JobInvariants {
     // Of several problems, the cause comes first.
     const message =
       messages.find((line) => line.includes("the run failed")) ?? messages.at(-1) ?? "";
-    // Compose does not show the exit code of the coordinator.
+    // Under Compose, `#checkHostExit` checks the exit codes.
     const code = this.#exitCodes.get(COORDINATOR);
     if (code === undefined ? !summary?.result.copy : code !== 0)
       return assert.ok(
@@ -261,6 +261,20 @@ export class JobInvariants {
     this.#sim.count("runs that may leave hidden words");
   }
 
+  /** A container of Compose exits with the run's exit code, and any other host with 0. */
+  #checkHostExit(host: string, code: number, isFinished: boolean): void {
+    const message = `the host ${host} exits with ${code}`;
+    if (this.#scenario.platform !== "compose") return assert.ok(code === 0, message);
+    if (code === 0)
+      return assert.ok(this.#writers.size > 0, `${message}, but no robot has written the file`);
+    const wasRestarted = !isFinished && (code === 130 || code === 143);
+    const hasFailed = this.#request !== undefined || this.attempts.crashCount() >= ATTEMPTS_MAX;
+    // A container cannot report an outcome that Redis has lost before it was read.
+    const isUnknown =
+      code === 1 && this.#summary !== undefined && this.attempts.crashCount(this.#endingFromMs) > 0;
+    assert.ok(wasRestarted || hasFailed || isUnknown, message);
+  }
+
   /** Whether the run may end without a result: the user has ended it, or it has no attempts left. */
   #mayFail(code: number | undefined, message: string): boolean {
     const action = this.#request?.action;
@@ -303,6 +317,9 @@ export class JobInvariants {
       robots: result.robots === groupCount * robotsPerProcess,
       robotsComplete: isBetween(0, result.robotsComplete, result.robotsStarted),
       robotsStarted: isBetween(0, result.robotsStarted, result.robots),
+      hosts:
+        result.hosts.every(({ name }) => this.#files.has(name)) &&
+        result.hosts.reduce((sum, { robots }) => sum + robots, 0) === result.robotsStarted,
       restarts: isBetween(countShown(/\S+ was restarted/), result.restarts, restartsMax),
       // A replacement takes the start time from Redis, whose clock may have jumped.
       elapsedMs: isCoordinatorReplaced || isBetween(1, result.elapsedMs, this.#sim.nowMs()),
@@ -382,7 +399,8 @@ export class JobInvariants {
     for (const [path, content] of Object.entries(files))
       assert.ok(content === SECRET, `${path} on ${host} holds "${content}"`);
     this.joinedHosts.delete(host);
-    assert.ok(host === COORDINATOR || !code, `the host ${host} exits with ${code}`);
+    if (host !== COORDINATOR && typeof code === "number")
+      this.#checkHostExit(host, code, isFinished);
     if (isFinished && !this.#exitCodes.has(host)) {
       this.#exitCodes.set(host, code!);
       if (this.hasEnded) this.disturb(0);

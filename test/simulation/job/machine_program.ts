@@ -2,7 +2,7 @@
  * The init process of a simulated machine. It runs the command in its arguments, and reports how the
  * command exited and which results are on the disk, as a {@linkcode MachineReport} on stdout.
  *
- * Like a container with the policy `on-failure`, it starts the command again after a signal or a
+ * Like an operator or a restart policy, it starts the command again after a signal or a
  * reboot, but not once the command has exited by itself, or after SIGUSR1, which stands for the
  * user's intent to end it.
  *

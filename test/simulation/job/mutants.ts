@@ -124,10 +124,24 @@ export const JOB_MUTANTS: readonly JobMutant[] = [
     // The containers of Compose elect another coordinator after the first has finished.
     name: "finished_run_repeated",
     edits: [
-      { file: ELECTION, find: 'this.#send("finished")', replace: 'this.#send("accepted")' },
-      { file: ELECTION, find: "|| hasFinished", replace: "" },
+      {
+        file: ELECTION,
+        find: "this.#send(`finished:${exitCode}`)",
+        replace: 'this.#send("accepted")',
+      },
+      { file: ELECTION, find: "else if (hasFinished)", replace: "else if (false)" },
     ],
     violation: /starts again after its summary|goes on after the user has ended it/,
+  },
+  {
+    name: "container_hides_failure",
+    edits: [{ file: ELECTION, find: "return this.#exitCode", replace: "return 0" }],
+    violation: /exits with 0, but no robot has written the file/,
+  },
+  {
+    name: "container_fails_after_win",
+    edits: [{ file: ELECTION, find: 'Number(message.split(":")[1])', replace: "1" }],
+    violation: /the host \S+ exits with 1/,
   },
   {
     // The secret stays if the coordinator exits with a warning while Redis is down.
