@@ -241,14 +241,17 @@ class ExperimentProgress {
   #estimateLeftMs(): number | undefined {
     const all = [...this.#times.values()];
     if (all.some(({ finished }) => finished === 0)) return undefined;
-    const runMs = ({ finished, finishedMs }: BatchTimes): number => finishedMs / finished;
-    let workMs = all.reduce((sum, times) => sum + times.left * runMs(times), 0);
+    let workMs = all.reduce((sum, times) => sum + times.left * meanRunMs(times), 0);
     for (const { times, startMs } of this.#running) {
       const spentMs = performance.now() - startMs;
       // The estimate has turned out wrong, so nothing is known until this run has finished.
-      if (spentMs > 2 * runMs(times) + OVERRUN_MS) return undefined;
-      workMs -= Math.min(spentMs, runMs(times));
+      if (spentMs > 2 * meanRunMs(times) + OVERRUN_MS) return undefined;
+      workMs -= Math.min(spentMs, meanRunMs(times));
     }
     return workMs > 0 ? workMs / Math.min(this.#jobs, this.#total - this.#done) : undefined;
   }
+}
+
+function meanRunMs({ finished, finishedMs }: BatchTimes): number {
+  return finishedMs / finished;
 }

@@ -156,7 +156,7 @@ test("a waiting host does not rejoin a run that a snapshot revives", LONG, async
   await printed(host, "the run has ended");
   await rollBack();
   // With one copy of each word, neither robot can win before the other has started.
-  await expectCleanWin(startRun(SECRET, ...args, "--copies", "1"), 1);
+  await expectCleanWin(startRun(SECRET, ...args), 1);
   expect(host.stderr().match(/"host-started"/g)).toHaveLength(2);
 });
 

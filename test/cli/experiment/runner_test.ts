@@ -18,8 +18,11 @@ test("estimates the time left only once every combination has been timed", async
     combination: { request: { series: { base: { robots } } } },
   })) as unknown as RunBatch[];
   const journal = { get: () => undefined, add: () => {} } as unknown as RowJournal;
-  const run = () => sleep(11_000).then(() => ({}) as ExperimentRow);
-  const runner = { jobs: 1, run, stop: async () => {} };
+  const runner = {
+    jobs: 1,
+    run: () => sleep(11_000).then(() => ({}) as ExperimentRow),
+    stop: async () => {},
+  };
   const done = runBatches(batches, runner, journal, new AbortController().signal);
   await vi.advanceTimersByTimeAsync(44_000);
   await done;

@@ -12,7 +12,7 @@ import type { RunResult } from "../../../coordinator/results/run_result.ts";
 import type { Rule } from "../../../lib/faults/plan.ts";
 import { writeProgram } from "../../lab/simulator/program/programs.ts";
 import { REQUIRES_SIM_REDIS } from "../../support/requirements.ts";
-import { FIRST_SEED, LONG, NIGHTLY, runs } from "../../support/runs.ts";
+import { byTier, FIRST_SEED, LONG, NIGHTLY, runs } from "../../support/runs.ts";
 import { applyEdit } from "../mutants/mutant.ts";
 import { installJob } from "./installation.ts";
 import { jobTest } from "./job.ts";
@@ -48,20 +48,21 @@ async function runWithFault(options: string, rule: Rule): Promise<RunResult> {
 describe("the default timeout", REQUIRES_SIM_REDIS, () => {
   const options = "--robots 2 --gossip-interval 500ms";
   const partition = { kind: "partition", groups: [["r1"]] } as const;
-  const outlasts = async (rule: Rule): Promise<void> => {
-    const { winner, elapsedMs } = await runWithFault(options, rule);
-    expect(winner).not.toBeNull();
-    expect(elapsedMs).toBeGreaterThan(70_000);
-  };
 
-  test("outlasts a partition of 75 s", () => outlasts({ ...partition, untilMs: 75_000 }));
-
-  test.for<Rule>([
-    { kind: "late-start", delayMs: 75_000, robots: ["r1"] },
-    { kind: "power-cut", everyMs: 100, untilMs: 100, downMs: 75_000 },
-    { kind: "delay", delayMs: 40_000 },
-    { kind: "claim-delay", delayMs: 75_000 },
-  ])("outlasts a long $kind", LONG, outlasts);
+  for (const [rules, tier] of byTier<Rule>(
+    [{ ...partition, untilMs: 75_000 }],
+    [
+      { kind: "late-start", delayMs: 75_000, robots: ["r1"] },
+      { kind: "power-cut", everyMs: 100, untilMs: 100, downMs: 75_000 },
+      { kind: "delay", delayMs: 40_000 },
+      { kind: "claim-delay", delayMs: 75_000 },
+    ],
+  ))
+    test.for(rules)("outlasts a long $kind", tier, async (rule) => {
+      const { winner, elapsedMs } = await runWithFault(options, rule);
+      expect(winner).not.toBeNull();
+      expect(elapsedMs).toBeGreaterThan(70_000);
+    });
 
   test("ends a run whose fault has no end", LONG, async () => {
     const { winner, elapsedMs } = await runWithFault(options, partition);
