@@ -9,8 +9,8 @@ import { type Json, stringifyJson } from "../../../lib/json.ts";
 import type { Content, Node } from "../../../lab/node/node.ts";
 import { RaftService, type ServiceMachine } from "../raft/service.ts";
 
-/** Request timeout, set slightly below the five-second timeout that transaction clients use. */
-const REQUEST_TIMEOUT_MS = 4500;
+/** Request timeout. It must expire before 4.5 s, after which a node drops responses to clients. */
+const REQUEST_TIMEOUT_MS = 4000;
 
 /** A read (with a `null` value) or an append. Keys may be any JSON value. */
 export type ListStep = readonly [f: "r" | "append", key: Json, value: Json];

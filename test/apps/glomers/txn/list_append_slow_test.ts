@@ -78,3 +78,10 @@ describe("txn-list-append on Raft", () => {
     expect(availabilityIn(tested, 0, 5000).share).toBe(1);
   });
 });
+
+it("a node without a leader responds well before responses are dropped at 4.5 s", async () => {
+  const node = startInitializedNode(txnListAppend);
+  node.receive({ type: "txn", msg_id: 7, txn: [["append", 1, 1]] });
+  await node.advance(4250);
+  expect(node.bodies().filter(({ in_reply_to: id }) => id === 7)).toMatchObject([{ code: 11 }]);
+});
