@@ -39,6 +39,10 @@ export const PROGRAMS: Readonly<Record<string, NamedProgram>> = {
     "challenge 5b: shared log in lin-kv",
     () => import("./kafka/lin_kv.ts"),
   ),
+  "kafka-raft": defineProgram(
+    "challenge 5: logs on Raft with quorum acknowledgments",
+    () => import("./kafka/raft.ts"),
+  ),
   "kafka-single": defineProgram(
     "challenge 5a: Kafka-style logs on a single node",
     () => import("./kafka/single.ts"),

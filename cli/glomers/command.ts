@@ -95,7 +95,7 @@ Examples:
 Pass --eager to your nodes:
   hearsay glomers --only 3e --bin ./my-node -- --eager
 
-Run the bundled solutions in real time (nine minutes), or in virtual time:
+Run the bundled solutions in real time (ten minutes), or in virtual time:
   hearsay glomers
   hearsay glomers --virtual --strict --seeds 20
 

@@ -43,12 +43,7 @@ export class Chain {
   apply({ records, commits }: Block): Outcome {
     this.#length += 1;
     const offsets = records.map(([key, message]) => this.logs.append(key, message));
-    const committed = commits.map((requested) => {
-      const all = Object.entries(requested);
-      const isValid = all.every(([key, offset]) => this.logs.reaches(key, offset));
-      if (isValid) for (const [key, offset] of all) this.logs.commit(key, offset);
-      return isValid;
-    });
+    const committed = commits.map((each) => this.logs.commitAll(new Map(Object.entries(each))));
     return { offsets, committed };
   }
 }

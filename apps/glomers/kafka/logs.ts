@@ -4,6 +4,7 @@
  * @module
  */
 import { binarySearch } from "../../../lib/binary_search.ts";
+import type { Json } from "../../../lib/json.ts";
 
 /** Maximum messages per key in a poll response. */
 export const POLLED_PER_KEY_MAX = 100;
@@ -16,9 +17,29 @@ export type Polled = Readonly<Record<string, readonly LogPosition[]>>;
 
 export type LogPosition = readonly [offset: number, message: unknown];
 
+type LogsSnapshot = {
+  readonly logs: readonly (readonly [key: string, log: readonly LogPosition[]])[];
+  readonly committed: readonly (readonly [key: string, offset: number])[];
+};
+
 export class KeyLogs {
   readonly #logs = new Map<string, LogPosition[]>();
   readonly #committed = new Map<string, number>();
+
+  /** Creates logs from the result of {@linkcode snapshot}, which later changes do not affect. */
+  static fromSnapshot(snapshot: Json): KeyLogs {
+    const { logs, committed } = snapshot as LogsSnapshot;
+    const restored = new KeyLogs();
+    for (const [key, log] of logs) restored.#logs.set(key, [...log]);
+    for (const [key, offset] of committed) restored.commit(key, offset);
+    return restored;
+  }
+
+  /** Returns a copy of all logs and committed offsets. */
+  snapshot(): Json {
+    const logs = [...this.#logs].map(([key, log]) => [key, [...log]] as const);
+    return { logs, committed: [...this.#committed] } satisfies LogsSnapshot as Json;
+  }
 
   /** Appends a message at the key's next offset and returns that offset. */
   append(key: string, message: unknown): number {
@@ -72,6 +93,13 @@ export class KeyLogs {
   /** Raises the committed offset. Lower offsets are ignored. */
   commit(key: string, offset: number): void {
     if (offset > this.committed(key)) this.#committed.set(key, offset);
+  }
+
+  /** Commits all offsets. If any is past the end of its log, commits none and returns `false`. */
+  commitAll(offsets: ReadonlyMap<string, number>): boolean {
+    for (const [key, offset] of offsets) if (!this.reaches(key, offset)) return false;
+    for (const [key, offset] of offsets) this.commit(key, offset);
+    return true;
   }
 
   /** Returns the committed offset, or -1 if there is none. */

@@ -13,9 +13,7 @@ export default (node: Node): void => {
     send: (key, message) => logs.append(key, message),
     poll: (offsets) => logs.poll(offsets),
     commit(offsets) {
-      for (const [key, offset] of offsets)
-        if (!logs.reaches(key, offset)) throw commitPastEndError(node);
-      for (const [key, offset] of offsets) logs.commit(key, offset);
+      if (!logs.commitAll(offsets)) throw commitPastEndError(node);
     },
     committed: (keys) => logs.committedOf(keys),
   });

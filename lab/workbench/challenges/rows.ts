@@ -120,6 +120,14 @@ export const ROWS: readonly Challenge[] = [
     target: "servers.msgs-per-op<=0.3",
   },
   {
+    id: "5-raft",
+    isExtra: true,
+    title: "log on Raft",
+    program: "kafka-raft",
+    // At the default interval, few runs cut off a leader while it has sends to acknowledge.
+    flags: `${KAFKA} --node-count 3 --nemesis partition --nemesis-interval 1`,
+  },
+  {
     id: "6a",
     title: "transactions, one node",
     program: "txn-single",

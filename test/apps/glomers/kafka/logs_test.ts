@@ -54,6 +54,18 @@ describe("KeyLogs", () => {
     expect(logs.poll(next)).toEqual({});
   });
 
+  it("keeps a snapshot independent of the original and the restored logs", () => {
+    const logs = new KeyLogs();
+    logs.append("k", "a");
+    logs.commit("k", 0);
+    const snapshot = logs.snapshot();
+    for (const each of [logs, KeyLogs.fromSnapshot(snapshot)])
+      each.commit("k", each.append("k", "b"));
+    const restored = KeyLogs.fromSnapshot(snapshot);
+    expect(restored.poll(new Map([["k", 0]]))).toEqual({ k: [[0, "a"]] });
+    expect(restored.committed("k")).toBe(0);
+  });
+
   it("never decreases a committed offset", () => {
     const logs = new KeyLogs();
     expect(logs.committedOf(["k"])).toEqual({});
