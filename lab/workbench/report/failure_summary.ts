@@ -14,6 +14,7 @@ import { LOG_MEGABYTES_MAX } from "../nodes/node_log.ts";
 import { formatExpectation, formatMeasured } from "../expectation.ts";
 import { messagesPerOperation } from "../record/net_tally.ts";
 import type { LateResponse, RunEvidence, RunRecord, TestOutcome } from "../record/record.ts";
+import { describeFailedPolls } from "../workloads/kafka_final_polls.ts";
 import { clip, formatMetric, formatLatency } from "../format.ts";
 import {
   formatDuration,
@@ -47,6 +48,7 @@ export function summaryLines(outcome: TestOutcome, directory?: string): string[]
   const rows: SummaryRow[] = [
     ["operations", operations(outcome)],
     ...errorRows(outcome.evidence),
+    ["final phase", failedFinalPolls(outcome)],
     ["isolation", outcome.isolation?.summary],
     ["request latency", latency(outcome)],
     ["elements", elements(outcome)],
@@ -78,6 +80,7 @@ export function briefSummaryLines(outcome: TestOutcome): string[] {
   return formatRows([
     ["operations", operations(outcome)],
     ...errorRows(outcome.evidence),
+    ["final phase", failedFinalPolls(outcome)],
     ["isolation", outcome.isolation?.summary],
     ...faultRows(outcome.evidence, outcome.valid),
     ["bad responses", badResponses(outcome)],
@@ -145,6 +148,12 @@ export function reportPath(directory: string): string {
 function unchecked({ record: { plan } }: TestOutcome): string | undefined {
   if (plan.workload !== "kafka" || plan.checkMode === "strict") return undefined;
   return "committed offsets, as in Maelstrom; --strict checks them";
+}
+
+/** Counts a kafka test's unsuccessful final polls. An aborted run may not have reached them. */
+function failedFinalPolls({ record }: TestOutcome): string | undefined {
+  if (record.plan.workload !== "kafka" || record.abortReason !== undefined) return undefined;
+  return describeFailedPolls(record.history)?.text;
 }
 
 function operations({ evidence, availability }: TestOutcome): string {

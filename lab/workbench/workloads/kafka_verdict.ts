@@ -9,6 +9,7 @@ import { kafka as checkKafka, type KafkaResult } from "../../checkers/kafka/kafk
 import type { LogAnomaly, LogFinding } from "../../checkers/kafka/findings.ts";
 import { NS_PER_S } from "../../clock/clock.ts";
 import type { Anomaly, WorkloadResult } from "../workload.ts";
+import { describeFailedPolls, describeUnfinishedPolls } from "./kafka_final_polls.ts";
 import { worstLag } from "./kafka_lag.ts";
 import { formatFinding } from "./kafka_format.ts";
 import { eventOf, limitProblems } from "./verdicts.ts";
@@ -45,7 +46,7 @@ export function logProblems(
   { valid, badErrorTypes, anomalies, gap }: KafkaResult,
   history: readonly HistoryEvent[],
 ): Anomaly[] {
-  return [
+  const problems = [
     ...badErrorTypes.toSorted(bySeverity).flatMap((name) => {
       const { count, shown: cases } = anomalies[name]!;
       return limitProblems(
@@ -56,6 +57,26 @@ export function logProblems(
     }),
     ...(valid === "unknown" ? [{ anomaly: "never-read", what: gap!, events: [] }] : []),
   ];
+  return withFinalPollNote(problems, history);
+}
+
+/** Anomalies that rest on what no poll returned, and so depend on the final polls. */
+const UNPOLLED_ANOMALIES: readonly string[] = ["lost-write", "unseen", "never-read"];
+
+/** Adds how the final polls ended to the first problem that depends on them. */
+function withFinalPollNote(problems: Anomaly[], history: readonly HistoryEvent[]): Anomaly[] {
+  const index = problems.findIndex(({ anomaly }) => UNPOLLED_ANOMALIES.includes(anomaly));
+  const problem = problems[index];
+  if (problem === undefined) return problems;
+  // Further polls could have found only the messages at the end of a log, not skipped ones.
+  const isOnlyUnseen = problems.every(({ anomaly }) => anomaly === "unseen");
+  const note =
+    describeFailedPolls(history) ?? (isOnlyUnseen ? describeUnfinishedPolls(history) : undefined);
+  if (note === undefined) return problems;
+  // A diagram has room for few operations, and the description of `unseen` names only one send.
+  const named = problem.anomaly === "unseen" ? problem.events.slice(0, 1) : problem.events;
+  const what = `${problem.what}; ${note.text}`;
+  return problems.with(index, { ...problem, what, events: [...named, note.at] });
 }
 
 /**
