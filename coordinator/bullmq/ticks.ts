@@ -84,6 +84,8 @@ export class Ticks {
   #roundTripMs = 0;
   #nextRepairMs = 0;
   #repairs = 0;
+  /** Whether Redis has been unreachable since the latest tick. */
+  #hasSeenOutage = false;
   /** Whether the watchdog is waiting for Redis. */
   #isBusy = true;
   #isPaused = false;
@@ -166,6 +168,7 @@ export class Ticks {
     this.#fallback = this.#lastDueAtMs = undefined;
     this.#lastTickMs = monotonicNowMs();
     this.#repairs = 0;
+    this.#hasSeenOutage = false;
   }
 
   /** Returns by how much the next job is overdue. The result is negative if it is not. */
@@ -189,7 +192,7 @@ export class Ticks {
     else if (isStuck || (overdueMs >= 0 && state !== "scheduled")) {
       // Robots cannot gossip while Redis is unreachable, and the queue might be paused.
       if (isStuck && state !== "unreachable") this.#startFallback();
-      if (monotonicNowMs() >= this.#nextRepairMs) await this.#repair(state !== "unreachable");
+      if (monotonicNowMs() >= this.#nextRepairMs) await this.#repair();
     }
     this.#isBusy = false;
   }
@@ -210,6 +213,7 @@ export class Ticks {
       return schedulers > 0 ? "scheduled" : "unscheduled";
     } catch (error) {
       this.#onError(error);
+      this.#hasSeenOutage = true;
       return "unreachable";
     }
   }
@@ -237,11 +241,11 @@ export class Ticks {
     }, everyMs);
   }
 
-  async #repair(isRedisReachable: boolean): Promise<void> {
+  async #repair(): Promise<void> {
     const repairs = ++this.#repairs;
     const lateMs = Math.round(monotonicNowMs() - this.#lastTickMs);
     // The host reports an outage of Redis once, so late ticks need no further warning.
-    const level = isRedisReachable ? "warn" : "info";
+    const level = this.#hasSeenOutage ? "info" : "warn";
     this.#options.logger[level]({ event: "ticks-late", lateMs, repairs });
     await this.#replaceClients();
     this.#nextRepairMs = monotonicNowMs() + this.#lateMs * Math.min(repairs, BACKOFF_FACTOR_MAX);

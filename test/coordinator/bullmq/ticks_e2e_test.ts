@@ -256,6 +256,14 @@ test.for([
   },
 );
 
+test("does not warn of late ticks when Redis returns from an outage", async () => {
+  const { isPaused, logger } = await manualJobs();
+  const warn = vi.spyOn(logger, "warn");
+  isPaused.mockRejectedValueOnce(new Error("down"));
+  await vi.advanceTimersByTimeAsync(5000);
+  expect(warn).not.toHaveBeenCalled();
+});
+
 /** Starts ticks of 100 ms in virtual time. The test, instead of Redis, delivers the jobs. */
 async function manualJobs(schedulers = 0) {
   const redis = await openRedis();
