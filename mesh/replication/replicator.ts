@@ -10,6 +10,7 @@
  */
 import {
   copyDelta,
+  countEntries,
   type Delta,
   encodeDelta,
   type Page,
@@ -224,7 +225,8 @@ export class Replicator {
     // Without a journal, encode only as many pages as are pushed.
     const pages = this.journal === undefined ? encodeDelta(delta) : [...encodeDelta(delta)];
     this.journal?.setProvisional(!this.initialSync.isSynced);
-    if (!delta.every(isEphemeral)) this.journal?.append(recordsOf(delta, pages));
+    if (!delta.every(isEphemeral))
+      this.journal?.append(recordsOf(delta, pages), countEntries(durablePart(delta)));
     this.antiEntropy.onLocalDigest(this.#replica.digest);
     this.#broadcaster.broadcast(this.#options.membership.self.id, pages);
   }

@@ -81,12 +81,12 @@ const REGRESSIONS: readonly Mutant[] = [
   {
     name: "delete-not-journaled",
     file: "mesh/replication/replicator.ts",
-    find: "this.journal?.append(recordsOf(delta, pages));",
+    find: "this.journal?.append(recordsOf(delta, pages),",
     replace: `this.journal?.append(recordsOf(
       durablePart(delta).some(({ entries }) => entries.length > 0)
         ? delta
         : delta.map((section) => ({ ...section, removed: [] })),
-    ));`,
+    ),`,
     description: "journals a commit that only deletes without its removals",
   },
   {
