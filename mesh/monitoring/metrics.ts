@@ -26,7 +26,7 @@ export interface MeshMetrics {
   readonly lagCount: number;
   /** Bytes that the slowest live peer has yet to acknowledge. */
   readonly peerBacklogBytes: number;
-  /** Bytes that are being written to the journal. Absent without `dir`. */
+  /** Bytes that have yet to reach the journal. Absent without `dir`. */
   readonly diskBacklogBytes?: number;
   /** Number of failed attempts to write the journal. Absent without `dir`. */
   readonly diskErrors?: number;

@@ -21,7 +21,12 @@ import {
 
 /** Options for `Mesh.open()`. */
 export interface MeshOptions extends UdpOptions, MembershipOptions {
-  /** Directory in which to persist the state across restarts. @default none (in memory only) */
+  /**
+   * Directory in which to persist the state across restarts. Choose one that deployments do not
+   * replace. A crash can lose the changes of about the last second, unless `flush()` has covered them.
+   *
+   * @default none (in memory only)
+   */
   readonly dir?: string;
   /**
    * Transport to use instead of UDP. It is closed when the mesh closes. Pass options such as `keys`

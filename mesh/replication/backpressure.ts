@@ -15,7 +15,7 @@ export const HIGH_WATER_MARK_BYTES: number = 256 * 1024;
 export interface Backlog {
   /** Bytes that the slowest live peer has yet to acknowledge. It may omit the last 32 KiB. */
   readonly peerBytes: number;
-  /** Bytes that are being written to the journal. It is 0 without `dir` or if the disk has failed. */
+  /** Bytes that have yet to reach the journal. It is 0 without `dir` or if the disk has failed. */
   readonly diskBytes: number;
 }
 

@@ -345,6 +345,8 @@ export class Replicator {
   /** Commits the remaining local changes and discards unprocessed messages. */
   stop(): void {
     this.commit();
+    // The journal closes after the transport, and the process may be killed before then.
+    this.journal?.writeBatch();
     this.#queue.clear();
   }
 
