@@ -38,7 +38,7 @@ export interface OtherJournal {
 export interface SharedDirectory {
   /** The journal of this process. */
   readonly journal: Journal;
-  /** Lists all other journals. */
+  /** Lists all other journals. There are none if the directory has been removed. */
   others(): OtherJournal[];
 }
 
@@ -66,7 +66,7 @@ export async function openSharedDirectory(
       // This file only describes running processes, so it need not survive a power cut.
       writeFileSync(join(parent, ownName, "owner"), owner);
       const others = (): OtherJournal[] =>
-        readdirSync(parent)
+        (unlessMissing(() => readdirSync(parent)) ?? [])
           .filter((name) => /^\d+$/.test(name) && name !== ownName)
           .map((name) => otherJournalIn(join(parent, name)));
       return { journal, others };
@@ -103,7 +103,7 @@ function otherJournalIn(directory: string): OtherJournal {
   };
 }
 
-/** Ignores a missing file. Its process is still starting, or crashed before it had any data. */
+/** Ignores a file that has been removed, or that a starting or crashed process has not created. */
 function unlessMissing<T>(read: () => T): T | undefined {
   try {
     return read();

@@ -3,9 +3,11 @@ import cluster, { type Worker } from "node:cluster";
 import { once } from "node:events";
 import { cpSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { SessionData } from "express-session";
 import { expect, onTestFinished, test, vi } from "vitest";
 
 import { NODE_PLATFORM } from "../../../lib/platform/platform.ts";
+import { MeshSessionStore } from "../../../mesh/adapters/express_session.ts";
 import { Mesh, type MeshOptions, StorageCorruptError } from "../../../mesh/mod.ts";
 import { BOUNDED_MS, eventually } from "../../support/eventually.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
@@ -208,6 +210,24 @@ test("a corrupt journal keeps every worker from serving until it is removed", as
   rmSync(path);
   await group.caughtUp();
 });
+
+test(
+  "a worker whose directory was removed still reads sessions after a pause, but fails to save them",
+  requires("removal of open files", process.platform !== "win32"),
+  async () => {
+    const dir = join(tempDirectory(), "data");
+    const mesh = await open(dir);
+    onTestFinished(() => mesh.close().catch(() => {}));
+    const reported = new Promise((resolve) => mesh.on("error", resolve));
+    const store = new MeshSessionStore(mesh);
+    await store.set("ann", { cookie: {} } as unknown as SessionData);
+    rmSync(dir, { recursive: true });
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 600);
+    expect(await store.get("ann")).toEqual({ cookie: {} });
+    await expect(store.set("bob", { cookie: {} } as unknown as SessionData)).rejects.toThrow(dir);
+    expect(await reported).toHaveProperty("code", "ERR_STORAGE_UNAVAILABLE");
+  },
+);
 
 test("a process that opens a copy of the directory does not join the original", async () => {
   const dir = tempDirectory();
