@@ -33,11 +33,22 @@ export interface MeshSessionStoreOptions extends StoreGroupOptions {
    * Limit on the estimated memory of the sessions, in bytes, at least 1 MiB. At the limit, the store
    * evicts the oldest sessions whose cookie never came back. If there are none, new sessions fail.
    * Existing ones, and those that replace them, can use a further 25%. If servers differ, the smallest
-   * limit applies.
+   * limit applies. The store issues the process warning `HEARSAY_SESSION_NEARLY_FULL` when the
+   * sessions that it cannot evict reach 80% of the limit.
    *
    * @default an eighth of the heap limit
    */
   readonly sizeBytesMax?: number | undefined;
+}
+
+/** The result of {@linkcode MeshSessionStore.status}. All sizes are estimates of memory, in bytes. */
+export interface MeshSessionStoreStatus {
+  /** Size of all sessions. Crawlers can keep it at the limit without harm. */
+  readonly sizeBytes: number;
+  /** Size of the sessions whose cookie has come back. New sessions fail when it reaches the limit. */
+  readonly usedBytes: number;
+  /** The limit that applies, which is the smallest of all live servers. */
+  readonly sizeBytesMax: number;
 }
 
 /** Thrown when a session cannot be saved because the store has reached `sizeBytesMax`. */
@@ -92,12 +103,18 @@ const HEAP_SHARE = 1 / 8;
  */
 const EVICTION_BYTES_MAX = 1024 * 1024;
 
+/** The share of the limit at which used sessions cause a warning. */
+const WARNING_SHARE = 0.8;
+
+/** The warning can repeat once the share has fallen below this, so that small changes cause none. */
+const WARNING_RESET_SHARE = 0.7;
+
 /**
  * Stores sessions of up to 100 KiB in a mesh. Reads are local. A request that changes or destroys a
  * session is answered once the other servers have the change, or after `timeoutMs`. A server that is
  * new or was paused catches up before it answers. A destroyed session cannot be saved again.
  *
- * Each method takes a callback, as express-session requires, or returns a promise without one.
+ * Each method of the express-session interface takes a callback, or returns a promise without one.
  *
  * @example
  * ```ts
@@ -119,11 +136,13 @@ export class MeshSessionStore extends Store {
   readonly #anchors: MeshMap<true>;
   readonly #tombstones: MeshMap<true>;
   readonly #unused: MeshMap<true>;
+  readonly #unusedSize: UnusedSize;
   /** The requests that have replaced a used session, and so come from a client that keeps cookies. */
   readonly #returningRequests = new WeakSet<object>();
   readonly #limit: SizeLimit;
   readonly #ttlMs: number;
-  #hasWarned = false;
+  #hasWarnedOfEviction = false;
+  #hasWarnedNearlyFull = false;
 
   /** @throws InvalidValueError if an option is unknown or malformed. */
   constructor(mesh: Mesh, options: MeshSessionStoreOptions = {}) {
@@ -147,6 +166,7 @@ export class MeshSessionStore extends Store {
     this.#anchors = mesh.map(`${name}:anchors`);
     this.#tombstones = mesh.map(`${name}:destroyed`);
     this.#unused = mesh.map(`${name}:unused`);
+    this.#unusedSize = new UnusedSize(this.#sessions, this.#unused);
     this.#limit = SizeLimit.of(mesh, name, { sizeBytesMax, heapShare: HEAP_SHARE });
     this.#group = new StoreGroup(mesh, `express-session:${name}`, "session", {
       timeoutMs,
@@ -164,7 +184,10 @@ export class MeshSessionStore extends Store {
   /** Returns a session, or `null` if it does not exist. A session that was read is not evicted. */
   get(id: string, callback?: Callback<SessionData | null>): Promise<SessionData | null | void> {
     return this.#run(callback, () => {
-      if (this.#unused.has(id)) this.#unused.delete(id);
+      if (this.#unused.has(id)) {
+        this.#unused.delete(id);
+        this.#warnIfNearlyFull();
+      }
       return this.#load(id);
     });
   }
@@ -264,6 +287,16 @@ export class MeshSessionStore extends Store {
     );
   }
 
+  /**
+   * Returns how full the store is. Monitor `usedBytes / sizeBytesMax`: logins fail when it reaches 1.
+   * Like `MeshMap.sizeBytes`, it takes constant time after the first call.
+   */
+  status(): MeshSessionStoreStatus {
+    const sizeBytes = this.#sizeBytes;
+    const usedBytes = Math.max(0, sizeBytes - this.#unusedSize.bytes);
+    return { sizeBytes, usedBytes, sizeBytesMax: this.#limit.bytes };
+  }
+
   get #ids(): string[] {
     const ids = Array.from(this.#sessions.entries(), ([id]) => id);
     return ids.filter((id) => this.#jsonOf(id) !== undefined);
@@ -307,6 +340,7 @@ export class MeshSessionStore extends Store {
     const isReturning = session.req !== undefined && this.#returningRequests.has(session.req);
     const beforeBytes = this.#sessions.sizeBytes;
     this.#sessions.set(id, json, { ttlMs });
+    this.#warnIfNearlyFull();
     if (this.#sessions.sizeBytes > beforeBytes)
       this.#makeRoom(
         id,
@@ -347,6 +381,18 @@ export class MeshSessionStore extends Store {
     return this.#sessions.sizeBytes + this.#anchors.sizeBytes + this.#unused.sizeBytes;
   }
 
+  #warnIfNearlyFull(): void {
+    const { usedBytes, sizeBytesMax } = this.status();
+    const share = usedBytes / sizeBytesMax;
+    if (share < WARNING_RESET_SHARE) this.#hasWarnedNearlyFull = false;
+    if (share < WARNING_SHARE || this.#hasWarnedNearlyFull) return;
+    this.#hasWarnedNearlyFull = true;
+    process.emitWarning(
+      `the session store is ${Math.floor(100 * share)}% full, and refuses new sessions at 100%; raise sizeBytesMax (${sizeBytesMax}) on all servers, or shorten the cookie's maxAge`,
+      { code: "HEARSAY_SESSION_NEARLY_FULL" },
+    );
+  }
+
   /** Makes room for the session `id`, which has just been written, or throws if there is none. */
   #makeRoom(id: string, sizeBytesMax: number): void {
     // Expired sessions are held for up to a day after a server has crashed, so they go first.
@@ -365,12 +411,12 @@ export class MeshSessionStore extends Store {
   #evictOldest(): string | undefined {
     const [id] = this.#unused.trim({ sizeBytesMax: this.#unused.sizeBytes - 1 });
     if (id !== undefined) this.#delete(id);
-    if (!this.#hasWarned)
+    if (!this.#hasWarnedOfEviction)
       process.emitWarning(
         `the session store has reached sizeBytesMax (${this.#limit.bytes}), so it evicts the oldest sessions whose cookie never came back`,
         { code: "HEARSAY_SESSION_EVICTED" },
       );
-    this.#hasWarned = true;
+    this.#hasWarnedOfEviction = true;
     return id;
   }
 
@@ -394,6 +440,31 @@ export class MeshSessionStore extends Store {
 
   #run<T>(callback: Callback<T> | undefined, operation: () => T | Promise<T>): Promise<T | void> {
     return settle(callback, this.#group.run(operation));
+  }
+}
+
+/** Tracks the memory that evicting all unused sessions would free. */
+class UnusedSize {
+  readonly #unused: MeshMap<true>;
+  #jsonBytes = 0;
+
+  constructor(sessions: MeshMap<string>, unused: MeshMap<true>) {
+    this.#unused = unused;
+    const lengths = new Map<string, number>();
+    const update = ({ key: id }: { key: string }): void => {
+      const length = unused.has(id) ? (sessions.get(id)?.length ?? 0) : 0;
+      this.#jsonBytes += length - (lengths.get(id) ?? 0);
+      if (length > 0) lengths.set(id, length);
+      else lengths.delete(id);
+    };
+    sessions.onChange(update);
+    unused.onChange(update);
+    for (const [key] of unused.entries()) update({ key });
+  }
+
+  get bytes(): number {
+    // Apart from the JSON, a session, its anchor and its mark have about the same size.
+    return 3 * this.#unused.sizeBytes + this.#jsonBytes;
   }
 }
 

@@ -2,8 +2,9 @@
 import { once } from "node:events";
 import { get, type IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
-import { cpSync } from "node:fs";
+import { cpSync, readFileSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
+import { runInNewContext } from "node:vm";
 import express, { type RequestHandler } from "express";
 import session, { type SessionData, type SessionOptions } from "express-session";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -14,6 +15,7 @@ import {
 } from "../../../mesh/adapters/express_session.ts";
 import { InvalidValueError, Mesh } from "../../../mesh/mod.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
+import { blocksOf } from "../../support/markdown.ts";
 import { eventually } from "../../support/eventually.ts";
 
 const HOUR_MS = 3_600_000;
@@ -163,6 +165,22 @@ test("a request can save a session that has expired since it was loaded", async 
   await setTimeout(300);
   await store.set("id", Object.assign(loaded, sessionOf(inHours(1), "guest")));
   expect(await other.get("id")).toMatchObject({ role: "guest" });
+});
+
+test("the route in the monitoring guide serves the fill level", async () => {
+  await using mesh = await Mesh.open();
+  const store = new MeshSessionStore(mesh, { sizeBytesMax: 2 ** 20 });
+  await store.set("id", sessionOf({}));
+  await store.get("id");
+  const page = readFileSync(new URL("../../../docs/mesh/monitoring.md", import.meta.url), "utf8");
+  const app = express();
+  runInNewContext(blocksOf(page, ["js"])[0]!, { app, mesh, store });
+  await using server = app.listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const response = await fetch(
+    `http://127.0.0.1:${(server.address() as AddressInfo).port}/metrics`,
+  );
+  expect(await response.text()).toMatch(/^session_store_used_ratio 0\.002\d+$/m);
 });
 
 test("a lone server with a directory answers a logout only once it is on disk", async () => {

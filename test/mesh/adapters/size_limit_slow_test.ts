@@ -185,6 +185,63 @@ describe("the session store", () => {
       expect(await saveUntilFull(there, "user", sessionOf(PAGE))).toBe(20);
     }));
 
+  test.each([0, 50])("warns once each time that it is nearly full, after %i bots", (bots) =>
+    simulateMesh(async (sim) => {
+      const warnings = spyOnWarnings();
+      const warningCount = (): number =>
+        warnings.mock.calls.filter(([message]) => String(message).includes("80% full")).length;
+      const store = new MeshSessionStore(await sim.open("a"), LIMIT);
+      for (const round of [1, 2]) {
+        await crawl(store, bots);
+        let count = 0;
+        for (; warningCount() < round; count++) {
+          await store.set(`early${count}`, sessionOf(""));
+          await store.get(`early${count}`);
+        }
+        const remainingCount = await saveUntilFull(store, "late", sessionOf(""));
+        expect(count / (count + remainingCount)).toBeCloseTo(0.8, 1);
+        expect(warningCount()).toBe(round);
+        await store.clear();
+      }
+    }),
+  );
+
+  test("reports the size of the used sessions on every server, and warns when reads raise it", () =>
+    simulateMesh(async (sim) => {
+      const warnings = spyOnWarnings();
+      const [a, b, c] = await sim.openAll(["a", "b", "c"]);
+      const here = new MeshSessionStore(a, LIMIT);
+      const there = new MeshSessionStore(b);
+      await crawl(here, 19);
+      for (let i = 0; i < 10; i++) await here.get(`bot${i}`);
+      await a.replicated();
+      for (const store of [here, there, new MeshSessionStore(c)]) {
+        const { sizeBytes, usedBytes, sizeBytesMax } = store.status();
+        expect(sizeBytes / sizeBytesMax).toBeCloseTo(0.95, 1);
+        expect(usedBytes / sizeBytesMax).toBeCloseTo(0.5, 2);
+      }
+      expect(warnings).not.toHaveBeenCalled();
+      for (let i = 10; i < 19; i++) await there.get(`bot${i}`);
+      expect(warnings.mock.calls).toEqual([
+        [expect.stringContaining("sizeBytesMax"), { code: "HEARSAY_SESSION_NEARLY_FULL" }],
+      ]);
+    }));
+
+  test("needs the memory that the guide's formula gives for a steady stream of visitors", () =>
+    simulateMesh(async (sim) => {
+      const store = new MeshSessionStore(await sim.open("a"));
+      const visitorsPerLifetime = 300;
+      const session = sessionOf("x".repeat(160), 2000 * visitorsPerLifetime);
+      for (let visitor = 0; visitor < 2 * visitorsPerLifetime; visitor++) {
+        const id = String(visitor).padStart(32, "0");
+        await store.set(id, { ...session });
+        await store.get(id);
+        await sim.sleep(2000);
+      }
+      const expectedBytes = visitorsPerLifetime * (2300 + JSON.stringify(session).length);
+      expect(store.status().usedBytes / expectedBytes).toBeCloseTo(1, 1);
+    }));
+
   test("evicts an unused session whose lifetime a second save has extended", () =>
     simulateMesh(async (sim) => {
       spyOnWarnings();
@@ -216,6 +273,7 @@ describe("the session store", () => {
 
   test("lets a user replace a session while used sessions exceed the limit", () =>
     simulateMesh(async (sim) => {
+      spyOnWarnings();
       const store = new MeshSessionStore(await sim.open("a"), LIMIT);
       expressSession({ store, secret: "secret", resave: false, saveUninitialized: false });
       await saveUntilFull(store, "user", sessionOf(PAGE));
@@ -239,6 +297,7 @@ describe("the session store", () => {
 
   test("refuses new sessions at the limit, and lets existing ones grow into the headroom", () =>
     simulateMesh(async (sim) => {
+      spyOnWarnings();
       const meshes = await sim.openAll(["a", "b"]);
       const here = new MeshSessionStore(meshes[0], LIMIT);
       const there = new MeshSessionStore(meshes[1]);
@@ -255,6 +314,7 @@ describe("the session store", () => {
 
   test("makes room by dropping the expired sessions that are held for a crashed server", () =>
     simulateMesh(async (sim) => {
+      spyOnWarnings();
       const [a, b] = await sim.openAll(["a", "b"]);
       const store = new MeshSessionStore(a, { ...LIMIT, onUnconfirmed: () => {} });
       await saveUntilFull(new MeshSessionStore(b, LIMIT), "old", sessionOf(PAGE, 30_000));
