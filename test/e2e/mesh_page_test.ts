@@ -31,6 +31,7 @@ async function expectCleanExit(child: ChildProcess, signal: NodeJS.Signals): Pro
 /** An example program extracted into a temporary directory. */
 class ExampleProgram {
   readonly #directory: string;
+  readonly #home = tempDirectory();
   readonly #name: string;
 
   /** @param ports Maps the port numbers in the documentation to the ones used by the test. */
@@ -55,7 +56,7 @@ class ExampleProgram {
   ): ChildProcess {
     const options = {
       cwd: this.#directory,
-      env: { ...process.env, ...env },
+      env: { ...process.env, HOME: this.#home, USERPROFILE: this.#home, ...env },
       stdio: "inherit",
     } as const;
     const child = spawn(process.execPath, [this.#name, ...args.map(String)], options);
@@ -67,10 +68,10 @@ class ExampleProgram {
     writeFileSync(join(this.#directory, name), code);
   }
 
-  /** Opens a copy of the program's data directory `name`, and returns the result of `read`. */
+  /** Opens a copy of the program's data directory `~/name`, and returns the result of `read`. */
   async readPersisted<T>(name: string, read: (mesh: Mesh) => T): Promise<T> {
     const dir = tempDirectory();
-    cpSync(join(this.#directory, name), dir, { recursive: true });
+    cpSync(join(this.#home, name), dir, { recursive: true });
     await using mesh = await Mesh.open({ dir });
     return read(mesh);
   }
@@ -171,7 +172,7 @@ for (const [rows, tier] of SIGNALS)
     });
     await request("POST");
     await expectCleanExit(primary, signal);
-    expect(await program.readPersisted("data", (mesh) => mesh.counter("visits").value)).toBe(2);
+    expect(await program.readPersisted(".visits", (mesh) => mesh.counter("visits").value)).toBe(2);
   });
 
 test("bridge.mjs syncs keys between two meshes and catches up on deletions after a restart", async () => {
@@ -190,7 +191,7 @@ test("bridge.mjs syncs keys between two meshes and catches up on deletions after
   const bridge = program.start([], keys);
   const shared = { "public/hours": { from: 9, to: 17 }, "public/offer": "tea" };
   await waitFor(async () => expect(both()).toEqual([{ ...shared, secret: 1 }, shared]));
-  for (const name of ["office", "shop"])
+  for (const name of [".bridge/office", ".bridge/shop"])
     await waitFor(async () => expect(await program.readPersisted(name, sharedOf)).toEqual(shared));
   bridge.kill("SIGKILL");
   await once(bridge, "close");
@@ -265,6 +266,6 @@ for (const [rows, tier] of SIGNALS)
       const program = new ExampleProgram("server.mjs", {}, server);
       program.write("mesh.mjs", exampleOf("// mesh.mjs\n"));
       expect(await once(program.start([]), "exit")).toEqual([0, null]);
-      expect(await program.readPersisted("data", (mesh) => mesh.counter("loads").value)).toBe(3);
+      expect(await program.readPersisted(".my-app", (mesh) => mesh.counter("loads").value)).toBe(3);
     },
   );

@@ -10,6 +10,6 @@ const DELAY_MS = 2000;
 
 const open = Mesh.open.bind(Mesh);
 Mesh.open = async (options) => {
-  if (options?.dir === "office") await sleep(DELAY_MS);
+  if (options?.dir?.endsWith("office")) await sleep(DELAY_MS);
   return open(options);
 };
