@@ -147,8 +147,14 @@ it(
       await waitForText("#status", "Paused");
       await waitForText("#cut", "Heal partition");
       await page.click("#start");
+      // The partition of the previous run keeps the robots apart until it is healed.
+      await eventually(async () => /\d\d+ lost/.test((await page.textContent("#figures"))!));
+      await waitForText("#rings", "0 of 2 know");
+      await page.click("#cut");
       await waitForText("#rings", "2 of 2 know");
-      expect(await page.isEnabled("#cut")).toBe(true);
+      await waitForText("#cut", "Partition");
+      await page.click("#cut");
+      await waitForText("#cut", "Heal partition");
     }
 
     run.process.kill("SIGINT");
