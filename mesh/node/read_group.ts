@@ -191,7 +191,7 @@ export class ReadGroup {
       // Send the writes now, even if no member is awaited.
       replicator.commit();
       // A write such as a logout must not wait for the next batch, in case all members crash.
-      replicator.journal?.writeBatch();
+      replicator.startPersisting(peers);
       const flushed = workerJournals && replicator.journal?.flush().catch(reject);
       for (const id of peers)
         if (membership.isReachable(id) && this.#silentMsOf(id) < this.timeoutMs)

@@ -253,6 +253,20 @@ export class Replicator {
   }
 
   /**
+   * Starts to write the committed changes to disk, without waiting for the next batch. A node without
+   * a journal asks its peers, because it does not know which of them have one.
+   *
+   * @param awaitedPeers The peers that the caller asks anyway, with {@linkcode whenApplied}.
+   */
+  startPersisting(awaitedPeers: readonly string[]): void {
+    if (this.journal !== undefined) return this.journal.writeBatch();
+    const others = this.#partners.livePeers.filter((id) => !awaitedPeers.includes(id));
+    if (others.length === 0) return;
+    const stopWaiting = this.whenApplied(() => {}, others);
+    stopWaiting();
+  }
+
+  /**
    * Waits until a reachable peer has this node's ephemeral entries, and this node has merged
    * everything that the peer had at that time, including the ephemeral entries of other members.
    */
@@ -581,6 +595,8 @@ export class Replicator {
   }
 
   #onWait({ from, delta }: ReplicationMessage, requestId: number): void {
+    // A caller waits for these changes, and the requester may have no disk of its own.
+    this.journal?.writeBatch();
     // This node ignores the requester's ephemeral entries until it lists the requester as alive.
     // The requester retries, so it is enough not to reply.
     if (this.#replica.hasApplied(delta))

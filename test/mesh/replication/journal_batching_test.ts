@@ -104,6 +104,23 @@ test("a logout that a peer has confirmed does not wait for the next batch", () =
     expect(await new MeshSessionStore(await restart(sim)).ids()).toEqual([]);
   }));
 
+test.each([true, false])(
+  "a logout on a server without dir is written at once by a peer (serves sessions: %s)",
+  (servesSessions) =>
+    simulateMesh(async (sim) => {
+      const a = await sim.open("a", { dir: DIR });
+      const store = new MeshSessionStore(await sim.open("b", { seeds: ["a"] }));
+      await (servesSessions ? new MeshSessionStore(a) : store).set("ann", {
+        cookie: {},
+      } as unknown as SessionData);
+      await startBatch(sim, a);
+      await store.destroy("ann");
+      await sim.sleep(WRITE_MS);
+      sim.powerCut("b");
+      expect(await new MeshSessionStore(await restart(sim)).ids()).toEqual([]);
+    }),
+);
+
 test("a batch that fails is reported, and is written in order once the disk recovers", () =>
   simulateMesh(async (sim) => {
     const mesh = await sim.open("a", { dir: DIR });
