@@ -450,12 +450,13 @@ class UnusedSize {
 
   constructor(sessions: MeshMap<string>, unused: MeshMap<true>) {
     this.#unused = unused;
-    const lengths = new Map<string, number>();
+    const sizes = new Map<string, number>();
     const update = ({ key: id }: { key: string }): void => {
-      const length = unused.has(id) ? (sessions.get(id)?.length ?? 0) : 0;
-      this.#jsonBytes += length - (lengths.get(id) ?? 0);
-      if (length > 0) lengths.set(id, length);
-      else lengths.delete(id);
+      const json = unused.has(id) ? sessions.get(id) : undefined;
+      const sizeBytes = json === undefined ? 0 : storedBytes(json);
+      this.#jsonBytes += sizeBytes - (sizes.get(id) ?? 0);
+      if (sizeBytes > 0) sizes.set(id, sizeBytes);
+      else sizes.delete(id);
     };
     sessions.onChange(update);
     unused.onChange(update);
@@ -466,6 +467,11 @@ class UnusedSize {
     // Apart from the JSON, a session, its anchor and its mark have about the same size.
     return 3 * this.#unused.sizeBytes + this.#jsonBytes;
   }
+}
+
+/** Measures a string as `MeshMap.sizeBytes` does: escaped, and doubled unless all of it is Latin-1. */
+function storedBytes(value: string): number {
+  return JSON.stringify(value).length * (/[\u0100-\uffff]/.test(value) ? 2 : 1);
 }
 
 /** A constructor that returns its argument makes a subclass add its private fields to that object. */

@@ -227,6 +227,15 @@ describe("the session store", () => {
       ]);
     }));
 
+  test.each(["x", '"', "€"])("counts no part of unused sessions full of %s as used", (character) =>
+    simulateMesh(async (sim) => {
+      const store = new MeshSessionStore(await sim.open("a"));
+      for (let i = 0; i < 10; i++) await store.set(`bot${i}`, sessionOf(character.repeat(2000)));
+      const { usedBytes, sizeBytes } = store.status();
+      expect(usedBytes / sizeBytes).toBeLessThan(0.01);
+    }),
+  );
+
   test("needs the memory that the guide's formula gives for a steady stream of visitors", () =>
     simulateMesh(async (sim) => {
       const store = new MeshSessionStore(await sim.open("a"));
