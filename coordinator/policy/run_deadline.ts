@@ -3,8 +3,6 @@
  *
  * @module
  */
-import { type FaultPlan, isPartitionRule, type Rule } from "../../lib/faults/plan.ts";
-import { MESSAGES_PER_EXCHANGE } from "../../lib/measurements.ts";
 import type { ActiveFaults } from "../../robots/redis/fault_store.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 
@@ -40,40 +38,7 @@ export function runDeadlineMs(
   // Robots that keep crashing could repeat their work forever, so activity alone has a limit.
   const deadlineMs = Math.max(Math.min(limitMs, idleAfter(activityAtMs)), idleAfter(progressAtMs));
   if (startedAtMs === undefined || faults === undefined) return deadlineMs;
-  const endsAtMs = faults.plan.rules.map(({ untilMs = 0 }) => startedAtMs + untilMs);
   // A new plan can end a fault early, and the robots then need time to recover too.
-  const healedAtMs = Math.max(faults.sinceMs, ...endsAtMs);
-  return Math.max(deadlineMs, idleAfter(healedAtMs)) + plannedStallMs(faults.plan);
-}
-
-/** Returns how long a plan can hold up a run if each of its rules fires once, one after another. */
-export function plannedStallMs({ rules }: FaultPlan): number {
-  return rules.reduce((sum, rule) => sum + stallMs(rule), 0);
-}
-
-/** Returns how long one firing of a rule can hold up a run, even after the rule's `untilMs`. */
-function stallMs(rule: Rule): number {
-  switch (rule.kind) {
-    case "crash-loop":
-      return (rule.times + 1) * rule.downMs;
-    case "late-start":
-    case "claim-delay":
-      return rule.delayMs;
-    case "tick-jitter":
-      return rule.jitterMs;
-    case "delay":
-      return MESSAGES_PER_EXCHANGE * (rule.delayMs + (rule.jitterMs ?? 0));
-    case "reorder":
-    case "slow":
-      return MESSAGES_PER_EXCHANGE * rule.delayMs;
-    case "exponential-delay":
-      return MESSAGES_PER_EXCHANGE * rule.meanMs;
-    case "pareto-delay":
-      return MESSAGES_PER_EXCHANGE * rule.minMs;
-    default:
-      if ("downMs" in rule) return rule.downMs;
-      if ("forMs" in rule) return rule.forMs;
-      // A random partition lasts until its sides are chosen again.
-      return isPartitionRule(rule) && "everyMs" in rule ? (rule.everyMs ?? 0) : 0;
-  }
+  const healedAtMs = Math.max(faults.sinceMs, startedAtMs + faults.untilMs);
+  return Math.max(deadlineMs, idleAfter(healedAtMs)) + faults.stallMs;
 }

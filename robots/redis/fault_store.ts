@@ -7,6 +7,7 @@ import { randomUUID } from "node:crypto";
 import { describeRule } from "../../lib/faults/describe.ts";
 import { decodePlan } from "../../lib/faults/parse_plan.ts";
 import { type FaultPlan, NO_FAULTS } from "../../lib/faults/plan.ts";
+import { type PlanDuration, planDuration } from "../../lib/faults/plan_duration.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { Attempt } from "./attempt.ts";
 import { appendEvents } from "./event_stream.ts";
@@ -17,8 +18,7 @@ interface StoredFaults {
   readonly plan: FaultPlan | undefined;
 }
 
-export interface ActiveFaults {
-  readonly plan: FaultPlan;
+export interface ActiveFaults extends PlanDuration {
   /** When this process first read the plan, on the {@linkcode monotonicNowMs} clock. */
   readonly sinceMs: number;
 }
@@ -32,7 +32,7 @@ export class FaultStore {
     this.#attempt = attempt;
   }
 
-  /** The latest valid plan that {@linkcode get} has read. Robots ignore an invalid one too. */
+  /** The timing of the latest valid plan that {@linkcode get} has read. Robots ignore invalid ones. */
   get active(): ActiveFaults | undefined {
     return this.#active;
   }
@@ -46,7 +46,7 @@ export class FaultStore {
     const [version, json] = await redis.hmget(keys.faults, "version", "plan");
     if (!version) return this.#latest;
     const plan = json ? decodePlan(json) : NO_FAULTS;
-    if (plan !== undefined) this.#active = { plan, sinceMs: monotonicNowMs() };
+    if (plan !== undefined) this.#active = { ...planDuration(plan), sinceMs: monotonicNowMs() };
     return (this.#latest = { version, plan });
   }
 
