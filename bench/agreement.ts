@@ -4,7 +4,7 @@
  * @module
  */
 import { mean } from "../tools/statistics.ts";
-import { formatRounds, type GossipMeasurements } from "../lib/measurements.ts";
+import { formatRounds, type GossipMeasurements } from "../lib/gossip/measurements.ts";
 import { atLeast, atMost, type Benchmark, type Row } from "./benchmark.ts";
 import { hearsayJson, realRun } from "./command.ts";
 

@@ -10,7 +10,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import type { Verdict } from "../lab/checkers/history.ts";
+import type { Verdict } from "../workbench/checkers/history.ts";
 import { median } from "../tools/statistics.ts";
 import type { Benchmark, Row } from "./benchmark.ts";
 import type { DatabaseShape, Fault } from "./checkers_histories.ts";

@@ -6,8 +6,8 @@
  */
 import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
-import { type HistoryFile, parseHistory } from "../lab/workbench/history/history_file.ts";
-import type { CompletionType, HistoryEvent, Json } from "../lab/checkers/history.ts";
+import { type HistoryFile, parseHistory } from "../workbench/maelstrom/history/history_file.ts";
+import type { CompletionType, HistoryEvent, Json } from "../workbench/checkers/history.ts";
 import { type Random, randomBelow, seededRandom } from "../lib/random.ts";
 
 const CLIENT_COUNT = 10;

@@ -4,8 +4,8 @@
  * @module
  */
 import { appendFileSync } from "node:fs";
-import type { HistoryEvent, Verdict } from "../lab/checkers/history.ts";
-import { checkHistory, type Model } from "../lab/testing/mod.ts";
+import type { HistoryEvent, Verdict } from "../workbench/checkers/history.ts";
+import { checkHistory, type Model } from "../workbench/testing/mod.ts";
 import {
   databaseHistory,
   type DatabaseShape,

@@ -17,7 +17,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { operationsOf } from "../lab/checkers/history.ts";
+import { operationsOf } from "../workbench/checkers/history.ts";
 import { median } from "../tools/statistics.ts";
 import { atMost, type Benchmark, type Measurement, type Row } from "./benchmark.ts";
 import { readHistory } from "./checkers_histories.ts";

@@ -5,8 +5,8 @@
  * @module
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { DEFAULT_SCENARIO, type RobotScenario } from "../lab/simulator/robots/scenario.ts";
-import { simulate } from "../lab/simulator/robots/simulate.ts";
+import { DEFAULT_SCENARIO, type RobotScenario } from "../lab/simulator/scenario.ts";
+import { simulate } from "../lab/simulator/simulate.ts";
 import type { Rule } from "../lib/faults/plan.ts";
 import { median, sum } from "../tools/statistics.ts";
 import { atMost, type Benchmark, type Row } from "./benchmark.ts";

@@ -7,7 +7,7 @@ import { once } from "node:events";
 import http from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
-import { simulate } from "../lab/simulator/mod.ts";
+import { simulate } from "../workbench/programs/mod.ts";
 import { serve } from "./peer.ts";
 
 export interface HttpLoad {

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { DEFAULT_SCENARIO, type RobotScenario } from "../lab/simulator/robots/scenario.ts";
-import { simulate } from "../lab/simulator/robots/simulate.ts";
+import { DEFAULT_SCENARIO, type RobotScenario } from "../lab/simulator/scenario.ts";
+import { simulate } from "../lab/simulator/simulate.ts";
 import { serve } from "./peer.ts";
 import { BaselineSimulator } from "./simulator_ceiling.ts";
 

@@ -7,7 +7,7 @@ import type { FaultPlan } from "../lib/faults/plan.ts";
 import type { LogLevel } from "../lib/platform/logger.ts";
 import type { RunName } from "../robots/redis/keys.ts";
 import type { RunConfig } from "../robots/redis/run_config.ts";
-import type { TopologyChoice } from "../lib/topology.ts";
+import type { TopologyChoice } from "../lib/gossip/topology.ts";
 import type { ProtocolSource } from "../robots/protocols/compile.ts";
 
 export interface RunOptions extends Omit<RunConfig, "version" | "secret" | "copies" | "topology"> {

@@ -60,7 +60,7 @@ export const EVENT_KINDS = [
   "stopped",
   /** A robot ran one or more gossip rounds. */
   "ticked",
-  /** A robot process reports when it did its work; see lib/measurements.ts. */
+  /** A robot process reports when it did its work; see lib/gossip/measurements.ts. */
   "measured",
   /** A fault was injected into a robot's process, clock or store connection. */
   "faulted",

@@ -96,10 +96,10 @@ describe("import rules", () => {
     ["tools", "cli"],
     ["cli", "apps/chat"],
     ["apps/chat", "apps/chat/core"],
-    ["apps/chat", "lab/workbench"],
-    ["lab/workbench", "lab/simulator"],
-    ["lab/simulator/robots", "lab/simulator/invariants"],
-    ["lab/workbench", "coordinator"],
+    ["apps/chat", "workbench/maelstrom"],
+    ["workbench/maelstrom", "lab/simulator"],
+    ["lab/simulator", "lab/invariants"],
+    ["workbench/maelstrom", "coordinator"],
     ["coordinator", "ui"],
     ["ui", "robots/process"],
     ["robots/process", "robots/redis"],
@@ -113,13 +113,13 @@ describe("import rules", () => {
   it.each([
     ["apps/chat", "apps/scores"],
     ["apps/scores/core", "ui"],
-    ["lab/checkers", "robots/engine"],
-    ["lab/simulator/invariants", "coordinator/policy"],
+    ["workbench/checkers", "robots/engine"],
+    ["lab/invariants", "coordinator/policy"],
     ["mesh", "robots/engine"],
     ["robots", "mesh"],
     ["lab", "mesh"],
     ["lab/simulator", "mesh"],
-    ["lab/workbench", "mesh"],
+    ["workbench/maelstrom", "mesh"],
     ["robots", "crdt/types"],
     ["mesh/dots", "lib/platform"],
   ])("forbids %s from importing %s", (from, to) => {
@@ -228,7 +228,12 @@ describe("pure modules", () => {
   it.each(["node:fs", "node:crypto", "ioredis", "pino"])(
     "rejects a pure module that imports %s",
     (specifier) => {
-      for (const directory of ["crdt/types", "crdt/reconcile", "robots/engine", "lab/checkers"]) {
+      for (const directory of [
+        "crdt/types",
+        "crdt/reconcile",
+        "robots/engine",
+        "workbench/checkers",
+      ]) {
         const source = `import type { x } from "${specifier}";`;
         expect(check({ [`${directory}/a.ts`]: source })).toEqual([
           `${directory}/a.ts: a pure module must not import ${specifier}`,
@@ -249,7 +254,7 @@ describe("big-integer JSON rule", () => {
   it.each(["JSON.parse(line);", "const text = JSON.stringify(body);"])(
     "rejects %s in code that handles node messages",
     (source) => {
-      const path = "lab/workbench/a.ts";
+      const path = "workbench/maelstrom/a.ts";
       expect(check({ [path]: source })).toEqual([
         `${path}: use parseJson and stringifyJson instead of JSON, which rounds big integers`,
       ]);
@@ -302,21 +307,21 @@ describe("robot startup rule", () => {
 
 describe("simulation runtime rule", () => {
   const files = {
-    "lab/simulator/mod.ts": `import "./program/runtime/a.ts";`,
-    "lab/simulator/program/runtime/a.ts": "",
+    "workbench/programs/mod.ts": `import "./program/runtime/a.ts";`,
+    "workbench/programs/runtime/a.ts": "",
   };
 
   it.each([
-    ["cli/main.ts", `await import("../lab/simulator/mod.ts");`],
-    ["lab/testing/mod.ts", `export * from "../simulator/mod.ts";`],
+    ["cli/main.ts", `await import("../workbench/programs/mod.ts");`],
+    ["workbench/testing/mod.ts", `export * from "../simulator/mod.ts";`],
   ])("rejects %s if it loads the runtime", (path, source) => {
     expect(check({ ...files, [path]: source })).toEqual([
-      expect.stringContaining(`must not be loaded by ${path} -> lab/simulator/mod.ts -> `),
+      expect.stringContaining(`must not be loaded by ${path} -> workbench/programs/mod.ts -> `),
     ]);
   });
 
   it("allows type-only imports", () => {
-    const source = `import type { A } from "../lab/simulator/mod.ts";`;
+    const source = `import type { A } from "../workbench/programs/mod.ts";`;
     expect(check({ ...files, "cli/main.ts": source })).toEqual([]);
   });
 });

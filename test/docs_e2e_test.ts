@@ -83,7 +83,7 @@ describe.each(pages)("%s", (page) => {
   it("every source path mentioned in the docs exists", () => {
     const paths =
       text.match(
-        /(?<=`)(?:apps|bench|bin|cli|coordinator|lib|mesh|crdt|ui|lab|proto|redis_server|robots|test|tools)\/[\w./]*(?=`)/g,
+        /(?<=`)(?:apps|bench|bin|cli|coordinator|lib|mesh|crdt|ui|lab|workbench|proto|redis_server|robots|test|tools)\/[\w./]*(?=`)/g,
       ) ?? [];
     expect(paths.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
   });

@@ -23,8 +23,8 @@ test("only tests that are skipped on other systems use Linux's process file syst
   const paths = git("grep", "--files-with-matches", "-E", "[\"'`]/pro[c][\"'`/]", "test");
   expect(paths, "use test/support/processes.ts").toEqual([
     // Its programs run in a simulation, which hides that file system on every system.
-    "test/lab/simulator/program/probes_test.ts",
-    "test/lab/simulator/program/redis/lockstep_server_e2e_test.ts",
+    "test/workbench/programs/probes_test.ts",
+    "test/workbench/programs/redis/lockstep_server_e2e_test.ts",
     "test/lib/platform/make_directories_test.ts",
   ]);
 });

@@ -9,7 +9,8 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 
 const ROOT = join(import.meta.dirname, "..");
-const PRODUCT_FILES = "{apps,cli,coordinator,crdt,lab,lib,mesh,redis_server,robots,ui}/**/*.ts";
+const PRODUCT_FILES =
+  "{apps,cli,coordinator,crdt,lab,workbench,lib,mesh,redis_server,robots,ui}/**/*.ts";
 
 /** Matches the definition of an exported type, but not a re-export. */
 const DEFINITION = /^export (?:type|interface|(?:abstract )?class) (\w+)/gm;

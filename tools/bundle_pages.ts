@@ -20,11 +20,11 @@ const ROOT = join(import.meta.dirname, "..");
 const PAGE_ENTRIES = [
   "apps/chat/client.ts",
   "apps/scores/client/main.ts",
-  "ui/experiment/client.ts",
+  "lab/charts/client.ts",
   "ui/web/client/live.ts",
   "ui/web/client/mesh.ts",
   "ui/web/client/report.ts",
-  "lab/workbench/page/client/main.ts",
+  "workbench/maelstrom/page/client/main.ts",
 ];
 
 /**

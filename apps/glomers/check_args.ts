@@ -4,10 +4,10 @@
  *
  * @module
  */
-import { NodeRuntime } from "../../lab/node/node_runtime.ts";
-import type { NodeProgram } from "../../lab/node/node.ts";
-import { HelpRequested, OptionsError } from "../../lab/node/options_error.ts";
-import { parseOptions } from "../../lab/node/options.ts";
+import { NodeRuntime } from "../../workbench/node/node_runtime.ts";
+import type { NodeProgram } from "../../workbench/node/node.ts";
+import { HelpRequested, OptionsError } from "../../workbench/node/options_error.ts";
+import { parseOptions } from "../../workbench/node/options.ts";
 
 export type ArgsCheck =
   | { readonly kind: "accepted" }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Node } from "../../lab/node/node.ts";
+import type { Node } from "../../workbench/node/node.ts";
 
 export default (node: Node): void => {
   node.on("echo", ({ body }) => ({ type: "echo_ok", echo: body.echo }));

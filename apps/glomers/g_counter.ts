@@ -10,7 +10,7 @@
  * @module
  */
 import { GCounter } from "../../crdt/types/g_counter.ts";
-import type { Node } from "../../lab/node/node.ts";
+import type { Node } from "../../workbench/node/node.ts";
 import { startGossip } from "./gossip/start_gossip.ts";
 import { gossipOptions } from "./gossip/options.ts";
 import { randomGenerationName } from "./gossip/generation_name.ts";

@@ -9,8 +9,8 @@
  *
  * @module
  */
-import { isRpcError } from "../../lab/node/message.ts";
-import type { Node } from "../../lab/node/node.ts";
+import { isRpcError } from "../../workbench/node/message.ts";
+import type { Node } from "../../workbench/node/node.ts";
 import { randomGenerationName } from "./gossip/generation_name.ts";
 import { LocalCount, parseStoredCount } from "./local_count.ts";
 import { SharedReads } from "./shared_reads.ts";

@@ -10,7 +10,7 @@
  */
 import { GSet } from "../../crdt/types/g_set.ts";
 import { parseJson, stringifyJson } from "../../lib/json.ts";
-import type { Node } from "../../lab/node/node.ts";
+import type { Node } from "../../workbench/node/node.ts";
 import { startGossip } from "./gossip/start_gossip.ts";
 import { gossipOptions } from "./gossip/options.ts";
 

@@ -13,8 +13,8 @@
  *
  * @module
  */
-import { isRpcError } from "../../lab/node/message.ts";
-import type { KeyValue } from "../../lab/node/node.ts";
+import { isRpcError } from "../../workbench/node/message.ts";
+import type { KeyValue } from "../../workbench/node/node.ts";
 
 /** Delay before retrying a failed request. */
 const RETRY_MS = 100;

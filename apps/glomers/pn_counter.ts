@@ -6,7 +6,7 @@
  * @module
  */
 import { PnCounter } from "../../crdt/types/pn_counter.ts";
-import type { Node } from "../../lab/node/node.ts";
+import type { Node } from "../../workbench/node/node.ts";
 import { startGossip } from "./gossip/start_gossip.ts";
 import { gossipOptions } from "./gossip/options.ts";
 import { randomGenerationName } from "./gossip/generation_name.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { NodeProgram } from "../../lab/node/node.ts";
+import type { NodeProgram } from "../../workbench/node/node.ts";
 
 type Module = { readonly default: NodeProgram };
 

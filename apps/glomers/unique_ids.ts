@@ -9,7 +9,7 @@
  *
  * @module
  */
-import type { Node } from "../../lab/node/node.ts";
+import type { Node } from "../../workbench/node/node.ts";
 import { randomGenerationName } from "./gossip/generation_name.ts";
 
 /** Base 36 keeps ids short and readable. */

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { SimulatedCluster } from "../../lab/simulator/cluster/simulated_cluster.ts";
+import { SimulatedCluster } from "../../workbench/cluster/simulated_cluster.ts";
 import { Mesh } from "../../mesh/mod.ts";
 import { median, range } from "../../tools/statistics.ts";
 import type { Benchmark, Row } from "../benchmark.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { Command, InvalidArgumentError, Option } from "commander";
-import { HISTORY_MODELS } from "../../lab/workbench/history/options.ts";
+import { HISTORY_MODELS } from "../../workbench/maelstrom/history/options.ts";
 import { type Json, parseJson } from "../../lib/json.ts";
 import { ownCommand } from "../../lib/platform/own_command.ts";
 import { shellQuote } from "../../ui/terminal/printable.ts";

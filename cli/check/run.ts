@@ -8,33 +8,33 @@ import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import { text } from "node:stream/consumers";
 import { getHeapStatistics } from "node:v8";
-import { writeReplay } from "../../lab/simulator/experiment/replay_file.ts";
+import { writeReplay } from "../../lib/simulation/replay_file.ts";
 import { printable } from "../../ui/terminal/printable.ts";
 import type { Html } from "../../ui/web/html.ts";
-import { InvalidHistoryError, type Verdict, worst } from "../../lab/checkers/history.ts";
-import { type Model, validateModel } from "../../lab/checkers/linearizability/user_model.ts";
-import { checkHistory, TIMED_OUT } from "../../lab/workbench/history/check_history.ts";
-import { operationEvidence } from "../../lab/workbench/history/evidence.ts";
+import { InvalidHistoryError, type Verdict, worst } from "../../workbench/checkers/history.ts";
+import { type Model, validateModel } from "../../workbench/checkers/linearizability/user_model.ts";
+import { checkHistory, TIMED_OUT } from "../../workbench/maelstrom/history/check_history.ts";
+import { operationEvidence } from "../../workbench/maelstrom/history/evidence.ts";
 import {
   type HistoryFile,
   HistorySyntaxError,
   parseHistory,
-} from "../../lab/workbench/history/history_file.ts";
-import { type CheckOptions, resolveOptions } from "../../lab/workbench/history/options.ts";
+} from "../../workbench/maelstrom/history/history_file.ts";
+import { type CheckOptions, resolveOptions } from "../../workbench/maelstrom/history/options.ts";
 import {
   type CheckedFile,
   formatFile,
   type RejectedFile,
   renderFile,
   renderReport,
-} from "../../lab/workbench/history/report.ts";
-import { formatVerdict } from "../../lab/workbench/report/anomaly_text.ts";
+} from "../../workbench/maelstrom/history/report.ts";
+import { formatVerdict } from "../../workbench/maelstrom/report/anomaly_text.ts";
 import { type Json, stringifyJson } from "../../lib/json.ts";
 import { InvalidTypeError, InvalidValueError } from "../../lib/errors.ts";
 import { importDefault } from "../../lib/platform/import_default.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { exitCodeOf, colorOf } from "../shared/exit_code.ts";
-import { streamInput } from "../shared/read_input.ts";
+import { streamInput } from "../../lib/platform/read_input.ts";
 import { printNotice, printText } from "../../ui/terminal/wrap.ts";
 import { styled } from "../../ui/terminal/table.ts";
 import { formatThousands } from "../../lib/format.ts";

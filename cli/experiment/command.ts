@@ -9,13 +9,13 @@ import { writeFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { checkOutput } from "../../coordinator/results/run_directory.ts";
-import { countSeeds } from "../../lab/simulator/experiment/seeds.ts";
+import { countSeeds } from "../../lib/simulation/seeds.ts";
 import { formatThousands, pluralize } from "../../lib/format.ts";
 import { makeDirectories } from "../../lib/platform/make_directories.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { redactRedisUrl } from "../../robots/redis/url.ts";
-import { renderExperimentPage } from "../../ui/experiment/page.ts";
-import { type ExperimentSummary, type MeasureName, MEASURES } from "../../ui/experiment/summary.ts";
+import { renderExperimentPage } from "../../lab/charts/page.ts";
+import { type ExperimentSummary, type MeasureName, MEASURES } from "../../lab/charts/summary.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 import { ROBOTS_MAX } from "../shared/experiment_options.ts";
 import { type SeedFlags, seedRangeOf, seedsOption } from "../shared/seed_flags.ts";
@@ -38,7 +38,13 @@ import {
 } from "./plan.ts";
 import type { RealFlags, RealRunner } from "./real_runner.ts";
 import { summarize, summaryLines } from "./report.ts";
-import { batchKeys, csvText, RowJournal, type RunBatch, TARGET_READINGS } from "./rows.ts";
+import {
+  batchKeys,
+  csvText,
+  RowJournal,
+  type RunBatch,
+  TARGET_READINGS,
+} from "../../lab/experiment/rows.ts";
 import { runBatches, SimulatedRunner } from "./runner.ts";
 
 interface Flags extends SeedFlags, RealFlags {

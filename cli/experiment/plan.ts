@@ -7,9 +7,9 @@
 import { existsSync } from "node:fs";
 import { Command, type Option } from "commander";
 import { durationArgument, formatThousands } from "../../lib/format.ts";
-import { PARAMETER_START, splitParameters } from "../../lib/parameters.ts";
+import { PARAMETER_START, splitParameters } from "../../lib/gossip/parameters.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import type { Factor } from "../../ui/experiment/summary.ts";
+import type { Factor } from "../../lab/charts/summary.ts";
 import { shellQuote } from "../../ui/terminal/printable.ts";
 import { PROTOCOL_NAMES, refuseInvalid, TOPOLOGY_NAMES } from "../shared/experiment_options.ts";
 import { faultOptions } from "../shared/fault_flags.ts";

@@ -11,7 +11,7 @@ import type { RunOptions } from "../../coordinator/options.ts";
 import { Run } from "../../coordinator/run.ts";
 import type { RunDisplay, RunOutcome } from "../../coordinator/terminal/run_view.ts";
 import { pluralize } from "../../lib/format.ts";
-import { coverageTimes } from "../../lib/measurements.ts";
+import { coverageTimes } from "../../lib/gossip/measurements.ts";
 import { makeLogger } from "../../lib/platform/logger.ts";
 import { ownCommand } from "../../lib/platform/own_command.ts";
 import { RUNS_FROM_SOURCE } from "../../lib/platform/paths.ts";
@@ -24,7 +24,13 @@ import { printNotice } from "../../ui/terminal/wrap.ts";
 import { parseRunOptions } from "../run/run.ts";
 import { booleanFromEnv, findRedisWith } from "../shared/shared_options.ts";
 import { argumentsOf, checkCombination, type Combination, type OptionTexts } from "./plan.ts";
-import { endsAtTarget, type ExperimentRow, failedRow, rowOf, TARGET_READINGS } from "./rows.ts";
+import {
+  endsAtTarget,
+  type ExperimentRow,
+  failedRow,
+  rowOf,
+  TARGET_READINGS,
+} from "../../lab/experiment/rows.ts";
 import type { ExperimentRunner } from "./runner.ts";
 
 export interface RealFlags {

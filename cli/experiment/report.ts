@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { predict, THEORY_SCOPE } from "../../lab/simulator/experiment/theory.ts";
+import { predict, THEORY_SCOPE } from "../../lab/experiment/theory.ts";
 import { formatThousands, pluralize } from "../../lib/format.ts";
-import { PARAMETER_START } from "../../lib/parameters.ts";
+import { PARAMETER_START } from "../../lib/gossip/parameters.ts";
 import {
   type CombinationSummary,
   type ExperimentSummary,
@@ -13,7 +13,7 @@ import {
   type MeanEstimate,
   type MeasureName,
   MEASURES,
-} from "../../ui/experiment/summary.ts";
+} from "../../lab/charts/summary.ts";
 import { renderLine, span, wrapItems } from "../../ui/terminal/line.ts";
 import { printable } from "../../ui/terminal/printable.ts";
 import { type Cell, table } from "../../ui/terminal/table.ts";
@@ -21,7 +21,7 @@ import { glyphsOf, type Output } from "../../ui/terminal/terminal.ts";
 import { stripEscapes } from "../../ui/terminal/text.ts";
 import { columnsOf, wrapText } from "../../ui/terminal/wrap.ts";
 import { hideSecret } from "./plan.ts";
-import type { ExperimentRow, RowJournal, RunBatch } from "./rows.ts";
+import type { ExperimentRow, RowJournal, RunBatch } from "../../lab/experiment/rows.ts";
 
 const CONFIDENCE = 0.95;
 

@@ -3,12 +3,8 @@
  *
  * @module
  */
-import type { SimulationOutcome } from "../../lab/simulator/core/outcome.ts";
-import {
-  SimThread,
-  type SimThreadOptions,
-  WorkerExitError,
-} from "../../lab/simulator/experiment/sim_thread.ts";
+import type { SimulationOutcome } from "../../lib/simulation/outcome.ts";
+import { SimThread, type SimThreadOptions, WorkerExitError } from "../../lab/sweep/sim_thread.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
 import { isOutageRule } from "../../lib/faults/plan.ts";
 import { formatDuration, formatThousands, pluralize } from "../../lib/format.ts";
@@ -17,7 +13,13 @@ import { canRedraw } from "../../ui/terminal/terminal.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 import { heapMbOf } from "../sim/request.ts";
 import type { Combination } from "./plan.ts";
-import { type ExperimentRow, failedRow, type RowJournal, rowOf, type RunBatch } from "./rows.ts";
+import {
+  type ExperimentRow,
+  failedRow,
+  type RowJournal,
+  rowOf,
+  type RunBatch,
+} from "../../lab/experiment/rows.ts";
 
 /** Performs runs in the simulator or on real robots. */
 export interface ExperimentRunner {

@@ -4,7 +4,7 @@
  * @module
  */
 import { type Command, Option } from "commander";
-import { ROWS } from "../../lab/workbench/challenges/rows.ts";
+import { ROWS } from "../../workbench/maelstrom/challenges/rows.ts";
 import type { GlomersFlags } from "./report.ts";
 import { jsonOption } from "../shared/shared_options.ts";
 import {

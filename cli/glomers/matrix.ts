@@ -7,20 +7,20 @@ import { Console } from "node:console";
 import { join } from "node:path";
 import { PACKAGE_ROOT } from "../../lib/platform/paths.ts";
 import type { NamedProgram } from "../../apps/glomers/programs.ts";
-import { faultsOf, skippedFaults } from "../../lab/workbench/challenges/fault_scenario.ts";
-import type { Challenge } from "../../lab/workbench/challenges/challenge.ts";
+import { faultsOf, skippedFaults } from "../../workbench/maelstrom/challenges/fault_scenario.ts";
+import type { Challenge } from "../../workbench/maelstrom/challenges/challenge.ts";
 import {
   seedResult,
   type SeedResult,
   type ChallengeResult,
-} from "../../lab/workbench/challenges/challenge_result.ts";
+} from "../../workbench/maelstrom/challenges/challenge_result.ts";
 import type { ProgressView } from "../../ui/terminal/progress.ts";
-import { combineSeeds } from "../../lab/workbench/report/coverage.ts";
-import { RECOVERY_MS } from "../../lab/workbench/run/execute.ts";
-import { requireRealTimeFaults } from "../../lab/workbench/run/real_time.ts";
-import { testInVirtualTime } from "../../lab/workbench/run/run_test.ts";
-import type { TestPlan } from "../../lab/workbench/plan.ts";
-import { workloadOf } from "../../lab/workbench/workloads/registry.ts";
+import { combineSeeds } from "../../workbench/maelstrom/report/coverage.ts";
+import { RECOVERY_MS } from "../../workbench/maelstrom/run/execute.ts";
+import { requireRealTimeFaults } from "../../workbench/maelstrom/run/real_time.ts";
+import { testInVirtualTime } from "../../workbench/maelstrom/run/run_test.ts";
+import type { TestPlan } from "../../workbench/maelstrom/plan.ts";
+import { workloadOf } from "../../workbench/maelstrom/workloads/registry.ts";
 import { planForChallenge } from "./plan.ts";
 import { hasSolution, isVirtual, rerunCommand, type SeededFlags } from "./report.ts";
 import {

@@ -3,9 +3,12 @@
  *
  * @module
  */
-import { addFaults, type FaultScenario } from "../../lab/workbench/challenges/fault_scenario.ts";
-import type { Challenge } from "../../lab/workbench/challenges/challenge.ts";
-import type { DeliveryMode, TestPlan } from "../../lab/workbench/plan.ts";
+import {
+  addFaults,
+  type FaultScenario,
+} from "../../workbench/maelstrom/challenges/fault_scenario.ts";
+import type { Challenge } from "../../workbench/maelstrom/challenges/challenge.ts";
+import type { DeliveryMode, TestPlan } from "../../workbench/maelstrom/plan.ts";
 import { testCommand } from "../workbench/command.ts";
 import { planOf, type TestFlags } from "../workbench/request.ts";
 

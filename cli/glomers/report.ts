@@ -5,16 +5,16 @@
  */
 import { ownCommand } from "../../lib/platform/own_command.ts";
 import { shellQuote } from "../../ui/terminal/printable.ts";
-import { formatExpectation, formatMeasured } from "../../lab/workbench/expectation.ts";
-import { commandOf } from "../../lab/workbench/page/plan_flags.ts";
+import { formatExpectation, formatMeasured } from "../../workbench/maelstrom/expectation.ts";
+import { commandOf } from "../../workbench/maelstrom/page/plan_flags.ts";
 import { programFlag, type TargetFlags } from "../workbench/target.ts";
-import { totalEvidence } from "../../lab/workbench/report/coverage.ts";
+import { totalEvidence } from "../../workbench/maelstrom/report/coverage.ts";
 import {
   evidenceLines,
   formatRows,
   loggedErrorRows,
   reportPath,
-} from "../../lab/workbench/report/failure_summary.ts";
+} from "../../workbench/maelstrom/report/failure_summary.ts";
 import {
   type SeedResult,
   type ChallengeResult,
@@ -24,10 +24,10 @@ import {
   verdictOfAll,
   worstFigures,
   worstTargets,
-} from "../../lab/workbench/challenges/challenge_result.ts";
-import type { Challenge } from "../../lab/workbench/challenges/challenge.ts";
+} from "../../workbench/maelstrom/challenges/challenge_result.ts";
+import type { Challenge } from "../../workbench/maelstrom/challenges/challenge.ts";
 import { durationArgument, formatList, pluralize, percent } from "../../lib/format.ts";
-import { clip, formatMetric, formatLatency } from "../../lab/workbench/format.ts";
+import { clip, formatMetric, formatLatency } from "../../workbench/maelstrom/format.ts";
 import { planForChallenge, type RowRequest } from "./plan.ts";
 import { type Cell, type Column, styled, table } from "../../ui/terminal/table.ts";
 import type { SeedFlags } from "../shared/seed_flags.ts";

@@ -5,20 +5,20 @@
  */
 import { PROGRAMS } from "../../apps/glomers/programs.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import type { Challenge } from "../../lab/workbench/challenges/challenge.ts";
-import { maelstromCommand } from "../../lab/workbench/challenges/maelstrom.ts";
-import { officialRows, ROWS, rowsNamed } from "../../lab/workbench/challenges/rows.ts";
-import { verdictOfAll } from "../../lab/workbench/challenges/challenge_result.ts";
+import type { Challenge } from "../../workbench/maelstrom/challenges/challenge.ts";
+import { maelstromCommand } from "../../workbench/maelstrom/challenges/maelstrom.ts";
+import { officialRows, ROWS, rowsNamed } from "../../workbench/maelstrom/challenges/rows.ts";
+import { verdictOfAll } from "../../workbench/maelstrom/challenges/challenge_result.ts";
 import { createProgressView } from "../../ui/terminal/progress.ts";
 import { hasColor } from "../../ui/terminal/terminal.ts";
-import { failureReport } from "../../lab/workbench/report/failure_report.ts";
-import type { TestOutcome } from "../../lab/workbench/record/record.ts";
+import { failureReport } from "../../workbench/maelstrom/report/failure_report.ts";
+import type { TestOutcome } from "../../workbench/maelstrom/record/record.ts";
 import { Matrix } from "./matrix.ts";
 import { type GlomersFlags, resumeCommand, reportGlomers } from "./report.ts";
 import { Interruption } from "../shared/signals.ts";
 import { exitCodeOf } from "../shared/exit_code.ts";
 import { randomSeed, seedRangeOf } from "../shared/seed_flags.ts";
-import { countSeeds } from "../../lab/simulator/experiment/seeds.ts";
+import { countSeeds } from "../../lib/simulation/seeds.ts";
 import { printText, printNotice } from "../../ui/terminal/wrap.ts";
 
 /** Runs the selected challenges, or prints their Maelstrom commands, and returns the exit code. */

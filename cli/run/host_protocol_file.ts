@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { splitParameters } from "../../lib/parameters.ts";
+import { splitParameters } from "../../lib/gossip/parameters.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import type { ProtocolChoice } from "../../robots/protocols/choice.ts";
 import type { ProtocolSource } from "../../robots/protocols/compile.ts";

@@ -64,7 +64,7 @@ import type { ListenOptions } from "../../ui/web/http_server.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 import { outlastOutage } from "../../robots/redis/errors.ts";
 import { splitSecret } from "../../coordinator/lifecycle/shares.ts";
-import { buildGraph, formatTopology } from "../../lib/topology.ts";
+import { buildGraph, formatTopology } from "../../lib/gossip/topology.ts";
 import { formatProtocol } from "../../robots/protocols/choice.ts";
 
 /**

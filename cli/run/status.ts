@@ -26,7 +26,7 @@ import type { TextStyle } from "../../ui/terminal/line.ts";
 import type { Output } from "../../ui/terminal/terminal.ts";
 import { printText, printNotice } from "../../ui/terminal/wrap.ts";
 import { formatProtocol } from "../../robots/protocols/choice.ts";
-import { formatTopology } from "../../lib/topology.ts";
+import { formatTopology } from "../../lib/gossip/topology.ts";
 
 interface Flags extends RunFlags {
   readonly json?: boolean;

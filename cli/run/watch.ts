@@ -170,7 +170,7 @@ function isDirectory(path: string): boolean {
 }
 
 async function showStore(directory: string, options: ListenOptions): Promise<void> {
-  const { serveStore } = await import("../../lab/workbench/page/store_server.ts");
+  const { serveStore } = await import("../../workbench/maelstrom/page/store_server.ts");
   await keepServingUntilSignal(await serveStore(directory, options), `Serving ${directory}`);
 }
 

@@ -21,7 +21,7 @@ import {
   peersOption,
 } from "../shared/mesh_flags.ts";
 import { commandLogger, withFlagNames } from "../shared/mesh_logger.ts";
-import { readText } from "../shared/read_input.ts";
+import { readText } from "../../lib/platform/read_input.ts";
 import { allowedHostsOption } from "../shared/serve.ts";
 import { onSignals } from "../shared/signals.ts";
 import {

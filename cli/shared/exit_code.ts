@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Verdict } from "../../lab/checkers/history.ts";
+import type { Verdict } from "../../workbench/checkers/history.ts";
 
 export function exitCodeOf(verdict: Verdict): number {
   if (verdict === "unknown") return 3;

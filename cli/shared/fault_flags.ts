@@ -13,7 +13,7 @@ import {
 import { networkRules } from "../../lib/faults/network_rules.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { checkPlan, type PlanParser } from "../../coordinator/nemesis/change_faults.ts";
-import { readText } from "./read_input.ts";
+import { readText } from "../../lib/platform/read_input.ts";
 import { durationOption, rate, integerInRange } from "./values.ts";
 
 export interface FaultFlags {

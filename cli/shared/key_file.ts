@@ -8,7 +8,7 @@ import {
   parseSecrets,
   PASSPHRASE_LENGTH_MIN,
 } from "../../mesh/transport/datagrams/cluster_secret.ts";
-import { readText } from "./read_input.ts";
+import { readText } from "../../lib/platform/read_input.ts";
 
 type SecretKind = "key" | "token";
 

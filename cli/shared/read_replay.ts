@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { parseReplay, type ReplayFormat } from "../../lab/simulator/experiment/replay_file.ts";
+import { parseReplay, type ReplayFormat } from "../../lib/simulation/replay_file.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { readText } from "./read_input.ts";
+import { readText } from "../../lib/platform/read_input.ts";
 
 /**
  * Reads a replay file.

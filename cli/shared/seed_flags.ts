@@ -4,7 +4,7 @@
  * @module
  */
 import { InvalidArgumentError, Option } from "commander";
-import { parseSeeds, SEED_MAX, type SeedRange } from "../../lab/simulator/experiment/seeds.ts";
+import { parseSeeds, SEED_MAX, type SeedRange } from "../../lib/simulation/seeds.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 
 export interface SeedFlags {

@@ -5,19 +5,11 @@
  */
 import { createHash } from "node:crypto";
 import { join } from "node:path";
-import type { Scenario } from "../../lab/simulator/core/scenario.ts";
-import { writeReplay } from "../../lab/simulator/experiment/replay_file.ts";
-import {
-  shrink,
-  type Shrinker,
-  type ShrunkScenario,
-} from "../../lab/simulator/experiment/shrink.ts";
-import { driveAsync } from "../../lab/simulator/experiment/shrinking.ts";
-import {
-  SimThread,
-  type SimThreadOptions,
-  WorkerExitError,
-} from "../../lab/simulator/experiment/sim_thread.ts";
+import type { Scenario } from "../../lib/simulation/scenario.ts";
+import { writeReplay } from "../../lib/simulation/replay_file.ts";
+import { shrink, type Shrinker, type ShrunkScenario } from "../../lib/simulation/shrink.ts";
+import { driveAsync } from "../../lib/simulation/shrinking.ts";
+import { SimThread, type SimThreadOptions, WorkerExitError } from "../../lab/sweep/sim_thread.ts";
 import type { ProgressView } from "../../ui/terminal/progress.ts";
 
 const SHRINK_TIMEOUT_MS = 60_000;

@@ -4,16 +4,12 @@
  * @module
  */
 import { dirname, isAbsolute, join, relative, sep } from "node:path";
-import { PROTOCOL_ERROR } from "../../lab/simulator/core/exceptions.ts";
-import { loadSimulator } from "../../lab/simulator/experiment/load_simulator.ts";
-import {
-  SimThread,
-  type SimThreadOptions,
-  WorkerExitError,
-} from "../../lab/simulator/experiment/sim_thread.ts";
-import type { SweepResult } from "../../lab/simulator/experiment/sweep.ts";
-import type { SimulateAsync } from "../../lab/simulator/experiment/trial.ts";
-import type { RobotScenario } from "../../lab/simulator/robots/scenario.ts";
+import { PROTOCOL_ERROR } from "../../lib/simulation/exceptions.ts";
+import { loadSimulator } from "../../lab/sweep/load_simulator.ts";
+import { SimThread, type SimThreadOptions, WorkerExitError } from "../../lab/sweep/sim_thread.ts";
+import type { SweepResult } from "../../lab/sweep/sweep.ts";
+import type { SimulateAsync } from "../../lab/sweep/trial.ts";
+import type { RobotScenario } from "../../lab/simulator/scenario.ts";
 import { InvalidValueError } from "../../lib/errors.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { BUILT_IN_PROTOCOLS, type ProtocolChoice } from "../../robots/protocols/choice.ts";

@@ -14,7 +14,7 @@ import {
   type NemesisKind,
   TOPOLOGIES,
   WORKLOADS,
-} from "../../lab/workbench/plan.ts";
+} from "../../workbench/maelstrom/plan.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { choiceOption, findExplicitOption, jsonOption } from "../shared/shared_options.ts";
 import { NodeTestCommand } from "./arguments.ts";

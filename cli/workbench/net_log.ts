@@ -4,8 +4,8 @@
  * @module
  */
 import { stringifyJson } from "../../lib/json.ts";
-import { NS_PER_S } from "../../lab/clock/clock.ts";
-import type { Envelope, NetworkJournal } from "../../lab/workbench/network/envelope.ts";
+import { NS_PER_S } from "../../workbench/clock/clock.ts";
+import type { Envelope, NetworkJournal } from "../../workbench/maelstrom/network/envelope.ts";
 import { printable } from "../../ui/terminal/printable.ts";
 
 export function netLogs(flags: {

@@ -7,7 +7,7 @@
 import { Console } from "node:console";
 import { Command } from "commander";
 import { type NamedProgram, PROGRAMS } from "../../apps/glomers/programs.ts";
-import type { NodeProgram } from "../../lab/node/node.ts";
+import type { NodeProgram } from "../../workbench/node/node.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { definitionLines } from "../../ui/terminal/wrap.ts";
 
@@ -79,7 +79,7 @@ async function runNode(file: string, rawArgs: string[], named: NamedPrograms): P
     );
     return;
   }
-  const { runOnStdio } = await import("../../lab/node/stdio.ts");
+  const { runOnStdio } = await import("../../workbench/node/stdio.ts");
   // `runOnStdio` has already tried to flush the output. Exit now to avoid blocking on a pipe that
   // may never be read.
   process.exit(await runOnStdio(program, { args }));
@@ -95,7 +95,7 @@ async function helpOf(program: NodeProgram, args: string[]): Promise<string | un
 
 async function programOf(file: string, named: NamedPrograms): Promise<NodeProgram> {
   if (Object.hasOwn(named, file)) return named[file]!.load();
-  const { loadProgram } = await import("../../lab/node/load_program.ts");
+  const { loadProgram } = await import("../../workbench/node/load_program.ts");
   const loaded = await loadProgram(file);
   if (loaded.ok) return loaded.program;
   if (process.env["HEARSAY_DEBUG"] && loaded.cause !== undefined) console.error(loaded.cause);

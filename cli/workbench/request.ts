@@ -10,18 +10,18 @@ import {
   type ConsistencyModel,
   MODELS,
   modelNamed,
-} from "../../lab/checkers/transactions/models.ts";
+} from "../../workbench/checkers/transactions/models.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { findFaultPlanProblem } from "../../lab/workbench/network/fault_plan_problem.ts";
-import { TEST_REPLAY, type TestReplay } from "../../lab/workbench/run/case_file.ts";
-import { parseExpectations } from "../../lab/workbench/expectation.ts";
+import { findFaultPlanProblem } from "../../workbench/maelstrom/network/fault_plan_problem.ts";
+import { TEST_REPLAY, type TestReplay } from "../../workbench/maelstrom/run/case_file.ts";
+import { parseExpectations } from "../../workbench/maelstrom/expectation.ts";
 import {
   badLinks,
   DEFAULT_PLAN,
   type NemesisKind,
   type LatencyDistribution,
   type TestPlan,
-} from "../../lab/workbench/plan.ts";
+} from "../../workbench/maelstrom/plan.ts";
 import { checkPlan } from "../../coordinator/nemesis/change_faults.ts";
 import { readPlan } from "../shared/fault_flags.ts";
 import { readReplay } from "../shared/read_replay.ts";

@@ -6,27 +6,27 @@
  */
 import { ownCommand } from "../../lib/platform/own_command.ts";
 import { stringifyJson } from "../../lib/json.ts";
-import type { NodeProgram } from "../../lab/node/node.ts";
+import type { NodeProgram } from "../../workbench/node/node.ts";
 import { pluralize } from "../../lib/format.ts";
 import { createProgressView, type ProgressView } from "../../ui/terminal/progress.ts";
 import { hasColor } from "../../ui/terminal/terminal.ts";
 import { exitCodeOf } from "../shared/exit_code.ts";
-import { operationsOf, type Verdict } from "../../lab/checkers/history.ts";
-import { LEVELS, unsupportedModelMessage } from "../../lab/checkers/transactions/levels.ts";
-import { isCheckable } from "../../lab/checkers/transactions/models.ts";
+import { operationsOf, type Verdict } from "../../workbench/checkers/history.ts";
+import { LEVELS, unsupportedModelMessage } from "../../workbench/checkers/transactions/levels.ts";
+import { isCheckable } from "../../workbench/checkers/transactions/models.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { MessageLog, readMessages } from "../../lab/workbench/record/message_log.ts";
-import { commandOf } from "../../lab/workbench/page/plan_flags.ts";
-import type { TestPlan } from "../../lab/workbench/plan.ts";
-import { anomalyOf, shrink, type ShrunkCase } from "../../lab/workbench/run/shrink_case.ts";
-import { testInVirtualTime } from "../../lab/workbench/run/run_test.ts";
-import { combineSeeds, UNTESTED } from "../../lab/workbench/report/coverage.ts";
-import { failureReport } from "../../lab/workbench/report/failure_report.ts";
-import { reportPath } from "../../lab/workbench/report/failure_summary.ts";
-import { cutShortRemark } from "../../lab/simulator/experiment/shrinking.ts";
-import type { SmallestCase } from "../../lab/workbench/page/sections.ts";
-import type { SmallestFailure } from "../../lab/workbench/report/failure_lines.ts";
-import { clip } from "../../lab/workbench/format.ts";
+import { MessageLog, readMessages } from "../../workbench/maelstrom/record/message_log.ts";
+import { commandOf } from "../../workbench/maelstrom/page/plan_flags.ts";
+import type { TestPlan } from "../../workbench/maelstrom/plan.ts";
+import { anomalyOf, shrink, type ShrunkCase } from "../../workbench/maelstrom/run/shrink_case.ts";
+import { testInVirtualTime } from "../../workbench/maelstrom/run/run_test.ts";
+import { combineSeeds, UNTESTED } from "../../workbench/maelstrom/report/coverage.ts";
+import { failureReport } from "../../workbench/maelstrom/report/failure_report.ts";
+import { reportPath } from "../../workbench/maelstrom/report/failure_summary.ts";
+import { cutShortRemark } from "../../lib/simulation/shrinking.ts";
+import type { SmallestCase } from "../../workbench/maelstrom/page/sections.ts";
+import type { SmallestFailure } from "../../workbench/maelstrom/report/failure_lines.ts";
+import { clip } from "../../workbench/maelstrom/format.ts";
 import { Interruption } from "../shared/signals.ts";
 import { printable, shellQuote } from "../../ui/terminal/printable.ts";
 import { netLogs } from "./net_log.ts";
@@ -39,12 +39,12 @@ import {
   type SingleRunOptions,
   withProgress,
 } from "./single_run.ts";
-import { requireRealTimeFaults } from "../../lab/workbench/run/real_time.ts";
+import { requireRealTimeFaults } from "../../workbench/maelstrom/run/real_time.ts";
 import { planOf, readTestReplay, type TestFlags, withFaultFile } from "./request.ts";
 import { reportSweep, type SweepRow, sweepRow } from "./sweep.ts";
 import { programFlag, type Target, resolveTarget } from "./target.ts";
 import { randomSeed, seedRangeOf } from "../shared/seed_flags.ts";
-import { countSeeds } from "../../lab/simulator/experiment/seeds.ts";
+import { countSeeds } from "../../lib/simulation/seeds.ts";
 import { columnsOf, printText, printNotice } from "../../ui/terminal/wrap.ts";
 
 const SHRINK_TIMEOUT_MS = 20_000;

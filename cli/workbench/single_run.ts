@@ -8,26 +8,26 @@
 import { join, relative, sep } from "node:path";
 import { mkdir, realpath } from "node:fs/promises";
 import { stringifyJson } from "../../lib/json.ts";
-import { NS_PER_S } from "../../lab/clock/clock.ts";
-import { replayText, writeReplay } from "../../lab/simulator/experiment/replay_file.ts";
-import { TEST_REPLAY, type TestReplay } from "../../lab/workbench/run/case_file.ts";
-import type { Script, ProgressListener } from "../../lab/workbench/run/execute.ts";
-import type { NetworkJournal } from "../../lab/workbench/network/envelope.ts";
+import { NS_PER_S } from "../../workbench/clock/clock.ts";
+import { replayText, writeReplay } from "../../lib/simulation/replay_file.ts";
+import { TEST_REPLAY, type TestReplay } from "../../workbench/maelstrom/run/case_file.ts";
+import type { Script, ProgressListener } from "../../workbench/maelstrom/run/execute.ts";
+import type { NetworkJournal } from "../../workbench/maelstrom/network/envelope.ts";
 import {
   fileSink,
   createMessageLookup,
   MessageLog,
   readChunks,
   readMessages,
-} from "../../lab/workbench/record/message_log.ts";
-import { renderPage } from "../../lab/workbench/page/page.ts";
-import type { SmallestCase } from "../../lab/workbench/page/sections.ts";
-import type { TestPlan } from "../../lab/workbench/plan.ts";
-import type { RunRecord } from "../../lab/workbench/record/record.ts";
-import type { TestResult } from "../../lab/workbench/run/run_test.ts";
-import { openStore } from "../../lab/workbench/store.ts";
-import { failureReport } from "../../lab/workbench/report/failure_report.ts";
-import type { MessageLookup } from "../../lab/workbench/report/failure_lines.ts";
+} from "../../workbench/maelstrom/record/message_log.ts";
+import { renderPage } from "../../workbench/maelstrom/page/page.ts";
+import type { SmallestCase } from "../../workbench/maelstrom/page/sections.ts";
+import type { TestPlan } from "../../workbench/maelstrom/plan.ts";
+import type { RunRecord } from "../../workbench/maelstrom/record/record.ts";
+import type { TestResult } from "../../workbench/maelstrom/run/run_test.ts";
+import { openStore } from "../../workbench/maelstrom/store.ts";
+import { failureReport } from "../../workbench/maelstrom/report/failure_report.ts";
+import type { MessageLookup } from "../../workbench/maelstrom/report/failure_lines.ts";
 import type { Target } from "./target.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 

@@ -6,14 +6,14 @@
  */
 import { formatList, formatThousands } from "../../lib/format.ts";
 import { stringifyJson } from "../../lib/json.ts";
-import { type Verdict, worst } from "../../lab/checkers/history.ts";
-import { messagesPerOperation } from "../../lab/workbench/record/net_tally.ts";
-import type { TestOutcome } from "../../lab/workbench/record/record.ts";
+import { type Verdict, worst } from "../../workbench/checkers/history.ts";
+import { messagesPerOperation } from "../../workbench/maelstrom/record/net_tally.ts";
+import type { TestOutcome } from "../../workbench/maelstrom/record/record.ts";
 import {
   type SeedEvidence,
   seedEvidence,
   totalEvidence,
-} from "../../lab/workbench/report/coverage.ts";
+} from "../../workbench/maelstrom/report/coverage.ts";
 import {
   evidenceLines,
   formatRows,
@@ -21,12 +21,12 @@ import {
   loggedErrorRows,
   loggedErrors,
   reportPath,
-} from "../../lab/workbench/report/failure_summary.ts";
+} from "../../workbench/maelstrom/report/failure_summary.ts";
 import type { SingleRunResult } from "./single_run.ts";
 import { table, styled } from "../../ui/terminal/table.ts";
 import { printText } from "../../ui/terminal/wrap.ts";
 import { colorOf } from "../shared/exit_code.ts";
-import { formatMetric } from "../../lab/workbench/format.ts";
+import { formatMetric } from "../../workbench/maelstrom/format.ts";
 
 const LISTED_FAILURES_MAX = 10;
 

@@ -9,24 +9,24 @@ import { Console } from "node:console";
 import { readFile } from "node:fs/promises";
 import Module from "node:module";
 import { join } from "node:path";
-import { loadProgram } from "../../lab/node/load_program.ts";
+import { loadProgram } from "../../workbench/node/load_program.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import {
   allowNondeterminism,
   runDeterministicallyAsync,
-} from "../../lab/simulator/core/forbid_nondeterminism.ts";
+} from "../../workbench/clock/forbid_nondeterminism.ts";
 import { seededRandom } from "../../lib/random.ts";
-import { resolveExecutable } from "../../lab/workbench/nodes/executable.ts";
-import { connectGlobals } from "../../lab/workbench/nodes/module_globals.ts";
-import { fileSink } from "../../lab/workbench/record/message_log.ts";
-import { testInRealTime } from "../../lab/workbench/run/real_time.ts";
+import { resolveExecutable } from "../../workbench/maelstrom/nodes/executable.ts";
+import { connectGlobals } from "../../workbench/maelstrom/nodes/module_globals.ts";
+import { fileSink } from "../../workbench/maelstrom/record/message_log.ts";
+import { testInRealTime } from "../../workbench/maelstrom/run/real_time.ts";
 import {
   type TestResult,
   type TestOptions,
   testInVirtualTime,
-} from "../../lab/workbench/run/run_test.ts";
-import { fileName } from "../../lab/workbench/store.ts";
-import type { NodeProgram } from "../../lab/node/node.ts";
+} from "../../workbench/maelstrom/run/run_test.ts";
+import { fileName } from "../../workbench/maelstrom/store.ts";
+import type { NodeProgram } from "../../workbench/node/node.ts";
 import { watchForHangs } from "./hang_watch.ts";
 import { printable, shellQuote } from "../../ui/terminal/printable.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";

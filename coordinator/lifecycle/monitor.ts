@@ -30,7 +30,7 @@ import { ignoreOutage, ignoreUnusableKey, NOT_RESPONDING } from "../../robots/re
 import { runDeadlineMs } from "../policy/run_deadline.ts";
 import type { RunDescription, RunStartup } from "../../robots/redis/run_store.ts";
 import { DieOutDetector } from "../progress/die_out.ts";
-import type { DieOut } from "../../lib/measurements.ts";
+import type { DieOut } from "../../lib/gossip/measurements.ts";
 
 const POLL_MS = 100;
 

@@ -15,7 +15,7 @@ import type { RunMetadata } from "../../ui/web/client/run.ts";
 import type { PageSecret } from "../../ui/web/client/panel_data.ts";
 import type { LiveFeed } from "../../ui/web/live_feed.ts";
 import { formatDuration } from "../../lib/format.ts";
-import { describeDieOut, type DieOut } from "../../lib/measurements.ts";
+import { describeDieOut, type DieOut } from "../../lib/gossip/measurements.ts";
 
 /**
  * How long events are buffered so that late arrivals can be put in order. Robots report five times

@@ -7,8 +7,8 @@
 import { groupCount, type GroupLayout } from "../../robots/redis/robot_groups.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import { formatGigabytes, formatThousands, pluralize } from "../../lib/format.ts";
-import type { Graph } from "../../lib/topology.ts";
-import { spreadRoundsMax } from "../../lib/spread_rounds.ts";
+import type { Graph } from "../../lib/gossip/topology.ts";
+import { spreadRoundsMax } from "../../lib/gossip/spread_rounds.ts";
 
 /** Measured private memory of a process with one robot and a small secret. */
 const PROCESS_BYTES = 35e6;

@@ -10,7 +10,7 @@
  *
  * @module
  */
-import type { DieOut } from "../../lib/measurements.ts";
+import type { DieOut } from "../../lib/gossip/measurements.ts";
 import type { IdleState } from "../../robots/redis/idle_waves.ts";
 import { groupCount } from "../../robots/redis/robot_groups.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";

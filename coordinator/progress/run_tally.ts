@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { GossipMeasurements, TimelineSample } from "../../lib/measurements.ts";
+import type { GossipMeasurements, TimelineSample } from "../../lib/gossip/measurements.ts";
 import { RunTimeline } from "./run_timeline.ts";
 import { type GroupLayout, groupOf, groupSize } from "../../robots/redis/robot_groups.ts";
 import type { HearsayEvent } from "../../lib/events.ts";

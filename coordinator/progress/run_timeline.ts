@@ -11,7 +11,7 @@ import {
   samplesOf,
   GossipTimeline,
   TimelineSample,
-} from "../../lib/measurements.ts";
+} from "../../lib/gossip/measurements.ts";
 
 /** One generation of a robot process. */
 interface ProcessRecord {

@@ -10,7 +10,7 @@ import {
   describeReading,
   type DieOut,
   type GossipMeasurements,
-} from "../../lib/measurements.ts";
+} from "../../lib/gossip/measurements.ts";
 import { describeDown, formatRobotCount } from "../progress/progress_text.ts";
 import type { HostTally, MessageCounts, RunTally } from "../progress/run_tally.ts";
 import type {
@@ -23,7 +23,7 @@ import { groupSize } from "../../robots/redis/robot_groups.ts";
 import type { RunStartup } from "../../robots/redis/run_store.ts";
 import { formatDuration, formatList, pluralize } from "../../lib/format.ts";
 import { formatProtocol } from "../../robots/protocols/choice.ts";
-import { formatTopology } from "../../lib/topology.ts";
+import { formatTopology } from "../../lib/gossip/topology.ts";
 
 /** The outcome of a run that the user has stopped. */
 export const STOPPED: RunEnd = { cause: "stopped", reason: "stopped before any robot won" };

@@ -30,7 +30,7 @@ import { plainText } from "../../ui/terminal/text.ts";
 import { type RevealedWords, secretLines } from "./secret_lines.ts";
 import { robotLines, robotRows } from "./robot_rows.ts";
 import { formatProtocol } from "../../robots/protocols/choice.ts";
-import { formatTopology } from "../../lib/topology.ts";
+import { formatTopology } from "../../lib/gossip/topology.ts";
 
 export interface FrameOptions extends SpreadOptions {
   /** Height of the terminal in lines. */

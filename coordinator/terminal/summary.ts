@@ -19,7 +19,7 @@ import {
   wrapItems,
 } from "../../ui/terminal/line.ts";
 import { glyphsOf, hasColor } from "../../ui/terminal/terminal.ts";
-import { describeCosts, describeCoverage } from "../../lib/measurements.ts";
+import { describeCosts, describeCoverage } from "../../lib/gossip/measurements.ts";
 import { plainText } from "../../ui/terminal/text.ts";
 import { printText, printNotice } from "../../ui/terminal/wrap.ts";
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { MESSAGES_PER_EXCHANGE } from "../measurements.ts";
+import { MESSAGES_PER_EXCHANGE } from "../gossip/measurements.ts";
 import type { FaultPlan, Rule } from "./plan.ts";
 
 export interface PlanDuration {

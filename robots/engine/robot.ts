@@ -13,7 +13,7 @@ import type { Draft, GossipMessage } from "./message.ts";
 import type { PeerRange } from "./peer_blocks.ts";
 import { Quiescence } from "./quiescence.ts";
 import type { Random } from "../../lib/random.ts";
-import type { Graph } from "../../lib/topology.ts";
+import type { Graph } from "../../lib/gossip/topology.ts";
 import type { MergeOutcome, Replica } from "./replica.ts";
 import { Roster } from "./roster.ts";
 

@@ -7,7 +7,7 @@ import type { RobotId } from "../../lib/ids.ts";
 import type { Logger } from "../../lib/platform/logger.ts";
 import type { RunDescription, RunStore } from "../redis/run_store.ts";
 import type { EventReporter, RobotReporter } from "./event_reporter.ts";
-import type { Graph } from "../../lib/topology.ts";
+import type { Graph } from "../../lib/gossip/topology.ts";
 import type { ProtocolRunner } from "../protocols/runner.ts";
 
 /** The context of the whole process. */

@@ -6,7 +6,7 @@
  */
 import { messageId, numberOf, type Origin, type RobotId } from "../../lib/ids.ts";
 import { REPORTED_WORDS_MAX, toWordSet } from "../../lib/knowledge.ts";
-import { GossipTimeline } from "../../lib/measurements.ts";
+import { GossipTimeline } from "../../lib/gossip/measurements.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import {
   EventBuffer,

@@ -6,7 +6,11 @@
 import { InvalidValueError, isError } from "../../lib/errors.ts";
 import { quote } from "../../lib/format.ts";
 import { isObject } from "../../lib/json.ts";
-import { joinParameters, type ParameterValues, resolveParameters } from "../../lib/parameters.ts";
+import {
+  joinParameters,
+  type ParameterValues,
+  resolveParameters,
+} from "../../lib/gossip/parameters.ts";
 import flood from "./flood.ts";
 import lazyPush from "./lazy_push.ts";
 import type { Protocol } from "./mod.ts";

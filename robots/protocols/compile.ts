@@ -9,7 +9,7 @@
 import { Console } from "node:console";
 import { compileFunction, runInNewContext } from "node:vm";
 import { InvalidValueError } from "../../lib/errors.ts";
-import type { ParameterValues } from "../../lib/parameters.ts";
+import type { ParameterValues } from "../../lib/gossip/parameters.ts";
 import { chooseProtocol, type ProtocolChoice, type ProtocolModule } from "./choice.ts";
 
 /** A protocol file as plain data, which can be passed to a thread or a child process. */

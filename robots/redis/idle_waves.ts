@@ -5,7 +5,7 @@
  * @module
  */
 import type { RobotId } from "../../lib/ids.ts";
-import type { DieOut } from "../../lib/measurements.ts";
+import type { DieOut } from "../../lib/gossip/measurements.ts";
 import type { Attempt } from "./attempt.ts";
 
 /** The fields other than the answers. No robot has a `*` in its name. */

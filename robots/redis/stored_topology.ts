@@ -5,7 +5,7 @@
  * @module
  */
 import { sha256 } from "../../lib/storage/write_atomically.ts";
-import { buildGraph, type Graph, type TopologyChoice } from "../../lib/topology.ts";
+import { buildGraph, type Graph, type TopologyChoice } from "../../lib/gossip/topology.ts";
 import type { PieceTransferOptions } from "./piece_store.ts";
 import type { RunConfig, StoredTopology } from "./run_config.ts";
 import type { RunStore } from "./run_store.ts";

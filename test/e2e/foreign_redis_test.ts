@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { pipeline } from "node:stream";
 import { expect, onTestFinished, test } from "vitest";
 
-import { CommandReader } from "../../lab/simulator/program/redis/resp.ts";
+import { CommandReader } from "../../workbench/programs/redis/resp.ts";
 import { hashSlot } from "../../robots/redis/client.ts";
 import { connect, whenReady } from "../../robots/redis/connect.ts";
 import { runKeys } from "../../robots/redis/keys.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { expect, vi } from "vitest";
-import type { SimulatedProcess } from "../../lab/simulator/cluster/simulated_process.ts";
+import type { SimulatedProcess } from "../../workbench/cluster/simulated_process.ts";
 import { randomize } from "../../lib/faults/corruption.ts";
 import type { TcpSocket } from "../../lib/platform/tcp_port.ts";
 import { seededRandom } from "../../lib/random.ts";

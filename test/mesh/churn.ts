@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { SimulatedCluster } from "../../lab/simulator/cluster/simulated_cluster.ts";
-import type { SimulatedProcess } from "../../lab/simulator/cluster/simulated_process.ts";
+import { SimulatedCluster } from "../../workbench/cluster/simulated_cluster.ts";
+import type { SimulatedProcess } from "../../workbench/cluster/simulated_process.ts";
 import { Mesh, type MeshOptions } from "../../mesh/mod.ts";
 
 /** Six periods of one hour with this many replacements each replace 504 nodes. */

@@ -9,9 +9,9 @@ import {
   DEFAULT_SCENARIO,
   type FileTransfer,
   type RobotScenario,
-} from "../../lab/simulator/robots/scenario.ts";
-import { simulate } from "../../lab/simulator/robots/simulate.ts";
-import { swarmScenario } from "../../lab/simulator/robots/swarm.ts";
+} from "../../lab/simulator/scenario.ts";
+import { simulate } from "../../lab/simulator/simulate.ts";
+import { swarmScenario } from "../../lab/simulator/swarm.ts";
 import { COMMAND_TIMEOUT_MS } from "../../robots/redis/connect.ts";
 import { runs } from "../support/runs.ts";
 

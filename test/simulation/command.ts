@@ -30,16 +30,16 @@ import {
   type SweepRequest,
 } from "../../cli/sim/request.ts";
 import { runSweep, type SweepReport, type SweepTarget } from "../../cli/sim/run.ts";
-import { cutShortRemark } from "../../lab/simulator/experiment/shrinking.ts";
+import { cutShortRemark } from "../../lib/simulation/shrinking.ts";
 import { replayTest, testTarget, traceTest } from "../../cli/sim/test_file.ts";
-import type { Scenario } from "../../lab/simulator/core/scenario.ts";
-import { VIRTUAL_MS_MAX } from "../../lab/simulator/experiment/limits.ts";
-import { loadSimulator } from "../../lab/simulator/experiment/load_simulator.ts";
-import { replayText } from "../../lab/simulator/experiment/replay_file.ts";
-import { SCENARIO_REPLAY } from "../../lab/simulator/experiment/scenario_replay.ts";
-import { SEED_MAX } from "../../lab/simulator/experiment/seeds.ts";
-import { seedOf } from "../../lab/simulator/experiment/series.ts";
-import type { SimulateAsync } from "../../lab/simulator/experiment/trial.ts";
+import type { Scenario } from "../../lib/simulation/scenario.ts";
+import { VIRTUAL_MS_MAX } from "../../lab/simulator/limits.ts";
+import { loadSimulator } from "../../lab/sweep/load_simulator.ts";
+import { replayText } from "../../lib/simulation/replay_file.ts";
+import { SCENARIO_REPLAY } from "../../lib/simulation/scenario_replay.ts";
+import { SEED_MAX } from "../../lib/simulation/seeds.ts";
+import { seedOf } from "../../lab/simulator/series.ts";
+import type { SimulateAsync } from "../../lab/sweep/trial.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
 import { type FaultPlan, isClockRule, isOutageRule, robotsInPlan } from "../../lib/faults/plan.ts";
 import { pluralize } from "../../lib/format.ts";

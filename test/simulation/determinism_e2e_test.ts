@@ -9,10 +9,10 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { beforeAll, describe, expect, test } from "vitest";
 
-import type { RobotSeries } from "../../lab/simulator/experiment/series.ts";
-import { sweep } from "../../lab/simulator/experiment/sweep.ts";
-import { DEFAULT_SCENARIO } from "../../lab/simulator/robots/scenario.ts";
-import { simulate } from "../../lab/simulator/robots/simulate.ts";
+import type { RobotSeries } from "../../lab/simulator/series.ts";
+import { sweep } from "../../lab/sweep/sweep.ts";
+import { DEFAULT_SCENARIO } from "../../lab/simulator/scenario.ts";
+import { simulate } from "../../lab/simulator/simulate.ts";
 import { firstDifference, recordRun } from "./first_difference.ts";
 import { hashesOf } from "./hashes.ts";
 import { scenarioOfSeed } from "./series.ts";

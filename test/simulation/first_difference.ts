@@ -4,12 +4,12 @@
  * @module
  */
 import type { FaultPlan } from "../../lib/faults/plan.ts";
-import type { SimulationOutcome } from "../../lab/simulator/core/outcome.ts";
-import type { RobotScenario } from "../../lab/simulator/robots/scenario.ts";
-import { simulate } from "../../lab/simulator/robots/simulate.ts";
-import type { SimulationStep } from "../../lab/simulator/core/step.ts";
-import { narrate } from "../../lab/simulator/experiment/narrate.ts";
-import type { Simulate } from "../../lab/simulator/experiment/trial.ts";
+import type { SimulationOutcome } from "../../lib/simulation/outcome.ts";
+import type { RobotScenario } from "../../lab/simulator/scenario.ts";
+import { simulate } from "../../lab/simulator/simulate.ts";
+import type { SimulationStep } from "../../lab/simulator/step.ts";
+import { narrate } from "../../lab/replay/narrate.ts";
+import type { Simulate } from "../../lab/sweep/trial.ts";
 
 /** The steps and outcome of a run. */
 export interface RecordedRun {

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 
 import { firstDifference, recordRun, type RecordedRun } from "./first_difference.ts";
-import { DEFAULT_SCENARIO } from "../../lab/simulator/robots/scenario.ts";
-import type { SimulationStep } from "../../lab/simulator/core/step.ts";
-import { simulate } from "../lab/simulator/experiment/fake_simulator.ts";
+import { DEFAULT_SCENARIO } from "../../lab/simulator/scenario.ts";
+import type { SimulationStep } from "../../lab/simulator/step.ts";
+import { simulate } from "../lab/sweep/fake_simulator.ts";
 
 const SCENARIO = { ...DEFAULT_SCENARIO, robots: 3, words: 4, convergenceRoundsMax: 60 };
 

@@ -1,7 +1,7 @@
 /** Compares peer choice in blocks with uniform peer choice, under loss and partitions. */
 import { expect, test } from "vitest";
-import { DEFAULT_SCENARIO, type RobotScenario } from "../../lab/simulator/robots/scenario.ts";
-import { simulate } from "../../lab/simulator/robots/simulate.ts";
+import { DEFAULT_SCENARIO, type RobotScenario } from "../../lab/simulator/scenario.ts";
+import { simulate } from "../../lab/simulator/simulate.ts";
 import type { Rule } from "../../lib/faults/plan.ts";
 import { sum } from "../../tools/statistics.ts";
 

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { simulate, type SimulateOptions } from "../../lab/simulator/robots/simulate.ts";
-import { TimingWheel } from "../../lab/simulator/robots/timing_wheel.ts";
+import { simulate, type SimulateOptions } from "../../lab/simulator/simulate.ts";
+import { TimingWheel } from "../../lab/simulator/timing_wheel.ts";
 import { scenarioOfSeed } from "./series.ts";
 
 /** Returns the trace hash for each seed from 1 to `seeds`. */

@@ -9,7 +9,7 @@ import { readFileSync } from "node:fs";
 import { registerHooks } from "node:module";
 import { fileURLToPath } from "node:url";
 
-import type { Simulate } from "../../lab/simulator/experiment/trial.ts";
+import type { Simulate } from "../../lab/sweep/trial.ts";
 import { applyEdit, type Edit } from "./mutants/mutant.ts";
 
 const ROOT = new URL("../../", import.meta.url).href;
@@ -27,6 +27,7 @@ const DIRECTORIES = [
   "mesh/",
   "crdt/",
   "lab/",
+  "workbench/",
   "apps/",
   "test/simulation/",
   "test/mesh/dots/model/",
@@ -72,7 +73,7 @@ export class MutantLoader {
    * @param name Must be unique in this thread, because modules are cached by URL.
    */
   async load(name: string, edits: readonly Edit[]): Promise<Simulate> {
-    const file = "lab/simulator/robots/simulate.ts";
+    const file = "lab/simulator/simulate.ts";
     return (await this.import<{ simulate: Simulate }>(file, name, edits)).simulate;
   }
 

@@ -6,8 +6,8 @@
  */
 import { Worker } from "node:worker_threads";
 
-import type { ShrunkScenario } from "../../lab/simulator/experiment/shrink.ts";
-import type { RobotScenario } from "../../lab/simulator/robots/scenario.ts";
+import type { ShrunkScenario } from "../../lib/simulation/shrink.ts";
+import type { RobotScenario } from "../../lab/simulator/scenario.ts";
 import { MUTANT_LOAD_ERROR } from "./mutant_loader.ts";
 import type { Edit, Mutant } from "./mutants/mutant.ts";
 

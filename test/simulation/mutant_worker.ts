@@ -5,12 +5,12 @@
  */
 import { parentPort } from "node:worker_threads";
 
-import { ROBOT_SHRINKER, shrink } from "../../lab/simulator/experiment/shrink.ts";
-import { driveAsync } from "../../lab/simulator/experiment/shrinking.ts";
-import { type Simulate, trialAsync } from "../../lab/simulator/experiment/trial.ts";
-import type { RobotScenario } from "../../lab/simulator/robots/scenario.ts";
-import type { SimulationStep } from "../../lab/simulator/core/step.ts";
-import { TimingWheel } from "../../lab/simulator/robots/timing_wheel.ts";
+import { ROBOT_SHRINKER, shrink } from "../../lib/simulation/shrink.ts";
+import { driveAsync } from "../../lib/simulation/shrinking.ts";
+import { type Simulate, trialAsync } from "../../lab/sweep/trial.ts";
+import type { RobotScenario } from "../../lab/simulator/scenario.ts";
+import type { SimulationStep } from "../../lab/simulator/step.ts";
+import { TimingWheel } from "../../lab/simulator/timing_wheel.ts";
 import type { MutantResult, MutantTask } from "./mutant_runner.ts";
 import { MutantLoader } from "./mutant_loader.ts";
 import { scenarioOfSeed } from "./series.ts";

@@ -64,7 +64,7 @@ describe("mutant list", () => {
 
 describe("mutant loader", () => {
   const valid = editsOf(MUTANTS[0]!);
-  const edit = { file: "lab/simulator/robots/simulate.ts", find: "@module", replace: "" };
+  const edit = { file: "lab/simulator/simulate.ts", find: "@module", replace: "" };
 
   test.each([
     ["is in a file that is not imported", { file: "mesh/mod.ts" }, "did not reload mesh/mod.ts"],

@@ -5,8 +5,8 @@
  *
  * @module
  */
-import { DEFAULT_SCENARIO, type RobotScenario } from "../../lab/simulator/robots/scenario.ts";
-import { type Adjustable, swarmScenario } from "../../lab/simulator/robots/swarm.ts";
+import { DEFAULT_SCENARIO, type RobotScenario } from "../../lab/simulator/scenario.ts";
+import { type Adjustable, swarmScenario } from "../../lab/simulator/swarm.ts";
 
 interface Base {
   readonly robots: number;

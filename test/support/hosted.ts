@@ -5,12 +5,15 @@
  */
 import { randomUUID } from "node:crypto";
 import { join } from "node:path";
-import type { BadOutput, Crash, NodeHost } from "../../lab/workbench/nodes/node_host.ts";
-import { processHost, type ProcessHostOptions } from "../../lab/workbench/nodes/process_host.ts";
-import type { Message } from "../../lab/node/message.ts";
+import type { BadOutput, Crash, NodeHost } from "../../workbench/maelstrom/nodes/node_host.ts";
+import {
+  processHost,
+  type ProcessHostOptions,
+} from "../../workbench/maelstrom/nodes/process_host.ts";
+import type { Message } from "../../workbench/node/message.ts";
 import { commandOf, processesWith } from "./processes.ts";
 
-export const HOSTILE = join(import.meta.dirname, "../lab/workbench/hostile");
+export const HOSTILE = join(import.meta.dirname, "../workbench/maelstrom/hostile");
 
 /** Environment variable that tags all descendant processes of the current test file. */
 const MARKER = `HEARSAY_TEST_FAMILY=${randomUUID()}`;

@@ -3,15 +3,15 @@
  *
  * @module
  */
-import type { Json } from "../../lab/checkers/history.ts";
+import type { Json } from "../../workbench/checkers/history.ts";
 import type {
   Invocation,
   Client,
   Completion,
   WorkerContext,
-} from "../../lab/workbench/workload.ts";
-import type { Body } from "../../lab/node/message.ts";
-import type { Content } from "../../lab/node/node.ts";
+} from "../../workbench/maelstrom/workload.ts";
+import type { Body } from "../../workbench/node/message.ts";
+import type { Content } from "../../workbench/node/node.ts";
 
 /** The requests that an operation sent, and the operation's result. */
 export interface PerformResult {

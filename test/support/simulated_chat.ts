@@ -8,7 +8,7 @@ import { Chat } from "../../apps/chat/core/chat.ts";
 import type { ChatEvent } from "../../apps/chat/core/event.ts";
 import { MaliciousMember } from "../simulation/chat/malicious_member.ts";
 import { overUdp } from "../../apps/chat/transports.ts";
-import { SimulatedCluster } from "../../lab/simulator/cluster/simulated_cluster.ts";
+import { SimulatedCluster } from "../../workbench/cluster/simulated_cluster.ts";
 
 const PORT = 7400;
 const CLUSTER_KEY = new Uint8Array(32).fill(1);

@@ -6,10 +6,10 @@
 import {
   type ClusterOptions,
   SimulatedCluster,
-} from "../../lab/simulator/cluster/simulated_cluster.ts";
-import type { SimulatedHost } from "../../lab/simulator/cluster/simulated_host.ts";
-import type { Datagram } from "../../lab/simulator/cluster/simulated_network.ts";
-import type { SimulatedProcess } from "../../lab/simulator/cluster/simulated_process.ts";
+} from "../../workbench/cluster/simulated_cluster.ts";
+import type { SimulatedHost } from "../../workbench/cluster/simulated_host.ts";
+import type { Datagram } from "../../workbench/cluster/simulated_network.ts";
+import type { SimulatedProcess } from "../../workbench/cluster/simulated_process.ts";
 import type { Cancel } from "../../lib/environment.ts";
 import { Mesh, type MeshOptions } from "../../mesh/mod.ts";
 

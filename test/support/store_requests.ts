@@ -5,8 +5,8 @@
  * @module
  */
 import * as fc from "fast-check";
-import type { Json } from "../../lab/checkers/history.ts";
-import type { Body, Message } from "../../lab/node/message.ts";
+import type { Json } from "../../workbench/checkers/history.ts";
+import type { Body, Message } from "../../workbench/node/message.ts";
 
 /** Keys that are distinct as JSON but collide under loose equality or string conversion. */
 const KEYS: readonly Json[] = [1, "1", null, "null", [1], "[1]", { a: 1, b: [2] }];

@@ -18,14 +18,14 @@ function load(root: string, entry: string): Promise<string> {
 }
 
 test("prebuilds a bundle for every browser script, loadable by its .ts or .js path", async () => {
-  const entries = globSync("{apps,cli,coordinator,lab,ui}/**/*.ts", { cwd: ROOT }).flatMap(
-    (path) => {
-      const calls = readFileSync(join(ROOT, path), "utf8").matchAll(
-        /loadPageScript\(\s*new URL\("(.+?)"/g,
-      );
-      return [...calls].map(([, entry]) => join(dirname(path), entry!));
-    },
-  );
+  const entries = globSync("{apps,cli,coordinator,lab,workbench,ui}/**/*.ts", {
+    cwd: ROOT,
+  }).flatMap((path) => {
+    const calls = readFileSync(join(ROOT, path), "utf8").matchAll(
+      /loadPageScript\(\s*new URL\("(.+?)"/g,
+    );
+    return [...calls].map(([, entry]) => join(dirname(path), entry!));
+  });
   const out = tempDirectory();
   await bundlePages(out);
   expect(globSync("**/*.js", { cwd: out })).toHaveLength(entries.length);

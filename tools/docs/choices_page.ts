@@ -5,12 +5,12 @@
  * @module
  */
 import { planForChallenge } from "../../cli/glomers/plan.ts";
-import { rowsNamed } from "../../lab/workbench/challenges/rows.ts";
-import { seedResult } from "../../lab/workbench/challenges/challenge_result.ts";
-import type { DeliveryMode, TestPlan, TopologyName } from "../../lab/workbench/plan.ts";
-import type { TestOutcome } from "../../lab/workbench/record/record.ts";
-import { testInVirtualTime } from "../../lab/workbench/run/run_test.ts";
-import { formatMetric, formatLatency } from "../../lab/workbench/format.ts";
+import { rowsNamed } from "../../workbench/maelstrom/challenges/rows.ts";
+import { seedResult } from "../../workbench/maelstrom/challenges/challenge_result.ts";
+import type { DeliveryMode, TestPlan, TopologyName } from "../../workbench/maelstrom/plan.ts";
+import type { TestOutcome } from "../../workbench/maelstrom/record/record.ts";
+import { testInVirtualTime } from "../../workbench/maelstrom/run/run_test.ts";
+import { formatMetric, formatLatency } from "../../workbench/maelstrom/format.ts";
 import { PROGRAMS } from "../../apps/glomers/programs.ts";
 import { markdownTable, replaceGeneratedSection } from "./markdown_parts.ts";
 import { median } from "../statistics.ts";

@@ -9,8 +9,8 @@ import { cpSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { parseHTML } from "linkedom";
 import { summaryTables } from "../../cli/experiment/report.ts";
-import { type ChartName, chartSvg } from "../../ui/experiment/charts.ts";
-import type { ExperimentSummary } from "../../ui/experiment/summary.ts";
+import { type ChartName, chartSvg } from "../../lab/charts/charts.ts";
+import type { ExperimentSummary } from "../../lab/charts/summary.ts";
 import { ROOT } from "../entries.ts";
 import { pageCommand, type PageDirectory } from "./page_command.ts";
 

@@ -7,7 +7,7 @@ import { spawn } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { Command } from "commander";
-import { playgroundPage } from "../../lab/simulator/playground/page.ts";
+import { playgroundPage } from "../../lab/playground/page.ts";
 import { bundleScript } from "../../ui/web/page_script.ts";
 import { ROOT } from "../entries.ts";
 
@@ -16,7 +16,7 @@ export const PLAYGROUND = "docs/playground.html";
 
 /** Browser replacements for Node modules. The simulator only needs the checksum from node:zlib. */
 const NODE_SHIMS = {
-  "node:zlib": join(ROOT, "lab/simulator/playground/browser_zlib.ts"),
+  "node:zlib": join(ROOT, "lab/playground/browser_zlib.ts"),
 };
 
 /** Returns the playground as one self-contained HTML page. */
@@ -35,7 +35,7 @@ if (import.meta.main) {
 }
 
 function bundle(entry: string): Promise<string> {
-  return bundleScript(join(ROOT, "lab/simulator/playground", entry), NODE_SHIMS);
+  return bundleScript(join(ROOT, "lab/playground", entry), NODE_SHIMS);
 }
 
 /** Opens a file without waiting for the result, because xdg-open may run until the browser exits. */

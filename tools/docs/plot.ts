@@ -7,7 +7,7 @@
 import * as Plot from "@observablehq/plot";
 import { parseHTML } from "linkedom";
 
-import { DARK_PALETTE, LIGHT_PALETTE } from "../../ui/experiment/theme.ts";
+import { DARK_PALETTE, LIGHT_PALETTE } from "../../lab/charts/theme.ts";
 import { escapeXml } from "../../ui/web/html.ts";
 
 export interface Axis {

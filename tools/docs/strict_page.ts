@@ -3,16 +3,16 @@
  *
  * @module
  */
-import { counter } from "../../lab/checkers/counter.ts";
-import type { HistoryEvent, CheckMode, Verdict } from "../../lab/checkers/history.ts";
-import { kafka } from "../../lab/checkers/kafka/kafka.ts";
-import { setFull } from "../../lab/checkers/set_full.ts";
-import { checkListAppend } from "../../lab/checkers/transactions/list_append.ts";
-import type { ConsistencyModel } from "../../lab/checkers/transactions/models.ts";
-import { checkRwRegister } from "../../lab/checkers/transactions/rw_register.ts";
-import { uniqueIds } from "../../lab/checkers/unique_ids.ts";
+import { counter } from "../../workbench/checkers/counter.ts";
+import type { HistoryEvent, CheckMode, Verdict } from "../../workbench/checkers/history.ts";
+import { kafka } from "../../workbench/checkers/kafka/kafka.ts";
+import { setFull } from "../../workbench/checkers/set_full.ts";
+import { checkListAppend } from "../../workbench/checkers/transactions/list_append.ts";
+import type { ConsistencyModel } from "../../workbench/checkers/transactions/models.ts";
+import { checkRwRegister } from "../../workbench/checkers/transactions/rw_register.ts";
+import { uniqueIds } from "../../workbench/checkers/unique_ids.ts";
 import { markdownTable } from "./markdown_parts.ts";
-import { loadCases } from "../../test/lab/checkers/oracle.ts";
+import { loadCases } from "../../test/workbench/checkers/oracle.ts";
 
 const HEAD = `# Strict mode compared with compat mode
 

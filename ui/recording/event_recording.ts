@@ -12,7 +12,7 @@ import {
   pieceName,
   type WordSet,
 } from "../../lib/knowledge.ts";
-import { samplesOf } from "../../lib/measurements.ts";
+import { samplesOf } from "../../lib/gossip/measurements.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import { BlockWriter } from "../web/block_writer.ts";
 import type { Condition } from "../web/client/robots.ts";

@@ -1,6 +1,6 @@
 /**
  * Models asynchronous gossip, in which robots tick independently and messages have latency. See
- * `lab/simulator/experiment/theory.ts` for synchronous rounds.
+ * `lab/experiment/theory.ts` for synchronous rounds.
  *
  * @module
  */

@@ -14,11 +14,11 @@
  *
  * @module
  */
-import type { Fields } from "../../../lab/node/message.ts";
-import type { Cancel, Node } from "../../../lab/node/node.ts";
+import type { Fields } from "../../../workbench/node/message.ts";
+import type { Cancel, Node } from "../../../workbench/node/node.ts";
 import { Elements } from "./elements.ts";
 import { Neighbor } from "./neighbor.ts";
-import { parseOptions, durationOption } from "../../../lab/node/options.ts";
+import { parseOptions, durationOption } from "../../../workbench/node/options.ts";
 
 const OPTIONS = {
   "batch-interval": durationOption(0, 0, 10_000, "batching delay; 0 sends immediately"),

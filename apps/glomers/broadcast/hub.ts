@@ -20,8 +20,8 @@
  *
  * @module
  */
-import type { Message } from "../../../lab/node/message.ts";
-import type { Cancel, Content, Node } from "../../../lab/node/node.ts";
+import type { Message } from "../../../workbench/node/message.ts";
+import type { Cancel, Content, Node } from "../../../workbench/node/node.ts";
 import { Elements } from "./elements.ts";
 import {
   type Acknowledgment,

@@ -4,7 +4,7 @@
  * @module
  */
 import { SLACK_MS_DEFAULT } from "./gather_scatter_deadline.ts";
-import { parseOptions, durationOption } from "../../../lab/node/options.ts";
+import { parseOptions, durationOption } from "../../../workbench/node/options.ts";
 
 /**
  * Default epoch length. Tuned for challenge 3d: delivery to all nodes within 600 ms at 100 ms per

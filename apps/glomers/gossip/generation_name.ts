@@ -6,7 +6,7 @@
  * @module
  */
 import { randomBelow } from "../../../lib/random.ts";
-import type { Node } from "../../../lab/node/node.ts";
+import type { Node } from "../../../workbench/node/node.ts";
 
 const RADIX = 36;
 

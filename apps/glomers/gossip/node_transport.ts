@@ -11,8 +11,8 @@
 import { InvalidValueError } from "../../../lib/errors.ts";
 import { isNodeId, type RobotId, robotId } from "../../../lib/ids.ts";
 import { stringifyJson } from "../../../lib/json.ts";
-import type { Message } from "../../../lab/node/message.ts";
-import type { Node } from "../../../lab/node/node.ts";
+import type { Message } from "../../../workbench/node/message.ts";
+import type { Node } from "../../../workbench/node/node.ts";
 import {
   MESSAGE_BYTES_MAX,
   messageTooLargeError,

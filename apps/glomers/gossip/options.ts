@@ -9,7 +9,12 @@ import {
   PERIOD_MS_DEFAULT,
   PUSH_MS_DEFAULT,
 } from "../../../crdt/gossip/gossip.ts";
-import { oneOf, parseOptions, durationOption, integerOption } from "../../../lab/node/options.ts";
+import {
+  oneOf,
+  parseOptions,
+  durationOption,
+  integerOption,
+} from "../../../workbench/node/options.ts";
 
 /**
  * Upper bound for intervals. A test run lasts about a minute, so longer timers would never fire.

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Entries } from "../../../crdt/types/entries.ts";
-import type { Node } from "../../../lab/node/node.ts";
+import type { Node } from "../../../workbench/node/node.ts";
 import { DiskJournal } from "../../../lib/storage/disk_journal.ts";
 import { ClusterClock } from "./cluster_clock.ts";
 import { type Gossip, type GossipOptions, gossipOver } from "../../../crdt/gossip/gossip.ts";

@@ -6,7 +6,7 @@
  *
  * @module
  */
-import type { KeyValue } from "../../../lab/node/node.ts";
+import type { KeyValue } from "../../../workbench/node/node.ts";
 import { type Block, Chain, type Outcome } from "./chain.ts";
 
 /** Dependencies of {@linkcode ChainReplica}. */

@@ -6,7 +6,7 @@
  * @module
  */
 import { randomBelow } from "../../../lib/random.ts";
-import type { Cancel, Content, Node } from "../../../lab/node/node.ts";
+import type { Cancel, Content, Node } from "../../../workbench/node/node.ts";
 import { LaneLink, type LaneMessage } from "./lane_link.ts";
 import type { LaneBatch, LaneLog } from "./lane_log.ts";
 

@@ -26,14 +26,14 @@
  *
  * @module
  */
-import type { Node } from "../../../lab/node/node.ts";
+import type { Node } from "../../../workbench/node/node.ts";
 import { LaneJournal } from "./lane_journal.ts";
 import { LaneLog } from "./lane_log.ts";
 import { LANES, LANES_PULL, LANES_UNKNOWN_SESSION, LanePeer } from "./lane_peer.ts";
 import type { Pull, SessionMessage } from "./lane_peer.ts";
 import type { LogService } from "./requests.ts";
 import { commitPastEndError, serveLogs } from "./requests.ts";
-import { oneOf, parseOptions, durationOption } from "../../../lab/node/options.ts";
+import { oneOf, parseOptions, durationOption } from "../../../workbench/node/options.ts";
 
 /**
  * Upper bound on the batching interval. A longer interval would make replication too slow to be

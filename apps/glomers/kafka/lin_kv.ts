@@ -14,11 +14,11 @@
  *
  * @module
  */
-import type { Node } from "../../../lab/node/node.ts";
+import type { Node } from "../../../workbench/node/node.ts";
 import { ChainReplica } from "./chain_replica.ts";
 import { commitPastEndError, serveLogs } from "./requests.ts";
 import { randomGenerationName } from "../gossip/generation_name.ts";
-import { parseOptions, durationOption } from "../../../lab/node/options.ts";
+import { parseOptions, durationOption } from "../../../workbench/node/options.ts";
 
 const PERIOD_MS_MAX = 5000;
 

@@ -9,7 +9,7 @@
  * @module
  */
 import type { Json } from "../../../lib/json.ts";
-import type { Content, Node } from "../../../lab/node/node.ts";
+import type { Content, Node } from "../../../workbench/node/node.ts";
 import { RaftService, type ServiceMachine } from "../raft/service.ts";
 import { KeyLogs } from "./logs.ts";
 import { commitPastEndError, serveLogs } from "./requests.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Content, Node } from "../../../lab/node/node.ts";
+import type { Content, Node } from "../../../workbench/node/node.ts";
 import type { Polled } from "./logs.ts";
 
 /** Maps keys to offsets. */

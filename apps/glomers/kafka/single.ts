@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Node } from "../../../lab/node/node.ts";
+import type { Node } from "../../../workbench/node/node.ts";
 import { KeyLogs } from "./logs.ts";
 import { commitPastEndError, serveLogs } from "./requests.ts";
 

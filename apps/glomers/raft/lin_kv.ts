@@ -6,8 +6,8 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { type Json, stringifyJson } from "../../../lib/json.ts";
-import { ERROR_CODES, type ErrorName } from "../../../lab/node/message.ts";
-import type { Content, Node } from "../../../lab/node/node.ts";
+import { ERROR_CODES, type ErrorName } from "../../../workbench/node/message.ts";
+import type { Content, Node } from "../../../workbench/node/node.ts";
 import { RaftService, type ServiceMachine } from "./service.ts";
 
 /** Request timeout, set slightly below the one-second timeout that lin-kv clients use. */

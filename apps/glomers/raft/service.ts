@@ -17,8 +17,8 @@
  * @module
  */
 import type { Json } from "../../../lib/json.ts";
-import type { Content, Node } from "../../../lab/node/node.ts";
-import { parseOptions, durationOption, integerOption } from "../../../lab/node/options.ts";
+import type { Content, Node } from "../../../workbench/node/node.ts";
+import { parseOptions, durationOption, integerOption } from "../../../workbench/node/options.ts";
 import { Raft } from "./raft.ts";
 import { RAFT_TYPES, type RaftMessage } from "./messages.ts";
 import { RaftOutbox } from "./outbox.ts";

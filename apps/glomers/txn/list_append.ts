@@ -6,7 +6,7 @@
  * @module
  */
 import { type Json, stringifyJson } from "../../../lib/json.ts";
-import type { Content, Node } from "../../../lab/node/node.ts";
+import type { Content, Node } from "../../../workbench/node/node.ts";
 import { RaftService, type ServiceMachine } from "../raft/service.ts";
 
 /** Request timeout. It must expire before 4.5 s, after which a node drops responses to clients. */

@@ -13,8 +13,8 @@ import {
   PARTITIONS,
   type Plan,
   trial,
-} from "../../lab/workbench/parts/trial.ts";
-import { startInitializedNode, nextTurn } from "../../lab/node/fixture.ts";
+} from "../../workbench/maelstrom/parts/trial.ts";
+import { startInitializedNode, nextTurn } from "../../workbench/node/fixture.ts";
 import { runDiskless } from "./disks.ts";
 import { seeds } from "../../support/runs.ts";
 

@@ -4,12 +4,12 @@
  * @module
  */
 import { MemoryDisk } from "../../../lib/storage/disk.ts";
-import type { NodeProgram } from "../../../lab/node/node.ts";
+import type { NodeProgram } from "../../../workbench/node/node.ts";
 import type { Disk } from "../../../lib/storage/disk_contract.ts";
-import { type TestResult, testInVirtualTime } from "../../../lab/workbench/run/run_test.ts";
-import { DEFAULT_PLAN } from "../../../lab/workbench/plan.ts";
-import { nodes, type Plan } from "../../lab/workbench/parts/trial.ts";
-import { startInitializedNode } from "../../lab/node/fixture.ts";
+import { type TestResult, testInVirtualTime } from "../../../workbench/maelstrom/run/run_test.ts";
+import { DEFAULT_PLAN } from "../../../workbench/maelstrom/plan.ts";
+import { nodes, type Plan } from "../../workbench/maelstrom/parts/trial.ts";
+import { startInitializedNode } from "../../workbench/node/fixture.ts";
 
 /** Wraps a node program so that each start uses the storage returned by `disk()`. */
 function withDisk(program: NodeProgram, disk: () => Disk): NodeProgram {

@@ -9,9 +9,9 @@ import gCounter from "../../../apps/glomers/g_counter.ts";
 import gSet from "../../../apps/glomers/g_set.ts";
 import pnCounter from "../../../apps/glomers/pn_counter.ts";
 import { MemoryDisk } from "../../../lib/storage/disk.ts";
-import type { Body } from "../../../lab/node/message.ts";
-import type { NodeProgram } from "../../../lab/node/node.ts";
-import type { NodeHarness } from "../../lab/node/fixture.ts";
+import type { Body } from "../../../workbench/node/message.ts";
+import type { NodeProgram } from "../../../workbench/node/node.ts";
+import type { NodeHarness } from "../../workbench/node/fixture.ts";
 import { FullDisk, withoutDisk, startOnDisk } from "./disks.ts";
 
 interface Case {

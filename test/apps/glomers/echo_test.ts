@@ -3,8 +3,8 @@ import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import echo from "../../../apps/glomers/echo.ts";
-import { trial } from "../../lab/workbench/parts/trial.ts";
-import { startInitializedNode } from "../../lab/node/fixture.ts";
+import { trial } from "../../workbench/maelstrom/parts/trial.ts";
+import { startInitializedNode } from "../../workbench/node/fixture.ts";
 
 describe("echo", () => {
   it("echoes any JSON value", () => {

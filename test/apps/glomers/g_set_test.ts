@@ -8,8 +8,8 @@ import {
   nodes,
   type Plan,
   trial,
-} from "../../lab/workbench/parts/trial.ts";
-import { startInitializedNode } from "../../lab/node/fixture.ts";
+} from "../../workbench/maelstrom/parts/trial.ts";
+import { startInitializedNode } from "../../workbench/node/fixture.ts";
 import { runDiskless } from "./disks.ts";
 import { seeds } from "../../support/runs.ts";
 

@@ -5,15 +5,15 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
-import { SeqKv } from "../../../lab/workbench/services/seq_kv.ts";
+import { SeqKv } from "../../../workbench/maelstrom/services/seq_kv.ts";
 import { type Random, randomBelow, seededRandom } from "../../../lib/random.ts";
 import { LocalCount, parseStoredCount } from "../../../apps/glomers/local_count.ts";
 import { SharedReads } from "../../../apps/glomers/shared_reads.ts";
-import { keyValue } from "../../../lab/node/key_value.ts";
-import type { Body } from "../../../lab/node/message.ts";
-import { RpcError } from "../../../lab/node/message.ts";
-import type { Content, KeyValue } from "../../../lab/node/node.ts";
-import { nextTurn } from "../../lab/node/fixture.ts";
+import { keyValue } from "../../../workbench/node/key_value.ts";
+import type { Body } from "../../../workbench/node/message.ts";
+import { RpcError } from "../../../workbench/node/message.ts";
+import type { Content, KeyValue } from "../../../workbench/node/node.ts";
+import { nextTurn } from "../../workbench/node/fixture.ts";
 
 const KEY = "count";
 

@@ -17,8 +17,8 @@ import {
   PARTITIONS,
   type Plan,
   trial,
-} from "../../lab/workbench/parts/trial.ts";
-import { NodeHarness } from "../../lab/node/fixture.ts";
+} from "../../workbench/maelstrom/parts/trial.ts";
+import { NodeHarness } from "../../workbench/node/fixture.ts";
 import { seeds } from "../../support/runs.ts";
 
 const SEEDS = seeds(1, 4);

@@ -4,8 +4,8 @@ import { describe, expect, it } from "vitest";
 import { seededRandom } from "../../../lib/random.ts";
 import { randomGenerationName } from "../../../apps/glomers/gossip/generation_name.ts";
 import uniqueIds from "../../../apps/glomers/unique_ids.ts";
-import { KILLS_AND_PAUSES, PARTITIONS, trial } from "../../lab/workbench/parts/trial.ts";
-import { type NodeHarness, startInitializedNode } from "../../lab/node/fixture.ts";
+import { KILLS_AND_PAUSES, PARTITIONS, trial } from "../../workbench/maelstrom/parts/trial.ts";
+import { type NodeHarness, startInitializedNode } from "../../workbench/node/fixture.ts";
 
 const FILE = "../../../apps/glomers/unique_ids";
 

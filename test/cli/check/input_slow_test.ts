@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
-import { parseHistory } from "../../../lab/workbench/history/history_file.ts";
+import { parseHistory } from "../../../workbench/maelstrom/history/history_file.ts";
 // Load the implementation up front, so that the first test's timeout does not include it.
 import "../../../cli/check/run.ts";
 import { tempDirectory } from "../../support/hearsay.ts";

@@ -1,7 +1,7 @@
 /** Compares `hearsay check` with the recorded verdicts of Jepsen's checkers. */
 import { toEDNStringFromSimpleObject } from "edn-data";
 import { expect, it } from "vitest";
-import { loadCases } from "../../lab/checkers/oracle.ts";
+import { loadCases } from "../../workbench/checkers/oracle.ts";
 import { runs } from "../../support/runs.ts";
 import { check } from "./fixture.ts";
 

@@ -64,7 +64,10 @@ it("check lists the transactions of a cycle", async () => {
 
 it("a failed test names a report that opens with the shrunk case and its replay command", async () => {
   const cwd = tempDirectory();
-  const module = join(import.meta.dirname, "../../lab/workbench/broken/lin_kv_stale_reads.ts");
+  const module = join(
+    import.meta.dirname,
+    "../../workbench/maelstrom/broken/lin_kv_stale_reads.ts",
+  );
   const flags = "-w lin-kv --node-count 1 --concurrency 4 --rate 50 --time-limit 1 --seed 1".split(
     " ",
   );
@@ -81,7 +84,10 @@ it("a failed test names a report that opens with the shrunk case and its replay 
 
 it("the report of a lost value shows the dropped messages on its first screen", async () => {
   const cwd = tempDirectory();
-  const module = join(import.meta.dirname, "../../lab/workbench/broken/broadcast_no_retry.ts");
+  const module = join(
+    import.meta.dirname,
+    "../../workbench/maelstrom/broken/broadcast_no_retry.ts",
+  );
   const flags = "-w broadcast --node-count 3 --time-limit 5 --nemesis partition --seed 1".split(
     " ",
   );

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 
-import type { GossipMeasurements } from "../../../lib/measurements.ts";
+import type { GossipMeasurements } from "../../../lib/gossip/measurements.ts";
 import { startHearsay, tempDirectory } from "../../support/hearsay.ts";
 import { waitFor } from "../../support/mesh_command.ts";
 import { hearsayInProcess } from "../in_process.ts";

@@ -1,7 +1,7 @@
 /** Tests the progress of an experiment, whose runs take a scripted time. */
 import { expect, onTestFinished, test, vi } from "vitest";
 
-import type { ExperimentRow, RowJournal, RunBatch } from "../../../cli/experiment/rows.ts";
+import type { ExperimentRow, RowJournal, RunBatch } from "../../../lab/experiment/rows.ts";
 import { runBatches } from "../../../cli/experiment/runner.ts";
 import { sleep } from "../../../lib/platform/deadline.ts";
 

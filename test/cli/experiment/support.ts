@@ -5,7 +5,7 @@
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { ExperimentSummary } from "../../../ui/experiment/summary.ts";
+import type { ExperimentSummary } from "../../../lab/charts/summary.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { type CommandResult, hearsayInProcess } from "../in_process.ts";
 

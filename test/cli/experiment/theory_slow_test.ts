@@ -3,8 +3,8 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 
 import { summaryTables } from "../../../cli/experiment/report.ts";
-import { predict } from "../../../lab/simulator/experiment/theory.ts";
-import { DEFAULT_SCENARIO, type RobotScenario } from "../../../lab/simulator/robots/scenario.ts";
+import { predict } from "../../../lab/experiment/theory.ts";
+import { DEFAULT_SCENARIO, type RobotScenario } from "../../../lab/simulator/scenario.ts";
 import { mean, sum } from "../../../tools/statistics.ts";
 import { LONG } from "../../support/runs.ts";
 import { experiment, meanRounds } from "./support.ts";

@@ -6,17 +6,17 @@ import { describe, expect, it } from "vitest";
 
 import type { SeededFlags } from "../../../cli/glomers/report.ts";
 import { Matrix, type Programs } from "../../../cli/glomers/matrix.ts";
-import type { Challenge } from "../../../lab/workbench/challenges/challenge.ts";
-import type { ChallengeResult } from "../../../lab/workbench/challenges/challenge_result.ts";
+import type { Challenge } from "../../../workbench/maelstrom/challenges/challenge.ts";
+import type { ChallengeResult } from "../../../workbench/maelstrom/challenges/challenge_result.ts";
 import type { RobotProgress } from "../../../ui/terminal/progress.ts";
 import { defineProgram } from "../../../apps/glomers/programs.ts";
-import type { NodeProgram } from "../../../lab/node/node.ts";
+import type { NodeProgram } from "../../../workbench/node/node.ts";
 import { eventually } from "../../support/eventually.ts";
 import { tempDirectory, hearsay, startHearsay } from "../../support/hearsay.ts";
 import { hearsayInProcess } from "../in_process.ts";
 import { processesWith } from "../../support/processes.ts";
 
-const NODES = join(import.meta.dirname, "../../lab/workbench");
+const NODES = join(import.meta.dirname, "../../workbench/maelstrom");
 
 const node = (file: string): Programs[string] =>
   defineProgram(file, () => import(join(NODES, file)) as Promise<{ default: NodeProgram }>);

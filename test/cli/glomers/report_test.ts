@@ -6,12 +6,12 @@ import { beforeEach, describe, expect, it, vi } from "vitest";
 
 import type { SeededFlags } from "../../../cli/glomers/report.ts";
 import { resumeCommand, rerunCommand, reportGlomers } from "../../../cli/glomers/report.ts";
-import { rowsNamed } from "../../../lab/workbench/challenges/rows.ts";
+import { rowsNamed } from "../../../workbench/maelstrom/challenges/rows.ts";
 import type {
   SeedResult,
   ChallengeResult,
-} from "../../../lab/workbench/challenges/challenge_result.ts";
-import { PARTITION_EVIDENCE } from "../../lab/workbench/fixtures.ts";
+} from "../../../workbench/maelstrom/challenges/challenge_result.ts";
+import { PARTITION_EVIDENCE } from "../../workbench/maelstrom/fixtures.ts";
 
 const FLAGS: SeededFlags = {
   seeds: 1,

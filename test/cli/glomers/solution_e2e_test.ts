@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { officialRows } from "../../../lab/workbench/challenges/rows.ts";
+import { officialRows } from "../../../workbench/maelstrom/challenges/rows.ts";
 import { hearsay, tempDirectory } from "../../support/hearsay.ts";
 import { requires } from "../../support/requirements.ts";
 import { LONG } from "../../support/runs.ts";

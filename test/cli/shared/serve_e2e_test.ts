@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 
 import { serveCommand } from "../../../cli/run/watch.ts";
-import { openStore, type StoredRun } from "../../../lab/workbench/store.ts";
-import { serveStore } from "../../../lab/workbench/page/store_server.ts";
+import { openStore, type StoredRun } from "../../../workbench/maelstrom/store.ts";
+import { serveStore } from "../../../workbench/maelstrom/page/store_server.ts";
 import { eventually } from "../../support/eventually.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 

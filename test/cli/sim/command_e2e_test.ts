@@ -8,10 +8,10 @@ import { describe, expect, test } from "vitest";
 
 import { simCommand } from "../../../cli/sim/command.ts";
 import { checkRobotSweep, type SimFlags } from "../../../cli/sim/request.ts";
-import { parseReplay } from "../../../lab/simulator/experiment/replay_file.ts";
-import { SCENARIO_REPLAY } from "../../../lab/simulator/experiment/scenario_replay.ts";
-import { DEFAULT_SCENARIO } from "../../../lab/simulator/robots/scenario.ts";
-import { simulate } from "../../../lab/simulator/robots/simulate.ts";
+import { parseReplay } from "../../../lib/simulation/replay_file.ts";
+import { SCENARIO_REPLAY } from "../../../lib/simulation/scenario_replay.ts";
+import { DEFAULT_SCENARIO } from "../../../lab/simulator/scenario.ts";
+import { simulate } from "../../../lab/simulator/simulate.ts";
 import { fake, enterTempDirectory, planFile, scriptFlags, sim } from "./fixture.ts";
 
 describe("hearsay sim with one seed", () => {

@@ -5,9 +5,9 @@ import { SourceMap } from "node:module";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
-import { simulate } from "../../../lab/simulator/mod.ts";
+import { simulate } from "../../../workbench/programs/mod.ts";
 import { ROOT } from "../../../tools/entries.ts";
-import { writeProgram } from "../../lab/simulator/program/programs.ts";
+import { writeProgram } from "../../workbench/programs/programs.ts";
 import { eventually } from "../../support/eventually.ts";
 
 const SIM = [join(ROOT, "bin/hearsay.mjs"), "sim"];

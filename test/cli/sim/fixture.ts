@@ -13,11 +13,7 @@ import type { SimEnvironment } from "../../../cli/sim/request.ts";
 import { type CommandResult, runInProcess } from "../in_process.ts";
 import type { FaultPlan } from "../../../lib/faults/plan.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
-import {
-  FAKE_SIMULATOR,
-  type Script,
-  script,
-} from "../../lab/simulator/experiment/fake_simulator.ts";
+import { FAKE_SIMULATOR, type Script, script } from "../../lab/sweep/fake_simulator.ts";
 
 /** Runs `hearsay sim ARGS` in this process. */
 export function sim(

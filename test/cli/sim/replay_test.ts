@@ -1,10 +1,10 @@
 /** Tests `hearsay sim --replay`. */
 import { describe, expect, test } from "vitest";
 
-import { replayText } from "../../../lab/simulator/experiment/replay_file.ts";
-import { SCENARIO_REPLAY } from "../../../lab/simulator/experiment/scenario_replay.ts";
-import { DEFAULT_SCENARIO, type RobotScenario } from "../../../lab/simulator/robots/scenario.ts";
-import { simulate } from "../../../lab/simulator/robots/simulate.ts";
+import { replayText } from "../../../lib/simulation/replay_file.ts";
+import { SCENARIO_REPLAY } from "../../../lib/simulation/scenario_replay.ts";
+import { DEFAULT_SCENARIO, type RobotScenario } from "../../../lab/simulator/scenario.ts";
+import { simulate } from "../../../lab/simulator/simulate.ts";
 import { writeTempFile, sim } from "./fixture.ts";
 
 describe("--replay", () => {

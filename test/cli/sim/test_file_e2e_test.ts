@@ -3,13 +3,17 @@ import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 
-import { simulate, type SimulationTest, type SimulationError } from "../../../lab/simulator/mod.ts";
-import leaseTest from "../../lab/simulator/program/fixtures/lease_sim.ts";
+import {
+  simulate,
+  type SimulationTest,
+  type SimulationError,
+} from "../../../workbench/programs/mod.ts";
+import leaseTest from "../../workbench/programs/fixtures/lease_sim.ts";
 import { runs } from "../../support/runs.ts";
 import { enterTempDirectory, sim } from "./fixture.ts";
 
-const LEASE = join(import.meta.dirname, "../../lab/simulator/program/fixtures/lease_sim.ts");
-const ENTRY = new URL("../../../lab/simulator/mod.ts", import.meta.url).href;
+const LEASE = join(import.meta.dirname, "../../workbench/programs/fixtures/lease_sim.ts");
+const ENTRY = new URL("../../../workbench/programs/mod.ts", import.meta.url).href;
 
 function writeTest(code: string): string {
   writeFileSync(join(enterTempDirectory(), "test.mjs"), code);

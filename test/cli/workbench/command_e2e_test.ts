@@ -3,8 +3,8 @@ import { existsSync, readdirSync, readFileSync, realpathSync, writeFileSync } fr
 import { join, relative } from "node:path";
 import { describe, expect, it } from "vitest";
 
-import { runsPage } from "../../../lab/workbench/page/store_pages.ts";
-import { listRuns } from "../../../lab/workbench/store.ts";
+import { runsPage } from "../../../workbench/maelstrom/page/store_pages.ts";
+import { listRuns } from "../../../workbench/maelstrom/store.ts";
 import { wrapLine } from "../../../ui/terminal/wrap.ts";
 import { eventually } from "../../support/eventually.ts";
 import { type Finished, tempDirectory, hearsay, startHearsay } from "../../support/hearsay.ts";
@@ -13,7 +13,7 @@ import { LONG } from "../../support/runs.ts";
 import { isAlive } from "../../support/processes.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
-const NODES = join(ROOT, "test/lab/workbench");
+const NODES = join(ROOT, "test/workbench/maelstrom");
 
 const ECHO = ["-w", "echo", "--node-count", "1", "--time-limit", "2"];
 const LOSSY_BROADCAST = [

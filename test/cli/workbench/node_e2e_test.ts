@@ -7,7 +7,7 @@ import { describe, expect, it } from "vitest";
 import { nodeCommand } from "../../../cli/workbench/node.ts";
 import { PROGRAMS } from "../../../apps/glomers/programs.ts";
 import { tempDirectory, hearsay } from "../../support/hearsay.ts";
-import { INIT, startNode, startNodeFile, writeModule } from "../../lab/node/fixture.ts";
+import { INIT, startNode, startNodeFile, writeModule } from "../../workbench/node/fixture.ts";
 import { hearsayInProcess } from "../in_process.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
@@ -227,7 +227,7 @@ describe("startup", () => {
     child.stderr.on("data", (data: Buffer) => (loaded += data.toString()));
     await new Promise((resolve) => child.once("close", resolve));
     const urls = JSON.parse(loaded) as string[];
-    expect(urls.filter((url) => url.includes("lab/node/stdio.ts"))).toHaveLength(1);
+    expect(urls.filter((url) => url.includes("workbench/node/stdio.ts"))).toHaveLength(1);
     expect(urls.filter((url) => /\/(zod|ioredis|bullmq|protobufjs|pino)\//.test(url))).toEqual([]);
   });
 });

@@ -10,7 +10,7 @@ import {
   defaultTimeouts,
   machineFit,
 } from "../../../coordinator/policy/machine_fit.ts";
-import { buildGraph } from "../../../lib/topology.ts";
+import { buildGraph } from "../../../lib/gossip/topology.ts";
 
 const MACHINE = { memoryBytes: 8e9, heapBytes: 4e9, cores: 2 };
 const secret = { bytes: 500, wordCount: 80 };

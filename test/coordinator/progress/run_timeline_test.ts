@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { RunTally } from "../../../coordinator/progress/run_tally.ts";
 import type { HearsayEvent } from "../../../lib/events.ts";
-import { GossipTimeline } from "../../../lib/measurements.ts";
+import { GossipTimeline } from "../../../lib/gossip/measurements.ts";
 import { measured, merged } from "../terminal/views.ts";
 
 /** Measures a run of two groups of two robots, whose time zero is at 1,000 ms. */

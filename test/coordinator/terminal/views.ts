@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { GossipTimeline, type TimelineSample } from "../../../lib/measurements.ts";
+import { GossipTimeline, type TimelineSample } from "../../../lib/gossip/measurements.ts";
 import { RunTally } from "../../../coordinator/progress/run_tally.ts";
 import { isRunName } from "../../../robots/redis/keys.ts";
 import type { RunView } from "../../../coordinator/terminal/run_view.ts";

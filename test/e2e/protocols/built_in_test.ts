@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 
 import { inboxRecord } from "../../../cli/run/inspect_records.ts";
 import { numberOf } from "../../../lib/ids.ts";
-import { buildGraph, TOPOLOGY_DEFAULTS } from "../../../lib/topology.ts";
+import { buildGraph, TOPOLOGY_DEFAULTS } from "../../../lib/gossip/topology.ts";
 import { groupNames } from "../../../robots/redis/robot_groups.ts";
 import { nextEntries } from "../../../robots/redis/scan_stream.ts";
 import { secretCodec } from "../../../robots/secret/codec.ts";

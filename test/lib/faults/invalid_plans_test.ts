@@ -7,10 +7,10 @@ import { describe, expect, test } from "vitest";
 import { type FaultPlan, FaultyTransport, MemoryNetwork, robotId } from "../../../crdt/mod.ts";
 import { deploymentScenario } from "../../simulation/deployment/deployment_scenario.ts";
 import { simulateDeployment } from "../../simulation/deployment/simulate_deployment.ts";
-import { simulate as simulateProgram } from "../../../lab/simulator/mod.ts";
-import { DEFAULT_SCENARIO } from "../../../lab/simulator/robots/scenario.ts";
-import { simulate } from "../../../lab/simulator/robots/simulate.ts";
-import { testNode } from "../../../lab/testing/mod.ts";
+import { simulate as simulateProgram } from "../../../workbench/programs/mod.ts";
+import { DEFAULT_SCENARIO } from "../../../lab/simulator/scenario.ts";
+import { simulate } from "../../../lab/simulator/simulate.ts";
+import { testNode } from "../../../workbench/testing/mod.ts";
 import { InvalidValueError, Mesh, MeshObserver } from "../../../mesh/mod.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 

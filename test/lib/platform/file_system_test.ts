@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 
-import { SimulatedDisk } from "../../../lab/simulator/cluster/simulated_disk.ts";
+import { SimulatedDisk } from "../../../workbench/cluster/simulated_disk.ts";
 import { seededRandom } from "../../../lib/random.ts";
 import { NODE_FILE_SYSTEM } from "../../../lib/platform/file_system.ts";
 import { tempDirectory } from "../../support/hearsay.ts";

@@ -1,7 +1,7 @@
 /** Tests that host name lookups use one thread at most, and that slow names go last. */
 import { expect, test } from "vitest";
 
-import { SimulatedCluster } from "../../../lab/simulator/cluster/simulated_cluster.ts";
+import { SimulatedCluster } from "../../../workbench/cluster/simulated_cluster.ts";
 import { LookupQueue } from "../../../lib/platform/lookup_queue.ts";
 import { seededRandom, shuffle } from "../../../lib/random.ts";
 import { seedFor } from "../../support/runs.ts";

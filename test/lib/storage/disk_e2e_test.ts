@@ -3,14 +3,14 @@ import { mkdirSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, vi } from "vitest";
 
-import { DEFAULT_PLAN } from "../../../lab/workbench/plan.ts";
-import { testInVirtualTime } from "../../../lab/workbench/run/run_test.ts";
+import { DEFAULT_PLAN } from "../../../workbench/maelstrom/plan.ts";
+import { testInVirtualTime } from "../../../workbench/maelstrom/run/run_test.ts";
 import { MemoryDisk } from "../../../lib/storage/disk.ts";
 import { DISK_VARIABLE, FileDisk } from "../../../lib/storage/file_disk.ts";
-import type { Node } from "../../../lab/node/node.ts";
+import type { Node } from "../../../workbench/node/node.ts";
 import type { Disk } from "../../../lib/storage/disk_contract.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
-import { INIT, startInitializedNode, startNode } from "../../lab/node/fixture.ts";
+import { INIT, startInitializedNode, startNode } from "../../workbench/node/fixture.ts";
 
 /** Creates empty storage and returns a function that opens it, as a restarted node would. */
 type StorageFactory = () => () => Disk;

@@ -5,7 +5,7 @@
  */
 import { expect, it } from "vitest";
 
-import { SimulatedDisk } from "../../../lab/simulator/cluster/simulated_disk.ts";
+import { SimulatedDisk } from "../../../workbench/cluster/simulated_disk.ts";
 import { seededRandom } from "../../../lib/random.ts";
 
 export const DIRECTORY = "/var/data";

@@ -2,8 +2,8 @@
 import { crc32 } from "node:zlib";
 import { describe, expect, it } from "vitest";
 
-import { systemError } from "../../../lab/simulator/cluster/simulated_directories.ts";
-import type { SimulatedDisk } from "../../../lab/simulator/cluster/simulated_disk.ts";
+import { systemError } from "../../../workbench/cluster/simulated_directories.ts";
+import type { SimulatedDisk } from "../../../workbench/cluster/simulated_disk.ts";
 import { seededRandom, shuffle } from "../../../lib/random.ts";
 import { openJournal } from "../../../lib/storage/journal.ts";
 import type { Journal } from "../../../lib/storage/journal_contract.ts";

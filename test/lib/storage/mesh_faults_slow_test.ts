@@ -1,7 +1,7 @@
 /** Tests that `Mesh` never silently loses flushed writes when its disk crashes or is corrupted. */
 import { expect, it } from "vitest";
 
-import type { SimulatedDisk } from "../../../lab/simulator/cluster/simulated_disk.ts";
+import type { SimulatedDisk } from "../../../workbench/cluster/simulated_disk.ts";
 import { Mesh } from "../../../mesh/mod.ts";
 import { NODE_PLATFORM, type Platform } from "../../../lib/platform/platform.ts";
 import type { UdpSocket } from "../../../lib/platform/udp_socket.ts";

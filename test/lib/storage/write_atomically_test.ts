@@ -6,9 +6,9 @@
 import { mkdir, readdir, readFile, stat, utimes, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { simulate } from "../../../lab/simulator/mod.ts";
+import { simulate } from "../../../workbench/programs/mod.ts";
 import { writeAtomically } from "../../../lib/storage/write_atomically.ts";
-import { writeProgram } from "../../lab/simulator/program/programs.ts";
+import { writeProgram } from "../../workbench/programs/programs.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { REQUIRES_POSIX } from "../../support/requirements.ts";
 

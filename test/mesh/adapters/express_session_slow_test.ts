@@ -8,7 +8,7 @@ import { get } from "node:http";
 import { text } from "node:stream/consumers";
 import { expect, test } from "vitest";
 
-import { simulate, type Simulation } from "../../../lab/simulator/mod.ts";
+import { simulate, type Simulation } from "../../../workbench/programs/mod.ts";
 import { FIRST_SEED, LONG, runs } from "../../support/runs.ts";
 
 /** The documented time within which servers are up to date again after a partition has healed. */

@@ -5,8 +5,8 @@
  * @module
  */
 import type * as SocketIoClient from "socket.io-client";
-import type { Simulation } from "../../../lab/simulator/mod.ts";
-import { runProgram } from "../../../lab/simulator/program/run.ts";
+import type { Simulation } from "../../../workbench/programs/mod.ts";
+import { runProgram } from "../../../workbench/programs/run.ts";
 
 const PROGRAM = new URL("socket_io_simulated_program.ts", import.meta.url);
 

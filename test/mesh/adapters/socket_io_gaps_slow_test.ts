@@ -1,7 +1,7 @@
 /** Tests that a Socket.IO server disconnects its clients if it has missed a message, and only then. */
 import { describe, expect, test } from "vitest";
 
-import type { Simulation } from "../../../lab/simulator/mod.ts";
+import type { Simulation } from "../../../workbench/programs/mod.ts";
 import type { Rule } from "../../../lib/faults/plan.ts";
 import { byTier, LONG, seeds } from "../../support/runs.ts";
 import { simulateCluster, type SocketIoCluster } from "./socket_io_cluster.ts";

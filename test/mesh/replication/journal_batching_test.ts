@@ -2,7 +2,7 @@
 import type { SessionData } from "express-session";
 import { expect, onTestFinished, test, vi } from "vitest";
 
-import { SimulatedFile } from "../../../lab/simulator/cluster/simulated_file.ts";
+import { SimulatedFile } from "../../../workbench/cluster/simulated_file.ts";
 import { MeshRateLimitStore } from "../../../mesh/adapters/express_rate_limit.ts";
 import { MeshSessionStore } from "../../../mesh/adapters/express_session.ts";
 import type { Mesh } from "../../../mesh/mod.ts";

@@ -12,7 +12,7 @@ import {
 } from "../../../cli/shared/experiment_options.ts";
 import { robotName } from "../../../lib/ids.ts";
 import { seededRandom } from "../../../lib/random.ts";
-import { buildGraph } from "../../../lib/topology.ts";
+import { buildGraph } from "../../../lib/gossip/topology.ts";
 import { Robot } from "../../../robots/engine/robot.ts";
 import { compileProtocol } from "../../../robots/protocols/compile.ts";
 import { ProtocolRunner } from "../../../robots/protocols/runner.ts";

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import type { SimulatedHost } from "../../../lab/simulator/cluster/simulated_host.ts";
-import type { SimulatedProcess } from "../../../lab/simulator/cluster/simulated_process.ts";
+import type { SimulatedHost } from "../../../workbench/cluster/simulated_host.ts";
+import type { SimulatedProcess } from "../../../workbench/cluster/simulated_process.ts";
 import { NodeStorage } from "./node_storage.ts";
 import type {
   ExitCause,

@@ -12,7 +12,7 @@ import {
   PROCEDURE_NAMES,
   type ProcedureName,
 } from "./deployment.ts";
-import type { SwarmRandom } from "../../../lab/simulator/faults/swarm_random.ts";
+import type { SwarmRandom } from "../../../lib/simulation/swarm_random.ts";
 
 /** Ways to choose the seeds of `node`. `members` is in order of creation and includes the node. */
 const SEED_POLICIES: readonly ((

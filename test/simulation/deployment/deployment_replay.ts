@@ -4,9 +4,9 @@
  * @module
  */
 import { z } from "zod";
-import { planSchema } from "../../../lab/simulator/experiment/replay_file.ts";
-import { scenarioReplayFormat } from "../../../lab/simulator/experiment/scenario_replay.ts";
-import { COMMON_FIELDS, timeMs } from "../../../lab/simulator/experiment/scenario_schema.ts";
+import { planSchema } from "../../../lib/simulation/replay_file.ts";
+import { scenarioReplayFormat } from "../../../lib/simulation/scenario_replay.ts";
+import { COMMON_FIELDS, timeMs } from "../../../lab/replay/scenario_schema.ts";
 import { type Deployment, PROCEDURE_NAMES, SIMPLE_STEP_KINDS } from "./deployment.ts";
 import type { DeploymentScenario } from "./deployment_scenario.ts";
 

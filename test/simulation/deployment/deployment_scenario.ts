@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { COMMON_DEFAULTS, type Scenario } from "../../../lab/simulator/core/scenario.ts";
-import { seedOf, type Series } from "../../../lab/simulator/experiment/series.ts";
+import { COMMON_DEFAULTS, type Scenario } from "../../../lib/simulation/scenario.ts";
+import { seedOf, type Series } from "../../../lab/simulator/series.ts";
 import { KeyedRandom } from "../../../lib/random.ts";
 import {
   familyOf,
@@ -17,8 +17,8 @@ import {
   type RuleFamily,
 } from "../../../lib/faults/plan.ts";
 import type { Deployment } from "./deployment.ts";
-import { SwarmRandom } from "../../../lab/simulator/faults/swarm_random.ts";
-import { drawRule, withRandomWindow } from "../../../lab/simulator/faults/swarm_rules.ts";
+import { SwarmRandom } from "../../../lib/simulation/swarm_random.ts";
+import { drawRule, withRandomWindow } from "../../../lib/simulation/swarm_rules.ts";
 import { DeploymentBuilder } from "./deployment_builder.ts";
 import { alternateHalves, clockJump, INCIDENTS } from "./incidents.ts";
 

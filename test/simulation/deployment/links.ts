@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { SimulatedCluster } from "../../../lab/simulator/cluster/simulated_cluster.ts";
+import type { SimulatedCluster } from "../../../workbench/cluster/simulated_cluster.ts";
 import type { Cancel } from "../../../lib/environment.ts";
 import type { Mesh } from "../../../mesh/mod.ts";
 

@@ -5,7 +5,7 @@
  */
 import { robotName } from "../../../lib/ids.ts";
 import { KEY_BYTES } from "../../../mesh/transport/datagrams/seal.ts";
-import type { SimulatedCluster } from "../../../lab/simulator/cluster/simulated_cluster.ts";
+import type { SimulatedCluster } from "../../../workbench/cluster/simulated_cluster.ts";
 import type { Deployment } from "./deployment.ts";
 import type { NodeConfig } from "./deployed_node.ts";
 

@@ -4,7 +4,7 @@
  * @module
  */
 import { hasErrorCode } from "../../../lib/platform/file_system.ts";
-import type { DiskImage, SimulatedDisk } from "../../../lab/simulator/cluster/simulated_disk.ts";
+import type { DiskImage, SimulatedDisk } from "../../../workbench/cluster/simulated_disk.ts";
 import type { NodeChange } from "./workload.ts";
 
 /** Space left on a full disk, so that the next write is cut off in the middle. */

@@ -5,12 +5,9 @@
  */
 import { hash32 } from "../../../lib/random.ts";
 import type { MessageOutcome } from "../../../lib/faults/outcome.ts";
-import type {
-  Datagram,
-  NetworkObserver,
-} from "../../../lab/simulator/cluster/simulated_network.ts";
-import type { MessageStep, Recorder, SimulationStep } from "../../../lab/simulator/core/step.ts";
-import { TraceHash } from "../../../lab/simulator/core/trace_hash.ts";
+import type { Datagram, NetworkObserver } from "../../../workbench/cluster/simulated_network.ts";
+import type { MessageStep, Recorder, SimulationStep } from "../../../lab/simulator/step.ts";
+import { TraceHash } from "../../../lib/simulation/trace_hash.ts";
 import type { LifecycleEvent } from "./workload.ts";
 import { robotName } from "../../../lib/ids.ts";
 

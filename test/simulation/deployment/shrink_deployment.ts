@@ -3,11 +3,11 @@
  *
  * @module
  */
-import { SHRINK_ATTEMPTS_MAX, type Shrinker } from "../../../lab/simulator/experiment/shrink.ts";
+import { SHRINK_ATTEMPTS_MAX, type Shrinker } from "../../../lib/simulation/shrink.ts";
 import type { Rule } from "../../../lib/faults/plan.ts";
 import { type Deployment, type DeploymentStep, nodesWithStep, survivorsOf } from "./deployment.ts";
-import { minimize, type Trials } from "../../../lab/simulator/experiment/delta_debugging.ts";
-import { simplerRules } from "../../../lab/simulator/experiment/shrink_rules.ts";
+import { minimize, type Trials } from "../../../lib/simulation/delta_debugging.ts";
+import { simplerRules } from "../../../lib/simulation/shrink_rules.ts";
 import type { DeploymentScenario } from "./deployment_scenario.ts";
 
 export const DEPLOYMENT_SHRINKER: Shrinker<DeploymentScenario> = {

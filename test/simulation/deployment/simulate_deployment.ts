@@ -10,8 +10,8 @@ import { seededRandom } from "../../../lib/random.ts";
 import { parsePlan } from "../../../lib/faults/parse_plan.ts";
 import type { FaultInjector } from "../../../lib/faults/fault_injector.ts";
 import { isClockRule } from "../../../lib/faults/plan.ts";
-import { SimulatedCluster } from "../../../lab/simulator/cluster/simulated_cluster.ts";
-import type { Violation } from "../../../lab/simulator/invariants/checker.ts";
+import { SimulatedCluster } from "../../../workbench/cluster/simulated_cluster.ts";
+import type { Violation } from "../../../lab/invariants/checker.ts";
 import {
   type Deployment,
   type DeploymentStep,
@@ -19,21 +19,21 @@ import {
   nodesWithStep,
   survivorsOf,
 } from "./deployment.ts";
-import { describeException, NO_EXCEPTION } from "../../../lab/simulator/core/exceptions.ts";
+import { describeException, NO_EXCEPTION } from "../../../lib/simulation/exceptions.ts";
 import {
   liftGuards,
   runDeterministicallyAsync,
-} from "../../../lab/simulator/core/forbid_nondeterminism.ts";
-import type { SimulationOutcome } from "../../../lab/simulator/core/outcome.ts";
-import type { SimulateOptions } from "../../../lab/simulator/robots/simulate.ts";
-import { ScenarioFaults } from "../../../lab/simulator/faults/scenario_faults.ts";
+} from "../../../workbench/clock/forbid_nondeterminism.ts";
+import type { SimulationOutcome } from "../../../lib/simulation/outcome.ts";
+import type { SimulateOptions } from "../../../lab/simulator/simulate.ts";
+import { ScenarioFaults } from "../../../lib/simulation/scenario_faults.ts";
 import { unblockColdStart } from "./cold_start.ts";
 import { DeployedNode, type NodeConfig } from "./deployed_node.ts";
 import { type DeploymentScenario, LARGE_CLUSTER_NODES } from "./deployment_scenario.ts";
 import { breakLink } from "./links.ts";
 import { nodeConfig } from "./node_config.ts";
 import { Operator } from "./operator.ts";
-import { PlannedFaults } from "../../../lab/simulator/faults/planned_faults.ts";
+import { PlannedFaults } from "../../../workbench/cluster/planned_faults.ts";
 import { HAS_OWN_FAULTS, PROCEDURES } from "./procedures.ts";
 import { RunTrace } from "./run_trace.ts";
 import { connectSurvivors } from "./seed_graph.ts";

@@ -1,7 +1,7 @@
 /** Tests how the deployment runner executes steps, notifies workloads and reports violations. */
 import { expect, test } from "vitest";
 
-import { COMMON_DEFAULTS } from "../../../lab/simulator/core/scenario.ts";
+import { COMMON_DEFAULTS } from "../../../lib/simulation/scenario.ts";
 import { NO_FAULTS } from "../../../lib/faults/plan.ts";
 import { simulateDeployment } from "./simulate_deployment.ts";
 import type { DeploymentWorkload } from "./workload.ts";

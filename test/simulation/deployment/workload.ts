@@ -8,8 +8,8 @@ import type { Random } from "../../../lib/random.ts";
 import type { Platform } from "../../../lib/platform/platform.ts";
 import type { VersionVector } from "../../../lib/version_vector.ts";
 import type { Mesh } from "../../../mesh/mod.ts";
-import type { SimulatedCluster } from "../../../lab/simulator/cluster/simulated_cluster.ts";
-import type { SimulatedProcess } from "../../../lab/simulator/cluster/simulated_process.ts";
+import type { SimulatedCluster } from "../../../workbench/cluster/simulated_cluster.ts";
+import type { SimulatedProcess } from "../../../workbench/cluster/simulated_process.ts";
 import type { Deployment } from "./deployment.ts";
 
 /** Name of the counter that the runner increments for each call of `operate`. */

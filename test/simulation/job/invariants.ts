@@ -11,7 +11,7 @@ import { FROZEN_MS } from "../../../coordinator/host/freeze_detector.ts";
 import type { RunResult } from "../../../coordinator/results/run_result.ts";
 import { ABANDONED_MS } from "../../../coordinator/policy/hosted_robots.ts";
 import { BACKOFF_MS_MAX } from "../../../coordinator/policy/restart_policy.ts";
-import type { Simulation } from "../../../lab/simulator/mod.ts";
+import type { Simulation } from "../../../workbench/programs/mod.ts";
 import { sha256 } from "../../../lib/storage/write_atomically.ts";
 import { type ChildSettings, SETTINGS_VARIABLE } from "../../../robots/process/host_protocol.ts";
 import { AttemptInvariants } from "./attempts.ts";

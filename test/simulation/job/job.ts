@@ -8,8 +8,8 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 
 import { LEASE_MS } from "../../../coordinator/host/leases.ts";
-import type { Simulation, SimulationTest } from "../../../lab/simulator/mod.ts";
-import { drawLagMs, LAG_MS_MAX } from "../../../lab/simulator/program/redis/failover.ts";
+import type { Simulation, SimulationTest } from "../../../workbench/programs/mod.ts";
+import { drawLagMs, LAG_MS_MAX } from "../../../workbench/programs/redis/failover.ts";
 import { commandsOf, type MachineCommand, STOP_COMMAND } from "./commands.ts";
 import { installJob } from "./installation.ts";
 import { FREEZE_DETECTION_MS, JobInvariants } from "./invariants.ts";

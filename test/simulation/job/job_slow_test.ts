@@ -7,10 +7,10 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 
 import { EARLY_CRASHES_MAX } from "../../../coordinator/policy/restart_policy.ts";
-import { simulate, type SimulationError } from "../../../lab/simulator/mod.ts";
+import { simulate, type SimulationError } from "../../../workbench/programs/mod.ts";
 import type { RunResult } from "../../../coordinator/results/run_result.ts";
 import type { Rule } from "../../../lib/faults/plan.ts";
-import { writeProgram } from "../../lab/simulator/program/programs.ts";
+import { writeProgram } from "../../workbench/programs/programs.ts";
 import { REQUIRES_SIM_REDIS } from "../../support/requirements.ts";
 import { byTier, FIRST_SEED, LONG, NIGHTLY, runs } from "../../support/runs.ts";
 import { applyEdit } from "../mutants/mutant.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { SimulatedCluster } from "../../../lab/simulator/cluster/simulated_cluster.ts";
+import type { SimulatedCluster } from "../../../workbench/cluster/simulated_cluster.ts";
 import { randomBelow } from "../../../lib/random.ts";
 import { Mesh } from "../../../mesh/mod.ts";
 import type { NodeOptions, WorkloadContext } from "../deployment/workload.ts";

@@ -13,7 +13,7 @@ import {
   RETRY,
 } from "../../../mesh/transport/datagrams/control.ts";
 import { DATA } from "../../../mesh/transport/datagrams/session.ts";
-import type { SimulatedCluster } from "../../../lab/simulator/cluster/simulated_cluster.ts";
+import type { SimulatedCluster } from "../../../workbench/cluster/simulated_cluster.ts";
 import type { MeshClient } from "./client.ts";
 import { pick } from "./updates.ts";
 

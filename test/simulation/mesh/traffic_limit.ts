@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { SimulatedCluster } from "../../../lab/simulator/cluster/simulated_cluster.ts";
+import type { SimulatedCluster } from "../../../workbench/cluster/simulated_cluster.ts";
 import type { MeshClient } from "./client.ts";
 import { WRITE_INTERVAL_MS } from "./final_phase.ts";
 

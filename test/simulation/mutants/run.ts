@@ -77,7 +77,7 @@ export const RUN_MUTANTS: readonly Mutant[] = [
     ],
     { setup: "conflict" },
   ),
-  ...inFile("lab/simulator/robots/secret/population.ts", [
+  ...inFile("lab/simulator/secret/population.ts", [
     {
       name: "generation-always-one",
       find: "const generation = (this.generations[index]! += 1);",
@@ -104,7 +104,7 @@ export const RUN_MUTANTS: readonly Mutant[] = [
       description: "the only copy of a word may be deleted",
     },
   ]),
-  ...inFile("lab/simulator/robots/secret/result_publishing.ts", [
+  ...inFile("lab/simulator/secret/result_publishing.ts", [
     {
       name: "claim-resumed-rests",
       find: 'attempt.reply === "lost" ?',
@@ -149,7 +149,7 @@ export const RUN_MUTANTS: readonly Mutant[] = [
       description: "stale publishing state blocks the next generation",
     },
   ]),
-  ...inFile("lab/simulator/robots/inbox_delivery.ts", [
+  ...inFile("lab/simulator/inbox_delivery.ts", [
     {
       name: "inbox-one-more",
       find: "if (backlog >= this.#inboxMax) {",
@@ -169,7 +169,7 @@ export const RUN_MUTANTS: readonly Mutant[] = [
       description: "never drains an inbox backlog",
     },
   ]),
-  ...inFile("lab/simulator/robots/processes.ts", [
+  ...inFile("lab/simulator/processes.ts", [
     {
       name: "crash-not-restarted",
       find: "      if (!this.isAlive(robot)) this.begin(robot, nowUs);\n",

@@ -13,7 +13,7 @@ import { fileURLToPath } from "node:url";
 
 import type { Conflict } from "../../../apps/scores/core/conflicts.ts";
 import { SCORE_RULES } from "../../../apps/scores/core/shared_scores.ts";
-import type { Simulation } from "../../../lab/simulator/mod.ts";
+import type { Simulation } from "../../../workbench/programs/mod.ts";
 import { parseJson, stringifyJson } from "../../../lib/json.ts";
 import { type LeaderboardEntry, ScoresClient } from "../../support/scores_client.ts";
 import { type Operation, type Read, ScoresHistory, SUM_BASE } from "./history.ts";

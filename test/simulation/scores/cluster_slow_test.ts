@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, test } from "vitest";
 
-import { simulate } from "../../../lab/simulator/mod.ts";
-import { runProgram } from "../../../lab/simulator/program/run.ts";
+import { simulate } from "../../../workbench/programs/mod.ts";
+import { runProgram } from "../../../workbench/programs/run.ts";
 import { applyEdit, type Edit } from "../mutants/mutant.ts";
 import { SOURCES } from "../../support/architecture.ts";
 import { tempDirectory } from "../../support/hearsay.ts";

@@ -2,8 +2,8 @@
 import { createServer } from "node:http";
 import { expect, test } from "vitest";
 
-import type { Simulation } from "../../../lab/simulator/mod.ts";
-import { runProgram } from "../../../lab/simulator/program/run.ts";
+import type { Simulation } from "../../../workbench/programs/mod.ts";
+import { runProgram } from "../../../workbench/programs/run.ts";
 
 const ROOT = new URL("../../../", import.meta.url);
 

@@ -3,8 +3,8 @@ import { describe, expect, it } from "vitest";
 
 import { EXPECTED_STEP, expectedShares } from "../../../ui/recording/expected_spread.ts";
 import { expectationOf } from "../../../ui/recording/run_metadata.ts";
-import { DEFAULT_SCENARIO, type RobotScenario } from "../../../lab/simulator/robots/scenario.ts";
-import { simulate } from "../../../lab/simulator/robots/simulate.ts";
+import { DEFAULT_SCENARIO, type RobotScenario } from "../../../lab/simulator/scenario.ts";
+import { simulate } from "../../../lab/simulator/simulate.ts";
 import type { Rule } from "../../../lib/faults/plan.ts";
 import { seeds } from "../../support/runs.ts";
 

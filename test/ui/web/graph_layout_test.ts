@@ -1,7 +1,11 @@
 /** Tests that graphs are laid out untangled, inside the canvas, and the same way each time. */
 import { expect, it } from "vitest";
 
-import { buildGraph, type GeneratedTopology, TOPOLOGY_DEFAULTS } from "../../../lib/topology.ts";
+import {
+  buildGraph,
+  type GeneratedTopology,
+  TOPOLOGY_DEFAULTS,
+} from "../../../lib/gossip/topology.ts";
 import { topologyMetadata } from "../../../ui/recording/run_metadata.ts";
 import { fitGraph, type GraphLayout, layOutGraph } from "../../../ui/web/client/graph_layout.ts";
 import type { DrawnGraph } from "../../../ui/web/client/run.ts";

@@ -5,8 +5,8 @@ import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from "vi
 import { serveChat } from "../../../apps/chat/chat_page.ts";
 import type { ChatEvent } from "../../../apps/chat/core/event.ts";
 import { type ChatView, type Presence, type Row, viewOf } from "../../../apps/chat/core/view.ts";
-import { serveStore } from "../../../lab/workbench/page/store_server.ts";
-import { openStore } from "../../../lab/workbench/store.ts";
+import { serveStore } from "../../../workbench/maelstrom/page/store_server.ts";
+import { openStore } from "../../../workbench/maelstrom/store.ts";
 import { openWatched, startChromium } from "../../../tools/chromium.ts";
 import { expectAccessible, expectFitsWithWideFont } from "../../support/accessibility.ts";
 import { eventually } from "../../support/eventually.ts";

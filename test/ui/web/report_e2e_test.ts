@@ -5,12 +5,12 @@ import { pathToFileURL } from "node:url";
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
-import { renderPage } from "../../../lab/workbench/page/page.ts";
+import { renderPage } from "../../../workbench/maelstrom/page/page.ts";
 import { openWatched, startChromium, type WatchedPage } from "../../../tools/chromium.ts";
 import { pluralize } from "../../../lib/format.ts";
 import { eventually } from "../../support/eventually.ts";
 import { tempDirectory, hearsay } from "../../support/hearsay.ts";
-import { event, HISTORY, outcomeOf } from "../../lab/workbench/page/outcome.ts";
+import { event, HISTORY, outcomeOf } from "../../workbench/maelstrom/page/outcome.ts";
 
 let browser: Browser;
 beforeAll(async () => {

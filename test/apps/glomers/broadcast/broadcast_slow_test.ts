@@ -13,7 +13,7 @@ import {
   withFaults,
   runTrial,
 } from "./broadcast_trial.ts";
-import { NodeHarness, startInitializedNode } from "../../../lab/node/fixture.ts";
+import { NodeHarness, startInitializedNode } from "../../../workbench/node/fixture.ts";
 import { withoutDisk } from "../disks.ts";
 import { runs } from "../../../support/runs.ts";
 

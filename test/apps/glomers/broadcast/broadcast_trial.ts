@@ -3,14 +3,14 @@
  *
  * @module
  */
-import { badLinks, DEFAULT_PLAN, type TestPlan } from "../../../../lab/workbench/plan.ts";
+import { badLinks, DEFAULT_PLAN, type TestPlan } from "../../../../workbench/maelstrom/plan.ts";
 import {
   type TestResult,
   testInVirtualTime,
   type VirtualTestOptions,
-} from "../../../../lab/workbench/run/run_test.ts";
-import { isClient } from "../../../../lab/workbench/record/net_tally.ts";
-import type { NodeProgram } from "../../../../lab/node/node.ts";
+} from "../../../../workbench/maelstrom/run/run_test.ts";
+import { isClient } from "../../../../workbench/maelstrom/record/net_tally.ts";
+import type { NodeProgram } from "../../../../workbench/node/node.ts";
 
 export type Plan = Partial<TestPlan>;
 

@@ -1,9 +1,9 @@
 /** Tests hub-based broadcast for fault tolerance, message count, latency and quiescence. */
 import { describe, expect, it } from "vitest";
-import { parseExpectations } from "../../../../lab/workbench/expectation.ts";
-import { badLinks } from "../../../../lab/workbench/plan.ts";
-import type { Node } from "../../../../lab/node/node.ts";
-import { NodeHarness, startInitializedNode } from "../../../lab/node/fixture.ts";
+import { parseExpectations } from "../../../../workbench/maelstrom/expectation.ts";
+import { badLinks } from "../../../../workbench/maelstrom/plan.ts";
+import type { Node } from "../../../../workbench/node/node.ts";
+import { NodeHarness, startInitializedNode } from "../../../workbench/node/fixture.ts";
 import program from "../../../../apps/glomers/broadcast/hub.ts";
 import {
   BAD_LINKS,

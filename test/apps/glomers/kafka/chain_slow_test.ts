@@ -7,7 +7,7 @@ import { describe, expect, it } from "vitest";
 import { seededRandom } from "../../../../lib/random.ts";
 import { Chain } from "../../../../apps/glomers/kafka/chain.ts";
 import { ChainReplica, READ_AHEAD_MAX } from "../../../../apps/glomers/kafka/chain_replica.ts";
-import type { KeyValue } from "../../../../lab/node/node.ts";
+import type { KeyValue } from "../../../../workbench/node/node.ts";
 import {
   BAD_LINKS,
   KILLS_AND_PAUSES,
@@ -15,8 +15,8 @@ import {
   nodes,
   type Plan,
   trial,
-} from "../../../lab/workbench/parts/trial.ts";
-import { nextTurn } from "../../../lab/node/fixture.ts";
+} from "../../../workbench/maelstrom/parts/trial.ts";
+import { nextTurn } from "../../../workbench/node/fixture.ts";
 import { runs } from "../../../support/runs.ts";
 
 describe("Chain", () => {

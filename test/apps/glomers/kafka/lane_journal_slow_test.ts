@@ -4,14 +4,14 @@
  */
 import { describe, expect, it } from "vitest";
 
-import { DEFAULT_PLAN, type TestPlan } from "../../../../lab/workbench/plan.ts";
-import { testInVirtualTime } from "../../../../lab/workbench/run/run_test.ts";
+import { DEFAULT_PLAN, type TestPlan } from "../../../../workbench/maelstrom/plan.ts";
+import { testInVirtualTime } from "../../../../workbench/maelstrom/run/run_test.ts";
 import { LaneJournal } from "../../../../apps/glomers/kafka/lane_journal.ts";
 import { LaneLog } from "../../../../apps/glomers/kafka/lane_log.ts";
 import kafkaLanes from "../../../../apps/glomers/kafka/lanes.ts";
 import { MemoryDisk } from "../../../../lib/storage/disk.ts";
-import { nodes } from "../../../lab/workbench/parts/trial.ts";
-import { NodeHarness, nextTurn } from "../../../lab/node/fixture.ts";
+import { nodes } from "../../../workbench/maelstrom/parts/trial.ts";
+import { NodeHarness, nextTurn } from "../../../workbench/node/fixture.ts";
 import { seeds } from "../../../support/runs.ts";
 
 /** Starts the first of two nodes from the contents of `disk`. */

@@ -4,9 +4,9 @@
  */
 import { describe, expect, it } from "vitest";
 
-import { badLinks } from "../../../../lab/workbench/plan.ts";
+import { badLinks } from "../../../../workbench/maelstrom/plan.ts";
 import kafkaLanes from "../../../../apps/glomers/kafka/lanes.ts";
-import type { Body } from "../../../../lab/node/message.ts";
+import type { Body } from "../../../../workbench/node/message.ts";
 import {
   BAD_LINKS,
   KILLS_AND_PAUSES,
@@ -14,8 +14,8 @@ import {
   PARTITIONS,
   type Plan,
   trial,
-} from "../../../lab/workbench/parts/trial.ts";
-import { NodeHarness, nextTurn } from "../../../lab/node/fixture.ts";
+} from "../../../workbench/maelstrom/parts/trial.ts";
+import { NodeHarness, nextTurn } from "../../../workbench/node/fixture.ts";
 import { seeds } from "../../../support/runs.ts";
 
 const LANES = "../../../apps/glomers/kafka/lanes";

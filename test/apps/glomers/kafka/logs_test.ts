@@ -3,8 +3,8 @@ import { describe, expect, it } from "vitest";
 
 import { KeyLogs, POLLED_MAX, POLLED_PER_KEY_MAX } from "../../../../apps/glomers/kafka/logs.ts";
 import kafkaSingle from "../../../../apps/glomers/kafka/single.ts";
-import { nodes, trial } from "../../../lab/workbench/parts/trial.ts";
-import { startInitializedNode } from "../../../lab/node/fixture.ts";
+import { nodes, trial } from "../../../workbench/maelstrom/parts/trial.ts";
+import { startInitializedNode } from "../../../workbench/node/fixture.ts";
 import { seeds } from "../../../support/runs.ts";
 
 describe("KeyLogs", () => {

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 
 import kafkaRaft from "../../../../apps/glomers/kafka/raft.ts";
-import { NodeHarness, nextTurn, startInitializedNode } from "../../../lab/node/fixture.ts";
+import { NodeHarness, nextTurn, startInitializedNode } from "../../../workbench/node/fixture.ts";
 import { seeds } from "../../../support/runs.ts";
 import { ALL_FAULTS, nodes, runTrial } from "../raft/raft_trial.ts";
 

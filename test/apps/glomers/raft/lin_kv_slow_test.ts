@@ -2,12 +2,12 @@
  * Tests that Raft registers are linearizable under faults, stay available while a majority is
  * reachable, and report an operation as definitely failed only if it had no effect.
  */
-import type { ProcessId } from "../../../../lab/checkers/history.ts";
+import type { ProcessId } from "../../../../workbench/checkers/history.ts";
 import { describe, expect, it } from "vitest";
 
 import linKvRaft, { Registers } from "../../../../apps/glomers/raft/lin_kv.ts";
-import type { Content } from "../../../../lab/node/node.ts";
-import { NodeHarness, startInitializedNode, nextTurn } from "../../../lab/node/fixture.ts";
+import type { Content } from "../../../../workbench/node/node.ts";
+import { NodeHarness, startInitializedNode, nextTurn } from "../../../workbench/node/fixture.ts";
 import {
   availabilityIn,
   partitionEvent,

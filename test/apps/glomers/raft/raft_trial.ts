@@ -3,14 +3,17 @@
  *
  * @module
  */
-import type { ProcessId } from "../../../../lab/checkers/history.ts";
-import { isList } from "../../../../lab/checkers/json_values.ts";
-import { NS_PER_MS } from "../../../../lab/clock/clock.ts";
-import type { Script } from "../../../../lab/workbench/run/execute.ts";
-import type { FaultEvent } from "../../../../lab/workbench/network/fault_schedule.ts";
-import { badLinks, DEFAULT_PLAN, type TestPlan } from "../../../../lab/workbench/plan.ts";
-import { type TestResult, testInVirtualTime } from "../../../../lab/workbench/run/run_test.ts";
-import type { NodeProgram } from "../../../../lab/node/node.ts";
+import type { ProcessId } from "../../../../workbench/checkers/history.ts";
+import { isList } from "../../../../workbench/checkers/json_values.ts";
+import { NS_PER_MS } from "../../../../workbench/clock/clock.ts";
+import type { Script } from "../../../../workbench/maelstrom/run/execute.ts";
+import type { FaultEvent } from "../../../../workbench/maelstrom/network/fault_schedule.ts";
+import { badLinks, DEFAULT_PLAN, type TestPlan } from "../../../../workbench/maelstrom/plan.ts";
+import {
+  type TestResult,
+  testInVirtualTime,
+} from "../../../../workbench/maelstrom/run/run_test.ts";
+import type { NodeProgram } from "../../../../workbench/node/node.ts";
 
 /** Enables every network and nemesis fault. */
 export const ALL_FAULTS: Partial<TestPlan> = {

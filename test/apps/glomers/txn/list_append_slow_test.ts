@@ -1,9 +1,9 @@
 /** Tests that list-append transactions are strict serializable under node and network faults. */
 import { describe, expect, it } from "vitest";
 
-import type { CheckMode } from "../../../../lab/checkers/history.ts";
+import type { CheckMode } from "../../../../workbench/checkers/history.ts";
 import txnListAppend, { Lists } from "../../../../apps/glomers/txn/list_append.ts";
-import { startInitializedNode } from "../../../lab/node/fixture.ts";
+import { startInitializedNode } from "../../../workbench/node/fixture.ts";
 import { availabilityIn, ALL_FAULTS, nodes, runTrial } from "../raft/raft_trial.ts";
 
 describe("Lists", () => {

@@ -3,8 +3,8 @@
  * exactly once and unchanged.
  */
 import { describe, expect, test } from "vitest";
-import { SwarmRandom } from "../../../../lab/simulator/faults/swarm_random.ts";
-import { drawRule } from "../../../../lab/simulator/faults/swarm_rules.ts";
+import { SwarmRandom } from "../../../../lib/simulation/swarm_random.ts";
+import { drawRule } from "../../../../lib/simulation/swarm_rules.ts";
 import type { NodeId } from "../../../../lib/ids.ts";
 import { KeyedRandom, randomBelow, seededRandom } from "../../../../lib/random.ts";
 import { familyOf, type FaultPlan, RULE_KINDS } from "../../../../lib/faults/plan.ts";

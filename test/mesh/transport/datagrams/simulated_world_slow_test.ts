@@ -1,7 +1,7 @@
 /** Tests the datagram protocol in the simulator, with crashes, pauses and restarts. */
 import assert from "node:assert/strict";
 import { expect, test } from "vitest";
-import { simulate, type Simulation } from "../../../../lab/simulator/mod.ts";
+import { simulate, type Simulation } from "../../../../workbench/programs/mod.ts";
 import { familyOf, isOutageRule, type Rule, RULE_KINDS } from "../../../../lib/faults/plan.ts";
 import { FIRST_SEED, runs } from "../../../support/runs.ts";
 

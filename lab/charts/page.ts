@@ -1,0 +1,141 @@
+/**
+ * Renders the page of an experiment. Its script draws the charts, so Node never loads Observable Plot.
+ *
+ * @module
+ */
+import { pluralize } from "../../lib/format.ts";
+import { html, type Html, type HtmlPart } from "../../ui/web/html.ts";
+import { dataElement, renderDocument } from "../../ui/web/page.ts";
+import { loadPageScript } from "../../ui/web/page_script.ts";
+import {
+  type CombinationSummary,
+  describeMeasure,
+  type ExperimentSummary,
+  formatEstimate,
+  type MeasureName,
+  MEASURES,
+} from "./summary.ts";
+import { FIGURE_STYLE } from "./theme.ts";
+
+const MEASURE_NAMES = Object.keys(MEASURES) as MeasureName[];
+const COSTS = ["messages", "bytes", "traffic", "redundant_words"] as const;
+
+const STYLE = `${FIGURE_STYLE}
+p, li { overflow-wrap: anywhere }
+#warnings { padding: 0.75rem 1rem 0.75rem 2rem; border-left: 4px solid; background: var(--panel); color: var(--unsure); font-weight: 600 }
+.controls { gap: 0.5rem 1rem; margin-bottom: 0.75rem }
+.controls label, select, .figure { max-width: 100% }
+.controls button { margin-left: auto }
+th { vertical-align: bottom }
+.value { min-width: 6rem; white-space: nowrap }
+.value strong { color: var(--unsure) }`;
+
+/** Returns a self-contained HTML page with the charts and the table of an experiment. */
+export async function renderExperimentPage(summary: ExperimentSummary): Promise<string> {
+  const { command, settings, warnings, theoryNotes, combinations, targetCoverage } = summary;
+  const factors = summary.factors.map(({ name }) => name);
+  const runs = pluralize(
+    combinations.reduce((sum, row) => sum + row.runs, 0),
+    "run",
+  );
+  const title =
+    factors.length === 0 ? runs : `${runs}, varying ${new Intl.ListFormat("en").format(factors)}`;
+  const describe = (name: MeasureName): string => describeMeasure(name, targetCoverage);
+  // With a target of 99%, `rounds` and `p99_rounds` are the same measurement, so list only one.
+  const measures = [summary.measure, ...MEASURE_NAMES].filter(
+    (name, i, all) => all.map(describe).indexOf(describe(name)) === i,
+  );
+  const logX = html`<label><input type="checkbox" name="isLogX" /> Log x</label>`;
+  const logY = html`<label><input type="checkbox" name="isLogY" /> Log y</label>`;
+  const controls = [
+    select("Measurement", "measure", measures, describe),
+    factors.length > 1 && select("X axis", "factor", factors, String),
+  ];
+  return renderDocument({
+    kind: "experiment",
+    title,
+    style: STYLE,
+    script: await loadPageScript(new URL("client.ts", import.meta.url)),
+    data: [dataElement('id="summary"', JSON.stringify(summary).replaceAll("<", "\\u003c"))],
+    main: html`<main>
+      <h1>${title}</h1>
+      <p>${settings.join(" · ")}</p>
+      <pre tabindex="0">${command}</pre>
+      <p class="hint">
+        Simulated runs took the fast path, without invariant checks. The <code>command</code> column
+        of the CSV file repeats any run with the checks.
+      </p>
+      ${
+        warnings.length > 0 &&
+        html`<ul id="warnings" aria-label="Warnings">
+          ${warnings.map((text) => html`<li>${text}</li>`)}
+        </ul>`
+      }
+      ${chartSection("measurement", "Measurement", [controls, logX, logY])}
+      ${theoryNotes.map((note) => html`<p class="hint">${note}</p>`)}
+      ${chartSection("coverage", "Coverage", logX)}
+      ${chartSection("cost", "Cost", [select("Cost", "cost", COSTS, describe), logX, logY])}
+      <h2>All combinations</h2>
+      <p class="hint">
+        Each value is a mean with its 95% confidence interval. If only some runs have a value, their
+        count follows it.
+      </p>
+      <div class="wide" tabindex="0">
+        <table>
+          <tr>
+            ${[...factors, "runs", "status", ...measures.map(describe)].map((text) => html`<th>${text}</th>`)}
+          </tr>
+          ${combinations.map((row) => tableRow(row, factors, measures))}
+        </table>
+      </div>
+    </main>`,
+  });
+}
+
+function chartSection(id: string, heading: string, controls: HtmlPart): Html {
+  return html`<section id="${id}" aria-labelledby="${id}-title">
+    <h2 id="${id}-title">${heading}</h2>
+    <div class="controls">${controls}<button>Save as SVG</button></div>
+    <div class="picture"></div>
+  </section>`;
+}
+
+function select<T extends string>(
+  label: string,
+  name: string,
+  values: readonly T[],
+  describe: (value: T) => string,
+): Html {
+  const options = values.map((value) => html`<option value="${value}">${describe(value)}</option>`);
+  return html`<label
+    >${label}
+    <select name="${name}">
+      ${options}
+    </select></label
+  >`;
+}
+
+function tableRow(row: CombinationSummary, factors: string[], measures: MeasureName[]): Html {
+  const status = Object.entries({ ...row.statuses, overloaded: row.overloaded })
+    .filter(([, count]) => count > 0)
+    .map(([name, count]) => `${count} ${name.replace("-", " ")}`)
+    .join(", ");
+  const isClean = row.statuses.converged === row.runs && row.overloaded === 0;
+  const estimates = measures.map((name) => {
+    const estimate = row.estimates[name];
+    const runs = estimate?.runs ?? 0;
+    return [
+      estimate && formatEstimate(estimate),
+      runs < row.runs && html` <strong>(${runs}/${row.runs})</strong>`,
+    ];
+  });
+  const values = [
+    `${row.runs} ${row.mode}`,
+    isClean ? status : html`<strong>${status}</strong>`,
+    ...estimates,
+  ];
+  return html`<tr>
+    ${factors.map((name) => html`<td>${row.levels[name]}</td>`)}
+    ${values.map((value) => html`<td class="value">${value}</td>`)}
+  </tr>`;
+}

@@ -1,0 +1,248 @@
+/**
+ * The rows of an experiment, one per run. Each is appended to a journal as soon as its run ends, so
+ * that an experiment can be resumed even after it was killed. The CSV file is derived from them.
+ *
+ * @module
+ */
+import { createHash, hash } from "node:crypto";
+import { appendFileSync, existsSync, globSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { durationArgument } from "../../lib/format.ts";
+import type { GossipMeasurements } from "../../lib/gossip/measurements.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
+import {
+  type CombinationSummary,
+  type MeasureName,
+  MEASURES,
+  type RowStatus,
+} from "../charts/summary.ts";
+import { readText } from "../../lib/platform/read_input.ts";
+import type { Combination } from "../../cli/experiment/plan.ts";
+
+/** The result of one run. */
+export interface ExperimentRow {
+  readonly status: RowStatus;
+  readonly values: Partial<Record<MeasureName, number | undefined>>;
+  /** The times at which each percentage of the robots first had the secret. */
+  readonly coverageMs: readonly number[];
+  /** Why the run failed, or what else limits the meaning of its values. */
+  readonly notes: readonly string[];
+  /** How real robots fell behind the gossip interval, if they did. */
+  readonly overload?: string | undefined;
+  /** The `--timeout` to add to the command that repeats the run. */
+  readonly repeatTimeoutMs?: number;
+  /** The results directory of a real run. */
+  readonly directory?: string | undefined;
+}
+
+/** The runs of one combination in one mode. */
+export interface RunBatch {
+  readonly combination: Combination;
+  readonly mode: CombinationSummary["mode"];
+  readonly seeds: readonly number[];
+  /** Identifies the batch in the journal; see {@linkcode batchKeys}. */
+  readonly key: string;
+  /** The command that repeats a run, without its seed. */
+  readonly command: string;
+}
+
+/** The facts about a run that has not failed, whether it was simulated or real. */
+export interface RunFacts {
+  readonly measurements: GossipMeasurements;
+  readonly coverageMs: readonly number[];
+  readonly hasDiedOut: boolean;
+  /** Number of messages that carried words, or `undefined` if that is not comparable. */
+  readonly payloads: number | undefined;
+  /** Descriptions of the faults that never fired. */
+  readonly neverFired: readonly string[];
+  readonly notes: readonly string[];
+}
+
+/** Maps each value of `--coverage` to its reading. */
+export const TARGET_READINGS = new Map<number, "p50" | "p90" | "p99" | "all">([
+  [0.5, "p50"],
+  [0.9, "p90"],
+  [0.99, "p99"],
+  [1, "all"],
+]);
+
+/** The first line of a journal. It keeps an experiment from overwriting unrelated files. */
+const JOURNAL_HEADER = '{"format":"hearsay-experiment"}\n';
+
+/** Checks whether a run ends at its target coverage. Otherwise, it lasts until gossip stops. */
+export function endsAtTarget({ request }: Combination): boolean {
+  return request.series.base.protocol?.promisesConvergence !== false;
+}
+
+export function rowOf(
+  facts: RunFacts,
+  combination: Combination,
+  targetCoverage: number,
+): ExperimentRow {
+  const { measurements, payloads } = facts;
+  const reading = measurements[TARGET_READINGS.get(targetCoverage)!];
+  // A run may overshoot its target before it stops. Keeping that part would favor the fast runs.
+  const coverageMax = reading && endsAtTarget(combination) ? targetCoverage : 1;
+  const values: ExperimentRow["values"] = {
+    rounds: reading?.rounds,
+    time_ms: reading?.timeMs,
+    messages: reading?.messagesPerRobot,
+    bytes: reading?.bytesPerRobot,
+    redundant_words: reading?.redundantWordsPerRobot,
+    traffic: payloads && payloads / combination.request.series.base.robots,
+    residue: coverageMax === 1 ? measurements.residue : undefined,
+  };
+  for (const [coverage, name] of TARGET_READINGS) {
+    if (name === "all" || coverage > coverageMax) break;
+    values[`${name}_rounds`] = measurements[name]?.rounds;
+    values[`${name}_time_ms`] = measurements[name]?.timeMs;
+  }
+  const notes = [
+    ...facts.notes,
+    ...facts.neverFired.map((rule) => `this fault never fired: ${rule}`),
+  ];
+  if (!reading && measurements.residue === 0)
+    notes.push(
+      "every robot got the secret, but crashes left too few with it at once; try a lower --coverage",
+    );
+  if (!reading && facts.hasDiedOut && endsAtTarget(combination))
+    notes.push(`${combination.request.series.base.protocol?.name} broke its promise to converge`);
+  return {
+    status: reading ? "converged" : facts.hasDiedOut ? "died-out" : "timed-out",
+    values,
+    coverageMs: facts.coverageMs.slice(0, 100 * coverageMax),
+    notes,
+  };
+}
+
+export function failedRow(reason: string): ExperimentRow {
+  return { status: "failed", values: {}, coverageMs: [], notes: [reason] };
+}
+
+/**
+ * Returns a function that hashes everything on which the rows of a batch depend. A row is therefore
+ * never reused after a change to a protocol, an edge list, a fault plan or hearsay itself.
+ */
+export function batchKeys(
+  targetCoverage: number,
+): (combination: Combination, options: object) => string {
+  const cwd = join(import.meta.dirname, "../..");
+  const code = createHash("sha256");
+  const pattern = "{cli/experiment,crdt,lab,lib,robots}/**/*.{js,ts}";
+  for (const path of globSync(pattern, { cwd }).sort()) code.update(readFileSync(join(cwd, path)));
+  const common = [code.digest("hex"), targetCoverage];
+  return ({ request }, options) => {
+    const settings = Object.entries(options).map(String).sort();
+    return hash("sha256", JSON.stringify([common, request.series, settings])).slice(0, 16);
+  };
+}
+
+export class RowJournal {
+  readonly #path: string;
+  readonly #rows = new Map<string, ExperimentRow>();
+
+  /**
+   * Opens or creates a journal. Failed runs are not loaded, so they are tried again.
+   *
+   * @param outputs The other files of the experiment.
+   * @param again Whether to discard earlier rows, and to allow overwriting any of the files.
+   * @throws UserError (exit code 2) if one of the files exists, but not from an experiment.
+   */
+  constructor(path: string, outputs: readonly string[], again: boolean) {
+    this.#path = path;
+    const text = !again && existsSync(path) ? readText(path, "journal") : "";
+    if (!text.startsWith(JOURNAL_HEADER)) {
+      const existing = [...outputs, path].find((file) => existsSync(file));
+      if (existing !== undefined && !again)
+        throw new UserError(
+          `${existing} exists; choose another --out, or replace it with --again`,
+          2,
+        );
+      writeFileSync(path, JOURNAL_HEADER);
+      return;
+    }
+    if (!text.endsWith("\n")) appendFileSync(path, "\n");
+    for (const line of text.split("\n").slice(1)) {
+      try {
+        const { id, ...row } = JSON.parse(line) as ExperimentRow & { id: string };
+        if (row.status !== "failed") this.#rows.set(id, row);
+      } catch {
+        // The line was cut short by a crash or a full disk, so its run is repeated.
+      }
+    }
+  }
+
+  /** Number of rows, including those of other settings. */
+  get size(): number {
+    return this.#rows.size;
+  }
+
+  get({ key }: RunBatch, seed: number): ExperimentRow | undefined {
+    return this.#rows.get(`${key}:${seed}`);
+  }
+
+  /** Returns the finished rows of a batch, in the order of their seeds. */
+  rowsOf(batch: RunBatch): (ExperimentRow & { readonly seed: number })[] {
+    return batch.seeds.flatMap((seed) => {
+      const row = this.get(batch, seed);
+      return row ? [{ ...row, seed }] : [];
+    });
+  }
+
+  /** @throws UserError if the journal cannot be written. */
+  add({ key }: RunBatch, seed: number, row: ExperimentRow): void {
+    const id = `${key}:${seed}`;
+    this.#rows.set(id, row);
+    try {
+      appendFileSync(this.#path, `${JSON.stringify({ id, ...row })}\n`);
+    } catch (error) {
+      throw new UserError(`cannot write ${this.#path}: ${(error as Error).message}`);
+    }
+  }
+}
+
+/** Formats the finished rows as CSV (RFC 4180), in an order that does not depend on their timing. */
+export function csvText(
+  batches: readonly RunBatch[],
+  journal: RowJournal,
+  targetCoverage: number,
+): string {
+  const measures = Object.keys(MEASURES) as MeasureName[];
+  const settings = Object.keys(batches[0]!.combination.cells);
+  const header = [
+    ...settings,
+    "coverage",
+    "mode",
+    "seed",
+    "status",
+    "overloaded",
+    ...measures,
+    "note",
+    "directory",
+    "command",
+  ];
+  const records = batches.flatMap((batch) =>
+    journal
+      .rowsOf(batch)
+      .map(({ seed, status, values, notes, overload, directory, repeatTimeoutMs }) => [
+        ...Object.values(batch.combination.cells),
+        targetCoverage,
+        batch.mode,
+        seed,
+        status,
+        overload !== undefined,
+        ...measures.map((name) => values[name]),
+        notes.concat(overload ?? []).join("; "),
+        directory,
+        `${batch.command} --seed ${seed}${repeatTimeoutMs ? ` --timeout ${durationArgument(repeatTimeoutMs)}` : ""}`,
+      ]),
+  );
+  return [header, ...records].map((cells) => `${cells.map(csvCell).join(",")}\n`).join("");
+}
+
+/** Uses the spellings that both pandas and R recognize. */
+function csvCell(value: string | number | boolean = ""): string {
+  if (typeof value === "boolean") return value ? "TRUE" : "FALSE";
+  if (typeof value === "number") return value === Infinity ? "Inf" : String(value);
+  return /[",\r\n]/.test(value) ? `"${value.replaceAll('"', '""')}"` : value;
+}

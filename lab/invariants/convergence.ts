@@ -1,0 +1,80 @@
+/**
+ * Checks that at the end of a run every robot is up, knows every word and is done.
+ *
+ * @module
+ */
+import type { Checker, RobotView, GroundTruth } from "./checker.ts";
+import { Findings } from "./findings.ts";
+import { robotName } from "../../lib/ids.ts";
+import { formatList, pluralize } from "../../lib/format.ts";
+
+export const CONVERGENCE = "convergence";
+
+export class Convergence extends Findings implements Checker {
+  readonly #words: number;
+  readonly #alive: Uint8Array;
+  /** Per-robot flag, set to 1 if the robot has reported "done" since it last started. */
+  readonly #done: Uint8Array;
+  readonly #isAntiEntropy: boolean;
+  #hasDiedOut = false;
+
+  constructor({ robots, words, protocol }: GroundTruth) {
+    super(CONVERGENCE);
+    this.#isAntiEntropy = protocol === undefined;
+    this.#words = words.length;
+    this.#alive = new Uint8Array(robots);
+    this.#done = new Uint8Array(robots);
+  }
+
+  generationStarted({ index }: RobotView): void {
+    this.#alive[index] = 1;
+    this.#done[index] = 0;
+  }
+
+  generationEnded({ index }: RobotView): void {
+    this.#alive[index] = 0;
+  }
+
+  done({ index }: RobotView): void {
+    this.#done[index] = 1;
+  }
+
+  diedOut(): void {
+    this.#hasDiedOut = true;
+  }
+
+  ended(robots: readonly RobotView[], atMs: number): void {
+    const views: (RobotView | undefined)[] = Array.from({ length: this.#alive.length });
+    for (const robot of robots) if (this.#alive[robot.index]) views[robot.index] = robot;
+    const problems: string[] = [];
+    let last = -1;
+    for (const [index, view] of views.entries()) {
+      const problem = this.#checkRobot(index, view);
+      if (problem === undefined) continue;
+      problems.push(`${robotName(index)} ${problem}`);
+      last = index;
+    }
+    if (problems.length === 0) return;
+    // If several robots have not converged, attribute the violation to the whole cluster (-1).
+    const robot = problems.length === 1 ? last : -1;
+    this.report(atMs, robot, this.#describe(problems), this.#hasDiedOut ? "died out" : undefined);
+  }
+
+  #describe(problems: readonly string[]): string {
+    if (this.#isAntiEntropy)
+      return `every robot must be running, know every word and be done when the run ends: ${formatList(problems)}`;
+    // A broken protocol fails in most seeds of a sweep, so each of them gets only a short line.
+    const count = pluralize(problems.length, "robot");
+    const only = problems.length === 1 ? problems[0] : undefined;
+    if (this.#hasDiedOut) return `gossip died out: ${only ?? `${count} lack words`}`;
+    return `gossip was still active at the deadline: ${only ?? `${count} are not done`}; if the protocol is only slow, increase --deadline`;
+  }
+
+  #checkRobot(index: number, robot: RobotView | undefined): string | undefined {
+    if (robot === undefined) return "is down";
+    const missingCount = this.#words - robot.known.count;
+    if (missingCount > 0) return `lacks ${missingCount} of ${pluralize(this.#words, "word")}`;
+    // A run that dies out ends without waiting for the quiet period.
+    return this.#done[index] || this.#hasDiedOut ? undefined : "is not done";
+  }
+}

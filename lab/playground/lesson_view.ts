@@ -1,0 +1,94 @@
+/**
+ * Displays the current lesson step and the results of its runs.
+ *
+ * @module
+ */
+import { pluralize } from "../../lib/format.ts";
+import { describeDieOut } from "../../lib/gossip/measurements.ts";
+import { element, find } from "../../ui/web/client/dom.ts";
+import { convergedAtS, type Panel } from "../../ui/web/client/player.ts";
+import type { SimulatedRun } from "./simulator.ts";
+import { FREE_PLAY, LESSON, presetOf } from "./lesson.ts";
+import { ROUND_S, type Settings, toFragment } from "./settings.ts";
+
+export type PlayedRun = Panel & Pick<SimulatedRun, "outcome" | "knownWords">;
+
+export function showLesson(settings: Settings): void {
+  const { lesson } = settings;
+  const isInLesson = lesson > 0;
+  const { title, text } = LESSON[lesson - 1] ?? FREE_PLAY;
+  find("main").classList.toggle("in-lesson", isInLesson);
+  find("#step-number").textContent = isInLesson
+    ? `The hearsay lesson, step ${lesson} of ${LESSON.length}`
+    : "The hearsay playground";
+  find("#step-title").textContent = title;
+  find("#step-text").textContent = text;
+  find("#step-next").textContent = isInLesson ? "Next" : "Start the lesson";
+  find("#step-back").hidden = lesson <= 1;
+  find("#step-play").hidden = !isInLesson;
+  find("#step-skip").hidden = lesson !== 1;
+  find("#step-changed").hidden = !isInLesson || isPreset(settings);
+}
+
+/**
+ * Shows the results that playback has reached. Outside the lesson, shows all of them at once. The
+ * step's conclusion follows the last result, unless the user has changed the step's settings.
+ */
+export function showResults(settings: Settings, results: readonly PlayedRun[], atS: number): void {
+  const step = LESSON[settings.lesson - 1];
+  const reached = results.filter(
+    ({ run }) => step === undefined || atS >= (step.needsWinner ? run.endS : convergedAtS(run)),
+  );
+  const spans = reached.map(resultElement);
+  if (
+    step !== undefined &&
+    isPreset(settings) &&
+    reached.length === results.length &&
+    spans.length > 0
+  )
+    spans.push(element("span", step.conclusion, "conclusion"));
+  if (step?.afterKill !== undefined && hasOnlyKilledAtStart(settings))
+    spans.push(element("span", step.afterKill, "conclusion"));
+  const target = find("#result");
+  // This runs on every frame, and screen readers announce each replacement.
+  if (target.textContent !== spans.map((span) => span.textContent).join(""))
+    target.replaceChildren(...spans);
+}
+
+/** Returns the time at which a step has its result: the end of the round in which all runs converge. */
+export function resultAtS({ lesson }: Settings, results: readonly PlayedRun[]): number {
+  if (lesson === 0 || LESSON[lesson - 1]?.needsWinner) return Infinity;
+  return Math.ceil(Math.max(...results.map(({ run }) => convergedAtS(run))) / ROUND_S) * ROUND_S;
+}
+
+function hasOnlyKilledAtStart(settings: Settings): boolean {
+  const [fault, ...others] = settings.faults;
+  const isDown = fault?.kind === "kill" && fault.fromMs === 0 && fault.toMs === undefined;
+  return isDown && isPreset({ ...settings, faults: others });
+}
+
+function isPreset(settings: Settings): boolean {
+  return toFragment(settings) === toFragment(presetOf(settings.lesson));
+}
+
+/** Describes how a run ends. `name` is empty unless several runs are compared. */
+function resultElement({ name, run, outcome }: PlayedRun): HTMLElement {
+  const { rounds, virtualMs, diedOut } = outcome;
+  if (diedOut !== undefined)
+    return element("span", `The ${describeDieOut(diedOut, run.robots.count)}.`, "failed");
+  const subject = name === "" ? "This run" : `${name}:`;
+  if (rounds !== undefined)
+    return element(
+      "span",
+      `${subject} converges in ${pluralize(Math.round(100 * rounds) / 100, "round")}.`,
+    );
+  // A run with a fault that never ends may have converged before the fault began.
+  const { robots } = run;
+  const firstS = robots.sharesAtS[robots.shares.indexOf(1)];
+  const limit = pluralize(Math.round(virtualMs / 1000 / ROUND_S), "round");
+  const text =
+    firstS === undefined
+      ? `does not converge within ${limit}.`
+      : `converges in ${pluralize(Math.ceil(firstS / ROUND_S), "round")}, but a later fault undoes that.`;
+  return element("span", `${subject} ${text}`, "failed");
+}

@@ -1,0 +1,75 @@
+/**
+ * Renders the playground as a self-contained HTML page that works offline.
+ *
+ * @module
+ */
+import { readFileSync } from "node:fs";
+import { html, markup } from "../../ui/web/html.ts";
+import { dataElement, renderDocument } from "../../ui/web/page.ts";
+import { MESSAGES, playerElements, SECRET, slider, STATUS } from "../../ui/web/player_markup.ts";
+import { STRATEGY_LABELS, LIMITS, PROTOCOLS, ROUND_S, TOPOLOGIES } from "./settings.ts";
+
+/**
+ * Returns the playground's HTML.
+ *
+ * @param script Bundled script for the page.
+ * @param simulator Bundled script for the web worker.
+ */
+export function playgroundPage(script: string, simulator: string): string {
+  return renderDocument({
+    kind: "playground",
+    title: "How gossip spreads",
+    style: readFileSync(new URL("page.css", import.meta.url), "utf8"),
+    script,
+    main: html`<main class="beside">
+      ${STATUS} ${PANEL}
+      <div class="run">
+        <p id="problem" class="failed" role="alert"></p>
+        ${SECRET} ${playerElements({ roundS: ROUND_S, gossip: true })}
+        <p id="setup" class="hint"></p>
+      </div>
+      <div id="run-messages" class="advanced">${MESSAGES}</div>
+    </main>`,
+    data: [dataElement('id="simulator"', simulator)],
+    allowed: { "worker-src": "blob:" },
+  });
+}
+
+function setting(name: keyof typeof LIMITS, label: string, step = 1): string {
+  return slider(name, label, [...LIMITS[name], step]);
+}
+
+function menu(id: string, label: string, values: readonly string[]): string {
+  const options = values.map((value) => `<option>${value}</option>`).join("");
+  return `<label class="slider">${label}<select id="${id}">${options}</select></label>`;
+}
+
+function strategyOptions(): string {
+  return Object.entries(STRATEGY_LABELS)
+    .map(([value, text]) => `<option value="${value}">${text}</option>`)
+    .join("");
+}
+
+const PANEL = markup(`<div class="panel">
+<section class="lesson" aria-labelledby="step-title">
+<p id="step-number"></p><h1 id="step-title"></h1><p id="step-text" aria-live="polite"></p>
+<p id="result" role="status"></p>
+<div class="row"><button type="button" id="step-skip">Skip lesson</button><button type="button" id="step-back">Back</button><button type="button" id="step-play">Play</button><button type="button" id="step-next">Next</button></div>
+</section>
+<div class="row faults"><button type="button" id="cut">Partition</button><button type="button" id="kill">Kill a robot</button></div>
+<section class="settings" aria-label="Settings">
+${menu("topology", "Topology", TOPOLOGIES)}
+${setting("children", "Children per robot")}${setting("degree", "Degree")}${setting("rewire", "Rewiring probability", 0.01)}${setting("links", "Links per new robot")}
+${menu("protocol", "Protocol", PROTOCOLS)}
+${setting("k", "Redundant pushes (k)")}${setting("eager", "Eager neighbors")}
+<label class="slider">Exchange<select id="exchange"><option value="push">push</option><option value="pull">pull</option><option value="push-pull">push-pull</option><option value="all">all three, side by side</option></select></label>
+<label class="slider">Strategy<select id="finding">${strategyOptions()}<option value="all">four, side by side</option></select></label>
+${setting("fanout", "Fanout")}
+<label class="slider" for="robots">Robots<output id="robots-shown"></output><input type="range" id="robots" min="0" max="8"></label>
+${setting("words", "Words")}${setting("loss", "Loss", 5)}${setting("duplicate", "Duplication", 5)}${setting("delayMs", "Delay", 5)}${setting("quietMs", "Quiet period", 100)}
+<label class="slider">Seed<span class="row"><input id="seed" maxlength="40"><button type="button" id="reseed">Next seed</button></span></label>
+<button type="button" id="undo">Undo all partitions and kills</button>
+<p id="step-changed" class="hint">The lesson describes the original settings. <button type="button" id="step-reset">Restore them</button></p>
+</section>
+<details class="advanced"><summary>Reproduce this run in a terminal</summary><pre id="command" tabindex="0"></pre><p id="trace"></p></details>
+</div>`);

@@ -1,0 +1,419 @@
+/**
+ * Playground settings, and their conversion to a URL fragment, a scenario and a command line.
+ *
+ * @module
+ */
+import { robotName } from "../../lib/ids.ts";
+import type { Exchange } from "../../robots/protocols/anti_entropy.ts";
+import { networkRules } from "../../lib/faults/network_rules.ts";
+import type { Rule } from "../../lib/faults/plan.ts";
+import type { StrategyName } from "../../crdt/reconcile/strategy.ts";
+import { shellQuote } from "../../ui/terminal/printable.ts";
+import { DEFAULT_SCENARIO, type RobotScenario } from "../simulator/scenario.ts";
+import { roundsAllowed } from "../simulator/swarm.ts";
+import { durationArgument } from "../../lib/format.ts";
+import {
+  buildGraph,
+  formatTopology,
+  type GeneratedTopology,
+  TOPOLOGY_DEFAULTS,
+  topologyProblem,
+} from "../../lib/gossip/topology.ts";
+import {
+  BUILT_IN_PROTOCOLS,
+  chooseProtocol,
+  PROTOCOL_INBOX_MAX,
+  DEFAULT_PROTOCOL,
+  formatProtocol,
+  type ProtocolChoice,
+} from "../../robots/protocols/choice.ts";
+
+export const PROTOCOLS: readonly string[] = [DEFAULT_PROTOCOL, ...Object.keys(BUILT_IN_PROTOCOLS)];
+export const TOPOLOGIES = [
+  "complete",
+  ...Object.keys(TOPOLOGY_DEFAULTS),
+] as readonly Settings["topology"][];
+
+/** The defaults of the settings that only some protocols and topologies have as parameters. */
+const PARAMETER_DEFAULTS = {
+  fanout: 1,
+  k: 2,
+  eager: 2,
+  children: 2,
+  degree: 4,
+  rewire: 0.1,
+  links: 2,
+};
+
+const EXCHANGES: readonly Exchange[] = ["push", "pull", "push-pull"];
+
+/** A reconciliation strategy. With `known`, robots exchange bitsets of the words they know. */
+export type StrategySetting = "known" | StrategyName;
+
+export const STRATEGY_LABELS: Readonly<Record<StrategySetting, string>> = {
+  known: "known words",
+  full_state: "full state",
+  digest: "digest",
+  merkle: "Merkle tree",
+  range_based: "ranges",
+  riblt: "sketch (RIBLT)",
+  auto: "automatic",
+};
+
+/**
+ * Strategies shown in the side-by-side comparison. The others are left out because they delegate to
+ * one of these or use a similar amount of bandwidth.
+ */
+const COMPARED: readonly StrategySetting[] = ["known", "full_state", "merkle", "riblt"];
+
+/** Settings that differ between runs shown side by side. */
+export interface Variant {
+  readonly name: string;
+  readonly exchange: Exchange;
+  readonly finding: StrategySetting;
+}
+
+/**
+ * A fault injected by the user. Times are milliseconds since the start of the run. Without `toMs`,
+ * the fault never ends.
+ */
+export type ManualFault =
+  /** Partitions the cluster into two halves. */
+  | { readonly kind: "cut"; readonly fromMs: number; readonly toMs?: number }
+  | {
+      readonly kind: "kill";
+      readonly robot: number;
+      readonly fromMs: number;
+      readonly toMs?: number;
+    };
+
+export interface Settings extends Readonly<typeof PARAMETER_DEFAULTS> {
+  readonly seed: string;
+  readonly robots: number;
+  readonly words: number;
+  readonly protocol: string;
+  readonly topology: GeneratedTopology["name"] | "complete";
+  /** Exchange mode; `all` compares every mode side by side. */
+  readonly exchange: Exchange | "all";
+  /** Reconciliation strategy; `all` compares several side by side. */
+  readonly finding: StrategySetting | "all";
+  /** Percentage of messages dropped. */
+  readonly loss: number;
+  readonly duplicate: number;
+  /** Minimum extra latency per message, in milliseconds. The maximum is twice this value. */
+  readonly delayMs: number;
+  /** Quiet period: how long a robot with the full secret waits before reporting completion. */
+  readonly quietMs: number;
+  /** Current lesson step, starting at 1; 0 outside the lesson. */
+  readonly lesson: number;
+  readonly faults: readonly ManualFault[];
+}
+
+export const DEFAULT_SETTINGS: Settings = {
+  seed: "1",
+  robots: 10,
+  words: 1,
+  protocol: DEFAULT_PROTOCOL,
+  topology: "complete",
+  ...PARAMETER_DEFAULTS,
+  exchange: "push-pull",
+  finding: "known",
+  loss: 0,
+  duplicate: 0,
+  delayMs: 20,
+  quietMs: 1000,
+  lesson: 0,
+  faults: [],
+};
+
+/**
+ * Allowed range of each numeric setting. Values from the URL are untrusted and are clamped to these
+ * ranges.
+ */
+export const LIMITS = {
+  robots: [2, 1000],
+  words: [1, 100],
+  fanout: [1, 5],
+  k: [1, 10],
+  eager: [0, 10],
+  children: [1, 10],
+  degree: [3, 12],
+  rewire: [0, 1],
+  links: [1, 6],
+  loss: [0, 90],
+  duplicate: [0, 90],
+  delayMs: [0, 100],
+  quietMs: [100, 2000],
+  lesson: [0, 6],
+} as const;
+
+type Numbers = keyof typeof LIMITS;
+
+/**
+ * Time allowed for convergence after the last manual fault starts or ends. It is enough for about
+ * 70% loss, and short enough to record 1,000 robots that never converge.
+ */
+const CONVERGENCE_MS_MAX = 10_000;
+
+/**
+ * Additional time on a topology, for each hop from the first robot to the farthest one, and for each
+ * neighbor of the robot that has the most. A word waits at every hop, and a hub pushes to
+ * one at a time. The simulator's own deadline is too generous to record a run that never converges.
+ */
+const HOP_MS = 500;
+
+/**
+ * Time window for a manually triggered crash. The crash time is random within the window, so the
+ * window is kept short to make the crash immediate.
+ */
+export const CRASH_WINDOW_MS = 1;
+
+/** Duration of a gossip round, in seconds. */
+export const ROUND_S: number = DEFAULT_SCENARIO.gossipMs / 1000;
+
+const FAULTS_MAX = 50;
+const TIME_MS_MAX = 600_000;
+const SEED_CHARS_MAX = 40;
+
+/** Returns whether a setting affects the run, given the chosen protocol and topology. */
+export function hasEffect(name: string, settings: Settings): boolean {
+  if (name === "exchange" || name === "finding") return settings.protocol === DEFAULT_PROTOCOL;
+  if (!(name in PARAMETER_DEFAULTS)) return true;
+  const { parameters } = protocolOf(settings) ?? { parameters: { fanout: settings.fanout } };
+  return name in { ...parameters, ...topologyOf(settings)?.parameters };
+}
+
+/** Says why the settings cannot be simulated, or returns `undefined` if they can. */
+export function settingsProblem(settings: Settings): string | undefined {
+  const problem = topologyProblem(topologyOf(settings), settings.robots);
+  return problem && `Cannot use the topology ${settings.topology}: ${problem}.`;
+}
+
+/**
+ * Returns the combinations of exchange mode and reconciliation strategy to compare side by side.
+ */
+export function variantsOf({ exchange, finding }: Settings): readonly Variant[] {
+  if (finding === "known" && exchange === "all") {
+    return EXCHANGES.map((each) => ({ name: each, exchange: each, finding }));
+  }
+  const strategies = finding === "all" ? COMPARED : [finding];
+  // Reconciliation strategies always sync in both directions, so they imply push-pull.
+  const one = finding === "known" && exchange !== "all" ? exchange : "push-pull";
+  return strategies.map((each) => ({ name: STRATEGY_LABELS[each], exchange: one, finding: each }));
+}
+
+/**
+ * Converts playground settings to a scenario. Running the command from {@linkcode commandOf}
+ * produces the same scenario.
+ */
+export function scenarioOf(settings: Settings, { exchange, finding }: Variant): RobotScenario {
+  const { seed, robots, words, fanout, quietMs, loss, duplicate, delayMs } = settings;
+  const network = networkRules({ loss: loss / 100, duplicate: duplicate / 100, delayMs });
+  const rules = [...network, ...faultRules(settings)];
+  const protocol = protocolOf(settings);
+  const topology = topologyOf(settings);
+  const scenario = {
+    ...DEFAULT_SCENARIO,
+    seed,
+    robots,
+    words,
+    copies: 1,
+    exchange,
+    ...(finding !== "known" && { strategy: finding }),
+    ...(protocol ? { protocol, inboxMax: PROTOCOL_INBOX_MAX } : { fanout }),
+    ...(topology && { topology }),
+    quietMs,
+    plan: { rules },
+    ...(rules.length > 0 && { faultsMs: timeLimitMs(settings), heal: false }),
+  };
+  return { ...scenario, convergenceRoundsMax: roundsAllowed(scenario) };
+}
+
+/** Returns the command line that reproduces the run. */
+export function commandOf(settings: Settings, variant: Variant): string {
+  const { exchange, finding } = variant;
+  const { seed, robots, words, fanout, quietMs, loss, duplicate, delayMs } = settings;
+  const faults = faultRules(settings);
+  const { faultsMs, protocol, topology } = scenarioOf(settings, variant);
+  const flags: readonly (readonly [name: string, value: string | number | false])[] = [
+    ["seed", seed],
+    ["robots", robots],
+    ["words", words],
+    ["copies", 1],
+    ["protocol", protocol !== undefined && formatProtocol(protocol)],
+    ["topology", topology !== undefined && formatTopology(topology)],
+    finding === "known" ? ["exchange", protocol === undefined && exchange] : ["strategy", finding],
+    ["fanout", protocol === undefined && fanout],
+    ["quiet-period", durationArgument(quietMs)],
+    ["loss", loss > 0 && loss / 100],
+    ["duplicate", duplicate > 0 && duplicate / 100],
+    ["delay", delayMs > 0 && durationArgument(delayMs)],
+    ["faults", faults.length > 0 && JSON.stringify({ rules: faults })],
+    ["timeout", faultsMs > 0 && durationArgument(faultsMs)],
+  ];
+  const args = flags
+    .filter(([, value]) => value !== false)
+    .map(([name, value]) => `--${name} ${shellQuote(String(value))}`);
+  return `npx hearsay sim ${args.join(" ")}`;
+}
+
+function protocolOf(settings: Settings): ProtocolChoice | undefined {
+  const protocol = BUILT_IN_PROTOCOLS[settings.protocol];
+  return (
+    protocol && chooseProtocol(settings.protocol, parametersOf(protocol.parameters ?? {}, settings))
+  );
+}
+
+function topologyOf(settings: Settings): GeneratedTopology | undefined {
+  const { topology: name } = settings;
+  if (name === "complete") return undefined;
+  return { name, parameters: parametersOf(TOPOLOGY_DEFAULTS[name], settings) };
+}
+
+/** Returns the setting of each parameter that `defaults` names. */
+function parametersOf(defaults: object, settings: Settings): Record<string, number> {
+  return Object.fromEntries(Object.keys(defaults).map((name) => [name, settings[name as Numbers]]));
+}
+
+function faultRules(settings: Settings): Rule[] {
+  const { robots, faults } = settings;
+  const half = Array.from({ length: Math.floor(robots / 2) }, (_, robot) => robotName(robot));
+  return faults.map((fault): Rule => {
+    const { fromMs, toMs } = fault;
+    if (fault.kind === "cut") {
+      return {
+        kind: "partition",
+        groups: [half],
+        afterMs: fromMs,
+        ...(toMs !== undefined && { untilMs: toMs }),
+      };
+    }
+    return {
+      kind: "crash",
+      robots: [robotName(fault.robot)],
+      everyMs: CRASH_WINDOW_MS,
+      // A crash rule always restarts the robot, so schedule that for after the time limit.
+      downMs: (toMs ?? timeLimitMs(settings) + 1) - fromMs,
+      afterMs: fromMs,
+      untilMs: fromMs + CRASH_WINDOW_MS,
+    };
+  });
+}
+
+function timeLimitMs(settings: Settings): number {
+  const { faults, robots, seed } = settings;
+  const limitMs =
+    Math.max(0, ...faults.map(({ fromMs, toMs }) => toMs ?? fromMs)) + CONVERGENCE_MS_MAX;
+  const graph = buildGraph(topologyOf(settings), robots, seed);
+  if (graph === undefined) return limitMs;
+  const degrees = Array.from({ length: robots }, (_, robot) => graph.degree(robot));
+  return limitMs + HOP_MS * (Math.max(...graph.distancesFrom(0)) + Math.max(...degrees));
+}
+
+/**
+ * Returns the fault of the given kind that is active at `nowMs`. For "kill" faults, only those that
+ * target `robot` are considered.
+ */
+export function activeFault(
+  { faults }: Settings,
+  kind: ManualFault["kind"],
+  robot: number | undefined,
+  nowMs: number,
+): ManualFault | undefined {
+  return faults.find(
+    (each) => matches(each, kind, robot) && each.fromMs <= nowMs && nowMs < (each.toMs ?? Infinity),
+  );
+}
+
+/** Returns the faults after ending the matching active fault at `nowMs`, or else starting one. */
+export function toggleFault(
+  settings: Settings,
+  kind: ManualFault["kind"],
+  robot: number,
+  nowMs: number,
+): ManualFault[] {
+  const { faults } = settings;
+  const active = activeFault(settings, kind, robot, nowMs);
+  if (active !== undefined) return faults.with(faults.indexOf(active), { ...active, toMs: nowMs });
+  // The new fault has no end, so it replaces the later ones that it would overlap.
+  const others = faults.filter((each) => !matches(each, kind, robot) || each.fromMs < nowMs);
+  return [...others, kind === "cut" ? { kind, fromMs: nowMs } : { kind, robot, fromMs: nowMs }];
+}
+
+function matches(
+  fault: ManualFault,
+  kind: ManualFault["kind"],
+  robot: number | undefined,
+): boolean {
+  return fault.kind === kind && (fault.kind === "cut" || fault.robot === robot);
+}
+
+/** Serializes settings as a URL fragment, without the `#`. Omits those that have no effect. */
+export function toFragment(settings: Settings): string {
+  const { faults, ...rest } = settings;
+  const plain = Object.entries(rest)
+    .filter(([name]) => hasEffect(name, settings))
+    .map(([name, value]) => [name, String(value)]);
+  const faultParams = faults.map((fault) => {
+    const target = fault.kind === "kill" ? `${robotName(fault.robot)}:` : "";
+    return [fault.kind, `${target}${fault.fromMs}-${fault.toMs ?? ""}`];
+  });
+  return new URLSearchParams([...plain, ...faultParams] as [string, string][]).toString();
+}
+
+/** Parses a URL fragment. Missing, invalid and unused values fall back to the defaults. */
+export function parseFragment(fragment: string): Settings {
+  const params = new URLSearchParams(fragment);
+  const number = (name: Numbers): number => {
+    const [min, max] = LIMITS[name];
+    const value = Number(params.get(name) ?? DEFAULT_SETTINGS[name]);
+    const isValid = name === "rewire" ? Number.isFinite(value) : Number.isInteger(value);
+    return isValid ? Math.max(min, Math.min(max, value)) : DEFAULT_SETTINGS[name];
+  };
+  const exchange = [...EXCHANGES, "all" as const].find((each) => each === params.get("exchange"));
+  const strategies = ["all", ...Object.keys(STRATEGY_LABELS)] as (StrategySetting | "all")[];
+  const finding = strategies.find((each) => each === params.get("finding"));
+  const robots = number("robots");
+  const faults = [...params].flatMap(([name, value]) => parseFault(name, value, robots) ?? []);
+  const protocol = PROTOCOLS.find((each) => each === params.get("protocol")) ?? DEFAULT_PROTOCOL;
+  const topology = TOPOLOGIES.find((each) => each === params.get("topology")) ?? "complete";
+  const settings: Settings = {
+    seed: (params.get("seed") ?? "").slice(0, SEED_CHARS_MAX) || DEFAULT_SETTINGS.seed,
+    robots,
+    words: number("words"),
+    protocol,
+    topology,
+    fanout: number("fanout"),
+    k: number("k"),
+    eager: number("eager"),
+    children: number("children"),
+    degree: number("degree"),
+    rewire: number("rewire"),
+    links: number("links"),
+    exchange: exchange ?? DEFAULT_SETTINGS.exchange,
+    finding: finding ?? DEFAULT_SETTINGS.finding,
+    loss: number("loss"),
+    duplicate: number("duplicate"),
+    delayMs: number("delayMs"),
+    quietMs: number("quietMs"),
+    // The text of the lesson is true only of anti-entropy on the complete graph.
+    lesson: protocol === DEFAULT_PROTOCOL && topology === "complete" ? number("lesson") : 0,
+    faults: faults.slice(0, FAULTS_MAX),
+  };
+  const unused = Object.entries(DEFAULT_SETTINGS).filter(([name]) => !hasEffect(name, settings));
+  return { ...settings, ...Object.fromEntries(unused) };
+}
+
+function parseFault(name: string, value: string, robots: number): ManualFault | undefined {
+  const [, robot, from, to] = /^(?:r(\d{1,4}):)?(\d{1,6})-(\d{1,6})?$/.exec(value) ?? [];
+  if (from === undefined || Number(from) > TIME_MS_MAX) return undefined;
+  const fromMs = Number(from);
+  // Ignore zero-length faults, which occur when the user undoes a fault immediately.
+  if (to !== undefined && Number(to) <= fromMs) return undefined;
+  const span = { fromMs, ...(to !== undefined && { toMs: Number(to) }) };
+  if (name === "cut" && robot === undefined) return { kind: "cut", ...span };
+  const exists = Number(robot) >= 1 && Number(robot) <= robots;
+  return name === "kill" && exists
+    ? { kind: "kill", robot: Number(robot) - 1, ...span }
+    : undefined;
+}

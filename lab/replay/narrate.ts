@@ -1,0 +1,114 @@
+/**
+ * Formats simulation steps as a human-readable trace.
+ *
+ * @module
+ */
+import { quote, ranges } from "../../lib/format.ts";
+import { describeRule } from "../../lib/faults/describe.ts";
+import type { FaultPlan } from "../../lib/faults/plan.ts";
+import type { MessageStep, SimulationStep } from "../simulator/step.ts";
+import { robotName } from "../../lib/ids.ts";
+
+/** Messages are truncated to this length. */
+const VALUE_CHARS_MAX = 200;
+
+/** Width of the timestamp column; fits 99 s at microsecond precision. */
+const TIME_COLUMNS = 10;
+
+/** Formats a step as one timestamped line. */
+export function narrate(step: SimulationStep, plan: FaultPlan): string {
+  return `${step.atMs.toFixed(3).padStart(TIME_COLUMNS)} ms  ${describeStep(step, plan)}`;
+}
+
+function describeStep(step: SimulationStep, plan: FaultPlan): string {
+  switch (step.kind) {
+    case "generation-started":
+      return `${robotName(step.robot)} starts generation ${step.generation}${step.knows === undefined ? "" : ` and knows ${formatIndexes(step.knows)}`}`;
+    case "generation-ended":
+      return `${robotName(step.robot)} crashes: ${step.rule === undefined ? step.reason : formatRule(step.rule, plan)}`;
+    case "ticked":
+      return `${robotName(step.robot)} ticks`;
+    case "tick-lost":
+      return `${robotName(step.robot)} misses a tick`;
+    case "sent":
+      return `${robotName(step.robot)} sends ${robotName(step.peer)} ${formatMessage(step)}`;
+    case "lost":
+      return `${formatRoute(step)} is dropped: ${formatRule(step.rule, plan)}`;
+    case "rejected":
+      return `${formatRoute(step)} is rejected: ${formatRule(step.rule, plan)}`;
+    case "overflowed":
+      return `${robotName(step.peer)}'s inbox is full: ${step.messageId} from ${robotName(step.robot)} is rejected`;
+    case "altered":
+      return `${formatRoute(step)} is altered (${step.count}): ${formatRule(step.rule, plan)}`;
+    case "received":
+      return `${robotName(step.robot)} receives ${formatLabel(step)} from ${robotName(step.peer)}`;
+    case "learned":
+      return `${robotName(step.robot)} now knows ${formatIndexes(step.knows ?? [])}`;
+    case "refused":
+      return `${robotName(step.robot)} rejects ${step.messageId} from ${robotName(step.peer)}: ${step.reason}`;
+    case "noted":
+      return step.robot < 0 ? step.text : `${robotName(step.robot)} ${step.text}`;
+    case "stopped":
+      return `${robotName(step.robot)} has shut down`;
+    case "converged":
+      return `${robotName(step.robot)} knows every word`;
+    case "done":
+      return `${robotName(step.robot)} reports done`;
+    case "claimed":
+      return `${robotName(step.robot)} claims the winner key: ${step.result}`;
+    case "wrote":
+      return `${robotName(step.robot)} writes the file, ${step.bytes} bytes`;
+    case "forgot-share":
+      return `${robotName(step.robot)} permanently loses its share`;
+    case "store-forgot":
+      return "the store loses the winner key";
+    case "paused":
+      return `${robotName(step.robot)} pauses${step.rule === undefined ? "" : `: ${formatRule(step.rule, plan)}`}`;
+    case "resumed":
+      return `${robotName(step.robot)} resumes`;
+    case "healed":
+      return "all faults end";
+    case "violated":
+      return `VIOLATION${step.robot < 0 ? "" : ` at ${robotName(step.robot)}`}: ${step.checker}: ${step.what}`;
+    default:
+      return step satisfies never;
+  }
+}
+
+/** Formats the content of a message. */
+function formatMessage(step: MessageStep): string {
+  if ("content" in step) return `${quote(step.content, VALUE_CHARS_MAX)} (${step.messageId})`;
+  const { messageId, summary, update, wantsUpdate, offersUpdate, name, data } = step;
+  const parts = name === undefined ? [] : [`"${name}"`];
+  if (summary !== undefined)
+    parts.push(`${name === undefined ? "summary" : "indexes"} ${formatIndexes(summary)}`);
+  if (wantsUpdate) parts.push("request");
+  if (offersUpdate) parts.push("offer");
+  if (update !== undefined) parts.push(`words ${formatIndexes(update)}`);
+  if (data !== undefined) parts.push(`data ${quote(JSON.parse(data), VALUE_CHARS_MAX)}`);
+  return `${parts.join(", ") || "nothing"} (${messageId})`;
+}
+
+function formatRoute(step: MessageStep): string {
+  return `${formatLabel(step)} from ${robotName(step.robot)} to ${robotName(step.peer)}`;
+}
+
+/** Formats the ID of a message, after its name if it has one. */
+function formatLabel(step: MessageStep): string {
+  return "name" in step ? `"${step.name}" ${step.messageId}` : step.messageId;
+}
+
+/**
+ * Describes the rule that caused a step. The rule's time window is omitted, because the step has its
+ * own time and the faults may end before the window does.
+ */
+function formatRule(index: number, { rules }: FaultPlan): string {
+  const found = rules[index];
+  if (found === undefined) return `rule ${index + 1}`;
+  const { afterMs: _afterMs, untilMs: _untilMs, ...untimed } = found;
+  return `rule ${index + 1}, ${describeRule(untimed)}`;
+}
+
+function formatIndexes(words: readonly number[]): string {
+  return words.length === 0 ? "nothing" : ranges(words);
+}

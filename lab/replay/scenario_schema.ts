@@ -1,0 +1,138 @@
+/**
+ * Validation of scenarios read from files.
+ *
+ * @module
+ */
+import { z } from "zod";
+import { STRATEGY_NAMES } from "../../crdt/reconcile/strategy.ts";
+import { isObject } from "../../lib/json.ts";
+import { type GeneratedTopology, TOPOLOGY_DEFAULTS } from "../../lib/gossip/topology.ts";
+import { EXCHANGES } from "../../robots/protocols/anti_entropy.ts";
+import { CHUNK_BYTES_MAX } from "../../robots/secret/split.ts";
+import { ROBOTS_MAX, VIRTUAL_MS_MAX, WORDS_MAX } from "../simulator/limits.ts";
+import { planSchema, programPlanSchema } from "../../lib/simulation/replay_file.ts";
+
+/** Upper bound for counts; larger values make no practical difference. */
+const COUNT_MAX = 1_000_000;
+
+/** One microsecond, the simulator's time resolution. */
+const LATENCY_MS_MIN = 0.001;
+
+/**
+ * Returns a schema for a bounded integer. Like all messages in this file, its error message
+ * completes the sentence "<field> must be ...".
+ */
+function integer(min: number, max: number): z.ZodNumber {
+  const required = `an integer from ${min} to ${max}`;
+  return z.number(required).int(required).min(min, required).max(max, required);
+}
+
+/** Returns a schema for a virtual time of at least `min` milliseconds. */
+export function timeMs(min: number): z.ZodNumber {
+  const required = `a number from ${min} to ${VIRTUAL_MS_MAX}`;
+  return z.number(required).min(min, required).max(VIRTUAL_MS_MAX, required);
+}
+
+const skippedTick = z
+  .strictObject({ robot: integer(0, ROBOTS_MAX), tick: integer(0, COUNT_MAX) }, "an object")
+  .readonly();
+
+/** Schemas of the fields that all scenarios share, apart from `system` and `plan`. */
+export const COMMON_FIELDS = {
+  seed: z.string("a string"),
+  latencyMs: timeMs(LATENCY_MS_MIN),
+  latencyJitterMs: timeMs(0),
+};
+
+const protocol = z.strictObject({
+  name: z.string(),
+  parameters: z.record(z.string(), z.union([z.number(), z.boolean(), z.string()]), "an object"),
+  promisesConvergence: z.boolean("true or false"),
+  sha256: z.string().exactOptional(),
+});
+
+const GENERATED_NAMES = Object.keys(TOPOLOGY_DEFAULTS) as GeneratedTopology["name"][];
+
+const topology = z.discriminatedUnion(
+  "name",
+  [
+    z.strictObject({
+      name: z.enum(GENERATED_NAMES),
+      parameters: z.record(z.string(), z.number(), "an object"),
+    }),
+    z.strictObject({
+      name: z.literal("file"),
+      file: z.string(),
+      edges: z.array(integer(0, ROBOTS_MAX)).readonly(),
+    }),
+  ],
+  {
+    error: ({ input }) =>
+      isObject(input) ? `one of ${GENERATED_NAMES.join(", ")}, file` : "an object",
+  },
+);
+
+const robotScenario = z
+  .strictObject(
+    {
+      system: z.literal("secret"),
+      ...COMMON_FIELDS,
+      robots: integer(1, ROBOTS_MAX),
+      words: integer(1, WORDS_MAX),
+      fileBytes: integer(1, WORDS_MAX * CHUNK_BYTES_MAX).exactOptional(),
+      wordBytes: integer(1, CHUNK_BYTES_MAX).exactOptional(),
+      copies: integer(1, ROBOTS_MAX),
+      protocol: protocol.exactOptional(),
+      topology: topology.exactOptional(),
+      exchange: z.enum(EXCHANGES, `one of ${EXCHANGES.join(", ")}`),
+      strategy: z.enum(STRATEGY_NAMES, `one of ${STRATEGY_NAMES.join(", ")}`).exactOptional(),
+      transfer: z
+        .strictObject({
+          chunkBytes: integer(16, CHUNK_BYTES_MAX),
+          mbitPerSec: z.number("a positive number").positive("a positive number"),
+          slowRobots: integer(0, ROBOTS_MAX),
+          hasFlowControl: z.boolean("true or false"),
+        })
+        .exactOptional(),
+      fanout: integer(1, COUNT_MAX),
+      robotsPerProcess: integer(1, ROBOTS_MAX).exactOptional(),
+      gossipMs: timeMs(1),
+      quietMs: timeMs(0),
+      inboxMax: integer(1, COUNT_MAX),
+      synchronous: z.boolean("true or false"),
+      plan: planSchema,
+      faultsMs: timeMs(0),
+      convergenceRoundsMax: integer(0, Number.MAX_SAFE_INTEGER),
+      heal: z.boolean("true or false").exactOptional(),
+      skippedTicks: z.array(skippedTick, "an array").readonly().exactOptional(),
+    },
+    "an object",
+  )
+  .refine(({ copies, robots }) => copies <= robots, {
+    path: ["copies"],
+    error: "at most the number of robots",
+  })
+  .refine((scenario) => !(scenario.protocol && scenario.strategy), {
+    path: ["strategy"],
+    error: "absent if there is a protocol",
+  })
+  .readonly();
+
+const programScenario = z.strictObject({
+  system: z.literal("program"),
+  ...COMMON_FIELDS,
+  plan: programPlanSchema.optional(),
+  timeLimitMs: z.number().positive().optional(),
+  file: z.string().optional(),
+});
+
+/** Only a clone can run these systems. They are recognized so that the error can say so. */
+const cloneScenario = z.object({ system: z.enum(["mesh", "chat"]) });
+
+export const scenarioSchema = z.discriminatedUnion(
+  "system",
+  [robotScenario, programScenario, cloneScenario],
+  {
+    error: ({ input }) => (isObject(input) ? "secret or program" : "an object"),
+  },
+);

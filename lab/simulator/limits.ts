@@ -1,0 +1,51 @@
+/**
+ * Simulation limits and resource estimates.
+ *
+ * @module
+ */
+import { inFlightBytesMax } from "./protocol_activity.ts";
+import { WHEEL_US_MAX } from "./timing_wheel.ts";
+import { type RobotScenario, storedEdgesMax } from "./scenario.ts";
+
+/** Maximum number of robots per simulation. Memory usually runs out first. */
+export const ROBOTS_MAX = 10_000_000;
+
+/** Maximum number of words in the secret, the same as in real runs. */
+export const WORDS_MAX = 262_144;
+
+/** Estimated bytes per simulated robot, excluding its words of the secret. */
+const ROBOT_BYTES = 1200;
+
+/**
+ * Estimated bytes per word per robot: a reference to the word, plus one bit in each copy of the
+ * bitset.
+ */
+const WORD_BYTES = 16;
+
+/** Estimated bytes per robot for the closures and state of a protocol other than anti-entropy. */
+const PROTOCOL_BYTES = 2500;
+
+/** Estimated bytes per edge while a graph is being built. */
+const EDGE_BYTES = 50;
+
+/** Maximum virtual duration of a simulation, in milliseconds. */
+export const VIRTUAL_MS_MAX = Math.floor(WHEEL_US_MAX / 1000);
+
+/** Estimates the peak memory use of a simulation, in bytes. */
+export function bytesNeeded(scenario: RobotScenario): number {
+  const { robots, words, wordBytes = 0, protocol } = scenario;
+  // A robot that is done keeps its own copy of the secret, which matters only for large words.
+  const robotBytes = robots * (ROBOT_BYTES + words * Math.max(WORD_BYTES, wordBytes));
+  const protocolBytes = protocol ? robots * PROTOCOL_BYTES + inFlightBytesMax(scenario) : 0;
+  return robotBytes + protocolBytes + EDGE_BYTES * storedEdgesMax(scenario);
+}
+
+/** Returns the latest virtual time at which a scenario can end, in milliseconds. */
+export function endMsMax({
+  faultsMs,
+  gossipMs,
+  convergenceRoundsMax,
+  heal,
+}: RobotScenario): number {
+  return heal === false ? faultsMs : faultsMs + gossipMs * convergenceRoundsMax;
+}

@@ -1,0 +1,200 @@
+/**
+ * The simulated network: applies the fault plan and latency to each message. Messages are encoded
+ * only if a fault needs their bytes or the `wire` option is set.
+ *
+ * @module
+ */
+import type { TimelineSample } from "../../lib/gossip/measurements.ts";
+import { KeyedRandom } from "../../lib/random.ts";
+import type { GossipMessage } from "../../robots/engine/message.ts";
+import type { ReplicaCodec } from "../../robots/engine/replica.ts";
+import type { MessageContext } from "../../lib/faults/outcome.ts";
+import type { FaultInjector } from "../../lib/faults/fault_injector.ts";
+import { encodeMessage } from "../../robots/engine/envelope.ts";
+import { EVENT, LOOKAHEAD_US } from "./events.ts";
+import { InFlight } from "./in_flight.ts";
+import type { Population } from "./population.ts";
+import type { RobotScenario } from "./scenario.ts";
+import type { SharedLink } from "./shared_link.ts";
+import { type TimingWheel, WHEEL_US_MAX } from "./timing_wheel.ts";
+import type { SimulationObserver } from "./step_recorder.ts";
+
+/**
+ * Number of sequence numbers reserved for each start of a robot. Random faults are derived from
+ * sequence numbers, so reusing the numbers after a restart would repeat the same faults.
+ */
+const MESSAGES_PER_GENERATION = 1 << 22;
+
+/** Context for the fault injector, reused across messages to avoid allocation. */
+type MutableContext = { -readonly [K in keyof MessageContext]: MessageContext[K] };
+
+export interface MediumOptions<Summary, Update> {
+  readonly scenario: RobotScenario;
+  readonly population: Pick<Population<Summary, Update>, "roster" | "keys" | "wordsIn" | "bytesOf">;
+  readonly codec: ReplicaCodec<Summary, Update>;
+  readonly wheel: TimingWheel;
+  readonly injector: FaultInjector;
+  readonly observer: Pick<
+    SimulationObserver<Summary, Update>,
+    "sent" | "lost" | "rejected" | "altered"
+  >;
+  readonly wire: boolean;
+  /** Limits the bandwidth. It requires `wire`. */
+  readonly link?: SharedLink | undefined;
+}
+
+export class Medium<Summary, Update> {
+  readonly inFlight = new InFlight<Summary, Update>();
+  readonly #options: MediumOptions<Summary, Update>;
+  readonly #latencies: KeyedRandom;
+  readonly #latencyUs: number;
+  readonly #jitterUs: number;
+  readonly #context: MutableContext;
+  #faulty: boolean;
+  #message: GossipMessage<Summary, Update> | undefined;
+  #messages = 0;
+  #payloads = 0;
+  #bytes = 0;
+  #delayedUntilUs = 0;
+
+  constructor(options: MediumOptions<Summary, Update>) {
+    const { scenario, injector } = options;
+    this.#options = options;
+    this.#latencies = new KeyedRandom(`${scenario.seed}:latencies`);
+    this.#latencyUs = Math.max(Math.round(scenario.latencyMs * 1000), LOOKAHEAD_US);
+    this.#jitterUs = Math.round(scenario.latencyJitterMs * 1000);
+    this.#faulty = !injector.idle;
+    this.#context = {
+      from: "",
+      to: "",
+      fromKey: 0,
+      toKey: 0,
+      seq: 0,
+      sinceStartMs: 0,
+      carriesUpdate: false,
+      bytes: () => encodeMessage(this.#message!, this.#options.codec),
+    };
+  }
+
+  /** Number of messages sent. */
+  get messages(): number {
+    return this.#messages;
+  }
+
+  /** Number of sent messages that contained words of the secret. */
+  get payloads(): number {
+    return this.#payloads;
+  }
+
+  /** Total bytes sent. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** The latest arrival time of a message that a fault has delayed. */
+  get delayedUntilUs(): number {
+    return this.#delayedUntilUs;
+  }
+
+  /** Stops injecting faults. Messages already in flight are unaffected. */
+  heal(): void {
+    this.#faulty = false;
+  }
+
+  /** Sends a copy of `message`, and counts it in `sample`. */
+  send(
+    from: number,
+    to: number,
+    message: GossipMessage<Summary, Update>,
+    nowUs: number,
+    sample: TimelineSample,
+  ): void {
+    const { population, observer } = this.#options;
+    this.#messages += 1;
+    if (population.wordsIn(message) > 0) this.#payloads += 1;
+    const bytes = population.bytesOf(message);
+    this.#bytes += bytes;
+    sample.sent += 1;
+    sample.sentBytes += bytes;
+    observer.sent(from, to, message);
+    if (this.#faulty) this.#applyFaults(from, to, message, nowUs);
+    else this.#scheduleArrival(from, to, to, message, 0, undefined, nowUs);
+  }
+
+  #applyFaults(
+    from: number,
+    to: number,
+    message: GossipMessage<Summary, Update>,
+    nowUs: number,
+  ): void {
+    const { injector, population, observer } = this.#options;
+    const context = this.#context;
+    context.from = population.roster.at(from);
+    context.to = population.roster.at(to);
+    context.fromKey = population.keys[from]!;
+    context.toKey = population.keys[to]!;
+    context.seq = sequence(message);
+    context.sinceStartMs = nowUs / 1000;
+    context.carriesUpdate = message.update !== undefined;
+    this.#message = message;
+    const outcome = injector.evaluate(context);
+    switch (outcome.kind) {
+      case "pass":
+        this.#scheduleArrival(from, to, to, message, 0, undefined, nowUs);
+        return;
+      case "drop":
+        observer.lost(from, to, message, outcome.rule);
+        return;
+      case "reject":
+        observer.rejected(from, to, message, outcome.rule);
+        return;
+      case "deliver":
+        for (const { rule, count } of outcome.firings) {
+          observer.altered(from, to, message, rule, count);
+        }
+        for (const [i, { delayMs, bytes, toSender }] of outcome.copies.entries()) {
+          this.#scheduleArrival(from, to, toSender ? from : to, message, delayMs, bytes, nowUs, i);
+        }
+        return;
+      default:
+        outcome satisfies never;
+    }
+  }
+
+  /**
+   * Schedules a message's arrival.
+   *
+   * @param copy Index of the duplicate; each one gets its own latency.
+   */
+  #scheduleArrival(
+    from: number,
+    to: number,
+    receiver: number,
+    message: GossipMessage<Summary, Update>,
+    delayMs: number,
+    corrupted: Uint8Array | undefined,
+    nowUs: number,
+    copy = 0,
+  ): void {
+    const { population, wheel, wire, link } = this.#options;
+    let travelUs = this.#latencyUs;
+    if (this.#jitterUs > 0) {
+      const { keys } = population;
+      this.#latencies.select(keys[from]!, keys[to], sequence(message), copy);
+      travelUs += Math.floor(this.#latencies.next() * this.#jitterUs);
+    }
+    const atUs = nowUs + travelUs + Math.round(delayMs * 1000);
+    // Discard a message that would arrive after the simulation ends.
+    if (atUs > WHEEL_US_MAX) return;
+    if (delayMs > 0) this.#delayedUntilUs = Math.max(this.#delayedUntilUs, atUs);
+    const bytes = corrupted ?? (wire ? encodeMessage(message, this.#options.codec) : undefined);
+    const slot = this.inFlight.put(from, receiver, message, bytes);
+    if (link === undefined) wheel.schedule(atUs, EVENT.arrive, slot, 0);
+    else link.send(slot, from, receiver, bytes!.length, atUs);
+  }
+}
+
+/** Returns a message sequence number that is unique across sender restarts. */
+function sequence({ generation, seq }: GossipMessage<unknown, unknown>): number {
+  return (seq + Math.imul(generation - 1, MESSAGES_PER_GENERATION)) | 0;
+}

@@ -1,0 +1,179 @@
+/**
+ * Tracks whether each simulated robot is up, paused or down, and applies process faults. Restarts
+ * after a panic use the production supervisor's backoff.
+ *
+ * @module
+ */
+import type { KeyedRandom } from "../../lib/random.ts";
+import { RestartPolicy } from "../../coordinator/policy/restart_policy.ts";
+import { EVENT, LOOKAHEAD_US } from "./events.ts";
+import type { UntypedPopulation } from "./population.ts";
+import type { TimingWheel } from "./timing_wheel.ts";
+import type { SimulationObserver } from "./step_recorder.ts";
+import type { RuleFault, ScenarioFaults } from "../../lib/simulation/scenario_faults.ts";
+
+const DOWN = 0;
+const UP = 1;
+const PAUSED = 2;
+
+export interface SimulatedProcessesOptions {
+  readonly population: UntypedPopulation;
+  readonly wheel: TimingWheel;
+  readonly observer: Pick<
+    SimulationObserver,
+    "started" | "ended" | "forgot" | "paused" | "resumed"
+  >;
+  readonly draws: KeyedRandom;
+  readonly faults: ScenarioFaults;
+  /** Called when a robot starts, to schedule its ticks and drain its inbox. */
+  readonly onStart: (robot: number, nowUs: number) => void;
+  readonly onResume: (robot: number, nowUs: number) => void;
+  readonly onExit: (robot: number) => void;
+}
+
+export class SimulatedProcesses {
+  readonly #options: SimulatedProcessesOptions;
+  readonly #states: Uint8Array;
+  readonly #policies = new Map<number, RestartPolicy>();
+  /** Downtime after the next crash, for each crash-looping robot. */
+  readonly #downMs = new Map<number, number>();
+  #startCount = 0;
+
+  constructor(options: SimulatedProcessesOptions) {
+    this.#options = options;
+    this.#states = new Uint8Array(options.population.size);
+  }
+
+  /** Total number of process starts. */
+  get startCount(): number {
+    return this.#startCount;
+  }
+
+  isAlive(robot: number): boolean {
+    return this.#states[robot] !== DOWN;
+  }
+
+  /** Returns whether a robot is up and not paused. */
+  isActive(robot: number): boolean {
+    return this.#states[robot] === UP;
+  }
+
+  begin(robot: number, nowUs: number): void {
+    const { population, observer, faults, onStart, wheel } = this.#options;
+    population.begin(robot, nowUs, faults.clockMs(robot, nowUs));
+    this.#states[robot] = UP;
+    this.#startCount += 1;
+    const generation = population.generations[robot]!;
+    observer.started(robot, generation);
+    onStart(robot, nowUs);
+    if (faults.healed || faults.lifecycle.idle) return;
+    const death = faults.lifecycle.crashAfterStart(robot, nowUs / 1000);
+    if (death === undefined) return;
+    this.#downMs.set(robot, death.downMs);
+    wheel.schedule(nowUs + us(death.afterMs), EVENT.die, robot, generation);
+  }
+
+  /**
+   * Restarts a robot that crashed in the given generation. Does nothing if the robot has already
+   * restarted.
+   */
+  beginAfter(robot: number, generation: number, nowUs: number): void {
+    if (
+      this.#states[robot] === DOWN &&
+      this.#options.population.generations[robot] === generation
+    ) {
+      this.begin(robot, nowUs);
+    }
+  }
+
+  /** Crashes a robot as if by SIGKILL and restarts it after `downMs`. */
+  crash(robot: number, downMs: number, reason: string, nowUs: number): void {
+    this.#end(robot, false, reason, undefined);
+    this.#restart(robot, downMs, nowUs);
+  }
+
+  /** Stops a robot that detected an invariant violation, and restarts it with backoff. */
+  panic(robot: number, reason: string, nowUs: number): void {
+    const { population, draws } = this.#options;
+    const uptimeMs = population.uptimeMs(robot, nowUs);
+    this.#end(robot, true, reason, undefined);
+    let policy = this.#policies.get(robot);
+    if (policy === undefined) this.#policies.set(robot, (policy = new RestartPolicy()));
+    draws.select(population.keys[robot]!, population.generations[robot], EVENT.begin);
+    const delayMs = policy.recordCrash(uptimeMs, draws.next);
+    if (delayMs !== undefined) this.#restart(robot, delayMs, nowUs);
+  }
+
+  /** Crashes a robot again while it is in a crash loop. */
+  die(robot: number, generation: number, nowUs: number): void {
+    const { population } = this.#options;
+    if (!this.isAlive(robot) || population.generations[robot] !== generation) return;
+    this.crash(robot, this.#downMs.get(robot)!, "crash-loop", nowUs);
+  }
+
+  resume(robot: number, generation: number, nowUs: number): void {
+    const { population, observer, onResume } = this.#options;
+    if (this.#states[robot] !== PAUSED || population.generations[robot] !== generation) return;
+    this.#states[robot] = UP;
+    observer.resumed(robot);
+    onResume(robot, nowUs);
+  }
+
+  /**
+   * Injects a process fault. Does nothing if the fault does not apply in the robot's current state.
+   */
+  inject({ kind, rule, robot, forMs }: RuleFault, nowUs: number): void {
+    const { population, observer, faults } = this.#options;
+    if (!this.isAlive(robot)) return;
+    if (kind === "pause") {
+      if (this.isActive(robot)) {
+        faults.recordFiring(rule);
+        this.#pause(robot, forMs, rule, nowUs);
+      }
+      return;
+    }
+    if (kind === "crash-amnesia") {
+      // Skip this fault if it would delete the last copy of a word of the secret. No protocol could
+      // recover from that.
+      if (!population.mayForget(robot)) return;
+      population.forget(robot);
+    }
+    faults.recordFiring(rule);
+    this.#end(robot, false, kind, rule);
+    if (kind === "crash-amnesia") observer.forgot(robot);
+    this.#restart(robot, forMs, nowUs);
+  }
+
+  /** Resumes every paused robot and restarts every crashed robot. */
+  heal(nowUs: number): void {
+    const { generations } = this.#options.population;
+    for (let robot = 0; robot < this.#states.length; robot++) {
+      this.resume(robot, generations[robot]!, nowUs);
+      if (!this.isAlive(robot)) this.begin(robot, nowUs);
+    }
+  }
+
+  #pause(robot: number, forMs: number, rule: number, nowUs: number): void {
+    const { wheel, observer, population } = this.#options;
+    this.#states[robot] = PAUSED;
+    observer.paused(robot, rule);
+    wheel.schedule(nowUs + us(forMs), EVENT.resume, robot, population.generations[robot]!);
+  }
+
+  #end(robot: number, panicked: boolean, reason: string, rule: number | undefined): void {
+    const { population, observer, onExit } = this.#options;
+    this.#states[robot] = DOWN;
+    observer.ended(robot, panicked, reason, rule);
+    onExit(robot);
+    population.end(robot);
+  }
+
+  #restart(robot: number, downMs: number, nowUs: number): void {
+    const { wheel, population } = this.#options;
+    wheel.schedule(nowUs + us(downMs), EVENT.begin, robot, population.generations[robot]!);
+  }
+}
+
+function us(timeMs: number): number {
+  return Math.max(Math.round(timeMs * 1000), LOOKAHEAD_US);
+}

@@ -1,0 +1,142 @@
+/**
+ * Follows a protocol other than anti-entropy, to tell when its gossip stops or gets out of control.
+ *
+ * @module
+ */
+import { formatThousands } from "../../lib/format.ts";
+import { ProtocolError } from "../../robots/protocols/runner.ts";
+import { type InFlight, NAMED_MESSAGE_BYTES } from "./in_flight.ts";
+import { type RobotScenario, storedEdgesMax } from "./scenario.ts";
+
+/** Bounds on the number of messages in flight that a run is allowed for flooding a complete graph. */
+const FLOOD_MESSAGES_MIN = 100_000;
+const FLOOD_MESSAGES_MAX = 1_500_000;
+
+/** Messages in flight that each sender is allowed, in addition to one per word. */
+const SENDER_MESSAGES = 10;
+
+/** The most messages in flight in any run. They take about 2.4 GB. */
+const MESSAGES_MAX = 12_000_000;
+
+/**
+ * Replies that may follow one another while no robot learns a word, for each message in flight and
+ * for each robot. That is ample for acknowledgments.
+ */
+const REPLIES_PER_MESSAGE_MAX = 300;
+const REPLIES_PER_ROBOT_MAX = 100;
+
+/** Fewer messages, such as the tokens of random walks, are cheap to simulate until the deadline. */
+const STORM_MESSAGES_MIN = 10;
+
+/**
+ * Returns the memory that the messages in flight may take before they count as a storm.
+ *
+ * @param senders Number of robots that have sent a message. Flooding a large complete graph is
+ *   stopped early, because a few robots exceed the limit.
+ */
+export function inFlightBytesMax(scenario: RobotScenario, senders = scenario.robots): number {
+  const { robots, words, plan } = scenario;
+  // Injected duplicates take memory too, but are not the protocol's mistake.
+  const copies = plan.rules.reduce(
+    (product, rule) => product * (rule.kind === "duplicate" ? 1 + (rule.copies ?? 1) : 1),
+    1,
+  );
+  const messages = Math.max(
+    FLOOD_MESSAGES_MIN,
+    Math.min(robots ** 2 * words, FLOOD_MESSAGES_MAX),
+    2 * storedEdgesMax(scenario) * words,
+    senders * (SENDER_MESSAGES + words),
+  );
+  return Math.min(messages * copies, MESSAGES_MAX) * NAMED_MESSAGE_BYTES;
+}
+
+type MessagePool = Pick<InFlight<unknown, unknown>, "size" | "namedBytes">;
+
+export class ProtocolActivity {
+  /** Number of messages sent under each name. */
+  readonly messagesByName = new Map<string, number>();
+  readonly #inFlight: MessagePool;
+  readonly #scenario: RobotScenario;
+  readonly #hasSent: Uint8Array;
+  readonly #currentCall: Int32Array;
+  readonly #idle: Uint8Array;
+  #senderCount = 0;
+  #bytesMax = 0;
+  #idleCount = 0;
+  #calls = 0;
+  #isTicking = false;
+  /** Messages sent since a robot last learned a word or sent a message on a tick. */
+  #replies = 0;
+  /** The largest number of messages in flight during those replies. */
+  #inFlightMax = 0;
+
+  /** @param currentCall See the option of `simulate`. */
+  constructor(
+    scenario: RobotScenario,
+    inFlight: MessagePool,
+    currentCall: Int32Array = new Int32Array(1),
+  ) {
+    this.#inFlight = inFlight;
+    this.#scenario = scenario;
+    this.#hasSent = new Uint8Array(scenario.robots);
+    this.#currentCall = currentCall;
+    this.#idle = new Uint8Array(scenario.robots);
+  }
+
+  /** Whether every robot is up, and will send nothing until it gets a message. */
+  get areAllIdle(): boolean {
+    return this.#idleCount === this.#idle.length;
+  }
+
+  /** Whether only a restart could make a robot send again. */
+  get hasStopped(): boolean {
+    return this.areAllIdle && this.#inFlight.size === 0;
+  }
+
+  /** Loads a robot's flags into the CPU cache, and returns a dummy value. */
+  prefetch(robot: number): number {
+    return this.#idle[robot]! ^ this.#hasSent[robot]!;
+  }
+
+  /** Records that a robot is about to handle an input. */
+  enter(input: "tick" | "message"): void {
+    this.#isTicking = input === "tick";
+    this.#currentCall[0] = this.#calls += 1;
+  }
+
+  /** Records that a robot has handled its input, or has crashed. */
+  leave(robot: number, isIdle: boolean): void {
+    this.#currentCall[0] = 0;
+    this.#idleCount += Number(isIdle) - this.#idle[robot]!;
+    this.#idle[robot] = Number(isIdle);
+  }
+
+  /** Records that the robots are doing more than replying to each other. */
+  recordProgress(): void {
+    this.#replies = 0;
+    this.#inFlightMax = 0;
+  }
+
+  /** @throws ProtocolError if the message is part of a storm. */
+  recordSend(robot: number, name: string): void {
+    if (!this.#hasSent[robot]) {
+      this.#hasSent[robot] = 1;
+      this.#bytesMax = inFlightBytesMax(this.#scenario, (this.#senderCount += 1));
+    }
+    const { size, namedBytes } = this.#inFlight;
+    this.messagesByName.set(name, (this.messagesByName.get(name) ?? 0) + 1);
+    if (namedBytes > this.#bytesMax) {
+      throw new ProtocolError(
+        `message storm: ${formatThousands(size)} messages are in flight at once; forward only new words, or use a sparser --topology`,
+      );
+    }
+    if (this.#isTicking) return this.recordProgress();
+    this.#inFlightMax = Math.max(this.#inFlightMax, size + 1);
+    const repliesMax =
+      REPLIES_PER_MESSAGE_MAX * this.#inFlightMax + REPLIES_PER_ROBOT_MAX * this.#idle.length;
+    if ((this.#replies += 1) <= repliesMax || this.#inFlightMax < STORM_MESSAGES_MIN) return;
+    throw new ProtocolError(
+      `message storm: onMessage has sent ${formatThousands(repliesMax)} messages in a row, and no robot has learned a word from them`,
+    );
+  }
+}

@@ -1,0 +1,148 @@
+/**
+ * Scenarios of robots that gossip a secret. A scenario produces an identical run on every machine.
+ *
+ * @module
+ */
+import type { Exchange } from "../../robots/protocols/anti_entropy.ts";
+import type { ProtocolChoice } from "../../robots/protocols/choice.ts";
+import type { TopologyChoice } from "../../lib/gossip/topology.ts";
+import type { StrategyName } from "../../crdt/reconcile/strategy.ts";
+import type { FaultPlan } from "../../lib/faults/plan.ts";
+import { COMMON_DEFAULTS, type Scenario } from "../../lib/simulation/scenario.ts";
+
+/** A gossip tick that is skipped because it is not needed to reproduce a failure. */
+export interface SkippedTick {
+  /** Zero-based robot index. */
+  readonly robot: number;
+  /** Zero-based tick number, counted across restarts. */
+  readonly tick: number;
+}
+
+/** A file that robots exchange, and the link that limits them. */
+export interface FileTransfer {
+  /** Size of each word in bytes, at least 16. */
+  readonly chunkBytes: number;
+  /** Bandwidth of the link in each direction, in Mbit/s. */
+  readonly mbitPerSec: number;
+  /** Number of robots, starting with r1, that share the link. The others have no limit. */
+  readonly slowRobots: number;
+  /** Whether the robots use flow control, as they do in a real run with a large secret. */
+  readonly hasFlowControl: boolean;
+}
+
+/**
+ * The complete input of a simulated run. To create one, copy {@linkcode DEFAULT_SCENARIO} and
+ * override the fields you need.
+ */
+export interface RobotScenario extends Scenario {
+  readonly system: "secret";
+  /** Number of robots, named r1, r2 and so on. @default 10 */
+  readonly robots: number;
+  /** Number of words in the secret. @default 64 */
+  readonly words: number;
+  /** Size of each word in bytes, unless there is a `transfer`. @default about 7 */
+  readonly wordBytes?: number;
+  /** Size of the file whose chunks the words stand for. It affects only descriptions. */
+  readonly fileBytes?: number;
+  /** Initial replication factor of each word. @default 2 */
+  readonly copies: number;
+  /** The protocol. `exchange`, `strategy` and `fanout` apply only to the default. @default anti-entropy */
+  readonly protocol?: ProtocolChoice;
+  /** The graph on which the robots gossip. @default the complete graph */
+  readonly topology?: TopologyChoice;
+  /** Gossip exchange mode. @default "push-pull" */
+  readonly exchange: Exchange;
+  /**
+   * Reconciliation strategy. If omitted, robots exchange bitsets of the words they know.
+   */
+  readonly strategy?: StrategyName;
+  /**
+   * Makes the secret a file and limits the bandwidth. Applies only without a `strategy`.
+   *
+   * @default short words, unlimited bandwidth and no flow control
+   */
+  readonly transfer?: FileTransfer;
+  /** Number of peers contacted per tick. @default 1 */
+  readonly fanout: number;
+  /**
+   * Size of the groups whose robots pick their peers in blocks, as those of one process do in a
+   * real run. Faults still hit each robot separately.
+   *
+   * @default 1
+   */
+  readonly robotsPerProcess?: number;
+  /** Interval between a robot's ticks, in milliseconds. @default 100 */
+  readonly gossipMs: number;
+  /**
+   * Quiet period in milliseconds. After learning the whole secret, a robot waits this long before
+   * reporting that it is done.
+   *
+   * @default 300
+   */
+  readonly quietMs: number;
+  /** Maximum number of queued messages per robot; further messages are dropped. @default 1024 */
+  readonly inboxMax: number;
+  /** Whether all robots tick simultaneously, as in the synchronous round model. @default false */
+  readonly synchronous: boolean;
+  /** Fault plan, active until {@linkcode faultsMs}. @default no rules */
+  readonly plan: FaultPlan;
+  /**
+   * Time at which faults end, in milliseconds. With 0 there is no fault phase: convergence is
+   * measured from the start, and message and partition rules stay active throughout.
+   *
+   * @default 0
+   */
+  readonly faultsMs: number;
+  /**
+   * Whether faults end at {@linkcode faultsMs}. If `false`, that time is the run's time limit
+   * instead: the run stops there, or earlier once the job and the plan's timed rules are finished.
+   * Convergence is then measured from the start and is not required.
+   *
+   * @default true
+   */
+  readonly heal?: boolean;
+  /** Convergence deadline, in gossip periods after {@linkcode faultsMs}. @default 80 */
+  readonly convergenceRoundsMax: number;
+  /**
+   * Gossip ticks to skip. The shrinker sets this field when it reduces a failing scenario.
+   *
+   * @default []
+   */
+  readonly skippedTicks?: readonly SkippedTick[];
+}
+
+/** The default scenario of `hearsay sim`: ten robots and no faults. */
+export const DEFAULT_SCENARIO: RobotScenario = {
+  system: "secret",
+  ...COMMON_DEFAULTS,
+  robots: 10,
+  words: 64,
+  copies: 2,
+  exchange: "push-pull",
+  fanout: 1,
+  gossipMs: 100,
+  quietMs: 300,
+  inboxMax: 1024,
+  synchronous: false,
+  plan: { rules: [] },
+  faultsMs: 0,
+  convergenceRoundsMax: convergenceRounds(10),
+};
+
+/**
+ * Returns the deadline on a complete graph, in gossip periods after faults end. Push-pull needs
+ * about log2(n) rounds. Pull-only gossip can need three times as many (the worst case in a million
+ * runs). The deadline also includes the time that robots wait before reporting that they are done.
+ */
+export function convergenceRounds(robots: number): number {
+  return 40 + 10 * Math.ceil(Math.log2(Math.max(robots, 2)));
+}
+
+/** Returns a bound on the edges of the graph without building it. A complete graph stores none. */
+export function storedEdgesMax({ robots, topology }: RobotScenario): number {
+  if (topology === undefined) return 0;
+  if (topology.name === "file") return topology.edges.length / 2;
+  // Of the graphs that have neither parameter, the grid is the densest.
+  const { degree = 4, links = degree / 2 } = topology.parameters;
+  return robots * links;
+}

@@ -1,0 +1,203 @@
+/**
+ * The robots of the built-in `secret` system and the words that each one starts with (its share).
+ * Uses the production engine and replica.
+ *
+ * @module
+ */
+import type { RobotView } from "../../invariants/checker.ts";
+import { type RobotId, robotName } from "../../../lib/ids.ts";
+import { hash32, seededRandom } from "../../../lib/random.ts";
+import { buildGraph, type Graph } from "../../../lib/gossip/topology.ts";
+import { AntiEntropy } from "../../../robots/protocols/anti_entropy.ts";
+import type { DieOut } from "../../../lib/gossip/measurements.ts";
+import type { ProtocolModule } from "../../../robots/protocols/choice.ts";
+import { ProtocolRunner } from "../../../robots/protocols/runner.ts";
+import { Roster } from "../../../robots/engine/roster.ts";
+import { secretMessageBytes } from "../../../robots/secret/codec.ts";
+import { distributeShares } from "../../../robots/secret/distribute.ts";
+import { generateWords } from "../../../robots/secret/split.ts";
+import { LinkWindows } from "../../../robots/secret/flow_control.ts";
+import type {
+  SecretReplica,
+  SecretSummary,
+  SecretUpdate,
+  Word,
+} from "../../../robots/secret/secret_replica.ts";
+import type { GossipMessage } from "../../../robots/engine/message.ts";
+import type { Population } from "../population.ts";
+import type { SecretContent } from "../step.ts";
+import { type RobotStates, SharedState, PerRobotState, type SecretRobot } from "./robot_states.ts";
+import type { RobotScenario } from "../scenario.ts";
+
+export class SecretPopulation implements Population<SecretSummary, SecretUpdate> {
+  readonly ids: readonly RobotId[];
+  readonly keys: Int32Array;
+  readonly roster: Roster;
+  readonly graph: Graph | undefined;
+  readonly words: readonly Uint8Array[];
+  readonly generations: Int32Array;
+  /** The state of each robot's link, if the scenario limits the bandwidth. */
+  readonly windows: readonly LinkWindows[];
+  readonly #states: RobotStates;
+  /**
+   * The words that each robot starts with, or `undefined` if it has none or a fault deleted them.
+   */
+  readonly #shares: (SecretUpdate | undefined)[];
+  readonly #startedUs: Float64Array;
+
+  /**
+   * @param sharedState Whether to reuse one object for all robots. If true, only one robot can be
+   *   accessed at a time.
+   * @param module The protocol's file, unless it is built in.
+   */
+  constructor(scenario: RobotScenario, sharedState = false, module?: ProtocolModule) {
+    const { robots, words, copies, seed, transfer } = scenario;
+    this.ids = Array.from({ length: robots }, (_, i) => robotName(i));
+    this.roster = new Roster(this.ids);
+    this.keys = new Int32Array(robots).map((_, i) => hash32(this.ids[i]!));
+    this.words = generateWords(words, transfer?.chunkBytes ?? scenario.wordBytes);
+    this.windows = transfer === undefined ? [] : this.ids.map(() => new LinkWindows(1));
+    this.generations = new Int32Array(robots);
+    this.#startedUs = new Float64Array(robots);
+    const entries: Word[] = this.words.map((value, index) => ({ index, value }));
+    this.#shares = distributeShares(words, robots, copies, seededRandom(`${seed}:deal`)).map(
+      (indexes) => (indexes.length === 0 ? undefined : indexes.map((index) => entries[index]!)),
+    );
+    this.graph = buildGraph(scenario.topology, robots, seed);
+    const config = {
+      scenario,
+      roster: this.roster,
+      graph: this.graph,
+      runner: scenario.protocol && new ProtocolRunner({ choice: scenario.protocol, module, seed }),
+      antiEntropy: new AntiEntropy<SecretSummary, SecretUpdate>(scenario),
+      common: [],
+      windows: this.windows,
+    };
+    this.#states = sharedState ? new SharedState(config) : new PerRobotState(config);
+  }
+
+  get size(): number {
+    return this.ids.length;
+  }
+
+  robot(index: number): SecretRobot | undefined {
+    return this.#states.robot(index);
+  }
+
+  replica(index: number): SecretReplica {
+    return this.#states.replica(index);
+  }
+
+  prefetch(indexes: Int32Array, count: number): number {
+    return this.#states.prefetch(indexes, count);
+  }
+
+  share(index: number): SecretUpdate {
+    return this.#shares[index] ?? [];
+  }
+
+  uptimeMs(index: number, nowUs: number): number {
+    return (nowUs - this.#startedUs[index]!) / 1000;
+  }
+
+  /** Starts or restarts a robot and loads its share of the secret. */
+  begin(index: number, nowUs: number, clockMs: number): void {
+    const generation = (this.generations[index]! += 1);
+    this.#startedUs[index] = nowUs;
+    this.#states.begin(index, generation, clockMs);
+    const share = this.#shares[index];
+    if (share === undefined) return;
+    this.replica(index).merge(share, { from: this.ids[index]!, generation, seq: 0 });
+  }
+
+  /** Stops a robot and discards its in-memory state. */
+  end(index: number): void {
+    this.#states.end(index);
+  }
+
+  /**
+   * Returns whether a robot's share of the secret can safely be deleted. Deletion is safe if every
+   * word in the share is also in another robot's share.
+   */
+  mayForget(index: number): boolean {
+    const others = this.#shares.filter((_, other) => other !== index);
+    return this.share(index).every((word) => others.some((share) => share?.includes(word)));
+  }
+
+  /** Permanently deletes a robot's share of the secret. */
+  forget(index: number): void {
+    this.#shares[index] = undefined;
+  }
+
+  knows(index: number): number[] {
+    return [...this.replica(index).known.values()];
+  }
+
+  /** Returns how far the secret has spread. All robots must be up. */
+  coverage(): DieOut {
+    const counts = this.ids.map((_, index) => this.replica(index).known.count);
+    const { length } = this.words;
+    return {
+      robotsComplete: counts.filter((count) => count === length).length,
+      knownFraction: counts.reduce((sum, count) => sum + count, 0) / (length * this.size),
+    };
+  }
+
+  wordsIn({ update }: GossipMessage<SecretSummary, SecretUpdate>): number {
+    return update?.length ?? 0;
+  }
+
+  bytesOf(message: GossipMessage<SecretSummary, SecretUpdate>): number {
+    return secretMessageBytes(message);
+  }
+
+  contentOf(message: GossipMessage<SecretSummary, SecretUpdate>): SecretContent {
+    const { lamport, wantsUpdate, offersUpdate, summary, update, name, data } = message;
+    return {
+      lamport,
+      wantsUpdate,
+      offersUpdate,
+      summary: summary && [...summary.values()],
+      update: update?.map(({ index }) => index),
+      ...(name !== undefined && { name }),
+      ...(data !== undefined && { data }),
+    };
+  }
+
+  /** Returns a live view of a robot for checkers. */
+  view(index: number, clockMs: () => number): RobotView {
+    return new View(this, index, clockMs);
+  }
+}
+
+class View implements RobotView {
+  readonly index: number;
+  readonly #population: SecretPopulation;
+  readonly #clockMs: () => number;
+
+  constructor(population: SecretPopulation, index: number, clockMs: () => number) {
+    this.index = index;
+    this.#population = population;
+    this.#clockMs = clockMs;
+  }
+
+  get id(): RobotId {
+    return this.#population.ids[this.index]!;
+  }
+
+  get generation(): number {
+    return this.#population.generations[this.index]!;
+  }
+
+  get known(): SecretSummary {
+    return this.#population.replica(this.index).known;
+  }
+
+  word(index: number): Uint8Array | undefined {
+    return this.#population.replica(this.index).word(index);
+  }
+
+  get clockMs(): number {
+    return this.#clockMs();
+  }
+}

@@ -1,0 +1,40 @@
+/**
+ * Derives per-seed scenarios from a base scenario.
+ *
+ * @module
+ */
+import type { RobotScenario } from "./scenario.ts";
+import { type Adjustable, roundsAllowed, swarmScenario } from "./swarm.ts";
+
+/** A set of runs that differ only in their seed and the values derived from it. */
+export interface Series {
+  /** If set, every run uses this seed. Otherwise, the run number is used as the seed. */
+  readonly seed?: string;
+}
+
+/** A series of runs of the robots. */
+export interface RobotSeries extends Series {
+  readonly base: RobotScenario;
+  /**
+   * Enables swarm testing, which picks random faults and settings for each seed. Settings listed in
+   * `fixed` keep their values from `base`.
+   */
+  readonly swarm?: { readonly fixed: readonly Adjustable[] };
+  /** The `convergenceRoundsMax` of every run. @default depends on its settings and graph */
+  readonly deadlineRounds?: number;
+}
+
+/** Returns the seed of the run with the given number. */
+export function seedOf({ seed }: Series, number: number): string {
+  return seed ?? String(number);
+}
+
+/** Returns the robots' scenario for a seed number. */
+export function scenarioOf(series: RobotSeries, number: number): RobotScenario {
+  const { base, swarm, deadlineRounds } = series;
+  const seed = seedOf(series, number);
+  const scenario = swarm === undefined ? { ...base, seed } : swarmScenario(base, seed, swarm.fixed);
+  if (deadlineRounds !== undefined) return { ...scenario, convergenceRoundsMax: deadlineRounds };
+  if (swarm !== undefined || base.topology === undefined) return scenario;
+  return { ...scenario, convergenceRoundsMax: roundsAllowed(scenario) };
+}

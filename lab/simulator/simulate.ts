@@ -1,0 +1,205 @@
+/**
+ * Runs a scenario of the built-in `secret` system, in which robots gossip the words of a secret.
+ *
+ * @module
+ */
+import { parsePlan } from "../../lib/faults/parse_plan.ts";
+import type { GossipMessage } from "../../robots/engine/message.ts";
+import type { ReplicaCodec } from "../../robots/engine/replica.ts";
+import type { ProtocolModule } from "../../robots/protocols/choice.ts";
+import { SYNC_CODEC } from "../../crdt/gossip/state_replica.ts";
+import type { GroundTruth } from "../invariants/checker.ts";
+import { contentFreeCheckers, secretCheckers } from "../invariants/checkers.ts";
+import type { QuiescenceHonesty } from "../invariants/quiescence_honesty.ts";
+import { CheckerSet } from "../invariants/checker_set.ts";
+import { UPDATE_BYTES_MAX } from "../../robots/secret/secret_replica.ts";
+import { secretCodec } from "../../robots/secret/codec.ts";
+import { ResultPublishing } from "./secret/result_publishing.ts";
+import type { SimulationOutcome } from "../../lib/simulation/outcome.ts";
+import type { Population } from "./population.ts";
+import { SecretPopulation } from "./secret/population.ts";
+import { SyncedPopulation } from "./secret/synced_population.ts";
+import type { RobotScenario } from "./scenario.ts";
+import { SharedLink } from "./shared_link.ts";
+import type { Recorder } from "./step.ts";
+import { TimingWheel } from "./timing_wheel.ts";
+import { type KnowledgeListener, SimulationObserver } from "./step_recorder.ts";
+import { LARGE_CLUSTER_ROBOTS, World } from "./world.ts";
+import { ScenarioFaults } from "../../lib/simulation/scenario_faults.ts";
+
+/** Options for one simulated run. */
+export interface SimulateOptions {
+  /**
+   * Callback that receives every step of the run. Setting it makes the run about ten times slower.
+   */
+  readonly recorder?: Recorder;
+  /** The protocol's file, unless it is built in. A scenario never contains code. */
+  readonly protocolModule?: ProtocolModule | undefined;
+  /**
+   * Shared memory whose first element identifies the running call of the protocol, and is 0 between
+   * calls. It lets another thread detect an infinite loop.
+   */
+  readonly currentCall?: Int32Array;
+  /** Receives the robots' progress, for the report of a large run. */
+  readonly progress?: KnowledgeListener;
+  /** Whether to run the invariant checkers. @default true */
+  readonly checked?: boolean;
+  /**
+   * Whether to serialize every message, not just those corrupted by a fault.
+   *
+   * @default false
+   */
+  readonly wire?: boolean;
+  /**
+   * Stops the run once this fraction of the robots has the secret, even if faults are still to
+   * come, and adds `coverageMs` to the outcome. The readings up to that point equal those of the
+   * whole run. A protocol that does not promise convergence always runs to its end, because its
+   * residue and traffic are known only then. The outcome's `traceHash` is empty.
+   *
+   * @default the run goes on until a winner has written the file
+   */
+  readonly untilCoverage?: number;
+  /**
+   * Whether to reuse one object for all robots to save memory. Incompatible with checkers,
+   * recorders and file transfers.
+   *
+   * @default true for runs with 1,000 or more robots and no checkers or recorder
+   */
+  readonly sharedState?: boolean;
+  /**
+   * A timing wheel to clear and reuse, which speeds up batches of small runs.
+   *
+   * @default a new wheel
+   */
+  readonly wheel?: TimingWheel;
+}
+
+/**
+ * Runs `scenario` until it completes, dies out, reaches its deadline or violates an invariant.
+ *
+ * @throws InvalidValueError if the fault plan or the topology is invalid.
+ * @throws ProtocolError if the protocol throws, sends an invalid message or causes a storm.
+ */
+export function simulate(
+  scenario: RobotScenario,
+  options: SimulateOptions = {},
+): SimulationOutcome {
+  parsePlan(scenario.plan, "scenario.plan");
+  const { recorder, checked = true } = options;
+  const { strategy, words } = scenario;
+  if (strategy !== undefined) {
+    const population = new SyncedPopulation(scenario, strategy);
+    const { secret } = population;
+    const checkers = checked ? contentFreeCheckers(truthOf(scenario, secret)) : undefined;
+    const checkerSet =
+      checkers && new CheckerSet<GossipMessage<undefined, Uint8Array>>(checkers.all);
+    const setup = { scenario, population, secret, codec: SYNC_CODEC, checkerSet };
+    return runWorld(setup, checkers?.honesty, options);
+  }
+  const isObserved = checked || recorder !== undefined;
+  const sharedState =
+    scenario.transfer === undefined &&
+    (options.sharedState ?? (!isObserved && scenario.robots >= LARGE_CLUSTER_ROBOTS));
+  const population = new SecretPopulation(scenario, sharedState, options.protocolModule);
+  const checkers = checked ? secretCheckers(truthOf(scenario, population)) : undefined;
+  const checkerSet = checkers && new CheckerSet(checkers.all);
+  const codec = secretCodec(words);
+  const setup = { scenario, population, secret: population, codec, checkerSet };
+  return runWorld(setup, checkers?.honesty, options);
+}
+
+interface WorldSetup<Summary, Update> {
+  readonly scenario: RobotScenario;
+  readonly population: Population<Summary, Update>;
+  /** The underlying population, which exposes each robot's words. */
+  readonly secret: SecretPopulation;
+  readonly codec: ReplicaCodec<Summary, Update>;
+  readonly checkerSet: CheckerSet<GossipMessage<Summary, Update>> | undefined;
+}
+
+function runWorld<Summary, Update>(
+  { scenario, population, secret, codec, checkerSet }: WorldSetup<Summary, Update>,
+  honesty: QuiescenceHonesty | undefined,
+  {
+    recorder,
+    progress,
+    currentCall,
+    wire = false,
+    untilCoverage,
+    wheel = new TimingWheel(),
+  }: SimulateOptions,
+): SimulationOutcome {
+  wheel.clear();
+  const faults = new ScenarioFaults(scenario, population);
+  const observer = new SimulationObserver({
+    population,
+    faults,
+    checkerSet,
+    recorder,
+    progress,
+    isHashed: untilCoverage === undefined,
+  });
+  const link = scenario.transfer && new SharedLink(scenario.transfer, secret.windows, wheel);
+  const world = new World({
+    scenario,
+    population,
+    codec,
+    wheel,
+    faults,
+    observer,
+    wire: wire || link !== undefined,
+    link,
+    currentCall,
+    untilCoverage,
+    publishing: (processes, nowUs) =>
+      new ResultPublishing({
+        population: secret,
+        wheel,
+        faults,
+        observer,
+        crash: (robot, reason) => processes.crash(robot, scenario.gossipMs, reason, nowUs()),
+        onMismatch: (robot) =>
+          processes.panic(robot, "the reconstructed result differs from the secret", nowUs()),
+      }),
+  });
+  world.run();
+  const measurements = world.measure();
+  return {
+    traceHash: observer.traceHash,
+    events: world.events,
+    virtualMs: world.nowUs / 1000,
+    rounds: world.hasConverged ? measurements.all?.rounds : undefined,
+    measurements,
+    recoveryMs: world.recoveryMs,
+    messages: world.medium.messages,
+    payloads: world.medium.payloads,
+    bytes: world.medium.bytes,
+    generations: world.processes.startCount,
+    fired: faults.injector.fired,
+    earlyDone: honesty?.earlyCount ?? 0,
+    done: honesty?.doneCount ?? 0,
+    violations: observer.violations,
+    ...(untilCoverage !== undefined && { coverageMs: world.coverageTimes() }),
+    ...(world.activity && { messagesByName: Object.fromEntries(world.activity.messagesByName) }),
+    ...(world.hasDiedOut && { diedOut: secret.coverage() }),
+    ...(world.isStillActive && { isStillActive: true }),
+    ...(link && { linkDelayMsMax: link.delayMsMax }),
+  };
+}
+
+function truthOf(scenario: RobotScenario, population: SecretPopulation): GroundTruth {
+  const { robots, exchange, fanout, quietMs, inboxMax } = scenario;
+  const { words } = population;
+  return {
+    robots,
+    words,
+    exchange,
+    fanout,
+    quietMs,
+    inboxMax,
+    protocol: scenario.protocol,
+    graph: population.graph,
+    updateBytesMax: UPDATE_BYTES_MAX,
+    hasFlowControl: scenario.transfer?.hasFlowControl ?? false,
+  };
+}

@@ -1,0 +1,336 @@
+/**
+ * Feeds simulation steps to the trace hash and, if present, to checkers and a recorder. Observing
+ * never affects the run.
+ *
+ * @module
+ */
+import type { GossipMessage } from "../../robots/engine/message.ts";
+import type { SecretSummary, SecretUpdate } from "../../robots/secret/secret_replica.ts";
+import type { ClaimResult, RobotView, SecretMessage, Violation } from "../invariants/checker.ts";
+import type { CheckerSet } from "../invariants/checker_set.ts";
+import { type MessageId, messageId } from "../../lib/ids.ts";
+import type { KnownWords, MessageStep, Recorder, SimulationStep } from "./step.ts";
+import type { Population } from "./population.ts";
+import { hash32 } from "../../lib/random.ts";
+import { TraceHash } from "../../lib/simulation/trace_hash.ts";
+import type { ScenarioFaults } from "../../lib/simulation/scenario_faults.ts";
+
+/** Numeric tag of each step kind in the trace hash. */
+const TAG = {
+  began: 1,
+  ended: 2,
+  ticking: 3,
+  sent: 4,
+  lost: 5,
+  received: 6,
+  refused: 7,
+  done: 8,
+  claimed: 9,
+  wrote: 10,
+  forgot: 11,
+  storeForgot: 12,
+  healed: 13,
+  queued: 14,
+  altered: 15,
+  rejected: 16,
+  paused: 17,
+  resumed: 18,
+  tickLost: 19,
+  content: 20,
+} as const;
+
+type Untimed = SimulationStep extends infer S
+  ? S extends SimulationStep
+    ? Omit<S, "atMs">
+    : never
+  : never;
+
+/** Receives only the robots' progress, which costs far less than a {@linkcode Recorder}. */
+export interface KnowledgeListener {
+  /** Called when a robot runs a tick. */
+  ticked(atMs: number): void;
+  /** Called when a robot starts or learns words, and with `undefined` when it goes down. */
+  changed(atMs: number, robot: number, known: SecretSummary | undefined): void;
+}
+
+export interface SimulationObserverOptions<Summary, Update> {
+  readonly population: Population<Summary, Update>;
+  readonly faults: ScenarioFaults;
+  readonly checkerSet: CheckerSet<GossipMessage<Summary, Update>> | undefined;
+  readonly progress?: KnowledgeListener | undefined;
+  readonly recorder: Recorder | undefined;
+  /** Whether to compute the trace hash. */
+  readonly isHashed: boolean;
+}
+
+export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate> {
+  readonly #hash: TraceHash | undefined;
+  readonly #checkerSet: CheckerSet<GossipMessage<Summary, Update>> | undefined;
+  readonly #views: readonly RobotView[];
+  readonly #population: Population<Summary, Update>;
+  readonly #progress: KnowledgeListener | undefined;
+  readonly #recorder: Recorder | undefined;
+  #nowUs = 0;
+  #violationsRecorded = 0;
+
+  constructor(options: SimulationObserverOptions<Summary, Update>) {
+    const { population, faults, checkerSet, recorder } = options;
+    this.#hash = options.isHashed ? new TraceHash() : undefined;
+    this.#population = population;
+    this.#checkerSet = checkerSet;
+    this.#recorder = recorder;
+    this.#progress = options.progress;
+    // Allocate a view of each robot only if checkers or a recorder need one. This saves memory in
+    // runs with millions of robots.
+    const viewCount = checkerSet || recorder || options.progress ? population.size : 0;
+    const clockMs = (robot: number): number => faults.clockMs(robot, this.#nowUs);
+    this.#views = Array.from({ length: viewCount }, (_, robot) =>
+      population.view(robot, () => clockMs(robot)),
+    );
+  }
+
+  /** Whether checkers or a recorder are attached. */
+  get isObserving(): boolean {
+    return this.#views.length > 0;
+  }
+
+  /** Whether any checker has reported a violation. */
+  get failed(): boolean {
+    return this.#checkerSet !== undefined && this.#checkerSet.failed;
+  }
+
+  get #nowMs(): number {
+    return this.#nowUs / 1000;
+  }
+
+  /** Sets the current virtual time. */
+  setTime(nowUs: number): void {
+    this.#nowUs = nowUs;
+  }
+
+  get traceHash(): string {
+    return this.#hash?.text ?? "";
+  }
+
+  get violations(): readonly Violation[] {
+    return this.#checkerSet?.violations ?? [];
+  }
+
+  started(robot: number, generation: number): void {
+    this.#hash?.add(TAG.began, robot ^ (generation << 20), this.#nowUs);
+    this.#progress?.changed(this.#nowMs, robot, this.#views[robot]!.known);
+    this.#checkerSet?.generationStarted(this.#views[robot]!, this.#nowMs);
+    if (this.#recorder)
+      this.#record({ kind: "generation-started", robot, generation, ...this.#knows(robot) });
+  }
+
+  /** Records a crash. @param rule Index of the fault rule that caused the crash, if any. */
+  ended(robot: number, panicked: boolean, reason: string, rule: number | undefined): void {
+    this.#hash?.add(TAG.ended, robot, this.#nowUs);
+    this.#progress?.changed(this.#nowMs, robot, undefined);
+    this.#checkerSet?.generationEnded(this.#views[robot]!, panicked, this.#nowMs);
+    if (this.#recorder) {
+      this.#record({
+        kind: "generation-ended",
+        robot,
+        reason,
+        ...(rule !== undefined && { rule }),
+      });
+    }
+  }
+
+  ticking(robot: number): void {
+    this.#hash?.add(TAG.ticking, robot, this.#nowUs);
+    this.#progress?.ticked(this.#nowMs);
+    this.#checkerSet?.ticking(this.#views[robot]!, this.#nowMs);
+    if (this.#recorder) this.#record({ kind: "ticked", robot });
+  }
+
+  ticked(robot: number): void {
+    this.#checkerSet?.ticked(this.#views[robot]!, this.#nowMs);
+  }
+
+  tickLost(robot: number): void {
+    this.#hash?.add(TAG.tickLost, robot, this.#nowUs);
+    if (this.#recorder) this.#record({ kind: "tick-lost", robot });
+  }
+
+  sent(robot: number, peer: number, message: GossipMessage<Summary, Update>): void {
+    this.#hash?.add(TAG.sent ^ (message.lamport << 5), robot ^ (message.seq << 16), peer);
+    if (this.#hash && message.name !== undefined) this.#hashContent(message as SecretMessage);
+    this.#checkerSet?.sent(this.#views[robot]!, peer, message, this.#nowMs);
+    if (this.#recorder)
+      this.#record({ kind: "sent", ...this.#messageFields(robot, peer, message) });
+  }
+
+  lost(robot: number, peer: number, message: GossipMessage<Summary, Update>, rule: number): void {
+    this.#hash?.add(TAG.lost, robot ^ (rule << 24), peer);
+    if (this.#recorder)
+      this.#record({ kind: "lost", rule, ...this.#messageFields(robot, peer, message) });
+  }
+
+  rejected(
+    robot: number,
+    peer: number,
+    message: GossipMessage<Summary, Update>,
+    rule: number,
+  ): void {
+    this.#hash?.add(TAG.rejected, robot, peer);
+    if (this.#recorder) {
+      this.#record({ kind: "rejected", rule, ...this.#messageFields(robot, peer, message) });
+    }
+  }
+
+  overflowed(robot: number, peer: number, id: MessageId): void {
+    this.#hash?.add(TAG.rejected, robot, peer);
+    if (this.#recorder) this.#record({ kind: "overflowed", robot, peer, messageId: id });
+  }
+
+  altered(
+    robot: number,
+    peer: number,
+    message: GossipMessage<Summary, Update>,
+    rule: number,
+    count: number,
+  ): void {
+    this.#hash?.add(TAG.altered ^ (count << 8), robot ^ (rule << 24), peer);
+    if (this.#recorder) {
+      this.#record({ kind: "altered", rule, count, ...this.#messageFields(robot, peer, message) });
+    }
+  }
+
+  queued(robot: number, backlog: number): void {
+    this.#hash?.add(TAG.queued, robot, backlog);
+    this.#checkerSet?.queued(robot, backlog, this.#nowMs);
+  }
+
+  receiving(robot: number, peer: number, message: GossipMessage<Summary, Update>): void {
+    this.#hash?.add(TAG.received ^ (message.seq << 5), robot, this.#nowUs);
+    this.#checkerSet?.receiving(this.#views[robot]!, message, this.#nowMs);
+    if (this.#recorder)
+      this.#record({ kind: "received", ...this.#messageFields(robot, peer, message) });
+  }
+
+  received(robot: number, message: GossipMessage<Summary, Update>): void {
+    this.#checkerSet?.received(this.#views[robot]!, message, this.#nowMs);
+  }
+
+  learned(robot: number): void {
+    this.#progress?.changed(this.#nowMs, robot, this.#views[robot]!.known);
+    if (this.#recorder) this.#record({ kind: "learned", robot, ...this.#knows(robot) });
+  }
+
+  refused(robot: number, peer: number, id: MessageId, reason: string): void {
+    this.#hash?.add(TAG.refused, robot, this.#nowUs);
+    this.#checkerSet?.refused(this.#views[robot]!, this.#nowMs);
+    if (this.#recorder) this.#record({ kind: "refused", robot, peer, messageId: id, reason });
+  }
+
+  converged(robot: number): void {
+    if (this.#recorder) this.#record({ kind: "converged", robot });
+  }
+
+  done(robot: number): void {
+    this.#hash?.add(TAG.done, robot, this.#nowUs);
+    this.#checkerSet?.done(this.#views[robot]!, this.#nowMs);
+    if (this.#recorder) this.#record({ kind: "done", robot });
+  }
+
+  claimed(robot: number, result: ClaimResult): void {
+    this.#hash?.add(TAG.claimed ^ (result.charCodeAt(0) << 8), robot, this.#nowUs);
+    this.#checkerSet?.claimed(this.#views[robot]!, result, this.#nowMs);
+    if (this.#recorder) this.#record({ kind: "claimed", robot, result });
+  }
+
+  wrote(robot: number, bytes: Uint8Array): void {
+    this.#hash?.add(TAG.wrote ^ (bytes.length << 8), robot, this.#nowUs);
+    this.#checkerSet?.wrote(this.#views[robot]!, bytes, this.#nowMs);
+    if (this.#recorder) this.#record({ kind: "wrote", robot, bytes: bytes.length });
+  }
+
+  forgot(robot: number): void {
+    this.#hash?.add(TAG.forgot, robot, this.#nowUs);
+    this.#checkerSet?.forgot(robot, this.#nowMs);
+    if (this.#recorder) this.#record({ kind: "forgot-share", robot });
+  }
+
+  storeForgot(): void {
+    this.#hash?.add(TAG.storeForgot, 0, this.#nowUs);
+    this.#checkerSet?.storeForgot(this.#nowMs);
+    if (this.#recorder) this.#record({ kind: "store-forgot" });
+  }
+
+  paused(robot: number, rule: number): void {
+    this.#hash?.add(TAG.paused, robot, this.#nowUs);
+    if (this.#recorder) this.#record({ kind: "paused", robot, rule });
+  }
+
+  resumed(robot: number): void {
+    this.#hash?.add(TAG.resumed, robot, this.#nowUs);
+    if (this.#recorder) this.#record({ kind: "resumed", robot });
+  }
+
+  healed(): void {
+    this.#hash?.add(TAG.healed, 0, this.#nowUs);
+    this.#checkerSet?.healed(this.#nowMs);
+    if (this.#recorder) this.#record({ kind: "healed" });
+  }
+
+  diedOut(): void {
+    this.#checkerSet?.diedOut();
+    const text = "gossip has died out: all robots are idle, nothing is in flight";
+    if (this.#recorder) this.#record({ kind: "noted", robot: -1, text });
+  }
+
+  /** Runs the end-of-run checks on the robots that are up. */
+  finish(isAlive: (robot: number) => boolean): void {
+    // Skip the final checks if a violation ended the run early. They would fail simply because the
+    // robots had no time to finish.
+    if (!this.failed) {
+      const alive = this.#views.filter((_, robot) => isAlive(robot));
+      this.#checkerSet?.ended(alive, this.#nowMs);
+    }
+    this.#recordViolations();
+  }
+
+  /** Unlike that of anti-entropy, a protocol's content does not follow from the other steps. */
+  #hashContent({ name = "", data = "", summary, update = [] }: SecretMessage): void {
+    this.#hash?.add(TAG.content, hash32(name), hash32(data));
+    for (const { index } of update) this.#hash?.add(TAG.content, index, 0);
+    for (const index of summary?.toArray() ?? []) this.#hash?.add(TAG.content, index, 1);
+  }
+
+  #knows(robot: number): KnownWords {
+    return { knows: this.#population.knows(robot) };
+  }
+
+  #messageFields(
+    robot: number,
+    peer: number,
+    message: GossipMessage<Summary, Update>,
+  ): MessageStep {
+    return {
+      robot,
+      peer,
+      messageId: messageId(message),
+      ...this.#population.contentOf(message),
+    };
+  }
+
+  #record(step: Untimed): void {
+    this.#recorder?.({ ...step, atMs: this.#nowMs });
+    this.#recordViolations();
+  }
+
+  /**
+   * Passes new violations to the recorder, so that they appear in the trace at the point where they
+   * were detected.
+   */
+  #recordViolations(): void {
+    if (this.#recorder === undefined) return;
+    for (const { robot, checker, what } of this.violations.slice(this.#violationsRecorded)) {
+      this.#violationsRecorded += 1;
+      this.#recorder({ kind: "violated", robot, checker, what, atMs: this.#nowMs });
+    }
+  }
+}

@@ -1,0 +1,167 @@
+/**
+ * Swarm testing (Groce et al. 2012): each seed selects a few fault kinds, their parameters and the
+ * robot settings. Small random subsets expose bugs that are masked when all faults are enabled at
+ * once.
+ *
+ * @module
+ */
+import { KeyedRandom } from "../../lib/random.ts";
+import { spreadRoundsMax } from "../../lib/gossip/spread_rounds.ts";
+import { buildGraph } from "../../lib/gossip/topology.ts";
+import type { Exchange } from "../../robots/protocols/anti_entropy.ts";
+import { defaultCopies } from "../../robots/secret/distribute.ts";
+import { UPDATE_BYTES_MAX } from "../../robots/secret/secret_replica.ts";
+import { familyOf, type Rule, RULE_KINDS, type RuleKind } from "../../lib/faults/plan.ts";
+import { SwarmRandom } from "../../lib/simulation/swarm_random.ts";
+import { convergenceRounds, type RobotScenario } from "./scenario.ts";
+import { drawRule, withRandomWindow } from "../../lib/simulation/swarm_rules.ts";
+
+/**
+ * Scenario settings that {@linkcode swarmScenario} randomizes. To keep a setting unchanged, pass
+ * its name in the `fixed` argument.
+ */
+export type Adjustable =
+  | "copies"
+  | "exchange"
+  | "fanout"
+  | "quietMs"
+  | "inboxMax"
+  | "latencyMs"
+  | "synchronous"
+  | "faultsMs";
+
+/** Rounds allowed for each further update of a large secret. A robot gets about one per round. */
+const ROUNDS_PER_UPDATE = 4;
+
+/** Consecutive messages in an exchange of bitsets, and an allowance for a reconciliation strategy. */
+const EXCHANGE_MESSAGES = 3;
+const STRATEGY_MESSAGES = 12;
+
+/** The settings that no other protocol uses. */
+const ANTI_ENTROPY_SETTINGS: readonly Adjustable[] = ["exchange", "fanout"];
+
+const RULES_MIN = 2;
+const RULES_MAX = 8;
+
+/** Minimum duration of the fault phase, in gossip periods. */
+export const PHASE_PERIODS_MIN = 5;
+/** Maximum duration of the fault phase, in gossip periods. */
+export const PHASE_PERIODS_MAX = 15;
+
+/** Exchange modes to pick from. Push-pull is the default, so it gets double weight. */
+const EXCHANGES: readonly Exchange[] = ["push-pull", "push-pull", "pull", "push"];
+
+/**
+ * Returns whether a fault kind affects result publishing. Such faults only take effect if a robot
+ * finishes during the fault phase.
+ */
+function affectsPublishing(kind: RuleKind): boolean {
+  return kind === "crash-at-claim" || kind === "crash-at-write" || familyOf(kind) === "store";
+}
+
+/**
+ * Derives a scenario with two to eight random fault rules and randomized settings (Groce et al.
+ * 2012, "Swarm Testing").
+ *
+ * @param base Starting scenario. Its rules precede the generated ones.
+ * @param seed Determines the result, and becomes the scenario's seed.
+ * @param fixed Settings that keep their values from `base`; none by default.
+ */
+export function swarmScenario(
+  base: RobotScenario,
+  seed: string,
+  fixed: readonly Adjustable[] = [],
+): RobotScenario {
+  const draws = new KeyedRandom(`${seed}:swarm`);
+  draws.select(0);
+  const first = new SwarmRandom(draws, base.robots, base.gossipMs, 0);
+  const kinds = first.sample(first.integer(RULES_MIN, RULES_MAX), RULE_KINDS);
+  const needsPublishing = kinds.some(affectsPublishing);
+  const drawn = drawSettings(base, first, needsPublishing);
+  for (const name of fixed) restoreSetting(drawn, base, name);
+  if (base.protocol) for (const name of ANTI_ENTROPY_SETTINGS) restoreSetting(drawn, base, name);
+  const random = new SwarmRandom(draws, base.robots, base.gossipMs, drawn.faultsMs);
+  const rules = kinds.map((kind) => maybeAddWindow(drawRule(kind, random), random));
+  const baseRules = base.plan.rules;
+  const plan = { ...base.plan, rules: baseRules.length > 0 ? [...baseRules, ...rules] : rules };
+  const scenario = { ...base, ...drawn, seed, plan };
+  scenario.convergenceRoundsMax = roundsAllowed(scenario);
+  return scenario;
+}
+
+/**
+ * The settings that are randomized for each seed. If the caller marks the latency as fixed, the
+ * jitter is not randomized either.
+ */
+type SwarmSettings = { -readonly [K in Adjustable | "latencyJitterMs"]: RobotScenario[K] };
+
+function drawSettings(
+  { robots, gossipMs }: RobotScenario,
+  random: SwarmRandom,
+  needsPublishing: boolean,
+): SwarmSettings {
+  const periods = random.integer(
+    needsPublishing ? PHASE_PERIODS_MAX - 3 : PHASE_PERIODS_MIN,
+    PHASE_PERIODS_MAX,
+  );
+  return {
+    copies: random.chance(0.7) ? defaultCopies(robots) : Math.min(robots, random.integer(1, 4)),
+    exchange: random.pick(EXCHANGES),
+    fanout: random.chance(0.7)
+      ? 1
+      : random.chance(0.9)
+        ? random.integer(2, 3)
+        : random.integer(4, 8),
+    quietMs: random.integer(0, needsPublishing ? 2 : 4) * gossipMs,
+    inboxMax: random.chance(0.8) ? 1024 : random.integer(1, 16),
+    latencyMs: 1,
+    latencyJitterMs: random.pick([0, 9, gossipMs / 2, gossipMs]),
+    synchronous: random.chance(0.1),
+    faultsMs: periods * gossipMs,
+  };
+}
+
+/** Replaces a randomized setting with its value from `base`. */
+function restoreSetting(drawn: SwarmSettings, base: RobotScenario, name: Adjustable): void {
+  Object.assign(drawn, { [name]: base[name] });
+  if (name === "latencyMs") drawn.latencyJitterMs = base.latencyJitterMs;
+}
+
+/** Restricts `rule` to a random time window with probability 0.5. */
+function maybeAddWindow(rule: Rule, random: SwarmRandom): Rule {
+  return random.chance(0.5) ? rule : withRandomWindow(rule, random);
+}
+
+/**
+ * Returns the number of gossip periods allowed for convergence once faults end. This includes time
+ * for any remaining injected delays. `quietMs` is counted twice, because a backward clock jump can
+ * restart a robot's quiet period.
+ */
+export function roundsAllowed(scenario: Omit<RobotScenario, "convergenceRoundsMax">): number {
+  const { robots, gossipMs, quietMs, faultsMs, latencyMs, latencyJitterMs } = scenario;
+  const extraMs = 2 * quietMs + faultsMs + latencyMs + latencyJitterMs;
+  const transferRounds = ROUNDS_PER_UPDATE * (updatesOf(scenario) - 1);
+  return (
+    convergenceRounds(robots) +
+    topologyRounds(scenario) +
+    transferRounds +
+    Math.ceil(extraMs / gossipMs)
+  );
+}
+
+/** Returns the rounds to allow in addition to those of a complete graph. They depend on the seed. */
+export function topologyRounds(scenario: Omit<RobotScenario, "convergenceRoundsMax">): number {
+  const { protocol, exchange, strategy, gossipMs, latencyMs, latencyJitterMs } = scenario;
+  const graph = buildGraph(scenario.topology, scenario.robots, scenario.seed);
+  if (graph === undefined) return 0;
+  const messages = strategy === undefined ? EXCHANGE_MESSAGES : STRATEGY_MESSAGES;
+  return spreadRoundsMax(graph, {
+    isPushPull: protocol === undefined && exchange === "push-pull",
+    exchangeRounds: Math.ceil((messages * (latencyMs + latencyJitterMs)) / gossipMs),
+    updates: updatesOf(scenario),
+  });
+}
+
+function updatesOf({ words, wordBytes = 1 }: Pick<RobotScenario, "words" | "wordBytes">): number {
+  return Math.ceil((words * wordBytes) / UPDATE_BYTES_MAX);
+}

@@ -1,0 +1,608 @@
+/**
+ * The simulator's event loop, which runs nodes in virtual time. The scenario is its only input, so
+ * runs are exactly reproducible.
+ *
+ * @module
+ */
+import {
+  coverageTimes,
+  measure,
+  type GossipMeasurements,
+  GossipTimeline,
+  type TimelineSample,
+} from "../../lib/gossip/measurements.ts";
+import { type Draft, emptyDraft, type GossipMessage } from "../../robots/engine/message.ts";
+import { KeyedRandom } from "../../lib/random.ts";
+import { PeerBlocks, type PeerRange } from "../../robots/engine/peer_blocks.ts";
+import { InvariantViolation } from "../../robots/engine/replica.ts";
+import type { Effects, RobotEvent } from "../../robots/engine/robot.ts";
+import { messageId, type RobotId } from "../../lib/ids.ts";
+import { isOutageRule } from "../../lib/faults/plan.ts";
+import { ON_TIME } from "../../lib/faults/tick_faults.ts";
+import { decodeMessage } from "../../robots/engine/envelope.ts";
+import { EVENT, LOOKAHEAD_US } from "./events.ts";
+import { SimulatedProcesses } from "./processes.ts";
+import { Prefetcher } from "./prefetch.ts";
+import type { WorldOptions, Publishing } from "./world_options.ts";
+import { Medium } from "./medium.ts";
+import { InboxDelivery } from "./inbox_delivery.ts";
+import type { SkippedTick } from "./scenario.ts";
+import { ProtocolActivity } from "./protocol_activity.ts";
+import { BATCH_MAX, EventBatch, WHEEL_US_MAX } from "./timing_wheel.ts";
+import type { RuleFault } from "../../lib/simulation/scenario_faults.ts";
+
+/**
+ * Robot count threshold for large-cluster mode. In this mode, the robots of a complete graph tick
+ * in index order. Robots also share one state object, unless checkers or a recorder are attached.
+ */
+export const LARGE_CLUSTER_ROBOTS = 1000;
+
+/** Time for which faults are scheduled in advance. It covers most of a typical run. */
+const FAULT_WINDOW_MS = 2000;
+
+/**
+ * Key used to derive a robot's random tick offset. It differs from all keys used for peer
+ * selection.
+ */
+const TICK_PHASE_KEY = -1;
+
+/** Key of the random number that the robots of a group share in each round. */
+const GROUP_DRAW_KEY = -2;
+
+/** Virtual time kept free after the last event for scheduling retries, which wait 200 ms. */
+const END_MARGIN_US = 1_000_000;
+
+/** Flags of a robot that has the whole secret now, and of one that has had it at any time. */
+const HAS_SECRET = 1;
+const HAD_SECRET = 2;
+
+export class World<Summary, Update> implements Effects<Summary, Update> {
+  readonly draft: Draft<Summary, Update> = emptyDraft();
+  readonly medium: Medium<Summary, Update>;
+  readonly processes: SimulatedProcesses;
+  /** Absent for anti-entropy, which never stops and sends a bounded number of messages. */
+  readonly activity: ProtocolActivity | undefined;
+  readonly #options: WorldOptions<Summary, Update>;
+  readonly #robots: number;
+  readonly #gossipUs: number;
+  readonly #healUs: number;
+  readonly #neverHeals: boolean;
+  /** Whether robots keep being killed or paused, so that they may never all be done at once. */
+  readonly #hasEndlessOutages: boolean;
+  readonly #scheduledFaults: RuleFault[] = [];
+  readonly #delivery: InboxDelivery;
+  readonly #publishing: Publishing;
+  readonly #peers: KeyedRandom;
+  readonly #blocks: PeerBlocks;
+  readonly #incoming: Draft<Summary, Update> = emptyDraft();
+  /** Tick count of each robot, across restarts. */
+  readonly #ticks: Int32Array;
+  readonly #skipped: ReadonlySet<number>;
+  readonly #complete: Uint8Array;
+  readonly #done: Uint8Array;
+  readonly #timeline = new GossipTimeline();
+  #lastSample = this.#timeline.at(0);
+  /** Unlike `#complete`, this does not wait for a robot's first tick if its share is the secret. */
+  readonly #secretFlags: Uint8Array;
+  /** Number of robots that have the flag `HAS_SECRET`. */
+  #holderCount = 0;
+  /** The fraction of the robots at which the run stops early, or infinity if it must not. */
+  readonly #targetCoverage: number;
+  /**
+   * While the target coverage is met, the end of the timeline sample in which that happened. A
+   * reading covers its whole sample, and a crash within the sample can still undo it.
+   */
+  #stopAfterMs = Infinity;
+  #completeCount = 0;
+  #doneCount = 0;
+  #acting = 0;
+  #nowUs = 0;
+  #events = 0;
+  #healed: boolean;
+  /** Whether a timed rule has yet to start or end. Tracked only if the faults never heal. */
+  #isPlanPending = false;
+  #finished = false;
+  #hasTimedOut = false;
+  #convergedUs: number | undefined;
+
+  constructor(options: WorldOptions<Summary, Update>) {
+    const { scenario, population, codec, wheel, faults, observer, wire } = options;
+    this.#options = options;
+    this.#robots = scenario.robots;
+    this.#gossipUs = Math.round(scenario.gossipMs * 1000);
+    this.#healUs = Math.round(scenario.faultsMs * 1000);
+    this.#healed = this.#healUs === 0;
+    this.#neverHeals = scenario.heal === false && !this.#healed;
+    this.#hasEndlessOutages =
+      this.#neverHeals &&
+      scenario.plan.rules.some(
+        (rule) => isOutageRule(rule) && "everyMs" in rule && rule.untilMs === undefined,
+      );
+    this.#targetCoverage =
+      scenario.protocol?.promisesConvergence === false
+        ? Infinity
+        : (options.untilCoverage ?? Infinity);
+    this.#peers = new KeyedRandom(`${scenario.seed}:peers`);
+    this.#blocks = new PeerBlocks(scenario);
+    this.#ticks = new Int32Array(this.#robots);
+    this.#skipped = new Set((scenario.skippedTicks ?? []).map(tickKey));
+    this.#complete = new Uint8Array(this.#robots);
+    this.#done = new Uint8Array(this.#robots);
+    this.#secretFlags = new Uint8Array(this.#robots);
+    this.#timeline.originMs = 0;
+    this.medium = new Medium({
+      scenario,
+      population,
+      codec,
+      wheel,
+      injector: faults.injector,
+      observer,
+      wire,
+      link: options.link,
+    });
+    this.activity =
+      scenario.protocol &&
+      new ProtocolActivity(scenario, this.medium.inFlight, options.currentCall);
+    this.#delivery = new InboxDelivery({
+      scenario,
+      population,
+      wheel,
+      faults,
+      observer,
+      inFlight: this.medium.inFlight,
+      isActive: (robot) => this.processes.isActive(robot),
+      receive: (slot) => this.#receive(slot),
+    });
+    this.processes = new SimulatedProcesses({
+      population,
+      wheel,
+      observer,
+      draws: new KeyedRandom(`${scenario.seed}:lives`),
+      faults,
+      onStart: (robot) => this.#onStart(robot),
+      onResume: (robot, nowUs) => this.#delivery.drain(robot, nowUs),
+      onExit: (robot) => this.#onExit(robot),
+    });
+    this.#publishing = options.publishing(this.processes, () => this.#nowUs);
+  }
+
+  get events(): number {
+    return this.#events;
+  }
+
+  get nowUs(): number {
+    return this.#nowUs;
+  }
+
+  /** Whether the robots have converged, and no later crash has left one without the secret. */
+  get hasConverged(): boolean {
+    if (this.#isAtTarget) return this.#holderCount === this.#robots;
+    return this.#convergedUs !== undefined;
+  }
+
+  /** Whether gossip has stopped although a robot lacks words. */
+  get hasDiedOut(): boolean {
+    return this.activity?.hasStopped === true && this.#holderCount < this.#robots;
+  }
+
+  /** Whether the time ran out before the run had a result. */
+  get isStillActive(): boolean {
+    if (!this.#hasTimedOut || this.#isAtTarget || this.activity?.hasStopped) return false;
+    return !this.hasConverged || this.#options.scenario.protocol?.promisesConvergence === false;
+  }
+
+  /** Time from the end of the fault phase to convergence, if the run has had both. */
+  get recoveryMs(): number | undefined {
+    if (this.#convergedUs === undefined || this.#healUs === 0 || !this.#healed) return undefined;
+    return (this.#convergedUs - this.#healUs) / 1000;
+  }
+
+  measure(): GossipMeasurements {
+    return measure(this.#timeline.samples, {
+      robots: this.#robots,
+      robotsEverComplete: this.#secretFlags.filter((flags) => flags !== 0).length,
+      gossipMs: this.#options.scenario.gossipMs,
+      startedAtMs: 0,
+    });
+  }
+
+  coverageTimes(): number[] {
+    return coverageTimes(this.#timeline.samples, { robots: this.#robots, startedAtMs: 0 });
+  }
+
+  run(): void {
+    const { wheel, observer, population } = this.#options;
+    this.#start();
+    const batch = new EventBatch();
+    const prefetcher = new Prefetcher(
+      population,
+      this.medium.inFlight,
+      this.processes,
+      this.activity,
+    );
+    while (!this.#finished) {
+      wheel.take(batch, LOOKAHEAD_US);
+      if (batch.size === 0) break;
+      // Only a large cluster fills its batches, and a small one fits in the cache anyway.
+      if (batch.size === BATCH_MAX) prefetcher.prefetch(batch);
+      this.#performBatch(batch);
+    }
+    if (this.#isAtTarget) return;
+    // The final checks test liveness, which is guaranteed only at the deadline after faults end.
+    const isCutShort = this.#hasTimedOut && (this.#neverHeals || this.#nowUs < this.#deadlineUs());
+    if (this.hasDiedOut) observer.diedOut();
+    else if ((isCutShort || this.#hasEndlessOutages) && !observer.failed) return;
+    observer.finish((robot) => this.processes.isAlive(robot));
+  }
+
+  send(to: RobotId, message: GossipMessage<Summary, Update>, position: number): void {
+    const { observer, population } = this.#options;
+    if (observer.isObserving && population.ids[position] !== to) {
+      throw new Error(`cannot send message: recipient ${to} is not at roster position ${position}`);
+    }
+    this.activity?.recordSend(this.#acting, message.name!);
+    this.medium.send(this.#acting, position, message, this.#nowUs, this.#sample());
+  }
+
+  event(event: RobotEvent): void {
+    if (event.kind === "merged") {
+      this.#options.observer.learned(this.#acting);
+      this.#sample().redundantWords -= event.items;
+      this.activity?.recordProgress();
+    }
+    if (event.kind !== "converged") return;
+    this.#recordCompletion(this.#acting);
+    this.#complete[this.#acting] = 1;
+    this.#completeCount += 1;
+    this.#options.observer.converged(this.#acting);
+    this.#checkCompletion();
+  }
+
+  done(): void {
+    const robot = this.#acting;
+    this.#options.observer.done(robot);
+    this.#done[robot] = 1;
+    this.#doneCount += 1;
+    // Publish the result in a separate event, because the robot is still in the middle of a tick.
+    const generation = this.#options.population.generations[robot]!;
+    this.#options.wheel.schedule(this.#nowUs + LOOKAHEAD_US, EVENT.publish, robot, generation);
+  }
+
+  get #isAtTarget(): boolean {
+    return this.#holderCount / this.#robots >= this.#targetCoverage;
+  }
+
+  #sample(): TimelineSample {
+    if (this.#nowUs > this.#lastSample.atMs * 1000)
+      this.#lastSample = this.#timeline.at(this.#nowUs / 1000);
+    return this.#lastSample;
+  }
+
+  #recordCompletion(robot: number): void {
+    if (!(this.#secretFlags[robot]! & HAS_SECRET)) this.#addHolders(1);
+    this.#secretFlags[robot] = HAS_SECRET | HAD_SECRET;
+  }
+
+  #addHolders(count: number): void {
+    this.#holderCount += count;
+    const sample = this.#sample();
+    sample.complete += count;
+    this.#stopAfterMs = this.#isAtTarget ? sample.atMs : Infinity;
+  }
+
+  #start(): void {
+    const { wheel, faults } = this.#options;
+    for (let robot = 0; robot < this.#robots; robot++) {
+      const lateMs = this.#healed ? 0 : faults.lifecycle.lateStartMs(robot);
+      if (lateMs > 0) wheel.schedule(Math.round(lateMs * 1000), EVENT.begin, robot, 0);
+      else this.processes.begin(robot, 0);
+    }
+    this.#scheduleFaults(0);
+    this.#scheduleEnd();
+  }
+
+  /** Faults that last are scheduled in windows, as most runs end long before their time limit. */
+  #scheduleFaults(fromMs: number): void {
+    const { wheel, faults, scenario } = this.#options;
+    const { faultsMs } = scenario;
+    const untilMs = this.#neverHeals ? Math.min(fromMs + FAULT_WINDOW_MS, faultsMs) : faultsMs;
+    for (const fault of faults.scheduled(fromMs, untilMs)) {
+      wheel.schedule(Math.round(fault.atMs * 1000), EVENT.fault, this.#scheduledFaults.length, 0);
+      this.#scheduledFaults.push(fault);
+    }
+    if (untilMs < faultsMs)
+      wheel.schedule(untilMs * 1000 - LOOKAHEAD_US, EVENT.scheduleFaults, untilMs, 0);
+  }
+
+  #scheduleEnd(): void {
+    const { wheel, scenario } = this.#options;
+    if (this.#neverHeals) {
+      const changesMs = scenario.plan.rules.map(({ afterMs = 0, untilMs }) => untilMs ?? afterMs);
+      // Run for one more round, so that the last change can take effect.
+      const lastMs = Math.min(Math.max(0, ...changesMs) + scenario.gossipMs, scenario.faultsMs);
+      this.#isPlanPending = true;
+      wheel.schedule(Math.round(lastMs * 1000), EVENT.planSettled, 0, 0);
+      wheel.schedule(this.#healUs, EVENT.end, 0, 0);
+      return;
+    }
+    if (!this.#healed) wheel.schedule(this.#healUs, EVENT.heal, 0, 0);
+    wheel.schedule(this.#endUs(), EVENT.end, 0, 0);
+  }
+
+  #deadlineUs(): number {
+    // A protocol need not repeat itself, so its faults last until the delayed messages have arrived.
+    const delayedUs = this.activity && this.#healUs > 0 ? this.medium.delayedUntilUs : 0;
+    const rounds = Math.max(this.#options.scenario.convergenceRoundsMax, 1);
+    return Math.max(this.#healUs, delayedUs) + rounds * this.#gossipUs;
+  }
+
+  /** Returns the deadline, or the end of virtual time if that comes first, as on a large ring. */
+  #endUs(): number {
+    return Math.min(this.#deadlineUs(), WHEEL_US_MAX - this.#gossipUs - END_MARGIN_US);
+  }
+
+  #end(): void {
+    if (this.#neverHeals || this.#nowUs >= this.#endUs()) this.#finished = this.#hasTimedOut = true;
+    else this.#options.wheel.schedule(this.#endUs() + LOOKAHEAD_US, EVENT.end, 0, 0);
+  }
+
+  #performBatch(batch: EventBatch): void {
+    const { observer } = this.#options;
+    for (let i = 0; i < batch.size; i++) {
+      if (batch.atUs[i]! > this.#stopAfterMs * 1000) this.#finished = true;
+      if (this.#finished) return;
+      this.#nowUs = batch.atUs[i]!;
+      observer.setTime(this.#nowUs);
+      this.#events += 1;
+      this.#perform(batch.kinds[i]!, batch.subjects[i]!, batch.details[i]!);
+      if (this.activity?.hasStopped) this.#checkStop();
+      if (observer.failed) this.#finished = true;
+    }
+  }
+
+  #perform(kind: number, subject: number, detail: number): void {
+    const nowUs = this.#nowUs;
+    switch (kind) {
+      case EVENT.tick:
+        this.#tickDue(subject, detail);
+        return;
+      case EVENT.lateTick:
+        if (this.#isCurrent(subject, detail)) this.#tick(subject, this.#ticks[subject]!, 0);
+        return;
+      case EVENT.arrive:
+        this.#delivery.arrive(subject, nowUs);
+        return;
+      case EVENT.hop:
+        if (this.#options.link!.advance(subject, nowUs)) this.#delivery.arrive(subject, nowUs);
+        return;
+      case EVENT.serve:
+        if (this.#isCurrent(subject, detail)) this.#delivery.serve(subject, nowUs);
+        return;
+      case EVENT.begin:
+        this.processes.beginAfter(subject, detail, nowUs);
+        return;
+      case EVENT.fault:
+        if (!this.#healed) this.#inject(this.#scheduledFaults[subject]!);
+        return;
+      case EVENT.scheduleFaults:
+        this.#scheduleFaults(subject);
+        return;
+      case EVENT.resume:
+        this.processes.resume(subject, detail, nowUs);
+        return;
+      case EVENT.die:
+        if (!this.#healed) this.processes.die(subject, detail, nowUs);
+        return;
+      case EVENT.heal:
+        this.#heal();
+        return;
+      case EVENT.planSettled:
+        this.#isPlanPending = false;
+        this.#checkCompletion();
+        return;
+      case EVENT.end:
+        this.#end();
+        return;
+      default:
+        this.#publish(kind, subject, detail);
+    }
+  }
+
+  /** Returns whether a robot is still running in the given generation. */
+  #isCurrent(robot: number, generation: number): boolean {
+    return (
+      this.#options.population.generations[robot] === generation && this.processes.isActive(robot)
+    );
+  }
+
+  /**
+   * Runs the next step in publishing a robot's result. If the robot is paused, the step is
+   * postponed.
+   */
+  #publish(kind: number, robot: number, generation: number): void {
+    const { wheel, population } = this.#options;
+    if (population.generations[robot] !== generation || !this.processes.isAlive(robot)) return;
+    if (!this.processes.isActive(robot)) {
+      wheel.schedule(this.#nowUs + this.#gossipUs, kind, robot, generation);
+      return;
+    }
+    this.#acting = robot;
+    this.#publishing.perform(kind, robot, generation, this.#nowUs);
+    this.#checkCompletion();
+  }
+
+  #tickDue(robot: number, generation: number): void {
+    const { population, wheel, faults, observer } = this.#options;
+    if (population.generations[robot] !== generation || !this.processes.isAlive(robot)) return;
+    wheel.schedule(this.#nowUs + this.#gossipUs, EVENT.tick, robot, generation);
+    const tick = this.#ticks[robot]!++;
+    // A paused robot misses its ticks.
+    if (!this.processes.isActive(robot)) return;
+    if (this.#skipped.size > 0 && this.#skipped.has(tickKey({ robot, tick }))) return;
+    const slowUs = faults.slowUs(robot, this.#nowUs);
+    if (slowUs === 0 && (this.#healed || faults.ticks.idle)) {
+      this.#tick(robot, tick, 0);
+      return;
+    }
+    const outcome = this.#healed ? ON_TIME : faults.ticks.decide(robot, tick, this.#nowUs / 1000);
+    const { ticks } = outcome;
+    if (ticks === 0) observer.tickLost(robot);
+    const lateUs = slowUs + Math.round(outcome.delayMs * 1000);
+    for (let copy = 0; copy < ticks; copy++) {
+      const soonUs = this.#nowUs + Math.max(lateUs, LOOKAHEAD_US);
+      if (lateUs <= 0) this.#tick(robot, tick, copy);
+      else wheel.schedule(soonUs, EVENT.lateTick, robot, generation);
+      if (!this.processes.isActive(robot)) return;
+    }
+  }
+
+  #tick(robot: number, tick: number, copy: number): void {
+    const { population, faults, observer } = this.#options;
+    this.#acting = robot;
+    this.#sample().ticks += 1;
+    observer.ticking(robot);
+    const range = this.#peerRange(robot);
+    this.#peers.select(population.keys[robot]!, tick, copy);
+    const nowMs = faults.clockMs(robot, this.#nowUs);
+    const actor = population.robot(robot)!;
+    this.activity?.enter("tick");
+    actor.tick(nowMs, this.#peers.next, this, range);
+    this.activity?.leave(robot, actor.isIdle);
+    observer.ticked(robot);
+  }
+
+  #peerRange(robot: number): PeerRange | undefined {
+    const { robotsPerProcess } = this.#options.scenario;
+    if (robotsPerProcess === undefined) return undefined;
+    const round = Math.floor(this.#nowUs / this.#gossipUs);
+    this.#peers.select(Math.floor(robot / robotsPerProcess), round, GROUP_DRAW_KEY);
+    return this.#blocks.rangeOf(robot % robotsPerProcess, this.#peers.next(), this.#robots);
+  }
+
+  #receive(slot: number): void {
+    const { population, faults, observer } = this.#options;
+    const { inFlight } = this.medium;
+    const robot = inFlight.to(slot);
+    const sender = inFlight.from(slot);
+    const bytes = inFlight.bytes(slot);
+    let message: GossipMessage<Summary, Update> = this.#incoming;
+    if (bytes === undefined) {
+      inFlight.load(slot, population.roster.at(sender), this.#incoming);
+    } else {
+      const decoded = decodeMessage(bytes, this.#options.codec);
+      if (!decoded.ok) {
+        const id = inFlight.messageId(slot, population.ids[sender]!);
+        inFlight.drop(slot);
+        observer.refused(robot, sender, id, decoded.problem);
+        return;
+      }
+      ({ message } = decoded);
+    }
+    inFlight.drop(slot);
+    this.#acting = robot;
+    observer.receiving(robot, sender, message);
+    const nowMs = faults.clockMs(robot, this.#nowUs);
+    try {
+      const actor = population.robot(robot)!;
+      this.activity?.enter("message");
+      actor.receive(message, nowMs, this, sender);
+      this.activity?.leave(robot, actor.isIdle);
+    } catch (error) {
+      if (!(error instanceof InvariantViolation)) throw error;
+      this.processes.panic(robot, error.message, this.#nowUs);
+      return;
+    }
+    if (this.activity && sender === robot) {
+      observer.refused(robot, sender, messageId(message), "it is an echo");
+      return;
+    }
+    // The `merged` event has subtracted the words that were new.
+    if (message.update !== undefined) this.#sample().redundantWords += population.wordsIn(message);
+    observer.received(robot, message);
+  }
+
+  #onStart(robot: number): void {
+    const { population, wheel, scenario } = this.#options;
+    const phaseUs = scenario.synchronous ? 0 : Math.floor(this.#tickPhase(robot) * this.#gossipUs);
+    const generation = population.generations[robot]!;
+    wheel.schedule(
+      this.#nowUs + Math.max(phaseUs, this.#nowUs === 0 ? 0 : LOOKAHEAD_US),
+      EVENT.tick,
+      robot,
+      generation,
+    );
+    this.#sample().running += 1;
+    if (population.robot(robot)!.complete) this.#recordCompletion(robot);
+    this.#delivery.drain(robot, this.#nowUs);
+  }
+
+  /** Returns the fraction of the gossip interval after which a robot first ticks. */
+  #tickPhase(robot: number): number {
+    const { population, scenario } = this.#options;
+    this.#peers.select(population.keys[robot]!, population.generations[robot], TICK_PHASE_KEY);
+    const draw = this.#peers.next();
+    if (this.#robots < LARGE_CLUSTER_ROBOTS || scenario.topology !== undefined) return draw;
+    // Ticking in index order makes memory access sequential. On a ring or grid, it would synchronize
+    // neighbors. The order starts at a random robot, because r1 always holds a word at the start.
+    this.#peers.select(0, 0, TICK_PHASE_KEY);
+    return ((robot + draw) / this.#robots + this.#peers.next()) % 1;
+  }
+
+  #onExit(robot: number): void {
+    this.#sample().running -= 1;
+    if (this.#secretFlags[robot]! & HAS_SECRET) this.#addHolders(-1);
+    this.activity?.leave(robot, false);
+    this.#secretFlags[robot]! &= HAD_SECRET;
+    this.#completeCount -= this.#complete[robot]!;
+    this.#doneCount -= this.#done[robot]!;
+    this.#complete[robot] = 0;
+    this.#done[robot] = 0;
+    if (this.#neverHeals) this.#convergedUs = undefined;
+    this.#publishing.ended(robot);
+  }
+
+  #inject(fault: RuleFault): void {
+    if (fault.kind !== "store-amnesia") this.processes.inject(fault, this.#nowUs);
+    else if (this.#publishing.forget()) this.#options.faults.recordFiring(fault.rule);
+  }
+
+  #heal(): void {
+    this.#healed = true;
+    this.#options.faults.heal();
+    this.medium.heal();
+    this.#options.observer.healed();
+    this.processes.heal(this.#nowUs);
+    this.#checkCompletion();
+  }
+
+  /**
+   * Records the time at which the nodes converge, and stops the simulation once its end condition
+   * is met.
+   */
+  #checkCompletion(): void {
+    const isMeasuring = this.#healed || this.#neverHeals;
+    if (this.#completeCount < this.#robots || !isMeasuring) return;
+    this.#convergedUs ??= this.#nowUs;
+    if (this.#isPlanPending) return;
+    if (this.#hasEndlessOutages || (this.#doneCount === this.#robots && !this.#awaitsStop()))
+      this.#finished ||= this.#publishing.announced;
+  }
+
+  /** Returns whether gossip is expected to stop, so that the run can count all of its messages. */
+  #awaitsStop(): boolean {
+    const { protocol } = this.#options.scenario;
+    return protocol !== undefined && (!protocol.promisesConvergence || this.activity!.areAllIdle);
+  }
+
+  /** Ends a run whose gossip has stopped, unless a fault may revive it or a claim is still to come. */
+  #checkStop(): void {
+    if (this.#neverHeals ? this.#isPlanPending : !this.#healed) return;
+    if (this.hasDiedOut && this.#options.scenario.protocol!.promisesConvergence)
+      this.#finished = true;
+    else this.#finished ||= this.#publishing.finishedCount === this.#holderCount;
+  }
+}
+
+function tickKey({ robot, tick }: SkippedTick): number {
+  return robot * 2 ** 32 + tick;
+}

@@ -1,0 +1,151 @@
+/**
+ * Controls a simulation worker from the main thread.
+ *
+ * @module
+ */
+import { getCompileCacheDir } from "node:module";
+import { Worker } from "node:worker_threads";
+import { UserError } from "../../lib/platform/user_error.ts";
+import type { ProtocolSource } from "../../robots/protocols/compile.ts";
+import { type TaskResult, SIGNAL, type SimulationTask, type WorkerSettings } from "./task.ts";
+
+export interface SimThreadOptions {
+  /**
+   * URL of the module to run. It must export the functions of a `Simulator`.
+   *
+   * @default the built-in `secret` system
+   */
+  readonly simulator?: URL | undefined;
+  /** The file of the robots' protocol, unless it is built in. */
+  readonly protocolSource?: ProtocolSource | undefined;
+  /** Whether to discard what the worker writes to stderr. @default false */
+  readonly isMuted?: boolean;
+  /** Heap size needed by one simulation, in MiB. The worker gets at least 4,096 MiB. */
+  readonly heapMb?: number | undefined;
+}
+
+/**
+ * Thrown when a worker thread exits before finishing its task, for example because it ran out of
+ * memory.
+ */
+export class WorkerExitError extends Error {
+  override readonly name = "WorkerExitError";
+}
+
+/**
+ * Size of V8's young generation, in MiB. Most simulation objects are short-lived, so a larger size
+ * reduces copying during garbage collection.
+ */
+const YOUNG_GENERATION_MB = 96;
+
+/** Minimum heap limit, matching Node's default. */
+const HEAP_MB_MIN = 4096;
+
+/** A call of a protocol normally takes microseconds, and one with a million sends a few seconds. */
+const CALL_SECONDS_MAX = 10;
+
+export class SimThread {
+  readonly #worker: Worker;
+  readonly #signals = new Int32Array(
+    new SharedArrayBuffer(Object.keys(SIGNAL).length * Int32Array.BYTES_PER_ELEMENT),
+  );
+  #waiting: { onReport: (report: TaskResult) => void; reject: (error: Error) => void } | undefined;
+  #error: Error | undefined;
+  #hasExited = false;
+
+  constructor({ simulator, protocolSource, isMuted = false, heapMb = 0 }: SimThreadOptions = {}) {
+    const settings: WorkerSettings = {
+      simulator: simulator?.href,
+      protocolSource,
+      signals: this.#signals.buffer,
+    };
+    // A worker does not inherit the compile cache, which saves up to a second. Other simulators run
+    // a user's program, whose environment must stay as it is.
+    const cache = simulator === undefined ? getCompileCacheDir() : undefined;
+    this.#worker = new Worker(new URL("./worker.ts", import.meta.url), {
+      workerData: settings,
+      ...(cache !== undefined && { env: { NODE_COMPILE_CACHE: cache, ...process.env } }),
+      stderr: isMuted,
+      resourceLimits: {
+        maxOldGenerationSizeMb: Math.max(HEAP_MB_MIN, heapMb),
+        maxYoungGenerationSizeMb: YOUNG_GENERATION_MB,
+      },
+    });
+    if (isMuted) this.#worker.stderr.resume();
+    if (protocolSource) this.#watchForHangs();
+    this.#worker.on("message", (report: TaskResult) => this.#waiting?.onReport(report));
+    this.#worker.on("error", (error: NodeJS.ErrnoException) => {
+      if (error?.code === "ERR_WORKER_OUT_OF_MEMORY")
+        this.#error ??= new WorkerExitError("it ran out of memory");
+      // Errors lose their class on the way from the worker.
+      this.#error ??=
+        error?.name === "UserError"
+          ? new UserError(error.message, 2)
+          : new WorkerExitError(String(error).split("\n", 1)[0]);
+    });
+    this.#worker.on("exit", () => this.#onExit());
+  }
+
+  /** Number of seeds completed in the current task; 0 between tasks. */
+  get done(): number {
+    return Atomics.load(this.#signals, SIGNAL.done);
+  }
+
+  /**
+   * Runs a task on the worker. Only one task may be pending at a time.
+   *
+   * @throws WorkerExitError (as a rejection) if the thread exits before responding.
+   * @throws UserError (as a rejection) if the simulator module cannot load the user's file.
+   */
+  perform<K extends SimulationTask["kind"]>(
+    task: Extract<SimulationTask, { readonly kind: K }>,
+  ): Promise<Extract<TaskResult, { readonly kind: K }>> {
+    if (this.#hasExited) return Promise.reject(this.#error);
+    return new Promise((resolve, reject) => {
+      this.#waiting = {
+        reject,
+        onReport: (report) => {
+          this.#waiting = undefined;
+          Atomics.store(this.#signals, SIGNAL.done, 0);
+          resolve(report as Extract<TaskResult, { readonly kind: K }>);
+        },
+      };
+      this.#worker.postMessage(task, []);
+    });
+  }
+
+  /** Asks the worker to finish its current seed, then stop and return its results. */
+  stop(): void {
+    Atomics.store(this.#signals, SIGNAL.stop, 1);
+  }
+
+  /** Terminates the worker immediately. Idempotent. */
+  async terminate(): Promise<void> {
+    this.#error ??= new WorkerExitError("worker was terminated");
+    await this.#worker.terminate();
+  }
+
+  /** Counts polls instead of measuring time, so that suspending the process is not taken for a hang. */
+  #watchForHangs(): void {
+    let lastCall = 0;
+    let seconds = 0;
+    const timer = setInterval(() => {
+      const call = Atomics.load(this.#signals, SIGNAL.currentCall);
+      seconds = call !== 0 && call === lastCall ? seconds + 1 : 0;
+      lastCall = call;
+      if (seconds < CALL_SECONDS_MAX) return;
+      this.#error ??= new WorkerExitError(
+        `one call has not returned for ${seconds} s (infinite loop?)`,
+      );
+      void this.terminate();
+    }, 1000);
+    this.#worker.once("exit", () => clearInterval(timer));
+  }
+
+  #onExit(): void {
+    this.#hasExited = true;
+    this.#error ??= new WorkerExitError("worker exited");
+    this.#waiting?.reject(this.#error);
+    this.#waiting = undefined;
+  }
+}

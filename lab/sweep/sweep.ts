@@ -1,0 +1,205 @@
+/**
+ * Runs a scenario over a range of seeds in parallel worker threads.
+ *
+ * @module
+ */
+import { NO_ESCAPE } from "../../lib/simulation/exceptions.ts";
+import { seedOf, type Series } from "../simulator/series.ts";
+import { countSeeds, type SeedRange } from "../../lib/simulation/seeds.ts";
+import { SimThread, type SimThreadOptions, WorkerExitError } from "./sim_thread.ts";
+import { Tally, type TallyData } from "../../lib/simulation/tally.ts";
+
+/**
+ * Maximum number of seeds per chunk of work. Small chunks finish in a fraction of a second, which
+ * keeps the workers evenly loaded.
+ */
+const CHUNK_SEEDS_MAX = 200;
+
+/** Minimum number of seed chunks per worker. Smaller chunks balance the load between workers. */
+const CHUNKS_PER_JOB = 4;
+
+/** Grace period for workers to finish their current seed before they are terminated. */
+const STOP_TIMEOUT_MS = 2000;
+
+/** How often to report progress. */
+const PROGRESS_INTERVAL_MS = 100;
+
+export interface SweepOptions extends SimThreadOptions {
+  readonly series: Series;
+  readonly seeds: SeedRange;
+  /** Maximum number of worker threads. */
+  readonly jobs: number;
+  /** Maximum number of seeds that a worker gets at a time. Lower it for slow runs. @default 200 */
+  readonly chunkSeedsMax?: number;
+  /** Real time after which no more seeds are assigned to workers. @default no limit */
+  readonly durationMs?: number | undefined;
+  /** Aborts the sweep. Results collected so far are returned. */
+  readonly signal?: AbortSignal;
+  /** Called every 100 ms with the current progress. */
+  readonly onProgress?: (progress: SweepProgress) => void;
+}
+
+export interface SweepProgress {
+  /** Number of completed seeds, including those completed out of order. */
+  readonly done: number;
+  /** Number of failing runs so far. A run is counted only after all earlier seeds have finished. */
+  readonly failures: number;
+  readonly elapsedMs: number;
+}
+
+export interface SweepResult {
+  /** Statistics for all seeds before {@linkcode next}. */
+  readonly tally: Tally;
+  /** First unfinished seed; absent if the sweep completed. */
+  readonly next?: number;
+  readonly elapsedMs: number;
+  /** One-line error message, if a worker crash ended the sweep. */
+  readonly died?: string;
+  /** The parts of {@linkcode died}. */
+  readonly crash?: { readonly seed: string; readonly reason: string };
+}
+
+/** A range of seeds assigned to one worker. */
+interface Chunk {
+  readonly first: number;
+  readonly count: number;
+}
+
+/** Runs all seeds and aggregates their outcomes. */
+export function sweep(options: SweepOptions): Promise<SweepResult> {
+  return new Sweep(options).run();
+}
+
+class Sweep {
+  readonly #options: SweepOptions;
+  readonly #tally = new Tally();
+  readonly #startMs = performance.now();
+  readonly #chunkSeeds: number;
+  readonly #threads: SimThread[] = [];
+  /** Chunks completed out of order, buffered until all earlier chunks finish. */
+  readonly #outOfOrder = new Map<number, { done: number; tally: TallyData }>();
+  /** First seed not yet assigned to a worker. */
+  #unassigned: number;
+  /** First seed whose result has not yet been added to the statistics. */
+  #next: number;
+  #crash: Pick<SweepResult, "died" | "crash"> | undefined;
+  #stopping = false;
+
+  constructor(options: SweepOptions) {
+    const { seeds, jobs, chunkSeedsMax = Infinity } = options;
+    this.#options = options;
+    this.#unassigned = seeds.first;
+    this.#next = seeds.first;
+    this.#chunkSeeds = Math.max(
+      1,
+      Math.min(
+        CHUNK_SEEDS_MAX,
+        chunkSeedsMax,
+        Math.ceil(countSeeds(seeds) / (jobs * CHUNKS_PER_JOB)),
+      ),
+    );
+  }
+
+  async run(): Promise<SweepResult> {
+    const { jobs, seeds, signal, onProgress } = this.#options;
+    const stop = (): void => this.#stop();
+    signal?.addEventListener("abort", stop);
+    const reportProgress = (): void =>
+      onProgress?.({
+        done: this.#done(),
+        failures: this.#tally.failures,
+        elapsedMs: this.#elapsedMs(),
+      });
+    const timer = setInterval(reportProgress, PROGRESS_INTERVAL_MS);
+    try {
+      const needed = Math.min(jobs, Math.ceil(countSeeds(seeds) / this.#chunkSeeds));
+      if (signal?.aborted !== true) {
+        await Promise.all(Array.from({ length: needed }, () => this.#work()));
+      }
+    } finally {
+      clearInterval(timer);
+      signal?.removeEventListener("abort", stop);
+      await Promise.all(this.#threads.map((thread) => thread.terminate()));
+    }
+    reportProgress();
+    return {
+      tally: this.#tally,
+      elapsedMs: this.#elapsedMs(),
+      ...(this.#next <= seeds.last && { next: this.#next }),
+      ...this.#crash,
+    };
+  }
+
+  /** Starts a worker and assigns it ranges of seeds until none remain. */
+  async #work(): Promise<void> {
+    const thread = new SimThread(this.#options);
+    this.#threads.push(thread);
+    for (let chunk = this.#nextChunk(); chunk !== undefined; chunk = this.#nextChunk()) {
+      try {
+        const { series } = this.#options;
+        const { done, tally } = await thread.perform<"seeds">({ kind: "seeds", series, ...chunk });
+        this.#onChunkDone(chunk, done, tally);
+      } catch (error) {
+        if (!(error instanceof WorkerExitError)) throw error;
+        this.#onWorkerExit(chunk, thread.done, error.message);
+        return;
+      }
+    }
+  }
+
+  #nextChunk(): Chunk | undefined {
+    const {
+      seeds: { last },
+      durationMs = Infinity,
+    } = this.#options;
+    if (this.#elapsedMs() >= durationMs) return undefined;
+    if (this.#tally.found[0]?.violation.checker === NO_ESCAPE) return undefined;
+    if (this.#tally.protocolError !== undefined) return undefined;
+    if (this.#stopping || this.#crash !== undefined || this.#unassigned > last) return undefined;
+    const first = this.#unassigned;
+    const count = Math.min(this.#chunkSeeds, last - first + 1);
+    this.#unassigned = first + count;
+    return { first, count };
+  }
+
+  #onChunkDone({ first }: Chunk, done: number, tally: TallyData): void {
+    this.#outOfOrder.set(first, { done, tally });
+    for (;;) {
+      const ready = this.#outOfOrder.get(this.#next);
+      if (ready === undefined || ready.done === 0) return;
+      this.#outOfOrder.delete(this.#next);
+      this.#tally.merge(ready.tally);
+      this.#next += ready.done;
+    }
+  }
+
+  #onWorkerExit({ first, count }: Chunk, done: number, reason: string): void {
+    // Workers are expected to exit during shutdown. At any other time, an exit is a crash. After a
+    // crash, the remaining workers finish their assigned seeds and then stop.
+    if (this.#stopping) return;
+    const range = `${first}..${first + count - 1}`;
+    const seed = seedOf(this.#options.series, first + done);
+    const died = `the worker for seeds ${range} crashed at seed ${seed}: ${reason}`;
+    this.#crash = { died, crash: { seed, reason } };
+  }
+
+  #stop(): void {
+    if (this.#stopping) return;
+    this.#stopping = true;
+    for (const thread of this.#threads) thread.stop();
+    setTimeout(() => {
+      for (const thread of this.#threads) void thread.terminate();
+    }, STOP_TIMEOUT_MS).unref();
+  }
+
+  #elapsedMs(): number {
+    return performance.now() - this.#startMs;
+  }
+
+  #done(): number {
+    const inOrder = this.#next - this.#options.seeds.first;
+    const outOfOrder = [...this.#outOfOrder.values()].reduce((sum, { done }) => sum + done, 0);
+    const inProgress = this.#threads.reduce((sum, thread) => sum + thread.done, 0);
+    return inOrder + outOfOrder + inProgress;
+  }
+}

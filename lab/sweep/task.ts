@@ -1,0 +1,57 @@
+/**
+ * Messages between the main thread and simulation workers.
+ *
+ * @module
+ */
+import type { ProtocolSource } from "../../robots/protocols/compile.ts";
+import type { SimulationOutcome } from "../../lib/simulation/outcome.ts";
+import type { Scenario } from "../../lib/simulation/scenario.ts";
+import type { Series } from "../simulator/series.ts";
+import type { TallyData } from "../../lib/simulation/tally.ts";
+
+export type SimulationTask =
+  /**
+   * Runs simulations for `count` consecutive seeds, starting at `first`. Ends early if the stop
+   * flag is set.
+   */
+  | {
+      readonly kind: "seeds";
+      readonly series: Series;
+      readonly first: number;
+      readonly count: number;
+    }
+  /** With `checked: false`, a program runs only once, instead of being checked for nondeterminism. */
+  | { readonly kind: "one"; readonly scenario: Scenario; readonly checked?: boolean }
+  /** Runs one seed without checkers. The tasks of one worker may use different protocols. */
+  | {
+      readonly kind: "measure";
+      readonly series: Series;
+      readonly seed: number;
+      readonly untilCoverage: number;
+      readonly protocolSource: ProtocolSource | undefined;
+    };
+
+/** A worker's response to a {@linkcode SimulationTask}. Its `kind` matches the task's `kind`. */
+export type TaskResult =
+  | { readonly kind: "seeds"; readonly done: number; readonly tally: TallyData }
+  | { readonly kind: "one"; readonly outcome: SimulationOutcome }
+  | { readonly kind: "measure"; readonly outcome: SimulationOutcome };
+
+/** The `workerData` passed to a simulation worker. */
+export interface WorkerSettings {
+  /** URL of the simulator module; see {@linkcode loadSimulator}. */
+  readonly simulator: string | undefined;
+  readonly protocolSource: ProtocolSource | undefined;
+  /** Integers shared between the threads, indexed by {@linkcode SIGNAL}. */
+  readonly signals: SharedArrayBuffer;
+}
+
+/** Layout of the integer array that the main thread shares with a worker. */
+export const SIGNAL = {
+  /** The main thread sets this entry to 1 to stop the worker after its current seed. */
+  stop: 0,
+  /** Number of seeds completed in the current task. */
+  done: 1,
+  /** Identifies the running call of a protocol, and is 0 between calls. */
+  currentCall: 2,
+} as const;

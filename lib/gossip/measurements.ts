@@ -1,0 +1,306 @@
+/**
+ * The measurements of a gossip run, which docs/robots/measurements.md defines. Real and simulated
+ * robots fill the same {@linkcode GossipTimeline}, and every figure is computed and worded here.
+ *
+ * @module
+ */
+import { formatDuration, formatThousands, percent } from "../format.ts";
+
+/** The percentage of the robots that must have the secret at each milestone. */
+const MILESTONES = { p50: 50, p90: 90, p99: 99, all: 100 } as const;
+
+type Milestone = keyof typeof MILESTONES;
+
+/** The moments at which a run is measured, in order. */
+export const MOMENTS: readonly (Milestone | "end")[] = ["p50", "p90", "p99", "all", "end"];
+
+/** The totals of a run from time zero until one moment, with three decimals. */
+export interface Reading {
+  /** Ticks that the robots have run, per robot. */
+  readonly rounds: number;
+  /** Whole milliseconds since time zero. */
+  readonly timeMs: number;
+  /** Messages sent, including those that were lost, and excluding injected duplicates. */
+  readonly messagesPerRobot: number;
+  /** Encoded size of those messages. */
+  readonly bytesPerRobot: number;
+  /** Words that were received by a robot that already had them. */
+  readonly redundantWordsPerRobot: number;
+  /** Ticks that were due while a robot was up, but that it did not run, per robot. */
+  readonly missedRounds: number;
+  /** Mean time that a received message waited for a process or for Redis. 0 in the simulator. */
+  readonly lagMs: number;
+}
+
+/** A reading for each milestone, or null if the run ended before it. */
+export interface GossipMeasurements extends Readonly<Record<Milestone, Reading | null>> {
+  /** The totals of the whole run. */
+  readonly end: Reading;
+  /** Fraction of the robots that never had the whole secret (Demers et al. 1987). */
+  readonly residue: number;
+}
+
+/** The work of some robots in a short period that ends at `atMs`. */
+export class TimelineSample {
+  atMs: number;
+  ticks = 0;
+  sent = 0;
+  sentBytes = 0;
+  received = 0;
+  redundantWords = 0;
+  /** Sum of the time that messages have waited for a process or for Redis. */
+  lagMs = 0;
+  /** Change in the number of robots that are up. */
+  running = 0;
+  /** Change in the number of robots that have the whole secret. */
+  complete = 0;
+
+  constructor(atMs: number) {
+    this.atMs = atMs;
+  }
+
+  add(other: TimelineSample): void {
+    this.ticks += other.ticks;
+    this.sent += other.sent;
+    this.sentBytes += other.sentBytes;
+    this.received += other.received;
+    this.redundantWords += other.redundantWords;
+    this.lagMs += other.lagMs;
+    this.running += other.running;
+    this.complete += other.complete;
+  }
+}
+
+/** The order of a sample's numbers in an event, after its age. */
+const COUNTERS = [
+  "ticks",
+  "sent",
+  "sentBytes",
+  "received",
+  "redundantWords",
+  "lagMs",
+  "running",
+  "complete",
+] as const;
+
+/** A timeline gets ten times coarser after this many periods, so a day has fewer than 50,000. */
+const PERIODS_MAX = 10_000;
+
+/** Samples in chronological order: one per millisecond at first, and then to four digits. */
+export class GossipTimeline {
+  readonly samples: TimelineSample[] = [];
+  /** The time from which the periods grow. Until it is set, they do not. */
+  originMs = Infinity;
+
+  /** Returns the sample that covers `timeMs`, for the caller to add to. Times may come in any order. */
+  at(timeMs: number): TimelineSample {
+    const { samples, originMs } = this;
+    let periodMs = 1;
+    while (timeMs - originMs > PERIODS_MAX * periodMs) periodMs *= 10;
+    const atMs = Math.ceil(timeMs / periodMs) * periodMs;
+    let index = samples.length;
+    while (index > 0 && samples[index - 1]!.atMs >= atMs) index -= 1;
+    if (index === samples.length) samples.push(new TimelineSample(atMs));
+    else if (samples[index]!.atMs !== atMs) samples.splice(index, 0, new TimelineSample(atMs));
+    return samples[index]!;
+  }
+
+  /** Removes the samples, and encodes them for an event whose time is `nowMs`. */
+  drain(nowMs: number): number[] {
+    return this.samples
+      .splice(0)
+      .flatMap((sample) => [nowMs - sample.atMs, ...COUNTERS.map((name) => sample[name])])
+      .map(Math.round);
+  }
+}
+
+/** Decodes the samples of a `measured` event. Their times are on the clock of the event. */
+export function* samplesOf(event: {
+  readonly samples?: readonly number[] | null;
+  readonly atMs?: number | null;
+}): Generator<TimelineSample> {
+  const samples = event.samples ?? [];
+  for (let i = 0; i + COUNTERS.length < samples.length;) {
+    const sample = new TimelineSample((event.atMs ?? 0) - samples[i++]!);
+    for (const name of COUNTERS) sample[name] = samples[i++]!;
+    yield sample;
+  }
+}
+
+export interface MeasuredRun {
+  readonly robots: number;
+  /** Number of robots that have had the whole secret at any time. */
+  readonly robotsEverComplete: number;
+  readonly gossipMs: number;
+  /** Time zero, on the clock of the samples. */
+  readonly startedAtMs: number;
+}
+
+/** Computes the measurements of a run from its samples, which must be in chronological order. */
+export function measure(samples: readonly TimelineSample[], run: MeasuredRun): GossipMeasurements {
+  const { robots, robotsEverComplete, gossipMs, startedAtMs } = run;
+  const total = new TimelineSample(startedAtMs);
+  const reached: Reading[] = [];
+  const percentages = Object.values(MILESTONES);
+  let uptimeMs = 0;
+  let ticksDue = 0;
+  const read = (): Reading => ({
+    rounds: ratio(total.ticks, robots),
+    timeMs: Math.round(total.atMs - startedAtMs),
+    messagesPerRobot: ratio(total.sent, robots),
+    bytesPerRobot: ratio(total.sentBytes, robots),
+    redundantWordsPerRobot: ratio(total.redundantWords, robots),
+    missedRounds: ratio(Math.max(0, ticksDue - total.ticks), robots),
+    lagMs: ratio(total.lagMs, total.received),
+  });
+  for (const sample of samples) {
+    const atMs = Math.max(sample.atMs, startedAtMs);
+    uptimeMs += total.running * (atMs - total.atMs);
+    // No ticks are due after the last one, while the robots shut down.
+    if (sample.ticks > 0) ticksDue = uptimeMs / gossipMs;
+    total.atMs = atMs;
+    total.add(sample);
+    while (100 * total.complete >= robots * (percentages[reached.length] ?? Infinity))
+      reached.push(read());
+  }
+  const [p50 = null, p90 = null, p99 = null, all = null] = reached;
+  return { p50, p90, p99, all, end: read(), residue: (robots - robotsEverComplete) / robots };
+}
+
+/**
+ * Returns the times, in milliseconds since time zero, at which 1%, 2% and so on of the robots first
+ * had the whole secret at once. The list ends with the highest percentage that the run reached.
+ */
+export function coverageTimes(
+  samples: readonly TimelineSample[],
+  { robots, startedAtMs }: Pick<MeasuredRun, "robots" | "startedAtMs">,
+): number[] {
+  const timesMs: number[] = [];
+  let complete = 0;
+  for (const sample of samples) {
+    complete += sample.complete;
+    while (timesMs.length < 100 && 100 * complete >= robots * (timesMs.length + 1))
+      timesMs.push(Math.round(Math.max(0, sample.atMs - startedAtMs)));
+  }
+  return timesMs;
+}
+
+/** Formats rounds with their fraction: `2.60`. */
+export function formatRounds(rounds: number): string {
+  return fixed(rounds, 2);
+}
+
+/** Returns the table that reports show. The first row has the titles. */
+export function measurementTable(measurements: GossipMeasurements): string[][] {
+  const rows = MOMENTS.map((moment) => {
+    const label = moment === "all" || moment === "end" ? moment : `${MILESTONES[moment]}%`;
+    const reading = measurements[moment];
+    if (reading === null) return [label, "-", "-", "-", "-", "-"];
+    return [
+      label,
+      formatRounds(reading.rounds),
+      formatDuration(reading.timeMs),
+      fixed(reading.messagesPerRobot, 1),
+      fixed(reading.bytesPerRobot, 0),
+      fixed(reading.redundantWordsPerRobot, 1),
+    ];
+  });
+  return [["robots", "rounds", "time", "messages", "bytes", "redundant copies"], ...rows];
+}
+
+/** Says when a milestone was reached: `after 2.60 rounds (262 ms)`. */
+export function describeReading(reading: Reading | null): string {
+  if (reading === null) return "not reached";
+  return `after ${formatRounds(reading.rounds)} rounds (${formatDuration(reading.timeMs)})`;
+}
+
+/**
+ * Says why the robots never all had the secret.
+ *
+ * @param isCutShort Whether the first win ended the run.
+ */
+export function describeNonconvergence(
+  { residue }: GossipMeasurements,
+  isCutShort = false,
+): string {
+  if (residue === 0) return "not all at once, as some robots lost the secret in a crash";
+  return isCutShort
+    ? "the first win ended the run early; --wait-for-all keeps it going"
+    : "not before the run ended";
+}
+
+/** Returns a summary's phrases for the milestones before convergence, and for the residue. */
+export function describeCoverage<R extends Reading>(
+  measurements: GossipMeasurements & Record<Milestone, R | null>,
+  describe: (reading: R | null) => string = describeReading,
+): string[] {
+  const milestones = (["p50", "p90", "p99"] as const).map(
+    (name) => `${MILESTONES[name]}% ${describe(measurements[name])}`,
+  );
+  return [...milestones, describeResidue(measurements)];
+}
+
+/** Describes the cost per robot. What follows convergence depends only on how the run ends. */
+export function describeCosts({ all, end }: GossipMeasurements): string {
+  const { messagesPerRobot, bytesPerRobot, redundantWordsPerRobot } = all ?? end;
+  const period = all ? "to converge" : `in ${formatRounds(end.rounds)} rounds`;
+  return `${fixed(messagesPerRobot, 1)} messages, ${fixed(bytesPerRobot, 0)} bytes, ${fixed(redundantWordsPerRobot, 1)} redundant copies ${period}`;
+}
+
+export function describeResidue({ residue }: GossipMeasurements): string {
+  return residue === 0 ? "every robot got the secret" : `${percent(residue)} never got the secret`;
+}
+
+/** The coverage at the moment when all robots were idle and no message was in transit. */
+export interface DieOut {
+  /** Number of robots that had the whole secret. */
+  readonly robotsComplete: number;
+  /** Fraction of the words that a robot knew, on average. */
+  readonly knownFraction: number;
+}
+
+export function describeDieOut({ robotsComplete, knownFraction }: DieOut, robots: number): string {
+  if (robotsComplete === robots) return "gossip stopped after it had reached every robot";
+  return `gossip died out: ${formatThousands(robotsComplete)} of ${formatThousands(robots)} robots have the secret, and the average robot knows ${percent(knownFraction)} of it`;
+}
+
+/** Ticks are spread over the interval, so up to one round may seem to be missing at any time. */
+const MISSED_ROUNDS_MAX = 1;
+
+/** The fraction of its rounds that a longer run may miss without a remark. */
+const MISSED_FRACTION_MAX = 0.1;
+
+/** The messages of a push-pull exchange, each of which waits for the one before. */
+export const MESSAGES_PER_EXCHANGE = 3;
+
+/**
+ * Says how real robots fell behind the interval while the secret spread. Returns `undefined` if they
+ * ran their ticks, and their messages arrived in a small part of the interval.
+ */
+export function describeOverload(
+  { all, end }: GossipMeasurements,
+  gossipMs: number,
+): string | undefined {
+  const { rounds, missedRounds, lagMs } = all ?? end;
+  const roundsDue = rounds + missedRounds;
+  const lostRoundsMax = Math.max(MISSED_ROUNDS_MAX, MISSED_FRACTION_MAX * roundsDue);
+  // A word is delayed on every hop, so even a small lag adds up over a long run.
+  const lagRounds = (rounds * lagMs) / gossipMs;
+  const symptoms = [];
+  if (missedRounds > lostRoundsMax)
+    symptoms.push(`robots ran ${formatRounds(rounds)} of ${formatRounds(roundsDue)} rounds`);
+  if (lagRounds > lostRoundsMax || MESSAGES_PER_EXCHANGE * lagMs > gossipMs)
+    symptoms.push(`messages were ${formatDuration(lagMs)} late on average`);
+  return symptoms.join(", and ") || undefined;
+}
+
+function ratio(amount: number, count: number): number {
+  return count === 0 ? 0 : Math.round((1000 * amount) / count) / 1000;
+}
+
+function fixed(value: number, decimals: number): string {
+  return value.toLocaleString("en-US", {
+    minimumFractionDigits: decimals,
+    maximumFractionDigits: decimals,
+  });
+}

@@ -1,0 +1,23 @@
+/**
+ * The fields that the scenarios of all simulators share. Sweeps, shrinking and replay need no more.
+ *
+ * @module
+ */
+import type { FaultPlan } from "../faults/plan.ts";
+
+/** The complete input of a simulated run. The same scenario always produces the same run. */
+export interface Scenario {
+  /** Name of the simulated system, which determines the remaining fields. */
+  readonly system: string;
+  /** Seed for all random choices, such as peer selection, latencies and faults. */
+  readonly seed: string;
+  /** Minimum message latency in milliseconds. Must be positive. */
+  readonly latencyMs: number;
+  /** Maximum latency jitter in milliseconds. Jitter is uniformly distributed. */
+  readonly latencyJitterMs: number;
+  /** The faults to inject. Absent if they are chosen during the run. */
+  readonly plan?: FaultPlan | undefined;
+}
+
+/** The defaults of every simulator: the first seed, and a latency of 1 to 10 ms. */
+export const COMMON_DEFAULTS = { seed: "1", latencyMs: 1, latencyJitterMs: 9 };

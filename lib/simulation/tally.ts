@@ -1,0 +1,427 @@
+/**
+ * Aggregate statistics over simulated runs. Merging is associative, so a sweep's result does not
+ * depend on the number of workers.
+ *
+ * @module
+ */
+import {
+  type DieOut,
+  type GossipMeasurements,
+  MOMENTS,
+  type Reading,
+} from "../gossip/measurements.ts";
+import { type FaultPlan, NO_FAULTS } from "../faults/plan.ts";
+import { hash32 } from "../random.ts";
+import { PROTOCOL_ERROR } from "./exceptions.ts";
+import type { Scenario } from "./scenario.ts";
+import type { Violation } from "../../lab/invariants/checker.ts";
+import type { Evidence, SimulationOutcome } from "./outcome.ts";
+
+/** Maximum number of violations stored. Further violations are only counted. */
+export const VIOLATIONS_KEPT_MAX = 20;
+
+/** Resolution of the histogram of rounds, which is that of the summary. */
+const BUCKETS_PER_ROUND = 100;
+
+/** Measurements are added as whole numbers of these parts, so that their order does not matter. */
+const READING_PARTS = 1000;
+const RESIDUE_PARTS = 1e9;
+
+/** The sums of the readings at each moment, of the `runs` that reached it, and of the residues. */
+type MeasurementSums = Readonly<Record<string, Readonly<Record<string, number>>>>;
+
+/** The means of several runs. Each reading covers only the `runs` that reached its milestone. */
+export type MeanMeasurements = GossipMeasurements &
+  Record<(typeof MOMENTS)[number], (Reading & { readonly runs: number }) | null>;
+
+/** A failing seed and its first violation. */
+export interface SeedFailure {
+  readonly seed: string;
+  readonly violation: Violation;
+}
+
+/** Totals for one kind of fault rule across all runs. */
+export interface RuleCount {
+  /** Number of runs whose plan included this kind of rule. */
+  readonly runs: number;
+  readonly fired: number;
+}
+
+/** Totals of the runs that ended without convergence. `knownParts` is in `RESIDUE_PARTS`. */
+type EndingSums = Readonly<
+  Record<"stillActive" | "diedOut" | "robotsComplete" | "knownParts", number>
+>;
+
+/** Serializable form of a tally, for transfer between threads. */
+export interface TallyData {
+  readonly runs: number;
+  /** Trace hash of the last run. */
+  readonly trace: string;
+  readonly hash: readonly [high: number, low: number];
+  readonly events: number;
+  readonly messages: number;
+  readonly payloads: number;
+  readonly generations: number;
+  readonly done: number;
+  readonly earlyDone: number;
+  readonly unconverged: number;
+  readonly endings: EndingSums;
+  readonly messagesByName: SimulationOutcome["messagesByName"];
+  readonly protocolError: SeedFailure | undefined;
+  readonly measurementSums: MeasurementSums | undefined;
+  readonly recoveryMsMax: number | undefined;
+  /** Histogram of convergence times. Keys are in hundredths of a gossip round. */
+  readonly rounds: ReadonlyMap<number, number>;
+  /** For each kind of fault rule, how many runs included it and how many times it fired. */
+  readonly rules: ReadonlyMap<string, RuleCount>;
+  /**
+   * Number of times each fault rule fired, by rule index. Meaningful only if all runs use the same
+   * fault plan.
+   */
+  readonly firedByIndex: readonly number[];
+  readonly counters: ReadonlyMap<string, number>;
+  readonly failures: number;
+  readonly evidence: Evidence | undefined;
+  readonly found: readonly SeedFailure[];
+}
+
+/**
+ * Statistics on the number of gossip rounds needed to converge. Runs that did not converge are
+ * excluded.
+ */
+export interface RoundStats {
+  readonly median: number;
+  readonly p99: number;
+  readonly max: number;
+}
+
+export class Tally {
+  runs = 0;
+  events = 0;
+  messages = 0;
+  payloads = 0;
+  generations = 0;
+  /** Number of times a robot reported that it was done. */
+  done = 0;
+  /** Number of times a robot reported "done" before all robots had the whole secret. */
+  earlyDone = 0;
+  /** Number of runs that ended while a robot lacked words. */
+  unconverged = 0;
+  /** Number of runs with a violation. */
+  failures = 0;
+  /** The evidence of all runs, if they tested a program. */
+  evidence: Evidence | undefined;
+  /** The longest time from the end of a fault phase to convergence. */
+  recoveryMsMax: number | undefined;
+  /** Number of messages sent under each name, unless the protocol is anti-entropy. */
+  messagesByName: SimulationOutcome["messagesByName"];
+  /** The first run that ended with a `ProtocolError`. */
+  protocolError: SeedFailure | undefined;
+  #endings: EndingSums = { stillActive: 0, diedOut: 0, robotsComplete: 0, knownParts: 0 };
+  #measurementSums: MeasurementSums | undefined;
+  #trace = "";
+  readonly #hash: [number, number] = [0, 0];
+  readonly #rounds = new Map<number, number>();
+  readonly #rules = new Map<string, { runs: number; fired: number }>();
+  readonly #firedByIndex: number[] = [];
+  readonly #found: SeedFailure[] = [];
+  readonly #counters = new Map<string, number>();
+
+  /** Number of runs whose gossip was still active when their time ran out. */
+  get runsStillActive(): number {
+    return this.#endings.stillActive;
+  }
+
+  /** Number of runs whose gossip stopped while a robot lacked words. */
+  get runsDiedOut(): number {
+    return this.#endings.diedOut;
+  }
+
+  /** The mean coverage of the runs that died out, if any did. */
+  get diedOut(): DieOut | undefined {
+    const { diedOut, robotsComplete, knownParts } = this.#endings;
+    if (diedOut === 0) return undefined;
+    return {
+      robotsComplete: robotsComplete / diedOut,
+      knownFraction: Math.round(knownParts / diedOut) / RESIDUE_PARTS,
+    };
+  }
+
+  /** Totals of the counters that the runs reported, sorted by name. */
+  get counters(): [name: string, total: number][] {
+    return [...this.#counters].sort(([a], [b]) => (a < b ? -1 : 1));
+  }
+
+  /**
+   * The first {@linkcode VIOLATIONS_KEPT_MAX} failing seeds and their violations, in insertion
+   * order.
+   */
+  get found(): readonly SeedFailure[] {
+    return this.#found;
+  }
+
+  /**
+   * For each kind of fault rule, how many runs included it and how many times it fired. Kinds are
+   * listed in order of first appearance.
+   */
+  get rules(): ReadonlyMap<string, RuleCount> {
+    return this.#rules;
+  }
+
+  /**
+   * Number of times each fault rule fired, by rule index. Meaningful only if all runs use the same
+   * fault plan.
+   */
+  get firedByIndex(): readonly number[] {
+    return this.#firedByIndex;
+  }
+
+  /**
+   * Order-independent hash of all seeds and traces, as 16 hex digits. If there is only one run,
+   * this is the trace hash of that run.
+   */
+  get traceHash(): string {
+    if (this.runs === 1) return this.#trace;
+    return this.#hash.map((half) => half.toString(16).padStart(8, "0")).join("");
+  }
+
+  /** Convergence statistics, or `undefined` if no run converged. */
+  get rounds(): RoundStats | undefined {
+    if (this.#rounds.size === 0) return undefined;
+    const sorted = [...this.#rounds].sort(([a], [b]) => a - b);
+    const total = sorted.reduce((sum, [, count]) => sum + count, 0);
+    return {
+      median: quantile(sorted, total, 0.5),
+      p99: quantile(sorted, total, 0.99),
+      max: sorted.at(-1)![0] / BUCKETS_PER_ROUND,
+    };
+  }
+
+  /** The mean measurements, or `undefined` if no run of robots has finished. */
+  get measurements(): MeanMeasurements | undefined {
+    const sums = this.#measurementSums;
+    if (sums === undefined) return undefined;
+    const readings = MOMENTS.map((moment) => {
+      const { runs, ...reading } = sums[moment] ?? {};
+      return [
+        moment,
+        runs
+          ? { ...mapValues(reading, (sum) => Math.round(sum / runs) / READING_PARTS), runs }
+          : null,
+      ];
+    });
+    const residue = Math.round(sums["residue"]!["sum"]! / sums["end"]!["runs"]!) / RESIDUE_PARTS;
+    return { ...Object.fromEntries(readings), residue } as MeanMeasurements;
+  }
+
+  /** Adds the outcome of one run. */
+  add(scenario: Scenario, outcome: SimulationOutcome): void {
+    this.runs += 1;
+    this.events += outcome.events;
+    this.messages += outcome.messages;
+    this.payloads += outcome.payloads;
+    this.generations += outcome.generations;
+    this.done += outcome.done;
+    this.earlyDone += outcome.earlyDone;
+    this.#trace = outcome.traceHash;
+    this.#addHash(scenario.seed, outcome.traceHash);
+    if (outcome.rounds === undefined) this.unconverged += 1;
+    // The median must cover the same runs as the mean, which includes runs in which all robots had
+    // the secret before a crash made one of them lose it.
+    const rounds = outcome.rounds ?? outcome.measurements?.all?.rounds;
+    if (rounds !== undefined) increase(this.#rounds, Math.round(rounds * BUCKETS_PER_ROUND), 1);
+    this.#addMeasurements(outcome.measurements && sumsOf(outcome.measurements), outcome.recoveryMs);
+    this.#addRules(outcome.injected?.plan ?? scenario.plan ?? NO_FAULTS, outcome.fired);
+    this.evidence = mergeEvidence(this.evidence, outcome.evidence);
+    this.messagesByName = sumOf(this.messagesByName, outcome.messagesByName);
+    this.#addEnding(outcome);
+    for (const [name, count] of Object.entries(outcome.counters ?? {}))
+      increase(this.#counters, name, count);
+    const [violation] = outcome.violations;
+    if (violation === undefined) return;
+    this.failures += 1;
+    if (violation.checker === PROTOCOL_ERROR)
+      this.protocolError ??= { seed: scenario.seed, violation };
+    this.#recordFailure({ seed: scenario.seed, violation });
+  }
+
+  /** Merges another tally into this one, appending its violations. */
+  merge(other: TallyData): void {
+    this.runs += other.runs;
+    this.events += other.events;
+    this.messages += other.messages;
+    this.payloads += other.payloads;
+    this.generations += other.generations;
+    this.done += other.done;
+    this.earlyDone += other.earlyDone;
+    this.unconverged += other.unconverged;
+    this.failures += other.failures;
+    this.evidence = mergeEvidence(this.evidence, other.evidence);
+    this.messagesByName = sumOf(this.messagesByName, other.messagesByName);
+    this.protocolError ??= other.protocolError;
+    this.#endings = sumOf(this.#endings, other.endings);
+    if (other.runs > 0) this.#trace = other.trace;
+    this.#sumHash(...other.hash);
+    this.#addMeasurements(other.measurementSums, other.recoveryMsMax);
+    for (const [rounds, count] of other.rounds) increase(this.#rounds, rounds, count);
+    for (const [kind, { runs, fired }] of other.rules) this.#addRule(kind, runs, fired);
+    for (const [index, fired] of other.firedByIndex.entries()) this.#addFired(index, fired);
+    for (const [name, count] of other.counters) increase(this.#counters, name, count);
+    for (const found of other.found) this.#recordFailure(found);
+  }
+
+  toData(): TallyData {
+    const {
+      runs,
+      events,
+      messages,
+      payloads,
+      generations,
+      done,
+      earlyDone,
+      unconverged,
+      failures,
+    } = this;
+    return {
+      runs,
+      events,
+      messages,
+      payloads,
+      generations,
+      done,
+      earlyDone,
+      unconverged,
+      failures,
+      endings: this.#endings,
+      messagesByName: this.messagesByName,
+      protocolError: this.protocolError,
+      evidence: this.evidence,
+      measurementSums: this.#measurementSums,
+      recoveryMsMax: this.recoveryMsMax,
+      trace: this.#trace,
+      hash: this.#hash,
+      rounds: this.#rounds,
+      rules: this.#rules,
+      firedByIndex: this.#firedByIndex,
+      counters: this.#counters,
+      found: this.#found,
+    };
+  }
+
+  #addEnding({ diedOut, isStillActive }: SimulationOutcome): void {
+    if (!diedOut && !isStillActive) return;
+    this.#endings = sumOf(this.#endings, {
+      stillActive: isStillActive ? 1 : 0,
+      diedOut: diedOut ? 1 : 0,
+      robotsComplete: diedOut?.robotsComplete ?? 0,
+      knownParts: Math.round((diedOut?.knownFraction ?? 0) * RESIDUE_PARTS),
+    });
+  }
+
+  #addMeasurements(sums: MeasurementSums | undefined, recoveryMs: number | undefined): void {
+    this.#measurementSums = sumOf(this.#measurementSums, sums);
+    if (recoveryMs !== undefined)
+      this.recoveryMsMax = Math.max(this.recoveryMsMax ?? 0, recoveryMs);
+  }
+
+  #recordFailure(found: SeedFailure): void {
+    if (this.#found.length < VIOLATIONS_KEPT_MAX) this.#found.push(found);
+  }
+
+  /**
+   * Adds a run to the combined hash. Hashes are summed so that the order of runs does not matter.
+   */
+  #addHash(seed: string, traceHash: string): void {
+    const text = `${seed}:${traceHash}`;
+    this.#sumHash(hash32(text, 1), hash32(text, 2));
+  }
+
+  #sumHash(high: number, low: number): void {
+    this.#hash[0] = (this.#hash[0] + high) >>> 0;
+    this.#hash[1] = (this.#hash[1] + low) >>> 0;
+  }
+
+  #addRules({ rules }: FaultPlan, fired: readonly number[]): void {
+    for (const [index, { kind }] of rules.entries()) {
+      const count = fired[index] ?? 0;
+      const first = rules.findIndex((rule) => rule.kind === kind) === index;
+      this.#addRule(kind, first ? 1 : 0, count);
+      this.#addFired(index, count);
+    }
+  }
+
+  #addRule(kind: string, runs: number, fired: number): void {
+    const rule = this.#rules.get(kind);
+    if (rule === undefined) {
+      this.#rules.set(kind, { runs, fired });
+      return;
+    }
+    rule.runs += runs;
+    rule.fired += fired;
+  }
+
+  #addFired(index: number, fired: number): void {
+    this.#firedByIndex[index] = (this.#firedByIndex[index] ?? 0) + fired;
+  }
+}
+
+function sumsOf(measurements: GossipMeasurements): MeasurementSums {
+  const sums: Record<string, Record<string, number>> = {
+    residue: { sum: Math.round(measurements.residue * RESIDUE_PARTS) },
+  };
+  for (const moment of MOMENTS) {
+    const reading = measurements[moment];
+    if (reading)
+      sums[moment] = {
+        ...mapValues({ ...reading }, (value) => Math.round(value * READING_PARTS)),
+        runs: 1,
+      };
+  }
+  return sums;
+}
+
+function mapValues(
+  record: Record<string, number>,
+  map: (value: number) => number,
+): Record<string, number> {
+  return Object.fromEntries(Object.entries(record).map(([name, value]) => [name, map(value)]));
+}
+
+/** Adds two nested records of numbers. */
+function sumOf<T>(a: T, b: T): T {
+  if (a === undefined || b === undefined) return a ?? b;
+  if (typeof a === "number") return (a + (b as number)) as T;
+  const sums = new Map<string, unknown>(Object.entries(a as object));
+  for (const [key, value] of Object.entries(b as object))
+    sums.set(key, sumOf(sums.get(key), value));
+  return Object.fromEntries(sums) as T;
+}
+
+/** Adds up the counts, and keeps the longest outage of each kind. */
+function mergeEvidence(a: Evidence | undefined, b: Evidence | undefined): Evidence | undefined {
+  if (a === undefined || b === undefined) return a ?? b;
+  const sum = sumOf(a, b);
+  const faults = Object.entries(sum.faults).map(([kind, counts]) => {
+    const outageMsMax = Math.max(...[a, b].map((each) => each.faults[kind]?.outageMsMax ?? 0));
+    return [kind, "outageMsMax" in counts ? { ...counts, outageMsMax } : counts] as const;
+  });
+  return { ...sum, faults: Object.fromEntries(faults) };
+}
+
+function increase<K>(counts: Map<K, number>, key: K, delta: number): void {
+  counts.set(key, (counts.get(key) ?? 0) + delta);
+}
+
+/** Returns the nearest-rank quantile of a sorted histogram, in rounds. */
+function quantile(
+  sorted: readonly (readonly [number, number])[],
+  total: number,
+  fraction: number,
+): number {
+  let seen = 0;
+  for (const [value, count] of sorted) {
+    seen += count;
+    if (seen >= fraction * total) return value / BUCKETS_PER_ROUND;
+  }
+  return Number.NaN;
+}

@@ -1,0 +1,34 @@
+/** Tests that the reproduction command can be pasted into a shell. */
+import { execFileSync } from "node:child_process";
+import { expect, onTestFinished, test, vi } from "vitest";
+
+import { commandOf } from "../../../../workbench/maelstrom/page/plan_flags.ts";
+import { shellQuote } from "../../../../ui/terminal/printable.ts";
+import { DEFAULT_PLAN } from "../../../../workbench/maelstrom/plan.ts";
+
+test("quoted arguments round-trip through a shell", () => {
+  const words = ["/a b/node.ts", "it's", '"$HOME" `x`', "", "./plain.ts", "*", "~", "~/a"];
+  const output = execFileSync("sh", ["-c", `printf '%s\\n' ${words.map(shellQuote).join(" ")}`], {
+    encoding: "utf8",
+  });
+  expect(output.split("\n").slice(0, -1)).toEqual(words);
+  expect(shellQuote("./plain.ts")).toBe("./plain.ts");
+  // Only zsh expands this one.
+  expect(shellQuote("=node")).toBe("'=node'");
+});
+
+test("quotes a path that contains a space", () => {
+  const command = commandOf(DEFAULT_PLAN, `--module ${shellQuote("/a b/node.ts")}`);
+  expect(command).toContain("--module '/a b/node.ts' ");
+});
+
+test("starts the command as the user started hearsay", () => {
+  vi.stubEnv("npm_lifecycle_event", "npx");
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect(commandOf(DEFAULT_PLAN)).toMatch(/^npx hearsay test /);
+});
+
+test("includes --delivery only when it differs from the default", () => {
+  expect(commandOf({ ...DEFAULT_PLAN, delivery: "maelstrom" })).toContain(" --delivery maelstrom ");
+  expect(commandOf(DEFAULT_PLAN)).not.toContain("--delivery");
+});
