@@ -97,9 +97,8 @@ describe("import rules", () => {
     ["cli", "apps/chat"],
     ["apps/chat", "apps/chat/core"],
     ["apps/chat", "workbench/maelstrom"],
-    ["workbench/maelstrom", "lab/simulator"],
     ["lab/simulator", "lab/invariants"],
-    ["workbench/maelstrom", "coordinator"],
+    ["lab/experiment", "coordinator"],
     ["coordinator", "ui"],
     ["ui", "robots/process"],
     ["robots/process", "robots/redis"],
@@ -118,6 +117,8 @@ describe("import rules", () => {
     ["mesh", "robots/engine"],
     ["robots", "mesh"],
     ["lab", "mesh"],
+    ["lab", "workbench"],
+    ["workbench", "lab"],
     ["lab/simulator", "mesh"],
     ["workbench/maelstrom", "mesh"],
     ["robots", "crdt/types"],
@@ -307,13 +308,13 @@ describe("robot startup rule", () => {
 
 describe("simulation runtime rule", () => {
   const files = {
-    "workbench/programs/mod.ts": `import "./program/runtime/a.ts";`,
+    "workbench/programs/mod.ts": `import "./runtime/a.ts";`,
     "workbench/programs/runtime/a.ts": "",
   };
 
   it.each([
     ["cli/main.ts", `await import("../workbench/programs/mod.ts");`],
-    ["workbench/testing/mod.ts", `export * from "../simulator/mod.ts";`],
+    ["workbench/testing/mod.ts", `export * from "../programs/mod.ts";`],
   ])("rejects %s if it loads the runtime", (path, source) => {
     expect(check({ ...files, [path]: source })).toEqual([
       expect.stringContaining(`must not be loaded by ${path} -> workbench/programs/mod.ts -> `),

@@ -10,6 +10,7 @@ import type { Graph } from "../../lib/gossip/topology.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import type { GossipMessage } from "../../robots/engine/message.ts";
 import type { Exchange } from "../../robots/protocols/anti_entropy.ts";
+import type { Violation } from "../../lib/simulation/outcome.ts";
 
 /**
  * The true secret and the settings of a run. Checkers compare each robot's behavior against them.
@@ -54,20 +55,6 @@ export type AnyMessage = GossipMessage<unknown, unknown>;
 
 /** Result of a robot's attempt to set the winner key. */
 export type ClaimResult = "won" | "resumed" | "lost";
-
-/** An invariant violation found during a simulated run. */
-export interface Violation {
-  /** Name of the checker or invariant that failed. */
-  readonly checker: string;
-  /** Virtual time since the start of the run, in milliseconds. */
-  readonly atMs: number;
-  /** Zero-based index of the robot or node, or -1 for a cluster-wide violation. */
-  readonly robot: number;
-  /** One-line description of the expected and the observed behavior. */
-  readonly what: string;
-  /** Tells the failures of one checker apart, such as by the source location of an assertion. */
-  readonly origin?: string;
-}
 
 /**
  * Observes one run. Hooks are optional and are called in event order; `atMs` is the virtual time

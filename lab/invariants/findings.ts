@@ -5,7 +5,7 @@
  */
 import type { Bitset } from "../../robots/secret/bitset.ts";
 import { formatList } from "../../lib/format.ts";
-import type { Violation } from "./checker.ts";
+import type { Violation } from "../../lib/simulation/outcome.ts";
 
 /**
  * Records only the first violation that a checker finds. After a violation, the checker's state no

@@ -9,14 +9,12 @@ import { isObject } from "../../lib/json.ts";
 import { type GeneratedTopology, TOPOLOGY_DEFAULTS } from "../../lib/gossip/topology.ts";
 import { EXCHANGES } from "../../robots/protocols/anti_entropy.ts";
 import { CHUNK_BYTES_MAX } from "../../robots/secret/split.ts";
-import { ROBOTS_MAX, VIRTUAL_MS_MAX, WORDS_MAX } from "../simulator/limits.ts";
-import { planSchema, programPlanSchema } from "../../lib/simulation/replay_file.ts";
+import { ROBOTS_MAX, WORDS_MAX } from "../simulator/limits.ts";
+import { planSchema } from "../../lib/simulation/replay_file.ts";
+import { timeMs, COMMON_FIELDS } from "../../lib/simulation/scenario_replay.ts";
 
 /** Upper bound for counts; larger values make no practical difference. */
 const COUNT_MAX = 1_000_000;
-
-/** One microsecond, the simulator's time resolution. */
-const LATENCY_MS_MIN = 0.001;
 
 /**
  * Returns a schema for a bounded integer. Like all messages in this file, its error message
@@ -27,22 +25,9 @@ function integer(min: number, max: number): z.ZodNumber {
   return z.number(required).int(required).min(min, required).max(max, required);
 }
 
-/** Returns a schema for a virtual time of at least `min` milliseconds. */
-export function timeMs(min: number): z.ZodNumber {
-  const required = `a number from ${min} to ${VIRTUAL_MS_MAX}`;
-  return z.number(required).min(min, required).max(VIRTUAL_MS_MAX, required);
-}
-
 const skippedTick = z
   .strictObject({ robot: integer(0, ROBOTS_MAX), tick: integer(0, COUNT_MAX) }, "an object")
   .readonly();
-
-/** Schemas of the fields that all scenarios share, apart from `system` and `plan`. */
-export const COMMON_FIELDS = {
-  seed: z.string("a string"),
-  latencyMs: timeMs(LATENCY_MS_MIN),
-  latencyJitterMs: timeMs(0),
-};
 
 const protocol = z.strictObject({
   name: z.string(),
@@ -72,7 +57,7 @@ const topology = z.discriminatedUnion(
   },
 );
 
-const robotScenario = z
+export const robotScenario = z
   .strictObject(
     {
       system: z.literal("secret"),
@@ -117,22 +102,3 @@ const robotScenario = z
     error: "absent if there is a protocol",
   })
   .readonly();
-
-const programScenario = z.strictObject({
-  system: z.literal("program"),
-  ...COMMON_FIELDS,
-  plan: programPlanSchema.optional(),
-  timeLimitMs: z.number().positive().optional(),
-  file: z.string().optional(),
-});
-
-/** Only a clone can run these systems. They are recognized so that the error can say so. */
-const cloneScenario = z.object({ system: z.enum(["mesh", "chat"]) });
-
-export const scenarioSchema = z.discriminatedUnion(
-  "system",
-  [robotScenario, programScenario, cloneScenario],
-  {
-    error: ({ input }) => (isObject(input) ? "secret or program" : "an object"),
-  },
-);

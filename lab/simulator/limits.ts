@@ -4,7 +4,6 @@
  * @module
  */
 import { inFlightBytesMax } from "./protocol_activity.ts";
-import { WHEEL_US_MAX } from "./timing_wheel.ts";
 import { type RobotScenario, storedEdgesMax } from "./scenario.ts";
 
 /** Maximum number of robots per simulation. Memory usually runs out first. */
@@ -27,9 +26,6 @@ const PROTOCOL_BYTES = 2500;
 
 /** Estimated bytes per edge while a graph is being built. */
 const EDGE_BYTES = 50;
-
-/** Maximum virtual duration of a simulation, in milliseconds. */
-export const VIRTUAL_MS_MAX = Math.floor(WHEEL_US_MAX / 1000);
 
 /** Estimates the peak memory use of a simulation, in bytes. */
 export function bytesNeeded(scenario: RobotScenario): number {

@@ -5,12 +5,7 @@
  */
 import type { RobotScenario } from "./scenario.ts";
 import { type Adjustable, roundsAllowed, swarmScenario } from "./swarm.ts";
-
-/** A set of runs that differ only in their seed and the values derived from it. */
-export interface Series {
-  /** If set, every run uses this seed. Otherwise, the run number is used as the seed. */
-  readonly seed?: string;
-}
+import { type Series, seedOf } from "../../lib/simulation/seeds.ts";
 
 /** A series of runs of the robots. */
 export interface RobotSeries extends Series {
@@ -22,11 +17,6 @@ export interface RobotSeries extends Series {
   readonly swarm?: { readonly fixed: readonly Adjustable[] };
   /** The `convergenceRoundsMax` of every run. @default depends on its settings and graph */
   readonly deadlineRounds?: number;
-}
-
-/** Returns the seed of the run with the given number. */
-export function seedOf({ seed }: Series, number: number): string {
-  return seed ?? String(number);
 }
 
 /** Returns the robots' scenario for a seed number. */

@@ -6,7 +6,8 @@
  */
 import type { GossipMessage } from "../../robots/engine/message.ts";
 import type { SecretSummary, SecretUpdate } from "../../robots/secret/secret_replica.ts";
-import type { ClaimResult, RobotView, SecretMessage, Violation } from "../invariants/checker.ts";
+import type { ClaimResult, RobotView, SecretMessage } from "../invariants/checker.ts";
+import type { Violation } from "../../lib/simulation/outcome.ts";
 import type { CheckerSet } from "../invariants/checker_set.ts";
 import { type MessageId, messageId } from "../../lib/ids.ts";
 import type { KnownWords, MessageStep, Recorder, SimulationStep } from "./step.ts";

@@ -6,7 +6,8 @@
 import type { SimulationOutcome } from "../../lib/simulation/outcome.ts";
 import type { Scenario } from "../../lib/simulation/scenario.ts";
 import { simulate, type SimulateOptions } from "../simulator/simulate.ts";
-import { scenarioOf, type Series } from "../simulator/series.ts";
+import { scenarioOf } from "../simulator/series.ts";
+import type { Series } from "../../lib/simulation/seeds.ts";
 
 /** The exports of a simulator's module. Each simulator has its own type of scenario and series. */
 export interface Simulator {

@@ -4,8 +4,7 @@
  * @module
  */
 import { NO_ESCAPE } from "../../lib/simulation/exceptions.ts";
-import { seedOf, type Series } from "../simulator/series.ts";
-import { countSeeds, type SeedRange } from "../../lib/simulation/seeds.ts";
+import { seedOf, type Series, countSeeds, type SeedRange } from "../../lib/simulation/seeds.ts";
 import { SimThread, type SimThreadOptions, WorkerExitError } from "./sim_thread.ts";
 import { Tally, type TallyData } from "../../lib/simulation/tally.ts";
 

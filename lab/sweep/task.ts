@@ -6,7 +6,7 @@
 import type { ProtocolSource } from "../../robots/protocols/compile.ts";
 import type { SimulationOutcome } from "../../lib/simulation/outcome.ts";
 import type { Scenario } from "../../lib/simulation/scenario.ts";
-import type { Series } from "../simulator/series.ts";
+import type { Series } from "../../lib/simulation/seeds.ts";
 import type { TallyData } from "../../lib/simulation/tally.ts";
 
 export type SimulationTask =

@@ -10,7 +10,7 @@ import { compileProtocol, type ProtocolSource } from "../../robots/protocols/com
 import { TimingWheel } from "../simulator/timing_wheel.ts";
 import { loadSimulator } from "./load_simulator.ts";
 import { Tally } from "../../lib/simulation/tally.ts";
-import type { Series } from "../simulator/series.ts";
+import type { Series } from "../../lib/simulation/seeds.ts";
 import { type TaskResult, SIGNAL, type SimulationTask, type WorkerSettings } from "./task.ts";
 import { trialAsync } from "./trial.ts";
 

@@ -31,3 +31,6 @@ export function describeException(error: unknown): string {
     .find(Boolean);
   return `uncaught exception: ${message}${location === undefined ? "" : ` (${location})`}`;
 }
+
+/** Checker name of a seed whose runs differ. Such a failure can be neither shrunk nor replayed. */
+export const DETERMINISTIC = "deterministic";

@@ -5,7 +5,6 @@
  */
 import type { DieOut, GossipMeasurements } from "../gossip/measurements.ts";
 import type { FaultPlan } from "../faults/plan.ts";
-import type { Violation } from "../../lab/invariants/checker.ts";
 
 /** Statistics and violations of one simulated run. */
 export interface SimulationOutcome {
@@ -116,4 +115,18 @@ export interface InjectedFaults {
   readonly startMs: number;
   /** Virtual time at which a rule fired for the first time. */
   readonly firstFiredMs: number | undefined;
+}
+
+/** An invariant violation found during a simulated run. */
+export interface Violation {
+  /** Name of the checker or invariant that failed. */
+  readonly checker: string;
+  /** Virtual time since the start of the run, in milliseconds. */
+  readonly atMs: number;
+  /** Zero-based index of the robot or node, or -1 for a cluster-wide violation. */
+  readonly robot: number;
+  /** One-line description of the expected and the observed behavior. */
+  readonly what: string;
+  /** Tells the failures of one checker apart, such as by the source location of an assertion. */
+  readonly origin?: string;
 }

@@ -5,7 +5,7 @@
  */
 import { z } from "zod";
 import { replayFormat } from "./replay_file.ts";
-import { scenarioSchema } from "../../lab/replay/scenario_schema.ts";
+import { VIRTUAL_MS_MAX } from "./scenario.ts";
 
 /** Returns the format of the replay files whose scenarios match the given schema. */
 export function scenarioReplayFormat<S>(scenario: z.ZodType<S>) {
@@ -25,10 +25,24 @@ export function scenarioReplayFormat<S>(scenario: z.ZodType<S>) {
   });
 }
 
-export const SCENARIO_REPLAY = scenarioReplayFormat(scenarioSchema);
-
 /** The content of a replay file with a scenario of type `S`. */
 export type ScenarioReplay<S = unknown> = Omit<
-  z.infer<typeof SCENARIO_REPLAY.schema>,
+  z.infer<ReturnType<typeof scenarioReplayFormat>["schema"]>,
   "scenario"
 > & { readonly scenario: S };
+
+/** One microsecond, the simulator's time resolution. */
+const LATENCY_MS_MIN = 0.001;
+
+/** Returns a schema for a virtual time of at least `min` milliseconds. */
+export function timeMs(min: number): z.ZodNumber {
+  const required = `a number from ${min} to ${VIRTUAL_MS_MAX}`;
+  return z.number(required).min(min, required).max(VIRTUAL_MS_MAX, required);
+}
+
+/** Schemas of the fields that all scenarios share, apart from `system` and `plan`. */
+export const COMMON_FIELDS = {
+  seed: z.string("a string"),
+  latencyMs: timeMs(LATENCY_MS_MIN),
+  latencyJitterMs: timeMs(0),
+};

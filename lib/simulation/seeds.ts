@@ -37,3 +37,14 @@ export function describeSeeds({ first, last }: SeedRange): string {
 export function countSeeds({ first, last }: SeedRange): number {
   return last - first + 1;
 }
+
+/** A set of runs that differ only in their seed and the values derived from it. */
+export interface Series {
+  /** If set, every run uses this seed. Otherwise, the run number is used as the seed. */
+  readonly seed?: string;
+}
+
+/** Returns the seed of the run with the given number. */
+export function seedOf({ seed }: Series, number: number): string {
+  return seed ?? String(number);
+}

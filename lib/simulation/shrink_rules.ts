@@ -4,9 +4,7 @@
  * @module
  */
 import type { Rule } from "../faults/plan.ts";
-import { parseRule, restrictPlan, restrictToRobots } from "../faults/restrict_plan.ts";
-import { type FileTopology, Graph } from "../gossip/topology.ts";
-import type { RobotScenario } from "../../lab/simulator/scenario.ts";
+import { parseRule, restrictToRobots } from "../faults/restrict_plan.ts";
 import { firstThatFails, type Trials } from "./delta_debugging.ts";
 
 /** A rule of any kind, viewed as a plain record. */
@@ -25,34 +23,6 @@ const RATE_AND_COUNT_FIELDS = [
 
 /** Minimum step size when shrinking a rule's time window. */
 const WINDOW_MS_MIN = 10;
-
-/**
- * Reduces `scenario` to the given number of robots. Drops any rules and skipped ticks that apply
- * only to removed robots.
- */
-export function withRobots(scenario: RobotScenario, robots: number): RobotScenario {
-  return withSkippedTicks(
-    {
-      ...scenario,
-      robots,
-      ...(scenario.topology?.name === "file" && {
-        topology: contract(scenario.topology, scenario.robots, robots),
-      }),
-      copies: Math.min(scenario.copies, robots),
-      plan: restrictPlan(scenario.plan, robots),
-    },
-    scenario.skippedTicks?.filter(({ robot }) => robot < robots) ?? [],
-  );
-}
-
-/** Returns a copy of `scenario` with its list of skipped ticks replaced. */
-export function withSkippedTicks(
-  scenario: RobotScenario,
-  skipped: NonNullable<RobotScenario["skippedTicks"]>,
-): RobotScenario {
-  const { skippedTicks: _, ...rest } = scenario;
-  return skipped.length > 0 ? { ...rest, skippedTicks: skipped } : rest;
-}
 
 /**
  * Tries simpler forms and shorter time windows for each rule, one change at a time.
@@ -123,19 +93,4 @@ function robotsOf(rule: Rule): string[] {
     name !== "kind" && Array.isArray(value) ? (value.flat() as string[]) : [],
   );
   return [...new Set(named)];
-}
-
-/** Merges each robot after the first `kept` into the nearest of those, so the graph stays connected. */
-function contract(topology: FileTopology, robots: number, kept: number): FileTopology {
-  const graph = new Graph(robots, topology.edges);
-  const nearest = new Map(Array.from({ length: kept }, (_, robot) => [robot, robot]));
-  // The loop also visits the entries that it adds, which makes it a breadth-first search.
-  for (const [robot, target] of nearest) {
-    for (const other of graph.neighbors(robot)) if (!nearest.has(other)) nearest.set(other, target);
-  }
-  const merged = new Graph(
-    kept,
-    topology.edges.map((robot) => nearest.get(robot)!),
-  );
-  return { ...topology, edges: merged.edges() };
 }

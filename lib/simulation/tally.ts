@@ -14,8 +14,7 @@ import { type FaultPlan, NO_FAULTS } from "../faults/plan.ts";
 import { hash32 } from "../random.ts";
 import { PROTOCOL_ERROR } from "./exceptions.ts";
 import type { Scenario } from "./scenario.ts";
-import type { Violation } from "../../lab/invariants/checker.ts";
-import type { Evidence, SimulationOutcome } from "./outcome.ts";
+import type { Violation, Evidence, SimulationOutcome } from "./outcome.ts";
 
 /** Maximum number of violations stored. Further violations are only counted. */
 export const VIOLATIONS_KEPT_MAX = 20;

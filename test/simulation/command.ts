@@ -6,7 +6,6 @@
  */
 import { basename, join } from "node:path";
 import { Argument, Command } from "commander";
-
 import { readPlan } from "../../cli/shared/fault_flags.ts";
 import { readReplay } from "../../cli/shared/read_replay.ts";
 import { randomSeed, seedRangeOf, seedsOption } from "../../cli/shared/seed_flags.ts";
@@ -32,13 +31,11 @@ import {
 import { runSweep, type SweepReport, type SweepTarget } from "../../cli/sim/run.ts";
 import { cutShortRemark } from "../../lib/simulation/shrinking.ts";
 import { replayTest, testTarget, traceTest } from "../../cli/sim/test_file.ts";
-import type { Scenario } from "../../lib/simulation/scenario.ts";
-import { VIRTUAL_MS_MAX } from "../../lab/simulator/limits.ts";
+import { type Scenario, VIRTUAL_MS_MAX } from "../../lib/simulation/scenario.ts";
 import { loadSimulator } from "../../lab/sweep/load_simulator.ts";
 import { replayText } from "../../lib/simulation/replay_file.ts";
-import { SCENARIO_REPLAY } from "../../lib/simulation/scenario_replay.ts";
-import { SEED_MAX } from "../../lib/simulation/seeds.ts";
-import { seedOf } from "../../lab/simulator/series.ts";
+import { SCENARIO_REPLAY } from "../../cli/sim/replay_format.ts";
+import { SEED_MAX, seedOf } from "../../lib/simulation/seeds.ts";
 import type { SimulateAsync } from "../../lab/sweep/trial.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
 import { type FaultPlan, isClockRule, isOutageRule, robotsInPlan } from "../../lib/faults/plan.ts";

@@ -4,8 +4,8 @@
  * @module
  */
 import { parentPort } from "node:worker_threads";
-
-import { ROBOT_SHRINKER, shrink } from "../../lib/simulation/shrink.ts";
+import { ROBOT_SHRINKER } from "../../lab/replay/shrinker.ts";
+import { shrink } from "../../lib/simulation/shrink.ts";
 import { driveAsync } from "../../lib/simulation/shrinking.ts";
 import { type Simulate, trialAsync } from "../../lab/sweep/trial.ts";
 import type { RobotScenario } from "../../lab/simulator/scenario.ts";

@@ -9,17 +9,13 @@ import type { FaultPlan, Rule } from "../../lib/faults/plan.ts";
 import { formatThousands, pluralize } from "../../lib/format.ts";
 import { VERSION } from "../../lib/platform/version.ts";
 import { COLUMNS_DEFAULT, wrapLine } from "../../ui/terminal/wrap.ts";
-import { NOT_SIMULATED } from "../../lib/simulation/exceptions.ts";
+import { NOT_SIMULATED, DETERMINISTIC } from "../../lib/simulation/exceptions.ts";
 import { COMMON_DEFAULTS, type Scenario } from "../../lib/simulation/scenario.ts";
-import type { Violation } from "../../lab/invariants/checker.ts";
-import type { SimulationOutcome } from "../../lib/simulation/outcome.ts";
+import type { Violation, SimulationOutcome } from "../../lib/simulation/outcome.ts";
 import type { ScenarioReplay } from "../../lib/simulation/scenario_replay.ts";
-import type { Series } from "../../lab/simulator/series.ts";
+import type { Series } from "../../lib/simulation/seeds.ts";
 import { cutShortRemark, type Shrunk } from "../../lib/simulation/shrinking.ts";
 import type { Tally } from "../../lib/simulation/tally.ts";
-
-/** Checker name of a seed whose runs differ. Such a failure can be neither shrunk nor replayed. */
-export const DETERMINISTIC = "deterministic";
 
 /** The input of one run of a test. The test itself starts the hosts and asks for faults. */
 export interface ProgramScenario extends Scenario {

@@ -8,14 +8,13 @@ import { join } from "node:path";
 import { inspect } from "node:util";
 import { InvalidTypeError, InvalidValueError } from "../../lib/errors.ts";
 import { checkOptions, type OptionRule } from "../../lib/options.ts";
-import { NO_ESCAPE } from "../../lib/simulation/exceptions.ts";
+import { NO_ESCAPE, DETERMINISTIC } from "../../lib/simulation/exceptions.ts";
 import type { Evidence } from "../../lib/simulation/outcome.ts";
-import { VIRTUAL_MS_MAX } from "../../lab/simulator/limits.ts";
+import { VIRTUAL_MS_MAX } from "../../lib/simulation/scenario.ts";
 import {
   compareWithRecording,
   describeHostRule,
   describeRefusal,
-  DETERMINISTIC,
   failureParagraphs,
   PROGRAM_SCENARIO,
   type ProgramScenario,
@@ -24,7 +23,8 @@ import {
 } from "./program_report.ts";
 import type { ScenarioReplay } from "../../lib/simulation/scenario_replay.ts";
 import { parseSeeds } from "../../lib/simulation/seeds.ts";
-import { PROGRAM_SHRINKER, shrink } from "../../lib/simulation/shrink.ts";
+import { PROGRAM_SHRINKER } from "./shrinker.ts";
+import { shrink } from "../../lib/simulation/shrink.ts";
 import { driveAsync } from "../../lib/simulation/shrinking.ts";
 import { Tally } from "../../lib/simulation/tally.ts";
 import { type CheckedRun, CheckedRunner, isTestFunction } from "./checked_runner.ts";
@@ -222,12 +222,12 @@ async function reportFailure(
   if (recording !== undefined) lines.push(compareWithRecording(recording, outcome));
   else if (out !== false) {
     const file = out ?? join("runs", name);
-    const { replayText, SCENARIO_REPLAY, writeReplay } = await loadReplayFormat();
+    const { replayText, PROGRAM_REPLAY, writeReplay } = await loadReplayFormat();
     const log = `${file.replace(/\.json$/, "")}.log`;
     try {
       await writeReplay(
         file,
-        replayText(SCENARIO_REPLAY, {
+        replayText(PROGRAM_REPLAY, {
           node: process.version,
           redis: outcome.redis,
           scenario,
@@ -252,14 +252,13 @@ async function reportFailure(
 }
 
 async function readRecording(path: string): Promise<ScenarioReplay<ProgramScenario>> {
-  const { parseReplay, SCENARIO_REPLAY } = await loadReplayFormat();
+  const { parseReplay, PROGRAM_REPLAY } = await loadReplayFormat();
   const parsed = await readFile(path, "utf8").then(
-    (text) => parseReplay(text, SCENARIO_REPLAY),
+    (text) => parseReplay(text, PROGRAM_REPLAY),
     (error: Error) => ({ ok: false, problem: error.message }) as const,
   );
-  if (parsed.ok && parsed.replay.scenario.system === "program")
-    return { ...parsed.replay, scenario: parsed.replay.scenario };
-  const problem = parsed.ok ? "it replays a built-in system" : parsed.problem;
+  if (parsed.ok) return parsed.replay;
+  const { problem } = parsed;
   throw new InvalidValueError(`cannot use the replay file ${path}: ${problem}`);
 }
 
@@ -270,7 +269,7 @@ async function readRecording(path: string): Promise<ScenarioReplay<ProgramScenar
 function loadReplayFormat() {
   return withRuntime(async () => ({
     ...(await import("../../lib/simulation/replay_file.ts")),
-    ...(await import("../../lib/simulation/scenario_replay.ts")),
+    ...(await import("./replay_format.ts")),
   }));
 }
 

@@ -9,8 +9,7 @@ import { inspect } from "node:util";
 import { importDefault, loaderAdvice } from "../../lib/platform/import_default.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { PROGRAM_SCENARIO, type ProgramScenario, type ProgramSeries } from "./program_report.ts";
-import { seedOf } from "../../lab/simulator/series.ts";
-import type { SimulateAsync } from "../../lab/sweep/trial.ts";
+import { seedOf } from "../../lib/simulation/seeds.ts";
 import { CheckedRunner, isTestFunction } from "./checked_runner.ts";
 import { withRuntime } from "./runtime/mod.ts";
 import { ON_SIMULATE } from "./simulate.ts";
@@ -29,8 +28,10 @@ export function scenarioOf(series: ProgramSeries, number: number): ProgramScenar
   return { ...PROGRAM_SCENARIO, seed: seedOf(series, number), timeLimitMs: series.timeLimitMs };
 }
 
-export const simulate: SimulateAsync<ProgramScenario> = async (scenario, options) =>
-  (await (options?.checked === false ? runner.runOnce(scenario) : runner.run(scenario))).outcome;
+export const simulate = async (
+  scenario: ProgramScenario,
+  options?: { readonly checked?: boolean },
+) => (await (options?.checked === false ? runner.runOnce(scenario) : runner.run(scenario))).outcome;
 
 async function loadTest(path: string): Promise<SimulationTest> {
   const expected = "its default export must be the test function, async (sim) => { … }";

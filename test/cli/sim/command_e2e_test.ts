@@ -5,11 +5,10 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-
 import { simCommand } from "../../../cli/sim/command.ts";
 import { checkRobotSweep, type SimFlags } from "../../../cli/sim/request.ts";
 import { parseReplay } from "../../../lib/simulation/replay_file.ts";
-import { SCENARIO_REPLAY } from "../../../lib/simulation/scenario_replay.ts";
+import { SCENARIO_REPLAY } from "../../../cli/sim/replay_format.ts";
 import { DEFAULT_SCENARIO } from "../../../lab/simulator/scenario.ts";
 import { simulate } from "../../../lab/simulator/simulate.ts";
 import { fake, enterTempDirectory, planFile, scriptFlags, sim } from "./fixture.ts";

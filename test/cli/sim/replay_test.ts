@@ -1,8 +1,7 @@
 /** Tests `hearsay sim --replay`. */
 import { describe, expect, test } from "vitest";
-
 import { replayText } from "../../../lib/simulation/replay_file.ts";
-import { SCENARIO_REPLAY } from "../../../lib/simulation/scenario_replay.ts";
+import { SCENARIO_REPLAY } from "../../../cli/sim/replay_format.ts";
 import { DEFAULT_SCENARIO, type RobotScenario } from "../../../lab/simulator/scenario.ts";
 import { simulate } from "../../../lab/simulator/simulate.ts";
 import { writeTempFile, sim } from "./fixture.ts";

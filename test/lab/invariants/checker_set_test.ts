@@ -4,7 +4,8 @@
  * @module
  */
 import { describe, expect, test } from "vitest";
-import type { Checker, Violation } from "../../../lab/invariants/checker.ts";
+import type { Checker } from "../../../lab/invariants/checker.ts";
+import type { Violation } from "../../../lib/simulation/outcome.ts";
 import { VIOLATIONS_MAX, CheckerSet } from "../../../lab/invariants/checker_set.ts";
 import { FakeRobot, messageFrom } from "./fixtures.ts";
 

@@ -1,8 +1,8 @@
 /** Tests that swarm scenarios are valid, deterministic and cover every kind of fault. */
 import { describe, expect, test } from "vitest";
-
-import { ROBOTS_MAX, VIRTUAL_MS_MAX, endMsMax } from "../../../lab/simulator/limits.ts";
-import { scenarioSchema } from "../../../lab/replay/scenario_schema.ts";
+import { ROBOTS_MAX, endMsMax } from "../../../lab/simulator/limits.ts";
+import { VIRTUAL_MS_MAX } from "../../../lib/simulation/scenario.ts";
+import { scenarioSchema } from "../../../cli/sim/replay_format.ts";
 import {
   convergenceRounds,
   DEFAULT_SCENARIO,

@@ -1,12 +1,11 @@
 /** Tests that shrinking a scenario preserves the original failure. */
 import { describe, expect, test } from "vitest";
-
-import { ROBOT_SHRINKER, shrink } from "../../../lib/simulation/shrink.ts";
+import { ROBOT_SHRINKER } from "../../../lab/replay/shrinker.ts";
+import { shrink } from "../../../lib/simulation/shrink.ts";
 import { driveAsync } from "../../../lib/simulation/shrinking.ts";
 import { type Simulate, trialAsync } from "../../../lab/sweep/trial.ts";
 import { NO_EXCEPTION } from "../../../lib/simulation/exceptions.ts";
-import type { Violation } from "../../../lab/invariants/checker.ts";
-import type { SimulationOutcome } from "../../../lib/simulation/outcome.ts";
+import type { Violation, SimulationOutcome } from "../../../lib/simulation/outcome.ts";
 import { DEFAULT_SCENARIO, type RobotScenario } from "../../../lab/simulator/scenario.ts";
 import { simulate } from "./fake_simulator.ts";
 

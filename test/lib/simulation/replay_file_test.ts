@@ -1,13 +1,12 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-
 import {
   parseReplay as parse,
   replayText,
   writeReplay,
 } from "../../../lib/simulation/replay_file.ts";
-import { SCENARIO_REPLAY } from "../../../lib/simulation/scenario_replay.ts";
+import { SCENARIO_REPLAY } from "../../../cli/sim/replay_format.ts";
 import { DEFAULT_SCENARIO, type RobotScenario } from "../../../lab/simulator/scenario.ts";
 import { swarmScenario } from "../../../lab/simulator/swarm.ts";
 import { VERSION } from "../../../lib/platform/version.ts";

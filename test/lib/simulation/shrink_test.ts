@@ -3,15 +3,11 @@
  * deterministic.
  */
 import { describe, expect, test } from "vitest";
-
-import {
-  ROBOT_SHRINKER,
-  shrink as shrinkScenario,
-  type ShrunkScenario,
-} from "../../../lib/simulation/shrink.ts";
+import { ROBOT_SHRINKER } from "../../../lab/replay/shrinker.ts";
+import { shrink as shrinkScenario, type ShrunkScenario } from "../../../lib/simulation/shrink.ts";
 import type { ShrinkOptions } from "../../../lib/simulation/shrinking.ts";
-import { scenarioSchema } from "../../../lab/replay/scenario_schema.ts";
-import type { Violation } from "../../../lab/invariants/checker.ts";
+import { scenarioSchema } from "../../../cli/sim/replay_format.ts";
+import type { Violation } from "../../../lib/simulation/outcome.ts";
 import { DEFAULT_SCENARIO, type RobotScenario } from "../../../lab/simulator/scenario.ts";
 import { swarmScenario } from "../../../lab/simulator/swarm.ts";
 import type { Rule } from "../../../lib/faults/plan.ts";

@@ -5,8 +5,11 @@
  */
 import { z } from "zod";
 import { planSchema } from "../../../lib/simulation/replay_file.ts";
-import { scenarioReplayFormat } from "../../../lib/simulation/scenario_replay.ts";
-import { COMMON_FIELDS, timeMs } from "../../../lab/replay/scenario_schema.ts";
+import {
+  scenarioReplayFormat,
+  COMMON_FIELDS,
+  timeMs,
+} from "../../../lib/simulation/scenario_replay.ts";
 import { type Deployment, PROCEDURE_NAMES, SIMPLE_STEP_KINDS } from "./deployment.ts";
 import type { DeploymentScenario } from "./deployment_scenario.ts";
 

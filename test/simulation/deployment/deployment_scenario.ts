@@ -5,7 +5,7 @@
  * @module
  */
 import { COMMON_DEFAULTS, type Scenario } from "../../../lib/simulation/scenario.ts";
-import { seedOf, type Series } from "../../../lab/simulator/series.ts";
+import { seedOf, type Series } from "../../../lib/simulation/seeds.ts";
 import { KeyedRandom } from "../../../lib/random.ts";
 import {
   familyOf,

@@ -11,7 +11,7 @@ import { parsePlan } from "../../../lib/faults/parse_plan.ts";
 import type { FaultInjector } from "../../../lib/faults/fault_injector.ts";
 import { isClockRule } from "../../../lib/faults/plan.ts";
 import { SimulatedCluster } from "../../../workbench/cluster/simulated_cluster.ts";
-import type { Violation } from "../../../lab/invariants/checker.ts";
+import type { Violation, SimulationOutcome } from "../../../lib/simulation/outcome.ts";
 import {
   type Deployment,
   type DeploymentStep,
@@ -24,7 +24,6 @@ import {
   liftGuards,
   runDeterministicallyAsync,
 } from "../../../workbench/clock/forbid_nondeterminism.ts";
-import type { SimulationOutcome } from "../../../lib/simulation/outcome.ts";
 import type { SimulateOptions } from "../../../lab/simulator/simulate.ts";
 import { ScenarioFaults } from "../../../lib/simulation/scenario_faults.ts";
 import { unblockColdStart } from "./cold_start.ts";

@@ -3,13 +3,13 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
 
-const LAB = new URL("../../../lab/", import.meta.url).href;
+const WORKBENCH = new URL("../../../workbench/", import.meta.url).href;
 
 // The program needs its own process, because this one may already have loaded the clock.
 const PROGRAM = `
-  const { runDeterministicallyAsync } = await import("${LAB}simulator/core/forbid_nondeterminism.ts");
+  const { runDeterministicallyAsync } = await import("${WORKBENCH}clock/forbid_nondeterminism.ts");
   await runDeterministicallyAsync(async () => {});
-  const { testNode } = await import("${LAB}testing/mod.ts");
+  const { testNode } = await import("${WORKBENCH}testing/mod.ts");
   const echo = (node) => node.on("echo", ({ body }) => ({ type: "echo_ok", echo: body.echo }));
   const { valid } = await testNode(echo, { workload: "echo" });
   console.log(JSON.stringify(valid));

@@ -161,7 +161,7 @@ describe("setup", REQUIRES_SIM_REDIS, () => {
     fs.symlinkSync(join(ROOT, "node_modules"), join(root, "node_modules"));
     for (const [name, value] of Object.entries(firstOnPath(await findServer())))
       vi.stubEnv(name, value);
-    const main = `import { simulate } from "./two words/lab/simulator/mod.ts";
+    const main = `import { simulate } from "./two words/workbench/programs/mod.ts";
       await simulate({}, (sim) => sim.redis("redis"));`;
     project.write("main.mjs", main);
     expect(await project.run("node", "main.mjs")).toMatchObject({ code: 0, stderr: "" });

@@ -1,0 +1,276 @@
+/**
+ * Shrinks a failing scenario of the robots.
+ *
+ * @module
+ */
+import type { Rule } from "../../lib/faults/plan.ts";
+import { parseRule, restrictPlan } from "../../lib/faults/restrict_plan.ts";
+import { topologyProblem, type FileTopology, Graph } from "../../lib/gossip/topology.ts";
+import { CONVERGENCE } from "../invariants/convergence.ts";
+import { roundsAllowed } from "../simulator/swarm.ts";
+import { DEFAULT_SCENARIO, type RobotScenario, type SkippedTick } from "../simulator/scenario.ts";
+import {
+  firstThatFails,
+  minimize,
+  smallerNumbers,
+  type Trials,
+} from "../../lib/simulation/delta_debugging.ts";
+import { simplerRules } from "../../lib/simulation/shrink_rules.ts";
+import {
+  type FailingScenario,
+  type Shrinker,
+  SHRINK_ATTEMPTS_MAX,
+} from "../../lib/simulation/shrink.ts";
+
+/**
+ * Extra seeds to try for each smaller candidate. Removing robots changes the random choices, so a
+ * rare failure seldom reproduces with its original seed.
+ */
+const EXTRA_SEEDS = 20;
+
+/** Maximum number of passes over the shrinking steps. */
+const PASSES_MAX = 20;
+
+/**
+ * Baseline settings that the shrinker tries to substitute: the defaults, with latency jitter
+ * disabled.
+ */
+const SIMPLEST_SETTINGS = {
+  exchange: DEFAULT_SCENARIO.exchange,
+  inboxMax: DEFAULT_SCENARIO.inboxMax,
+  quietMs: DEFAULT_SCENARIO.quietMs,
+  latencyMs: DEFAULT_SCENARIO.latencyMs,
+  latencyJitterMs: 0,
+  synchronous: false,
+} as const;
+
+/**
+ * Maximum tick count at which the shrinker tries to remove individual ticks. Longer traces would be
+ * unreadable even after shrinking.
+ */
+const TICKS_MAX = 4000;
+
+/** Removes fault rules, robots, words and ticks, and shortens the run. */
+export const ROBOT_SHRINKER: Shrinker<RobotScenario> = {
+  attemptsMax: SHRINK_ATTEMPTS_MAX,
+  trials: (best) => new RobotTrials(best, endedEarly(best())).all(),
+  accepts: (candidate, original) => endedEarly(candidate) || !endedEarly(original),
+};
+
+/**
+ * Returns whether a run ended before its convergence deadline. The shrinker must not shorten a run
+ * that timed out, because even correct code fails to converge if it is given too little time. The
+ * same holds for a run that died out, whose replay must give a repaired protocol time to pass.
+ */
+function endedEarly({ scenario, outcome }: FailingScenario<RobotScenario>): boolean {
+  if (outcome.diedOut !== undefined) return false;
+  const { faultsMs, gossipMs, convergenceRoundsMax } = scenario;
+  return outcome.virtualMs < faultsMs + gossipMs * Math.max(1, convergenceRoundsMax);
+}
+
+/** Generates smaller candidates for a failing scenario of the robots. */
+class RobotTrials {
+  readonly #failing: () => FailingScenario<RobotScenario>;
+  readonly #mayEndEarly: boolean;
+  readonly #seed: string;
+
+  constructor(failing: () => FailingScenario<RobotScenario>, mayEndEarly: boolean) {
+    this.#failing = failing;
+    this.#mayEndEarly = mayEndEarly;
+    this.#seed = this.#best.seed;
+  }
+
+  get #best(): RobotScenario {
+    return this.#failing().scenario;
+  }
+
+  get #isAboutConvergence(): boolean {
+    return this.#failing().violation.checker === CONVERGENCE;
+  }
+
+  *all(): Trials<RobotScenario> {
+    if (this.#isAboutConvergence && this.#best.heal === false) {
+      // Let the faults end where the run did. Otherwise, simplifying them could lead to permanent
+      // total loss, under which no protocol converges.
+      const healing = { ...this.#best, heal: true, faultsMs: this.#failing().violation.atMs };
+      if (!(yield { ...healing, convergenceRoundsMax: roundsAllowed(healing) })) return;
+    }
+    // First reduce the number of rules, robots and words, trying several seeds for each candidate.
+    // Then keep the seed fixed and apply the finer reductions.
+    yield* this.#untilStable(() => [this.#dropRules(EXTRA_SEEDS), this.#shrinkWorld(EXTRA_SEEDS)]);
+    yield* this.#untilStable(() => [
+      this.#endEarlier(),
+      this.#dropRules(0),
+      this.#shrinkWorld(0),
+      this.#simplifySettings(),
+      this.#simplifyRules(),
+      this.#startRulesAtZero(),
+      this.#dropTicks(),
+    ]);
+  }
+
+  *#untilStable(steps: () => readonly Trials<RobotScenario>[]): Trials<RobotScenario> {
+    for (let round = 0; round < PASSES_MAX; round++) {
+      const before = this.#best;
+      for (const step of steps()) yield* step;
+      if (this.#best === before) return;
+    }
+  }
+
+  #withSeeds(candidate: RobotScenario, extraSeeds: number): RobotScenario[] {
+    const others = Array.from({ length: extraSeeds }, (_, i) => `${this.#seed}~${i + 1}`);
+    return [candidate, ...others.map((seed) => ({ ...candidate, seed }))];
+  }
+
+  *#dropRules(extraSeeds: number): Trials<RobotScenario> {
+    yield* minimize(this.#best.plan.rules, (rules) => {
+      const candidate = this.#withRules(rules);
+      // If no fault rules remain, first try removing the fault phase entirely.
+      const faultFree = rules.length === 0 ? [{ ...candidate, faultsMs: 0 }] : [];
+      return [...faultFree, candidate].flatMap((each) => this.#withSeeds(each, extraSeeds));
+    });
+  }
+
+  *#shrinkWorld(extraSeeds: number): Trials<RobotScenario> {
+    const smaller = (
+      name: "robots" | "words" | "copies" | "fanout",
+      change = (to: number): RobotScenario => ({ ...this.#best, [name]: to }),
+    ): Trials<RobotScenario, boolean> =>
+      firstThatFails(
+        smallerNumbers(this.#best[name], 1)
+          .map(change)
+          .filter(({ topology, robots }) => topologyProblem(topology, robots) === undefined)
+          .flatMap((candidate) => this.#withSeeds(candidate, extraSeeds)),
+      );
+    const { topology: choice, robots: count } = this.#best;
+    // A regular graph of odd degree exists only for every other size.
+    const sizeNear = (to: number): number =>
+      choice?.name === "random-regular" && topologyProblem(choice, to) && to + 1 < count
+        ? to + 1
+        : to;
+    yield* smaller("robots", (to) => withRobots(this.#best, sizeNear(to)));
+    yield* smaller("words");
+    yield* smaller("copies");
+    yield* smaller("fanout");
+  }
+
+  /** Tries the simplest value of each setting, and keeps that value if the scenario still fails. */
+  *#simplifySettings(): Trials<RobotScenario> {
+    for (const [name, simplest] of Object.entries(SIMPLEST_SETTINGS)) {
+      if (this.#best[name as keyof typeof SIMPLEST_SETTINGS] !== simplest)
+        yield { ...this.#best, [name]: simplest };
+    }
+  }
+
+  *#endEarlier(): Trials<RobotScenario> {
+    if (this.#mayEndEarly) {
+      const { faultsMs, gossipMs, convergenceRoundsMax } = this.#best;
+      const endMs = Math.ceil(this.#failing().violation.atMs) + 1;
+      const rounds = Math.ceil(Math.max(0, endMs - faultsMs) / gossipMs);
+      if (endMs < faultsMs || rounds < convergenceRoundsMax) {
+        yield {
+          ...this.#best,
+          faultsMs: Math.min(endMs, faultsMs),
+          convergenceRoundsMax: Math.min(rounds, convergenceRoundsMax),
+        };
+      }
+    }
+    const { faultsMs, gossipMs, plan } = this.#best;
+    // Without a fault phase, message faults would last forever.
+    const periodsMin = this.#isAboutConvergence && plan.rules.length > 0 ? 1 : 0;
+    const periods = smallerNumbers(Math.ceil(faultsMs / gossipMs), periodsMin);
+    yield* firstThatFails(periods.map((count) => ({ ...this.#best, faultsMs: count * gossipMs })));
+  }
+
+  #simplifyRules(): Trials<RobotScenario> {
+    return simplerRules(
+      () => this.#best.plan.rules,
+      // After a die-out, no time window is narrowed. An edited protocol sends at other times,
+      // so it could pass the replay merely by missing a narrow window.
+      () => (this.#failing().outcome.diedOut ? 0 : this.#best.faultsMs),
+      (rules) => this.#withRules(rules),
+    );
+  }
+
+  /** Tries each rule without its start time, which gossip on a smaller graph may not reach. */
+  *#startRulesAtZero(): Trials<RobotScenario> {
+    if (this.#failing().outcome.diedOut === undefined) return;
+    for (const [index, { afterMs, ...rest }] of this.#best.plan.rules.entries()) {
+      if (!afterMs) continue;
+      for (const rule of parseRule(rest))
+        yield this.#withRules(this.#best.plan.rules.with(index, rule));
+    }
+  }
+
+  #withRules(rules: readonly Rule[]): RobotScenario {
+    return { ...this.#best, plan: { ...this.#best.plan, rules } };
+  }
+
+  /** Removes ticks that are not needed to reproduce the failure. */
+  *#dropTicks(): Trials<RobotScenario> {
+    // Gossip cannot die out before every robot has run, so skipping ticks only postpones the end.
+    if (this.#failing().outcome.diedOut !== undefined) return;
+    const { robots, faultsMs, gossipMs, convergenceRoundsMax, skippedTicks = [] } = this.#best;
+    const endMs = faultsMs + (this.#mayEndEarly ? convergenceRoundsMax * gossipMs : 0);
+    const perRobot = Math.ceil(endMs / gossipMs);
+    if (robots * perRobot > TICKS_MAX) return;
+    const all = Array.from({ length: robots * perRobot }, (_, i) => ({
+      robot: Math.floor(i / perRobot),
+      tick: i % perRobot,
+    }));
+    const skipped = new Set(skippedTicks.map(tickName));
+    const kept = all.filter((tick) => !skipped.has(tickName(tick)));
+    yield* minimize(kept, (left) => {
+      const names = new Set(left.map(tickName));
+      const omitted = all.filter((tick) => !names.has(tickName(tick)));
+      return [withSkippedTicks(this.#best, omitted)];
+    });
+  }
+}
+
+function tickName({ robot, tick }: SkippedTick): string {
+  return `${robot}:${tick}`;
+}
+
+/**
+ * Reduces `scenario` to the given number of robots. Drops any rules and skipped ticks that apply
+ * only to removed robots.
+ */
+export function withRobots(scenario: RobotScenario, robots: number): RobotScenario {
+  return withSkippedTicks(
+    {
+      ...scenario,
+      robots,
+      ...(scenario.topology?.name === "file" && {
+        topology: contract(scenario.topology, scenario.robots, robots),
+      }),
+      copies: Math.min(scenario.copies, robots),
+      plan: restrictPlan(scenario.plan, robots),
+    },
+    scenario.skippedTicks?.filter(({ robot }) => robot < robots) ?? [],
+  );
+}
+
+/** Returns a copy of `scenario` with its list of skipped ticks replaced. */
+export function withSkippedTicks(
+  scenario: RobotScenario,
+  skipped: NonNullable<RobotScenario["skippedTicks"]>,
+): RobotScenario {
+  const { skippedTicks: _, ...rest } = scenario;
+  return skipped.length > 0 ? { ...rest, skippedTicks: skipped } : rest;
+}
+
+/** Merges each robot after the first `kept` into the nearest of those, so the graph stays connected. */
+function contract(topology: FileTopology, robots: number, kept: number): FileTopology {
+  const graph = new Graph(robots, topology.edges);
+  const nearest = new Map(Array.from({ length: kept }, (_, robot) => [robot, robot]));
+  // The loop also visits the entries that it adds, which makes it a breadth-first search.
+  for (const [robot, target] of nearest) {
+    for (const other of graph.neighbors(robot)) if (!nearest.has(other)) nearest.set(other, target);
+  }
+  const merged = new Graph(
+    kept,
+    topology.edges.map((robot) => nearest.get(robot)!),
+  );
+  return { ...topology, edges: merged.edges() };
+}

@@ -1,0 +1,18 @@
+/**
+ * The replay file of a program.
+ *
+ * @module
+ */
+import { z } from "zod";
+import { programPlanSchema } from "../../lib/simulation/replay_file.ts";
+import { COMMON_FIELDS, scenarioReplayFormat } from "../../lib/simulation/scenario_replay.ts";
+
+export const programScenario = z.strictObject({
+  system: z.literal("program"),
+  ...COMMON_FIELDS,
+  plan: programPlanSchema.optional(),
+  timeLimitMs: z.number().positive().optional(),
+  file: z.string().optional(),
+});
+
+export const PROGRAM_REPLAY = scenarioReplayFormat(programScenario);
