@@ -36,8 +36,9 @@ import {
   OptionLists,
   type OptionTexts,
 } from "./plan.ts";
-import type { RealFlags, RealRunner } from "./real_runner.ts";
-import { summarize, summaryLines } from "./report.ts";
+import type { RealFlags, RealRunner } from "../../lab/experiment/real_runner.ts";
+import { summarize } from "../../lab/experiment/summarize.ts";
+import { summaryLines } from "./report.ts";
 import {
   batchKeys,
   csvText,
@@ -45,7 +46,8 @@ import {
   type RunBatch,
   TARGET_READINGS,
 } from "../../lab/experiment/rows.ts";
-import { runBatches, SimulatedRunner } from "./runner.ts";
+import { runBatches } from "./runner.ts";
+import { SimulatedRunner } from "../../lab/experiment/runner.ts";
 
 interface Flags extends SeedFlags, RealFlags {
   readonly measure: MeasureName;
@@ -147,7 +149,7 @@ failed; 2 unusable arguments or input; 130 interrupted.`,
       const plan = await lists.plan(flags);
       // The coordinator takes longer to load than a small experiment takes to run.
       const real = flags.real
-        ? new (await import("./real_runner.ts")).RealRunner(flags)
+        ? new (await import("../../lab/experiment/real_runner.ts")).RealRunner(flags)
         : undefined;
       const options = { ...lists.texts, secret: lists.texts["secret"] && "YOUR_SECRET" };
       try {

@@ -21,9 +21,14 @@ import type { FoundRedis } from "../../redis_server/find.ts";
 import { checkRequirements, runRequirements } from "../../redis_server/requirements.ts";
 import { explainError } from "../../robots/redis/errors.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
-import { parseRunOptions } from "../run/run.ts";
-import { booleanFromEnv, findRedisWith } from "../shared/shared_options.ts";
-import { argumentsOf, checkCombination, type Combination, type OptionTexts } from "./plan.ts";
+import { parseRunOptions } from "../../cli/run/run.ts";
+import { booleanFromEnv, findRedisWith } from "../../cli/shared/shared_options.ts";
+import {
+  argumentsOf,
+  checkCombination,
+  type Combination,
+  type OptionTexts,
+} from "../../cli/experiment/plan.ts";
 import {
   endsAtTarget,
   type ExperimentRow,
@@ -31,7 +36,7 @@ import {
   rowOf,
   TARGET_READINGS,
 } from "../../lab/experiment/rows.ts";
-import type { ExperimentRunner } from "./runner.ts";
+import type { ExperimentRunner } from "../../lab/experiment/runner.ts";
 
 export interface RealFlags {
   readonly coverage: number;
