@@ -1,6 +1,6 @@
 /**
  * A kit for experiments with conflict-free replicated data types (CRDTs). It combines a data type,
- * a reconciliation strategy, a transport and injected faults; see docs/simulator/crdt.md. To share
+ * a reconciliation strategy, a transport and injected faults; see docs/lab/crdt.md. To share
  * state in an application, use the mesh, which `hearsay` exports.
  *
  * @example

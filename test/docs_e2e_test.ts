@@ -244,8 +244,8 @@ describe("documentation parsers", () => {
   });
 });
 
-it("docs/simulator/faults.md shows an example of every fault kind", () => {
-  const rows = read("docs/simulator/faults.md").match(/^\| `.*$/gm);
+it("docs/robots/faults.md shows an example of every fault kind", () => {
+  const rows = read("docs/robots/faults.md").match(/^\| `.*$/gm);
   const examples = examplePlan().rules.map(
     (rule) => `| \`${rule.kind}\` | \`${JSON.stringify(rule)}\` | ${describeRule(rule)} |`,
   );

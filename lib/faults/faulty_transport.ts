@@ -43,7 +43,7 @@ export type Timers = Pick<Environment, "nowMs" | "after">;
 export interface FaultyTransportOptions {
   /** The transport to wrap. */
   readonly inner: Transport;
-  /** The initial fault plan (see docs/simulator/faults.md). @default NO_FAULTS */
+  /** The initial fault plan (see docs/robots/faults.md). @default NO_FAULTS */
   readonly plan?: FaultPlan;
   /**
    * Seed to use if the plan has none. Use a different seed after each restart to vary the faults.

@@ -37,7 +37,7 @@ export type RuleKind = Rule["kind"];
 /** A rule of kind `K`. */
 export type RuleOf<K extends RuleKind> = Extract<Rule, { readonly kind: K }>;
 
-/** A list of faults to inject. See docs/simulator/faults.md for the format. */
+/** A list of faults to inject. See docs/robots/faults.md for the format. */
 export interface FaultPlan {
   /** Seed that determines which messages and robots are affected. @default the run's seed */
   readonly seed?: string;

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import * as kit from "../../crdt/mod.ts";
 
 test("exports exactly the names that its guide uses", () => {
-  const guide = read("docs/simulator/crdt.md");
+  const guide = read("docs/lab/crdt.md");
   const imported = guide.match(/\w+(?=[\w, ]* \} from "hearsay\/crdt")/g)!;
   // The text and the tables name classes and types in code spans, such as `LwwMap`.
   const named = guide.match(/(?<=`)[A-Z]+[a-z]\w*(?=`)/g)!.filter((name) => !(name in globalThis));

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Tests docker-compose.yml, and the Docker recipe in docs/simulator/redis.md, on a real engine.
+# Tests docker-compose.yml, and the Docker recipe in docs/workbench/redis.md, on a real engine.
 # Runs the sections named as arguments, by default all:
 #
 #   test/docker/check.sh supervision host_network
@@ -349,7 +349,7 @@ two_machines() {
 
 simulation() {
   step "the guide's recipe runs sim.redis in a project that has installed the package"
-  local guide=$PWD/docs/simulator/redis.md build run status=0
+  local guide=$PWD/docs/workbench/redis.md build run status=0
   # Prints the guide's shell block that contains $1.
   block() { awk -v text="$1" 'BEGIN { RS = "```" } sub(/^sh\n/, "") && index($0, text)' "$guide"; }
   build=$(block "docker build")

@@ -190,7 +190,7 @@ test("the README's experiment runs the protocol that it shows, and agrees with t
 });
 
 test("the simulator prints what its tutorial shows", async () => {
-  const tutorial = new Tutorial("simulator/tutorial");
+  const tutorial = new Tutorial("lab/tutorial");
   for (const exitCode of [0, 0, 1, 1, 0]) await expectOnScreen(tutorial, exitCode);
   expect(tutorial.isFinished).toBe(true);
 });
@@ -221,7 +221,7 @@ test.each([
 });
 
 test("the simulator's guide shows the end of its trace, which fits the screen", async () => {
-  const guide = readFileSync(join(ROOT, "docs/simulator/simulate.md"), "utf8");
+  const guide = readFileSync(join(ROOT, "docs/lab/simulate.md"), "utf8");
   const [, args, count] = /npx hearsay (.*) \| head -(\d+)/.exec(guide)!;
   const lines = (await hearsay(args!.split(" "))).stdout.split("\n").slice(0, Number(count));
   expect(lines.filter((line) => line.length > 80)).toEqual([]);

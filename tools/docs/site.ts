@@ -36,7 +36,7 @@ const SITE = join(ROOT, "tools/site");
 const CONTENT = join(SITE, "content");
 const INDEX = "docs/README.md";
 /** The page that says how to open the playground. On the site, the playground takes its place. */
-const PLAYGROUND_GUIDE = "docs/playground.md";
+const PLAYGROUND_GUIDE = "docs/lab/playground.md";
 const PAGES = findFiles(["*.md", "bench/README.md", "docs/**/*.md"]).filter(
   (page) => page !== PLAYGROUND_GUIDE,
 );
@@ -62,7 +62,7 @@ for (const page of PAGES) copyPage(page);
 for (const picture of PICTURES) cpSync(join(ROOT, picture), join(CONTENT, picture));
 // VitePress copies public/ as it is. The playground's header links back to the site.
 const playground = await buildPlayground();
-write(`public/${PLAYGROUND}`, playground.replace(/(id="docs-link"\s+href=")[^"]*/, "$1./"));
+write(`public/${PLAYGROUND}`, playground.replace(/(id="docs-link"\s+href=")[^"]*/, "$1../"));
 cpSync(join(ROOT, "docs/images/favicon.svg"), join(CONTENT, "public/favicon.svg"));
 write("commands.md", commandReference());
 const reference = [{ text: "Commands", link: "/commands.md" }, ...writeApiReference()];

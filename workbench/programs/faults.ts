@@ -44,7 +44,7 @@ export interface InjectFaultsOptions {
    */
   readonly outageMs?: number | readonly [min: number, max: number];
   /**
-   * Kinds of rules to draw from; see docs/simulator/faults.md.
+   * Kinds of rules to draw from; see docs/robots/faults.md.
    *
    * @default crashes, power cuts, pauses, connection resets, partitions, loss, delays, duplicates and
    *   clock errors

@@ -1,6 +1,6 @@
 /**
  * `hearsay/simulation`: runs unmodified Node.js programs on simulated hosts, in virtual time and
- * under faults that a seed determines. See docs/simulator/programs.md.
+ * under faults that a seed determines. See docs/workbench/programs.md.
  *
  * @example
  * ```ts

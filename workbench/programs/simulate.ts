@@ -125,7 +125,7 @@ export const ON_SIMULATE: symbol = Symbol.for("hearsay.onSimulate");
 
 /**
  * Runs `test` once per seed, in virtual time. The first seed, every tenth and a failing one run
- * again, so the test must not keep state outside its function. See docs/simulator/programs.md.
+ * again, so the test must not keep state outside its function. See docs/workbench/programs.md.
  *
  * A replay runs once. If it passes, it resolves, with a process warning if its trace is not the recorded one.
  *

@@ -63,7 +63,7 @@ export interface Simulation {
   /**
    * Starts a real Redis or Valkey server on a new host, in lockstep with virtual time, and resolves
    * once it listens. It is found, or downloaded, as for `hearsay run`. The host takes the same faults
-   * as any other. Without Linux and a C compiler, the run is refused. See docs/simulator/redis.md.
+   * as any other. Without Linux and a C compiler, the run is refused. See docs/workbench/redis.md.
    */
   redis(name: string, options?: RedisHostOptions): Promise<void>;
   /**

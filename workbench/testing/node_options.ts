@@ -30,7 +30,7 @@ export interface TestNodeOptions {
   /** Average time between nemesis events. @default 10_000 */
   readonly nemesisIntervalMs?: number;
   /**
-   * A fault plan, such as `{ rules: [{ kind: "loss", rate: 0.1 }] }`. See docs/simulator/faults.md.
+   * A fault plan, such as `{ rules: [{ kind: "loss", rate: 0.1 }] }`. See docs/robots/faults.md.
    */
   readonly faults?: FaultPlan;
   /** Models that transactions must satisfy. @default ["strict-serializable"] */

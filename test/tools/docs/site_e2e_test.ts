@@ -136,7 +136,7 @@ describe("the documentation site", LONG, () => {
       .getByRole("link", { name: "playground", exact: true })
       .first()
       .click();
-    await page.waitForURL(`${home}docs/playground.html*`);
+    await page.waitForURL(`${home}docs/lab/playground.html*`);
     await page.getByRole("button", { name: "Play", exact: true }).first().click();
     await page.getByRole("button", { name: "Pause" }).first().waitFor();
     await page.locator("#docs-link").click();
@@ -146,7 +146,7 @@ describe("the documentation site", LONG, () => {
 
   it("opens the playground as the next page of a tutorial", async () => {
     const { page } = await openWatched(browser);
-    await page.goto(`${home}docs/simulator/tutorial.html`, { waitUntil: "networkidle" });
+    await page.goto(`${home}docs/lab/tutorial.html`, { waitUntil: "networkidle" });
     await page.getByRole("link", { name: "Next page" }).click();
     await page.locator("#masthead").waitFor();
     await page.goBack();

@@ -112,7 +112,7 @@ async function runSeed(bug: LibraryBug, version: string, ...env: string[]): Prom
 }
 
 it("the guide's table lists the library bugs that are tested", () => {
-  const guide = readFileSync(join(ROOT, "docs/simulator/programs.md"), "utf8");
+  const guide = readFileSync(join(ROOT, "docs/workbench/programs.md"), "utf8");
   const [, table] = /^\| library \|.*\n.*\n((?:\|.*\n)+)/m.exec(guide)!;
   expect(table!.trimEnd()).toBe(BUGS.map(rowOf).join("\n"));
   expect(readdirSync(join(ROOT, DIRECTORY)).sort()).toEqual(BUGS.map(fileOf).sort());

@@ -1,5 +1,5 @@
 /**
- * A basic use of each package in the table of docs/simulator/programs.md.
+ * A basic use of each package in the table of docs/workbench/programs.md.
  *
  * @module
  */

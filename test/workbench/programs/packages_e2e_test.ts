@@ -36,7 +36,7 @@ function hashOf(json: string): string {
 }
 
 it("the guide's table lists the uses that are tested", () => {
-  const guide = readFileSync(join(ROOT, "docs/simulator/programs.md"), "utf8");
+  const guide = readFileSync(join(ROOT, "docs/workbench/programs.md"), "utf8");
   const [, table] = /^\| package \|.*\n.*\n((?:\|.*\n)+)/m.exec(guide)!;
   expect(table!.trimEnd()).toBe(PACKAGE_USES.map(rowOf).join("\n"));
 });

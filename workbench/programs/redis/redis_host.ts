@@ -83,7 +83,7 @@ const IRREGULAR_REPLIES = /^([PS]?(UN)?SUBSCRIBE|MONITOR|CLIENT REPLY)\b/;
 const COMPILERS = ["cc", "gcc", "clang"];
 
 const NEEDS_LINUX =
-  "sim.redis needs Linux and a C compiler, so run the test in Docker as docs/simulator/redis.md shows";
+  "sim.redis needs Linux and a C compiler, so run the test in Docker as docs/workbench/redis.md shows";
 
 /** The result of install.ts for each value of PATH, because a test may switch between servers. */
 const INSTALLATIONS = new Map<string | undefined, LockstepInstallation>();

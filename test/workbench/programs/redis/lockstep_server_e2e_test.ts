@@ -134,7 +134,7 @@ it("places the server's objects at the same addresses in every run", () => {
 
 describe("without Linux or a compiler", () => {
   const sentence =
-    "sim.redis needs Linux and a C compiler, so run the test in Docker as docs/simulator/redis.md shows";
+    "sim.redis needs Linux and a C compiler, so run the test in Docker as docs/workbench/redis.md shows";
 
   it.for([
     ["an empty PATH", { PATH: "" }],

@@ -7,7 +7,7 @@ import { type Simulate, trialAsync } from "../../../lab/sweep/trial.ts";
 import { NO_EXCEPTION } from "../../../lib/simulation/exceptions.ts";
 import type { Violation, SimulationOutcome } from "../../../lib/simulation/outcome.ts";
 import { DEFAULT_SCENARIO, type RobotScenario } from "../../../lab/simulator/scenario.ts";
-import { simulate } from "./fake_simulator.ts";
+import { simulate } from "../sweep/fake_simulator.ts";
 
 const SCENARIO: RobotScenario = { ...DEFAULT_SCENARIO, faultsMs: 1000, convergenceRoundsMax: 50 };
 
