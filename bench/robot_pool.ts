@@ -21,6 +21,7 @@ import { type RobotId, robotId } from "../lib/ids.ts";
 import { monotonicNowMs } from "../lib/platform/clock.ts";
 import { encodeUpdate } from "../robots/secret/codec.ts";
 import { withDeadline } from "../lib/platform/deadline.ts";
+import { DEFAULT_PROTOCOL } from "../robots/protocols/choice.ts";
 
 export interface Program {
   readonly args: readonly string[];
@@ -60,9 +61,9 @@ export class RobotPool {
     await whenReady(this.#commands);
     const store = new RunStore(this.#commands, this.#run);
     const secret = { wordCount: robots, bytes: robots, sha256: "never compared" };
-    const common = { version: "bench", seed: "bench", robots, copies: 1, fanout: 1 };
+    const common = { version: "bench", seed: "bench", robots, copies: 1 };
     const times = { gossipMs: GOSSIP_MS, quietMs: DAY_MS, timeoutMs: DAY_MS, inboxMax: 1024 };
-    const modes = { exchange: "push-pull", ticks: "timer" } as const;
+    const modes = { protocol: DEFAULT_PROTOCOL, ticks: "timer" } as const;
     await store.create({ ...common, ...times, ...modes, secret });
     await store.faults.set(NO_FAULTS);
     const word = Uint8Array.of(120);

@@ -72,7 +72,7 @@ const SEEDS_DEFAULT = 10;
 const RUNS_MAX = 200_000;
 
 const REAL_ONLY = new Set(["realSeeds", "redis", "downloadRedis", "run", "hosted", "ticks"]);
-const SIMULATED_ONLY = new Set(["strategy", "synchronous", "deadlineMs", "faultMs"]);
+const SIMULATED_ONLY = new Set(["synchronous", "deadlineMs", "faultMs"]);
 
 export function experimentCommand(): Command {
   const command = new Command("experiment").description(

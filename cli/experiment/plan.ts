@@ -11,7 +11,7 @@ import { PARAMETER_START, splitParameters } from "../../lib/gossip/parameters.ts
 import { UserError } from "../../lib/platform/user_error.ts";
 import type { Factor } from "../../lab/charts/summary.ts";
 import { shellQuote } from "../../ui/terminal/printable.ts";
-import { PROTOCOL_NAMES, refuseInvalid, TOPOLOGY_NAMES } from "../shared/experiment_options.ts";
+import { refuseInvalid, TOPOLOGY_NAMES } from "../shared/experiment_options.ts";
 import { faultOptions } from "../shared/fault_flags.ts";
 import {
   addScenarioOptions,
@@ -19,6 +19,7 @@ import {
   defaultTimeoutMs,
   type RobotRequest,
 } from "../sim/request.ts";
+import { DEFAULT_PROTOCOL, PROTOCOL_NAMES } from "../../robots/protocols/choice.ts";
 
 /** Option values as the user would type them, by the option's name. A flag has the value `true`. */
 export type OptionTexts = Readonly<Record<string, string | true | undefined>>;
@@ -46,7 +47,7 @@ const COMBINATIONS_MAX = 1000;
 
 /** The value that omits an option, for those options that no other value turns off. */
 const NONE = "none";
-const ACCEPTS_NONE = new Set(["kill-every", "faults", "fault-duration", "strategy"]);
+const ACCEPTS_NONE = new Set(["kill-every", "faults", "fault-duration"]);
 
 /** The options that inject a fault unless they are 0. */
 const FAULT_AMOUNTS = faultOptions()
@@ -122,7 +123,7 @@ export class OptionLists {
       const { base } = simulation.request.series;
       const cells = {
         robots: base.robots,
-        protocol: PROTOCOL_NAMES[0]!,
+        protocol: DEFAULT_PROTOCOL.name,
         topology: TOPOLOGY_NAMES[0]!,
         words: base.words,
         copies: base.copies,
@@ -245,7 +246,7 @@ async function checkSimulation(
     return checkRobotSweep(command, command.opts(), {});
   };
   const isDefaultGossip = Object.entries(BUILT_IN).every(
-    ([name, [first]]) => (options[name] ?? first) === first,
+    ([name, [first]]) => nameOf(String(options[name] ?? first)) === first,
   );
   // `sim` refuses groups where they have no effect, but real robots may still need them.
   if (real && !isDefaultGossip) simulated["robots-per-process"] = undefined;

@@ -6,11 +6,10 @@
  */
 import { splitParameters } from "../../lib/gossip/parameters.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import type { ProtocolChoice } from "../../robots/protocols/choice.ts";
+import { PROTOCOL_NAMES, type ProtocolChoice } from "../../robots/protocols/choice.ts";
 import type { ProtocolSource } from "../../robots/protocols/compile.ts";
 import { readProtocolFile } from "../../robots/protocols/read_file.ts";
 import { printable } from "../../ui/terminal/printable.ts";
-import { PROTOCOL_NAMES } from "../shared/experiment_options.ts";
 
 /** Number of hexadecimal digits of a digest in messages. */
 const DIGEST_DIGITS = 12;
@@ -37,8 +36,8 @@ export class HostProtocolFile {
    *
    * @throws UserError (exit code 2) if this host does not have that code.
    */
-  sourceFor(protocol: ProtocolChoice | undefined): ProtocolSource | undefined {
-    if (protocol?.sha256 === undefined) return undefined;
+  sourceFor(protocol: ProtocolChoice): ProtocolSource | undefined {
+    if (protocol.sha256 === undefined) return undefined;
     if (this.#source?.sha256 !== protocol.sha256) this.read();
     const source = this.#source;
     if (source?.sha256 === protocol.sha256) return source;

@@ -65,7 +65,7 @@ import { printNotice } from "../../ui/terminal/wrap.ts";
 import { outlastOutage } from "../../robots/redis/errors.ts";
 import { splitSecret } from "../../coordinator/lifecycle/shares.ts";
 import { buildGraph, formatTopology } from "../../lib/gossip/topology.ts";
-import { formatProtocol } from "../../robots/protocols/choice.ts";
+import { DEFAULT_PROTOCOL, formatProtocol } from "../../robots/protocols/choice.ts";
 
 /**
  * How long to wait for Redis to accept connections. Redis may be starting in a container at the
@@ -283,7 +283,7 @@ async function perform(flags: Flags, command: Command): Promise<void> {
           `${isAttached ? "attached to " : ""}run ${settings.run}, seed ${settings.seed}, ${redis.source}`,
         );
         const { protocol, topology } = settings;
-        if (protocol ?? topology)
+        if (topology || formatProtocol(protocol) !== formatProtocol(DEFAULT_PROTOCOL))
           display.note(
             `protocol ${formatProtocol(protocol)}, topology ${formatTopology(topology)}`,
           );
@@ -431,11 +431,10 @@ async function resolveOptions(
     );
   }
   const { secret, chunkBytes } = secretOf(flags, DEFAULT_SECRET);
-  if (protocol !== undefined)
-    checkSecretFits(protocol, {
-      wordCount: splitSecret({ secret, chunkBytes }).length,
-      bytes: secret.length,
-    });
+  checkSecretFits(protocol, {
+    wordCount: splitSecret({ secret, chunkBytes }).length,
+    bytes: secret.length,
+  });
   const expectedHosts =
     flags.discover !== undefined && hosted === 0 ? await discoverHosts(flags.discover) : 0;
   const layout = chooseLayout({ ...flags, hosted, expectedHosts, secret, chunkBytes });

@@ -173,13 +173,10 @@ function stateText({ state, isPaused, startedAtMs, cause, reason }: RunStatus): 
 
 function configText({ config, robotsStarted, robotsComplete }: RunStatus): string {
   const { secret, protocol, topology } = config;
-  const gossip = protocol
-    ? `protocol ${formatProtocol(protocol)}`
-    : `${config.exchange} with fanout ${config.fanout}`;
   return [
     `${pluralize(config.robots, "robot")} (${formatThousands(robotsStarted)} started, ${formatThousands(robotsComplete)} complete)`,
     `${pluralize(secret.wordCount, pieceName(config))} (${pluralize(secret.bytes, "byte")}), each given to ${pluralize(config.copies, "robot")}`,
-    `${gossip} every ${formatDuration(config.gossipMs)} (${config.ticks})`,
+    `protocol ${formatProtocol(protocol)} every ${formatDuration(config.gossipMs)} (${config.ticks})`,
     ...(topology ? [`topology ${formatTopology(topology)}`] : []),
     `quiet ${formatDuration(config.quietMs)}`,
     config.idleTimeoutMs === undefined

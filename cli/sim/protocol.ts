@@ -12,7 +12,11 @@ import type { SimulateAsync } from "../../lab/sweep/trial.ts";
 import type { RobotScenario } from "../../lab/simulator/scenario.ts";
 import { InvalidValueError } from "../../lib/errors.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { BUILT_IN_PROTOCOLS, type ProtocolChoice } from "../../robots/protocols/choice.ts";
+import {
+  BUILT_IN_PROTOCOLS,
+  isAntiEntropy,
+  type ProtocolChoice,
+} from "../../robots/protocols/choice.ts";
 import {
   compileProtocol,
   loadProtocol,
@@ -29,7 +33,8 @@ export function checkProtocolResult(
   repeatCommand: (seed: string) => string,
 ): void {
   if (protocolError) throw failure(protocolError.violation.what, repeatCommand(protocolError.seed));
-  if (protocol && crash) throw crashFailure(protocol.name, crash.reason, repeatCommand(crash.seed));
+  if (crash && !isAntiEntropy(protocol))
+    throw crashFailure(protocol.name, crash.reason, repeatCommand(crash.seed));
 }
 
 /**
@@ -45,7 +50,7 @@ export async function prepareLocalRun(
   repeatCommand: string,
 ): Promise<SimulateAsync<RobotScenario>> {
   const { simulate } = await loadSimulator(options.simulator?.href);
-  if (scenario.protocol === undefined) return simulate;
+  if (isAntiEntropy(scenario.protocol)) return simulate;
   const thread = new SimThread({ ...options, isMuted: true });
   try {
     const { outcome } = await thread.perform<"one">({ kind: "one", scenario });
@@ -80,7 +85,7 @@ export function recordProtocol(
   replayPath: string,
 ): RobotScenario {
   const { protocol } = scenario;
-  if (protocol === undefined || source === undefined) return scenario;
+  if (source === undefined) return scenario;
   const { parameters: defaults = {} } = compileProtocol(
     source,
   ).evaluate() as Partial<ProtocolChoice>;
@@ -100,7 +105,6 @@ export function loadRecordedProtocol(
   scenario: RobotScenario,
   replayPath: string,
 ): { scenario: RobotScenario; protocolSource?: ProtocolSource | undefined } {
-  if (scenario.protocol === undefined) return { scenario };
   const { name, parameters, sha256 } = scenario.protocol;
   const path = isAbsolute(name) ? name : join(dirname(replayPath), name);
   const isBuiltIn = sha256 === undefined && Object.hasOwn(BUILT_IN_PROTOCOLS, name);

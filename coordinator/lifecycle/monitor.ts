@@ -31,6 +31,7 @@ import { runDeadlineMs } from "../policy/run_deadline.ts";
 import type { RunDescription, RunStartup } from "../../robots/redis/run_store.ts";
 import { DieOutDetector } from "../progress/die_out.ts";
 import type { DieOut } from "../../lib/gossip/measurements.ts";
+import { isAntiEntropy } from "../../robots/protocols/choice.ts";
 
 const POLL_MS = 100;
 
@@ -122,7 +123,9 @@ export class RunMonitor {
     this.#liveness = new Liveness(store, this.tally);
     const { config, shares } = context;
     this.#barrier = new CompletionBarrier(store, config);
-    this.#dieOutDetector = config.protocol && new DieOutDetector(store, config);
+    this.#dieOutDetector = isAntiEntropy(config.protocol)
+      ? undefined
+      : new DieOutDetector(store, config);
     this.#obstacles =
       sources?.obstacles ??
       new ObstacleDetector({ run: store.run, config, tally: this.tally, shares });

@@ -67,7 +67,7 @@ export async function writeResults(attempt: ActiveAttempt): Promise<RunOutcome> 
   const neverFired = rules.filter((rule) => !tally.fired.has(rule));
   const warnings = [...tally.warnings.keys(), ...(collected?.warnings ?? [])];
   const hasProtocolError = ending.protocolError !== undefined;
-  if (tally.isCutShort && config.protocol?.promisesConvergence === false && !hasProtocolError) {
+  if (tally.isCutShort && !config.protocol.promisesConvergence && !hasProtocolError) {
     warnings.push(
       "a robot won before gossip had stopped, so the totals are partial; to count all of it, increase --quiet-period",
     );

@@ -152,9 +152,7 @@ export class RunFollower {
         (description.startup || description.isPaused !== this.#isPaused)
       )
         this.#show(description, secret);
-      const dieOut =
-        description?.config.protocol &&
-        (await this.#options.store.idle.dieOut().catch(ignoreOutage));
+      const dieOut = description && (await this.#options.store.idle.dieOut().catch(ignoreOutage));
       if (dieOut !== undefined) this.#live!.onDieOut(dieOut);
       end = description?.end;
       if (end) break;

@@ -9,6 +9,7 @@ import type { RunConfig } from "../../robots/redis/run_config.ts";
 import { formatGigabytes, formatThousands, pluralize } from "../../lib/format.ts";
 import type { Graph } from "../../lib/gossip/topology.ts";
 import { spreadRoundsMax } from "../../lib/gossip/spread_rounds.ts";
+import { isAntiEntropy } from "../../robots/protocols/choice.ts";
 
 /** Measured private memory of a process with one robot and a small secret. */
 const PROCESS_BYTES = 35e6;
@@ -169,13 +170,12 @@ const TRANSFER_MINUTES_MAX = 24 * 60;
  * so a large secret gets a generous `timeoutMs`, and `idleTimeoutMs` ends a run without progress.
  */
 export function defaultTimeouts(
-  run: GroupLayout &
-    Pick<RunConfig, "gossipMs" | "quietMs"> &
-    Partial<Pick<RunConfig, "protocol" | "exchange">>,
+  run: GroupLayout & Pick<RunConfig, "gossipMs" | "quietMs" | "protocol">,
   secretBytes: number,
   graph?: Graph,
 ): { timeoutMs: number; idleTimeoutMs: number } {
-  const isPushPull = run.protocol === undefined && run.exchange === "push-pull";
+  const isPushPull =
+    isAntiEntropy(run.protocol) && run.protocol.parameters.exchange === "push-pull";
   const rounds = graph ? idleRounds(graph, isPushPull) : TIMEOUT_ROUNDS;
   const spreadMs = graph ? spreadRoundsMax(graph, { isPushPull }) * run.gossipMs : 0;
   const workMs = run.robots * TIMEOUT_MS_PER_ROBOT + groupCount(run) * TIMEOUT_MS_PER_PROCESS;

@@ -9,6 +9,7 @@ import { describeRule } from "../../lib/faults/describe.ts";
 import type { FaultPlan, Rule } from "../../lib/faults/plan.ts";
 import { durationArgument } from "../../lib/format.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
+import { isAntiEntropy } from "../../robots/protocols/choice.ts";
 
 /** The expected number of wins below which a run is considered unlikely to be won. */
 const EXPECTED_WINS_MIN = 0.1;
@@ -37,7 +38,7 @@ export function explainInfeasibility(
   const completeAtStart = robots * (copies / robots) ** secret.wordCount;
   const isSplit = copies === 1 ? secret.wordCount > 1 : completeAtStart < EXPECTED_WINS_MIN;
   // If gossip dies out, a robot wins without waiting for the others.
-  const needsAll = waitForAll === true && config.protocol?.promisesConvergence !== false;
+  const needsAll = waitForAll === true && config.protocol.promisesConvergence;
   const needsGossip = copies < robots && (needsAll || isSplit);
   // The default timeout waits for faults that end, and for delays.
   const isAwaited = (rule: Rule): boolean =>
@@ -59,7 +60,7 @@ export function explainInfeasibility(
     0,
   );
   // In anti-entropy, a summary precedes each update. Another protocol may send words at once.
-  const exchangeMs = config.protocol ? delayMs : gossipMs + 2 * delayMs;
+  const exchangeMs = isAntiEntropy(config.protocol) ? gossipMs + 2 * delayMs : delayMs;
   // A robot notices the end of its quiet period on a tick.
   const gossipingMs = needsGossip ? exchangeMs : 0;
   if (gossipingMs + Math.max(quietMs, gossipMs) >= timeoutMs) {

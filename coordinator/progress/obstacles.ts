@@ -9,7 +9,7 @@ import { formatList, pluralize } from "../../lib/format.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import { ownCommand } from "../../lib/platform/own_command.ts";
 import { groupNames, groupOf } from "../../robots/redis/robot_groups.ts";
-import { PROTOCOL_INBOX_MAX } from "../../robots/protocols/choice.ts";
+import { isAntiEntropy, PROTOCOL_INBOX_MAX } from "../../robots/protocols/choice.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import { secretCodec } from "../../robots/secret/codec.ts";
 import { describeLoading, isPlural } from "./progress_text.ts";
@@ -139,7 +139,7 @@ export class ObstacleDetector {
     const faults = describeFaults(plan, config.killEveryMs).join("; ") || "none";
     const cause = silent.length > 0 ? `${describeSilence(silent)}; ` : "";
     const activity =
-      config.protocol && tally.messages.sent > this.#sentAtStall!
+      !isAntiEntropy(config.protocol) && tally.messages.sent > this.#sentAtStall!
         ? `, although the protocol ${config.protocol.name} keeps sending messages`
         : "";
     const reason = `the robots have stopped learning words${activity} (${cause}faults: ${faults})`;
@@ -149,7 +149,7 @@ export class ObstacleDetector {
   /** Blames the protocol for a full inbox, unless an outage or `--inbox-max` explains it. */
   #diagnoseStorm(nowMs: number): Obstacle | undefined {
     const { config, tally } = this.#run;
-    if (config.protocol === undefined || config.inboxMax !== PROTOCOL_INBOX_MAX) return undefined;
+    if (isAntiEntropy(config.protocol) || config.inboxMax !== PROTOCOL_INBOX_MAX) return undefined;
     if (!tally.fired.has("inbox-full")) return undefined;
     const outages = tally.missing + tally.down.length + tally.processFaults.size;
     this.#hasHadOutage ||= outages > 0 || this.#findSilent(nowMs).length > 0;

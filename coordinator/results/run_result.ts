@@ -22,7 +22,7 @@ import type {
 import { groupSize } from "../../robots/redis/robot_groups.ts";
 import type { RunStartup } from "../../robots/redis/run_store.ts";
 import { formatDuration, formatList, pluralize } from "../../lib/format.ts";
-import { formatProtocol } from "../../robots/protocols/choice.ts";
+import { formatProtocol, isAntiEntropy } from "../../robots/protocols/choice.ts";
 import { formatTopology } from "../../lib/gossip/topology.ts";
 
 /** The outcome of a run that the user has stopped. */
@@ -154,7 +154,7 @@ export function resultOf(ending: RunEnding): RunResult {
     overload: measurements && explainOverload(measurements, ending),
     diedOut: ending.diedOut ?? null,
     messages: { ...tally.messages },
-    ...(ending.protocol && {
+    ...(!isAntiEntropy(ending.protocol) && {
       messagesByName: Object.fromEntries([...tally.messagesByName].sort(([, a], [, b]) => b - a)),
     }),
     payloadMessages: tally.payloadMessages,
@@ -214,7 +214,7 @@ export function explainDieOut(
   { robots, protocol }: Pick<RunConfig, "robots" | "protocol">,
 ): string {
   const text = describeDieOut(dieOut, robots);
-  return protocol?.promisesConvergence
+  return protocol.promisesConvergence
     ? `${protocol.name} broke its promise to converge: ${text}`
     : text;
 }
@@ -273,7 +273,7 @@ export function problemsOf(ending: RunEnding): string[] {
   const isExpected = ending.expectsStop === true && end.cause === "stopped";
   if (end.cause !== "won" && !isExpected) problems.push(end.reason);
   else if (ending.protocolError !== undefined) problems.push(ending.protocolError);
-  else if (ending.diedOut && ending.waitForAll && ending.protocol?.promisesConvergence)
+  else if (ending.diedOut && ending.waitForAll && ending.protocol.promisesConvergence)
     problems.push(explainDieOut(ending.diedOut, ending));
   if (tally.claims > 1 + (ending.deletedClaims ?? 0)) problems.push(describeClaims(tally));
   const { written } = tally;

@@ -29,7 +29,7 @@ import {
 import { plainText } from "../../ui/terminal/text.ts";
 import { type RevealedWords, secretLines } from "./secret_lines.ts";
 import { robotLines, robotRows } from "./robot_rows.ts";
-import { formatProtocol } from "../../robots/protocols/choice.ts";
+import { formatProtocol, isAntiEntropy } from "../../robots/protocols/choice.ts";
 import { formatTopology } from "../../lib/gossip/topology.ts";
 
 export interface FrameOptions extends SpreadOptions {
@@ -143,10 +143,11 @@ function titleLine(
 
 /** Renders as many of the settings as fit on one line. */
 function settingsLine({ config }: RunView, columns: number, { separator }: Glyphs): TerminalLine {
-  const { robots, exchange, gossipMs, fanout, copies, quietMs, protocol, topology } = config;
-  const gossip = protocol
-    ? formatProtocol(protocol)
-    : `${exchange} with ${pluralize(fanout, "peer")}`;
+  const { robots, gossipMs, copies, quietMs, protocol, topology } = config;
+  // The default protocol's full name would take half of the line.
+  const gossip = isAntiEntropy(protocol)
+    ? `${protocol.parameters.exchange} with ${pluralize(protocol.parameters.fanout, "peer")}`
+    : formatProtocol(protocol);
   const parts = [
     pluralize(robots, "robot"),
     `${gossip} every ${formatDuration(gossipMs)}`,

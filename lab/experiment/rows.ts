@@ -71,7 +71,7 @@ const JOURNAL_HEADER = '{"format":"hearsay-experiment"}\n';
 
 /** Checks whether a run ends at its target coverage. Otherwise, it lasts until gossip stops. */
 export function endsAtTarget({ request }: Combination): boolean {
-  return request.series.base.protocol?.promisesConvergence !== false;
+  return request.series.base.protocol.promisesConvergence;
 }
 
 export function rowOf(
@@ -106,7 +106,7 @@ export function rowOf(
       "every robot got the secret, but crashes left too few with it at once; try a lower --coverage",
     );
   if (!reading && facts.hasDiedOut && endsAtTarget(combination))
-    notes.push(`${combination.request.series.base.protocol?.name} broke its promise to converge`);
+    notes.push(`${combination.request.series.base.protocol.name} broke its promise to converge`);
   return {
     status: reading ? "converged" : facts.hasDiedOut ? "died-out" : "timed-out",
     values,

@@ -6,6 +6,8 @@
  */
 import type { Rule } from "../../lib/faults/plan.ts";
 import type { RobotScenario } from "../simulator/scenario.ts";
+import { isAntiEntropy } from "../../robots/protocols/choice.ts";
+import type { AntiEntropyParameters } from "../../robots/protocols/anti_entropy.ts";
 
 export interface Prediction {
   readonly values: {
@@ -46,8 +48,10 @@ export function predict(
 ): Prediction | undefined {
   const { robots, words, copies, topology, protocol, plan } = scenario;
   if (words > 1 || topology !== undefined || robots < ROBOTS_MIN) return undefined;
-  if (protocol === undefined)
-    return targetCoverage === 1 && isRoundModel(scenario) ? predictSpread(scenario) : undefined;
+  if (isAntiEntropy(protocol))
+    return targetCoverage === 1 && isRoundModel(scenario)
+      ? predictSpread(scenario, protocol.parameters)
+      : undefined;
   if (protocol.name !== "rumor" || plan.rules.length > 0 || traffic === undefined) return undefined;
   return {
     values: { residue: (1 - copies / robots) * Math.exp(-traffic) },
@@ -60,7 +64,6 @@ function isRoundModel(scenario: RobotScenario): boolean {
   const { plan, robotsPerProcess = 1 } = scenario;
   return (
     scenario.synchronous &&
-    scenario.strategy === undefined &&
     robotsPerProcess === 1 &&
     scenario.gossipMs > EXCHANGE_MESSAGES * scenario.latencyMs &&
     plan.rules.every(isUniformLoss) &&
@@ -89,10 +92,13 @@ function isUniformLoss(rule: Rule): boolean {
  * almost independently, so if U are expected to be left, all are informed with probability e^-U. The
  * model ignores the variance of the first rounds, and may therefore be about one round too fast.
  */
-function predictSpread(scenario: RobotScenario): Prediction | undefined {
-  const { robots, copies, exchange, plan } = scenario;
+function predictSpread(
+  { robots, copies, plan }: RobotScenario,
+  parameters: AntiEntropyParameters,
+): Prediction | undefined {
+  const { exchange } = parameters;
   const others = robots - 1;
-  const fanout = Math.min(scenario.fanout, others);
+  const fanout = Math.min(parameters.fanout, others);
   const losses = plan.rules.filter((rule) => rule.kind === "loss");
   const updateArrives = deliveryRate(losses);
   const otherArrives = deliveryRate(losses.filter(({ carrying }) => carrying === undefined));

@@ -9,8 +9,8 @@ import type { IndexedValue } from "../../robots/secret/write_once_map.ts";
 import type { Graph } from "../../lib/gossip/topology.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import type { GossipMessage } from "../../robots/engine/message.ts";
-import type { Exchange } from "../../robots/protocols/anti_entropy.ts";
 import type { Violation } from "../../lib/simulation/outcome.ts";
+import type { ProtocolChoice } from "../../robots/protocols/choice.ts";
 
 /**
  * The true secret and the settings of a run. Checkers compare each robot's behavior against them.
@@ -18,12 +18,9 @@ import type { Violation } from "../../lib/simulation/outcome.ts";
 export interface GroundTruth {
   readonly robots: number;
   readonly words: readonly Uint8Array[];
-  /** Absent for anti-entropy. */
-  readonly protocol?: { readonly promisesConvergence: boolean } | undefined;
+  readonly protocol: ProtocolChoice;
   /** Absent for the complete graph. */
   readonly graph?: Graph | undefined;
-  readonly exchange: Exchange;
-  readonly fanout: number;
   readonly quietMs: number;
   readonly inboxMax: number;
   /**

@@ -4,7 +4,7 @@
  * @module
  */
 import { BoundedInbox } from "./bounded_inbox.ts";
-import type { AnyMessage, Checker, GroundTruth } from "./checker.ts";
+import type { Checker, GroundTruth } from "./checker.ts";
 import { Convergence } from "./convergence.ts";
 import { ExchangeModel } from "./exchange.ts";
 import { Immutable } from "./immutable.ts";
@@ -18,6 +18,7 @@ import { QuiescenceHonesty } from "./quiescence_honesty.ts";
 import { RightFile } from "./right_file.ts";
 import { SingleWinner } from "./single_winner.ts";
 import { Supervision } from "./supervision.ts";
+import { isAntiEntropy } from "../../robots/protocols/choice.ts";
 
 /**
  * Creates the checkers for one run. One bug can make several checkers fail, so the checkers that
@@ -33,7 +34,7 @@ export function secretCheckers(truth: GroundTruth): {
     new Immutable(truth),
     new Monotone(truth),
     // The model describes anti-entropy in which every summary requests all missing words.
-    ...(truth.hasFlowControl || truth.protocol ? [] : [new ExchangeModel(truth)]),
+    ...(isAntiEntropy(truth.protocol) && !truth.hasFlowControl ? [new ExchangeModel(truth)] : []),
     new LamportOrder(truth),
     new MessageIds(truth),
     new PrematureWinner(truth),
@@ -43,31 +44,7 @@ export function secretCheckers(truth: GroundTruth): {
     new BoundedInbox(truth),
     new Supervision(truth),
     honesty,
-    ...(truth.protocol?.promisesConvergence === false ? [] : [new Convergence(truth)]),
-  ];
-  return { all, honesty };
-}
-
-/**
- * Creates only the checkers that do not inspect message content. Used when robots run a
- * reconciliation strategy, which has its own message format.
- */
-export function contentFreeCheckers(truth: GroundTruth): {
-  readonly all: readonly Checker<AnyMessage>[];
-  readonly honesty: QuiescenceHonesty;
-} {
-  const honesty = new QuiescenceHonesty(truth);
-  const all = [
-    ...(truth.graph ? [new NeighborsOnly(truth.graph)] : []),
-    new LamportOrder(truth),
-    new MessageIds(truth),
-    new PrematureWinner(truth),
-    new SingleWinner(truth),
-    new RightFile(truth),
-    new BoundedInbox(truth),
-    new Supervision(truth),
-    honesty,
-    new Convergence(truth),
+    ...(truth.protocol.promisesConvergence ? [new Convergence(truth)] : []),
   ];
   return { all, honesty };
 }

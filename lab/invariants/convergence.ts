@@ -7,6 +7,7 @@ import type { Checker, RobotView, GroundTruth } from "./checker.ts";
 import { Findings } from "./findings.ts";
 import { robotName } from "../../lib/ids.ts";
 import { formatList, pluralize } from "../../lib/format.ts";
+import { isAntiEntropy } from "../../robots/protocols/choice.ts";
 
 export const CONVERGENCE = "convergence";
 
@@ -20,7 +21,7 @@ export class Convergence extends Findings implements Checker {
 
   constructor({ robots, words, protocol }: GroundTruth) {
     super(CONVERGENCE);
-    this.#isAntiEntropy = protocol === undefined;
+    this.#isAntiEntropy = isAntiEntropy(protocol);
     this.#words = words.length;
     this.#alive = new Uint8Array(robots);
     this.#done = new Uint8Array(robots);

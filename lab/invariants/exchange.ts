@@ -17,6 +17,7 @@ import type { Checker, RobotView, SecretMessage, GroundTruth } from "./checker.t
 import { Findings, indexesOf, sameBytes, formatWords } from "./findings.ts";
 import { robotName } from "../../lib/ids.ts";
 import { pluralize } from "../../lib/format.ts";
+import type { AntiEntropyParameters } from "../../robots/protocols/anti_entropy.ts";
 
 /** Per-word framing overhead, which counts toward the update size limit. */
 const WORD_OVERHEAD_BYTES = 14;
@@ -31,6 +32,7 @@ const NO_ROBOT = -1;
 
 export class ExchangeModel extends Findings implements Checker {
   readonly #truth: GroundTruth;
+  readonly #parameters: AntiEntropyParameters;
   readonly #wants: boolean;
   readonly #offers: boolean;
   readonly #ids: (RobotId | undefined)[];
@@ -48,7 +50,9 @@ export class ExchangeModel extends Findings implements Checker {
 
   constructor(truth: GroundTruth) {
     super("exchange");
-    const { robots, exchange } = truth;
+    const { robots, protocol } = truth;
+    this.#parameters = protocol.parameters as AntiEntropyParameters;
+    const { exchange } = this.#parameters;
     this.#truth = truth;
     this.#wants = exchange !== "push";
     this.#offers = exchange !== "pull";
@@ -73,8 +77,8 @@ export class ExchangeModel extends Findings implements Checker {
 
   ticked({ index }: RobotView, atMs: number): void {
     this.#actor = NO_ROBOT;
-    const { robots, fanout, graph } = this.#truth;
-    const exchanges = Math.min(fanout, graph?.degree(index) ?? robots - 1);
+    const { robots, graph } = this.#truth;
+    const exchanges = Math.min(this.#parameters.fanout, graph?.degree(index) ?? robots - 1);
     if (this.#sentCount === exchanges) return;
     const problem = `must start ${pluralize(exchanges, "exchange")} per tick, but started ${this.#sentCount}`;
     this.#fail(index, problem, atMs);
@@ -120,7 +124,7 @@ export class ExchangeModel extends Findings implements Checker {
     this.#lastContactTick[to] = this.#tick;
     if (again) return `started two exchanges with ${robotName(to)} in one tick`;
     if (message.wantsUpdate !== this.#wants || message.offersUpdate !== this.#offers) {
-      return `must start a ${this.#truth.exchange} exchange, got ${flagsOf(message)}`;
+      return `must start a ${this.#parameters.exchange} exchange, got ${flagsOf(message)}`;
     }
     if (message.update !== undefined) return "sent an update in the first message of an exchange";
     return checkSummary(robot.known, message.summary);

@@ -30,7 +30,7 @@ const SLIDERS = [
   ["quietMs", " ms"],
 ] as const;
 
-const MENUS = ["protocol", "topology", "exchange", "finding"] as const;
+const MENUS = ["protocol", "topology", "exchange"] as const;
 
 const CONTROLS: readonly ControlId[] = [
   ...SLIDERS.map(([name]) => name),
@@ -60,7 +60,7 @@ export function listenToControls(change: (changed: Partial<Settings>) => void): 
 }
 
 export function showControls(settings: Settings): void {
-  const { robots, finding, seed } = settings;
+  const { robots, seed } = settings;
   find("#robots", HTMLInputElement).value = String(SIZES.findLastIndex((size) => size <= robots));
   find("#robots").setAttribute("aria-valuetext", String(robots));
   find("#robots-shown").textContent = String(robots);
@@ -68,8 +68,6 @@ export function showControls(settings: Settings): void {
     showSlider(name, settings[name], unit);
   }
   for (const name of MENUS) find(`#${name}`, HTMLSelectElement).value = settings[name];
-  if (finding !== "known") find("#exchange", HTMLSelectElement).value = "push-pull";
-  find("#exchange", HTMLSelectElement).disabled = finding !== "known";
   find("#seed", HTMLInputElement).value = seed;
   find("#undo").hidden = settings.faults.length === 0;
   for (const name of CONTROLS) {

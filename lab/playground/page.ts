@@ -7,7 +7,8 @@ import { readFileSync } from "node:fs";
 import { html, markup } from "../../ui/web/html.ts";
 import { dataElement, renderDocument } from "../../ui/web/page.ts";
 import { MESSAGES, playerElements, SECRET, slider, STATUS } from "../../ui/web/player_markup.ts";
-import { STRATEGY_LABELS, LIMITS, PROTOCOLS, ROUND_S, TOPOLOGIES } from "./settings.ts";
+import { LIMITS, ROUND_S, TOPOLOGIES } from "./settings.ts";
+import { PROTOCOL_NAMES } from "../../robots/protocols/choice.ts";
 
 /**
  * Returns the playground's HTML.
@@ -44,12 +45,6 @@ function menu(id: string, label: string, values: readonly string[]): string {
   return `<label class="slider">${label}<select id="${id}">${options}</select></label>`;
 }
 
-function strategyOptions(): string {
-  return Object.entries(STRATEGY_LABELS)
-    .map(([value, text]) => `<option value="${value}">${text}</option>`)
-    .join("");
-}
-
 const PANEL = markup(`<div class="panel">
 <section class="lesson" aria-labelledby="step-title">
 <p id="step-number"></p><h1 id="step-title"></h1><p id="step-text" aria-live="polite"></p>
@@ -60,10 +55,9 @@ const PANEL = markup(`<div class="panel">
 <section class="settings" aria-label="Settings">
 ${menu("topology", "Topology", TOPOLOGIES)}
 ${setting("children", "Children per robot")}${setting("degree", "Degree")}${setting("rewire", "Rewiring probability", 0.01)}${setting("links", "Links per new robot")}
-${menu("protocol", "Protocol", PROTOCOLS)}
+${menu("protocol", "Protocol", PROTOCOL_NAMES)}
 ${setting("k", "Redundant pushes (k)")}${setting("eager", "Eager neighbors")}
 <label class="slider">Exchange<select id="exchange"><option value="push">push</option><option value="pull">pull</option><option value="push-pull">push-pull</option><option value="all">all three, side by side</option></select></label>
-<label class="slider">Strategy<select id="finding">${strategyOptions()}<option value="all">four, side by side</option></select></label>
 ${setting("fanout", "Fanout")}
 <label class="slider" for="robots">Robots<output id="robots-shown"></output><input type="range" id="robots" min="0" max="8"></label>
 ${setting("words", "Words")}${setting("loss", "Loss", 5)}${setting("duplicate", "Duplication", 5)}${setting("delayMs", "Delay", 5)}${setting("quietMs", "Quiet period", 100)}

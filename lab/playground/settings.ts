@@ -7,7 +7,6 @@ import { robotName } from "../../lib/ids.ts";
 import type { Exchange } from "../../robots/protocols/anti_entropy.ts";
 import { networkRules } from "../../lib/faults/network_rules.ts";
 import type { Rule } from "../../lib/faults/plan.ts";
-import type { StrategyName } from "../../crdt/reconcile/strategy.ts";
 import { shellQuote } from "../../ui/terminal/printable.ts";
 import { DEFAULT_SCENARIO, type RobotScenario } from "../simulator/scenario.ts";
 import { roundsAllowed } from "../simulator/swarm.ts";
@@ -22,13 +21,14 @@ import {
 import {
   BUILT_IN_PROTOCOLS,
   chooseProtocol,
-  PROTOCOL_INBOX_MAX,
   DEFAULT_PROTOCOL,
   formatProtocol,
+  isAntiEntropy,
+  PROTOCOL_INBOX_MAX,
+  PROTOCOL_NAMES,
   type ProtocolChoice,
 } from "../../robots/protocols/choice.ts";
 
-export const PROTOCOLS: readonly string[] = [DEFAULT_PROTOCOL, ...Object.keys(BUILT_IN_PROTOCOLS)];
 export const TOPOLOGIES = [
   "complete",
   ...Object.keys(TOPOLOGY_DEFAULTS),
@@ -47,30 +47,10 @@ const PARAMETER_DEFAULTS = {
 
 const EXCHANGES: readonly Exchange[] = ["push", "pull", "push-pull"];
 
-/** A reconciliation strategy. With `known`, robots exchange bitsets of the words they know. */
-export type StrategySetting = "known" | StrategyName;
-
-export const STRATEGY_LABELS: Readonly<Record<StrategySetting, string>> = {
-  known: "known words",
-  full_state: "full state",
-  digest: "digest",
-  merkle: "Merkle tree",
-  range_based: "ranges",
-  riblt: "sketch (RIBLT)",
-  auto: "automatic",
-};
-
-/**
- * Strategies shown in the side-by-side comparison. The others are left out because they delegate to
- * one of these or use a similar amount of bandwidth.
- */
-const COMPARED: readonly StrategySetting[] = ["known", "full_state", "merkle", "riblt"];
-
 /** Settings that differ between runs shown side by side. */
 export interface Variant {
   readonly name: string;
   readonly exchange: Exchange;
-  readonly finding: StrategySetting;
 }
 
 /**
@@ -95,8 +75,6 @@ export interface Settings extends Readonly<typeof PARAMETER_DEFAULTS> {
   readonly topology: GeneratedTopology["name"] | "complete";
   /** Exchange mode; `all` compares every mode side by side. */
   readonly exchange: Exchange | "all";
-  /** Reconciliation strategy; `all` compares several side by side. */
-  readonly finding: StrategySetting | "all";
   /** Percentage of messages dropped. */
   readonly loss: number;
   readonly duplicate: number;
@@ -113,11 +91,10 @@ export const DEFAULT_SETTINGS: Settings = {
   seed: "1",
   robots: 10,
   words: 1,
-  protocol: DEFAULT_PROTOCOL,
+  protocol: DEFAULT_PROTOCOL.name,
   topology: "complete",
   ...PARAMETER_DEFAULTS,
   exchange: "push-pull",
-  finding: "known",
   loss: 0,
   duplicate: 0,
   delayMs: 20,
@@ -177,9 +154,8 @@ const SEED_CHARS_MAX = 40;
 
 /** Returns whether a setting affects the run, given the chosen protocol and topology. */
 export function hasEffect(name: string, settings: Settings): boolean {
-  if (name === "exchange" || name === "finding") return settings.protocol === DEFAULT_PROTOCOL;
-  if (!(name in PARAMETER_DEFAULTS)) return true;
-  const { parameters } = protocolOf(settings) ?? { parameters: { fanout: settings.fanout } };
+  if (name !== "exchange" && !(name in PARAMETER_DEFAULTS)) return true;
+  const { parameters } = BUILT_IN_PROTOCOLS[settings.protocol]!;
   return name in { ...parameters, ...topologyOf(settings)?.parameters };
 }
 
@@ -192,25 +168,22 @@ export function settingsProblem(settings: Settings): string | undefined {
 /**
  * Returns the combinations of exchange mode and reconciliation strategy to compare side by side.
  */
-export function variantsOf({ exchange, finding }: Settings): readonly Variant[] {
-  if (finding === "known" && exchange === "all") {
-    return EXCHANGES.map((each) => ({ name: each, exchange: each, finding }));
-  }
-  const strategies = finding === "all" ? COMPARED : [finding];
-  // Reconciliation strategies always sync in both directions, so they imply push-pull.
-  const one = finding === "known" && exchange !== "all" ? exchange : "push-pull";
-  return strategies.map((each) => ({ name: STRATEGY_LABELS[each], exchange: one, finding: each }));
+export function variantsOf({ exchange }: Settings): readonly Variant[] {
+  return (exchange === "all" ? EXCHANGES : [exchange]).map((each) => ({
+    name: each,
+    exchange: each,
+  }));
 }
 
 /**
  * Converts playground settings to a scenario. Running the command from {@linkcode commandOf}
  * produces the same scenario.
  */
-export function scenarioOf(settings: Settings, { exchange, finding }: Variant): RobotScenario {
-  const { seed, robots, words, fanout, quietMs, loss, duplicate, delayMs } = settings;
+export function scenarioOf(settings: Settings, { exchange }: Variant): RobotScenario {
+  const { seed, robots, words, quietMs, loss, duplicate, delayMs } = settings;
   const network = networkRules({ loss: loss / 100, duplicate: duplicate / 100, delayMs });
   const rules = [...network, ...faultRules(settings)];
-  const protocol = protocolOf(settings);
+  const protocol = protocolOf({ ...settings, exchange });
   const topology = topologyOf(settings);
   const scenario = {
     ...DEFAULT_SCENARIO,
@@ -218,9 +191,8 @@ export function scenarioOf(settings: Settings, { exchange, finding }: Variant): 
     robots,
     words,
     copies: 1,
-    exchange,
-    ...(finding !== "known" && { strategy: finding }),
-    ...(protocol ? { protocol, inboxMax: PROTOCOL_INBOX_MAX } : { fanout }),
+    protocol,
+    ...(!isAntiEntropy(protocol) && { inboxMax: PROTOCOL_INBOX_MAX }),
     ...(topology && { topology }),
     quietMs,
     plan: { rules },
@@ -231,8 +203,7 @@ export function scenarioOf(settings: Settings, { exchange, finding }: Variant): 
 
 /** Returns the command line that reproduces the run. */
 export function commandOf(settings: Settings, variant: Variant): string {
-  const { exchange, finding } = variant;
-  const { seed, robots, words, fanout, quietMs, loss, duplicate, delayMs } = settings;
+  const { seed, robots, words, quietMs, loss, duplicate, delayMs } = settings;
   const faults = faultRules(settings);
   const { faultsMs, protocol, topology } = scenarioOf(settings, variant);
   const flags: readonly (readonly [name: string, value: string | number | false])[] = [
@@ -240,10 +211,8 @@ export function commandOf(settings: Settings, variant: Variant): string {
     ["robots", robots],
     ["words", words],
     ["copies", 1],
-    ["protocol", protocol !== undefined && formatProtocol(protocol)],
+    ["protocol", formatProtocol(protocol)],
     ["topology", topology !== undefined && formatTopology(topology)],
-    finding === "known" ? ["exchange", protocol === undefined && exchange] : ["strategy", finding],
-    ["fanout", protocol === undefined && fanout],
     ["quiet-period", durationArgument(quietMs)],
     ["loss", loss > 0 && loss / 100],
     ["duplicate", duplicate > 0 && duplicate / 100],
@@ -257,11 +226,9 @@ export function commandOf(settings: Settings, variant: Variant): string {
   return `npx hearsay sim ${args.join(" ")}`;
 }
 
-function protocolOf(settings: Settings): ProtocolChoice | undefined {
-  const protocol = BUILT_IN_PROTOCOLS[settings.protocol];
-  return (
-    protocol && chooseProtocol(settings.protocol, parametersOf(protocol.parameters ?? {}, settings))
-  );
+function protocolOf(settings: Settings): ProtocolChoice {
+  const { parameters = {} } = BUILT_IN_PROTOCOLS[settings.protocol]!;
+  return chooseProtocol(settings.protocol, parametersOf(parameters, settings));
 }
 
 function topologyOf(settings: Settings): GeneratedTopology | undefined {
@@ -371,11 +338,10 @@ export function parseFragment(fragment: string): Settings {
     return isValid ? Math.max(min, Math.min(max, value)) : DEFAULT_SETTINGS[name];
   };
   const exchange = [...EXCHANGES, "all" as const].find((each) => each === params.get("exchange"));
-  const strategies = ["all", ...Object.keys(STRATEGY_LABELS)] as (StrategySetting | "all")[];
-  const finding = strategies.find((each) => each === params.get("finding"));
   const robots = number("robots");
   const faults = [...params].flatMap(([name, value]) => parseFault(name, value, robots) ?? []);
-  const protocol = PROTOCOLS.find((each) => each === params.get("protocol")) ?? DEFAULT_PROTOCOL;
+  const protocol =
+    PROTOCOL_NAMES.find((each) => each === params.get("protocol")) ?? DEFAULT_PROTOCOL.name;
   const topology = TOPOLOGIES.find((each) => each === params.get("topology")) ?? "complete";
   const settings: Settings = {
     seed: (params.get("seed") ?? "").slice(0, SEED_CHARS_MAX) || DEFAULT_SETTINGS.seed,
@@ -391,13 +357,12 @@ export function parseFragment(fragment: string): Settings {
     rewire: number("rewire"),
     links: number("links"),
     exchange: exchange ?? DEFAULT_SETTINGS.exchange,
-    finding: finding ?? DEFAULT_SETTINGS.finding,
     loss: number("loss"),
     duplicate: number("duplicate"),
     delayMs: number("delayMs"),
     quietMs: number("quietMs"),
     // The text of the lesson is true only of anti-entropy on the complete graph.
-    lesson: protocol === DEFAULT_PROTOCOL && topology === "complete" ? number("lesson") : 0,
+    lesson: protocol === DEFAULT_PROTOCOL.name && topology === "complete" ? number("lesson") : 0,
     faults: faults.slice(0, FAULTS_MAX),
   };
   const unused = Object.entries(DEFAULT_SETTINGS).filter(([name]) => !hasEffect(name, settings));

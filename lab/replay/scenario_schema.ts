@@ -4,10 +4,8 @@
  * @module
  */
 import { z } from "zod";
-import { STRATEGY_NAMES } from "../../crdt/reconcile/strategy.ts";
 import { isObject } from "../../lib/json.ts";
 import { type GeneratedTopology, TOPOLOGY_DEFAULTS } from "../../lib/gossip/topology.ts";
-import { EXCHANGES } from "../../robots/protocols/anti_entropy.ts";
 import { CHUNK_BYTES_MAX } from "../../robots/secret/split.ts";
 import { ROBOTS_MAX, WORDS_MAX } from "../simulator/limits.ts";
 import { planSchema } from "../../lib/simulation/replay_file.ts";
@@ -29,12 +27,15 @@ const skippedTick = z
   .strictObject({ robot: integer(0, ROBOTS_MAX), tick: integer(0, COUNT_MAX) }, "an object")
   .readonly();
 
-const protocol = z.strictObject({
-  name: z.string(),
-  parameters: z.record(z.string(), z.union([z.number(), z.boolean(), z.string()]), "an object"),
-  promisesConvergence: z.boolean("true or false"),
-  sha256: z.string().exactOptional(),
-});
+const protocol = z.strictObject(
+  {
+    name: z.string(),
+    parameters: z.record(z.string(), z.union([z.number(), z.boolean(), z.string()]), "an object"),
+    promisesConvergence: z.boolean("true or false"),
+    sha256: z.string().exactOptional(),
+  },
+  "an object",
+);
 
 const GENERATED_NAMES = Object.keys(TOPOLOGY_DEFAULTS) as GeneratedTopology["name"][];
 
@@ -67,10 +68,8 @@ export const robotScenario = z
       fileBytes: integer(1, WORDS_MAX * CHUNK_BYTES_MAX).exactOptional(),
       wordBytes: integer(1, CHUNK_BYTES_MAX).exactOptional(),
       copies: integer(1, ROBOTS_MAX),
-      protocol: protocol.exactOptional(),
+      protocol,
       topology: topology.exactOptional(),
-      exchange: z.enum(EXCHANGES, `one of ${EXCHANGES.join(", ")}`),
-      strategy: z.enum(STRATEGY_NAMES, `one of ${STRATEGY_NAMES.join(", ")}`).exactOptional(),
       transfer: z
         .strictObject({
           chunkBytes: integer(16, CHUNK_BYTES_MAX),
@@ -79,7 +78,6 @@ export const robotScenario = z
           hasFlowControl: z.boolean("true or false"),
         })
         .exactOptional(),
-      fanout: integer(1, COUNT_MAX),
       robotsPerProcess: integer(1, ROBOTS_MAX).exactOptional(),
       gossipMs: timeMs(1),
       quietMs: timeMs(0),
@@ -96,9 +94,5 @@ export const robotScenario = z
   .refine(({ copies, robots }) => copies <= robots, {
     path: ["copies"],
     error: "at most the number of robots",
-  })
-  .refine((scenario) => !(scenario.protocol && scenario.strategy), {
-    path: ["strategy"],
-    error: "absent if there is a protocol",
   })
   .readonly();

@@ -21,6 +21,8 @@ import {
   type Shrinker,
   SHRINK_ATTEMPTS_MAX,
 } from "../../lib/simulation/shrink.ts";
+import { isAntiEntropy, withParameters } from "../../robots/protocols/choice.ts";
+import type { AntiEntropyParameters } from "../../robots/protocols/anti_entropy.ts";
 
 /**
  * Extra seeds to try for each smaller candidate. Removing robots changes the random choices, so a
@@ -36,7 +38,6 @@ const PASSES_MAX = 20;
  * disabled.
  */
 const SIMPLEST_SETTINGS = {
-  exchange: DEFAULT_SCENARIO.exchange,
   inboxMax: DEFAULT_SCENARIO.inboxMax,
   quietMs: DEFAULT_SCENARIO.quietMs,
   latencyMs: DEFAULT_SCENARIO.latencyMs,
@@ -133,7 +134,7 @@ class RobotTrials {
 
   *#shrinkWorld(extraSeeds: number): Trials<RobotScenario> {
     const smaller = (
-      name: "robots" | "words" | "copies" | "fanout",
+      name: "robots" | "words" | "copies",
       change = (to: number): RobotScenario => ({ ...this.#best, [name]: to }),
     ): Trials<RobotScenario, boolean> =>
       firstThatFails(
@@ -151,7 +152,20 @@ class RobotTrials {
     yield* smaller("robots", (to) => withRobots(this.#best, sizeNear(to)));
     yield* smaller("words");
     yield* smaller("copies");
-    yield* smaller("fanout");
+    const { protocol } = this.#best;
+    // Only anti-entropy's parameters are known to be valid when they are simplified.
+    if (!isAntiEntropy(protocol)) return;
+    const { exchange, fanout } = protocol.parameters;
+    const changed = (parameters: Partial<AntiEntropyParameters>): RobotScenario => ({
+      ...this.#best,
+      protocol: withParameters(this.#best.protocol, parameters),
+    });
+    yield* firstThatFails(
+      smallerNumbers(fanout, 1).flatMap((to) =>
+        this.#withSeeds(changed({ fanout: to }), extraSeeds),
+      ),
+    );
+    if (exchange !== "push-pull") yield changed({ exchange: "push-pull" });
   }
 
   /** Tries the simplest value of each setting, and keeps that value if the scenario still fails. */

@@ -5,6 +5,7 @@
  */
 import { inFlightBytesMax } from "./protocol_activity.ts";
 import { type RobotScenario, storedEdgesMax } from "./scenario.ts";
+import { isAntiEntropy } from "../../robots/protocols/choice.ts";
 
 /** Maximum number of robots per simulation. Memory usually runs out first. */
 export const ROBOTS_MAX = 10_000_000;
@@ -32,7 +33,9 @@ export function bytesNeeded(scenario: RobotScenario): number {
   const { robots, words, wordBytes = 0, protocol } = scenario;
   // A robot that is done keeps its own copy of the secret, which matters only for large words.
   const robotBytes = robots * (ROBOT_BYTES + words * Math.max(WORD_BYTES, wordBytes));
-  const protocolBytes = protocol ? robots * PROTOCOL_BYTES + inFlightBytesMax(scenario) : 0;
+  const protocolBytes = isAntiEntropy(protocol)
+    ? 0
+    : robots * PROTOCOL_BYTES + inFlightBytesMax(scenario);
   return robotBytes + protocolBytes + EDGE_BYTES * storedEdgesMax(scenario);
 }
 

@@ -3,10 +3,8 @@
  *
  * @module
  */
-import type { Exchange } from "../../robots/protocols/anti_entropy.ts";
-import type { ProtocolChoice } from "../../robots/protocols/choice.ts";
+import { DEFAULT_PROTOCOL, type ProtocolChoice } from "../../robots/protocols/choice.ts";
 import type { TopologyChoice } from "../../lib/gossip/topology.ts";
-import type { StrategyName } from "../../crdt/reconcile/strategy.ts";
 import type { FaultPlan } from "../../lib/faults/plan.ts";
 import { COMMON_DEFAULTS, type Scenario } from "../../lib/simulation/scenario.ts";
 
@@ -46,24 +44,16 @@ export interface RobotScenario extends Scenario {
   readonly fileBytes?: number;
   /** Initial replication factor of each word. @default 2 */
   readonly copies: number;
-  /** The protocol. `exchange`, `strategy` and `fanout` apply only to the default. @default anti-entropy */
-  readonly protocol?: ProtocolChoice;
+  /** The protocol and its parameters. @default push-pull anti-entropy with a fanout of 1 */
+  readonly protocol: ProtocolChoice;
   /** The graph on which the robots gossip. @default the complete graph */
   readonly topology?: TopologyChoice;
-  /** Gossip exchange mode. @default "push-pull" */
-  readonly exchange: Exchange;
   /**
-   * Reconciliation strategy. If omitted, robots exchange bitsets of the words they know.
-   */
-  readonly strategy?: StrategyName;
-  /**
-   * Makes the secret a file and limits the bandwidth. Applies only without a `strategy`.
+   * Makes the secret a file and limits the bandwidth.
    *
    * @default short words, unlimited bandwidth and no flow control
    */
   readonly transfer?: FileTransfer;
-  /** Number of peers contacted per tick. @default 1 */
-  readonly fanout: number;
   /**
    * Size of the groups whose robots pick their peers in blocks, as those of one process do in a
    * real run. Faults still hit each robot separately.
@@ -118,8 +108,7 @@ export const DEFAULT_SCENARIO: RobotScenario = {
   robots: 10,
   words: 64,
   copies: 2,
-  exchange: "push-pull",
-  fanout: 1,
+  protocol: DEFAULT_PROTOCOL,
   gossipMs: 100,
   quietMs: 300,
   inboxMax: 1024,

@@ -7,9 +7,8 @@ import { parsePlan } from "../../lib/faults/parse_plan.ts";
 import type { GossipMessage } from "../../robots/engine/message.ts";
 import type { ReplicaCodec } from "../../robots/engine/replica.ts";
 import type { ProtocolModule } from "../../robots/protocols/choice.ts";
-import { SYNC_CODEC } from "../../crdt/gossip/state_replica.ts";
 import type { GroundTruth } from "../invariants/checker.ts";
-import { contentFreeCheckers, secretCheckers } from "../invariants/checkers.ts";
+import { secretCheckers } from "../invariants/checkers.ts";
 import type { QuiescenceHonesty } from "../invariants/quiescence_honesty.ts";
 import { CheckerSet } from "../invariants/checker_set.ts";
 import { UPDATE_BYTES_MAX } from "../../robots/secret/secret_replica.ts";
@@ -18,7 +17,6 @@ import { ResultPublishing } from "./secret/result_publishing.ts";
 import type { SimulationOutcome } from "../../lib/simulation/outcome.ts";
 import type { Population } from "./population.ts";
 import { SecretPopulation } from "./secret/population.ts";
-import { SyncedPopulation } from "./secret/synced_population.ts";
 import type { RobotScenario } from "./scenario.ts";
 import { SharedLink } from "./shared_link.ts";
 import type { Recorder } from "./step.ts";
@@ -86,16 +84,7 @@ export function simulate(
 ): SimulationOutcome {
   parsePlan(scenario.plan, "scenario.plan");
   const { recorder, checked = true } = options;
-  const { strategy, words } = scenario;
-  if (strategy !== undefined) {
-    const population = new SyncedPopulation(scenario, strategy);
-    const { secret } = population;
-    const checkers = checked ? contentFreeCheckers(truthOf(scenario, secret)) : undefined;
-    const checkerSet =
-      checkers && new CheckerSet<GossipMessage<undefined, Uint8Array>>(checkers.all);
-    const setup = { scenario, population, secret, codec: SYNC_CODEC, checkerSet };
-    return runWorld(setup, checkers?.honesty, options);
-  }
+  const { words } = scenario;
   const isObserved = checked || recorder !== undefined;
   const sharedState =
     scenario.transfer === undefined &&
@@ -188,13 +177,11 @@ function runWorld<Summary, Update>(
 }
 
 function truthOf(scenario: RobotScenario, population: SecretPopulation): GroundTruth {
-  const { robots, exchange, fanout, quietMs, inboxMax } = scenario;
+  const { robots, quietMs, inboxMax } = scenario;
   const { words } = population;
   return {
     robots,
     words,
-    exchange,
-    fanout,
     quietMs,
     inboxMax,
     protocol: scenario.protocol,

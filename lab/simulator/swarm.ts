@@ -6,15 +6,17 @@
  * @module
  */
 import { KeyedRandom } from "../../lib/random.ts";
+import { MESSAGES_PER_EXCHANGE } from "../../lib/gossip/measurements.ts";
 import { spreadRoundsMax } from "../../lib/gossip/spread_rounds.ts";
 import { buildGraph } from "../../lib/gossip/topology.ts";
-import type { Exchange } from "../../robots/protocols/anti_entropy.ts";
+import type { AntiEntropyParameters, Exchange } from "../../robots/protocols/anti_entropy.ts";
 import { defaultCopies } from "../../robots/secret/distribute.ts";
 import { UPDATE_BYTES_MAX } from "../../robots/secret/secret_replica.ts";
 import { familyOf, type Rule, RULE_KINDS, type RuleKind } from "../../lib/faults/plan.ts";
 import { SwarmRandom } from "../../lib/simulation/swarm_random.ts";
 import { convergenceRounds, type RobotScenario } from "./scenario.ts";
 import { drawRule, withRandomWindow } from "../../lib/simulation/swarm_rules.ts";
+import { isAntiEntropy, withParameters } from "../../robots/protocols/choice.ts";
 
 /**
  * Scenario settings that {@linkcode swarmScenario} randomizes. To keep a setting unchanged, pass
@@ -32,13 +34,6 @@ export type Adjustable =
 
 /** Rounds allowed for each further update of a large secret. A robot gets about one per round. */
 const ROUNDS_PER_UPDATE = 4;
-
-/** Consecutive messages in an exchange of bitsets, and an allowance for a reconciliation strategy. */
-const EXCHANGE_MESSAGES = 3;
-const STRATEGY_MESSAGES = 12;
-
-/** The settings that no other protocol uses. */
-const ANTI_ENTROPY_SETTINGS: readonly Adjustable[] = ["exchange", "fanout"];
 
 const RULES_MIN = 2;
 const RULES_MAX = 8;
@@ -79,12 +74,16 @@ export function swarmScenario(
   const needsPublishing = kinds.some(affectsPublishing);
   const drawn = drawSettings(base, first, needsPublishing);
   for (const name of fixed) restoreSetting(drawn, base, name);
-  if (base.protocol) for (const name of ANTI_ENTROPY_SETTINGS) restoreSetting(drawn, base, name);
+  const { exchange, fanout, ...settings } = drawn;
+  // In another protocol, parameters with these names may have other meanings and ranges.
+  const protocol = isAntiEntropy(base.protocol)
+    ? withParameters(base.protocol, { exchange, fanout })
+    : base.protocol;
   const random = new SwarmRandom(draws, base.robots, base.gossipMs, drawn.faultsMs);
   const rules = kinds.map((kind) => maybeAddWindow(drawRule(kind, random), random));
   const baseRules = base.plan.rules;
   const plan = { ...base.plan, rules: baseRules.length > 0 ? [...baseRules, ...rules] : rules };
-  const scenario = { ...base, ...drawn, seed, plan };
+  const scenario = { ...base, ...settings, protocol, seed, plan };
   scenario.convergenceRoundsMax = roundsAllowed(scenario);
   return scenario;
 }
@@ -93,7 +92,9 @@ export function swarmScenario(
  * The settings that are randomized for each seed. If the caller marks the latency as fixed, the
  * jitter is not randomized either.
  */
-type SwarmSettings = { -readonly [K in Adjustable | "latencyJitterMs"]: RobotScenario[K] };
+type SwarmSettings = {
+  -readonly [K in Adjustable | "latencyJitterMs"]: (RobotScenario & AntiEntropyParameters)[K];
+};
 
 function drawSettings(
   { robots, gossipMs }: RobotScenario,
@@ -123,7 +124,8 @@ function drawSettings(
 
 /** Replaces a randomized setting with its value from `base`. */
 function restoreSetting(drawn: SwarmSettings, base: RobotScenario, name: Adjustable): void {
-  Object.assign(drawn, { [name]: base[name] });
+  const isParameter = name === "exchange" || name === "fanout";
+  Object.assign(drawn, { [name]: isParameter ? base.protocol.parameters[name] : base[name] });
   if (name === "latencyMs") drawn.latencyJitterMs = base.latencyJitterMs;
 }
 
@@ -151,13 +153,12 @@ export function roundsAllowed(scenario: Omit<RobotScenario, "convergenceRoundsMa
 
 /** Returns the rounds to allow in addition to those of a complete graph. They depend on the seed. */
 export function topologyRounds(scenario: Omit<RobotScenario, "convergenceRoundsMax">): number {
-  const { protocol, exchange, strategy, gossipMs, latencyMs, latencyJitterMs } = scenario;
+  const { protocol, gossipMs, latencyMs, latencyJitterMs } = scenario;
   const graph = buildGraph(scenario.topology, scenario.robots, scenario.seed);
   if (graph === undefined) return 0;
-  const messages = strategy === undefined ? EXCHANGE_MESSAGES : STRATEGY_MESSAGES;
   return spreadRoundsMax(graph, {
-    isPushPull: protocol === undefined && exchange === "push-pull",
-    exchangeRounds: Math.ceil((messages * (latencyMs + latencyJitterMs)) / gossipMs),
+    isPushPull: isAntiEntropy(protocol) && protocol.parameters.exchange === "push-pull",
+    exchangeRounds: Math.ceil((MESSAGES_PER_EXCHANGE * (latencyMs + latencyJitterMs)) / gossipMs),
     updates: updatesOf(scenario),
   });
 }

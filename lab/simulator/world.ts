@@ -30,6 +30,7 @@ import type { SkippedTick } from "./scenario.ts";
 import { ProtocolActivity } from "./protocol_activity.ts";
 import { BATCH_MAX, EventBatch, WHEEL_US_MAX } from "./timing_wheel.ts";
 import type { RuleFault } from "../../lib/simulation/scenario_faults.ts";
+import { isAntiEntropy } from "../../robots/protocols/choice.ts";
 
 /**
  * Robot count threshold for large-cluster mode. In this mode, the robots of a complete graph tick
@@ -118,10 +119,9 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
       scenario.plan.rules.some(
         (rule) => isOutageRule(rule) && "everyMs" in rule && rule.untilMs === undefined,
       );
-    this.#targetCoverage =
-      scenario.protocol?.promisesConvergence === false
-        ? Infinity
-        : (options.untilCoverage ?? Infinity);
+    this.#targetCoverage = scenario.protocol.promisesConvergence
+      ? (options.untilCoverage ?? Infinity)
+      : Infinity;
     this.#peers = new KeyedRandom(`${scenario.seed}:peers`);
     this.#blocks = new PeerBlocks(scenario);
     this.#ticks = new Int32Array(this.#robots);
@@ -140,9 +140,9 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
       wire,
       link: options.link,
     });
-    this.activity =
-      scenario.protocol &&
-      new ProtocolActivity(scenario, this.medium.inFlight, options.currentCall);
+    this.activity = isAntiEntropy(scenario.protocol)
+      ? undefined
+      : new ProtocolActivity(scenario, this.medium.inFlight, options.currentCall);
     this.#delivery = new InboxDelivery({
       scenario,
       population,
@@ -188,7 +188,7 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
   /** Whether the time ran out before the run had a result. */
   get isStillActive(): boolean {
     if (!this.#hasTimedOut || this.#isAtTarget || this.activity?.hasStopped) return false;
-    return !this.hasConverged || this.#options.scenario.protocol?.promisesConvergence === false;
+    return !this.hasConverged || !this.#options.scenario.protocol.promisesConvergence;
   }
 
   /** Time from the end of the fault phase to convergence, if the run has had both. */
@@ -591,13 +591,13 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
   /** Returns whether gossip is expected to stop, so that the run can count all of its messages. */
   #awaitsStop(): boolean {
     const { protocol } = this.#options.scenario;
-    return protocol !== undefined && (!protocol.promisesConvergence || this.activity!.areAllIdle);
+    return !protocol.promisesConvergence || this.activity?.areAllIdle === true;
   }
 
   /** Ends a run whose gossip has stopped, unless a fault may revive it or a claim is still to come. */
   #checkStop(): void {
     if (this.#neverHeals ? this.#isPlanPending : !this.#healed) return;
-    if (this.hasDiedOut && this.#options.scenario.protocol!.promisesConvergence)
+    if (this.hasDiedOut && this.#options.scenario.protocol.promisesConvergence)
       this.#finished = true;
     else this.#finished ||= this.#publishing.finishedCount === this.#holderCount;
   }

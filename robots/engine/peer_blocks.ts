@@ -8,6 +8,7 @@
  *
  * @module
  */
+import { isAntiEntropy, type ProtocolChoice } from "../protocols/choice.ts";
 
 /** Consecutive positions in the roster. */
 export interface PeerRange {
@@ -21,8 +22,7 @@ export interface PeerRange {
 export interface PeerBlocksOptions {
   /** Size of the groups. @default 1 */
   readonly robotsPerProcess?: number | undefined;
-  /** Number of peers that a robot contacts per round. */
-  readonly fanout: number;
+  readonly protocol: ProtocolChoice;
 }
 
 /** A block sends about as many messages as one stream entry holds. More would save nothing. */
@@ -36,7 +36,9 @@ export class PeerBlocks {
   readonly #groupSize: number;
   readonly #blocks: number;
 
-  constructor({ robotsPerProcess = 1, fanout }: PeerBlocksOptions) {
+  constructor({ robotsPerProcess = 1, protocol }: PeerBlocksOptions) {
+    // Other protocols ignore the blocks.
+    const fanout = isAntiEntropy(protocol) ? protocol.parameters.fanout : 1;
     this.#groupSize = robotsPerProcess;
     this.#blocks = fanout * Math.max(BLOCKS_MIN, Math.ceil(robotsPerProcess / BLOCK_MESSAGES_MAX));
   }

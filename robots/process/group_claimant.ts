@@ -12,6 +12,7 @@ import { readWinner } from "../redis/winner_key.ts";
 import type { GroupContext } from "./context.ts";
 import { ResultPublisher, type ResultPublisherOptions } from "./publish_result.ts";
 import type { RobotInstance } from "./robot_instance.ts";
+import { isAntiEntropy } from "../protocols/choice.ts";
 
 type PublishingOptions = Pick<ResultPublisherOptions, "host" | "dir" | "onFailure">;
 
@@ -77,7 +78,7 @@ export class GroupClaimant {
     if (await this.#barrier.poll()) this.#waitsForAll = false;
     // Once gossip has died out, the other robots will never be complete. A restart can revive it, so
     // that counts only when a robot is ready to claim.
-    else if (run.config.protocol !== undefined && this.#candidates.size > 0)
+    else if (!isAntiEntropy(run.config.protocol) && this.#candidates.size > 0)
       this.#waitsForAll = (await store.idle.dieOut()) === null;
   }
 

@@ -31,10 +31,10 @@ import {
   outlastOutage,
 } from "../redis/errors.ts";
 import { compileProtocol, type ProtocolSource } from "../protocols/compile.ts";
-import { ProtocolRunner } from "../protocols/runner.ts";
 import { readGraph } from "../redis/stored_topology.ts";
 import { readWinner } from "../redis/winner_key.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
+import { createRunner } from "../protocols/runner.ts";
 
 /** Polling interval for the run state, peer list and fault plan. */
 const POLL_MS = 250;
@@ -149,7 +149,7 @@ export class RobotGroup {
     });
     const { protocol: choice, seed } = run.config;
     const module = options.protocolSource && compileProtocol(options.protocolSource);
-    const runner = choice && new ProtocolRunner({ choice, module, seed });
+    const runner = createRunner({ choice, module, seed });
     const context = {
       store,
       run,

@@ -24,6 +24,7 @@
  *
  * @module
  */
+import { quote } from "../../lib/format.ts";
 import { samplePeers } from "../../lib/peer_sampling.ts";
 import { type Random, randomBelow, shuffle } from "../../lib/random.ts";
 import type { FlowControl, GossipMessage } from "../engine/message.ts";
@@ -36,6 +37,24 @@ import type { Behavior, Effects, Robot } from "../engine/robot.ts";
 export type Exchange = "push" | "pull" | "push-pull";
 
 export const EXCHANGES: readonly Exchange[] = ["push-pull", "pull", "push"];
+
+/** Far more peers than gossip needs, so a larger fanout is most likely a mistake. */
+export const FANOUT_MAX = 100;
+
+/** The parameters in `--protocol anti-entropy:exchange=pull:fanout=2`. */
+export type AntiEntropyParameters = Readonly<{ exchange: Exchange; fanout: number }>;
+
+/** The declarations that every protocol has. {@linkcode AntiEntropy} takes the place of `start`. */
+export const ANTI_ENTROPY = {
+  promisesConvergence: true,
+  parameters: { exchange: "push-pull", fanout: 1 },
+  validate({ exchange, fanout }: AntiEntropyParameters): void {
+    if (!EXCHANGES.includes(exchange))
+      throw new Error(`exchange must be one of ${EXCHANGES.join(", ")}, got ${quote(exchange)}`);
+    if (!Number.isInteger(fanout) || fanout < 1 || fanout > FANOUT_MAX)
+      throw new Error(`fanout must be an integer from 1 to ${FANOUT_MAX}, got ${fanout}`);
+  },
+} as const;
 
 /** Options for {@linkcode AntiEntropy}. */
 export interface AntiEntropyOptions<Summary, Update> {

@@ -1,5 +1,5 @@
 /**
- * Selects a protocol and its parameters. Anti-entropy, the default, is represented by `undefined`.
+ * Selects a protocol and its parameters.
  *
  * @module
  */
@@ -11,19 +11,24 @@ import {
   type ParameterValues,
   resolveParameters,
 } from "../../lib/gossip/parameters.ts";
+import { ANTI_ENTROPY, type AntiEntropyParameters } from "./anti_entropy.ts";
 import flood from "./flood.ts";
 import lazyPush from "./lazy_push.ts";
 import type { Protocol } from "./mod.ts";
 import rumor from "./rumor.ts";
 
-export const DEFAULT_PROTOCOL = "anti-entropy";
-
-/** The built-in protocols other than the default. They use the same interface as a user's file. */
-export const BUILT_IN_PROTOCOLS: Readonly<Record<string, Protocol>> = {
+/** The built-in protocols. All but anti-entropy have a `start` function, as a user's file does. */
+export const BUILT_IN_PROTOCOLS: Readonly<Record<string, Omit<Protocol, "start">>> = {
+  "anti-entropy": ANTI_ENTROPY,
   rumor,
   flood,
   "lazy-push": lazyPush,
 };
+
+export const PROTOCOL_NAMES: readonly string[] = Object.keys(BUILT_IN_PROTOCOLS);
+
+/** Push-pull anti-entropy with one peer per round. */
+export const DEFAULT_PROTOCOL: ProtocolChoice = chooseProtocol("anti-entropy", {});
 
 /**
  * The default `inboxMax` of a protocol other than anti-entropy, which may never repeat a message.
@@ -63,7 +68,8 @@ export function chooseProtocol(
   module?: ProtocolModule,
 ): ProtocolChoice {
   try {
-    const protocol = checkProtocol(module ? module.evaluate() : BUILT_IN_PROTOCOLS[name]);
+    const protocol = module ? checkProtocol(module.evaluate()) : BUILT_IN_PROTOCOLS[name];
+    if (protocol === undefined) throw new Error(`it is not one of ${PROTOCOL_NAMES.join(", ")}`);
     const parameters = resolveParameters((protocol.parameters ?? {}) as ParameterValues, given);
     protocol.validate?.({ ...parameters });
     const { promisesConvergence } = protocol;
@@ -73,9 +79,24 @@ export function chooseProtocol(
   }
 }
 
+/**
+ * Checks for the built-in anti-entropy, as opposed to another protocol or a file of the same name.
+ * It never becomes idle, repairs any loss, has flow control, and runs without a `ProtocolRunner`.
+ */
+export function isAntiEntropy(
+  protocol: ProtocolChoice,
+): protocol is ProtocolChoice & { readonly parameters: AntiEntropyParameters } {
+  return protocol.name === "anti-entropy" && protocol.sha256 === undefined;
+}
+
+/** Returns `choice` with some of its parameters replaced. The new values are not validated. */
+export function withParameters(choice: ProtocolChoice, changed: ParameterValues): ProtocolChoice {
+  return { ...choice, parameters: { ...choice.parameters, ...changed } };
+}
+
 /** Returns the value of `--protocol` that selects `choice`. */
-export function formatProtocol(choice: ProtocolChoice | undefined): string {
-  return choice ? joinParameters(choice.name, choice.parameters) : DEFAULT_PROTOCOL;
+export function formatProtocol(choice: ProtocolChoice): string {
+  return joinParameters(choice.name, choice.parameters);
 }
 
 /** Describes a thrown value in one line, with the innermost line of the user's file that ran. */

@@ -16,6 +16,7 @@ import {
   BUILT_IN_PROTOCOLS,
   checkProperties,
   describeProtocolException,
+  isAntiEntropy,
   type ProtocolChoice,
   type ProtocolModule,
 } from "./choice.ts";
@@ -57,6 +58,11 @@ export interface ProtocolRunnerOptions {
   /** The file, unless the protocol is built in. */
   readonly module?: ProtocolModule | undefined;
   readonly seed: string;
+}
+
+/** Returns the runner of a protocol, or `undefined` for anti-entropy, which is faster without one. */
+export function createRunner(options: ProtocolRunnerOptions): ProtocolRunner | undefined {
+  return isAntiEntropy(options.choice) ? undefined : new ProtocolRunner(options);
 }
 
 /** The state that the robots of one process or simulation share. */

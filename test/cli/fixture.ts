@@ -24,6 +24,7 @@ import { splitWords } from "../../robots/secret/split.ts";
 import { eventually } from "../support/eventually.ts";
 import { freshRun, openRedis, redisUrl } from "../support/redis.ts";
 import { type CommandResult, hearsayInProcess } from "./in_process.ts";
+import { DEFAULT_PROTOCOL } from "../../robots/protocols/choice.ts";
 
 export const SECRET = "one two three four five six seven eight";
 export const WORDS = splitWords(Buffer.from(SECRET));
@@ -58,8 +59,7 @@ export async function makeRun(shape: RunShape = {}): Promise<TestRun> {
     quietMs: 300,
     timeoutMs: 60_000,
     inboxMax: 100,
-    exchange: "push-pull",
-    fanout: 1,
+    protocol: DEFAULT_PROTOCOL,
     ticks: "bullmq",
     secret: {
       wordCount: WORDS.length,

@@ -14,6 +14,7 @@ import { simulate } from "../../lab/simulator/simulate.ts";
 import { swarmScenario } from "../../lab/simulator/swarm.ts";
 import { COMMAND_TIMEOUT_MS } from "../../robots/redis/connect.ts";
 import { runs } from "../support/runs.ts";
+import { antiEntropy } from "../support/protocols.ts";
 
 const TRANSFER = { chunkBytes: 4096, mbitPerSec: 5, slowRobots: 10, hasFlowControl: true };
 
@@ -42,9 +43,9 @@ test.for<[string, Partial<FileTransfer>, Partial<RobotScenario>]>([
   ["1 Mbit/s", { mbitPerSec: 1 }, {}],
   ["100 Mbit/s and 10 MB", { mbitPerSec: 100 }, { words: 2500 }],
   ["half of the robots on a fast link", { slowRobots: 5 }, {}],
-  ["push", {}, { exchange: "push" }],
-  ["pull", {}, { exchange: "pull" }],
-  ["a fanout of 5", {}, { fanout: 5 }],
+  ["push", {}, { protocol: antiEntropy({ exchange: "push" }) }],
+  ["pull", {}, { protocol: antiEntropy({ exchange: "pull" }) }],
+  ["a fanout of 5", {}, { protocol: antiEntropy({ fanout: 5 }) }],
 ])("with %s, the link is well used and its queue stays short", ([, link, settings]) => {
   const { bytesRatio, timeRatio, linkDelayMsMax } = spread(link, settings);
   expect(bytesRatio).toBeLessThan(1.3);

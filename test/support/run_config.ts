@@ -4,6 +4,7 @@
  * @module
  */
 import type { RunConfig } from "../../robots/redis/run_config.ts";
+import { DEFAULT_PROTOCOL } from "../../robots/protocols/choice.ts";
 
 export const RUN_CONFIG: RunConfig = {
   version: "0.1.0",
@@ -14,8 +15,7 @@ export const RUN_CONFIG: RunConfig = {
   quietMs: 1000,
   timeoutMs: 60_000,
   inboxMax: 1024,
-  exchange: "push-pull",
-  fanout: 1,
+  protocol: DEFAULT_PROTOCOL,
   ticks: "bullmq",
   secret: { wordCount: 3, bytes: 9, sha256: "ab" },
 };

@@ -11,7 +11,6 @@ import { buildGraph, type Graph } from "../../../lib/gossip/topology.ts";
 import { AntiEntropy } from "../../../robots/protocols/anti_entropy.ts";
 import type { DieOut } from "../../../lib/gossip/measurements.ts";
 import type { ProtocolModule } from "../../../robots/protocols/choice.ts";
-import { ProtocolRunner } from "../../../robots/protocols/runner.ts";
 import { Roster } from "../../../robots/engine/roster.ts";
 import { secretMessageBytes } from "../../../robots/secret/codec.ts";
 import { distributeShares } from "../../../robots/secret/distribute.ts";
@@ -28,6 +27,7 @@ import type { Population } from "../population.ts";
 import type { SecretContent } from "../step.ts";
 import { type RobotStates, SharedState, PerRobotState, type SecretRobot } from "./robot_states.ts";
 import type { RobotScenario } from "../scenario.ts";
+import { createRunner } from "../../../robots/protocols/runner.ts";
 
 export class SecretPopulation implements Population<SecretSummary, SecretUpdate> {
   readonly ids: readonly RobotId[];
@@ -68,8 +68,8 @@ export class SecretPopulation implements Population<SecretSummary, SecretUpdate>
       scenario,
       roster: this.roster,
       graph: this.graph,
-      runner: scenario.protocol && new ProtocolRunner({ choice: scenario.protocol, module, seed }),
-      antiEntropy: new AntiEntropy<SecretSummary, SecretUpdate>(scenario),
+      runner: createRunner({ choice: scenario.protocol, module, seed }),
+      antiEntropy: new AntiEntropy<SecretSummary, SecretUpdate>(scenario.protocol.parameters),
       common: [],
       windows: this.windows,
     };

@@ -73,7 +73,7 @@ function makeRobot(
   generation: number,
   nowMs: number,
 ): SecretRobot {
-  const { exchange, fanout, quietMs, transfer, words, seed } = scenario;
+  const { quietMs, transfer, words, seed } = scenario;
   const flowControl = transfer?.hasFlowControl
     ? new SecretFlowControl(
         replica,
@@ -83,7 +83,8 @@ function makeRobot(
       )
     : undefined;
   const behavior =
-    protocol ?? (flowControl ? new AntiEntropy({ exchange, fanout, flowControl }) : antiEntropy);
+    protocol ??
+    (flowControl ? new AntiEntropy({ ...scenario.protocol.parameters, flowControl }) : antiEntropy);
   const robot = new Robot({ id, generation, replica, behavior, graph, quietMs, nowMs });
   robot.setPeers(roster);
   return robot;

@@ -8,6 +8,7 @@ import { DEFAULT_SCENARIO, type RobotScenario } from "../../../lab/simulator/sce
 import { mean, sum } from "../../../tools/statistics.ts";
 import { LONG } from "../../support/runs.ts";
 import { experiment, meanRounds } from "./support.ts";
+import { antiEntropy } from "../../support/protocols.ts";
 
 const ONE_WORD = "--words 1 --copies 1";
 
@@ -55,7 +56,11 @@ test.each([
   "predicts that %s with payload loss %f takes about %i rounds",
   (exchange, rate, median) => {
     const plan = { rules: [{ kind: "loss", rate, carrying: "update" }] } as const;
-    const { rounds } = predict({ ...ROUND_MODEL, exchange, plan }, 1, undefined)!.values;
+    const { rounds } = predict(
+      { ...ROUND_MODEL, protocol: antiEntropy({ exchange }), plan },
+      1,
+      undefined,
+    )!.values;
     expect(Math.abs(rounds! - median)).toBeLessThan(1);
   },
 );
@@ -66,7 +71,6 @@ test.each<Partial<RobotScenario>>([
   { robots: 10 },
   { gossipMs: 2 },
   { robotsPerProcess: 100 },
-  { strategy: "merkle" },
   { topology: { name: "ring", parameters: {} } },
   { protocol: { name: "flood", parameters: {}, promisesConvergence: true } },
   { plan: { rules: [{ kind: "delay", delayMs: 100 }] } },

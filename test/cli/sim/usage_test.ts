@@ -9,8 +9,6 @@ describe("hearsay sim usage errors", () => {
     [["--trace", "--seeds", "1..3"], /cannot use --trace with --seeds/],
     [["--report", "a.html", "--seeds", "1..3"], /cannot use --report with --seeds/],
     [["--fault-duration", "10ms"], /cannot use --fault-duration without faults/],
-    [["--strategy", "riblt", "--chunk-bytes", "1"], /64 words of this size cannot all be distinct/],
-    [["--protocol", "flood", "--strategy", "riblt"], /--strategy applies only to anti-entropy$/],
     [["--protocol", "flood", "--words", "9000"], /the limit without flow control/],
     [["--protocol", "flood", "--robots", "100000"], /about 2.0 GB of memory is needed/],
     [["--topology", "ring", "--robots-per-process", "2"], /cannot use --robots-per-process/],

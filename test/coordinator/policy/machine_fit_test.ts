@@ -11,6 +11,8 @@ import {
   machineFit,
 } from "../../../coordinator/policy/machine_fit.ts";
 import { buildGraph } from "../../../lib/gossip/topology.ts";
+import { DEFAULT_PROTOCOL } from "../../../robots/protocols/choice.ts";
+import { antiEntropy } from "../../support/protocols.ts";
 
 const MACHINE = { memoryBytes: 8e9, heapBytes: 4e9, cores: 2 };
 const secret = { bytes: 500, wordCount: 80 };
@@ -87,7 +89,7 @@ const defaultTimeoutMs = (settings: Parameters<typeof defaultTimeouts>[0]) =>
   defaultTimeouts(settings, 1).timeoutMs;
 
 test("the default timeout is a minute unless the run is large or slow", () => {
-  const run = { robots: 10, gossipMs: 100, quietMs: 1000 };
+  const run = { robots: 10, gossipMs: 100, quietMs: 1000, protocol: DEFAULT_PROTOCOL };
   expect(defaultTimeoutMs(run)).toBe(60_000);
   expect(defaultTimeoutMs({ ...run, robots: 100_000, robotsPerProcess: 10_000 })).toBe(532_000);
   expect(defaultTimeoutMs({ ...run, quietMs: 120_000 })).toBeGreaterThan(250_000);
@@ -99,16 +101,26 @@ test.each([
   { robots: 10, bytes: 60e6, minutes: 412 },
   { robots: 100, bytes: 60e6, minutes: 24 * 60 },
 ])("$robots robots get $minutes more minutes for $bytes bytes while they progress", (row) => {
-  const run = { robots: row.robots, gossipMs: 100, quietMs: 1000 };
+  const run = { robots: row.robots, gossipMs: 100, quietMs: 1000, protocol: DEFAULT_PROTOCOL };
   const idleTimeoutMs = defaultTimeouts(run, 1).timeoutMs;
   const timeoutMs = idleTimeoutMs + row.minutes * 60_000;
   expect(defaultTimeouts(run, row.bytes)).toEqual({ timeoutMs, idleTimeoutMs });
 });
 
 test("the default timeouts allow for a long path, and for a hub that pushes to one leaf per round", () => {
-  const run = { robots: 1000, robotsPerProcess: 500, gossipMs: 100, quietMs: 1000 };
+  const run = {
+    robots: 1000,
+    robotsPerProcess: 500,
+    gossipMs: 100,
+    quietMs: 1000,
+    protocol: DEFAULT_PROTOCOL,
+  };
   const timeouts = (name: "line" | "star", exchange: "push" | "push-pull") =>
-    defaultTimeouts({ ...run, exchange }, 1, buildGraph({ name, parameters: {} }, run.robots, "1"));
+    defaultTimeouts(
+      { ...run, protocol: antiEntropy({ exchange }) },
+      1,
+      buildGraph({ name, parameters: {} }, run.robots, "1"),
+    );
   expect(timeouts("line", "push-pull").timeoutMs).toBeGreaterThan(2 * run.robots * run.gossipMs);
   expect(timeouts("star", "push").idleTimeoutMs).toBeGreaterThan(5 * run.robots * run.gossipMs);
   expect(timeouts("star", "push-pull").idleTimeoutMs).toBe(60_000);

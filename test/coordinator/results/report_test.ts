@@ -7,6 +7,7 @@ import { RunReport, type RunReportOptions } from "../../../coordinator/results/r
 import { robotId } from "../../../lib/ids.ts";
 import { EventBuffer } from "../../../lib/events.ts";
 import { RUN_CONFIG } from "../../support/run_config.ts";
+import { DEFAULT_PROTOCOL } from "../../../robots/protocols/choice.ts";
 
 it.each([
   [5, false],
@@ -30,7 +31,12 @@ it.each([
     tally.apply(event);
     report.onEvent(event);
   }
-  const times = { startedAtMs: 1000, startup: { durationMs: 2500, absent: [] }, endedAtMs: 3000 };
+  const times = {
+    startedAtMs: 1000,
+    protocol: DEFAULT_PROTOCOL,
+    startup: { durationMs: 2500, absent: [] },
+    endedAtMs: 3000,
+  };
   const result = resultOf({
     end: { cause: "won" },
     run: "x",
@@ -66,6 +72,7 @@ async function render(
     run: "x",
     tally,
     startedAtMs: 0,
+    protocol: DEFAULT_PROTOCOL,
     startup: { durationMs: 2500, absent: [] },
     endedAtMs: 1,
   });
@@ -108,6 +115,7 @@ it("simulates the plan of time zero, and mentions the changes before and after i
     run: "x",
     tally,
     startedAtMs: 0,
+    protocol: DEFAULT_PROTOCOL,
     startup: { durationMs: 2500, absent: [] },
     endedAtMs: 1,
   });

@@ -14,6 +14,7 @@ import {
 } from "../../../coordinator/results/run_result.ts";
 import type { HearsayEvent } from "../../../lib/events.ts";
 import { measured } from "../terminal/views.ts";
+import { DEFAULT_PROTOCOL } from "../../../robots/protocols/choice.ts";
 
 const SHA = "a".repeat(64);
 const OTHER_SHA = "b".repeat(64);
@@ -36,7 +37,12 @@ function ending(events: readonly HearsayEvent[], rest: Partial<RunEnding> = {}):
   const tally = new RunTally(["r1", "r2"]);
   for (const event of events) tally.apply(event);
   const secret = { wordCount: 9, bytes: 99, sha256: SHA };
-  const times = { startedAtMs: 1000, startup: { durationMs: 2500, absent: [] }, endedAtMs: 3000.4 };
+  const times = {
+    startedAtMs: 1000,
+    protocol: DEFAULT_PROTOCOL,
+    startup: { durationMs: 2500, absent: [] },
+    endedAtMs: 3000.4,
+  };
   return {
     run: "x",
     seed: "7",
@@ -194,6 +200,7 @@ test("reports a double write if two robots wrote the file", () => {
     gossipMs: 100,
     robots: 2,
     startedAtMs: 0,
+    protocol: DEFAULT_PROTOCOL,
     startup: { durationMs: 2500, absent: [] },
     endedAtMs: 1,
   };

@@ -9,6 +9,7 @@ import { ExchangeModel } from "../../../lab/invariants/exchange.ts";
 import { Bitset } from "../../../robots/secret/bitset.ts";
 import type { Exchange } from "../../../robots/protocols/anti_entropy.ts";
 import { FakeRobot, entriesOf, violationMessages, messageFrom, setOf, truth } from "./fixtures.ts";
+import { antiEntropy } from "../../support/protocols.ts";
 
 function setup(overrides: Partial<GroundTruth> = {}, ...shares: number[][]) {
   const checker = new ExchangeModel(truth(overrides));
@@ -38,10 +39,14 @@ describe("ExchangeModel ticks", () => {
     "checks the summary and flags in the first message of a %s exchange",
     (exchange, wantsUpdate, offersUpdate) => {
       const flags = { wantsUpdate, offersUpdate };
-      expect(violationMessages(ticks({ exchange }, [1, { ...OPENING, ...flags }]))).toEqual([]);
+      expect(
+        violationMessages(
+          ticks({ protocol: antiEntropy({ exchange }) }, [1, { ...OPENING, ...flags }]),
+        ),
+      ).toEqual([]);
       for (const wrong of [{ wantsUpdate: !wantsUpdate }, { offersUpdate: !offersUpdate }]) {
         const lines = violationMessages(
-          ticks({ exchange }, [1, { ...OPENING, ...flags, ...wrong }]),
+          ticks({ protocol: antiEntropy({ exchange }) }, [1, { ...OPENING, ...flags, ...wrong }]),
         );
         expect(lines).toEqual([
           expect.stringContaining(`r1 must start a ${exchange} exchange, got `) as string,
@@ -51,9 +56,19 @@ describe("ExchangeModel ticks", () => {
   );
 
   test("expects min(fanout, peer count) messages per tick", () => {
-    expect(violationMessages(ticks({ fanout: 2 }, [1, OPENING], [2, OPENING]))).toEqual([]);
-    expect(violationMessages(ticks({ fanout: 9 }, [1, OPENING], [2, OPENING]))).toEqual([]);
-    expect(violationMessages(ticks({ fanout: 1, robots: 1 }))).toEqual([]);
+    expect(
+      violationMessages(
+        ticks({ protocol: antiEntropy({ fanout: 2 }) }, [1, OPENING], [2, OPENING]),
+      ),
+    ).toEqual([]);
+    expect(
+      violationMessages(
+        ticks({ protocol: antiEntropy({ fanout: 9 }) }, [1, OPENING], [2, OPENING]),
+      ),
+    ).toEqual([]);
+    expect(violationMessages(ticks({ protocol: antiEntropy({ fanout: 1 }), robots: 1 }))).toEqual(
+      [],
+    );
   });
 
   test.each<[string, [number, Partial<SecretMessage>][], string]>([
@@ -116,7 +131,7 @@ describe("ExchangeModel ticks", () => {
       "knows words 1, 2, but its summary lists words 1, 3",
     ],
   ])("reports a tick that sends %s", (_name, sent, line) => {
-    const checker = ticks({ fanout: 2 }, ...sent);
+    const checker = ticks({ protocol: antiEntropy({ fanout: 2 }) }, ...sent);
     expect(checker.violations).toEqual([
       { checker: "exchange", atMs: 5, robot: 0, what: `r1 ${line}` },
     ]);

@@ -12,6 +12,7 @@ import type {
 import { Bitset } from "../../../robots/secret/bitset.ts";
 import type { IndexedValue } from "../../../robots/secret/write_once_map.ts";
 import { type RobotId, robotId } from "../../../lib/ids.ts";
+import { DEFAULT_PROTOCOL } from "../../../robots/protocols/choice.ts";
 
 /** Returns the secret's word at `index`. */
 export function wordAt(index: number): Uint8Array {
@@ -23,8 +24,7 @@ export function truth(overrides: Partial<GroundTruth> = {}): GroundTruth {
   return {
     robots: 3,
     words: Array.from({ length: 8 }, (_, index) => wordAt(index)),
-    exchange: "push-pull",
-    fanout: 1,
+    protocol: DEFAULT_PROTOCOL,
     quietMs: 100,
     inboxMax: 4,
     updateBytesMax: 1000,

@@ -18,6 +18,7 @@ import { type Effects, Robot } from "../../../robots/engine/robot.ts";
 import { AntiEntropy, type Exchange } from "../../../robots/protocols/anti_entropy.ts";
 import { Roster } from "../../../robots/engine/roster.ts";
 import { SecretReplica, UPDATE_BYTES_MAX } from "../../../robots/secret/secret_replica.ts";
+import { antiEntropy } from "../../support/protocols.ts";
 
 /** The hook methods of a checker. */
 export type Hooks = Omit<Checker, "name" | "violations">;
@@ -74,13 +75,12 @@ export class TestCluster implements Effects<Bitset, readonly IndexedValue[]> {
   #random: Random = () => 0;
   #actor = 0;
 
-  constructor({ words, shares, exchange, fanout, quietMs }: TestClusterOptions) {
+  constructor({ words, shares, exchange = "push-pull", fanout = 1, quietMs }: TestClusterOptions) {
     this.#shares = shares;
     this.truth = {
       robots: shares.length,
       words,
-      exchange: exchange ?? "push-pull",
-      fanout: fanout ?? 1,
+      protocol: antiEntropy({ exchange, fanout }),
       quietMs: quietMs ?? 100,
       inboxMax: 1000,
       updateBytesMax: UPDATE_BYTES_MAX,
@@ -99,7 +99,7 @@ export class TestCluster implements Effects<Bitset, readonly IndexedValue[]> {
   /** Starts or restarts a robot. */
   start(index: number): void {
     const member = this.members[index]!;
-    const { words, exchange, fanout, quietMs } = this.truth;
+    const { words, protocol, quietMs } = this.truth;
     const { id } = member;
     const generation = (member.generation += 1);
     const replica = new SecretReplica(id, words.length);
@@ -114,7 +114,7 @@ export class TestCluster implements Effects<Bitset, readonly IndexedValue[]> {
       replica,
       quietMs,
       nowMs,
-      behavior: new AntiEntropy({ exchange, fanout }),
+      behavior: new AntiEntropy(protocol.parameters),
     });
     member.robot.setPeers(this.#roster);
     for (const checker of this.#checkers) checker.generationStarted?.(member, this.nowMs);

@@ -89,11 +89,11 @@ describe("playground", () => {
     [
       "seed=7",
       "topology=line&robots=100&exchange=push",
-      "topology=tree&children=3&robots=20&finding=merkle&cut=100-400&kill=r2:50-300",
+      "topology=tree&children=3&robots=20&exchange=pull&cut=100-400&kill=r2:50-300",
       "protocol=lazy-push&eager=1&topology=scale-free&links=3&robots=40&delayMs=0",
       "robots=20&loss=90",
       "robots=300&words=2&seed=3&loss=10",
-      "robots=20&words=20&finding=merkle&loss=10&cut=100-400",
+      "robots=20&words=20&exchange=pull&loss=10&cut=100-400",
     ],
   ))
     it.each(rows)(
@@ -119,9 +119,9 @@ describe("playground", () => {
   it("shows only the controls with an effect, and explains an impossible graph and a die-out", async () => {
     const { page, errors } = await open("robots=5");
     const shown = (): Promise<unknown> =>
-      page.evaluate(`[...document.querySelectorAll("#exchange, #finding, #fanout, #k, #eager, #degree, #rewire")]
+      page.evaluate(`[...document.querySelectorAll("#exchange, #fanout, #k, #eager, #degree, #rewire")]
         .filter((each) => each.checkVisibility()).map((each) => each.id).join()`);
-    expect(await shown()).toBe("exchange,finding,fanout");
+    expect(await shown()).toBe("exchange,fanout");
     await page.selectOption("#protocol", "rumor");
     await page.selectOption("#topology", "random-regular");
     expect(await shown()).toBe("degree,k,fanout");
@@ -345,7 +345,7 @@ describe("playground", () => {
     LONG,
     async () => {
       const { page, errors } = await openWatched(browser);
-      await page.goto(`${pageUrl}#robots=1000&words=100&finding=all&loss=50`);
+      await page.goto(`${pageUrl}#robots=1000&words=100&exchange=all&fanout=3&loss=50`);
       await eventually(async () => (await page.textContent("#status")) === "Simulating…");
       expect(await page.textContent("#trace")).toBe("");
       await page.evaluate(`location.hash = "robots=7"`);

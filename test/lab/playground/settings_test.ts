@@ -15,14 +15,13 @@ import {
   parseFragment,
   activeFault,
   toggleFault,
-  PROTOCOLS,
   TOPOLOGIES,
   settingsProblem,
   commandOf,
 } from "../../../lab/playground/settings.ts";
 import { tryParsePlan } from "../../../lib/faults/parse_plan.ts";
 import { TOPOLOGY_DEFAULTS } from "../../../lib/gossip/topology.ts";
-import { BUILT_IN_PROTOCOLS } from "../../../robots/protocols/choice.ts";
+import { BUILT_IN_PROTOCOLS, PROTOCOL_NAMES } from "../../../robots/protocols/choice.ts";
 
 describe("URL fragment", () => {
   it.each(LESSON.map(({ title, settings }) => [title, settings] as const))(
@@ -41,7 +40,7 @@ describe("URL fragment", () => {
       fc.constantFrom("r1:5-9", "r0:1-", "r999:1-2", "9-5", "0-0", "99999-", "NaN", "1e9"),
     );
     const choices = fc.record(
-      { protocol: fc.constantFrom(...PROTOCOLS), topology: fc.constantFrom(...TOPOLOGIES) },
+      { protocol: fc.constantFrom(...PROTOCOL_NAMES), topology: fc.constantFrom(...TOPOLOGIES) },
       { requiredKeys: [] },
     );
     fc.assert(

@@ -13,6 +13,7 @@ import { swarmScenario } from "../../../lab/simulator/swarm.ts";
 import type { Rule } from "../../../lib/faults/plan.ts";
 import { simulate } from "../../lab/sweep/fake_simulator.ts";
 import { driveSync } from "../../support/drive_sync.ts";
+import { antiEntropy } from "../../support/protocols.ts";
 
 const LOSS: Rule = {
   kind: "loss",
@@ -28,9 +29,8 @@ const BIG: RobotScenario = {
   ...DEFAULT_SCENARIO,
   seed: "7",
   copies: 3,
-  fanout: 2,
   synchronous: true,
-  exchange: "pull",
+  protocol: antiEntropy({ exchange: "pull", fanout: 4 }),
   quietMs: 500,
   inboxMax: 3,
   latencyMs: 4,
@@ -99,10 +99,16 @@ describe("shrink", () => {
   test("reduces `robots`, `words`, `copies` and `fanout` to the smallest values that still fail", () => {
     const { scenario } = shrinkBig(
       failsWhen(
-        ({ robots, words, copies, fanout }) => robots > 3 && words > 10 && copies > 1 && fanout > 1,
+        ({ robots, words, copies, protocol }) =>
+          robots > 3 && words > 10 && copies > 1 && protocol.parameters["fanout"] !== 1,
       ),
     );
-    expect(scenario).toMatchObject({ robots: 4, words: 11, copies: 2, fanout: 2 });
+    expect(scenario).toMatchObject({
+      robots: 4,
+      words: 11,
+      copies: 2,
+      protocol: antiEntropy({ fanout: 2 }),
+    });
     expect(scenario.plan.rules).toEqual([]);
     expect(scenario.faultsMs).toBe(0);
   });

@@ -12,10 +12,11 @@ import {
   TOPOLOGY_DEFAULTS,
   type TopologyChoice,
 } from "../../../lib/gossip/topology.ts";
-import { BUILT_IN_PROTOCOLS, chooseProtocol } from "../../../robots/protocols/choice.ts";
+import { chooseProtocol, PROTOCOL_NAMES } from "../../../robots/protocols/choice.ts";
 import type { Protocol, ProtocolPayload } from "../../../robots/protocols/mod.ts";
 import { LONG, runs } from "../../support/runs.ts";
 import { runScenario, scenarioWith, stepsOf } from "./steps.ts";
+import { antiEntropy } from "../../support/protocols.ts";
 
 const ONE_WORD = { words: 1, copies: 1 };
 const FLOOD = chooseProtocol("flood", {});
@@ -153,14 +154,24 @@ describe("the end of a run", () => {
 
   test("is no violation if virtual time ends before the deadline", () => {
     const settings = { robots: 100, topology: named("star"), gossipMs: 60_000 };
-    const outcome = simulate(scenarioWith([], { ...ONE_WORD, ...settings, exchange: "push" }));
+    const outcome = simulate(
+      scenarioWith([], { ...ONE_WORD, ...settings, protocol: antiEntropy({ exchange: "push" }) }),
+    );
     expect(outcome).toMatchObject({ isStillActive: true, violations: [] });
   });
 });
 
 describe("the deadline", () => {
   test("suffices for push on a small star", () => {
-    const tally = sweep({ robots: 50, words: 4, topology: named("star"), exchange: "push" }, 1);
+    const tally = sweep(
+      {
+        robots: 50,
+        words: 4,
+        topology: named("star"),
+        protocol: antiEntropy({ exchange: "push" }),
+      },
+      1,
+    );
     expect(tally.rounds!.max).toBeGreaterThan(
       scenarioWith([], { robots: 50 }).convergenceRoundsMax,
     );
@@ -174,22 +185,24 @@ describe("the deadline", () => {
     { robots: 200, topology: barbell(100) },
   ])("suffices for every exchange on the topology $topology.name", LONG, (settings) => {
     for (const exchange of ["push", "pull", "push-pull"] as const)
-      expect(sweep({ ...settings, copies: 1, exchange }, 2).unconverged).toBe(0);
+      expect(
+        sweep({ ...settings, copies: 1, protocol: antiEntropy({ exchange }) }, 2).unconverged,
+      ).toBe(0);
   });
 });
 
 describe("swarm testing", () => {
   test.for(TOPOLOGIES)("finds no violation in any built-in protocol on the topology %s", (name) => {
     const topology = named(name);
-    expect(sweep({ topology }, runs(10, 1000), true).unconverged).toBe(0);
-    for (const protocol of Object.keys(BUILT_IN_PROTOCOLS))
+    for (const protocol of PROTOCOL_NAMES)
       sweep({ topology, protocol: chooseProtocol(protocol, {}) }, runs(10, 1000), true);
   });
 
   test("does not vary the settings of anti-entropy for another protocol", () => {
+    const protocol = chooseProtocol("rumor", {});
     for (let seed = 1; seed <= 20; seed++) {
-      const scenario = swarmScenario({ ...DEFAULT_SCENARIO, protocol: FLOOD }, String(seed));
-      expect(scenario).toMatchObject({ exchange: "push-pull", fanout: 1 });
+      const scenario = swarmScenario({ ...DEFAULT_SCENARIO, protocol }, String(seed));
+      expect(scenario.protocol).toEqual(protocol);
     }
   });
 });

@@ -11,7 +11,6 @@ import { swarmScenario } from "../../../lab/simulator/swarm.ts";
 import { TimingWheel } from "../../../lab/simulator/timing_wheel.ts";
 import { RULE_KINDS } from "../../../lib/faults/plan.ts";
 import { runScenario, scenarioWith, stepsOf } from "./steps.ts";
-import { STRATEGY_NAMES } from "../../../crdt/reconcile/strategy.ts";
 import { runs } from "../../support/runs.ts";
 
 /** Kinds of steps that occur only when a fault is injected. */
@@ -32,20 +31,6 @@ function firstTickTimes(synchronous: boolean): Set<number> {
   const ticks = stepsOf(runScenario([], { synchronous }), "ticked").slice(0, 3);
   return new Set(ticks.map(({ atMs }) => atMs));
 }
-
-describe("reconciliation strategies", () => {
-  test.each(STRATEGY_NAMES)("%s converges under random faults", (strategy) => {
-    for (let seed = 1; seed <= SEEDS / 6; seed++) {
-      const base = { ...DEFAULT_SCENARIO, robots: 6, words: 30, strategy };
-      const scenario = swarmScenario(base, String(seed));
-      const outcome = simulate(scenario, { wire: true });
-      expect(outcome.violations, `seed ${seed}`).toEqual([]);
-      expect(outcome.done).toBeGreaterThanOrEqual(6);
-      expect(outcome.measurements!.end.redundantWordsPerRobot).toBeGreaterThanOrEqual(0);
-      expect(simulate(scenario)).toEqual(outcome);
-    }
-  });
-});
 
 describe("swarm scenarios", () => {
   test("shared and per-robot state objects produce the same outcome", () => {

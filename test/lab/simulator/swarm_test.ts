@@ -12,6 +12,7 @@ import { type Adjustable, roundsAllowed, swarmScenario } from "../../../lab/simu
 import { hash32 } from "../../../lib/random.ts";
 import { parsePlan } from "../../../lib/faults/parse_plan.ts";
 import { RULE_KINDS, robotsInPlan } from "../../../lib/faults/plan.ts";
+import { antiEntropy } from "../../support/protocols.ts";
 
 function scenarios(
   count: number,
@@ -83,13 +84,11 @@ describe("swarmScenario", () => {
   });
 
   test("randomizes the robot and network settings", () => {
-    expect([...histogram(({ exchange }) => exchange).keys()].toSorted()).toEqual([
-      "pull",
-      "push",
-      "push-pull",
-    ]);
+    expect(
+      [...histogram(({ protocol }) => String(protocol.parameters["exchange"])).keys()].toSorted(),
+    ).toEqual(["pull", "push", "push-pull"]);
     expect(new Set(histogram(({ copies }) => copies).keys())).toEqual(new Set([1, 2, 3, 4]));
-    const fanouts = histogram(({ fanout }) => fanout);
+    const fanouts = histogram(({ protocol }) => Number(protocol.parameters["fanout"]));
     expect(fanouts.get(1)!).toBeGreaterThan(250);
     expect([...fanouts.keys()].some((fanout) => fanout > 3)).toBe(true);
     expect(histogram(({ quietMs }) => quietMs).size).toBe(5);
@@ -101,15 +100,17 @@ describe("swarmScenario", () => {
   test("does not randomize pinned settings", () => {
     const base: RobotScenario = {
       ...DEFAULT_SCENARIO,
-      exchange: "push",
-      fanout: 5,
+      protocol: antiEntropy({ exchange: "push", fanout: 5 }),
       copies: 4,
       faultsMs: 777,
     };
     for (const scenario of scenarios(50, base, ["exchange", "fanout", "copies", "faultsMs"])) {
-      expect(scenario).toMatchObject({ exchange: "push", fanout: 5, copies: 4, faultsMs: 777 });
+      expect(scenario).toMatchObject({ protocol: base.protocol, copies: 4, faultsMs: 777 });
     }
-    expect(new Set(scenarios(50, base).map(({ exchange }) => exchange)).size).toBe(3);
+    expect(
+      new Set(scenarios(50, base).map(({ protocol }) => String(protocol.parameters["exchange"])))
+        .size,
+    ).toBe(3);
   });
 
   test("appends generated rules to the base plan", () => {

@@ -30,7 +30,6 @@ const wheel = new TimingWheel();
 const SETTINGS = {
   "anti-entropy": {},
   groups: { robotsPerProcess: 4 },
-  "a strategy": { strategy: "full_state" },
   rumor: { protocol: chooseProtocol("rumor", {}) },
   flood: { protocol: chooseProtocol("flood", {}) },
   "lazy-push": { protocol: chooseProtocol("lazy-push", {}) },

@@ -207,7 +207,7 @@ describe("loading", () => {
     `import { type Protocol } from "hearsay/protocol"\nexport const process: Protocol = ${VALID}\nexport { process as default }`,
   ])("accepts %j, and hashes it regardless of line endings", (code) => {
     const [unix, windows, edited] = [code, code.replaceAll("\n", "\r\n"), `${code} `].map(
-      (text) => setupOf("--protocol", `${save(text)}:n=0.5:b=true:s=a=b`).protocol!,
+      (text) => setupOf("--protocol", `${save(text)}:n=0.5:b=true:s=a=b`).protocol,
     );
     expect(unix!.parameters).toEqual({ n: 0.5, b: true, s: "a=b" });
     expect(windows!.sha256).toBe(unix!.sha256);
@@ -238,9 +238,14 @@ describe("loading", () => {
     ["--protocol rumor:k=", "k must be a number"],
     ["--protocol rumor:k=0", "k must be a positive integer"],
     ["--protocol rumor:k=1:k=2", "given twice"],
-    ["--protocol anti-entropy:k=1", "it has no parameters"],
-    ["--protocol flood --fanout 2", "no fanout parameter"],
-    ["--protocol flood --exchange pull", "only to anti-entropy"],
+    ["--protocol anti-entropy:k=1", "unknown parameter k, expected exchange or fanout"],
+    ["--protocol anti-entropy:exchange=pul", 'one of push-pull, pull, push, got "pul"'],
+    ["--protocol anti-entropy:fanout=0", "fanout must be an integer from 1 to 100"],
+    ["--protocol anti-entropy:fanout=1.5", "fanout must be an integer from 1 to 100"],
+    ["--protocol anti-entropy:fanout=101", "fanout must be an integer from 1 to 100"],
+    ["--protocol anti-entropy:fanout=2 --fanout 2", "--fanout sets the same parameter again"],
+    ["--protocol flood --fanout 2", "unknown parameter fanout"],
+    ["--protocol flood --exchange pull", "unknown parameter exchange"],
     ["--topology complete:k=1", "it has no parameters"],
     ["--topology random-regular --robots 4", "at least 5 robots"],
     ["--topology random-regular:degree=3 --robots 5", "even number of robots"],
@@ -260,7 +265,7 @@ describe("loading", () => {
   });
 
   test("passes --fanout to a protocol that has such a parameter", () => {
-    expect(setupOf("--protocol", "rumor", "--fanout", "3").protocol!.parameters).toEqual({
+    expect(setupOf("--protocol", "rumor", "--fanout", "3").protocol.parameters).toEqual({
       k: 2,
       fanout: 3,
     });

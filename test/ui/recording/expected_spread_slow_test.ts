@@ -7,6 +7,7 @@ import { DEFAULT_SCENARIO, type RobotScenario } from "../../../lab/simulator/sce
 import { simulate } from "../../../lab/simulator/simulate.ts";
 import type { Rule } from "../../../lib/faults/plan.ts";
 import { seeds } from "../../support/runs.ts";
+import { antiEntropy } from "../../support/protocols.ts";
 
 const PERIODS = 20;
 
@@ -42,9 +43,9 @@ describe("asynchronous spread model", () => {
     ["push-pull", {}],
     ["loss", { plan: { rules: [{ kind: "loss", rate: 0.3 }, delay] } }],
     ["delay", { plan: { rules: [delay] } }],
-    ["push", { exchange: "push", plan: { rules: [delay] } }],
-    ["pull", { exchange: "pull", plan: { rules: [delay] } }],
-    ["fanout 3", { fanout: 3, plan: { rules: [delay] } }],
+    ["push", { protocol: antiEntropy({ exchange: "push" }), plan: { rules: [delay] } }],
+    ["pull", { protocol: antiEntropy({ exchange: "pull" }), plan: { rules: [delay] } }],
+    ["fanout 3", { protocol: antiEntropy({ fanout: 3 }), plan: { rules: [delay] } }],
   ])("predicts the simulated fraction of known words to within 0.1: %s", (_, overrides) => {
     const scenario = {
       ...DEFAULT_SCENARIO,
