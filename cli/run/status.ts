@@ -41,7 +41,7 @@ export function statusCommand(): Command {
 Examples:
   hearsay status demo
   hearsay status demo --redis redis://10.0.0.5
-  hearsay status demo --json | jq '.robots[] | select(.holder == null)'`,
+  hearsay status demo --json | jq '.processes[] | select(.holder == null)'`,
     )
     .action(perform);
 }
@@ -92,7 +92,7 @@ const STATE_STYLES: Readonly<Record<RobotStatus["state"], TextStyle>> = {
 function describeStatus(status: RunStatus, stream: Output): string[] {
   const ended = hasEnded(status.state);
   const unit = pieceName(status.config ?? {});
-  const rows = status.robots.map((robot) => row(robot, ended));
+  const rows = status.processes.map((robot) => row(robot, ended));
   return [
     `run         ${styled("bold", status.run, stream)}, ${printable(stateText(status))}`,
     ...status.lostAttempts
@@ -158,7 +158,7 @@ function tickAge(ageMs: number | null, ended: boolean): Cell {
   return ageMs > LATE_THRESHOLD_MS && !ended ? { text, style: "red" } : text;
 }
 
-function stateText({ state, isPaused, startedAtMs, cause, reason }: RunStatus): string {
+function stateText({ state, isPaused, startedAtMs, ending }: RunStatus): string {
   if (state === "lost") return "lost (Redis restarted, failed over or lost data)";
   if (state === "dealing") return "distributing shares";
   if (isPaused) return "paused until you press Start on its page";
@@ -167,8 +167,19 @@ function stateText({ state, isPaused, startedAtMs, cause, reason }: RunStatus): 
     startedAtMs === null
       ? "before gossip started"
       : `started ${formatDuration(Math.max(0, monotonicNowMs() - startedAtMs))} ago`;
-  if (cause === "stopped" && reason !== null) return `${reason}, ${since}`;
-  return `${state}${reason === null ? "" : ` (${reason})`}, ${since}`;
+  switch (ending?.kind) {
+    case undefined:
+    case "won":
+      return `${state}, ${since}`;
+    case "stopped":
+      return `${ending.reason}, ${since}`;
+    case "died-out":
+    case "timed-out":
+    case "failed":
+      return `failed (${ending.reason}), ${since}`;
+    default:
+      return ending satisfies never;
+  }
 }
 
 function configText({ config, robotsStarted, robotsComplete }: RunStatus): string {
@@ -187,9 +198,9 @@ function configText({ config, robotsStarted, robotsComplete }: RunStatus): strin
   ].join(", ");
 }
 
-function winnerText({ state, winner, file, host }: RunStatus): string {
-  if (winner === null) return hasEnded(state) ? "none" : "none yet";
-  const { claimant, generation, digest } = winner;
+function winnerText({ state, claim, file, host }: RunStatus): string {
+  if (claim === null) return hasEnded(state) ? "none" : "none yet";
+  const { claimant, generation, digest } = claim;
   const where = host === null ? "" : ` on host ${host}`;
   const unwritten = hasEnded(state) ? "did not write its file" : "has not written its file yet";
   const written =

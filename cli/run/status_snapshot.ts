@@ -20,7 +20,6 @@ import {
   type LostAttempt,
   type RosterEntry,
   type RunConfig,
-  type RunEnd,
   type RunState,
 } from "../../robots/redis/run_config.ts";
 import { groupNames } from "../../robots/redis/robot_groups.ts";
@@ -31,6 +30,8 @@ import type { OpenRun } from "./open_run.ts";
 import { sortRobots } from "../../coordinator/host/robot_order.ts";
 import { scanEntries } from "../../robots/redis/scan_stream.ts";
 import { knownFraction } from "../../coordinator/terminal/footer.ts";
+import { endingOf } from "../../coordinator/results/run_result.ts";
+import type { RunEnding } from "../../lib/gossip/result.ts";
 
 /** Status of one robot, or of a group that shares a process. Unknown or missing values are `null`. */
 export interface RobotStatus {
@@ -65,16 +66,15 @@ export interface RunStatus {
   /** The attempts before the one that this status describes. */
   readonly lostAttempts: readonly LostAttempt[];
   readonly config: RunConfig;
-  /** Why the run ended, for programs and as a sentence. */
-  readonly cause: RunEnd["cause"] | null;
-  readonly reason: string | null;
+  /** Null until the run has ended. */
+  readonly ending: RunEnding | null;
   /** Holder of the coordinator's lease, or `null` if the coordinator has exited or is frozen. */
   readonly coordinator: string | null;
   /** Whether the run is active, or no coordinator has reported its outcome yet. */
   readonly needsCoordinator: boolean;
   /** A sentence for each robot process that fails to start. */
   readonly startErrors: readonly string[];
-  readonly robots: readonly RobotStatus[];
+  readonly processes: readonly RobotStatus[];
   /** Number of robots that have started, according to the retained events. */
   readonly robotsStarted: number;
   /** Number of robots that know the whole secret, according to the retained events. */
@@ -85,7 +85,8 @@ export interface RunStatus {
   readonly unattended: readonly RobotId[];
   /** Why the run cannot finish at the moment, according to its coordinator. */
   readonly obstacle: string | null;
-  readonly winner: Claim | null;
+  /** The value of the winner key. Its claimant may not have written the file yet. */
+  readonly claim: Claim | null;
   readonly file: string | null;
   /** Name of the host that has `file`. */
   readonly host: string | null;
@@ -105,7 +106,7 @@ export async function takeSnapshot({ store, description }: OpenRun): Promise<Run
   // The coordinator reports such deaths too, but it may be dead itself.
   const deaths = hasEnded(state) ? [] : await findVanished(store, replay.tally);
   for (const death of deaths) replay.tally.apply(death);
-  const [robots, fields, winner, { plan }, quarantined, coordinator] = await Promise.all([
+  const [robots, fields, claim, { plan }, quarantined, coordinator] = await Promise.all([
     robotsOf(store, config, replay, hasEnded(state)),
     store.runFields(),
     readWinner(redis, keys),
@@ -116,7 +117,7 @@ export async function takeSnapshot({ store, description }: OpenRun): Promise<Run
   // The run records its file only when it ends. The `written` event may come from a robot whose
   // claim was deleted.
   const { written } = replay.tally;
-  const reportedFile = written?.robot === winner?.claimant ? written?.path : undefined;
+  const reportedFile = written?.robot === claim?.claimant ? written?.path : undefined;
   const win = description.end?.cause === "won" ? description.end.win : undefined;
   return {
     run: store.run,
@@ -125,12 +126,11 @@ export async function takeSnapshot({ store, description }: OpenRun): Promise<Run
     startedAtMs: description.startup ? startedAtMs : null,
     config,
     lostAttempts: description.lostAttempts ?? [],
-    cause: description.end?.cause ?? null,
-    reason: fields["reason"] ?? null,
+    ending: description.end ? endingOf(description.end, replay.tally) : null,
     coordinator,
     needsCoordinator: needsCoordinator(description),
     startErrors: [...replay.tally.startErrors.values()],
-    robots,
+    processes: robots,
     robotsStarted: replay.tally.started,
     robotsComplete: replay.tally.complete,
     knownFraction: knownFraction({ tally: replay.tally, config }),
@@ -140,8 +140,8 @@ export async function takeSnapshot({ store, description }: OpenRun): Promise<Run
         ? null
         : describeObstacle(replay.tally.obstacle, "the run "),
     // If Redis lost the attempt after the write, only the outcome names the winner.
-    winner:
-      winner ??
+    claim:
+      claim ??
       (win ? { claimant: win.robot as RobotId, generation: 0, digest: win.file.sha256 } : null),
     file: fields["file"] ?? reportedFile ?? null,
     host: fields["host"] || written?.host || null,

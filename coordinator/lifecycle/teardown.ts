@@ -13,7 +13,7 @@ import type { RunStore } from "../../robots/redis/run_store.ts";
 import { collectResult } from "./collect_result.ts";
 import { eraseSecret, eraseWarning, expireSecret } from "../host/erase_secret.ts";
 import { keepResults } from "../results/kept_results.ts";
-import { describeAbsent, problemsOf, resultOf, type RunEnding } from "../results/run_result.ts";
+import { describeAbsent, problemsOf, resultOf, type FinishedRun } from "../results/run_result.ts";
 import type { RunOutcome } from "../terminal/run_view.ts";
 import type { ActiveAttempt } from "./active_attempt.ts";
 import { runSettings } from "./setup.ts";
@@ -34,7 +34,7 @@ export async function writeResults(attempt: ActiveAttempt): Promise<RunOutcome> 
   const isWinnerHere = written?.host === options.hostName && attempt.isHostedHere(written.robot);
   const collected = written && (await collectResult(context, written, isWinnerHere));
   const firstEnd = context.termination.end;
-  const ending: RunEnding = {
+  const finished: FinishedRun = {
     tally,
     end,
     endedAtMs,
@@ -60,13 +60,13 @@ export async function writeResults(attempt: ActiveAttempt): Promise<RunOutcome> 
     collected,
     isWinnerHere,
   };
-  const result = resultOf(ending);
-  const problems = problemsOf(ending);
+  const result = resultOf(finished);
+  const problems = problemsOf(finished);
   const rules = [...context.rules, ...describeFaults(NO_FAULTS, config.killEveryMs)];
   const fired = Object.fromEntries(rules.map((rule) => [rule, tally.fired.get(rule) ?? 0]));
   const neverFired = rules.filter((rule) => !tally.fired.has(rule));
   const warnings = [...tally.warnings.keys(), ...(collected?.warnings ?? [])];
-  const hasProtocolError = ending.protocolError !== undefined;
+  const hasProtocolError = finished.protocolError !== undefined;
   if (tally.isCutShort && !config.protocol.promisesConvergence && !hasProtocolError) {
     warnings.push(
       "a robot won before gossip had stopped, so the totals are partial; to count all of it, increase --quiet-period",

@@ -22,6 +22,7 @@ import { Liveness } from "../progress/liveness.ts";
 import type { RunTally } from "../progress/run_tally.ts";
 import { LiveRun } from "./live_run.ts";
 import { RedisProbe } from "./redis_probe.ts";
+import { endingOf } from "../results/run_result.ts";
 
 const READ_MS = 100;
 
@@ -100,10 +101,10 @@ export class RunFollower {
     await probe.close();
     const live = this.#live!;
     if (runEnd === undefined) return live.close();
+    const { violations } = live.tally;
     const end =
-      runEnd.cause === "protocol-error"
-        ? `The run ended because ${runEnd.reason}`
-        : describeEnd(live.tally);
+      describeEnd(runEnd, live.tally) +
+      (violations === 0 ? "" : `, with ${pluralize(violations, "invariant violation")}`);
     live.end(
       directory === undefined
         ? end
@@ -199,8 +200,19 @@ export class RunFollower {
   }
 }
 
-function describeEnd({ winner, written, violations }: RunTally): string {
-  const win = written === undefined ? `${winner} won but did not write the file` : `${winner} won`;
-  const end = winner === undefined ? "The run ended without a winner" : win;
-  return violations === 0 ? end : `${end}, with ${pluralize(violations, "invariant violation")}`;
+function describeEnd(end: RunEnd, tally: RunTally): string {
+  const ending = endingOf(end, tally);
+  switch (ending.kind) {
+    case "won":
+      return `${ending.winner} won`;
+    case "died-out":
+    case "timed-out":
+    case "stopped":
+    case "failed":
+      if (end.cause === "protocol-error") return `The run ended because ${ending.reason}`;
+      if (tally.winner === undefined) return "The run ended without a winner";
+      return `${tally.winner} won${tally.written ? "" : " but did not write the file"}`;
+    default:
+      return ending satisfies never;
+  }
 }

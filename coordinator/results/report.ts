@@ -79,7 +79,7 @@ export class RunReport {
     const words = this.#words;
     if (!recording || !words) throw new Error("cannot render the report: call start() first");
     const { config, topology, names } = this.#options;
-    const { winner, elapsedMs, measurements, overload, messages, restarts, diedOut } = result;
+    const { elapsedMs, measurements, overload, messages, restarts, diedOut } = result;
     const block = recording.take();
     // Robots gossip until they hear of the end, and the figures include what they learn meanwhile.
     const endMs = Math.max(elapsedMs, Math.ceil(recording.lastRecordS * 1000));
@@ -98,10 +98,7 @@ export class RunReport {
       kind: "runReport",
       title: `${result.run}: ${pluralize(config.robots, "robot")}, seed ${result.seed}, ${size}`,
       isGood: problems.length === 0,
-      verdict:
-        winner === null
-          ? "No winner"
-          : `${winner} won${problems.length > 0 ? ", but the run failed" : ""}`,
+      verdict: verdictOf(result, problems),
       remarks: [
         ...problems,
         // If the run failed because gossip died out, a problem says so.
@@ -121,8 +118,7 @@ export class RunReport {
           : []),
         ...this.#reproductionCaveats(result),
       ],
-      measurements,
-      messagesByName: result.messagesByName,
+      result,
       hosts: describeHosts(result),
       figures: [
         ["hosts", formatThousands(result.hosts.length)],
@@ -134,9 +130,8 @@ export class RunReport {
         ],
         ["startup", formatDuration(result.startupMs)],
         ["duration", formatDuration(elapsedMs)],
-        ["messages sent", formatThousands(messages.sent)],
-        ["lost", formatThousands(messages.lost)],
         ["restarts", formatThousands(restarts)],
+        ["messages lost", formatThousands(messages.lost)],
       ],
       command: this.#command(result),
       simulation: simCommandOf(config, this.faults),
@@ -183,5 +178,19 @@ export class RunReport {
         ? [`To reproduce the run, first write the secret to ${SECRET_PLACEHOLDER}.`]
         : []),
     ];
+  }
+}
+
+function verdictOf({ ending }: RunResult, problems: readonly string[]): string {
+  switch (ending.kind) {
+    case "won":
+      return `${ending.winner} won${problems.length > 0 ? ", but the run failed" : ""}`;
+    case "died-out":
+    case "timed-out":
+    case "stopped":
+    case "failed":
+      return "No winner";
+    default:
+      return ending satisfies never;
   }
 }

@@ -13,26 +13,30 @@ import {
 } from "../../lib/gossip/measurements.ts";
 import { describeDown, formatRobotCount } from "../progress/progress_text.ts";
 import type { HostTally, MessageCounts, RunTally } from "../progress/run_tally.ts";
-import type {
-  LostAttempt,
-  RunConfig,
-  RunEnd,
-  SecretManifest,
+import {
+  END_STATES,
+  type LostAttempt,
+  type RunConfig,
+  type RunEnd,
+  type SecretManifest,
 } from "../../robots/redis/run_config.ts";
 import { groupSize } from "../../robots/redis/robot_groups.ts";
 import type { RunStartup } from "../../robots/redis/run_store.ts";
 import { formatDuration, formatList, pluralize } from "../../lib/format.ts";
 import { formatProtocol, isAntiEntropy } from "../../robots/protocols/choice.ts";
 import { formatTopology } from "../../lib/gossip/topology.ts";
+import type { GossipResult, RunEnding } from "../../lib/gossip/result.ts";
 
 /** The outcome of a run that the user has stopped. */
 export const STOPPED: RunEnd = { cause: "stopped", reason: "stopped before any robot won" };
+
+const NOT_WRITTEN = "no robot wrote the file";
 
 /**
  * The output of `hearsay run --json`. Counts and times, in milliseconds since time zero, describe
  * the last attempt.
  */
-export interface RunResult {
+export interface RunResult extends GossipResult {
   readonly run: string;
   readonly seed: string;
   /** The values of `--protocol` and `--topology`, with their parameters. */
@@ -52,7 +56,6 @@ export interface RunResult {
   readonly down: readonly string[];
   /** The hosts that ran robots. Their counts add up to `robotsStarted`. */
   readonly hosts: readonly HostTally[];
-  readonly winner: string | null;
   /** Name of the winner's host. */
   readonly host: string | null;
   /** The result on the winner's host, or null if the winner could not write it there. */
@@ -66,20 +69,13 @@ export interface RunResult {
   readonly elapsedMs: number;
   /** Short for `measurements.all.timeMs`, or null if there is none. */
   readonly convergedMs: number | null;
-  /** See docs/robots/measurements.md. Null if Redis has dropped events before they were read. */
-  readonly measurements: GossipMeasurements | null;
   /** How the robots fell behind the gossip interval, or null if they kept up. */
   readonly overload: string | null;
-  /** The coverage if gossip died out before it had reached every robot, or else null. */
-  readonly diedOut: DieOut | null;
   readonly messages: MessageCounts;
-  /** Number of messages sent under each name. Anti-entropy does not name its messages. */
-  readonly messagesByName?: Readonly<Record<string, number>>;
-  /** Number of sent messages that carried words of the secret. */
-  readonly payloadMessages: number;
   readonly ticks: number;
   readonly restarts: number;
-  readonly violations: number;
+  /** Number of invariant violations, including those that `violations` no longer lists. */
+  readonly violationCount: number;
   readonly quarantined: number;
   readonly claims: number;
   /** Number of attempts, which is 1 unless Redis has lost some. */
@@ -96,7 +92,8 @@ export interface CollectedResult {
   readonly warnings: readonly string[];
 }
 
-export interface RunEnding extends Pick<RunConfig, "protocol" | "topology" | "waitForAll"> {
+/** The inputs from which the coordinator computes a result. */
+export interface FinishedRun extends Pick<RunConfig, "protocol" | "topology" | "waitForAll"> {
   readonly run: string;
   readonly seed: string;
   readonly robots: number;
@@ -124,48 +121,61 @@ export interface RunEnding extends Pick<RunConfig, "protocol" | "topology" | "wa
   readonly isWinnerHere?: boolean;
 }
 
-export function resultOf(ending: RunEnding): RunResult {
-  const { run, seed, robots, tally, startedAtMs, endedAtMs, lostAttempts = [] } = ending;
+export function resultOf(finished: FinishedRun): RunResult {
+  const { run, seed, robots, tally, startedAtMs, endedAtMs, lostAttempts = [] } = finished;
   const { written } = tally;
-  const measurements = tally.measure(startedAtMs, ending.gossipMs);
-  const copy = ending.collected?.copy ?? null;
+  const measurements = tally.measure(startedAtMs, finished.gossipMs);
+  const copy = finished.collected?.copy ?? null;
   return {
     run,
     seed,
-    protocol: formatProtocol(ending.protocol),
-    topology: formatTopology(ending.topology),
-    faults: ending.faults ?? [],
+    protocol: formatProtocol(finished.protocol),
+    topology: formatTopology(finished.topology),
+    faults: finished.faults ?? [],
     robots,
     robotsStarted: tally.started,
-    robotsAbsentAtStart: ending.startup.absent.reduce((sum, slot) => sum + groupSize(slot), 0),
+    robotsAbsentAtStart: finished.startup.absent.reduce((sum, slot) => sum + groupSize(slot), 0),
     robotsComplete: tally.complete,
     down: tally.down,
     hosts: tally.hosts,
-    winner: tally.winner ?? null,
+    ending: endingOf(finished.end, tally),
     host: written?.host || null,
-    file: ending.isWinnerHere ? copy : written?.path || null,
+    file: finished.isWinnerHere ? copy : written?.path || null,
     copy,
     bytes: written?.bytes ?? null,
     sha256: written?.sha256 ?? null,
-    startupMs: Math.round(ending.startup.durationMs),
+    startupMs: Math.round(finished.startup.durationMs),
     elapsedMs: Math.round(endedAtMs - startedAtMs),
     convergedMs: measurements?.all?.timeMs ?? null,
     measurements,
-    overload: measurements && explainOverload(measurements, ending),
-    diedOut: ending.diedOut ?? null,
+    overload: measurements && explainOverload(measurements, finished),
+    diedOut: finished.diedOut ?? null,
     messages: { ...tally.messages },
-    ...(!isAntiEntropy(ending.protocol) && {
+    ...(!isAntiEntropy(finished.protocol) && {
       messagesByName: Object.fromEntries([...tally.messagesByName].sort(([, a], [, b]) => b - a)),
     }),
     payloadMessages: tally.payloadMessages,
     ticks: tally.ticks,
     restarts: tally.restarts,
-    violations: tally.violations,
+    violations: tally.violationReasons.map((what) => ({ what })),
+    violationCount: tally.violations,
     quarantined: tally.quarantined,
     claims: tally.claims,
     attempts: lostAttempts.length + 1,
     lostAttempts,
   };
+}
+
+/** Converts the outcome that Redis stores, which distinguishes more causes, to a run's ending. */
+export function endingOf(end: RunEnd, { written }: RunTally): RunEnding {
+  if (end.cause !== "won") {
+    const { cause, reason } = end;
+    if (cause === "timeout") return { kind: "timed-out", reason };
+    return { kind: cause === "died-out" ? cause : END_STATES[cause], reason };
+  }
+  // A user may have set the run's state by hand.
+  const winner = (end.win ?? written)?.robot;
+  return winner ? { kind: "won", winner } : { kind: "failed", reason: NOT_WRITTEN };
 }
 
 /** Returns a phrase for each host, such as `mars (3 robots)`. */
@@ -184,7 +194,7 @@ export function describeAbsent(absent: readonly string[]): string | undefined {
 
 function explainOverload(
   measurements: GossipMeasurements,
-  { gossipMs, tally, protocolError }: RunEnding,
+  { gossipMs, tally, protocolError }: FinishedRun,
 ): string | null {
   const symptoms = describeOverload(measurements, gossipMs);
   // A message storm or an endless loop would overload any machine.
@@ -197,7 +207,7 @@ function explainOverload(
 }
 
 /** Says when all robots had the secret, or why that is not known. */
-export function describeConvergence({ measurements, sha256, diedOut, robots }: RunResult): string {
+export function describeConvergence({ measurements, ending, diedOut, robots }: RunResult): string {
   if (diedOut) {
     const earlier =
       measurements?.all && `${describeReading(measurements.all)}, but after a restart, `;
@@ -205,7 +215,7 @@ export function describeConvergence({ measurements, sha256, diedOut, robots }: R
   }
   if (measurements === null) return "unknown, as events were dropped before they could be counted";
   const { all } = measurements;
-  return all ? describeReading(all) : describeNonconvergence(measurements, sha256 !== null);
+  return all ? describeReading(all) : describeNonconvergence(measurements, ending.kind === "won");
 }
 
 /** Explains a failure in which gossip died out. */
@@ -267,18 +277,18 @@ function describeTimeout(tally: RunTally, timeoutMs: number): string {
 }
 
 /** Lists the problems of a finished run, most important first. An empty list means success. */
-export function problemsOf(ending: RunEnding): string[] {
-  const { tally, secret, end, collected } = ending;
+export function problemsOf(finished: FinishedRun): string[] {
+  const { tally, secret, end, collected } = finished;
   const problems: string[] = [];
-  const isExpected = ending.expectsStop === true && end.cause === "stopped";
+  const isExpected = finished.expectsStop === true && end.cause === "stopped";
   if (end.cause !== "won" && !isExpected) problems.push(end.reason);
-  else if (ending.protocolError !== undefined) problems.push(ending.protocolError);
-  else if (ending.diedOut && ending.waitForAll && ending.protocol.promisesConvergence)
-    problems.push(explainDieOut(ending.diedOut, ending));
-  if (tally.claims > 1 + (ending.deletedClaims ?? 0)) problems.push(describeClaims(tally));
+  else if (finished.protocolError !== undefined) problems.push(finished.protocolError);
+  else if (finished.diedOut && finished.waitForAll && finished.protocol.promisesConvergence)
+    problems.push(explainDieOut(finished.diedOut, finished));
+  if (tally.claims > 1 + (finished.deletedClaims ?? 0)) problems.push(describeClaims(tally));
   const { written } = tally;
   if (written === undefined) {
-    if (end.cause === "won") problems.push("no robot wrote the file");
+    if (end.cause === "won") problems.push(NOT_WRITTEN);
   } else if (written.sha256 !== secret.sha256) {
     problems.push(`${written.path} has sha256 ${written.sha256}, expected ${secret.sha256}`);
   }

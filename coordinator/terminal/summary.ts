@@ -74,13 +74,12 @@ export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs
     pluralize(result.restarts, "restart"),
   ];
   const health = [
-    pluralize(result.violations, "violation"),
+    pluralize(result.violationCount, "violation"),
     `${formatThousands(result.quarantined)} quarantined`,
   ];
   return [
     [],
-    headline(outcome, glyphs),
-    field("winner", result.winner ?? "none"),
+    ...endingLines(outcome, glyphs),
     field("file", describeFile(outcome)),
     ...(result.copy !== null && result.copy !== result.file
       ? [field("copy", displayPath(result.copy))]
@@ -146,15 +145,25 @@ function describeFile({ result: { file, host, bytes }, hasRemoteRobots }: RunOut
   return bytes === null ? location : `${location} (${pluralize(bytes, "byte")})`;
 }
 
-function headline({ result, problems }: RunOutcome, glyphs: Glyphs): TerminalLine {
-  if (problems.length > 0) {
-    return [span(` ${glyphs.bad} the run failed`, "red")];
+function endingLines({ result: { ending }, problems }: RunOutcome, glyphs: Glyphs): TerminalLine[] {
+  const failure = [span(` ${glyphs.bad} the run failed`, "red")];
+  const headline = (success: string): TerminalLine =>
+    problems.length > 0 ? failure : [span(` ${glyphs.good} ${plainText(success)}`, "green")];
+  switch (ending.kind) {
+    case "won":
+      return [
+        headline(`${ending.winner} reconstructed the secret`),
+        field("winner", ending.winner),
+      ];
+    case "stopped":
+      return [headline("the run was stopped"), field("winner", "none")];
+    case "died-out":
+    case "timed-out":
+    case "failed":
+      return [failure, field("winner", "none")];
+    default:
+      return ending satisfies never;
   }
-  if ((result.file ?? result.copy) === null)
-    return [span(` ${glyphs.good} the run was stopped`, "green")];
-  return [
-    span(` ${glyphs.good} ${plainText(result.winner ?? "")} reconstructed the secret`, "green"),
-  ];
 }
 
 /** Returns the notes and errors to print on stderr. */

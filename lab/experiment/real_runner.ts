@@ -227,23 +227,25 @@ export class RealRunner implements ExperimentRunner {
 
   #rowOf(combination: Combination, run: Run, outcome: RunOutcome): ExperimentRow {
     const { result, problems, warnings, neverFired } = outcome;
-    const { measurements, robots, robotsAbsentAtStart } = result;
-    const { tally, startedAtMs, hasRedisFailed, outcome: end } = run.monitor!;
+    const { ending, robots, robotsAbsentAtStart } = result;
+    const { tally, startedAtMs, hasRedisFailed } = run.monitor!;
     const { coverage } = this.#flags;
     const hasDiedOut = result.diedOut !== null;
-    const isResult =
-      end.cause === "won"
-        ? problems.length === 0 || hasDiedOut
-        : end.cause === "died-out" || end.cause === "timeout" || end.reason === TARGET_REACHED;
+    const isResult = {
+      won: problems.length === 0 || hasDiedOut,
+      "died-out": true,
+      "timed-out": true,
+      stopped: problems.includes(TARGET_REACHED),
+      failed: false,
+    }[ending.kind];
     if (
       !isResult ||
       hasRedisFailed ||
       startedAtMs === undefined ||
       outcome.hasProtocolError ||
-      result.violations > 0
+      result.violationCount > 0
     )
       return failedRow([...problems, ...warnings].join("; "));
-    if (measurements === null) return failedRow("Redis dropped events before they were counted");
     if (robotsAbsentAtStart > 0)
       return failedRow(
         `gossip started without ${pluralize(robotsAbsentAtStart, "robot")}, which no host had loaded`,
@@ -252,20 +254,18 @@ export class RealRunner implements ExperimentRunner {
       return failedRow("robots crashed or moved to another host, although no fault caused it");
     // Real robots cannot be stopped at an exact moment, so their traffic counts only if it has ended.
     const hasTrafficEnded =
-      hasDiedOut || (end.cause === "won" && !tally.isCutShort && result.restarts === 0);
+      hasDiedOut || (ending.kind === "won" && !tally.isCutShort && result.restarts === 0);
     const isComparable = hasTrafficEnded && (coverage === 1 || !endsAtTarget(combination));
-    const facts = {
-      measurements,
+    const details = {
       coverageMs: coverageTimes(tally.samples(), { robots, startedAtMs }),
-      hasDiedOut,
-      payloads: isComparable ? result.payloadMessages : undefined,
       neverFired,
       notes: [
-        ...(end.cause === "timeout" ? [end.reason] : []),
+        ...(ending.kind === "timed-out" ? [ending.reason] : []),
         ...(result.restarts > 0 ? [RESTART_NOTE] : []),
         ...warnings,
       ],
     };
-    return rowOf(facts, combination, coverage);
+    const row = rowOf(result, details, combination, coverage);
+    return isComparable ? row : { ...row, values: { ...row.values, traffic: undefined } };
   }
 }

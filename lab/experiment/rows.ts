@@ -8,7 +8,7 @@ import { createHash, hash } from "node:crypto";
 import { appendFileSync, existsSync, globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { durationArgument } from "../../lib/format.ts";
-import type { GossipMeasurements } from "../../lib/gossip/measurements.ts";
+import type { GossipResult, RunEnding } from "../../lib/gossip/result.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import {
   type CombinationSummary,
@@ -46,17 +46,14 @@ export interface RunBatch {
   readonly command: string;
 }
 
-/** The facts about a run that has not failed, whether it was simulated or real. */
-export interface RunFacts {
-  readonly measurements: GossipMeasurements;
-  readonly coverageMs: readonly number[];
-  readonly hasDiedOut: boolean;
-  /** Number of messages that carried words, or `undefined` if that is not comparable. */
-  readonly payloads: number | undefined;
-  /** Descriptions of the faults that never fired. */
-  readonly neverFired: readonly string[];
-  readonly notes: readonly string[];
-}
+/** The status of a run that has neither reached its target coverage nor seen gossip stop. */
+const UNCONVERGED_STATUSES: Record<RunEnding["kind"], RowStatus> = {
+  won: "timed-out",
+  "died-out": "died-out",
+  "timed-out": "timed-out",
+  stopped: "timed-out",
+  failed: "failed",
+};
 
 /** Maps each value of `--coverage` to its reading. */
 export const TARGET_READINGS = new Map<number, "p50" | "p90" | "p99" | "all">([
@@ -74,12 +71,14 @@ export function endsAtTarget({ request }: Combination): boolean {
   return request.series.base.protocol.promisesConvergence;
 }
 
+/** Reads the result of a real or simulated run at the experiment's target coverage. */
 export function rowOf(
-  facts: RunFacts,
+  { ending, measurements, diedOut, payloadMessages }: GossipResult,
+  details: Pick<ExperimentRow, "coverageMs" | "notes"> & { readonly neverFired: readonly string[] },
   combination: Combination,
   targetCoverage: number,
 ): ExperimentRow {
-  const { measurements, payloads } = facts;
+  if (measurements === null) return failedRow("Redis dropped events before they were counted");
   const reading = measurements[TARGET_READINGS.get(targetCoverage)!];
   // A run may overshoot its target before it stops. Keeping that part would favor the fast runs.
   const coverageMax = reading && endsAtTarget(combination) ? targetCoverage : 1;
@@ -89,7 +88,7 @@ export function rowOf(
     messages: reading?.messagesPerRobot,
     bytes: reading?.bytesPerRobot,
     redundant_words: reading?.redundantWordsPerRobot,
-    traffic: payloads && payloads / combination.request.series.base.robots,
+    traffic: payloadMessages / combination.request.series.base.robots,
     residue: coverageMax === 1 ? measurements.residue : undefined,
   };
   for (const [coverage, name] of TARGET_READINGS) {
@@ -98,19 +97,19 @@ export function rowOf(
     values[`${name}_time_ms`] = measurements[name]?.timeMs;
   }
   const notes = [
-    ...facts.notes,
-    ...facts.neverFired.map((rule) => `this fault never fired: ${rule}`),
+    ...details.notes,
+    ...details.neverFired.map((rule) => `this fault never fired: ${rule}`),
   ];
   if (!reading && measurements.residue === 0)
     notes.push(
       "every robot got the secret, but crashes left too few with it at once; try a lower --coverage",
     );
-  if (!reading && facts.hasDiedOut && endsAtTarget(combination))
+  if (!reading && diedOut && endsAtTarget(combination))
     notes.push(`${combination.request.series.base.protocol.name} broke its promise to converge`);
   return {
-    status: reading ? "converged" : facts.hasDiedOut ? "died-out" : "timed-out",
+    status: reading ? "converged" : diedOut ? "died-out" : UNCONVERGED_STATUSES[ending.kind],
     values,
-    coverageMs: facts.coverageMs.slice(0, 100 * coverageMax),
+    coverageMs: details.coverageMs.slice(0, 100 * coverageMax),
     notes,
   };
 }

@@ -81,20 +81,17 @@ function simulatedRow(
   combination: Combination,
   targetCoverage: number,
 ): ExperimentRow {
-  const { measurements, coverageMs = [], payloads, fired, violations, virtualMs } = outcome;
-  if (measurements === undefined) return failedRow(violations[0]!.what);
+  const { result, coverageMs = [], fired, violations, virtualMs } = outcome;
+  if (result === undefined) return failedRow(violations[0]!.what);
   const { plan, faultsMs, quietMs, heal } = combination.request.series.base;
   const { timeout, deadline, "fault-duration": faultDuration } = combination.simOptions;
   const limit = `${formatDuration(virtualMs)} (${(deadline ?? faultDuration) ? "--deadline" : "--timeout"})`;
-  const facts = {
-    measurements,
+  const details = {
     coverageMs,
-    payloads,
-    hasDiedOut: outcome.diedOut !== undefined,
     neverFired: plan.rules.filter((_, i) => !fired[i]).map(describeRule),
     notes: outcome.isStillActive ? [`gossip was still active at the time limit of ${limit}`] : [],
   };
-  const row = rowOf(facts, combination, targetCoverage);
+  const row = rowOf(result, details, combination, targetCoverage);
   // `sim` waits for every robot, and under churn it might do so for thousands of rounds.
   const repeatMs = 1000 * Math.ceil((REPEAT_TIME_FACTOR * (virtualMs + quietMs) + 1) / 1000);
   const mayNotEnd = heal === false && timeout === undefined && plan.rules.some(isOutageRule);

@@ -73,8 +73,11 @@ function isPreset(settings: Settings): boolean {
 
 /** Describes how a run ends. `name` is empty unless several runs are compared. */
 function resultElement({ name, run, outcome }: PlayedRun): HTMLElement {
-  const { rounds, virtualMs, diedOut } = outcome;
-  if (diedOut !== undefined)
+  const { rounds, virtualMs, result } = outcome;
+  // Convergence describes a run with any of these endings. A new one may need its own sentence.
+  result?.ending.kind satisfies "won" | "died-out" | "timed-out" | "stopped" | "failed" | undefined;
+  const diedOut = result?.diedOut;
+  if (diedOut)
     return element("span", `The ${describeDieOut(diedOut, run.robots.count)}.`, "failed");
   const subject = name === "" ? "This run" : `${name}:`;
   if (rounds !== undefined)

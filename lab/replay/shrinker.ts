@@ -64,7 +64,7 @@ export const ROBOT_SHRINKER: Shrinker<RobotScenario> = {
  * same holds for a run that died out, whose replay must give a repaired protocol time to pass.
  */
 function endedEarly({ scenario, outcome }: FailingScenario<RobotScenario>): boolean {
-  if (outcome.diedOut !== undefined) return false;
+  if (outcome.result?.diedOut) return false;
   const { faultsMs, gossipMs, convergenceRoundsMax } = scenario;
   return outcome.virtualMs < faultsMs + gossipMs * Math.max(1, convergenceRoundsMax);
 }
@@ -201,14 +201,14 @@ class RobotTrials {
       () => this.#best.plan.rules,
       // After a die-out, no time window is narrowed. An edited protocol sends at other times,
       // so it could pass the replay merely by missing a narrow window.
-      () => (this.#failing().outcome.diedOut ? 0 : this.#best.faultsMs),
+      () => (this.#failing().outcome.result?.diedOut ? 0 : this.#best.faultsMs),
       (rules) => this.#withRules(rules),
     );
   }
 
   /** Tries each rule without its start time, which gossip on a smaller graph may not reach. */
   *#startRulesAtZero(): Trials<RobotScenario> {
-    if (this.#failing().outcome.diedOut === undefined) return;
+    if (!this.#failing().outcome.result?.diedOut) return;
     for (const [index, { afterMs, ...rest }] of this.#best.plan.rules.entries()) {
       if (!afterMs) continue;
       for (const rule of parseRule(rest))
@@ -223,7 +223,7 @@ class RobotTrials {
   /** Removes ticks that are not needed to reproduce the failure. */
   *#dropTicks(): Trials<RobotScenario> {
     // Gossip cannot die out before every robot has run, so skipping ticks only postpones the end.
-    if (this.#failing().outcome.diedOut !== undefined) return;
+    if (this.#failing().outcome.result?.diedOut) return;
     const { robots, faultsMs, gossipMs, convergenceRoundsMax, skippedTicks = [] } = this.#best;
     const endMs = faultsMs + (this.#mayEndEarly ? convergenceRoundsMax * gossipMs : 0);
     const perRobot = Math.ceil(endMs / gossipMs);

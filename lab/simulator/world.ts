@@ -31,6 +31,7 @@ import { ProtocolActivity } from "./protocol_activity.ts";
 import { BATCH_MAX, EventBatch, WHEEL_US_MAX } from "./timing_wheel.ts";
 import type { RuleFault } from "../../lib/simulation/scenario_faults.ts";
 import { isAntiEntropy } from "../../robots/protocols/choice.ts";
+import type { RunEnding } from "../../lib/gossip/result.ts";
 
 /**
  * Robot count threshold for large-cluster mode. In this mode, the robots of a complete graph tick
@@ -189,6 +190,16 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
   get isStillActive(): boolean {
     if (!this.#hasTimedOut || this.#isAtTarget || this.activity?.hasStopped) return false;
     return !this.hasConverged || !this.#options.scenario.protocol.promisesConvergence;
+  }
+
+  /** The ending of a finished run. Like `run --wait-for-all`, it times out if a robot is cut off. */
+  get ending(): RunEnding {
+    const { winner } = this.#publishing;
+    if (winner !== undefined && !this.isStillActive) return { kind: "won", winner };
+    if (this.hasDiedOut) return { kind: "died-out", reason: "gossip died out" };
+    if (this.#isAtTarget) return { kind: "stopped", reason: "stopped at the target coverage" };
+    if (this.#hasTimedOut) return { kind: "timed-out", reason: "the time limit was reached" };
+    return { kind: "failed", reason: "an invariant was violated" };
   }
 
   /** Time from the end of the fault phase to convergence, if the run has had both. */
@@ -585,7 +596,7 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
     this.#convergedUs ??= this.#nowUs;
     if (this.#isPlanPending) return;
     if (this.#hasEndlessOutages || (this.#doneCount === this.#robots && !this.#awaitsStop()))
-      this.#finished ||= this.#publishing.announced;
+      this.#finished ||= this.#publishing.winner !== undefined;
   }
 
   /** Returns whether gossip is expected to stop, so that the run can count all of its messages. */

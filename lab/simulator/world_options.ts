@@ -17,8 +17,8 @@ import type { ScenarioFaults } from "../../lib/simulation/scenario_faults.ts";
  * writes the output file.
  */
 export interface Publishing {
-  /** Whether the winning robot has published the run's result. */
-  readonly announced: boolean;
+  /** The robot that has published the run's result, if one has. */
+  readonly winner: string | undefined;
   /** Number of running robots that have either lost the claim or published the result. */
   readonly finishedCount: number;
   /**

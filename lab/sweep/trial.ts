@@ -49,13 +49,7 @@ function exceptionOutcome(scenario: Scenario, error: unknown): SimulationOutcome
     traceHash: NO_TRACE,
     events: 0,
     virtualMs: 0,
-    rounds: undefined,
-    messages: 0,
-    payloads: 0,
-    generations: 0,
     fired: scenario.plan?.rules.map(() => 0) ?? [],
-    earlyDone: 0,
-    done: 0,
     violations: [{ ...cause, atMs: 0, robot: -1 }],
   };
 }

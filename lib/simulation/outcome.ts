@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { DieOut, GossipMeasurements } from "../gossip/measurements.ts";
 import type { FaultPlan } from "../faults/plan.ts";
+import type { GossipResult } from "../gossip/result.ts";
 
 /** Statistics and violations of one simulated run. */
 export interface SimulationOutcome {
@@ -17,21 +17,13 @@ export interface SimulationOutcome {
   /** Duration of the run in virtual milliseconds. */
   readonly virtualMs: number;
   /** Short for `measurements.all.rounds`, or `undefined` if a robot lacked the secret at the end. */
-  readonly rounds: number | undefined;
-  /** Present only for robots. */
-  readonly measurements?: GossipMeasurements;
+  readonly rounds?: number | undefined;
+  /** The part that a real run has too. Present only for robots, unless the run threw. */
+  readonly result?: GossipResult;
   /** The times at which 1%, 2% and so on of the robots had the secret. Requires `untilCoverage`. */
   readonly coverageMs?: readonly number[];
   /** Time from the end of the fault phase to convergence, if the run had both. */
   readonly recoveryMs?: number | undefined;
-  /** Number of messages sent, including dropped ones. */
-  readonly messages: number;
-  /** Number of sent messages that carried an update. */
-  readonly payloads: number;
-  /** Number of messages sent under each name. Absent for anti-entropy. */
-  readonly messagesByName?: Readonly<Record<string, number>>;
-  /** The final coverage, if gossip stopped while a robot lacked words. */
-  readonly diedOut?: DieOut;
   /** Whether the time ran out before the robots converged or, without that promise, stopped. */
   readonly isStillActive?: boolean;
   /** Total bytes sent. Present only for robots. */
@@ -39,13 +31,13 @@ export interface SimulationOutcome {
   /** The longest delay in one direction of the link. Present only if the bandwidth is limited. */
   readonly linkDelayMsMax?: number;
   /** Total number of node starts, counting both initial starts and restarts. */
-  readonly generations: number;
+  readonly generations?: number;
   /** Number of times each fault rule fired, by rule index. */
   readonly fired: readonly number[];
   /** Number of times a robot reported "done" while another robot was still missing a word. */
-  readonly earlyDone: number;
+  readonly earlyDone?: number;
   /** Total number of times a robot reported "done", including repeated reports after restarts. */
-  readonly done: number;
+  readonly done?: number;
   /** Statistics by name. Absent for the `secret` system. */
   readonly counters?: Readonly<Record<string, number>>;
   /** Violations in chronological order; empty if the run passed. */

@@ -4,17 +4,13 @@
  *
  * @module
  */
-import {
-  type DieOut,
-  type GossipMeasurements,
-  MOMENTS,
-  type Reading,
-} from "../gossip/measurements.ts";
+import { type GossipMeasurements, MOMENTS, type Reading } from "../gossip/measurements.ts";
 import { type FaultPlan, NO_FAULTS } from "../faults/plan.ts";
 import { hash32 } from "../random.ts";
 import { PROTOCOL_ERROR } from "./exceptions.ts";
 import type { Scenario } from "./scenario.ts";
 import type { Violation, Evidence, SimulationOutcome } from "./outcome.ts";
+import type { GossipResult, GossipTotals, RunEnding } from "../gossip/result.ts";
 
 /** Maximum number of violations stored. Further violations are only counted. */
 export const VIOLATIONS_KEPT_MAX = 20;
@@ -46,10 +42,21 @@ export interface RuleCount {
   readonly fired: number;
 }
 
-/** Totals of the runs that ended without convergence. `knownParts` is in `RESIDUE_PARTS`. */
-type EndingSums = Readonly<
-  Record<"stillActive" | "diedOut" | "robotsComplete" | "knownParts", number>
->;
+/** The sums of the results of robots. `knownParts` is in `RESIDUE_PARTS`. */
+interface ResultSums extends Omit<GossipTotals, "measurements" | "diedOut"> {
+  readonly endings: Partial<Record<RunEnding["kind"], number>>;
+  readonly measurements?: MeasurementSums;
+  readonly diedOut?: Readonly<Record<"runs" | "robotsComplete" | "knownParts", number>>;
+}
+
+/** The results of several runs of robots, in the shape of one result. */
+export interface SweepTotals extends GossipTotals {
+  /** Null unless there is exactly one run. */
+  readonly ending: RunEnding | null;
+  /** Number of runs with each kind of ending. */
+  readonly endings: ResultSums["endings"];
+  readonly measurements: MeanMeasurements | null;
+}
 
 /** Serializable form of a tally, for transfer between threads. */
 export interface TallyData {
@@ -58,16 +65,14 @@ export interface TallyData {
   readonly trace: string;
   readonly hash: readonly [high: number, low: number];
   readonly events: number;
-  readonly messages: number;
-  readonly payloads: number;
   readonly generations: number;
   readonly done: number;
   readonly earlyDone: number;
   readonly unconverged: number;
-  readonly endings: EndingSums;
-  readonly messagesByName: SimulationOutcome["messagesByName"];
+  readonly runsStillActive: number;
+  readonly resultSums: ResultSums;
+  readonly lastEnding: RunEnding | undefined;
   readonly protocolError: SeedFailure | undefined;
-  readonly measurementSums: MeasurementSums | undefined;
   readonly recoveryMsMax: number | undefined;
   /** Histogram of convergence times. Keys are in hundredths of a gossip round. */
   readonly rounds: ReadonlyMap<number, number>;
@@ -97,8 +102,6 @@ export interface RoundStats {
 export class Tally {
   runs = 0;
   events = 0;
-  messages = 0;
-  payloads = 0;
   generations = 0;
   /** Number of times a robot reported that it was done. */
   done = 0;
@@ -112,12 +115,12 @@ export class Tally {
   evidence: Evidence | undefined;
   /** The longest time from the end of a fault phase to convergence. */
   recoveryMsMax: number | undefined;
-  /** Number of messages sent under each name, unless the protocol is anti-entropy. */
-  messagesByName: SimulationOutcome["messagesByName"];
+  /** Number of runs whose gossip was still active when their time ran out. */
+  runsStillActive = 0;
   /** The first run that ended with a `ProtocolError`. */
   protocolError: SeedFailure | undefined;
-  #endings: EndingSums = { stillActive: 0, diedOut: 0, robotsComplete: 0, knownParts: 0 };
-  #measurementSums: MeasurementSums | undefined;
+  #resultSums: ResultSums = { endings: {}, messages: { sent: 0 }, payloadMessages: 0 };
+  #lastEnding: RunEnding | undefined;
   #trace = "";
   readonly #hash: [number, number] = [0, 0];
   readonly #rounds = new Map<number, number>();
@@ -126,23 +129,23 @@ export class Tally {
   readonly #found: SeedFailure[] = [];
   readonly #counters = new Map<string, number>();
 
-  /** Number of runs whose gossip was still active when their time ran out. */
-  get runsStillActive(): number {
-    return this.#endings.stillActive;
-  }
-
   /** Number of runs whose gossip stopped while a robot lacked words. */
   get runsDiedOut(): number {
-    return this.#endings.diedOut;
+    return this.#resultSums.diedOut?.runs ?? 0;
   }
 
-  /** The mean coverage of the runs that died out, if any did. */
-  get diedOut(): DieOut | undefined {
-    const { diedOut, robotsComplete, knownParts } = this.#endings;
-    if (diedOut === 0) return undefined;
+  get totals(): SweepTotals {
+    const { measurements, diedOut, ...counts } = this.#resultSums;
     return {
-      robotsComplete: robotsComplete / diedOut,
-      knownFraction: Math.round(knownParts / diedOut) / RESIDUE_PARTS,
+      ending: (this.runs === 1 && this.#lastEnding) || null,
+      ...counts,
+      measurements: measurements ? meansOf(measurements) : null,
+      diedOut: diedOut
+        ? {
+            robotsComplete: diedOut.robotsComplete / diedOut.runs,
+            knownFraction: Math.round(diedOut.knownParts / diedOut.runs) / RESIDUE_PARTS,
+          }
+        : null,
     };
   }
 
@@ -196,44 +199,26 @@ export class Tally {
     };
   }
 
-  /** The mean measurements, or `undefined` if no run of robots has finished. */
-  get measurements(): MeanMeasurements | undefined {
-    const sums = this.#measurementSums;
-    if (sums === undefined) return undefined;
-    const readings = MOMENTS.map((moment) => {
-      const { runs, ...reading } = sums[moment] ?? {};
-      return [
-        moment,
-        runs
-          ? { ...mapValues(reading, (sum) => Math.round(sum / runs) / READING_PARTS), runs }
-          : null,
-      ];
-    });
-    const residue = Math.round(sums["residue"]!["sum"]! / sums["end"]!["runs"]!) / RESIDUE_PARTS;
-    return { ...Object.fromEntries(readings), residue } as MeanMeasurements;
-  }
-
   /** Adds the outcome of one run. */
   add(scenario: Scenario, outcome: SimulationOutcome): void {
     this.runs += 1;
     this.events += outcome.events;
-    this.messages += outcome.messages;
-    this.payloads += outcome.payloads;
-    this.generations += outcome.generations;
-    this.done += outcome.done;
-    this.earlyDone += outcome.earlyDone;
+    this.generations += outcome.generations ?? 0;
+    this.done += outcome.done ?? 0;
+    this.earlyDone += outcome.earlyDone ?? 0;
     this.#trace = outcome.traceHash;
     this.#addHash(scenario.seed, outcome.traceHash);
     if (outcome.rounds === undefined) this.unconverged += 1;
     // The median must cover the same runs as the mean, which includes runs in which all robots had
     // the secret before a crash made one of them lose it.
-    const rounds = outcome.rounds ?? outcome.measurements?.all?.rounds;
+    const rounds = outcome.rounds ?? outcome.result?.measurements?.all?.rounds;
     if (rounds !== undefined) increase(this.#rounds, Math.round(rounds * BUCKETS_PER_ROUND), 1);
-    this.#addMeasurements(outcome.measurements && sumsOf(outcome.measurements), outcome.recoveryMs);
+    this.#addRecovery(outcome.recoveryMs);
     this.#addRules(outcome.injected?.plan ?? scenario.plan ?? NO_FAULTS, outcome.fired);
     this.evidence = mergeEvidence(this.evidence, outcome.evidence);
-    this.messagesByName = sumOf(this.messagesByName, outcome.messagesByName);
-    this.#addEnding(outcome);
+    if (outcome.isStillActive) this.runsStillActive += 1;
+    if (outcome.result) this.#resultSums = sumOf(this.#resultSums, resultSumsOf(outcome.result));
+    this.#lastEnding = outcome.result?.ending;
     for (const [name, count] of Object.entries(outcome.counters ?? {}))
       increase(this.#counters, name, count);
     const [violation] = outcome.violations;
@@ -248,20 +233,19 @@ export class Tally {
   merge(other: TallyData): void {
     this.runs += other.runs;
     this.events += other.events;
-    this.messages += other.messages;
-    this.payloads += other.payloads;
     this.generations += other.generations;
     this.done += other.done;
     this.earlyDone += other.earlyDone;
     this.unconverged += other.unconverged;
     this.failures += other.failures;
     this.evidence = mergeEvidence(this.evidence, other.evidence);
-    this.messagesByName = sumOf(this.messagesByName, other.messagesByName);
     this.protocolError ??= other.protocolError;
-    this.#endings = sumOf(this.#endings, other.endings);
+    this.runsStillActive += other.runsStillActive;
+    this.#resultSums = sumOf(this.#resultSums, other.resultSums);
+    this.#lastEnding = other.lastEnding ?? this.#lastEnding;
     if (other.runs > 0) this.#trace = other.trace;
     this.#sumHash(...other.hash);
-    this.#addMeasurements(other.measurementSums, other.recoveryMsMax);
+    this.#addRecovery(other.recoveryMsMax);
     for (const [rounds, count] of other.rounds) increase(this.#rounds, rounds, count);
     for (const [kind, { runs, fired }] of other.rules) this.#addRule(kind, runs, fired);
     for (const [index, fired] of other.firedByIndex.entries()) this.#addFired(index, fired);
@@ -270,32 +254,20 @@ export class Tally {
   }
 
   toData(): TallyData {
-    const {
-      runs,
-      events,
-      messages,
-      payloads,
-      generations,
-      done,
-      earlyDone,
-      unconverged,
-      failures,
-    } = this;
+    const { runs, events, generations, done, earlyDone, unconverged, failures } = this;
     return {
       runs,
       events,
-      messages,
-      payloads,
       generations,
       done,
       earlyDone,
       unconverged,
       failures,
-      endings: this.#endings,
-      messagesByName: this.messagesByName,
+      runsStillActive: this.runsStillActive,
+      resultSums: this.#resultSums,
+      lastEnding: this.#lastEnding,
       protocolError: this.protocolError,
       evidence: this.evidence,
-      measurementSums: this.#measurementSums,
       recoveryMsMax: this.recoveryMsMax,
       trace: this.#trace,
       hash: this.#hash,
@@ -307,18 +279,7 @@ export class Tally {
     };
   }
 
-  #addEnding({ diedOut, isStillActive }: SimulationOutcome): void {
-    if (!diedOut && !isStillActive) return;
-    this.#endings = sumOf(this.#endings, {
-      stillActive: isStillActive ? 1 : 0,
-      diedOut: diedOut ? 1 : 0,
-      robotsComplete: diedOut?.robotsComplete ?? 0,
-      knownParts: Math.round((diedOut?.knownFraction ?? 0) * RESIDUE_PARTS),
-    });
-  }
-
-  #addMeasurements(sums: MeasurementSums | undefined, recoveryMs: number | undefined): void {
-    this.#measurementSums = sumOf(this.#measurementSums, sums);
+  #addRecovery(recoveryMs: number | undefined): void {
     if (recoveryMs !== undefined)
       this.recoveryMsMax = Math.max(this.recoveryMsMax ?? 0, recoveryMs);
   }
@@ -362,6 +323,36 @@ export class Tally {
   #addFired(index: number, fired: number): void {
     this.#firedByIndex[index] = (this.#firedByIndex[index] ?? 0) + fired;
   }
+}
+
+function resultSumsOf(result: GossipResult): ResultSums {
+  const { ending, measurements, diedOut, violations: _, ...counts } = result;
+  return {
+    ...counts,
+    endings: { [ending.kind]: 1 },
+    ...(measurements && { measurements: sumsOf(measurements) }),
+    ...(diedOut && {
+      diedOut: {
+        runs: 1,
+        robotsComplete: diedOut.robotsComplete,
+        knownParts: Math.round(diedOut.knownFraction * RESIDUE_PARTS),
+      },
+    }),
+  };
+}
+
+function meansOf(sums: MeasurementSums): MeanMeasurements {
+  const readings = MOMENTS.map((moment) => {
+    const { runs, ...reading } = sums[moment] ?? {};
+    return [
+      moment,
+      runs
+        ? { ...mapValues(reading, (sum) => Math.round(sum / runs) / READING_PARTS), runs }
+        : null,
+    ];
+  });
+  const residue = Math.round(sums["residue"]!["sum"]! / sums["end"]!["runs"]!) / RESIDUE_PARTS;
+  return { ...Object.fromEntries(readings), residue } as MeanMeasurements;
 }
 
 function sumsOf(measurements: GossipMeasurements): MeasurementSums {

@@ -41,7 +41,8 @@ export function decodeRunEnd(fields: Record<string, string | undefined>): RunEnd
   }
   if (state !== "stopped" && state !== "failed") return undefined;
   const { cause = state === "stopped" ? state : "error", reason = state } = fields;
-  return { cause: cause as keyof typeof END_STATES, reason };
+  const isKnown = Object.hasOwn(END_STATES, cause);
+  return { cause: isKnown ? (cause as keyof typeof END_STATES) : "error", reason };
 }
 
 export function encodeRosterEntry({ host, pid, generation, state, isLoaded }: RosterEntry): string {

@@ -453,7 +453,10 @@ describe("a lost attempt", () => {
     await t.write();
     await t.polled();
     await flush(t);
-    expect(await outcome).toMatchObject({ problems: [], result: { winner: r1, attempts: 1 } });
+    expect(await outcome).toMatchObject({
+      problems: [],
+      result: { ending: { kind: "won", winner: r1 }, attempts: 1 },
+    });
     expect(await t.store.describe()).toMatchObject({ state: "won", isReported: true });
     expect((await readKeptResults(t.store))?.get("secret.txt")?.toString()).toBe(SECRET);
   });
@@ -541,7 +544,12 @@ describe("teardown", () => {
     if (uploaded) await t.upload(uploaded);
     await Promise.all([t.write(), t.announce(), redis.persist(keys.faults)]);
     const outcome = await t.perform();
-    const result = { winner: r1, host: "yonder", file: t.file.path, copy: t.out };
+    const result = {
+      ending: { kind: "won", winner: r1 },
+      host: "yonder",
+      file: t.file.path,
+      copy: t.out,
+    };
     expect(outcome).toMatchObject({
       problems: [],
       result,
@@ -605,7 +613,10 @@ describe("teardown", () => {
       const timer = setInterval(() => t.skip(10_000), 100);
       onTestFinished(() => clearInterval(timer));
     });
-    expect(await t.perform()).toMatchObject({ problems: [], result: { winner: r1 } });
+    expect(await t.perform()).toMatchObject({
+      problems: [],
+      result: { ending: { kind: "won", winner: r1 } },
+    });
     expect(t.notes).toEqual(["Redis is not responding; waiting up to 30 s"]);
   });
 

@@ -217,7 +217,7 @@ test("robot services elect one coordinator, complete a run with any password, an
   for (const name of results) {
     const record = await readFile(join(directory, name, "run.json"), "utf8");
     const { result, config } = JSON.parse(record);
-    expect(result).toMatchObject({ robots: 2, claims: 1, violations: 0, restarts: 0 });
+    expect(result).toMatchObject({ robots: 2, claims: 1, violationCount: 0, restarts: 0 });
     expect(result.file).toBe(join(directory, name, "secret.txt"));
     const written = await readFile(result.file);
     expect(createHash("sha256").update(written).digest("hex")).toBe(config.secret.sha256);

@@ -22,7 +22,7 @@ it("`deno task start` reconstructs the secret, also with a user's protocol", asy
       protocol,
       robots: 3,
       claims: 1,
-      violations: 0,
+      violationCount: 0,
     });
   }
 });

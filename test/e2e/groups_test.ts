@@ -91,7 +91,11 @@ test("restarts one robot after a kill or poison message, and all after a process
   });
   process.kill(pid, "SIGKILL");
   await waitForEvent({ robot: FIRST, generation: 2, robotsComplete: 10 });
-  expect(await finish(1)).toMatchObject({ winner: r2, claims: 1, violations: 1 });
+  expect(await finish(1)).toMatchObject({
+    ending: { kind: "won", winner: r2 },
+    claims: 1,
+    violationCount: 1,
+  });
   await waitForEvent({ kind: "written", robot: r2, generation: 3 });
 });
 
@@ -178,8 +182,8 @@ test("groups a million robots, and controls the one group that it hosts", async 
   };
   await eventually(() => run.stderr().includes("waiting for 975,000 of 1,000,000 robots"));
   expect(run.stderr()).toContain("into 40 processes, up to 1 here (--robots-per-process 25000)");
-  const { robots } = JSON.parse(await output("status", "--json")) as RunStatus;
-  const [, last] = robots.find(({ state }) => state === "running")!.robot.split("-");
+  const { processes } = JSON.parse(await output("status", "--json")) as RunStatus;
+  const [, last] = processes.find(({ state }) => state === "running")!.robot.split("-");
   expect(await output("kill", last!)).toContain("restarted in process");
   expect(await output("faults", "partition", "r2-r500000", "--json")).toContain('[["r2-r500000"]]');
   expect(await output("faults", "partition", "r1-r2000000")).toContain("no robot r1000001");

@@ -115,7 +115,7 @@ test("a run succeeds when host clocks are ten minutes ahead or behind", LONG, as
   await eventually(async () => {
     // Some robots have only just restarted, so wait until every robot has ticked and knows the
     // whole secret.
-    const { robots } = await statusOf(run);
+    const { processes: robots } = await statusOf(run);
     return robots.every(
       ({ tickAgeMs, known, total }) =>
         known !== null && known === total && tickAgeMs !== null && Math.abs(tickAgeMs) < 60_000,

@@ -71,7 +71,7 @@ test("warns but still runs when the --kill-every interval is too short", LONG, a
     hopeless,
     hopeless,
   ]);
-  expect(resultOf(done).winner).toBeNull();
+  expect(resultOf(done).ending.kind).not.toBe("won");
 });
 
 test("sending SIGKILL to the coordinator also stops the robots and private Redis server", async () => {

@@ -42,7 +42,9 @@ async function startRun(...args: string[]) {
 
 test("names a dead robot that holds the only copy of some words, and waits for a new host", async () => {
   const { run, coordinator, host, printed, startHost, status } = await startRun(...ISOLATE_R2);
-  const [lost] = (await status()).robots.filter(({ holder }) => holder?.includes(`/${host.pid}/`));
+  const [lost] = (await status()).processes.filter(({ holder }) =>
+    holder?.includes(`/${host.pid}/`),
+  );
   host.process.kill("SIGKILL");
   const reason = `${lost!.robot} is down and no host can take it over; it holds the only copy of 3 words`;
   await printed(`cannot finish: ${reason}`);
@@ -90,7 +92,9 @@ test("`status` knows the robots' progress after Redis has lost their events", as
 test("counts a robot again after it and its host were frozen", LONG, async () => {
   const { host, printed, status } = await startRun(...BLOCK_CLAIMS);
   await printed("2 of 2 robots know every word");
-  const frozen = (await status()).robots.find(({ holder }) => holder?.includes(`/${host.pid}/`))!;
+  const frozen = (await status()).processes.find(({ holder }) =>
+    holder?.includes(`/${host.pid}/`),
+  )!;
   const pids = [frozen.pid!, host.pid];
   try {
     for (const pid of pids) process.kill(pid, "SIGSTOP");
@@ -151,7 +155,7 @@ test.for([[["--wait-for-all"]], [[]]])(
   LONG,
   async ([flags]) => {
     const { run, coordinator, host, status } = await startRun(...ISOLATE_R2, ...flags!);
-    const [lost] = (await status()).robots.filter(({ holder }) =>
+    const [lost] = (await status()).processes.filter(({ holder }) =>
       holder?.includes(`/${host.pid}/`),
     );
     host.process.kill("SIGKILL");

@@ -46,7 +46,7 @@ describe("one host takes over from a partitioned and a killed host", LONG, () =>
       host: "earth",
       claims: 1,
       robotsComplete: robots,
-      violations: 0,
+      violationCount: 0,
     });
     expect(readFileSync(earth.file, "utf8")).toBe(SECRET);
 

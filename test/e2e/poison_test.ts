@@ -74,7 +74,7 @@ test("a run quarantines garbage in an inbox, ignores an invalid fault plan and c
   expect(done.code, done.stderr).toBe(0);
   expect(result).toMatchObject({
     quarantined: garbage.length,
-    violations: 0,
+    violationCount: 0,
     restarts: 0,
     claims: 1,
   });
@@ -106,7 +106,12 @@ test("a robot quarantines a conflicting forged update and restarts once", async 
   await unblock();
   const done = await running.finished;
   const result = resultOf(done);
-  expect(result).toMatchObject({ violations: 1, restarts: 1, claims: 1 });
+  expect(result).toMatchObject({
+    violationCount: 1,
+    violations: [{ what: expect.any(String) }],
+    restarts: 1,
+    claims: 1,
+  });
   expect(result.sha256).toBe(config.secret.sha256);
   // The output file is correct, but the invariant violation must still fail the run.
   expect(done.code).toBe(1);

@@ -217,7 +217,11 @@ test("the winner recovers from crashes during the claim and the file write", asy
     ({ kind, reason }) => kind === "faulted" && reason!.startsWith("kill"),
   );
   // The winner key stays set across the crashes, so no other robot can win.
-  expect(result).toMatchObject({ winner: atClaim!.robot, claims: 1, restarts: 2 });
+  expect(result).toMatchObject({
+    ending: { kind: "won", winner: atClaim!.robot },
+    claims: 1,
+    restarts: 2,
+  });
   expect(atWrite).toMatchObject({
     robot: atClaim!.robot,
     generation: (atClaim!.generation ?? 0) + 1,

@@ -10,6 +10,7 @@ import { blockWinnerKey } from "../support/blocked_run.ts";
 import { eventually } from "../support/eventually.ts";
 import { tempDirectory, onSharedRedis, resultOf, startHearsay } from "../support/hearsay.ts";
 import { formatDuration } from "../../lib/format.ts";
+import { winnerOf } from "../support/winner.ts";
 
 it("the live page and the report both show the result of a run with injected faults", async () => {
   const dir = tempDirectory();
@@ -31,7 +32,7 @@ it("the live page and the report both show the result of a run with injected fau
     await eventually(async () => /restarts?$/.test((await live.page.textContent("#figures"))!));
     await unblock();
     const result = resultOf(await run.finished);
-    const won = `${result.winner} won`;
+    const won = `${winnerOf(result)} won`;
     const report = join(dir, "page/report.html");
     const ending = `${won}; the full report is in ${report}`;
     await eventually(async () => (await live.page.textContent("#status")) === ending);

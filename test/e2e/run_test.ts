@@ -16,6 +16,7 @@ import {
   resultOf,
   startHearsay,
 } from "../support/hearsay.ts";
+import { winnerOf } from "../support/winner.ts";
 
 const sha256 = (bytes: Uint8Array): string => createHash("sha256").update(bytes).digest("hex");
 
@@ -63,7 +64,7 @@ describe("hearsay run", () => {
     ]);
     const result = resultOf(done);
     expect(done.code, done.stderr).toBe(0);
-    expect(result).toMatchObject({ run, robots: 5, claims: 1, violations: 0, file: out });
+    expect(result).toMatchObject({ run, robots: 5, claims: 1, violationCount: 0, file: out });
     expect(result.sha256).toBe(sha256(await readFile(file)));
     expect(sha256(await readFile(out))).toBe(result.sha256);
     expect(result.messages.lost).toBeGreaterThan(0);
@@ -127,7 +128,11 @@ describe("hearsay run", () => {
     const done = await hearsay(["run", ...onSharedRedis(run, dir), ...args, "--json"]);
     expect(done.code).toBe(1);
     expect(done.stderr).toMatch(/no winner within 2\.5 s/);
-    expect(resultOf(done)).toMatchObject({ winner: null, file: null, convergedMs: null });
+    expect(resultOf(done)).toMatchObject({
+      ending: { kind: "timed-out" },
+      file: null,
+      convergedMs: null,
+    });
   });
 
   test("reports the winner and the I/O error if the output file cannot be written", async () => {
@@ -143,7 +148,8 @@ describe("hearsay run", () => {
     await mkdir(out);
     await unblock();
     const done = await running.finished;
-    const { winner, file } = resultOf(done);
+    const { file } = resultOf(done);
+    const winner = winnerOf(resultOf(done));
     expect({ code: done.code, file }).toEqual({ code: 1, file: join(dir, run, "secret.txt") });
     const cause = `${winner} won, but the coordinator cannot write ${out}: EISDIR`;
     expect(done.stderr.trim().split("\n").at(-1)).toContain(cause);
@@ -161,7 +167,7 @@ describe("hearsay run", () => {
     const key = runKeys(run).winner;
     await blockWinnerKey(run);
     const done = await hearsay(["run", ...onSharedRedis(run, dir), ...args]);
-    expect(resultOf(done).winner).toBeNull();
+    expect(winnerOf(resultOf(done))).toBeNull();
     const last = done.stderr.trim().split("\n").at(-1);
     expect(last).toMatch(/r\d cannot claim: /);
     expect(last).toMatch(new RegExp(`${key} .*"junk"`));

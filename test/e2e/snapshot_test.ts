@@ -69,7 +69,7 @@ async function expectCleanWin(running: Running, attempts = 2): Promise<void> {
   const result = resultOf(done);
   expect(result).toMatchObject({
     claims: 1,
-    violations: 0,
+    violationCount: 0,
     quarantined: 0,
     robotsStarted: 2,
     restarts: 0,

@@ -21,6 +21,7 @@ import { blocksOf, patternOf } from "../support/markdown.ts";
 import { waitFor } from "../support/mesh_command.ts";
 import { freshRun, redisBinary, redisUrl } from "../support/redis.ts";
 import { LONG } from "../support/runs.ts";
+import { winnerOf } from "../support/winner.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 
@@ -134,7 +135,7 @@ test("the README's redis-cli commands show who learned what and who won", async 
     "--json",
     ...onSharedRedis(run, tempDirectory()),
   ];
-  const { winner } = resultOf(await hearsay(args));
+  const winner = winnerOf(resultOf(await hearsay(args)));
   const redisCli = (command: string): string => {
     // With --no-raw, the output is the same as on a terminal.
     const script = `"$0" -u "$1" --no-raw ${command.replace("demo", run)}`;

@@ -13,6 +13,7 @@ import {
   tempDirectory,
 } from "../support/hearsay.ts";
 import { freshRun, redisUrl } from "../support/redis.ts";
+import { winnerOf } from "../support/winner.ts";
 
 const SECRET = "every robot holds words that no other robot has";
 
@@ -38,8 +39,8 @@ test("a killed robot is restarted, and exactly one robot wins and writes the sec
   const finished = await coordinator.finished;
   expect(finished).toMatchObject({ code: 0 });
   const result = resultOf(finished);
-  expect(result).toMatchObject({ claims: 1, violations: 0 });
+  expect(result).toMatchObject({ claims: 1, violationCount: 0 });
   expect(result.restarts).toBeGreaterThan(0);
-  expect(JSON.parse((await redis.get(`hearsay:{${run}}:winner`))!).claimant).toBe(result.winner);
+  expect(JSON.parse((await redis.get(`hearsay:{${run}}:winner`))!).claimant).toBe(winnerOf(result));
   expect(readFileSync(result.file!, "utf8")).toBe(SECRET);
 });

@@ -14,6 +14,7 @@ import { runKeys } from "../../robots/redis/keys.ts";
 import { unblockClaims } from "./blocked_run.ts";
 import { resultOf, type Running, startHearsay, tempDirectory } from "./hearsay.ts";
 import { freshRun, openRedis } from "./redis.ts";
+import { winnerOf } from "./winner.ts";
 
 /** The fault rules that hold a run in each phase. */
 const HOLDS = {
@@ -111,7 +112,7 @@ export async function expectResult(
   const done = await run.coordinator.finished;
   expect(done.code, run.logs).toBe(0);
   const result = resultOf(done);
-  expect(result, run.logs).toMatchObject({ attempts, claims: 1, violations: 0 });
+  expect(result, run.logs).toMatchObject({ attempts, claims: 1, violationCount: 0 });
   expect(result.lostAttempts).toHaveLength(attempts - 1);
   expect((await run.host.finished).code, run.logs).toBe(0);
   expect(run.logged("written"), run.logs).toHaveLength(writers);
@@ -120,7 +121,8 @@ export async function expectResult(
     expect(readFileSync(path, "utf8")).toBe(SECRET);
 
   const redis = await openRedis(run.url);
-  const { winner, file, sha256 } = result;
+  const { file, sha256 } = result;
+  const winner = winnerOf(result);
   const claim: unknown = JSON.parse((await redis.get(run.keys.winner))!);
   expect(claim).toMatchObject({ claimant: winner, digest: sha256 });
   expect(await redis.hgetall(run.keys.run)).toMatchObject({

@@ -98,16 +98,8 @@ export class CheckedRunner {
 
   async #execute(scenario: ProgramScenario): Promise<CheckedRun> {
     const { failure, result, ...run } = await runProgram(this.#test, scenario);
-    const unused = {
-      rounds: undefined,
-      messages: 0,
-      payloads: 0,
-      generations: 0,
-      earlyDone: 0,
-      done: 0,
-    };
     const violations = failure === undefined ? [] : [violationOf(failure)];
-    const outcome = { ...unused, ...run, violations, stack: stackLines(failure?.error) };
+    const outcome = { ...run, violations, stack: stackLines(failure?.error) };
     return { scenario, outcome, result, error: failure?.error };
   }
 }

@@ -64,7 +64,7 @@ export class ResultPublishing {
   readonly #secret: Uint8Array;
   readonly #attempts = new Map<number, Attempt>();
   #storedClaim: Claim | undefined;
-  #announced = false;
+  #winner: string | undefined;
   #finishedCount = 0;
 
   constructor(options: ResultPublishingOptions) {
@@ -72,9 +72,9 @@ export class ResultPublishing {
     this.#secret = concatWords(options.population.words);
   }
 
-  /** Whether a winner has written the file and announced the result. */
-  get announced(): boolean {
-    return this.#announced;
+  /** The first robot that has written the file and announced the result. */
+  get winner(): string | undefined {
+    return this.#winner;
   }
 
   get finishedCount(): number {
@@ -156,7 +156,7 @@ export class ResultPublishing {
           return;
         }
         attempt.step = "rest";
-        this.#announced = true;
+        this.#winner ??= attempt.claim.claimant;
         this.#finishedCount += 1;
         return;
       case "rest":

@@ -103,7 +103,9 @@ test("Ctrl-C stops a real run, which leaves no row", async () => {
   running.process.kill("SIGINT");
   expect((await running.finished).code).toBe(130);
   expect(readCsv(cwd).rows).toMatchObject([{ mode: "simulated", status: "timed-out" }]);
-  expect(await statusOf(run)).toContain('"cause":"interrupted"');
+  expect(await statusOf(run)).toContain(
+    '"kind":"stopped","reason":"the experiment was interrupted"',
+  );
 });
 
 test("a run that cannot get to a winner ends at its coverage, and is marked as overloaded", async () => {

@@ -118,11 +118,12 @@ test("--json prints the status as a single JSON object", async () => {
     run,
     state: "running",
     unattended: ["r2", "r3"],
-    winner: null,
+    ending: null,
+    claim: null,
     faults: ["drop 25% of messages"],
     quarantined: 1,
   });
-  expect(status.robots[0]).toMatchObject({
+  expect(status.processes[0]).toMatchObject({
     robot: "r1",
     holder: "box-a/10",
     known: 5,
@@ -130,8 +131,8 @@ test("--json prints the status as a single JSON object", async () => {
     backlog: 0,
     dealt: true,
   });
-  expect(status.robots[0]!.tickAgeMs).toBeGreaterThanOrEqual(400);
-  expect(status.robots[3]).toMatchObject({ robot: "r4", dealt: false, holder: null });
+  expect(status.processes[0]!.tickAgeMs).toBeGreaterThanOrEqual(400);
+  expect(status.processes[3]).toMatchObject({ robot: "r4", dealt: false, holder: null });
 });
 
 test.for([

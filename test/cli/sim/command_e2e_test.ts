@@ -27,7 +27,7 @@ describe("hearsay sim with one seed", () => {
     expect(stdout).toMatch(/^simulated {3}seed 7, 5 robots, 8 words in .+?: /);
     expect(stdout).toContain(`trace       ${outcome.traceHash}\n`);
     expect(stdout).toContain(
-      `messages    ${outcome.messages}, ${outcome.payloads} of which carried words\n`,
+      `messages    ${outcome.result!.messages.sent}, ${outcome.result!.payloadMessages} of which carried words\n`,
     );
     expect(stdout).toContain(`converged   after ${outcome.rounds!.toFixed(2)} rounds (`);
     expect(stdout).toMatch(/^done .* while others were still learning \(not an error\)$/m);
@@ -90,9 +90,13 @@ describe("hearsay sim --seeds", () => {
       seedsPerSec: expect.any(Number) as number,
       eventsPerSec: expect.any(Number) as number,
       events: 60 + 6 * 45,
-      rounds: { median: 3, p99: 6, max: 6 },
-      messages: 180,
-      payloads: 120,
+      roundsMedian: 3,
+      roundsP99: 6,
+      roundsMax: 6,
+      ending: null,
+      endings: { won: 60 },
+      messages: { sent: 180 },
+      payloadMessages: 120,
       faultsFired: { loss: 60, truncate: 0 },
       neverFired: ["truncate 10% of messages"],
       quiescence: { done: 600, early: 30 },

@@ -39,7 +39,7 @@ test("--timeout exits with code 0 if the run converges", async () => {
 
 const report = async (...flags: string[]) =>
   JSON.parse((await sim([...flags, "--json"])).stdout) as {
-    rounds: { median: number };
+    roundsMedian: number;
     faultsEndMs: number | null;
   };
 
@@ -55,7 +55,7 @@ describe("flags such as --loss", () => {
     test.each(rows)("%s %s slows convergence down", tier, async (...flags) => {
       const plain = await report();
       const faulty = await report(...flags);
-      expect(faulty.rounds.median).toBeGreaterThanOrEqual(2 * plain.rounds.median);
+      expect(faulty.roundsMedian).toBeGreaterThanOrEqual(2 * plain.roundsMedian);
       expect(faulty.faultsEndMs).toBeNull();
     });
 

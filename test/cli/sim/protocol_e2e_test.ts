@@ -56,8 +56,8 @@ test("reports a die-out as a result, with counts that agree with the trace", asy
 test("tells runs that converged before a crash from those that never did", LONG, async () => {
   const line =
     "--protocol flood --topology ring --robots 20 --words 1 --copies 1 --kill-every 200ms --fault-duration 2s";
-  const { rounds, measurements, unconverged } = JSON.parse((await run(`${line} --json`)).stdout);
-  expect([rounds.max, unconverged]).toEqual([measurements.all.rounds, 1]);
+  const { roundsMax, measurements, unconverged } = JSON.parse((await run(`${line} --json`)).stdout);
+  expect([roundsMax, unconverged]).toEqual([measurements.all.rounds, 1]);
   expect((await run(`${line} --seeds 30`)).stdout).toMatch(
     /converged .* in 27 runs on average\n.*\n +in 27 of these runs, a robot later lost the secret in a crash\n +gossip died out in 30 of 30 runs/,
   );

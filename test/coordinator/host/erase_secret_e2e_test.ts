@@ -14,6 +14,7 @@ import { eventually } from "../../support/eventually.ts";
 import { hearsay, resultOf, startHearsay, tempDirectory } from "../../support/hearsay.ts";
 import { freshRun, openRedis, startRedis } from "../../support/redis.ts";
 import { byTier, LONG } from "../../support/runs.ts";
+import { winnerOf } from "../../support/winner.ts";
 
 /** A word of every secret in this file. */
 const WORD = "seven";
@@ -170,7 +171,8 @@ test("a won run leaves every message and event readable, but none of its words",
   const ids = await Promise.all(
     (await store.roster.slots()).map((slot) => read(store.keys.inbox(slot), "ids")),
   );
-  const { messages, winner } = resultOf(done);
+  const { messages } = resultOf(done);
+  const winner = winnerOf(resultOf(done));
   expect(ids.flat().join(" ").split(" ").length).toBeGreaterThanOrEqual(messages.delivered);
   expect((await inboxSizes(store, [r1])).get(r1)).toBeLessThan(ids[0]!.length);
   expect((await read(store.keys.events, "text")).join()).toContain(`${winner} won`);

@@ -78,14 +78,19 @@ async function render(
   });
   expect(() => report.page(result, [])).toThrow("call start() first");
   report.start(0);
-  const page = await report.page({ ...result, winner: "r1", ...fields }, problems);
+  const page = await report.page(
+    { ...result, ending: { kind: "won", winner: "r1" }, ...fields },
+    problems,
+  );
   return /<h1 class.*?<\/pre>/s.exec(page)![0];
 }
 
 it("gives the verdict", async () => {
-  expect(await render({}, {})).toMatch(/class="">r1 won<.*<dd>not before the run ended</s);
+  expect(await render({}, {})).toMatch(/class="">r1 won<.*<dd>the first win ended the run/s);
   expect(await render({}, {}, ["oops"])).toContain('"failed">r1 won, but the run failed<');
-  expect(await render({}, { winner: null })).toContain(">No winner<");
+  expect(await render({}, { ending: { kind: "timed-out", reason: "late" } })).toMatch(
+    />No winner<.*<dd>not before the run ended/s,
+  );
 });
 
 it.each<[Partial<RunReportOptions>, Partial<RunResult>, string[]]>([

@@ -10,7 +10,7 @@ import {
   describeConvergence,
   problemsOf,
   resultOf,
-  type RunEnding,
+  type FinishedRun,
 } from "../../../coordinator/results/run_result.ts";
 import type { HearsayEvent } from "../../../lib/events.ts";
 import { measured } from "../terminal/views.ts";
@@ -33,7 +33,7 @@ const unclaimable: HearsayEvent = {
 };
 const written: HearsayEvent = { kind: "written", robot: "r2", count: 1, atMs: 1600, file: FILE };
 
-function ending(events: readonly HearsayEvent[], rest: Partial<RunEnding> = {}): RunEnding {
+function finished(events: readonly HearsayEvent[], rest: Partial<FinishedRun> = {}): FinishedRun {
   const tally = new RunTally(["r1", "r2"]);
   for (const event of events) tally.apply(event);
   const secret = { wordCount: 9, bytes: 99, sha256: SHA };
@@ -57,16 +57,16 @@ function ending(events: readonly HearsayEvent[], rest: Partial<RunEnding> = {}):
 }
 
 test("reports no problems when there is one winner and its file is correct", () => {
-  expect(problemsOf(ending([claim, written]))).toEqual([]);
+  expect(problemsOf(finished([claim, written]))).toEqual([]);
 });
 
 test("reports the winner, the output file and the timings", () => {
   const robots = ["r1", "r2"].map((robot, i) => measured(robot, { [1200 + i]: { complete: 1 } }));
-  expect(resultOf(ending([...robots, claim, written]))).toMatchObject({
+  expect(resultOf(finished([...robots, claim, written]))).toMatchObject({
     run: "x",
     seed: "7",
     robots: 2,
-    winner: "r2",
+    ending: { kind: "won", winner: "r2" },
     file: FILE.path,
     bytes: 99,
     sha256: SHA,
@@ -81,15 +81,15 @@ test("reports the winner, the output file and the timings", () => {
 test("allows one extra winner each time a fault deletes the winner key", () => {
   const other: HearsayEvent = { ...claim, robot: "r1" };
   const events = [other, claim, written];
-  expect(problemsOf(ending(events))).toEqual(["2 robots claimed to be the winner"]);
-  expect(problemsOf(ending(events, { deletedClaims: 1 }))).toEqual([]);
+  expect(problemsOf(finished(events))).toEqual(["2 robots claimed to be the winner"]);
+  expect(problemsOf(finished(events, { deletedClaims: 1 }))).toEqual([]);
   // The winner is the robot that wrote the file.
-  expect(resultOf(ending(events)).winner).toBe("r2");
+  expect(resultOf(finished(events)).ending).toEqual({ kind: "won", winner: "r2" });
 });
 
 test("sets the winner fields to null when no robot won", () => {
-  expect(resultOf(ending([]))).toMatchObject({
-    winner: null,
+  expect(resultOf(finished([]))).toMatchObject({
+    ending: { kind: "failed", reason: "no robot wrote the file" },
     file: null,
     bytes: null,
     sha256: null,
@@ -100,28 +100,28 @@ test("sets the winner fields to null when no robot won", () => {
 
 test("returns exactly the documented fields", () => {
   const names =
-    "run seed faults robots robotsAbsentAtStart startupMs robotsStarted robotsComplete down hosts winner host file copy bytes sha256 elapsedMs convergedMs measurements overload messages protocol topology diedOut payloadMessages ticks restarts violations quarantined claims attempts lostAttempts";
-  expect(Object.keys(resultOf(ending([]))).sort()).toEqual(names.split(" ").sort());
-  expect(Object.keys(resultOf(ending([])).messages).sort()).toEqual(
+    "run seed faults robots robotsAbsentAtStart startupMs robotsStarted robotsComplete down hosts ending violationCount host file copy bytes sha256 elapsedMs convergedMs measurements overload messages protocol topology diedOut payloadMessages ticks restarts violations quarantined claims attempts lostAttempts";
+  expect(Object.keys(resultOf(finished([]))).sort()).toEqual(names.split(" ").sort());
+  expect(Object.keys(resultOf(finished([])).messages).sort()).toEqual(
     ["sent", "delivered", "lost", "duplicated", "delayed", "corrupted", "rejected"].sort(),
   );
 });
 
-test.each<[string, RunEnding, RegExp]>([
-  ["a missing file", ending([]), /^no robot wrote the file$/],
+test.each<[string, FinishedRun, RegExp]>([
+  ["a missing file", finished([]), /^no robot wrote the file$/],
   [
     "having two winners",
-    ending([claim, { ...claim, robot: "r1" }, written]),
+    finished([claim, { ...claim, robot: "r1" }, written]),
     /^2 robots claimed to be the winner$/,
   ],
   [
     "a result file with the wrong digest",
-    ending([claim, { ...written, file: { ...FILE, sha256: OTHER_SHA } }]),
+    finished([claim, { ...written, file: { ...FILE, sha256: OTHER_SHA } }]),
     /has sha256 b+, expected a+$/,
   ],
   [
     "an invariant violation",
-    ending([
+    finished([
       claim,
       written,
       { kind: "invariant-violated", robot: "r1", count: 1, reason: "a word must never change" },
@@ -170,7 +170,7 @@ test.each<[string, readonly HearsayEvent[], RegExp]>([
     /: r2 won but cannot write/,
   ],
 ])("reports the cause of a timeout when %s", (_name, events, reason) => {
-  const { tally } = ending(events);
+  const { tally } = finished(events);
   const late = explainTimeout(tally, 4000);
   expect(late).toMatch(reason);
   expect(late).toContain("4 s");
@@ -178,12 +178,12 @@ test.each<[string, readonly HearsayEvent[], RegExp]>([
 
 test("an interrupted run lists the interruption first and does not report the missing output file", () => {
   const interruption = "no winner within 60000 ms: 1 of 2 robots knew every word";
-  expect(problemsOf(ending([], { end: { cause: "timeout", reason: interruption } }))).toEqual([
+  expect(problemsOf(finished([], { end: { cause: "timeout", reason: interruption } }))).toEqual([
     interruption,
   ]);
   const violated: HearsayEvent = { kind: "invariant-violated", robot: "r1", count: 1, reason: "x" };
   expect(
-    problemsOf(ending([violated], { end: { cause: "timeout", reason: interruption } })),
+    problemsOf(finished([violated], { end: { cause: "timeout", reason: interruption } })),
   ).toEqual([interruption, "1 invariant violation(s), most recently: x"]);
 });
 
@@ -210,7 +210,7 @@ test("reports a double write if two robots wrote the file", () => {
 });
 
 const reasonFor = (...events: HearsayEvent[]): string =>
-  describeConvergence(resultOf(ending(events)));
+  describeConvergence(resultOf(finished(events)));
 
 test("says why not all robots had the secret", () => {
   const first = measured("r1", { 1100: { complete: 1 } }, { completed: [1] });
@@ -228,7 +228,7 @@ test.each([
   [{ ticks: 20, lagMs: 34 }, /100 ms: messages were 34 ms late/],
 ])("judges whether two robots kept up for a second with %j", (work, text) => {
   const event = measured("r1", { 0: { running: 2 }, 2000: { received: 1, ...work }, 2900: {} });
-  expect(String(resultOf(ending([event])).overload)).toMatch(text);
+  expect(String(resultOf(finished([event])).overload)).toMatch(text);
 });
 
 test.each([
@@ -239,7 +239,7 @@ test.each([
   const overloadWith = (lagMs: number): string | null => {
     const work = { ticks: 2 * rounds, received: 1, lagMs };
     const event = measured("r1", { 0: { running: 2 }, [1000 + 100 * rounds]: work });
-    return resultOf(ending([event])).overload;
+    return resultOf(finished([event])).overload;
   };
   expect(overloadWith(lagMsMax)).toBeNull();
   expect(overloadWith(lagMsMax + 1)).toContain("late on average");
@@ -253,7 +253,7 @@ test("counts each robot on the host where it last ran, but not where it failed t
     { ...started, robot: "r2", host: "mars", generation: 1 },
     { kind: "restarted", robot: "r2", host: "pluto", generation: 2 },
   ];
-  expect(resultOf(ending(events)).hosts).toEqual([
+  expect(resultOf(finished(events)).hosts).toEqual([
     { name: "mars", robots: 2 },
     { name: "venus", robots: 0 },
   ]);

@@ -45,7 +45,7 @@ const RESULT: RunResult = {
     { name: "yonder", robots: 9 },
   ],
   host: "yonder",
-  winner: "r7",
+  ending: { kind: "won", winner: "r7" },
   file: join(DIRECTORY, "secret.txt"),
   copy: null,
   bytes: 1448,
@@ -68,7 +68,8 @@ const RESULT: RunResult = {
   payloadMessages: 99,
   ticks: 100,
   restarts: 1,
-  violations: 0,
+  violations: [],
+  violationCount: 0,
   quarantined: 0,
   claims: 1,
   attempts: 1,
@@ -132,7 +133,7 @@ test("wraps the counts of a large run at 80 columns", () => {
 
 test("formats the summary of a failed run", () => {
   const nothing = {
-    winner: null,
+    ending: { kind: "stopped", reason: "stopped" } as const,
     file: null,
     bytes: null,
     sha256: null,
@@ -174,10 +175,12 @@ test("in Compose, names the project from which to copy the results", () => {
   ]);
 });
 
-test("mentions a copy only if it is another file, and a stop only if there is no file", () => {
+test("mentions a copy only if it is another file, and says if the run was stopped", () => {
   expect(draw({ result: { ...RESULT, copy: "/out" } })).toContain("   copy       /out");
   expect(draw({ result: { ...RESULT, copy: RESULT.file } })).toEqual(draw({}));
-  expect(draw({ result: { ...RESULT, file: null } })).toContain(" ✓ the run was stopped");
+  expect(draw({ result: { ...RESULT, ending: { kind: "stopped", reason: "" } } })).toContain(
+    " ✓ the run was stopped",
+  );
 });
 
 test.for([
@@ -201,7 +204,11 @@ test.for([
 test.for([false, true])("escapes text from another host (JSON: %s)", (json) => {
   const stdout = vi.spyOn(process.stdout, "write").mockReturnValue(true);
   const flags = { neverFired: [], warnings: [], problems: [], hasRemoteRobots: true };
-  const result = { ...RESULT, winner: "\u009b2Jr1", sha256: "\u009b2J" };
+  const result = {
+    ...RESULT,
+    ending: { kind: "won", winner: "\u009b2Jr1" } as const,
+    sha256: "\u009b2J",
+  };
   printOutcome({ ...flags, result, directory: tempDirectory() }, { json, wallMs: 1 });
   expect(stdout.mock.calls.join()).toContain("r1");
   expect(stdout.mock.calls.join()).not.toContain("\u009b");

@@ -72,7 +72,10 @@ test("a frozen process with a message in its inbox is not taken for a die-out", 
   await eventually(async () => (await store.idle.current()) > 0).finally(() =>
     process.kill(pid, "SIGCONT"),
   );
-  expect(await finish(running)).toMatchObject({ winner: "r2", diedOut: { robotsComplete: 1 } });
+  expect(await finish(running)).toMatchObject({
+    ending: { kind: "won", winner: "r2" },
+    diedOut: { robotsComplete: 1 },
+  });
 });
 
 test("gossip that dies out after the winner has crashed ends the run", LONG, async () => {

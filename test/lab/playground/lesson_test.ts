@@ -32,13 +32,13 @@ function play(settings: Settings, variant = 0): Played {
 
 describe("playground faults", () => {
   it.each([30, 70, 90])("drops %i percent of messages over the whole run", (loss) => {
-    const { fired, messages } = play(parseFragment(`robots=40&loss=${loss}&delayMs=0`));
-    expect(Math.abs((100 * fired[0]!) / messages - loss)).toBeLessThan(3);
+    const { fired, result } = play(parseFragment(`robots=40&loss=${loss}&delayMs=0`));
+    expect(Math.abs((100 * fired[0]!) / result!.messages.sent - loss)).toBeLessThan(3);
   });
 
   it("delays every message of the run", () => {
-    const { fired, messages } = play(parseFragment("delayMs=50"));
-    expect(fired).toEqual([messages]);
+    const { fired, result } = play(parseFragment("delayMs=50"));
+    expect(fired).toEqual([result!.messages.sent]);
   });
 
   it.each(["loss=90", "cut=0-", "kill=r2:0-", "kill=r2:5000-"])(

@@ -32,8 +32,8 @@ const FIND_OBSCURED = `[...document.querySelectorAll("#step-title, #step-next, #
 
 interface SimReport {
   readonly traceHash: string;
-  readonly messages: number;
-  readonly rounds: { readonly max: number } | null;
+  readonly messages: { readonly sent: number };
+  readonly roundsMax: number | null;
   readonly violations: readonly unknown[];
 }
 
@@ -107,9 +107,11 @@ describe("playground", () => {
         const report = await runInShell(command);
         expect(await page.textContent("#trace")).toBe(`trace ${report.traceHash}`);
         const [, messages] = /; ([\d,]+) messages/.exec((await page.textContent("#window"))!)!;
-        expect(Number(messages!.replace(",", ""))).toBe(report.messages);
+        expect(Number(messages!.replace(",", ""))).toBe(report.messages.sent);
         expect(await page.textContent("#result")).toContain(
-          report.rounds === null ? "does not converge" : `converges in ${report.rounds.max} rounds`,
+          report.roundsMax === null
+            ? "does not converge"
+            : `converges in ${report.roundsMax} rounds`,
         );
         expect(report.violations).toEqual([]);
         expect(errors).toEqual([]);

@@ -36,7 +36,7 @@ it("records the same message and outage counts as the simulator under mixed faul
   let run: RunData | undefined;
   const recording = new RunRecording(scenario, (block) => run!.add(block));
   run = new RunData(buildRunMetadata(scenario, 2000));
-  const { messages, virtualMs } = simulate(scenario, {
+  const { result, virtualMs } = simulate(scenario, {
     recorder: (step) => {
       countStep(step);
       recording.step(step);
@@ -47,7 +47,7 @@ it("records the same message and outage counts as the simulator under mixed faul
   const byOutcome = Map.groupBy(run.messages.deliveries.list(), ({ outcome }) => outcome);
   const countOf = (kind: Parameters<typeof byOutcome.get>[0]): number =>
     byOutcome.get(kind)?.length ?? 0;
-  expect(run.messages.sentS).toHaveLength(messages);
+  expect(run.messages.sentS).toHaveLength(result!.messages.sent);
   expect(countOf("received")).toBe(count("received"));
   expect(countOf("loss")).toBe(count("lost"));
   expect(countOf("cut")).toBe(count("cut"));

@@ -58,8 +58,8 @@ describe("Medium", () => {
   test("counts sent messages, messages that contain words, and dropped messages", () => {
     const run = runScenario([{ kind: "loss", rate: 0.3 }]);
     const sent = stepsOf(run, "sent");
-    expect(run.outcome.messages).toBe(sent.length);
-    expect(run.outcome.payloads).toBe(
+    expect(run.outcome.result!.messages.sent).toBe(sent.length);
+    expect(run.outcome.result!.payloadMessages).toBe(
       sent.filter((step) => "update" in step && step.update).length,
     );
     const lost = stepsOf(run, "lost").length;

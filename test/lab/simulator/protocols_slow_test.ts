@@ -67,9 +67,9 @@ describe("rumor mongering among 1,000 robots", () => {
       const protocol = chooseProtocol("rumor", { k });
       const tally = sweep({ ...ONE_WORD, robots: 1000, synchronous: true, protocol }, seeds);
       const robots = 1000 * seeds;
-      expect(Math.abs(tally.payloads / robots / traffic - 1)).toBeLessThan(0.02);
+      expect(Math.abs(tally.totals.payloadMessages / robots / traffic - 1)).toBeLessThan(0.02);
       // The number of robots that are missed is roughly Poisson. Allow four standard errors.
-      expect(Math.abs(tally.measurements!.residue - residue)).toBeLessThan(
+      expect(Math.abs(tally.totals.measurements!.residue - residue)).toBeLessThan(
         4 * Math.sqrt(residue / robots),
       );
     });
@@ -92,7 +92,7 @@ describe("flooding", () => {
       { ...ONE_WORD, robots: 36, protocol: FLOOD, ...(name && { topology: named(name) }) },
       3,
     );
-    expect(tally.messagesByName).toEqual({ flood: 3 * (2 * edges - 36 + 1) });
+    expect(tally.totals.messagesByName).toEqual({ flood: 3 * (2 * edges - 36 + 1) });
     expect(tally.unconverged).toBe(0);
   });
 
@@ -115,7 +115,7 @@ describe("the end of a run", () => {
       faultsMs: 60_000,
     });
     expect(run.outcome).toMatchObject({
-      diedOut: { robotsComplete: 1, knownFraction: 1 / 3 },
+      result: { diedOut: { robotsComplete: 1, knownFraction: 1 / 3 } },
       violations: [],
     });
     expect(stepsOf(run, "wrote").map(({ atMs }) => atMs)).toEqual([run.outcome.virtualMs]);
@@ -127,8 +127,8 @@ describe("the end of a run", () => {
       copies: 3,
       protocol: chooseProtocol("rumor", { k: 30 }),
     });
-    expect(outcome.messagesByName).toEqual({ rumor: 90, redundant: 90 });
-    expect(outcome.diedOut).toBeUndefined();
+    expect(outcome.result!.messagesByName).toEqual({ rumor: 90, redundant: 90 });
+    expect(outcome.result!.diedOut).toBeNull();
   });
 
   test("waits for a message that a fault has delayed beyond the deadline", () => {
@@ -138,7 +138,7 @@ describe("the end of a run", () => {
       protocol,
     });
     expect(outcome.violations).toEqual([]);
-    expect(outcome.measurements!.all!.timeMs).toBeGreaterThan(30_000);
+    expect(outcome.result!.measurements!.all!.timeMs).toBeGreaterThan(30_000);
   });
 
   test("waits for a timed restart that revives gossip", () => {
@@ -149,7 +149,7 @@ describe("the end of a run", () => {
       ],
       { ...ONE_WORD, protocol: FLOOD, heal: false, faultsMs: 60_000 },
     );
-    expect(outcome.measurements!.all!.timeMs).toBeGreaterThan(2900);
+    expect(outcome.result!.measurements!.all!.timeMs).toBeGreaterThan(2900);
   });
 
   test("is no violation if virtual time ends before the deadline", () => {

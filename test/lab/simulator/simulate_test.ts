@@ -101,7 +101,7 @@ describe("run termination", () => {
     const outcome = simulate(scenario, { untilCoverage: 1, checked: false });
     expect(outcome.rounds).toBeGreaterThan(1);
     expect([outcome.done, outcome.violations]).toEqual([0, []]);
-    expect(Math.ceil(outcome.virtualMs)).toBe(outcome.measurements!.all!.timeMs);
+    expect(Math.ceil(outcome.virtualMs)).toBe(outcome.result!.measurements!.all!.timeMs);
   });
 });
 
@@ -137,7 +137,7 @@ test("the measurements agree with a count of the trace's steps under random faul
       String(seed),
     );
     const steps: SimulationStep[] = [];
-    const { measurements } = simulate(scenario, { recorder: (step) => steps.push(step) });
+    const { measurements } = simulate(scenario, { recorder: (step) => steps.push(step) }).result!;
     const known = new Map<number, readonly number[]>();
     const counts = { ticked: 0, sent: 0, redundant: 0 };
     const expected: Record<string, object> = {};

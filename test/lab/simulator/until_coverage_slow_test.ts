@@ -48,17 +48,15 @@ function expectSameReadings(scenario: RobotScenario, sharedState?: boolean): voi
       untilCoverage: percent / 100,
     });
     for (const [name] of TARGETS.slice(0, index + 1))
-      expect(fast.measurements![name], label).toEqual(whole.measurements![name]);
-    const reading = whole.measurements![target];
+      expect(fast.result!.measurements![name], label).toEqual(whole.result!.measurements![name]);
+    const reading = whole.result!.measurements![target];
     expect(fast.coverageMs![percent - 1], label).toBe(reading?.timeMs);
     const stopsEarly = reading !== null && scenario.protocol?.promisesConvergence !== false;
-    const { measurements, payloads, diedOut, isStillActive } = whole;
+    const { result, isStillActive } = whole;
     const expected = stopsEarly
-      ? { measurements: { end: reading }, isStillActive: undefined }
-      : { measurements, payloads, diedOut, isStillActive };
-    expect({ diedOut: undefined, isStillActive: undefined, ...fast }, label).toMatchObject(
-      expected,
-    );
+      ? { result: { measurements: { end: reading } }, isStillActive: undefined }
+      : { result, isStillActive };
+    expect({ isStillActive: undefined, ...fast }, label).toMatchObject(expected);
   }
 }
 

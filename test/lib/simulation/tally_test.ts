@@ -71,12 +71,11 @@ describe("Tally.merge", () => {
 });
 
 test("sums the counters of all runs", () => {
-  const { runs, events, messages, payloads, generations, done, earlyDone } = tallyOf([1, 2, 3]);
-  expect({ runs, events, messages, payloads, generations, done, earlyDone }).toEqual({
+  const { runs, events, totals, generations, done, earlyDone } = tallyOf([1, 2, 3]);
+  expect({ runs, events, totals, generations, done, earlyDone }).toMatchObject({
     runs: 3,
     events: 9,
-    messages: 9,
-    payloads: 6,
+    totals: { ending: null, endings: { won: 3 }, messages: { sent: 9 }, payloadMessages: 6 },
     generations: 30,
     done: 30,
     earlyDone: 2,
@@ -94,7 +93,7 @@ test("counts how often fault rules fired, by rule kind and by rule index", () =>
 
 test("computes the median, p99 and maximum number of rounds needed to converge", () => {
   const tally = new Tally();
-  const { measurements: _, ...outcome } = simulate(scenarioOf(1));
+  const outcome = simulate(scenarioOf(1));
   const add = (rounds: number | undefined): void =>
     tally.add(scenarioOf(1), { ...outcome, rounds });
   expect(tally.rounds).toBeUndefined();
@@ -139,10 +138,11 @@ test("averages each milestone over the runs that reached it", () => {
       end: reading(9),
       residue,
     };
-    part.add(scenarioOf(1), { ...simulate(scenarioOf(1)), measurements });
+    const outcome = simulate(scenarioOf(1));
+    part.add(scenarioOf(1), { ...outcome, result: { ...outcome.result!, measurements } });
     tally.merge(part.toData());
   }
-  expect(tally.measurements).toMatchObject({
+  expect(tally.totals.measurements).toMatchObject({
     p50: { ...reading(0.15), runs: 2 },
     p90: { rounds: 7, runs: 1 },
     all: null,

@@ -27,7 +27,6 @@ const DESCRIPTIONS = {
 };
 
 export class RunTrace implements NetworkObserver {
-  readonly traffic = { messages: 0, bytes: 0 };
   readonly #hash = new TraceHash();
   readonly #nowMs: () => number;
   readonly #recorder: Recorder | undefined;
@@ -54,8 +53,6 @@ export class RunTrace implements NetworkObserver {
 
   onSend(datagram: Datagram, outcome: MessageOutcome): void {
     const { from, to, bytes } = datagram;
-    this.traffic.messages += 1;
-    this.traffic.bytes += bytes.length;
     // The last byte is part of the checksum or authentication tag, so it stands for the content.
     this.#hash.add(this.#nowMs() * 1000, hash32(from, hash32(to, bytes.at(-1))), bytes.length);
     if (this.#recorder === undefined) return;

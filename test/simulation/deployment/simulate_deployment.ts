@@ -130,16 +130,11 @@ class DeploymentRun<App> {
     const isLarge = this.#peakSize >= LARGE_CLUSTER_NODES;
     this.#count(`seeds with ${LARGE_CLUSTER_NODES} or more nodes`, isLarge ? 1 : 0);
     return {
-      ...this.#trace.traffic,
       traceHash: this.#trace.hash,
       events: this.#cluster.events,
       virtualMs: this.#cluster.nowMs(),
-      rounds: undefined,
-      payloads: this.#trace.traffic.messages,
       generations: this.#nodes.reduce((sum, { generation }) => sum + generation, 0),
       fired: this.#injector.fired,
-      earlyDone: 0,
-      done: 0,
       counters: this.#counters,
       violations: this.#violations,
     };

@@ -88,7 +88,7 @@ export class AttemptInvariants {
   /** Returns whether each field of the summary that concerns attempts is true. */
   judge({
     seed,
-    winner,
+    ending,
     attempts,
     lostAttempts,
   }: RunResult): Partial<Record<keyof RunResult, boolean>> {
@@ -96,9 +96,11 @@ export class AttemptInvariants {
     this.#sim.count("lost attempts", attempts - 1);
     this.#sim.count("attempts that the observer missed", attempts - seenCount);
     return {
-      winner: this.#winners
-        .entries()
-        .some(([id, robot]) => robot === winner && (this.#seeds.get(id) ?? seed) === seed),
+      ending:
+        ending.kind === "won" &&
+        this.#winners
+          .entries()
+          .some(([id, robot]) => robot === ending.winner && (this.#seeds.get(id) ?? seed) === seed),
       attempts: seenCount <= attempts && attempts <= 1 + this.crashCount(),
       lostAttempts: lostAttempts.length === attempts - 1,
     };

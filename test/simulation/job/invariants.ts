@@ -24,6 +24,7 @@ import {
   SECRET,
   type UserAction,
 } from "./scenario.ts";
+import { winnerOf } from "../../support/winner.ts";
 
 /** A robot process that is alive, even if it is frozen. */
 export interface RobotProcess extends ChildSettings {
@@ -302,7 +303,7 @@ export class JobInvariants {
     // A start that fails before there is a process uses up a generation too, and counts.
     const restartsMax = this.#generations.values().reduce((sum, last) => sum + last - 1, 0);
     const writers = [...this.#files.keys()].filter((host) =>
-      this.#writers.has(`${result.winner} on ${host}`),
+      this.#writers.has(`${winnerOf(result)} on ${host}`),
     );
     // Only the event of the write names the host.
     const hosts = result.host === null ? writers : [result.host];

@@ -18,6 +18,7 @@ import { installJob } from "./installation.ts";
 import { jobTest } from "./job.ts";
 import type { MachineReport } from "./machine_program.ts";
 import { JOB_MUTANTS } from "./mutants.ts";
+import { winnerOf } from "../../support/winner.ts";
 
 const MUTANT_SEEDS_MAX = 300;
 
@@ -59,20 +60,22 @@ describe("the default timeout", REQUIRES_SIM_REDIS, () => {
     ],
   ))
     test.for(rules)("outlasts a long $kind", tier, async (rule) => {
-      const { winner, elapsedMs } = await runWithFault(options, rule);
-      expect(winner).not.toBeNull();
+      const { ending, elapsedMs } = await runWithFault(options, rule);
+      expect(winnerOf({ ending })).not.toBeNull();
       expect(elapsedMs).toBeGreaterThan(70_000);
     });
 
   test("ends a run whose fault has no end", LONG, async () => {
-    const { winner, elapsedMs } = await runWithFault(options, partition);
-    expect(winner).toBeNull();
+    const { ending, elapsedMs } = await runWithFault(options, partition);
+    expect(winnerOf({ ending })).toBeNull();
     expect(elapsedMs).toBeLessThan(62_000);
   });
 
   test("is the only timeout that waits for a fault", LONG, async () => {
     const rule = { ...partition, untilMs: 10_000 };
-    expect(await runWithFault(`${options} --timeout 5s`, rule)).toMatchObject({ winner: null });
+    expect(await runWithFault(`${options} --timeout 5s`, rule)).toMatchObject({
+      ending: { kind: "timed-out" },
+    });
   });
 });
 
@@ -118,11 +121,11 @@ describe("the main job", REQUIRES_SIM_REDIS, () => {
   test.for([1, 4])(
     "wins with --wait-for-all if crashes follow convergence, in groups of %i",
     async (size) => {
-      const { winner, convergedMs, elapsedMs } = await runWithFault(
+      const { ending, convergedMs, elapsedMs } = await runWithFault(
         `--robots 4 --robots-per-process ${size} --wait-for-all --quiet-period 4s --timeout 10s`,
         { kind: "crash", robots: ["r3", "r4"], afterMs: 2000, everyMs: 200, downMs: 20_000 },
       );
-      expect(winner).toMatch(/r[12]/);
+      expect(winnerOf({ ending })).toMatch(/r[12]/);
       expect(elapsedMs).toBeLessThan(convergedMs! + 5000);
     },
   );

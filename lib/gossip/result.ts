@@ -1,0 +1,37 @@
+/**
+ * The result that real and simulated runs have in common. The summaries, `--json`, the reports and
+ * the rows of an experiment all read it.
+ *
+ * @module
+ */
+import type { DieOut, GossipMeasurements } from "./measurements.ts";
+
+/**
+ * The way in which a run ended. `reason` is a phrase for the user. Displays list every `kind` in a
+ * switch or a record, so that the compiler finds all of them when a kind is added.
+ */
+export type RunEnding =
+  /** A robot has claimed the winner key and written the secret. */
+  | { readonly kind: "won"; readonly winner: string }
+  | { readonly kind: "died-out" | "timed-out" | "stopped" | "failed"; readonly reason: string };
+
+/** The counts and measurements of a run. A sweep has the sums of the counts, and means of the rest. */
+export interface GossipTotals {
+  /** Null if Redis has dropped events before they were read, or no run of a sweep has finished. */
+  readonly measurements: GossipMeasurements | null;
+  /** The coverage if gossip stopped before it had reached every robot. One of them may still win. */
+  readonly diedOut: DieOut | null;
+  /** `sent` includes lost messages, and excludes injected duplicates. */
+  readonly messages: { readonly sent: number };
+  /** Number of sent messages that carried words of the secret. */
+  readonly payloadMessages: number;
+  /** Number of messages sent under each name. Anti-entropy does not name its messages. */
+  readonly messagesByName?: Readonly<Record<string, number>> | undefined;
+}
+
+/** The result of one run, whether real or simulated. */
+export interface GossipResult extends GossipTotals {
+  readonly ending: RunEnding;
+  /** The invariant violations, in chronological order. A real run keeps only the latest ones. */
+  readonly violations: readonly { readonly what: string }[];
+}
