@@ -13,8 +13,8 @@ import {
   nemesisOption,
   nemesisIntervalOption,
   strictOption,
-} from "../workbench/command.ts";
-import { NodeTestCommand } from "../workbench/arguments.ts";
+} from "../maelstrom/command.ts";
+import { NodeTestCommand } from "../maelstrom/arguments.ts";
 import { rate } from "../shared/values.ts";
 import { seedsOption } from "../shared/seed_flags.ts";
 

@@ -29,8 +29,8 @@ import {
   type SingleRunResult,
   type SingleRunOptions,
   withProgress,
-} from "../workbench/single_run.ts";
-import { type Target, resolveTarget } from "../workbench/target.ts";
+} from "../maelstrom/single_run.ts";
+import { type Target, resolveTarget } from "../maelstrom/target.ts";
 
 const HEARSAY = join(PACKAGE_ROOT, "bin/hearsay.mjs");
 

@@ -9,8 +9,8 @@ import {
 } from "../../workbench/maelstrom/challenges/fault_scenario.ts";
 import type { Challenge } from "../../workbench/maelstrom/challenges/challenge.ts";
 import type { DeliveryMode, TestPlan } from "../../workbench/maelstrom/plan.ts";
-import { testCommand } from "../workbench/command.ts";
-import { planOf, type TestFlags } from "../workbench/request.ts";
+import { testCommand } from "../maelstrom/command.ts";
+import { planOf, type TestFlags } from "../maelstrom/request.ts";
 
 export interface RowRequest extends FaultScenario {
   readonly strict?: boolean;

@@ -7,7 +7,7 @@ import { ownCommand } from "../../lib/platform/own_command.ts";
 import { shellQuote } from "../../ui/terminal/printable.ts";
 import { formatExpectation, formatMeasured } from "../../workbench/maelstrom/expectation.ts";
 import { commandOf } from "../../workbench/maelstrom/page/plan_flags.ts";
-import { programFlag, type TargetFlags } from "../workbench/target.ts";
+import { programFlag, type TargetFlags } from "../maelstrom/target.ts";
 import { totalEvidence } from "../../workbench/maelstrom/report/coverage.ts";
 import {
   evidenceLines,

@@ -37,7 +37,7 @@ const EVENTS_PER_INSTANT_MAX = 100_000;
 
 /** Matches hearsay's own stack frames, which are hidden from the program's author. */
 const OWN_FRAMES =
-  /^\s+at .*\/((?<!\/test\/)workbench\/(node|clock|maelstrom)|lib\/storage|cli\/(workbench|glomers))\/[a-z_/]+\.[jt]s/;
+  /^\s+at .*\/((?<!\/test\/)workbench\/(node|clock|maelstrom)|lib\/storage|cli\/(maelstrom|glomers))\/[a-z_/]+\.[jt]s/;
 
 interface NodeInstance {
   readonly name: string;

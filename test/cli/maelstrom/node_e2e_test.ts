@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { Command } from "commander";
 import { describe, expect, it } from "vitest";
 
-import { nodeCommand } from "../../../cli/workbench/node.ts";
+import { nodeCommand } from "../../../cli/maelstrom/node.ts";
 import { PROGRAMS } from "../../../apps/glomers/programs.ts";
 import { tempDirectory, hearsay } from "../../support/hearsay.ts";
 import { INIT, startNode, startNodeFile, writeModule } from "../../workbench/node/fixture.ts";
@@ -219,7 +219,7 @@ describe("startup", () => {
       "trace.mjs",
     );
     const program = writeModule("export default () => {};");
-    const command = join(ROOT, "cli/workbench/node.ts");
+    const command = join(ROOT, "cli/maelstrom/node.ts");
     const child = spawn(process.execPath, [file, command, program], {
       stdio: ["ignore", "pipe", "pipe"],
     });
