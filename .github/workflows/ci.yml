@@ -69,7 +69,7 @@ jobs:
           node-version: "22"
           check-latest: true
           cache: npm
-      - name: Run the mesh, simulator, workbench and apps
+      - name: Run the mesh, lab, workbench and apps
         run: npm test -- test/smoke/systems_test.ts
       - name: Test paths, processes, the journal and refusals
         run: npm run test:e2e -- test/e2e/windows_test.ts

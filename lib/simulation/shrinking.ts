@@ -1,6 +1,7 @@
 /**
  * Generic shrinking loop: runs candidates in turn and keeps each one that fails in the same way.
- * Candidates come from `shrink.ts` for simulator scenarios and from the workbench for tests.
+ * Candidates come from `shrink.ts` for simulator scenarios and from `shrink_case.ts` for
+ * Maelstrom tests.
  *
  * @module
  */

@@ -1,4 +1,4 @@
-/** Smoke tests that run the simulator, workbench, mesh, leaderboard and chat through the CLI. */
+/** Smoke tests that run the lab, workbench, mesh, leaderboard and chat through the CLI. */
 import { join } from "node:path";
 import { expect, test } from "vitest";
 

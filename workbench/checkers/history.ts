@@ -13,7 +13,7 @@ export type { Json };
 /** An operation's outcome: it took effect (`ok`), did not (`fail`) or is indeterminate (`info`). */
 export type CompletionType = "ok" | "fail" | "info";
 
-/** Identifies a client. The workbench uses integers, and recorded histories may also use names. */
+/** Identifies a client. `hearsay test` uses integers, and recorded histories may also use names. */
 export type ProcessId = number | string;
 
 export interface HistoryEvent {

@@ -1,7 +1,7 @@
 /**
  * Applies the process, connection and clock rules of a fault plan to simulated hosts. They come on top of
  * the steps of a deployment or test, which may have taken a rule's target down already. Such a
- * fault is skipped, as it is in real runs and in the workbench.
+ * fault is skipped, as it is in real runs and in `hearsay test`.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * Runs the workbench from a test.
+ * Runs a Maelstrom workload from a test.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * Validates the events of a history that was recorded outside the workbench.
+ * Validates the events of a history that was recorded outside `hearsay test`.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * Determines which fault plan rules apply to workbench nodes, and for how long.
+ * Determines which fault plan rules apply to Maelstrom nodes, and for how long.
  *
  * @module
  */

@@ -1,4 +1,4 @@
-/** Tests that every kind of fault plan rule either affects workbench nodes or is rejected. */
+/** Tests that every kind of fault plan rule either affects Maelstrom nodes or is rejected. */
 import { describe, expect, it } from "vitest";
 
 import { findUnsupportedRule } from "../../../../workbench/maelstrom/network/node_rules.ts";
