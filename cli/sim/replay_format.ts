@@ -4,15 +4,15 @@
  * @module
  */
 import { z } from "zod";
-import { isObject } from "../../lib/json.ts";
-import { programScenario } from "../../workbench/programs/replay_format.ts";
 import { robotScenario } from "../../lab/replay/scenario_schema.ts";
+import { isObject } from "../../lib/json.ts";
 import { scenarioReplayFormat } from "../../lib/simulation/scenario_replay.ts";
+import { programScenario } from "../../workbench/programs/replay_format.ts";
 
 /** Only a clone can run these systems. They are recognized so that the error can say so. */
 const cloneScenario = z.object({ system: z.enum(["mesh", "chat"]) });
 
-export const scenarioSchema = z.discriminatedUnion(
+const scenarioSchema = z.discriminatedUnion(
   "system",
   [robotScenario, programScenario, cloneScenario],
   {
@@ -20,4 +20,5 @@ export const scenarioSchema = z.discriminatedUnion(
   },
 );
 
+/** The format that accepts the scenario of any simulator. */
 export const SCENARIO_REPLAY = scenarioReplayFormat(scenarioSchema);

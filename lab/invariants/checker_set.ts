@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { Checker, ClaimResult, RobotView, SecretMessage } from "./checker.ts";
 import type { Violation } from "../../lib/simulation/outcome.ts";
+import type { Checker, ClaimResult, RobotView, SecretMessage } from "./checker.ts";
 
 /** Maximum number of violations reported per run. */
 export const VIOLATIONS_MAX = 16;

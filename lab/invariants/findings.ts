@@ -3,9 +3,9 @@
  *
  * @module
  */
-import type { Bitset } from "../../robots/secret/bitset.ts";
 import { formatList } from "../../lib/format.ts";
 import type { Violation } from "../../lib/simulation/outcome.ts";
+import type { Bitset } from "../../robots/secret/bitset.ts";
 
 /**
  * Records only the first violation that a checker finds. After a violation, the checker's state no

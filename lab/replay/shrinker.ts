@@ -250,7 +250,7 @@ function tickName({ robot, tick }: SkippedTick): string {
  * Reduces `scenario` to the given number of robots. Drops any rules and skipped ticks that apply
  * only to removed robots.
  */
-export function withRobots(scenario: RobotScenario, robots: number): RobotScenario {
+function withRobots(scenario: RobotScenario, robots: number): RobotScenario {
   return withSkippedTicks(
     {
       ...scenario,
@@ -266,7 +266,7 @@ export function withRobots(scenario: RobotScenario, robots: number): RobotScenar
 }
 
 /** Returns a copy of `scenario` with its list of skipped ticks replaced. */
-export function withSkippedTicks(
+function withSkippedTicks(
   scenario: RobotScenario,
   skipped: NonNullable<RobotScenario["skippedTicks"]>,
 ): RobotScenario {

@@ -5,9 +5,9 @@
  */
 import type { SimulationOutcome } from "../../lib/simulation/outcome.ts";
 import type { Scenario } from "../../lib/simulation/scenario.ts";
-import { simulate, type SimulateOptions } from "../simulator/simulate.ts";
-import { scenarioOf } from "../simulator/series.ts";
 import type { Series } from "../../lib/simulation/seeds.ts";
+import { scenarioOf } from "../simulator/series.ts";
+import { simulate, type SimulateOptions } from "../simulator/simulate.ts";
 
 /** The exports of a simulator's module. Each simulator has its own type of scenario and series. */
 export interface Simulator {

@@ -4,9 +4,9 @@
  * @module
  */
 import { NO_ESCAPE } from "../../lib/simulation/exceptions.ts";
-import { seedOf, type Series, countSeeds, type SeedRange } from "../../lib/simulation/seeds.ts";
-import { SimThread, type SimThreadOptions, WorkerExitError } from "./sim_thread.ts";
+import { countSeeds, seedOf, type SeedRange, type Series } from "../../lib/simulation/seeds.ts";
 import { Tally, type TallyData } from "../../lib/simulation/tally.ts";
+import { SimThread, type SimThreadOptions, WorkerExitError } from "./sim_thread.ts";
 
 /**
  * Maximum number of seeds per chunk of work. Small chunks finish in a fraction of a second, which

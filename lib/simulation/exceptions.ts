@@ -1,5 +1,6 @@
 /**
- * Reporting of exceptions as invariant violations.
+ * Names and descriptions for failures that no checker finds, such as exceptions. They are reported
+ * as violations too.
  *
  * @module
  */
@@ -19,6 +20,9 @@ export const PROTOCOL_ERROR = "protocol_error";
 /** Checker name of a supervised program that keeps failing after the faults have ended. */
 export const NO_CRASH_LOOP = "no_crash_loop";
 
+/** Checker name of a seed whose runs differ. Such a failure can be neither shrunk nor replayed. */
+export const DETERMINISTIC = "deterministic";
+
 /** Starts a trace line about a file or addon that a program looked for and was denied. */
 export const NOT_SIMULATED = "not simulated: ";
 
@@ -31,6 +35,3 @@ export function describeException(error: unknown): string {
     .find(Boolean);
   return `uncaught exception: ${message}${location === undefined ? "" : ` (${location})`}`;
 }
-
-/** Checker name of a seed whose runs differ. Such a failure can be neither shrunk nor replayed. */
-export const DETERMINISTIC = "deterministic";

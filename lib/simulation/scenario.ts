@@ -22,5 +22,8 @@ export interface Scenario {
 /** The defaults of every simulator: the first seed, and a latency of 1 to 10 ms. */
 export const COMMON_DEFAULTS = { seed: "1", latencyMs: 1, latencyJitterMs: 9 };
 
-/** Maximum virtual duration of a simulation, in milliseconds. */
+/**
+ * Maximum virtual duration of a simulation, in milliseconds: about 71 minutes. The lab's timing
+ * wheel counts microseconds in 32 bits.
+ */
 export const VIRTUAL_MS_MAX = Math.floor((2 ** 32 - 1) / 1000);

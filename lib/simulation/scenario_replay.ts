@@ -1,11 +1,21 @@
 /**
- * Replay file format for failing scenarios.
+ * The parts of a replay file that all simulators share. Each adds the schema of its own scenario.
  *
  * @module
  */
 import { z } from "zod";
 import { replayFormat } from "./replay_file.ts";
 import { VIRTUAL_MS_MAX } from "./scenario.ts";
+
+/** One microsecond, the simulator's time resolution. */
+const LATENCY_MS_MIN = 0.001;
+
+/** Schemas of the fields that all scenarios share, apart from `system` and `plan`. */
+export const COMMON_FIELDS = {
+  seed: z.string("a string"),
+  latencyMs: timeMs(LATENCY_MS_MIN),
+  latencyJitterMs: timeMs(0),
+};
 
 /** Returns the format of the replay files whose scenarios match the given schema. */
 export function scenarioReplayFormat<S>(scenario: z.ZodType<S>) {
@@ -31,18 +41,8 @@ export type ScenarioReplay<S = unknown> = Omit<
   "scenario"
 > & { readonly scenario: S };
 
-/** One microsecond, the simulator's time resolution. */
-const LATENCY_MS_MIN = 0.001;
-
 /** Returns a schema for a virtual time of at least `min` milliseconds. */
 export function timeMs(min: number): z.ZodNumber {
   const required = `a number from ${min} to ${VIRTUAL_MS_MAX}`;
   return z.number(required).min(min, required).max(VIRTUAL_MS_MAX, required);
 }
-
-/** Schemas of the fields that all scenarios share, apart from `system` and `plan`. */
-export const COMMON_FIELDS = {
-  seed: z.string("a string"),
-  latencyMs: timeMs(LATENCY_MS_MIN),
-  latencyJitterMs: timeMs(0),
-};

@@ -1,5 +1,5 @@
 /**
- * Parses and formats the range of seeds to simulate, such as `7` or `1..60000` (inclusive).
+ * The seeds to simulate: ranges such as `7` or `1..60000` (inclusive), and the seed of each run.
  *
  * @module
  */

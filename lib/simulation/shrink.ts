@@ -4,11 +4,11 @@
  *
  * @module
  */
-import type { Scenario } from "./scenario.ts";
-import type { Violation, SimulationOutcome } from "./outcome.ts";
 import type { Trials } from "./delta_debugging.ts";
 import { DETERMINISTIC } from "./exceptions.ts";
-import { type Shrunk, searchSmaller, type ShrinkOptions } from "./shrinking.ts";
+import type { SimulationOutcome, Violation } from "./outcome.ts";
+import type { Scenario } from "./scenario.ts";
+import { searchSmaller, type ShrinkOptions, type Shrunk } from "./shrinking.ts";
 
 /** A failing scenario with its violation and trace hash. */
 export interface FailingScenario<S> {

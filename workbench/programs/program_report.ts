@@ -8,14 +8,14 @@ import { describeRule } from "../../lib/faults/describe.ts";
 import type { FaultPlan, Rule } from "../../lib/faults/plan.ts";
 import { formatThousands, pluralize } from "../../lib/format.ts";
 import { VERSION } from "../../lib/platform/version.ts";
-import { COLUMNS_DEFAULT, wrapLine } from "../../ui/terminal/wrap.ts";
-import { NOT_SIMULATED, DETERMINISTIC } from "../../lib/simulation/exceptions.ts";
+import { DETERMINISTIC, NOT_SIMULATED } from "../../lib/simulation/exceptions.ts";
+import type { SimulationOutcome, Violation } from "../../lib/simulation/outcome.ts";
 import { COMMON_DEFAULTS, type Scenario } from "../../lib/simulation/scenario.ts";
-import type { Violation, SimulationOutcome } from "../../lib/simulation/outcome.ts";
 import type { ScenarioReplay } from "../../lib/simulation/scenario_replay.ts";
 import type { Series } from "../../lib/simulation/seeds.ts";
 import { cutShortRemark, type Shrunk } from "../../lib/simulation/shrinking.ts";
 import type { Tally } from "../../lib/simulation/tally.ts";
+import { COLUMNS_DEFAULT, wrapLine } from "../../ui/terminal/wrap.ts";
 
 /** The input of one run of a test. The test itself starts the hosts and asks for faults. */
 export interface ProgramScenario extends Scenario {

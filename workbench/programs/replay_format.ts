@@ -7,6 +7,7 @@ import { z } from "zod";
 import { programPlanSchema } from "../../lib/simulation/replay_file.ts";
 import { COMMON_FIELDS, scenarioReplayFormat } from "../../lib/simulation/scenario_replay.ts";
 
+/** The schema of a `ProgramScenario`. */
 export const programScenario = z.strictObject({
   system: z.literal("program"),
   ...COMMON_FIELDS,
@@ -15,4 +16,5 @@ export const programScenario = z.strictObject({
   file: z.string().optional(),
 });
 
+/** The format that `simulate()` and `hearsay sim FILE` write. */
 export const PROGRAM_REPLAY = scenarioReplayFormat(programScenario);

@@ -5,11 +5,11 @@
  */
 import type { Rule } from "../../lib/faults/plan.ts";
 import { minimize } from "../../lib/simulation/delta_debugging.ts";
-import type { ProgramScenario } from "./program_report.ts";
-import { simplerRules } from "../../lib/simulation/shrink_rules.ts";
 import type { Shrinker } from "../../lib/simulation/shrink.ts";
+import { simplerRules } from "../../lib/simulation/shrink_rules.ts";
+import type { ProgramScenario } from "./program_report.ts";
 
-/** The same limit for the test of a program, whose runs can take a hundred times as long. */
+/** Maximum number of candidates. It is low because a run can take 100 times as long as the lab's. */
 const PROGRAM_ATTEMPTS_MAX = 80;
 
 /** Removes and simplifies the seeded faults of a program. Everything else is up to its test. */

@@ -8,9 +8,15 @@ import { join } from "node:path";
 import { inspect } from "node:util";
 import { InvalidTypeError, InvalidValueError } from "../../lib/errors.ts";
 import { checkOptions, type OptionRule } from "../../lib/options.ts";
-import { NO_ESCAPE, DETERMINISTIC } from "../../lib/simulation/exceptions.ts";
+import { DETERMINISTIC, NO_ESCAPE } from "../../lib/simulation/exceptions.ts";
 import type { Evidence } from "../../lib/simulation/outcome.ts";
 import { VIRTUAL_MS_MAX } from "../../lib/simulation/scenario.ts";
+import type { ScenarioReplay } from "../../lib/simulation/scenario_replay.ts";
+import { parseSeeds } from "../../lib/simulation/seeds.ts";
+import { shrink } from "../../lib/simulation/shrink.ts";
+import { driveAsync } from "../../lib/simulation/shrinking.ts";
+import { Tally } from "../../lib/simulation/tally.ts";
+import { type CheckedRun, CheckedRunner, isTestFunction } from "./checked_runner.ts";
 import {
   compareWithRecording,
   describeHostRule,
@@ -21,14 +27,8 @@ import {
   traceLines,
   whyEvidenceIsMissing,
 } from "./program_report.ts";
-import type { ScenarioReplay } from "../../lib/simulation/scenario_replay.ts";
-import { parseSeeds } from "../../lib/simulation/seeds.ts";
-import { PROGRAM_SHRINKER } from "./shrinker.ts";
-import { shrink } from "../../lib/simulation/shrink.ts";
-import { driveAsync } from "../../lib/simulation/shrinking.ts";
-import { Tally } from "../../lib/simulation/tally.ts";
-import { type CheckedRun, CheckedRunner, isTestFunction } from "./checked_runner.ts";
 import { withRuntime } from "./runtime/mod.ts";
+import { PROGRAM_SHRINKER } from "./shrinker.ts";
 import type { SimulationTest } from "./simulation.ts";
 
 /** Options of {@linkcode simulate}. */
@@ -258,8 +258,7 @@ async function readRecording(path: string): Promise<ScenarioReplay<ProgramScenar
     (error: Error) => ({ ok: false, problem: error.message }) as const,
   );
   if (parsed.ok) return parsed.replay;
-  const { problem } = parsed;
-  throw new InvalidValueError(`cannot use the replay file ${path}: ${problem}`);
+  throw new InvalidValueError(`cannot use the replay file ${path}: ${parsed.problem}`);
 }
 
 /**

@@ -8,9 +8,10 @@ import Module from "node:module";
 import { inspect } from "node:util";
 import { importDefault, loaderAdvice } from "../../lib/platform/import_default.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { PROGRAM_SCENARIO, type ProgramScenario, type ProgramSeries } from "./program_report.ts";
+import type { SimulationOutcome } from "../../lib/simulation/outcome.ts";
 import { seedOf } from "../../lib/simulation/seeds.ts";
 import { CheckedRunner, isTestFunction } from "./checked_runner.ts";
+import { PROGRAM_SCENARIO, type ProgramScenario, type ProgramSeries } from "./program_report.ts";
 import { withRuntime } from "./runtime/mod.ts";
 import { ON_SIMULATE } from "./simulate.ts";
 import type { SimulationTest } from "./simulation.ts";
@@ -28,10 +29,14 @@ export function scenarioOf(series: ProgramSeries, number: number): ProgramScenar
   return { ...PROGRAM_SCENARIO, seed: seedOf(series, number), timeLimitMs: series.timeLimitMs };
 }
 
-export const simulate = async (
+/** Runs the test. With `checked: false`, the run is not repeated to check its determinism. */
+export async function simulate(
   scenario: ProgramScenario,
   options?: { readonly checked?: boolean },
-) => (await (options?.checked === false ? runner.runOnce(scenario) : runner.run(scenario))).outcome;
+): Promise<SimulationOutcome> {
+  const run = options?.checked === false ? runner.runOnce(scenario) : runner.run(scenario);
+  return (await run).outcome;
+}
 
 async function loadTest(path: string): Promise<SimulationTest> {
   const expected = "its default export must be the test function, async (sim) => { … }";

@@ -6,7 +6,7 @@ import { describe, expect, test } from "vitest";
 import { ROBOT_SHRINKER } from "../../../lab/replay/shrinker.ts";
 import { shrink as shrinkScenario, type ShrunkScenario } from "../../../lib/simulation/shrink.ts";
 import type { ShrinkOptions } from "../../../lib/simulation/shrinking.ts";
-import { scenarioSchema } from "../../../cli/sim/replay_format.ts";
+import { robotScenario } from "../../../lab/replay/scenario_schema.ts";
 import type { Violation } from "../../../lib/simulation/outcome.ts";
 import { DEFAULT_SCENARIO, type RobotScenario } from "../../../lab/simulator/scenario.ts";
 import { swarmScenario } from "../../../lab/simulator/swarm.ts";
@@ -167,7 +167,7 @@ describe("shrink", () => {
       const from = swarmScenario(DEFAULT_SCENARIO, String(seed), ["copies"]);
       // An arbitrary but deterministic failure condition.
       const fails = failsWhen((each) => {
-        if (!scenarioSchema.safeParse(each).success) bad.push(each);
+        if (!robotScenario.safeParse(each).success) bad.push(each);
         return (JSON.stringify(each.plan).length + each.words) % 3 !== 0;
       });
       shrink(from, fails, { attemptsMax: 300 });

@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { ROBOTS_MAX, endMsMax } from "../../../lab/simulator/limits.ts";
 import { VIRTUAL_MS_MAX } from "../../../lib/simulation/scenario.ts";
-import { scenarioSchema } from "../../../cli/sim/replay_format.ts";
+import { robotScenario } from "../../../lab/replay/scenario_schema.ts";
 import {
   convergenceRounds,
   DEFAULT_SCENARIO,
@@ -70,7 +70,7 @@ describe("swarmScenario", () => {
 
   test("generates valid scenarios with a fault phase of 5 to 15 gossip periods", () => {
     for (const scenario of SCENARIOS) {
-      expect(scenarioSchema.parse(scenario)).toEqual(scenario);
+      expect(robotScenario.parse(scenario)).toEqual(scenario);
       const names = Array.from({ length: 10 }, (_, i) => `r${i + 1}`);
       for (const name of robotsInPlan(scenario.plan)) expect(names).toContain(name);
       expect(scenario.faultsMs).toBeGreaterThanOrEqual(500);
@@ -126,7 +126,7 @@ describe("swarmScenario", () => {
 
 test.for([1, 2, 3, 4, 1000, ROBOTS_MAX])("generates valid scenarios for %d robots", (robots) => {
   for (const scenario of scenarios(200, { ...DEFAULT_SCENARIO, robots })) {
-    expect(scenarioSchema.parse(scenario)).toEqual(scenario);
+    expect(robotScenario.parse(scenario)).toEqual(scenario);
     for (const name of robotsInPlan(scenario.plan)) {
       expect(Number(name.slice(1))).toBeLessThanOrEqual(robots);
     }

@@ -3,6 +3,7 @@ import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { InvalidValueError } from "../../../lib/errors.ts";
 
+import { VIRTUAL_MS_MAX } from "../../../lib/simulation/scenario.ts";
 import { EventBatch, TimingWheel, WHEEL_US_MAX } from "../../../lab/simulator/timing_wheel.ts";
 
 /** Time span covered by the timing wheel's fine-grained level. */
@@ -169,4 +170,8 @@ test("schedule() rejects past, out-of-range and NaN times", () => {
     );
   }
   expect(wheel.pending).toBe(1);
+});
+
+test("the longest simulation ends in the wheel's last millisecond", () => {
+  expect(VIRTUAL_MS_MAX).toBe(Math.floor(WHEEL_US_MAX / 1000));
 });

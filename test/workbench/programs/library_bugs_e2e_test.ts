@@ -94,7 +94,7 @@ function rowOf(bug: LibraryBug): string {
     `\`${bug.library}@${bug.version}\`${bug.client ? ` with \`${bug.client}\`` : ""}`,
     bug.symptom,
     `[#${basename(bug.report)}](https://github.com/${bug.report})`,
-    `[${fileOf(bug)}](../../lab/${DIRECTORY}/${fileOf(bug)})`,
+    `[${fileOf(bug)}](../../${DIRECTORY}/${fileOf(bug)})`,
     bug.seed,
     bug.fixedVersion ?? "`NO_FAULTS=1`",
   ];
