@@ -6,7 +6,14 @@ import { globSync, readFileSync } from "node:fs";
 import { join, posix, sep } from "node:path";
 import { describe, expect, it } from "vitest";
 
-import { type Files, RULES, SOURCES, violationsOf } from "./support/architecture.ts";
+import {
+  type Files,
+  isIn,
+  NAMED_PATHS,
+  RULES,
+  SOURCES,
+  violationsOf,
+} from "./support/architecture.ts";
 
 const ROOT = join(import.meta.dirname, "..");
 
@@ -57,19 +64,31 @@ describe("project architecture", () => {
     );
   });
 
-  it("has every directory and layer that the table names", () => {
-    const named = RULES.flatMap(({ directory, mayImport, layers }) => [
-      directory,
-      ...mayImport,
-      ...layers.map((layer) => `${directory}/${layer}`),
-    ]);
-    expect(named.filter((path) => globSync(path, { cwd: ROOT }).length === 0)).toEqual([]);
+  it.each([
+    ["Dockerfile", (name: string) => `COPY ${name} ${name}`],
+    [".dockerignore", (name: string) => `!${name}`],
+  ])("lists every source directory in %s", (file, lineOf) => {
+    const lines = readFileSync(join(ROOT, file), "utf8").split("\n");
+    expect(SOURCES.map(lineOf).filter((line) => !lines.includes(line))).toEqual([]);
   });
 
-  it("gives every file of the mesh a layer", () => {
-    const { layers } = RULES.find(({ directory }) => directory === "mesh")!;
-    const paths = [...files.keys()].filter((path) => path.startsWith("mesh/"));
+  it.each([["the rules", NAMED_PATHS]])("has a file for every path in %s", (_, named) => {
+    const paths = [...files.keys()];
+    expect(named.filter((name) => !paths.some((path) => isIn(path, [name])))).toEqual([]);
+  });
+
+  it.each(["lab", "workbench", "mesh"])("gives every file of the %s a layer", (part) => {
+    const { layers } = RULES.find(({ directory }) => directory === part)!;
+    const paths = [...files.keys()].filter((path) => isIn(path, [part]));
     expect(paths.filter((path) => !layers.includes(path.split("/")[1]!))).toEqual([]);
+  });
+
+  it("lets the lab, the workbench and the mesh import no directory of one another", () => {
+    const parts = ["lab", "workbench", "mesh"];
+    const allowed = RULES.filter(({ directory }) => parts.includes(directory)).flatMap(
+      ({ mayImport }) => mayImport,
+    );
+    expect(allowed.filter((path) => isIn(path, parts))).toEqual([]);
   });
 
   it("has no rule violations", () => {
@@ -119,8 +138,12 @@ describe("import rules", () => {
     ["lab", "mesh"],
     ["lab", "workbench"],
     ["workbench", "lab"],
-    ["lab/simulator", "mesh"],
-    ["workbench/maelstrom", "mesh"],
+    ["workbench", "mesh"],
+    ["workbench", "robots"],
+    ["mesh", "lab"],
+    ["mesh", "workbench"],
+    ["lib/simulation", "lab"],
+    ["lib/simulation", "workbench"],
     ["robots", "crdt/types"],
     ["mesh/dots", "lib/platform"],
   ])("forbids %s from importing %s", (from, to) => {
@@ -233,6 +256,8 @@ describe("pure modules", () => {
         "crdt/types",
         "crdt/reconcile",
         "robots/engine",
+        "lib/gossip",
+        "lab/invariants",
         "workbench/checkers",
       ]) {
         const source = `import type { x } from "${specifier}";`;

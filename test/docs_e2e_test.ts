@@ -81,10 +81,8 @@ describe.each(pages)("%s", (page) => {
   });
 
   it("every source path mentioned in the docs exists", () => {
-    const paths =
-      text.match(
-        /(?<=`)(?:apps|bench|bin|cli|coordinator|lib|mesh|crdt|ui|lab|workbench|proto|redis_server|robots|test|tools)\/[\w./]*(?=`)/g,
-      ) ?? [];
+    const directories = [...SOURCES, "bench", "bin", "test", "tools"].join("|");
+    const paths = text.match(new RegExp(`(?<=\`)(?:${directories})/[\\w./]*(?=\`)`, "g")) ?? [];
     expect(paths.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
   });
 
@@ -154,6 +152,12 @@ describe("CLI documentation", () => {
     for (const name of flags.keys().filter((each) => each !== "help"))
       expect(text.includes(`hearsay ${name}`), name).toBe(true);
   });
+});
+
+it("every guide that a message or comment refers to exists", () => {
+  const guides = sourcePaths.flatMap((path) => read(path).match(/(?<!\/)docs\/[\w/]+\.md/g) ?? []);
+  expect(guides).not.toEqual([]);
+  expect(guides.filter((guide) => !existsSync(join(ROOT, guide)))).toEqual([]);
 });
 
 it("docs/README.md lists every page", () => {

@@ -8,9 +8,10 @@ import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 
+import { SOURCES } from "./support/architecture.ts";
+
 const ROOT = join(import.meta.dirname, "..");
-const PRODUCT_FILES =
-  "{apps,cli,coordinator,crdt,lab,workbench,lib,mesh,redis_server,robots,ui}/**/*.ts";
+const PRODUCT_FILES = `{${SOURCES.filter((name) => name !== "proto").join()}}/**/*.ts`;
 
 /** Matches the definition of an exported type, but not a re-export. */
 const DEFINITION = /^export (?:type|interface|(?:abstract )?class) (\w+)/gm;

@@ -9,6 +9,7 @@ import { expect, test } from "vitest";
 
 import { bundleScript, loadPageScript } from "../../ui/web/page_script.ts";
 import { bundlePages } from "../../tools/bundle_pages.ts";
+import { SOURCES } from "../support/architecture.ts";
 import { tempDirectory } from "../support/hearsay.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
@@ -18,9 +19,7 @@ function load(root: string, entry: string): Promise<string> {
 }
 
 test("prebuilds a bundle for every browser script, loadable by its .ts or .js path", async () => {
-  const entries = globSync("{apps,cli,coordinator,lab,workbench,ui}/**/*.ts", {
-    cwd: ROOT,
-  }).flatMap((path) => {
+  const entries = globSync(`{${SOURCES.join()}}/**/*.ts`, { cwd: ROOT }).flatMap((path) => {
     const calls = readFileSync(join(ROOT, path), "utf8").matchAll(
       /loadPageScript\(\s*new URL\("(.+?)"/g,
     );

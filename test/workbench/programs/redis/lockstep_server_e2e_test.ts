@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import fs from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { SOURCES } from "../../../support/architecture.ts";
 import { findRedisExecutable } from "../../../../redis_server/find.ts";
 import { simulate, type SimulationError } from "../../../../workbench/programs/mod.ts";
 import {
@@ -154,9 +155,7 @@ describe("setup", REQUIRES_SIM_REDIS, () => {
     const project = await ConsumerProject.install();
     onTestFinished(() => project.remove());
     const root = join(project.directory, "two words");
-    for (const name of "bin cli coordinator crdt lab workbench lib proto redis_server robots ui package.json".split(
-      " ",
-    ))
+    for (const name of [...SOURCES, "bin", "package.json"])
       fs.cpSync(join(ROOT, name), join(root, name), { recursive: true });
     fs.symlinkSync(join(ROOT, "node_modules"), join(root, "node_modules"));
     for (const [name, value] of Object.entries(firstOnPath(await findServer())))
