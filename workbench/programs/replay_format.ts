@@ -9,7 +9,7 @@ import { COMMON_FIELDS, scenarioReplayFormat } from "../../lib/simulation/scenar
 
 /** The schema of a `ProgramScenario`. */
 export const programScenario = z.strictObject({
-  system: z.literal("program"),
+  system: z.literal("program", '"program" to replay a test'),
   ...COMMON_FIELDS,
   plan: programPlanSchema.optional(),
   timeLimitMs: z.number().positive().optional(),

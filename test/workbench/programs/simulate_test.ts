@@ -6,6 +6,9 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import v8 from "node:v8";
 import { describe, expect, test, vi } from "vitest";
+import { SCENARIO_REPLAY } from "../../../cli/sim/replay_format.ts";
+import { DEFAULT_SCENARIO } from "../../../lab/simulator/scenario.ts";
+import { replayText } from "../../../lib/simulation/replay_file.ts";
 import {
   InvalidTypeError,
   InvalidValueError,
@@ -58,6 +61,18 @@ test.each<[unknown, unknown, string]>([
   const running = simulate(options as SimulationOptions, () => {});
   await expect(running).rejects.toBeInstanceOf(type);
   await expect(running).rejects.toThrow(message);
+});
+
+test("rejects the replay file of simulated robots", async () => {
+  const replay = join(tempDirectory(), "robots.json");
+  const violation = { checker: "convergence", atMs: 1, robot: 0, what: "too slow" };
+  const recording = { scenario: DEFAULT_SCENARIO, violation, trace: "0123456789abcdef" };
+  writeFileSync(replay, replayText(SCENARIO_REPLAY, recording));
+  await expect(simulate({ replay }, () => {})).rejects.toThrow(
+    new InvalidValueError(
+      `cannot use the replay file ${replay}: scenario.system must be "program" to replay a test, got "secret"`,
+    ),
+  );
 });
 
 test.each([undefined, "./test.ts", function* () {}, async function* () {}])(
