@@ -6,6 +6,7 @@ import { globSync, readFileSync } from "node:fs";
 import { join, posix, sep } from "node:path";
 import { describe, expect, it } from "vitest";
 
+import { OWN_PATHS } from "../workbench/own_frames.ts";
 import {
   type Files,
   isIn,
@@ -72,7 +73,10 @@ describe("project architecture", () => {
     expect(SOURCES.map(lineOf).filter((line) => !lines.includes(line))).toEqual([]);
   });
 
-  it.each([["the rules", NAMED_PATHS]])("has a file for every path in %s", (_, named) => {
+  it.each([
+    ["the rules", NAMED_PATHS],
+    ["the filter for stack frames", OWN_PATHS],
+  ])("has a file for every path in %s", (_, named) => {
     const paths = [...files.keys()];
     expect(named.filter((name) => !paths.some((path) => isIn(path, [name])))).toEqual([]);
   });

@@ -10,6 +10,7 @@ import { NO_FAULTS } from "../../lib/faults/plan.ts";
 import { DETERMINISTIC, NO_CRASH_LOOP, NO_ESCAPE } from "../../lib/simulation/exceptions.ts";
 import type { SimulationOutcome, Violation } from "../../lib/simulation/outcome.ts";
 import { printable } from "../../ui/terminal/printable.ts";
+import { isInternalFrame } from "../own_frames.ts";
 import { type ProgramScenario, traceLines } from "./program_report.ts";
 import { type ProgramRun, runProgram } from "./run.ts";
 import { withRuntime } from "./runtime/mod.ts";
@@ -41,10 +42,6 @@ const LIKELY_CAUSES = `likely causes:
 
 /** Matches the file and line of a stack frame, without the query of a process's module. */
 const FRAME = /^ +at .*?([^/\\( ?]+)(?:\?\S*)?:(\d+):\d+\)?$/;
-
-/** Matches the stack frames of Node.js, of this directory and of its checks of options. */
-const OWN_FRAME =
-  /[( ]node:|(?<!test[/\\])workbench[/\\](clock|programs|cluster)[/\\]|lib[/\\]options\.ts/;
 
 /** Returns whether `value` can be a test. Calling a generator function would run none of it. */
 export function isTestFunction(value: unknown): value is SimulationTest {
@@ -151,7 +148,7 @@ function stackLines(error: unknown): string[] {
 /** Returns the frames of an error that belong to the test, the program or their libraries. */
 function framesOf(error: unknown): string[] {
   const lines = String((Object(error) as Partial<Error>).stack).split("\n");
-  return lines.filter((line) => FRAME.test(line) && !OWN_FRAME.test(line));
+  return lines.filter((line) => FRAME.test(line) && !isInternalFrame(line));
 }
 
 /** Makes the file of a frame relative to the working directory, if it is inside that. */

@@ -12,6 +12,7 @@ import { NodeRuntime } from "../../node/node_runtime.ts";
 import type { Message } from "../../node/message.ts";
 import type { NodeProgram } from "../../node/node.ts";
 import { type Clock, NS_PER_MS } from "../../clock/clock.ts";
+import { isOwnFrame } from "../../own_frames.ts";
 import type { Envelope } from "../network/envelope.ts";
 import { currentRun } from "../../clock/forbid_nondeterminism.ts";
 import { CrashExcerpt } from "./crash_excerpt.ts";
@@ -34,10 +35,6 @@ export interface ModuleHostOptions {
  * handles only a few thousand.
  */
 const EVENTS_PER_INSTANT_MAX = 100_000;
-
-/** Matches hearsay's own stack frames, which are hidden from the program's author. */
-const OWN_FRAMES =
-  /^\s+at .*\/((?<!\/test\/)workbench\/(node|clock|maelstrom)|lib\/storage|cli\/(maelstrom|glomers))\/[a-z_/]+\.[jt]s/;
 
 interface NodeInstance {
   readonly name: string;
@@ -192,7 +189,7 @@ class ModuleHost implements NodeHost {
 
   #recordLog({ name, excerpt }: NodeInstance, text: string, isError: boolean): void {
     for (const [at, line] of text.split("\n").entries())
-      if (!OWN_FRAMES.test(line)) excerpt.push(line, isError && at === 0);
+      if (!isOwnFrame(line)) excerpt.push(line, isError && at === 0);
     if (excerpt.hasError) this.#failed.set(name, excerpt);
   }
 
@@ -238,5 +235,5 @@ class LivelockError extends Error {
 function formatStack(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const lines = (error.stack || error.message).split("\n");
-  return lines.filter((line) => !OWN_FRAMES.test(line)).join("\n");
+  return lines.filter((line) => !isOwnFrame(line)).join("\n");
 }

@@ -6,6 +6,7 @@
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { inspect } from "node:util";
+import { isInternalFrame } from "../../own_frames.ts";
 
 /** The reason for refusing a run, and an error whose stack shows the call. */
 export interface PendingRefusal {
@@ -21,10 +22,6 @@ const FRAMES_MAX = 100;
 
 /** Matches the name of the innermost package in a path. */
 const PACKAGE = /.*node_modules[/\\]((?:@[^/\\]+[/\\])?[^/\\]+)/;
-
-/** Matches the frames of the simulator, which may itself be installed as a package. */
-const OWN_FRAME =
-  /[( ]node:|(workbench[/\\](clock|programs|cluster)|lab[/\\]sweep|lib[/\\]simulation)[/\\]/;
 
 /** Matches the frame that starts a turn. The frames below it belong to the test runner. */
 const TURN_FRAME = /#turn \(/;
@@ -56,7 +53,7 @@ export function errorWithStack(): Error {
 /** Gives `site` a message that also names the packages in its stack, and returns it. */
 export function describeCall(message: string, site: Error): Error {
   const frames = callerFrames(site);
-  const names = frames.flatMap((frame) => (!OWN_FRAME.test(frame) && packageOf(frame)) || []);
+  const names = frames.flatMap((frame) => (!isInternalFrame(frame) && packageOf(frame)) || []);
   const [caller] = names;
   // The outermost package is the one that the program depends on, so the user knows its name.
   const user = names.at(-1) === caller ? "" : `, which ${names.at(-1)} uses`;
@@ -85,7 +82,7 @@ export function refusalBehind(
 export function describeUncaught(error: unknown): string {
   if (!(error instanceof Error)) return inspect(error);
   const frames = callerFrames(error).filter(
-    (each) => /^\s+at .*:\d/.test(each) && !OWN_FRAME.test(each),
+    (each) => /^\s+at .*:\d/.test(each) && !isInternalFrame(each),
   );
   return [String(error), ...frames].join("\n");
 }
@@ -100,6 +97,6 @@ function callerFrames(site: Error): string[] {
   const frames = String(site.stack).split("\n");
   const end = frames.findIndex((frame) => TURN_FRAME.test(frame));
   const own = frames.slice(1, end < 0 ? undefined : end);
-  const earlier = own.every((frame) => OWN_FRAME.test(frame)) && EARLIER_SITES.get(site);
+  const earlier = own.every(isInternalFrame) && EARLIER_SITES.get(site);
   return earlier ? callerFrames(earlier) : own;
 }
