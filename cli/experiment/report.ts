@@ -59,7 +59,7 @@ export function summaryTables(summary: ExperimentSummary, output: Output): strin
 function shownMeasures({ measure, combinations }: ExperimentSummary): MeasureName[] {
   const hasResidue = combinations.some(({ estimates }) => estimates.residue?.mean);
   const groups: MeasureName[][] = [
-    ["rounds", "messages"],
+    ["rounds", "messages_per_robot"],
     hasResidue ? ["residue", "traffic"] : [],
   ];
   if (!MEASURES[measure].isAtTarget) groups.reverse();
@@ -89,7 +89,7 @@ function tableLines(
   });
   const counts: Record<string, (of: CombinationSummary) => number> = {
     failed: ({ statuses }) => statuses.failed,
-    overloaded: ({ overloaded }) => overloaded,
+    overloaded: ({ runsOverloaded }) => runsOverloaded,
   };
   for (const [title, count] of Object.entries(counts)) {
     if (combinations.some((each) => count(each) > 0))

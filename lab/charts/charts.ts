@@ -77,7 +77,7 @@ export function withDefaults(summary: ExperimentSummary, view: ChartView): Resol
   return {
     measure,
     factor: factor?.name ?? "",
-    cost: measure === "residue" ? "traffic" : "messages",
+    cost: measure === "residue" ? "traffic" : "messages_per_robot",
     ...view,
   };
 }
@@ -266,7 +266,8 @@ function meanMark(
     isPartial,
     tooltip: `${describeCombination(row)}: ${values.join(", ")}`,
   };
-  if (row.overloaded === 0) return { ...mark, kind: row.mode, legend: `mean of ${row.mode} runs` };
+  if (row.runsOverloaded === 0)
+    return { ...mark, kind: row.mode, legend: `mean of ${row.mode} runs` };
   return { ...mark, kind: "overloaded", legend: "mean of real runs, some or all overloaded" };
 }
 

@@ -9,6 +9,7 @@ import { dataElement, renderDocument } from "../../ui/web/page.ts";
 import { loadPageScript } from "../../ui/web/page_script.ts";
 import {
   type CombinationSummary,
+  costColumn,
   describeMeasure,
   type ExperimentSummary,
   formatEstimate,
@@ -16,9 +17,10 @@ import {
   MEASURES,
 } from "./summary.ts";
 import { FIGURE_STYLE } from "./theme.ts";
+import { COST_NAMES } from "../../lib/gossip/measurements.ts";
 
 const MEASURE_NAMES = Object.keys(MEASURES) as MeasureName[];
-const COSTS = ["messages", "bytes", "traffic", "redundant_words"] as const;
+const COSTS = [...COST_NAMES.map(costColumn), "traffic"] as const;
 
 const STYLE = `${FIGURE_STYLE}
 p, li { overflow-wrap: anywhere }
@@ -116,11 +118,11 @@ function select<T extends string>(
 }
 
 function tableRow(row: CombinationSummary, factors: string[], measures: MeasureName[]): Html {
-  const status = Object.entries({ ...row.statuses, overloaded: row.overloaded })
+  const status = Object.entries({ ...row.statuses, overloaded: row.runsOverloaded })
     .filter(([, count]) => count > 0)
     .map(([name, count]) => `${count} ${name.replace("-", " ")}`)
     .join(", ");
-  const isClean = row.statuses.converged === row.runs && row.overloaded === 0;
+  const isClean = row.statuses.converged === row.runs && row.runsOverloaded === 0;
   const estimates = measures.map((name) => {
     const estimate = row.estimates[name];
     const runs = estimate?.runs ?? 0;

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { COST_NAMES, type CostName, COSTS } from "../../lib/gossip/measurements.ts";
 
 /**
  * The measurements of a run, by their column in the CSV file. Those with `isAtTarget` are read when
@@ -11,9 +12,12 @@
 export const MEASURES = {
   rounds: { label: "rounds", isAtTarget: true },
   time_ms: { label: "time (ms)", isAtTarget: true },
-  messages: { label: "messages per robot", isAtTarget: true },
-  bytes: { label: "bytes per robot", isAtTarget: true },
-  redundant_words: { label: "redundant words per robot", isAtTarget: true },
+  ...(Object.fromEntries(
+    COST_NAMES.map((name) => [
+      costColumn(name),
+      { label: `${COSTS[name].label} per robot`, isAtTarget: true },
+    ]),
+  ) as Record<SnakeCase<CostName>, { label: string; isAtTarget: boolean }>),
   traffic: { label: "traffic (messages with words, per robot)", isAtTarget: false },
   residue: { label: "residue (fraction of robots that never had the secret)", isAtTarget: false },
   p50_rounds: { label: "rounds to 50% coverage", isAtTarget: false },
@@ -25,6 +29,10 @@ export const MEASURES = {
 } as const;
 
 export type MeasureName = keyof typeof MEASURES;
+
+type SnakeCase<Name> = Name extends `${infer First}${infer Rest}`
+  ? `${First extends Lowercase<First> ? "" : "_"}${Lowercase<First>}${SnakeCase<Rest>}`
+  : "";
 
 /** How a run ended. It has converged if it reached the experiment's target coverage. */
 export type RowStatus = "converged" | "died-out" | "timed-out" | "failed";
@@ -55,7 +63,7 @@ export interface CombinationSummary {
   readonly runs: number;
   readonly statuses: Readonly<Record<RowStatus, number>>;
   /** Number of real runs in which the machine could not keep up. The means include them. */
-  readonly overloaded: number;
+  readonly runsOverloaded: number;
   /** A measurement that no run has is absent. */
   readonly estimates: Partial<Record<MeasureName, MeanEstimate>>;
   /** The values that theory predicts. Only simulated combinations that meet its assumptions have any. */
@@ -84,6 +92,11 @@ export interface ExperimentSummary {
   readonly warnings: readonly string[];
   /** Sentences on the source of the predictions, or on the settings for which there would be some. */
   readonly theoryNotes: readonly string[];
+}
+
+/** Returns a cost's column in the CSV file, such as `bytes_per_robot` for `bytesPerRobot`. */
+export function costColumn(name: CostName): SnakeCase<CostName> {
+  return name.replaceAll(/[A-Z]/g, "_$&").toLowerCase() as SnakeCase<CostName>;
 }
 
 /** Describes a measurement for an axis or a heading: `rounds to 99% coverage`. */

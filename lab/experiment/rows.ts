@@ -12,12 +12,14 @@ import type { GossipResult, RunEnding } from "../../lib/gossip/result.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import {
   type CombinationSummary,
+  costColumn,
   type MeasureName,
   MEASURES,
   type RowStatus,
 } from "../charts/summary.ts";
 import { readText } from "../../lib/platform/read_input.ts";
 import type { Combination } from "../../cli/experiment/plan.ts";
+import { COST_NAMES } from "../../lib/gossip/measurements.ts";
 
 /** The result of one run. */
 export interface ExperimentRow {
@@ -85,12 +87,10 @@ export function rowOf(
   const values: ExperimentRow["values"] = {
     rounds: reading?.rounds,
     time_ms: reading?.timeMs,
-    messages: reading?.messagesPerRobot,
-    bytes: reading?.bytesPerRobot,
-    redundant_words: reading?.redundantWordsPerRobot,
     traffic: payloadMessages / combination.request.series.base.robots,
     residue: coverageMax === 1 ? measurements.residue : undefined,
   };
+  for (const name of COST_NAMES) values[costColumn(name)] = reading?.[name];
   for (const [coverage, name] of TARGET_READINGS) {
     if (name === "all" || coverage > coverageMax) break;
     values[`${name}_rounds`] = measurements[name]?.rounds;
@@ -210,7 +210,7 @@ export function csvText(
   const settings = Object.keys(batches[0]!.combination.cells);
   const header = [
     ...settings,
-    "coverage",
+    "target_coverage",
     "mode",
     "seed",
     "status",

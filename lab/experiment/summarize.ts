@@ -92,7 +92,7 @@ function summarizeRows(
   return {
     runs: rows.length,
     statuses,
-    overloaded: rows.filter(({ overload }) => overload).length,
+    runsOverloaded: rows.filter(({ overload }) => overload).length,
     estimates,
     coverage: meanCoverage(rows.filter(({ status }) => status !== "failed")),
   };

@@ -114,8 +114,7 @@ export class Medium<Summary, Update> {
     if (population.wordsIn(message) > 0) this.#payloads += 1;
     const bytes = population.bytesOf(message);
     this.#bytes += bytes;
-    sample.sent += 1;
-    sample.sentBytes += bytes;
+    sample.countSend(bytes);
     observer.sent(from, to, message);
     if (this.#faulty) this.#applyFaults(from, to, message, nowUs);
     else this.#scheduleArrival(from, to, to, message, 0, undefined, nowUs);

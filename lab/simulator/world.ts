@@ -98,6 +98,8 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
   #completeCount = 0;
   #doneCount = 0;
   #acting = 0;
+  /** Number of words that the acting robot has learned from the message that it is handling. */
+  #newWords = 0;
   #nowUs = 0;
   #events = 0;
   #healed: boolean;
@@ -258,7 +260,7 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
   event(event: RobotEvent): void {
     if (event.kind === "merged") {
       this.#options.observer.learned(this.#acting);
-      this.#sample().redundantWords -= event.items;
+      this.#newWords += event.items;
       this.activity?.recordProgress();
     }
     if (event.kind !== "converged") return;
@@ -511,6 +513,7 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
     }
     inFlight.drop(slot);
     this.#acting = robot;
+    this.#newWords = 0;
     observer.receiving(robot, sender, message);
     const nowMs = faults.clockMs(robot, this.#nowUs);
     try {
@@ -527,8 +530,8 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
       observer.refused(robot, sender, messageId(message), "it is an echo");
       return;
     }
-    // The `merged` event has subtracted the words that were new.
-    if (message.update !== undefined) this.#sample().redundantWords += population.wordsIn(message);
+    if (message.update !== undefined)
+      this.#sample().countPayload(population.wordsIn(message), this.#newWords);
     observer.received(robot, message);
   }
 

@@ -14,18 +14,26 @@ type Milestone = keyof typeof MILESTONES;
 /** The moments at which a run is measured, in order. */
 export const MOMENTS: readonly (Milestone | "end")[] = ["p50", "p90", "p99", "all", "end"];
 
+/**
+ * The costs of gossip. Each is a counter of {@linkcode TimelineSample}, divided by the number of
+ * robots. Its key is its name in JSON and, in snake case, in an experiment.
+ */
+export const COSTS = {
+  messagesPerRobot: { counter: "messages", label: "messages", decimals: 1 },
+  bytesPerRobot: { counter: "bytes", label: "bytes", decimals: 0 },
+  redundantWordsPerRobot: { counter: "redundantWords", label: "redundant words", decimals: 1 },
+} as const;
+
+export type CostName = keyof typeof COSTS;
+
+export const COST_NAMES = Object.keys(COSTS) as CostName[];
+
 /** The totals of a run from time zero until one moment, with three decimals. */
-export interface Reading {
+export interface Reading extends Readonly<Record<CostName, number>> {
   /** Ticks that the robots have run, per robot. */
   readonly rounds: number;
   /** Whole milliseconds since time zero. */
   readonly timeMs: number;
-  /** Messages sent, including those that were lost, and excluding injected duplicates. */
-  readonly messagesPerRobot: number;
-  /** Encoded size of those messages. */
-  readonly bytesPerRobot: number;
-  /** Words that were received by a robot that already had them. */
-  readonly redundantWordsPerRobot: number;
   /** Ticks that were due while a robot was up, but that it did not run, per robot. */
   readonly missedRounds: number;
   /** Mean time that a received message waited for a process or for Redis. 0 in the simulator. */
@@ -40,14 +48,21 @@ export interface GossipMeasurements extends Readonly<Record<Milestone, Reading |
   readonly residue: number;
 }
 
-/** The work of some robots in a short period that ends at `atMs`. */
+/**
+ * The work of some robots in a short period that ends at `atMs`. Every other field is a counter.
+ * Real and simulated robots call the same `count` methods, so that each cost is defined once.
+ */
 export class TimelineSample {
   atMs: number;
   ticks = 0;
-  sent = 0;
-  sentBytes = 0;
-  received = 0;
+  /** Messages sent, including those that were lost, and excluding injected duplicates. */
+  messages = 0;
+  /** Encoded size of those messages. */
+  bytes = 0;
+  /** Words that were received by a robot that already had them. */
   redundantWords = 0;
+  /** Messages that real robots have received, over which `lagMs` is averaged. */
+  received = 0;
   /** Sum of the time that messages have waited for a process or for Redis. */
   lagMs = 0;
   /** Change in the number of robots that are up. */
@@ -59,29 +74,28 @@ export class TimelineSample {
     this.atMs = atMs;
   }
 
+  /** Counts a sent message, given its encoded size. */
+  countSend(bytes: number): void {
+    this.messages += 1;
+    this.bytes += bytes;
+  }
+
+  /** Counts a received message that carried `words`, of which the robot lacked `newWords`. */
+  countPayload(words: number, newWords: number): void {
+    this.redundantWords += words - newWords;
+  }
+
   add(other: TimelineSample): void {
-    this.ticks += other.ticks;
-    this.sent += other.sent;
-    this.sentBytes += other.sentBytes;
-    this.received += other.received;
-    this.redundantWords += other.redundantWords;
-    this.lagMs += other.lagMs;
-    this.running += other.running;
-    this.complete += other.complete;
+    for (const name of COUNTERS) this[name] += other[name];
   }
 }
 
+type CounterName = Exclude<keyof TimelineSample, "atMs" | "add" | `count${string}`>;
+
 /** The order of a sample's numbers in an event, after its age. */
-const COUNTERS = [
-  "ticks",
-  "sent",
-  "sentBytes",
-  "received",
-  "redundantWords",
-  "lagMs",
-  "running",
-  "complete",
-] as const;
+const COUNTERS = Object.keys(new TimelineSample(0)).filter(
+  (name) => name !== "atMs",
+) as CounterName[];
 
 /** A timeline gets ten times coarser after this many periods, so a day has fewer than 50,000. */
 const PERIODS_MAX = 10_000;
@@ -147,9 +161,9 @@ export function measure(samples: readonly TimelineSample[], run: MeasuredRun): G
   const read = (): Reading => ({
     rounds: ratio(total.ticks, robots),
     timeMs: Math.round(total.atMs - startedAtMs),
-    messagesPerRobot: ratio(total.sent, robots),
-    bytesPerRobot: ratio(total.sentBytes, robots),
-    redundantWordsPerRobot: ratio(total.redundantWords, robots),
+    ...(Object.fromEntries(
+      COST_NAMES.map((name) => [name, ratio(total[COSTS[name].counter], robots)]),
+    ) as Record<CostName, number>),
     missedRounds: ratio(Math.max(0, ticksDue - total.ticks), robots),
     lagMs: ratio(total.lagMs, total.received),
   });
@@ -192,20 +206,19 @@ export function formatRounds(rounds: number): string {
 
 /** Returns the table that reports show. The first row has the titles. */
 export function measurementTable(measurements: GossipMeasurements): string[][] {
+  const titles = ["rounds", "time", ...COST_NAMES.map((name) => COSTS[name].label)];
   const rows = MOMENTS.map((moment) => {
     const label = moment === "all" || moment === "end" ? moment : `${MILESTONES[moment]}%`;
     const reading = measurements[moment];
-    if (reading === null) return [label, "-", "-", "-", "-", "-"];
+    if (reading === null) return [label, ...titles.map(() => "-")];
     return [
       label,
       formatRounds(reading.rounds),
       formatDuration(reading.timeMs),
-      fixed(reading.messagesPerRobot, 1),
-      fixed(reading.bytesPerRobot, 0),
-      fixed(reading.redundantWordsPerRobot, 1),
+      ...COST_NAMES.map((name) => formatCost(reading, name)),
     ];
   });
-  return [["robots", "rounds", "time", "messages", "bytes", "redundant copies"], ...rows];
+  return [["robots", ...titles], ...rows];
 }
 
 /** Says when a milestone was reached: `after 2.60 rounds (262 ms)`. */
@@ -242,9 +255,9 @@ export function describeCoverage<R extends Reading>(
 
 /** Describes the cost per robot. What follows convergence depends only on how the run ends. */
 export function describeCosts({ all, end }: GossipMeasurements): string {
-  const { messagesPerRobot, bytesPerRobot, redundantWordsPerRobot } = all ?? end;
+  const costs = COST_NAMES.map((name) => `${formatCost(all ?? end, name)} ${COSTS[name].label}`);
   const period = all ? "to converge" : `in ${formatRounds(end.rounds)} rounds`;
-  return `${fixed(messagesPerRobot, 1)} messages, ${fixed(bytesPerRobot, 0)} bytes, ${fixed(redundantWordsPerRobot, 1)} redundant copies ${period}`;
+  return `${costs.join(", ")} ${period}`;
 }
 
 export function describeResidue({ residue }: GossipMeasurements): string {
@@ -292,6 +305,10 @@ export function describeOverload(
   if (lagRounds > lostRoundsMax || MESSAGES_PER_EXCHANGE * lagMs > gossipMs)
     symptoms.push(`messages were ${formatDuration(lagMs)} late on average`);
   return symptoms.join(", and ") || undefined;
+}
+
+function formatCost(reading: Reading, name: CostName): string {
+  return fixed(reading[name], COSTS[name].decimals);
 }
 
 function ratio(amount: number, count: number): number {

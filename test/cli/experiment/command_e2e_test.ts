@@ -131,8 +131,8 @@ describe("rows", () => {
       expect(row).toMatchObject({
         rounds: String(reading.rounds),
         time_ms: String(reading.timeMs),
-        messages: String(reading.messagesPerRobot),
-        bytes: String(reading.bytesPerRobot),
+        messages_per_robot: String(reading.messagesPerRobot),
+        bytes_per_robot: String(reading.bytesPerRobot),
       });
     }
   });

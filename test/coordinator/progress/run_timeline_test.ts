@@ -14,12 +14,12 @@ function measure(...events: HearsayEvent[]) {
 
 const early = measured(
   "r1-r2",
-  { 1010: { ticks: 2, sent: 3 }, 1020: { complete: 2 } },
+  { 1010: { ticks: 2, messages: 3 }, 1020: { complete: 2 } },
   { completed: [1, 2], seq: 1 },
 );
 const late = measured(
   "r3-r4",
-  { 1015: { ticks: 1 }, 1200: { ticks: 4, complete: 2 }, 1300: { sent: 5 } },
+  { 1015: { ticks: 1 }, 1200: { ticks: 4, complete: 2 }, 1300: { messages: 5 } },
   { completed: [3, 4] },
 );
 const died = { kind: "died", robot: "r1-r2", generation: 1, atMs: 1100 } as const;

@@ -124,7 +124,7 @@ it("applies the controls to the charts and to the saved file", async () => {
   const page = await open(SUMMARIES.sizes);
   await page.selectOption("[name=measure]", "time_ms");
   await page.selectOption("[name=factor]", "topology");
-  await page.selectOption("[name=cost]", "bytes");
+  await page.selectOption("[name=cost]", "bytes_per_robot");
   await page.uncheck("#measurement [name=isLogY]");
   expect(await page.isDisabled("#measurement [name=isLogX]")).toBe(true);
   expect(await page.textContent("#cost .heading")).toMatch(/^Bytes .* against time/);

@@ -18,11 +18,16 @@ function result(rounds: number, converged = 20, margin: number | null = rounds /
     mode: "simulated",
     runs: 20,
     statuses: { converged, "died-out": 20 - converged, "timed-out": 0, failed: 0 },
-    overloaded: 0,
+    runsOverloaded: 0,
     estimates:
       converged === 0
         ? {}
-        : { rounds: scaled(1), time_ms: scaled(100), messages: scaled(2), bytes: scaled(90) },
+        : {
+            rounds: scaled(1),
+            time_ms: scaled(100),
+            messages_per_robot: scaled(2),
+            bytes_per_robot: scaled(90),
+          },
     predictions: {},
     coverage: [0.01, 0.1, 0.5, 0.9, 1].map((fraction, i) => [
       20 * (i + 1) * rounds,
@@ -108,7 +113,7 @@ export const SUMMARIES = {
   },
   real: summaryOf({ robots: "10,30,100" }, (i) => [
     result(5 + i),
-    { ...result(5 + 2 * i), mode: "real", overloaded: i === 2 ? 3 : 0 },
+    { ...result(5 + 2 * i), mode: "real", runsOverloaded: i === 2 ? 3 : 0 },
   ]),
   noFactors: summaryOf({}, () => [{ ...result(9, 1, null), runs: 1, predictions: { rounds: 8 } }]),
   categorical: summaryOf(

@@ -17,6 +17,7 @@ import {
   LARGE_SECRET,
   makeProcess,
 } from "./fixture.ts";
+import { TimelineSample } from "../../../lib/gossip/measurements.ts";
 
 async function setUp(config: Partial<RunConfig> = {}) {
   const parts = await makeProcess("r1", config);
@@ -89,6 +90,19 @@ test("reports its progress, and is done after the quiet period", async () => {
   vi.advanceTimersByTime(300);
   robot.tick();
   expect(onDone).toHaveBeenCalledExactlyOnceWith(robot);
+});
+
+test("counts each received word that it already has as redundant", async () => {
+  const { robot, context } = await setUp();
+  const sample = new TimelineSample(0);
+  vi.spyOn(context.reporter.timeline, "at").mockReturnValue(sample);
+  robot.start();
+  // The robot starts with two words. The messages are new, partly new, a duplicate, and empty.
+  const totals = [ALL_WORDS.slice(2, 5), ALL_WORDS, ALL_WORDS, []].map((words) => {
+    robot.receive(encoded(words), "1-0");
+    return sample.redundantWords;
+  });
+  expect(totals).toEqual([0, 5, 13, 13]);
 });
 
 test.each(["timeout", "resume"])(
