@@ -75,7 +75,7 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
   readonly #delivery: InboxDelivery;
   readonly #publishing: Publishing;
   readonly #peers: KeyedRandom;
-  readonly #blocks: PeerBlocks;
+  readonly #blocks: PeerBlocks | undefined;
   readonly #incoming: Draft<Summary, Update> = emptyDraft();
   /** Tick count of each robot, across restarts. */
   readonly #ticks: Int32Array;
@@ -126,7 +126,10 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
       ? (options.untilCoverage ?? Infinity)
       : Infinity;
     this.#peers = new KeyedRandom(`${scenario.seed}:peers`);
-    this.#blocks = new PeerBlocks(scenario);
+    const { protocol, robotsPerProcess } = scenario;
+    this.#blocks = isAntiEntropy(protocol)
+      ? new PeerBlocks({ robotsPerProcess, fanout: protocol.parameters.fanout })
+      : undefined;
     this.#ticks = new Int32Array(this.#robots);
     this.#skipped = new Set((scenario.skippedTicks ?? []).map(tickKey));
     this.#complete = new Uint8Array(this.#robots);
@@ -489,7 +492,7 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
     if (robotsPerProcess === undefined) return undefined;
     const round = Math.floor(this.#nowUs / this.#gossipUs);
     this.#peers.select(Math.floor(robot / robotsPerProcess), round, GROUP_DRAW_KEY);
-    return this.#blocks.rangeOf(robot % robotsPerProcess, this.#peers.next(), this.#robots);
+    return this.#blocks?.rangeOf(robot % robotsPerProcess, this.#peers.next(), this.#robots);
   }
 
   #receive(slot: number): void {

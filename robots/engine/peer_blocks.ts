@@ -8,7 +8,6 @@
  *
  * @module
  */
-import { isAntiEntropy, type ProtocolChoice } from "../protocols/choice.ts";
 
 /** Consecutive positions in the roster. */
 export interface PeerRange {
@@ -22,7 +21,8 @@ export interface PeerRange {
 export interface PeerBlocksOptions {
   /** Size of the groups. @default 1 */
   readonly robotsPerProcess?: number | undefined;
-  readonly protocol: ProtocolChoice;
+  /** Number of peers that a robot contacts per round. */
+  readonly fanout: number;
 }
 
 /** A block sends about as many messages as one stream entry holds. More would save nothing. */
@@ -36,9 +36,7 @@ export class PeerBlocks {
   readonly #groupSize: number;
   readonly #blocks: number;
 
-  constructor({ robotsPerProcess = 1, protocol }: PeerBlocksOptions) {
-    // Other protocols ignore the blocks.
-    const fanout = isAntiEntropy(protocol) ? protocol.parameters.fanout : 1;
+  constructor({ robotsPerProcess = 1, fanout }: PeerBlocksOptions) {
     this.#groupSize = robotsPerProcess;
     this.#blocks = fanout * Math.max(BLOCKS_MIN, Math.ceil(robotsPerProcess / BLOCK_MESSAGES_MAX));
   }

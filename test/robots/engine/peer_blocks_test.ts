@@ -2,11 +2,10 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { PeerBlocks } from "../../../robots/engine/peer_blocks.ts";
-import { antiEntropy } from "../../support/protocols.ts";
 
 /** Returns the range of each robot of a group in one round. */
 function rangesOf(robots: number, robotsPerProcess: number, draw: number, fanout = 1) {
-  const blocks = new PeerBlocks({ robotsPerProcess, protocol: antiEntropy({ fanout }) });
+  const blocks = new PeerBlocks({ robotsPerProcess, fanout });
   return Array.from({ length: robotsPerProcess }, (_, i) => blocks.rangeOf(i, draw, robots));
 }
 
