@@ -36,7 +36,7 @@ const CODE = STRATEGY_CODES.full_state;
 const OPEN = FIRST_STRATEGY_KIND;
 const QUERY = FIRST_STRATEGY_KIND + 1;
 /** Message tag for the last batch of entries in a response. */
-export const LAST: number = FIRST_STRATEGY_KIND + 2;
+const LAST = FIRST_STRATEGY_KIND + 2;
 
 /**
  * Maximum header size of the final message in a response. The header includes the query ID, the

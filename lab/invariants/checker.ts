@@ -47,9 +47,6 @@ export interface RobotView {
 /** A gossip message. The sender reuses the object, so copy any data you retain. */
 export type SecretMessage = GossipMessage<Bitset, readonly IndexedValue[]>;
 
-/** A gossip message whose `summary` and `update` fields may have any type. */
-export type AnyMessage = GossipMessage<unknown, unknown>;
-
 /** Result of a robot's attempt to set the winner key. */
 export type ClaimResult = "won" | "resumed" | "lost";
 
@@ -57,7 +54,7 @@ export type ClaimResult = "won" | "resumed" | "lost";
  * Observes one run. Hooks are optional and are called in event order; `atMs` is the virtual time
  * since the start. Hooks must not throw or retain their arguments.
  */
-export interface Checker<Sent = SecretMessage> {
+export interface Checker {
   readonly name: string;
   readonly violations: readonly Violation[];
   /**
@@ -77,11 +74,11 @@ export interface Checker<Sent = SecretMessage> {
    * Called just before a robot handles a message. If the robot replies, the `sent` hook runs after
    * this hook.
    */
-  receiving?(robot: RobotView, message: Sent, atMs: number): void;
+  receiving?(robot: RobotView, message: SecretMessage, atMs: number): void;
   /** Called after a robot has handled a message. */
-  received?(robot: RobotView, message: Sent, atMs: number): void;
+  received?(robot: RobotView, message: SecretMessage, atMs: number): void;
   /** Called when a robot sends a message, during a tick or in reply. */
-  sent?(robot: RobotView, to: number, message: Sent, atMs: number): void;
+  sent?(robot: RobotView, to: number, message: SecretMessage, atMs: number): void;
   /** Called when a robot rejects a message that it cannot decode, or a protocol's echo. */
   refused?(robot: RobotView, atMs: number): void;
   /** Called when a message is queued. `backlog` is the new inbox length. */

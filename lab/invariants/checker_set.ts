@@ -11,26 +11,26 @@ export const VIOLATIONS_MAX = 16;
 
 type Hook = Exclude<keyof Checker, "name" | "violations">;
 
-type With<H extends Hook, S> = Checker<S> & Required<Pick<Checker<S>, H>>;
+type With<H extends Hook> = Checker & Required<Pick<Checker, H>>;
 
 /**
  * Calls each hook on every checker, in order. For the most frequently called hooks, the loop is
  * unrolled to keep each call site monomorphic, which doubles the speed.
  */
-export class CheckerSet<Sent = SecretMessage> implements Required<Omit<Checker<Sent>, "name">> {
-  readonly #checkers: readonly Checker<Sent>[];
+export class CheckerSet implements Required<Omit<Checker, "name">> {
+  readonly #checkers: readonly Checker[];
   readonly #lists: readonly (readonly Violation[])[];
   /** Number of violations already copied from each checker to {@linkcode violations}. */
   readonly #copiedCounts: number[];
   readonly #violations: Violation[] = [];
-  readonly #ticking: readonly With<"ticking", Sent>[];
-  readonly #ticked: readonly With<"ticked", Sent>[];
-  readonly #receiving: readonly With<"receiving", Sent>[];
-  readonly #received: readonly With<"received", Sent>[];
-  readonly #sent: readonly With<"sent", Sent>[];
+  readonly #ticking: readonly With<"ticking">[];
+  readonly #ticked: readonly With<"ticked">[];
+  readonly #receiving: readonly With<"receiving">[];
+  readonly #received: readonly With<"received">[];
+  readonly #sent: readonly With<"sent">[];
 
   /** @param checkers Each checker must append to its `violations` array and never replace it. */
-  constructor(checkers: readonly Checker<Sent>[]) {
+  constructor(checkers: readonly Checker[]) {
     this.#checkers = checkers;
     this.#lists = checkers.map(({ violations }) => violations);
     this.#copiedCounts = checkers.map(() => 0);
@@ -85,7 +85,7 @@ export class CheckerSet<Sent = SecretMessage> implements Required<Omit<Checker<S
     for (let i = 3; i < all.length; i++) all[i]!.ticked(robot, atMs);
   }
 
-  receiving(robot: RobotView, message: Sent, atMs: number): void {
+  receiving(robot: RobotView, message: SecretMessage, atMs: number): void {
     const all = this.#receiving;
     all[0]?.receiving(robot, message, atMs);
     all[1]?.receiving(robot, message, atMs);
@@ -94,7 +94,7 @@ export class CheckerSet<Sent = SecretMessage> implements Required<Omit<Checker<S
     for (let i = 4; i < all.length; i++) all[i]!.receiving(robot, message, atMs);
   }
 
-  received(robot: RobotView, message: Sent, atMs: number): void {
+  received(robot: RobotView, message: SecretMessage, atMs: number): void {
     const all = this.#received;
     all[0]?.received(robot, message, atMs);
     all[1]?.received(robot, message, atMs);
@@ -106,7 +106,7 @@ export class CheckerSet<Sent = SecretMessage> implements Required<Omit<Checker<S
     for (let i = 7; i < all.length; i++) all[i]!.received(robot, message, atMs);
   }
 
-  sent(robot: RobotView, to: number, message: Sent, atMs: number): void {
+  sent(robot: RobotView, to: number, message: SecretMessage, atMs: number): void {
     const all = this.#sent;
     all[0]?.sent(robot, to, message, atMs);
     all[1]?.sent(robot, to, message, atMs);
@@ -156,9 +156,6 @@ export class CheckerSet<Sent = SecretMessage> implements Required<Omit<Checker<S
   }
 }
 
-function withHook<H extends Hook, S>(
-  checkers: readonly Checker<S>[],
-  hook: H,
-): readonly With<H, S>[] {
-  return checkers.filter((checker): checker is With<H, S> => checker[hook] !== undefined);
+function withHook<H extends Hook>(checkers: readonly Checker[], hook: H): readonly With<H>[] {
+  return checkers.filter((checker): checker is With<H> => checker[hook] !== undefined);
 }

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { AnyMessage, Checker, RobotView, GroundTruth } from "./checker.ts";
+import type { SecretMessage, Checker, RobotView, GroundTruth } from "./checker.ts";
 import { Findings } from "./findings.ts";
 import { robotName } from "../../lib/ids.ts";
 
@@ -27,12 +27,12 @@ export class LamportOrder extends Findings implements Checker {
     this.#highest[robot.index] = 0;
   }
 
-  receiving(robot: RobotView, message: AnyMessage): void {
+  receiving(robot: RobotView, message: SecretMessage): void {
     const stamp = message.lamport;
     if (stamp > this.#highest[robot.index]!) this.#highest[robot.index] = stamp;
   }
 
-  sent(robot: RobotView, _to: number, message: AnyMessage, atMs: number): void {
+  sent(robot: RobotView, _to: number, message: SecretMessage, atMs: number): void {
     const { index } = robot;
     const stamp = message.lamport;
     const highest = this.#highest[index]!;

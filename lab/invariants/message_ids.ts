@@ -5,7 +5,7 @@
  * @module
  */
 import type { RobotId } from "../../lib/ids.ts";
-import type { AnyMessage, Checker, RobotView, GroundTruth } from "./checker.ts";
+import type { SecretMessage, Checker, RobotView, GroundTruth } from "./checker.ts";
 import { Findings } from "./findings.ts";
 import { robotName } from "../../lib/ids.ts";
 
@@ -37,7 +37,7 @@ export class MessageIds extends Findings implements Checker {
     this.#seqs[index] = 0;
   }
 
-  sent(robot: RobotView, to: number, message: AnyMessage, atMs: number): void {
+  sent(robot: RobotView, to: number, message: SecretMessage, atMs: number): void {
     const { index } = robot;
     const seq = this.#seqs[index]! + 1;
     const isValid =
@@ -51,7 +51,7 @@ export class MessageIds extends Findings implements Checker {
     if (!isValid) this.report(atMs, index, this.#describeProblem(robot, to, message, seq));
   }
 
-  #describeProblem(robot: RobotView, to: number, message: AnyMessage, seq: number): string {
+  #describeProblem(robot: RobotView, to: number, message: SecretMessage, seq: number): string {
     const { index, id } = robot;
     const name = robotName(index);
     if (to === index) return `${name} sent message ${message.seq} to itself`;

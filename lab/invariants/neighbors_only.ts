@@ -5,7 +5,7 @@
  */
 import { robotName } from "../../lib/ids.ts";
 import type { Graph } from "../../lib/gossip/topology.ts";
-import type { AnyMessage, Checker, RobotView } from "./checker.ts";
+import type { SecretMessage, Checker, RobotView } from "./checker.ts";
 import { Findings } from "./findings.ts";
 
 export class NeighborsOnly extends Findings implements Checker {
@@ -16,7 +16,7 @@ export class NeighborsOnly extends Findings implements Checker {
     this.#graph = graph;
   }
 
-  sent({ index }: RobotView, to: number, _message: AnyMessage, atMs: number): void {
+  sent({ index }: RobotView, to: number, _message: SecretMessage, atMs: number): void {
     const graph = this.#graph;
     // The robots rely on `hasEdge`, so scan instead. Choosing the shorter list keeps hubs cheap.
     const near = graph.degree(to) < graph.degree(index) ? to : index;

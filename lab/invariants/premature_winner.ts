@@ -6,7 +6,7 @@
  *
  * @module
  */
-import type { AnyMessage, Checker, RobotView, GroundTruth } from "./checker.ts";
+import type { SecretMessage, Checker, RobotView, GroundTruth } from "./checker.ts";
 import { Findings } from "./findings.ts";
 import { robotName } from "../../lib/ids.ts";
 import { pluralize } from "../../lib/format.ts";
@@ -56,7 +56,7 @@ export class PrematureWinner extends Findings implements Checker {
     this.report(atMs, index, problem);
   }
 
-  received(robot: RobotView, message: AnyMessage): void {
+  received(robot: RobotView, message: SecretMessage): void {
     if (message.update === undefined) return;
     const { index } = robot;
     const { count } = robot.known;

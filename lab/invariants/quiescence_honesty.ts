@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { AnyMessage, Checker, RobotView, GroundTruth } from "./checker.ts";
+import type { SecretMessage, Checker, RobotView, GroundTruth } from "./checker.ts";
 import { Findings } from "./findings.ts";
 import { robotName } from "../../lib/ids.ts";
 import { pluralize } from "../../lib/format.ts";
@@ -53,7 +53,7 @@ export class QuiescenceHonesty extends Findings implements Checker {
     this.#set(index, this.#shares[index]!);
   }
 
-  received(robot: RobotView, message: AnyMessage): void {
+  received(robot: RobotView, message: SecretMessage): void {
     if (message.update !== undefined) this.#set(robot.index, robot.known.count);
   }
 

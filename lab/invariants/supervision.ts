@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { AnyMessage, Checker, RobotView, GroundTruth } from "./checker.ts";
+import type { SecretMessage, Checker, RobotView, GroundTruth } from "./checker.ts";
 import { Findings } from "./findings.ts";
 import { robotName } from "../../lib/ids.ts";
 import { pluralize, formatList } from "../../lib/format.ts";
@@ -48,7 +48,7 @@ export class Supervision extends Findings implements Checker {
     this.#downSinceMs[index] = atMs;
   }
 
-  received(robot: RobotView, message: AnyMessage): void {
+  received(robot: RobotView, message: SecretMessage): void {
     if (message.update !== undefined) this.#counts[robot.index] = robot.known.count;
   }
 

@@ -10,7 +10,7 @@ import type { Bitset } from "../../robots/secret/bitset.ts";
 import { BlockWriter } from "../../ui/web/block_writer.ts";
 import type { KnownWordsRecord } from "../../ui/web/client/panel_data.ts";
 import type { RunBlock } from "../../ui/web/client/run.ts";
-import type { KnowledgeListener } from "../simulator/step_recorder.ts";
+import type { KnowledgeListener } from "../simulator/step_dispatcher.ts";
 import type { RobotScenario } from "../simulator/scenario.ts";
 
 /** Enough samples for a smooth chart of a run that takes ten rounds. */

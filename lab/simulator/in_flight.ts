@@ -6,6 +6,8 @@
  */
 import { type MessageId, messageId, type RobotId } from "../../lib/ids.ts";
 import type { Draft, GossipMessage } from "../../robots/engine/message.ts";
+import type { SecretMessage } from "../invariants/checker.ts";
+import type { SecretSummary, SecretUpdate } from "../../robots/secret/secret_replica.ts";
 
 /** Initial number of message slots. The pool doubles in size whenever it is full. */
 const INITIAL_CAPACITY = 256;
@@ -39,7 +41,7 @@ const ENCODED = 8;
 const NONE = -1;
 
 /** A pool of message slots. Each slot can be linked into one list, such as its receiver's inbox. */
-export class InFlight<Summary, Update> {
+export class InFlight {
   #free = NONE;
   #used = 0;
   #size = 0;
@@ -69,12 +71,7 @@ export class InFlight<Summary, Update> {
    * @param bytes If set, these bytes are delivered in place of the message, for example to simulate
    *   corruption.
    */
-  put(
-    from: number,
-    to: number,
-    message: GossipMessage<Summary, Update>,
-    bytes: Uint8Array | undefined,
-  ): number {
+  put(from: number, to: number, message: SecretMessage, bytes: Uint8Array | undefined): number {
     const slot = this.#allocate();
     this.#size += 1;
     const fields = this.#fields;
@@ -111,12 +108,12 @@ export class InFlight<Summary, Update> {
     return this.#field(slot, TO);
   }
 
-  summary(slot: number): Summary | undefined {
-    return this.#references[slot * REFERENCES_PER_SLOT + SUMMARY] as Summary | undefined;
+  summary(slot: number): SecretSummary | undefined {
+    return this.#references[slot * REFERENCES_PER_SLOT + SUMMARY] as SecretSummary | undefined;
   }
 
-  update(slot: number): Update | undefined {
-    return this.#references[slot * REFERENCES_PER_SLOT + UPDATE] as Update | undefined;
+  update(slot: number): SecretUpdate | undefined {
+    return this.#references[slot * REFERENCES_PER_SLOT + UPDATE] as SecretUpdate | undefined;
   }
 
   /** Returns the ID of the message in a slot. */
@@ -133,7 +130,7 @@ export class InFlight<Summary, Update> {
   }
 
   /** Loads the message stored in `slot`, overwriting the fields of the `into` argument. */
-  load(slot: number, from: RobotId, into: Draft<Summary, Update>): void {
+  load(slot: number, from: RobotId, into: Draft<SecretSummary, SecretUpdate>): void {
     const flags = this.#field(slot, FLAGS);
     into.from = from;
     into.generation = this.#field(slot, GENERATION);

@@ -7,22 +7,19 @@
 import { EVENT, LOOKAHEAD_US } from "./events.ts";
 import type { InFlight } from "./in_flight.ts";
 import { Inboxes } from "./inboxes.ts";
-import type { UntypedPopulation } from "./population.ts";
+import type { Population } from "./population.ts";
 import type { RobotScenario } from "./scenario.ts";
 import type { TimingWheel } from "./timing_wheel.ts";
-import type { SimulationObserver } from "./step_recorder.ts";
+import type { StepDispatcher } from "./step_dispatcher.ts";
 import type { ScenarioFaults } from "../../lib/simulation/scenario_faults.ts";
 
 export interface InboxDeliveryOptions {
   readonly scenario: RobotScenario;
-  readonly population: UntypedPopulation;
+  readonly population: Population;
   readonly wheel: TimingWheel;
   readonly faults: ScenarioFaults;
-  readonly observer: Pick<SimulationObserver, "overflowed" | "queued">;
-  readonly inFlight: Pick<
-    InFlight<unknown, unknown>,
-    "from" | "to" | "drop" | "link" | "next" | "messageId"
-  >;
+  readonly steps: StepDispatcher;
+  readonly inFlight: InFlight;
   /** Returns whether a robot is up and not paused. */
   readonly isActive: (robot: number) => boolean;
   /** Delivers the in-flight message stored at index `slot` and frees its storage. */
@@ -62,16 +59,16 @@ export class InboxDelivery {
   }
 
   #queue(robot: number, slot: number, nowUs: number): void {
-    const { inFlight, observer, isActive, population } = this.#options;
+    const { inFlight, steps, isActive, population } = this.#options;
     const backlog = this.#inboxes.backlog(robot);
     if (backlog >= this.#inboxMax) {
       const from = inFlight.from(slot);
-      observer.overflowed(from, robot, inFlight.messageId(slot, population.ids[from]!));
+      steps.overflowed(from, robot, inFlight.messageId(slot, population.ids[from]!));
       inFlight.drop(slot);
       return;
     }
     this.#inboxes.add(robot, slot);
-    observer.queued(robot, backlog + 1);
+    steps.queued(robot, backlog + 1);
     // Only the first queued message needs scheduling; each delivery schedules the next.
     if (backlog === 0 && isActive(robot))
       this.#serveLater(robot, population.generations[robot]!, nowUs);

@@ -6,7 +6,6 @@
 import type { InFlight } from "./in_flight.ts";
 
 /** Methods that read and write the `next` pointer of a message slot. */
-type Links = Pick<InFlight<unknown, unknown>, "link" | "next">;
 
 const NONE = -1;
 
@@ -15,13 +14,13 @@ const NONE = -1;
  * {@linkcode InFlight}.
  */
 export class Inboxes {
-  readonly #messages: Links;
+  readonly #messages: InFlight;
   readonly #heads: Int32Array;
   readonly #tails: Int32Array;
   readonly #backlogs: Int32Array;
   #total = 0;
 
-  constructor(robots: number, messages: Links) {
+  constructor(robots: number, messages: InFlight) {
     this.#messages = messages;
     this.#heads = new Int32Array(robots).fill(NONE);
     this.#tails = new Int32Array(robots);

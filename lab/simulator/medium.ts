@@ -17,7 +17,10 @@ import type { Population } from "./population.ts";
 import type { RobotScenario } from "./scenario.ts";
 import type { SharedLink } from "./shared_link.ts";
 import { type TimingWheel, WHEEL_US_MAX } from "./timing_wheel.ts";
-import type { SimulationObserver } from "./step_recorder.ts";
+import type { StepDispatcher } from "./step_dispatcher.ts";
+import type { SecretMessage } from "../invariants/checker.ts";
+import type { SecretSummary, SecretUpdate } from "../../robots/secret/secret_replica.ts";
+import { secretCodec, secretMessageBytes } from "../../robots/secret/codec.ts";
 
 /**
  * Number of sequence numbers reserved for each start of a robot. Random faults are derived from
@@ -28,38 +31,36 @@ const MESSAGES_PER_GENERATION = 1 << 22;
 /** Context for the fault injector, reused across messages to avoid allocation. */
 type MutableContext = { -readonly [K in keyof MessageContext]: MessageContext[K] };
 
-export interface MediumOptions<Summary, Update> {
+export interface MediumOptions {
   readonly scenario: RobotScenario;
-  readonly population: Pick<Population<Summary, Update>, "roster" | "keys" | "wordsIn" | "bytesOf">;
-  readonly codec: ReplicaCodec<Summary, Update>;
+  readonly population: Population;
   readonly wheel: TimingWheel;
   readonly injector: FaultInjector;
-  readonly observer: Pick<
-    SimulationObserver<Summary, Update>,
-    "sent" | "lost" | "rejected" | "altered"
-  >;
+  readonly steps: StepDispatcher;
   readonly wire: boolean;
   /** Limits the bandwidth. It requires `wire`. */
   readonly link?: SharedLink | undefined;
 }
 
-export class Medium<Summary, Update> {
-  readonly inFlight = new InFlight<Summary, Update>();
-  readonly #options: MediumOptions<Summary, Update>;
+export class Medium {
+  readonly inFlight = new InFlight();
+  readonly codec: ReplicaCodec<SecretSummary, SecretUpdate>;
+  readonly #options: MediumOptions;
   readonly #latencies: KeyedRandom;
   readonly #latencyUs: number;
   readonly #jitterUs: number;
   readonly #context: MutableContext;
   #faulty: boolean;
-  #message: GossipMessage<Summary, Update> | undefined;
+  #message: SecretMessage | undefined;
   #messages = 0;
   #payloads = 0;
   #bytes = 0;
   #delayedUntilUs = 0;
 
-  constructor(options: MediumOptions<Summary, Update>) {
+  constructor(options: MediumOptions) {
     const { scenario, injector } = options;
     this.#options = options;
+    this.codec = secretCodec(options.scenario.words);
     this.#latencies = new KeyedRandom(`${scenario.seed}:latencies`);
     this.#latencyUs = Math.max(Math.round(scenario.latencyMs * 1000), LOOKAHEAD_US);
     this.#jitterUs = Math.round(scenario.latencyJitterMs * 1000);
@@ -72,7 +73,7 @@ export class Medium<Summary, Update> {
       seq: 0,
       sinceStartMs: 0,
       carriesUpdate: false,
-      bytes: () => encodeMessage(this.#message!, this.#options.codec),
+      bytes: () => encodeMessage(this.#message!, this.codec),
     };
   }
 
@@ -105,28 +106,23 @@ export class Medium<Summary, Update> {
   send(
     from: number,
     to: number,
-    message: GossipMessage<Summary, Update>,
+    message: SecretMessage,
     nowUs: number,
     sample: TimelineSample,
   ): void {
-    const { population, observer } = this.#options;
+    const { steps } = this.#options;
     this.#messages += 1;
-    if (population.wordsIn(message) > 0) this.#payloads += 1;
-    const bytes = population.bytesOf(message);
+    if ((message.update?.length ?? 0) > 0) this.#payloads += 1;
+    const bytes = secretMessageBytes(message);
     this.#bytes += bytes;
     sample.countSend(bytes);
-    observer.sent(from, to, message);
+    steps.sent(from, to, message);
     if (this.#faulty) this.#applyFaults(from, to, message, nowUs);
     else this.#scheduleArrival(from, to, to, message, 0, undefined, nowUs);
   }
 
-  #applyFaults(
-    from: number,
-    to: number,
-    message: GossipMessage<Summary, Update>,
-    nowUs: number,
-  ): void {
-    const { injector, population, observer } = this.#options;
+  #applyFaults(from: number, to: number, message: SecretMessage, nowUs: number): void {
+    const { injector, population, steps } = this.#options;
     const context = this.#context;
     context.from = population.roster.at(from);
     context.to = population.roster.at(to);
@@ -142,14 +138,14 @@ export class Medium<Summary, Update> {
         this.#scheduleArrival(from, to, to, message, 0, undefined, nowUs);
         return;
       case "drop":
-        observer.lost(from, to, message, outcome.rule);
+        steps.lost(from, to, message, outcome.rule);
         return;
       case "reject":
-        observer.rejected(from, to, message, outcome.rule);
+        steps.rejected(from, to, message, outcome.rule);
         return;
       case "deliver":
         for (const { rule, count } of outcome.firings) {
-          observer.altered(from, to, message, rule, count);
+          steps.altered(from, to, message, rule, count);
         }
         for (const [i, { delayMs, bytes, toSender }] of outcome.copies.entries()) {
           this.#scheduleArrival(from, to, toSender ? from : to, message, delayMs, bytes, nowUs, i);
@@ -169,7 +165,7 @@ export class Medium<Summary, Update> {
     from: number,
     to: number,
     receiver: number,
-    message: GossipMessage<Summary, Update>,
+    message: SecretMessage,
     delayMs: number,
     corrupted: Uint8Array | undefined,
     nowUs: number,
@@ -186,7 +182,7 @@ export class Medium<Summary, Update> {
     // Discard a message that would arrive after the simulation ends.
     if (atUs > WHEEL_US_MAX) return;
     if (delayMs > 0) this.#delayedUntilUs = Math.max(this.#delayedUntilUs, atUs);
-    const bytes = corrupted ?? (wire ? encodeMessage(message, this.#options.codec) : undefined);
+    const bytes = corrupted ?? (wire ? encodeMessage(message, this.codec) : undefined);
     const slot = this.inFlight.put(from, receiver, message, bytes);
     if (link === undefined) wheel.schedule(atUs, EVENT.arrive, slot, 0);
     else link.send(slot, from, receiver, bytes!.length, atUs);

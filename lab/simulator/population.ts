@@ -1,72 +1,196 @@
 /**
- * The interface through which the simulator drives its robots, whatever messages they exchange.
+ * The simulated robots, addressed by index, and the words that each one starts with (its share).
+ * Uses the production engine and replica.
  *
  * @module
  */
-import type { RobotId } from "../../lib/ids.ts";
-import type { GossipMessage } from "../../robots/engine/message.ts";
-import type { PeerRange } from "../../robots/engine/peer_blocks.ts";
-import type { Random } from "../../lib/random.ts";
-import type { Effects } from "../../robots/engine/robot.ts";
-import type { Roster } from "../../robots/engine/roster.ts";
-import type { RobotView } from "../invariants/checker.ts";
-import type { MessageContent } from "./step.ts";
+import type { RobotView, SecretMessage } from "../invariants/checker.ts";
+import { type RobotId, robotName } from "../../lib/ids.ts";
+import { hash32, seededRandom } from "../../lib/random.ts";
+import { buildGraph, type Graph } from "../../lib/gossip/topology.ts";
+import { AntiEntropy } from "../../robots/protocols/anti_entropy.ts";
+import type { DieOut } from "../../lib/gossip/measurements.ts";
+import type { ProtocolModule } from "../../robots/protocols/choice.ts";
+import { Roster } from "../../robots/engine/roster.ts";
+import { distributeShares } from "../../robots/secret/distribute.ts";
+import { generateWords } from "../../robots/secret/split.ts";
+import { LinkWindows } from "../../robots/secret/flow_control.ts";
+import type {
+  SecretReplica,
+  SecretSummary,
+  SecretUpdate,
+  Word,
+} from "../../robots/secret/secret_replica.ts";
+import type { SecretContent } from "./step.ts";
+import { type RobotStates, SharedState, PerRobotState, type SecretRobot } from "./robot_states.ts";
+import type { RobotScenario } from "./scenario.ts";
+import { createRunner } from "../../robots/protocols/runner.ts";
 
-/**
- * A running node, from one start until the next crash. The gossip engine's `Robot` implements this
- * interface.
- */
-export interface Actor<Summary, Update> {
-  /** Whether the node has the whole secret. */
-  readonly complete: boolean;
-  /** Whether its ticks will send nothing until a message arrives. */
-  readonly isIdle: boolean;
-  tick(nowMs: number, random: Random, effects: Effects<Summary, Update>, range?: PeerRange): void;
-  receive(
-    message: GossipMessage<Summary, Update>,
-    nowMs: number,
-    effects: Effects<Summary, Update>,
-    sender: number,
-  ): void;
-}
-
-/** All nodes of a simulation, addressed by zero-based index. */
-export interface Population<Summary, Update> {
-  readonly size: number;
+export class Population {
   readonly ids: readonly RobotId[];
-  /** The list of IDs that the nodes use. Reading it instead of `ids` saves a cache miss. */
-  readonly roster: Roster;
-  /**
-   * Hash of each node's ID. A node's random values are derived from this hash, so they do not
-   * change when other nodes are removed.
-   */
+  /** Hash of each ID. A robot's random values derive from it, so removing others keeps them. */
   readonly keys: Int32Array;
-  /** Number of times each node has started. */
+  /** The list of IDs that the robots use. Reading it instead of `ids` saves a cache miss. */
+  readonly roster: Roster;
+  readonly graph: Graph | undefined;
+  readonly words: readonly Uint8Array[];
+  /** Number of times each robot has started. */
   readonly generations: Int32Array;
-  /** Returns the node, or `undefined` while it is down. */
-  robot(index: number): Actor<Summary, Update> | undefined;
-  /** Loads the first `count` of `indexes` into the CPU cache, and returns a dummy value. */
-  prefetch(indexes: Int32Array, count: number): number;
-  uptimeMs(index: number, nowUs: number): number;
-  /** Starts or restarts a node and increments its generation. */
-  begin(index: number, nowUs: number, clockMs: number): void;
-  end(index: number): void;
-  /** Returns whether a fault may wipe the node's persistent state. */
-  mayForget(index: number): boolean;
-  forget(index: number): void;
-  view(index: number, clockMs: () => number): RobotView;
-  /** Returns the indexes of the words that a node knows, for display in traces. */
-  knows(index: number): number[];
-  /** Returns the number of words of the secret in a message. */
-  wordsIn(message: GossipMessage<Summary, Update>): number;
-  /** Returns the encoded size of a message. */
-  bytesOf(message: GossipMessage<Summary, Update>): number;
+  /** The state of each robot's link, if the scenario limits the bandwidth. */
+  readonly windows: readonly LinkWindows[];
+  readonly #states: RobotStates;
+  /**
+   * The words that each robot starts with, or `undefined` if it has none or a fault deleted them.
+   */
+  readonly #shares: (SecretUpdate | undefined)[];
+  readonly #startedUs: Float64Array;
+
+  /**
+   * @param sharedState Whether to reuse one object for all robots. If true, only one robot can be
+   *   accessed at a time.
+   * @param module The protocol's file, unless it is built in.
+   */
+  constructor(scenario: RobotScenario, sharedState = false, module?: ProtocolModule) {
+    const { robots, words, copies, seed, transfer } = scenario;
+    this.ids = Array.from({ length: robots }, (_, i) => robotName(i));
+    this.roster = new Roster(this.ids);
+    this.keys = new Int32Array(robots).map((_, i) => hash32(this.ids[i]!));
+    this.words = generateWords(words, transfer?.chunkBytes ?? scenario.wordBytes);
+    this.windows = transfer === undefined ? [] : this.ids.map(() => new LinkWindows(1));
+    this.generations = new Int32Array(robots);
+    this.#startedUs = new Float64Array(robots);
+    const entries: Word[] = this.words.map((value, index) => ({ index, value }));
+    this.#shares = distributeShares(words, robots, copies, seededRandom(`${seed}:deal`)).map(
+      (indexes) => (indexes.length === 0 ? undefined : indexes.map((index) => entries[index]!)),
+    );
+    this.graph = buildGraph(scenario.topology, robots, seed);
+    const config = {
+      scenario,
+      roster: this.roster,
+      graph: this.graph,
+      runner: createRunner({ choice: scenario.protocol, module, seed }),
+      antiEntropy: new AntiEntropy<SecretSummary, SecretUpdate>(scenario.protocol.parameters),
+      common: [],
+      windows: this.windows,
+    };
+    this.#states = sharedState ? new SharedState(config) : new PerRobotState(config);
+  }
+
+  get size(): number {
+    return this.ids.length;
+  }
+
+  robot(index: number): SecretRobot | undefined {
+    return this.#states.robot(index);
+  }
+
+  replica(index: number): SecretReplica {
+    return this.#states.replica(index);
+  }
+
+  prefetch(indexes: Int32Array, count: number): number {
+    return this.#states.prefetch(indexes, count);
+  }
+
+  share(index: number): SecretUpdate {
+    return this.#shares[index] ?? [];
+  }
+
+  uptimeMs(index: number, nowUs: number): number {
+    return (nowUs - this.#startedUs[index]!) / 1000;
+  }
+
+  /** Starts or restarts a robot and loads its share of the secret. */
+  begin(index: number, nowUs: number, clockMs: number): void {
+    const generation = (this.generations[index]! += 1);
+    this.#startedUs[index] = nowUs;
+    this.#states.begin(index, generation, clockMs);
+    const share = this.#shares[index];
+    if (share === undefined) return;
+    this.replica(index).merge(share, { from: this.ids[index]!, generation, seq: 0 });
+  }
+
+  /** Stops a robot and discards its in-memory state. */
+  end(index: number): void {
+    this.#states.end(index);
+  }
+
+  /**
+   * Returns whether a robot's share of the secret can safely be deleted. Deletion is safe if every
+   * word in the share is also in another robot's share.
+   */
+  mayForget(index: number): boolean {
+    const others = this.#shares.filter((_, other) => other !== index);
+    return this.share(index).every((word) => others.some((share) => share?.includes(word)));
+  }
+
+  /** Permanently deletes a robot's share of the secret. */
+  forget(index: number): void {
+    this.#shares[index] = undefined;
+  }
+
+  knows(index: number): number[] {
+    return [...this.replica(index).known.values()];
+  }
+
+  /** Returns how far the secret has spread. All robots must be up. */
+  coverage(): DieOut {
+    const counts = this.ids.map((_, index) => this.replica(index).known.count);
+    const { length } = this.words;
+    return {
+      robotsComplete: counts.filter((count) => count === length).length,
+      knownFraction: counts.reduce((sum, count) => sum + count, 0) / (length * this.size),
+    };
+  }
+
   /** Returns the content of a message, for display in traces. */
-  contentOf(message: GossipMessage<Summary, Update>): MessageContent;
+  contentOf(message: SecretMessage): SecretContent {
+    const { lamport, wantsUpdate, offersUpdate, summary, update, name, data } = message;
+    return {
+      lamport,
+      wantsUpdate,
+      offersUpdate,
+      summary: summary && [...summary.values()],
+      update: update?.map(({ index }) => index),
+      ...(name !== undefined && { name }),
+      ...(data !== undefined && { data }),
+    };
+  }
+
+  /** Returns a live view of a robot for checkers. */
+  view(index: number, clockMs: () => number): RobotView {
+    return new View(this, index, clockMs);
+  }
 }
 
-/** The part of {@linkcode Population} that does not depend on message types. */
-export type UntypedPopulation = Pick<
-  Population<unknown, unknown>,
-  "size" | "ids" | "keys" | "generations" | "uptimeMs" | "begin" | "end" | "mayForget" | "forget"
->;
+class View implements RobotView {
+  readonly index: number;
+  readonly #population: Population;
+  readonly #clockMs: () => number;
+
+  constructor(population: Population, index: number, clockMs: () => number) {
+    this.index = index;
+    this.#population = population;
+    this.#clockMs = clockMs;
+  }
+
+  get id(): RobotId {
+    return this.#population.ids[this.index]!;
+  }
+
+  get generation(): number {
+    return this.#population.generations[this.index]!;
+  }
+
+  get known(): SecretSummary {
+    return this.#population.replica(this.index).known;
+  }
+
+  word(index: number): Uint8Array | undefined {
+    return this.#population.replica(this.index).word(index);
+  }
+
+  get clockMs(): number {
+    return this.#clockMs();
+  }
+}

@@ -11,19 +11,19 @@ import type { SimulatedProcesses } from "./processes.ts";
 import type { ProtocolActivity } from "./protocol_activity.ts";
 import { BATCH_MAX, type EventBatch } from "./timing_wheel.ts";
 
-export class Prefetcher<Summary, Update> {
+export class Prefetcher {
   /** A sum of the values that were read. Storing it keeps the compiler from removing the reads. */
   sink = 0;
-  readonly #population: Population<Summary, Update>;
-  readonly #inFlight: InFlight<Summary, Update>;
+  readonly #population: Population;
+  readonly #inFlight: InFlight;
   readonly #processes: SimulatedProcesses;
   readonly #activity: ProtocolActivity | undefined;
   readonly #robots = new Int32Array(BATCH_MAX);
   readonly #slots = new Int32Array(BATCH_MAX);
 
   constructor(
-    population: Population<Summary, Update>,
-    inFlight: InFlight<Summary, Update>,
+    population: Population,
+    inFlight: InFlight,
     processes: SimulatedProcesses,
     activity: ProtocolActivity | undefined,
   ) {

@@ -7,9 +7,9 @@
 import type { KeyedRandom } from "../../lib/random.ts";
 import { RestartPolicy } from "../../coordinator/policy/restart_policy.ts";
 import { EVENT, LOOKAHEAD_US } from "./events.ts";
-import type { UntypedPopulation } from "./population.ts";
+import type { Population } from "./population.ts";
 import type { TimingWheel } from "./timing_wheel.ts";
-import type { SimulationObserver } from "./step_recorder.ts";
+import type { StepDispatcher } from "./step_dispatcher.ts";
 import type { RuleFault, ScenarioFaults } from "../../lib/simulation/scenario_faults.ts";
 
 const DOWN = 0;
@@ -17,12 +17,9 @@ const UP = 1;
 const PAUSED = 2;
 
 export interface SimulatedProcessesOptions {
-  readonly population: UntypedPopulation;
+  readonly population: Population;
   readonly wheel: TimingWheel;
-  readonly observer: Pick<
-    SimulationObserver,
-    "started" | "ended" | "forgot" | "paused" | "resumed"
-  >;
+  readonly steps: StepDispatcher;
   readonly draws: KeyedRandom;
   readonly faults: ScenarioFaults;
   /** Called when a robot starts, to schedule its ticks and drain its inbox. */
@@ -59,12 +56,12 @@ export class SimulatedProcesses {
   }
 
   begin(robot: number, nowUs: number): void {
-    const { population, observer, faults, onStart, wheel } = this.#options;
+    const { population, steps, faults, onStart, wheel } = this.#options;
     population.begin(robot, nowUs, faults.clockMs(robot, nowUs));
     this.#states[robot] = UP;
     this.#startCount += 1;
     const generation = population.generations[robot]!;
-    observer.started(robot, generation);
+    steps.started(robot, generation);
     onStart(robot, nowUs);
     if (faults.healed || faults.lifecycle.idle) return;
     const death = faults.lifecycle.crashAfterStart(robot, nowUs / 1000);
@@ -112,10 +109,10 @@ export class SimulatedProcesses {
   }
 
   resume(robot: number, generation: number, nowUs: number): void {
-    const { population, observer, onResume } = this.#options;
+    const { population, steps, onResume } = this.#options;
     if (this.#states[robot] !== PAUSED || population.generations[robot] !== generation) return;
     this.#states[robot] = UP;
-    observer.resumed(robot);
+    steps.resumed(robot);
     onResume(robot, nowUs);
   }
 
@@ -123,7 +120,7 @@ export class SimulatedProcesses {
    * Injects a process fault. Does nothing if the fault does not apply in the robot's current state.
    */
   inject({ kind, rule, robot, forMs }: RuleFault, nowUs: number): void {
-    const { population, observer, faults } = this.#options;
+    const { population, steps, faults } = this.#options;
     if (!this.isAlive(robot)) return;
     if (kind === "pause") {
       if (this.isActive(robot)) {
@@ -140,7 +137,7 @@ export class SimulatedProcesses {
     }
     faults.recordFiring(rule);
     this.#end(robot, false, kind, rule);
-    if (kind === "crash-amnesia") observer.forgot(robot);
+    if (kind === "crash-amnesia") steps.forgot(robot);
     this.#restart(robot, forMs, nowUs);
   }
 
@@ -154,16 +151,16 @@ export class SimulatedProcesses {
   }
 
   #pause(robot: number, forMs: number, rule: number, nowUs: number): void {
-    const { wheel, observer, population } = this.#options;
+    const { wheel, steps, population } = this.#options;
     this.#states[robot] = PAUSED;
-    observer.paused(robot, rule);
+    steps.paused(robot, rule);
     wheel.schedule(nowUs + us(forMs), EVENT.resume, robot, population.generations[robot]!);
   }
 
   #end(robot: number, panicked: boolean, reason: string, rule: number | undefined): void {
-    const { population, observer, onExit } = this.#options;
+    const { population, steps, onExit } = this.#options;
     this.#states[robot] = DOWN;
-    observer.ended(robot, panicked, reason, rule);
+    steps.ended(robot, panicked, reason, rule);
     onExit(robot);
     population.end(robot);
   }

@@ -50,12 +50,10 @@ export function inFlightBytesMax(scenario: RobotScenario, senders = scenario.rob
   return Math.min(messages * copies, MESSAGES_MAX) * NAMED_MESSAGE_BYTES;
 }
 
-type MessagePool = Pick<InFlight<unknown, unknown>, "size" | "namedBytes">;
-
 export class ProtocolActivity {
   /** Number of messages sent under each name. */
   readonly messagesByName = new Map<string, number>();
-  readonly #inFlight: MessagePool;
+  readonly #inFlight: InFlight;
   readonly #scenario: RobotScenario;
   readonly #hasSent: Uint8Array;
   readonly #currentCall: Int32Array;
@@ -73,7 +71,7 @@ export class ProtocolActivity {
   /** @param currentCall See the option of `simulate`. */
   constructor(
     scenario: RobotScenario,
-    inFlight: MessagePool,
+    inFlight: InFlight,
     currentCall: Int32Array = new Int32Array(1),
   ) {
     this.#inFlight = inFlight;

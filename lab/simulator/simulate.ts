@@ -4,24 +4,18 @@
  * @module
  */
 import { parsePlan } from "../../lib/faults/parse_plan.ts";
-import type { GossipMessage } from "../../robots/engine/message.ts";
-import type { ReplicaCodec } from "../../robots/engine/replica.ts";
 import type { ProtocolModule } from "../../robots/protocols/choice.ts";
 import type { GroundTruth } from "../invariants/checker.ts";
 import { secretCheckers } from "../invariants/checkers.ts";
-import type { QuiescenceHonesty } from "../invariants/quiescence_honesty.ts";
 import { CheckerSet } from "../invariants/checker_set.ts";
 import { UPDATE_BYTES_MAX } from "../../robots/secret/secret_replica.ts";
-import { secretCodec } from "../../robots/secret/codec.ts";
-import { ResultPublishing } from "./secret/result_publishing.ts";
 import type { SimulationOutcome } from "../../lib/simulation/outcome.ts";
-import type { Population } from "./population.ts";
-import { SecretPopulation } from "./secret/population.ts";
+import { Population } from "./population.ts";
 import type { RobotScenario } from "./scenario.ts";
 import { SharedLink } from "./shared_link.ts";
 import type { Recorder } from "./step.ts";
 import { TimingWheel } from "./timing_wheel.ts";
-import { type KnowledgeListener, SimulationObserver } from "./step_recorder.ts";
+import { type KnowledgeListener, StepDispatcher } from "./step_dispatcher.ts";
 import { LARGE_CLUSTER_ROBOTS, World } from "./world.ts";
 import { ScenarioFaults } from "../../lib/simulation/scenario_faults.ts";
 
@@ -83,44 +77,18 @@ export function simulate(
   options: SimulateOptions = {},
 ): SimulationOutcome {
   parsePlan(scenario.plan, "scenario.plan");
-  const { recorder, checked = true } = options;
-  const { words } = scenario;
-  const isObserved = checked || recorder !== undefined;
+  const { recorder, progress, currentCall, untilCoverage } = options;
+  const { checked = true, wire = false, wheel = new TimingWheel() } = options;
+  const isInspected = checked || recorder !== undefined;
   const sharedState =
     scenario.transfer === undefined &&
-    (options.sharedState ?? (!isObserved && scenario.robots >= LARGE_CLUSTER_ROBOTS));
-  const population = new SecretPopulation(scenario, sharedState, options.protocolModule);
+    (options.sharedState ?? (!isInspected && scenario.robots >= LARGE_CLUSTER_ROBOTS));
+  const population = new Population(scenario, sharedState, options.protocolModule);
   const checkers = checked ? secretCheckers(truthOf(scenario, population)) : undefined;
   const checkerSet = checkers && new CheckerSet(checkers.all);
-  const codec = secretCodec(words);
-  const setup = { scenario, population, secret: population, codec, checkerSet };
-  return runWorld(setup, checkers?.honesty, options);
-}
-
-interface WorldSetup<Summary, Update> {
-  readonly scenario: RobotScenario;
-  readonly population: Population<Summary, Update>;
-  /** The underlying population, which exposes each robot's words. */
-  readonly secret: SecretPopulation;
-  readonly codec: ReplicaCodec<Summary, Update>;
-  readonly checkerSet: CheckerSet<GossipMessage<Summary, Update>> | undefined;
-}
-
-function runWorld<Summary, Update>(
-  { scenario, population, secret, codec, checkerSet }: WorldSetup<Summary, Update>,
-  honesty: QuiescenceHonesty | undefined,
-  {
-    recorder,
-    progress,
-    currentCall,
-    wire = false,
-    untilCoverage,
-    wheel = new TimingWheel(),
-  }: SimulateOptions,
-): SimulationOutcome {
   wheel.clear();
   const faults = new ScenarioFaults(scenario, population);
-  const observer = new SimulationObserver({
+  const steps = new StepDispatcher({
     population,
     faults,
     checkerSet,
@@ -128,59 +96,48 @@ function runWorld<Summary, Update>(
     progress,
     isHashed: untilCoverage === undefined,
   });
-  const link = scenario.transfer && new SharedLink(scenario.transfer, secret.windows, wheel);
+  const link = scenario.transfer && new SharedLink(scenario.transfer, population.windows, wheel);
   const world = new World({
     scenario,
     population,
-    codec,
     wheel,
     faults,
-    observer,
+    steps,
     wire: wire || link !== undefined,
     link,
     currentCall,
     untilCoverage,
-    publishing: (processes, nowUs) =>
-      new ResultPublishing({
-        population: secret,
-        wheel,
-        faults,
-        observer,
-        crash: (robot, reason) => processes.crash(robot, scenario.gossipMs, reason, nowUs()),
-        onMismatch: (robot) =>
-          processes.panic(robot, "the reconstructed result differs from the secret", nowUs()),
-      }),
   });
   world.run();
   const measurements = world.measure();
   return {
-    traceHash: observer.traceHash,
+    traceHash: steps.traceHash,
     events: world.events,
     virtualMs: world.nowUs / 1000,
     rounds: world.hasConverged ? measurements.all?.rounds : undefined,
     result: {
       ending: world.ending,
       measurements,
-      diedOut: world.hasDiedOut ? secret.coverage() : null,
+      diedOut: world.hasDiedOut ? population.coverage() : null,
       messages: { sent: world.medium.messages },
       payloadMessages: world.medium.payloads,
       ...(world.activity && { messagesByName: Object.fromEntries(world.activity.messagesByName) }),
-      violations: observer.violations,
+      violations: steps.violations,
     },
     recoveryMs: world.recoveryMs,
     bytes: world.medium.bytes,
     generations: world.processes.startCount,
     fired: faults.injector.fired,
-    earlyDone: honesty?.earlyCount ?? 0,
-    done: honesty?.doneCount ?? 0,
-    violations: observer.violations,
+    earlyDone: checkers?.honesty.earlyCount ?? 0,
+    done: checkers?.honesty.doneCount ?? 0,
+    violations: steps.violations,
     ...(untilCoverage !== undefined && { coverageMs: world.coverageTimes() }),
     ...(world.isStillActive && { isStillActive: true }),
     ...(link && { linkDelayMsMax: link.delayMsMax }),
   };
 }
 
-function truthOf(scenario: RobotScenario, population: SecretPopulation): GroundTruth {
+function truthOf(scenario: RobotScenario, population: Population): GroundTruth {
   const { robots, quietMs, inboxMax } = scenario;
   const { words } = population;
   return {

@@ -11,7 +11,7 @@ import {
   GossipTimeline,
   type TimelineSample,
 } from "../../lib/gossip/measurements.ts";
-import { type Draft, emptyDraft, type GossipMessage } from "../../robots/engine/message.ts";
+import { type Draft, emptyDraft } from "../../robots/engine/message.ts";
 import { KeyedRandom } from "../../lib/random.ts";
 import { PeerBlocks, type PeerRange } from "../../robots/engine/peer_blocks.ts";
 import { InvariantViolation } from "../../robots/engine/replica.ts";
@@ -23,15 +23,20 @@ import { decodeMessage } from "../../robots/engine/envelope.ts";
 import { EVENT, LOOKAHEAD_US } from "./events.ts";
 import { SimulatedProcesses } from "./processes.ts";
 import { Prefetcher } from "./prefetch.ts";
-import type { WorldOptions, Publishing } from "./world_options.ts";
+import type { Population } from "./population.ts";
+import { ResultPublishing } from "./result_publishing.ts";
+import type { SharedLink } from "./shared_link.ts";
+import type { StepDispatcher } from "./step_dispatcher.ts";
 import { Medium } from "./medium.ts";
 import { InboxDelivery } from "./inbox_delivery.ts";
-import type { SkippedTick } from "./scenario.ts";
+import type { RobotScenario, SkippedTick } from "./scenario.ts";
 import { ProtocolActivity } from "./protocol_activity.ts";
-import { BATCH_MAX, EventBatch, WHEEL_US_MAX } from "./timing_wheel.ts";
-import type { RuleFault } from "../../lib/simulation/scenario_faults.ts";
+import { BATCH_MAX, EventBatch, type TimingWheel, WHEEL_US_MAX } from "./timing_wheel.ts";
+import type { RuleFault, ScenarioFaults } from "../../lib/simulation/scenario_faults.ts";
 import { isAntiEntropy } from "../../robots/protocols/choice.ts";
 import type { RunEnding } from "../../lib/gossip/result.ts";
+import type { SecretMessage } from "../invariants/checker.ts";
+import type { SecretSummary, SecretUpdate } from "../../robots/secret/secret_replica.ts";
 
 /**
  * Robot count threshold for large-cluster mode. In this mode, the robots of a complete graph tick
@@ -58,13 +63,26 @@ const END_MARGIN_US = 1_000_000;
 const HAS_SECRET = 1;
 const HAD_SECRET = 2;
 
-export class World<Summary, Update> implements Effects<Summary, Update> {
-  readonly draft: Draft<Summary, Update> = emptyDraft();
-  readonly medium: Medium<Summary, Update>;
+export interface WorldOptions {
+  readonly scenario: RobotScenario;
+  readonly population: Population;
+  readonly wheel: TimingWheel;
+  readonly faults: ScenarioFaults;
+  readonly steps: StepDispatcher;
+  readonly currentCall: Int32Array | undefined;
+  readonly wire: boolean;
+  readonly link?: SharedLink | undefined;
+  /** See the option of `simulate`. */
+  readonly untilCoverage: number | undefined;
+}
+
+export class World implements Effects<SecretSummary, SecretUpdate> {
+  readonly draft: Draft<SecretSummary, SecretUpdate> = emptyDraft();
+  readonly medium: Medium;
   readonly processes: SimulatedProcesses;
   /** Absent for anti-entropy, which never stops and sends a bounded number of messages. */
   readonly activity: ProtocolActivity | undefined;
-  readonly #options: WorldOptions<Summary, Update>;
+  readonly #options: WorldOptions;
   readonly #robots: number;
   readonly #gossipUs: number;
   readonly #healUs: number;
@@ -73,10 +91,10 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
   readonly #hasEndlessOutages: boolean;
   readonly #scheduledFaults: RuleFault[] = [];
   readonly #delivery: InboxDelivery;
-  readonly #publishing: Publishing;
+  readonly #publishing: ResultPublishing;
   readonly #peers: KeyedRandom;
   readonly #blocks: PeerBlocks | undefined;
-  readonly #incoming: Draft<Summary, Update> = emptyDraft();
+  readonly #incoming: Draft<SecretSummary, SecretUpdate> = emptyDraft();
   /** Tick count of each robot, across restarts. */
   readonly #ticks: Int32Array;
   readonly #skipped: ReadonlySet<number>;
@@ -109,8 +127,8 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
   #hasTimedOut = false;
   #convergedUs: number | undefined;
 
-  constructor(options: WorldOptions<Summary, Update>) {
-    const { scenario, population, codec, wheel, faults, observer, wire } = options;
+  constructor(options: WorldOptions) {
+    const { scenario, population, wheel, faults, steps, wire } = options;
     this.#options = options;
     this.#robots = scenario.robots;
     this.#gossipUs = Math.round(scenario.gossipMs * 1000);
@@ -139,10 +157,9 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
     this.medium = new Medium({
       scenario,
       population,
-      codec,
       wheel,
       injector: faults.injector,
-      observer,
+      steps,
       wire,
       link: options.link,
     });
@@ -154,7 +171,7 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
       population,
       wheel,
       faults,
-      observer,
+      steps,
       inFlight: this.medium.inFlight,
       isActive: (robot) => this.processes.isActive(robot),
       receive: (slot) => this.#receive(slot),
@@ -162,14 +179,26 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
     this.processes = new SimulatedProcesses({
       population,
       wheel,
-      observer,
+      steps,
       draws: new KeyedRandom(`${scenario.seed}:lives`),
       faults,
       onStart: (robot) => this.#onStart(robot),
       onResume: (robot, nowUs) => this.#delivery.drain(robot, nowUs),
       onExit: (robot) => this.#onExit(robot),
     });
-    this.#publishing = options.publishing(this.processes, () => this.#nowUs);
+    this.#publishing = new ResultPublishing({
+      population,
+      wheel,
+      faults,
+      steps,
+      crash: (robot, reason) => this.processes.crash(robot, scenario.gossipMs, reason, this.#nowUs),
+      onMismatch: (robot) =>
+        this.processes.panic(
+          robot,
+          "the reconstructed result differs from the secret",
+          this.#nowUs,
+        ),
+    });
   }
 
   get events(): number {
@@ -227,7 +256,7 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
   }
 
   run(): void {
-    const { wheel, observer, population } = this.#options;
+    const { wheel, steps, population } = this.#options;
     this.#start();
     const batch = new EventBatch();
     const prefetcher = new Prefetcher(
@@ -246,14 +275,14 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
     if (this.#isAtTarget) return;
     // The final checks test liveness, which is guaranteed only at the deadline after faults end.
     const isCutShort = this.#hasTimedOut && (this.#neverHeals || this.#nowUs < this.#deadlineUs());
-    if (this.hasDiedOut) observer.diedOut();
-    else if ((isCutShort || this.#hasEndlessOutages) && !observer.failed) return;
-    observer.finish((robot) => this.processes.isAlive(robot));
+    if (this.hasDiedOut) steps.diedOut();
+    else if ((isCutShort || this.#hasEndlessOutages) && !steps.failed) return;
+    steps.finish((robot) => this.processes.isAlive(robot));
   }
 
-  send(to: RobotId, message: GossipMessage<Summary, Update>, position: number): void {
-    const { observer, population } = this.#options;
-    if (observer.isObserving && population.ids[position] !== to) {
+  send(to: RobotId, message: SecretMessage, position: number): void {
+    const { steps, population } = this.#options;
+    if (steps.hasListeners && population.ids[position] !== to) {
       throw new Error(`cannot send message: recipient ${to} is not at roster position ${position}`);
     }
     this.activity?.recordSend(this.#acting, message.name!);
@@ -262,7 +291,7 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
 
   event(event: RobotEvent): void {
     if (event.kind === "merged") {
-      this.#options.observer.learned(this.#acting);
+      this.#options.steps.learned(this.#acting);
       this.#newWords += event.items;
       this.activity?.recordProgress();
     }
@@ -270,13 +299,13 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
     this.#recordCompletion(this.#acting);
     this.#complete[this.#acting] = 1;
     this.#completeCount += 1;
-    this.#options.observer.converged(this.#acting);
+    this.#options.steps.converged(this.#acting);
     this.#checkCompletion();
   }
 
   done(): void {
     const robot = this.#acting;
-    this.#options.observer.done(robot);
+    this.#options.steps.done(robot);
     this.#done[robot] = 1;
     this.#doneCount += 1;
     // Publish the result in a separate event, because the robot is still in the middle of a tick.
@@ -363,16 +392,16 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
   }
 
   #performBatch(batch: EventBatch): void {
-    const { observer } = this.#options;
+    const { steps } = this.#options;
     for (let i = 0; i < batch.size; i++) {
       if (batch.atUs[i]! > this.#stopAfterMs * 1000) this.#finished = true;
       if (this.#finished) return;
       this.#nowUs = batch.atUs[i]!;
-      observer.setTime(this.#nowUs);
+      steps.setTime(this.#nowUs);
       this.#events += 1;
       this.#perform(batch.kinds[i]!, batch.subjects[i]!, batch.details[i]!);
       if (this.activity?.hasStopped) this.#checkStop();
-      if (observer.failed) this.#finished = true;
+      if (steps.failed) this.#finished = true;
     }
   }
 
@@ -448,7 +477,7 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
   }
 
   #tickDue(robot: number, generation: number): void {
-    const { population, wheel, faults, observer } = this.#options;
+    const { population, wheel, faults, steps } = this.#options;
     if (population.generations[robot] !== generation || !this.processes.isAlive(robot)) return;
     wheel.schedule(this.#nowUs + this.#gossipUs, EVENT.tick, robot, generation);
     const tick = this.#ticks[robot]!++;
@@ -462,7 +491,7 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
     }
     const outcome = this.#healed ? ON_TIME : faults.ticks.decide(robot, tick, this.#nowUs / 1000);
     const { ticks } = outcome;
-    if (ticks === 0) observer.tickLost(robot);
+    if (ticks === 0) steps.tickLost(robot);
     const lateUs = slowUs + Math.round(outcome.delayMs * 1000);
     for (let copy = 0; copy < ticks; copy++) {
       const soonUs = this.#nowUs + Math.max(lateUs, LOOKAHEAD_US);
@@ -473,10 +502,10 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
   }
 
   #tick(robot: number, tick: number, copy: number): void {
-    const { population, faults, observer } = this.#options;
+    const { population, faults, steps } = this.#options;
     this.#acting = robot;
     this.#sample().ticks += 1;
-    observer.ticking(robot);
+    steps.ticking(robot);
     const range = this.#peerRange(robot);
     this.#peers.select(population.keys[robot]!, tick, copy);
     const nowMs = faults.clockMs(robot, this.#nowUs);
@@ -484,7 +513,7 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
     this.activity?.enter("tick");
     actor.tick(nowMs, this.#peers.next, this, range);
     this.activity?.leave(robot, actor.isIdle);
-    observer.ticked(robot);
+    steps.ticked(robot);
   }
 
   #peerRange(robot: number): PeerRange | undefined {
@@ -496,20 +525,20 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
   }
 
   #receive(slot: number): void {
-    const { population, faults, observer } = this.#options;
+    const { population, faults, steps } = this.#options;
     const { inFlight } = this.medium;
     const robot = inFlight.to(slot);
     const sender = inFlight.from(slot);
     const bytes = inFlight.bytes(slot);
-    let message: GossipMessage<Summary, Update> = this.#incoming;
+    let message: SecretMessage = this.#incoming;
     if (bytes === undefined) {
       inFlight.load(slot, population.roster.at(sender), this.#incoming);
     } else {
-      const decoded = decodeMessage(bytes, this.#options.codec);
+      const decoded = decodeMessage(bytes, this.medium.codec);
       if (!decoded.ok) {
         const id = inFlight.messageId(slot, population.ids[sender]!);
         inFlight.drop(slot);
-        observer.refused(robot, sender, id, decoded.problem);
+        steps.refused(robot, sender, id, decoded.problem);
         return;
       }
       ({ message } = decoded);
@@ -517,7 +546,7 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
     inFlight.drop(slot);
     this.#acting = robot;
     this.#newWords = 0;
-    observer.receiving(robot, sender, message);
+    steps.receiving(robot, sender, message);
     const nowMs = faults.clockMs(robot, this.#nowUs);
     try {
       const actor = population.robot(robot)!;
@@ -530,12 +559,12 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
       return;
     }
     if (this.activity && sender === robot) {
-      observer.refused(robot, sender, messageId(message), "it is an echo");
+      steps.refused(robot, sender, messageId(message), "it is an echo");
       return;
     }
     if (message.update !== undefined)
-      this.#sample().countPayload(population.wordsIn(message), this.#newWords);
-    observer.received(robot, message);
+      this.#sample().countPayload(message.update.length, this.#newWords);
+    steps.received(robot, message);
   }
 
   #onStart(robot: number): void {
@@ -587,7 +616,7 @@ export class World<Summary, Update> implements Effects<Summary, Update> {
     this.#healed = true;
     this.#options.faults.heal();
     this.medium.heal();
-    this.#options.observer.healed();
+    this.#options.steps.healed();
     this.processes.heal(this.#nowUs);
     this.#checkCompletion();
   }

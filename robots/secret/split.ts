@@ -50,7 +50,7 @@ export function splitChunks(secret: Uint8Array, chunkBytes: number): Uint8Array[
 }
 
 /** Base of the number in a generated word of a fixed size, which consists of digits and letters. */
-export const GENERATED_WORD_RADIX = 36;
+const GENERATED_WORD_RADIX = 36;
 
 /**
  * Generates the words of a secret. They are distinct, so that a misplaced word is detected, unless

@@ -6,10 +6,9 @@ import { InFlight } from "../../../lab/simulator/in_flight.ts";
 import { Inboxes } from "../../../lab/simulator/inboxes.ts";
 import { Bitset } from "../../../robots/secret/bitset.ts";
 import { robotId } from "../../../lib/ids.ts";
-import { emptyDraft, type GossipMessage } from "../../../robots/engine/message.ts";
+import { emptyDraft } from "../../../robots/engine/message.ts";
 import type { SecretSummary, SecretUpdate } from "../../../robots/secret/secret_replica.ts";
-
-type SecretMessage = GossipMessage<SecretSummary, SecretUpdate>;
+import type { SecretMessage } from "../../../lab/invariants/checker.ts";
 
 const R1 = robotId("r1");
 
@@ -18,14 +17,14 @@ function message(seq: number, overrides: Partial<SecretMessage> = {}): SecretMes
   return { ...draft, from: R1, generation: seq + 2, seq, lamport: 2 ** 32 - 1 - seq, ...overrides };
 }
 
-function loadMessage(store: InFlight<SecretSummary, SecretUpdate>, slot: number): SecretMessage {
+function loadMessage(store: InFlight, slot: number): SecretMessage {
   const into = emptyDraft<SecretSummary, SecretUpdate>();
   store.load(slot, R1, into);
   return into;
 }
 
 test("stores and loads every message field unchanged, for all flag combinations", () => {
-  const store = new InFlight<SecretSummary, SecretUpdate>();
+  const store = new InFlight();
   const bytes = new Uint8Array([1, 2]);
   for (const wantsUpdate of [true, false]) {
     for (const offersUpdate of [true, false]) {
@@ -42,7 +41,7 @@ test("stores and loads every message field unchanged, for all flag combinations"
 test("preserves stored messages when put() and drop() calls are interleaved", () => {
   fc.assert(
     fc.property(fc.array(fc.boolean(), { maxLength: 1500 }), (puts) => {
-      const store = new InFlight<SecretSummary, SecretUpdate>();
+      const store = new InFlight();
       const held = new Map<number, SecretMessage>();
       let peakCount = 0;
       for (const [seq, isPut] of puts.entries()) {
@@ -69,13 +68,13 @@ test("preserves stored messages when put() and drop() calls are interleaved", ()
 });
 
 test("reuses freed slots", () => {
-  const store = new InFlight<SecretSummary, SecretUpdate>();
+  const store = new InFlight();
   for (let seq = 0; seq < 1000; seq++) store.drop(store.put(0, 1, message(seq), undefined));
   expect(store.capacity).toBe(256);
 });
 
 test("grows beyond 256 slots without losing messages", () => {
-  const store = new InFlight<SecretSummary, SecretUpdate>();
+  const store = new InFlight();
   const slots = Array.from({ length: 1000 }, (_, seq) =>
     store.put(seq, 0, message(seq), undefined),
   );
@@ -88,7 +87,7 @@ test("grows beyond 256 slots without losing messages", () => {
 test("each inbox is an independent FIFO queue", () => {
   fc.assert(
     fc.property(fc.array(fc.tuple(fc.nat(2), fc.boolean()), { maxLength: 200 }), (steps) => {
-      const store = new InFlight<SecretSummary, SecretUpdate>();
+      const store = new InFlight();
       const inboxes = new Inboxes(3, store);
       const model: number[][] = [[], [], []];
       for (const [seq, [robot, isAdd]] of steps.entries()) {

@@ -77,7 +77,7 @@ export const RUN_MUTANTS: readonly Mutant[] = [
     ],
     { setup: "conflict" },
   ),
-  ...inFile("lab/simulator/secret/population.ts", [
+  ...inFile("lab/simulator/population.ts", [
     {
       name: "generation-always-one",
       find: "const generation = (this.generations[index]! += 1);",
@@ -104,7 +104,7 @@ export const RUN_MUTANTS: readonly Mutant[] = [
       description: "the only copy of a word may be deleted",
     },
   ]),
-  ...inFile("lab/simulator/secret/result_publishing.ts", [
+  ...inFile("lab/simulator/result_publishing.ts", [
     {
       name: "claim-resumed-rests",
       find: 'attempt.reply === "lost" ?',

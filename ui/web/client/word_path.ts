@@ -266,7 +266,7 @@ function describeFailure(
   const peer = to === robot ? from : to;
   if (!isLost(outcome) || !spread.had(peer, fromS)) return undefined;
   if (!isUp(robots.at(metadata.nodes.indexOf(robot), fromS))) return undefined;
-  // The messages of a reconciliation strategy are recorded without their words.
+  // The events of a real run do not always list the words of a message.
   const isOpaque =
     to === robot && carriesWords(spread.run, message) && messages.wordsOf(message) === undefined;
   const content = isOpaque

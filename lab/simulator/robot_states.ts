@@ -5,25 +5,25 @@
  *
  * @module
  */
-import type { RobotId } from "../../../lib/ids.ts";
-import { seededRandom } from "../../../lib/random.ts";
-import { type LinkWindows, SecretFlowControl } from "../../../robots/secret/flow_control.ts";
-import { Robot, SUSPENDED_STATE_LENGTH } from "../../../robots/engine/robot.ts";
-import { AntiEntropy } from "../../../robots/protocols/anti_entropy.ts";
+import type { RobotId } from "../../lib/ids.ts";
+import { seededRandom } from "../../lib/random.ts";
+import { type LinkWindows, SecretFlowControl } from "../../robots/secret/flow_control.ts";
+import { Robot, SUSPENDED_STATE_LENGTH } from "../../robots/engine/robot.ts";
+import { AntiEntropy } from "../../robots/protocols/anti_entropy.ts";
 import {
   type ProtocolBehavior,
   type ProtocolRunner,
   ProtocolState,
-} from "../../../robots/protocols/runner.ts";
-import type { Graph } from "../../../lib/gossip/topology.ts";
-import type { Roster } from "../../../robots/engine/roster.ts";
+} from "../../robots/protocols/runner.ts";
+import type { Graph } from "../../lib/gossip/topology.ts";
+import type { Roster } from "../../robots/engine/roster.ts";
 import {
   SecretReplica,
   type SecretSummary,
   type SecretUpdate,
   type Word,
-} from "../../../robots/secret/secret_replica.ts";
-import type { RobotScenario } from "../scenario.ts";
+} from "../../robots/secret/secret_replica.ts";
+import type { RobotScenario } from "./scenario.ts";
 
 export type SecretRobot = Robot<SecretSummary, SecretUpdate>;
 

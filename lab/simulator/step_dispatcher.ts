@@ -1,11 +1,10 @@
 /**
- * Feeds simulation steps to the trace hash and, if present, to checkers and a recorder. Observing
- * never affects the run.
+ * Feeds simulation steps to the trace hash and, if present, to checkers and a recorder. None of
+ * them affects the run.
  *
  * @module
  */
-import type { GossipMessage } from "../../robots/engine/message.ts";
-import type { SecretSummary, SecretUpdate } from "../../robots/secret/secret_replica.ts";
+import type { SecretSummary } from "../../robots/secret/secret_replica.ts";
 import type { ClaimResult, RobotView, SecretMessage } from "../invariants/checker.ts";
 import type { Violation } from "../../lib/simulation/outcome.ts";
 import type { CheckerSet } from "../invariants/checker_set.ts";
@@ -54,27 +53,27 @@ export interface KnowledgeListener {
   changed(atMs: number, robot: number, known: SecretSummary | undefined): void;
 }
 
-export interface SimulationObserverOptions<Summary, Update> {
-  readonly population: Population<Summary, Update>;
+export interface StepDispatcherOptions {
+  readonly population: Population;
   readonly faults: ScenarioFaults;
-  readonly checkerSet: CheckerSet<GossipMessage<Summary, Update>> | undefined;
+  readonly checkerSet: CheckerSet | undefined;
   readonly progress?: KnowledgeListener | undefined;
   readonly recorder: Recorder | undefined;
   /** Whether to compute the trace hash. */
   readonly isHashed: boolean;
 }
 
-export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate> {
+export class StepDispatcher {
   readonly #hash: TraceHash | undefined;
-  readonly #checkerSet: CheckerSet<GossipMessage<Summary, Update>> | undefined;
+  readonly #checkerSet: CheckerSet | undefined;
   readonly #views: readonly RobotView[];
-  readonly #population: Population<Summary, Update>;
+  readonly #population: Population;
   readonly #progress: KnowledgeListener | undefined;
   readonly #recorder: Recorder | undefined;
   #nowUs = 0;
   #violationsRecorded = 0;
 
-  constructor(options: SimulationObserverOptions<Summary, Update>) {
+  constructor(options: StepDispatcherOptions) {
     const { population, faults, checkerSet, recorder } = options;
     this.#hash = options.isHashed ? new TraceHash() : undefined;
     this.#population = population;
@@ -91,7 +90,7 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate> 
   }
 
   /** Whether checkers or a recorder are attached. */
-  get isObserving(): boolean {
+  get hasListeners(): boolean {
     return this.#views.length > 0;
   }
 
@@ -156,26 +155,21 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate> 
     if (this.#recorder) this.#record({ kind: "tick-lost", robot });
   }
 
-  sent(robot: number, peer: number, message: GossipMessage<Summary, Update>): void {
+  sent(robot: number, peer: number, message: SecretMessage): void {
     this.#hash?.add(TAG.sent ^ (message.lamport << 5), robot ^ (message.seq << 16), peer);
-    if (this.#hash && message.name !== undefined) this.#hashContent(message as SecretMessage);
+    if (this.#hash && message.name !== undefined) this.#hashContent(message);
     this.#checkerSet?.sent(this.#views[robot]!, peer, message, this.#nowMs);
     if (this.#recorder)
       this.#record({ kind: "sent", ...this.#messageFields(robot, peer, message) });
   }
 
-  lost(robot: number, peer: number, message: GossipMessage<Summary, Update>, rule: number): void {
+  lost(robot: number, peer: number, message: SecretMessage, rule: number): void {
     this.#hash?.add(TAG.lost, robot ^ (rule << 24), peer);
     if (this.#recorder)
       this.#record({ kind: "lost", rule, ...this.#messageFields(robot, peer, message) });
   }
 
-  rejected(
-    robot: number,
-    peer: number,
-    message: GossipMessage<Summary, Update>,
-    rule: number,
-  ): void {
+  rejected(robot: number, peer: number, message: SecretMessage, rule: number): void {
     this.#hash?.add(TAG.rejected, robot, peer);
     if (this.#recorder) {
       this.#record({ kind: "rejected", rule, ...this.#messageFields(robot, peer, message) });
@@ -187,13 +181,7 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate> 
     if (this.#recorder) this.#record({ kind: "overflowed", robot, peer, messageId: id });
   }
 
-  altered(
-    robot: number,
-    peer: number,
-    message: GossipMessage<Summary, Update>,
-    rule: number,
-    count: number,
-  ): void {
+  altered(robot: number, peer: number, message: SecretMessage, rule: number, count: number): void {
     this.#hash?.add(TAG.altered ^ (count << 8), robot ^ (rule << 24), peer);
     if (this.#recorder) {
       this.#record({ kind: "altered", rule, count, ...this.#messageFields(robot, peer, message) });
@@ -205,14 +193,14 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate> 
     this.#checkerSet?.queued(robot, backlog, this.#nowMs);
   }
 
-  receiving(robot: number, peer: number, message: GossipMessage<Summary, Update>): void {
+  receiving(robot: number, peer: number, message: SecretMessage): void {
     this.#hash?.add(TAG.received ^ (message.seq << 5), robot, this.#nowUs);
     this.#checkerSet?.receiving(this.#views[robot]!, message, this.#nowMs);
     if (this.#recorder)
       this.#record({ kind: "received", ...this.#messageFields(robot, peer, message) });
   }
 
-  received(robot: number, message: GossipMessage<Summary, Update>): void {
+  received(robot: number, message: SecretMessage): void {
     this.#checkerSet?.received(this.#views[robot]!, message, this.#nowMs);
   }
 
@@ -305,11 +293,7 @@ export class SimulationObserver<Summary = SecretSummary, Update = SecretUpdate> 
     return { knows: this.#population.knows(robot) };
   }
 
-  #messageFields(
-    robot: number,
-    peer: number,
-    message: GossipMessage<Summary, Update>,
-  ): MessageStep {
+  #messageFields(robot: number, peer: number, message: SecretMessage): MessageStep {
     return {
       robot,
       peer,

@@ -8,14 +8,14 @@ import {
   type Claim,
   type ClaimOutcome,
   resolveClaim,
-} from "../../../robots/secret/winner_protocol.ts";
-import { equalBytes } from "../../../lib/bytes.ts";
-import { CLAIM_UNAFFECTED, type ClaimFaults } from "../../../lib/faults/store_faults.ts";
-import { EVENT } from "../events.ts";
-import type { SecretPopulation } from "./population.ts";
-import type { TimingWheel } from "../timing_wheel.ts";
-import type { SimulationObserver } from "../step_recorder.ts";
-import type { ScenarioFaults } from "../../../lib/simulation/scenario_faults.ts";
+} from "../../robots/secret/winner_protocol.ts";
+import { equalBytes } from "../../lib/bytes.ts";
+import { CLAIM_UNAFFECTED, type ClaimFaults } from "../../lib/faults/store_faults.ts";
+import { EVENT } from "./events.ts";
+import type { Population } from "./population.ts";
+import type { TimingWheel } from "./timing_wheel.ts";
+import type { StepDispatcher } from "./step_dispatcher.ts";
+import type { ScenarioFaults } from "../../lib/simulation/scenario_faults.ts";
 
 /** One-way network latency between a robot and the simulated store. */
 const STORE_LATENCY_US = 500;
@@ -49,10 +49,10 @@ interface Attempt {
 }
 
 export interface ResultPublishingOptions {
-  readonly population: SecretPopulation;
+  readonly population: Population;
   readonly wheel: TimingWheel;
   readonly faults: ScenarioFaults;
-  readonly observer: Pick<SimulationObserver, "isObserving" | "storeForgot" | "claimed" | "wrote">;
+  readonly steps: StepDispatcher;
   /** Crashes a robot. */
   readonly crash: (robot: number, reason: string) => void;
   /** Called if a robot's result differs from the secret. Must stop the robot. */
@@ -89,7 +89,7 @@ export class ResultPublishing {
   forget(): boolean {
     if (this.#storedClaim === undefined) return false;
     this.#storedClaim = undefined;
-    this.#options.observer.storeForgot();
+    this.#options.steps.storeForgot();
     return true;
   }
 
@@ -117,9 +117,9 @@ export class ResultPublishing {
   }
 
   #begin(robot: number, nowUs: number): void {
-    const { population, observer, onMismatch } = this.#options;
+    const { population, steps, onMismatch } = this.#options;
     // Only a bug can change a word, so a run without checkers saves the time to assemble the secret.
-    if (observer.isObserving && !equalBytes(population.replica(robot).read(), this.#secret)) {
+    if (steps.hasListeners && !equalBytes(population.replica(robot).read(), this.#secret)) {
       onMismatch(robot);
       return;
     }
@@ -203,25 +203,25 @@ export class ResultPublishing {
   }
 
   #receiveReply(robot: number, attempt: Attempt, nowUs: number): void {
-    const { wheel, observer } = this.#options;
+    const { wheel, steps } = this.#options;
     if (attempt.reply === undefined) {
       wheel.schedule(nowUs + RETRY_US, EVENT.publish, robot, attempt.generation);
       return;
     }
     attempt.step = attempt.reply === "lost" ? "rest" : "write";
-    observer.claimed(robot, attempt.reply);
+    steps.claimed(robot, attempt.reply);
     this.#next(robot, nowUs);
   }
 
   #written(robot: number, attempt: Attempt, nowUs: number): void {
-    const { wheel, faults, observer } = this.#options;
+    const { wheel, faults, steps } = this.#options;
     attempt.tries += 1;
     const number = attempt.generation * ATTEMPTS_PER_GENERATION + attempt.tries;
     if (!faults.healed && faults.store.failsToWrite(robot, number, nowUs / 1000)) {
       wheel.schedule(nowUs + RETRY_US, EVENT.publish, robot, attempt.generation);
       return;
     }
-    observer.wrote(robot, this.#secret);
+    steps.wrote(robot, this.#secret);
     attempt.step = "announce";
     this.#next(robot, nowUs);
   }

@@ -1,17 +1,17 @@
 /**
- * Tests how `SecretPopulation` assigns words to robots, restarts robots and deletes their words.
+ * Tests how `Population` assigns words to robots, restarts robots and deletes their words.
  */
 import { expect, test } from "vitest";
 
-import { generateWords } from "../../../../robots/secret/split.ts";
-import { SecretPopulation } from "../../../../lab/simulator/secret/population.ts";
-import { DEFAULT_SCENARIO, type RobotScenario } from "../../../../lab/simulator/scenario.ts";
+import { generateWords } from "../../../robots/secret/split.ts";
+import { Population } from "../../../lab/simulator/population.ts";
+import { DEFAULT_SCENARIO, type RobotScenario } from "../../../lab/simulator/scenario.ts";
 
-function population(overrides: Partial<RobotScenario> = {}): SecretPopulation {
-  return new SecretPopulation({ ...DEFAULT_SCENARIO, robots: 4, words: 10, ...overrides });
+function population(overrides: Partial<RobotScenario> = {}): Population {
+  return new Population({ ...DEFAULT_SCENARIO, robots: 4, words: 10, ...overrides });
 }
 
-function indexes(robots: SecretPopulation, robot: number): number[] {
+function indexes(robots: Population, robot: number): number[] {
   return robots.share(robot).map(({ index }) => index);
 }
 
@@ -91,7 +91,7 @@ test("view() reflects a robot's current state, even after a restart", () => {
 
 test("keeps each robot's state separate even though all robots share one object", () => {
   const scenario = { ...DEFAULT_SCENARIO, robots: 3, words: 70 };
-  const robots = new SecretPopulation(scenario, true);
+  const robots = new Population(scenario, true);
   for (let i = 0; i < 3; i++) robots.begin(i, 0, i);
   const assigned = [0, 1, 2].map((i) => indexes(robots, i));
   for (const i of [2, 0, 1, 1, 2]) {

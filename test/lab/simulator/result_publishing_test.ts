@@ -4,9 +4,9 @@
  */
 import { expect, test } from "vitest";
 
-import type { RobotScenario } from "../../../../lab/simulator/scenario.ts";
-import type { Rule } from "../../../../lib/faults/plan.ts";
-import { runScenario, type Recording, stepsOf } from "../steps.ts";
+import type { RobotScenario } from "../../../lab/simulator/scenario.ts";
+import type { Rule } from "../../../lib/faults/plan.ts";
+import { runScenario, type Recording, stepsOf } from "./steps.ts";
 
 /**
  * Runs a scenario and asserts that no invariant is violated. Faults stay active long enough for the
