@@ -288,7 +288,7 @@ export function runSettings(context: RunContext): Record<string, unknown> {
     seed,
     startedAt,
     config,
-    faults,
+    plan: faults,
     redis: redactRedisUrl(context.redisUrl),
     redisDirectory,
   };

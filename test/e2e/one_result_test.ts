@@ -1,0 +1,106 @@
+/** Checks that a field of a result has one name and one type in every machine-readable output. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+
+import { COST_NAMES } from "../../lib/gossip/measurements.ts";
+import type { GossipResult } from "../../lib/gossip/result.ts";
+import { experiment } from "../cli/experiment/support.ts";
+import { hearsayInProcess } from "../cli/in_process.ts";
+import { hearsay, onSharedRedis, tempDirectory } from "../support/hearsay.ts";
+import { freshRun, redisUrl } from "../support/redis.ts";
+
+/** Fields whose contents are not results, but stored settings or statistics by measurement. */
+const OPAQUE = new Set(["config", "plan", "estimates"]);
+
+const SHARED: Record<keyof GossipResult, true> = {
+  ending: true,
+  measurements: true,
+  diedOut: true,
+  messages: true,
+  payloadMessages: true,
+  messagesByName: true,
+  violations: true,
+};
+
+test.for([
+  { kind: "won", status: "converged", options: "--protocol flood --loss 0" },
+  { kind: "died-out", status: "died-out", options: "--protocol flood --loss 1" },
+  { kind: "timed-out", status: "timed-out", options: "--loss 1 --timeout 1s" },
+])("all outputs agree on the fields of a run that has $kind", async ({ kind, status, options }) => {
+  const cwd = tempDirectory();
+  const run = freshRun();
+  const settings = `--robots 2 --words 4 --copies 1 --quiet-period 200ms ${options}`;
+  const json = async (line: string) =>
+    lastJson((await hearsayInProcess(`${line} --json`.split(" "), { cwd })).stdout);
+  const args = `run ${settings} --wait-for-all --json`.split(" ");
+  const real = lastJson((await hearsay([...args, ...onSharedRedis(run, cwd)])).stdout);
+  const record = JSON.parse(readFileSync(join(cwd, run, "run.json"), "utf8"));
+  const snapshot = await json(`status ${run} --redis ${redisUrl()}`);
+  const simulated = await json(`sim ${settings} --jobs 1`);
+  const traced = await json(`sim ${settings} --trace`);
+  const sweep = await json(`sim ${settings} --jobs 1 --seeds 2`);
+  const { summary, rows } = await experiment(`${settings} --jobs 1 --seeds 1`, cwd);
+  const journal = lastJson(readFileSync(join(cwd, "out.jsonl"), "utf8"));
+  const row = Object.fromEntries(
+    Object.entries(rows[0]!).map(([name, text]) => [
+      camelCase(name),
+      name === "seed" ? text : parseCell(text),
+    ]),
+  );
+
+  expect([real.ending.kind, simulated.ending.kind, row["status"]]).toEqual([kind, kind, status]);
+  expect(record.result).toEqual(real);
+  // The coordinator words the reason again once it has the robots' last reports.
+  expect({ ...snapshot.ending, reason: "" }).toEqual({ ...real.ending, reason: "" });
+  expect(sweep.endings).toEqual({ [kind]: 2 });
+
+  // One name: a real run has every shared field of a simulated one, and the CSV has its reading.
+  const shared = Object.fromEntries(Object.entries(traced).filter(([name]) => name in SHARED));
+  expect(simulated).toMatchObject(shared);
+  expect(shapeOf(real)).toMatchObject(shapeOf(shared) as object);
+  for (const name of ["rounds", "timeMs", ...COST_NAMES])
+    expect(row[name], name).toBe(simulated.measurements.all?.[name] ?? null);
+
+  // One type: wherever a name appears, at any depth.
+  const outputs = [real, record, snapshot, simulated, traced, sweep, summary, journal, row];
+  const conflicts = [...Map.groupBy(fieldsOf(outputs), ({ name }) => name)]
+    .filter(([, fields]) => new Set(fields.map(({ type }) => type)).size > 1)
+    .map(([name]) => name);
+  expect(conflicts).toEqual([]);
+});
+
+function lastJson(text: string) {
+  return JSON.parse(text.trimEnd().split("\n").at(-1)!);
+}
+
+function camelCase(name: string): string {
+  return name.replaceAll(/_(.)/g, (_, letter: string) => letter.toUpperCase());
+}
+
+function parseCell(text: string): unknown {
+  if (text === "") return null;
+  if (text === "TRUE" || text === "FALSE") return text === "TRUE";
+  return Number.isNaN(Number(text)) ? text : Number(text);
+}
+
+function typeOf(value: unknown): string {
+  if (value === null) return "null";
+  return Array.isArray(value) ? "array" : typeof value;
+}
+
+/** Replaces the values in nested objects with their types. */
+function shapeOf(value: unknown): unknown {
+  if (typeOf(value) !== "object") return typeOf(value);
+  return Object.fromEntries(Object.entries(value!).map(([name, inner]) => [name, shapeOf(inner)]));
+}
+
+/** Lists the fields at every depth, except those that are null. */
+function* fieldsOf(value: unknown): Generator<{ name: string; type: string }> {
+  if (typeof value !== "object" || value === null) return;
+  for (const [name, inner] of Object.entries(value)) {
+    if (inner !== null && !Array.isArray(value))
+      yield { name: camelCase(name), type: typeOf(inner) };
+    if (!OPAQUE.has(name)) yield* fieldsOf(inner);
+  }
+}
