@@ -51,7 +51,7 @@ async function showHelp(command: Command, [name, ...rest]: readonly string[]): P
 function describe(item: Argument | Option, variable?: string): string {
   const { description, argChoices, defaultValue, defaultValueDescription } = item;
   const notes = [
-    ...(defaultValue === undefined
+    ...((defaultValueDescription ?? defaultValue) === undefined
       ? []
       : [`default: ${defaultValueDescription ?? String(defaultValue)}`]),
     ...(variable === undefined ? [] : [`env: ${variable}`]),

@@ -10,9 +10,8 @@ import type { RunConfig } from "../robots/redis/run_config.ts";
 import type { TopologyChoice } from "../lib/gossip/topology.ts";
 import type { ProtocolSource } from "../robots/protocols/compile.ts";
 
-export interface RunOptions extends Omit<RunConfig, "version" | "secret" | "copies" | "topology"> {
+export interface RunOptions extends Omit<RunConfig, "version" | "secret" | "topology"> {
   readonly run: RunName;
-  readonly copies: number;
   readonly secret: Uint8Array;
   /** @default the complete graph */
   readonly topology?: TopologyChoice | undefined;
@@ -27,8 +26,7 @@ export interface RunOptions extends Omit<RunConfig, "version" | "secret" | "copi
   readonly redisDirectory?: string | undefined;
   /** Number of hosts that should register before the run starts. @default 0 */
   readonly expectedHosts?: number;
-  readonly redisUrl: string | undefined;
-  readonly out: string | undefined;
+  readonly out?: string | undefined;
   /** Whether to keep the result files in Redis for `hearsay export`. */
   readonly keepResults?: boolean;
   readonly dir: string;

@@ -12,6 +12,8 @@ const NAMES_MAX = 8;
 
 const UNIT_MS = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 } as const;
 
+export const DAY_MS: number = 24 * UNIT_MS.h;
+
 const DURATION = /^((?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?)(ms|s|m|h)?$/;
 
 /** Formats a number with thousands separators: `1,234,567`. */

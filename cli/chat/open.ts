@@ -14,12 +14,8 @@ import { ChatNode, type ChatNodeOptions } from "../../apps/chat/chat_node.ts";
 import { overRedis } from "../../apps/chat/redis_transport.ts";
 import { type OpenTransport, overUdp } from "../../apps/chat/transports.ts";
 import { WordList } from "../../apps/chat/word_list.ts";
-import {
-  type FaultFlags,
-  faultOptions,
-  faultPlanOption,
-  plannedFaults,
-} from "../shared/fault_flags.ts";
+import { type MessageFaultSettings, plannedFaults } from "../../coordinator/settings/faults.ts";
+import { faultOptions, settingOption } from "../shared/setting_options.ts";
 import { listenProblem } from "../shared/listen_problem.ts";
 import {
   advertiseOption,
@@ -35,6 +31,7 @@ import { commandLogger } from "../shared/mesh_logger.ts";
 import { findRedisWith } from "../shared/shared_options.ts";
 import { type Address, formatAddress, runName } from "../shared/values.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
+import { settingOf } from "../../robots/settings.ts";
 
 /** Ports used to discover local peers when no address is given. */
 const DISCOVERY_PORTS = Array.from({ length: 8 }, (_, i) => 7400 + i);
@@ -54,7 +51,7 @@ export interface TransportFlags extends ClusterFlags {
   readonly redis?: string;
 }
 
-export interface ChatFlags extends FaultFlags, TransportFlags {
+export interface ChatFlags extends MessageFaultSettings, TransportFlags {
   readonly as: string;
   readonly blocklist?: string;
   readonly dir?: string;
@@ -83,7 +80,9 @@ export function withChatOptions(command: Command, name: string): Command {
     .option("--as <name>", "name shown to the other participants", name)
     .addOption(dataDirOption("directory in which to persist your identity and the messages"))
     .option("--blocklist <file>", "words and phrases to block, instead of the built-in list");
-  withTransportOptions(command).optionsGroup("Faults:").addOption(faultPlanOption());
+  withTransportOptions(command)
+    .optionsGroup("Faults:")
+    .addOption(settingOption(settingOf("faults")));
   for (const option of faultOptions()) command.addOption(option);
   return command;
 }
@@ -97,7 +96,7 @@ export async function openChat(
   flags: ChatFlags,
   callbacks: { readonly onNotice: (line: string) => void; readonly onChange: () => void },
 ): Promise<ChatNode> {
-  const plan = await plannedFaults({ ...flags, gossipMs: GOSSIP_MS }, parseMeshPlan);
+  const plan = plannedFaults({ ...flags, gossipMs: GOSSIP_MS }, parseMeshPlan);
   const words =
     flags.blocklist === undefined ? undefined : new WordList(flags.blocklist, callbacks.onNotice);
   const moderator = (): Pick<Moderator, "check"> => words ?? new Moderator();

@@ -18,7 +18,8 @@ import { UserError } from "../../lib/platform/user_error.ts";
 import type { ChatNode } from "../../apps/chat/chat_node.ts";
 import { completenessText, gapText, presenceText } from "../../apps/chat/screen.ts";
 import { checkPlan } from "../../coordinator/nemesis/change_faults.ts";
-import { type FaultFlags, faultOptions, readPlan, rulesOf } from "../shared/fault_flags.ts";
+import { type MessageFaultSettings, readPlan, rulesOf } from "../../coordinator/settings/faults.ts";
+import { faultOptions } from "../shared/setting_options.ts";
 import { GOSSIP_MS } from "./open.ts";
 
 interface ShellCommand {
@@ -72,7 +73,7 @@ export const CHAT_COMMANDS: Readonly<Record<string, ShellCommand>> = {
         return shell.faults.length > 0 ? [...shell.faults] : ["no faults are active"];
       const isPlan = words.length === 1 && first !== "none";
       const plan = isPlan
-        ? await readPlan(first, parseMeshPlan)
+        ? readPlan(first, parseMeshPlan)
         : checkPlan({ rules: rulesOf(parseFaultFlags(words), GOSSIP_MS) }, "cannot apply faults");
       shell.node.setFaults(parseMeshPlan(plan));
       return [];
@@ -234,7 +235,7 @@ function findParticipants(words: readonly string[], all: readonly Presence[]): P
 }
 
 /** Parses arguments such as `loss 0.3 delay 50ms` as if they were command-line flags. */
-function parseFaultFlags(words: readonly string[]): FaultFlags {
+function parseFaultFlags(words: readonly string[]): MessageFaultSettings {
   const flags: Record<string, unknown> = {};
   for (let i = 0; i < words.length && words[0] !== "none"; i += 2) {
     const [name, value = ""] = words.slice(i);

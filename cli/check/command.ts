@@ -9,7 +9,8 @@ import { type Json, parseJson } from "../../lib/json.ts";
 import { ownCommand } from "../../lib/platform/own_command.ts";
 import { shellQuote } from "../../ui/terminal/printable.ts";
 import { jsonOption } from "../shared/shared_options.ts";
-import { DAY_MS, durationOption, integerInRange } from "../shared/values.ts";
+import { DAY_MS } from "../../lib/format.ts";
+import { durationOption, integerInRange } from "../shared/values.ts";
 import type { CheckFlags } from "./run.ts";
 
 export function checkCommand(): Command {

@@ -7,17 +7,15 @@
 import { hash } from "node:crypto";
 import { writeFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
-import { Command, InvalidArgumentError, Option } from "commander";
+import { Command, InvalidArgumentError } from "commander";
 import { checkOutput } from "../../coordinator/results/run_directory.ts";
-import { countSeeds } from "../../lib/simulation/seeds.ts";
-import { formatThousands, pluralize } from "../../lib/format.ts";
+import { pluralize } from "../../lib/format.ts";
 import { makeDirectories } from "../../lib/platform/make_directories.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { redactRedisUrl } from "../../robots/redis/url.ts";
 import { renderExperimentPage } from "../../lab/charts/page.ts";
 import { type ExperimentSummary, type MeasureName, MEASURES } from "../../lab/charts/summary.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
-import { ROBOTS_MAX } from "../shared/experiment_options.ts";
+import { ROBOTS_MAX } from "../../robots/settings.ts";
 import { type SeedFlags, seedRangeOf, seedsOption } from "../shared/seed_flags.ts";
 import {
   choiceOption,
@@ -25,39 +23,38 @@ import {
   jsonOption,
   redisOption,
   runsDirOption,
+  booleanFromEnv,
+  findRedisWith,
 } from "../shared/shared_options.ts";
 import { Interruption } from "../shared/signals.ts";
 import { integerInRange, runName } from "../shared/values.ts";
 import { jobsOption } from "../sim/request.ts";
-import {
-  type ExperimentPlan,
-  formatCommand,
-  hideSecret,
-  OptionLists,
-  type OptionTexts,
-} from "./plan.ts";
-import type { RealFlags, RealRunner } from "../../lab/experiment/real_runner.ts";
+import { type ExperimentPlan, planExperiment, RUNS_MAX } from "../../lab/experiment/plan.ts";
+import type { RealPlacement } from "../../lab/experiment/combination.ts";
+import type { RealRunner } from "../../lab/experiment/real_runner.ts";
 import { summarize } from "../../lab/experiment/summarize.ts";
 import { summaryLines } from "./report.ts";
-import {
-  batchKeys,
-  csvText,
-  RowJournal,
-  type RunBatch,
-  TARGET_READINGS,
-} from "../../lab/experiment/rows.ts";
-import { runBatches } from "./runner.ts";
-import { SimulatedRunner } from "../../lab/experiment/runner.ts";
+import { csvText, RowJournal, type RunBatch, TARGET_READINGS } from "../../lab/experiment/rows.ts";
+import { runBatches, SimulatedRunner } from "../../lab/experiment/runner.ts";
+import { addListOptions } from "./lists.ts";
+import { ExperimentProgress } from "./progress.ts";
+import { shellCommand } from "../../ui/terminal/printable.ts";
+import { RUNS_FROM_SOURCE } from "../../lib/platform/paths.ts";
 
-interface Flags extends SeedFlags, RealFlags {
+interface Flags extends SeedFlags, RealPlacement {
+  readonly coverage: number;
+  readonly dir: string;
+  readonly downloadRedis?: boolean;
   readonly measure: MeasureName;
   readonly jobs?: number;
   readonly real?: boolean;
-  readonly realSeeds?: number;
   readonly out?: string;
   readonly again?: boolean;
   readonly json?: boolean;
 }
+
+/** Option values as the user would type them, by flag. A switch has the value `true`. */
+type OptionTexts = Readonly<Record<string, string | true | undefined>>;
 
 interface OutputFiles {
   readonly csv: string;
@@ -68,17 +65,12 @@ interface OutputFiles {
 /** Enough for an interval of a few percent with most settings. */
 const SEEDS_DEFAULT = 10;
 
-/** All rows are kept in memory, and take about 1 kB each in the journal. */
-const RUNS_MAX = 200_000;
-
-const REAL_ONLY = new Set(["realSeeds", "redis", "downloadRedis", "run", "hosted", "ticks"]);
-const SIMULATED_ONLY = new Set(["synchronous", "deadlineMs", "faultMs"]);
-
+const REAL_ONLY = new Set(["realSeeds", "redis", "downloadRedis", "run", "hosted"]);
 export function experimentCommand(): Command {
   const command = new Command("experiment").description(
     "Measure how gossip depends on its settings. Any option for the robots, their secret, gossip or faults may list several values, separated by commas. Every combination is simulated, and the result is a table, a CSV file and a page of charts.",
   );
-  const lists = new OptionLists(command);
+  const { lists, texts } = addListOptions(command);
   // The page also offers the other milestones, but only --coverage makes a run end at one of them.
   const measures = Object.keys(MEASURES).filter((name) => !/^p\d/.test(name));
   return command
@@ -105,12 +97,6 @@ export function experimentCommand(): Command {
       "--hosted <n>",
       "maximum number of robots on this machine (default: all)",
       integerInRange(0, ROBOTS_MAX),
-    )
-    .addOption(
-      new Option("--ticks <name>", "scheduler of gossip rounds, as in 'hearsay run'").choices([
-        "bullmq",
-        "timer",
-      ]),
     )
     .optionsGroup("Workers and output:")
     .addOption(jobsOption())
@@ -146,18 +132,27 @@ failed; 2 unusable arguments or input; 130 interrupted.`,
     )
     .action(async (flags: Flags) => {
       checkFlags(command, flags);
-      const plan = await lists.plan(flags);
-      // The coordinator takes longer to load than a small experiment takes to run.
-      const real = flags.real
-        ? new (await import("../../lab/experiment/real_runner.ts")).RealRunner(flags)
-        : undefined;
-      const options = { ...lists.texts, secret: lists.texts["secret"] && "YOUR_SECRET" };
+      const plan = planExperiment(lists, {
+        seeds: seedRangeOf(flags, 1)!,
+        coverage: flags.coverage,
+        real: flags.real ? flags : undefined,
+      });
+      const real = flags.real ? await createRealRunner(flags) : undefined;
       try {
-        process.exitCode = await perform(plan, { ...options, ...ownOptions(flags) }, flags, real);
+        process.exitCode = await perform(plan, { ...texts, ...ownOptions(flags) }, flags, real);
       } finally {
         await real?.close();
       }
     });
+}
+
+async function createRealRunner(flags: Flags): Promise<RealRunner> {
+  // The coordinator takes longer to load than a small experiment takes to run.
+  const module = await import("../../lab/experiment/real_runner.ts");
+  const allowDownload =
+    flags.downloadRedis === true || booleanFromEnv("HEARSAY_DOWNLOAD_REDIS") || RUNS_FROM_SOURCE;
+  const findRedis = () => findRedisWith(flags.redis, printNotice, allowDownload);
+  return new module.RealRunner({ ...flags, findRedis, onNotice: printNotice });
 }
 
 /** Performs the missing runs, writes the results, and returns the exit code. */
@@ -168,7 +163,7 @@ async function perform(
   real: RealRunner | undefined,
 ): Promise<number> {
   const { coverage: targetCoverage, measure } = flags;
-  const batches = batchesOf(plan, flags, real);
+  const { batches } = plan;
   await real?.prepare(plan.combinations);
   const files = await prepareFiles(options, flags);
   checkInputsSurvive(plan, files);
@@ -176,10 +171,13 @@ async function perform(
   announceEarlierRuns(batches, journal, files);
   const interruption = new Interruption();
   try {
-    const runners = { simulated: new SimulatedRunner(plan.combinations, targetCoverage), real };
-    for (const [mode, ofMode] of Map.groupBy(batches, (batch) => batch.mode))
-      await runBatches(ofMode, runners[mode]!, journal, interruption.signal);
-    const command = formatCommand("hearsay experiment", { ...options, out: flags.out });
+    const simulated = new SimulatedRunner(plan.combinations, targetCoverage, flags.jobs);
+    for (const [mode, ofMode] of Map.groupBy(batches, (batch) => batch.mode)) {
+      const runner = mode === "real" ? real! : simulated;
+      const progress = new ExperimentProgress(ofMode, journal, runner.jobs);
+      await runBatches(ofMode, runner, journal, progress, interruption.signal);
+    }
+    const command = formatCommand({ ...options, "--out": flags.out });
     const summary = summarize(batches, journal, {
       command,
       targetCoverage,
@@ -198,6 +196,13 @@ async function perform(
   }
 }
 
+function formatCommand(options: OptionTexts): string {
+  const args = Object.entries(options).flatMap(([flag, value]) =>
+    value === undefined ? [] : value === true ? [flag] : [flag, value],
+  );
+  return shellCommand("hearsay experiment", args);
+}
+
 function parseCoverage(text: string): number {
   if (TARGET_READINGS.has(Number(text))) return Number(text);
   throw new InvalidArgumentError("Expected one of 0.5, 0.9, 0.99 and 1.");
@@ -205,15 +210,8 @@ function parseCoverage(text: string): number {
 
 /** @throws UserError (exit code 2) if an option would have no effect. */
 function checkFlags(command: Command, { real, out, coverage, measure }: Flags): void {
-  const unusable = findExplicitOption(command, (name) =>
-    (real ? SIMULATED_ONLY : REAL_ONLY).has(name),
-  );
-  if (unusable !== undefined) {
-    const reason = real ? "with --real: only the simulator has this option" : "without --real";
-    throw new UserError(`cannot use ${unusable} ${reason}`, 2);
-  }
-  if (coverage < 1 && command.getOptionValue("waitForAll") === true)
-    throw new UserError(`cannot use --wait-for-all with --coverage ${coverage}`, 2);
+  const unusable = !real && findExplicitOption(command, (name) => REAL_ONLY.has(name));
+  if (unusable) throw new UserError(`cannot use ${unusable} without --real`, 2);
   if (coverage < 1 && measure === "residue")
     throw new UserError(
       `cannot measure the residue of runs that may end at --coverage ${coverage}`,
@@ -226,67 +224,18 @@ function checkFlags(command: Command, { real, out, coverage, measure }: Flags): 
 }
 
 /** Returns the options of this command that affect its results. A Redis URL may be confidential. */
-function ownOptions({
-  seed,
-  seeds,
-  coverage,
-  measure,
-  real,
-  realSeeds,
-  run,
-  hosted,
-  ticks,
-}: Flags): OptionTexts {
+function ownOptions(flags: Flags): OptionTexts {
+  const { seed, seeds, coverage, measure, real, realSeeds, run, hosted } = flags;
   return {
-    seed,
-    seeds: typeof seeds === "object" ? `${seeds.first}..${seeds.last}` : String(seeds),
-    coverage: coverage === 1 ? undefined : String(coverage),
-    measure: measure === "rounds" ? undefined : measure,
-    real: real || undefined,
-    "real-seeds": realSeeds?.toString(),
-    run,
-    hosted: hosted?.toString(),
-    ticks,
+    "--seed": seed,
+    "--seeds": typeof seeds === "object" ? `${seeds.first}..${seeds.last}` : String(seeds),
+    "--coverage": coverage === 1 ? undefined : String(coverage),
+    "--measure": measure === "rounds" ? undefined : measure,
+    "--real": real || undefined,
+    "--real-seeds": realSeeds?.toString(),
+    "--run": run,
+    "--hosted": hosted?.toString(),
   };
-}
-
-/** @throws UserError (exit code 2) if the number of seeds is unusable. */
-function batchesOf(
-  { combinations }: ExperimentPlan,
-  flags: Flags,
-  real: RealRunner | undefined,
-): RunBatch[] {
-  const range = seedRangeOf(flags, 1)!;
-  const count = countSeeds(range);
-  const { realSeeds = count, redis } = flags;
-  if (count * combinations.length > RUNS_MAX) {
-    throw new UserError(
-      `an experiment can have at most ${formatThousands(RUNS_MAX)} runs, got ${formatThousands(count * combinations.length)}; reduce --seeds`,
-      2,
-    );
-  }
-  if (realSeeds > count)
-    throw new UserError(`--real-seeds must not exceed --seeds, got ${realSeeds} and ${count}`, 2);
-  const seeds = Array.from({ length: count }, (_, i) => range.first + i);
-  const keyOf = batchKeys(flags.coverage);
-  return combinations.flatMap((combination): RunBatch[] => {
-    const { simOptions, request } = combination;
-    const simulated: RunBatch = {
-      combination,
-      mode: "simulated",
-      seeds,
-      key: keyOf(combination, simOptions),
-      command: formatCommand("hearsay sim", simOptions),
-    };
-    if (real === undefined) return [simulated];
-    const options = hideSecret(real.optionsOf(combination), request);
-    const key = keyOf(combination, { ...options, redis: redis && redactRedisUrl(redis) });
-    const command = formatCommand("hearsay run", options);
-    return [
-      simulated,
-      { combination, mode: "real", seeds: seeds.slice(0, realSeeds), key, command },
-    ];
-  });
 }
 
 /**
@@ -296,7 +245,7 @@ function batchesOf(
  * @throws UserError (exit code 2) if one of them is not writable.
  */
 async function prepareFiles(options: OptionTexts, { out, dir }: Flags): Promise<OutputFiles> {
-  const id = hash("sha256", JSON.stringify({ ...options, measure: undefined })).slice(0, 8);
+  const id = hash("sha256", JSON.stringify({ ...options, "--measure": undefined })).slice(0, 8);
   const csv = out ?? join(dir, `experiment-${id}.csv`);
   const stem = csv.slice(0, -".csv".length);
   const files = { csv, page: `${stem}.html`, journal: `${stem}.jsonl` };
@@ -311,7 +260,7 @@ async function prepareFiles(options: OptionTexts, { out, dir }: Flags): Promise<
 
 /** @throws UserError (exit code 2) if the results would replace an input, such as an edge list in CSV. */
 function checkInputsSurvive({ combinations }: ExperimentPlan, files: OutputFiles): void {
-  const values = combinations.flatMap(({ options }) => Object.values(options));
+  const values = combinations.flatMap(({ settings }) => Object.values(settings));
   const inputs = new Set(values.map((value) => resolve(String(value))));
   const input = Object.values(files).find((path: string) => inputs.has(resolve(path)));
   if (input !== undefined) throw new UserError(`${input} is an input; choose another --out`, 2);

@@ -22,7 +22,8 @@ import { NODES_MAX, type TestFlags } from "./request.ts";
 import { durationOption, numberInRange, rate, integerInRange } from "../shared/values.ts";
 import { seedsOption } from "../shared/seed_flags.ts";
 import { durationArgument } from "../../lib/format.ts";
-import { faultPlanOption } from "../shared/fault_flags.ts";
+import { settingOption } from "../shared/setting_options.ts";
+import { settingOf } from "../../robots/settings.ts";
 
 const count = integerInRange(1, 1_000_000);
 
@@ -76,7 +77,7 @@ export function testCommand(): Command {
     .addOption(deliveryOption(plan.delivery))
     .option("--loss <fraction>", "fraction of messages between nodes to drop", rate, 0)
     .option("--duplicate <fraction>", "fraction of messages between nodes to duplicate", rate, 0)
-    .addOption(faultPlanOption())
+    .addOption(settingOption(settingOf("faults")))
     .addOption(
       nemesisIntervalOption().default(nemesis.intervalMs, durationArgument(nemesis.intervalMs)),
     )

@@ -23,7 +23,7 @@ import {
   type TestPlan,
 } from "../../workbench/maelstrom/plan.ts";
 import { checkPlan } from "../../coordinator/nemesis/change_faults.ts";
-import { readPlan } from "../shared/fault_flags.ts";
+import { readPlan } from "../../coordinator/settings/faults.ts";
 import { readReplay } from "../shared/read_replay.ts";
 import type { SeedFlags } from "../shared/seed_flags.ts";
 
@@ -108,12 +108,9 @@ export function planOf(flags: TestFlags, args: readonly string[], seed: string):
  * @throws UserError (exit code 2) if the file is invalid or its rules cannot be applied to the
  *   nodes under test.
  */
-export async function withFaultFile(
-  plan: TestPlan,
-  { faults: path, module }: TestFlags,
-): Promise<TestPlan> {
+export function withFaultFile(plan: TestPlan, { faults: path, module }: TestFlags): TestPlan {
   if (path === undefined) return plan;
-  const faults = await readPlan(path);
+  const faults = readPlan(path);
   const problem = findFaultPlanProblem(faults, plan.nodes, module !== undefined);
   if (problem !== undefined)
     throw new UserError(`cannot use the fault plan ${path}: ${problem}`, 2);

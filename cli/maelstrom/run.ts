@@ -97,7 +97,7 @@ class TestCommand {
     // A count of 1 needs no numbering, so it accepts any seed.
     const seeds = flags.seeds === 1 ? undefined : seedRangeOf(flags, randomSeed());
     const seed = flags.seed ?? String(seeds?.first ?? randomSeed());
-    const plan = await withFaultFile(planOf(flags, this.#args, seed), flags);
+    const plan = withFaultFile(planOf(flags, this.#args, seed), flags);
     if (flags.bin !== undefined) requireRealTimeFaults(plan);
     const target = await resolveTarget(flags);
     requireCheckableModels(plan);

@@ -6,7 +6,7 @@
  */
 import { lookup } from "node:dns/promises";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { ROBOTS_MAX } from "../shared/experiment_options.ts";
+import { ROBOTS_MAX } from "../../robots/settings.ts";
 
 /** Returns the number of hosts to wait for: one for each IPv4 address of `hostname`, if any. */
 export function discoverHosts(hostname: string): Promise<number> {

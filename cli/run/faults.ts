@@ -13,13 +13,8 @@ import {
   checkPlan,
   withoutPartitions,
 } from "../../coordinator/nemesis/change_faults.ts";
-import {
-  type FaultFlags,
-  faultOptions,
-  givenFlags,
-  readPlan,
-  rulesOf,
-} from "../shared/fault_flags.ts";
+import { type MessageFaultSettings, readPlan, rulesOf } from "../../coordinator/settings/faults.ts";
+import { faultOptions } from "../shared/setting_options.ts";
 import { commandOnRun, type RunFlags, withRun } from "./open_run.ts";
 import { jsonOption } from "../shared/shared_options.ts";
 import { printText } from "../../ui/terminal/wrap.ts";
@@ -29,7 +24,7 @@ const ACTIONS = ["show", "set", "clear", "partition", "heal"] as const;
 
 type Action = (typeof ACTIONS)[number];
 
-interface Flags extends RunFlags, FaultFlags {
+interface Flags extends RunFlags, MessageFaultSettings {
   readonly add?: boolean;
   readonly oneWay?: boolean;
   readonly json?: boolean;
@@ -95,7 +90,7 @@ const HEADINGS: Partial<Record<Action, string>> = {
 
 async function perform(run: RunName, action: Action, args: string[], flags: Flags): Promise<void> {
   checkUsage(action, args, flags);
-  const change = await changeOf(action, args, flags);
+  const change = changeOf(action, args, flags);
   await withRun(run, flags, async ({ store }) => {
     const plan =
       change === undefined ? (await store.faults.get()).plan : await changeFaults(store, change);
@@ -105,7 +100,9 @@ async function perform(run: RunName, action: Action, args: string[], flags: Flag
 
 /** @throws UserError (exit code 2) if an argument or flag does not apply to the action. */
 function checkUsage(action: Action, args: readonly string[], flags: Flags): void {
-  const given = givenFlags(flags);
+  const given = faultOptions()
+    .filter((option) => option.attributeName() in flags)
+    .map(({ long }) => long);
   const usageError = (reason: string): UserError =>
     new UserError(`cannot run 'faults ${action}': ${reason}`, 2);
   if (action !== "set") {
@@ -132,11 +129,11 @@ function checkUsage(action: Action, args: readonly string[], flags: Flags): void
   }
 }
 
-async function changeOf(
+function changeOf(
   action: Action,
   args: readonly string[],
   flags: Flags,
-): Promise<FaultPlanUpdater | undefined> {
+): FaultPlanUpdater | undefined {
   switch (action) {
     case "show":
       return undefined;
@@ -149,7 +146,7 @@ async function changeOf(
       return (current) => ({ ...current, rules: [...current.rules, rule] });
     }
     case "set": {
-      const file = args[0] === undefined ? NO_FAULTS : await readPlan(args[0]);
+      const file = args[0] === undefined ? NO_FAULTS : readPlan(args[0]);
       return (current, { gossipMs }) => {
         const kept = flags.add ? current : NO_FAULTS;
         const rules = rulesOf(flags, gossipMs);

@@ -3,49 +3,27 @@
  *
  * @module
  */
-import { randomBytes } from "node:crypto";
-import { resolve } from "node:path";
 import { Command, Option } from "commander";
 import { ownCommand } from "../../lib/platform/own_command.ts";
 import { RUNS_FROM_SOURCE } from "../../lib/platform/paths.ts";
-import type { RunName } from "../../robots/redis/keys.ts";
 import { checkRequirements, runRequirements } from "../../redis_server/requirements.ts";
 import { HEALTHY_MS, killEveryMsMin } from "../../coordinator/policy/restart_policy.ts";
-import {
-  checkOutput,
-  currentTimestamp,
-  repeatDirectoryName,
-} from "../../coordinator/results/run_directory.ts";
+import { checkOutput } from "../../coordinator/results/run_directory.ts";
 import { prepareRobotProgram } from "../../coordinator/host/robot_program.ts";
 import { upMetric } from "../../coordinator/page/metrics.ts";
-import { defaultTimeouts } from "../../coordinator/policy/machine_fit.ts";
-import { DEFAULT_SECRET, type RunOptions } from "../../coordinator/options.ts";
-import { BULLMQ_PERIOD_MS_MIN } from "../../coordinator/bullmq/ticks.ts";
+import type { RunOptions } from "../../coordinator/options.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import type { RunDisplay } from "../../coordinator/terminal/run_view.ts";
 import { createDisplay } from "../../coordinator/terminal/display.ts";
-import { refuseProcessPauses } from "../../coordinator/host/pause.ts";
-import { canPauseProcesses } from "../../lib/platform/signal_process.ts";
 import { robotsInPlan } from "../../lib/faults/plan.ts";
 import { describeFaults } from "../../lib/faults/describe.ts";
-import {
-  addExperimentOptions,
-  checkSecretFits,
-  copiesOf,
-  type ExperimentFlags,
-  findUnknownRobot,
-  gossipOf,
-  type GossipSetup,
-  ROBOTS_MAX,
-  secretOf,
-} from "../shared/experiment_options.ts";
-import { givenFlags, plannedFaults } from "../shared/fault_flags.ts";
-import { discoverHosts, discoverRobots } from "./discover.ts";
+import { findUnknownRobot } from "../../coordinator/settings/resolve.ts";
+import { ROBOTS_MAX, pickSettings, type SettingValues } from "../../robots/settings.ts";
+import { discoverRobots, discoverHosts } from "./discover.ts";
 import { healthBindOption, serveHealth } from "./health.ts";
 import { listenOptionsOf, type PageFlags, withPageOptions } from "../shared/serve.ts";
 import {
   commandLine,
-  choiceOption,
   runsDirOption,
   findExplicitOption,
   findRedisWith,
@@ -55,17 +33,20 @@ import {
   redisOption,
   booleanFromEnv,
 } from "../shared/shared_options.ts";
-import { type Address, DAY_MS, durationOption, runName, integerInRange } from "../shared/values.ts";
+import { type Address, durationOption, runName, integerInRange } from "../shared/values.ts";
+import { DAY_MS, durationArgument, formatDuration } from "../../lib/format.ts";
 import { RunSession } from "./run_session.ts";
 import { RetryUntil } from "./retry_until.ts";
-import { chooseLayout, describeLayout } from "./group_options.ts";
-import { durationArgument, formatDuration } from "../../lib/format.ts";
+import { describeLayout } from "../../coordinator/settings/groups.ts";
 import type { ListenOptions } from "../../ui/web/http_server.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 import { outlastOutage } from "../../robots/redis/errors.ts";
-import { splitSecret } from "../../coordinator/lifecycle/shares.ts";
-import { buildGraph, formatTopology } from "../../lib/gossip/topology.ts";
+import { formatTopology } from "../../lib/gossip/topology.ts";
 import { DEFAULT_PROTOCOL, formatProtocol } from "../../robots/protocols/choice.ts";
+import { givesFaults, planRun, type LaunchOptions } from "../../coordinator/settings/plan.ts";
+import { addSettingOptions } from "../shared/setting_options.ts";
+import { variableOf } from "../variables.ts";
+import { resolve } from "node:path";
 
 /**
  * How long to wait for Redis to accept connections. Redis may be starting in a container at the
@@ -75,11 +56,10 @@ const REDIS_STARTUP_TIMEOUT_MS = 30_000;
 
 interface Flags
   extends
-    ExperimentFlags,
+    SettingValues,
     PageFlags,
-    Omit<RunOptions, keyof ExperimentFlags | "run" | "hosted" | "redisUrl"> {
-  readonly run?: RunName;
-  readonly hosted?: number;
+    LaunchOptions,
+    Pick<RunOptions, "out" | "keepResults" | "control"> {
   readonly discover?: string;
   readonly redis?: string;
   readonly downloadRedis?: boolean;
@@ -94,21 +74,13 @@ interface Flags
 /** The options for the address of the page. They have no variables: `HEARSAY_BIND` is a node's. */
 const PAGE_ADDRESS = new Set(["bind", "port", "host"]);
 
-/** The faults of a run without any fault option, so that a first run shows what gossip tolerates. */
-const DEMONSTRATION_FAULTS = { loss: 0.1, duplicate: 0.1, delayMs: 5 };
+const WITHOUT_VARIABLE = new Set([...PAGE_ADDRESS, "healthBind", "watch", "control"]);
 
 export function runCommand(): Command {
   const command = new RunCommand("run").description(
     "Split a secret among robot processes, which gossip until one robot has reconstructed the whole secret.",
   );
-  addExperimentOptions(command, {
-    quietMs: 1000,
-    seed: "random",
-    secret: "a sample text",
-    waitForAll: "end at the first win",
-    timeout: "1m without progress, more for a large or slow run, 24h with --control",
-    robotsPerProcess: "1 if that fits, otherwise chosen automatically",
-  })
+  addSettingOptions(command, "real")
     .optionsGroup("Common options:")
     .option("--watch", "also show the run on a live web page")
     .addOption(
@@ -124,15 +96,6 @@ export function runCommand(): Command {
     )
     .optionsGroup("Secret:")
     .option("--show-secret", "show your own secret in the terminal, page and report")
-    .optionsGroup("Gossip:")
-    .addOption(
-      choiceOption(
-        "--ticks <name>",
-        "scheduler of gossip rounds; only a timer can go below 10ms",
-        ["bullmq", "timer"],
-        "bullmq",
-      ),
-    )
     .optionsGroup("Processes and machines:")
     .option(
       "--hosted <n>",
@@ -182,8 +145,6 @@ Coordinate robots that other machines host:
 Without any fault option, the run has demonstration faults:
 --loss 0.1 --duplicate 0.1 --delay 5ms. For no faults, pass --loss 0.
 
-With a protocol other than anti-entropy, --inbox-max defaults to a million.
-
 Ctrl-C ends a run. After SIGTERM or a crash, the robots of a run with --run and
 --hosted continue on the other machines, and the same command attaches to it.
 
@@ -193,47 +154,50 @@ Exit codes: 0 one robot wrote the correct secret, or you ended a run with
 --control; 1 failure; 2 unusable arguments or input; 130 interrupted;
 143 terminated.`,
     )
+    .hook("preAction", readSwitchVariables)
     .action(perform);
-}
-
-/**
- * Returns the settings of `hearsay run ARGS`. Variables such as HEARSAY_LOSS are not read.
- *
- * @throws UserError (exit code 2) if the run is impossible.
- */
-export async function parseRunOptions(args: readonly string[]): Promise<RunOptions> {
-  const command = runCommand();
-  command.parseOptions([...args]);
-  const options = await checkOptions(command.opts(), command);
-  return { ...options, ...reproductionOptions(command, options) };
 }
 
 /** Binds every option that takes a value to a HEARSAY_* environment variable. */
 class RunCommand extends Command {
   override addOption(option: Option): this {
-    const variable = `HEARSAY_${option.name().replaceAll("-", "_").toUpperCase()}`;
     // Bind the environment variable before adding the option, because Commander ignores bindings
     // made later.
-    const isAddress = PAGE_ADDRESS.has(option.name()) || option.name() === "health-bind";
-    if (option.required && !isAddress) option.env(variable);
+    if (option.required && !WITHOUT_VARIABLE.has(option.attributeName()))
+      option.env(variableOf(option.long!));
     return super.addOption(option);
+  }
+}
+
+/** Reads the variables of switches. Commander would turn a switch on for any value, even for 0. */
+function readSwitchVariables(command: Command): void {
+  for (const option of command.options) {
+    const name = option.attributeName();
+    if (
+      option.required ||
+      WITHOUT_VARIABLE.has(name) ||
+      command.getOptionValueSource(name) === "cli"
+    )
+      continue;
+    if (booleanFromEnv(variableOf(option.long!)))
+      command.setOptionValueWithSource(name, !option.negate, "env");
   }
 }
 
 async function perform(flags: Flags, command: Command): Promise<void> {
   const started = performance.now();
   const listen = pageAddress(flags, command);
-  const again = flags.again === true || booleanFromEnv("HEARSAY_AGAIN");
-  const checked = await checkOptions({ ...flags, again }, command);
-  const { robots } = checked;
-  const logsToStderr = command.getOptionValueSource("logLevel") !== "default";
-  const options = {
-    ...checked,
-    automatic: automaticSettings(command),
-    logsToStderr,
+  const { again = false, json = false, live } = flags;
+  const given = pickSettings(flags, "real");
+  const options: RunOptions = {
+    ...planRun(given, { ...flags, ...(await discoverMachines(flags)) }),
+    control: flags.control === true,
+    startsPaused: flags.control,
+    keepResults: flags.keepResults === true,
+    out: flags.out === undefined ? undefined : resolve(flags.out),
+    logsToStderr: command.getOptionValueSource("logLevel") !== "default",
   };
-  const json = flags.json === true || booleanFromEnv("HEARSAY_JSON");
-  const live = flags.live && !booleanFromEnv("HEARSAY_NO_LIVE");
+  const { robots } = options;
   const newDisplay = (): RunDisplay => createDisplay({ json, live });
   const startupDisplay = newDisplay();
   if (options.out !== undefined) await checkOutput(options.out);
@@ -246,8 +210,7 @@ async function perform(flags: Flags, command: Command): Promise<void> {
     () => isReady,
     () => session?.metrics ?? upMetric(false),
   );
-  const allowDownload =
-    flags.downloadRedis === true || booleanFromEnv("HEARSAY_DOWNLOAD_REDIS") || RUNS_FROM_SOURCE;
+  const allowDownload = flags.downloadRedis === true || RUNS_FROM_SOURCE;
   const note = (line: string): void => startupDisplay.note(line);
   // With --again, retry until Redis is ready. Docker Compose uses this flag, and it starts Redis at
   // the same time as this command.
@@ -255,7 +218,7 @@ async function perform(flags: Flags, command: Command): Promise<void> {
     startupDisplay.note(`retrying: ${reason}`),
   );
   const redis = await retry.untilDone(() =>
-    outlastOutage(() => findRedisWith(options.redisUrl, note, allowDownload), { onWait: note }),
+    outlastOutage(() => findRedisWith(flags.redis, note, allowDownload), { onWait: note }),
   );
   if (redis === undefined) return;
   try {
@@ -277,7 +240,7 @@ async function perform(flags: Flags, command: Command): Promise<void> {
       json,
       listen,
       newDisplay,
-      reproduce: (settings) => reproductionOptions(command, settings),
+      reproduce: (settings) => reproductionCommand(command, settings),
       announce: (display, settings, isAttached) => {
         display.note(
           `${isAttached ? "attached to " : ""}run ${settings.run}, seed ${settings.seed}, ${redis.source}`,
@@ -289,7 +252,7 @@ async function perform(flags: Flags, command: Command): Promise<void> {
           );
         if (settings.robotsPerProcess !== flags.robotsPerProcess)
           display.note(describeLayout(settings));
-        announceFaults(display, settings, !givesFaults(flags) && !settings.hasKeptFaults);
+        announceFaults(display, settings, !givesFaults(given) && !settings.hasKeptFaults);
         isReady = true;
         if (options.keepResults)
           display.note(
@@ -307,11 +270,6 @@ async function perform(flags: Flags, command: Command): Promise<void> {
   }
 }
 
-async function checkOptions(flags: Flags, command: Command): Promise<RunOptions> {
-  const gossip = gossipOf(command, { ...flags, robots: await countRobots(flags, command) });
-  return resolveOptions({ ...flags, robots: gossip.robots, inboxMax: gossip.inboxMax }, gossip);
-}
-
 /** Returns the address of the page, if there is one. Choosing an address implies `--watch`. */
 function pageAddress(flags: Flags, command: Command): ListenOptions | undefined {
   if (flags.watch || findExplicitOption(command, (name) => PAGE_ADDRESS.has(name)))
@@ -321,33 +279,28 @@ function pageAddress(flags: Flags, command: Command): ListenOptions | undefined 
   return undefined;
 }
 
-/** Returns the number of robots. An explicit `--robots` takes precedence over `--discover`. */
-async function countRobots(
-  { robots, discover, robotsPerProcess }: Flags,
-  command: Command,
-): Promise<number> {
-  if (discover === undefined || command.getOptionValueSource("robots") !== "default") return robots;
-  return discoverRobots(discover, robotsPerProcess);
-}
-
-/** Lists the settings that the same command line may choose differently the next time. */
-function automaticSettings(command: Command): NonNullable<RunOptions["automatic"]> {
-  const isDefault = (name: string): boolean =>
-    (command.getOptionValueSource(name) ?? "default") === "default";
-  const isDiscovered = !isDefault("discover") && isDefault("robots");
-  const discovered = isDiscovered ? (["robots", "copies"] as const) : [];
-  return (["seed", "robotsPerProcess", ...discovered] as const).filter(isDefault);
+/** Applies `--discover`. An explicit `--robots` takes precedence over it. */
+async function discoverMachines({
+  discover,
+  robots,
+  robotsPerProcess,
+  hosted,
+}: Flags): Promise<Partial<LaunchOptions>> {
+  if (discover === undefined) return {};
+  return {
+    discoveredRobots: robots ? undefined : await discoverRobots(discover, robotsPerProcess),
+    expectedHosts: hosted === 0 ? await discoverHosts(discover) : 0,
+  };
 }
 
 /**
  * Builds the command line that reproduces the run. The secret and the Redis URL are omitted because
  * they are sensitive.
  */
-function reproductionOptions(
+function reproductionCommand(
   command: Command,
   { seed, robots, robotsPerProcess }: RunOptions,
-): Pick<RunOptions, "command" | "hidesSecret"> {
-  const hidesSecret = command.getOptionValueSource("secret") !== undefined;
+): string {
   const hidden = { secret: undefined, redis: undefined };
   const identity = { run: undefined, again: undefined };
   const platform = { waitMs: undefined, healthBind: undefined, keepResults: undefined };
@@ -369,17 +322,14 @@ function reproductionOptions(
     logLevel: undefined,
     showSecret: undefined,
   };
-  return {
-    command: commandLine(command, {
-      ...hidden,
-      ...identity,
-      ...platform,
-      ...discovered,
-      ...display,
-      ...chosen,
-    }),
-    hidesSecret,
-  };
+  return commandLine(command, {
+    ...hidden,
+    ...identity,
+    ...platform,
+    ...discovered,
+    ...display,
+    ...chosen,
+  });
 }
 
 function announceFaults(
@@ -411,75 +361,4 @@ function warnOnFrequentKills({ killEveryMs, hosted, robots }: RunOptions): void 
 
 function throwUsageError(problem: string): never {
   throw new UserError(problem, 2);
-}
-
-/** Validates the flags and applies defaults. @throws UserError (exit code 2) if they are invalid. */
-async function resolveOptions(
-  flags: Flags,
-  { protocol, source, topology }: GossipSetup,
-): Promise<RunOptions> {
-  const { robots, hosted = robots, gossipMs } = flags;
-  const copies = copiesOf(flags);
-  if (hosted > robots) {
-    throwUsageError(
-      `--hosted must not exceed --robots, got --hosted ${hosted} and --robots ${robots}`,
-    );
-  }
-  if (flags.ticks === "bullmq" && gossipMs < BULLMQ_PERIOD_MS_MIN) {
-    throwUsageError(
-      `cannot schedule gossip every ${formatDuration(gossipMs)} with BullMQ: set --gossip-interval to at least ${durationArgument(BULLMQ_PERIOD_MS_MIN)} or use --ticks timer`,
-    );
-  }
-  const { secret, chunkBytes } = secretOf(flags, DEFAULT_SECRET);
-  checkSecretFits(protocol, {
-    wordCount: splitSecret({ secret, chunkBytes }).length,
-    bytes: secret.length,
-  });
-  const expectedHosts =
-    flags.discover !== undefined && hosted === 0 ? await discoverHosts(flags.discover) : 0;
-  const layout = chooseLayout({ ...flags, hosted, expectedHosts, secret, chunkBytes });
-  const faults = await plannedFaults(
-    givesFaults(flags) ? flags : { ...flags, ...DEMONSTRATION_FAULTS },
-  );
-  if (hosted > 0 && !canPauseProcesses()) refuseProcessPauses(faults, layout, flags.hostName);
-  const seed = flags.seed ?? randomBytes(4).toString("hex");
-  const run =
-    flags.run ?? (`run-${currentTimestamp()}-${randomBytes(2).toString("hex")}` as RunName);
-  return {
-    ...flags,
-    ...layout,
-    expectedHosts,
-    run,
-    waitForAll: flags.waitForAll === true || booleanFromEnv("HEARSAY_WAIT_FOR_ALL"),
-    keepResults: flags.keepResults === true || booleanFromEnv("HEARSAY_KEEP_RESULTS"),
-    startsPaused: flags.control,
-    showSecret:
-      (flags.secret ?? flags.secretFile) === undefined ||
-      flags.showSecret === true ||
-      booleanFromEnv("HEARSAY_SHOW_SECRET"),
-    copies,
-    ...(flags.timeoutMs === undefined
-      ? defaultTimeouts(
-          { ...flags, ...layout, protocol },
-          secret.length,
-          buildGraph(topology, robots, seed),
-        )
-      : { timeoutMs: flags.timeoutMs }),
-    hosted,
-    directory: flags.again ? repeatDirectoryName(run) : undefined,
-    seed,
-    protocol,
-    protocolSource: source,
-    topology,
-    secret,
-    chunkBytes,
-    faults,
-    redisUrl: flags.redis,
-    out: flags.out === undefined ? undefined : resolve(flags.out),
-  };
-}
-
-/** Checks for a fault option, including one that injects nothing, such as `--loss 0`. */
-function givesFaults(flags: Flags): boolean {
-  return givenFlags(flags).length > 0 || (flags.faults ?? flags.killEveryMs) !== undefined;
 }

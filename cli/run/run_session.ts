@@ -16,7 +16,7 @@ import type { ListenOptions } from "../../ui/web/http_server.ts";
 import { pollUntil } from "../../lib/platform/deadline.ts";
 import { makeLogger } from "../../lib/platform/logger.ts";
 import { onSignals, signalExitCode } from "../shared/signals.ts";
-import { DAY_MS } from "../shared/values.ts";
+import { DAY_MS } from "../../lib/format.ts";
 import { NameLease } from "../../coordinator/lifecycle/name_lease.ts";
 import { explainError } from "../../robots/redis/errors.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
@@ -39,7 +39,7 @@ export interface RunSessionInputs {
   /** Prints the introductory notes of a run once its name is reserved. */
   readonly announce: (display: RunDisplay, options: RunOptions, isAttached: boolean) => void;
   /** Builds the command line that reproduces a run, once its settings are final. */
-  readonly reproduce: (options: RunOptions) => Pick<RunOptions, "command" | "hidesSecret">;
+  readonly reproduce: (options: RunOptions) => string;
 }
 
 export class RunSession {
@@ -116,7 +116,7 @@ export class RunSession {
     try {
       const { unfinished } = name;
       const adopted = unfinished ? adoptSettings(settings, unfinished.config) : settings;
-      const options = { ...adopted, ...reproduce(adopted) };
+      const options = { ...adopted, command: reproduce(adopted) };
       const run = new Run({ options, redisUrl, display, logger, unfinished });
       this.#run = run;
       if (this.#signal !== undefined) this.#onSignal(this.#signal);

@@ -5,7 +5,7 @@
  */
 import { isIPv6 } from "node:net";
 import { InvalidArgumentError, Option } from "commander";
-import { durationArgument, parseDuration } from "../../lib/format.ts";
+import { durationArgument, parseDuration, DAY_MS } from "../../lib/format.ts";
 import { isNodeId, type RobotId } from "../../lib/ids.ts";
 import { isRunName, type RunName } from "../../robots/redis/keys.ts";
 
@@ -30,14 +30,12 @@ export function numberInRange(min: number, max: number): (text: string) => numbe
 /** Parses a fraction from 0 to 1. */
 export const rate = numberInRange(0, 1);
 
-export const DAY_MS = 86_400_000;
-
 /**
  * Returns a parser that converts a duration such as `500ms` or `10s` to milliseconds.
  *
  * @param defaultUnit Unit of a number that has none. Only Maelstrom's options have one.
  */
-function duration(
+export function duration(
   minMs: number,
   maxMs: number,
   defaultUnit?: "ms" | "s",

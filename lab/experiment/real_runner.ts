@@ -14,38 +14,33 @@ import { pluralize } from "../../lib/format.ts";
 import { coverageTimes } from "../../lib/gossip/measurements.ts";
 import { makeLogger } from "../../lib/platform/logger.ts";
 import { ownCommand } from "../../lib/platform/own_command.ts";
-import { RUNS_FROM_SOURCE } from "../../lib/platform/paths.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { sha256 } from "../../lib/storage/write_atomically.ts";
 import type { FoundRedis } from "../../redis_server/find.ts";
 import { checkRequirements, runRequirements } from "../../redis_server/requirements.ts";
 import { explainError } from "../../robots/redis/errors.ts";
-import { printNotice } from "../../ui/terminal/wrap.ts";
-import { parseRunOptions } from "../../cli/run/run.ts";
-import { booleanFromEnv, findRedisWith } from "../../cli/shared/shared_options.ts";
 import {
-  argumentsOf,
   checkCombination,
   type Combination,
-  type OptionTexts,
-} from "../../cli/experiment/plan.ts";
-import {
+  realSettings,
+  hostedRobots,
+  type RealPlacement,
   endsAtTarget,
-  type ExperimentRow,
-  failedRow,
-  rowOf,
-  TARGET_READINGS,
-} from "../../lab/experiment/rows.ts";
-import type { ExperimentRunner } from "../../lab/experiment/runner.ts";
+} from "./combination.ts";
+import { type ExperimentRow, failedRow, rowOf, TARGET_READINGS } from "./rows.ts";
+import type { ExperimentRunner } from "./runner.ts";
+import { settingArguments } from "../../robots/settings.ts";
+import { planRun } from "../../coordinator/settings/plan.ts";
+import { hostname } from "node:os";
+import { shellCommand } from "../../ui/terminal/printable.ts";
 
-export interface RealFlags {
+export interface RealRunnerOptions extends RealPlacement {
   readonly coverage: number;
+  /** The directory for the results of the runs. */
   readonly dir: string;
-  readonly redis?: string;
-  readonly downloadRedis?: boolean;
-  readonly run?: string;
-  readonly hosted?: number;
-  readonly ticks?: string;
+  /** Finds or starts a Redis server. */
+  readonly findRedis: () => Promise<FoundRedis>;
+  readonly onNotice: (line: string) => void;
 }
 
 /**
@@ -62,32 +57,14 @@ const RESTART_NOTE =
 export class RealRunner implements ExperimentRunner {
   /** Concurrent runs would distort each other's timing. */
   readonly jobs = 1;
-  readonly #flags: RealFlags;
+  readonly #options: RealRunnerOptions;
   readonly #inputs = new Map<Combination, unknown>();
   #redis: FoundRedis | undefined;
   #run: Run | undefined;
   #isStopped = false;
 
-  constructor(flags: RealFlags) {
-    this.#flags = flags;
-  }
-
-  /** Returns the options of `hearsay run` for a combination, with the defaults of the simulator. */
-  optionsOf(combination: Combination): OptionTexts {
-    const { options, request } = combination;
-    const { robots, words } = request.series.base;
-    const { run, hosted, ticks } = this.#flags;
-    return {
-      ...((options["secret"] ?? options["secret-file"]) === undefined && { words: String(words) }),
-      // Without a fault option, `run` would inject its demonstration faults.
-      loss: "0",
-      ...(endsAtTarget(combination) && { "quiet-period": "0" }),
-      ...options,
-      "wait-for-all": true,
-      ticks,
-      ...(hosted !== undefined && { hosted: String(Math.min(hosted, robots)) }),
-      ...(run !== undefined && { run, again: true }),
-    };
+  constructor(options: RealRunnerOptions) {
+    this.#options = options;
   }
 
   /**
@@ -96,10 +73,10 @@ export class RealRunner implements ExperimentRunner {
    * @throws UserError if a combination is impossible, or Redis is unusable.
    */
   async prepare(combinations: readonly Combination[]): Promise<void> {
-    const { run } = this.#flags;
-    const all: RunOptions[] = [];
-    for (const combination of combinations)
-      all.push(await checkCombination(combination.levels, () => this.#settingsOf(combination, 1)));
+    const { run, onNotice } = this.#options;
+    const all = combinations.map((each) =>
+      checkCombination(each.levels, () => this.#planRun(each, 1)),
+    );
     const needsHosts = all.some(({ hosted, robots }) => hosted < robots);
     if (needsHosts && run === undefined)
       throw new UserError(
@@ -109,10 +86,10 @@ export class RealRunner implements ExperimentRunner {
     const redis = await this.#findRedis();
     if (needsHosts && redis.private)
       throw new UserError("cannot use --hosted with a private Redis: pass the hosts' --redis", 2);
-    for (const warning of redis.warnings) printNotice(`warning: ${warning}`);
+    for (const warning of redis.warnings) onNotice(`warning: ${warning}`);
     for (const options of all) await checkRequirements(redis.url, runRequirements(options));
     if (needsHosts)
-      printNotice(`real runs will wait for '${ownCommand()} host ${run} --repeat' on any machine`);
+      onNotice(`real runs will wait for '${ownCommand()} host ${run} --repeat' on any machine`);
   }
 
   async run(combination: Combination, seed: number): Promise<ExperimentRow> {
@@ -138,15 +115,12 @@ export class RealRunner implements ExperimentRunner {
   }
 
   async #findRedis(): Promise<FoundRedis> {
-    const { redis: url, downloadRedis } = this.#flags;
-    const allowDownload =
-      downloadRedis === true || booleanFromEnv("HEARSAY_DOWNLOAD_REDIS") || RUNS_FROM_SOURCE;
-    return (this.#redis ??= await findRedisWith(url, printNotice, allowDownload));
+    return (this.#redis ??= await this.#options.findRedis());
   }
 
   async #tryRun(combination: Combination, seed: number): Promise<ExperimentRow> {
     const redis = await this.#findRedis();
-    const settings = await this.#settingsOf(combination, seed);
+    const settings = this.#planRun(combination, seed);
     const name = await NameLease.acquire({
       redisUrl: redis.url,
       settings,
@@ -162,19 +136,22 @@ export class RealRunner implements ExperimentRunner {
     }
   }
 
-  async #settingsOf(combination: Combination, seed: number): Promise<RunOptions> {
-    const texts = {
-      ...this.optionsOf(combination),
-      seed: String(seed),
-      "runs-dir": this.#flags.dir,
-    };
-    const options = await parseRunOptions(argumentsOf(texts));
+  #planRun(combination: Combination, seed: number): RunOptions {
+    const { run, dir } = this.#options;
+    const settings = { ...realSettings(combination), seed: String(seed) };
+    const hosted = hostedRobots(combination, this.#options);
+    const launch = { run, again: run !== undefined, hosted, dir, hostName: hostname() };
+    const options = planRun(settings, { ...launch, logLevel: "info" });
     // The files are read again for each run, but its row is stored under their original contents.
     const inputs = [options.protocol, options.topology, options.faults, sha256(options.secret)];
     if (!this.#inputs.has(combination)) this.#inputs.set(combination, inputs);
     if (!isDeepStrictEqual(inputs, this.#inputs.get(combination)))
       throw new UserError("an input file has changed since the experiment started");
-    return { ...options, redisDirectory: this.#redis?.access?.directory };
+    const { robotsPerProcess } = options;
+    const args = settingArguments({ ...settings, robotsPerProcess, secret: undefined });
+    if (hosted !== undefined) args.push("--hosted", String(hosted));
+    const command = shellCommand(`${ownCommand()} run`, args);
+    return { ...options, command, redisDirectory: this.#redis?.access?.directory };
   }
 
   async #perform(
@@ -214,7 +191,7 @@ export class RealRunner implements ExperimentRunner {
 
   /** Ends a run that has been measured, because under churn it might never get to a winner. */
   #stopAtTarget(run: Run, { gossipMs }: RunOptions): NodeJS.Timeout {
-    const target = TARGET_READINGS.get(this.#flags.coverage)!;
+    const target = TARGET_READINGS.get(this.#options.coverage)!;
     let wasReached = false;
     return setInterval(() => {
       const { tally, startedAtMs } = run.monitor!;
@@ -229,7 +206,7 @@ export class RealRunner implements ExperimentRunner {
     const { result, problems, warnings, neverFired } = outcome;
     const { ending, robots, robotsAbsentAtStart } = result;
     const { tally, startedAtMs, hasRedisFailed } = run.monitor!;
-    const { coverage } = this.#flags;
+    const { coverage } = this.#options;
     const hasDiedOut = result.diedOut !== null;
     const isResult = {
       won: problems.length === 0 || hasDiedOut,

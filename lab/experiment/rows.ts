@@ -18,7 +18,9 @@ import {
   type RowStatus,
 } from "../charts/summary.ts";
 import { readText } from "../../lib/platform/read_input.ts";
-import type { Combination } from "../../cli/experiment/plan.ts";
+import { type Combination, endsAtTarget } from "./combination.ts";
+import type { SettingValues } from "../../robots/settings.ts";
+import type { RobotSeries } from "../simulator/series.ts";
 import { COST_NAMES } from "../../lib/gossip/measurements.ts";
 
 /** The result of one run. */
@@ -68,11 +70,6 @@ export const TARGET_READINGS = new Map<number, "p50" | "p90" | "p99" | "all">([
 /** The first line of a journal. It keeps an experiment from overwriting unrelated files. */
 const JOURNAL_HEADER = '{"format":"hearsay-experiment"}\n';
 
-/** Checks whether a run ends at its target coverage. Otherwise, it lasts until gossip stops. */
-export function endsAtTarget({ request }: Combination): boolean {
-  return request.series.base.protocol.promisesConvergence;
-}
-
 /** Reads the result of a real or simulated run at the experiment's target coverage. */
 export function rowOf(
   { ending, measurements, diedOut, payloadMessages }: GossipResult,
@@ -87,7 +84,7 @@ export function rowOf(
   const values: ExperimentRow["values"] = {
     rounds: reading?.rounds,
     time_ms: reading?.timeMs,
-    traffic: payloadMessages / combination.request.series.base.robots,
+    traffic: payloadMessages / combination.simulation.series.base.robots,
     residue: coverageMax === 1 ? measurements.residue : undefined,
   };
   for (const name of COST_NAMES) values[costColumn(name)] = reading?.[name];
@@ -105,7 +102,7 @@ export function rowOf(
       "every robot got the secret, but crashes left too few with it at once; try a lower --coverage",
     );
   if (!reading && diedOut && endsAtTarget(combination))
-    notes.push(`${combination.request.series.base.protocol.name} broke its promise to converge`);
+    notes.push(`${combination.simulation.series.base.protocol.name} broke its promise to converge`);
   return {
     status: reading ? "converged" : diedOut ? "died-out" : UNCONVERGED_STATUSES[ending.kind],
     values,
@@ -124,15 +121,15 @@ export function failedRow(reason: string): ExperimentRow {
  */
 export function batchKeys(
   targetCoverage: number,
-): (combination: Combination, options: object) => string {
+): (series: RobotSeries, settings: SettingValues, placement?: unknown) => string {
   const cwd = join(import.meta.dirname, "../..");
   const code = createHash("sha256");
-  const pattern = "{cli/experiment,crdt,lab,lib,robots}/**/*.{js,ts}";
+  const pattern = "{coordinator,lab,lib,proto,robots}/**/*.{js,ts}";
   for (const path of globSync(pattern, { cwd }).sort()) code.update(readFileSync(join(cwd, path)));
   const common = [code.digest("hex"), targetCoverage];
-  return ({ request }, options) => {
-    const settings = Object.entries(options).map(String).sort();
-    return hash("sha256", JSON.stringify([common, request.series, settings])).slice(0, 16);
+  return (series, settings, placement) => {
+    const sorted = Object.entries(settings).map(String).sort();
+    return hash("sha256", JSON.stringify([common, series, sorted, placement])).slice(0, 16);
   };
 }
 

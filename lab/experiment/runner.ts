@@ -8,9 +8,10 @@ import { SimThread, type SimThreadOptions, WorkerExitError } from "../sweep/sim_
 import { describeRule } from "../../lib/faults/describe.ts";
 import { isOutageRule } from "../../lib/faults/plan.ts";
 import { formatDuration } from "../../lib/format.ts";
-import { heapMbOf } from "../../cli/sim/request.ts";
-import type { Combination } from "../../cli/experiment/plan.ts";
-import { type ExperimentRow, failedRow, rowOf } from "./rows.ts";
+import { heapMbOf } from "../sweep/plan.ts";
+import type { Combination } from "./combination.ts";
+import { type ExperimentRow, failedRow, rowOf, type RowJournal, type RunBatch } from "./rows.ts";
+import { availableParallelism } from "node:os";
 
 /** Performs runs in the simulator or on real robots. */
 export interface ExperimentRunner {
@@ -22,8 +23,54 @@ export interface ExperimentRunner {
   stop(): Promise<void>;
 }
 
+/** Follows the runs of {@linkcode runBatches}. */
+export interface BatchProgress {
+  /** Records the start of a run, and returns the function that records its end. */
+  start(batch: RunBatch): (row: ExperimentRow) => void;
+  close(): void;
+}
+
 /** The time that `sim` gets to repeat a run under churn, as a multiple of the time that it took. */
 const REPEAT_TIME_FACTOR = 10;
+
+/** Adds the missing rows of `batches`, which share a mode, to the journal until `signal` aborts. */
+export async function runBatches(
+  batches: readonly RunBatch[],
+  runner: ExperimentRunner,
+  journal: RowJournal,
+  progress: BatchProgress,
+  signal: AbortSignal,
+): Promise<void> {
+  // Going seed by seed keeps an interrupted experiment balanced, and soon times every combination.
+  const pending = batches[0]!.seeds.flatMap((seed) =>
+    batches.filter((batch) => !journal.get(batch, seed)).map((batch) => ({ batch, seed })),
+  );
+  const queue = pending.values();
+  let isStopped = signal.aborted;
+  const stop = (): Promise<void> => {
+    isStopped = true;
+    return runner.stop();
+  };
+  const onAbort = (): void => void stop();
+  const work = async (): Promise<void> => {
+    for (const { batch, seed } of queue) {
+      if (isStopped) return;
+      const finish = progress.start(batch);
+      const row = await runner.run(batch.combination, seed);
+      if (isStopped) return;
+      journal.add(batch, seed, row);
+      finish(row);
+    }
+  };
+  signal.addEventListener("abort", onAbort);
+  try {
+    await Promise.all(Array.from({ length: runner.jobs }, work));
+  } finally {
+    signal.removeEventListener("abort", onAbort);
+    progress.close();
+    await stop();
+  }
+}
 
 /** Simulates in the worker threads of `hearsay sim`, without the invariant checkers. */
 export class SimulatedRunner implements ExperimentRunner {
@@ -33,20 +80,23 @@ export class SimulatedRunner implements ExperimentRunner {
   readonly #threads: SimThread[] = [];
   readonly #idle: SimThread[] = [];
 
-  constructor(combinations: readonly Combination[], targetCoverage: number) {
-    const requests = combinations.map(({ request }) => request);
-    // Each request allows as many workers as its simulations have room for in memory.
-    this.jobs = Math.min(...requests.map(({ jobs }) => jobs));
+  constructor(
+    combinations: readonly Combination[],
+    targetCoverage: number,
+    jobs = availableParallelism(),
+  ) {
+    const plans = combinations.map(({ simulation }) => simulation);
+    this.jobs = Math.min(jobs, ...plans.map(({ jobsMax }) => jobsMax));
     this.#targetCoverage = targetCoverage;
     this.#threadOptions = {
-      heapMb: Math.max(...requests.map(({ series }) => heapMbOf(series.base))),
+      heapMb: Math.max(...plans.map(({ series }) => heapMbOf(series.base))),
       // A thread watches for infinite loops if it starts with any protocol file.
-      protocolSource: requests.find(({ protocolSource }) => protocolSource)?.protocolSource,
+      protocolSource: plans.find(({ protocolSource }) => protocolSource)?.protocolSource,
     };
   }
 
   async run(combination: Combination, seed: number): Promise<ExperimentRow> {
-    const { series, protocolSource } = combination.request;
+    const { series, protocolSource } = combination.simulation;
     const untilCoverage = this.#targetCoverage;
     const thread = this.#idle.pop() ?? this.#startThread();
     try {
@@ -83,9 +133,9 @@ function simulatedRow(
 ): ExperimentRow {
   const { result, coverageMs = [], fired, violations, virtualMs } = outcome;
   if (result === undefined) return failedRow(violations[0]!.what);
-  const { plan, faultsMs, quietMs, heal } = combination.request.series.base;
-  const { timeout, deadline, "fault-duration": faultDuration } = combination.simOptions;
-  const limit = `${formatDuration(virtualMs)} (${(deadline ?? faultDuration) ? "--deadline" : "--timeout"})`;
+  const { plan, faultsMs, quietMs, heal } = combination.simulation.series.base;
+  const { timeoutMs, deadlineMs, faultMs } = combination.simulation.settings;
+  const limit = `${formatDuration(virtualMs)} (${(deadlineMs ?? faultMs) ? "--deadline" : "--timeout"})`;
   const details = {
     coverageMs,
     neverFired: plan.rules.filter((_, i) => !fired[i]).map(describeRule),
@@ -94,6 +144,6 @@ function simulatedRow(
   const row = rowOf(result, details, combination, targetCoverage);
   // `sim` waits for every robot, and under churn it might do so for thousands of rounds.
   const repeatMs = 1000 * Math.ceil((REPEAT_TIME_FACTOR * (virtualMs + quietMs) + 1) / 1000);
-  const mayNotEnd = heal === false && timeout === undefined && plan.rules.some(isOutageRule);
+  const mayNotEnd = heal === false && timeoutMs === undefined && plan.rules.some(isOutageRule);
   return mayNotEnd && repeatMs < faultsMs ? { ...row, repeatTimeoutMs: repeatMs } : row;
 }

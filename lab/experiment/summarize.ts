@@ -13,8 +13,14 @@ import {
   type MeasureName,
   MEASURES,
 } from "../charts/summary.ts";
-import { hideSecret } from "../../cli/experiment/plan.ts";
+import { hideSecret } from "../sweep/plan.ts";
 import type { ExperimentRow, RowJournal, RunBatch } from "./rows.ts";
+import {
+  formatSetting,
+  SETTINGS,
+  type SettingValues,
+  type SettingName,
+} from "../../robots/settings.ts";
 
 const CONFIDENCE = 0.95;
 
@@ -32,7 +38,7 @@ export function summarize(
     const rows = journal.rowsOf(batch);
     if (rows.length === 0) return [];
     const totals = summarizeRows(rows);
-    const { base } = combination.request.series;
+    const { base } = combination.simulation.series;
     const prediction =
       mode === "simulated"
         ? predict(base, head.targetCoverage, totals.estimates.traffic?.mean)
@@ -113,15 +119,15 @@ function meanCoverage(rows: readonly ExperimentRow[]): CombinationSummary["cover
 }
 
 function describeSettings(batches: readonly RunBatch[]): string[] {
-  const all = batches.map(
-    ({ combination: { cells, options, request } }): Record<string, unknown> => {
-      const { robots, protocol, topology, words, copies } = cells;
-      return { robots, protocol, topology, words, copies, ...hideSecret(options, request) };
-    },
-  );
-  return Object.keys(all[0]!).flatMap((name) => {
-    if (all[0]![name] === undefined) return [];
-    const values = all.map((settings) => String(settings[name]));
+  const all = batches.map(({ combination: { cells, settings, simulation } }) => {
+    const { robots, protocol, topology, words, copies } = cells;
+    const given = hideSecret(settings, simulation.series.base);
+    return { robots, protocol, topology, words, copies, ...given } as SettingValues;
+  });
+  return (Object.keys(all[0]!) as SettingName[]).flatMap((key) => {
+    if (all[0]![key] === undefined) return [];
+    const name = SETTINGS[key].flag.slice("--".length);
+    const values = all.map((settings) => formatSetting(key, settings[key]));
     // If only some parameters vary, the name and the other parameters are still shared.
     const parts = values.map((text) => text.split(PARAMETER_START));
     const shared = parts[0]!.filter((part) => parts.every((others) => others.includes(part)));

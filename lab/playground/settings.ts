@@ -7,16 +7,15 @@ import { robotName } from "../../lib/ids.ts";
 import type { Exchange } from "../../robots/protocols/anti_entropy.ts";
 import { networkRules } from "../../lib/faults/network_rules.ts";
 import type { Rule } from "../../lib/faults/plan.ts";
-import { shellQuote } from "../../ui/terminal/printable.ts";
 import { DEFAULT_SCENARIO, type RobotScenario } from "../simulator/scenario.ts";
 import { roundsAllowed } from "../simulator/swarm.ts";
-import { durationArgument } from "../../lib/format.ts";
 import {
   buildGraph,
   formatTopology,
   type GeneratedTopology,
   TOPOLOGY_DEFAULTS,
   topologyProblem,
+  TOPOLOGY_NAMES,
 } from "../../lib/gossip/topology.ts";
 import {
   BUILT_IN_PROTOCOLS,
@@ -28,11 +27,10 @@ import {
   PROTOCOL_NAMES,
   type ProtocolChoice,
 } from "../../robots/protocols/choice.ts";
+import { settingArguments } from "../../robots/settings.ts";
+import { shellCommand } from "../../ui/terminal/printable.ts";
 
-export const TOPOLOGIES = [
-  "complete",
-  ...Object.keys(TOPOLOGY_DEFAULTS),
-] as readonly Settings["topology"][];
+export const TOPOLOGIES = TOPOLOGY_NAMES as readonly Settings["topology"][];
 
 /** The defaults of the settings that only some protocols and topologies have as parameters. */
 const PARAMETER_DEFAULTS = {
@@ -206,24 +204,21 @@ export function commandOf(settings: Settings, variant: Variant): string {
   const { seed, robots, words, quietMs, loss, duplicate, delayMs } = settings;
   const faults = faultRules(settings);
   const { faultsMs, protocol, topology } = scenarioOf(settings, variant);
-  const flags: readonly (readonly [name: string, value: string | number | false])[] = [
-    ["seed", seed],
-    ["robots", robots],
-    ["words", words],
-    ["copies", 1],
-    ["protocol", formatProtocol(protocol)],
-    ["topology", topology !== undefined && formatTopology(topology)],
-    ["quiet-period", durationArgument(quietMs)],
-    ["loss", loss > 0 && loss / 100],
-    ["duplicate", duplicate > 0 && duplicate / 100],
-    ["delay", delayMs > 0 && durationArgument(delayMs)],
-    ["faults", faults.length > 0 && JSON.stringify({ rules: faults })],
-    ["timeout", faultsMs > 0 && durationArgument(faultsMs)],
-  ];
-  const args = flags
-    .filter(([, value]) => value !== false)
-    .map(([name, value]) => `--${name} ${shellQuote(String(value))}`);
-  return `npx hearsay sim ${args.join(" ")}`;
+  const args = settingArguments({
+    seed,
+    robots,
+    words,
+    copies: 1,
+    protocol: formatProtocol(protocol),
+    topology: topology && formatTopology(topology),
+    quietMs,
+    loss: loss / 100 || undefined,
+    duplicate: duplicate / 100 || undefined,
+    delayMs: delayMs || undefined,
+    faults: faults.length > 0 ? JSON.stringify({ rules: faults }) : undefined,
+    timeoutMs: faultsMs || undefined,
+  });
+  return shellCommand("npx hearsay sim", args);
 }
 
 function protocolOf(settings: Settings): ProtocolChoice {

@@ -6,8 +6,14 @@
 import { z } from "zod";
 import { isObject } from "../../lib/json.ts";
 import { type GeneratedTopology, TOPOLOGY_DEFAULTS } from "../../lib/gossip/topology.ts";
-import { CHUNK_BYTES_MAX } from "../../robots/secret/split.ts";
-import { ROBOTS_MAX, WORDS_MAX } from "../simulator/limits.ts";
+import { CHUNK_BYTES_MAX, WORDS_MAX } from "../../robots/secret/split.ts";
+import {
+  ROBOTS_MAX,
+  listSettings,
+  requirementOf,
+  SETTINGS,
+  type PlainSettings,
+} from "../../robots/settings.ts";
 import { planSchema } from "../../lib/simulation/replay_file.ts";
 import { timeMs, COMMON_FIELDS } from "../../lib/simulation/scenario_replay.ts";
 
@@ -58,16 +64,30 @@ const topology = z.discriminatedUnion(
   },
 );
 
+type Plain = PlainSettings<"simulated">;
+
+const plainFields = Object.fromEntries<unknown>(
+  listSettings("simulated").flatMap((setting) => {
+    if (setting.partOf !== undefined) return [];
+    const [requirement, isMet] = requirementOf(setting);
+    const schema = z.custom(isMet, requirement);
+    return [[setting.name, setting.default === undefined ? schema.optional() : schema]];
+  }),
+) as {
+  [Name in keyof Plain]-?: undefined extends Plain[Name]
+    ? z.ZodOptional<z.ZodType<Plain[Name]>>
+    : z.ZodType<Plain[Name]>;
+};
+
 export const robotScenario = z
   .strictObject(
     {
       system: z.literal("secret"),
       ...COMMON_FIELDS,
-      robots: integer(1, ROBOTS_MAX),
-      words: integer(1, WORDS_MAX),
+      ...plainFields,
+      words: integer(...SETTINGS.words.range),
       fileBytes: integer(1, WORDS_MAX * CHUNK_BYTES_MAX).exactOptional(),
       wordBytes: integer(1, CHUNK_BYTES_MAX).exactOptional(),
-      copies: integer(1, ROBOTS_MAX),
       protocol,
       topology: topology.exactOptional(),
       transfer: z
@@ -78,11 +98,6 @@ export const robotScenario = z
           hasFlowControl: z.boolean("true or false"),
         })
         .exactOptional(),
-      robotsPerProcess: integer(1, ROBOTS_MAX).exactOptional(),
-      gossipMs: timeMs(1),
-      quietMs: timeMs(0),
-      inboxMax: integer(1, COUNT_MAX),
-      synchronous: z.boolean("true or false"),
       plan: planSchema,
       faultsMs: timeMs(0),
       convergenceRoundsMax: integer(0, Number.MAX_SAFE_INTEGER),

@@ -7,12 +7,6 @@ import { inFlightBytesMax } from "./protocol_activity.ts";
 import { type RobotScenario, storedEdgesMax } from "./scenario.ts";
 import { isAntiEntropy } from "../../robots/protocols/choice.ts";
 
-/** Maximum number of robots per simulation. Memory usually runs out first. */
-export const ROBOTS_MAX = 10_000_000;
-
-/** Maximum number of words in the secret, the same as in real runs. */
-export const WORDS_MAX = 262_144;
-
 /** Estimated bytes per simulated robot, excluding its words of the secret. */
 const ROBOT_BYTES = 1200;
 

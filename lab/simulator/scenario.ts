@@ -7,6 +7,7 @@ import { DEFAULT_PROTOCOL, type ProtocolChoice } from "../../robots/protocols/ch
 import type { TopologyChoice } from "../../lib/gossip/topology.ts";
 import type { FaultPlan } from "../../lib/faults/plan.ts";
 import { COMMON_DEFAULTS, type Scenario } from "../../lib/simulation/scenario.ts";
+import { plainSettings, SETTINGS, type PlainSettings } from "../../robots/settings.ts";
 
 /** A gossip tick that is skipped because it is not needed to reproduce a failure. */
 export interface SkippedTick {
@@ -32,18 +33,14 @@ export interface FileTransfer {
  * The complete input of a simulated run. To create one, copy {@linkcode DEFAULT_SCENARIO} and
  * override the fields you need.
  */
-export interface RobotScenario extends Scenario {
+export interface RobotScenario extends Scenario, PlainSettings<"simulated"> {
   readonly system: "secret";
-  /** Number of robots, named r1, r2 and so on. @default 10 */
-  readonly robots: number;
   /** Number of words in the secret. @default 64 */
   readonly words: number;
   /** Size of each word in bytes, unless there is a `transfer`. @default about 7 */
   readonly wordBytes?: number;
   /** Size of the file whose chunks the words stand for. It affects only descriptions. */
   readonly fileBytes?: number;
-  /** Initial replication factor of each word. @default 2 */
-  readonly copies: number;
   /** The protocol and its parameters. @default push-pull anti-entropy with a fanout of 1 */
   readonly protocol: ProtocolChoice;
   /** The graph on which the robots gossip. @default the complete graph */
@@ -54,26 +51,6 @@ export interface RobotScenario extends Scenario {
    * @default short words, unlimited bandwidth and no flow control
    */
   readonly transfer?: FileTransfer;
-  /**
-   * Size of the groups whose robots pick their peers in blocks, as those of one process do in a
-   * real run. Faults still hit each robot separately.
-   *
-   * @default 1
-   */
-  readonly robotsPerProcess?: number;
-  /** Interval between a robot's ticks, in milliseconds. @default 100 */
-  readonly gossipMs: number;
-  /**
-   * Quiet period in milliseconds. After learning the whole secret, a robot waits this long before
-   * reporting that it is done.
-   *
-   * @default 300
-   */
-  readonly quietMs: number;
-  /** Maximum number of queued messages per robot; further messages are dropped. @default 1024 */
-  readonly inboxMax: number;
-  /** Whether all robots tick simultaneously, as in the synchronous round model. @default false */
-  readonly synchronous: boolean;
   /** Fault plan, active until {@linkcode faultsMs}. @default no rules */
   readonly plan: FaultPlan;
   /**
@@ -105,17 +82,12 @@ export interface RobotScenario extends Scenario {
 export const DEFAULT_SCENARIO: RobotScenario = {
   system: "secret",
   ...COMMON_DEFAULTS,
-  robots: 10,
-  words: 64,
-  copies: 2,
+  ...plainSettings({}, "simulated"),
+  words: SETTINGS.words.default,
   protocol: DEFAULT_PROTOCOL,
-  gossipMs: 100,
-  quietMs: 300,
-  inboxMax: 1024,
-  synchronous: false,
   plan: { rules: [] },
   faultsMs: 0,
-  convergenceRoundsMax: convergenceRounds(10),
+  convergenceRoundsMax: convergenceRounds(SETTINGS.robots.default),
 };
 
 /**

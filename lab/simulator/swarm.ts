@@ -22,15 +22,18 @@ import { isAntiEntropy, withParameters } from "../../robots/protocols/choice.ts"
  * Scenario settings that {@linkcode swarmScenario} randomizes. To keep a setting unchanged, pass
  * its name in the `fixed` argument.
  */
-export type Adjustable =
-  | "copies"
-  | "exchange"
-  | "fanout"
-  | "quietMs"
-  | "inboxMax"
-  | "latencyMs"
-  | "synchronous"
-  | "faultsMs";
+export const ADJUSTABLE = [
+  "copies",
+  "exchange",
+  "fanout",
+  "quietMs",
+  "inboxMax",
+  "latencyMs",
+  "synchronous",
+  "faultsMs",
+] as const;
+
+export type Adjustable = (typeof ADJUSTABLE)[number];
 
 /** Rounds allowed for each further update of a large secret. A robot gets about one per round. */
 const ROUNDS_PER_UPDATE = 4;

@@ -28,6 +28,11 @@ export function splitParameters(text: string): { name: string; given: Record<str
   return { name, given: Object.fromEntries(given) };
 }
 
+/** Returns the name in an option's value. */
+export function withoutParameters(text: string): string {
+  return text.split(PARAMETER_START, 1)[0]!;
+}
+
 /** Returns the value that {@linkcode splitParameters} splits into `name` and `parameters`. */
 export function joinParameters(name: string, parameters: ParameterValues): string {
   return [name, ...Object.entries(parameters).map(([key, value]) => `${key}=${value}`)].join(":");

@@ -21,6 +21,8 @@ export const TOPOLOGY_DEFAULTS = {
   "scale-free": { links: 2 },
 } as const;
 
+export const TOPOLOGY_NAMES: readonly string[] = ["complete", ...Object.keys(TOPOLOGY_DEFAULTS)];
+
 /** A topology that is generated for any number of robots. */
 export interface GeneratedTopology {
   readonly name: keyof typeof TOPOLOGY_DEFAULTS;

@@ -13,7 +13,10 @@ import { overlapOf, parseRange, rangeName } from "../../lib/robot_list.ts";
 export const ROBOTS_PER_PROCESS_MAX = 1_000_000;
 
 /** The settings that determine the groups. Every process derives the same groups from them. */
-export type GroupLayout = Pick<RunConfig, "robots" | "robotsPerProcess">;
+export interface GroupLayout {
+  readonly robots: number;
+  readonly robotsPerProcess?: number | undefined;
+}
 
 const ROBOT_NAME = /^r[1-9]\d{0,8}$/;
 

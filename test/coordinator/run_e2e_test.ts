@@ -31,7 +31,9 @@ const STALE = SECRET.toUpperCase();
 
 afterEach(() => void vi.restoreAllMocks());
 
-async function setUp(overrides: Partial<RunOptions> = {}) {
+type Overrides = Partial<RunOptions & { redisUrl: string }>;
+
+async function setUp(overrides: Overrides = {}) {
   const name = overrides.run ?? freshRun();
   const dir = tempDirectory();
   const secret = Buffer.from(SECRET);
@@ -51,7 +53,6 @@ async function setUp(overrides: Partial<RunOptions> = {}) {
     faults: { rules: [{ kind: "loss", rate: 0.5 }] },
     chunkBytes: undefined,
     killEveryMs: undefined,
-    redisUrl: undefined,
     ...overrides,
   };
   const [notes, views]: [string[], RunView[]] = [[], []];
@@ -60,7 +61,7 @@ async function setUp(overrides: Partial<RunOptions> = {}) {
     update: (view: RunView) => void views.push(view),
     close: vi.fn<() => void>(),
   };
-  const url = options.redisUrl ?? redisUrl();
+  const url = overrides.redisUrl ?? redisUrl();
   let store = await openStore(name, url);
   const unfinished = await findUnfinishedRun(store, options.dir);
   const logger = makeLogger("error", {});
@@ -133,7 +134,7 @@ async function setUp(overrides: Partial<RunOptions> = {}) {
   };
 }
 
-async function prepared(overrides: Partial<RunOptions> = {}) {
+async function prepared(overrides: Overrides = {}) {
   const t = await setUp(overrides);
   await t.prepare();
   return t;

@@ -7,7 +7,7 @@
  */
 import { basename, join } from "node:path";
 import { Argument, Command } from "commander";
-import { readPlan } from "../../cli/shared/fault_flags.ts";
+import { readPlan } from "../../coordinator/settings/faults.ts";
 import { readReplay } from "../../cli/shared/read_replay.ts";
 import { randomSeed, seedRangeOf, seedsOption } from "../../cli/shared/seed_flags.ts";
 import { commandLine } from "../../cli/shared/shared_options.ts";
@@ -22,8 +22,8 @@ import {
   summaryLines,
   violationText,
 } from "../../cli/sim/report.ts";
+import { checkRobotNames } from "../../lab/sweep/plan.ts";
 import {
-  checkRobotNames,
   checkSweep,
   findOptionUnusedByTest,
   type SweepFlags,
@@ -174,7 +174,7 @@ async function runDeployment(
     );
   }
   const { nodes, faultMs, faults } = flags;
-  const plan = faults === undefined ? undefined : await readPlan(faults);
+  const plan = faults === undefined ? undefined : readPlan(faults);
   if (plan !== undefined) checkRules(plan, nodes, `the fault plan ${faults}`);
   const request = await checkSeeds(command, flags);
   const series = { ...request.series, system, nodes, faultsMs: faultMs, plan };

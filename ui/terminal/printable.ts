@@ -60,6 +60,11 @@ export function shellQuote(text: string): string {
   return `'${text.replaceAll("'", `'\\''`)}'`;
 }
 
+/** Appends quoted arguments to the start of a command, such as `npx hearsay sim`. */
+export function shellCommand(invocation: string, args: readonly string[]): string {
+  return [invocation, ...args.map(shellQuote)].join(" ");
+}
+
 export type TextOrHex = { readonly text: string } | { readonly hex: string };
 
 /** Decodes bytes as UTF-8, falling back to hexadecimal. */

@@ -57,7 +57,7 @@ describe("options", () => {
     ["--topology two.txt,three.txt,ring", "different sizes"],
     ["--robots 1,000", "write 1000"],
     ["--loss 0,2", "Expected a number from 0 to 1"],
-    ["--loss 0.1,0.10", "lists 0.10 twice"],
+    ["--loss 0.1,0.10", "lists 0.1 twice"],
     ["--topology ring,", "empty value"],
     ["--exchange push,shove", "Allowed choices"],
     ["--coverage 0.95", "Expected one of"],

@@ -1,7 +1,7 @@
 /** Tests `--discover` with an IP address, which resolves to itself. */
 import { expect, test } from "vitest";
 import { discoverRobots } from "../../../cli/run/discover.ts";
-import { ROBOTS_MAX } from "../../../cli/shared/experiment_options.ts";
+import { ROBOTS_MAX } from "../../../robots/settings.ts";
 
 test("rejects more robots than a run can have", async () => {
   expect(await discoverRobots("127.0.0.1", ROBOTS_MAX)).toBe(ROBOTS_MAX);

@@ -1,6 +1,7 @@
 /** Tests that swarm scenarios are valid, deterministic and cover every kind of fault. */
 import { describe, expect, test } from "vitest";
-import { ROBOTS_MAX, endMsMax } from "../../../lab/simulator/limits.ts";
+import { ROBOTS_MAX } from "../../../robots/settings.ts";
+import { endMsMax } from "../../../lab/simulator/limits.ts";
 import { VIRTUAL_MS_MAX } from "../../../lib/simulation/scenario.ts";
 import { robotScenario } from "../../../lab/replay/scenario_schema.ts";
 import {

@@ -4,12 +4,6 @@ import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { Command } from "commander";
 import { describe, expect, test } from "vitest";
-
-import {
-  addExperimentOptions,
-  gossipOf,
-  type GossipSetup,
-} from "../../../cli/shared/experiment_options.ts";
 import { robotName } from "../../../lib/ids.ts";
 import { seededRandom } from "../../../lib/random.ts";
 import { buildGraph } from "../../../lib/gossip/topology.ts";
@@ -21,6 +15,8 @@ import { SecretReplica } from "../../../robots/secret/secret_replica.ts";
 import { receivers, runReceive, runTick, sends } from "../../support/effects.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { LONG } from "../../support/runs.ts";
+import { resolveSettings, type ResolvedSettings } from "../../../coordinator/settings/resolve.ts";
+import { addSettingOptions } from "../../../cli/shared/setting_options.ts";
 
 function save(content: string | Uint8Array, name = "mine.ts"): string {
   const path = join(tempDirectory(), name);
@@ -28,17 +24,9 @@ function save(content: string | Uint8Array, name = "mine.ts"): string {
   return path;
 }
 
-function setupOf(...args: string[]): GossipSetup {
-  const defaults = {
-    quietMs: 0,
-    seed: "",
-    secret: "",
-    waitForAll: "",
-    timeout: "",
-    robotsPerProcess: "",
-  };
-  const command = addExperimentOptions(new Command(), defaults).parse(args, { from: "user" });
-  return gossipOf(command, command.opts());
+function setupOf(...args: string[]): ResolvedSettings {
+  const command = addSettingOptions(new Command(), "real").parse(args, { from: "user" });
+  return resolveSettings(command.opts(), "real");
 }
 
 /** Returns a file whose `start` function has `body` in line 3. */
@@ -51,7 +39,12 @@ function fileWith(body: string, topLevel = ""): string {
 
 /** Returns a function that starts a robot, by its number, with some of four words. */
 function robotsOf(protocol: string, args = ["--topology", "ring"]) {
-  const { robots, source, topology, protocol: choice } = setupOf("--protocol", protocol, ...args);
+  const {
+    robots,
+    protocolSource: source,
+    topology,
+    protocol: choice,
+  } = setupOf("--protocol", protocol, ...args);
   const runner = new ProtocolRunner({
     choice: choice!,
     module: source && compileProtocol(source),

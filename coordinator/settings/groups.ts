@@ -5,17 +5,16 @@
  */
 import { availableParallelism, totalmem } from "node:os";
 import { getHeapStatistics } from "node:v8";
-import type { RunOptions } from "../../coordinator/options.ts";
+import type { RunOptions } from "../options.ts";
 import {
   chooseGroupSize,
   machineFit,
   type MachineResources,
   type RobotLoad,
-} from "../../coordinator/policy/machine_fit.ts";
+} from "../policy/machine_fit.ts";
 import { formatThousands } from "../../lib/format.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { groupCount, type GroupLayout } from "../../robots/redis/robot_groups.ts";
-import { splitWords } from "../../robots/secret/split.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 
 /** Returns this machine's resources. Robot processes inherit the limits of this process. */
@@ -33,15 +32,12 @@ export function thisMachine(): MachineResources {
  * @throws UserError (exit code 2) if this machine's part does not fit into memory.
  */
 export function chooseLayout(
-  options: GroupLayout & Pick<RunOptions, "hosted" | "expectedHosts" | "secret" | "chunkBytes">,
+  load: RobotLoad,
+  placement: Pick<RunOptions, "hosted" | "expectedHosts">,
 ): GroupLayout {
-  const { robots, hosted, secret, chunkBytes } = options;
-  const bytes = secret.length;
-  const wordCount = chunkBytes ? Math.ceil(bytes / chunkBytes) : splitWords(secret).length;
-  const load = { robots, secret: { bytes, wordCount } };
-  const size = options.robotsPerProcess ?? chooseGroupSize(load, options, thisMachine());
-  checkMachine({ ...load, robotsPerProcess: size }, hosted);
-  return size === 1 ? { robots } : { robots, robotsPerProcess: size };
+  const size = load.robotsPerProcess ?? chooseGroupSize(load, placement, thisMachine());
+  checkMachine({ ...load, robotsPerProcess: size }, placement.hosted);
+  return { robots: load.robots, robotsPerProcess: size === 1 ? undefined : size };
 }
 
 /** Describes the groups that {@linkcode chooseLayout} has chosen. */

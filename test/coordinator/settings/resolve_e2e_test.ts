@@ -16,8 +16,8 @@ import { hearsay, onSharedRedis, resultOf, tempDirectory } from "../../support/h
 import { freshRun, openRedis } from "../../support/redis.ts";
 import { RUN_CONFIG } from "../../support/run_config.ts";
 import { byTier } from "../../support/runs.ts";
-import { hearsayInProcess } from "../in_process.ts";
-import { sim } from "../sim/fixture.ts";
+import { hearsayInProcess } from "../../cli/in_process.ts";
+import { sim } from "../../cli/sim/fixture.ts";
 
 interface Summary {
   readonly rounds: { readonly median: number };

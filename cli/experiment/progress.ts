@@ -1,5 +1,5 @@
 /**
- * Performs the runs that an experiment's journal lacks, and shows their progress.
+ * Shows the progress of an experiment.
  *
  * @module
  */
@@ -7,8 +7,8 @@ import { formatDuration, formatThousands, pluralize } from "../../lib/format.ts"
 import { createProgressView } from "../../ui/terminal/progress.ts";
 import { canRedraw } from "../../ui/terminal/terminal.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
-import type { ExperimentRow, RowJournal, RunBatch } from "../../lab/experiment/rows.ts";
-import type { ExperimentRunner } from "../../lab/experiment/runner.ts";
+import type { ExperimentRow, RunBatch, RowJournal } from "../../lab/experiment/rows.ts";
+import type { BatchProgress } from "../../lab/experiment/runner.ts";
 
 /** How often the progress is shown on a terminal, and in a log. */
 const REDRAW_INTERVAL_MS = 200;
@@ -20,45 +20,6 @@ const OVERRUN_MS = 2000;
 /** Number of different failures that are reported while the experiment is still running. */
 const FAILURE_NOTICES_MAX = 5;
 
-/** Adds the missing rows of `batches`, which share a mode, to the journal until `signal` aborts. */
-export async function runBatches(
-  batches: readonly RunBatch[],
-  runner: ExperimentRunner,
-  journal: RowJournal,
-  signal: AbortSignal,
-): Promise<void> {
-  // Going seed by seed keeps an interrupted experiment balanced, and soon times every combination.
-  const pending = batches[0]!.seeds.flatMap((seed) =>
-    batches.filter((batch) => !journal.get(batch, seed)).map((batch) => ({ batch, seed })),
-  );
-  const progress = new ExperimentProgress(batches, pending, runner.jobs);
-  const queue = pending.values();
-  let isStopped = signal.aborted;
-  const stop = (): Promise<void> => {
-    isStopped = true;
-    return runner.stop();
-  };
-  const onAbort = (): void => void stop();
-  const work = async (): Promise<void> => {
-    for (const { batch, seed } of queue) {
-      if (isStopped) return;
-      const finish = progress.start(batch);
-      const row = await runner.run(batch.combination, seed);
-      if (isStopped) return;
-      journal.add(batch, seed, row);
-      finish(row);
-    }
-  };
-  signal.addEventListener("abort", onAbort);
-  try {
-    await Promise.all(Array.from({ length: runner.jobs }, work));
-  } finally {
-    signal.removeEventListener("abort", onAbort);
-    progress.close();
-    await stop();
-  }
-}
-
 interface BatchTimes {
   /** Number of runs that have not finished. */
   left: number;
@@ -67,7 +28,7 @@ interface BatchTimes {
 }
 
 /** Estimates the remaining time for each combination separately, as their sizes differ widely. */
-class ExperimentProgress {
+export class ExperimentProgress implements BatchProgress {
   readonly #view = createProgressView(process.stderr);
   readonly #isLive = canRedraw(process.stderr, process.env);
   readonly #timer = setInterval(
@@ -81,20 +42,21 @@ class ExperimentProgress {
   readonly #jobs: number;
   readonly #noun: string;
   readonly #total: number;
-  #done: number;
+  #done = 0;
   #failures = 0;
 
-  constructor(batches: readonly RunBatch[], pending: readonly { batch: RunBatch }[], jobs: number) {
-    for (const [batch, { length }] of Map.groupBy(pending, (run) => run.batch)) {
-      this.#times.set(batch, { left: length, finished: 0, finishedMs: 0 });
+  constructor(batches: readonly RunBatch[], journal: RowJournal, jobs: number) {
+    for (const batch of batches) {
+      const done = journal.rowsOf(batch).length;
+      const left = batch.seeds.length - done;
+      if (left > 0) this.#times.set(batch, { left, finished: 0, finishedMs: 0 });
+      this.#done += done;
     }
     this.#jobs = jobs;
     this.#noun = batches[0]!.mode === "real" ? "real run" : "run";
     this.#total = batches.length * batches[0]!.seeds.length;
-    this.#done = this.#total - pending.length;
   }
 
-  /** Records the start of a run, and returns the function that records its end. */
   start(batch: RunBatch): (row: ExperimentRow) => void {
     const run = { times: this.#times.get(batch)!, startMs: performance.now() };
     this.#running.add(run);

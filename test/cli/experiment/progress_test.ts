@@ -1,9 +1,9 @@
 /** Tests the progress of an experiment, whose runs take a scripted time. */
 import { expect, onTestFinished, test, vi } from "vitest";
-
 import type { ExperimentRow, RowJournal, RunBatch } from "../../../lab/experiment/rows.ts";
-import { runBatches } from "../../../cli/experiment/runner.ts";
+import { runBatches } from "../../../lab/experiment/runner.ts";
 import { sleep } from "../../../lib/platform/deadline.ts";
+import { ExperimentProgress } from "../../../cli/experiment/progress.ts";
 
 test("estimates the time left only once every combination has been timed", async () => {
   vi.useFakeTimers();
@@ -15,15 +15,20 @@ test("estimates the time left only once every combination has been timed", async
   const batches = [6, 300].map((robots) => ({
     mode: "real",
     seeds: [1, 2],
-    combination: { request: { series: { base: { robots } } } },
+    combination: { settings: { robots } },
   })) as unknown as RunBatch[];
-  const journal = { get: () => undefined, add: () => {} } as unknown as RowJournal;
+  const journal = {
+    get: () => undefined,
+    rowsOf: () => [],
+    add: () => {},
+  } as unknown as RowJournal;
   const runner = {
     jobs: 1,
     run: () => sleep(11_000).then(() => ({}) as ExperimentRow),
     stop: async () => {},
   };
-  const done = runBatches(batches, runner, journal, new AbortController().signal);
+  const progress = new ExperimentProgress(batches, journal, runner.jobs);
+  const done = runBatches(batches, runner, journal, progress, new AbortController().signal);
   await vi.advanceTimersByTimeAsync(44_000);
   await done;
   const output = write.mock.calls.join("");

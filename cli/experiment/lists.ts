@@ -1,0 +1,94 @@
+/**
+ * Parses the options of `hearsay experiment` that list the values of a setting.
+ *
+ * @module
+ */
+import { existsSync } from "node:fs";
+import type { Command } from "commander";
+import { product, type SettingLists } from "../../lab/experiment/plan.ts";
+import { PARAMETER_START, withoutParameters } from "../../lib/gossip/parameters.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
+import { listSettings, type NamedSetting } from "../../robots/settings.ts";
+import { settingOption } from "../shared/setting_options.ts";
+
+/** The lists in the order of the command line. They are filled while it is being parsed. */
+export interface ParsedLists {
+  readonly lists: SettingLists;
+  /** The options as they were typed, by flag, but without a secret. A switch is `true`. */
+  readonly texts: Readonly<Record<string, string | true>>;
+}
+
+/** Adds an option for each setting, which takes a list and may be repeated. */
+export function addListOptions(command: Command): ParsedLists {
+  const lists: Record<string, unknown[]> = {};
+  const texts: Record<string, string | true> = {};
+  for (const setting of listSettings()) {
+    const { name, flag, group, only, acceptsNone } = setting;
+    const option = settingOption(setting);
+    command.optionsGroup(only === "real" ? "Real robots:" : `${group}:`).addOption(option);
+    if (name === "seed") continue;
+    const parse = option.parseArg ?? String;
+    const parseList = (text: string): unknown[] =>
+      splitList(setting, text).map((each) =>
+        acceptsNone && each === "none" ? undefined : parse<unknown>(each, undefined),
+      );
+    // Commander only reports an invalid value. The listener then collects the list.
+    if (option.parseArg) option.argParser((text) => parseList(text)[0]);
+    command.on(`option:${option.name()}`, (text: string) => {
+      if (setting.type === "switch") {
+        texts[flag] = true;
+        lists[name] = [true];
+      } else if (name === "secret") {
+        texts[flag] = "YOUR_SECRET";
+        (lists[name] ??= []).push(text);
+      } else {
+        texts[flag] = flag in texts ? `${texts[flag]},${text}` : text;
+        lists[name] = parseList(texts[flag]);
+      }
+    });
+  }
+  return { lists, texts };
+}
+
+/** Splits an option's text at the commas that separate its values. */
+function splitList(setting: NamedSetting, text: string): string[] {
+  const path = withoutParameters(text);
+  if (path.includes(",") && existsSync(path)) return [text];
+  const values: string[] = [];
+  for (const piece of text.split(",")) {
+    const last = values.at(-1);
+    if (last !== undefined && continuesValue(setting, last, piece.trim()))
+      values[values.length - 1] += `,${piece}`;
+    else values.push(piece.trim());
+  }
+  if (values.slice(1).some((value) => /^0\d\d/.test(value) && !existsSync(value)))
+    throw new UserError(
+      `cannot use ${setting.flag} ${text}: commas separate values, so write 1000 instead of 1,000`,
+      2,
+    );
+  return setting.type === "name|file" ? values.flatMap(expandParameters) : values;
+}
+
+/** Checks whether a comma is inside an inline fault plan, or in a parameter's list: `rumor:k=1,2`. */
+function continuesValue(setting: NamedSetting, value: string, next: string): boolean {
+  if (value.startsWith("{")) return value.split("{").length > value.split("}").length;
+  if (setting.type !== "name|file" || withoutParameters(value) === value) return false;
+  const nextName = withoutParameters(next);
+  const isFile =
+    /\.[a-z]{2,}$|[/\\]/i.test(nextName) ||
+    (Number.isNaN(Number(nextName)) && existsSync(nextName));
+  return !isFile && !setting.names.includes(nextName);
+}
+
+/** Expands `rumor:k=1,2` to `rumor:k=1` and `rumor:k=2`. */
+function expandParameters(text: string): string[] {
+  const [name = "", ...parameters] = text.split(PARAMETER_START);
+  const lists = parameters.map((parameter) => {
+    const key = parameter.slice(0, parameter.indexOf("=") + 1);
+    return parameter
+      .slice(key.length)
+      .split(/,(?![\w-]+=)/)
+      .map((value) => key + value.trim());
+  });
+  return product(lists).map((chosen) => [name, ...chosen].join(":"));
+}

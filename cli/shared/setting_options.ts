@@ -1,0 +1,56 @@
+/**
+ * Turns the rows of the table of settings into command-line options. The options have no default
+ * values, so the parsed flags contain only what the user has given.
+ *
+ * @module
+ */
+import type { Command, Option } from "commander";
+import {
+  formatSetting,
+  listSettings,
+  type NamedSetting,
+  type RunMode,
+} from "../../robots/settings.ts";
+import { duration, integerInRange, rate, RenamedOption } from "./values.ts";
+
+const PLACEHOLDERS: Readonly<Record<NamedSetting["type"], string>> = {
+  integer: " <n>",
+  duration: " <duration>",
+  fraction: " <fraction>",
+  choice: " <name>",
+  "name|file": " <name|file>",
+  text: " <text>",
+  file: " <file>",
+  switch: "",
+};
+
+/** Adds the settings of a mode in their groups, to which the command may add options of its own. */
+export function addSettingOptions(command: Command, mode: RunMode): Command {
+  for (const setting of listSettings(mode))
+    command.optionsGroup(`${setting.group}:`).addOption(settingOption(setting));
+  return command;
+}
+
+/** Returns the options for message faults, such as `--loss`. */
+export function faultOptions(): Option[] {
+  return listSettings()
+    .filter(({ partOf }) => partOf === "message faults")
+    .map(settingOption);
+}
+
+export function settingOption(setting: NamedSetting): Option {
+  const { name, flag, type, description, conflicts = [], default: value = false } = setting;
+  const option = new RenamedOption(flag + PLACEHOLDERS[type], name, description)
+    .default(
+      undefined,
+      setting.defaultText ?? (value === false ? undefined : formatSetting(name, value)),
+    )
+    .conflicts([...conflicts]);
+  // `checkSettings` would refuse the same values, but only commander knows whether to name a flag or
+  // a variable in the error.
+  if (type === "integer") option.argParser(integerInRange(...setting.range));
+  if (type === "duration") option.argParser(duration(...setting.range));
+  if (type === "fraction") option.argParser(rate);
+  if (type === "choice") option.choices(setting.names);
+  return option;
+}

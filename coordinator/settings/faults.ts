@@ -1,0 +1,98 @@
+/**
+ * Builds fault rules from settings and plan files.
+ *
+ * @module
+ */
+import { DELAY_MS_MAX, type FaultPlan, type Rule } from "../../lib/faults/plan.ts";
+import { networkRules } from "../../lib/faults/network_rules.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
+import { checkPlan, type PlanParser } from "../nemesis/change_faults.ts";
+import { readText } from "../../lib/platform/read_input.ts";
+import {
+  settingOf,
+  SETTINGS,
+  type SettingValues,
+  type SettingName,
+  type NamesWith,
+} from "../../robots/settings.ts";
+
+/** The settings that become rules for all messages, such as `loss`. */
+export type MessageFaultSettings = Pick<SettingValues, NamesWith<{ partOf: "message faults" }>>;
+
+/**
+ * Maximum number of gossip intervals to delay a reordered message. Long enough for newer messages
+ * to overtake it.
+ */
+const REORDER_DELAY_INTERVALS = 2;
+
+/** Checks whether a setting concerns faults. */
+export function isFaultSetting(name: string): boolean {
+  const { partOf } = settingOf(name as SettingName);
+  return partOf === "faults" || partOf === "message faults";
+}
+
+/**
+ * Converts settings to rules.
+ *
+ * @throws UserError (exit code 2) if `--duplicate-count` is used without `--duplicate`.
+ */
+export function rulesOf(settings: MessageFaultSettings, gossipMs: number): Rule[] {
+  const {
+    loss = 0,
+    duplicate = 0,
+    duplicateCount = SETTINGS.duplicateCount.default,
+    delayMs = 0,
+  } = settings;
+  if (settings.duplicateCount !== undefined && settings.duplicate === undefined) {
+    throw new UserError("cannot use --duplicate-count without --duplicate <fraction>", 2);
+  }
+  // `--duplicate-count` includes the original message, so subtract one to get the number of extra
+  // copies.
+  const rules = networkRules({ loss, duplicate, delayMs }, duplicateCount - 1);
+  const heldMs = Math.min(REORDER_DELAY_INTERVALS * gossipMs, DELAY_MS_MAX);
+  if (settings.reorder) rules.push({ kind: "reorder", rate: settings.reorder, delayMs: heldMs });
+  if (settings.corrupt) rules.push({ kind: "corrupt", rate: settings.corrupt });
+  if (settings.truncate) rules.push({ kind: "truncate", rate: settings.truncate });
+  if (settings.saturate) rules.push({ kind: "saturate", rate: settings.saturate });
+  return rules;
+}
+
+/**
+ * Builds a plan with the rules from the settings, followed by the rules from the plan file.
+ *
+ * @throws UserError (exit code 2) if the settings or the file are invalid.
+ */
+export function plannedFaults(
+  settings: MessageFaultSettings & {
+    readonly faults?: string | undefined;
+    readonly gossipMs: number;
+  },
+  parse?: PlanParser,
+): FaultPlan {
+  const rules = rulesOf(settings, settings.gossipMs);
+  if (settings.faults === undefined) return { rules };
+  const plan = readPlan(settings.faults, parse);
+  // The rules from the settings may take the plan over the limit on the number of rules.
+  const combined = { ...plan, rules: [...rules, ...plan.rules] };
+  return checkPlan(combined, `cannot use the fault plan ${settings.faults}`);
+}
+
+/**
+ * Reads a fault plan.
+ *
+ * @param path Path of a JSON file, or the plan itself as a JSON string. Generated rerun commands
+ *   use the string form.
+ * @throws UserError (exit code 2) if the plan is unreadable or invalid.
+ */
+export function readPlan(path: string, parse?: PlanParser): FaultPlan {
+  const isPlan = path.startsWith("{");
+  const text = isPlan ? path : readText(path, "fault plan");
+  let content: unknown;
+  try {
+    content = JSON.parse(text);
+  } catch (error) {
+    const reason = `invalid JSON: ${(error as SyntaxError).message}`;
+    throw new UserError(`cannot use the fault plan ${path}: ${reason}`, 2);
+  }
+  return checkPlan(content, `cannot use the fault plan ${path}`, parse);
+}

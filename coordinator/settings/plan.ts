@@ -1,0 +1,93 @@
+/**
+ * Turns settings into the options of a real run.
+ *
+ * @module
+ */
+import { randomBytes } from "node:crypto";
+import type { RunName } from "../../robots/redis/keys.ts";
+import { currentTimestamp, repeatDirectoryName } from "../results/run_directory.ts";
+import { defaultTimeouts } from "../policy/machine_fit.ts";
+import type { RunOptions } from "../options.ts";
+import { BULLMQ_PERIOD_MS_MIN } from "../bullmq/ticks.ts";
+import { refuseProcessPauses } from "../host/pause.ts";
+import { canPauseProcesses } from "../../lib/platform/signal_process.ts";
+import { durationArgument, formatDuration } from "../../lib/format.ts";
+import { chooseLayout } from "./groups.ts";
+import { buildGraph } from "../../lib/gossip/topology.ts";
+import { plainSettings, type SettingValues } from "../../robots/settings.ts";
+import { resolveSettings, hasOwnSecret } from "./resolve.ts";
+import { isFaultSetting } from "./faults.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
+
+/** The faults of a run without any fault option, so that a first run shows what gossip tolerates. */
+const DEMONSTRATION_FAULTS = { loss: 0.1, duplicate: 0.1, delayMs: 5 };
+
+/** The options of a real run that are not settings: its name, its machines and its output. */
+export interface LaunchOptions extends Pick<
+  RunOptions,
+  "dir" | "hostName" | "logLevel" | "expectedHosts" | "showSecret"
+> {
+  /** @default a name with the current time */
+  readonly run?: RunName | undefined;
+  /** Whether the run replaces an earlier one of the same name. */
+  readonly again?: boolean;
+  /** Maximum number of robots on this machine. @default all */
+  readonly hosted?: number | undefined;
+  /** The number of robots for the hosts that were discovered, unless the user has given one. */
+  readonly discoveredRobots?: number | undefined;
+}
+
+/** Validates the settings and applies defaults. @throws UserError (exit code 2) if they are invalid. */
+export function planRun(given: SettingValues, launch: LaunchOptions): RunOptions {
+  const { discoveredRobots, expectedHosts = 0, dir, hostName, logLevel } = launch;
+  const withFaults = givesFaults(given) ? given : { ...given, ...DEMONSTRATION_FAULTS };
+  const { wordCount, ...resolved } = resolveSettings(withFaults, "real", discoveredRobots);
+  const {
+    seed = randomBytes(4).toString("hex"),
+    waitForAll = false,
+    killEveryMs,
+    timeoutMs,
+  } = given;
+  const settings = { ...plainSettings(given, "real"), ...resolved, seed, waitForAll, killEveryMs };
+  const { robots, gossipMs, secret, faults, topology } = settings;
+  const {
+    hosted = robots,
+    run = `run-${currentTimestamp()}-${randomBytes(2).toString("hex")}` as RunName,
+  } = launch;
+  if (hosted > robots)
+    throw new UserError(
+      `--hosted must not exceed --robots, got --hosted ${hosted} and --robots ${robots}`,
+      2,
+    );
+  if (settings.ticks === "bullmq" && gossipMs < BULLMQ_PERIOD_MS_MIN)
+    throw new UserError(
+      `cannot schedule gossip every ${formatDuration(gossipMs)} with BullMQ: set --gossip-interval to at least ${durationArgument(BULLMQ_PERIOD_MS_MIN)} or use --ticks timer`,
+      2,
+    );
+  const load = { ...settings, secret: { wordCount, bytes: secret.length } };
+  const grouped = { ...settings, ...chooseLayout(load, { hosted, expectedHosts }) };
+  if (hosted > 0 && !canPauseProcesses()) refuseProcessPauses(faults, grouped, hostName);
+  const discovered = discoveredRobots === undefined ? [] : (["robots", "copies"] as const);
+  const automatic = ["seed", "robotsPerProcess", ...discovered] as const;
+  return {
+    ...grouped,
+    ...(timeoutMs === undefined
+      ? defaultTimeouts(grouped, secret.length, buildGraph(topology, robots, seed))
+      : { timeoutMs }),
+    automatic: automatic.filter((name) => given[name] === undefined),
+    showSecret: launch.showSecret === true || !hasOwnSecret(given),
+    hidesSecret: given.secret !== undefined,
+    run,
+    directory: launch.again ? repeatDirectoryName(run) : undefined,
+    hosted,
+    expectedHosts,
+    dir,
+    hostName,
+    logLevel,
+  };
+}
+
+/** Checks for a fault setting, including one that injects nothing, such as `--loss 0`. */
+export function givesFaults(given: SettingValues): boolean {
+  return Object.entries(given).some(([name, value]) => value !== undefined && isFaultSetting(name));
+}

@@ -1,0 +1,217 @@
+/**
+ * Validates the settings that real and simulated runs share, applies their defaults, and reads the
+ * files that they name.
+ *
+ * @module
+ */
+import { existsSync } from "node:fs";
+import { gunzipSync } from "node:zlib";
+import { defaultChunkBytes, splitSecret } from "../lifecycle/shares.ts";
+import { parseEdgeList } from "../../lib/gossip/edge_list.ts";
+import { InvalidValueError } from "../../lib/errors.ts";
+import { formatThousands } from "../../lib/format.ts";
+import { resolveParameters, splitParameters } from "../../lib/gossip/parameters.ts";
+import {
+  type GeneratedTopology,
+  TOPOLOGY_DEFAULTS,
+  topologyProblem,
+  TOPOLOGY_NAMES,
+} from "../../lib/gossip/topology.ts";
+import {
+  DEFAULT_PROTOCOL,
+  isAntiEntropy,
+  PROTOCOL_INBOX_MAX,
+  PROTOCOL_NAMES,
+  type ProtocolChoice,
+} from "../../robots/protocols/choice.ts";
+import { loadProtocol } from "../../robots/protocols/compile.ts";
+import { readProtocolFile } from "../../robots/protocols/read_file.ts";
+import {
+  encodedBytesOf,
+  needsFlowControl,
+  type SecretSize,
+  WINDOW_BYTES_INITIAL,
+} from "../../robots/secret/flow_control.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
+import { rangeName, RobotRanges } from "../../lib/robot_list.ts";
+import { generateWords, SECRET_BYTES_MAX } from "../../robots/secret/split.ts";
+import { GZIP_FIRST_BYTE, readInput } from "../../lib/platform/read_input.ts";
+import { defaultCopies } from "../../robots/secret/distribute.ts";
+import {
+  checkSettings,
+  SETTINGS,
+  type SettingValues,
+  type RunMode,
+} from "../../robots/settings.ts";
+import { DEFAULT_SECRET, type RunOptions } from "../options.ts";
+import { plannedFaults } from "./faults.ts";
+
+/** Room for about ten million edges. Parsing them takes several times as much memory. */
+const EDGE_LIST_BYTES_MAX = 128 * 1024 * 1024;
+
+/** The protocol, graph, secret and faults of a run, and the defaults that depend on them. */
+export type ResolvedSettings = Pick<
+  RunOptions,
+  | "robots"
+  | "copies"
+  | "inboxMax"
+  | "protocol"
+  | "protocolSource"
+  | "topology"
+  | "secret"
+  | "chunkBytes"
+  | "faults"
+> & { readonly wordCount: number };
+
+/**
+ * Resolves the settings that a user has given.
+ *
+ * @param defaultRobots The number of robots if neither `robots` nor an edge list gives one.
+ * @throws UserError (exit code 2) if a setting is invalid, or a file is unusable.
+ */
+export function resolveSettings(
+  given: SettingValues,
+  mode: RunMode,
+  defaultRobots: number = SETTINGS.robots.default,
+): ResolvedSettings {
+  checkSettings(given, mode);
+  const { protocol = SETTINGS.protocol.default, topology = SETTINGS.topology.default } = given;
+  const gossip = refuseInvalid(`the protocol ${protocol}`, () => protocolOf(protocol, given));
+  const graph = refuseInvalid(`the topology ${topology}`, () =>
+    graphOf(topology, given, defaultRobots),
+  );
+  const {
+    copies = defaultCopies(graph.robots),
+    inboxMax = isAntiEntropy(gossip.protocol) ? SETTINGS.inboxMax.default : PROTOCOL_INBOX_MAX,
+    gossipMs = SETTINGS.gossipMs.default,
+  } = given;
+  if (copies > graph.robots)
+    throw new UserError(
+      `--copies must not exceed --robots, got ${copies} copies and ${graph.robots} robots`,
+      2,
+    );
+  const input = secretOf(given, mode);
+  const wordCount = splitSecret(input).length;
+  checkSecretFits(gossip.protocol, { wordCount, bytes: input.secret.length });
+  const faults = plannedFaults({ ...given, gossipMs });
+  return { ...gossip, ...graph, ...input, wordCount, copies, inboxMax, faults };
+}
+
+/** Checks whether the user has given a secret. Unlike a generated one, it may be confidential. */
+export function hasOwnSecret({ secret, secretFile }: SettingValues): boolean {
+  return (secret ?? secretFile) !== undefined;
+}
+
+/** Returns a robot among `names`, which may include ranges, that is not one of the first `robots`. */
+export function findUnknownRobot(names: readonly string[], robots: number): string | undefined {
+  const known = new RobotRanges([rangeName(1, robots)]);
+  return names.map((name) => known.findMissing(name)).find(Boolean);
+}
+
+/** Runs `read`, and turns an `InvalidValueError` into a usage error about `subject`. */
+export function refuseInvalid<T>(subject: string, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    if (!(error instanceof InvalidValueError)) throw error;
+    throw new UserError(`cannot use ${subject}: ${error.message}`, 2);
+  }
+}
+
+/** @throws UserError (exit code 2) if the secret needs flow control, which the protocol lacks. */
+function checkSecretFits(protocol: ProtocolChoice, secret: SecretSize): void {
+  if (isAntiEntropy(protocol) || !needsFlowControl(secret)) return;
+  throw new UserError(
+    `cannot use the protocol ${protocol.name}: the secret takes up to ${formatThousands(encodedBytesOf(secret))} bytes in a message, but the limit without flow control is ${formatThousands(WINDOW_BYTES_INITIAL)}; use a smaller secret, or ${DEFAULT_PROTOCOL.name}`,
+    2,
+  );
+}
+
+/**
+ * Reads or generates the secret, and chooses the size of its chunks unless it is split into words.
+ *
+ * @throws UserError (exit code 2) if the secret is unreadable, empty or too large.
+ */
+function secretOf(given: SettingValues, mode: RunMode): Pick<RunOptions, "secret" | "chunkBytes"> {
+  const {
+    secret: text = DEFAULT_SECRET,
+    secretFile,
+    words = SETTINGS.words.default,
+    chunkBytes,
+  } = given;
+  if (given.words !== undefined || (mode === "simulated" && !hasOwnSecret(given))) {
+    if (chunkBytes !== undefined) checkSecretSize(words * chunkBytes);
+    return { secret: Buffer.concat(generateWords(words, chunkBytes)), chunkBytes };
+  }
+  const secret = secretFile === undefined ? Buffer.from(text) : readInput(secretFile, "secret");
+  checkSecretSize(secret.length);
+  return { secret, chunkBytes: chunkBytes ?? defaultChunkBytes(secret) };
+}
+
+function checkSecretSize(bytes: number): void {
+  if (bytes > 0 && bytes <= SECRET_BYTES_MAX) return;
+  throw new UserError(`the secret must be 1 to ${SECRET_BYTES_MAX} bytes, got ${bytes}`, 2);
+}
+
+/** Checks whether a value names a file. A built-in name wins over a file of the same name. */
+function isFile(name: string, builtIn: readonly string[]): boolean {
+  if (builtIn.includes(name)) return false;
+  if (existsSync(name)) return true;
+  if (process.env["HEARSAY_COMPOSE_PROJECT"] !== undefined && /[./]/.test(name)) {
+    throw new InvalidValueError(
+      "the container has no such file; Compose mounts the files in HEARSAY_PROTOCOL_FILE and HEARSAY_TOPOLOGY_FILE",
+    );
+  }
+  const hint = /[:,=]/.test(name.slice("C:".length)) ? "; write each parameter as :name=value" : "";
+  throw new InvalidValueError(`no such file, and not one of ${builtIn.join(", ")}${hint}`);
+}
+
+function protocolOf(
+  text: string,
+  settings: SettingValues,
+): Pick<RunOptions, "protocol" | "protocolSource"> {
+  const { name, given } = splitParameters(text);
+  const source = isFile(name, PROTOCOL_NAMES) ? readProtocolFile(name) : undefined;
+  for (const key of ["exchange", "fanout"] as const) {
+    if (settings[key] === undefined) continue;
+    if (key in given) throw new InvalidValueError(`--${key} sets the same parameter again`);
+    given[key] = String(settings[key]);
+  }
+  return { protocol: loadProtocol(name, given, source), protocolSource: source };
+}
+
+function graphOf(
+  text: string,
+  settings: SettingValues,
+  defaultRobots: number,
+): Pick<RunOptions, "robots" | "topology"> {
+  const { robots = defaultRobots } = settings;
+  const { name, given } = splitParameters(text);
+  if (Object.hasOwn(TOPOLOGY_DEFAULTS, name)) {
+    const key = name as GeneratedTopology["name"];
+    const topology = { name: key, parameters: resolveParameters(TOPOLOGY_DEFAULTS[key], given) };
+    const problem = topologyProblem(topology, robots);
+    if (problem !== undefined) throw new InvalidValueError(problem);
+    return { robots, topology };
+  }
+  const isEdgeList = isFile(name, TOPOLOGY_NAMES);
+  if (name !== text) throw new InvalidValueError("it has no parameters");
+  if (!isEdgeList) return { robots };
+  const { size, edges } = parseEdgeList(readEdgeList(name));
+  if (settings.robots !== undefined && robots !== size)
+    throw new InvalidValueError(`it has ${size} nodes, but --robots is ${robots}`);
+  return { robots: size, topology: { name: "file", file: name, edges } };
+}
+
+/** Reads a text file, which may be compressed, as SNAP's downloads are. */
+function readEdgeList(path: string): string {
+  let bytes = readInput(path, "edge list");
+  try {
+    if (bytes[0] === GZIP_FIRST_BYTE)
+      bytes = gunzipSync(bytes, { maxOutputLength: EDGE_LIST_BYTES_MAX });
+  } catch (error) {
+    throw new InvalidValueError(`decompression failed: ${(error as Error).message}`);
+  }
+  if (bytes.length <= EDGE_LIST_BYTES_MAX) return bytes.toString();
+  throw new InvalidValueError(`it is larger than ${formatThousands(EDGE_LIST_BYTES_MAX)} bytes`);
+}

@@ -1,0 +1,264 @@
+/**
+ * Expands lists of settings into the combinations and runs of an experiment. Each combination is
+ * validated as `hearsay sim` would validate it, so that this command can repeat its runs.
+ *
+ * @module
+ */
+import { isFaultSetting } from "../../coordinator/settings/faults.ts";
+import { refuseInvalid, resolveSettings } from "../../coordinator/settings/resolve.ts";
+import { formatThousands } from "../../lib/format.ts";
+import { splitParameters, withoutParameters } from "../../lib/gossip/parameters.ts";
+import { TOPOLOGY_NAMES } from "../../lib/gossip/topology.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
+import { countSeeds, type SeedRange } from "../../lib/simulation/seeds.ts";
+import { redactRedisUrl } from "../../robots/redis/url.ts";
+import {
+  checkSettings,
+  formatSetting,
+  type NamedSetting,
+  pickSettings,
+  settingArguments,
+  type SettingName,
+  settingOf,
+  SETTINGS,
+  type SettingValues,
+} from "../../robots/settings.ts";
+import { shellCommand } from "../../ui/terminal/printable.ts";
+import type { Factor } from "../charts/summary.ts";
+import { defaultTimeoutMs, hasPeerBlocks, hideSecret, planSimulation } from "../sweep/plan.ts";
+import { batchKeys, type RunBatch } from "./rows.ts";
+import {
+  type RealPlacement,
+  type Combination,
+  realSettings,
+  hostedRobots,
+  checkCombination,
+} from "./combination.ts";
+
+/** The values to compare, by setting. A value of `undefined` stands for the default. */
+export type SettingLists = {
+  readonly [Name in Exclude<SettingName, "seed">]?: readonly SettingValues[Name][];
+};
+
+export interface ExperimentOptions {
+  readonly seeds: SeedRange;
+  /** Fraction of the robots that must have the secret for a run to converge. */
+  readonly coverage: number;
+  /** If present, each combination also runs on real robots. */
+  readonly real?: RealPlacement | undefined;
+}
+
+export interface ExperimentPlan {
+  readonly factors: readonly Factor[];
+  /** The first factor changes least often. */
+  readonly combinations: readonly Combination[];
+  readonly batches: readonly RunBatch[];
+}
+
+/** All rows are kept in memory, and take about 1 kB each in the journal. */
+export const RUNS_MAX = 200_000;
+
+/** No chart can show more combinations, so a larger product is most likely a mistake. */
+const COMBINATIONS_MAX = 1000;
+
+/** @throws UserError (exit code 2) if a list is invalid, or any combination cannot be simulated. */
+export function planExperiment(given: SettingLists, options: ExperimentOptions): ExperimentPlan {
+  const lists = Object.entries(given).map(([name, values]) => checkList(name, values, options));
+  checkSize(lists, options);
+  const axes = lists.flatMap(axesOf);
+  // A parameter may have the name of an option, or of another parameter.
+  const names = Map.groupBy(axes, ({ name }) => name);
+  for (const axis of axes) if (names.get(axis.name)!.length > 1) axis.name = axis.column;
+  const robots = sizeOfEdgeLists(given);
+  const choices: SettingValues[] = product(
+    lists.map(({ name, values }) => values.map((value) => [name, value] as const)),
+  ).map((entries) => ({ ...(robots && { robots }), ...Object.fromEntries(entries) }));
+  const comparesFaults = choices.some(hasFaults);
+  const combinations = choices.map((settings): Combination => {
+    const levels = Object.fromEntries(axes.map((axis) => [axis.name, axis.levelOf(settings)]));
+    const simulation = checkCombination(levels, () =>
+      planSimulation(simulatedSettings(settings, options, comparesFaults)),
+    );
+    const { base } = simulation.series;
+    const listed = lists.filter(({ name }) => name !== "secret");
+    const cells = {
+      robots: base.robots,
+      protocol: SETTINGS.protocol.default,
+      topology: SETTINGS.topology.default,
+      words: base.words,
+      copies: base.copies,
+      ...Object.fromEntries(axes.map((axis) => [axis.column, axis.levelOf(settings)])),
+      ...Object.fromEntries(
+        listed.map((list) => [columnOf(list), cellOf(list, settings[list.name])]),
+      ),
+    };
+    return { levels, cells, settings, simulation };
+  });
+  const factors = axes.map(({ name, levels, numbers }) => ({
+    name,
+    levels,
+    ...(numbers.every(Number.isFinite) && { numbers }),
+  }));
+  return { factors, combinations, batches: batchesOf(combinations, options) };
+}
+
+/** Returns every way to choose one item from each list. */
+export function product<T>(lists: readonly (readonly T[])[]): T[][] {
+  return lists.reduce<T[][]>(
+    (choices, list) => choices.flatMap((chosen) => list.map((item) => [...chosen, item])),
+    [[]],
+  );
+}
+
+type Value = SettingValues[SettingName];
+
+type List = NamedSetting & { readonly values: readonly Value[] };
+
+/** A factor, and the way in which it follows from the settings. */
+interface Axis extends Required<Factor> {
+  name: string;
+  readonly column: string;
+  readonly levelOf: (settings: SettingValues) => string;
+}
+
+function checkList(
+  key: string,
+  values: readonly Value[],
+  { real, coverage }: ExperimentOptions,
+): List {
+  for (const value of values) checkSettings({ [key]: value });
+  if (values.length === 0) throw new UserError(`${key} needs at least one value`, 2);
+  const setting = settingOf(key as SettingName);
+  const { name, flag, only } = setting;
+  const texts = values.map((value) => formatSetting(name, value));
+  const repeated = texts.find((text, i) => texts.indexOf(text) < i);
+  const problem = [
+    name === "secret" &&
+      values.length > 1 &&
+      `${flag} takes one value; to compare sizes, use --words`,
+    texts.includes("") && `${flag} has an empty value`,
+    values.includes(undefined) && !setting.acceptsNone && `${flag} has a missing value`,
+    repeated && `${flag} lists ${repeated} twice`,
+    only === "real" && !real && `cannot use ${flag} without --real`,
+    only === "simulated" &&
+      real &&
+      `cannot use ${flag} with --real: only the simulator has this option`,
+    name === "waitForAll" && coverage < 1 && `cannot use ${flag} with --coverage ${coverage}`,
+  ].find(Boolean);
+  if (problem) throw new UserError(problem, 2);
+  return { ...setting, values };
+}
+
+function checkSize(lists: readonly List[], { seeds, real }: ExperimentOptions): void {
+  const combinations = lists.reduce((total, { values }) => total * values.length, 1);
+  const count = countSeeds(seeds);
+  const problem = [
+    combinations > COMBINATIONS_MAX &&
+      `an experiment can have at most ${formatThousands(COMBINATIONS_MAX)} combinations, got ${formatThousands(combinations)}`,
+    count * combinations > RUNS_MAX &&
+      `an experiment can have at most ${formatThousands(RUNS_MAX)} runs, got ${formatThousands(count * combinations)}; reduce --seeds`,
+    (real?.realSeeds ?? 0) > count &&
+      `--real-seeds must not exceed --seeds, got ${real?.realSeeds} and ${count}`,
+  ].find(Boolean);
+  if (problem) throw new UserError(problem, 2);
+}
+
+/** Returns the size for generated graphs that are compared with an edge list, if there are any. */
+function sizeOfEdgeLists({ robots, topology: topologies = [] }: SettingLists): number | undefined {
+  const files = topologies.filter((text) => !TOPOLOGY_NAMES.includes(withoutParameters(text!)));
+  if (robots !== undefined || files.length === topologies.length) return undefined;
+  const sizes = new Set(files.map((topology) => resolveSettings({ topology }, "simulated").robots));
+  if (sizes.size <= 1) return [...sizes][0];
+  throw new UserError(
+    `cannot compare a generated topology with edge lists of different sizes: ${[...sizes].join(" and ")} nodes`,
+    2,
+  );
+}
+
+/** @param comparesFaults Whether any combination of the experiment has faults. */
+function simulatedSettings(
+  given: SettingValues,
+  { real }: ExperimentOptions,
+  comparesFaults: boolean,
+): SettingValues {
+  const settings = { ...pickSettings(given, "simulated") };
+  // The simulator refuses groups where they have no effect, but real robots may still need them.
+  if (real && !hasPeerBlocks(settings)) settings.robotsPerProcess = undefined;
+  if (comparesFaults && !hasFaults(settings)) {
+    // The baseline has no faults to end. It needs as much time as the runs with faults get, because
+    // faults would otherwise seem to help a slow protocol.
+    settings.faultMs = undefined;
+    if (settings.deadlineMs === undefined)
+      settings.timeoutMs ??= defaultTimeoutMs(planSimulation(settings).series.base);
+  }
+  return settings;
+}
+
+/** Checks for a fault that has an effect. The number of duplicates has none by itself. */
+function hasFaults(settings: SettingValues): boolean {
+  return Object.entries(settings).some(
+    ([name, value]) => Boolean(value) && isFaultSetting(name) && name !== "duplicateCount",
+  );
+}
+
+function batchesOf(combinations: readonly Combination[], options: ExperimentOptions): RunBatch[] {
+  const { seeds: range, coverage, real } = options;
+  const seeds = Array.from({ length: countSeeds(range) }, (_, i) => range.first + i);
+  const keyOf = batchKeys(coverage);
+  return combinations.flatMap((combination): RunBatch[] => {
+    const { series, settings } = combination.simulation;
+    const simulated: RunBatch = {
+      combination,
+      mode: "simulated",
+      seeds,
+      key: keyOf(series, settings),
+      command: shellCommand("hearsay sim", settingArguments(settings)),
+    };
+    if (real === undefined) return [simulated];
+    const { run, redis, realSeeds } = real;
+    const hosted = hostedRobots(combination, real);
+    const hidden = hideSecret(realSettings(combination), series.base);
+    const command = shellCommand("hearsay run", [
+      ...settingArguments(hidden),
+      ...(hosted === undefined ? [] : ["--hosted", String(hosted)]),
+      ...(run === undefined ? [] : ["--run", run, "--again"]),
+    ]);
+    const key = keyOf(series, hidden, [run, hosted, redis && redactRedisUrl(redis)]);
+    return [
+      simulated,
+      { combination, mode: "real", seeds: seeds.slice(0, realSeeds), key, command },
+    ];
+  });
+}
+
+/** Returns the factors of a list. If only parameters differ, each of those is a factor. */
+function axesOf(list: List): Axis[] {
+  const { name, flag, type, values } = list;
+  if (values.length === 1) return [];
+  const texts = values.map((value) => formatSetting(name, value));
+  const textOf = (settings: SettingValues): string => formatSetting(name, settings[name]);
+  const shapes = new Set(texts.map((text) => text.replaceAll(/=[^:]*/g, "")));
+  if (type !== "name|file" || shapes.size > 1) {
+    const numbers = values.map(Number);
+    return [
+      { name: flag.slice(2), column: columnOf(list), levels: texts, numbers, levelOf: textOf },
+    ];
+  }
+  const parametersOf = (text: string): Record<string, string> =>
+    refuseInvalid(`the ${name} ${text}`, () => splitParameters(text).given);
+  return Object.keys(parametersOf(texts[0]!)).flatMap((key) => {
+    const levels = [...new Set(texts.map((text) => parametersOf(text)[key]!))];
+    const levelOf = (settings: SettingValues): string => parametersOf(textOf(settings))[key]!;
+    if (levels.length === 1) return [];
+    return [{ name: key, column: `${name}_${key}`, levels, numbers: levels.map(Number), levelOf }];
+  });
+}
+
+function columnOf({ flag, type }: List): string {
+  return flag.slice(2).replaceAll("-", "_") + (type === "duration" ? "_ms" : "");
+}
+
+function cellOf({ type }: List, value: Value): string | number | boolean {
+  // pandas would leave rows with an empty cell out of its groups.
+  return value ?? (type === "duration" ? Infinity : "none");
+}

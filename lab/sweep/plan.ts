@@ -1,0 +1,280 @@
+/**
+ * Turns settings into the scenario of a simulation, and validates it before any worker starts.
+ *
+ * @module
+ */
+import { totalmem } from "node:os";
+import { VIRTUAL_MS_MAX } from "../../lib/simulation/scenario.ts";
+import { DELAY_MS_MAX, type FaultPlan, robotsInPlan } from "../../lib/faults/plan.ts";
+import { robotName } from "../../lib/ids.ts";
+import { bytesNeeded, endMsMax } from "../simulator/limits.ts";
+import type { RobotSeries } from "../simulator/series.ts";
+import { formatThousands, formatGigabytes } from "../../lib/format.ts";
+import { convergenceRounds, DEFAULT_SCENARIO, type RobotScenario } from "../simulator/scenario.ts";
+import {
+  type Adjustable,
+  PHASE_PERIODS_MAX,
+  roundsAllowed,
+  topologyRounds,
+  ADJUSTABLE,
+} from "../simulator/swarm.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
+import { checkPlan } from "../../coordinator/nemesis/change_faults.ts";
+import { BACKOFF_MS_MIN } from "../../coordinator/policy/restart_policy.ts";
+import { topologyProblem } from "../../lib/gossip/topology.ts";
+import type { ProtocolSource } from "../../robots/protocols/compile.ts";
+import {
+  findUnknownRobot,
+  resolveSettings,
+  hasOwnSecret,
+  type ResolvedSettings,
+} from "../../coordinator/settings/resolve.ts";
+import { planDuration } from "../../lib/faults/plan_duration.ts";
+import { rulesOf } from "../../coordinator/settings/faults.ts";
+import { splitParameters, withoutParameters } from "../../lib/gossip/parameters.ts";
+import { plainSettings, SETTINGS, type SettingValues } from "../../robots/settings.ts";
+
+/**
+ * Default time limit of a run whose faults never end, as a multiple of the rounds that a fault-free
+ * run may take. It is ample for 90% loss.
+ */
+const TIME_LIMIT_FACTOR = 50;
+
+/** Fraction of total memory that simulations may use. */
+const MEMORY_FRACTION = 0.8;
+
+/** Multiplier applied to the estimated heap usage to leave headroom for the garbage collector. */
+const HEAP_HEADROOM_FACTOR = 1.5;
+
+/** The validated runs of one set of settings. */
+export interface SimulationPlan {
+  readonly series: RobotSeries;
+  /** The settings for a printed command; see {@linkcode hideSecret}. */
+  readonly settings: SettingValues;
+  /** The protocol's file, unless it is built in. */
+  readonly protocolSource: ProtocolSource | undefined;
+  /** Number of simulations that fit in memory at once. */
+  readonly jobsMax: number;
+}
+
+interface PlanOptions {
+  /** Whether each seed draws its faults, and some of the settings that were not given. */
+  readonly swarm?: boolean | undefined;
+  /** Memory available to simulations, in bytes. @default most of this machine's */
+  readonly memoryBytes?: number | undefined;
+}
+
+/** @throws UserError (exit code 2) if a setting is invalid or would have no effect. */
+export function planSimulation(
+  given: SettingValues,
+  { swarm = false, memoryBytes = usableMemoryBytes() }: PlanOptions = {},
+): SimulationPlan {
+  const resolved = resolveSettings(given, "simulated");
+  const base = scenarioOf(given, resolved, swarm);
+  const hasDeadline = given.deadlineMs !== undefined;
+  if (swarm && (given.faults ?? given.timeoutMs) !== undefined)
+    throw usageError(
+      `cannot use --swarm with ${given.timeoutMs ? "--timeout" : "--faults"}: each seed draws its own faults and their duration`,
+    );
+  if (given.robotsPerProcess !== undefined && !hasPeerBlocks(given))
+    throw usageError(
+      "cannot use --robots-per-process: in a simulation, it affects only anti-entropy on the complete graph",
+    );
+  if (base.heal === false && hasDeadline)
+    throw usageError(
+      "cannot use --deadline with faults that never end: add --fault-duration, or use --timeout instead",
+    );
+  checkRobotNames(base, `the fault plan ${given.faults}`);
+  if (!swarm) checkFaultDuration(base, given);
+  checkVirtualTimeLimit(base, hasDeadline);
+  checkMemory(base, memoryBytes);
+  return {
+    series: {
+      base,
+      ...(hasDeadline && { deadlineRounds: base.convergenceRoundsMax }),
+      ...(swarm && { swarm: { fixed: fixedSettings(given) } }),
+    },
+    settings: hideSecret(given, base),
+    protocolSource: resolved.protocolSource,
+    jobsMax: Math.floor(memoryBytes / bytesNeeded(base)),
+  };
+}
+
+/** Replaces the text of a secret with its size, which gives the same simulation. */
+export function hideSecret(given: SettingValues, base: RobotScenario): SettingValues {
+  if (given.secret === undefined) return given;
+  return { ...given, secret: undefined, words: base.words, chunkBytes: base.wordBytes };
+}
+
+/** Checks whether grouped robots would pick their peers in blocks, which is all that is simulated. */
+export function hasPeerBlocks(given: SettingValues): boolean {
+  const { protocol = SETTINGS.protocol.default, topology = SETTINGS.topology.default } = given;
+  return withoutParameters(protocol) === "anti-entropy" && topology === "complete";
+}
+
+/** Returns the heap size that a worker thread needs for a scenario, in MiB. */
+export function heapMbOf(scenario: RobotScenario): number {
+  return Math.ceil((bytesNeeded(scenario) * HEAP_HEADROOM_FACTOR) / 2 ** 20);
+}
+
+/**
+ * Validates a scenario read from a file, using the same rules as for command-line options.
+ *
+ * @param source Description of the file, for error messages.
+ * @throws UserError (exit code 2) if the scenario cannot be run.
+ */
+export function checkScenario(
+  scenario: RobotScenario,
+  source: string,
+  { memoryBytes = usableMemoryBytes() }: PlanOptions,
+): void {
+  checkRobotNames(scenario, source);
+  const problem = topologyProblem(scenario.topology, scenario.robots);
+  if (problem !== undefined) throw usageError(`cannot use the topology of ${source}: ${problem}`);
+  checkVirtualTimeLimit(scenario, false);
+  checkMemory(scenario, memoryBytes);
+}
+
+/** Lists the settings that a swarm must not draw, because the user has given them. */
+function fixedSettings(given: SettingValues): Adjustable[] {
+  const parameters = splitParameters(given.protocol ?? "").given;
+  const values: Partial<Record<Adjustable, unknown>> = {
+    ...given,
+    exchange: given.exchange ?? parameters["exchange"],
+    fanout: given.fanout ?? parameters["fanout"],
+    faultsMs: given.faultMs,
+  };
+  return ADJUSTABLE.filter((name) => values[name] !== undefined);
+}
+
+function scenarioOf(
+  given: SettingValues,
+  resolved: ResolvedSettings,
+  swarm: boolean,
+): RobotScenario {
+  const { protocol, topology, faults } = resolved;
+  const { deadlineMs } = given;
+  const settings: RobotScenario = {
+    ...DEFAULT_SCENARIO,
+    ...plainSettings({ ...given, ...resolved }, "simulated"),
+    ...secretSizeOf(given, resolved),
+    protocol,
+    ...(topology && { topology }),
+    // With jitter, a robot could pass on a word in the round in which it has learned it.
+    ...(given.synchronous && { latencyJitterMs: 0 }),
+    plan: withKills(faults, given),
+  };
+  const scenario = { ...settings, ...faultPhaseOf(given, settings, swarm) };
+  const convergenceRoundsMax =
+    deadlineMs === undefined ? roundsAllowed(scenario) : Math.ceil(deadlineMs / settings.gossipMs);
+  return { ...scenario, convergenceRoundsMax };
+}
+
+/**
+ * Returns the number and average size of the secret's words. The simulator generates their content,
+ * so that no trace or replay file reveals the secret.
+ */
+function secretSizeOf(
+  given: SettingValues,
+  { wordCount: words, secret, chunkBytes }: ResolvedSettings,
+): Pick<RobotScenario, "words" | "wordBytes" | "fileBytes"> {
+  if (!hasOwnSecret(given) && chunkBytes === undefined) return { words };
+  const wordBytes = Math.round(secret.length / words);
+  const isFile = hasOwnSecret(given) && chunkBytes !== undefined;
+  return { words, wordBytes, ...(isFile && { fileBytes: secret.length }) };
+}
+
+/** Adds the rule that models `--kill-every`, with a supervisor's delay before the restart. */
+function withKills(plan: FaultPlan, { killEveryMs: everyMs }: SettingValues): FaultPlan {
+  if (everyMs === undefined) return plan;
+  const rules = [...plan.rules, { kind: "crash", everyMs, downMs: BACKOFF_MS_MIN }];
+  return checkPlan({ ...plan, rules }, "cannot add --kill-every to the fault plan");
+}
+
+/** Returns when the faults end or, if they last as they do in a real run, the time limit. */
+function faultPhaseOf(
+  { faultMs, timeoutMs }: SettingValues,
+  settings: RobotScenario,
+  swarm: boolean,
+): Pick<RobotScenario, "faultsMs" | "heal"> {
+  if (faultMs !== undefined) return { faultsMs: faultMs };
+  // Each seed draws its own duration, up to this one.
+  if (swarm) return { faultsMs: PHASE_PERIODS_MAX * settings.gossipMs };
+  if (timeoutMs !== undefined) return { faultsMs: timeoutMs, heal: false };
+  if (settings.plan.rules.length === 0) return { faultsMs: 0 };
+  return { faultsMs: defaultTimeoutMs(settings), heal: false };
+}
+
+/** Returns the time limit of a run whose faults never end. */
+export function defaultTimeoutMs(settings: RobotScenario): number {
+  const { robots, gossipMs, quietMs, plan } = settings;
+  const lastChangeMs = Math.max(
+    0,
+    ...plan.rules.map(({ afterMs = 0, untilMs }) => untilMs ?? afterMs),
+  );
+  const rounds = convergenceRounds(robots) + topologyRounds(settings);
+  const limitMs = lastChangeMs + planDuration(plan).stallMs + TIME_LIMIT_FACTOR * rounds * gossipMs;
+  return Math.min(limitMs, Math.floor(VIRTUAL_MS_MAX / 2)) + quietMs;
+}
+
+/** @throws UserError (exit code 2) if `--fault-duration` ends no faults, or one before it starts. */
+function checkFaultDuration({ plan, gossipMs }: RobotScenario, given: SettingValues): void {
+  const { faultMs } = given;
+  if (faultMs === undefined) return;
+  if (plan.rules.length === 0) {
+    throw usageError(
+      "cannot use --fault-duration without faults: add --swarm, --faults, or a fault flag such as --loss",
+    );
+  }
+  const fileRules = plan.rules.slice(rulesOf(given, gossipMs).length);
+  for (const [index, { afterMs = 0 }] of fileRules.entries()) {
+    if (afterMs < faultMs) continue;
+    throw usageError(
+      `cannot use the fault plan ${given.faults}: rules[${index}] starts at ${afterMs} ms, but fault injection ends at ${faultMs} ms; increase --fault-duration`,
+    );
+  }
+}
+
+/** @throws UserError (exit code 2) if a rule or skipped tick refers to an unknown robot. */
+export function checkRobotNames(
+  { plan, robots, skippedTicks = [] }: Pick<RobotScenario, "plan" | "robots" | "skippedTicks">,
+  source: string,
+): void {
+  const named = [...robotsInPlan(plan), ...skippedTicks.map(({ robot }) => robotName(robot))];
+  const unknownRobot = findUnknownRobot(named, robots);
+  if (unknownRobot === undefined) return;
+  throw usageError(
+    `cannot use ${source}: unknown robot ${unknownRobot}, expected r1 to r${robots}`,
+  );
+}
+
+/** @throws UserError (exit code 2) if the run could exceed the virtual time limit. */
+function checkVirtualTimeLimit(scenario: RobotScenario, isDeadlineGiven: boolean): void {
+  // Most runs end long before a graph's deadline, so that may lie beyond the end of virtual time.
+  const { topology, ...bounded } = scenario;
+  if (topology && !isDeadlineGiven) bounded.convergenceRoundsMax = roundsAllowed(bounded);
+  const slack = scenario.plan.rules.length > 0 ? DELAY_MS_MAX : 0;
+  const neededMs = endMsMax(bounded) + slack;
+  if (neededMs <= VIRTUAL_MS_MAX) return;
+  throw usageError(
+    `cannot simulate ${formatThousands(Math.ceil(neededMs / 1000))} s of virtual time: the limit is ${formatThousands(Math.floor(VIRTUAL_MS_MAX / 1000))} s; reduce --gossip-interval, --quiet-period, --timeout, --deadline or --fault-duration`,
+  );
+}
+
+/** @throws UserError (exit code 2) if the scenario does not fit in memory. */
+function checkMemory(scenario: RobotScenario, memoryBytes: number): void {
+  const needed = bytesNeeded(scenario);
+  if (needed <= memoryBytes) return;
+  throw usageError(
+    `cannot simulate ${formatThousands(scenario.robots)} robots with ${formatThousands(scenario.words)} words: about ${formatGigabytes(needed)} of memory is needed, but only ${formatGigabytes(memoryBytes)} is available; reduce --robots or --words`,
+  );
+}
+
+/** Returns the amount of memory, in bytes, that simulations can use without causing swapping. */
+function usableMemoryBytes(): number {
+  return Math.min(totalmem() * MEMORY_FRACTION, process.availableMemory());
+}
+
+function usageError(message: string): UserError {
+  return new UserError(message, 2);
+}
