@@ -6,6 +6,9 @@
  */
 import { numberOf, type RobotId, robotName } from "./ids.ts";
 
+/** Maximum group size. A larger group would approach V8's default heap limit of 4 GB. */
+export const ROBOTS_PER_PROCESS_MAX = 1_000_000;
+
 const RANGE = /^r([1-9]\d{0,8})-r([1-9]\d{0,8})$/;
 
 /** An ordered list of robot names, such as an array or {@linkcode RobotRanges}. */

@@ -12,7 +12,7 @@ import { UserError } from "../lib/platform/user_error.ts";
 import { VIRTUAL_MS_MAX } from "../lib/simulation/scenario.ts";
 import { EXCHANGES, FANOUT_MAX } from "./protocols/anti_entropy.ts";
 import { PROTOCOL_INBOX_MAX, PROTOCOL_NAMES } from "./protocols/choice.ts";
-import { ROBOTS_PER_PROCESS_MAX } from "./redis/robot_groups.ts";
+import { ROBOTS_PER_PROCESS_MAX } from "../lib/robot_list.ts";
 import { CHUNK_BYTES_MAX, WORDS_MAX } from "./secret/split.ts";
 
 /** Maximum number of robots. Memory usually runs out first. */

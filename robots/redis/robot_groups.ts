@@ -7,16 +7,10 @@
 import { type RobotId, robotName } from "../../lib/ids.ts";
 import { seededRandom } from "../../lib/random.ts";
 import type { RunConfig } from "./run_config.ts";
-import { overlapOf, parseRange, rangeName } from "../../lib/robot_list.ts";
-
-/** Maximum group size. A larger group would approach V8's default heap limit of 4 GB. */
-export const ROBOTS_PER_PROCESS_MAX = 1_000_000;
+import { overlapOf, parseRange, rangeName, ROBOTS_PER_PROCESS_MAX } from "../../lib/robot_list.ts";
 
 /** The settings that determine the groups. Every process derives the same groups from them. */
-export interface GroupLayout {
-  readonly robots: number;
-  readonly robotsPerProcess?: number | undefined;
-}
+export type GroupLayout = Pick<RunConfig, "robots" | "robotsPerProcess">;
 
 const ROBOT_NAME = /^r[1-9]\d{0,8}$/;
 
