@@ -6,6 +6,7 @@
 import type { RobotScenario } from "./scenario.ts";
 import { type Adjustable, roundsAllowed, swarmScenario } from "./swarm.ts";
 import { type Series, seedOf } from "../../lib/simulation/seeds.ts";
+import { formatProtocol, isAntiEntropy } from "../../robots/protocols/choice.ts";
 
 /** A series of runs of the robots. */
 export interface RobotSeries extends Series {
@@ -27,4 +28,13 @@ export function scenarioOf(series: RobotSeries, number: number): RobotScenario {
   if (deadlineRounds !== undefined) return { ...scenario, convergenceRoundsMax: deadlineRounds };
   if (swarm !== undefined || base.topology === undefined) return scenario;
   return { ...scenario, convergenceRoundsMax: roundsAllowed(scenario) };
+}
+
+/** Returns the value of `--protocol` for a series, without the parameters that each seed draws. */
+export function formatSeriesProtocol({ base: { protocol }, swarm }: RobotSeries): string {
+  if (swarm === undefined || !isAntiEntropy(protocol)) return formatProtocol(protocol);
+  const fixed = Object.entries(protocol.parameters).filter(([name]) =>
+    swarm.fixed.includes(name as Adjustable),
+  );
+  return formatProtocol({ ...protocol, parameters: Object.fromEntries(fixed) });
 }

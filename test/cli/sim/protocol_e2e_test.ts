@@ -1,5 +1,5 @@
 /** Tests `hearsay sim` with `--protocol` and `--topology`, on real files and worker threads. */
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 
 import { eventually } from "../../support/eventually.ts";
@@ -60,6 +60,44 @@ test("tells runs that converged before a crash from those that never did", LONG,
   expect([roundsMax, unconverged]).toEqual([measurements.all.rounds, 1]);
   expect((await run(`${line} --seeds 30`)).stdout).toMatch(
     /converged .* in 27 runs on average\n.*\n +in 27 of these runs, a robot later lost the secret in a crash\n +gossip died out in 30 of 30 runs/,
+  );
+});
+
+describe("anti-entropy", () => {
+  test.each([
+    ["exchange", "push-pull"],
+    ["fanout", "1"],
+  ])("keeps its %s under --swarm, in either spelling", async (name, value) => {
+    const swarm = async (options: string) =>
+      JSON.parse((await run(`--swarm --seeds 10 --jobs 1 --json ${options}`)).stdout);
+    const varied = await swarm("--protocol anti-entropy");
+    const { traceHash, protocol } = await swarm(`--${name} ${value}`);
+    expect(traceHash).not.toBe(varied.traceHash);
+    expect([varied.protocol, protocol]).toEqual(["anti-entropy", `anti-entropy:${name}=${value}`]);
+    expect(await swarm(`--protocol ${protocol}`)).toMatchObject({ traceHash });
+  });
+
+  test("is refused in one line if a replay file has an invalid parameter", async () => {
+    enterTempDirectory();
+    await run("--fanout 2 --deadline 1ms --no-shrink --out a.json");
+    const replay = JSON.parse(readFileSync("a.json", "utf8"));
+    replay.scenario.protocol.parameters.fanout = 0;
+    writeFileSync("a.json", JSON.stringify(replay));
+    expect(await run("--replay a.json")).toMatchObject({
+      code: 2,
+      stderr:
+        "cannot replay a.json with the protocol anti-entropy: fanout must be an integer from 1 to 100, got 0\n",
+    });
+  });
+
+  test.each(["anti-entropy.ts", "anti-entropy"])(
+    "does not replace a file called %s",
+    async (name) => {
+      writeProtocol(FLOOD);
+      renameSync("mine.js", name);
+      await run(`--protocol ./${name} --robots 2 --loss 1 --no-shrink --out a.json`);
+      expect((await run("--replay a.json")).stdout).toMatch(/"flood"[^]*trace matches/);
+    },
   );
 });
 
