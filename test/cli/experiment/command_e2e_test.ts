@@ -12,6 +12,8 @@ import { argumentsFor, experiment, meanRounds, PUSH_PROTOCOL, readCsv } from "./
 const FILES = {
   "push.ts": PUSH_PROTOCOL,
   "wide.ts": PUSH_PROTOCOL.replace("fanout: 1", "fanout: 4"),
+  // Parameters are part of a scenario, so only different code shows which file ran.
+  "twice.ts": PUSH_PROTOCOL.replace("(fanout)", "(2 * fanout)"),
   "three.txt": "1 2\n2 3\n",
   "a,b.txt": "1 2\n2 3\n3 4\n",
   "two.txt": "1 2\n",
@@ -53,7 +55,7 @@ describe("options", () => {
     ["--protocol rumor:k=1,0", "with k 0: cannot use the protocol rumor:k=0"],
     ["--protocol rumor:k=1,missing.ts", "no such file"],
     ["--protocol rumor:k=1,fanout=2", "separate parameters with colons"],
-    ["--protocol anti-entropy,flood --fanout 1,2", "no fanout parameter"],
+    ["--protocol anti-entropy,flood --fanout 1,2", "unknown parameter fanout"],
     ["--topology two.txt,three.txt,ring", "different sizes"],
     ["--robots 1,000", "write 1000"],
     ["--loss 0,2", "Expected a number from 0 to 1"],
@@ -110,6 +112,19 @@ describe("options", () => {
 });
 
 describe("rows", () => {
+  test.each([
+    ["anti-entropy:exchange=pull,rumor", "--exchange pull", "--protocol rumor"],
+    ["push.ts,twice.ts", "--protocol push.ts", "--protocol twice.ts"],
+  ])("of --protocol %s equal those of separate experiments", async (list, first, second) => {
+    const trafficOf = async (options: string) => {
+      const { rows } = await experiment(`${options} --seeds 1 --jobs 1`, withFiles());
+      return rows.map((row) => row["traffic"]);
+    };
+    const separate = [...(await trafficOf(first)), ...(await trafficOf(second))];
+    expect(separate[0]).not.toBe(separate[1]);
+    expect(await trafficOf(`--protocol ${list}`)).toEqual(separate);
+  });
+
   test("are the same with any number of jobs", async () => {
     const options = "--robots 60,5 --protocol anti-entropy,push.ts,wide.ts --loss 0,0.3 --seeds 4";
     const { csv, rows } = await experiment(`${options} --jobs 1`, withFiles());

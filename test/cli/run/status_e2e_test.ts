@@ -60,7 +60,7 @@ test("prints the run's configuration and faults, then a status row for each robo
     .split("\n");
   expect(head).toMatch(new RegExp(`^run +${run}, running, started [\\d. mins]+ ago$`));
   expect(config).toMatch(
-    /3 robots \(1 started, 0 complete\), 8 words \(39 bytes\), each given to 1 robot, push-pull with fanout 1 every 50 ms/,
+    /3 robots \(1 started, 0 complete\), 8 words \(39 bytes\), each given to 1 robot, protocol anti-entropy:exchange=push-pull:fanout=1 every 50 ms/,
   );
   expect(coordinator).toMatch(/^coordinator absent or not responding;/);
   expect(progress).toBe("progress    20% of words known");

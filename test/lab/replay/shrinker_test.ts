@@ -211,7 +211,9 @@ test("shrinks deterministically and never tries the same scenario twice", () => 
   const seen: string[] = [];
   const fails: Fails = (scenario) => {
     seen.push(JSON.stringify(scenario));
-    return scenario.robots > 2 && JSON.stringify(scenario).length % 4 > 0 ? violation() : undefined;
+    // An arbitrary quarter of the candidates pass, but never the original.
+    const removedChars = JSON.stringify(BIG).length - JSON.stringify(scenario).length;
+    return scenario.robots > 2 && removedChars % 4 !== 1 ? violation() : undefined;
   };
   const first = shrinkBig(fails);
   const count = seen.length;

@@ -73,7 +73,7 @@ test.for([
   ["more", 1, 'the file must not have the field "more"'],
   ["scenario.robots", 0, "scenario.robots must be an integer from 1 to 10000000, got 0"],
   ["scenario.copies", 11, "scenario.copies must be at most the number of robots, got 11"],
-  ["scenario.exchange", "pul", 'scenario.exchange must be one of push-pull, pull, push, got "pul"'],
+  ["scenario.protocol", undefined, "scenario.protocol must be an object, got undefined"],
   ["scenario", 7, "scenario must be an object, got 7"],
   ["scenario.system", "x", 'scenario.system must be secret or program, got "x"'],
   ["scenario.system", "program", 'scenario must not have the field "robots"'],

@@ -18,6 +18,7 @@ import {
   makeProcess,
 } from "./fixture.ts";
 import { TimelineSample } from "../../../lib/gossip/measurements.ts";
+import { antiEntropy } from "../../support/protocols.ts";
 
 async function setUp(config: Partial<RunConfig> = {}) {
   const parts = await makeProcess("r1", config);
@@ -62,6 +63,23 @@ test("starts once, and gossips only between start() and close()", async () => {
   expect(handled()).toEqual({ ticks: 1, messages: 0 });
   expect(sent).toEqual([{ from: "r1", to: "r2", hasRequest: false }]);
 });
+
+test.for([
+  { exchange: "push-pull", fanout: 1, wantsUpdate: true, offersUpdate: true },
+  { exchange: "pull", fanout: 3, wantsUpdate: true, offersUpdate: false },
+  { exchange: "push", fanout: 2, wantsUpdate: false, offersUpdate: true },
+] as const)(
+  "starts a $exchange exchange with $fanout peers in a tick",
+  async ({ exchange, fanout, ...flags }) => {
+    const { robot, network, sent } = await setUp({ protocol: antiEntropy({ exchange, fanout }) });
+    const send = vi.spyOn(network, "send");
+    robot.setPeers(new NumberedRoster(5));
+    robot.start();
+    robot.tick();
+    expect(new Set(sent.map(({ to }) => to)).size).toBe(fanout);
+    expect(send.mock.lastCall![2]).toMatchObject(flags);
+  },
+);
 
 test("limits its requests if the secret is large", async () => {
   const { robot, sent } = await setUp({ secret: LARGE_SECRET });
