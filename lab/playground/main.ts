@@ -130,10 +130,10 @@ class Playground {
     this.#player.hidesFuture = settings.lesson > 0;
     this.#player.legendLabels = legendOf(settings.lesson);
     this.#simulations.request({
-      scenarios: variants.map((variant) => scenarioOf(settings, variant)),
+      scenarios: variants.map(scenarioOf),
       hiddenKinds: hiddenKindsOf(settings.lesson),
     });
-    this.#write("command", variants.map((each) => commandOf(settings, each)).join("\n\n"));
+    this.#write("command", variants.map(commandOf).join("\n\n"));
     showResults(settings, this.#runs, 0);
   }
 
@@ -154,7 +154,7 @@ class Playground {
       run.messages.end(metadata.endS);
       if (runs.length === 1) return { name: "", run, outcome, knownWords };
       const remark = `${formatThousands(Math.ceil(outcome.bytes! / 1000))} kB in total`;
-      return { name: variants[i]!.name, remark, run, outcome, knownWords };
+      return { name: variants[i]!.exchange, remark, run, outcome, knownWords };
     });
     this.#runs = panels;
     this.#player.endSMax = resultAtS(this.#settings, panels);

@@ -45,12 +45,6 @@ const PARAMETER_DEFAULTS = {
 
 const EXCHANGES: readonly Exchange[] = ["push", "pull", "push-pull"];
 
-/** Settings that differ between runs shown side by side. */
-export interface Variant {
-  readonly name: string;
-  readonly exchange: Exchange;
-}
-
 /**
  * A fault injected by the user. Times are milliseconds since the start of the run. Without `toMs`,
  * the fault never ends.
@@ -163,25 +157,21 @@ export function settingsProblem(settings: Settings): string | undefined {
   return problem && `Cannot use the topology ${settings.topology}: ${problem}.`;
 }
 
-/**
- * Returns the combinations of exchange mode and reconciliation strategy to compare side by side.
- */
-export function variantsOf({ exchange }: Settings): readonly Variant[] {
-  return (exchange === "all" ? EXCHANGES : [exchange]).map((each) => ({
-    name: each,
-    exchange: each,
-  }));
+/** Returns the settings of the runs to show side by side, each with a single exchange mode. */
+export function variantsOf(settings: Settings): readonly Settings[] {
+  if (settings.exchange !== "all") return [settings];
+  return EXCHANGES.map((exchange) => ({ ...settings, exchange }));
 }
 
 /**
  * Converts playground settings to a scenario. Running the command from {@linkcode commandOf}
  * produces the same scenario.
  */
-export function scenarioOf(settings: Settings, { exchange }: Variant): RobotScenario {
+export function scenarioOf(settings: Settings): RobotScenario {
   const { seed, robots, words, quietMs, loss, duplicate, delayMs } = settings;
   const network = networkRules({ loss: loss / 100, duplicate: duplicate / 100, delayMs });
   const rules = [...network, ...faultRules(settings)];
-  const protocol = protocolOf({ ...settings, exchange });
+  const protocol = protocolOf(settings);
   const topology = topologyOf(settings);
   const scenario = {
     ...DEFAULT_SCENARIO,
@@ -200,10 +190,10 @@ export function scenarioOf(settings: Settings, { exchange }: Variant): RobotScen
 }
 
 /** Returns the command line that reproduces the run. */
-export function commandOf(settings: Settings, variant: Variant): string {
+export function commandOf(settings: Settings): string {
   const { seed, robots, words, quietMs, loss, duplicate, delayMs } = settings;
   const faults = faultRules(settings);
-  const { faultsMs, protocol, topology } = scenarioOf(settings, variant);
+  const { faultsMs, protocol, topology } = scenarioOf(settings);
   const args = settingArguments({
     seed,
     robots,
@@ -339,23 +329,12 @@ export function parseFragment(fragment: string): Settings {
     PROTOCOL_NAMES.find((each) => each === params.get("protocol")) ?? DEFAULT_PROTOCOL.name;
   const topology = TOPOLOGIES.find((each) => each === params.get("topology")) ?? "complete";
   const settings: Settings = {
+    ...DEFAULT_SETTINGS,
+    ...Object.fromEntries(Object.keys(LIMITS).map((name) => [name, number(name as Numbers)])),
     seed: (params.get("seed") ?? "").slice(0, SEED_CHARS_MAX) || DEFAULT_SETTINGS.seed,
-    robots,
-    words: number("words"),
     protocol,
     topology,
-    fanout: number("fanout"),
-    k: number("k"),
-    eager: number("eager"),
-    children: number("children"),
-    degree: number("degree"),
-    rewire: number("rewire"),
-    links: number("links"),
     exchange: exchange ?? DEFAULT_SETTINGS.exchange,
-    loss: number("loss"),
-    duplicate: number("duplicate"),
-    delayMs: number("delayMs"),
-    quietMs: number("quietMs"),
     // The text of the lesson is true only of anti-entropy on the complete graph.
     lesson: protocol === DEFAULT_PROTOCOL.name && topology === "complete" ? number("lesson") : 0,
     faults: faults.slice(0, FAULTS_MAX),

@@ -18,7 +18,7 @@ interface Played extends SimulationOutcome {
 }
 
 function play(settings: Settings, variant = 0): Played {
-  const scenario = scenarioOf(settings, variantsOf(settings)[variant]!);
+  const scenario = scenarioOf(variantsOf(settings)[variant]!);
   const robots = new Robots(scenario.robots, scenario.words);
   const recording = new RunRecording(scenario, (block) => robots.add(block.robots));
   const outcome = simulate(scenario, { recorder: recording.step });

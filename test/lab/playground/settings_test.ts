@@ -56,7 +56,7 @@ describe("URL fragment", () => {
         expect(parseFragment(toFragment(settings))).toEqual(settings);
         if (settingsProblem(settings) !== undefined) return;
         for (const variant of variantsOf(settings)) {
-          expect(tryParsePlan(scenarioOf(settings, variant).plan)).toMatchObject({ ok: true });
+          expect(tryParsePlan(scenarioOf(variant).plan)).toMatchObject({ ok: true });
         }
       }),
     );
@@ -73,7 +73,7 @@ describe("protocols and topologies", () => {
   it("drops the lesson and the settings of anti-entropy for another protocol", () => {
     const settings = parseFragment("lesson=2&exchange=all&fanout=3&protocol=flood");
     expect(settings).toEqual({ ...DEFAULT_SETTINGS, protocol: "flood" });
-    expect(commandOf(settings, variantsOf(settings)[0]!)).not.toMatch(/exchange|fanout/);
+    expect(commandOf(variantsOf(settings)[0]!)).not.toMatch(/exchange|fanout/);
   });
 });
 
