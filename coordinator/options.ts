@@ -9,6 +9,7 @@ import type { RunName } from "../robots/redis/keys.ts";
 import type { RunConfig } from "../robots/redis/run_config.ts";
 import type { TopologyChoice } from "../lib/gossip/topology.ts";
 import type { ProtocolSource } from "../robots/protocols/compile.ts";
+import type { SettingValues, PlainSettings } from "../robots/settings.ts";
 
 export interface RunOptions extends Omit<RunConfig, "version" | "secret" | "topology"> {
   readonly run: RunName;
@@ -17,8 +18,10 @@ export interface RunOptions extends Omit<RunConfig, "version" | "secret" | "topo
   readonly topology?: TopologyChoice | undefined;
   /** The code of `protocol`, if that is a file. It is never stored in Redis. */
   readonly protocolSource?: ProtocolSource | undefined;
+  /** The settings as the user gave them, for the report's command. */
+  readonly given?: SettingValues;
   /** Settings that the user left open. A replacement coordinator takes them from the run. */
-  readonly automatic?: readonly (keyof RunConfig)[];
+  readonly automatic?: readonly (keyof PlainSettings)[];
   /** Fault rules from the flags, followed by those from the plan file. */
   readonly faults: FaultPlan;
   readonly hosted: number;
@@ -40,10 +43,6 @@ export interface RunOptions extends Omit<RunConfig, "version" | "secret" | "topo
   readonly hasKeptFaults?: boolean;
   /** Whether the user controls the run from its page. Stopping it is then not a failure. */
   readonly control?: boolean;
-  /** Command line that reproduces the run, shown in the report. It omits `--secret`. */
-  readonly command?: string;
-  /** Whether `--secret` was passed and therefore omitted from `command`. */
-  readonly hidesSecret?: boolean;
 }
 
 /** The secret used when neither `--secret` nor `--secret-file` is given. */

@@ -221,7 +221,7 @@ export const SETTINGS = {
   ticks: {
     flag: "--ticks",
     group: "Gossip",
-    description: "scheduler of gossip rounds; only a timer can go below 10ms",
+    description: "scheduler of real robots' rounds; only a timer can go below 10ms",
     type: "choice",
     names: ["bullmq", "timer"],
     default: "bullmq",
@@ -323,16 +323,16 @@ type PlainName<Mode> = Exclude<
   NamesWith<{ partOf: string } | { only: Exclude<RunMode, Mode> }>
 >;
 
-type ValueOf<Name extends SettingName, Row = (typeof SETTINGS)[Name]> = Row extends {
-  type: "choice";
-  names: readonly (infer Choice)[];
-}
-  ? Choice
-  : Row extends { type: "integer" | "duration" | "fraction" }
-    ? number
-    : Row extends { type: "switch" }
-      ? boolean
-      : string;
+type ValueOf<Name extends SettingName> = {
+  integer: number;
+  duration: number;
+  fraction: number;
+  switch: boolean;
+  choice: (typeof SETTINGS)[Name] extends { names: readonly (infer Choice)[] } ? Choice : never;
+  "name|file": string;
+  text: string;
+  file: string;
+}[(typeof SETTINGS)[Name]["type"]];
 
 export type NamedSetting = Setting & { readonly name: SettingName };
 

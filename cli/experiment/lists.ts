@@ -23,9 +23,9 @@ export function addListOptions(command: Command): ParsedLists {
   const lists: Record<string, unknown[]> = {};
   const texts: Record<string, string | true> = {};
   for (const setting of listSettings()) {
-    const { name, flag, group, only, acceptsNone } = setting;
+    const { name, flag, group, acceptsNone } = setting;
     const option = settingOption(setting);
-    command.optionsGroup(only === "real" ? "Real robots:" : `${group}:`).addOption(option);
+    command.optionsGroup(`${group}:`).addOption(option);
     if (name === "seed") continue;
     const parse = option.parseArg ?? String;
     const parseList = (text: string): unknown[] =>

@@ -23,7 +23,6 @@ import { discoverRobots, discoverHosts } from "./discover.ts";
 import { healthBindOption, serveHealth } from "./health.ts";
 import { listenOptionsOf, type PageFlags, withPageOptions } from "../shared/serve.ts";
 import {
-  commandLine,
   runsDirOption,
   findExplicitOption,
   findRedisWith,
@@ -87,7 +86,7 @@ export function runCommand(): Command {
       new Option(
         "--control",
         "start paused, and control the run and its faults from a web page; no robot wins unless you set --quiet-period",
-      ).implies({ watch: true, quietMs: DAY_MS, timeoutMs: DAY_MS }),
+      ).implies({ watch: true }),
     )
     .option("--run <name>", "name of the run (default: from the current time)", runName)
     .option(
@@ -189,8 +188,10 @@ async function perform(flags: Flags, command: Command): Promise<void> {
   const listen = pageAddress(flags, command);
   const { again = false, json = false, live } = flags;
   const given = pickSettings(flags, "real");
+  const defaults = flags.control && { quietMs: DAY_MS, timeoutMs: DAY_MS };
   const options: RunOptions = {
-    ...planRun(given, { ...flags, ...(await discoverMachines(flags)) }),
+    ...planRun({ ...defaults, ...given }, { ...flags, ...(await discoverMachines(flags)) }),
+    given,
     control: flags.control === true,
     startsPaused: flags.control,
     keepResults: flags.keepResults === true,
@@ -240,7 +241,6 @@ async function perform(flags: Flags, command: Command): Promise<void> {
       json,
       listen,
       newDisplay,
-      reproduce: (settings) => reproductionCommand(command, settings),
       announce: (display, settings, isAttached) => {
         display.note(
           `${isAttached ? "attached to " : ""}run ${settings.run}, seed ${settings.seed}, ${redis.source}`,
@@ -291,45 +291,6 @@ async function discoverMachines({
     discoveredRobots: robots ? undefined : await discoverRobots(discover, robotsPerProcess),
     expectedHosts: hosted === 0 ? await discoverHosts(discover) : 0,
   };
-}
-
-/**
- * Builds the command line that reproduces the run. The secret and the Redis URL are omitted because
- * they are sensitive.
- */
-function reproductionCommand(
-  command: Command,
-  { seed, robots, robotsPerProcess }: RunOptions,
-): string {
-  const hidden = { secret: undefined, redis: undefined };
-  const identity = { run: undefined, again: undefined };
-  const platform = { waitMs: undefined, healthBind: undefined, keepResults: undefined };
-  const discovered =
-    command.getOptionValue("discover") === undefined
-      ? {}
-      : { discover: undefined, robots: String(robots) };
-  // Another machine might choose other groups.
-  const chosen = { robotsPerProcess: robotsPerProcess?.toString(), seed };
-  const display = {
-    watch: undefined,
-    bind: undefined,
-    port: undefined,
-    host: undefined,
-    control: undefined,
-    allowedHosts: undefined,
-    live: undefined,
-    json: undefined,
-    logLevel: undefined,
-    showSecret: undefined,
-  };
-  return commandLine(command, {
-    ...hidden,
-    ...identity,
-    ...platform,
-    ...discovered,
-    ...display,
-    ...chosen,
-  });
 }
 
 function announceFaults(

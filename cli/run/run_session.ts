@@ -38,8 +38,6 @@ export interface RunSessionInputs {
   readonly newDisplay: () => RunDisplay;
   /** Prints the introductory notes of a run once its name is reserved. */
   readonly announce: (display: RunDisplay, options: RunOptions, isAttached: boolean) => void;
-  /** Builds the command line that reproduces a run, once its settings are final. */
-  readonly reproduce: (options: RunOptions) => string;
 }
 
 export class RunSession {
@@ -98,7 +96,7 @@ export class RunSession {
 
   /** Performs one run, and returns its exit code. */
   async #performRun(settings: RunOptions, again: boolean, startedAtMs: number): Promise<number> {
-    const { redisUrl, json, newDisplay, announce, reproduce } = this.#inputs;
+    const { redisUrl, json, newDisplay, announce } = this.#inputs;
     const display = newDisplay();
     const logger = makeLogger(settings.logLevel, { run: settings.run, host: settings.hostName });
     const isEndless = settings.control === true && settings.quietMs >= DAY_MS;
@@ -115,8 +113,7 @@ export class RunSession {
     });
     try {
       const { unfinished } = name;
-      const adopted = unfinished ? adoptSettings(settings, unfinished.config) : settings;
-      const options = { ...adopted, command: reproduce(adopted) };
+      const options = unfinished ? adoptSettings(settings, unfinished.config) : settings;
       const run = new Run({ options, redisUrl, display, logger, unfinished });
       this.#run = run;
       if (this.#signal !== undefined) this.#onSignal(this.#signal);

@@ -14,7 +14,6 @@ import { buildRealRunMetadata, topologyMetadata } from "../../ui/recording/run_m
 import { EventRecording } from "../../ui/recording/event_recording.ts";
 import { pageSecret, WordRecording } from "../../ui/recording/word_records.ts";
 import { pieceName } from "../../lib/knowledge.ts";
-import { shellQuote } from "../../ui/terminal/printable.ts";
 import {
   describeConvergence,
   describeHosts,
@@ -25,6 +24,9 @@ import { simCommandOf } from "./sim_command.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import type { RunOptions } from "../options.ts";
 import { reportPage } from "../../ui/web/report_page.ts";
+import { settingArguments } from "../../robots/settings.ts";
+import { shellCommand } from "../../ui/terminal/printable.ts";
+import { ownCommand } from "../../lib/platform/own_command.ts";
 
 /**
  * Placeholder for `--secret-file` in the reproduction command, used if no result file was written.
@@ -33,7 +35,7 @@ const SECRET_PLACEHOLDER = "secret.txt";
 
 export interface RunReportOptions extends Pick<
   RunOptions,
-  "command" | "hidesSecret" | "killEveryMs" | "faults" | "hasKeptFaults" | "topology"
+  "given" | "automatic" | "killEveryMs" | "faults" | "hasKeptFaults" | "topology"
 > {
   readonly config: RunConfig;
   readonly names: readonly string[];
@@ -142,18 +144,21 @@ export class RunReport {
     });
   }
 
+  /** Returns the command that repeats the run on one machine, with the values that were chosen for it. */
   #command({ copy }: RunResult): string {
-    const { config, hidesSecret, command = `hearsay run --seed ${config.seed}` } = this.#options;
-    // Have the command read the secret from the run's output file, so that the report does not
-    // reveal the secret.
-    return hidesSecret
-      ? `${command} --secret-file ${shellQuote(copy ?? SECRET_PLACEHOLDER)}`
-      : command;
+    const { config, given, automatic = [] } = this.#options;
+    const args = settingArguments({
+      ...given,
+      ...Object.fromEntries(automatic.map((name) => [name, config[name]])),
+      // The report must not reveal the secret, so the command reads it from the run's output file.
+      ...(given?.secret && { secret: undefined, secretFile: copy ?? SECRET_PLACEHOLDER }),
+    });
+    return shellCommand(`${ownCommand()} run`, args);
   }
 
   /** Lists the caveats to show next to the command that reproduces the run. */
   #reproductionCaveats({ copy, restarts, robots, robotsStarted }: RunResult): string[] {
-    const { hidesSecret, killEveryMs, faults: given, hasKeptFaults } = this.#options;
+    const { given, killEveryMs, faults: initial, hasKeptFaults } = this.#options;
     const { faults } = this;
     const hasKills =
       killEveryMs !== undefined || faults.rules.some(({ kind }) => familyOf(kind) === "process");
@@ -164,7 +169,7 @@ export class RunReport {
     ];
     return [
       ...(hasKeptFaults ||
-      !isDeepStrictEqual(faults.rules.map(describeRule), given.rules.map(describeRule))
+      !isDeepStrictEqual(faults.rules.map(describeRule), initial.rules.map(describeRule))
         ? [
             "Before gossip started, the fault plan was changed. Only the sim command below includes that change.",
           ]
@@ -174,7 +179,7 @@ export class RunReport {
             `During the run, ${interventions.join(" and ")}. The commands below do not reproduce these events.`,
           ]
         : []),
-      ...(hidesSecret && copy === null
+      ...(given?.secret && copy === null
         ? [`To reproduce the run, first write the secret to ${SECRET_PLACEHOLDER}.`]
         : []),
     ];

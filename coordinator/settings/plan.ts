@@ -74,9 +74,9 @@ export function planRun(given: SettingValues, launch: LaunchOptions): RunOptions
     ...(timeoutMs === undefined
       ? defaultTimeouts(grouped, secret.length, buildGraph(topology, robots, seed))
       : { timeoutMs }),
+    given,
     automatic: automatic.filter((name) => given[name] === undefined),
     showSecret: launch.showSecret === true || !hasOwnSecret(given),
-    hidesSecret: given.secret !== undefined,
     run,
     directory: launch.again ? repeatDirectoryName(run) : undefined,
     hosted,

@@ -29,10 +29,8 @@ import {
 } from "./combination.ts";
 import { type ExperimentRow, failedRow, rowOf, TARGET_READINGS } from "./rows.ts";
 import type { ExperimentRunner } from "./runner.ts";
-import { settingArguments } from "../../robots/settings.ts";
 import { planRun } from "../../coordinator/settings/plan.ts";
 import { hostname } from "node:os";
-import { shellCommand } from "../../ui/terminal/printable.ts";
 
 export interface RealRunnerOptions extends RealPlacement {
   readonly coverage: number;
@@ -147,11 +145,7 @@ export class RealRunner implements ExperimentRunner {
     if (!this.#inputs.has(combination)) this.#inputs.set(combination, inputs);
     if (!isDeepStrictEqual(inputs, this.#inputs.get(combination)))
       throw new UserError("an input file has changed since the experiment started");
-    const { robotsPerProcess } = options;
-    const args = settingArguments({ ...settings, robotsPerProcess, secret: undefined });
-    if (hosted !== undefined) args.push("--hosted", String(hosted));
-    const command = shellCommand(`${ownCommand()} run`, args);
-    return { ...options, command, redisDirectory: this.#redis?.access?.directory };
+    return { ...options, redisDirectory: this.#redis?.access?.directory };
   }
 
   async #perform(

@@ -137,16 +137,11 @@ export function simulate(
   };
 }
 
-function truthOf(scenario: RobotScenario, population: Population): GroundTruth {
-  const { robots, quietMs, inboxMax } = scenario;
-  const { words } = population;
+function truthOf(scenario: RobotScenario, { words, graph }: Population): GroundTruth {
   return {
-    robots,
+    ...scenario,
     words,
-    quietMs,
-    inboxMax,
-    protocol: scenario.protocol,
-    graph: population.graph,
+    graph,
     updateBytesMax: UPDATE_BYTES_MAX,
     hasFlowControl: scenario.transfer?.hasFlowControl ?? false,
   };

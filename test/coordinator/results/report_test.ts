@@ -22,7 +22,6 @@ it.each([
   const report = new RunReport({
     config: RUN_CONFIG,
     names,
-    command: "",
     faults: { rules: [] },
     killEveryMs: undefined,
   });
@@ -99,8 +98,8 @@ it.each<[Partial<RunReportOptions>, Partial<RunResult>, string[]]>([
   [{ killEveryMs: 5 }, { restarts: 1 }, []],
   [{ faults: { rules: [{ kind: "loss", rate: 1 }] } }, { restarts: 1 }, ["were killed"]],
   [{ hasKeptFaults: true }, {}, ["the fault plan was changed"]],
-  [{ hidesSecret: true }, {}, ["first write the secret to secret.txt"]],
-  [{ hidesSecret: true }, { copy: "/a" }, []],
+  [{ given: { secret: "a" } }, {}, ["first write the secret to secret.txt"]],
+  [{ given: { secret: "a" } }, { copy: "/a" }, []],
 ])("says what the command does not reproduce for %j and %j", async (options, fields, texts) => {
   const remarks = (await render(options, fields)).match(/<p>.*?<\/p>/g) ?? [];
   expect(remarks).toEqual(texts.map((text) => expect.stringContaining(text)));
