@@ -75,5 +75,5 @@ async function runSeeds(series: Series, first: number, count: number): Promise<T
     done += 1;
     Atomics.store(shared, SIGNAL.done, done);
   }
-  return { kind: "seeds", done, tally: tally.toData() };
+  return { kind: "seeds", done, tally };
 }

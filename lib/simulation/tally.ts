@@ -58,37 +58,6 @@ export interface SweepTotals extends GossipTotals {
   readonly measurements: MeanMeasurements | null;
 }
 
-/** Serializable form of a tally, for transfer between threads. */
-export interface TallyData {
-  readonly runs: number;
-  /** Trace hash of the last run. */
-  readonly trace: string;
-  readonly hash: readonly [high: number, low: number];
-  readonly events: number;
-  readonly generations: number;
-  readonly done: number;
-  readonly earlyDone: number;
-  readonly unconverged: number;
-  readonly runsStillActive: number;
-  readonly resultSums: ResultSums;
-  readonly lastEnding: RunEnding | undefined;
-  readonly protocolError: SeedFailure | undefined;
-  readonly recoveryMsMax: number | undefined;
-  /** Histogram of convergence times. Keys are in hundredths of a gossip round. */
-  readonly rounds: ReadonlyMap<number, number>;
-  /** For each kind of fault rule, how many runs included it and how many times it fired. */
-  readonly rules: ReadonlyMap<string, RuleCount>;
-  /**
-   * Number of times each fault rule fired, by rule index. Meaningful only if all runs use the same
-   * fault plan.
-   */
-  readonly firedByIndex: readonly number[];
-  readonly counters: ReadonlyMap<string, number>;
-  readonly failures: number;
-  readonly evidence: Evidence | undefined;
-  readonly found: readonly SeedFailure[];
-}
-
 /**
  * Statistics on the number of gossip rounds needed to converge. Runs that did not converge are
  * excluded.
@@ -99,7 +68,8 @@ export interface RoundStats {
   readonly max: number;
 }
 
-export class Tally {
+/** The fields of a {@linkcode Tally}, which are all that remains of it in another thread. */
+export class TallyData {
   runs = 0;
   events = 0;
   generations = 0;
@@ -119,25 +89,31 @@ export class Tally {
   runsStillActive = 0;
   /** The first run that ended with a `ProtocolError`. */
   protocolError: SeedFailure | undefined;
-  #resultSums: ResultSums = { endings: {}, messages: { sent: 0 }, payloadMessages: 0 };
-  #lastEnding: RunEnding | undefined;
-  #trace = "";
-  readonly #hash: [number, number] = [0, 0];
-  readonly #rounds = new Map<number, number>();
-  readonly #rules = new Map<string, { runs: number; fired: number }>();
-  readonly #firedByIndex: number[] = [];
-  readonly #found: SeedFailure[] = [];
-  readonly #counters = new Map<string, number>();
+  resultSums: ResultSums = { endings: {}, messages: { sent: 0 }, payloadMessages: 0 };
+  lastEnding: RunEnding | undefined;
+  lastTraceHash = "";
+  readonly hashSum: [high: number, low: number] = [0, 0];
+  /** Number of runs by their time to converge, in hundredths of a gossip round. */
+  readonly roundsHistogram = new Map<number, number>();
+  /** The totals for each kind of fault rule, in order of first appearance. */
+  readonly rules = new Map<string, RuleCount>();
+  /** Number of times each rule fired. Meaningful only if all runs have the same fault plan. */
+  readonly firedByIndex: number[] = [];
+  /** The first {@linkcode VIOLATIONS_KEPT_MAX} failing seeds, in insertion order. */
+  readonly found: SeedFailure[] = [];
+  readonly counterSums = new Map<string, number>();
+}
 
+export class Tally extends TallyData {
   /** Number of runs whose gossip stopped while a robot lacked words. */
   get runsDiedOut(): number {
-    return this.#resultSums.diedOut?.runs ?? 0;
+    return this.resultSums.diedOut?.runs ?? 0;
   }
 
   get totals(): SweepTotals {
-    const { measurements, diedOut, ...counts } = this.#resultSums;
+    const { measurements, diedOut, ...counts } = this.resultSums;
     return {
-      ending: (this.runs === 1 && this.#lastEnding) || null,
+      ending: (this.runs === 1 && this.lastEnding) || null,
       ...counts,
       measurements: measurements ? meansOf(measurements) : null,
       diedOut: diedOut
@@ -151,31 +127,7 @@ export class Tally {
 
   /** Totals of the counters that the runs reported, sorted by name. */
   get counters(): [name: string, total: number][] {
-    return [...this.#counters].sort(([a], [b]) => (a < b ? -1 : 1));
-  }
-
-  /**
-   * The first {@linkcode VIOLATIONS_KEPT_MAX} failing seeds and their violations, in insertion
-   * order.
-   */
-  get found(): readonly SeedFailure[] {
-    return this.#found;
-  }
-
-  /**
-   * For each kind of fault rule, how many runs included it and how many times it fired. Kinds are
-   * listed in order of first appearance.
-   */
-  get rules(): ReadonlyMap<string, RuleCount> {
-    return this.#rules;
-  }
-
-  /**
-   * Number of times each fault rule fired, by rule index. Meaningful only if all runs use the same
-   * fault plan.
-   */
-  get firedByIndex(): readonly number[] {
-    return this.#firedByIndex;
+    return [...this.counterSums].sort(([a], [b]) => (a < b ? -1 : 1));
   }
 
   /**
@@ -183,14 +135,14 @@ export class Tally {
    * this is the trace hash of that run.
    */
   get traceHash(): string {
-    if (this.runs === 1) return this.#trace;
-    return this.#hash.map((half) => half.toString(16).padStart(8, "0")).join("");
+    if (this.runs === 1) return this.lastTraceHash;
+    return this.hashSum.map((half) => half.toString(16).padStart(8, "0")).join("");
   }
 
   /** Convergence statistics, or `undefined` if no run converged. */
   get rounds(): RoundStats | undefined {
-    if (this.#rounds.size === 0) return undefined;
-    const sorted = [...this.#rounds].sort(([a], [b]) => a - b);
+    if (this.roundsHistogram.size === 0) return undefined;
+    const sorted = [...this.roundsHistogram].sort(([a], [b]) => a - b);
     const total = sorted.reduce((sum, [, count]) => sum + count, 0);
     return {
       median: quantile(sorted, total, 0.5),
@@ -206,21 +158,22 @@ export class Tally {
     this.generations += outcome.generations ?? 0;
     this.done += outcome.done ?? 0;
     this.earlyDone += outcome.earlyDone ?? 0;
-    this.#trace = outcome.traceHash;
+    this.lastTraceHash = outcome.traceHash;
     this.#addHash(scenario.seed, outcome.traceHash);
     if (outcome.rounds === undefined) this.unconverged += 1;
     // The median must cover the same runs as the mean, which includes runs in which all robots had
     // the secret before a crash made one of them lose it.
     const rounds = outcome.rounds ?? outcome.result?.measurements?.all?.rounds;
-    if (rounds !== undefined) increase(this.#rounds, Math.round(rounds * BUCKETS_PER_ROUND), 1);
+    if (rounds !== undefined)
+      increase(this.roundsHistogram, Math.round(rounds * BUCKETS_PER_ROUND), 1);
     this.#addRecovery(outcome.recoveryMs);
     this.#addRules(outcome.injected?.plan ?? scenario.plan ?? NO_FAULTS, outcome.fired);
     this.evidence = mergeEvidence(this.evidence, outcome.evidence);
     if (outcome.isStillActive) this.runsStillActive += 1;
-    if (outcome.result) this.#resultSums = sumOf(this.#resultSums, resultSumsOf(outcome.result));
-    this.#lastEnding = outcome.result?.ending;
+    if (outcome.result) this.resultSums = sumOf(this.resultSums, resultSumsOf(outcome.result));
+    this.lastEnding = outcome.result?.ending;
     for (const [name, count] of Object.entries(outcome.counters ?? {}))
-      increase(this.#counters, name, count);
+      increase(this.counterSums, name, count);
     const [violation] = outcome.violations;
     if (violation === undefined) return;
     this.failures += 1;
@@ -241,42 +194,17 @@ export class Tally {
     this.evidence = mergeEvidence(this.evidence, other.evidence);
     this.protocolError ??= other.protocolError;
     this.runsStillActive += other.runsStillActive;
-    this.#resultSums = sumOf(this.#resultSums, other.resultSums);
-    this.#lastEnding = other.lastEnding ?? this.#lastEnding;
-    if (other.runs > 0) this.#trace = other.trace;
-    this.#sumHash(...other.hash);
+    this.resultSums = sumOf(this.resultSums, other.resultSums);
+    this.lastEnding = other.lastEnding ?? this.lastEnding;
+    if (other.runs > 0) this.lastTraceHash = other.lastTraceHash;
+    this.#sumHash(...other.hashSum);
     this.#addRecovery(other.recoveryMsMax);
-    for (const [rounds, count] of other.rounds) increase(this.#rounds, rounds, count);
+    for (const [rounds, count] of other.roundsHistogram)
+      increase(this.roundsHistogram, rounds, count);
     for (const [kind, { runs, fired }] of other.rules) this.#addRule(kind, runs, fired);
     for (const [index, fired] of other.firedByIndex.entries()) this.#addFired(index, fired);
-    for (const [name, count] of other.counters) increase(this.#counters, name, count);
+    for (const [name, count] of other.counterSums) increase(this.counterSums, name, count);
     for (const found of other.found) this.#recordFailure(found);
-  }
-
-  toData(): TallyData {
-    const { runs, events, generations, done, earlyDone, unconverged, failures } = this;
-    return {
-      runs,
-      events,
-      generations,
-      done,
-      earlyDone,
-      unconverged,
-      failures,
-      runsStillActive: this.runsStillActive,
-      resultSums: this.#resultSums,
-      lastEnding: this.#lastEnding,
-      protocolError: this.protocolError,
-      evidence: this.evidence,
-      recoveryMsMax: this.recoveryMsMax,
-      trace: this.#trace,
-      hash: this.#hash,
-      rounds: this.#rounds,
-      rules: this.#rules,
-      firedByIndex: this.#firedByIndex,
-      counters: this.#counters,
-      found: this.#found,
-    };
   }
 
   #addRecovery(recoveryMs: number | undefined): void {
@@ -285,7 +213,7 @@ export class Tally {
   }
 
   #recordFailure(found: SeedFailure): void {
-    if (this.#found.length < VIOLATIONS_KEPT_MAX) this.#found.push(found);
+    if (this.found.length < VIOLATIONS_KEPT_MAX) this.found.push(found);
   }
 
   /**
@@ -297,8 +225,8 @@ export class Tally {
   }
 
   #sumHash(high: number, low: number): void {
-    this.#hash[0] = (this.#hash[0] + high) >>> 0;
-    this.#hash[1] = (this.#hash[1] + low) >>> 0;
+    this.hashSum[0] = (this.hashSum[0] + high) >>> 0;
+    this.hashSum[1] = (this.hashSum[1] + low) >>> 0;
   }
 
   #addRules({ rules }: FaultPlan, fired: readonly number[]): void {
@@ -311,17 +239,12 @@ export class Tally {
   }
 
   #addRule(kind: string, runs: number, fired: number): void {
-    const rule = this.#rules.get(kind);
-    if (rule === undefined) {
-      this.#rules.set(kind, { runs, fired });
-      return;
-    }
-    rule.runs += runs;
-    rule.fired += fired;
+    const sum = this.rules.get(kind) ?? { runs: 0, fired: 0 };
+    this.rules.set(kind, { runs: sum.runs + runs, fired: sum.fired + fired });
   }
 
   #addFired(index: number, fired: number): void {
-    this.#firedByIndex[index] = (this.#firedByIndex[index] ?? 0) + fired;
+    this.firedByIndex[index] = (this.firedByIndex[index] ?? 0) + fired;
   }
 }
 

@@ -106,7 +106,7 @@ describe("trace hash", () => {
       const three = await sweep({ series, seeds, jobs: 3 });
       expect(one.tally.traceHash).toMatch(/^[0-9a-f]{16}$/);
       expect(three.tally.traceHash).toBe(one.tally.traceHash);
-      expect(three.tally.toData()).toEqual(one.tally.toData());
+      expect(three.tally).toEqual(one.tally);
     },
     TIMEOUT_MS,
   );

@@ -34,8 +34,8 @@ test("a sweep on one or four threads gives the same results as a sequential loop
     const scenario = { ...series({ failing }).base, seed: String(seed) };
     loop.add(scenario, simulate(scenario));
   }
-  expect(one.tally.toData()).toEqual(loop.toData());
-  expect(four.tally.toData()).toEqual(loop.toData());
+  expect(one.tally).toEqual(loop);
+  expect(four.tally).toEqual(loop);
   expect(four.tally.traceHash).toBe(loop.traceHash);
   expect(four.tally.found.map(({ seed }) => seed)).toEqual(["5", "700"]);
   expect(four).not.toHaveProperty("next");
@@ -62,7 +62,7 @@ test("runs a single simulation with a non-numeric seed", async () => {
   const scenario = { ...series().base, seed: "9 x" };
   const loop = new Tally();
   loop.add(scenario, simulate(scenario));
-  expect(tally.toData()).toEqual(loop.toData());
+  expect(tally).toEqual(loop);
 });
 
 test("reports an exception as a violation and continues with the next seed", async () => {
@@ -117,8 +117,8 @@ test("an aborted sweep returns partial results and the seed to resume from", asy
     jobs: 1,
   });
   const both = new Tally();
-  both.merge(tally.toData());
-  both.merge(rest.tally.toData());
+  both.merge(tally);
+  both.merge(rest.tally);
   expect(both.runs).toBe(tally.runs + 51);
 });
 

@@ -32,8 +32,8 @@ test("a tally of a single run has the same trace hash as that run", () => {
   expect(tallyOf([7]).traceHash).toBe(simulate(scenarioOf(7)).traceHash);
   expect(tallyOf([]).traceHash).toBe("0".repeat(16));
   const merged = new Tally();
-  merged.merge(tallyOf([7]).toData());
-  merged.merge(tallyOf([]).toData());
+  merged.merge(tallyOf([7]));
+  merged.merge(tallyOf([]));
   expect(merged.traceHash).toBe(tallyOf([7]).traceHash);
 });
 
@@ -47,9 +47,9 @@ describe("Tally.merge", () => {
       [8, 200],
       [200, 250],
     ] as const) {
-      parts.merge(structuredClone(tallyOf(SEEDS.slice(from, to), PLAN).toData()));
+      parts.merge(structuredClone(tallyOf(SEEDS.slice(from, to), PLAN)));
     }
-    expect(parts.toData()).toEqual(combined.toData());
+    expect(parts).toEqual(combined);
     expect(parts.traceHash).toBe(combined.traceHash);
     expect(parts.rounds).toEqual(combined.rounds);
   });
@@ -140,7 +140,7 @@ test("averages each milestone over the runs that reached it", () => {
     };
     const outcome = simulate(scenarioOf(1));
     part.add(scenarioOf(1), { ...outcome, result: { ...outcome.result!, measurements } });
-    tally.merge(part.toData());
+    tally.merge(part);
   }
   expect(tally.totals.measurements).toMatchObject({
     p50: { ...reading(0.15), runs: 2 },
