@@ -116,13 +116,13 @@ describe("rows", () => {
     ["anti-entropy:exchange=pull,rumor", "--exchange pull", "--protocol rumor"],
     ["push.ts,twice.ts", "--protocol push.ts", "--protocol twice.ts"],
   ])("of --protocol %s equal those of separate experiments", async (list, first, second) => {
-    const trafficOf = async (options: string) => {
+    const measure = async (options: string) => {
       const { rows } = await experiment(`${options} --seeds 1 --jobs 1`, withFiles());
-      return rows.map((row) => row["traffic"]);
+      return rows.map((row) => [row["rounds"], row["traffic"]]);
     };
-    const separate = [...(await trafficOf(first)), ...(await trafficOf(second))];
-    expect(separate[0]).not.toBe(separate[1]);
-    expect(await trafficOf(`--protocol ${list}`)).toEqual(separate);
+    const separate = [...(await measure(first)), ...(await measure(second))];
+    expect(separate[0]).not.toEqual(separate[1]);
+    expect(await measure(`--protocol ${list}`)).toEqual(separate);
   });
 
   test("are the same with any number of jobs", async () => {
