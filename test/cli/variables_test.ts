@@ -16,26 +16,26 @@ test.for([
   ["HEARSAY_REDIS_URL", "HEARSAY_REDIS"],
   ["HEARSAY_ROBOT", "HEARSAY_ROBOTS"],
   ["HEARSAY_CONTROL", "--control"],
-] as const)("for %s, suggests %s", ([name, intended]) => {
-  expect(describeUnknownVariables({ [name]: "5" }, ["--robots", "--loss", "--control"])).toEqual([
-    expect.stringContaining(`${name} (did you mean ${intended}?)`),
-  ]);
+] as const)("for %s, suggests %s", async ([name, intended]) => {
+  expect(
+    await describeUnknownVariables({ [name]: "5" }, ["--robots", "--loss", "--control"]),
+  ).toEqual([expect.stringContaining(`${name} (did you mean ${intended}?)`)]);
 });
 
-test("names a variable that resembles none, without its value", () => {
-  expect(describeUnknownVariables({ HEARSAY_BANANA: "private", OTHER: "1" })).toEqual([
+test("names a variable that resembles none, without its value", async () => {
+  expect(await describeUnknownVariables({ HEARSAY_BANANA: "private", OTHER: "1" })).toEqual([
     "ignoring unknown variable HEARSAY_BANANA",
   ]);
 });
 
-test("accepts the variables that Kubernetes injects for a service", () => {
+test("accepts the variables that Kubernetes injects for a service", async () => {
   const env = {
     HEARSAY_PORT: "tcp://10.0.0.1:80",
     HEARSAY_SERVICE_HOST: "10.0.0.1",
     HEARSAY_REDIS_SERVICE_PORT_CLIENT: "6379",
     HEARSAY_MESH_PORT_8081_UDP_ADDR: "10.0.0.2",
   };
-  expect(describeUnknownVariables(env)).toEqual([]);
+  expect(await describeUnknownVariables(env)).toEqual([]);
 });
 
 test("accepts every variable of the commands, the sources and the Compose files", async () => {
@@ -52,7 +52,7 @@ test("accepts every variable of the commands, the sources and the Compose files"
   );
   const names = [...variablesOf(await createProgram()), ...mentioned];
   expect(names).toContain("HEARSAY_REDIS_PORT");
-  expect(describeUnknownVariables(Object.fromEntries(names.map((name) => [name, "x"])))).toEqual(
-    [],
-  );
+  expect(
+    await describeUnknownVariables(Object.fromEntries(names.map((name) => [name, "x"]))),
+  ).toEqual([]);
 });
