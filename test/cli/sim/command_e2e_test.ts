@@ -65,7 +65,12 @@ describe("hearsay sim with one seed", () => {
       generation: 1,
       atMs: 0,
     });
-    expect(steps.at(-1)).toEqual({ kind: "end", traceHash, violations: [] });
+    expect(steps.at(-1)).toMatchObject({
+      kind: "end",
+      ending: { kind: "won" },
+      traceHash,
+      violations: [],
+    });
   });
 });
 

@@ -46,6 +46,7 @@ describe("--replay", () => {
     const last = stdout.trimEnd().split("\n").at(-1)!;
     expect(JSON.parse(last)).toEqual({
       kind: "end",
+      ...simulate(scenario).result,
       traceHash,
       sameTrace: true,
       sameViolation: false,
