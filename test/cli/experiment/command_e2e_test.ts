@@ -27,6 +27,11 @@ function withFiles(): string {
   return cwd;
 }
 
+async function measure(options: string): Promise<unknown[]> {
+  const { rows } = await experiment(`${options} --seeds 1 --jobs 1`, withFiles());
+  return rows.map((row) => [row["rounds"], row["traffic"]]);
+}
+
 describe("options", () => {
   test.each([
     ["--robots 4", {}],
@@ -116,10 +121,6 @@ describe("rows", () => {
     ["anti-entropy:exchange=pull,rumor", "--exchange pull", "--protocol rumor"],
     ["push.ts,twice.ts", "--protocol push.ts", "--protocol twice.ts"],
   ])("of --protocol %s equal those of separate experiments", async (list, first, second) => {
-    const measure = async (options: string) => {
-      const { rows } = await experiment(`${options} --seeds 1 --jobs 1`, withFiles());
-      return rows.map((row) => [row["rounds"], row["traffic"]]);
-    };
     const separate = [...(await measure(first)), ...(await measure(second))];
     expect(separate[0]).not.toEqual(separate[1]);
     expect(await measure(`--protocol ${list}`)).toEqual(separate);

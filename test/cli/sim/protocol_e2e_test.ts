@@ -32,6 +32,10 @@ function run(line: string): Promise<CommandResult> {
   return sim(line.split(" "));
 }
 
+async function swarm(options: string): Promise<{ traceHash: string; protocol: string }> {
+  return JSON.parse((await run(`--swarm --seeds 10 --jobs 1 --json ${options}`)).stdout);
+}
+
 test("reports a die-out as a result, with counts that agree with the trace", async () => {
   const line =
     "--protocol rumor:k=1 --topology ring --robots 20 --words 1 --copies 1 --loss 0.3 --seed 2";
@@ -68,8 +72,6 @@ describe("anti-entropy", () => {
     ["exchange", "push-pull"],
     ["fanout", "1"],
   ])("keeps its %s under --swarm, in either spelling", async (name, value) => {
-    const swarm = async (options: string) =>
-      JSON.parse((await run(`--swarm --seeds 10 --jobs 1 --json ${options}`)).stdout);
     const varied = await swarm("--protocol anti-entropy");
     const { traceHash, protocol } = await swarm(`--${name} ${value}`);
     expect(traceHash).not.toBe(varied.traceHash);

@@ -194,8 +194,10 @@ describe("the deadline", () => {
 describe("swarm testing", () => {
   test.for(TOPOLOGIES)("finds no violation in any built-in protocol on the topology %s", (name) => {
     const topology = named(name);
-    for (const protocol of PROTOCOL_NAMES)
-      sweep({ topology, protocol: chooseProtocol(protocol, {}) }, runs(10, 1000), true);
+    for (const protocol of PROTOCOL_NAMES.map((each) => chooseProtocol(each, {}))) {
+      const { unconverged } = sweep({ topology, protocol }, runs(10, 1000), true);
+      expect(protocol.promisesConvergence ? unconverged : 0).toBe(0);
+    }
   });
 
   test("does not vary the settings of anti-entropy for another protocol", () => {

@@ -42,7 +42,7 @@ describe("swarmScenario", () => {
   });
 
   test("the scenarios for 500 fixed seeds match the golden hash", () => {
-    expect(hash32(JSON.stringify(SCENARIOS))).toBe(1_164_861_760);
+    expect(hash32(JSON.stringify(SCENARIOS))).toBe(521_252_952);
   });
 
   test("covers all 50 fault kinds, with two to eight distinct kinds per plan", () => {

@@ -46,7 +46,7 @@ function robotsOf(protocol: string, args = ["--topology", "ring"]) {
     protocol: choice,
   } = setupOf("--protocol", protocol, ...args);
   const runner = new ProtocolRunner({
-    choice: choice!,
+    choice,
     module: source && compileProtocol(source),
     seed: "1",
   });
