@@ -11,8 +11,8 @@ import { playgroundPage } from "../../lab/playground/page.ts";
 import { bundleScript } from "../../ui/web/page_script.ts";
 import { ROOT } from "../entries.ts";
 
-/** The playground's path from the root of a clone, of the package and of the site. */
-export const PLAYGROUND = "docs/lab/playground.html";
+/** The playground's path from the root of a clone and of the package. */
+export const PLAYGROUND = "docs/playground.html";
 
 /** Browser replacements for Node modules. The simulator only needs the checksum from node:zlib. */
 const NODE_SHIMS = {

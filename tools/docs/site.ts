@@ -22,7 +22,7 @@ import { type Address, bindAddress, LOOPBACK } from "../../cli/shared/values.ts"
 import { writeDeclarations } from "../build.ts";
 import { ENTRY_SOURCES, findFiles, MANIFEST, ROOT, runNpm, withPublicImports } from "../entries.ts";
 import { REPOSITORY_URL, withoutDeadLinks } from "../links.ts";
-import { buildPlayground, PLAYGROUND } from "./playground.ts";
+import { buildPlayground } from "./playground.ts";
 
 /** An entry of VitePress' sidebar. */
 interface SidebarItem {
@@ -62,7 +62,10 @@ for (const page of PAGES) copyPage(page);
 for (const picture of PICTURES) cpSync(join(ROOT, picture), join(CONTENT, picture));
 // VitePress copies public/ as it is. The playground's header links back to the site.
 const playground = await buildPlayground();
-write(`public/${PLAYGROUND}`, playground.replace(/(id="docs-link"\s+href=")[^"]*/, "$1../"));
+write(
+  `public/${PLAYGROUND_GUIDE.replace(/md$/, "html")}`,
+  playground.replace(/(id="docs-link"\s+href=")[^"]*/, "$1../"),
+);
 cpSync(join(ROOT, "docs/images/favicon.svg"), join(CONTENT, "public/favicon.svg"));
 write("commands.md", commandReference());
 const reference = [{ text: "Commands", link: "/commands.md" }, ...writeApiReference()];
