@@ -6,6 +6,7 @@ import { globSync, readFileSync } from "node:fs";
 import { join, posix, sep } from "node:path";
 import { describe, expect, it } from "vitest";
 
+import { HASHED_DIRECTORIES } from "../lab/experiment/rows.ts";
 import { OWN_PATHS } from "../workbench/own_frames.ts";
 import {
   type Files,
@@ -93,6 +94,16 @@ describe("project architecture", () => {
       ({ mayImport }) => mayImport,
     );
     expect(allowed.filter((path) => isIn(path, parts))).toEqual([]);
+  });
+
+  it("hashes all the code that an experiment may run into the key of its journal", () => {
+    const reachable = new Set(["lab"]);
+    for (const name of reachable) {
+      const { mayImport } = RULES.find(({ directory }) => directory === name)!;
+      for (const path of mayImport) reachable.add(path.split("/")[0]!);
+    }
+    // Displays and the search for a Redis server do not affect the results.
+    expect(new Set([...HASHED_DIRECTORIES, "ui", "redis_server"])).toEqual(reachable);
   });
 
   it("has no rule violations", () => {

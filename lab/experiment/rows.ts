@@ -23,6 +23,9 @@ import type { SettingValues } from "../../robots/settings.ts";
 import type { RobotSeries } from "../simulator/series.ts";
 import { COST_NAMES } from "../../lib/gossip/measurements.ts";
 
+/** The directories whose code can change the values in a row. */
+export const HASHED_DIRECTORIES = ["coordinator", "lab", "lib", "proto", "robots"];
+
 /** The result of one run. */
 export interface ExperimentRow {
   readonly status: RowStatus;
@@ -124,7 +127,7 @@ export function batchKeys(
 ): (series: RobotSeries, settings: SettingValues, placement?: unknown) => string {
   const cwd = join(import.meta.dirname, "../..");
   const code = createHash("sha256");
-  const pattern = "{coordinator,lab,lib,proto,robots}/**/*.{js,ts}";
+  const pattern = `{${HASHED_DIRECTORIES.join()}}/**/*.{js,ts}`;
   for (const path of globSync(pattern, { cwd }).sort()) code.update(readFileSync(join(cwd, path)));
   const common = [code.digest("hex"), targetCoverage];
   return (series, settings, placement) => {
