@@ -12,7 +12,7 @@ import { MESSAGE_RULES } from "./message_rules.ts";
 import { parsePlan } from "./parse_plan.ts";
 import type { RuleKind } from "./plan.ts";
 
-/** Faults that a node injects into its outgoing traffic. See docs/robots/faults.md. */
+/** Faults that a node injects into its outgoing traffic. The guide "Faults" lists the rules. */
 export interface MeshFaultPlan {
   /** Seed that determines which messages are affected. @default a new one on each start */
   readonly seed?: string;
