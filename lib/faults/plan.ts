@@ -13,7 +13,6 @@ import { STORE_RULES } from "./store_rules.ts";
 
 export {
   DELAY_MS_MAX,
-  DUPLICATE_COPIES_MAX,
   EVERY_MS_MIN,
   type FaultWindow,
   type Links,
