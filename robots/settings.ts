@@ -11,7 +11,13 @@ import { TOPOLOGY_NAMES } from "../lib/gossip/topology.ts";
 import { UserError } from "../lib/platform/user_error.ts";
 import { VIRTUAL_MS_MAX } from "../lib/simulation/scenario.ts";
 import { EXCHANGES, FANOUT_MAX } from "./protocols/anti_entropy.ts";
-import { PROTOCOL_INBOX_MAX, PROTOCOL_NAMES } from "./protocols/choice.ts";
+import {
+  PROTOCOL_INBOX_MAX,
+  PROTOCOL_NAMES,
+  formatProtocol,
+  isAntiEntropy,
+  type ProtocolChoice,
+} from "./protocols/choice.ts";
 import { ROBOTS_PER_PROCESS_MAX } from "../lib/robot_list.ts";
 import { CHUNK_BYTES_MAX, WORDS_MAX } from "./secret/split.ts";
 
@@ -28,7 +34,7 @@ export type Setting = {
   readonly group: "Common options" | "Secret" | "Gossip" | "More faults" | "Virtual time";
   readonly description: string;
   readonly default?: number | string | boolean;
-  /** The default as `--help` states it, if it depends on other settings. */
+  /** The default as `--help` states it, if a planner computes it instead of using `default`. */
   readonly defaultText?: string;
   /** The default of a real run, if it differs. */
   readonly real?: { readonly default?: number | string; readonly defaultText?: string };
@@ -318,6 +324,7 @@ export type NamesWith<Columns> = {
   [Name in SettingName]: (typeof SETTINGS)[Name] extends Columns ? Name : never;
 }[SettingName];
 
+/** The rows that are neither part of something else nor only for another mode. */
 type PlainName<Mode> = Exclude<
   SettingName,
   NamesWith<{ partOf: string } | { only: Exclude<RunMode, Mode> }>
@@ -427,6 +434,11 @@ export function settingArguments(values: SettingValues): string[] {
     if (typeof value === "boolean") return value ? [SETTINGS[name].flag] : [];
     return [SETTINGS[name].flag, formatSetting(name, value)];
   });
+}
+
+/** Returns the settings that select a protocol. The default needs only its two shorthands. */
+export function protocolSettings(protocol: ProtocolChoice): SettingValues {
+  return isAntiEntropy(protocol) ? protocol.parameters : { protocol: formatProtocol(protocol) };
 }
 
 function isBetween(value: unknown, min: number, max: number): boolean {

@@ -42,6 +42,7 @@ import {
   SETTINGS,
   type SettingValues,
   type RunMode,
+  settingArguments,
 } from "../../robots/settings.ts";
 import { DEFAULT_SECRET, type RunOptions } from "../options.ts";
 import { plannedFaults } from "./faults.ts";
@@ -76,7 +77,9 @@ export function resolveSettings(
 ): ResolvedSettings {
   checkSettings(given, mode);
   const { protocol = SETTINGS.protocol.default, topology = SETTINGS.topology.default } = given;
-  const gossip = refuseInvalid(`the protocol ${protocol}`, () => protocolOf(protocol, given));
+  const shorthands = settingArguments({ exchange: given.exchange, fanout: given.fanout }).join(" ");
+  const subject = `the protocol ${protocol}${shorthands && ` with ${shorthands}`}`;
+  const gossip = refuseInvalid(subject, () => protocolOf(protocol, given));
   const graph = refuseInvalid(`the topology ${topology}`, () =>
     graphOf(topology, given, defaultRobots),
   );

@@ -21,13 +21,12 @@ import {
   BUILT_IN_PROTOCOLS,
   chooseProtocol,
   DEFAULT_PROTOCOL,
-  formatProtocol,
   isAntiEntropy,
   PROTOCOL_INBOX_MAX,
   PROTOCOL_NAMES,
   type ProtocolChoice,
 } from "../../robots/protocols/choice.ts";
-import { settingArguments } from "../../robots/settings.ts";
+import { settingArguments, protocolSettings } from "../../robots/settings.ts";
 import { shellCommand } from "../../ui/terminal/printable.ts";
 
 export const TOPOLOGIES = TOPOLOGY_NAMES as readonly Settings["topology"][];
@@ -199,7 +198,7 @@ export function commandOf(settings: Settings): string {
     robots,
     words,
     copies: 1,
-    protocol: formatProtocol(protocol),
+    ...protocolSettings(protocol),
     topology: topology && formatTopology(topology),
     quietMs,
     loss: loss / 100 || undefined,

@@ -734,7 +734,7 @@ describe("a replacement coordinator", () => {
     [{ timeoutMs: 5, idleTimeoutMs: undefined }, ["--timeout"]],
     [
       { faults: { rules: [] }, killEveryMs: 9, chunkBytes: 2 },
-      ["--chunk-bytes", "--kill-every", "the faults"],
+      ["--kill-every", "--chunk-bytes", "the faults"],
     ],
   ])("with %j conflicts in %j", async (changes, conflicts) => {
     const { options } = await setUp({ idleTimeoutMs: TIMEOUT_MS });

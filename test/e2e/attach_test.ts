@@ -92,7 +92,9 @@ test("refuses other settings, and collects a win from which only Redis is left",
   await end(t.first, "SIGTERM");
   const refused = await t.coordinate("--secret", "another", "--fanout", "2").finished;
   expect(refused.code).toBe(1);
-  expect(refused.stderr).toContain("is unfinished and differs in the secret, the protocol");
+  expect(refused.stderr).toContain(
+    "is unfinished and differs in the protocol or its parameters, the secret",
+  );
   await t.unblock();
   await printed(t.host, "waiting up to 1 min for a coordinator");
   expect(await t.store.redis.exists(t.store.keys.shares)).toBe(0);

@@ -168,7 +168,7 @@ test.each<[Partial<RunConfig>, FaultPlan, string]>([
   });
 });
 
-test("the sim command omits the robots that may join later", async () => {
+test("the sim command omits the robots that may join later, and accepts another fanout", async () => {
   const rules = [
     { ...LOSS, from: ["r2-r9"] },
     { ...LOSS, to: ["r9"] },
@@ -178,6 +178,6 @@ test("the sim command omits the robots that may join later", async () => {
     { rules },
   );
   expect(caption).toContain("may join later");
-  const { faults } = await simulate(...argumentsOf(command));
+  const { faults } = await simulate(...argumentsOf(command), "--fanout", "2");
   expect(faults).toEqual(["drop 20% of messages from r2-r6"]);
 });

@@ -237,7 +237,7 @@ describe("loading", () => {
     ["--protocol anti-entropy:fanout=1.5", "fanout must be an integer from 1 to 100"],
     ["--protocol anti-entropy:fanout=101", "fanout must be an integer from 1 to 100"],
     ["--protocol anti-entropy:fanout=2 --fanout 2", "--fanout sets the same parameter again"],
-    ["--protocol flood --fanout 2", "unknown parameter fanout"],
+    ["--protocol flood --fanout 2", "flood with --fanout 2: unknown parameter fanout"],
     ["--protocol flood --exchange pull", "unknown parameter exchange"],
     ["--topology complete:k=1", "it has no parameters"],
     ["--topology random-regular --robots 4", "at least 5 robots"],
