@@ -31,7 +31,7 @@ export interface Combination {
   readonly simulation: SimulationPlan;
 }
 
-/** Returns the settings of a combination's real runs, which get the defaults of the simulator. */
+/** Returns the settings of a combination's real runs, which must be comparable to simulated ones. */
 export function realSettings(combination: Combination): SettingValues {
   const { settings, simulation } = combination;
   return {

@@ -26,7 +26,7 @@ import {
 import { shellCommand } from "../../ui/terminal/printable.ts";
 import type { Factor } from "../charts/summary.ts";
 import { defaultTimeoutMs, hasPeerBlocks, hideSecret, planSimulation } from "../sweep/plan.ts";
-import { batchKeys, type RunBatch } from "./rows.ts";
+import { batchKeys, type RunBatch, TARGET_READINGS } from "./rows.ts";
 import {
   type RealPlacement,
   type Combination,
@@ -64,7 +64,7 @@ const COMBINATIONS_MAX = 1000;
 /** @throws UserError (exit code 2) if a list is invalid, or any combination cannot be simulated. */
 export function planExperiment(given: SettingLists, options: ExperimentOptions): ExperimentPlan {
   const lists = Object.entries(given).map(([name, values]) => checkList(name, values, options));
-  checkSize(lists, options);
+  checkOptions(lists, options);
   const axes = lists.flatMap(axesOf);
   // A parameter may have the name of an option, or of another parameter.
   const names = Map.groupBy(axes, ({ name }) => name);
@@ -126,8 +126,9 @@ function checkList(
   values: readonly Value[],
   { real, coverage }: ExperimentOptions,
 ): List {
+  if (!Array.isArray(values) || values.length === 0)
+    throw new UserError(`${key} needs a list with at least one value`, 2);
   for (const value of values) checkSettings({ [key]: value });
-  if (values.length === 0) throw new UserError(`${key} needs at least one value`, 2);
   const setting = settingOf(key as SettingName);
   const { name, flag, only } = setting;
   const texts = values.map((value) => formatSetting(name, value));
@@ -136,6 +137,7 @@ function checkList(
     name === "secret" &&
       values.length > 1 &&
       `${flag} takes one value; to compare sizes, use --words`,
+    name === "seed" && "an experiment takes a range of seeds instead of a list",
     texts.includes("") && `${flag} has an empty value`,
     values.includes(undefined) && !setting.acceptsNone && `${flag} has a missing value`,
     repeated && `${flag} lists ${repeated} twice`,
@@ -149,10 +151,12 @@ function checkList(
   return { ...setting, values };
 }
 
-function checkSize(lists: readonly List[], { seeds, real }: ExperimentOptions): void {
+function checkOptions(lists: readonly List[], { seeds, coverage, real }: ExperimentOptions): void {
   const combinations = lists.reduce((total, { values }) => total * values.length, 1);
   const count = countSeeds(seeds);
   const problem = [
+    !TARGET_READINGS.has(coverage) && `coverage must be 0.5, 0.9, 0.99 or 1, got ${coverage}`,
+    !(count > 0) && "an experiment needs at least one seed",
     combinations > COMBINATIONS_MAX &&
       `an experiment can have at most ${formatThousands(COMBINATIONS_MAX)} combinations, got ${formatThousands(combinations)}`,
     count * combinations > RUNS_MAX &&

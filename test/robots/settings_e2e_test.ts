@@ -25,6 +25,7 @@ import {
   type SettingName,
   SETTINGS,
   type SettingValues,
+  plainSettings,
 } from "../../robots/settings.ts";
 import { PUSH_PROTOCOL } from "../cli/experiment/support.ts";
 import { enterTempDirectory, fake, sim } from "../cli/sim/fixture.ts";
@@ -175,7 +176,10 @@ describe.for(coveringSets("real").map((set, index) => ({ set, index })))(
         (setting) =>
           conflictingSettings(planRun(valuesOf(set, setting), LAUNCH), config).length === 0,
       );
-      expect(unnoticed.map(({ name }) => name)).toEqual([]);
+      expect(
+        unnoticed.map(({ name }) => name),
+        "settings that do not reach Redis",
+      ).toEqual([]);
 
       const page = readFileSync(join(run, "report.html"), "utf8");
       const repeat = runCommand();
@@ -208,9 +212,10 @@ test.for(coveringSets("simulated"))(
     const saved = await savedScenario(settingArguments(values));
     expect(saved).toMatchObject(valuesOf(set.filter(isPlain)));
     for (const setting of set.filter(({ name }) => name !== ALWAYS_ON_IN_THE_LAB))
-      expect(planSimulation(valuesOf(set, setting)).series.base, setting.name).not.toEqual(
-        planSimulation(values).series.base,
-      );
+      expect(
+        planSimulation(valuesOf(set, setting)).series.base,
+        `effect of ${setting.name} on the scenario`,
+      ).not.toEqual(planSimulation(values).series.base);
     // A replay file omits the parameters of a protocol file that have their default.
     const { base } = planSimulation(values).series;
     const { fails: _, ...parameters } = base.protocol.parameters;
@@ -276,4 +281,27 @@ test("a planner refuses the other mode's settings, and takes undefined for the d
   expect(() => planRun({ synchronous: true }, LAUNCH)).toThrow("a real run has no setting");
   expect(() => planSimulation({ ticks: "timer" })).toThrow("a simulated run has no setting");
   expect(planSimulation({ robots: undefined }).series).toEqual(planSimulation({}).series);
+});
+
+test("an experiment gives real robots the defaults of simulated ones", () => {
+  const { combination } = batchOf({}, "real");
+  const real = planRun(realSettings(combination), LAUNCH);
+  // Each run has its own seed, and the quiet period starts only after the measurements.
+  const ignored = { seed: "", quietMs: 0 };
+  expect({ ...combination.simulation.series.base, ...ignored }).toMatchObject(
+    plainSettings({ ...real, ...ignored }, "simulated"),
+  );
+});
+
+test.for<[object, object, string]>([
+  [{ loss: 0.1 }, {}, "loss needs a list"],
+  [{ loss: [] }, {}, "loss needs a list"],
+  [{ loss: [undefined] }, {}, "missing value"],
+  [{ seed: ["1"] }, {}, "range of seeds"],
+  [{}, { coverage: 0.7 }, "coverage must be"],
+  [{}, { seeds: { first: 5, last: 1 } }, "at least one seed"],
+])("an experiment refuses the lists %o with the options %o", ([lists, options, message]) => {
+  expect(() =>
+    planExperiment(lists, { seeds: { first: 1, last: 1 }, coverage: 1, ...options }),
+  ).toThrow(message);
 });
