@@ -4,6 +4,7 @@
  * @module
  */
 import { COST_NAMES, type CostName, COSTS } from "../../lib/gossip/measurements.ts";
+import type { RunMode } from "../../robots/settings.ts";
 
 /**
  * The measurements of a run, by their column in the CSV file. Those with `isAtTarget` are read when
@@ -34,7 +35,7 @@ type SnakeCase<Name> = Name extends `${infer First}${infer Rest}`
   ? `${First extends Lowercase<First> ? "" : "_"}${Lowercase<First>}${SnakeCase<Rest>}`
   : "";
 
-/** How a run ended. It has converged if it reached the experiment's target coverage. */
+/** Whether a run reached the experiment's target coverage, or else why not. A win does not count. */
 export type RowStatus = "converged" | "died-out" | "timed-out" | "failed";
 
 /** An option, or a parameter of a protocol or topology, that has several values. */
@@ -59,7 +60,7 @@ export interface MeanEstimate {
 export interface CombinationSummary {
   /** The level of each factor, by the factor's name. */
   readonly levels: Readonly<Record<string, string>>;
-  readonly mode: "simulated" | "real";
+  readonly mode: RunMode;
   readonly runs: number;
   readonly statuses: Readonly<Record<RowStatus, number>>;
   /** Number of real runs in which the machine could not keep up. The means include them. */

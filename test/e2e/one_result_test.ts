@@ -50,6 +50,7 @@ test.for([
   );
 
   expect([real.ending.kind, simulated.ending.kind, row["status"]]).toEqual([kind, kind, status]);
+  expect([simulated.seed, row["seed"], row["overload"]]).toEqual(["1", "1", null]);
   expect(record.result).toEqual(real);
   // The coordinator words the reason again once it has the robots' last reports.
   expect({ ...snapshot.ending, reason: "" }).toEqual({ ...real.ending, reason: "" });

@@ -113,8 +113,8 @@ test("a run that cannot get to a winner ends at its coverage, and is marked as o
   const rows = await realRows(
     `--robots 2000 --robots-per-process 2000 --words 2 --ticks timer --gossip-interval 2ms --faults ${plan} --coverage 0.9 --seeds 1`,
   );
-  expect(rows).toMatchObject([{ status: "converged", overloaded: "TRUE", residue: "" }]);
-  expect(rows[0]!["note"]).toContain("could not keep up");
+  expect(rows).toMatchObject([{ status: "converged", residue: "" }]);
+  expect(rows[0]!["overload"]).toContain("could not keep up");
   expect(rows[0]!["note"]).not.toContain("no winner");
 });
 

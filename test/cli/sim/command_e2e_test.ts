@@ -248,7 +248,7 @@ async function faultEndMs(...args: string[]): Promise<number> {
 
 /** Returns a copy of `result` with its machine-dependent timing fields set to zero. */
 function withoutTimes(result: Record<string, unknown>): Record<string, unknown> {
-  return { ...result, elapsedMs: 0, seedsPerSec: 0, eventsPerSec: 0 };
+  return { ...result, wallMs: 0, seedsPerSec: 0, eventsPerSec: 0 };
 }
 
 test("the default time limit outlasts a long delay of the start", async () => {
