@@ -22,6 +22,7 @@ import { monotonicNowMs } from "../lib/platform/clock.ts";
 import { encodeUpdate } from "../robots/secret/codec.ts";
 import { withDeadline } from "../lib/platform/deadline.ts";
 import { DEFAULT_PROTOCOL } from "../robots/protocols/choice.ts";
+import { plainSettings } from "../robots/settings.ts";
 
 export interface Program {
   readonly args: readonly string[];
@@ -62,9 +63,9 @@ export class RobotPool {
     const store = new RunStore(this.#commands, this.#run);
     const secret = { wordCount: robots, bytes: robots, sha256: "never compared" };
     const common = { version: "bench", seed: "bench", robots, copies: 1 };
-    const times = { gossipMs: GOSSIP_MS, quietMs: DAY_MS, timeoutMs: DAY_MS, inboxMax: 1024 };
+    const times = { gossipMs: GOSSIP_MS, quietMs: DAY_MS, timeoutMs: DAY_MS };
     const modes = { protocol: DEFAULT_PROTOCOL, ticks: "timer" } as const;
-    await store.create({ ...common, ...times, ...modes, secret });
+    await store.create({ ...plainSettings({}, "real"), ...common, ...times, ...modes, secret });
     await store.faults.set(NO_FAULTS);
     const word = Uint8Array.of(120);
     await store.shares.write(

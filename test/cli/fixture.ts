@@ -4,7 +4,6 @@
  * @module
  */
 import { vi } from "vitest";
-
 import type { RunName } from "../../robots/redis/keys.ts";
 import { Leases } from "../../coordinator/host/leases.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
@@ -24,7 +23,7 @@ import { splitWords } from "../../robots/secret/split.ts";
 import { eventually } from "../support/eventually.ts";
 import { freshRun, openRedis, redisUrl } from "../support/redis.ts";
 import { type CommandResult, hearsayInProcess } from "./in_process.ts";
-import { DEFAULT_PROTOCOL } from "../../robots/protocols/choice.ts";
+import { RUN_CONFIG } from "../support/run_config.ts";
 
 export const SECRET = "one two three four five six seven eight";
 export const WORDS = splitWords(Buffer.from(SECRET));
@@ -51,16 +50,13 @@ export async function makeRun(shape: RunShape = {}): Promise<TestRun> {
   const { run = freshRun(), robots = 2, url = redisUrl() } = shape;
   const store = await openStore(run, url);
   const config: RunConfig = {
-    version: "0.1.0",
+    ...RUN_CONFIG,
     seed: "test",
     robots,
     copies: 1,
     gossipMs: 50,
     quietMs: 300,
-    timeoutMs: 60_000,
     inboxMax: 100,
-    protocol: DEFAULT_PROTOCOL,
-    ticks: "bullmq",
     secret: {
       wordCount: WORDS.length,
       bytes: SECRET.length,

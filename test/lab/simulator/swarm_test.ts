@@ -42,7 +42,13 @@ describe("swarmScenario", () => {
   });
 
   test("the scenarios for 500 fixed seeds match the golden hash", () => {
-    expect(hash32(JSON.stringify(SCENARIOS))).toBe(521_252_952);
+    // Fields that keep their default are left out, so that a new setting does not change the hash.
+    const drawn = SCENARIOS.map((scenario) =>
+      Object.entries(scenario).filter(
+        ([name, value]) => value !== DEFAULT_SCENARIO[name as keyof RobotScenario],
+      ),
+    );
+    expect(hash32(JSON.stringify(drawn))).toBe(616_619_608);
   });
 
   test("covers all 50 fault kinds, with two to eight distinct kinds per plan", () => {

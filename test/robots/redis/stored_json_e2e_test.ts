@@ -33,11 +33,6 @@ test("stores the configuration as JSON", async () => {
   const store = await openStore(freshRun());
   const config = { ...RUN_CONFIG, directory: "demo-2" };
   await store.create(config);
-  expect(await store.redis.hget(store.keys.run, "config")).toBe(
-    '{"version":"0.1.0","seed":"7","robots":2,"copies":2,"gossipMs":100,"quietMs":1000,' +
-      '"timeoutMs":60000,"inboxMax":1024,"protocol":{"name":"anti-entropy",' +
-      '"parameters":{"exchange":"push-pull","fanout":1},"promisesConvergence":true},"ticks":"bullmq",' +
-      '"secret":{"wordCount":3,"bytes":9,"sha256":"ab"},"directory":"demo-2"}',
-  );
+  expect(JSON.parse((await store.redis.hget(store.keys.run, "config"))!)).toEqual(config);
   expect((await store.describe())?.config).toEqual(config);
 });
