@@ -10,7 +10,12 @@ import { formatThousands } from "../../lib/format.ts";
 import { splitParameters, withoutParameters } from "../../lib/gossip/parameters.ts";
 import { TOPOLOGY_NAMES } from "../../lib/gossip/topology.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { countSeeds, type SeedRange } from "../../lib/simulation/seeds.ts";
+import {
+  countSeeds,
+  type SeedRange,
+  parseSeeds,
+  describeSeeds,
+} from "../../lib/simulation/seeds.ts";
 import { redactRedisUrl } from "../../robots/redis/url.ts";
 import {
   checkSettings,
@@ -156,7 +161,7 @@ function checkOptions(lists: readonly List[], { seeds, coverage, real }: Experim
   const count = countSeeds(seeds);
   const problem = [
     !TARGET_READINGS.has(coverage) && `coverage must be 0.5, 0.9, 0.99 or 1, got ${coverage}`,
-    !(count > 0) && "an experiment needs at least one seed",
+    !parseSeeds(describeSeeds(seeds)) && `seeds must be a range, got ${describeSeeds(seeds)}`,
     combinations > COMBINATIONS_MAX &&
       `an experiment can have at most ${formatThousands(COMBINATIONS_MAX)} combinations, got ${formatThousands(combinations)}`,
     count * combinations > RUNS_MAX &&

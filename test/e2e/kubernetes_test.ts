@@ -52,7 +52,7 @@ const pods = new Map<string, Pod>(
 const containerOf = (name: string): Container => pods.get(name)!.containers[0];
 
 describe("the manifests", () => {
-  it.each([...pods])("give %s restricted privileges, requests and probes", (_, pod) => {
+  it.each([...pods])("give %s restricted privileges, requests and probes", async (_, pod) => {
     expect(pod).toMatchObject({
       automountServiceAccountToken: false,
       enableServiceLinks: false,
@@ -70,7 +70,7 @@ describe("the manifests", () => {
         },
       });
       const env = Object.fromEntries(container.env.map(({ name }) => [name, ""]));
-      expect(describeUnknownVariables({ ...env, ...settings })).toEqual([]);
+      expect(await describeUnknownVariables({ ...env, ...settings })).toEqual([]);
     }
   });
 

@@ -51,6 +51,9 @@ test.for([
 
   expect([real.ending.kind, simulated.ending.kind, row["status"]]).toEqual([kind, kind, status]);
   expect([simulated.seed, row["seed"], row["overload"]]).toEqual(["1", "1", null]);
+  expect(
+    readFileSync(join(cwd, run, "report.html"), "utf8").match(/ run --[^<]*--seed (\w+)/)?.[1],
+  ).toBe(real.seed);
   expect(record.result).toEqual(real);
   // The coordinator words the reason again once it has the robots' last reports.
   expect({ ...snapshot.ending, reason: "" }).toEqual({ ...real.ending, reason: "" });

@@ -239,6 +239,16 @@ test.for(["real", "simulated"] as const)("every setting changes the key of %s ru
   }
 });
 
+test("the target coverage and the placement of real runs change the key", () => {
+  const common = { seeds: { first: 1, last: 1 }, coverage: 1, real: {} };
+  const placements = [{ hosted: 0 }, { run: freshRun() }, { redis: "redis://elsewhere" }];
+  const changes = [{}, { coverage: 0.9 }, ...placements.map((real) => ({ real }))];
+  const keys = changes.map(
+    (change) => planExperiment({}, { ...common, ...change }).batches[1]!.key,
+  );
+  expect(new Set(keys).size).toBe(changes.length);
+});
+
 test("no sample is a default, and the name of every duration has its unit", () => {
   for (const setting of [...listSettings("real"), ...listSettings("simulated")]) {
     const { name, type, defaultText, conflicts = [] } = setting;
@@ -286,6 +296,7 @@ test("a planner refuses the other mode's settings, and takes undefined for the d
 test("an experiment gives real robots the defaults of simulated ones", () => {
   const { combination } = batchOf({}, "real");
   const real = planRun(realSettings(combination), LAUNCH);
+  expect(splitSecret(real)).toHaveLength(combination.simulation.series.base.words);
   // Each run has its own seed, and the quiet period starts only after the measurements.
   const ignored = { seed: "", quietMs: 0 };
   expect({ ...combination.simulation.series.base, ...ignored }).toMatchObject(
@@ -299,7 +310,8 @@ test.for<[object, object, string]>([
   [{ loss: [undefined] }, {}, "missing value"],
   [{ seed: ["1"] }, {}, "range of seeds"],
   [{}, { coverage: 0.7 }, "coverage must be"],
-  [{}, { seeds: { first: 5, last: 1 } }, "at least one seed"],
+  [{}, { seeds: { first: 5, last: 1 } }, "seeds must be a range"],
+  [{}, { seeds: { first: 1.5, last: 3 } }, "seeds must be a range"],
 ])("an experiment refuses the lists %o with the options %o", ([lists, options, message]) => {
   expect(() =>
     planExperiment(lists, { seeds: { first: 1, last: 1 }, coverage: 1, ...options }),

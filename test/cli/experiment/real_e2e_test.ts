@@ -40,12 +40,12 @@ test("a failed run on the private Redis is one row, and the next one is measured
     cwd,
     1,
   );
-  const { measurements, faults } = resultIn(rows[1]!);
+  const { measurements, faults, seed } = resultIn(rows[1]!);
   expect(rows).toMatchObject([
     { status: "failed", note: expect.stringContaining("simple failure") },
     { status: "converged", rounds: String(measurements!.all!.rounds), traffic: "" },
   ]);
-  expect(faults).toEqual([]);
+  expect([faults, seed]).toEqual([[], "1"]);
 });
 
 test("two repeating hosts carry one run after another", async () => {

@@ -20,7 +20,7 @@ import { hearsayInProcess } from "../../cli/in_process.ts";
 import { sim } from "../../cli/sim/fixture.ts";
 
 interface Summary {
-  readonly rounds: { readonly median: number };
+  readonly roundsMedian: number;
   readonly traceHash: string;
   readonly faults: string[];
   readonly generations: number;
@@ -42,10 +42,10 @@ function argumentsOf(command: string): string[] {
 
 test("loss costs the same number of rounds as a flag and as a rule", async () => {
   const args = "--robots 100 --words 1 --copies 1 --seeds 20".split(" ");
-  const { rounds, traceHash } = await simulate(...args, "--loss", "0.3");
+  const { roundsMedian, traceHash } = await simulate(...args, "--loss", "0.3");
   const planned = await simulate(...args, ...planOf({ kind: "loss", rate: 0.3 }));
-  expect(planned).toMatchObject({ rounds, traceHash, faults: ["drop 30% of messages"] });
-  expect(rounds.median).toBeGreaterThan(8);
+  expect(planned).toMatchObject({ roundsMedian, traceHash, faults: ["drop 30% of messages"] });
+  expect(roundsMedian).toBeGreaterThan(8);
 });
 
 const traceOf = async (robots: string[]): Promise<string> => {
