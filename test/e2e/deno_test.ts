@@ -13,7 +13,10 @@ it("`deno task start` reconstructs the secret, also with a user's protocol", asy
   const task = ["task", "--config", join(import.meta.dirname, "../../deno.json"), "start"];
   const tutorial = join(import.meta.dirname, "../../docs/robots/protocol_tutorial.md");
   project.write("mine.ts", blocksOf(readFileSync(tutorial, "utf8"), ["ts"]).at(-1)!);
-  for (const protocol of ["anti-entropy", join(project.directory, "mine.ts")]) {
+  for (const protocol of [
+    "anti-entropy:exchange=pull:fanout=1",
+    join(project.directory, "mine.ts"),
+  ]) {
     const options = ["--redis", redisUrl(), "--run", freshRun(), "--runs-dir", project.directory];
     const experiment = ["--robots", "3", "--protocol", protocol, "--json"];
     const result = await project.run("npx", "deno", ...task, ...options, ...experiment);
