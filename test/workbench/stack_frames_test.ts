@@ -14,7 +14,7 @@ function filesIn(report: string): string[] {
 function failureOf(files: Readonly<Record<string, string>>): Promise<string> {
   const program = writeProgram(files);
   return simulate({ out: false }, async (sim) => {
-    sim.host("app", program);
+    void sim.host("app", program);
     await sim.sleep(100);
   }).then(() => "passed", String);
 }

@@ -51,7 +51,7 @@ function expectSameReadings(scenario: RobotScenario, sharedState?: boolean): voi
       expect(fast.result!.measurements![name], label).toEqual(whole.result!.measurements![name]);
     const reading = whole.result!.measurements![target];
     expect(fast.coverageMs![percent - 1], label).toBe(reading?.timeMs);
-    const stopsEarly = reading !== null && scenario.protocol?.promisesConvergence !== false;
+    const stopsEarly = reading !== null && scenario.protocol.promisesConvergence;
     const { result, isStillActive } = whole;
     const expected = stopsEarly
       ? { result: { measurements: { end: reading } }, isStillActive: undefined }
