@@ -22,9 +22,9 @@ test("scripts keep their line endings in a checkout made with core.autocrlf=true
 test("only tests that are skipped on other systems use Linux's process file system", () => {
   const paths = git("grep", "--files-with-matches", "-E", "[\"'`]/pro[c][\"'`/]", "test");
   expect(paths, "use test/support/processes.ts").toEqual([
+    "test/lib/platform/make_directories_test.ts",
     // Its programs run in a simulation, which hides that file system on every system.
     "test/workbench/programs/probes_test.ts",
     "test/workbench/programs/redis/lockstep_server_e2e_test.ts",
-    "test/lib/platform/make_directories_test.ts",
   ]);
 });

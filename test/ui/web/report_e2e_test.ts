@@ -29,18 +29,21 @@ describe("hearsay sim --report", () => {
     const file = join(tempDirectory(), "run.html");
     const args = ["sim", "--robots", "7", "--loss", "0.3", "--seed", "5", "--duplicate", "0.2"];
     const { stdout } = await hearsay([...args, "--json", "--report", file]);
-    const { traceHash, messages } = JSON.parse(stdout) as { traceHash: string; messages: number };
+    const { traceHash, messages } = JSON.parse(stdout) as {
+      traceHash: string;
+      messages: { sent: number };
+    };
     const { page, errors } = await open(file);
     const text = (await page.textContent("main"))!;
     expect(text).toContain(`hearsay ${args.join(" ")}`);
     expect(text).toContain(traceHash);
-    expect(text).toMatch(new RegExp(`messages\\s+${messages}\\b`));
+    expect(text).toMatch(new RegExp(`messages sent\\s+${messages.sent}\\b`));
     await eventually(async () => /7 of 7 know/.test((await page.textContent("#rings"))!));
     // Messages are loaded after the ring is first drawn.
     await eventually(async () => (await page.textContent("#window")) !== "");
     const inView = await page.textContent("#window");
     expect(inView).toMatch(/, [1-9]\d* dropped$/);
-    expect(inView).toContain(`; ${pluralize(messages, "message")}, `);
+    expect(inView).toContain(`; ${pluralize(messages.sent, "message")}, `);
     // Without Ctrl, the wheel scrolls the page instead of zooming.
     const scrollWheel = (ctrlKey: boolean): Promise<unknown> =>
       page.evaluate(`document.querySelector("#diagram").dispatchEvent(
