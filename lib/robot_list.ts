@@ -58,6 +58,14 @@ export function hasOverlap(names: readonly string[]): boolean {
   return ranges.some(({ first }, i) => i > 0 && first <= ranges[i - 1]!.last);
 }
 
+/**
+ * Returns the robots and ranges in a value of `--sources`, or `undefined` if it is a count. A plus
+ * sign separates names too, because an experiment splits its lists at commas.
+ */
+export function namedSources(sources: string | undefined): string[] | undefined {
+  return sources === undefined || /^\d+$/.test(sources) ? undefined : sources.split(/[,+]/);
+}
+
 /** The robots that a list of names and ranges stands for, in the order of that list. */
 export class RobotRanges implements RobotList<RobotId> {
   readonly length: number = 0;

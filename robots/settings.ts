@@ -99,6 +99,13 @@ export const SETTINGS = {
     acceptsNone: true,
     partOf: "faults",
   },
+  crash: {
+    flag: "--crash",
+    group: "Common options",
+    description: "fraction of robots that fail for good; the results concern the survivors",
+    type: "fraction",
+    partOf: "faults",
+  },
   seed: {
     flag: "--seed",
     group: "Common options",
@@ -150,7 +157,15 @@ export const SETTINGS = {
     type: "integer",
     range: [1, ROBOTS_MAX],
     default: 2,
-    defaultText: "2, or 1 with fewer than three robots",
+    defaultText:
+      "2, or 1 with fewer than three sources; enough for each of --sources to get a word",
+  },
+  sources: {
+    flag: "--sources",
+    group: "Secret",
+    description: "robots that may start with words: a count, or names such as r1+r5-r7",
+    type: "text",
+    defaultText: "all survivors",
   },
   gossipMs: {
     flag: "--gossip-interval",
@@ -266,6 +281,15 @@ export const SETTINGS = {
     ...FAULT_RATE,
     flag: "--saturate",
     description: "fraction of messages to reject as if the receiver's inbox were full",
+  },
+  crashAtMs: {
+    flag: "--crash-at",
+    group: "More faults",
+    description: "time at which the robots of --crash fail",
+    type: "duration",
+    range: [0, DELAY_MS_MAX],
+    default: 0,
+    partOf: "faults",
   },
   faults: {
     flag: "--faults",

@@ -75,6 +75,7 @@ export class RunTimeline {
     if (this.#hasGap) return null;
     return measure(this.samples(hasExited), {
       ...run,
+      delivered: null,
       robots: this.#wasComplete.length,
       robotsEverComplete: this.#robotsEverComplete,
     });

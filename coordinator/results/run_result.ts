@@ -150,6 +150,7 @@ export function resultOf(finished: FinishedRun): RunResult {
     measurements,
     overload: measurements && explainOverload(measurements, finished),
     diedOut: finished.diedOut ?? null,
+    hasStopped: Boolean(finished.diedOut),
     messages: { ...tally.messages },
     ...(!isAntiEntropy(finished.protocol) && {
       messagesByName: Object.fromEntries([...tally.messagesByName].sort(([, a], [, b]) => b - a)),

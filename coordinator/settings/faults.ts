@@ -19,6 +19,9 @@ import {
 /** The settings that become rules for all messages, such as `loss`. */
 export type MessageFaultSettings = Pick<SettingValues, NamesWith<{ partOf: "message faults" }>>;
 
+/** The settings that become rules of the plan. */
+type RuleSettings = MessageFaultSettings & Pick<SettingValues, "crash" | "crashAtMs">;
+
 /**
  * Maximum number of gossip intervals to delay a reordered message. Long enough for newer messages
  * to overtake it.
@@ -34,18 +37,22 @@ export function isFaultSetting(name: string): boolean {
 /**
  * Converts settings to rules.
  *
- * @throws UserError (exit code 2) if `--duplicate-count` is used without `--duplicate`.
+ * @throws UserError (exit code 2) if `--duplicate-count` or `--crash-at` lacks its fraction.
  */
-export function rulesOf(settings: MessageFaultSettings, gossipMs: number): Rule[] {
+export function rulesOf(settings: RuleSettings, gossipMs: number): Rule[] {
   const {
     loss = 0,
     duplicate = 0,
     duplicateCount = SETTINGS.duplicateCount.default,
     delayMs = 0,
+    crash,
+    crashAtMs: afterMs,
   } = settings;
   if (settings.duplicateCount !== undefined && settings.duplicate === undefined) {
     throw new UserError("cannot use --duplicate-count without --duplicate <fraction>", 2);
   }
+  if (afterMs !== undefined && crash === undefined)
+    throw new UserError("cannot use --crash-at without --crash <fraction>", 2);
   // `--duplicate-count` includes the original message, so subtract one to get the number of extra
   // copies.
   const rules = networkRules({ loss, duplicate, delayMs }, duplicateCount - 1);
@@ -54,6 +61,7 @@ export function rulesOf(settings: MessageFaultSettings, gossipMs: number): Rule[
   if (settings.corrupt) rules.push({ kind: "corrupt", rate: settings.corrupt });
   if (settings.truncate) rules.push({ kind: "truncate", rate: settings.truncate });
   if (settings.saturate) rules.push({ kind: "saturate", rate: settings.saturate });
+  if (crash) rules.push({ kind: "crash-stop", ...(afterMs && { afterMs }), rate: crash });
   return rules;
 }
 
@@ -63,7 +71,7 @@ export function rulesOf(settings: MessageFaultSettings, gossipMs: number): Rule[
  * @throws UserError (exit code 2) if the settings or the file are invalid.
  */
 export function plannedFaults(
-  settings: MessageFaultSettings & {
+  settings: RuleSettings & {
     readonly faults?: string | undefined;
     readonly gossipMs: number;
   },

@@ -9,7 +9,9 @@ import { gunzipSync } from "node:zlib";
 import { defaultChunkBytes, splitSecret } from "../lifecycle/shares.ts";
 import { parseEdgeList } from "../../lib/gossip/edge_list.ts";
 import { InvalidValueError } from "../../lib/errors.ts";
-import { formatThousands } from "../../lib/format.ts";
+import { PermanentCrashes } from "../../lib/faults/permanent_crashes.ts";
+import type { FaultPlan } from "../../lib/faults/plan.ts";
+import { formatThousands, pluralize, quote } from "../../lib/format.ts";
 import { resolveParameters, splitParameters } from "../../lib/gossip/parameters.ts";
 import {
   type GeneratedTopology,
@@ -33,7 +35,13 @@ import {
   WINDOW_BYTES_INITIAL,
 } from "../../robots/secret/flow_control.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { rangeName, RobotRanges } from "../../lib/robot_list.ts";
+import {
+  hasOverlap,
+  namedSources,
+  parseRange,
+  rangeName,
+  RobotRanges,
+} from "../../lib/robot_list.ts";
 import { generateWords, SECRET_BYTES_MAX } from "../../robots/secret/split.ts";
 import { GZIP_FIRST_BYTE, readInput } from "../../lib/platform/read_input.ts";
 import { defaultCopies } from "../../robots/secret/distribute.ts";
@@ -84,19 +92,14 @@ export function resolveSettings(
     graphOf(topology, given, defaultRobots),
   );
   const {
-    copies = defaultCopies(graph.robots),
     inboxMax = isAntiEntropy(gossip.protocol) ? SETTINGS.inboxMax.default : PROTOCOL_INBOX_MAX,
     gossipMs = SETTINGS.gossipMs.default,
   } = given;
-  if (copies > graph.robots)
-    throw new UserError(
-      `--copies must not exceed --robots, got ${copies} copies and ${graph.robots} robots`,
-      2,
-    );
   const input = secretOf(given, mode);
   const wordCount = splitSecret(input).length;
   checkSecretFits(gossip.protocol, { wordCount, bytes: input.secret.length });
   const faults = plannedFaults({ ...given, gossipMs });
+  const copies = copiesOf(given, graph.robots, wordCount, faults);
   return { ...gossip, ...graph, ...input, wordCount, copies, inboxMax, faults };
 }
 
@@ -119,6 +122,51 @@ export function refuseInvalid<T>(subject: string, read: () => T): T {
     if (!(error instanceof InvalidValueError)) throw error;
     throw new UserError(`cannot use ${subject}: ${error.message}`, 2);
   }
+}
+
+/**
+ * Returns the number of robots that start with each word.
+ *
+ * @throws UserError (exit code 2) if the sources, the copies and the crashes do not fit together.
+ */
+function copiesOf(given: SettingValues, robots: number, words: number, plan: FaultPlan): number {
+  const { sources, seed = SETTINGS.seed.default } = given;
+  const count = sources === undefined ? undefined : countSources(sources, robots);
+  const { survivors } = refuseInvalid(
+    given.crash ? `--crash ${given.crash}` : `the fault plan ${given.faults}`,
+    () => new PermanentCrashes(plan, { robots, seed, sources }),
+  );
+  const copiesMin = Math.ceil((count ?? 1) / words);
+  const { copies = Math.max(defaultCopies(count ?? survivors), copiesMin) } = given;
+  const pool = survivors < robots ? "survivors" : "robots";
+  checkAtMost("sources", count ?? 0, pool, survivors);
+  checkAtMost("copies", copies, count ? "sources" : pool, count ?? survivors);
+  // Names still restrict the seed's choice, but a count would have no effect.
+  if (copies >= copiesMin || namedSources(sources)) return copies;
+  throw new UserError(
+    `cannot give a word to each of ${count} sources with ${pluralize(words, "word")} and --copies ${copies}: omit --copies, or raise it to ${copiesMin}`,
+    2,
+  );
+}
+
+function checkAtMost(name: string, value: number, limitName: string, limit: number): void {
+  if (value <= limit) return;
+  throw new UserError(
+    `--${name} must not exceed the number of ${limitName}, which is ${limit}, got ${value}`,
+    2,
+  );
+}
+
+/** @throws UserError (exit code 2) unless `sources` is a positive count, or names distinct robots. */
+export function countSources(sources: string, robots: number): number {
+  const names = namedSources(sources);
+  if (names === undefined && Number(sources) > 0) return Number(sources);
+  if (names?.every(parseRange) && !hasOverlap(names) && !findUnknownRobot(names, robots))
+    return new RobotRanges(names).length;
+  throw new UserError(
+    `--sources must be a positive count, or distinct robots from r1 to r${robots} such as r1+r5-r7, got ${quote(sources)}`,
+    2,
+  );
 }
 
 /** @throws UserError (exit code 2) if the secret needs flow control, which the protocol lacks. */

@@ -102,8 +102,11 @@ export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs
     field("converged", describeConvergence(result)),
     ...(measurements
       ? [
-          ...list("coverage", describeCoverage(measurements)),
-          field("per robot", describeCosts(measurements)),
+          ...list("coverage", describeCoverage(measurements, result.robots)),
+          field(
+            "per robot",
+            describeCosts(measurements, { ...result, promisesConvergence: !result.hasStopped }),
+          ),
         ]
       : []),
     ...list("messages", [

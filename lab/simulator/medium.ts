@@ -112,10 +112,11 @@ export class Medium {
   ): void {
     const { steps } = this.#options;
     this.#messages += 1;
-    if ((message.update?.length ?? 0) > 0) this.#payloads += 1;
+    const hasWords = (message.update?.length ?? 0) > 0;
+    if (hasWords) this.#payloads += 1;
     const bytes = secretMessageBytes(message);
     this.#bytes += bytes;
-    sample.countSend(bytes);
+    sample.countSend(bytes, hasWords);
     steps.sent(from, to, message);
     if (this.#faulty) this.#applyFaults(from, to, message, nowUs);
     else this.#scheduleArrival(from, to, to, message, 0, undefined, nowUs);

@@ -6,13 +6,14 @@
  */
 import type { RobotView, SecretMessage } from "../invariants/checker.ts";
 import { type RobotId, robotName } from "../../lib/ids.ts";
-import { hash32, seededRandom } from "../../lib/random.ts";
+import { hash32 } from "../../lib/random.ts";
 import { buildGraph, type Graph } from "../../lib/gossip/topology.ts";
 import { AntiEntropy } from "../../robots/protocols/anti_entropy.ts";
 import type { DieOut } from "../../lib/gossip/measurements.ts";
 import type { ProtocolModule } from "../../robots/protocols/choice.ts";
 import { Roster } from "../../robots/engine/roster.ts";
-import { distributeShares } from "../../robots/secret/distribute.ts";
+import { PermanentCrashes } from "../../lib/faults/permanent_crashes.ts";
+import { assignWords } from "../../robots/secret/distribute.ts";
 import { generateWords } from "../../robots/secret/split.ts";
 import { LinkWindows } from "../../robots/secret/flow_control.ts";
 import type {
@@ -33,6 +34,7 @@ export class Population {
   /** The list of IDs that the robots use. Reading it instead of `ids` saves a cache miss. */
   readonly roster: Roster;
   readonly graph: Graph | undefined;
+  readonly crashes: PermanentCrashes;
   readonly words: readonly Uint8Array[];
   /** Number of times each robot has started. */
   readonly generations: Int32Array;
@@ -51,7 +53,7 @@ export class Population {
    * @param module The protocol's file, unless it is built in.
    */
   constructor(scenario: RobotScenario, sharedState = false, module?: ProtocolModule) {
-    const { robots, words, copies, seed, transfer } = scenario;
+    const { robots, words, seed, transfer } = scenario;
     this.ids = Array.from({ length: robots }, (_, i) => robotName(i));
     this.roster = new Roster(this.ids);
     this.keys = new Int32Array(robots).map((_, i) => hash32(this.ids[i]!));
@@ -60,9 +62,9 @@ export class Population {
     this.generations = new Int32Array(robots);
     this.#startedUs = new Float64Array(robots);
     const entries: Word[] = this.words.map((value, index) => ({ index, value }));
-    this.#shares = distributeShares(words, robots, copies, seededRandom(`${seed}:deal`)).map(
-      (indexes) => (indexes.length === 0 ? undefined : indexes.map((index) => entries[index]!)),
-    );
+    this.crashes = new PermanentCrashes(scenario.plan, scenario);
+    const shares = assignWords(words, scenario, this.crashes);
+    this.#shares = this.ids.map((_, robot) => shares.get(robot)?.map((index) => entries[index]!));
     this.graph = buildGraph(scenario.topology, robots, seed);
     const config = {
       scenario,

@@ -119,6 +119,7 @@ export function simulate(
       ending: world.ending,
       measurements,
       diedOut: world.hasDiedOut ? population.coverage() : null,
+      hasStopped: world.activity?.hasStopped ?? false,
       messages: { sent: world.medium.messages },
       payloadMessages: world.medium.payloads,
       ...(world.activity && { messagesByName: Object.fromEntries(world.activity.messagesByName) }),

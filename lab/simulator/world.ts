@@ -245,6 +245,7 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
   measure(): GossipMeasurements {
     return measure(this.#timeline.samples, {
       robots: this.#robots,
+      delivered: null,
       robotsEverComplete: this.#secretFlags.filter((flags) => flags !== 0).length,
       gossipMs: this.#options.scenario.gossipMs,
       startedAtMs: 0,

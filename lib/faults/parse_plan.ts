@@ -129,6 +129,8 @@ function parseKind(path: string, kind: unknown, kinds: readonly RuleKind[]): Rul
 
 function checkTiming(path: string, rule: Rule): void {
   const { afterMs = 0, untilMs = Infinity } = rule;
+  if (rule.kind === "crash-stop" && untilMs !== Infinity)
+    fail(`${path}.untilMs`, "absent, because these crashes are permanent", untilMs);
   if (untilMs <= afterMs) fail(`${path}.untilMs`, `later than afterMs (${afterMs})`, untilMs);
   // A fault longer than its period would overlap with itself and never end. A pause whose window
   // holds only one period happens once, so it may have any length.

@@ -12,6 +12,7 @@ import {
   everyMs,
   type FaultWindow,
   forMs,
+  optional,
   rate,
   times,
   type Victims,
@@ -56,6 +57,17 @@ export const PROCESS_RULES = {
     describe: (rule) =>
       `kill ${describeTarget(rule)} for ${duration(rule.downMs)} up to ${pluralize(rule.times + 1, "time")} in a row`,
     example: { times: 3, downMs: 50, afterMs: 500 },
+  }),
+
+  /**
+   * Kills robots for good at `afterMs`, so `untilMs` is not allowed. `rate` is the fraction of the
+   * listed robots that the seed chooses, by default all. See `permanent_crashes.ts`.
+   */
+  "crash-stop": define({
+    fields: { ...victims, rate: optional(rate) },
+    describe: (rule) =>
+      `kill ${(rule.rate ?? 1) === 1 ? targets(rule) : fraction(rule.rate!, rule.robots ? list(rule.robots) : "robots")} for good`,
+    example: { rate: 0.3, afterMs: 200 },
   }),
 
   "power-cut": define({

@@ -16,7 +16,7 @@ export const MOMENTS: readonly (Milestone | "end")[] = ["p50", "p90", "p99", "al
 
 /**
  * The costs of gossip. Each is a counter of {@linkcode TimelineSample}, divided by the number of
- * robots. Its key is its name in JSON and, in snake case, in an experiment.
+ * survivors. Its key is its name in JSON and, in snake case, in an experiment.
  */
 export const COSTS = {
   messagesPerRobot: { counter: "messages", label: "messages", decimals: 1 },
@@ -28,12 +28,14 @@ export type CostName = keyof typeof COSTS;
 
 export const COST_NAMES = Object.keys(COSTS) as CostName[];
 
-/** The totals of a run from time zero until one moment, with three decimals. */
+/** The totals of the survivors from time zero until one moment, with three decimals. */
 export interface Reading extends Readonly<Record<CostName, number>> {
   /** Ticks that the robots have run, per robot. */
   readonly rounds: number;
   /** Whole milliseconds since time zero. */
   readonly timeMs: number;
+  /** Sent messages that carried words, per robot (Demers et al. 1987). */
+  readonly traffic: number;
   /** Ticks that were due while a robot was up, but that it did not run, per robot. */
   readonly missedRounds: number;
   /** Mean time that a received message waited for a process or for Redis. 0 in the simulator. */
@@ -44,12 +46,19 @@ export interface Reading extends Readonly<Record<CostName, number>> {
 export interface GossipMeasurements extends Readonly<Record<Milestone, Reading | null>> {
   /** The totals of the whole run. */
   readonly end: Reading;
-  /** Fraction of the robots that never had the whole secret (Demers et al. 1987). */
+  /** Number of robots that do not crash for good. Every measurement concerns only them. */
+  readonly survivors: number;
+  /** Fraction of the survivors that never had the whole secret (Demers et al. 1987). */
   readonly residue: number;
+  /**
+   * Fraction of the words that a survivor has had at any time, on average, including its share.
+   * Null if a real run cannot tell.
+   */
+  readonly delivered: number | null;
 }
 
 /**
- * The work of some robots in a short period that ends at `atMs`. Every other field is a counter.
+ * The work of some survivors in a short period that ends at `atMs`. Every other field is a counter.
  * Real and simulated robots call the same `count` methods, so that each cost is defined once.
  */
 export class TimelineSample {
@@ -59,6 +68,8 @@ export class TimelineSample {
   messages = 0;
   /** Encoded size of those messages. */
   bytes = 0;
+  /** Number of those messages that carried words. */
+  payloadMessages = 0;
   /** Words that were received by a robot that already had them. */
   redundantWords = 0;
   /** Messages that real robots have received, over which `lagMs` is averaged. */
@@ -75,7 +86,8 @@ export class TimelineSample {
   }
 
   /** Counts a sent message, given its encoded size. */
-  countSend(bytes: number): void {
+  countSend(bytes: number, hasWords: boolean): void {
+    if (hasWords) this.payloadMessages += 1;
     this.messages += 1;
     this.bytes += bytes;
   }
@@ -142,8 +154,10 @@ export function* samplesOf(event: {
 }
 
 export interface MeasuredRun {
+  /** Number of survivors. */
   readonly robots: number;
-  /** Number of robots that have had the whole secret at any time. */
+  readonly delivered: GossipMeasurements["delivered"];
+  /** Number of survivors that have had the whole secret at any time. */
   readonly robotsEverComplete: number;
   readonly gossipMs: number;
   /** Time zero, on the clock of the samples. */
@@ -152,7 +166,7 @@ export interface MeasuredRun {
 
 /** Computes the measurements of a run from its samples, which must be in chronological order. */
 export function measure(samples: readonly TimelineSample[], run: MeasuredRun): GossipMeasurements {
-  const { robots, robotsEverComplete, gossipMs, startedAtMs } = run;
+  const { robots, robotsEverComplete, delivered, gossipMs, startedAtMs } = run;
   const total = new TimelineSample(startedAtMs);
   const reached: Reading[] = [];
   const percentages = Object.values(MILESTONES);
@@ -164,6 +178,7 @@ export function measure(samples: readonly TimelineSample[], run: MeasuredRun): G
     ...(Object.fromEntries(
       COST_NAMES.map((name) => [name, ratio(total[COSTS[name].counter], robots)]),
     ) as Record<CostName, number>),
+    traffic: ratio(total.payloadMessages, robots),
     missedRounds: ratio(Math.max(0, ticksDue - total.ticks), robots),
     lagMs: ratio(total.lagMs, total.received),
   });
@@ -178,7 +193,8 @@ export function measure(samples: readonly TimelineSample[], run: MeasuredRun): G
       reached.push(read());
   }
   const [p50 = null, p90 = null, p99 = null, all = null] = reached;
-  return { p50, p90, p99, all, end: read(), residue: (robots - robotsEverComplete) / robots };
+  const residue = (robots - robotsEverComplete) / robots;
+  return { p50, p90, p99, all, end: read(), survivors: robots, residue, delivered };
 }
 
 /**
@@ -245,36 +261,66 @@ export function describeNonconvergence(
 /** Returns a summary's phrases for the milestones before convergence, and for the residue. */
 export function describeCoverage<R extends Reading>(
   measurements: GossipMeasurements & Record<Milestone, R | null>,
+  robots: number,
   describe: (reading: R | null) => string = describeReading,
 ): string[] {
   const milestones = (["p50", "p90", "p99"] as const).map(
     (name) => `${MILESTONES[name]}% ${describe(measurements[name])}`,
   );
-  return [...milestones, describeResidue(measurements)];
+  return [...milestones, describeResidue(measurements, robots)];
 }
 
-/** Describes the cost per robot. What follows convergence depends only on how the run ends. */
-export function describeCosts({ all, end }: GossipMeasurements): string {
-  const costs = COST_NAMES.map((name) => `${formatCost(all ?? end, name)} ${COSTS[name].label}`);
-  const period = all ? "to converge" : `in ${formatRounds(end.rounds)} rounds`;
-  return `${costs.join(", ")} ${period}`;
+/**
+ * Describes the cost per robot, and the period that it covers. A protocol that promises convergence
+ * is charged until then, because what follows depends only on how the run ends. Any other is charged
+ * for all that it sent.
+ */
+export function describeCosts(
+  { all, end }: GossipMeasurements,
+  gossip: { readonly promisesConvergence: boolean; readonly hasStopped: boolean },
+): string {
+  const list = (reading: Reading): string =>
+    COST_NAMES.map((name) => `${formatCost(reading, name)} ${COSTS[name].label}`).join(", ");
+  if (gossip.promisesConvergence && all) return `${list(all)} to converge`;
+  if (gossip.hasStopped) return `${list(end)} in total`;
+  return `${list(end)} in the first ${formatRounds(end.rounds)} rounds`;
 }
 
-export function describeResidue({ residue }: GossipMeasurements): string {
-  return residue === 0 ? "every robot got the secret" : `${percent(residue)} never got the secret`;
+/** @param robots Number of robots, including those that crash for good. */
+export function describeResidue(
+  { residue, delivered, survivors }: GossipMeasurements,
+  robots: number,
+): string {
+  if (residue === 0) return `every ${survivors < robots ? "survivor" : "robot"} got the secret`;
+  const missed = `${percent(residue)}${survivors < robots ? " of survivors" : ""} never got the secret`;
+  return delivered === null ? missed : `${missed} (${percent(delivered)} of words delivered)`;
 }
 
-/** The coverage at the moment when all robots were idle and no message was in transit. */
+/** The coverage at the moment when gossip had stopped, or could not reach any further robot. */
 export interface DieOut {
-  /** Number of robots that had the whole secret. */
+  /** Number of survivors that had the whole secret. */
   readonly robotsComplete: number;
-  /** Fraction of the words that a robot knew, on average. */
+  /** Fraction of the words that a survivor knew, on average. */
   readonly knownFraction: number;
+  /**
+   * Number of components into which permanent crashes have split the graph. Present only if that
+   * explains the result, because the survivors in each component all know the same words.
+   */
+  readonly components?: number;
 }
 
-export function describeDieOut({ robotsComplete, knownFraction }: DieOut, robots: number): string {
-  if (robotsComplete === robots) return "gossip stopped after it had reached every robot";
-  return `gossip died out: ${formatThousands(robotsComplete)} of ${formatThousands(robots)} robots have the secret, and the average robot knows ${percent(knownFraction)} of it`;
+/** @param robots Number of robots, including those that crash for good. */
+export function describeDieOut(
+  { robotsComplete, knownFraction, components }: DieOut,
+  robots: number,
+  survivors = robots,
+): string {
+  const noun = survivors < robots ? "survivor" : "robot";
+  if (robotsComplete === survivors) return `gossip stopped after it had reached every ${noun}`;
+  const cause = components
+    ? `crashes split the graph into ${formatThousands(components)} components`
+    : "gossip died out";
+  return `${cause}: ${formatThousands(robotsComplete)} of ${formatThousands(survivors)} ${noun}s have the secret, and the average ${noun} knows ${percent(knownFraction)} of it`;
 }
 
 /** Ticks are spread over the interval, so up to one round may seem to be missing at any time. */

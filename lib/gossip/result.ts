@@ -21,6 +21,8 @@ export interface GossipTotals {
   readonly measurements: GossipMeasurements | null;
   /** The coverage if gossip stopped before it had reached every robot. One of them may still win. */
   readonly diedOut: DieOut | null;
+  /** Whether gossip was seen to stop by itself, so that the reading `end` has its total cost. */
+  readonly hasStopped: boolean;
   /** `sent` includes lost messages, and excludes injected duplicates. */
   readonly messages: { readonly sent: number };
   /** Number of sent messages that carried words of the secret. */

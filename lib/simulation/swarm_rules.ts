@@ -101,6 +101,7 @@ const GENERATORS: Generators = {
   crash: crashes,
   "crash-amnesia": crashes,
   "crash-loop": (random) => ({ times: random.integer(2, 6), downMs: random.periods(0, 1) }),
+  "crash-stop": (random) => ({ rate: random.logUniform(0.1, 0.7) }),
   "power-cut": (random) => ({ everyMs: random.periods(3, 10), downMs: random.periods(0, 2) }),
   "crash-at-claim": (random) => ({ times: random.integer(1, 4) }),
   "crash-at-write": (random) => ({ times: random.integer(1, 4) }),
@@ -143,6 +144,7 @@ export function drawRule(kind: RuleKind, random: SwarmRandom): Rule {
 export function withRandomWindow(rule: Rule, random: SwarmRandom): Rule {
   const { phaseMs } = random;
   const afterMs = random.chance(0.5) ? random.integer(0, Math.floor(phaseMs * 0.7)) : 0;
+  if (rule.kind === "crash-stop") return { ...rule, afterMs };
   const untilMs = random.integer(Math.floor(afterMs + phaseMs * 0.1) + 1, phaseMs);
   return { ...rule, afterMs, untilMs };
 }

@@ -22,7 +22,7 @@ const BUCKETS_PER_ROUND = 100;
 const READING_PARTS = 1000;
 const RESIDUE_PARTS = 1e9;
 
-/** The sums of the readings at each moment, of the `runs` that reached it, and of the residues. */
+/** The sums of the readings at each moment, of the `runs` that reached it, and of the coverage. */
 type MeasurementSums = Readonly<Record<string, Readonly<Record<string, number>>>>;
 
 /** The means of several runs. Each reading covers only the `runs` that reached its milestone. */
@@ -43,7 +43,9 @@ export interface RuleCount {
 }
 
 /** The sums of the results of robots. `knownParts` is in `RESIDUE_PARTS`. */
-interface ResultSums extends Omit<GossipTotals, "measurements" | "diedOut"> {
+interface ResultSums extends Omit<GossipTotals, "measurements" | "diedOut" | "hasStopped"> {
+  readonly runsStopped?: number;
+  readonly disconnected?: Readonly<Record<"runs" | "components", number>>;
   readonly endings: Partial<Record<RunEnding["kind"], number>>;
   readonly measurements?: MeasurementSums;
   readonly diedOut?: Readonly<Record<"runs" | "robotsComplete" | "knownParts", number>>;
@@ -110,16 +112,25 @@ export class Tally extends TallyData {
     return this.resultSums.diedOut?.runs ?? 0;
   }
 
+  /** Number of those runs in which permanent crashes had cut such robots off. */
+  get runsDisconnected(): number {
+    return this.resultSums.disconnected?.runs ?? 0;
+  }
+
   get totals(): SweepTotals {
-    const { measurements, diedOut, ...counts } = this.resultSums;
+    const { measurements, diedOut, disconnected, runsStopped, ...counts } = this.resultSums;
     return {
       ending: (this.runs === 1 && this.lastEnding) || null,
       ...counts,
       measurements: measurements ? meansOf(measurements) : null,
+      hasStopped: runsStopped === this.runs,
       diedOut: diedOut
         ? {
             robotsComplete: diedOut.robotsComplete / diedOut.runs,
             knownFraction: Math.round(diedOut.knownParts / diedOut.runs) / RESIDUE_PARTS,
+            ...(disconnected?.runs === diedOut.runs && {
+              components: disconnected.components / diedOut.runs,
+            }),
           }
         : null,
     };
@@ -249,11 +260,13 @@ export class Tally extends TallyData {
 }
 
 function resultSumsOf(result: GossipResult): ResultSums {
-  const { ending, measurements, diedOut, violations: _, ...counts } = result;
+  const { ending, measurements, diedOut, hasStopped, violations: _, ...counts } = result;
   return {
     ...counts,
     endings: { [ending.kind]: 1 },
     ...(measurements && { measurements: sumsOf(measurements) }),
+    runsStopped: Number(hasStopped),
+    ...(diedOut?.components && { disconnected: { runs: 1, components: diedOut.components } }),
     ...(diedOut && {
       diedOut: {
         runs: 1,
@@ -274,13 +287,23 @@ function meansOf(sums: MeasurementSums): MeanMeasurements {
         : null,
     ];
   });
-  const residue = Math.round(sums["residue"]!["sum"]! / sums["end"]!["runs"]!) / RESIDUE_PARTS;
-  return { ...Object.fromEntries(readings), residue } as MeanMeasurements;
+  const runs = sums["end"]!["runs"]!;
+  const { survivors, ...fractions } = sums["coverage"]!;
+  return {
+    ...Object.fromEntries(readings),
+    survivors: survivors! / runs,
+    ...mapValues(fractions, (sum) => Math.round(sum / runs) / RESIDUE_PARTS),
+  } as MeanMeasurements;
 }
 
 function sumsOf(measurements: GossipMeasurements): MeasurementSums {
   const sums: Record<string, Record<string, number>> = {
-    residue: { sum: Math.round(measurements.residue * RESIDUE_PARTS) },
+    coverage: {
+      survivors: measurements.survivors,
+      residue: Math.round(measurements.residue * RESIDUE_PARTS),
+      // The simulator always knows it.
+      delivered: Math.round(measurements.delivered! * RESIDUE_PARTS),
+    },
   };
   for (const moment of MOMENTS) {
     const reading = measurements[moment];

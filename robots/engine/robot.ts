@@ -21,6 +21,12 @@ import { Roster } from "./roster.ts";
 export interface Behavior<Summary, Update> {
   /** Whether ticks will send nothing until a message arrives. */
   readonly isIdle: boolean;
+  /** Starts the protocol; see {@linkcode Robot.start}. */
+  start?(
+    robot: Robot<Summary, Update>,
+    effects: Effects<Summary, Update>,
+    isRestart: boolean,
+  ): void;
   /** Runs one round; see {@linkcode Robot.tick}. */
   tick(
     robot: Robot<Summary, Update>,
@@ -199,6 +205,15 @@ export class Robot<Summary, Update> {
   /** Restarts the quiet period, for a robot that was created before it could hear from its peers. */
   restartQuietPeriod(nowMs: number): void {
     this.#quiescence.recordUpdate(nowMs);
+  }
+
+  /**
+   * Starts the protocol, which may send at once. Call it before the first tick or message.
+   *
+   * @param isRestart Whether an earlier generation of the robot has taken part in the gossip.
+   */
+  start(effects: Effects<Summary, Update>, isRestart: boolean): void {
+    this.#behavior.start?.(this, effects, isRestart);
   }
 
   /**

@@ -10,6 +10,9 @@
  */
 import type { Protocol } from "./mod.ts";
 
+/** A neighbor may have crashed for good, so a robot gives up after this many unanswered requests. */
+const REQUESTS_MAX = 20;
+
 const lazyPush: Protocol<{ eager: number }> = {
   promisesConvergence: false,
   parameters: { eager: 2 },
@@ -23,6 +26,8 @@ const lazyPush: Protocol<{ eager: number }> = {
     const unannounced: number[] = [];
     // Maps each neighbor to the words that it has announced, until it answers a request for them.
     const offers = new Map<number, number[]>();
+    // Counts the requests to each neighbor since its last message.
+    const requests = new Map<number, number>();
 
     function spread(words: readonly number[], sender?: number): void {
       if (words.length === 0) return;
@@ -43,7 +48,9 @@ const lazyPush: Protocol<{ eager: number }> = {
       for (const [peer, offered] of offers) {
         const missing = offered.filter((word) => !robot.has(word));
         offers.delete(peer);
-        if (missing.length === 0) continue;
+        const count = requests.get(peer) ?? 0;
+        if (missing.length === 0 || count === REQUESTS_MAX) continue;
+        requests.set(peer, count + 1);
         offers.set(peer, missing);
         return robot.send(peer, "iwant", { indexes: missing });
       }
@@ -56,6 +63,7 @@ const lazyPush: Protocol<{ eager: number }> = {
         request();
       },
       onMessage({ from, name, learned, indexes }) {
+        requests.delete(from);
         spread(learned, from);
         const offered = offers.get(from) ?? [];
         if (name === "ihave") {

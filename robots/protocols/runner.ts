@@ -58,6 +58,11 @@ export interface ProtocolRunnerOptions {
   /** The file, unless the protocol is built in. */
   readonly module?: ProtocolModule | undefined;
   readonly seed: string;
+  /**
+   * Checks whether all neighbors of the robot at this position have crashed for good. A protocol
+   * that stops only on a reply would then never stop, so one without a promise gets no more ticks.
+   */
+  readonly isIsolated?: ((position: number) => boolean) | undefined;
 }
 
 /** Returns the runner of a protocol, or `undefined` for anti-entropy, which is faster without one. */
@@ -71,14 +76,16 @@ export class ProtocolRunner {
   readonly module: ProtocolModule | undefined;
   /** The source of random numbers outside ticks. */
   readonly draws: KeyedRandom;
+  readonly isIsolated: ProtocolRunnerOptions["isIsolated"];
   readonly #names = new Set<string>();
 
   /** @throws ProtocolError if the protocol is a file, but `module` is missing. */
-  constructor({ choice, module, seed }: ProtocolRunnerOptions) {
+  constructor({ choice, module, seed, isIsolated }: ProtocolRunnerOptions) {
     if (module === undefined && !Object.hasOwn(BUILT_IN_PROTOCOLS, choice.name))
       throw new ProtocolError(`cannot run the protocol ${choice.name}: its file is not loaded`);
     this.choice = choice;
     this.module = module;
+    this.isIsolated = choice.promisesConvergence ? undefined : isIsolated;
     this.draws = new KeyedRandom(`${seed}:protocol`);
   }
 
@@ -107,6 +114,11 @@ export class ProtocolState {
   facade: ProtocolRobot | undefined;
   handlers: ProtocolHandlers | undefined;
   isIdle = false;
+  /**
+   * The words that a restarted robot has reloaded, but that a protocol without a promise does not
+   * see until they arrive again. Otherwise, every restart would publish them once more.
+   */
+  hidden: Set<number> | undefined;
 }
 
 export class ProtocolBehavior implements Behavior<Bitset, SecretUpdate> {
@@ -138,13 +150,21 @@ export class ProtocolBehavior implements Behavior<Bitset, SecretUpdate> {
    */
   get known(): readonly number[] {
     const { known } = this.#replica;
+    if (this.state.hidden?.size) return known.toArray().filter(this.has);
     if (this.#known?.length !== known.count) this.#known = known.toArray();
     return this.#known;
   }
 
+  start(robot: Engine, effects: EngineEffects, isRestart: boolean): void {
+    if (isRestart && !this.#runner.choice.promisesConvergence)
+      this.state.hidden = new Set(this.#replica.known.values());
+    this.#prepare(robot, effects, undefined);
+  }
+
   tick(robot: Engine, _nowMs: number, effects: EngineEffects, random: Random): void {
     this.#prepare(robot, effects, random);
-    this.#call("tick");
+    if (this.#runner.isIsolated?.(robot.position)) this.state.isIdle = true;
+    else this.#call("tick");
   }
 
   receive(
@@ -162,6 +182,7 @@ export class ProtocolBehavior implements Behavior<Bitset, SecretUpdate> {
     // Most updates have only new words, and copying an array is faster than filtering it.
     const learned = words.some(this.has) ? words.filter((word) => !this.has(word)) : words.slice();
     robot.merge(message, nowMs, effects);
+    if (this.state.hidden) for (const word of learned) this.state.hidden.delete(word);
     const incoming = {
       from: sender + 1,
       name,
@@ -174,7 +195,10 @@ export class ProtocolBehavior implements Behavior<Bitset, SecretUpdate> {
   }
 
   readonly has = (word: number): boolean =>
-    Number.isInteger(word) && word >= 0 && this.#replica.known.has(word);
+    Number.isInteger(word) &&
+    word >= 0 &&
+    this.#replica.known.has(word) &&
+    !this.state.hidden?.has(word);
 
   readonly random = (): number => {
     if (this.#random === undefined) {

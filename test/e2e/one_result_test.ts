@@ -17,6 +17,7 @@ const SHARED: Record<keyof GossipResult, true> = {
   ending: true,
   measurements: true,
   diedOut: true,
+  hasStopped: true,
   messages: true,
   payloadMessages: true,
   messagesByName: true,

@@ -16,6 +16,7 @@ const READING = {
   messagesPerRobot: 21.25,
   bytesPerRobot: 3761.4,
   redundantWordsPerRobot: 15,
+  traffic: 1,
   missedRounds: 0,
   lagMs: 1,
 };
@@ -26,6 +27,8 @@ const MEASUREMENTS = {
   p99: READING,
   all: READING,
   end: { ...READING, messagesPerRobot: 123.4 },
+  survivors: 3,
+  delivered: 1,
   residue: 0,
 };
 
@@ -34,6 +37,7 @@ const RESULT: RunResult = {
   protocol: "anti-entropy",
   topology: "complete",
   diedOut: null,
+  hasStopped: false,
   run: "demo",
   seed: "5eed",
   robots: 10,
@@ -137,7 +141,14 @@ test("formats the summary of a failed run", () => {
     file: null,
     bytes: null,
     sha256: null,
-    measurements: { ...MEASUREMENTS, p99: null, all: null, residue: 0.1 },
+    measurements: {
+      ...MEASUREMENTS,
+      p99: null,
+      all: null,
+      survivors: 3,
+      delivered: 1,
+      residue: 0.1,
+    },
   };
   const lines = draw({ result: { ...RESULT, ...nothing }, problems: ["no winner"] });
   expect(lines).toContain(" ✗ the run failed");

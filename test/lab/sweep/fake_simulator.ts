@@ -71,6 +71,7 @@ export function simulate(
       ending: { kind: "won", winner: "r1" },
       measurements: null,
       diedOut: null,
+      hasStopped: false,
       messages: { sent: 3 },
       payloadMessages: 2,
       violations: [],

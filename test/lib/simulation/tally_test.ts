@@ -119,6 +119,7 @@ const reading = (rounds: number) => ({
   messagesPerRobot: 1,
   bytesPerRobot: 2,
   redundantWordsPerRobot: 3,
+  traffic: 1,
   missedRounds: 0,
   lagMs: 0,
 });
@@ -136,6 +137,8 @@ test("averages each milestone over the runs that reached it", () => {
       p99: null,
       all: null,
       end: reading(9),
+      survivors: 10,
+      delivered: 1,
       residue,
     };
     const outcome = simulate(scenarioOf(1));
@@ -146,6 +149,8 @@ test("averages each milestone over the runs that reached it", () => {
     p50: { ...reading(0.15), runs: 2 },
     p90: { rounds: 7, runs: 1 },
     all: null,
+    survivors: 10,
+    delivered: 1,
     residue: 0.25,
   });
 });

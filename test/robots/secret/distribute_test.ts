@@ -5,8 +5,7 @@
  */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { seededRandom } from "../../../lib/random.ts";
-import { distributeShares } from "../../../robots/secret/distribute.ts";
+import { dealShares } from "../../support/shares.ts";
 
 /** Generates inputs with no more copies than robots. */
 const inputs = fc
@@ -18,7 +17,7 @@ const inputs = fc
 test("assigns each word of the secret to exactly the requested number of robots", () => {
   fc.assert(
     fc.property(inputs, ({ words, robots, copies, seed }) => {
-      const shares = distributeShares(words, robots, copies, seededRandom(seed));
+      const shares = dealShares(words, { robots, copies, seed });
       expect(shares).toHaveLength(robots);
       const holders = Array.from({ length: words }, () => 0);
       for (const share of shares) {
@@ -33,9 +32,7 @@ test("assigns each word of the secret to exactly the requested number of robots"
 test("divides the secret's words evenly among the robots when there is no redundancy", () => {
   fc.assert(
     fc.property(inputs, ({ words, robots, seed }) => {
-      const sizes = distributeShares(words, robots, 1, seededRandom(seed)).map(
-        (share) => share.length,
-      );
+      const sizes = dealShares(words, { robots, copies: 1, seed }).map((share) => share.length);
       expect(Math.max(...sizes) - Math.min(...sizes)).toBeLessThanOrEqual(1);
     }),
   );
@@ -44,7 +41,7 @@ test("divides the secret's words evenly among the robots when there is no redund
 test("gives each robot at least floor(words / robots) words of the secret", () => {
   fc.assert(
     fc.property(inputs, ({ words, robots, copies, seed }) => {
-      const shares = distributeShares(words, robots, copies, seededRandom(seed));
+      const shares = dealShares(words, { robots, copies, seed });
       for (const share of shares) {
         expect(share.length).toBeGreaterThanOrEqual(Math.floor(words / robots));
         expect(share.length).toBeLessThanOrEqual(words);
@@ -55,13 +52,13 @@ test("gives each robot at least floor(words / robots) words of the secret", () =
 
 test("gives every robot the whole secret when there are as many copies as robots", () => {
   const all = [0, 1, 2, 3, 4, 5, 6];
-  expect(distributeShares(7, 3, 3, seededRandom("x"))).toEqual([all, all, all]);
+  expect(dealShares(7, { robots: 3, copies: 3, seed: "x" })).toEqual([all, all, all]);
 });
 
 test("sorts each robot's share of the secret by word index", () => {
   fc.assert(
     fc.property(inputs, ({ words, robots, copies, seed }) => {
-      for (const share of distributeShares(words, robots, copies, seededRandom(seed))) {
+      for (const share of dealShares(words, { robots, copies, seed })) {
         expect(share).toEqual([...share].sort((a, b) => a - b));
       }
     }),
@@ -71,31 +68,43 @@ test("sorts each robot's share of the secret by word index", () => {
 test("produces the same shares for the same seed and different shares otherwise", () => {
   fc.assert(
     fc.property(inputs, ({ words, robots, copies, seed }) => {
-      const again = () => distributeShares(words, robots, copies, seededRandom(seed));
+      const again = () => dealShares(words, { robots, copies, seed });
       expect(again()).toEqual(again());
     }),
   );
   const shares = [1, 2, 3].map((seed) =>
-    JSON.stringify(distributeShares(50, 5, 2, seededRandom(`${seed}`))),
+    JSON.stringify(dealShares(50, { robots: 5, copies: 2, seed: `${seed}` })),
   );
   expect(new Set(shares).size).toBe(3);
 });
 
-test("assigns a word's second copy uniformly among the robots that lack the word", () => {
-  const ROBOTS = 5;
-  const TRIALS = 2000;
-  const random = seededRandom("alike");
-  const counts = Array.from({ length: ROBOTS }, () => 0);
-  for (let i = 0; i < TRIALS; i++) {
-    // The secret has a single word. Its first copy always goes to robot 0, and its second copy goes
-    // to one of the other four robots.
-    for (const [robot, share] of distributeShares(1, ROBOTS, 2, random).entries())
-      counts[robot]! += share.length;
+test.each([
+  { words: 1, copies: 1 },
+  { words: 1, copies: 2 },
+  { words: 7, copies: 1 },
+  { words: 1, copies: 1, sources: "1" },
+  { words: 1, copies: 1, sources: "r1-r5" },
+])("favors no robot's number with %o", ({ words, ...settings }) => {
+  const deals = Array.from({ length: 2000 }, (_, seed) =>
+    dealShares(words, { ...settings, robots: 5, seed: `${seed}` }),
+  );
+  for (let robot = 0; robot < 5; robot++) {
+    const mean = deals.reduce((sum, shares) => sum + shares[robot]!.length, 0) / deals.length;
+    // The standard error is at most 0.011.
+    expect(mean).toBeCloseTo((words * settings.copies) / 5, 1);
   }
-  expect(counts[0]).toBe(TRIALS);
-  for (const count of counts.slice(1)) {
-    // The count follows a Binomial(2000, 1/4) distribution, with a mean of 500 and a standard
-    // deviation of 19.4.
-    expect(Math.abs(count - TRIALS / 4)).toBeLessThan(5 * 19.4);
+});
+
+test("gives words to exactly the sources, and none to a robot that will crash for good", () => {
+  const plan = { rules: [{ kind: "crash-stop", robots: ["r11-r20"], afterMs: 500 }] } as const;
+  for (let seed = 0; seed < 50; seed++) {
+    const holders = (words: number, sources?: string): number[] =>
+      dealShares(words, { robots: 20, copies: 2, seed: `${seed}`, sources }, plan).flatMap(
+        (share, robot) => (share.length > 0 ? robot + 1 : []),
+      );
+    expect(holders(64)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
+    expect(holders(3, "r9,r2+r5-r7")).toEqual([2, 5, 6, 7, 9]);
+    expect(holders(3, "5")).toHaveLength(5);
+    expect(Math.max(...holders(64, "5"))).toBeLessThan(11);
   }
 });

@@ -22,15 +22,15 @@ export const RUN_MUTANTS: readonly Mutant[] = [
     },
     {
       name: "distribute-omits-first-copy",
-      find: "[first, ...sampleExcept",
-      replace: "[...sampleExcept",
+      find: "const robot of holders",
+      replace: "const robot of [...holders].slice(1)",
       description: "does not assign the first copy of each word",
     },
     {
-      name: "distribute-beyond-last",
-      find: "const first = turn % robots;",
-      replace: "const first = turn % (robots + 1);",
-      description: "off by one: assigns words to a nonexistent robot",
+      name: "distribute-to-crashed",
+      find: "if (crashes.survives(robot)) chosen",
+      replace: "chosen",
+      description: "assigns words to robots that will crash for good",
     },
   ]),
   ...inFile("robots/secret/winner_protocol.ts", [

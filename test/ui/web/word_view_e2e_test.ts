@@ -15,8 +15,7 @@ import { DEFAULT_SCENARIO, type RobotScenario } from "../../../lab/simulator/sce
 import { simulate } from "../../../lab/simulator/simulate.ts";
 import type { HearsayEvent } from "../../../lib/events.ts";
 import { toWordSet } from "../../../lib/knowledge.ts";
-import { seededRandom } from "../../../lib/random.ts";
-import { distributeShares } from "../../../robots/secret/distribute.ts";
+import { dealShares } from "../../support/shares.ts";
 import { openWatched, startChromium } from "../../../tools/chromium.ts";
 import { expectAccessible, expectFitsWithWideFont } from "../../support/accessibility.ts";
 import { eventually } from "../../support/eventually.ts";
@@ -100,7 +99,7 @@ it("shows the trees that the inboxes of a real run imply, and the rounds that ra
     .trim()
     .split("\n")
     .map((line) => JSON.parse(line) as Entry);
-  const shares = distributeShares(60, 4, 1, seededRandom("1:deal"));
+  const shares = dealShares(60, { robots: 4, copies: 1, seed: "1" });
   for (let word = 0; word < 60; word += 7) {
     const carriers = entries.filter(({ messages }) =>
       messages.some(({ update }) => update?.some(({ index }) => index === word)),

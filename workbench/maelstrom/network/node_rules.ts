@@ -44,6 +44,7 @@ function unsupportedReason(rule: Rule, isVirtual: boolean): string | undefined {
   if (rule.kind.startsWith("clock-") && !isVirtual)
     return "processes use the system clock; use --module";
   if (rule.kind === "late-start") return "the test starts only after all nodes have started";
+  if (rule.kind === "crash-stop") return "the final checks need every node; use crash";
   if (rule.kind === "echo") return "nodes receive only messages addressed to them";
   if ("carrying" in rule) return "node messages cannot be filtered by payload type";
   return undefined;
