@@ -163,7 +163,9 @@ export class RobotGroup {
       onInjectedCrash,
     };
     const activePlan = await activatePlan(faults.version, faults.plan, context);
-    return new RobotGroup(options, context, { shares, restarts }, activePlan);
+    const loaded = new RobotGroup(options, context, { shares, restarts }, activePlan);
+    await loaded.#network.markBacklog();
+    return loaded;
   }
 
   /** Starts the robots, which gossip from time zero on. BullMQ ticks must be passed to `tick`. */
