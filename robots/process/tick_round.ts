@@ -17,15 +17,11 @@ const TICKS_PER_TURN = 256;
 
 const CONGESTION_POLL_MS = 10;
 
-/** Robots that are due within this time tick together, because their messages share an entry anyway. */
-const STEP_MS = 10;
-
 export interface TickRoundsOptions {
-  readonly robots: number;
-  /** Time from one robot's tick to that of the next robot. */
-  readonly spacingMs: number;
-  /** The members in the order in which they tick. @default ascending */
-  readonly order?: readonly number[] | undefined;
+  /** Time from the start of a round to the tick of each member. */
+  readonly offsetsMs: readonly number[];
+  /** Robots that are due within this time tick together, because their messages share an entry anyway. */
+  readonly stepMs: number;
   /** Returns the function that ticks a robot in this round, or `undefined` to skip the round. */
   readonly begin: () => ((member: number) => void) | undefined;
   readonly isCongested: () => boolean;
@@ -33,13 +29,19 @@ export interface TickRoundsOptions {
 
 export class TickRounds {
   readonly #options: TickRoundsOptions;
+  /** The members that tick together, in chronological order. */
+  readonly #steps: readonly (readonly [offsetMs: number, members: readonly number[]])[];
   #isRunning = false;
   /** Whether the current round has had time to spare. */
   #hasWaited = false;
   #nextDueAtMs: number | undefined;
 
   constructor(options: TickRoundsOptions) {
+    const { offsetsMs, stepMs } = options;
+    const stepOf = (member: number): number => Math.floor(offsetsMs[member]! / stepMs) * stepMs;
+    const order = [...offsetsMs.keys()].sort((a, b) => offsetsMs[a]! - offsetsMs[b]!);
     this.#options = options;
+    this.#steps = [...Map.groupBy(order, stepOf)];
   }
 
   /**
@@ -52,21 +54,21 @@ export class TickRounds {
       if (this.#hasWaited) this.#nextDueAtMs = dueAtMs;
       return;
     }
-    const { robots, spacingMs, order, begin, isCongested } = this.#options;
+    const { begin, isCongested } = this.#options;
     const tick = begin();
     if (tick === undefined) return;
     this.#isRunning = true;
     this.#hasWaited = false;
-    const robotsPerStep = Math.ceil(STEP_MS / spacingMs);
-    for (let member = 0; member < robots; member++) {
-      if (member % robotsPerStep === 0) {
-        const waitMs = dueAtMs + member * spacingMs - monotonicNowMs();
-        this.#hasWaited ||= waitMs > 0;
-        if (waitMs > 0) await sleep(waitMs);
+    let ticks = 0;
+    for (const [offsetMs, members] of this.#steps) {
+      const waitMs = dueAtMs + offsetMs - monotonicNowMs();
+      this.#hasWaited ||= waitMs > 0;
+      if (waitMs > 0) await sleep(waitMs);
+      for (const member of members) {
+        while (isCongested()) await sleep(CONGESTION_POLL_MS);
+        tick(member);
+        if (++ticks % TICKS_PER_TURN === 0) await nextTurn();
       }
-      while (isCongested()) await sleep(CONGESTION_POLL_MS);
-      tick(order?.[member] ?? member);
-      if ((member + 1) % TICKS_PER_TURN === 0) await nextTurn();
     }
     // Skip the ticks that piled up while the process was busy. They arrive in the same turn.
     await nextTurn();

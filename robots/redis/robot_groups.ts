@@ -4,13 +4,23 @@
  *
  * @module
  */
-import { type RobotId, robotName } from "../../lib/ids.ts";
-import { seededRandom } from "../../lib/random.ts";
+import { numberOf, type RobotId, robotName } from "../../lib/ids.ts";
+import { KeyedRandom } from "../../lib/random.ts";
+import { isAntiEntropy } from "../protocols/choice.ts";
 import type { RunConfig } from "./run_config.ts";
 import { overlapOf, parseRange, rangeName, ROBOTS_PER_PROCESS_MAX } from "../../lib/robot_list.ts";
 
 /** The settings that determine the groups. Every process derives the same groups from them. */
 export type GroupLayout = Pick<RunConfig, "robots" | "robotsPerProcess">;
+
+/** The settings that determine when each robot ticks. */
+type TickLayout = GroupLayout & Pick<RunConfig, "gossipMs" | "seed" | "protocol" | "topology">;
+
+/** The longest time that a tick or message is shifted, so that it can share a stream entry. */
+const BATCH_MS_MAX = 10;
+
+/** Only a large run needs that much, because its cost depends on the number of entries. */
+const ROBOTS_PER_BATCH_MS = 1000;
 
 const ROBOT_NAME = /^r[1-9]\d{0,8}$/;
 
@@ -68,19 +78,47 @@ export function membersOf(group: RobotId): RobotId[] {
   return Array.from({ length }, (_, offset) => robotName(first + offset));
 }
 
-/**
- * Returns how long after the start of each round a group ticks. The robots are spread evenly over the
- * interval, wherever they run, so that they do not all gossip at once.
- *
- * With a topology, the phases are random instead, as in the simulator. Neighbors in a ring or grid
- * would otherwise tick almost together, which takes about a third more rounds.
- */
-export function tickPhaseMs(
-  run: GroupLayout & Pick<RunConfig, "gossipMs" | "seed" | "topology">,
-  group: string,
-): number {
-  if (run.topology !== undefined)
-    return (seededRandom(`${run.seed}:${group}:phase`)() * run.gossipMs) / groupSize(group);
+/** Returns how long after the start of each round a process gets its tick. */
+export function tickPhaseMs(run: TickLayout, group: RobotId): number {
+  if (!isSymmetric(run)) return groupSize(group) > 1 ? 0 : randomPhasesMs(run, group)[0]!;
   const robotsBefore = Math.max(0, groupIndex(run, group)) * (run.robotsPerProcess ?? 1);
   return ((robotsBefore % run.robots) * run.gossipMs) / run.robots;
+}
+
+/**
+ * Returns how long after the tick of its process each member ticks. Together with
+ * {@linkcode tickPhaseMs}, this gives a robot the same phase however the robots are grouped.
+ *
+ * The phases are random, as in the simulator. In the order of their numbers, neighbors in a ring or
+ * grid would tick almost together, which takes about a third more rounds. That order is faster to
+ * compute, so it remains where numbers cannot matter.
+ */
+export function tickOffsetsMs(run: TickLayout, group: RobotId): number[] {
+  const length = groupSize(group);
+  if (!isSymmetric(run) && length > 1) return randomPhasesMs(run, group);
+  const spacingMs = run.gossipMs / Math.max(run.robots, length);
+  return Array.from({ length }, (_, member) => member * spacingMs);
+}
+
+/**
+ * Returns the period within which a process combines ticks, and messages. It adds to every hop, so
+ * it is short wherever a word may need many hops, or is forwarded at once.
+ */
+export function batchMs(run: TickLayout): number {
+  if ((run.robotsPerProcess ?? 1) === 1) return 1;
+  if (isSymmetric(run)) return BATCH_MS_MAX;
+  return Math.min(Math.ceil(run.robots / ROBOTS_PER_BATCH_MS), BATCH_MS_MAX);
+}
+
+/** Checks that every robot picks its peers uniformly among all others, regardless of their numbers. */
+function isSymmetric({ protocol, topology }: TickLayout): boolean {
+  return isAntiEntropy(protocol) && topology === undefined;
+}
+
+function randomPhasesMs({ seed, gossipMs }: TickLayout, group: RobotId): number[] {
+  const draws = new KeyedRandom(`${seed}:phase`);
+  return membersOf(group).map((robot) => {
+    draws.select(numberOf(robot));
+    return draws.next() * gossipMs;
+  });
 }

@@ -4,22 +4,24 @@ import { TickRounds } from "../../../robots/process/tick_round.ts";
 import { useVirtualTime } from "../../support/virtual_time.ts";
 
 function tickRound(robots: number, tick: (member: number) => void, isCongested: () => boolean) {
-  return new TickRounds({ robots, spacingMs: 0, begin: () => tick, isCongested }).run();
+  const offsetsMs = Array.from({ length: robots }, () => 0);
+  return new TickRounds({ offsetsMs, stepMs: 1, begin: () => tick, isCongested }).run();
 }
 
 test("spreads a round over the interval, and keeps a round that is due before its end", async () => {
   useVirtualTime();
   const ticked: number[] = [];
   const begin = () => (member: number) => void ticked.push(member);
-  const rounds = new TickRounds({ robots: 4, spacingMs: 25, begin, isCongested: () => false });
+  const offsetsMs = [25, 0, 75, 50];
+  const rounds = new TickRounds({ offsetsMs, stepMs: 1, begin, isCongested: () => false });
   const first = rounds.run();
   await vi.advanceTimersByTimeAsync(70);
-  expect(ticked).toEqual([0, 1, 2]);
+  expect(ticked).toEqual([1, 0, 3]);
   await rounds.run();
   await vi.advanceTimersByTimeAsync(10);
   await first;
   await vi.advanceTimersByTimeAsync(100);
-  expect(ticked).toEqual([0, 1, 2, 3, 0, 1, 2, 3]);
+  expect(ticked).toEqual([1, 0, 3, 2, 1, 0, 3, 2]);
 });
 
 test("pauses during congestion and continues with the next robot", async () => {
