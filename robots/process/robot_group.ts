@@ -91,7 +91,7 @@ export class RobotGroup {
   private constructor(
     { host, dir, createNetwork }: RobotGroupOptions,
     context: GroupContext,
-    stored: Pick<GroupMembersOptions, "shares" | "restarts">,
+    stored: Pick<GroupMembersOptions, "shares" | "restarts" | "published">,
     activePlan: ActivePlan,
   ) {
     const fail = (error: unknown): void => this.#end.resolve({ kind: "failed", error });
@@ -110,6 +110,10 @@ export class RobotGroup {
       network: this.#network,
       faults: activePlan.faults,
       onDone: (instance) => this.#claimant.add(instance),
+      onPublished: (robots) =>
+        void outlastOutage(() => context.store.roster.markPublished(robots))
+          .catch(ignoreOutage)
+          .catch(fail),
       onKilled: (instance) => this.#claimant.remove(instance),
       onProtocolError: ({ message }) => void this.#failRun(message).catch(fail),
       onPanic: (instance, reason) => {
@@ -133,9 +137,10 @@ export class RobotGroup {
   static async load(options: RobotGroupOptions): Promise<RobotGroup> {
     const { store, group, generation, host, logger, onBusy, onInjectedCrash } = options;
     const members = membersOf(group);
-    const [run, restarts, faults] = await Promise.all([
+    const [run, restarts, published, faults] = await Promise.all([
       store.describe(),
       store.roster.lastGenerations(groupSize(group) > 1 ? members : []),
+      store.roster.published(generation > 1 ? members : []),
       store.faults.get(),
     ]);
     if (run === undefined) throw new AttemptOverError(`run ${store.run} not found`);
@@ -163,7 +168,7 @@ export class RobotGroup {
       onInjectedCrash,
     };
     const activePlan = await activatePlan(faults.version, faults.plan, context);
-    const loaded = new RobotGroup(options, context, { shares, restarts }, activePlan);
+    const loaded = new RobotGroup(options, context, { shares, restarts, published }, activePlan);
     await loaded.#network.markBacklog();
     return loaded;
   }

@@ -93,11 +93,30 @@ export class RosterStore {
   }
 
   /** Returns the generation counters of those `robots` that have one. */
-  async lastGenerations(robots: readonly RobotId[]): Promise<Map<RobotId, number>> {
-    const { redis, keys } = this.#attempt;
+  lastGenerations(robots: readonly RobotId[]): Promise<Map<RobotId, number>> {
+    return this.#readNumbers(this.#attempt.keys.generations, robots);
+  }
+
+  /** Records that `robots` have started their protocol with their share. Idempotent. */
+  async markPublished(robots: readonly RobotId[]): Promise<void> {
+    const attempt = this.#attempt;
+    await Promise.all(
+      fieldBatches(robots).map((batch) =>
+        attempt.write("HSET", attempt.keys.published, ...batch.flatMap((robot) => [robot, 1])),
+      ),
+    );
+  }
+
+  /** Returns those `robots` that were passed to {@linkcode markPublished}. */
+  async published(robots: readonly RobotId[]): Promise<Set<RobotId>> {
+    return new Set((await this.#readNumbers(this.#attempt.keys.published, robots)).keys());
+  }
+
+  async #readNumbers(key: string, robots: readonly RobotId[]): Promise<Map<RobotId, number>> {
+    const { redis } = this.#attempt;
     const counters = new Map<RobotId, number>();
-    for (const batch of fieldBatches(await narrowFields(redis, keys.generations, robots))) {
-      for (const [i, value] of (await redis.hmget(keys.generations, ...batch)).entries())
+    for (const batch of fieldBatches(await narrowFields(redis, key, robots))) {
+      for (const [i, value] of (await redis.hmget(key, ...batch)).entries())
         if (value !== null) counters.set(batch[i]!, Number(value));
     }
     return counters;
