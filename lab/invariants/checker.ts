@@ -6,6 +6,7 @@
  */
 import type { Bitset } from "../../robots/secret/bitset.ts";
 import type { IndexedValue } from "../../robots/secret/write_once_map.ts";
+import type { PermanentCrashes } from "../../lib/faults/permanent_crashes.ts";
 import type { Graph } from "../../lib/gossip/topology.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import type { GossipMessage } from "../../robots/engine/message.ts";
@@ -21,6 +22,8 @@ export interface GroundTruth {
   readonly protocol: ProtocolChoice;
   /** Absent for the complete graph. */
   readonly graph?: Graph | undefined;
+  /** @default none */
+  readonly crashes?: PermanentCrashes;
   readonly quietMs: number;
   readonly inboxMax: number;
   /**
@@ -29,6 +32,14 @@ export interface GroundTruth {
   readonly updateBytesMax: number;
   /** Whether the robots request only part of what they lack. @default false */
   readonly hasFlowControl?: boolean;
+}
+
+/** Returns the indexes of the robots that never crash for good. */
+export function survivorsOf({ robots, crashes }: GroundTruth): number[] {
+  const survivors: number[] = [];
+  for (let robot = 0; robot < robots; robot++)
+    if (crashes?.survives(robot) ?? true) survivors.push(robot);
+  return survivors;
 }
 
 /** A live, read-only view of a robot. Checkers must copy any data they retain. */
@@ -77,7 +88,7 @@ export interface Checker {
   receiving?(robot: RobotView, message: SecretMessage, atMs: number): void;
   /** Called after a robot has handled a message. */
   received?(robot: RobotView, message: SecretMessage, atMs: number): void;
-  /** Called when a robot sends a message, during a tick or in reply. */
+  /** Called when a robot sends a message, at its start, during a tick or in reply. */
   sent?(robot: RobotView, to: number, message: SecretMessage, atMs: number): void;
   /** Called when a robot rejects a message that it cannot decode, or a protocol's echo. */
   refused?(robot: RobotView, atMs: number): void;
@@ -95,7 +106,7 @@ export interface Checker {
   storeForgot?(atMs: number): void;
   /** Called when all faults have ended. */
   healed?(atMs: number): void;
-  /** Called before `ended` if gossip has stopped while a robot lacks words. */
+  /** Called before `ended` if a survivor lacks words, and gossip has stopped or cannot reach it. */
   diedOut?(): void;
   /** Called at the end of the run: every robot is done, gossip has died out, or time is up. */
   ended?(robots: readonly RobotView[], atMs: number): void;

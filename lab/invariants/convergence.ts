@@ -1,9 +1,10 @@
 /**
- * Checks that at the end of a run every robot is up, knows every word and is done.
+ * Checks that at the end of a run every survivor is up, knows every word and is done. If robots have
+ * crashed for good, it may lack the words that none of its surviving neighbors has.
  *
  * @module
  */
-import type { Checker, RobotView, GroundTruth } from "./checker.ts";
+import { type Checker, type RobotView, type GroundTruth, survivorsOf } from "./checker.ts";
 import { Findings } from "./findings.ts";
 import { robotName } from "../../lib/ids.ts";
 import { formatList, pluralize } from "../../lib/format.ts";
@@ -18,9 +19,12 @@ export class Convergence extends Findings implements Checker {
   readonly #done: Uint8Array;
   readonly #isAntiEntropy: boolean;
   #hasDiedOut = false;
+  readonly #truth: GroundTruth;
 
-  constructor({ robots, words, protocol }: GroundTruth) {
+  constructor(truth: GroundTruth) {
     super(CONVERGENCE);
+    const { robots, words, protocol } = truth;
+    this.#truth = truth;
     this.#isAntiEntropy = isAntiEntropy(protocol);
     this.#words = words.length;
     this.#alive = new Uint8Array(robots);
@@ -49,8 +53,8 @@ export class Convergence extends Findings implements Checker {
     for (const robot of robots) if (this.#alive[robot.index]) views[robot.index] = robot;
     const problems: string[] = [];
     let last = -1;
-    for (const [index, view] of views.entries()) {
-      const problem = this.#checkRobot(index, view);
+    for (const index of survivorsOf(this.#truth)) {
+      const problem = this.#checkRobot(index, views);
       if (problem === undefined) continue;
       problems.push(`${robotName(index)} ${problem}`);
       last = index;
@@ -71,11 +75,19 @@ export class Convergence extends Findings implements Checker {
     return `gossip was still active at the deadline: ${only ?? `${count} are not done`}; if the protocol is only slow, increase --deadline`;
   }
 
-  #checkRobot(index: number, robot: RobotView | undefined): string | undefined {
+  #checkRobot(index: number, views: readonly (RobotView | undefined)[]): string | undefined {
+    const robot = views[index];
     if (robot === undefined) return "is down";
     const missingCount = this.#words - robot.known.count;
+    if (missingCount > 0 && this.#isCutOff(robot, views)) return undefined;
     if (missingCount > 0) return `lacks ${missingCount} of ${pluralize(this.#words, "word")}`;
     // A run that dies out ends without waiting for the quiet period.
     return this.#done[index] || this.#hasDiedOut ? undefined : "is not done";
+  }
+
+  #isCutOff({ index, known }: RobotView, views: readonly (RobotView | undefined)[]): boolean {
+    const { graph, crashes } = this.#truth;
+    if (!graph || !crashes?.schedule.length) return false;
+    return !graph.neighbors(index).some((other) => views[other]?.known.exceeds(known));
   }
 }

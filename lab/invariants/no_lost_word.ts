@@ -30,13 +30,16 @@ export class NoLostWord extends Findings implements Checker {
    */
   #unseenRobotCount: number;
 
-  constructor({ robots, words }: GroundTruth) {
+  constructor({ robots, words, crashes }: GroundTruth) {
     super("no_lost_word");
     this.#words = words.length;
     this.#flags = new Uint8Array(robots * words.length);
     this.#copyCounts = new Int32Array(words.length);
     this.#shareSeen = new Uint8Array(robots);
-    this.#unseenRobotCount = robots;
+    // A share does not outlast a robot that crashes for good, so it does not count as a copy.
+    for (const crash of crashes?.schedule ?? [])
+      for (const robot of crash.robots) this.#shareSeen[robot] = 1;
+    this.#unseenRobotCount = crashes?.survivors ?? robots;
   }
 
   generationStarted({ index, known }: RobotView, atMs: number): void {

@@ -19,16 +19,18 @@ export class QuiescenceHonesty extends Findings implements Checker {
   readonly #counts: Int32Array;
   /** Number of words each robot starts with, or -1 if not known yet. */
   readonly #shares: Int32Array;
+  readonly #crashes: GroundTruth["crashes"];
   #incompleteCount: number;
   #doneCount = 0;
   #earlyCount = 0;
 
-  constructor({ robots, words }: GroundTruth) {
+  constructor({ robots, words, crashes }: GroundTruth) {
     super("quiescence_honesty");
     this.#words = words.length;
     this.#counts = new Int32Array(robots);
     this.#shares = new Int32Array(robots).fill(-1);
-    this.#incompleteCount = words.length > 0 ? robots : 0;
+    this.#crashes = crashes;
+    this.#incompleteCount = words.length > 0 ? (crashes?.survivors ?? robots) : 0;
   }
 
   /** Total number of times a robot reported "done", including repeated reports after restarts. */
@@ -71,6 +73,7 @@ export class QuiescenceHonesty extends Findings implements Checker {
   }
 
   #set(robot: number, count: number): void {
+    if (this.#crashes?.survives(robot) === false) return;
     const before = this.#counts[robot]!;
     this.#counts[robot] = count;
     if (before === this.#words) this.#incompleteCount += 1;

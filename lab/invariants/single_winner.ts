@@ -1,11 +1,17 @@
 /**
- * Checks that at most one robot wins, unless the store loses the winner key. A robot may write the
- * output file only if it holds that key, and may not write it again without restarting. The file
- * must eventually be written.
+ * Checks that at most one survivor wins, unless the store loses the winner key. A robot may write
+ * the output file only if it holds that key, and may not write it again without restarting. The
+ * file must eventually be written.
  *
  * @module
  */
-import type { Checker, ClaimResult, RobotView, GroundTruth } from "./checker.ts";
+import {
+  type Checker,
+  type ClaimResult,
+  type RobotView,
+  type GroundTruth,
+  survivorsOf,
+} from "./checker.ts";
 import { Findings } from "./findings.ts";
 import { robotName } from "../../lib/ids.ts";
 import { formatList, times } from "../../lib/format.ts";
@@ -32,9 +38,12 @@ export class SingleWinner extends Findings implements Checker {
   #epoch = 0;
   #files = 0;
   #healed = false;
+  readonly #truth: GroundTruth;
 
-  constructor({ robots }: GroundTruth) {
+  constructor(truth: GroundTruth) {
     super("single_winner");
+    const { robots } = truth;
+    this.#truth = truth;
     this.#alive = new Uint8Array(robots);
     this.#done = new Uint8Array(robots);
     this.#holdsClaim = new Uint8Array(robots);
@@ -64,6 +73,8 @@ export class SingleWinner extends Findings implements Checker {
     this.#claimEpochs[index] = this.#epoch;
     this.#holdsClaim[index] = result === "lost" ? 0 : 1;
     if (result === "lost") return;
+    if (this.#truth.crashes?.survives(index) === false)
+      this.report(atMs, index, `${robotName(index)} won, but does not survive`);
     if (earliest > this.#winEpochs[index]!) this.#winEpochs[index] = earliest;
     this.#checkWinnerCount(index, earliest, atMs);
   }
@@ -90,7 +101,7 @@ export class SingleWinner extends Findings implements Checker {
   }
 
   ended(_robots: readonly RobotView[], atMs: number): void {
-    const all = this.#done.every((done, index) => done === 1 && this.#alive[index] === 1);
+    const all = survivorsOf(this.#truth).every((index) => this.#done[index] && this.#alive[index]);
     if (!this.#healed || !all || this.#files > 0) return;
     this.report(atMs, -1, "every robot is done, but none wrote the file");
   }

@@ -4,7 +4,13 @@
  *
  * @module
  */
-import type { SecretMessage, Checker, RobotView, GroundTruth } from "./checker.ts";
+import {
+  type SecretMessage,
+  type Checker,
+  type RobotView,
+  type GroundTruth,
+  survivorsOf,
+} from "./checker.ts";
 import { Findings } from "./findings.ts";
 import { robotName } from "../../lib/ids.ts";
 import { pluralize, formatList } from "../../lib/format.ts";
@@ -21,9 +27,12 @@ export class Supervision extends Findings implements Checker {
   readonly #downSinceMs: Float64Array;
   readonly #counts: Int32Array;
   #healedMs: number | undefined;
+  readonly #truth: GroundTruth;
 
-  constructor({ robots }: GroundTruth) {
+  constructor(truth: GroundTruth) {
     super("supervision");
+    const { robots } = truth;
+    this.#truth = truth;
     this.#alive = new Uint8Array(robots);
     this.#downSinceMs = new Float64Array(robots);
     this.#counts = new Int32Array(robots);
@@ -34,6 +43,8 @@ export class Supervision extends Findings implements Checker {
     if (this.#alive[index]) {
       this.report(atMs, index, `${name} started while its previous generation was still running`);
     }
+    if (atMs > (this.#truth.crashes?.timeMs(index) ?? Infinity))
+      this.report(atMs, index, `${name} started after it had crashed for good`);
     const downMs = this.#healedMs === undefined ? 0 : atMs - this.#restartableSinceMs(index);
     if (downMs > RESTART_TIMEOUT_MS) {
       const problem = `${name} must restart within ${RESTART_TIMEOUT_MS} ms after faults end, but took ${downMs} ms`;
@@ -64,7 +75,7 @@ export class Supervision extends Findings implements Checker {
   }
 
   ended(_robots: readonly RobotView[], atMs: number): void {
-    const down = [...this.#alive.keys()].filter((index) => !this.#alive[index]);
+    const down = survivorsOf(this.#truth).filter((index) => !this.#alive[index]);
     if (down.length === 0) return;
     const names = down.map(
       (index) => `${robotName(index)} down for ${atMs - this.#restartableSinceMs(index)} ms`,

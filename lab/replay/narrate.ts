@@ -26,6 +26,8 @@ function describeStep(step: SimulationStep, plan: FaultPlan): string {
       return `${robotName(step.robot)} starts generation ${step.generation}${step.knows === undefined ? "" : ` and knows ${formatIndexes(step.knows)}`}`;
     case "generation-ended":
       return `${robotName(step.robot)} crashes: ${step.rule === undefined ? step.reason : formatRule(step.rule, plan)}`;
+    case "crash-stopped":
+      return `${robotName(step.robot)} is down for good`;
     case "ticked":
       return `${robotName(step.robot)} ticks`;
     case "tick-lost":
@@ -38,6 +40,8 @@ function describeStep(step: SimulationStep, plan: FaultPlan): string {
       return `${formatRoute(step)} is rejected: ${formatRule(step.rule, plan)}`;
     case "overflowed":
       return `${robotName(step.peer)}'s inbox is full: ${step.messageId} from ${robotName(step.robot)} is rejected`;
+    case "undelivered":
+      return `${robotName(step.peer)} is down: ${step.messageId} from ${robotName(step.robot)} is lost`;
     case "altered":
       return `${formatRoute(step)} is altered (${step.count}): ${formatRule(step.rule, plan)}`;
     case "received":

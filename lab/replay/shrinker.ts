@@ -4,6 +4,8 @@
  * @module
  */
 import type { Rule } from "../../lib/faults/plan.ts";
+import { canApplyCrashes } from "../../lib/faults/permanent_crashes.ts";
+import { namedSources, overlapOf, rangeName } from "../../lib/robot_list.ts";
 import { parseRule, restrictPlan } from "../../lib/faults/restrict_plan.ts";
 import { topologyProblem, type FileTopology, Graph } from "../../lib/gossip/topology.ts";
 import { CONVERGENCE } from "../invariants/convergence.ts";
@@ -55,7 +57,9 @@ const TICKS_MAX = 4000;
 export const ROBOT_SHRINKER: Shrinker<RobotScenario> = {
   attemptsMax: SHRINK_ATTEMPTS_MAX,
   trials: (best) => new RobotTrials(best, endedEarly(best())).all(),
-  accepts: (candidate, original) => endedEarly(candidate) || !endedEarly(original),
+  accepts: (candidate, original) =>
+    canApplyCrashes(candidate.scenario.plan, candidate.scenario) &&
+    (endedEarly(candidate) || !endedEarly(original)),
 };
 
 /**
@@ -259,10 +263,19 @@ function withRobots(scenario: RobotScenario, robots: number): RobotScenario {
         topology: contract(scenario.topology, scenario.robots, robots),
       }),
       copies: Math.min(scenario.copies, robots),
+      ...(scenario.sources !== undefined && { sources: restrictSources(scenario.sources, robots) }),
       plan: restrictPlan(scenario.plan, robots),
     },
     scenario.skippedTicks?.filter(({ robot }) => robot < robots) ?? [],
   );
+}
+
+/** Restricts a value of `--sources` to the first `robots` robots, and leaves at least one. */
+function restrictSources(sources: string, robots: number): string {
+  const kept = namedSources(sources)?.flatMap(
+    (name) => overlapOf(name, rangeName(1, robots)) ?? [],
+  );
+  return kept ? kept.join("+") || "1" : String(Math.min(Number(sources), robots));
 }
 
 /** Returns a copy of `scenario` with its list of skipped ticks replaced. */

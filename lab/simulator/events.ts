@@ -45,6 +45,10 @@ export const EVENT = {
   hop: 17,
   /** The next process and store faults are scheduled. Argument: their earliest time in ms. */
   scheduleFaults: 18,
+  /** Robots crash for good. Argument: an index in the schedule of permanent crashes. */
+  crashStop: 19,
+  /** The simulator checks whether the survivors on a disconnected graph can learn any more. */
+  checkComponents: 20,
 } as const;
 
 /**

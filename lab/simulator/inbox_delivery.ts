@@ -1,6 +1,6 @@
 /**
- * Delivers messages to robots. Delivery is immediate unless the robot is down, paused or slow, or
- * already has queued messages. Like a Redis stream, an inbox is bounded and survives restarts.
+ * Delivers messages to robots. Delivery is immediate unless the robot is paused or slow, or already
+ * has messages in its bounded inbox. A message to a robot that is down is lost.
  *
  * @module
  */
@@ -22,6 +22,7 @@ export interface InboxDeliveryOptions {
   readonly inFlight: InFlight;
   /** Returns whether a robot is up and not paused. */
   readonly isActive: (robot: number) => boolean;
+  readonly isAlive: (robot: number) => boolean;
   /** Delivers the in-flight message stored at index `slot` and frees its storage. */
   readonly receive: (slot: number) => void;
 }
@@ -42,7 +43,8 @@ export class InboxDelivery {
     const robot = inFlight.to(slot);
     const hasBacklog = this.#inboxes.backlog(robot) > 0;
     if (isActive(robot) && !hasBacklog && faults.slowUs(robot, nowUs) === 0) receive(slot);
-    else this.#queue(robot, slot, nowUs);
+    else if (this.#options.isAlive(robot)) this.#queue(robot, slot, nowUs);
+    else this.#lose(robot, slot);
   }
 
   /** Delivers a robot's oldest queued message. */
@@ -53,9 +55,21 @@ export class InboxDelivery {
     if (this.#options.isActive(robot)) this.#scheduleNext(robot, nowUs);
   }
 
-  /** Starts delivering the backlog of a robot that has started or resumed. */
+  /** Starts delivering the backlog of a robot that has resumed. */
   drain(robot: number, nowUs: number): void {
     this.#scheduleNext(robot, nowUs);
+  }
+
+  /** Discards the backlog of a robot that has crashed. */
+  discard(robot: number): void {
+    while (this.#inboxes.backlog(robot) > 0) this.#lose(robot, this.#inboxes.take(robot));
+  }
+
+  #lose(robot: number, slot: number): void {
+    const { inFlight, steps, population } = this.#options;
+    const from = inFlight.from(slot);
+    steps.undelivered(from, robot, inFlight.messageId(slot, population.ids[from]!));
+    inFlight.drop(slot);
   }
 
   #queue(robot: number, slot: number, nowUs: number): void {

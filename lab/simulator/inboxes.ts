@@ -1,11 +1,9 @@
 /**
- * Per-robot message queues. Like a Redis stream, an inbox survives restarts.
+ * Per-robot message queues.
  *
  * @module
  */
 import type { InFlight } from "./in_flight.ts";
-
-/** Methods that read and write the `next` pointer of a message slot. */
 
 const NONE = -1;
 

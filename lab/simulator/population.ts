@@ -12,7 +12,7 @@ import { AntiEntropy } from "../../robots/protocols/anti_entropy.ts";
 import type { DieOut } from "../../lib/gossip/measurements.ts";
 import type { ProtocolModule } from "../../robots/protocols/choice.ts";
 import { Roster } from "../../robots/engine/roster.ts";
-import { PermanentCrashes } from "../../lib/faults/permanent_crashes.ts";
+import { PermanentCrashes, type SurvivorComponents } from "../../lib/faults/permanent_crashes.ts";
 import { assignWords } from "../../robots/secret/distribute.ts";
 import { generateWords } from "../../robots/secret/split.ts";
 import { LinkWindows } from "../../robots/secret/flow_control.ts";
@@ -35,6 +35,10 @@ export class Population {
   readonly roster: Roster;
   readonly graph: Graph | undefined;
   readonly crashes: PermanentCrashes;
+  /** Absent unless the permanent crashes split the graph. */
+  readonly components: SurvivorComponents | undefined;
+  /** The time of the latest permanent crash so far. */
+  crashedAtMs = 0;
   readonly words: readonly Uint8Array[];
   /** Number of times each robot has started. */
   readonly generations: Int32Array;
@@ -46,6 +50,8 @@ export class Population {
    */
   readonly #shares: (SecretUpdate | undefined)[];
   readonly #startedUs: Float64Array;
+  /** The words that each crashed robot has had in any generation that has ended. */
+  readonly #knownEarlier = new Map<number, SecretSummary>();
 
   /**
    * @param sharedState Whether to reuse one object for all robots. If true, only one robot can be
@@ -66,11 +72,14 @@ export class Population {
     const shares = assignWords(words, scenario, this.crashes);
     this.#shares = this.ids.map((_, robot) => shares.get(robot)?.map((index) => entries[index]!));
     this.graph = buildGraph(scenario.topology, robots, seed);
+    this.components = this.crashes.components(this.graph);
+    const isIsolated = (robot: number): boolean =>
+      this.crashes.isIsolated(robot, this.graph, this.crashedAtMs);
     const config = {
       scenario,
       roster: this.roster,
       graph: this.graph,
-      runner: createRunner({ choice: scenario.protocol, module, seed }),
+      runner: createRunner({ choice: scenario.protocol, module, seed, isIsolated }),
       antiEntropy: new AntiEntropy<SecretSummary, SecretUpdate>(scenario.protocol.parameters),
       common: [],
       windows: this.windows,
@@ -114,6 +123,7 @@ export class Population {
 
   /** Stops a robot and discards its in-memory state. */
   end(index: number): void {
+    this.#knownEarlier.set(index, this.#knownEver(index)!.clone());
     this.#states.end(index);
   }
 
@@ -135,14 +145,32 @@ export class Population {
     return [...this.replica(index).known.values()];
   }
 
-  /** Returns how far the secret has spread. All robots must be up. */
+  /** Returns how far the secret has spread among the survivors. One that is down knows nothing. */
   coverage(): DieOut {
-    const counts = this.ids.map((_, index) => this.replica(index).known.count);
-    const { length } = this.words;
+    const counts = this.#survivorCounts((index) => this.#known(index));
     return {
-      robotsComplete: counts.filter((count) => count === length).length,
-      knownFraction: counts.reduce((sum, count) => sum + count, 0) / (length * this.size),
+      robotsComplete: counts.filter((count) => count === this.words.length).length,
+      knownFraction: this.#fractionOf(counts),
+      ...(this.haveComponentsConverged() && { components: this.components!.count }),
     };
+  }
+
+  /** Returns the measurement `delivered`. */
+  delivered(): number {
+    return this.#fractionOf(this.#survivorCounts((index) => this.#knownEver(index)));
+  }
+
+  /** Checks whether the graph is split, and all robots in each component know the same words. */
+  haveComponentsConverged(): boolean {
+    if (this.components === undefined) return false;
+    const firsts: SecretSummary[] = [];
+    return this.components.labels.every((component, index) => {
+      if (component < 0) return true;
+      const known = this.#known(index);
+      if (known === undefined) return false;
+      const first = (firsts[component] ??= known.clone());
+      return known.count === first.count && !known.exceeds(first);
+    });
   }
 
   /** Returns the content of a message, for display in traces. */
@@ -162,6 +190,26 @@ export class Population {
   /** Returns a live view of a robot for checkers. */
   view(index: number, clockMs: () => number): RobotView {
     return new View(this, index, clockMs);
+  }
+
+  #known(index: number): SecretSummary | undefined {
+    return this.robot(index) && this.replica(index).known;
+  }
+
+  #knownEver(index: number): SecretSummary | undefined {
+    const known = this.#known(index);
+    const earlier = this.#knownEarlier.get(index);
+    if (earlier && known) for (const word of known.toArray()) earlier.add(word);
+    return earlier ?? known;
+  }
+
+  #survivorCounts(wordsOf: (index: number) => SecretSummary | undefined): number[] {
+    const survivors = [...this.ids.keys()].filter((index) => this.crashes.survives(index));
+    return survivors.map((index) => wordsOf(index)?.count ?? 0);
+  }
+
+  #fractionOf(counts: readonly number[]): number {
+    return counts.reduce((sum, count) => sum + count, 0) / (counts.length * this.words.length);
   }
 }
 

@@ -12,6 +12,7 @@ import type { TimingWheel } from "./timing_wheel.ts";
 import type { StepDispatcher } from "./step_dispatcher.ts";
 import type { RuleFault, ScenarioFaults } from "../../lib/simulation/scenario_faults.ts";
 
+const DOWN_FOR_GOOD = -1;
 const DOWN = 0;
 const UP = 1;
 const PAUSED = 2;
@@ -22,7 +23,7 @@ export interface SimulatedProcessesOptions {
   readonly steps: StepDispatcher;
   readonly draws: KeyedRandom;
   readonly faults: ScenarioFaults;
-  /** Called when a robot starts, to schedule its ticks and drain its inbox. */
+  /** Called when a robot starts, to schedule its ticks. */
   readonly onStart: (robot: number, nowUs: number) => void;
   readonly onResume: (robot: number, nowUs: number) => void;
   readonly onExit: (robot: number) => void;
@@ -30,7 +31,7 @@ export interface SimulatedProcessesOptions {
 
 export class SimulatedProcesses {
   readonly #options: SimulatedProcessesOptions;
-  readonly #states: Uint8Array;
+  readonly #states: Int8Array;
   readonly #policies = new Map<number, RestartPolicy>();
   /** Downtime after the next crash, for each crash-looping robot. */
   readonly #downMs = new Map<number, number>();
@@ -38,7 +39,7 @@ export class SimulatedProcesses {
 
   constructor(options: SimulatedProcessesOptions) {
     this.#options = options;
-    this.#states = new Uint8Array(options.population.size);
+    this.#states = new Int8Array(options.population.size);
   }
 
   /** Total number of process starts. */
@@ -47,7 +48,7 @@ export class SimulatedProcesses {
   }
 
   isAlive(robot: number): boolean {
-    return this.#states[robot] !== DOWN;
+    return this.#states[robot]! > DOWN;
   }
 
   /** Returns whether a robot is up and not paused. */
@@ -57,6 +58,7 @@ export class SimulatedProcesses {
 
   begin(robot: number, nowUs: number): void {
     const { population, steps, faults, onStart, wheel } = this.#options;
+    if (this.#states[robot] === DOWN_FOR_GOOD) return;
     population.begin(robot, nowUs, faults.clockMs(robot, nowUs));
     this.#states[robot] = UP;
     this.#startCount += 1;
@@ -87,6 +89,14 @@ export class SimulatedProcesses {
   crash(robot: number, downMs: number, reason: string, nowUs: number): void {
     this.#end(robot, false, reason, undefined);
     this.#restart(robot, downMs, nowUs);
+  }
+
+  /** Takes a robot down for good, whatever its state. */
+  crashStop(robot: number, rule: number): void {
+    if (this.isAlive(robot)) this.#end(robot, false, "crash-stop", rule);
+    this.#states[robot] = DOWN_FOR_GOOD;
+    this.#options.faults.recordFiring(rule);
+    this.#options.steps.crashStopped(robot, rule);
   }
 
   /** Stops a robot that detected an invariant violation, and restarts it with backoff. */
@@ -141,7 +151,7 @@ export class SimulatedProcesses {
     this.#restart(robot, forMs, nowUs);
   }
 
-  /** Resumes every paused robot and restarts every crashed robot. */
+  /** Resumes every paused robot and restarts every one that has not crashed for good. */
   heal(nowUs: number): void {
     const { generations } = this.#options.population;
     for (let robot = 0; robot < this.#states.length; robot++) {

@@ -81,7 +81,7 @@ export class ProtocolActivity {
     this.#idle = new Uint8Array(scenario.robots);
   }
 
-  /** Whether every robot is up, and will send nothing until it gets a message. */
+  /** Whether no robot will send before it gets a message, and no start is awaited. */
   get areAllIdle(): boolean {
     return this.#idleCount === this.#idle.length;
   }

@@ -118,7 +118,7 @@ export function simulate(
     result: {
       ending: world.ending,
       measurements,
-      diedOut: world.hasDiedOut ? population.coverage() : null,
+      diedOut: world.dieOut,
       hasStopped: world.activity?.hasStopped ?? false,
       messages: { sent: world.medium.messages },
       payloadMessages: world.medium.payloads,
@@ -138,11 +138,12 @@ export function simulate(
   };
 }
 
-function truthOf(scenario: RobotScenario, { words, graph }: Population): GroundTruth {
+function truthOf(scenario: RobotScenario, { words, graph, crashes }: Population): GroundTruth {
   return {
     ...scenario,
     words,
     graph,
+    crashes,
     updateBytesMax: UPDATE_BYTES_MAX,
     hasFlowControl: scenario.transfer?.hasFlowControl ?? false,
   };

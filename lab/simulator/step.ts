@@ -19,6 +19,8 @@ export type SimulationStep = { readonly atMs: number } & (
       readonly reason: string;
       readonly rule?: number;
     }
+  /** A robot will never run again. If it was up, this follows its `generation-ended`. */
+  | { readonly kind: "crash-stopped"; readonly robot: number; readonly rule: number }
   | { readonly kind: "ticked"; readonly robot: number }
   | { readonly kind: "tick-lost"; readonly robot: number }
   | ({ readonly kind: "sent" } & MessageStep)
@@ -28,6 +30,8 @@ export type SimulationStep = { readonly atMs: number } & (
   | ({ readonly kind: "rejected"; readonly rule: number } & MessageStep)
   /** A message from `robot` was dropped because the inbox of `peer` was full. */
   | ({ readonly kind: "overflowed" } & MessageRoute)
+  /** A message from `robot` was lost because `peer` was down, or crashed before reading it. */
+  | ({ readonly kind: "undelivered" } & MessageRoute)
   /** A fault rule delayed, duplicated or corrupted a message. */
   | ({ readonly kind: "altered"; readonly rule: number; readonly count: number } & MessageStep)
   /** `robot` received a message from `peer`. A reply, if any, is recorded as a separate step. */

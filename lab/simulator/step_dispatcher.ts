@@ -37,6 +37,8 @@ const TAG = {
   resumed: 18,
   tickLost: 19,
   content: 20,
+  crashStopped: 21,
+  undelivered: 22,
 } as const;
 
 type Untimed = SimulationStep extends infer S
@@ -139,6 +141,11 @@ export class StepDispatcher {
     }
   }
 
+  crashStopped(robot: number, rule: number): void {
+    this.#hash?.add(TAG.crashStopped, robot, this.#nowUs);
+    if (this.#recorder) this.#record({ kind: "crash-stopped", robot, rule });
+  }
+
   ticking(robot: number): void {
     this.#hash?.add(TAG.ticking, robot, this.#nowUs);
     this.#progress?.ticked(this.#nowMs);
@@ -179,6 +186,11 @@ export class StepDispatcher {
   overflowed(robot: number, peer: number, id: MessageId): void {
     this.#hash?.add(TAG.rejected, robot, peer);
     if (this.#recorder) this.#record({ kind: "overflowed", robot, peer, messageId: id });
+  }
+
+  undelivered(robot: number, peer: number, id: MessageId): void {
+    this.#hash?.add(TAG.undelivered, robot, peer);
+    if (this.#recorder) this.#record({ kind: "undelivered", robot, peer, messageId: id });
   }
 
   altered(robot: number, peer: number, message: SecretMessage, rule: number, count: number): void {
@@ -265,9 +277,11 @@ export class StepDispatcher {
     if (this.#recorder) this.#record({ kind: "healed" });
   }
 
-  diedOut(): void {
+  diedOut(isDisconnected: boolean): void {
     this.#checkerSet?.diedOut();
-    const text = "gossip has died out: all robots are idle, nothing is in flight";
+    const text = isDisconnected
+      ? "crashes have split the graph, and no survivor can learn any more"
+      : "gossip has died out: all robots are idle, nothing is in flight";
     if (this.#recorder) this.#record({ kind: "noted", robot: -1, text });
   }
 

@@ -12,6 +12,7 @@ import { buildGraph } from "../../lib/gossip/topology.ts";
 import type { AntiEntropyParameters, Exchange } from "../../robots/protocols/anti_entropy.ts";
 import { defaultCopies } from "../../robots/secret/distribute.ts";
 import { UPDATE_BYTES_MAX } from "../../robots/secret/secret_replica.ts";
+import { canApplyCrashes, PermanentCrashes } from "../../lib/faults/permanent_crashes.ts";
 import { familyOf, type Rule, RULE_KINDS, type RuleKind } from "../../lib/faults/plan.ts";
 import { SwarmRandom } from "../../lib/simulation/swarm_random.ts";
 import { convergenceRounds, type RobotScenario } from "./scenario.ts";
@@ -84,8 +85,10 @@ export function swarmScenario(
     : base.protocol;
   const random = new SwarmRandom(draws, base.robots, base.gossipMs, drawn.faultsMs);
   const rules = kinds.map((kind) => maybeAddWindow(drawRule(kind, random), random));
-  const baseRules = base.plan.rules;
-  const plan = { ...base.plan, rules: baseRules.length > 0 ? [...baseRules, ...rules] : rules };
+  const plan = { ...base.plan, rules: [...base.plan.rules, ...rules] };
+  const crashStop = kinds.indexOf("crash-stop");
+  if (crashStop >= 0 && !canApplyCrashes(plan, { ...base, seed }))
+    plan.rules.splice(base.plan.rules.length + crashStop, 1);
   const scenario = { ...base, ...settings, protocol, seed, plan };
   scenario.convergenceRoundsMax = roundsAllowed(scenario);
   return scenario;
@@ -145,25 +148,37 @@ function maybeAddWindow(rule: Rule, random: SwarmRandom): Rule {
 export function roundsAllowed(scenario: Omit<RobotScenario, "convergenceRoundsMax">): number {
   const { robots, gossipMs, quietMs, faultsMs, latencyMs, latencyJitterMs } = scenario;
   const extraMs = 2 * quietMs + faultsMs + latencyMs + latencyJitterMs;
-  const transferRounds = ROUNDS_PER_UPDATE * (updatesOf(scenario) - 1);
   return (
     convergenceRounds(robots) +
     topologyRounds(scenario) +
-    transferRounds +
+    transferRounds(scenario) +
     Math.ceil(extraMs / gossipMs)
   );
 }
 
-/** Returns the rounds to allow in addition to those of a complete graph. They depend on the seed. */
+/**
+ * Returns the rounds to allow in addition to those of a complete graph whose robots all survive.
+ * They depend on the seed.
+ */
 export function topologyRounds(scenario: Omit<RobotScenario, "convergenceRoundsMax">): number {
   const { protocol, gossipMs, latencyMs, latencyJitterMs } = scenario;
   const graph = buildGraph(scenario.topology, scenario.robots, scenario.seed);
-  if (graph === undefined) return 0;
+  const crashes = new PermanentCrashes(scenario.plan, scenario);
+  if (graph === undefined) {
+    // Each contact with a survivor comes with this many that are wasted on crashed robots.
+    const wasted = scenario.robots / crashes.survivors - 1;
+    return Math.ceil(wasted * (convergenceRounds(scenario.robots) + transferRounds(scenario)));
+  }
   return spreadRoundsMax(graph, {
     isPushPull: isAntiEntropy(protocol) && protocol.parameters.exchange === "push-pull",
     exchangeRounds: Math.ceil((MESSAGES_PER_EXCHANGE * (latencyMs + latencyJitterMs)) / gossipMs),
+    survives: (robot) => crashes.survives(robot),
     updates: updatesOf(scenario),
   });
+}
+
+function transferRounds(scenario: Pick<RobotScenario, "words" | "wordBytes">): number {
+  return ROUNDS_PER_UPDATE * (updatesOf(scenario) - 1);
 }
 
 function updatesOf({ words, wordBytes = 1 }: Pick<RobotScenario, "words" | "wordBytes">): number {

@@ -6,10 +6,11 @@
  */
 import {
   coverageTimes,
+  type DieOut,
   measure,
   type GossipMeasurements,
   GossipTimeline,
-  type TimelineSample,
+  TimelineSample,
 } from "../../lib/gossip/measurements.ts";
 import { type Draft, emptyDraft } from "../../robots/engine/message.ts";
 import { KeyedRandom } from "../../lib/random.ts";
@@ -17,7 +18,9 @@ import { PeerBlocks, type PeerRange } from "../../robots/engine/peer_blocks.ts";
 import { InvariantViolation } from "../../robots/engine/replica.ts";
 import type { Effects, RobotEvent } from "../../robots/engine/robot.ts";
 import { messageId, type RobotId } from "../../lib/ids.ts";
-import { isOutageRule } from "../../lib/faults/plan.ts";
+import type { PermanentCrashes } from "../../lib/faults/permanent_crashes.ts";
+import { namedSources } from "../../lib/robot_list.ts";
+import { isOutageRule, robotsInPlan } from "../../lib/faults/plan.ts";
 import { ON_TIME } from "../../lib/faults/tick_faults.ts";
 import { decodeMessage } from "../../robots/engine/envelope.ts";
 import { EVENT, LOOKAHEAD_US } from "./events.ts";
@@ -39,8 +42,8 @@ import type { SecretMessage } from "../invariants/checker.ts";
 import type { SecretSummary, SecretUpdate } from "../../robots/secret/secret_replica.ts";
 
 /**
- * Robot count threshold for large-cluster mode. In this mode, the robots of a complete graph tick
- * in index order. Robots also share one state object, unless checkers or a recorder are attached.
+ * Robot count threshold for large-cluster mode. In this mode, interchangeable robots tick in
+ * index order. Robots also share one state object, unless checkers or a recorder are attached.
  */
 export const LARGE_CLUSTER_ROBOTS = 1000;
 
@@ -84,11 +87,19 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
   readonly activity: ProtocolActivity | undefined;
   readonly #options: WorldOptions;
   readonly #robots: number;
+  /** The timeline, the counts of robots and the winner concern only the survivors. */
+  readonly #crashes: PermanentCrashes;
   readonly #gossipUs: number;
   readonly #healUs: number;
   readonly #neverHeals: boolean;
   /** Whether robots keep being killed or paused, so that they may never all be done at once. */
   readonly #hasEndlessOutages: boolean;
+  /**
+   * Whether gossip counts as stopped although robots are about to restart. Under endless outages
+   * some robot is always down, which must not keep the run of a dead rumor open.
+   */
+  readonly #stopsDespiteOutages: boolean;
+  readonly #ticksInOrder: boolean;
   readonly #scheduledFaults: RuleFault[] = [];
   readonly #delivery: InboxDelivery;
   readonly #publishing: ResultPublishing;
@@ -102,6 +113,8 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
   readonly #done: Uint8Array;
   readonly #timeline = new GossipTimeline();
   #lastSample = this.#timeline.at(0);
+  /** Takes the work of the robots that do not survive. Nothing reads it. */
+  readonly #unmeasured = new TimelineSample(0);
   /** Unlike `#complete`, this does not wait for a robot's first tick if its share is the secret. */
   readonly #secretFlags: Uint8Array;
   /** Number of robots that have the flag `HAS_SECRET`. */
@@ -123,6 +136,10 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
   #healed: boolean;
   /** Whether a timed rule has yet to start or end. Tracked only if the faults never heal. */
   #isPlanPending = false;
+  /** Number of entries in the schedule of permanent crashes that are still to come. */
+  #pendingCrashes: number;
+  /** The coverage when gossip came to an end, null if it was complete, and `undefined` until then. */
+  #dieOut: DieOut | null | undefined;
   #finished = false;
   #hasTimedOut = false;
   #convergedUs: number | undefined;
@@ -131,6 +148,8 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
     const { scenario, population, wheel, faults, steps, wire } = options;
     this.#options = options;
     this.#robots = scenario.robots;
+    this.#crashes = population.crashes;
+    this.#pendingCrashes = population.crashes.schedule.length;
     this.#gossipUs = Math.round(scenario.gossipMs * 1000);
     this.#healUs = Math.round(scenario.faultsMs * 1000);
     this.#healed = this.#healUs === 0;
@@ -140,6 +159,8 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
       scenario.plan.rules.some(
         (rule) => isOutageRule(rule) && "everyMs" in rule && rule.untilMs === undefined,
       );
+    this.#stopsDespiteOutages = this.#hasEndlessOutages && !scenario.protocol.promisesConvergence;
+    this.#ticksInOrder = this.#robots >= LARGE_CLUSTER_ROBOTS && areInterchangeable(scenario);
     this.#targetCoverage = scenario.protocol.promisesConvergence
       ? (options.untilCoverage ?? Infinity)
       : Infinity;
@@ -174,6 +195,7 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
       steps,
       inFlight: this.medium.inFlight,
       isActive: (robot) => this.processes.isActive(robot),
+      isAlive: (robot) => this.processes.isAlive(robot),
       receive: (slot) => this.#receive(slot),
     });
     this.processes = new SimulatedProcesses({
@@ -211,13 +233,14 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
 
   /** Whether the robots have converged, and no later crash has left one without the secret. */
   get hasConverged(): boolean {
-    if (this.#isAtTarget) return this.#holderCount === this.#robots;
+    if (this.#isAtTarget) return this.#holderCount === this.#crashes.survivors;
+    if (this.#stopsDespiteOutages) return this.#dieOut === null;
     return this.#convergedUs !== undefined;
   }
 
-  /** Whether gossip has stopped although a robot lacks words. */
-  get hasDiedOut(): boolean {
-    return this.activity?.hasStopped === true && this.#holderCount < this.#robots;
+  /** The coverage if a survivor lacks words, and gossip has stopped or cannot reach it. */
+  get dieOut(): DieOut | null {
+    return this.#dieOut ?? null;
   }
 
   /** Whether the time ran out before the run had a result. */
@@ -230,7 +253,9 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
   get ending(): RunEnding {
     const { winner } = this.#publishing;
     if (winner !== undefined && !this.isStillActive) return { kind: "won", winner };
-    if (this.hasDiedOut) return { kind: "died-out", reason: "gossip died out" };
+    if (this.#dieOut?.components) return { kind: "died-out", reason: "crashes split the graph" };
+    if (this.#dieOut || (this.#stopsDespiteOutages && this.#dieOut === null))
+      return { kind: "died-out", reason: "gossip died out" };
     if (this.#isAtTarget) return { kind: "stopped", reason: "stopped at the target coverage" };
     if (this.#hasTimedOut) return { kind: "timed-out", reason: "the time limit was reached" };
     return { kind: "failed", reason: "an invariant was violated" };
@@ -243,17 +268,22 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
   }
 
   measure(): GossipMeasurements {
+    const { survivors } = this.#crashes;
+    const robotsEverComplete = this.#secretFlags.filter((flags) => flags !== 0).length;
     return measure(this.#timeline.samples, {
-      robots: this.#robots,
-      delivered: null,
-      robotsEverComplete: this.#secretFlags.filter((flags) => flags !== 0).length,
+      robots: survivors,
+      robotsEverComplete,
+      delivered: robotsEverComplete === survivors ? 1 : this.#options.population.delivered(),
       gossipMs: this.#options.scenario.gossipMs,
       startedAtMs: 0,
     });
   }
 
   coverageTimes(): number[] {
-    return coverageTimes(this.#timeline.samples, { robots: this.#robots, startedAtMs: 0 });
+    return coverageTimes(this.#timeline.samples, {
+      robots: this.#crashes.survivors,
+      startedAtMs: 0,
+    });
   }
 
   run(): void {
@@ -276,8 +306,11 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
     if (this.#isAtTarget) return;
     // The final checks test liveness, which is guaranteed only at the deadline after faults end.
     const isCutShort = this.#hasTimedOut && (this.#neverHeals || this.#nowUs < this.#deadlineUs());
-    if (this.hasDiedOut) steps.diedOut();
-    else if ((isCutShort || this.#hasEndlessOutages) && !steps.failed) return;
+    if (this.#dieOut) steps.diedOut(this.#dieOut.components !== undefined);
+    const mayBeUnfinished = this.#dieOut
+      ? this.#stopsDespiteOutages
+      : isCutShort || this.#hasEndlessOutages;
+    if (mayBeUnfinished && !steps.failed) return;
     steps.finish((robot) => this.processes.isAlive(robot));
   }
 
@@ -287,7 +320,8 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
       throw new Error(`cannot send message: recipient ${to} is not at roster position ${position}`);
     }
     this.activity?.recordSend(this.#acting, message.name!);
-    this.medium.send(this.#acting, position, message, this.#nowUs, this.#sample());
+    this.#dieOut = undefined;
+    this.medium.send(this.#acting, position, message, this.#nowUs, this.#sampleOf(this.#acting));
   }
 
   event(event: RobotEvent): void {
@@ -297,16 +331,19 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
       this.activity?.recordProgress();
     }
     if (event.kind !== "converged") return;
+    this.#options.steps.converged(this.#acting);
+    if (!this.#crashes.survives(this.#acting)) return;
     this.#recordCompletion(this.#acting);
     this.#complete[this.#acting] = 1;
     this.#completeCount += 1;
-    this.#options.steps.converged(this.#acting);
     this.#checkCompletion();
   }
 
   done(): void {
     const robot = this.#acting;
     this.#options.steps.done(robot);
+    // The winner must be able to finish the file, and a crash for good could prevent that.
+    if (!this.#crashes.survives(robot)) return;
     this.#done[robot] = 1;
     this.#doneCount += 1;
     // Publish the result in a separate event, because the robot is still in the middle of a tick.
@@ -315,7 +352,16 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
   }
 
   get #isAtTarget(): boolean {
-    return this.#holderCount / this.#robots >= this.#targetCoverage;
+    return this.#holderCount / this.#crashes.survivors >= this.#targetCoverage;
+  }
+
+  /** Whether the plan will change the faults again, so that the run must go on. */
+  get #awaitsFaults(): boolean {
+    return this.#pendingCrashes > 0 || (this.#neverHeals ? this.#isPlanPending : !this.#healed);
+  }
+
+  #sampleOf(robot: number): TimelineSample {
+    return this.#crashes.survives(robot) ? this.#sample() : this.#unmeasured;
   }
 
   #sample(): TimelineSample {
@@ -338,11 +384,18 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
 
   #start(): void {
     const { wheel, faults } = this.#options;
+    for (const [index, { atMs }] of this.#crashes.schedule.entries()) {
+      const atUs = Math.round(atMs * 1000);
+      if (atUs === 0) this.#crashStop(index);
+      else if (atUs <= WHEEL_US_MAX) wheel.schedule(atUs, EVENT.crashStop, index, 0);
+    }
     for (let robot = 0; robot < this.#robots; robot++) {
       const lateMs = this.#healed ? 0 : faults.lifecycle.lateStartMs(robot);
       if (lateMs > 0) wheel.schedule(Math.round(lateMs * 1000), EVENT.begin, robot, 0);
       else this.processes.begin(robot, 0);
     }
+    for (let robot = 0; robot < this.#robots; robot++)
+      if (this.processes.isAlive(robot)) this.#startProtocol(robot);
     this.#scheduleFaults(0);
     this.#scheduleEnd();
   }
@@ -379,7 +432,10 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
     // A protocol need not repeat itself, so its faults last until the delayed messages have arrived.
     const delayedUs = this.activity && this.#healUs > 0 ? this.medium.delayedUntilUs : 0;
     const rounds = Math.max(this.#options.scenario.convergenceRoundsMax, 1);
-    return Math.max(this.#healUs, delayedUs) + rounds * this.#gossipUs;
+    return (
+      Math.max(this.#healUs, delayedUs, Math.round(this.#crashes.lastMs * 1000)) +
+      rounds * this.#gossipUs
+    );
   }
 
   /** Returns the deadline, or the end of virtual time if that comes first, as on a large ring. */
@@ -432,6 +488,12 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
         return;
       case EVENT.scheduleFaults:
         this.#scheduleFaults(subject);
+        return;
+      case EVENT.crashStop:
+        this.#crashStop(subject);
+        return;
+      case EVENT.checkComponents:
+        this.#checkComponents();
         return;
       case EVENT.resume:
         this.processes.resume(subject, detail, nowUs);
@@ -505,7 +567,7 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
   #tick(robot: number, tick: number, copy: number): void {
     const { population, faults, steps } = this.#options;
     this.#acting = robot;
-    this.#sample().ticks += 1;
+    this.#sampleOf(robot).ticks += 1;
     steps.ticking(robot);
     const range = this.#peerRange(robot);
     this.#peers.select(population.keys[robot]!, tick, copy);
@@ -564,7 +626,7 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
       return;
     }
     if (message.update !== undefined)
-      this.#sample().countPayload(message.update.length, this.#newWords);
+      this.#sampleOf(robot).countPayload(message.update.length, this.#newWords);
     steps.received(robot, message);
   }
 
@@ -578,27 +640,37 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
       robot,
       generation,
     );
-    this.#sample().running += 1;
+    this.#sampleOf(robot).running += 1;
     if (population.robot(robot)!.complete) this.#recordCompletion(robot);
-    this.#delivery.drain(robot, this.#nowUs);
+    // At time zero, the protocols start once all robots are up.
+    if (this.#events > 0) this.#startProtocol(robot);
+  }
+
+  #startProtocol(robot: number): void {
+    if (this.activity === undefined) return;
+    const actor = this.#options.population.robot(robot)!;
+    this.#acting = robot;
+    this.activity.enter("tick");
+    actor.start(this, actor.generation > 1);
+    this.activity.leave(robot, actor.isIdle);
   }
 
   /** Returns the fraction of the gossip interval after which a robot first ticks. */
   #tickPhase(robot: number): number {
-    const { population, scenario } = this.#options;
+    const { population } = this.#options;
     this.#peers.select(population.keys[robot]!, population.generations[robot], TICK_PHASE_KEY);
     const draw = this.#peers.next();
-    if (this.#robots < LARGE_CLUSTER_ROBOTS || scenario.topology !== undefined) return draw;
-    // Ticking in index order makes memory access sequential. On a ring or grid, it would synchronize
-    // neighbors. The order starts at a random robot, because r1 always holds a word at the start.
-    this.#peers.select(0, 0, TICK_PHASE_KEY);
-    return ((robot + draw) / this.#robots + this.#peers.next()) % 1;
+    // Ticking in index order makes memory access sequential.
+    return this.#ticksInOrder ? (robot + draw) / this.#robots : draw;
   }
 
   #onExit(robot: number): void {
-    this.#sample().running -= 1;
+    this.#delivery.discard(robot);
+    this.#sampleOf(robot).running -= 1;
     if (this.#secretFlags[robot]! & HAS_SECRET) this.#addHolders(-1);
-    this.activity?.leave(robot, false);
+    this.activity?.leave(robot, this.#stopsDespiteOutages);
+    if (!this.#crashes.survives(robot)) return;
+    if (!this.#stopsDespiteOutages) this.#dieOut = undefined;
     this.#secretFlags[robot]! &= HAD_SECRET;
     this.#completeCount -= this.#complete[robot]!;
     this.#doneCount -= this.#done[robot]!;
@@ -611,6 +683,35 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
   #inject(fault: RuleFault): void {
     if (fault.kind !== "store-amnesia") this.processes.inject(fault, this.#nowUs);
     else if (this.#publishing.forget()) this.#options.faults.recordFiring(fault.rule);
+  }
+
+  #crashStop(index: number): void {
+    const { population, scenario, wheel } = this.#options;
+    const { rule, robots, atMs } = this.#crashes.schedule[index]!;
+    population.crashedAtMs = atMs;
+    for (const robot of robots) {
+      this.processes.crashStop(robot, rule);
+      this.activity?.leave(robot, true);
+    }
+    if ((this.#pendingCrashes -= 1) > 0) return;
+    this.#checkCompletion();
+    if (!population.components || !scenario.protocol.promisesConvergence) return;
+    // The last messages of the crashed robots may still bring words into a component.
+    const travelUs = Math.ceil((scenario.latencyMs + scenario.latencyJitterMs) * 1000);
+    const arrivedUs = Math.max(this.#nowUs + travelUs, this.medium.delayedUntilUs);
+    wheel.schedule(Math.min(arrivedUs + this.#gossipUs, WHEEL_US_MAX), EVENT.checkComponents, 0, 0);
+  }
+
+  /** Ends a run on a disconnected graph, where a protocol might otherwise keep trying forever. */
+  #checkComponents(): void {
+    const { population, wheel } = this.#options;
+    wheel.schedule(this.#nowUs + this.#gossipUs, EVENT.checkComponents, 0, 0);
+    if (this.#awaitsFaults || this.#holderCount === this.#crashes.survivors) return;
+    const { winner, finishedCount } = this.#publishing;
+    const awaitsWinner = winner === undefined && finishedCount < this.#holderCount;
+    if (awaitsWinner || !population.haveComponentsConverged()) return;
+    this.#dieOut = population.coverage();
+    this.#finished = true;
   }
 
   #heal(): void {
@@ -628,10 +729,11 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
    */
   #checkCompletion(): void {
     const isMeasuring = this.#healed || this.#neverHeals;
-    if (this.#completeCount < this.#robots || !isMeasuring) return;
+    const { survivors } = this.#crashes;
+    if (this.#completeCount < survivors || !isMeasuring) return;
     this.#convergedUs ??= this.#nowUs;
-    if (this.#isPlanPending) return;
-    if (this.#hasEndlessOutages || (this.#doneCount === this.#robots && !this.#awaitsStop()))
+    if (this.#awaitsFaults || this.#stopsDespiteOutages) return;
+    if (this.#hasEndlessOutages || (this.#doneCount === survivors && !this.#awaitsStop()))
       this.#finished ||= this.#publishing.winner !== undefined;
   }
 
@@ -643,11 +745,24 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
 
   /** Ends a run whose gossip has stopped, unless a fault may revive it or a claim is still to come. */
   #checkStop(): void {
-    if (this.#neverHeals ? this.#isPlanPending : !this.#healed) return;
-    if (this.hasDiedOut && this.#options.scenario.protocol.promisesConvergence)
+    const { population, scenario } = this.#options;
+    if (this.#dieOut === undefined)
+      this.#dieOut = this.#holderCount < this.#crashes.survivors ? population.coverage() : null;
+    if (this.#awaitsFaults) return;
+    if (this.#dieOut && !this.#dieOut.components && scenario.protocol.promisesConvergence)
       this.#finished = true;
     else this.#finished ||= this.#publishing.finishedCount === this.#holderCount;
   }
+}
+
+/** Checks that a robot's number has no meaning to the protocol, the graph, the sources or the plan. */
+function areInterchangeable({ protocol, topology, sources, plan }: RobotScenario): boolean {
+  return (
+    isAntiEntropy(protocol) &&
+    !topology &&
+    !namedSources(sources) &&
+    robotsInPlan(plan).length === 0
+  );
 }
 
 function tickKey({ robot, tick }: SkippedTick): number {

@@ -24,11 +24,14 @@ import { BACKOFF_MS_MIN } from "../../coordinator/policy/restart_policy.ts";
 import { topologyProblem } from "../../lib/gossip/topology.ts";
 import type { ProtocolSource } from "../../robots/protocols/compile.ts";
 import {
+  countSources,
   findUnknownRobot,
+  refuseInvalid,
   resolveSettings,
   hasOwnSecret,
   type ResolvedSettings,
 } from "../../coordinator/settings/resolve.ts";
+import { PermanentCrashes } from "../../lib/faults/permanent_crashes.ts";
 import { planDuration } from "../../lib/faults/plan_duration.ts";
 import { rulesOf } from "../../coordinator/settings/faults.ts";
 import { splitParameters, withoutParameters } from "../../lib/gossip/parameters.ts";
@@ -129,6 +132,8 @@ export function checkScenario(
   { memoryBytes = usableMemoryBytes() }: PlanOptions,
 ): void {
   checkRobotNames(scenario, source);
+  if (scenario.sources !== undefined) countSources(scenario.sources, scenario.robots);
+  refuseInvalid(source, () => new PermanentCrashes(scenario.plan, scenario));
   const problem = topologyProblem(scenario.topology, scenario.robots);
   if (problem !== undefined) throw usageError(`cannot use the topology of ${source}: ${problem}`);
   checkVirtualTimeLimit(scenario, false);
@@ -142,6 +147,8 @@ function fixedSettings(given: SettingValues): Adjustable[] {
     ...given,
     exchange: given.exchange ?? parameters["exchange"],
     fanout: given.fanout ?? parameters["fanout"],
+    // Fewer copies could leave one of the sources without a word.
+    copies: given.copies ?? given.sources,
     faultsMs: given.faultMs,
   };
   return ADJUSTABLE.filter((name) => values[name] !== undefined);

@@ -130,3 +130,13 @@ export class PermanentCrashes {
     return count > 1 ? { count, labels } : undefined;
   }
 }
+
+/** Checks that the crashes of a generated plan leave a survivor, and spare the named sources. */
+export function canApplyCrashes(...run: ConstructorParameters<typeof PermanentCrashes>): boolean {
+  try {
+    return new PermanentCrashes(...run).survivors > 0;
+  } catch (error) {
+    if (error instanceof InvalidValueError) return false;
+    throw error;
+  }
+}

@@ -13,6 +13,8 @@ export interface SpreadBoundOptions {
   readonly exchangeRounds?: number;
   /** Number of updates that it takes to send the whole secret. @default 1 */
   readonly updates?: number;
+  /** Checks whether words can pass through a robot. The bound holds within each component. */
+  readonly survives?: (robot: number) => boolean;
 }
 
 /** The probability with which correct gossip may exceed the bound. */
@@ -29,24 +31,27 @@ const FAILURE_PROBABILITY = 1e-9;
  * two robots, so it is generous for a graph that has many.
  */
 export function spreadRoundsMax(graph: Graph, options: SpreadBoundOptions): number {
-  const { isPushPull, exchangeRounds = 1, updates = 1 } = options;
+  const { isPushPull, exchangeRounds = 1, updates = 1, survives = () => true } = options;
   const waitOf = isPushPull ? Math.min : Math.max;
-  // Search breadth-first for the mean time between the first robot and each of the others.
+  // Search breadth-first for the mean time from the first robot of a component to the others.
   const pathRounds = new Float64Array(graph.size).fill(-1);
-  pathRounds[0] = 0;
-  const queue = [0];
   let pathRoundsMax = 0;
   let hopRoundsMax = 0;
-  for (const robot of queue) {
-    const degree = graph.degree(robot);
-    for (let k = 0; k < degree; k++) {
-      const neighbor = graph.neighbor(robot, k);
-      if (pathRounds[neighbor]! >= 0) continue;
-      const hopRounds = waitOf(degree, graph.degree(neighbor)) + exchangeRounds;
-      pathRounds[neighbor] = pathRounds[robot]! + hopRounds;
-      pathRoundsMax = Math.max(pathRoundsMax, pathRounds[neighbor]);
-      hopRoundsMax = Math.max(hopRoundsMax, hopRounds);
-      queue.push(neighbor);
+  for (let first = 0; first < graph.size; first++) {
+    if (pathRounds[first]! >= 0 || !survives(first)) continue;
+    pathRounds[first] = 0;
+    const queue = [first];
+    for (const robot of queue) {
+      const degree = graph.degree(robot);
+      for (let k = 0; k < degree; k++) {
+        const neighbor = graph.neighbor(robot, k);
+        if (pathRounds[neighbor]! >= 0 || !survives(neighbor)) continue;
+        const hopRounds = waitOf(degree, graph.degree(neighbor)) + exchangeRounds;
+        pathRounds[neighbor] = pathRounds[robot]! + hopRounds;
+        pathRoundsMax = Math.max(pathRoundsMax, pathRounds[neighbor]);
+        hopRoundsMax = Math.max(hopRoundsMax, hopRounds);
+        queue.push(neighbor);
+      }
     }
   }
   // Words travel to the first robot and on from there. Further updates queue at the slowest edge.
